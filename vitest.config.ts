@@ -15,13 +15,13 @@ const {version} = JSON.parse(readFileSync('package.json', 'utf8'))
 const WINDOWS = {
   include: ['test/lib/**/*.test.ts', 'test/{argv,smoke,systems,windows}.test.ts'],
   exclude: [
-    'test/lib/os/{files,make-folder,whole-file}.test.ts',
-    'test/lib/bench/report/files.test.ts',
-    'test/lib/connection/context/store.test.ts',
-    'test/lib/local-server/{find,start}.test.ts',
-    'test/lib/message/program.test.ts',
-    'test/lib/output/{sanitize,stream}.test.ts',
-    'test/lib/wire/liveness.test.ts',
+    'test/lib/core/os/{files,make-folder,whole-file}.test.ts',
+    'test/lib/topics/bench/report/files.test.ts',
+    'test/lib/core/connection/context-store/store.test.ts',
+    'test/lib/topics/server-run/{find,start}.test.ts',
+    'test/lib/core/message/program.test.ts',
+    'test/lib/core/output/{sanitize,stream}.test.ts',
+    'test/lib/core/wire/liveness.test.ts',
   ],
 }
 /** What Node loads, which other programs do not have. */
@@ -35,7 +35,7 @@ const LARGE = [
   'test/{build,hostile,shapes,smoke,values}.test.ts',
   'test/{conservation,examples}/*.test.ts',
   'test/commands/{decode-limits,stream/large}.test.ts',
-  'test/lib/apply/{loss,roundtrip}.test.ts',
+  'test/lib/topics/apply/{loss,roundtrip}.test.ts',
   'test/sessions/{bodies,many}-cluster.md',
 ]
 const hasFilter = process.argv.slice(3).some((word) => !word.startsWith('-'))

@@ -43,15 +43,15 @@ const staging = join(root, `.dist-${process.pid}`)
 const {version} = JSON.parse(await readFile(join(root, 'package.json'), 'utf8'))
 /** Entry points that are loaded separately from the commands. */
 const SEPARATE = [
-  'lib/bench/thread',
-  'lib/bench/old-form',
-  'lib/plugins/plugins',
+  'lib/topics/bench/thread',
+  'lib/topics/bench/old-form',
+  'lib/topics/plugins/plugins',
   'help/guide',
   'help/help-json',
   'help/help-llm',
   'completion/complete',
   'completion/names',
-  'lib/shell/isolation',
+  'lib/topics/shell/isolation',
 ].map((path) => ({in: join(root, `src/${path}.ts`), out: basename(path)}))
 /** Placeholder in main.cjs for the ID of the build, which depends on the content of main.cjs. */
 const ID_PLACEHOLDER = '0'.repeat(16)

@@ -23,7 +23,7 @@ const UNUSED = `
   sqlite temporal terminal test toml udp url-pattern webassembly webview xml yaml`
 
 const {success, logs} = await Bun.build({
-  entrypoints: [join(source, 'executable.ts'), join(source, 'lib', 'bench', 'thread.ts')],
+  entrypoints: [join(source, 'executable.ts'), join(source, 'lib', 'topics', 'bench', 'thread.ts')],
   root: source,
   target: 'bun',
   minify: {syntax: true, whitespace: true},

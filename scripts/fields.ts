@@ -1,9 +1,9 @@
 import {join} from 'node:path'
 import {createGenerator} from 'ts-json-schema-generator'
-import type {FieldShape} from '../src/lib/expression/server-types.ts'
-import {CONSUMER_FIELDS} from '../src/lib/jetstream/config/consumer-fields.ts'
-import type {Fields} from '../src/lib/jetstream/config/fields.ts'
-import {STREAM_FIELDS} from '../src/lib/jetstream/config/stream-fields.ts'
+import type {FieldShape} from '../src/lib/core/expression/server-types.ts'
+import {CONSUMER_FIELDS} from '../src/lib/core/jetstream/config/consumer-fields.ts'
+import type {Fields} from '../src/lib/core/jetstream/config/fields.ts'
+import {STREAM_FIELDS} from '../src/lib/core/jetstream/config/stream-fields.ts'
 
 const root = join(import.meta.dirname, '..')
 
@@ -18,10 +18,10 @@ type Schema = {
 
 /** The file and the name of each type that filters can use. */
 const TYPES = {
-  stream: ['jetstream/streams.ts', 'StreamInfo'],
-  consumer: ['jetstream/consumers.ts', 'ConsumerInfo'],
-  connection: ['server/answers.ts', 'Connection'],
-  server: ['system/answer.ts', 'ServerInfo'],
+  stream: ['core/jetstream/streams.ts', 'StreamInfo'],
+  consumer: ['core/jetstream/consumers.ts', 'ConsumerInfo'],
+  connection: ['topics/server/answers.ts', 'Connection'],
+  server: ['core/system-api/answer.ts', 'ServerInfo'],
 } as const
 
 /** Tables with the kinds of configuration fields, by type. */

@@ -1,11 +1,11 @@
 import {join} from 'node:path'
 import {createGenerator} from 'ts-json-schema-generator'
-import {aboutField as aboutConsumer} from '../src/lib/consumer/config/flags.ts'
-import {CONSUMER_FIELDS} from '../src/lib/jetstream/config/consumer-fields.ts'
-import type {FieldKind, Fields} from '../src/lib/jetstream/config/fields.ts'
-import {SOURCE_FIELDS, STREAM_FIELDS} from '../src/lib/jetstream/config/stream-fields.ts'
-import type {About} from '../src/lib/jetstream/config/yaml.ts'
-import {aboutField as aboutStream} from '../src/lib/stream/config/flags.ts'
+import {CONSUMER_FIELDS} from '../src/lib/core/jetstream/config/consumer-fields.ts'
+import type {FieldKind, Fields} from '../src/lib/core/jetstream/config/fields.ts'
+import {SOURCE_FIELDS, STREAM_FIELDS} from '../src/lib/core/jetstream/config/stream-fields.ts'
+import type {About} from '../src/lib/core/jetstream/config/yaml.ts'
+import {aboutField as aboutConsumer} from '../src/lib/topics/consumer/config/flags.ts'
+import {aboutField as aboutStream} from '../src/lib/topics/stream/config/flags.ts'
 
 const root = join(import.meta.dirname, '..')
 
@@ -28,12 +28,12 @@ const FACTS: {[type: string]: [Fields, About]} = {
 }
 
 /**
- * Creates JSON Schemas (draft 2020-12) from the types in src/api-types/ and src/lib/events/.
+ * Creates JSON Schemas (draft 2020-12) from the types in src/api-types/ and src/lib/topics/events/.
  * Messages are named by their type, shared definitions by their TypeScript name.
  */
 export function makeSchemas(): Schemas {
   const generator = createGenerator({
-    path: join(root, 'src/{api-types/*,lib/events/*types}.ts'),
+    path: join(root, 'src/{api-types/*,lib/topics/events/*types}.ts'),
     tsconfig: join(root, 'tsconfig.json'),
     skipTypeCheck: true,
     additionalProperties: true,

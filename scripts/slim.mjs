@@ -18,12 +18,12 @@ const FZSTD = /[\\/]fzstd[\\/](esm|lib)[\\/]index\.m?js$/
 const REPLACED = [
   // Signatures: node:crypto is a hundred times faster.
   [/^\.\/nacl$/, /@nats-io[\\/]nkeys/, 'nacl.cjs'],
-  // src/lib/output/terminal.ts decides about colours.
+  // src/lib/core/output/terminal.ts decides about colours.
   [/^#supports-color$/, /chalk/, 'no-colors.cjs'],
   // cli-table3 measures each cell six times.
   [/^string-width$/, /cli-table3/, 'string-width.cjs'],
   [/^\.\/layout-manager$/, /cli-table3/, 'table-layout.cjs'],
-  // src/lib/output/table.ts colours the frames.
+  // src/lib/core/output/table.ts colours the frames.
   [/^@colors\/colors\/safe$/, /cli-table3/, 'unused.cjs'],
   // 50 KB of WebAssembly, and a zlib in JavaScript.
   [/^\.\/wasm$/, /hdr-histogram-js/, 'no-wasm.cjs'],

@@ -1,4 +1,4 @@
-import {UsageError} from './lib/base/errors.ts'
+import {UsageError} from './lib/core/base/errors.ts'
 import {
   type FlagShape,
   flagTable,
@@ -7,8 +7,8 @@ import {
   nearest,
   shownFlag,
   words,
-} from './lib/base/flag-words.ts'
-import {quote} from './lib/base/text.ts'
+} from './lib/core/base/flag-words.ts'
+import {quote} from './lib/core/base/text.ts'
 
 /** A node with an `id` is a command, one with children is a topic; some are both. */
 export type Node = {

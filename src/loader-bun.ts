@@ -11,8 +11,8 @@ const parts: {[name: string]: () => unknown} = {
   'help-json': () => import('./help/help-json.ts'),
   'help-llm': () => import('./help/help-llm.ts'),
   names: () => import('./completion/names.ts'),
-  'old-form': () => import('./lib/bench/old-form.ts'),
-  plugins: () => import('./lib/plugins/plugins.ts'),
+  'old-form': () => import('./lib/topics/bench/old-form.ts'),
+  plugins: () => import('./lib/topics/plugins/plugins.ts'),
 }
 
 /** Loads `commands/context/add`, or a part such as `help`. */

@@ -5,8 +5,8 @@
 import {existsSync, readdirSync, readFileSync, rmSync, statSync} from 'node:fs'
 import {dirname, join} from 'node:path'
 import type {Script} from 'node:vm'
-import {makeFolder, writeWhole} from './lib/os/files.ts'
-import {ownCache, renameFile} from './lib/os/platform.ts'
+import {makeFolder, writeWhole} from './lib/core/os/files.ts'
+import {ownCache, renameFile} from './lib/core/os/platform.ts'
 
 /** The folder of this build is named after a hash of its content. */
 const BUILD = join(__dirname, BUILD_ID)

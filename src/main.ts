@@ -1,22 +1,22 @@
 import {load, readBuildFile} from '#loader'
 import {type Index, interpret, isJson, type Request, readAsPlugin, UnknownCommand} from './argv.ts'
-import {chooseExitCode, type Ending} from './lib/base/compat.ts'
-import {describeError, ExitCode} from './lib/base/errors.ts'
-import type {RunningProgram, Session} from './lib/command.ts'
-import type {Text} from './lib/output/sanitize.ts'
-import {flush, OutputClosed, write, writeError} from './lib/output/stdout.ts'
-import {leaveTerminal} from './lib/output/terminal.ts'
-import {mayHidePlugin} from './lib/plugins/first-names.ts'
+import {chooseExitCode, type Ending} from './lib/core/base/compat.ts'
+import {describeError, ExitCode} from './lib/core/base/errors.ts'
+import type {RunningProgram, Session} from './lib/core/command.ts'
+import type {Text} from './lib/core/output/sanitize.ts'
+import {flush, OutputClosed, write, writeError} from './lib/core/output/stdout.ts'
+import {leaveTerminal} from './lib/core/output/terminal.ts'
+import {mayHidePlugin} from './lib/topics/plugins/first-names.ts'
 
 type Command = {execute: (id: string, argv: string[], program: RunningProgram) => Promise<Ending>}
-type OldForm = typeof import('./lib/bench/old-form.ts')
+type OldForm = typeof import('./lib/topics/bench/old-form.ts')
 type Help = typeof import('./help/help.ts')
 type Guide = typeof import('./help/guide.ts')
 type HelpJson = typeof import('./help/help-json.ts')
 type HelpLlm = typeof import('./help/help-llm.ts')
 type Completion = typeof import('./completion/complete.ts')
 type Names = typeof import('./completion/names.ts')
-type Plugins = typeof import('./lib/plugins/plugins.ts')
+type Plugins = typeof import('./lib/topics/plugins/plugins.ts')
 
 export {load}
 
@@ -160,7 +160,7 @@ async function reportError(error: unknown): Promise<number> {
     if (error instanceof UnknownCommand) {
       described.hint = ((await load('help')) as Help).suggest(error) ?? error.hint
     }
-    const {printError} = await import('./lib/output/stdout.ts')
+    const {printError} = await import('./lib/core/output/stdout.ts')
     await printError(described)
   } catch {
     // For example when too many files are open.

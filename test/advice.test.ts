@@ -1,7 +1,7 @@
 import {readdirSync, readFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {expect, test} from 'vitest'
-import {CHECKS} from '../src/lib/diagnosis/doctor.ts'
+import {CHECKS} from '../src/lib/topics/diagnosis/doctor.ts'
 import {findFirstCommand, leadsWithDeletion} from './support/program/advice.ts'
 import {commands, ROOT} from './support/program/build.ts'
 
@@ -15,11 +15,12 @@ const HELP = /static override (description|examples) =[\s\S]*?(?=\n {2}static )/
 
 /** Here the user has asked to delete, or nothing else can be done. */
 const ASKED: {[file: string]: string} = {
-  'lib/apply/plan/prune.ts': '--prune was given',
-  'lib/connection/context/context.ts': 'no command can show a context that cannot be read',
+  'lib/topics/apply/plan/prune.ts': '--prune was given',
+  'lib/core/connection/context-store/context.ts':
+    'no command can show a context that cannot be read',
   'commands/server/cluster/rescue.ts': 'a rescue only serves to remove servers',
-  'lib/bench/old-form.ts': 'it translates a command line that consumes',
-  'lib/jetstream/consume/push.ts': 'the user is consuming, and asked for these messages',
+  'lib/topics/bench/old-form.ts': 'it translates a command line that consumes',
+  'lib/core/jetstream/consume/push.ts': 'the user is consuming, and asked for these messages',
 }
 /** The descriptions of temporary streams name the command that made them. */
 const DESCRIPTION = /^(Messages that nats|temporary: )/

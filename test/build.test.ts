@@ -41,7 +41,7 @@ function project() {
     build: () => execute(process.execPath, [join(root, 'scripts', 'build.mjs')]),
     /** Changes a module that all commands use. */
     change() {
-      const file = join(root, 'src/lib/base/units.ts')
+      const file = join(root, 'src/lib/core/base/units.ts')
       writeFileSync(
         file,
         `${readFileSync(file, 'utf8')}\nif (process.env.NEVER) console.log(${++changes})\n`,
@@ -115,7 +115,7 @@ describe('a build', {timeout: 900_000}, () => {
 
   test('that fails keeps the previous one', async () => {
     const {build, builds, root, bin} = project()
-    writeFileSync(join(root, 'src/lib/base/units.ts'), 'this is no TypeScript')
+    writeFileSync(join(root, 'src/lib/core/base/units.ts'), 'this is no TypeScript')
     await expect(build()).rejects.toThrow('units.ts')
     expect(builds()).toHaveLength(1)
     expect(readdirSync(root).filter((name) => name.startsWith('.dist'))).toEqual([])

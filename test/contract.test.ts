@@ -1,7 +1,7 @@
 import {describe, expect, test} from 'vitest'
 import {interpret} from '../src/argv.ts'
 import {renderHelp} from '../src/help/help.ts'
-import {hasSecret, isSecretName} from '../src/lib/base/secrets.ts'
+import {hasSecret, isSecretName} from '../src/lib/core/base/secrets.ts'
 import {
   type Command,
   commands,

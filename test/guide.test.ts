@@ -1,7 +1,7 @@
 import {expect, test} from 'vitest'
 import {renderGuide} from '../src/help/guide.ts'
 import {guides} from '../src/help/guides.ts'
-import {pass, type Text} from '../src/lib/output/sanitize.ts'
+import {pass, type Text} from '../src/lib/core/output/sanitize.ts'
 import {index} from './support/program/build.ts'
 import {nats} from './support/run/cli.ts'
 

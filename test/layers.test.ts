@@ -2,11 +2,11 @@ import {readdirSync, readFileSync} from 'node:fs'
 import {dirname, join, relative} from 'node:path'
 import {describe, expect, test} from 'vitest'
 
-/** The shared folders of src/lib. Each imports only from those before it. */
-const FOUNDATION = [
+/** The layers of src/lib/core. Each imports only from those before it. */
+const CORE = [
   'base',
   'os',
-  'formats',
+  'documents',
   'flags',
   'output',
   'wire',
@@ -15,27 +15,26 @@ const FOUNDATION = [
   'expression',
   'codecs',
   'jetstream',
-  'system',
+  'system-api',
   'command',
 ]
 
-/**
- * All other folders of src/lib are topics. These are the only imports between them; they must not
- * form a cycle.
- */
+/** The only imports between the folders of src/lib/topics. They must not form a cycle. */
 const TOPIC_IMPORTS: {[topic: string]: string[]} = {
+  backup: ['stream'],
   bench: ['consumer', 'kv', 'object', 'service'],
   browse: ['consumer', 'dead-letters', 'diagnosis', 'kv', 'object', 'server', 'service', 'stream'],
   'dead-letters': ['stream'],
   diagnosis: ['account', 'kv', 'object'],
   events: ['subscribe'],
-  'local-server': ['apply', 'auth'],
+  server: ['auth'],
+  'server-run': ['apply', 'auth'],
   apply: ['consumer', 'kv', 'object'],
   shell: ['plugins'],
-  subscribe: ['stream'],
+  subscribe: ['backup', 'stream'],
 }
 
-const TOPIC = FOUNDATION.length
+const TOPIC = CORE.length
 const API_TYPES = TOPIC + 1
 const COMMANDS = API_TYPES + 1
 const SHELL = COMMANDS + 1
@@ -47,13 +46,12 @@ const files = readdirSync(SRC, {recursive: true, encoding: 'utf8'}).filter((file
 
 /** The folder of a file in src/, and its layer. */
 function folderOf(file: string): {folder: string; layer: number} {
-  const [top, second = '', ...deeper] = file.split('/')
+  const [top, group, name = ''] = file.split('/')
   if (top === 'commands') return {folder: file, layer: COMMANDS}
   if (top === 'api-types') return {folder: top, layer: API_TYPES}
   if (top !== 'lib') return {folder: 'shell', layer: SHELL}
-  const folder = deeper.length > 0 ? second : second.replace('.ts', '')
-  const layer = FOUNDATION.indexOf(folder)
-  return {folder, layer: layer < 0 ? TOPIC : layer}
+  const folder = name.replace('.ts', '')
+  return {folder, layer: group === 'core' ? CORE.indexOf(folder) : TOPIC}
 }
 
 /** The files that a file imports, including types. */
@@ -81,8 +79,10 @@ function cyclesOf(graph: Map<string, string[]>): string[] {
 }
 
 describe('layers', () => {
-  test('command.ts is the only file directly in src/lib', () => {
-    expect(files.filter((file) => dirname(file) === 'lib')).toEqual(['lib/command.ts'])
+  test('each file of src/lib is in a layer or a topic', () => {
+    const isPlaced = (file: string) =>
+      /^lib\/topics\/.+\//.test(file) || (file.startsWith('lib/core/') && folderOf(file).layer >= 0)
+    expect(files.filter((file) => file.startsWith('lib/') && !isPlaced(file))).toEqual([])
   })
 
   test('only wire/ reaches past the public interface of nats.js', () => {
@@ -90,7 +90,8 @@ describe('layers', () => {
     expect(
       files.filter(
         (file) =>
-          deepImport.test(readFileSync(join(SRC, file), 'utf8')) && !/^lib\/wire\//.test(file),
+          deepImport.test(readFileSync(join(SRC, file), 'utf8')) &&
+          !/^lib\/core\/wire\//.test(file),
       ),
     ).toEqual([])
   })
@@ -99,7 +100,7 @@ describe('layers', () => {
     const platformCode = /\bprocess\.platform\b|\bhomedir\(|\benv\.HOME\b|\brename(Sync)?\(/
     expect(
       files.filter((file) => platformCode.test(readFileSync(join(SRC, file), 'utf8'))),
-    ).toEqual(['lib/os/platform.ts'])
+    ).toEqual(['lib/core/os/platform.ts'])
   })
 
   test('folders import only from earlier layers, and topics only from the topics they may use', () => {
@@ -139,20 +140,23 @@ describe('requests that can remove something', () => {
   test('exist in one file, which requires an announcement', () => {
     const ofStreams = /STREAM\.(CREATE|UPDATE|DELETE|PURGE|RESTORE|MSG\.DELETE|PEER\.)/
     const ofOthers = /CONSUMER\.(CREATE|DURABLE|DELETE|RESET)\b|SERVER\.REMOVE|ACCOUNT\.PURGE/
-    expect(containing(ofStreams)).toEqual(['lib/jetstream/loss/requests.ts'])
+    expect(containing(ofStreams)).toEqual(['lib/core/jetstream/loss/requests.ts'])
     // `auth` only writes subjects into exports.
-    expect(containing(ofOthers)).toEqual(['lib/auth/exports.ts', 'lib/jetstream/loss/requests.ts'])
+    expect(containing(ofOthers)).toEqual([
+      'lib/core/jetstream/loss/requests.ts',
+      'lib/topics/auth/exports.ts',
+    ])
   })
 
   test('skip the announcement only for what this program created itself', () => {
     expect(containing(/Announcement\.(forOwnData|withoutLoss|make)\(/)).toEqual([
-      'lib/apply/follow.ts',
-      'lib/apply/perform/rehearse.ts',
-      'lib/bench/workload/buckets.ts',
-      'lib/command.ts',
-      'lib/jetstream/read/ordered.ts',
-      'lib/stream/backup/undo.ts',
-      'lib/subscribe/stream/durable.ts',
+      'lib/core/command.ts',
+      'lib/core/jetstream/read/ordered.ts',
+      'lib/topics/apply/follow.ts',
+      'lib/topics/apply/perform/rehearse.ts',
+      'lib/topics/backup/undo.ts',
+      'lib/topics/bench/workload/buckets.ts',
+      'lib/topics/subscribe/stream/durable.ts',
     ])
   })
 })

@@ -1,6 +1,6 @@
 import {beforeAll, expect, test} from 'vitest'
-import {readErrorCodes} from '../src/lib/error-codes/table.ts'
-import {ApiError} from '../src/lib/jetstream/api.ts'
+import {ApiError} from '../src/lib/core/jetstream/api.ts'
+import {readErrorCodes} from '../src/lib/topics/errors/table.ts'
 import {temporaryFolder} from './support/lifetime.ts'
 import {NOWHERE} from './support/servers/nowhere.ts'
 import {startServer} from './support/servers/server.ts'

@@ -2,7 +2,7 @@ import {cpSync, readdirSync, readFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {expect, test} from 'vitest'
 import {interpret} from '../src/argv.ts'
-import {cacheFolder} from '../src/lib/local-server/find.ts'
+import {cacheFolder} from '../src/lib/topics/server-run/find.ts'
 import {createAuthFixture} from './support/fixtures/auth-examples.ts'
 import {certificateAuthority, tlsConfig} from './support/fixtures/certs.ts'
 import {

@@ -43,7 +43,7 @@ test('long lists are not spread into arguments, whose number is limited', () => 
   expect(lines(/Math\.(max|min)\(\.\.\./)).toEqual([])
 })
 
-// All terminal output must pass the sanitizer in lib/output (test/hostile.test.ts). These functions
+// All terminal output must pass the sanitizer in lib/core/output (test/hostile.test.ts). These functions
 // would bypass it.
 test.each([
   [
@@ -57,6 +57,6 @@ test.each([
     'draws colours, tables or questions',
     /from '(chalk|cli-table3|string-width)'|import\('(chalk|@inquirer)/,
   ],
-])('nothing but lib/output %s', (_, pattern) => {
-  expect(lines(pattern, /^lib\/output\//)).toEqual([])
+])('nothing but lib/core/output %s', (_, pattern) => {
+  expect(lines(pattern, /^lib\/core\/output\//)).toEqual([])
 })

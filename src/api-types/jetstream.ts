@@ -1,9 +1,9 @@
-import type {Integer} from '../lib/base/integers.ts'
-import type {Nanoseconds, Time} from '../lib/events/server-types.ts'
-import type {ConsumerConfig, ConsumerInfo} from '../lib/jetstream/consumers.ts'
-import type {PubAck} from '../lib/jetstream/publish/outcome.ts'
-import type {AccountInfo} from '../lib/jetstream/requirements.ts'
-import type {Placement} from '../lib/jetstream/step-down.ts'
+import type {Integer} from '../lib/core/base/integers.ts'
+import type {ConsumerConfig, ConsumerInfo} from '../lib/core/jetstream/consumers.ts'
+import type {PubAck} from '../lib/core/jetstream/publish/outcome.ts'
+import type {AccountInfo} from '../lib/core/jetstream/requirements.ts'
+import type {Placement} from '../lib/core/jetstream/step-down.ts'
+import type {Nanoseconds, Time} from '../lib/topics/events/server-types.ts'
 
 /*
  * Requests and answers of the JetStream API. A request has no `type`, so that its title names its schema. An

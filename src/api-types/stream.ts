@@ -1,7 +1,7 @@
-import type {Integer} from '../lib/base/integers.ts'
-import type {Time} from '../lib/events/server-types.ts'
-import type {Placement} from '../lib/jetstream/step-down.ts'
-import type {StreamConfig, StreamInfo, StreamState} from '../lib/jetstream/streams.ts'
+import type {Integer} from '../lib/core/base/integers.ts'
+import type {Placement} from '../lib/core/jetstream/step-down.ts'
+import type {StreamConfig, StreamInfo, StreamState} from '../lib/core/jetstream/streams.ts'
+import type {Time} from '../lib/topics/events/server-types.ts'
 import type {Answer, Page, Pedantic, Success} from './jetstream.ts'
 
 /** @title io.nats.jetstream.api.v1.stream_configuration */

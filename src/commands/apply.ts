@@ -1,17 +1,23 @@
-import {formatAssetTitle} from '../lib/apply/config/defaults.ts'
-import {contextInUse, listPaths, manifestArgs, manifestFlags, needSet} from '../lib/apply/flags.ts'
-import {type ApplyOutcome, applyChanges} from '../lib/apply/perform/apply.ts'
-import type {Change} from '../lib/apply/plan/change.ts'
-import {planChanges} from '../lib/apply/plan/plan.ts'
-import {readManifests} from '../lib/apply/read/read.ts'
-import {renderPlan, toRecord} from '../lib/apply/report/render.ts'
-import {CliError, Exit, ExitCode} from '../lib/base/errors.ts'
-import {toJson} from '../lib/base/json.ts'
-import {NatsCommand} from '../lib/command.ts'
-import {confirmation, examples, Flags, repeatable} from '../lib/flags/flags.ts'
-import {isLoss} from '../lib/jetstream/loss/loss.ts'
-import {describeLoss} from '../lib/jetstream/loss/operation.ts'
-import {counted, number} from '../lib/output/human.ts'
+import {CliError, Exit, ExitCode} from '../lib/core/base/errors.ts'
+import {toJson} from '../lib/core/base/json.ts'
+import {NatsCommand} from '../lib/core/command.ts'
+import {confirmation, examples, Flags, repeatable} from '../lib/core/flags/flags.ts'
+import {isLoss} from '../lib/core/jetstream/loss/loss.ts'
+import {describeLoss} from '../lib/core/jetstream/loss/operation.ts'
+import {counted, number} from '../lib/core/output/human.ts'
+import {formatAssetTitle} from '../lib/topics/apply/config/defaults.ts'
+import {
+  contextInUse,
+  listPaths,
+  manifestArgs,
+  manifestFlags,
+  needSet,
+} from '../lib/topics/apply/flags.ts'
+import {type ApplyOutcome, applyChanges} from '../lib/topics/apply/perform/apply.ts'
+import type {Change} from '../lib/topics/apply/plan/change.ts'
+import {planChanges} from '../lib/topics/apply/plan/plan.ts'
+import {readManifests} from '../lib/topics/apply/read/read.ts'
+import {renderPlan, toRecord} from '../lib/topics/apply/report/render.ts'
 
 const DONE = {create: 'Created', update: 'Updated', recreate: 'Recreated', delete: 'Deleted'}
 /** How long a change may take to finish after an interrupt. */

@@ -1,11 +1,17 @@
-import {contextInUse, listPaths, manifestArgs, manifestFlags, needSet} from '../lib/apply/flags.ts'
-import {planChanges} from '../lib/apply/plan/plan.ts'
-import {readManifests} from '../lib/apply/read/read.ts'
-import {renderMarkdown} from '../lib/apply/report/markdown.ts'
-import {renderPlan, toRecord} from '../lib/apply/report/render.ts'
-import {Exit, ExitCode} from '../lib/base/errors.ts'
-import {NatsCommand} from '../lib/command.ts'
-import {examples, Flags} from '../lib/flags/flags.ts'
+import {Exit, ExitCode} from '../lib/core/base/errors.ts'
+import {NatsCommand} from '../lib/core/command.ts'
+import {examples, Flags} from '../lib/core/flags/flags.ts'
+import {
+  contextInUse,
+  listPaths,
+  manifestArgs,
+  manifestFlags,
+  needSet,
+} from '../lib/topics/apply/flags.ts'
+import {planChanges} from '../lib/topics/apply/plan/plan.ts'
+import {readManifests} from '../lib/topics/apply/read/read.ts'
+import {renderMarkdown} from '../lib/topics/apply/report/markdown.ts'
+import {renderPlan, toRecord} from '../lib/topics/apply/report/render.ts'
 
 const FORMATS = ['text', 'markdown'] as const
 

@@ -1,13 +1,20 @@
-import {UsageError} from '../lib/base/errors.ts'
-import {NatsCommand} from '../lib/command.ts'
-import {SEVERITIES} from '../lib/events/describe.ts'
-import {eventWriter} from '../lib/events/event.ts'
-import {listen, readStored, selectSources} from '../lib/events/follow.ts'
-import {duration, Flags, filterFlag, readPattern, text, withFallbacks} from '../lib/flags/flags.ts'
-import type {Json} from '../lib/jetstream/api.ts'
-import {checkName} from '../lib/jetstream/name.ts'
-import {checkSubject} from '../lib/message/subject.ts'
-import {OutputStream} from '../lib/output/stream.ts'
+import {UsageError} from '../lib/core/base/errors.ts'
+import {NatsCommand} from '../lib/core/command.ts'
+import {
+  duration,
+  Flags,
+  filterFlag,
+  readPattern,
+  text,
+  withFallbacks,
+} from '../lib/core/flags/flags.ts'
+import type {Json} from '../lib/core/jetstream/api.ts'
+import {checkName} from '../lib/core/jetstream/name.ts'
+import {checkSubject} from '../lib/core/message/subject.ts'
+import {OutputStream} from '../lib/core/output/stream.ts'
+import {SEVERITIES} from '../lib/topics/events/describe.ts'
+import {eventWriter} from '../lib/topics/events/event.ts'
+import {listen, readStored, selectSources} from '../lib/topics/events/follow.ts'
 
 /** Flags that select events by subject, and so do not work with --stream. */
 const CHOICE = [

@@ -1,18 +1,18 @@
 import {existsSync, readdirSync, statSync} from 'node:fs'
 import {join} from 'node:path'
-import {chooseExportFormat, splitIntoFiles} from '../lib/apply/export/export-files.ts'
+import {NatsCommand} from '../lib/core/command.ts'
+import {Args, examples, Flags, force, text, withFallbacks} from '../lib/core/flags/flags.ts'
+import {makeFolder, replaceFile} from '../lib/core/os/files.ts'
+import {isInputTerminal} from '../lib/core/output/terminal.ts'
+import {chooseExportFormat, splitIntoFiles} from '../lib/topics/apply/export/export-files.ts'
 import {
   describeRemoved,
   keepProtection,
   type ReplacedFile,
   readReplaced,
   readWritten,
-} from '../lib/apply/export/export-replaced.ts'
-import {describeStored, readStored} from '../lib/apply/export/stored.ts'
-import {NatsCommand} from '../lib/command.ts'
-import {Args, examples, Flags, force, text, withFallbacks} from '../lib/flags/flags.ts'
-import {makeFolder, replaceFile} from '../lib/os/files.ts'
-import {isInputTerminal} from '../lib/output/terminal.ts'
+} from '../lib/topics/apply/export/export-replaced.ts'
+import {describeStored, readStored} from '../lib/topics/apply/export/stored.ts'
 
 const FORMATS = ['nats', 'kubernetes'] as const
 

@@ -1,11 +1,11 @@
 import type {NatsConnection} from '@nats-io/nats-core'
-import {UsageError} from '../lib/base/errors.ts'
-import {BenchCommand} from '../lib/bench/command.ts'
-import type {EngineEnvironment} from '../lib/bench/engine.ts'
-import {rateFlag, size} from '../lib/bench/flags.ts'
-import {type Settings, servers} from '../lib/connection/settings.ts'
-import {duration, examples, text, withFallbacks} from '../lib/flags/flags.ts'
-import {streamAt} from '../lib/os/files.ts'
+import {UsageError} from '../lib/core/base/errors.ts'
+import {type Settings, servers} from '../lib/core/connection/settings.ts'
+import {duration, examples, text, withFallbacks} from '../lib/core/flags/flags.ts'
+import {streamAt} from '../lib/core/os/files.ts'
+import {BenchCommand} from '../lib/topics/bench/command.ts'
+import type {EngineEnvironment} from '../lib/topics/bench/engine.ts'
+import {rateFlag, size} from '../lib/topics/bench/flags.ts'
 
 export default class Latency extends BenchCommand {
   readonly impact = 'reads'
@@ -55,7 +55,7 @@ export default class Latency extends BenchCommand {
     const msgs = Math.round((rate * duration) / 1000)
     if (msgs < 1) throw new UsageError('--rate and --duration: no messages to send')
 
-    const {createInbox} = await import('../lib/subscribe/inbox.ts')
+    const {createInbox} = await import('../lib/topics/subscribe/inbox.ts')
     return this.bench('latency', {
       subject: createInbox(settings['inbox-prefix']?.value),
       size,

@@ -1,9 +1,9 @@
-import {Exit, ExitCode} from '../lib/base/errors.ts'
-import {NatsCommand} from '../lib/command.ts'
-import {lint, RULE_NAMES, renderReport, sameConnection} from '../lib/diagnosis/lint/lint.ts'
-import type {RuleName} from '../lib/diagnosis/lint/rules.ts'
-import {Args, duration, examples, Flags, withFallbacks} from '../lib/flags/flags.ts'
-import {shortList} from '../lib/output/human.ts'
+import {Exit, ExitCode} from '../lib/core/base/errors.ts'
+import {NatsCommand} from '../lib/core/command.ts'
+import {Args, duration, examples, Flags, withFallbacks} from '../lib/core/flags/flags.ts'
+import {shortList} from '../lib/core/output/human.ts'
+import {lint, RULE_NAMES, renderReport, sameConnection} from '../lib/topics/diagnosis/lint/lint.ts'
+import type {RuleName} from '../lib/topics/diagnosis/lint/rules.ts'
 
 const MONTH_MS = 30 * 86_400_000
 

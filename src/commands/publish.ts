@@ -1,19 +1,19 @@
-import {CliError, ExitCode} from '../lib/base/errors.ts'
-import {NatsCommand} from '../lib/command.ts'
-import {Args, mayBeEmpty} from '../lib/flags/flags.ts'
-import {Composer} from '../lib/message/composer.ts'
-import type {Outgoing} from '../lib/message/outgoing.ts'
-import {counted, duration, number} from '../lib/output/human.ts'
-import {Progress} from '../lib/output/progress.ts'
+import {CliError, ExitCode} from '../lib/core/base/errors.ts'
+import {NatsCommand} from '../lib/core/command.ts'
+import {Args, mayBeEmpty} from '../lib/core/flags/flags.ts'
+import {Composer} from '../lib/core/message/composer.ts'
+import type {Outgoing} from '../lib/core/message/outgoing.ts'
+import {counted, duration, number} from '../lib/core/output/human.ts'
+import {Progress} from '../lib/core/output/progress.ts'
 import {
   checkPublish,
   contradictions,
   MAX_LOGGED_MESSAGES,
   type PublishFlags,
   publishFlags,
-} from '../lib/publish/flags.ts'
-import {Publisher} from '../lib/publish/publisher.ts'
-import type {PublishRecord} from '../lib/publish/store.ts'
+} from '../lib/topics/publish/flags.ts'
+import {Publisher} from '../lib/topics/publish/publisher.ts'
+import type {PublishRecord} from '../lib/topics/publish/store.ts'
 
 export default class Publish extends NatsCommand<PublishRecord> {
   readonly impact = 'writes'
@@ -59,7 +59,7 @@ Without --jetstream nothing confirms that a stream has stored the messages: if a
       // Without --encode, the schema of records is for comparing `decoded` with the body.
       encoder: flags.ndjson && !flags.encode ? undefined : await this.codecs.encoder(flags),
       openDecodedCheck: async () => {
-        const {openDecodedCheck} = await import('../lib/codecs/edited.ts')
+        const {openDecodedCheck} = await import('../lib/core/codecs/edited.ts')
         return openDecodedCheck(
           this.codecs.schemaOptions(flags),
           'to publish "decoded", pass --encode FORMAT',
@@ -116,7 +116,7 @@ Without --jetstream nothing confirms that a stream has stored the messages: if a
 
   private async store(composer: Composer, flags: PublishFlags): Promise<void> {
     this.finishChanges()
-    const {store} = await import('../lib/publish/store.ts')
+    const {store} = await import('../lib/topics/publish/store.ts')
     const api = await this.jetstream()
     const reporter = {
       notice: this.notice,

@@ -1,4 +1,4 @@
-import {NatsCommand} from '../lib/command.ts'
+import {NatsCommand} from '../lib/core/command.ts'
 import {
   Args,
   count,
@@ -8,13 +8,18 @@ import {
   Flags,
   header,
   mayBeEmpty,
-} from '../lib/flags/flags.ts'
-import {encodeFlags} from '../lib/message/encoding.ts'
-import {type Message, parseHeaders} from '../lib/message/headers.ts'
-import {encodeRecord, headerLines, type MessageRecord, renderBody} from '../lib/message/record.ts'
-import {checkQueue, checkSubject, hasWildcard} from '../lib/message/subject.ts'
-import {write} from '../lib/output/stdout.ts'
-import {compileAnswer, MAX_COMMANDS, respond} from '../lib/service/responder.ts'
+} from '../lib/core/flags/flags.ts'
+import {encodeFlags} from '../lib/core/message/encoding.ts'
+import {type Message, parseHeaders} from '../lib/core/message/headers.ts'
+import {
+  encodeRecord,
+  headerLines,
+  type MessageRecord,
+  renderBody,
+} from '../lib/core/message/record.ts'
+import {checkQueue, checkSubject, hasWildcard} from '../lib/core/message/subject.ts'
+import {write} from '../lib/core/output/stdout.ts'
+import {compileAnswer, MAX_COMMANDS, respond} from '../lib/topics/service/responder.ts'
 
 export default class Reply extends NatsCommand<MessageRecord> {
   readonly impact = 'writes'

@@ -1,5 +1,5 @@
-import {Args, count, duration, Flags, mayBeEmpty, withFallbacks} from '../lib/flags/flags.ts'
-import {RequestCommand, requestFlags} from '../lib/request/command.ts'
+import {Args, count, duration, Flags, mayBeEmpty, withFallbacks} from '../lib/core/flags/flags.ts'
+import {RequestCommand, requestFlags} from '../lib/topics/publish/request-command.ts'
 
 /** Default of --reply-timeout if several replies are expected. */
 const NEXT_REPLY_MS = 300

@@ -1,15 +1,15 @@
-import {CliError, describeError, ExitCode, UsageError} from '../lib/base/errors.ts'
-import {NatsCommand} from '../lib/command.ts'
+import {CliError, describeError, ExitCode, UsageError} from '../lib/core/base/errors.ts'
+import {NatsCommand} from '../lib/core/command.ts'
 import {
   type AddressResult,
   addressUrl,
   measureRoundTrips,
   resolveAddresses,
-} from '../lib/connection/rtt.ts'
-import type {Settings} from '../lib/connection/settings.ts'
-import {countArg, examples} from '../lib/flags/flags.ts'
-import {duration} from '../lib/output/human.ts'
-import {formatUrl, type Server} from '../lib/wire/server.ts'
+} from '../lib/core/connection/rtt.ts'
+import type {Settings} from '../lib/core/connection/settings.ts'
+import {countArg, examples} from '../lib/core/flags/flags.ts'
+import {duration} from '../lib/core/output/human.ts'
+import {formatUrl, type Server} from '../lib/core/wire/server.ts'
 
 /** Scripts search for this text. */
 const FAILED = 'Failed to compute rtt for'

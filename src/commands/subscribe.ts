@@ -1,10 +1,11 @@
-import {NatsCommand} from '../lib/command.ts'
-import {Args, examples} from '../lib/flags/flags.ts'
-import type {Acknowledger} from '../lib/jetstream/consume/acknowledger.ts'
-import {OutputClosed} from '../lib/output/stdout.ts'
-import {OutputStream} from '../lib/output/stream.ts'
-import {COMMAND_HELP, readCommand} from '../lib/subscribe/command-flags.ts'
-import {checkExpected} from '../lib/subscribe/expect.ts'
+import {NatsCommand} from '../lib/core/command.ts'
+import {Args, examples} from '../lib/core/flags/flags.ts'
+import type {Acknowledger} from '../lib/core/jetstream/consume/acknowledger.ts'
+import {OutputClosed} from '../lib/core/output/stdout.ts'
+import {OutputStream} from '../lib/core/output/stream.ts'
+import {inboxPrefix} from '../lib/core/wire/internals.ts'
+import {COMMAND_HELP, readCommand} from '../lib/topics/subscribe/command-flags.ts'
+import {checkExpected} from '../lib/topics/subscribe/expect.ts'
 import {
   checkRequest,
   contradictions,
@@ -14,11 +15,14 @@ import {
   readsStream,
   type SubscribeFlags,
   subscribeFlags,
-} from '../lib/subscribe/flags.ts'
-import {type LimitOptions, Reception, type ReceptionOptions} from '../lib/subscribe/reception.ts'
-import {openSink} from '../lib/subscribe/sinks.ts'
-import {type MessageLine, type MessageSink, toMessage} from '../lib/subscribe/writers.ts'
-import {inboxPrefix} from '../lib/wire/internals.ts'
+} from '../lib/topics/subscribe/flags.ts'
+import {
+  type LimitOptions,
+  Reception,
+  type ReceptionOptions,
+} from '../lib/topics/subscribe/reception.ts'
+import {openSink} from '../lib/topics/subscribe/sinks.ts'
+import {type MessageLine, type MessageSink, toMessage} from '../lib/topics/subscribe/writers.ts'
 
 type Filter = NonNullable<LimitOptions['isWanted']>
 
@@ -130,7 +134,7 @@ ${COMMAND_HELP}`
     }
 
     if (flags.trigger !== undefined) {
-      const {Trigger} = await import('../lib/subscribe/trigger.ts')
+      const {Trigger} = await import('../lib/topics/subscribe/trigger.ts')
       limits.trigger = new Trigger(flags.trigger, await this.exportSettings(), this.interrupt)
     }
 
@@ -164,7 +168,7 @@ ${COMMAND_HELP}`
     limits: LimitOptions,
     stop: AbortSignal,
   ): Promise<void> {
-    const {readStream} = await import('../lib/subscribe/stream/read.ts')
+    const {readStream} = await import('../lib/topics/subscribe/stream/read.ts')
     const log = {notice: writesFiles(flags) ? () => {} : this.notice, warn: this.warn}
     await readStream(await this.jetstream(), subjects, flags, sink, stop, log, limits)
   }
@@ -172,7 +176,7 @@ ${COMMAND_HELP}`
   private async openBackup(subjects: string[], flags: SubscribeFlags, acknowledger?: Acknowledger) {
     if (flags.backup === undefined) return undefined
 
-    const {BackupSink} = await import('../lib/subscribe/backup.ts')
+    const {BackupSink} = await import('../lib/topics/subscribe/backup.ts')
     const {notice, warn} = this
     this.grace = BACKUP_GRACE_MS
     return new BackupSink({folder: flags.backup, subjects, acknowledger, notice, warn})
@@ -182,13 +186,13 @@ ${COMMAND_HELP}`
     const command = readCommand(flags)
     if (!command) return undefined
 
-    const {Worker} = await import('../lib/subscribe/worker.ts')
+    const {Worker} = await import('../lib/topics/subscribe/worker.ts')
     return new Worker({...command, env: await this.exportSettings(), interrupt, warn: this.warn})
   }
 
   private async openAcknowledger({expect, count = expect}: SubscribeFlags) {
-    const {Acknowledger} = await import('../lib/jetstream/consume/acknowledger.ts')
-    const {createPolicyLookup} = await import('../lib/jetstream/consume/look-up.ts')
+    const {Acknowledger} = await import('../lib/core/jetstream/consume/acknowledger.ts')
+    const {createPolicyLookup} = await import('../lib/core/jetstream/consume/look-up.ts')
     const api = await this.jetstream()
     const needsNone = createPolicyLookup(api)
     return new Acknowledger(api.connection, {kind: '+ACK', counted: Boolean(count), needsNone})
@@ -206,6 +210,6 @@ ${COMMAND_HELP}`
 const writesFiles = ({dump}: SubscribeFlags): boolean => dump !== undefined && dump !== '-'
 
 async function newInbox(prefix: string): Promise<string> {
-  const {createInbox} = await import('../lib/subscribe/inbox.ts')
+  const {createInbox} = await import('../lib/topics/subscribe/inbox.ts')
   return createInbox(prefix)
 }

@@ -1,6 +1,6 @@
-import {CliError, ExitCode} from '../lib/base/errors.ts'
-import {delay} from '../lib/base/timer.ts'
-import {NatsCommand} from '../lib/command.ts'
+import {CliError, ExitCode} from '../lib/core/base/errors.ts'
+import {delay} from '../lib/core/base/timer.ts'
+import {NatsCommand} from '../lib/core/command.ts'
 import {
   Args,
   count,
@@ -10,9 +10,11 @@ import {
   text,
   valueFlag,
   withFallbacks,
-} from '../lib/flags/flags.ts'
-import {writeNamedFile} from '../lib/os/files.ts'
-import {showLive} from '../lib/output/live-screen.ts'
+} from '../lib/core/flags/flags.ts'
+import {writeNamedFile} from '../lib/core/os/files.ts'
+import {showLive} from '../lib/core/output/live-screen.ts'
+import {monitor, parseSeconds} from '../lib/core/system-api/flags.ts'
+import {onlyServer} from '../lib/core/system-api/servers.ts'
 import {
   createPortSource,
   createSystemSource,
@@ -23,9 +25,7 @@ import {
   renderTop,
   SORT_ORDERS,
   type TopReading,
-} from '../lib/server/top.ts'
-import {monitor, parseSeconds} from '../lib/system/flags.ts'
-import {onlyServer} from '../lib/system/servers.ts'
+} from '../lib/topics/server/top.ts'
 
 /**
  * The default page size of servers. The order is applied here too, to keep equal connections in

@@ -1,9 +1,9 @@
-import {CliError, ExitCode, UsageError} from '../lib/base/errors.ts'
-import {NatsCommand} from '../lib/command.ts'
-import {Args, examples, Flags, header, mayBeEmpty} from '../lib/flags/flags.ts'
-import {parseHeaders} from '../lib/message/headers.ts'
-import {checkSubject} from '../lib/message/subject.ts'
-import {renderRoute, toRoute, traceMessage} from '../lib/trace/trace.ts'
+import {CliError, ExitCode, UsageError} from '../lib/core/base/errors.ts'
+import {NatsCommand} from '../lib/core/command.ts'
+import {Args, examples, Flags, header, mayBeEmpty} from '../lib/core/flags/flags.ts'
+import {parseHeaders} from '../lib/core/message/headers.ts'
+import {checkSubject} from '../lib/core/message/subject.ts'
+import {renderRoute, toRoute, traceMessage} from '../lib/topics/publish/trace.ts'
 
 const RESERVED = /^(nats-trace-.*|accept-encoding)$/i
 

@@ -1,7 +1,7 @@
-import {Args, examples} from '../lib/flags/flags.ts'
-import {checkSubject} from '../lib/message/subject.ts'
-import {dateTime} from '../lib/output/human.ts'
-import {renderTable} from '../lib/output/table.ts'
+import {Args, examples} from '../lib/core/flags/flags.ts'
+import {checkSubject} from '../lib/core/message/subject.ts'
+import {dateTime} from '../lib/core/output/human.ts'
+import {renderTable} from '../lib/core/output/table.ts'
 import {
   interval,
   NO_TRAFFIC,
@@ -9,7 +9,7 @@ import {
   type WatchedTraffic as Total,
   trafficRate,
   WatchCommand,
-} from '../lib/server/watch.ts'
+} from '../lib/topics/server/watch.ts'
 
 type Round = {time: string; traffic: {kind: string; total: Total; per_second?: Total}[]}
 

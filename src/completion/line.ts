@@ -1,7 +1,7 @@
 import {type Node, own} from '../argv.ts'
 import type {Arg, Command, Flag} from '../help/help.ts'
-import {flagTable, flagWord} from '../lib/base/flag-words.ts'
-import {flagTableWithAliases} from '../lib/flags/aliases.ts'
+import {flagTable, flagWord} from '../lib/core/base/flag-words.ts'
+import {flagTableWithAliases} from '../lib/core/flags/aliases.ts'
 
 /**
  * Arguments (`stream`) and flags (`--context`) with their values; those of switches are booleans.

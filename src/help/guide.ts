@@ -1,9 +1,9 @@
 import {basename} from 'node:path'
 import {lexer, type Token, type Tokens} from 'marked'
-import {largest} from '../lib/base/integers.ts'
-import {join, styled, styles, type Text} from '../lib/output/sanitize.ts'
-import {columns} from '../lib/output/terminal.ts'
-import {wrap} from '../lib/output/wrap.ts'
+import {largest} from '../lib/core/base/integers.ts'
+import {join, styled, styles, type Text} from '../lib/core/output/sanitize.ts'
+import {columns} from '../lib/core/output/terminal.ts'
+import {wrap} from '../lib/core/output/wrap.ts'
 import {guides} from './guides.ts'
 
 /** Long lines are hard to read. */

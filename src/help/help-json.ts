@@ -1,7 +1,7 @@
 import type {Index, Node} from '../argv.ts'
-import {ExitCode} from '../lib/base/errors.ts'
-import {examples, words} from '../lib/base/flag-words.ts'
-import type {Impact, ImpactOfFlags} from '../lib/connection/impact.ts'
+import {ExitCode} from '../lib/core/base/errors.ts'
+import {examples, words} from '../lib/core/base/flag-words.ts'
+import type {Impact, ImpactOfFlags} from '../lib/core/connection/impact.ts'
 import {type Arg, type Command, type Flag, usage} from './help.ts'
 
 /**

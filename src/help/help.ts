@@ -1,11 +1,11 @@
 import {CONNECTION_FLAGS, GUIDES, type Index, type Node} from '../argv.ts'
-import {examples, words} from '../lib/base/flag-words.ts'
-import {largest} from '../lib/base/integers.ts'
-import type {Impact, ImpactOfFlags} from '../lib/connection/impact.ts'
-import {join, styled, styles, type Text} from '../lib/output/sanitize.ts'
-import {columns} from '../lib/output/terminal.ts'
-import {wrap} from '../lib/output/wrap.ts'
-import type {Plugin} from '../lib/plugins/find.ts'
+import {examples, words} from '../lib/core/base/flag-words.ts'
+import {largest} from '../lib/core/base/integers.ts'
+import type {Impact, ImpactOfFlags} from '../lib/core/connection/impact.ts'
+import {join, styled, styles, type Text} from '../lib/core/output/sanitize.ts'
+import {columns} from '../lib/core/output/terminal.ts'
+import {wrap} from '../lib/core/output/wrap.ts'
+import type {Plugin} from '../lib/topics/plugins/find.ts'
 import {guides} from './guides.ts'
 
 // Part of the same file of the build.

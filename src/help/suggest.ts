@@ -1,5 +1,5 @@
 import type {Node, UnknownCommand} from '../argv.ts'
-import {nearest} from '../lib/base/flag-words.ts'
+import {nearest} from '../lib/core/base/flag-words.ts'
 
 /**
  * Commands, and the words that other programs have for them. The first one that a topic has is

@@ -1,6 +1,6 @@
 import {stripVTControlCharacters} from 'node:util'
 import {beforeAll, describe, expect, test} from 'vitest'
-import {KEYS} from '../../src/lib/browse/view.ts'
+import {KEYS} from '../../src/lib/topics/browse/view.ts'
 import {Viewer} from '../support/run/screen.ts'
 import {type Client, connectTo} from '../support/servers/client.ts'
 import {type System, startSystem} from '../support/servers/system.ts'

@@ -1,5 +1,5 @@
 import {beforeAll, expect, test, vi} from 'vitest'
-import {chooseExitCode} from '../../src/lib/base/compat.ts'
+import {chooseExitCode} from '../../src/lib/core/base/compat.ts'
 import {connectTo} from '../support/servers/client.ts'
 import {startServer} from '../support/servers/server.ts'
 

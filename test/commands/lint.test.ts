@@ -1,7 +1,7 @@
 import {beforeAll, expect, test} from 'vitest'
-import type {LintReport} from '../../src/lib/diagnosis/lint/lint.ts'
-import {RULES} from '../../src/lib/diagnosis/lint/rules.ts'
-import {STATE_RULES} from '../../src/lib/diagnosis/lint/state-rules.ts'
+import type {LintReport} from '../../src/lib/topics/diagnosis/lint/lint.ts'
+import {RULES} from '../../src/lib/topics/diagnosis/lint/rules.ts'
+import {STATE_RULES} from '../../src/lib/topics/diagnosis/lint/state-rules.ts'
 import {leadsWithDeletion} from '../support/program/advice.ts'
 import {type Client, connectTo} from '../support/servers/client.ts'
 import {startLeafNode} from '../support/servers/server.ts'
@@ -142,7 +142,7 @@ test('finds each problem, and its commands fix it', async () => {
 
   const commands = await found()
   expect([...commands.keys()]).toEqual(MISTAKES)
-  // Chunks are orphans only after a day: see test/lib/diagnosis/lint-streams.test.ts.
+  // Chunks are orphans only after a day: see test/lib/topics/diagnosis/lint-streams.test.ts.
   // Rules about the current state are tested in problems.test.ts.
   const rules = Object.keys(RULES).filter((name) => name !== 'orphans' && !(name in STATE_RULES))
   rules.push('no-dead-letters')

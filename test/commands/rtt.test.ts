@@ -1,5 +1,5 @@
 import {expect, test} from 'vitest'
-import {statistics} from '../../src/lib/connection/rtt.ts'
+import {statistics} from '../../src/lib/core/connection/rtt.ts'
 import {testRefusals} from '../support/run/refusals.ts'
 import {until} from '../support/servers/client.ts'
 import {freePorts, startServer} from '../support/servers/server.ts'

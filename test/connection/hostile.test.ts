@@ -1,5 +1,5 @@
 import {describe, expect, test} from 'vitest'
-import {checkedInfo} from '../../src/lib/wire/fault.ts'
+import {checkedInfo} from '../../src/lib/core/wire/fault.ts'
 import {nats} from '../support/run/cli.ts'
 import {INFO, infoLine, type Script, startPeer} from '../support/servers/peer.ts'
 import {startServer} from '../support/servers/server.ts'

@@ -5,8 +5,8 @@ import {
   type ConnectionEvents,
   closeConnection,
   openConnection,
-} from '../../src/lib/connection/connect.ts'
-import {resolveSettings} from '../../src/lib/connection/settings.ts'
+} from '../../src/lib/core/connection/connect.ts'
+import {resolveSettings} from '../../src/lib/core/connection/settings.ts'
 import {operatorAuth, passwordAuth, secretFile} from '../support/fixtures/auth.ts'
 import {certificateAuthority, tlsConfig} from '../support/fixtures/certs.ts'
 import {nats} from '../support/run/cli.ts'

@@ -1,7 +1,7 @@
-import {Bucket} from '../../src/lib/jetstream/bucket/keys.ts'
-import {watchKeys} from '../../src/lib/kv/render.ts'
-import {readRevisions, scanKeys} from '../../src/lib/kv/scan.ts'
-import {OutputStream} from '../../src/lib/output/stream.ts'
+import {Bucket} from '../../src/lib/core/jetstream/bucket/keys.ts'
+import {OutputStream} from '../../src/lib/core/output/stream.ts'
+import {watchKeys} from '../../src/lib/topics/kv/render.ts'
+import {readRevisions, scanKeys} from '../../src/lib/topics/kv/scan.ts'
 import {follow, type Read, readToEnd, subscribe} from '../support/faults/reading.ts'
 import {sweep} from '../support/faults/sweep.ts'
 

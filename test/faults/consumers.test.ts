@@ -1,5 +1,5 @@
-import {readSlice} from '../../src/lib/jetstream/read/reader.ts'
-import {resolveSlice} from '../../src/lib/stream/messages.ts'
+import {readSlice} from '../../src/lib/core/jetstream/read/reader.ts'
+import {resolveSlice} from '../../src/lib/topics/stream/messages.ts'
 import {follow, type Read, readToEnd, subscribe} from '../support/faults/reading.ts'
 import {sweep} from '../support/faults/sweep.ts'
 

@@ -1,7 +1,11 @@
 import {expect} from 'vitest'
-import {Announcement} from '../../src/lib/jetstream/loss/announcement.ts'
-import {deleteStream, purgeStream, sendNewStream} from '../../src/lib/jetstream/loss/requests.ts'
-import {listStreams, streamInfo} from '../../src/lib/jetstream/streams.ts'
+import {Announcement} from '../../src/lib/core/jetstream/loss/announcement.ts'
+import {
+  deleteStream,
+  purgeStream,
+  sendNewStream,
+} from '../../src/lib/core/jetstream/loss/requests.ts'
+import {listStreams, streamInfo} from '../../src/lib/core/jetstream/streams.ts'
 import {sweep} from '../support/faults/sweep.ts'
 import type {Trial} from '../support/faults/trial.ts'
 

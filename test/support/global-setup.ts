@@ -2,9 +2,9 @@ import {existsSync, mkdtempSync, rmSync, statfsSync} from 'node:fs'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 import type {TestProject} from 'vitest/node'
-import {debianSource} from '../../src/lib/local-server/apt.ts'
-import {installServer} from '../../src/lib/local-server/install.ts'
-import {guard} from '../../src/lib/local-server/processes.ts'
+import {debianSource} from '../../src/lib/topics/server-run/apt.ts'
+import {installServer} from '../../src/lib/topics/server-run/install.ts'
+import {guard} from '../../src/lib/topics/server-run/processes.ts'
 import {installedServer, SERVERS, type ServerVersion} from './servers/versions.ts'
 
 declare module 'vitest' {

@@ -1,13 +1,16 @@
+import {NatsCommand} from '../../lib/core/command.ts'
+import {examples} from '../../lib/core/flags/flags.ts'
+import {
+  accountInfo,
+  type AccountInfo as JetStreamInfo,
+} from '../../lib/core/jetstream/requirements.ts'
+import {renderRecord} from '../../lib/core/output/record.ts'
 import {
   accountSections,
   accountWarnings,
   identify,
   identitySections,
-} from '../../lib/account/info.ts'
-import {NatsCommand} from '../../lib/command.ts'
-import {examples} from '../../lib/flags/flags.ts'
-import {accountInfo, type AccountInfo as JetStreamInfo} from '../../lib/jetstream/requirements.ts'
-import {renderRecord} from '../../lib/output/record.ts'
+} from '../../lib/topics/account/info.ts'
 
 export default class AccountInfo extends NatsCommand {
   readonly impact = 'reads'

@@ -1,9 +1,9 @@
-import type {CertificateInfo} from '../../lib/account/certificates.ts'
-import {CliError, UsageError} from '../../lib/base/errors.ts'
-import {NatsCommand} from '../../lib/command.ts'
-import {duration, examples, Flags, withFallbacks} from '../../lib/flags/flags.ts'
-import {goDuration} from '../../lib/output/human.ts'
-import {getCertificate} from '../../lib/wire/internals.ts'
+import {CliError, UsageError} from '../../lib/core/base/errors.ts'
+import {NatsCommand} from '../../lib/core/command.ts'
+import {duration, examples, Flags, withFallbacks} from '../../lib/core/flags/flags.ts'
+import {goDuration} from '../../lib/core/output/human.ts'
+import {getCertificate} from '../../lib/core/wire/internals.ts'
+import type {CertificateInfo} from '../../lib/topics/account/certificates.ts'
 
 const WEEK_MS = 7 * 86_400_000
 
@@ -51,7 +51,7 @@ export default class AccountTls extends NatsCommand {
     }
 
     const {listCertificateChain, describeCertificate, readStaple} = await import(
-      '../../lib/account/certificates.ts'
+      '../../lib/topics/account/certificates.ts'
     )
     const chain = listCertificateChain(shown)
     const certificates = chain.map(describeCertificate)

@@ -1,21 +1,21 @@
 import {existsSync} from 'node:fs'
-import {CliError, Exit, ExitCode, UsageError} from '../../lib/base/errors.ts'
-import {toJson} from '../../lib/base/json.ts'
-import {NatsCommand} from '../../lib/command.ts'
-import type {Analysis} from '../../lib/diagnosis/audit/analysis.ts'
+import {CliError, Exit, ExitCode, UsageError} from '../../lib/core/base/errors.ts'
+import {toJson} from '../../lib/core/base/json.ts'
+import {NatsCommand} from '../../lib/core/command.ts'
+import {Args, count, examples, Flags, filterFlag, force} from '../../lib/core/flags/flags.ts'
+import {readNamedFile, replaceFile} from '../../lib/core/os/files.ts'
+import {counted} from '../../lib/core/output/human.ts'
+import {Archive} from '../../lib/core/system-api/archive.ts'
+import {describeProblem} from '../../lib/core/system-api/archive-format.ts'
+import type {Analysis} from '../../lib/topics/diagnosis/audit/analysis.ts'
 import {
   analyze,
   parseAnalysis,
   renderAnalysis,
   renderMarkdown,
-} from '../../lib/diagnosis/audit/analysis.ts'
-import {CHECKS, SUITES} from '../../lib/diagnosis/audit/checks.ts'
-import {readFacts} from '../../lib/diagnosis/audit/facts.ts'
-import {Args, count, examples, Flags, filterFlag, force} from '../../lib/flags/flags.ts'
-import {readNamedFile, replaceFile} from '../../lib/os/files.ts'
-import {counted} from '../../lib/output/human.ts'
-import {Archive} from '../../lib/system/archive.ts'
-import {describeProblem} from '../../lib/system/archive-format.ts'
+} from '../../lib/topics/diagnosis/audit/analysis.ts'
+import {CHECKS, SUITES} from '../../lib/topics/diagnosis/audit/checks.ts'
+import {readFacts} from '../../lib/topics/diagnosis/audit/facts.ts'
 
 const NAMES = [...CHECKS.map(({code}) => code), ...Object.keys(SUITES)]
 

@@ -1,8 +1,8 @@
-import {NatsCommand} from '../../lib/command.ts'
-import {type CheckInfo, describeCheck} from '../../lib/diagnosis/audit/analysis.ts'
-import {CHECKS} from '../../lib/diagnosis/audit/checks.ts'
-import {number} from '../../lib/output/human.ts'
-import {renderTable} from '../../lib/output/table.ts'
+import {NatsCommand} from '../../lib/core/command.ts'
+import {number} from '../../lib/core/output/human.ts'
+import {renderTable} from '../../lib/core/output/table.ts'
+import {type CheckInfo, describeCheck} from '../../lib/topics/diagnosis/audit/analysis.ts'
+import {CHECKS} from '../../lib/topics/diagnosis/audit/checks.ts'
 
 export default class AuditChecks extends NatsCommand {
   readonly impact = 'reads'

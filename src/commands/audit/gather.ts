@@ -1,22 +1,22 @@
-import {CliError, ExitCode} from '../../lib/base/errors.ts'
-import {toJson} from '../../lib/base/json.ts'
-import {NatsCommand} from '../../lib/command.ts'
-import {ArchiveFile} from '../../lib/diagnosis/audit/archive-file.ts'
-import {addMetadata, type Gathering, gather} from '../../lib/diagnosis/audit/gather.ts'
+import {CliError, ExitCode} from '../../lib/core/base/errors.ts'
+import {toJson} from '../../lib/core/base/json.ts'
+import {NatsCommand} from '../../lib/core/command.ts'
+import {emptyIsNone, examples, Flags, text} from '../../lib/core/flags/flags.ts'
+import {namesOfGiven} from '../../lib/core/flags/usage.ts'
+import {watchReplacement, writeNamedFile} from '../../lib/core/os/files.ts'
+import {bytes, counted, fileTime} from '../../lib/core/output/human.ts'
+import {Progress} from '../../lib/core/output/progress.ts'
+import {UNNAMED} from '../../lib/core/system-api/answer.ts'
+import {type ArchiveProblem, describeProblem} from '../../lib/core/system-api/archive-format.ts'
+import {collectAnswers} from '../../lib/core/system-api/servers.ts'
+import {ArchiveFile} from '../../lib/topics/diagnosis/audit/archive-file.ts'
+import {addMetadata, type Gathering, gather} from '../../lib/topics/diagnosis/audit/gather.ts'
 import {
   type GatherSettings,
   resolveSettings,
   settingsFlags,
   toConfigFile,
-} from '../../lib/diagnosis/audit/gather-settings.ts'
-import {emptyIsNone, examples, Flags, text} from '../../lib/flags/flags.ts'
-import {namesOfGiven} from '../../lib/flags/usage.ts'
-import {watchReplacement, writeNamedFile} from '../../lib/os/files.ts'
-import {bytes, counted, fileTime} from '../../lib/output/human.ts'
-import {Progress} from '../../lib/output/progress.ts'
-import {UNNAMED} from '../../lib/system/answer.ts'
-import {type ArchiveProblem, describeProblem} from '../../lib/system/archive-format.ts'
-import {collectAnswers} from '../../lib/system/servers.ts'
+} from '../../lib/topics/diagnosis/audit/gather-settings.ts'
 
 /** How long finishing the archive may take after an interruption. */
 const GRACE_MS = 10_000

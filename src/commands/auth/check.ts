@@ -1,10 +1,10 @@
-import {CHECKS, checkStore} from '../../lib/auth/check-store.ts'
-import {chooseOperator} from '../../lib/auth/select.ts'
-import {Exit, ExitCode} from '../../lib/base/errors.ts'
-import {NatsCommand} from '../../lib/command.ts'
-import {Args, duration, examples, withFallbacks} from '../../lib/flags/flags.ts'
-import {renderFindings, worstFirst} from '../../lib/output/findings.ts'
-import {counted} from '../../lib/output/human.ts'
+import {Exit, ExitCode} from '../../lib/core/base/errors.ts'
+import {NatsCommand} from '../../lib/core/command.ts'
+import {Args, duration, examples, withFallbacks} from '../../lib/core/flags/flags.ts'
+import {renderFindings, worstFirst} from '../../lib/core/output/findings.ts'
+import {counted} from '../../lib/core/output/human.ts'
+import {CHECKS, checkStore} from '../../lib/topics/auth/check-store.ts'
+import {chooseOperator} from '../../lib/topics/auth/select.ts'
 
 const TWO_WEEKS_MS = 14 * 86_400_000
 

@@ -1,20 +1,35 @@
 import {existsSync} from 'node:fs'
-import {applyAccountFlags, UNLIMITED} from '../../lib/auth/account-limits.ts'
-import {addSystemAccount, createAccount, createOperator, SYSTEM} from '../../lib/auth/change.ts'
-import {createUser} from '../../lib/auth/change-user.ts'
-import {refuseExisting, writeCredentials, writeNew} from '../../lib/auth/files.ts'
-import {serviceUrl} from '../../lib/auth/flags.ts'
-import {isSystem} from '../../lib/auth/select.ts'
-import {serverConfig, untrustedAccounts} from '../../lib/auth/server-config.ts'
-import {credsFile, listAccounts, readAccount, readOperator, readUser} from '../../lib/auth/store.ts'
-import {NO_LIMITS} from '../../lib/auth/user-limits.ts'
-import {CliError, ExitCode} from '../../lib/base/errors.ts'
-import {quoteForShell} from '../../lib/base/text.ts'
-import {NatsCommand} from '../../lib/command.ts'
-import {checkName, emptyContext} from '../../lib/connection/context/context.ts'
-import {contextExists, readContext, updateContext} from '../../lib/connection/context/store.ts'
-import {Args, examples, Flags, override, text, withFallbacks} from '../../lib/flags/flags.ts'
-import {type Row, renderRecord} from '../../lib/output/record.ts'
+import {CliError, ExitCode} from '../../lib/core/base/errors.ts'
+import {quoteForShell} from '../../lib/core/base/text.ts'
+import {NatsCommand} from '../../lib/core/command.ts'
+import {checkName, emptyContext} from '../../lib/core/connection/context-store/context.ts'
+import {
+  contextExists,
+  readContext,
+  updateContext,
+} from '../../lib/core/connection/context-store/store.ts'
+import {Args, examples, Flags, override, text, withFallbacks} from '../../lib/core/flags/flags.ts'
+import {type Row, renderRecord} from '../../lib/core/output/record.ts'
+import {applyAccountFlags, UNLIMITED} from '../../lib/topics/auth/account-limits.ts'
+import {
+  addSystemAccount,
+  createAccount,
+  createOperator,
+  SYSTEM,
+} from '../../lib/topics/auth/change.ts'
+import {createUser} from '../../lib/topics/auth/change-user.ts'
+import {refuseExisting, writeCredentials, writeNew} from '../../lib/topics/auth/files.ts'
+import {serviceUrl} from '../../lib/topics/auth/flags.ts'
+import {isSystem} from '../../lib/topics/auth/select.ts'
+import {serverConfig, untrustedAccounts} from '../../lib/topics/auth/server-config.ts'
+import {
+  credsFile,
+  listAccounts,
+  readAccount,
+  readOperator,
+  readUser,
+} from '../../lib/topics/auth/store.ts'
+import {NO_LIMITS} from '../../lib/topics/auth/user-limits.ts'
 
 const URL = 'nats://127.0.0.1:4222'
 

@@ -1,10 +1,10 @@
-import {CliError, ExitCode} from '../../lib/base/errors.ts'
-import {quote} from '../../lib/base/text.ts'
-import {NatsCommand} from '../../lib/command.ts'
-import {Args, examples} from '../../lib/flags/flags.ts'
-import {shortList} from '../../lib/output/human.ts'
-import {readKeyFile} from '../../lib/stream/backup/edit/key-file.ts'
-import {revealValue} from '../../lib/stream/backup/edit/tokens.ts'
+import {CliError, ExitCode} from '../../lib/core/base/errors.ts'
+import {quote} from '../../lib/core/base/text.ts'
+import {NatsCommand} from '../../lib/core/command.ts'
+import {Args, examples} from '../../lib/core/flags/flags.ts'
+import {shortList} from '../../lib/core/output/human.ts'
+import {readKeyFile} from '../../lib/topics/backup/edit/key-file.ts'
+import {revealValue} from '../../lib/topics/backup/edit/tokens.ts'
 
 export default class BackupLookup extends NatsCommand {
   readonly impact = 'reads'

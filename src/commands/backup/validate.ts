@@ -1,9 +1,9 @@
-import {NatsCommand} from '../../lib/command.ts'
-import {Args, examples} from '../../lib/flags/flags.ts'
-import {listAccountStreams} from '../../lib/stream/backup/folder.ts'
-import {readEachBackup} from '../../lib/stream/backup/inspect/account.ts'
-import {readContents} from '../../lib/stream/backup/inspect/contents.ts'
-import {progressFlag, StoredBackup} from '../../lib/stream/backup/inspect/stored.ts'
+import {NatsCommand} from '../../lib/core/command.ts'
+import {Args, examples} from '../../lib/core/flags/flags.ts'
+import {listAccountStreams} from '../../lib/topics/backup/folder.ts'
+import {readEachBackup} from '../../lib/topics/backup/inspect/account.ts'
+import {readContents} from '../../lib/topics/backup/inspect/contents.ts'
+import {progressFlag, StoredBackup} from '../../lib/topics/backup/inspect/stored.ts'
 
 export default class BackupValidate extends NatsCommand {
   readonly impact = 'reads'

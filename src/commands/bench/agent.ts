@@ -1,11 +1,11 @@
 import {hostname} from 'node:os'
-import {UsageError} from '../../lib/base/errors.ts'
-import {quote} from '../../lib/base/text.ts'
-import type {AgentEvent} from '../../lib/bench/agent/agent.ts'
-import {limitFlags} from '../../lib/bench/flags.ts'
-import {NatsCommand} from '../../lib/command.ts'
-import {examples, text} from '../../lib/flags/flags.ts'
-import {checkSubject} from '../../lib/message/subject.ts'
+import {UsageError} from '../../lib/core/base/errors.ts'
+import {quote} from '../../lib/core/base/text.ts'
+import {NatsCommand} from '../../lib/core/command.ts'
+import {examples, text} from '../../lib/core/flags/flags.ts'
+import {checkSubject} from '../../lib/core/message/subject.ts'
+import type {AgentEvent} from '../../lib/topics/bench/agent/agent.ts'
+import {limitFlags} from '../../lib/topics/bench/flags.ts'
 
 export default class BenchAgent extends NatsCommand<AgentEvent> {
   readonly impact = 'writes'
@@ -36,7 +36,7 @@ export default class BenchAgent extends NatsCommand<AgentEvent> {
     }
 
     for (const pattern of subjects ?? []) checkSubject(pattern, '--subjects', {wildcards: true})
-    const {Agent} = await import('../../lib/bench/agent/agent.ts')
+    const {Agent} = await import('../../lib/topics/bench/agent/agent.ts')
     const settings = await this.settings()
     const control = await (context === undefined ? this.connect() : this.connectTo(context))
     const {version} = this.config

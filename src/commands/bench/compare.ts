@@ -1,18 +1,18 @@
-import {CliError, ExitCode, UsageError} from '../../lib/base/errors.ts'
-import {checkAll, parseAssertion} from '../../lib/bench/compare/assertions.ts'
+import {CliError, ExitCode, UsageError} from '../../lib/core/base/errors.ts'
+import {NatsCommand} from '../../lib/core/command.ts'
+import {Args, Flags, text} from '../../lib/core/flags/flags.ts'
+import {counted} from '../../lib/core/output/human.ts'
+import {join} from '../../lib/core/output/sanitize.ts'
+import {checkAll, parseAssertion} from '../../lib/topics/bench/compare/assertions.ts'
 import {
   forReport,
   groupResults,
   listComparisonWarnings,
   renderGroup,
   toComparisonJson,
-} from '../../lib/bench/compare/compare.ts'
-import {readResults} from '../../lib/bench/compare/read.ts'
-import {openReports} from '../../lib/bench/report/files.ts'
-import {NatsCommand} from '../../lib/command.ts'
-import {Args, Flags, text} from '../../lib/flags/flags.ts'
-import {counted} from '../../lib/output/human.ts'
-import {join} from '../../lib/output/sanitize.ts'
+} from '../../lib/topics/bench/compare/compare.ts'
+import {readResults} from '../../lib/topics/bench/compare/read.ts'
+import {openReports} from '../../lib/topics/bench/report/files.ts'
 
 export default class BenchCompare extends NatsCommand {
   readonly impact = 'reads'

@@ -1,6 +1,6 @@
-import {KindCommand} from '../../lib/bench/command.ts'
-import {latency} from '../../lib/bench/kinds/latency.ts'
-import {examples} from '../../lib/flags/flags.ts'
+import {examples} from '../../lib/core/flags/flags.ts'
+import {KindCommand} from '../../lib/topics/bench/command.ts'
+import {latency} from '../../lib/topics/bench/kinds/latency.ts'
 
 export default class BenchLatency extends KindCommand {
   readonly impact = 'writes'

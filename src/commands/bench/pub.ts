@@ -1,6 +1,6 @@
-import {KindCommand} from '../../lib/bench/command.ts'
-import {pub} from '../../lib/bench/kinds/pub.ts'
-import {examples} from '../../lib/flags/flags.ts'
+import {examples} from '../../lib/core/flags/flags.ts'
+import {KindCommand} from '../../lib/topics/bench/command.ts'
+import {pub} from '../../lib/topics/bench/kinds/pub.ts'
 
 export default class BenchPub extends KindCommand {
   readonly impact = 'writes'

@@ -1,6 +1,6 @@
-import {KindCommand} from '../../lib/bench/command.ts'
-import {pubsub} from '../../lib/bench/kinds/pubsub.ts'
-import {examples} from '../../lib/flags/flags.ts'
+import {examples} from '../../lib/core/flags/flags.ts'
+import {KindCommand} from '../../lib/topics/bench/command.ts'
+import {pubsub} from '../../lib/topics/bench/kinds/pubsub.ts'
 
 export default class BenchPubsub extends KindCommand {
   readonly impact = 'writes'

@@ -1,10 +1,15 @@
-import {BenchCommand} from '../../lib/bench/command.ts'
-import {forReport, groupResults} from '../../lib/bench/compare/compare.ts'
-import {agentFlags} from '../../lib/bench/flags.ts'
-import {checkStreams} from '../../lib/bench/plan-file/check-streams.ts'
-import {loadPlan, renderPlan, renderResults, selectStages} from '../../lib/bench/plan-file/read.ts'
-import {openReports} from '../../lib/bench/report/files.ts'
-import {Args, examples, Flags, force, text} from '../../lib/flags/flags.ts'
+import {Args, examples, Flags, force, text} from '../../lib/core/flags/flags.ts'
+import {BenchCommand} from '../../lib/topics/bench/command.ts'
+import {forReport, groupResults} from '../../lib/topics/bench/compare/compare.ts'
+import {agentFlags} from '../../lib/topics/bench/flags.ts'
+import {checkStreams} from '../../lib/topics/bench/plan-file/check-streams.ts'
+import {
+  loadPlan,
+  renderPlan,
+  renderResults,
+  selectStages,
+} from '../../lib/topics/bench/plan-file/read.ts'
+import {openReports} from '../../lib/topics/bench/report/files.ts'
 
 export default class BenchRun extends BenchCommand {
   readonly impact = 'deletes'
@@ -57,7 +62,7 @@ export default class BenchRun extends BenchCommand {
       }
     }
 
-    const {runStages} = await import('../../lib/bench/plan-file/run.ts')
+    const {runStages} = await import('../../lib/topics/bench/plan-file/run.ts')
     const host = await this.host(flags)
     const plans = stages.flatMap(({jobs}) => jobs.map((job) => job.plan))
     const announcement = await this.announcePlans(plans, flags)

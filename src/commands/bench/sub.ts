@@ -1,6 +1,6 @@
-import {KindCommand} from '../../lib/bench/command.ts'
-import {sub} from '../../lib/bench/kinds/sub.ts'
-import {examples} from '../../lib/flags/flags.ts'
+import {examples} from '../../lib/core/flags/flags.ts'
+import {KindCommand} from '../../lib/topics/bench/command.ts'
+import {sub} from '../../lib/topics/bench/kinds/sub.ts'
 
 export default class BenchSub extends KindCommand {
   readonly impact = 'reads'

@@ -1,26 +1,40 @@
-import {toJson} from '../../lib/base/json.ts'
-import {NatsCommand} from '../../lib/command.ts'
-import {buildConsumer, named, newConsumer, putConsumer} from '../../lib/consumer/config/build.ts'
-import {addFlags, type ConsumerOptions, contradictions} from '../../lib/consumer/config/flags.ts'
-import {askConsumer, askMode, askName, checkAnswers} from '../../lib/consumer/config/questions.ts'
-import {renderConsumerInfo} from '../../lib/consumer/info.ts'
-import {consumerAdvice} from '../../lib/diagnosis/lint/rules.ts'
-import {Args, Flags, lossFlags, text} from '../../lib/flags/flags.ts'
-import {namesOfGiven} from '../../lib/flags/usage.ts'
-import {explainFailure} from '../../lib/jetstream/api.ts'
+import {toJson} from '../../lib/core/base/json.ts'
+import {NatsCommand} from '../../lib/core/command.ts'
+import {Args, Flags, lossFlags, text} from '../../lib/core/flags/flags.ts'
+import {namesOfGiven} from '../../lib/core/flags/usage.ts'
+import {explainFailure} from '../../lib/core/jetstream/api.ts'
 import {
   type ConfigFile,
   checkKnownFields,
   readConfigFile,
   withFile,
-} from '../../lib/jetstream/config/change.ts'
-import {CONSUMER_FIELDS} from '../../lib/jetstream/config/consumer-fields.ts'
-import {checkConfig} from '../../lib/jetstream/config/fields.ts'
-import type {ConsumerConfig, ConsumerInfo} from '../../lib/jetstream/consumers.ts'
-import type {LossRecord} from '../../lib/jetstream/loss/announcement.ts'
-import {forecastSavedConsumer} from '../../lib/jetstream/loss/forecast.ts'
-import {all, pickStream, streamArg} from '../../lib/jetstream/pick.ts'
-import {writeNamedFile} from '../../lib/os/files.ts'
+} from '../../lib/core/jetstream/config/change.ts'
+import {CONSUMER_FIELDS} from '../../lib/core/jetstream/config/consumer-fields.ts'
+import {checkConfig} from '../../lib/core/jetstream/config/fields.ts'
+import type {ConsumerConfig, ConsumerInfo} from '../../lib/core/jetstream/consumers.ts'
+import type {LossRecord} from '../../lib/core/jetstream/loss/announcement.ts'
+import {forecastSavedConsumer} from '../../lib/core/jetstream/loss/forecast.ts'
+import {all, pickStream, streamArg} from '../../lib/core/jetstream/pick.ts'
+import {writeNamedFile} from '../../lib/core/os/files.ts'
+import {
+  buildConsumer,
+  named,
+  newConsumer,
+  putConsumer,
+} from '../../lib/topics/consumer/config/build.ts'
+import {
+  addFlags,
+  type ConsumerOptions,
+  contradictions,
+} from '../../lib/topics/consumer/config/flags.ts'
+import {
+  askConsumer,
+  askMode,
+  askName,
+  checkAnswers,
+} from '../../lib/topics/consumer/config/questions.ts'
+import {renderConsumerInfo} from '../../lib/topics/consumer/info.ts'
+import {consumerAdvice} from '../../lib/topics/diagnosis/lint/rules.ts'
 
 export default class ConsumerAdd extends NatsCommand {
   readonly impact = 'writes'

@@ -1,9 +1,6 @@
-import {NatsCommand} from '../../lib/command.ts'
-import {buildConsumer, putConsumer} from '../../lib/consumer/config/build.ts'
-import {aboutField, contradictions, editableFlags} from '../../lib/consumer/config/flags.ts'
-import {renderConsumerInfo} from '../../lib/consumer/info.ts'
-import {examples} from '../../lib/flags/flags.ts'
-import {namesOfGiven} from '../../lib/flags/usage.ts'
+import {NatsCommand} from '../../lib/core/command.ts'
+import {examples} from '../../lib/core/flags/flags.ts'
+import {namesOfGiven} from '../../lib/core/flags/usage.ts'
 import {
   CONSUMER,
   changeConfig,
@@ -12,11 +9,14 @@ import {
   type EditPreview,
   readConfigFile,
   wantsEditor,
-} from '../../lib/jetstream/config/change.ts'
-import {CONSUMER_FIELDS} from '../../lib/jetstream/config/consumer-fields.ts'
-import {type ConsumerInfo, pickConsumerInfo} from '../../lib/jetstream/consumers.ts'
-import {forecastLoss} from '../../lib/jetstream/loss/forecast.ts'
-import {all, consumerArgs} from '../../lib/jetstream/pick.ts'
+} from '../../lib/core/jetstream/config/change.ts'
+import {CONSUMER_FIELDS} from '../../lib/core/jetstream/config/consumer-fields.ts'
+import {type ConsumerInfo, pickConsumerInfo} from '../../lib/core/jetstream/consumers.ts'
+import {forecastLoss} from '../../lib/core/jetstream/loss/forecast.ts'
+import {all, consumerArgs} from '../../lib/core/jetstream/pick.ts'
+import {buildConsumer, putConsumer} from '../../lib/topics/consumer/config/build.ts'
+import {aboutField, contradictions, editableFlags} from '../../lib/topics/consumer/config/flags.ts'
+import {renderConsumerInfo} from '../../lib/topics/consumer/info.ts'
 
 export default class ConsumerEdit extends NatsCommand {
   readonly impact = 'deletes'

@@ -1,9 +1,12 @@
-import {NatsCommand} from '../../lib/command.ts'
-import {consumerFilter, findFlags} from '../../lib/consumer/find.ts'
-import {count, examples} from '../../lib/flags/flags.ts'
-import {describeMissingConsumers, listReachableConsumers} from '../../lib/jetstream/consumers.ts'
-import {checkComplete} from '../../lib/jetstream/pages.ts'
-import {all, pickStream, streamArg} from '../../lib/jetstream/pick.ts'
+import {NatsCommand} from '../../lib/core/command.ts'
+import {count, examples} from '../../lib/core/flags/flags.ts'
+import {
+  describeMissingConsumers,
+  listReachableConsumers,
+} from '../../lib/core/jetstream/consumers.ts'
+import {checkComplete} from '../../lib/core/jetstream/pages.ts'
+import {all, pickStream, streamArg} from '../../lib/core/jetstream/pick.ts'
+import {consumerFilter, findFlags} from '../../lib/topics/consumer/find.ts'
 
 export default class ConsumerFind extends NatsCommand {
   readonly impact = 'reads'

@@ -1,8 +1,8 @@
-import {growth} from '../../lib/base/integers.ts'
-import {NatsCommand} from '../../lib/command.ts'
-import {consumerInfo, pickBoth} from '../../lib/jetstream/consumers.ts'
-import {all, consumerArgs} from '../../lib/jetstream/pick.ts'
-import {drawPlots, needTerminal} from '../../lib/output/live-screen.ts'
+import {growth} from '../../lib/core/base/integers.ts'
+import {NatsCommand} from '../../lib/core/command.ts'
+import {consumerInfo, pickBoth} from '../../lib/core/jetstream/consumers.ts'
+import {all, consumerArgs} from '../../lib/core/jetstream/pick.ts'
+import {drawPlots, needTerminal} from '../../lib/core/output/live-screen.ts'
 
 export default class ConsumerGraph extends NatsCommand {
   readonly impact = 'reads'

@@ -1,9 +1,9 @@
-import {NatsCommand} from '../../lib/command.ts'
-import {renderConsumerInfo} from '../../lib/consumer/info.ts'
-import {examples} from '../../lib/flags/flags.ts'
-import {consumerWarnings} from '../../lib/jetstream/consumer-health.ts'
-import {pickConsumerInfo} from '../../lib/jetstream/consumers.ts'
-import {all, consumerArgs, noSelect} from '../../lib/jetstream/pick.ts'
+import {NatsCommand} from '../../lib/core/command.ts'
+import {examples} from '../../lib/core/flags/flags.ts'
+import {consumerWarnings} from '../../lib/core/jetstream/consumer-health.ts'
+import {pickConsumerInfo} from '../../lib/core/jetstream/consumers.ts'
+import {all, consumerArgs, noSelect} from '../../lib/core/jetstream/pick.ts'
+import {renderConsumerInfo} from '../../lib/topics/consumer/info.ts'
 
 export default class ConsumerInfo extends NatsCommand {
   readonly impact = 'reads'

@@ -1,16 +1,16 @@
-import {NatsCommand} from '../../lib/command.ts'
+import {NatsCommand} from '../../lib/core/command.ts'
+import {examples, Flags} from '../../lib/core/flags/flags.ts'
+import {checkComplete} from '../../lib/core/jetstream/pages.ts'
+import {all, noSelect, pickStream, streamArg} from '../../lib/core/jetstream/pick.ts'
+import {styled} from '../../lib/core/output/sanitize.ts'
 import {
   findConsumers,
   listFlags,
   needsState,
   refuseStream,
   selectConsumers,
-} from '../../lib/consumer/list.ts'
-import {renderConsumers} from '../../lib/consumer/table.ts'
-import {examples, Flags} from '../../lib/flags/flags.ts'
-import {checkComplete} from '../../lib/jetstream/pages.ts'
-import {all, noSelect, pickStream, streamArg} from '../../lib/jetstream/pick.ts'
-import {styled} from '../../lib/output/sanitize.ts'
+} from '../../lib/topics/consumer/list.ts'
+import {renderConsumers} from '../../lib/topics/consumer/table.ts'
 
 export default class ConsumerLs extends NatsCommand {
   readonly impact = 'reads'

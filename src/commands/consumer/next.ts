@@ -1,19 +1,23 @@
-import {CliError, UsageError} from '../../lib/base/errors.ts'
-import {PRINT_CONTRADICTIONS, printFlags} from '../../lib/codecs/flags.ts'
-import {NatsCommand} from '../../lib/command.ts'
-import {Args, count, duration, examples, Flags} from '../../lib/flags/flags.ts'
-import type {Acknowledgement} from '../../lib/jetstream/consume/acknowledger.ts'
-import {warnIfDeliveryDeletes} from '../../lib/jetstream/consume/no-ack.ts'
-import {consumerInfoIfPermitted, isPush, pickConsumerInfo} from '../../lib/jetstream/consumers.ts'
-import {all} from '../../lib/jetstream/pick.ts'
-import {OutputStream} from '../../lib/output/stream.ts'
+import {CliError, UsageError} from '../../lib/core/base/errors.ts'
+import {PRINT_CONTRADICTIONS, printFlags} from '../../lib/core/codecs/flags.ts'
+import {NatsCommand} from '../../lib/core/command.ts'
+import {Args, count, duration, examples, Flags} from '../../lib/core/flags/flags.ts'
+import type {Acknowledgement} from '../../lib/core/jetstream/consume/acknowledger.ts'
+import {warnIfDeliveryDeletes} from '../../lib/core/jetstream/consume/no-ack.ts'
+import {
+  consumerInfoIfPermitted,
+  isPush,
+  pickConsumerInfo,
+} from '../../lib/core/jetstream/consumers.ts'
+import {all} from '../../lib/core/jetstream/pick.ts'
+import {OutputStream} from '../../lib/core/output/stream.ts'
 import {
   COMMAND_CONTRADICTIONS,
   COMMAND_HELP,
   commandFlags,
   readCommand,
-} from '../../lib/subscribe/command-flags.ts'
-import {type DeliveredRecord, printMessages} from '../../lib/subscribe/delivered.ts'
+} from '../../lib/topics/subscribe/command-flags.ts'
+import {type DeliveredRecord, printMessages} from '../../lib/topics/subscribe/delivered.ts'
 
 export default class ConsumerNext extends NatsCommand<DeliveredRecord> {
   readonly impact = 'deletes'
@@ -77,7 +81,7 @@ ${COMMAND_HELP}`
     }
 
     if (command) {
-      const {processMessages} = await import('../../lib/subscribe/worker.ts')
+      const {processMessages} = await import('../../lib/topics/subscribe/worker.ts')
       const {interrupt, warn} = this
       const env = await this.exportSettings()
       return processMessages(api, info, {...command, env, interrupt, warn, count: flags.count})

@@ -1,22 +1,22 @@
-import {CliError} from '../../lib/base/errors.ts'
-import type {Integer} from '../../lib/base/integers.ts'
-import {BulkCommand, type BulkStep} from '../../lib/bulk/command.ts'
+import {CliError} from '../../lib/core/base/errors.ts'
+import type {Integer} from '../../lib/core/base/integers.ts'
+import {Args, confirmation, examples} from '../../lib/core/flags/flags.ts'
+import type {JetStreamApi} from '../../lib/core/jetstream/api.ts'
+import {pickBoth} from '../../lib/core/jetstream/consumers.ts'
+import {offerAll, pickOptions} from '../../lib/core/jetstream/pick.ts'
+import {checkFeatures} from '../../lib/core/jetstream/requirements.ts'
+import {askText} from '../../lib/core/output/ask.ts'
+import {counted, dateTime, goDuration} from '../../lib/core/output/human.ts'
+import {pauseUntil} from '../../lib/topics/consumer/config/time.ts'
+import {renderConsumers} from '../../lib/topics/consumer/table.ts'
+import {BulkCommand, type BulkStep} from '../../lib/topics/stream/bulk/command.ts'
 import {
   areConsumers,
   consumersArgs,
   PATTERNS,
   refuseAll,
   selectConsumers,
-} from '../../lib/bulk/select.ts'
-import {pauseUntil} from '../../lib/consumer/config/time.ts'
-import {renderConsumers} from '../../lib/consumer/table.ts'
-import {Args, confirmation, examples} from '../../lib/flags/flags.ts'
-import type {JetStreamApi} from '../../lib/jetstream/api.ts'
-import {pickBoth} from '../../lib/jetstream/consumers.ts'
-import {offerAll, pickOptions} from '../../lib/jetstream/pick.ts'
-import {checkFeatures} from '../../lib/jetstream/requirements.ts'
-import {askText} from '../../lib/output/ask.ts'
-import {counted, dateTime, goDuration} from '../../lib/output/human.ts'
+} from '../../lib/topics/stream/bulk/select.ts'
 
 const HOUR = 3_600_000
 

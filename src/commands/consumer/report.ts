@@ -1,17 +1,22 @@
-import {allInOrder} from '../../lib/base/concurrent.ts'
-import {NatsCommand} from '../../lib/command.ts'
-import {findConsumers, listFlags, refuseStream, selectConsumers} from '../../lib/consumer/list.ts'
-import {renderConsumerCsv, renderConsumerReport} from '../../lib/consumer/table.ts'
-import {examples, Flags, type Given} from '../../lib/flags/flags.ts'
-import type {JetStreamApi} from '../../lib/jetstream/api.ts'
-import {consumerWarnings} from '../../lib/jetstream/consumer-health.ts'
-import {countLeaders, renderLeaders} from '../../lib/jetstream/leaders.ts'
-import {checkComplete} from '../../lib/jetstream/pages.ts'
-import {all, pickStream, streamArg} from '../../lib/jetstream/pick.ts'
-import {streamInfo} from '../../lib/jetstream/streams.ts'
-import {counted, number, shortList} from '../../lib/output/human.ts'
-import {join, styled, type Text} from '../../lib/output/sanitize.ts'
-import {csvAndWatch} from '../../lib/system/flags.ts'
+import {allInOrder} from '../../lib/core/base/concurrent.ts'
+import {NatsCommand} from '../../lib/core/command.ts'
+import {examples, Flags, type Given} from '../../lib/core/flags/flags.ts'
+import type {JetStreamApi} from '../../lib/core/jetstream/api.ts'
+import {consumerWarnings} from '../../lib/core/jetstream/consumer-health.ts'
+import {countLeaders, renderLeaders} from '../../lib/core/jetstream/leaders.ts'
+import {checkComplete} from '../../lib/core/jetstream/pages.ts'
+import {all, pickStream, streamArg} from '../../lib/core/jetstream/pick.ts'
+import {streamInfo} from '../../lib/core/jetstream/streams.ts'
+import {counted, number, shortList} from '../../lib/core/output/human.ts'
+import {join, styled, type Text} from '../../lib/core/output/sanitize.ts'
+import {csvAndWatch} from '../../lib/core/system-api/flags.ts'
+import {
+  findConsumers,
+  listFlags,
+  refuseStream,
+  selectConsumers,
+} from '../../lib/topics/consumer/list.ts'
+import {renderConsumerCsv, renderConsumerReport} from '../../lib/topics/consumer/table.ts'
 
 export default class ConsumerReport extends NatsCommand {
   readonly impact = 'reads'
@@ -50,7 +55,7 @@ export default class ConsumerReport extends NatsCommand {
 
     const round = () => createReport(api, stream, flags)
     if (flags.watch !== undefined) {
-      const {watchReport} = await import('../../lib/output/watch.ts')
+      const {watchReport} = await import('../../lib/core/output/watch.ts')
       await watchReport(round, {
         interval: flags.watch,
         interrupt: this.interrupt,

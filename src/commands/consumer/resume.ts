@@ -1,18 +1,18 @@
-import {CliError} from '../../lib/base/errors.ts'
-import {BulkCommand, type BulkStep} from '../../lib/bulk/command.ts'
+import {CliError} from '../../lib/core/base/errors.ts'
+import {confirmation} from '../../lib/core/flags/flags.ts'
+import type {JetStreamApi} from '../../lib/core/jetstream/api.ts'
+import {type ConsumerInfo, pickConsumerInfo} from '../../lib/core/jetstream/consumers.ts'
+import {all} from '../../lib/core/jetstream/pick.ts'
+import {counted, dateTime} from '../../lib/core/output/human.ts'
+import {renderConsumers} from '../../lib/topics/consumer/table.ts'
+import {BulkCommand, type BulkStep} from '../../lib/topics/stream/bulk/command.ts'
 import {
   areConsumers,
   consumersArgs,
   PATTERNS,
   refuseAll,
   selectConsumers,
-} from '../../lib/bulk/select.ts'
-import {renderConsumers} from '../../lib/consumer/table.ts'
-import {confirmation} from '../../lib/flags/flags.ts'
-import type {JetStreamApi} from '../../lib/jetstream/api.ts'
-import {type ConsumerInfo, pickConsumerInfo} from '../../lib/jetstream/consumers.ts'
-import {all} from '../../lib/jetstream/pick.ts'
-import {counted, dateTime} from '../../lib/output/human.ts'
+} from '../../lib/topics/stream/bulk/select.ts'
 
 type Resumed = {
   stream: string

@@ -1,21 +1,21 @@
-import {UsageError} from '../../lib/base/errors.ts'
-import {BulkCommand, type BulkStep} from '../../lib/bulk/command.ts'
+import {UsageError} from '../../lib/core/base/errors.ts'
+import {confirmation, examples} from '../../lib/core/flags/flags.ts'
+import {ifAvailable, type JetStreamApi} from '../../lib/core/jetstream/api.ts'
+import {type ConsumerInfo, consumerInfo, pickBoth} from '../../lib/core/jetstream/consumers.ts'
+import {forecastDeletedConsumers} from '../../lib/core/jetstream/loss/forecast.ts'
+import {deleteConsumer} from '../../lib/core/jetstream/loss/requests.ts'
+import {offerAll, pickOptions} from '../../lib/core/jetstream/pick.ts'
+import {checkSame, infoForRemoval} from '../../lib/core/jetstream/remove.ts'
+import {counted} from '../../lib/core/output/human.ts'
+import {renderConsumers} from '../../lib/topics/consumer/table.ts'
+import {BulkCommand, type BulkStep} from '../../lib/topics/stream/bulk/command.ts'
 import {
   areConsumers,
   consumersArgs,
   PATTERNS,
   refuseAll,
   selectConsumers,
-} from '../../lib/bulk/select.ts'
-import {renderConsumers} from '../../lib/consumer/table.ts'
-import {confirmation, examples} from '../../lib/flags/flags.ts'
-import {ifAvailable, type JetStreamApi} from '../../lib/jetstream/api.ts'
-import {type ConsumerInfo, consumerInfo, pickBoth} from '../../lib/jetstream/consumers.ts'
-import {forecastDeletedConsumers} from '../../lib/jetstream/loss/forecast.ts'
-import {deleteConsumer} from '../../lib/jetstream/loss/requests.ts'
-import {offerAll, pickOptions} from '../../lib/jetstream/pick.ts'
-import {checkSame, infoForRemoval} from '../../lib/jetstream/remove.ts'
-import {counted} from '../../lib/output/human.ts'
+} from '../../lib/topics/stream/bulk/select.ts'
 
 type Removed = {stream: string; consumer: string; deleted: boolean; dry_run?: boolean}
 

@@ -1,18 +1,18 @@
-import {PRINT_CONTRADICTIONS, printFlags} from '../../lib/codecs/flags.ts'
-import {NatsCommand} from '../../lib/command.ts'
-import {emptyIsNone, examples, Flags} from '../../lib/flags/flags.ts'
-import {warnIfDeliveryDeletes} from '../../lib/jetstream/consume/no-ack.ts'
-import {isPush, pickConsumerInfo} from '../../lib/jetstream/consumers.ts'
-import {all, consumerArgs} from '../../lib/jetstream/pick.ts'
-import {goDuration} from '../../lib/output/human.ts'
-import {OutputStream} from '../../lib/output/stream.ts'
+import {PRINT_CONTRADICTIONS, printFlags} from '../../lib/core/codecs/flags.ts'
+import {NatsCommand} from '../../lib/core/command.ts'
+import {emptyIsNone, examples, Flags} from '../../lib/core/flags/flags.ts'
+import {warnIfDeliveryDeletes} from '../../lib/core/jetstream/consume/no-ack.ts'
+import {isPush, pickConsumerInfo} from '../../lib/core/jetstream/consumers.ts'
+import {all, consumerArgs} from '../../lib/core/jetstream/pick.ts'
+import {goDuration} from '../../lib/core/output/human.ts'
+import {OutputStream} from '../../lib/core/output/stream.ts'
 import {
   COMMAND_CONTRADICTIONS,
   COMMAND_HELP,
   commandFlags,
   readCommand,
-} from '../../lib/subscribe/command-flags.ts'
-import {type DeliveredRecord, printMessages} from '../../lib/subscribe/delivered.ts'
+} from '../../lib/topics/subscribe/command-flags.ts'
+import {type DeliveredRecord, printMessages} from '../../lib/topics/subscribe/delivered.ts'
 
 export default class ConsumerSub extends NatsCommand<DeliveredRecord> {
   readonly impact = 'deletes'
@@ -44,7 +44,7 @@ export default class ConsumerSub extends NatsCommand<DeliveredRecord> {
     const {info} = await pickConsumerInfo(api, args, {all: flags.all})
 
     if (command) {
-      const {processMessages} = await import('../../lib/subscribe/worker.ts')
+      const {processMessages} = await import('../../lib/topics/subscribe/worker.ts')
       const {interrupt, warn} = this
       const env = await this.exportSettings()
       const group = flags['deliver-group']

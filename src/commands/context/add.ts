@@ -1,5 +1,5 @@
-import {ContextCommand, saveFlags} from '../../lib/context/command.ts'
-import {Args, examples} from '../../lib/flags/flags.ts'
+import {Args, examples} from '../../lib/core/flags/flags.ts'
+import {ContextCommand, saveFlags} from '../../lib/topics/context/command.ts'
 
 export default class ContextAdd extends ContextCommand {
   readonly impact = 'writes'

@@ -1,7 +1,7 @@
-import {contextPath} from '../../lib/connection/context/store.ts'
-import {ContextCommand, pickContext} from '../../lib/context/command.ts'
-import {editContext} from '../../lib/context/edit.ts'
-import {Args} from '../../lib/flags/flags.ts'
+import {contextPath} from '../../lib/core/connection/context-store/store.ts'
+import {Args} from '../../lib/core/flags/flags.ts'
+import {ContextCommand, pickContext} from '../../lib/topics/context/command.ts'
+import {editContext} from '../../lib/topics/context/edit.ts'
 
 export default class ContextEdit extends ContextCommand {
   readonly impact = 'writes'

@@ -1,5 +1,5 @@
-import {CliError} from '../../lib/base/errors.ts'
-import {NatsCommand} from '../../lib/command.ts'
+import {CliError} from '../../lib/core/base/errors.ts'
+import {NatsCommand} from '../../lib/core/command.ts'
 import {
   probeSections,
   type ShownLogin,
@@ -7,10 +7,10 @@ import {
   settingsSections,
   showLogins,
   showSettings,
-} from '../../lib/connection/explain.ts'
-import type {Probe} from '../../lib/connection/probe.ts'
-import {Args, examples, Flags} from '../../lib/flags/flags.ts'
-import {renderRecord} from '../../lib/output/record.ts'
+} from '../../lib/core/connection/explain.ts'
+import type {Probe} from '../../lib/core/connection/probe.ts'
+import {Args, examples, Flags} from '../../lib/core/flags/flags.ts'
+import {renderRecord} from '../../lib/core/output/record.ts'
 
 type Explained = {
   context: string | null
@@ -55,7 +55,7 @@ export default class ContextExplain extends NatsCommand {
     }
     if (!flags.connect) return explained
 
-    const {probe, probeError} = await import('../../lib/connection/probe.ts')
+    const {probe, probeError} = await import('../../lib/core/connection/probe.ts')
     const servers = await probe(settings).catch((error) => {
       throw withResult(error, explained)
     })

@@ -1,9 +1,13 @@
-import {NotFoundError} from '../../lib/base/errors.ts'
-import {contextPath, readContext, selectedContext} from '../../lib/connection/context/store.ts'
-import {connectionFailure, tryConnection} from '../../lib/context/check.ts'
-import {ContextCommand, pickContext} from '../../lib/context/command.ts'
-import {Args, examples, Flags} from '../../lib/flags/flags.ts'
-import {isInputTerminal} from '../../lib/output/terminal.ts'
+import {NotFoundError} from '../../lib/core/base/errors.ts'
+import {
+  contextPath,
+  readContext,
+  selectedContext,
+} from '../../lib/core/connection/context-store/store.ts'
+import {Args, examples, Flags} from '../../lib/core/flags/flags.ts'
+import {isInputTerminal} from '../../lib/core/output/terminal.ts'
+import {connectionFailure, tryConnection} from '../../lib/topics/context/check.ts'
+import {ContextCommand, pickContext} from '../../lib/topics/context/command.ts'
 
 export default class ContextInfo extends ContextCommand {
   readonly impact = 'reads'

@@ -1,6 +1,6 @@
-import {NotFoundError} from '../../lib/base/errors.ts'
-import {previousContext} from '../../lib/connection/context/store.ts'
-import {ContextCommand} from '../../lib/context/command.ts'
+import {NotFoundError} from '../../lib/core/base/errors.ts'
+import {previousContext} from '../../lib/core/connection/context-store/store.ts'
+import {ContextCommand} from '../../lib/topics/context/command.ts'
 
 export default class ContextPrevious extends ContextCommand {
   readonly impact = 'writes'

@@ -1,12 +1,12 @@
-import {NatsCommand} from '../../lib/command.ts'
+import {NatsCommand} from '../../lib/core/command.ts'
 import {
   contextExists,
   notFound,
   removeContext,
   selectedContext,
-} from '../../lib/connection/context/store.ts'
-import {pickContext} from '../../lib/context/command.ts'
-import {Args, confirmation, examples, override, yes} from '../../lib/flags/flags.ts'
+} from '../../lib/core/connection/context-store/store.ts'
+import {Args, confirmation, examples, override, yes} from '../../lib/core/flags/flags.ts'
+import {pickContext} from '../../lib/topics/context/command.ts'
 
 export default class ContextRm extends NatsCommand {
   readonly impact = 'deletes'

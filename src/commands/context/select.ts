@@ -1,5 +1,5 @@
-import {ContextCommand, pickContext} from '../../lib/context/command.ts'
-import {Args, examples} from '../../lib/flags/flags.ts'
+import {Args, examples} from '../../lib/core/flags/flags.ts'
+import {ContextCommand, pickContext} from '../../lib/topics/context/command.ts'
 
 export default class ContextSelect extends ContextCommand {
   readonly impact = 'writes'

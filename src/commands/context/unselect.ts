@@ -1,6 +1,6 @@
-import {NatsCommand} from '../../lib/command.ts'
-import {unselectContext} from '../../lib/connection/context/store.ts'
-import {examples} from '../../lib/flags/flags.ts'
+import {NatsCommand} from '../../lib/core/command.ts'
+import {unselectContext} from '../../lib/core/connection/context-store/store.ts'
+import {examples} from '../../lib/core/flags/flags.ts'
 
 export default class ContextUnselect extends NatsCommand {
   readonly impact = 'writes'

@@ -1,8 +1,12 @@
-import {CliError, ExitCode} from '../../lib/base/errors.ts'
-import {NatsCommand} from '../../lib/command.ts'
-import {contextExists, contextNames, notFound} from '../../lib/connection/context/store.ts'
-import {type ContextCheck, checkContext, renderCheck} from '../../lib/context/check.ts'
-import {Args, examples, Flags} from '../../lib/flags/flags.ts'
+import {CliError, ExitCode} from '../../lib/core/base/errors.ts'
+import {NatsCommand} from '../../lib/core/command.ts'
+import {
+  contextExists,
+  contextNames,
+  notFound,
+} from '../../lib/core/connection/context-store/store.ts'
+import {Args, examples, Flags} from '../../lib/core/flags/flags.ts'
+import {type ContextCheck, checkContext, renderCheck} from '../../lib/topics/context/check.ts'
 
 export default class ContextValidate extends NatsCommand {
   readonly impact = 'reads'

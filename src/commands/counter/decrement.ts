@@ -1,6 +1,12 @@
-import {minus} from '../../lib/base/integers.ts'
-import {NatsCommand} from '../../lib/command.ts'
-import {addTo, counterStream, parseAmount, subjectArg, valueArg} from '../../lib/counter/counter.ts'
+import {minus} from '../../lib/core/base/integers.ts'
+import {NatsCommand} from '../../lib/core/command.ts'
+import {
+  addTo,
+  counterStream,
+  parseAmount,
+  subjectArg,
+  valueArg,
+} from '../../lib/topics/stream/counter.ts'
 
 export default class CounterDecrement extends NatsCommand {
   readonly impact = 'writes'

@@ -1,5 +1,5 @@
-import {NatsCommand} from '../../lib/command.ts'
-import {counterStream, readCounter, stream, subjectArg} from '../../lib/counter/counter.ts'
+import {NatsCommand} from '../../lib/core/command.ts'
+import {counterStream, readCounter, stream, subjectArg} from '../../lib/topics/stream/counter.ts'
 
 export default class CounterGet extends NatsCommand {
   readonly impact = 'reads'

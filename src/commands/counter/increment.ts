@@ -1,5 +1,11 @@
-import {NatsCommand} from '../../lib/command.ts'
-import {addTo, counterStream, parseAmount, subjectArg, valueArg} from '../../lib/counter/counter.ts'
+import {NatsCommand} from '../../lib/core/command.ts'
+import {
+  addTo,
+  counterStream,
+  parseAmount,
+  subjectArg,
+  valueArg,
+} from '../../lib/topics/stream/counter.ts'
 
 export default class CounterIncrement extends NatsCommand {
   readonly impact = 'writes'

@@ -1,9 +1,9 @@
-import {CliError, ExitCode, UsageError} from '../../lib/base/errors.ts'
-import {NatsCommand} from '../../lib/command.ts'
-import {counterStream, stream} from '../../lib/counter/counter.ts'
-import {Args, examples} from '../../lib/flags/flags.ts'
-import {streamSubjects} from '../../lib/jetstream/streams.ts'
-import {checkSubject, refusePartialWildcards} from '../../lib/message/subject.ts'
+import {CliError, ExitCode, UsageError} from '../../lib/core/base/errors.ts'
+import {NatsCommand} from '../../lib/core/command.ts'
+import {Args, examples} from '../../lib/core/flags/flags.ts'
+import {streamSubjects} from '../../lib/core/jetstream/streams.ts'
+import {checkSubject, refusePartialWildcards} from '../../lib/core/message/subject.ts'
+import {counterStream, stream} from '../../lib/topics/stream/counter.ts'
 
 export default class CounterList extends NatsCommand {
   readonly impact = 'reads'

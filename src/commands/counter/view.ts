@@ -1,11 +1,11 @@
-import {NatsCommand} from '../../lib/command.ts'
+import {NatsCommand} from '../../lib/core/command.ts'
 import {
   counterStream,
   readCounter,
   renderCounter,
   stream,
   subjectArg,
-} from '../../lib/counter/counter.ts'
+} from '../../lib/topics/stream/counter.ts'
 
 export default class CounterView extends NatsCommand {
   readonly impact = 'reads'

@@ -1,26 +1,26 @@
-import {CliError} from '../../lib/base/errors.ts'
-import {NatsCommand} from '../../lib/command.ts'
-import {type Letter, messageKey} from '../../lib/dead-letters/letters.ts'
-import {isStored, type LetterWithMessage} from '../../lib/dead-letters/messages.ts'
-import type {LetterOrigin} from '../../lib/dead-letters/origin.ts'
-import {stoppedAfter} from '../../lib/dead-letters/problems.ts'
+import {CliError} from '../../lib/core/base/errors.ts'
+import {NatsCommand} from '../../lib/core/command.ts'
+import {examples, Flags} from '../../lib/core/flags/flags.ts'
+import type {JetStreamApi} from '../../lib/core/jetstream/api.ts'
+import {checkDeletable} from '../../lib/core/jetstream/remove.ts'
+import {counted} from '../../lib/core/output/human.ts'
+import {type Letter, messageKey} from '../../lib/topics/dead-letters/letters.ts'
+import {isStored, type LetterWithMessage} from '../../lib/topics/dead-letters/messages.ts'
+import type {LetterOrigin} from '../../lib/topics/dead-letters/origin.ts'
+import {stoppedAfter} from '../../lib/topics/dead-letters/problems.ts'
 import {
   checkAgain,
   GRACE_MS,
   type RemovalTarget,
   removeMessages,
-} from '../../lib/dead-letters/remove.ts'
+} from '../../lib/topics/dead-letters/remove.ts'
 import {
   changeFlags,
   idArg,
   needSelection,
   selectionFlags,
   selector,
-} from '../../lib/dead-letters/select.ts'
-import {examples, Flags} from '../../lib/flags/flags.ts'
-import type {JetStreamApi} from '../../lib/jetstream/api.ts'
-import {checkDeletable} from '../../lib/jetstream/remove.ts'
-import {counted} from '../../lib/output/human.ts'
+} from '../../lib/topics/dead-letters/select.ts'
 
 /** A dead letter to delete, with the stream of its message if that is deleted, too. */
 type Item = {letter: Letter; origin?: LetterOrigin; held?: RemovalTarget}

@@ -1,10 +1,10 @@
-import {UsageError} from '../../lib/base/errors.ts'
-import {compareValues} from '../../lib/base/integers.ts'
-import {NatsCommand} from '../../lib/command.ts'
-import {type LetterSummary, toLetterSummary} from '../../lib/dead-letters/record.ts'
-import {renderLetters} from '../../lib/dead-letters/render.ts'
-import {selectionFlags, selector} from '../../lib/dead-letters/select.ts'
-import {Args, examples} from '../../lib/flags/flags.ts'
+import {UsageError} from '../../lib/core/base/errors.ts'
+import {compareValues} from '../../lib/core/base/integers.ts'
+import {NatsCommand} from '../../lib/core/command.ts'
+import {Args, examples} from '../../lib/core/flags/flags.ts'
+import {type LetterSummary, toLetterSummary} from '../../lib/topics/dead-letters/record.ts'
+import {renderLetters} from '../../lib/topics/dead-letters/render.ts'
+import {selectionFlags, selector} from '../../lib/topics/dead-letters/select.ts'
 
 export default class DeadLettersLs extends NatsCommand {
   readonly impact = 'reads'

@@ -1,19 +1,24 @@
-import {NatsCommand} from '../../lib/command.ts'
-import {HELD_STREAM} from '../../lib/dead-letters/held.ts'
-import {countEach, stoppedAfter} from '../../lib/dead-letters/problems.ts'
-import {checkAgain, GRACE_MS} from '../../lib/dead-letters/remove.ts'
+import {NatsCommand} from '../../lib/core/command.ts'
+import {examples, text} from '../../lib/core/flags/flags.ts'
+import type {JetStreamApi} from '../../lib/core/jetstream/api.ts'
+import {checkDeletable} from '../../lib/core/jetstream/remove.ts'
+import {checkSubject} from '../../lib/core/message/subject.ts'
+import {counted} from '../../lib/core/output/human.ts'
+import {HELD_STREAM} from '../../lib/topics/dead-letters/held.ts'
+import {countEach, stoppedAfter} from '../../lib/topics/dead-letters/problems.ts'
+import {checkAgain, GRACE_MS} from '../../lib/topics/dead-letters/remove.ts'
 import {
   type Missing,
   type Original,
   readOriginals,
-} from '../../lib/dead-letters/replay/originals.ts'
+} from '../../lib/topics/dead-letters/replay/originals.ts'
 import {
   checkAsConfirmed,
   listDeleted,
   type Plan,
   planReplay,
-} from '../../lib/dead-letters/replay/plan.ts'
-import {performReplay, type Replayed} from '../../lib/dead-letters/replay/publish.ts'
+} from '../../lib/topics/dead-letters/replay/plan.ts'
+import {performReplay, type Replayed} from '../../lib/topics/dead-letters/replay/publish.ts'
 import {
   checkComplete,
   describeLoss,
@@ -25,7 +30,7 @@ import {
   listRefused,
   toResult,
   warnOfLeftovers,
-} from '../../lib/dead-letters/replay/report.ts'
+} from '../../lib/topics/dead-letters/replay/report.ts'
 import {
   changeFlags,
   idArg,
@@ -33,12 +38,7 @@ import {
   type Selected,
   selectionFlags,
   selector,
-} from '../../lib/dead-letters/select.ts'
-import {examples, text} from '../../lib/flags/flags.ts'
-import type {JetStreamApi} from '../../lib/jetstream/api.ts'
-import {checkDeletable} from '../../lib/jetstream/remove.ts'
-import {checkSubject} from '../../lib/message/subject.ts'
-import {counted} from '../../lib/output/human.ts'
+} from '../../lib/topics/dead-letters/select.ts'
 
 export default class DeadLettersReplay extends NatsCommand {
   readonly impact = 'deletes'

@@ -1,23 +1,29 @@
-import {CliError, ExitCode} from '../../lib/base/errors.ts'
-import {quoteForShell} from '../../lib/base/text.ts'
-import {NatsCommand} from '../../lib/command.ts'
-import {count, durationLimit, examples, sizeLimit, withFallbacks} from '../../lib/flags/flags.ts'
-import {fitMaxBytes} from '../../lib/jetstream/account-limits.ts'
-import {ApiError, ifPermitted} from '../../lib/jetstream/api.ts'
-import {newStream} from '../../lib/jetstream/config/stream-fields.ts'
-import {deadLetterStreams} from '../../lib/jetstream/dead-letter-streams.ts'
+import {CliError, ExitCode} from '../../lib/core/base/errors.ts'
+import {quoteForShell} from '../../lib/core/base/text.ts'
+import {NatsCommand} from '../../lib/core/command.ts'
+import {
+  count,
+  durationLimit,
+  examples,
+  sizeLimit,
+  withFallbacks,
+} from '../../lib/core/flags/flags.ts'
+import {fitMaxBytes} from '../../lib/core/jetstream/account-limits.ts'
+import {ApiError, ifPermitted} from '../../lib/core/jetstream/api.ts'
+import {newStream} from '../../lib/core/jetstream/config/stream-fields.ts'
+import {deadLetterStreams} from '../../lib/core/jetstream/dead-letter-streams.ts'
 import {
   DEAD_LETTER_SUBJECTS,
   DEFAULT_STORE,
   findMissingSubjects,
   findStoreDefect,
   OF_CONSUMERS,
-} from '../../lib/jetstream/dead-letters.ts'
-import {createStream} from '../../lib/jetstream/make-stream.ts'
-import {accountInfo} from '../../lib/jetstream/requirements.ts'
-import type {StreamInfo} from '../../lib/jetstream/streams.ts'
-import {covers} from '../../lib/message/subject.ts'
-import {counted} from '../../lib/output/human.ts'
+} from '../../lib/core/jetstream/dead-letters.ts'
+import {createStream} from '../../lib/core/jetstream/make-stream.ts'
+import {accountInfo} from '../../lib/core/jetstream/requirements.ts'
+import type {StreamInfo} from '../../lib/core/jetstream/streams.ts'
+import {covers} from '../../lib/core/message/subject.ts'
+import {counted} from '../../lib/core/output/human.ts'
 
 const MONTH = 30 * 86_400 * 1e9
 const SIZE = 64 * 2 ** 20

@@ -1,10 +1,10 @@
-import {PRINT_CONTRADICTIONS, printFlags} from '../../lib/codecs/flags.ts'
-import {NatsCommand} from '../../lib/command.ts'
-import {type LetterRecord, toLetterRecord} from '../../lib/dead-letters/record.ts'
-import {renderLetter} from '../../lib/dead-letters/render.ts'
-import {idArg, selectionFlags, selector} from '../../lib/dead-letters/select.ts'
-import {examples, Flags} from '../../lib/flags/flags.ts'
-import {MessageWriter} from '../../lib/stream/messages.ts'
+import {PRINT_CONTRADICTIONS, printFlags} from '../../lib/core/codecs/flags.ts'
+import {NatsCommand} from '../../lib/core/command.ts'
+import {examples, Flags} from '../../lib/core/flags/flags.ts'
+import {type LetterRecord, toLetterRecord} from '../../lib/topics/dead-letters/record.ts'
+import {renderLetter} from '../../lib/topics/dead-letters/render.ts'
+import {idArg, selectionFlags, selector} from '../../lib/topics/dead-letters/select.ts'
+import {MessageWriter} from '../../lib/topics/stream/messages.ts'
 
 export default class DeadLettersShow extends NatsCommand<LetterRecord> {
   readonly impact = 'reads'

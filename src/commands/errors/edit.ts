@@ -1,21 +1,21 @@
 import {existsSync, statSync} from 'node:fs'
 import {LineCounter, stringify} from 'yaml'
-import {CliError} from '../../lib/base/errors.ts'
-import {largest} from '../../lib/base/integers.ts'
-import {isObject, toJson} from '../../lib/base/json.ts'
-import {NatsCommand} from '../../lib/command.ts'
+import {CliError} from '../../lib/core/base/errors.ts'
+import {largest} from '../../lib/core/base/integers.ts'
+import {isObject, toJson} from '../../lib/core/base/json.ts'
+import {NatsCommand} from '../../lib/core/command.ts'
+import {parseYaml} from '../../lib/core/documents/yaml.ts'
+import {Args, countArg, examples} from '../../lib/core/flags/flags.ts'
+import {replaceFile} from '../../lib/core/os/files.ts'
+import {editText} from '../../lib/core/output/programs.ts'
+import {conform} from '../../lib/core/system-api/conform.ts'
 import {
   type ErrorCode,
   entryFaults,
   errorsFlag,
   NO_ERROR,
   readErrorCodes,
-} from '../../lib/error-codes/table.ts'
-import {Args, countArg, examples} from '../../lib/flags/flags.ts'
-import {parseYaml} from '../../lib/formats/yaml.ts'
-import {replaceFile} from '../../lib/os/files.ts'
-import {editText} from '../../lib/output/programs.ts'
-import {conform} from '../../lib/system/conform.ts'
+} from '../../lib/topics/errors/table.ts'
 
 export default class ErrorsEdit extends NatsCommand {
   readonly impact = 'writes'

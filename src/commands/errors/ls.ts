@@ -1,9 +1,9 @@
-import {NotFoundError} from '../../lib/base/errors.ts'
-import {quote} from '../../lib/base/text.ts'
-import {NatsCommand} from '../../lib/command.ts'
-import {type ErrorCode, errorsFlag, readErrorCodes} from '../../lib/error-codes/table.ts'
-import {Args, examples, Flags, readPattern} from '../../lib/flags/flags.ts'
-import {renderTable} from '../../lib/output/table.ts'
+import {NotFoundError} from '../../lib/core/base/errors.ts'
+import {quote} from '../../lib/core/base/text.ts'
+import {NatsCommand} from '../../lib/core/command.ts'
+import {Args, examples, Flags, readPattern} from '../../lib/core/flags/flags.ts'
+import {renderTable} from '../../lib/core/output/table.ts'
+import {type ErrorCode, errorsFlag, readErrorCodes} from '../../lib/topics/errors/table.ts'
 
 /** Sort orders by the names of the Go client. */
 const ORDERS: {[name: string]: 'error_code' | 'code' | 'description'} = {

@@ -1,9 +1,9 @@
-import {CliError, UsageError} from '../../lib/base/errors.ts'
-import {NatsCommand} from '../../lib/command.ts'
-import {entryFaults, errorsFlag, parseErrorCodes} from '../../lib/error-codes/table.ts'
-import {Args} from '../../lib/flags/flags.ts'
-import {inputName, readInputText} from '../../lib/message/stdin.ts'
-import {counted} from '../../lib/output/human.ts'
+import {CliError, UsageError} from '../../lib/core/base/errors.ts'
+import {NatsCommand} from '../../lib/core/command.ts'
+import {Args} from '../../lib/core/flags/flags.ts'
+import {inputName, readInputText} from '../../lib/core/message/stdin.ts'
+import {counted} from '../../lib/core/output/human.ts'
+import {entryFaults, errorsFlag, parseErrorCodes} from '../../lib/topics/errors/table.ts'
 
 export default class ErrorsValidate extends NatsCommand {
   readonly impact = 'reads'

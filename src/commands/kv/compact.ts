@@ -1,10 +1,10 @@
-import type {Integer} from '../../lib/base/integers.ts'
-import {NatsCommand} from '../../lib/command.ts'
-import {confirmation, duration, withFallbacks} from '../../lib/flags/flags.ts'
-import {bucketArg} from '../../lib/jetstream/bucket/flags.ts'
-import {Bucket} from '../../lib/jetstream/bucket/keys.ts'
-import {compact} from '../../lib/kv/compact.ts'
-import {counted} from '../../lib/output/human.ts'
+import type {Integer} from '../../lib/core/base/integers.ts'
+import {NatsCommand} from '../../lib/core/command.ts'
+import {confirmation, duration, withFallbacks} from '../../lib/core/flags/flags.ts'
+import {bucketArg} from '../../lib/core/jetstream/bucket/flags.ts'
+import {Bucket} from '../../lib/core/jetstream/bucket/keys.ts'
+import {counted} from '../../lib/core/output/human.ts'
+import {compact} from '../../lib/topics/kv/compact.ts'
 
 const MARKER_AGE_MS = 30 * 60_000
 

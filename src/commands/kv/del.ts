@@ -1,8 +1,8 @@
-import {NatsCommand} from '../../lib/command.ts'
-import {Args, examples} from '../../lib/flags/flags.ts'
-import type {JetStreamApi} from '../../lib/jetstream/api.ts'
-import {bucketArg} from '../../lib/jetstream/bucket/flags.ts'
-import {Bucket} from '../../lib/jetstream/bucket/keys.ts'
+import {NatsCommand} from '../../lib/core/command.ts'
+import {Args, examples} from '../../lib/core/flags/flags.ts'
+import type {JetStreamApi} from '../../lib/core/jetstream/api.ts'
+import {bucketArg} from '../../lib/core/jetstream/bucket/flags.ts'
+import {Bucket} from '../../lib/core/jetstream/bucket/keys.ts'
 import {
   bucketForRemoval,
   isWhole,
@@ -11,12 +11,12 @@ import {
   removeBucket,
   removedBucket,
   toStreamName,
-} from '../../lib/jetstream/bucket/kind.ts'
-import {describeContent} from '../../lib/jetstream/remove.ts'
-import {checkKey} from '../../lib/kv/entry.ts'
-import {checkHasValue} from '../../lib/kv/read.ts'
-import {deleteKey} from '../../lib/kv/write.ts'
-import {counted} from '../../lib/output/human.ts'
+} from '../../lib/core/jetstream/bucket/kind.ts'
+import {describeContent} from '../../lib/core/jetstream/remove.ts'
+import {counted} from '../../lib/core/output/human.ts'
+import {checkKey} from '../../lib/topics/kv/entry.ts'
+import {checkHasValue} from '../../lib/topics/kv/read.ts'
+import {deleteKey} from '../../lib/topics/kv/write.ts'
 
 export default class KvDel extends NatsCommand {
   readonly impact = 'deletes'
@@ -80,7 +80,7 @@ export default class KvDel extends NatsCommand {
   }
 
   private async composeQuestion(api: JetStreamApi, name: string): Promise<string> {
-    const {countKeys} = await import('../../lib/kv/scan.ts')
+    const {countKeys} = await import('../../lib/topics/kv/scan.ts')
     const keys = await countKeys(await Bucket.open(api, name), this.warn)
     return `Delete bucket ${name}${keys === undefined ? '' : ` (${counted(keys, 'key')})`}?`
   }

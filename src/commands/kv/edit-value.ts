@@ -1,14 +1,14 @@
 import {isUtf8} from 'node:buffer'
-import {CliError} from '../../lib/base/errors.ts'
-import {readBodyKind} from '../../lib/codecs/kind.ts'
-import {loadCompressions} from '../../lib/codecs/load.ts'
-import {NatsCommand} from '../../lib/command.ts'
-import {bucketArg} from '../../lib/jetstream/bucket/flags.ts'
-import {Bucket} from '../../lib/jetstream/bucket/keys.ts'
-import {describesValue, type Entry, keyArg, TTL_NOTE} from '../../lib/kv/entry.ts'
-import {currentValue} from '../../lib/kv/read.ts'
-import {encodeValue, putValue} from '../../lib/kv/write.ts'
-import {MAX_FILE_SIZE} from '../../lib/os/files.ts'
+import {CliError} from '../../lib/core/base/errors.ts'
+import {readBodyKind} from '../../lib/core/codecs/kind.ts'
+import {loadCompressions} from '../../lib/core/codecs/load.ts'
+import {NatsCommand} from '../../lib/core/command.ts'
+import {bucketArg} from '../../lib/core/jetstream/bucket/flags.ts'
+import {Bucket} from '../../lib/core/jetstream/bucket/keys.ts'
+import {MAX_FILE_SIZE} from '../../lib/core/os/files.ts'
+import {describesValue, type Entry, keyArg, TTL_NOTE} from '../../lib/topics/kv/entry.ts'
+import {currentValue} from '../../lib/topics/kv/read.ts'
+import {encodeValue, putValue} from '../../lib/topics/kv/write.ts'
 
 export default class KvEditValue extends NatsCommand {
   readonly impact = 'writes'
@@ -33,7 +33,7 @@ ${TTL_NOTE}`
     // Editors end a file with a newline, which the value of a key seldom has.
     const ending = value.at(-1) === NEWLINE ? '' : '\n'
     const text = `${value}${ending}`
-    const {editText} = await import('../../lib/output/programs.ts')
+    const {editText} = await import('../../lib/core/output/programs.ts')
     const revision = await editText(
       {file: `${key.replaceAll(/[^\w.-]/g, '_')}.txt`, text, what: `${bucket.name} > ${key}`},
       (edited) =>

@@ -1,15 +1,15 @@
-import {BucketEditCommand} from '../../lib/apply/report/edit-command.ts'
-import {confirmation} from '../../lib/flags/flags.ts'
-import type {JetStreamApi} from '../../lib/jetstream/api.ts'
-import {updateBucket} from '../../lib/jetstream/bucket/config.ts'
-import {bucketArg} from '../../lib/jetstream/bucket/flags.ts'
-import {bucketInfo, KV, toBucketName} from '../../lib/jetstream/bucket/kind.ts'
-import type {EditPreview} from '../../lib/jetstream/config/change.ts'
-import type {Announcement} from '../../lib/jetstream/loss/announcement.ts'
-import type {StreamInfo} from '../../lib/jetstream/streams.ts'
-import {changeKvConfig, editFlags, renderKvInfo} from '../../lib/kv/config.ts'
-import {countedEntries} from '../../lib/kv/record.ts'
-import {counted} from '../../lib/output/human.ts'
+import {confirmation} from '../../lib/core/flags/flags.ts'
+import type {JetStreamApi} from '../../lib/core/jetstream/api.ts'
+import {updateBucket} from '../../lib/core/jetstream/bucket/config.ts'
+import {bucketArg} from '../../lib/core/jetstream/bucket/flags.ts'
+import {bucketInfo, KV, toBucketName} from '../../lib/core/jetstream/bucket/kind.ts'
+import type {EditPreview} from '../../lib/core/jetstream/config/change.ts'
+import type {Announcement} from '../../lib/core/jetstream/loss/announcement.ts'
+import type {StreamInfo} from '../../lib/core/jetstream/streams.ts'
+import {counted} from '../../lib/core/output/human.ts'
+import {BucketEditCommand} from '../../lib/topics/apply/report/edit-command.ts'
+import {changeKvConfig, editFlags, renderKvInfo} from '../../lib/topics/kv/config.ts'
+import {countedEntries} from '../../lib/topics/kv/record.ts'
 
 export default class KvEdit extends BucketEditCommand {
   readonly impact = 'deletes'
@@ -41,7 +41,7 @@ export default class KvEdit extends BucketEditCommand {
     before: StreamInfo,
     announcement: Announcement,
   ): Promise<StreamInfo> {
-    const {adoptKeys} = await import('../../lib/kv/detach.ts')
+    const {adoptKeys} = await import('../../lib/topics/kv/detach.ts')
     const {interrupt: signal, warn} = this
     const bucket = toBucketName(KV, before.config.name)!
     const {stored, removed} = await adoptKeys(api, before, {signal, warn, announcement})

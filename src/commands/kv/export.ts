@@ -1,10 +1,10 @@
-import {NatsCommand} from '../../lib/command.ts'
-import {examples, Flags, text} from '../../lib/flags/flags.ts'
-import {bucketArg} from '../../lib/jetstream/bucket/flags.ts'
-import {Bucket} from '../../lib/jetstream/bucket/keys.ts'
-import {checkPattern, type EntryRecord, patternsArg} from '../../lib/kv/entry.ts'
-import {exportBucket} from '../../lib/kv/export.ts'
-import {counted} from '../../lib/output/human.ts'
+import {NatsCommand} from '../../lib/core/command.ts'
+import {examples, Flags, text} from '../../lib/core/flags/flags.ts'
+import {bucketArg} from '../../lib/core/jetstream/bucket/flags.ts'
+import {Bucket} from '../../lib/core/jetstream/bucket/keys.ts'
+import {counted} from '../../lib/core/output/human.ts'
+import {checkPattern, type EntryRecord, patternsArg} from '../../lib/topics/kv/entry.ts'
+import {exportBucket} from '../../lib/topics/kv/export.ts'
 
 export default class KvExport extends NatsCommand<EntryRecord> {
   readonly impact = 'reads'

@@ -1,13 +1,19 @@
-import {UsageError} from '../../lib/base/errors.ts'
-import {PRINT_CONTRADICTIONS, printFlags} from '../../lib/codecs/flags.ts'
-import type {Printing} from '../../lib/codecs/printing.ts'
-import {NatsCommand} from '../../lib/command.ts'
-import {examples, Flags, sequence} from '../../lib/flags/flags.ts'
-import {bucketArg} from '../../lib/jetstream/bucket/flags.ts'
-import {Bucket} from '../../lib/jetstream/bucket/keys.ts'
-import {type EntryRecord, isPattern, patternArg, renderEntry, toRecord} from '../../lib/kv/entry.ts'
-import {decodeEntry, formatEntry} from '../../lib/kv/print.ts'
-import {readShownValue} from '../../lib/kv/read.ts'
+import {UsageError} from '../../lib/core/base/errors.ts'
+import {PRINT_CONTRADICTIONS, printFlags} from '../../lib/core/codecs/flags.ts'
+import type {Printing} from '../../lib/core/codecs/printing.ts'
+import {NatsCommand} from '../../lib/core/command.ts'
+import {examples, Flags, sequence} from '../../lib/core/flags/flags.ts'
+import {bucketArg} from '../../lib/core/jetstream/bucket/flags.ts'
+import {Bucket} from '../../lib/core/jetstream/bucket/keys.ts'
+import {
+  type EntryRecord,
+  isPattern,
+  patternArg,
+  renderEntry,
+  toRecord,
+} from '../../lib/topics/kv/entry.ts'
+import {decodeEntry, formatEntry} from '../../lib/topics/kv/print.ts'
+import {readShownValue} from '../../lib/topics/kv/read.ts'
 
 export default class KvGet extends NatsCommand<EntryRecord> {
   readonly impact = 'reads'
@@ -64,7 +70,7 @@ For a key with wildcards the newest value of each matching key is shown; with --
       )
     }
 
-    const {writeValues} = await import('../../lib/kv/render.ts')
+    const {writeValues} = await import('../../lib/topics/kv/render.ts')
     const bucket = await Bucket.open(await this.jetstream(), name)
     await writeValues(bucket, pattern, printing, this.warn)
   }

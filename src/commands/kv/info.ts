@@ -1,8 +1,8 @@
-import {NatsCommand} from '../../lib/command.ts'
-import {chosenBucketArg} from '../../lib/jetstream/bucket/flags.ts'
-import {bucketInfo, KV, pickBucket} from '../../lib/jetstream/bucket/kind.ts'
-import {streamWarnings} from '../../lib/jetstream/stream-health.ts'
-import {renderKvInfo} from '../../lib/kv/config.ts'
+import {NatsCommand} from '../../lib/core/command.ts'
+import {chosenBucketArg} from '../../lib/core/jetstream/bucket/flags.ts'
+import {bucketInfo, KV, pickBucket} from '../../lib/core/jetstream/bucket/kind.ts'
+import {streamWarnings} from '../../lib/core/jetstream/stream-health.ts'
+import {renderKvInfo} from '../../lib/topics/kv/config.ts'
 
 export default class KvInfo extends NatsCommand {
   readonly impact = 'reads'

@@ -1,15 +1,21 @@
-import {CliError, UsageError} from '../../lib/base/errors.ts'
-import {decodeFlags} from '../../lib/codecs/flags.ts'
-import {NatsCommand} from '../../lib/command.ts'
-import {Flags, force, sequenceArg} from '../../lib/flags/flags.ts'
-import {bucketArg} from '../../lib/jetstream/bucket/flags.ts'
-import {Bucket} from '../../lib/jetstream/bucket/keys.ts'
-import {describesValue, type Entry, keyArg, shownValue, TTL_NOTE} from '../../lib/kv/entry.ts'
-import {decodeEntry} from '../../lib/kv/print.ts'
-import {currentValue, newestEntry} from '../../lib/kv/read.ts'
-import {type HistoryRow, historyRow, renderHistory} from '../../lib/kv/render.ts'
-import {readHistory} from '../../lib/kv/scan.ts'
-import {putValue} from '../../lib/kv/write.ts'
+import {CliError, UsageError} from '../../lib/core/base/errors.ts'
+import {decodeFlags} from '../../lib/core/codecs/flags.ts'
+import {NatsCommand} from '../../lib/core/command.ts'
+import {Flags, force, sequenceArg} from '../../lib/core/flags/flags.ts'
+import {bucketArg} from '../../lib/core/jetstream/bucket/flags.ts'
+import {Bucket} from '../../lib/core/jetstream/bucket/keys.ts'
+import {
+  describesValue,
+  type Entry,
+  keyArg,
+  shownValue,
+  TTL_NOTE,
+} from '../../lib/topics/kv/entry.ts'
+import {decodeEntry} from '../../lib/topics/kv/print.ts'
+import {currentValue, newestEntry} from '../../lib/topics/kv/read.ts'
+import {type HistoryRow, historyRow, renderHistory} from '../../lib/topics/kv/render.ts'
+import {readHistory} from '../../lib/topics/kv/scan.ts'
+import {putValue} from '../../lib/topics/kv/write.ts'
 
 export default class KvRevert extends NatsCommand {
   readonly impact = 'writes'

@@ -1,10 +1,10 @@
-import {NatsCommand} from '../../lib/command.ts'
-import {sequenceArg} from '../../lib/flags/flags.ts'
-import {bucketArg} from '../../lib/jetstream/bucket/flags.ts'
-import {Bucket} from '../../lib/jetstream/bucket/keys.ts'
-import {newKeyArg, TTL_NOTE, valueArg} from '../../lib/kv/entry.ts'
-import {encodeValue, putValue, readValue} from '../../lib/kv/write.ts'
-import {encodeFlags} from '../../lib/message/encoding.ts'
+import {NatsCommand} from '../../lib/core/command.ts'
+import {sequenceArg} from '../../lib/core/flags/flags.ts'
+import {bucketArg} from '../../lib/core/jetstream/bucket/flags.ts'
+import {Bucket} from '../../lib/core/jetstream/bucket/keys.ts'
+import {encodeFlags} from '../../lib/core/message/encoding.ts'
+import {newKeyArg, TTL_NOTE, valueArg} from '../../lib/topics/kv/entry.ts'
+import {encodeValue, putValue, readValue} from '../../lib/topics/kv/write.ts'
 
 export default class KvUpdate extends NatsCommand {
   readonly impact = 'writes'

@@ -1,18 +1,18 @@
-import {PRINT_CONTRADICTIONS, printFlags} from '../../lib/codecs/flags.ts'
-import {NatsCommand} from '../../lib/command.ts'
-import {examples, Flags, sequence, withFallbacks} from '../../lib/flags/flags.ts'
-import {bucketArg} from '../../lib/jetstream/bucket/flags.ts'
-import {Bucket} from '../../lib/jetstream/bucket/keys.ts'
-import {ChangeWriter} from '../../lib/jetstream/output.ts'
+import {PRINT_CONTRADICTIONS, printFlags} from '../../lib/core/codecs/flags.ts'
+import {NatsCommand} from '../../lib/core/command.ts'
+import {examples, Flags, sequence, withFallbacks} from '../../lib/core/flags/flags.ts'
+import {bucketArg} from '../../lib/core/jetstream/bucket/flags.ts'
+import {Bucket} from '../../lib/core/jetstream/bucket/keys.ts'
+import {ChangeWriter} from '../../lib/core/jetstream/output.ts'
 import {
   checkPattern,
   type Entry,
   type EntryRecord,
   entryLine,
   patternsArg,
-} from '../../lib/kv/entry.ts'
-import {decodeEntry, formatEntry} from '../../lib/kv/print.ts'
-import {watchKeys} from '../../lib/kv/render.ts'
+} from '../../lib/topics/kv/entry.ts'
+import {decodeEntry, formatEntry} from '../../lib/topics/kv/print.ts'
+import {watchKeys} from '../../lib/topics/kv/render.ts'
 
 export default class KvWatch extends NatsCommand<EntryRecord> {
   readonly impact = 'reads'

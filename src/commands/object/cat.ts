@@ -1,9 +1,9 @@
-import type {Integer} from '../../lib/base/integers.ts'
-import {NatsCommand} from '../../lib/command.ts'
-import {Args, examples} from '../../lib/flags/flags.ts'
-import {bucketArg, ignoreDigest} from '../../lib/jetstream/bucket/flags.ts'
-import {findObject, type ObjectMeta} from '../../lib/object/meta.ts'
-import {type ChunkSink, readObject, writeOutput} from '../../lib/object/read.ts'
+import type {Integer} from '../../lib/core/base/integers.ts'
+import {NatsCommand} from '../../lib/core/command.ts'
+import {Args, examples} from '../../lib/core/flags/flags.ts'
+import {bucketArg, ignoreDigest} from '../../lib/core/jetstream/bucket/flags.ts'
+import {findObject, type ObjectMeta} from '../../lib/topics/object/meta.ts'
+import {type ChunkSink, readObject, writeOutput} from '../../lib/topics/object/read.ts'
 
 export default class ObjectCat extends NatsCommand<ObjectMeta & {revision: Integer}> {
   readonly impact = 'reads'

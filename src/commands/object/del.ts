@@ -1,6 +1,6 @@
-import {UsageError} from '../../lib/base/errors.ts'
-import {quote} from '../../lib/base/text.ts'
-import {NatsCommand} from '../../lib/command.ts'
+import {UsageError} from '../../lib/core/base/errors.ts'
+import {quote} from '../../lib/core/base/text.ts'
+import {NatsCommand} from '../../lib/core/command.ts'
 import {
   Args,
   type confirmation,
@@ -9,9 +9,9 @@ import {
   Flags,
   type Given,
   withFallbacks,
-} from '../../lib/flags/flags.ts'
-import {ifPermitted, type JetStreamApi} from '../../lib/jetstream/api.ts'
-import {bucketArg} from '../../lib/jetstream/bucket/flags.ts'
+} from '../../lib/core/flags/flags.ts'
+import {ifPermitted, type JetStreamApi} from '../../lib/core/jetstream/api.ts'
+import {bucketArg} from '../../lib/core/jetstream/bucket/flags.ts'
 import {
   bucketForRemoval,
   bucketInfo,
@@ -21,20 +21,20 @@ import {
   removeBucket,
   removedBucket,
   toStreamName,
-} from '../../lib/jetstream/bucket/kind.ts'
-import type {Announcement, LossFlags, LossPlan} from '../../lib/jetstream/loss/announcement.ts'
-import {checkDeletable, describeContent} from '../../lib/jetstream/remove.ts'
-import {removeMarkers, removeObject} from '../../lib/object/commit.ts'
+} from '../../lib/core/jetstream/bucket/kind.ts'
+import type {Announcement, LossFlags, LossPlan} from '../../lib/core/jetstream/loss/announcement.ts'
+import {checkDeletable, describeContent} from '../../lib/core/jetstream/remove.ts'
+import {bytes, counted, goDuration} from '../../lib/core/output/human.ts'
+import {removeMarkers, removeObject} from '../../lib/topics/object/commit.ts'
 import {
   ABANDONED,
   findOrphans,
   readContents,
   refuseBroken,
   removeOrphans,
-} from '../../lib/object/contents.ts'
-import {findMeta} from '../../lib/object/meta.ts'
-import {orphanedChunks, renderObjectStoreInfo} from '../../lib/object/render.ts'
-import {bytes, counted, goDuration} from '../../lib/output/human.ts'
+} from '../../lib/topics/object/contents.ts'
+import {findMeta} from '../../lib/topics/object/meta.ts'
+import {orphanedChunks, renderObjectStoreInfo} from '../../lib/topics/object/render.ts'
 
 export default class ObjectDel extends NatsCommand {
   readonly impact = 'deletes'

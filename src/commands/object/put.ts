@@ -1,5 +1,5 @@
-import {UsageError} from '../../lib/base/errors.ts'
-import {NatsCommand} from '../../lib/command.ts'
+import {UsageError} from '../../lib/core/base/errors.ts'
+import {NatsCommand} from '../../lib/core/command.ts'
 import {
   Args,
   bytes,
@@ -9,19 +9,19 @@ import {
   metadataMap,
   repeatable,
   text,
-} from '../../lib/flags/flags.ts'
-import {bucketArg, progress} from '../../lib/jetstream/bucket/flags.ts'
-import {OBJECT, toStreamName} from '../../lib/jetstream/bucket/kind.ts'
-import type {LossPlan} from '../../lib/jetstream/loss/announcement.ts'
-import {type HeaderList, parseHeaders} from '../../lib/message/headers.ts'
-import {openStdin, readsStdin} from '../../lib/message/stdin.ts'
-import {checkObjectName, findStored, nameOfFile} from '../../lib/object/meta.ts'
-import {checkChunkSize, putObject} from '../../lib/object/put.ts'
-import {renderObject} from '../../lib/object/render.ts'
-import {openSource, pipeSource, type UploadSource} from '../../lib/object/source.ts'
-import {bytes as formatBytes} from '../../lib/output/human.ts'
-import {Progress} from '../../lib/output/progress.ts'
-import {isInputTerminal} from '../../lib/output/terminal.ts'
+} from '../../lib/core/flags/flags.ts'
+import {bucketArg, progress} from '../../lib/core/jetstream/bucket/flags.ts'
+import {OBJECT, toStreamName} from '../../lib/core/jetstream/bucket/kind.ts'
+import type {LossPlan} from '../../lib/core/jetstream/loss/announcement.ts'
+import {type HeaderList, parseHeaders} from '../../lib/core/message/headers.ts'
+import {openStdin, readsStdin} from '../../lib/core/message/stdin.ts'
+import {bytes as formatBytes} from '../../lib/core/output/human.ts'
+import {Progress} from '../../lib/core/output/progress.ts'
+import {isInputTerminal} from '../../lib/core/output/terminal.ts'
+import {checkObjectName, findStored, nameOfFile} from '../../lib/topics/object/meta.ts'
+import {checkChunkSize, putObject} from '../../lib/topics/object/put.ts'
+import {renderObject} from '../../lib/topics/object/render.ts'
+import {openSource, pipeSource, type UploadSource} from '../../lib/topics/object/source.ts'
 
 export default class ObjectPut extends NatsCommand {
   readonly impact = 'writes'

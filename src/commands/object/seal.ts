@@ -1,9 +1,9 @@
-import {NatsCommand} from '../../lib/command.ts'
-import {force} from '../../lib/flags/flags.ts'
-import {updateBucket} from '../../lib/jetstream/bucket/config.ts'
-import {bucketArg} from '../../lib/jetstream/bucket/flags.ts'
-import {bucketInfo, OBJECT} from '../../lib/jetstream/bucket/kind.ts'
-import {renderObjectStoreInfo} from '../../lib/object/render.ts'
+import {NatsCommand} from '../../lib/core/command.ts'
+import {force} from '../../lib/core/flags/flags.ts'
+import {updateBucket} from '../../lib/core/jetstream/bucket/config.ts'
+import {bucketArg} from '../../lib/core/jetstream/bucket/flags.ts'
+import {bucketInfo, OBJECT} from '../../lib/core/jetstream/bucket/kind.ts'
+import {renderObjectStoreInfo} from '../../lib/topics/object/render.ts'
 
 export default class ObjectSeal extends NatsCommand {
   readonly impact = 'writes'

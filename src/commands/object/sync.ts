@@ -1,11 +1,13 @@
 import {resolve} from 'node:path'
-import {CliError, describeError, Exit, ExitCode, UsageError} from '../../lib/base/errors.ts'
-import {NatsCommand} from '../../lib/command.ts'
-import {Args, examples, Flags, force} from '../../lib/flags/flags.ts'
-import {bucketArg} from '../../lib/jetstream/bucket/flags.ts'
-import {OBJECT, toStreamName} from '../../lib/jetstream/bucket/kind.ts'
-import type {LossFlags, LossPlan} from '../../lib/jetstream/loss/announcement.ts'
-import {readContents, refuseBroken} from '../../lib/object/contents.ts'
+import {CliError, describeError, Exit, ExitCode, UsageError} from '../../lib/core/base/errors.ts'
+import {NatsCommand} from '../../lib/core/command.ts'
+import {Args, examples, Flags, force} from '../../lib/core/flags/flags.ts'
+import {bucketArg} from '../../lib/core/jetstream/bucket/flags.ts'
+import {OBJECT, toStreamName} from '../../lib/core/jetstream/bucket/kind.ts'
+import type {LossFlags, LossPlan} from '../../lib/core/jetstream/loss/announcement.ts'
+import {bytes, counted, shortList} from '../../lib/core/output/human.ts'
+import {isInputTerminal} from '../../lib/core/output/terminal.ts'
+import {readContents, refuseBroken} from '../../lib/topics/object/contents.ts'
 import {
   carryOut,
   isFolder,
@@ -15,9 +17,7 @@ import {
   type SyncAction,
   type SyncPlan,
   summarize,
-} from '../../lib/object/sync.ts'
-import {bytes, counted, shortList} from '../../lib/output/human.ts'
-import {isInputTerminal} from '../../lib/output/terminal.ts'
+} from '../../lib/topics/object/sync.ts'
 
 export default class ObjectSync extends NatsCommand<
   Pick<SyncAction, 'action' | 'name' | 'size'> & {dry_run?: boolean; error?: string}

@@ -1,11 +1,11 @@
-import type {Integer} from '../../lib/base/integers.ts'
-import {toJson} from '../../lib/base/json.ts'
-import {NatsCommand} from '../../lib/command.ts'
-import {bucketArg} from '../../lib/jetstream/bucket/flags.ts'
-import {ChangeWriter} from '../../lib/jetstream/output.ts'
-import {isRead, watchObjects} from '../../lib/object/contents.ts'
-import type {ObjectMeta, StoredObject} from '../../lib/object/meta.ts'
-import {describeContent} from '../../lib/object/render.ts'
+import type {Integer} from '../../lib/core/base/integers.ts'
+import {toJson} from '../../lib/core/base/json.ts'
+import {NatsCommand} from '../../lib/core/command.ts'
+import {bucketArg} from '../../lib/core/jetstream/bucket/flags.ts'
+import {ChangeWriter} from '../../lib/core/jetstream/output.ts'
+import {isRead, watchObjects} from '../../lib/topics/object/contents.ts'
+import type {ObjectMeta, StoredObject} from '../../lib/topics/object/meta.ts'
+import {describeContent} from '../../lib/topics/object/render.ts'
 
 export default class ObjectWatch extends NatsCommand<
   ObjectMeta & {revision: Integer; time: string}

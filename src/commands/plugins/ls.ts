@@ -1,6 +1,6 @@
-import {NatsCommand} from '../../lib/command.ts'
-import {renderTable} from '../../lib/output/table.ts'
-import {allPlugins} from '../../lib/plugins/find.ts'
+import {NatsCommand} from '../../lib/core/command.ts'
+import {renderTable} from '../../lib/core/output/table.ts'
+import {allPlugins} from '../../lib/topics/plugins/find.ts'
 
 export default class PluginsLs extends NatsCommand {
   readonly impact = 'reads'

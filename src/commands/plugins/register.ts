@@ -1,10 +1,10 @@
 import {existsSync} from 'node:fs'
-import {CliError, ExitCode, NotFoundError, UsageError} from '../../lib/base/errors.ts'
-import {quote} from '../../lib/base/text.ts'
-import {NatsCommand} from '../../lib/command.ts'
-import {Args, examples, Flags, filterFlag} from '../../lib/flags/flags.ts'
-import {writeOwnFile} from '../../lib/os/files.ts'
-import {locate, nameFault, registrationFile} from '../../lib/plugins/find.ts'
+import {CliError, ExitCode, NotFoundError, UsageError} from '../../lib/core/base/errors.ts'
+import {quote} from '../../lib/core/base/text.ts'
+import {NatsCommand} from '../../lib/core/command.ts'
+import {Args, examples, Flags, filterFlag} from '../../lib/core/flags/flags.ts'
+import {writeOwnFile} from '../../lib/core/os/files.ts'
+import {locate, nameFault, registrationFile} from '../../lib/topics/plugins/find.ts'
 
 export default class PluginsRegister extends NatsCommand {
   readonly impact = 'writes'

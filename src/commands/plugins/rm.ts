@@ -1,9 +1,9 @@
 import {rmSync} from 'node:fs'
-import {NotFoundError} from '../../lib/base/errors.ts'
-import {quote} from '../../lib/base/text.ts'
-import {NatsCommand} from '../../lib/command.ts'
-import {Args, confirmation} from '../../lib/flags/flags.ts'
-import {allPlugins, registrationFile} from '../../lib/plugins/find.ts'
+import {NotFoundError} from '../../lib/core/base/errors.ts'
+import {quote} from '../../lib/core/base/text.ts'
+import {NatsCommand} from '../../lib/core/command.ts'
+import {Args, confirmation} from '../../lib/core/flags/flags.ts'
+import {allPlugins, registrationFile} from '../../lib/topics/plugins/find.ts'
 
 export default class PluginsRm extends NatsCommand {
   readonly impact = 'deletes'

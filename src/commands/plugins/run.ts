@@ -1,9 +1,9 @@
-import {NotFoundError} from '../../lib/base/errors.ts'
-import {quote} from '../../lib/base/text.ts'
-import {NatsCommand} from '../../lib/command.ts'
-import {Args, examples, mayBeEmpty} from '../../lib/flags/flags.ts'
-import {RunsPlugin} from '../../lib/plugins/command.ts'
-import {allPlugins} from '../../lib/plugins/find.ts'
+import {NotFoundError} from '../../lib/core/base/errors.ts'
+import {quote} from '../../lib/core/base/text.ts'
+import {NatsCommand} from '../../lib/core/command.ts'
+import {Args, examples, mayBeEmpty} from '../../lib/core/flags/flags.ts'
+import {RunsPlugin} from '../../lib/topics/plugins/command.ts'
+import {allPlugins} from '../../lib/topics/plugins/find.ts'
 
 export default class PluginsRun extends RunsPlugin {
   readonly impact = 'writes'

@@ -1,6 +1,6 @@
-import {NatsCommand} from '../../lib/command.ts'
-import {Args, readPattern} from '../../lib/flags/flags.ts'
-import {messageTypes} from '../../lib/schema/types.ts'
+import {NatsCommand} from '../../lib/core/command.ts'
+import {Args, readPattern} from '../../lib/core/flags/flags.ts'
+import {messageTypes} from '../../lib/topics/schema/types.ts'
 
 export default class SchemaSearch extends NatsCommand {
   readonly impact = 'reads'

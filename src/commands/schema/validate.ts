@@ -1,9 +1,9 @@
-import {NatsCommand} from '../../lib/command.ts'
-import {Args} from '../../lib/flags/flags.ts'
-import {parseDocument} from '../../lib/formats/json-file.ts'
-import {inputName, readInputText} from '../../lib/message/stdin.ts'
-import {findType} from '../../lib/schema/types.ts'
-import {listFaults, notValid, renderFaults} from '../../lib/schema/validate.ts'
+import {NatsCommand} from '../../lib/core/command.ts'
+import {parseDocument} from '../../lib/core/documents/json-file.ts'
+import {Args} from '../../lib/core/flags/flags.ts'
+import {inputName, readInputText} from '../../lib/core/message/stdin.ts'
+import {findType} from '../../lib/topics/schema/types.ts'
+import {listFaults, notValid, renderFaults} from '../../lib/topics/schema/validate.ts'
 
 export default class SchemaValidate extends NatsCommand {
   readonly impact = 'reads'

@@ -1,11 +1,16 @@
-import {Exit, UsageError} from '../../lib/base/errors.ts'
-import {NatsCommand} from '../../lib/command.ts'
+import {Exit, UsageError} from '../../lib/core/base/errors.ts'
+import {NatsCommand} from '../../lib/core/command.ts'
 import {
   findAccountContext,
   findSystemContext,
   hasOwnLogin,
-} from '../../lib/connection/context/partner.ts'
-import {withSystemLogin} from '../../lib/connection/exec-login.ts'
+} from '../../lib/core/connection/context-store/partner.ts'
+import {withSystemLogin} from '../../lib/core/connection/exec-login.ts'
+import {duration, examples, Flags, valueFlag, withFallbacks} from '../../lib/core/flags/flags.ts'
+import {createApi} from '../../lib/core/jetstream/api.ts'
+import {sourceFlags} from '../../lib/core/system-api/flags.ts'
+import {LiveServers} from '../../lib/core/system-api/live.ts'
+import type {Servers} from '../../lib/core/system-api/servers.ts'
 import {
   addContexts,
   CHECKS,
@@ -14,16 +19,11 @@ import {
   type OtherContexts,
   readWholeSystem,
   renderDiagnosis,
-} from '../../lib/diagnosis/doctor.ts'
-import {readOwnAccount} from '../../lib/diagnosis/offline.ts'
-import {addSecondSample} from '../../lib/diagnosis/progress.ts'
-import type {System} from '../../lib/diagnosis/system.ts'
-import {completeDiagnosis, readMonitoredSystem} from '../../lib/diagnosis/unchecked.ts'
-import {duration, examples, Flags, valueFlag, withFallbacks} from '../../lib/flags/flags.ts'
-import {createApi} from '../../lib/jetstream/api.ts'
-import {sourceFlags} from '../../lib/system/flags.ts'
-import {LiveServers} from '../../lib/system/live.ts'
-import type {Servers} from '../../lib/system/servers.ts'
+} from '../../lib/topics/diagnosis/doctor.ts'
+import {readOwnAccount} from '../../lib/topics/diagnosis/offline.ts'
+import {addSecondSample} from '../../lib/topics/diagnosis/progress.ts'
+import type {System} from '../../lib/topics/diagnosis/system.ts'
+import {completeDiagnosis, readMonitoredSystem} from '../../lib/topics/diagnosis/unchecked.ts'
 
 const NAMES = Object.keys(CHECKS) as CheckName[]
 const TWO_WEEKS_MS = 14 * 86_400_000

@@ -1,17 +1,17 @@
 import {randomUUID} from 'node:crypto'
-import {PassedOnExit, UsageError} from '../../lib/base/errors.ts'
-import {Args, examples, Flags, mayBeEmpty, port} from '../../lib/flags/flags.ts'
-import {AnyLogin} from '../../lib/local-server/any-login.ts'
-import {withExecEnvironment} from '../../lib/local-server/environment.ts'
+import {PassedOnExit, UsageError} from '../../lib/core/base/errors.ts'
+import {Args, examples, Flags, mayBeEmpty, port} from '../../lib/core/flags/flags.ts'
+import {runCommand} from '../../lib/core/output/programs.ts'
+import {isErrorTerminal} from '../../lib/core/output/terminal.ts'
+import {AnyLogin} from '../../lib/topics/server-run/any-login.ts'
+import {withExecEnvironment} from '../../lib/topics/server-run/environment.ts'
 import {
   describeProcess,
   LaunchCommand,
   launch,
   serverFlags,
   showLog,
-} from '../../lib/local-server/launch.ts'
-import {runCommand} from '../../lib/output/programs.ts'
-import {isErrorTerminal} from '../../lib/output/terminal.ts'
+} from '../../lib/topics/server-run/launch.ts'
 
 export default class ServerExec extends LaunchCommand {
   readonly impact = 'writes'

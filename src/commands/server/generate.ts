@@ -1,9 +1,9 @@
 import {constants, existsSync} from 'node:fs'
 import {access} from 'node:fs/promises'
 import {join} from 'node:path'
-import {UsageError} from '../../lib/base/errors.ts'
-import {quote, quoteForShell} from '../../lib/base/text.ts'
-import {NatsCommand} from '../../lib/command.ts'
+import {UsageError} from '../../lib/core/base/errors.ts'
+import {quote, quoteForShell} from '../../lib/core/base/text.ts'
+import {NatsCommand} from '../../lib/core/command.ts'
 import {
   Args,
   examples,
@@ -12,16 +12,16 @@ import {
   text,
   valueFlag,
   withFallbacks,
-} from '../../lib/flags/flags.ts'
-import {writeOwnFile} from '../../lib/os/files.ts'
-import {askChoice, askText} from '../../lib/output/ask.ts'
+} from '../../lib/core/flags/flags.ts'
+import {writeOwnFile} from '../../lib/core/os/files.ts'
+import {askChoice, askText} from '../../lib/core/output/ask.ts'
 import {
   basics,
   type TemplateName,
   type TemplateServer,
   type TemplateServers,
   templates,
-} from '../../lib/server/templates.ts'
+} from '../../lib/topics/server/templates.ts'
 
 const NAMES = Object.keys(templates) as TemplateName[]
 /** Routes and leaf nodes use higher ports. */
@@ -126,9 +126,9 @@ export default class ServerGenerate extends NatsCommand {
     server: TemplateServer,
     isInMemory: boolean,
   ): Promise<Record<string, string>> {
-    const {chooseOperator} = await import('../../lib/auth/select.ts')
-    const {listAccounts} = await import('../../lib/auth/store.ts')
-    const {serverConfig, untrustedAccounts} = await import('../../lib/auth/server-config.ts')
+    const {chooseOperator} = await import('../../lib/topics/auth/select.ts')
+    const {listAccounts} = await import('../../lib/topics/auth/store.ts')
+    const {serverConfig, untrustedAccounts} = await import('../../lib/topics/auth/server-config.ts')
     const operator = await chooseOperator(name)
     const accounts = listAccounts(operator)
     for (const problem of untrustedAccounts(accounts)) this.warn(problem)

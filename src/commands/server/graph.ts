@@ -1,9 +1,9 @@
-import {growth, plus} from '../../lib/base/integers.ts'
-import {NatsCommand} from '../../lib/command.ts'
-import {Args, examples, Flags} from '../../lib/flags/flags.ts'
-import {drawPlots, needTerminal} from '../../lib/output/live-screen.ts'
-import {conform} from '../../lib/system/conform.ts'
-import {askOne, byNameOrId, onlyServer} from '../../lib/system/servers.ts'
+import {growth, plus} from '../../lib/core/base/integers.ts'
+import {NatsCommand} from '../../lib/core/command.ts'
+import {Args, examples, Flags} from '../../lib/core/flags/flags.ts'
+import {drawPlots, needTerminal} from '../../lib/core/output/live-screen.ts'
+import {conform} from '../../lib/core/system-api/conform.ts'
+import {askOne, byNameOrId, onlyServer} from '../../lib/core/system-api/servers.ts'
 
 const TRAFFIC = {msgs: 0}
 const STATISTICS = {

@@ -1,17 +1,17 @@
 import type {Varz} from '../../api-types/monitoring.ts'
-import {UsageError} from '../../lib/base/errors.ts'
-import {NatsCommand} from '../../lib/command.ts'
-import {getServerInfo} from '../../lib/connection/servers.ts'
-import {Args, examples} from '../../lib/flags/flags.ts'
-import {renderServerInfo} from '../../lib/server/info.ts'
-import type {Answer} from '../../lib/system/answer.ts'
-import {sourceFlags} from '../../lib/system/flags.ts'
+import {UsageError} from '../../lib/core/base/errors.ts'
+import {NatsCommand} from '../../lib/core/command.ts'
+import {getServerInfo} from '../../lib/core/connection/servers.ts'
+import {Args, examples} from '../../lib/core/flags/flags.ts'
+import type {Answer} from '../../lib/core/system-api/answer.ts'
+import {sourceFlags} from '../../lib/core/system-api/flags.ts'
 import {
   byNameOrId,
   collectAnswers,
   complete,
   type ServerSelection,
-} from '../../lib/system/servers.ts'
+} from '../../lib/core/system-api/servers.ts'
+import {renderServerInfo} from '../../lib/topics/server/info.ts'
 
 export default class ServerInfo extends NatsCommand {
   readonly impact = 'reads'

@@ -1,10 +1,10 @@
-import {UsageError} from '../../lib/base/errors.ts'
-import {quote} from '../../lib/base/text.ts'
-import {NatsCommand} from '../../lib/command.ts'
-import {resolveTimeout} from '../../lib/connection/settings.ts'
-import {examples, Flags, text} from '../../lib/flags/flags.ts'
-import {SUITES, type Suite} from '../../lib/local-server/apt.ts'
-import {installServer} from '../../lib/local-server/install.ts'
+import {UsageError} from '../../lib/core/base/errors.ts'
+import {quote} from '../../lib/core/base/text.ts'
+import {NatsCommand} from '../../lib/core/command.ts'
+import {resolveTimeout} from '../../lib/core/connection/settings.ts'
+import {examples, Flags, text} from '../../lib/core/flags/flags.ts'
+import {SUITES, type Suite} from '../../lib/topics/server-run/apt.ts'
+import {installServer} from '../../lib/topics/server-run/install.ts'
 
 export default class ServerInstall extends NatsCommand {
   readonly impact = 'writes'

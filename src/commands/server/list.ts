@@ -1,8 +1,11 @@
-import {NatsCommand} from '../../lib/command.ts'
-import {countArg, examples, Flags} from '../../lib/flags/flags.ts'
-import {number} from '../../lib/output/human.ts'
-import {styled} from '../../lib/output/sanitize.ts'
-import type {Statsz} from '../../lib/server/answers.ts'
+import {NatsCommand} from '../../lib/core/command.ts'
+import {countArg, examples, Flags} from '../../lib/core/flags/flags.ts'
+import {number} from '../../lib/core/output/human.ts'
+import {styled} from '../../lib/core/output/sanitize.ts'
+import type {Answer, ServerInfo} from '../../lib/core/system-api/answer.ts'
+import {selected, selection, sourceFlags} from '../../lib/core/system-api/flags.ts'
+import {complete, describeUnchecked} from '../../lib/core/system-api/servers.ts'
+import type {Statsz} from '../../lib/topics/server/answers.ts'
 import {
   LIST_ORDERS,
   orderServers,
@@ -11,10 +14,7 @@ import {
   type ServerRow,
   serversCsv,
   toServerRow,
-} from '../../lib/server/list.ts'
-import type {Answer, ServerInfo} from '../../lib/system/answer.ts'
-import {selected, selection, sourceFlags} from '../../lib/system/flags.ts'
-import {complete, describeUnchecked} from '../../lib/system/servers.ts'
+} from '../../lib/topics/server/list.ts'
 
 export default class ServerList extends NatsCommand {
   readonly impact = 'reads'

@@ -1,13 +1,13 @@
-import {CliError, ExitCode} from '../../lib/base/errors.ts'
-import {quote} from '../../lib/base/text.ts'
-import {NatsCommand} from '../../lib/command.ts'
-import {Args} from '../../lib/flags/flags.ts'
-import {openStdin, readLines} from '../../lib/message/stdin.ts'
-import {checkSubject, MAX_SUBJECT_LENGTH} from '../../lib/message/subject.ts'
-import {subjectMapping} from '../../lib/message/subject-mapping.ts'
-import {askText} from '../../lib/output/ask.ts'
-import {number} from '../../lib/output/human.ts'
-import {isInputTerminal} from '../../lib/output/terminal.ts'
+import {CliError, ExitCode} from '../../lib/core/base/errors.ts'
+import {quote} from '../../lib/core/base/text.ts'
+import {NatsCommand} from '../../lib/core/command.ts'
+import {Args} from '../../lib/core/flags/flags.ts'
+import {openStdin, readLines} from '../../lib/core/message/stdin.ts'
+import {checkSubject, MAX_SUBJECT_LENGTH} from '../../lib/core/message/subject.ts'
+import {subjectMapping} from '../../lib/core/message/subject-mapping.ts'
+import {askText} from '../../lib/core/output/ask.ts'
+import {number} from '../../lib/core/output/human.ts'
+import {isInputTerminal} from '../../lib/core/output/terminal.ts'
 
 export default class ServerMappings extends NatsCommand<{subject: string; mapped?: string}> {
   static override aliases = ['server:mapping']

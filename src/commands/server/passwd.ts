@@ -1,13 +1,13 @@
-import {UsageError} from '../../lib/base/errors.ts'
-import {NatsCommand} from '../../lib/command.ts'
-import {Flags, valueFlag, withFallbacks} from '../../lib/flags/flags.ts'
-import {askSecret} from '../../lib/output/ask.ts'
+import {UsageError} from '../../lib/core/base/errors.ts'
+import {NatsCommand} from '../../lib/core/command.ts'
+import {Flags, valueFlag, withFallbacks} from '../../lib/core/flags/flags.ts'
+import {askSecret} from '../../lib/core/output/ask.ts'
 import {
   findPasswordProblem,
   generatePassword,
   hashPassword,
   readPassword,
-} from '../../lib/server/password.ts'
+} from '../../lib/topics/server/password.ts'
 
 const DEFAULT_COST = 11
 const cost = valueFlag('COST', 'a bcrypt cost; give a number from 4 to 31', (text) =>

@@ -3,19 +3,19 @@ import {once} from 'node:events'
 import {mkdtemp, writeFile} from 'node:fs/promises'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
-import type {Operator} from '../../lib/auth/store.ts'
-import {CliError, ExitCode} from '../../lib/base/errors.ts'
-import type {Context} from '../../lib/connection/context/context.ts'
-import {examples, port, text, withFallbacks} from '../../lib/flags/flags.ts'
+import {CliError, ExitCode} from '../../lib/core/base/errors.ts'
+import type {Context} from '../../lib/core/connection/context-store/context.ts'
+import {examples, port, text, withFallbacks} from '../../lib/core/flags/flags.ts'
+import type {Operator} from '../../lib/topics/auth/store.ts'
 import {
   describeProcess,
   LaunchCommand,
   launch,
   serverFlags,
   showLog,
-} from '../../lib/local-server/launch.ts'
-import {guard} from '../../lib/local-server/processes.ts'
-import {MAX_STOP_MS} from '../../lib/local-server/start.ts'
+} from '../../lib/topics/server-run/launch.ts'
+import {guard} from '../../lib/topics/server-run/processes.ts'
+import {MAX_STOP_MS} from '../../lib/topics/server-run/start.ts'
 
 /** Descriptions of saved contexts. Others are not overwritten. */
 const SERVER = 'Server of nats server run'
@@ -94,7 +94,7 @@ export default class ServerRun extends LaunchCommand<
 
     let saved: SavedContexts | undefined
     const {currentSelection, removeTemporaryContexts} = await import(
-      '../../lib/connection/context/store.ts'
+      '../../lib/core/connection/context-store/store.ts'
     )
 
     const selection = currentSelection()
@@ -134,12 +134,12 @@ export default class ServerRun extends LaunchCommand<
 }
 
 const findOperator = async (name: string) =>
-  (await import('../../lib/auth/select.ts')).chooseOperator(name)
+  (await import('../../lib/topics/auth/select.ts')).chooseOperator(name)
 
 /** Writes a configuration for the users of an operator, which is removed when this program ends. */
 async function createOperatorConfig(operator: Operator): Promise<string> {
-  const {listAccounts} = await import('../../lib/auth/store.ts')
-  const {serverConfig} = await import('../../lib/auth/server-config.ts')
+  const {listAccounts} = await import('../../lib/topics/auth/store.ts')
+  const {serverConfig} = await import('../../lib/topics/auth/server-config.ts')
   const folder = await mkdtemp(join(tmpdir(), 'nats-operator-'))
   guard({folder})
 
@@ -180,7 +180,9 @@ function checkOwn(name: string, description: string, saved: Context | undefined)
  * @throws UsageError for an invalid name; as checkOwn
  */
 async function checkContexts(context: string, hasSystemAccount: boolean): Promise<void> {
-  const {contextExists, readContext} = await import('../../lib/connection/context/store.ts')
+  const {contextExists, readContext} = await import(
+    '../../lib/core/connection/context-store/store.ts'
+  )
   const check = (name: string, description: string) => {
     if (contextExists(name)) checkOwn(name, description, readContext(name))
   }
@@ -198,8 +200,10 @@ async function saveContexts(
   url: string,
   password?: string,
 ): Promise<SavedContexts> {
-  const {emptyContext} = await import('../../lib/connection/context/context.ts')
-  const {selectContext, updateContext} = await import('../../lib/connection/context/store.ts')
+  const {emptyContext} = await import('../../lib/core/connection/context-store/context.ts')
+  const {selectContext, updateContext} = await import(
+    '../../lib/core/connection/context-store/store.ts'
+  )
   const save = (name: string, description: string, settings: object) =>
     updateContext(name, (saved) => {
       checkOwn(name, description, saved)

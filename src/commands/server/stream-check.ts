@@ -1,6 +1,11 @@
-import {examples, filterFlag} from '../../lib/flags/flags.ts'
-import {checkFlags, formatNode, formatPeers, ReplicaCheck} from '../../lib/server/replica-check.ts'
-import {streamReplicas} from '../../lib/server/replicas.ts'
+import {examples, filterFlag} from '../../lib/core/flags/flags.ts'
+import {
+  checkFlags,
+  formatNode,
+  formatPeers,
+  ReplicaCheck,
+} from '../../lib/topics/server/replica-check.ts'
+import {streamReplicas} from '../../lib/topics/server/replicas.ts'
 
 const COMPARED = {
   messages: 'Messages',

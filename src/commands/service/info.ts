@@ -1,6 +1,6 @@
-import {allInOrder} from '../../lib/base/concurrent.ts'
-import {NatsCommand} from '../../lib/command.ts'
-import {emptyIsNone, examples, Flags, readPattern} from '../../lib/flags/flags.ts'
+import {allInOrder} from '../../lib/core/base/concurrent.ts'
+import {NatsCommand} from '../../lib/core/command.ts'
+import {emptyIsNone, examples, Flags, readPattern} from '../../lib/core/flags/flags.ts'
 import {
   instanceArgs,
   instanceFlags,
@@ -8,8 +8,8 @@ import {
   renderInfo,
   selectInstances,
   withEndpoints,
-} from '../../lib/service/info.ts'
-import {complete, Services} from '../../lib/service/services.ts'
+} from '../../lib/topics/service/info.ts'
+import {complete, Services} from '../../lib/topics/service/services.ts'
 
 export default class ServiceInfo extends NatsCommand {
   readonly impact = 'reads'

@@ -1,8 +1,8 @@
-import {NatsCommand} from '../../lib/command.ts'
-import {Args, examples} from '../../lib/flags/flags.ts'
-import {checkName} from '../../lib/jetstream/name.ts'
-import {renderInstances} from '../../lib/service/info.ts'
-import {complete, Services} from '../../lib/service/services.ts'
+import {NatsCommand} from '../../lib/core/command.ts'
+import {Args, examples} from '../../lib/core/flags/flags.ts'
+import {checkName} from '../../lib/core/jetstream/name.ts'
+import {renderInstances} from '../../lib/topics/service/info.ts'
+import {complete, Services} from '../../lib/topics/service/services.ts'
 
 export default class ServiceList extends NatsCommand {
   readonly impact = 'reads'

@@ -1,8 +1,8 @@
-import {NatsCommand} from '../../lib/command.ts'
-import {Args, examples} from '../../lib/flags/flags.ts'
-import {checkName} from '../../lib/jetstream/name.ts'
-import {goDuration} from '../../lib/output/human.ts'
-import {complete, type Info, Services} from '../../lib/service/services.ts'
+import {NatsCommand} from '../../lib/core/command.ts'
+import {Args, examples} from '../../lib/core/flags/flags.ts'
+import {checkName} from '../../lib/core/jetstream/name.ts'
+import {goDuration} from '../../lib/core/output/human.ts'
+import {complete, type Info, Services} from '../../lib/topics/service/services.ts'
 
 const LABEL_WIDTH = 50
 

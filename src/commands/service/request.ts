@@ -1,7 +1,7 @@
-import {Args, Flags, mayBeEmpty} from '../../lib/flags/flags.ts'
-import {checkName} from '../../lib/jetstream/name.ts'
-import {RequestCommand, requestFlags} from '../../lib/request/command.ts'
-import {findEndpoint, readServiceError, Services} from '../../lib/service/services.ts'
+import {Args, Flags, mayBeEmpty} from '../../lib/core/flags/flags.ts'
+import {checkName} from '../../lib/core/jetstream/name.ts'
+import {RequestCommand, requestFlags} from '../../lib/topics/publish/request-command.ts'
+import {findEndpoint, readServiceError, Services} from '../../lib/topics/service/services.ts'
 
 export default class ServiceRequest extends RequestCommand {
   readonly impact = 'writes'

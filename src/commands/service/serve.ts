@@ -1,4 +1,4 @@
-import {NatsCommand} from '../../lib/command.ts'
+import {NatsCommand} from '../../lib/core/command.ts'
 import {
   Args,
   duration,
@@ -7,14 +7,14 @@ import {
   filterFlag,
   header,
   mayBeEmpty,
-} from '../../lib/flags/flags.ts'
-import {encodeFlags} from '../../lib/message/encoding.ts'
-import type {Message} from '../../lib/message/headers.ts'
-import {encodeRecord, type MessageRecord} from '../../lib/message/record.ts'
-import {clock} from '../../lib/output/human.ts'
-import {write} from '../../lib/output/stdout.ts'
-import {compileAnswer, MAX_COMMANDS} from '../../lib/service/responder.ts'
-import {checkServiceName, serve} from '../../lib/service/serve.ts'
+} from '../../lib/core/flags/flags.ts'
+import {encodeFlags} from '../../lib/core/message/encoding.ts'
+import type {Message} from '../../lib/core/message/headers.ts'
+import {encodeRecord, type MessageRecord} from '../../lib/core/message/record.ts'
+import {clock} from '../../lib/core/output/human.ts'
+import {write} from '../../lib/core/output/stdout.ts'
+import {compileAnswer, MAX_COMMANDS} from '../../lib/topics/service/responder.ts'
+import {checkServiceName, serve} from '../../lib/topics/service/serve.ts'
 
 export default class ServiceServe extends NatsCommand<MessageRecord> {
   readonly impact = 'writes'

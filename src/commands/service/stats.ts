@@ -1,7 +1,12 @@
-import {NatsCommand} from '../../lib/command.ts'
-import {examples} from '../../lib/flags/flags.ts'
-import {instanceArgs, instanceFlags, renderStats, selectInstances} from '../../lib/service/info.ts'
-import {complete, Services} from '../../lib/service/services.ts'
+import {NatsCommand} from '../../lib/core/command.ts'
+import {examples} from '../../lib/core/flags/flags.ts'
+import {
+  instanceArgs,
+  instanceFlags,
+  renderStats,
+  selectInstances,
+} from '../../lib/topics/service/info.ts'
+import {complete, Services} from '../../lib/topics/service/services.ts'
 
 export default class ServiceStats extends NatsCommand {
   readonly impact = 'reads'

@@ -1,17 +1,17 @@
-import {CliError, ExitCode} from '../../lib/base/errors.ts'
-import {toJson} from '../../lib/base/json.ts'
-import {NatsCommand} from '../../lib/command.ts'
-import {streamAdvice} from '../../lib/diagnosis/lint/rules.ts'
-import {Args, examples, Flags, ignoredAll, lossFlags, text} from '../../lib/flags/flags.ts'
-import {ifFound, ifPermitted} from '../../lib/jetstream/api.ts'
-import {checkKnownFields, readConfigFile, withFile} from '../../lib/jetstream/config/change.ts'
-import {checkConfig} from '../../lib/jetstream/config/fields.ts'
-import {newStream, STREAM_FIELDS} from '../../lib/jetstream/config/stream-fields.ts'
-import {forecastNewStream} from '../../lib/jetstream/loss/forecast.ts'
-import {createStream} from '../../lib/jetstream/make-stream.ts'
-import {checkName} from '../../lib/jetstream/name.ts'
-import {type StreamConfig, streamInfo} from '../../lib/jetstream/streams.ts'
-import {writeNamedFile} from '../../lib/os/files.ts'
+import {CliError, ExitCode} from '../../lib/core/base/errors.ts'
+import {toJson} from '../../lib/core/base/json.ts'
+import {NatsCommand} from '../../lib/core/command.ts'
+import {Args, examples, Flags, ignoredAll, lossFlags, text} from '../../lib/core/flags/flags.ts'
+import {ifFound, ifPermitted} from '../../lib/core/jetstream/api.ts'
+import {checkKnownFields, readConfigFile, withFile} from '../../lib/core/jetstream/config/change.ts'
+import {checkConfig} from '../../lib/core/jetstream/config/fields.ts'
+import {newStream, STREAM_FIELDS} from '../../lib/core/jetstream/config/stream-fields.ts'
+import {forecastNewStream} from '../../lib/core/jetstream/loss/forecast.ts'
+import {createStream} from '../../lib/core/jetstream/make-stream.ts'
+import {checkName} from '../../lib/core/jetstream/name.ts'
+import {type StreamConfig, streamInfo} from '../../lib/core/jetstream/streams.ts'
+import {writeNamedFile} from '../../lib/core/os/files.ts'
+import {streamAdvice} from '../../lib/topics/diagnosis/lint/rules.ts'
 import {
   addFlags,
   buildStream,
@@ -19,9 +19,9 @@ import {
   contradictions,
   createDraft,
   type StreamOptions,
-} from '../../lib/stream/config/flags.ts'
-import {askStream} from '../../lib/stream/config/questions.ts'
-import {renderStreamInfo} from '../../lib/stream/info.ts'
+} from '../../lib/topics/stream/config/flags.ts'
+import {askStream} from '../../lib/topics/stream/config/questions.ts'
+import {renderStreamInfo} from '../../lib/topics/stream/info.ts'
 
 export default class StreamAdd extends NatsCommand {
   readonly impact = 'writes'

@@ -1,16 +1,16 @@
-import {expression, PRINT_CONTRADICTIONS, printFlags} from '../../lib/codecs/flags.ts'
-import {NatsCommand} from '../../lib/command.ts'
-import {Args, count, examples, Flags} from '../../lib/flags/flags.ts'
-import {writeMessages} from '../../lib/jetstream/output.ts'
+import {expression, PRINT_CONTRADICTIONS, printFlags} from '../../lib/core/codecs/flags.ts'
+import {NatsCommand} from '../../lib/core/command.ts'
+import {Args, count, examples, Flags} from '../../lib/core/flags/flags.ts'
+import {writeMessages} from '../../lib/core/jetstream/output.ts'
+import type {Receiver} from '../../lib/core/wire/receiver.ts'
+import {openSource} from '../../lib/topics/backup/stream-or-backup.ts'
 import {
   MessageWriter,
   RANGE_CONTRADICTIONS,
   rangeFlags,
   type StoredRecord,
   toStored,
-} from '../../lib/stream/messages.ts'
-import {openSource} from '../../lib/stream/source.ts'
-import type {Receiver} from '../../lib/wire/receiver.ts'
+} from '../../lib/topics/stream/messages.ts'
 
 export default class StreamCat extends NatsCommand<StoredRecord> {
   readonly impact = 'reads'

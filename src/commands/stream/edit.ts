@@ -1,7 +1,6 @@
-import {NatsCommand} from '../../lib/command.ts'
-import {streamAdvice} from '../../lib/diagnosis/lint/rules.ts'
-import {examples} from '../../lib/flags/flags.ts'
-import {namesOfGiven} from '../../lib/flags/usage.ts'
+import {NatsCommand} from '../../lib/core/command.ts'
+import {examples} from '../../lib/core/flags/flags.ts'
+import {namesOfGiven} from '../../lib/core/flags/usage.ts'
 import {
   changeConfig,
   changeDescription,
@@ -10,20 +9,21 @@ import {
   readConfigFile,
   STREAM,
   wantsEditor,
-} from '../../lib/jetstream/config/change.ts'
-import {STREAM_FIELDS} from '../../lib/jetstream/config/stream-fields.ts'
-import {forecastLoss} from '../../lib/jetstream/loss/forecast.ts'
-import {updateStream} from '../../lib/jetstream/make-stream.ts'
-import {all, streamArg} from '../../lib/jetstream/pick.ts'
-import {pickStreamInfo, type StreamInfo, streamInfo} from '../../lib/jetstream/streams.ts'
+} from '../../lib/core/jetstream/config/change.ts'
+import {STREAM_FIELDS} from '../../lib/core/jetstream/config/stream-fields.ts'
+import {forecastLoss} from '../../lib/core/jetstream/loss/forecast.ts'
+import {updateStream} from '../../lib/core/jetstream/make-stream.ts'
+import {all, streamArg} from '../../lib/core/jetstream/pick.ts'
+import {pickStreamInfo, type StreamInfo, streamInfo} from '../../lib/core/jetstream/streams.ts'
+import {streamAdvice} from '../../lib/topics/diagnosis/lint/rules.ts'
 import {
   aboutField,
   buildStream,
   contradictions,
   removalFlags,
   streamFlags,
-} from '../../lib/stream/config/flags.ts'
-import {renderStreamInfo} from '../../lib/stream/info.ts'
+} from '../../lib/topics/stream/config/flags.ts'
+import {renderStreamInfo} from '../../lib/topics/stream/info.ts'
 
 export default class StreamEdit extends NatsCommand {
   readonly impact = 'deletes'

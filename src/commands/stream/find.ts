@@ -1,9 +1,9 @@
-import {NatsCommand} from '../../lib/command.ts'
-import {count, examples, Flags, ignoredAll} from '../../lib/flags/flags.ts'
-import {checkComplete} from '../../lib/jetstream/pages.ts'
-import {styled} from '../../lib/output/sanitize.ts'
-import {findFlags, findStreams} from '../../lib/stream/find.ts'
-import {renderStreams} from '../../lib/stream/report.ts'
+import {NatsCommand} from '../../lib/core/command.ts'
+import {count, examples, Flags, ignoredAll} from '../../lib/core/flags/flags.ts'
+import {checkComplete} from '../../lib/core/jetstream/pages.ts'
+import {styled} from '../../lib/core/output/sanitize.ts'
+import {findFlags, findStreams} from '../../lib/topics/stream/find.ts'
+import {renderStreams} from '../../lib/topics/stream/report.ts'
 
 export default class StreamFind extends NatsCommand {
   readonly impact = 'reads'

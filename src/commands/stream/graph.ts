@@ -1,8 +1,8 @@
-import {growth, minus} from '../../lib/base/integers.ts'
-import {NatsCommand} from '../../lib/command.ts'
-import {all, pickStream, streamArg} from '../../lib/jetstream/pick.ts'
-import {streamInfo} from '../../lib/jetstream/streams.ts'
-import {drawPlots, needTerminal} from '../../lib/output/live-screen.ts'
+import {growth, minus} from '../../lib/core/base/integers.ts'
+import {NatsCommand} from '../../lib/core/command.ts'
+import {all, pickStream, streamArg} from '../../lib/core/jetstream/pick.ts'
+import {streamInfo} from '../../lib/core/jetstream/streams.ts'
+import {drawPlots, needTerminal} from '../../lib/core/output/live-screen.ts'
 
 export default class StreamGraph extends NatsCommand {
   readonly impact = 'reads'

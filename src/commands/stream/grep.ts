@@ -1,19 +1,19 @@
-import {CliError, UsageError} from '../../lib/base/errors.ts'
-import {expression, PRINT_CONTRADICTIONS, printFlags} from '../../lib/codecs/flags.ts'
-import {NatsCommand} from '../../lib/command.ts'
-import {Args, count, examples, Flags, text} from '../../lib/flags/flags.ts'
-import {writeMessages} from '../../lib/jetstream/output.ts'
-import type {Message} from '../../lib/message/headers.ts'
-import {compileMatcher, contextWindow, type GrepPlace} from '../../lib/stream/grep.ts'
+import {CliError, UsageError} from '../../lib/core/base/errors.ts'
+import {expression, PRINT_CONTRADICTIONS, printFlags} from '../../lib/core/codecs/flags.ts'
+import {NatsCommand} from '../../lib/core/command.ts'
+import {Args, count, examples, Flags, text} from '../../lib/core/flags/flags.ts'
+import {writeMessages} from '../../lib/core/jetstream/output.ts'
+import type {Message} from '../../lib/core/message/headers.ts'
+import type {Receiver} from '../../lib/core/wire/receiver.ts'
+import {openSource} from '../../lib/topics/backup/stream-or-backup.ts'
+import {compileMatcher, contextWindow, type GrepPlace} from '../../lib/topics/stream/grep.ts'
 import {
   MessageWriter,
   RANGE_CONTRADICTIONS,
   rangeFlags,
   type StoredRecord,
   toStored,
-} from '../../lib/stream/messages.ts'
-import {openSource} from '../../lib/stream/source.ts'
-import type {Receiver} from '../../lib/wire/receiver.ts'
+} from '../../lib/topics/stream/messages.ts'
 
 const PLACES: GrepPlace[] = ['body', 'headers', 'subject']
 

@@ -1,9 +1,9 @@
-import {NatsCommand} from '../../lib/command.ts'
-import {examples, Flags} from '../../lib/flags/flags.ts'
-import {all, noSelect, streamArg} from '../../lib/jetstream/pick.ts'
-import {streamWarnings} from '../../lib/jetstream/stream-health.ts'
-import {pickStreamInfo} from '../../lib/jetstream/streams.ts'
-import {renderStreamInfo, renderStreamState} from '../../lib/stream/info.ts'
+import {NatsCommand} from '../../lib/core/command.ts'
+import {examples, Flags} from '../../lib/core/flags/flags.ts'
+import {all, noSelect, streamArg} from '../../lib/core/jetstream/pick.ts'
+import {streamWarnings} from '../../lib/core/jetstream/stream-health.ts'
+import {pickStreamInfo} from '../../lib/core/jetstream/streams.ts'
+import {renderStreamInfo, renderStreamState} from '../../lib/topics/stream/info.ts'
 
 export default class StreamInfo extends NatsCommand {
   readonly impact = 'reads'

@@ -1,6 +1,18 @@
-import {mapConcurrently} from '../../lib/base/concurrent.ts'
-import {type Integer, plus} from '../../lib/base/integers.ts'
-import {BulkCommand, type BulkStep} from '../../lib/bulk/command.ts'
+import {mapConcurrently} from '../../lib/core/base/concurrent.ts'
+import {type Integer, plus} from '../../lib/core/base/integers.ts'
+import {confirmation, examples, sequence, text} from '../../lib/core/flags/flags.ts'
+import {explainFailure, type JetStreamApi} from '../../lib/core/jetstream/api.ts'
+import type {Announcement} from '../../lib/core/jetstream/loss/announcement.ts'
+import {countPurged} from '../../lib/core/jetstream/loss/purge.ts'
+import {type PurgeSelection, purgeStream} from '../../lib/core/jetstream/loss/requests.ts'
+import {pickOptions, pickStream} from '../../lib/core/jetstream/pick.ts'
+import {findSequence} from '../../lib/core/jetstream/read/find-sequence.ts'
+import {positionFlag} from '../../lib/core/jetstream/read/position.ts'
+import {checkAsShown, checkDeletable} from '../../lib/core/jetstream/remove.ts'
+import {type StreamInfo, streamInfo} from '../../lib/core/jetstream/streams.ts'
+import {checkSubject} from '../../lib/core/message/subject.ts'
+import {counted} from '../../lib/core/output/human.ts'
+import {BulkCommand, type BulkStep} from '../../lib/topics/stream/bulk/command.ts'
 import {
   matchAll,
   PATTERNS,
@@ -8,21 +20,9 @@ import {
   selectStreams,
   selectsMultipleStreams,
   streamsArg,
-} from '../../lib/bulk/select.ts'
-import {confirmation, examples, sequence, text} from '../../lib/flags/flags.ts'
-import {explainFailure, type JetStreamApi} from '../../lib/jetstream/api.ts'
-import type {Announcement} from '../../lib/jetstream/loss/announcement.ts'
-import {countPurged} from '../../lib/jetstream/loss/purge.ts'
-import {type PurgeSelection, purgeStream} from '../../lib/jetstream/loss/requests.ts'
-import {pickOptions, pickStream} from '../../lib/jetstream/pick.ts'
-import {findSequence} from '../../lib/jetstream/read/find-sequence.ts'
-import {positionFlag} from '../../lib/jetstream/read/position.ts'
-import {checkAsShown, checkDeletable} from '../../lib/jetstream/remove.ts'
-import {type StreamInfo, streamInfo} from '../../lib/jetstream/streams.ts'
-import {checkSubject} from '../../lib/message/subject.ts'
-import {counted} from '../../lib/output/human.ts'
-import {renderStreamState} from '../../lib/stream/info.ts'
-import {renderSelected} from '../../lib/stream/selected.ts'
+} from '../../lib/topics/stream/bulk/select.ts'
+import {renderStreamState} from '../../lib/topics/stream/info.ts'
+import {renderSelected} from '../../lib/topics/stream/selected.ts'
 
 /** Number of streams whose messages are counted at the same time. */
 const CONCURRENCY = 4

@@ -1,15 +1,16 @@
-import {NatsCommand} from '../../lib/command.ts'
-import {examples, Flags, filterFlag, type Given, text} from '../../lib/flags/flags.ts'
-import type {JetStreamApi} from '../../lib/jetstream/api.ts'
-import {warningsOfAll} from '../../lib/jetstream/consumer-health.ts'
-import {countLeaders, renderLeaders} from '../../lib/jetstream/leaders.ts'
-import {isSystemStream} from '../../lib/jetstream/name.ts'
-import {checkComplete, describeMissing} from '../../lib/jetstream/pages.ts'
-import {streamWarnings} from '../../lib/jetstream/stream-health.ts'
-import {listReachableStreams} from '../../lib/jetstream/streams.ts'
-import {writeNamedFile} from '../../lib/os/files.ts'
-import {shortList} from '../../lib/output/human.ts'
-import {join, styled, type Text} from '../../lib/output/sanitize.ts'
+import {NatsCommand} from '../../lib/core/command.ts'
+import {examples, Flags, filterFlag, type Given, text} from '../../lib/core/flags/flags.ts'
+import type {JetStreamApi} from '../../lib/core/jetstream/api.ts'
+import {warningsOfAll} from '../../lib/core/jetstream/consumer-health.ts'
+import {countLeaders, renderLeaders} from '../../lib/core/jetstream/leaders.ts'
+import {isSystemStream} from '../../lib/core/jetstream/name.ts'
+import {checkComplete, describeMissing} from '../../lib/core/jetstream/pages.ts'
+import {streamWarnings} from '../../lib/core/jetstream/stream-health.ts'
+import {listReachableStreams} from '../../lib/core/jetstream/streams.ts'
+import {writeNamedFile} from '../../lib/core/os/files.ts'
+import {shortList} from '../../lib/core/output/human.ts'
+import {join, styled, type Text} from '../../lib/core/output/sanitize.ts'
+import {csvAndWatch} from '../../lib/core/system-api/flags.ts'
 import {
   listReplications,
   renderReplication,
@@ -17,8 +18,7 @@ import {
   renderReportCsv,
   sortStreams,
   toDot,
-} from '../../lib/stream/report.ts'
-import {csvAndWatch} from '../../lib/system/flags.ts'
+} from '../../lib/topics/stream/report.ts'
 
 export default class StreamReport extends NatsCommand {
   readonly impact = 'reads'
@@ -51,7 +51,7 @@ export default class StreamReport extends NatsCommand {
 
     const round = () => createReport(api, flags)
     if (flags.watch !== undefined) {
-      const {watchReport} = await import('../../lib/output/watch.ts')
+      const {watchReport} = await import('../../lib/core/output/watch.ts')
       await watchReport(round, {
         interval: flags.watch,
         interrupt: this.interrupt,

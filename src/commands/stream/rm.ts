@@ -1,7 +1,13 @@
-import {mapConcurrently} from '../../lib/base/concurrent.ts'
-import {UsageError} from '../../lib/base/errors.ts'
-import type {Integer} from '../../lib/base/integers.ts'
-import {BulkCommand, type BulkStep} from '../../lib/bulk/command.ts'
+import {mapConcurrently} from '../../lib/core/base/concurrent.ts'
+import {UsageError} from '../../lib/core/base/errors.ts'
+import type {Integer} from '../../lib/core/base/integers.ts'
+import {confirmation, examples} from '../../lib/core/flags/flags.ts'
+import type {JetStreamApi} from '../../lib/core/jetstream/api.ts'
+import {forecastDeletedStream} from '../../lib/core/jetstream/loss/forecast.ts'
+import {pickOptions, pickStream} from '../../lib/core/jetstream/pick.ts'
+import {describeContent, infoForRemoval, removeStream} from '../../lib/core/jetstream/remove.ts'
+import type {StreamInfo} from '../../lib/core/jetstream/streams.ts'
+import {BulkCommand, type BulkStep} from '../../lib/topics/stream/bulk/command.ts'
 import {
   matchAll,
   PATTERNS,
@@ -9,14 +15,8 @@ import {
   selectStreams,
   selectsMultipleStreams,
   streamsArg,
-} from '../../lib/bulk/select.ts'
-import {confirmation, examples} from '../../lib/flags/flags.ts'
-import type {JetStreamApi} from '../../lib/jetstream/api.ts'
-import {forecastDeletedStream} from '../../lib/jetstream/loss/forecast.ts'
-import {pickOptions, pickStream} from '../../lib/jetstream/pick.ts'
-import {describeContent, infoForRemoval, removeStream} from '../../lib/jetstream/remove.ts'
-import type {StreamInfo} from '../../lib/jetstream/streams.ts'
-import {describeStreams, renderSelected} from '../../lib/stream/selected.ts'
+} from '../../lib/topics/stream/bulk/select.ts'
+import {describeStreams, renderSelected} from '../../lib/topics/stream/selected.ts'
 
 /** Number of streams whose origins are examined at the same time. */
 const CONCURRENCY = 4

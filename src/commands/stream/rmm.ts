@@ -1,17 +1,17 @@
-import {NotFoundError, UsageError} from '../../lib/base/errors.ts'
-import {NatsCommand} from '../../lib/command.ts'
-import {confirmation, sequenceArg} from '../../lib/flags/flags.ts'
-import {ApiError} from '../../lib/jetstream/api.ts'
-import {deleteMessage} from '../../lib/jetstream/loss/requests.ts'
+import {NotFoundError, UsageError} from '../../lib/core/base/errors.ts'
+import {NatsCommand} from '../../lib/core/command.ts'
+import {confirmation, sequenceArg} from '../../lib/core/flags/flags.ts'
+import {ApiError} from '../../lib/core/jetstream/api.ts'
+import {deleteMessage} from '../../lib/core/jetstream/loss/requests.ts'
 import {
   askSequence,
   offerAll,
   pickOptions,
   pickStream,
   streamArg,
-} from '../../lib/jetstream/pick.ts'
-import {checkDeletable} from '../../lib/jetstream/remove.ts'
-import {streamInfo} from '../../lib/jetstream/streams.ts'
+} from '../../lib/core/jetstream/pick.ts'
+import {checkDeletable} from '../../lib/core/jetstream/remove.ts'
+import {streamInfo} from '../../lib/core/jetstream/streams.ts'
 
 export default class StreamRmm extends NatsCommand {
   readonly impact = 'deletes'

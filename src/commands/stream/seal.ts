@@ -1,9 +1,9 @@
-import {NatsCommand} from '../../lib/command.ts'
-import {Args, force} from '../../lib/flags/flags.ts'
-import {updateStream} from '../../lib/jetstream/make-stream.ts'
-import {offerAll, pickOptions, pickStream} from '../../lib/jetstream/pick.ts'
-import {streamInfo} from '../../lib/jetstream/streams.ts'
-import {renderStreamInfo} from '../../lib/stream/info.ts'
+import {NatsCommand} from '../../lib/core/command.ts'
+import {Args, force} from '../../lib/core/flags/flags.ts'
+import {updateStream} from '../../lib/core/jetstream/make-stream.ts'
+import {offerAll, pickOptions, pickStream} from '../../lib/core/jetstream/pick.ts'
+import {streamInfo} from '../../lib/core/jetstream/streams.ts'
+import {renderStreamInfo} from '../../lib/topics/stream/info.ts'
 
 export default class StreamSeal extends NatsCommand {
   readonly impact = 'writes'

@@ -1,8 +1,8 @@
-import {NatsCommand} from '../../lib/command.ts'
-import {all, noSelect, streamArg} from '../../lib/jetstream/pick.ts'
-import {streamWarnings} from '../../lib/jetstream/stream-health.ts'
-import {pickStreamInfo} from '../../lib/jetstream/streams.ts'
-import {renderStreamState} from '../../lib/stream/info.ts'
+import {NatsCommand} from '../../lib/core/command.ts'
+import {all, noSelect, streamArg} from '../../lib/core/jetstream/pick.ts'
+import {streamWarnings} from '../../lib/core/jetstream/stream-health.ts'
+import {pickStreamInfo} from '../../lib/core/jetstream/streams.ts'
+import {renderStreamState} from '../../lib/topics/stream/info.ts'
 
 export default class StreamState extends NatsCommand {
   readonly impact = 'reads'

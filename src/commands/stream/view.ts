@@ -1,7 +1,7 @@
-import {UsageError} from '../../lib/base/errors.ts'
-import {plus} from '../../lib/base/integers.ts'
-import {PRINT_CONTRADICTIONS, printFlags} from '../../lib/codecs/flags.ts'
-import {NatsCommand} from '../../lib/command.ts'
+import {UsageError} from '../../lib/core/base/errors.ts'
+import {plus} from '../../lib/core/base/integers.ts'
+import {PRINT_CONTRADICTIONS, printFlags} from '../../lib/core/codecs/flags.ts'
+import {NatsCommand} from '../../lib/core/command.ts'
 import {
   Args,
   countArg,
@@ -10,14 +10,15 @@ import {
   Flags,
   filterFlag,
   sequence,
-} from '../../lib/flags/flags.ts'
-import {all, pickStream} from '../../lib/jetstream/pick.ts'
-import type {Position} from '../../lib/jetstream/read/position.ts'
-import {readSlice} from '../../lib/jetstream/read/reader.ts'
-import {Translation} from '../../lib/message/program.ts'
-import {askYes} from '../../lib/output/ask.ts'
-import {isInputTerminal, isOutputTerminal} from '../../lib/output/terminal.ts'
-import {findUnfinished} from '../../lib/stream/consumer-range.ts'
+} from '../../lib/core/flags/flags.ts'
+import {all, pickStream} from '../../lib/core/jetstream/pick.ts'
+import type {Position} from '../../lib/core/jetstream/read/position.ts'
+import {readSlice} from '../../lib/core/jetstream/read/reader.ts'
+import {Translation} from '../../lib/core/message/program.ts'
+import {askYes} from '../../lib/core/output/ask.ts'
+import {isInputTerminal, isOutputTerminal} from '../../lib/core/output/terminal.ts'
+import type {Receiver} from '../../lib/core/wire/receiver.ts'
+import {findUnfinished} from '../../lib/topics/stream/consumer-range.ts'
 import {
   consumerFlag,
   MessageWriter,
@@ -25,8 +26,7 @@ import {
   type StoredRecord,
   type StreamMessage,
   toStored,
-} from '../../lib/stream/messages.ts'
-import type {Receiver} from '../../lib/wire/receiver.ts'
+} from '../../lib/topics/stream/messages.ts'
 
 const MAX_PAGE = 25
 

@@ -3,7 +3,7 @@ import {readFileSync} from 'node:fs'
 import {createServer} from 'node:http'
 import type {AddressInfo} from 'node:net'
 import {beforeAll, expect, test} from 'vitest'
-import {readStaple} from '../../../src/lib/account/certificates.ts'
+import {readStaple} from '../../../src/lib/topics/account/certificates.ts'
 import {
   type Authority,
   type Certificate,

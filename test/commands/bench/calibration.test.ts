@@ -4,7 +4,7 @@
 import {writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {beforeAll, describe, expect, test} from 'vitest'
-import {KINDS, kinds} from '../../../src/lib/bench/kinds/index.ts'
+import {KINDS, kinds} from '../../../src/lib/topics/bench/kinds/index.ts'
 import {temporaryFolder} from '../../support/lifetime.ts'
 import {startDelayingProxy} from '../../support/proxies/delay.ts'
 import {splitOperations} from '../../support/proxies/operations.ts'

@@ -1,9 +1,9 @@
 import {connect} from '@nats-io/transport-node'
 import {describe, expect, test, vi} from 'vitest'
-import {JetStreamApi} from '../../../src/lib/jetstream/api.ts'
-import {countLeaders} from '../../../src/lib/jetstream/leaders.ts'
-import {stepDown} from '../../../src/lib/jetstream/step-down.ts'
-import {streamGroup, streamInfo} from '../../../src/lib/jetstream/streams.ts'
+import {JetStreamApi} from '../../../src/lib/core/jetstream/api.ts'
+import {countLeaders} from '../../../src/lib/core/jetstream/leaders.ts'
+import {stepDown} from '../../../src/lib/core/jetstream/step-down.ts'
+import {streamGroup, streamInfo} from '../../../src/lib/core/jetstream/streams.ts'
 import {temporaryFolder} from '../../support/lifetime.ts'
 import {startCluster} from '../../support/servers/server.ts'
 

@@ -1,7 +1,7 @@
 import {connect} from '@nats-io/transport-node'
 import {expect, test} from 'vitest'
-import {JetStreamApi} from '../../../src/lib/jetstream/api.ts'
-import {streamInfo} from '../../../src/lib/jetstream/streams.ts'
+import {JetStreamApi} from '../../../src/lib/core/jetstream/api.ts'
+import {streamInfo} from '../../../src/lib/core/jetstream/streams.ts'
 import {startServer} from '../../support/servers/server.ts'
 
 const {url, nats} = await startServer({jetstream: true})

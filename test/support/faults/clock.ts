@@ -1,5 +1,5 @@
 import FakeTimers from '@sinonjs/fake-timers'
-import {failure} from '../../../src/lib/base/errors.ts'
+import {failure} from '../../../src/lib/core/base/errors.ts'
 
 const {setTimeout: setRealTimeout, clearTimeout: clearRealTimeout} = globalThis
 const realNow = performance.now.bind(performance)

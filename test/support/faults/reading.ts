@@ -1,6 +1,6 @@
 import {expect} from 'vitest'
-import type {SubscribeFlags} from '../../../src/lib/subscribe/flags.ts'
-import {readStream} from '../../../src/lib/subscribe/stream/read.ts'
+import type {SubscribeFlags} from '../../../src/lib/topics/subscribe/flags.ts'
+import {readStream} from '../../../src/lib/topics/subscribe/stream/read.ts'
 import type {Scenario} from './sweep.ts'
 import type {Context, Trial} from './trial.ts'
 

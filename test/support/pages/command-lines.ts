@@ -1,5 +1,5 @@
 import {type Index, interpret} from '../../../src/argv.ts'
-import {flagTable, flagWord} from '../../../src/lib/base/flag-words.ts'
+import {flagTable, flagWord} from '../../../src/lib/core/base/flag-words.ts'
 import {commands, globalFlags, index} from '../program/build.ts'
 import {splitWords} from '../run/shell-words.ts'
 

@@ -1,6 +1,6 @@
 import {createRequire} from 'node:module'
 import {join} from 'node:path'
-import {config} from '../../../src/lib/flags/oclif-config.ts'
+import {config} from '../../../src/lib/core/flags/oclif-config.ts'
 import {BUILD, commands, typed} from './build.ts'
 
 type Declared = {

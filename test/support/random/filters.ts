@@ -1,5 +1,5 @@
 import {expect} from 'vitest'
-import {UsageError} from '../../../src/lib/base/errors.ts'
+import {UsageError} from '../../../src/lib/core/base/errors.ts'
 import {generator} from './random.ts'
 
 /** A value of a field, and the ways to write it in a filter. */

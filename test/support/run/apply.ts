@@ -1,7 +1,7 @@
-import {applyChanges} from '../../../src/lib/apply/perform/apply.ts'
-import type {Change} from '../../../src/lib/apply/plan/change.ts'
-import type {JetStreamApi} from '../../../src/lib/jetstream/api.ts'
-import {Announcement} from '../../../src/lib/jetstream/loss/announcement.ts'
+import type {JetStreamApi} from '../../../src/lib/core/jetstream/api.ts'
+import {Announcement} from '../../../src/lib/core/jetstream/loss/announcement.ts'
+import {applyChanges} from '../../../src/lib/topics/apply/perform/apply.ts'
+import type {Change} from '../../../src/lib/topics/apply/plan/change.ts'
 
 const silent = {log() {}, notice() {}, warn() {}, async confirm() {}}
 

@@ -1,6 +1,6 @@
 import {basename, dirname} from 'node:path'
-import {compareVersions} from '../../../src/lib/base/versions.ts'
-import {findCached} from '../../../src/lib/local-server/find.ts'
+import {compareVersions} from '../../../src/lib/core/base/versions.ts'
+import {findCached} from '../../../src/lib/topics/server-run/find.ts'
 
 /**
  * The server versions for tests: the series, the Debian suite that contains it, and a release for

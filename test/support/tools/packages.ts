@@ -1,7 +1,7 @@
 import {existsSync} from 'node:fs'
 import {tmpdir} from 'node:os'
 import {delimiter, join} from 'node:path'
-import {runTool} from '../../../src/lib/local-server/processes.ts'
+import {runTool} from '../../../src/lib/topics/server-run/processes.ts'
 
 const inPath = (names: string[]): string | undefined =>
   (process.env.PATH ?? '')

@@ -1,6 +1,6 @@
-import {examples} from '../../../lib/flags/flags.ts'
-import {connectionFlags, connectionReport} from '../../../lib/server/connections.ts'
-import {ReportCommand, viewFlags} from '../../../lib/server/report.ts'
+import {examples} from '../../../lib/core/flags/flags.ts'
+import {connectionFlags, connectionReport} from '../../../lib/topics/server/connections.ts'
+import {ReportCommand, viewFlags} from '../../../lib/topics/server/report.ts'
 
 export default class AccountReportConnections extends ReportCommand {
   readonly impact = 'reads'

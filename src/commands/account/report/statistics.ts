@@ -1,8 +1,14 @@
-import {examples} from '../../../lib/flags/flags.ts'
-import {bytes, number} from '../../../lib/output/human.ts'
-import {type Columns, ReportCommand, rowReport, sum, viewFlags} from '../../../lib/server/report.ts'
-import type {Answer} from '../../../lib/system/answer.ts'
-import {conform, integers} from '../../../lib/system/conform.ts'
+import {examples} from '../../../lib/core/flags/flags.ts'
+import {bytes, number} from '../../../lib/core/output/human.ts'
+import type {Answer} from '../../../lib/core/system-api/answer.ts'
+import {conform, integers} from '../../../lib/core/system-api/conform.ts'
+import {
+  type Columns,
+  ReportCommand,
+  rowReport,
+  sum,
+  viewFlags,
+} from '../../../lib/topics/server/report.ts'
 
 const TRAFFIC = integers('msgs', 'bytes')
 const STATISTICS = {

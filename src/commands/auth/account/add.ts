@@ -1,15 +1,15 @@
+import {NatsCommand} from '../../../lib/core/command.ts'
+import {Args, examples, Flags, text, withFallbacks} from '../../../lib/core/flags/flags.ts'
+import {askText, askYes} from '../../../lib/core/output/ask.ts'
 import {
   accountContradictions,
   accountFlags,
   applyAccountFlags,
   UNLIMITED,
-} from '../../../lib/auth/account-limits.ts'
-import {createAccount} from '../../../lib/auth/change.ts'
-import {renderAccount, storedAccount} from '../../../lib/auth/render.ts'
-import {chooseOperator, operatorFlag} from '../../../lib/auth/select.ts'
-import {NatsCommand} from '../../../lib/command.ts'
-import {Args, examples, Flags, text, withFallbacks} from '../../../lib/flags/flags.ts'
-import {askText, askYes} from '../../../lib/output/ask.ts'
+} from '../../../lib/topics/auth/account-limits.ts'
+import {createAccount} from '../../../lib/topics/auth/change.ts'
+import {renderAccount, storedAccount} from '../../../lib/topics/auth/render.ts'
+import {chooseOperator, operatorFlag} from '../../../lib/topics/auth/select.ts'
 
 export default class AuthAccountAdd extends NatsCommand {
   readonly impact = 'writes'

@@ -1,26 +1,26 @@
 import type {KeyPair} from '@nats-io/nkeys'
+import {examples, type Given} from '../../../lib/core/flags/flags.ts'
 import {
   accountContradictions,
   accountFlags,
   applyAccountFlags,
   removeTier,
   tierFlag,
-} from '../../../lib/auth/account-limits.ts'
-import {applyCalloutFlags, calloutFlags} from '../../../lib/auth/callout/settings.ts'
-import {changeAccount} from '../../../lib/auth/change.ts'
-import type {AccountClaims} from '../../../lib/auth/claims.ts'
-import {AccountCommand} from '../../../lib/auth/command.ts'
-import {tagFlag, withTags} from '../../../lib/auth/flags.ts'
-import {renderAccount, storedAccount} from '../../../lib/auth/render.ts'
-import {applyRevocationFlags, revocationFlags} from '../../../lib/auth/revocations.ts'
-import {accountArg, operatorFlag} from '../../../lib/auth/select.ts'
+} from '../../../lib/topics/auth/account-limits.ts'
+import {applyCalloutFlags, calloutFlags} from '../../../lib/topics/auth/callout/settings.ts'
+import {changeAccount} from '../../../lib/topics/auth/change.ts'
+import type {AccountClaims} from '../../../lib/topics/auth/claims.ts'
+import {AccountCommand} from '../../../lib/topics/auth/command.ts'
+import {tagFlag, withTags} from '../../../lib/topics/auth/flags.ts'
+import {renderAccount, storedAccount} from '../../../lib/topics/auth/render.ts'
+import {applyRevocationFlags, revocationFlags} from '../../../lib/topics/auth/revocations.ts'
+import {accountArg, operatorFlag} from '../../../lib/topics/auth/select.ts'
 import {
   applyPermissionFlags,
   clearPermissions,
   hasPermissions,
   permissionFlags,
-} from '../../../lib/auth/user-limits.ts'
-import {examples, type Given} from '../../../lib/flags/flags.ts'
+} from '../../../lib/topics/auth/user-limits.ts'
 
 const defaultPermissionFlags = {...permissionFlags, 'clear-permissions': clearPermissions}
 

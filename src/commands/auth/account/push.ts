@@ -1,12 +1,17 @@
-import {describeDifferences} from '../../../lib/auth/differences.ts'
-import {shownTime} from '../../../lib/auth/render.ts'
-import {type Audience, lookUp, push, type Update} from '../../../lib/auth/resolver.ts'
-import {ResolverCommand} from '../../../lib/auth/resolver-command.ts'
-import {accountArg, chooseAccount, chooseOperator, operatorFlag} from '../../../lib/auth/select.ts'
-import {type Account, listAccounts} from '../../../lib/auth/store.ts'
-import {CliError, ExitCode, UsageError} from '../../../lib/base/errors.ts'
-import {confirmation, examples, Flags} from '../../../lib/flags/flags.ts'
-import {counted} from '../../../lib/output/human.ts'
+import {CliError, ExitCode, UsageError} from '../../../lib/core/base/errors.ts'
+import {confirmation, examples, Flags} from '../../../lib/core/flags/flags.ts'
+import {counted} from '../../../lib/core/output/human.ts'
+import {describeDifferences} from '../../../lib/topics/auth/differences.ts'
+import {shownTime} from '../../../lib/topics/auth/render.ts'
+import {type Audience, lookUp, push, type Update} from '../../../lib/topics/auth/resolver.ts'
+import {ResolverCommand} from '../../../lib/topics/auth/resolver-command.ts'
+import {
+  accountArg,
+  chooseAccount,
+  chooseOperator,
+  operatorFlag,
+} from '../../../lib/topics/auth/select.ts'
+import {type Account, listAccounts} from '../../../lib/topics/auth/store.ts'
 
 type Pushed = {name: string; public_key: string; kept: boolean; servers: Update[]}
 type Options = {show?: boolean; force?: boolean; 'dry-run'?: boolean}

@@ -1,10 +1,10 @@
-import {writeNew} from '../../../lib/auth/files.ts'
-import {planAccountImport} from '../../../lib/auth/import.ts'
-import {renderAccountClaims} from '../../../lib/auth/render.ts'
-import {query} from '../../../lib/auth/resolver.ts'
-import {ResolverCommand} from '../../../lib/auth/resolver-command.ts'
-import {chooseAccount, chooseOperator} from '../../../lib/auth/select.ts'
-import {Args, examples, Flags, override, text} from '../../../lib/flags/flags.ts'
+import {Args, examples, Flags, override, text} from '../../../lib/core/flags/flags.ts'
+import {writeNew} from '../../../lib/topics/auth/files.ts'
+import {planAccountImport} from '../../../lib/topics/auth/import.ts'
+import {renderAccountClaims} from '../../../lib/topics/auth/render.ts'
+import {query} from '../../../lib/topics/auth/resolver.ts'
+import {ResolverCommand} from '../../../lib/topics/auth/resolver-command.ts'
+import {chooseAccount, chooseOperator} from '../../../lib/topics/auth/select.ts'
 
 export default class AuthAccountQuery extends ResolverCommand {
   readonly impact = 'reads'

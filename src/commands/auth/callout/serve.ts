@@ -1,16 +1,27 @@
 import type {Msg} from '@nats-io/nats-core'
-import {CalloutCommand} from '../../../lib/auth/callout/command.ts'
-import {askProgram} from '../../../lib/auth/callout/grant.ts'
-import {createConfigIssuer, createOperatorIssuer} from '../../../lib/auth/callout/issuer.ts'
-import {loadXkeys, xkeyFlag} from '../../../lib/auth/callout/request.ts'
-import {CALLOUT_SUBJECT} from '../../../lib/auth/callout/response.ts'
-import {answer, type Service} from '../../../lib/auth/callout/service.ts'
-import {readKey} from '../../../lib/auth/files.ts'
-import {chooseAccount, chooseOperator, findRole, operatorFlag} from '../../../lib/auth/select.ts'
-import {operators} from '../../../lib/auth/store.ts'
-import {describeError, UsageError} from '../../../lib/base/errors.ts'
-import {examples, Flags, positiveDuration, text, withFallbacks} from '../../../lib/flags/flags.ts'
-import {splitCommand} from '../../../lib/message/program.ts'
+import {describeError, UsageError} from '../../../lib/core/base/errors.ts'
+import {
+  examples,
+  Flags,
+  positiveDuration,
+  text,
+  withFallbacks,
+} from '../../../lib/core/flags/flags.ts'
+import {splitCommand} from '../../../lib/core/message/program.ts'
+import {CalloutCommand} from '../../../lib/topics/auth/callout/command.ts'
+import {askProgram} from '../../../lib/topics/auth/callout/grant.ts'
+import {createConfigIssuer, createOperatorIssuer} from '../../../lib/topics/auth/callout/issuer.ts'
+import {loadXkeys, xkeyFlag} from '../../../lib/topics/auth/callout/request.ts'
+import {CALLOUT_SUBJECT} from '../../../lib/topics/auth/callout/response.ts'
+import {answer, type Service} from '../../../lib/topics/auth/callout/service.ts'
+import {readKey} from '../../../lib/topics/auth/files.ts'
+import {
+  chooseAccount,
+  chooseOperator,
+  findRole,
+  operatorFlag,
+} from '../../../lib/topics/auth/select.ts'
+import {operators} from '../../../lib/topics/auth/store.ts'
 
 /** By default, a server waits two seconds. */
 const COMMAND_TIMEOUT_MS = 1500

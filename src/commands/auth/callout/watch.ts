@@ -1,8 +1,12 @@
-import {CalloutCommand} from '../../../lib/auth/callout/command.ts'
-import {loadXkeys, xkeyFlag} from '../../../lib/auth/callout/request.ts'
-import {CALLOUT_SUBJECT} from '../../../lib/auth/callout/response.ts'
-import {LoginWatcher, REFUSAL_SUBJECT, RESPONSE_SUBJECT} from '../../../lib/auth/callout/watch.ts'
-import {examples} from '../../../lib/flags/flags.ts'
+import {examples} from '../../../lib/core/flags/flags.ts'
+import {CalloutCommand} from '../../../lib/topics/auth/callout/command.ts'
+import {loadXkeys, xkeyFlag} from '../../../lib/topics/auth/callout/request.ts'
+import {CALLOUT_SUBJECT} from '../../../lib/topics/auth/callout/response.ts'
+import {
+  LoginWatcher,
+  REFUSAL_SUBJECT,
+  RESPONSE_SUBJECT,
+} from '../../../lib/topics/auth/callout/watch.ts'
 
 export default class AuthCalloutWatch extends CalloutCommand {
   readonly impact = 'reads'

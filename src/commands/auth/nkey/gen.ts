@@ -1,4 +1,6 @@
-import {readInput, refuseExisting, writeNew} from '../../../lib/auth/files.ts'
+import {NatsCommand} from '../../../lib/core/command.ts'
+import {Args, examples, Flags, override, text} from '../../../lib/core/flags/flags.ts'
+import {readInput, refuseExisting, writeNew} from '../../../lib/topics/auth/files.ts'
 import {
   getSeed,
   KEY_KINDS,
@@ -6,9 +8,7 @@ import {
   keyFromEntropy,
   newKey,
   vanityKey,
-} from '../../../lib/auth/nkeys.ts'
-import {NatsCommand} from '../../../lib/command.ts'
-import {Args, examples, Flags, override, text} from '../../../lib/flags/flags.ts'
+} from '../../../lib/topics/auth/nkeys.ts'
 
 export default class AuthNkeyGen extends NatsCommand {
   readonly impact = 'writes'

@@ -1,7 +1,7 @@
-import {readInput, readKey} from '../../../lib/auth/files.ts'
-import {signWith} from '../../../lib/auth/nkeys.ts'
-import {NatsCommand} from '../../../lib/command.ts'
-import {Args, examples} from '../../../lib/flags/flags.ts'
+import {NatsCommand} from '../../../lib/core/command.ts'
+import {Args, examples} from '../../../lib/core/flags/flags.ts'
+import {readInput, readKey} from '../../../lib/topics/auth/files.ts'
+import {signWith} from '../../../lib/topics/auth/nkeys.ts'
 
 export default class AuthNkeySign extends NatsCommand {
   readonly impact = 'reads'

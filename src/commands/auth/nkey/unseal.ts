@@ -1,8 +1,8 @@
-import {readInput, readKey, readPublicKey, writeNew} from '../../../lib/auth/files.ts'
-import {sealFlags} from '../../../lib/auth/flags.ts'
-import {fromBase64, unseal} from '../../../lib/auth/nkeys.ts'
-import {NatsCommand} from '../../../lib/command.ts'
-import {Args, examples} from '../../../lib/flags/flags.ts'
+import {NatsCommand} from '../../../lib/core/command.ts'
+import {Args, examples} from '../../../lib/core/flags/flags.ts'
+import {readInput, readKey, readPublicKey, writeNew} from '../../../lib/topics/auth/files.ts'
+import {sealFlags} from '../../../lib/topics/auth/flags.ts'
+import {fromBase64, unseal} from '../../../lib/topics/auth/nkeys.ts'
 
 export default class AuthNkeyUnseal extends NatsCommand {
   readonly impact = 'reads'

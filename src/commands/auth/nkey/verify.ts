@@ -1,8 +1,8 @@
-import {readInput, readPublicKey, readText} from '../../../lib/auth/files.ts'
-import {verifies} from '../../../lib/auth/nkeys.ts'
-import {CliError} from '../../../lib/base/errors.ts'
-import {NatsCommand} from '../../../lib/command.ts'
-import {Args, examples} from '../../../lib/flags/flags.ts'
+import {CliError} from '../../../lib/core/base/errors.ts'
+import {NatsCommand} from '../../../lib/core/command.ts'
+import {Args, examples} from '../../../lib/core/flags/flags.ts'
+import {readInput, readPublicKey, readText} from '../../../lib/topics/auth/files.ts'
+import {verifies} from '../../../lib/topics/auth/nkeys.ts'
 
 export default class AuthNkeyVerify extends NatsCommand {
   readonly impact = 'reads'

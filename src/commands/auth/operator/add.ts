@@ -1,10 +1,10 @@
-import {createOperator} from '../../../lib/auth/change.ts'
-import {applyOperatorFlags, operatorFlags} from '../../../lib/auth/flags.ts'
-import {newKey} from '../../../lib/auth/nkeys.ts'
-import {renderOperator, storedOperator} from '../../../lib/auth/render.ts'
-import {NatsCommand} from '../../../lib/command.ts'
-import {Args, examples, Flags} from '../../../lib/flags/flags.ts'
-import {askText} from '../../../lib/output/ask.ts'
+import {NatsCommand} from '../../../lib/core/command.ts'
+import {Args, examples, Flags} from '../../../lib/core/flags/flags.ts'
+import {askText} from '../../../lib/core/output/ask.ts'
+import {createOperator} from '../../../lib/topics/auth/change.ts'
+import {applyOperatorFlags, operatorFlags} from '../../../lib/topics/auth/flags.ts'
+import {newKey} from '../../../lib/topics/auth/nkeys.ts'
+import {renderOperator, storedOperator} from '../../../lib/topics/auth/render.ts'
 
 export default class AuthOperatorAdd extends NatsCommand {
   readonly impact = 'writes'

@@ -1,11 +1,16 @@
-import {createBackup, isEncrypted, MAX_BACKUP_SIZE, readBackup} from '../../../lib/auth/backup.ts'
-import {readKey, writeNew} from '../../../lib/auth/files.ts'
-import {readJwt} from '../../../lib/auth/jwt.ts'
-import {chooseOperator} from '../../../lib/auth/select.ts'
-import type {Operator} from '../../../lib/auth/store.ts'
-import {NatsCommand} from '../../../lib/command.ts'
-import {Args, override, text} from '../../../lib/flags/flags.ts'
-import {readWhole, statIfExists} from '../../../lib/os/files.ts'
+import {NatsCommand} from '../../../lib/core/command.ts'
+import {Args, override, text} from '../../../lib/core/flags/flags.ts'
+import {readWhole, statIfExists} from '../../../lib/core/os/files.ts'
+import {
+  createBackup,
+  isEncrypted,
+  MAX_BACKUP_SIZE,
+  readBackup,
+} from '../../../lib/topics/auth/backup.ts'
+import {readKey, writeNew} from '../../../lib/topics/auth/files.ts'
+import {readJwt} from '../../../lib/topics/auth/jwt.ts'
+import {chooseOperator} from '../../../lib/topics/auth/select.ts'
+import type {Operator} from '../../../lib/topics/auth/store.ts'
 
 export default class AuthOperatorBackup extends NatsCommand {
   readonly impact = 'reads'

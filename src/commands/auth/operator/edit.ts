@@ -1,13 +1,18 @@
-import {hasJetStream} from '../../../lib/auth/account-limits.ts'
-import {changeOperator} from '../../../lib/auth/change.ts'
-import {applyOperatorFlags, operatorFlags, tagFlag} from '../../../lib/auth/flags.ts'
-import {renderOperator, storedOperator} from '../../../lib/auth/render.ts'
-import {chooseOperator, findAccountKey, operatorArg} from '../../../lib/auth/select.ts'
-import {untrustedAccounts} from '../../../lib/auth/server-config.ts'
-import {listAccounts, listUserSigners, listUsers, type Operator} from '../../../lib/auth/store.ts'
-import {UsageError} from '../../../lib/base/errors.ts'
-import {NatsCommand} from '../../../lib/command.ts'
-import {examples, Flags, text} from '../../../lib/flags/flags.ts'
+import {UsageError} from '../../../lib/core/base/errors.ts'
+import {NatsCommand} from '../../../lib/core/command.ts'
+import {examples, Flags, text} from '../../../lib/core/flags/flags.ts'
+import {hasJetStream} from '../../../lib/topics/auth/account-limits.ts'
+import {changeOperator} from '../../../lib/topics/auth/change.ts'
+import {applyOperatorFlags, operatorFlags, tagFlag} from '../../../lib/topics/auth/flags.ts'
+import {renderOperator, storedOperator} from '../../../lib/topics/auth/render.ts'
+import {chooseOperator, findAccountKey, operatorArg} from '../../../lib/topics/auth/select.ts'
+import {untrustedAccounts} from '../../../lib/topics/auth/server-config.ts'
+import {
+  listAccounts,
+  listUserSigners,
+  listUsers,
+  type Operator,
+} from '../../../lib/topics/auth/store.ts'
 
 export default class AuthOperatorEdit extends NatsCommand {
   readonly impact = 'writes'

@@ -1,8 +1,8 @@
-import {selectedOperator} from '../../../lib/auth/select.ts'
-import {listAccounts, operators} from '../../../lib/auth/store.ts'
-import {NatsCommand} from '../../../lib/command.ts'
-import {examples, Flags} from '../../../lib/flags/flags.ts'
-import {renderTable} from '../../../lib/output/table.ts'
+import {NatsCommand} from '../../../lib/core/command.ts'
+import {examples, Flags} from '../../../lib/core/flags/flags.ts'
+import {renderTable} from '../../../lib/core/output/table.ts'
+import {selectedOperator} from '../../../lib/topics/auth/select.ts'
+import {listAccounts, operators} from '../../../lib/topics/auth/store.ts'
 
 export default class AuthOperatorList extends NatsCommand {
   readonly impact = 'reads'

@@ -1,9 +1,9 @@
-import {MAX_BACKUP_SIZE, readBackup} from '../../../lib/auth/backup.ts'
-import {addOperator} from '../../../lib/auth/change.ts'
-import {readInput, readKey, shownFile} from '../../../lib/auth/files.ts'
-import {renderOperator, storedOperator} from '../../../lib/auth/render.ts'
-import {NatsCommand} from '../../../lib/command.ts'
-import {Args, examples, text} from '../../../lib/flags/flags.ts'
+import {NatsCommand} from '../../../lib/core/command.ts'
+import {Args, examples, text} from '../../../lib/core/flags/flags.ts'
+import {MAX_BACKUP_SIZE, readBackup} from '../../../lib/topics/auth/backup.ts'
+import {addOperator} from '../../../lib/topics/auth/change.ts'
+import {readInput, readKey, shownFile} from '../../../lib/topics/auth/files.ts'
+import {renderOperator, storedOperator} from '../../../lib/topics/auth/render.ts'
 
 export default class AuthOperatorRestore extends NatsCommand {
   readonly impact = 'writes'

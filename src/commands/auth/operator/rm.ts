@@ -1,10 +1,10 @@
-import {listOperatorKeys} from '../../../lib/auth/keys.ts'
-import {describeKeptSeeds, removeFolder} from '../../../lib/auth/remove.ts'
-import {chooseOperator, selectedOperator, selectOperator} from '../../../lib/auth/select.ts'
-import {listAccounts, listUsers} from '../../../lib/auth/store.ts'
-import {NatsCommand} from '../../../lib/command.ts'
-import {Args, confirmation, examples} from '../../../lib/flags/flags.ts'
-import {counted} from '../../../lib/output/human.ts'
+import {NatsCommand} from '../../../lib/core/command.ts'
+import {Args, confirmation, examples} from '../../../lib/core/flags/flags.ts'
+import {counted} from '../../../lib/core/output/human.ts'
+import {listOperatorKeys} from '../../../lib/topics/auth/keys.ts'
+import {describeKeptSeeds, removeFolder} from '../../../lib/topics/auth/remove.ts'
+import {chooseOperator, selectedOperator, selectOperator} from '../../../lib/topics/auth/select.ts'
+import {listAccounts, listUsers} from '../../../lib/topics/auth/store.ts'
 
 export default class AuthOperatorRm extends NatsCommand {
   readonly impact = 'deletes'

@@ -1,9 +1,9 @@
-import {chooseOperator, selectOperator} from '../../../lib/auth/select.ts'
-import {operators} from '../../../lib/auth/store.ts'
-import {NatsCommand} from '../../../lib/command.ts'
-import {Args, examples} from '../../../lib/flags/flags.ts'
-import {pickName} from '../../../lib/output/ask.ts'
-import {isInputTerminal} from '../../../lib/output/terminal.ts'
+import {NatsCommand} from '../../../lib/core/command.ts'
+import {Args, examples} from '../../../lib/core/flags/flags.ts'
+import {pickName} from '../../../lib/core/output/ask.ts'
+import {isInputTerminal} from '../../../lib/core/output/terminal.ts'
+import {chooseOperator, selectOperator} from '../../../lib/topics/auth/select.ts'
+import {operators} from '../../../lib/topics/auth/store.ts'
 
 export default class AuthOperatorSelect extends NatsCommand {
   readonly impact = 'writes'

@@ -1,13 +1,25 @@
-import {createUser} from '../../../lib/auth/change-user.ts'
-import {AccountCommand} from '../../../lib/auth/command.ts'
-import {refuseExisting, writeCredentials} from '../../../lib/auth/files.ts'
-import {tagFlag, withTags} from '../../../lib/auth/flags.ts'
-import {renderUser, storedUser} from '../../../lib/auth/render.ts'
-import {accountArg, findRole, operatorFlag} from '../../../lib/auth/select.ts'
-import {applyUserFlags, isLimiting, NO_LIMITS, userFlags} from '../../../lib/auth/user-limits.ts'
-import {UsageError} from '../../../lib/base/errors.ts'
-import {Args, examples, Flags, override, text, withFallbacks} from '../../../lib/flags/flags.ts'
-import {askText} from '../../../lib/output/ask.ts'
+import {UsageError} from '../../../lib/core/base/errors.ts'
+import {
+  Args,
+  examples,
+  Flags,
+  override,
+  text,
+  withFallbacks,
+} from '../../../lib/core/flags/flags.ts'
+import {askText} from '../../../lib/core/output/ask.ts'
+import {createUser} from '../../../lib/topics/auth/change-user.ts'
+import {AccountCommand} from '../../../lib/topics/auth/command.ts'
+import {refuseExisting, writeCredentials} from '../../../lib/topics/auth/files.ts'
+import {tagFlag, withTags} from '../../../lib/topics/auth/flags.ts'
+import {renderUser, storedUser} from '../../../lib/topics/auth/render.ts'
+import {accountArg, findRole, operatorFlag} from '../../../lib/topics/auth/select.ts'
+import {
+  applyUserFlags,
+  isLimiting,
+  NO_LIMITS,
+  userFlags,
+} from '../../../lib/topics/auth/user-limits.ts'
 
 /** The default of the Go client. */
 const MAX_PAYLOAD = 2 ** 20

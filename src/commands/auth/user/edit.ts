@@ -1,19 +1,19 @@
-import {changeUser} from '../../../lib/auth/change-user.ts'
-import {writeCredentials} from '../../../lib/auth/files.ts'
-import {tagFlag, withTags} from '../../../lib/auth/flags.ts'
-import {renderUser, storedUser} from '../../../lib/auth/render.ts'
-import {chooseUser, operatorFlag, userArgs} from '../../../lib/auth/select.ts'
-import {findUserRole} from '../../../lib/auth/store.ts'
+import {UsageError} from '../../../lib/core/base/errors.ts'
+import {NatsCommand} from '../../../lib/core/command.ts'
+import {examples, text} from '../../../lib/core/flags/flags.ts'
+import {changeUser} from '../../../lib/topics/auth/change-user.ts'
+import {writeCredentials} from '../../../lib/topics/auth/files.ts'
+import {tagFlag, withTags} from '../../../lib/topics/auth/flags.ts'
+import {renderUser, storedUser} from '../../../lib/topics/auth/render.ts'
+import {chooseUser, operatorFlag, userArgs} from '../../../lib/topics/auth/select.ts'
+import {findUserRole} from '../../../lib/topics/auth/store.ts'
 import {
   applyUserFlags,
   clearPermissions,
   isLimiting,
   NO_PERMISSIONS,
   userFlags,
-} from '../../../lib/auth/user-limits.ts'
-import {UsageError} from '../../../lib/base/errors.ts'
-import {NatsCommand} from '../../../lib/command.ts'
-import {examples, text} from '../../../lib/flags/flags.ts'
+} from '../../../lib/topics/auth/user-limits.ts'
 
 export default class AuthUserEdit extends NatsCommand {
   readonly impact = 'writes'

@@ -1,8 +1,8 @@
-import {secretsFlag} from '../../../lib/auth/flags.ts'
-import {renderUser, storedUser} from '../../../lib/auth/render.ts'
-import {chooseUser, operatorFlag, userArgs} from '../../../lib/auth/select.ts'
-import {NatsCommand} from '../../../lib/command.ts'
-import {examples} from '../../../lib/flags/flags.ts'
+import {NatsCommand} from '../../../lib/core/command.ts'
+import {examples} from '../../../lib/core/flags/flags.ts'
+import {secretsFlag} from '../../../lib/topics/auth/flags.ts'
+import {renderUser, storedUser} from '../../../lib/topics/auth/render.ts'
+import {chooseUser, operatorFlag, userArgs} from '../../../lib/topics/auth/select.ts'
 
 export default class AuthUserInfo extends NatsCommand {
   readonly impact = 'reads'

@@ -1,10 +1,10 @@
-import {AccountCommand} from '../../../lib/auth/command.ts'
-import {accountArg, operatorFlag} from '../../../lib/auth/select.ts'
-import {findUserRole, listUsers} from '../../../lib/auth/store.ts'
-import {restricts} from '../../../lib/auth/user-limits.ts'
-import {examples, Flags} from '../../../lib/flags/flags.ts'
-import {number} from '../../../lib/output/human.ts'
-import {renderTable} from '../../../lib/output/table.ts'
+import {examples, Flags} from '../../../lib/core/flags/flags.ts'
+import {number} from '../../../lib/core/output/human.ts'
+import {renderTable} from '../../../lib/core/output/table.ts'
+import {AccountCommand} from '../../../lib/topics/auth/command.ts'
+import {accountArg, operatorFlag} from '../../../lib/topics/auth/select.ts'
+import {findUserRole, listUsers} from '../../../lib/topics/auth/store.ts'
+import {restricts} from '../../../lib/topics/auth/user-limits.ts'
 
 export default class AuthUserLs extends AccountCommand {
   readonly impact = 'reads'

@@ -1,10 +1,10 @@
-import {changeAccount} from '../../../lib/auth/change.ts'
-import {removeUser} from '../../../lib/auth/change-user.ts'
-import {AccountCommand} from '../../../lib/auth/command.ts'
-import {kindOfKey} from '../../../lib/auth/nkeys.ts'
-import {chooseUser, operatorFlag, userArgs} from '../../../lib/auth/select.ts'
-import {listUsers, type User} from '../../../lib/auth/store.ts'
-import {confirmation, examples, Flags} from '../../../lib/flags/flags.ts'
+import {confirmation, examples, Flags} from '../../../lib/core/flags/flags.ts'
+import {changeAccount} from '../../../lib/topics/auth/change.ts'
+import {removeUser} from '../../../lib/topics/auth/change-user.ts'
+import {AccountCommand} from '../../../lib/topics/auth/command.ts'
+import {kindOfKey} from '../../../lib/topics/auth/nkeys.ts'
+import {chooseUser, operatorFlag, userArgs} from '../../../lib/topics/auth/select.ts'
+import {listUsers, type User} from '../../../lib/topics/auth/store.ts'
 
 export default class AuthUserRm extends AccountCommand {
   readonly impact = 'deletes'

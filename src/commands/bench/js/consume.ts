@@ -1,5 +1,5 @@
-import {KindCommand} from '../../../lib/bench/command.ts'
-import {jsConsume} from '../../../lib/bench/kinds/js-consume.ts'
+import {KindCommand} from '../../../lib/topics/bench/command.ts'
+import {jsConsume} from '../../../lib/topics/bench/kinds/js-consume.ts'
 
 export default class BenchJsConsume extends KindCommand {
   readonly impact = 'deletes'

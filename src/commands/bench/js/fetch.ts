@@ -1,5 +1,5 @@
-import {KindCommand} from '../../../lib/bench/command.ts'
-import {jsFetch} from '../../../lib/bench/kinds/js-fetch.ts'
+import {KindCommand} from '../../../lib/topics/bench/command.ts'
+import {jsFetch} from '../../../lib/topics/bench/kinds/js-fetch.ts'
 
 export default class BenchJsFetch extends KindCommand {
   readonly impact = 'deletes'

@@ -1,5 +1,5 @@
-import {KindCommand} from '../../../lib/bench/command.ts'
-import {jsOrdered} from '../../../lib/bench/kinds/js-ordered.ts'
+import {KindCommand} from '../../../lib/topics/bench/command.ts'
+import {jsOrdered} from '../../../lib/topics/bench/kinds/js-ordered.ts'
 
 export default class BenchJsOrdered extends KindCommand {
   readonly impact = 'reads'

@@ -1,6 +1,6 @@
-import {KindCommand} from '../../../lib/bench/command.ts'
-import {jsPubsub} from '../../../lib/bench/kinds/js-pubsub.ts'
-import {examples} from '../../../lib/flags/flags.ts'
+import {examples} from '../../../lib/core/flags/flags.ts'
+import {KindCommand} from '../../../lib/topics/bench/command.ts'
+import {jsPubsub} from '../../../lib/topics/bench/kinds/js-pubsub.ts'
 
 export default class BenchJsPubsub extends KindCommand {
   readonly impact = 'writes'

@@ -1,5 +1,5 @@
-import {KindCommand} from '../../../lib/bench/command.ts'
-import {kvGet} from '../../../lib/bench/kinds/kv-get.ts'
+import {KindCommand} from '../../../lib/topics/bench/command.ts'
+import {kvGet} from '../../../lib/topics/bench/kinds/kv-get.ts'
 
 export default class BenchKvGet extends KindCommand {
   readonly impact = 'reads'

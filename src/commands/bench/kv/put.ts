@@ -1,6 +1,6 @@
-import {KindCommand} from '../../../lib/bench/command.ts'
-import {kvPut} from '../../../lib/bench/kinds/kv-put.ts'
-import {examples} from '../../../lib/flags/flags.ts'
+import {examples} from '../../../lib/core/flags/flags.ts'
+import {KindCommand} from '../../../lib/topics/bench/command.ts'
+import {kvPut} from '../../../lib/topics/bench/kinds/kv-put.ts'
 
 export default class BenchKvPut extends KindCommand {
   readonly impact = 'writes'

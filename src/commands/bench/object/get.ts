@@ -1,5 +1,5 @@
-import {KindCommand} from '../../../lib/bench/command.ts'
-import {objectGet} from '../../../lib/bench/kinds/object-get.ts'
+import {KindCommand} from '../../../lib/topics/bench/command.ts'
+import {objectGet} from '../../../lib/topics/bench/kinds/object-get.ts'
 
 export default class BenchObjectGet extends KindCommand {
   readonly impact = 'reads'

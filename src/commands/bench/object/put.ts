@@ -1,6 +1,6 @@
-import {KindCommand} from '../../../lib/bench/command.ts'
-import {objectPut} from '../../../lib/bench/kinds/object-put.ts'
-import {examples} from '../../../lib/flags/flags.ts'
+import {examples} from '../../../lib/core/flags/flags.ts'
+import {KindCommand} from '../../../lib/topics/bench/command.ts'
+import {objectPut} from '../../../lib/topics/bench/kinds/object-put.ts'
 
 export default class BenchObjectPut extends KindCommand {
   readonly impact = 'writes'

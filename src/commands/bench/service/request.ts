@@ -1,6 +1,6 @@
-import {KindCommand} from '../../../lib/bench/command.ts'
-import {serviceRequest} from '../../../lib/bench/kinds/service-request.ts'
-import {examples} from '../../../lib/flags/flags.ts'
+import {examples} from '../../../lib/core/flags/flags.ts'
+import {KindCommand} from '../../../lib/topics/bench/command.ts'
+import {serviceRequest} from '../../../lib/topics/bench/kinds/service-request.ts'
 
 export default class BenchServiceRequest extends KindCommand {
   readonly impact = 'writes'

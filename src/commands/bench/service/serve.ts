@@ -1,6 +1,6 @@
-import {KindCommand} from '../../../lib/bench/command.ts'
-import {serviceServe} from '../../../lib/bench/kinds/service-serve.ts'
-import {examples} from '../../../lib/flags/flags.ts'
+import {examples} from '../../../lib/core/flags/flags.ts'
+import {KindCommand} from '../../../lib/topics/bench/command.ts'
+import {serviceServe} from '../../../lib/topics/bench/kinds/service-serve.ts'
 
 export default class BenchServiceServe extends KindCommand {
   readonly impact = 'writes'

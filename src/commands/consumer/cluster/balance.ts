@@ -1,14 +1,14 @@
-import {NatsCommand} from '../../../lib/command.ts'
-import {consumerFilter, findFlags} from '../../../lib/consumer/find.ts'
-import {examples} from '../../../lib/flags/flags.ts'
-import {balance, checkAllMoved} from '../../../lib/jetstream/balance.ts'
+import {NatsCommand} from '../../../lib/core/command.ts'
+import {examples} from '../../../lib/core/flags/flags.ts'
+import {balance, checkAllMoved} from '../../../lib/core/jetstream/balance.ts'
 import {
   consumerGroup,
   describeMissingConsumers,
   listReachableConsumers,
-} from '../../../lib/jetstream/consumers.ts'
-import {checkComplete} from '../../../lib/jetstream/pages.ts'
-import {all, pickStream, streamArg} from '../../../lib/jetstream/pick.ts'
+} from '../../../lib/core/jetstream/consumers.ts'
+import {checkComplete} from '../../../lib/core/jetstream/pages.ts'
+import {all, pickStream, streamArg} from '../../../lib/core/jetstream/pick.ts'
+import {consumerFilter, findFlags} from '../../../lib/topics/consumer/find.ts'
 
 export default class ConsumerClusterBalance extends NatsCommand {
   readonly impact = 'writes'

@@ -1,21 +1,21 @@
-import {CliError} from '../../../lib/base/errors.ts'
-import {quoteForShell} from '../../../lib/base/text.ts'
-import {NatsCommand} from '../../../lib/command.ts'
-import {examples} from '../../../lib/flags/flags.ts'
-import {ifPermitted} from '../../../lib/jetstream/api.ts'
-import {consumerGroup, pickConsumerInfo} from '../../../lib/jetstream/consumers.ts'
-import {forecastMove} from '../../../lib/jetstream/loss/replicas.ts'
-import {evacuateConsumer} from '../../../lib/jetstream/loss/requests.ts'
+import {CliError} from '../../../lib/core/base/errors.ts'
+import {quoteForShell} from '../../../lib/core/base/text.ts'
+import {NatsCommand} from '../../../lib/core/command.ts'
+import {examples} from '../../../lib/core/flags/flags.ts'
+import {ifPermitted} from '../../../lib/core/jetstream/api.ts'
+import {consumerGroup, pickConsumerInfo} from '../../../lib/core/jetstream/consumers.ts'
+import {forecastMove} from '../../../lib/core/jetstream/loss/replicas.ts'
+import {evacuateConsumer} from '../../../lib/core/jetstream/loss/requests.ts'
 import {
   type Evacuated,
   explainNoReplacement,
   finishEvacuation,
-} from '../../../lib/jetstream/move/evacuate.ts'
-import {MOVE_VERSION, moveFlags, peerArg} from '../../../lib/jetstream/move/flags.ts'
-import {isLeaving, listServers, pickPeer} from '../../../lib/jetstream/move/peers.ts'
-import {consumerArgs, offerAll, pickOptions} from '../../../lib/jetstream/pick.ts'
-import {requireServer} from '../../../lib/jetstream/requirements.ts'
-import {streamInfo} from '../../../lib/jetstream/streams.ts'
+} from '../../../lib/core/jetstream/move/evacuate.ts'
+import {MOVE_VERSION, moveFlags, peerArg} from '../../../lib/core/jetstream/move/flags.ts'
+import {isLeaving, listServers, pickPeer} from '../../../lib/core/jetstream/move/peers.ts'
+import {consumerArgs, offerAll, pickOptions} from '../../../lib/core/jetstream/pick.ts'
+import {requireServer} from '../../../lib/core/jetstream/requirements.ts'
+import {streamInfo} from '../../../lib/core/jetstream/streams.ts'
 
 export default class ConsumerClusterEvacuate extends NatsCommand {
   readonly impact = 'writes'

@@ -1,9 +1,9 @@
-import {NatsCommand} from '../../../lib/command.ts'
-import {renderConsumerInfo} from '../../../lib/consumer/info.ts'
-import {force, text} from '../../../lib/flags/flags.ts'
-import {consumerGroup, consumerInfo, pickBoth} from '../../../lib/jetstream/consumers.ts'
-import {all, consumerArgs} from '../../../lib/jetstream/pick.ts'
-import {stepDown} from '../../../lib/jetstream/step-down.ts'
+import {NatsCommand} from '../../../lib/core/command.ts'
+import {force, text} from '../../../lib/core/flags/flags.ts'
+import {consumerGroup, consumerInfo, pickBoth} from '../../../lib/core/jetstream/consumers.ts'
+import {all, consumerArgs} from '../../../lib/core/jetstream/pick.ts'
+import {stepDown} from '../../../lib/core/jetstream/step-down.ts'
+import {renderConsumerInfo} from '../../../lib/topics/consumer/info.ts'
 
 export default class ConsumerClusterStepDown extends NatsCommand {
   readonly impact = 'writes'

@@ -1,17 +1,17 @@
-import {NotFoundError} from '../../../lib/base/errors.ts'
-import {NatsCommand} from '../../../lib/command.ts'
-import {Args, examples} from '../../../lib/flags/flags.ts'
-import {age, localTime, number} from '../../../lib/output/human.ts'
-import {type Row, renderRecord} from '../../../lib/output/record.ts'
-import type {Account} from '../../../lib/server/answers.ts'
-import {conform, conformEach, integers, texts} from '../../../lib/system/conform.ts'
-import {selection, sourceFlags} from '../../../lib/system/flags.ts'
+import {NotFoundError} from '../../../lib/core/base/errors.ts'
+import {NatsCommand} from '../../../lib/core/command.ts'
+import {Args, examples} from '../../../lib/core/flags/flags.ts'
+import {age, localTime, number} from '../../../lib/core/output/human.ts'
+import {type Row, renderRecord} from '../../../lib/core/output/record.ts'
+import {conform, conformEach, integers, texts} from '../../../lib/core/system-api/conform.ts'
+import {selection, sourceFlags} from '../../../lib/core/system-api/flags.ts'
 import {
   collectAnswers,
   complete,
   type ServerSelection,
   type Servers,
-} from '../../../lib/system/servers.ts'
+} from '../../../lib/core/system-api/servers.ts'
+import type {Account} from '../../../lib/topics/server/answers.ts'
 
 export default class ServerAccountInfo extends NatsCommand {
   readonly impact = 'reads'

@@ -1,10 +1,10 @@
-import {CheckCommand, outputFlags, wait} from '../../../lib/diagnosis/check/command.ts'
-import {readChecks} from '../../../lib/diagnosis/check/config-file.ts'
-import {summarizeResults} from '../../../lib/diagnosis/check/render.ts'
-import {renderSummaryAs} from '../../../lib/diagnosis/check/render-text.ts'
-import {findWorstLevel} from '../../../lib/diagnosis/check/run.ts'
-import {describeZeroThreshold} from '../../../lib/diagnosis/check/zero-threshold.ts'
-import {examples, Flags} from '../../../lib/flags/flags.ts'
+import {examples, Flags} from '../../../lib/core/flags/flags.ts'
+import {CheckCommand, outputFlags, wait} from '../../../lib/topics/diagnosis/check/command.ts'
+import {readChecks} from '../../../lib/topics/diagnosis/check/config-file.ts'
+import {summarizeResults} from '../../../lib/topics/diagnosis/check/render.ts'
+import {renderSummaryAs} from '../../../lib/topics/diagnosis/check/render-text.ts'
+import {findWorstLevel} from '../../../lib/topics/diagnosis/check/run.ts'
+import {describeZeroThreshold} from '../../../lib/topics/diagnosis/check/zero-threshold.ts'
 
 export default class ServerCheckAll extends CheckCommand {
   readonly impact = 'reads'

@@ -1,6 +1,6 @@
-import {createCheckCommand} from '../../../lib/diagnosis/check/command.ts'
-import {credential} from '../../../lib/diagnosis/check/connection.ts'
-import {examples} from '../../../lib/flags/flags.ts'
+import {examples} from '../../../lib/core/flags/flags.ts'
+import {createCheckCommand} from '../../../lib/topics/diagnosis/check/command.ts'
+import {credential} from '../../../lib/topics/diagnosis/check/connection.ts'
 
 export default class ServerCheckCredential extends createCheckCommand(credential) {
   readonly impact = 'reads'

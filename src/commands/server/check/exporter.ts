@@ -1,10 +1,10 @@
-import {type Described, ExitCode, UsageError} from '../../../lib/base/errors.ts'
-import {NatsCommand} from '../../../lib/command.ts'
-import {outputFlags, writeOutfile} from '../../../lib/diagnosis/check/command.ts'
-import {readChecks} from '../../../lib/diagnosis/check/config-file.ts'
-import {startExporter} from '../../../lib/diagnosis/check/exporter.ts'
-import {CODES} from '../../../lib/diagnosis/check/run.ts'
-import {examples, Flags, port, text, withFallbacks} from '../../../lib/flags/flags.ts'
+import {type Described, ExitCode, UsageError} from '../../../lib/core/base/errors.ts'
+import {NatsCommand} from '../../../lib/core/command.ts'
+import {examples, Flags, port, text, withFallbacks} from '../../../lib/core/flags/flags.ts'
+import {outputFlags, writeOutfile} from '../../../lib/topics/diagnosis/check/command.ts'
+import {readChecks} from '../../../lib/topics/diagnosis/check/config-file.ts'
+import {startExporter} from '../../../lib/topics/diagnosis/check/exporter.ts'
+import {CODES} from '../../../lib/topics/diagnosis/check/run.ts'
 
 const {format, namespace, outfile} = outputFlags('text')
 

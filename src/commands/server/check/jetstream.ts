@@ -1,5 +1,5 @@
-import {createCheckCommand} from '../../../lib/diagnosis/check/command.ts'
-import {jetstream} from '../../../lib/diagnosis/check/jetstream.ts'
+import {createCheckCommand} from '../../../lib/topics/diagnosis/check/command.ts'
+import {jetstream} from '../../../lib/topics/diagnosis/check/jetstream.ts'
 
 export default class ServerCheckJetStream extends createCheckCommand(jetstream) {
   readonly impact = 'reads'

@@ -1,5 +1,5 @@
-import {createCheckCommand} from '../../../lib/diagnosis/check/command.ts'
-import {kv} from '../../../lib/diagnosis/check/streams.ts'
+import {createCheckCommand} from '../../../lib/topics/diagnosis/check/command.ts'
+import {kv} from '../../../lib/topics/diagnosis/check/streams.ts'
 
 export default class ServerCheckKv extends createCheckCommand(kv) {
   readonly impact = 'reads'

@@ -1,6 +1,6 @@
-import {createCheckCommand} from '../../../lib/diagnosis/check/command.ts'
-import {message} from '../../../lib/diagnosis/check/streams.ts'
-import {examples} from '../../../lib/flags/flags.ts'
+import {examples} from '../../../lib/core/flags/flags.ts'
+import {createCheckCommand} from '../../../lib/topics/diagnosis/check/command.ts'
+import {message} from '../../../lib/topics/diagnosis/check/streams.ts'
 
 export default class ServerCheckMessage extends createCheckCommand(message) {
   readonly impact = 'reads'

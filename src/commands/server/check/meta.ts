@@ -1,5 +1,5 @@
-import {createCheckCommand} from '../../../lib/diagnosis/check/command.ts'
-import {meta} from '../../../lib/diagnosis/check/servers.ts'
+import {createCheckCommand} from '../../../lib/topics/diagnosis/check/command.ts'
+import {meta} from '../../../lib/topics/diagnosis/check/servers.ts'
 
 export default class ServerCheckMeta extends createCheckCommand(meta) {
   readonly impact = 'reads'

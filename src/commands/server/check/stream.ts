@@ -1,6 +1,6 @@
-import {createCheckCommand} from '../../../lib/diagnosis/check/command.ts'
-import {stream} from '../../../lib/diagnosis/check/streams.ts'
-import {examples} from '../../../lib/flags/flags.ts'
+import {examples} from '../../../lib/core/flags/flags.ts'
+import {createCheckCommand} from '../../../lib/topics/diagnosis/check/command.ts'
+import {stream} from '../../../lib/topics/diagnosis/check/streams.ts'
 
 export default class ServerCheckStream extends createCheckCommand(stream) {
   readonly impact = 'reads'

@@ -1,15 +1,15 @@
-import {CliError, UsageError} from '../../../lib/base/errors.ts'
-import {NatsCommand} from '../../../lib/command.ts'
-import {duration, durationArg, examples, Flags, force, text} from '../../../lib/flags/flags.ts'
-import {counted, goDuration} from '../../../lib/output/human.ts'
+import {CliError, UsageError} from '../../../lib/core/base/errors.ts'
+import {NatsCommand} from '../../../lib/core/command.ts'
+import {duration, durationArg, examples, Flags, force, text} from '../../../lib/core/flags/flags.ts'
+import {counted, goDuration} from '../../../lib/core/output/human.ts'
+import {complete, noSuchServer} from '../../../lib/core/system-api/servers.ts'
 import {
   type BalancePlan,
   balance,
   closings,
   describePlans,
   planBalancing,
-} from '../../../lib/server/balance.ts'
-import {complete, noSuchServer} from '../../../lib/system/servers.ts'
+} from '../../../lib/topics/server/balance.ts'
 
 const TWO_MINUTES = 120_000
 

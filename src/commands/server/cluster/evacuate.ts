@@ -1,12 +1,19 @@
-import {NatsCommand} from '../../../lib/command.ts'
-import {Args, examples} from '../../../lib/flags/flags.ts'
-import {ALL_STREAMS} from '../../../lib/jetstream/loss/announcement.ts'
-import {evacuateServer} from '../../../lib/jetstream/loss/requests.ts'
-import {MOVE_VERSION, moveFlags} from '../../../lib/jetstream/move/flags.ts'
-import {requireVersion} from '../../../lib/jetstream/requirements.ts'
-import {counted} from '../../../lib/output/human.ts'
-import {readPlacement} from '../../../lib/server/evacuation/placement.ts'
-import {findStreamsOn, predictOutcome, sortOutcomes} from '../../../lib/server/evacuation/plan.ts'
+import {NatsCommand} from '../../../lib/core/command.ts'
+import {Args, examples} from '../../../lib/core/flags/flags.ts'
+import {ALL_STREAMS} from '../../../lib/core/jetstream/loss/announcement.ts'
+import {evacuateServer} from '../../../lib/core/jetstream/loss/requests.ts'
+import {MOVE_VERSION, moveFlags} from '../../../lib/core/jetstream/move/flags.ts'
+import {requireVersion} from '../../../lib/core/jetstream/requirements.ts'
+import {counted} from '../../../lib/core/output/human.ts'
+import {readNamedDomain, selectDomain} from '../../../lib/core/system-api/domain.ts'
+import {isMetaLeader, pickMember, toMetaGroup} from '../../../lib/core/system-api/meta.ts'
+import {collectAnswers} from '../../../lib/core/system-api/servers.ts'
+import {readPlacement} from '../../../lib/topics/server/evacuation/placement.ts'
+import {
+  findStreamsOn,
+  predictOutcome,
+  sortOutcomes,
+} from '../../../lib/topics/server/evacuation/plan.ts'
 import {
   describeProblems,
   type Evacuation,
@@ -14,11 +21,8 @@ import {
   renderOutcomes,
   renderPlan,
   toIncompleteError,
-} from '../../../lib/server/evacuation/report.ts'
-import {waitForEvacuation} from '../../../lib/server/evacuation/wait.ts'
-import {readNamedDomain, selectDomain} from '../../../lib/system/domain.ts'
-import {isMetaLeader, pickMember, toMetaGroup} from '../../../lib/system/meta.ts'
-import {collectAnswers} from '../../../lib/system/servers.ts'
+} from '../../../lib/topics/server/evacuation/report.ts'
+import {waitForEvacuation} from '../../../lib/topics/server/evacuation/wait.ts'
 
 /** A server that has died must not delay each round by half of the timeout. */
 const MAX_SILENCE_MS = 1000

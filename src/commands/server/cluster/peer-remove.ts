@@ -1,12 +1,12 @@
-import {quoteForShell} from '../../../lib/base/text.ts'
-import {NatsCommand} from '../../../lib/command.ts'
-import {Args, confirmation, examples} from '../../../lib/flags/flags.ts'
-import {ALL_STREAMS} from '../../../lib/jetstream/loss/announcement.ts'
-import {removeServer} from '../../../lib/jetstream/loss/requests.ts'
-import {stepDown} from '../../../lib/jetstream/step-down.ts'
-import {forecastRemovedServer} from '../../../lib/server/removal.ts'
-import {readNamedDomain, selectDomain} from '../../../lib/system/domain.ts'
-import {metaLeadership, pickMember, readMetaGroup} from '../../../lib/system/meta.ts'
+import {quoteForShell} from '../../../lib/core/base/text.ts'
+import {NatsCommand} from '../../../lib/core/command.ts'
+import {Args, confirmation, examples} from '../../../lib/core/flags/flags.ts'
+import {ALL_STREAMS} from '../../../lib/core/jetstream/loss/announcement.ts'
+import {removeServer} from '../../../lib/core/jetstream/loss/requests.ts'
+import {stepDown} from '../../../lib/core/jetstream/step-down.ts'
+import {readNamedDomain, selectDomain} from '../../../lib/core/system-api/domain.ts'
+import {metaLeadership, pickMember, readMetaGroup} from '../../../lib/core/system-api/meta.ts'
+import {forecastRemovedServer} from '../../../lib/topics/server/removal.ts'
 
 type Removed = {server: string; peer: string; running: boolean; removed: boolean; dry_run?: boolean}
 

@@ -1,10 +1,11 @@
-import {CliError, ExitCode, UsageError} from '../../../lib/base/errors.ts'
-import {NatsCommand} from '../../../lib/command.ts'
-import {confirmation, examples, valueFlag} from '../../../lib/flags/flags.ts'
-import {ALL_STREAMS} from '../../../lib/jetstream/loss/announcement.ts'
-import {NO_LOSS} from '../../../lib/jetstream/loss/loss.ts'
-import {MOVE_VERSION} from '../../../lib/jetstream/move/flags.ts'
-import {askText} from '../../../lib/output/ask.ts'
+import {CliError, ExitCode, UsageError} from '../../../lib/core/base/errors.ts'
+import {NatsCommand} from '../../../lib/core/command.ts'
+import {confirmation, examples, valueFlag} from '../../../lib/core/flags/flags.ts'
+import {ALL_STREAMS} from '../../../lib/core/jetstream/loss/announcement.ts'
+import {NO_LOSS} from '../../../lib/core/jetstream/loss/loss.ts'
+import {MOVE_VERSION} from '../../../lib/core/jetstream/move/flags.ts'
+import {askText} from '../../../lib/core/output/ask.ts'
+import {inDomain, readNamedDomain} from '../../../lib/core/system-api/domain.ts'
 import {
   canBeRescued,
   describeRisks,
@@ -13,9 +14,8 @@ import {
   readSettledViews,
   renderViews,
   waitForLeader,
-} from '../../../lib/server/rescue.ts'
-import {type RescueResponse, requestRescue} from '../../../lib/server/rescue-request.ts'
-import {inDomain, readNamedDomain} from '../../../lib/system/domain.ts'
+} from '../../../lib/topics/server/rescue.ts'
+import {type RescueResponse, requestRescue} from '../../../lib/topics/server/rescue-request.ts'
 
 type Rescue = {
   /** The running servers, before the rescue. */

@@ -1,10 +1,10 @@
-import {NatsCommand} from '../../../lib/command.ts'
-import {examples, filterFlag, force} from '../../../lib/flags/flags.ts'
-import {stepDown} from '../../../lib/jetstream/step-down.ts'
-import {isInputTerminal} from '../../../lib/output/terminal.ts'
-import {readNamedDomain, selectDomain} from '../../../lib/system/domain.ts'
-import {tagsFlag} from '../../../lib/system/flags.ts'
-import {metaLeadership, readMetaGroup} from '../../../lib/system/meta.ts'
+import {NatsCommand} from '../../../lib/core/command.ts'
+import {examples, filterFlag, force} from '../../../lib/core/flags/flags.ts'
+import {stepDown} from '../../../lib/core/jetstream/step-down.ts'
+import {isInputTerminal} from '../../../lib/core/output/terminal.ts'
+import {readNamedDomain, selectDomain} from '../../../lib/core/system-api/domain.ts'
+import {tagsFlag} from '../../../lib/core/system-api/flags.ts'
+import {metaLeadership, readMetaGroup} from '../../../lib/core/system-api/meta.ts'
 
 export default class ServerClusterStepDown extends NatsCommand {
   readonly impact = 'writes'

@@ -1,16 +1,16 @@
-import {CliError, ExitCode} from '../../../lib/base/errors.ts'
-import {NatsCommand} from '../../../lib/command.ts'
-import {Args, examples, Flags, force} from '../../../lib/flags/flags.ts'
-import {localTime} from '../../../lib/output/human.ts'
-import {renderRecord} from '../../../lib/output/record.ts'
-import {conform, pick, texts} from '../../../lib/system/conform.ts'
-import {commandServer} from '../../../lib/system/requests.ts'
+import {CliError, ExitCode} from '../../../lib/core/base/errors.ts'
+import {NatsCommand} from '../../../lib/core/command.ts'
+import {Args, examples, Flags, force} from '../../../lib/core/flags/flags.ts'
+import {localTime} from '../../../lib/core/output/human.ts'
+import {renderRecord} from '../../../lib/core/output/record.ts'
+import {conform, pick, texts} from '../../../lib/core/system-api/conform.ts'
+import {commandServer} from '../../../lib/core/system-api/requests.ts'
 import {
   askOne,
   byNameOrId,
   type ServerSelection,
   type Servers,
-} from '../../../lib/system/servers.ts'
+} from '../../../lib/core/system-api/servers.ts'
 
 export default class ServerConfigReload extends NatsCommand {
   readonly impact = 'writes'

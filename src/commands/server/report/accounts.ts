@@ -1,16 +1,18 @@
-import {UsageError} from '../../../lib/base/errors.ts'
-import {type Integer, plus} from '../../../lib/base/integers.ts'
-import {Args, examples, Flags} from '../../../lib/flags/flags.ts'
-import type {Json} from '../../../lib/jetstream/api.ts'
-import {bytes, number} from '../../../lib/output/human.ts'
-import type {Connection} from '../../../lib/server/answers.ts'
+import {UsageError} from '../../../lib/core/base/errors.ts'
+import {type Integer, plus} from '../../../lib/core/base/integers.ts'
+import {Args, examples, Flags} from '../../../lib/core/flags/flags.ts'
+import type {Json} from '../../../lib/core/jetstream/api.ts'
+import {bytes, number} from '../../../lib/core/output/human.ts'
+import type {Answer, ServerInfo} from '../../../lib/core/system-api/answer.ts'
+import {conform, integers} from '../../../lib/core/system-api/conform.ts'
+import type {Connection} from '../../../lib/topics/server/answers.ts'
 import {
   accountName,
   CONNECTION,
   type ConnectionRecord,
   connectionReport,
   MAX_ROWS,
-} from '../../../lib/server/connections.ts'
+} from '../../../lib/topics/server/connections.ts'
 import {
   type AskForReport,
   type Columns,
@@ -21,9 +23,7 @@ import {
   reportTable,
   sortFlag,
   TRAFFIC_SORTS,
-} from '../../../lib/server/report.ts'
-import type {Answer, ServerInfo} from '../../../lib/system/answer.ts'
-import {conform, integers} from '../../../lib/system/conform.ts'
+} from '../../../lib/topics/server/report.ts'
 
 const SORTS = {...TRAFFIC_SORTS, conns: 'connections', subs: 'subs'} as const
 type Sort = keyof typeof SORTS

@@ -1,7 +1,7 @@
-import {UsageError} from '../../../lib/base/errors.ts'
-import {examples, filterFlag} from '../../../lib/flags/flags.ts'
-import {connectionFlags, connectionReport} from '../../../lib/server/connections.ts'
-import {ReportCommand, reportArgs, reportFlags} from '../../../lib/server/report.ts'
+import {UsageError} from '../../../lib/core/base/errors.ts'
+import {examples, filterFlag} from '../../../lib/core/flags/flags.ts'
+import {connectionFlags, connectionReport} from '../../../lib/topics/server/connections.ts'
+import {ReportCommand, reportArgs, reportFlags} from '../../../lib/topics/server/report.ts'
 
 export default class ServerReportConnections extends ReportCommand {
   readonly impact = 'reads'

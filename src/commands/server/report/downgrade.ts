@@ -1,15 +1,15 @@
-import {CliError, ExitCode} from '../../../lib/base/errors.ts'
-import {countArg, examples, Flags} from '../../../lib/flags/flags.ts'
-import {counted} from '../../../lib/output/human.ts'
+import {CliError, ExitCode} from '../../../lib/core/base/errors.ts'
+import {countArg, examples, Flags} from '../../../lib/core/flags/flags.ts'
+import {counted} from '../../../lib/core/output/human.ts'
+import type {Answer} from '../../../lib/core/system-api/answer.ts'
+import {conform} from '../../../lib/core/system-api/conform.ts'
 import {
   type Columns,
   ReportCommand,
   rank,
   reportFlags,
   reportTable,
-} from '../../../lib/server/report.ts'
-import type {Answer} from '../../../lib/system/answer.ts'
-import {conform} from '../../../lib/system/conform.ts'
+} from '../../../lib/topics/server/report.ts'
 
 const CONFIG = {metadata: {'_nats.req.level': '0'}}
 const ACCOUNT = {

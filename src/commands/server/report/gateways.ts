@@ -1,6 +1,8 @@
-import {type Integer, plus} from '../../../lib/base/integers.ts'
-import {examples, filterFlag} from '../../../lib/flags/flags.ts'
-import {bytes, number, span} from '../../../lib/output/human.ts'
+import {type Integer, plus} from '../../../lib/core/base/integers.ts'
+import {examples, filterFlag} from '../../../lib/core/flags/flags.ts'
+import {bytes, number, span} from '../../../lib/core/output/human.ts'
+import type {Answer} from '../../../lib/core/system-api/answer.ts'
+import {conform, conformEach, integers, texts} from '../../../lib/core/system-api/conform.ts'
 import {
   address,
   between,
@@ -12,9 +14,7 @@ import {
   rowReport,
   sortFlag,
   toNanoseconds,
-} from '../../../lib/server/report.ts'
-import type {Answer} from '../../../lib/system/answer.ts'
-import {conform, conformEach, integers, texts} from '../../../lib/system/conform.ts'
+} from '../../../lib/topics/server/report.ts'
 
 const GATEWAY = {
   connection: {

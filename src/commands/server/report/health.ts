@@ -1,5 +1,6 @@
-import {UsageError} from '../../../lib/base/errors.ts'
-import {examples, Flags, filterFlag} from '../../../lib/flags/flags.ts'
+import {UsageError} from '../../../lib/core/base/errors.ts'
+import {examples, Flags, filterFlag} from '../../../lib/core/flags/flags.ts'
+import {conform, texts} from '../../../lib/core/system-api/conform.ts'
 import {
   type AskForReport,
   type Columns,
@@ -9,8 +10,7 @@ import {
   reportArgs,
   reportFlags,
   reportTable,
-} from '../../../lib/server/report.ts'
-import {conform, texts} from '../../../lib/system/conform.ts'
+} from '../../../lib/topics/server/report.ts'
 
 const PROBLEM = texts('type', 'account', 'stream', 'consumer', 'error')
 const HEALTH = {status: '', status_code: 0, error: '', errors: [PROBLEM]}

@@ -1,13 +1,19 @@
-import {examples, Flags, filterFlag} from '../../../lib/flags/flags.ts'
-import {join, type Text} from '../../../lib/output/sanitize.ts'
+import {examples, Flags, filterFlag} from '../../../lib/core/flags/flags.ts'
+import {join, type Text} from '../../../lib/core/output/sanitize.ts'
 import {
   askJetStream,
   quorumWarning,
   renderLeaders,
   renderMeta,
   usageTable,
-} from '../../../lib/server/jetstream.ts'
-import {ReportCommand, rank, reportArgs, reportFlags, sortFlag} from '../../../lib/server/report.ts'
+} from '../../../lib/topics/server/jetstream.ts'
+import {
+  ReportCommand,
+  rank,
+  reportArgs,
+  reportFlags,
+  sortFlag,
+} from '../../../lib/topics/server/report.ts'
 
 const SORTS = {
   name: 'server',

@@ -1,5 +1,7 @@
-import {examples, filterFlag} from '../../../lib/flags/flags.ts'
-import {bytes, span} from '../../../lib/output/human.ts'
+import {examples, filterFlag} from '../../../lib/core/flags/flags.ts'
+import {bytes, span} from '../../../lib/core/output/human.ts'
+import type {Answer} from '../../../lib/core/system-api/answer.ts'
+import {conform, integers, pick, texts} from '../../../lib/core/system-api/conform.ts'
 import {
   address,
   type Columns,
@@ -10,9 +12,7 @@ import {
   sortFlag,
   TRAFFIC_SORTS,
   toNanoseconds,
-} from '../../../lib/server/report.ts'
-import type {Answer} from '../../../lib/system/answer.ts'
-import {conform, integers, pick, texts} from '../../../lib/system/conform.ts'
+} from '../../../lib/topics/server/report.ts'
 
 const LEAF = {
   ...texts('name', 'account', 'ip', 'rtt', 'compression'),

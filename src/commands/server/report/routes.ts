@@ -1,5 +1,7 @@
-import {examples} from '../../../lib/flags/flags.ts'
-import {bytes, number, span} from '../../../lib/output/human.ts'
+import {examples} from '../../../lib/core/flags/flags.ts'
+import {bytes, number, span} from '../../../lib/core/output/human.ts'
+import type {Answer} from '../../../lib/core/system-api/answer.ts'
+import {conform, integers, pick, texts} from '../../../lib/core/system-api/conform.ts'
 import {
   address,
   between,
@@ -12,9 +14,7 @@ import {
   sortFlag,
   sum,
   toNanoseconds,
-} from '../../../lib/server/report.ts'
-import type {Answer} from '../../../lib/system/answer.ts'
-import {conform, integers, pick, texts} from '../../../lib/system/conform.ts'
+} from '../../../lib/topics/server/report.ts'
 
 const ROUTE = {
   ...texts('remote_name', 'remote_id', 'account', 'ip', 'start', 'rtt'),

@@ -1,6 +1,6 @@
-import {examples, filterFlag} from '../../../lib/flags/flags.ts'
-import type {Accountz} from '../../../lib/server/answers.ts'
-import {requestFlags, ServerRequest, wait} from '../../../lib/server/request.ts'
+import {examples, filterFlag} from '../../../lib/core/flags/flags.ts'
+import type {Accountz} from '../../../lib/topics/server/answers.ts'
+import {requestFlags, ServerRequest, wait} from '../../../lib/topics/server/request.ts'
 
 export default class ServerRequestAccounts extends ServerRequest<Accountz> {
   readonly impact = 'reads'

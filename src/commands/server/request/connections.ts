@@ -1,7 +1,7 @@
-import {UsageError} from '../../../lib/base/errors.ts'
-import {examples, Flags, filterFlag, sequence} from '../../../lib/flags/flags.ts'
-import type {Connz} from '../../../lib/server/answers.ts'
-import {pagedFlags, ServerRequest, wait} from '../../../lib/server/request.ts'
+import {UsageError} from '../../../lib/core/base/errors.ts'
+import {examples, Flags, filterFlag, sequence} from '../../../lib/core/flags/flags.ts'
+import type {Connz} from '../../../lib/topics/server/answers.ts'
+import {pagedFlags, ServerRequest, wait} from '../../../lib/topics/server/request.ts'
 
 const SORTS = [
   'cid',

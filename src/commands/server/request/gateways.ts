@@ -1,6 +1,6 @@
-import {Args, examples, Flags, filterFlag} from '../../../lib/flags/flags.ts'
-import type {Gatewayz} from '../../../lib/server/answers.ts'
-import {requestFlags, ServerRequest, wait} from '../../../lib/server/request.ts'
+import {Args, examples, Flags, filterFlag} from '../../../lib/core/flags/flags.ts'
+import type {Gatewayz} from '../../../lib/topics/server/answers.ts'
+import {requestFlags, ServerRequest, wait} from '../../../lib/topics/server/request.ts'
 
 export default class ServerRequestGateways extends ServerRequest<Gatewayz> {
   readonly impact = 'reads'

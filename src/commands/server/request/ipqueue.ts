@@ -1,6 +1,6 @@
-import {examples, Flags, filterFlag} from '../../../lib/flags/flags.ts'
-import type {Ipqueuesz} from '../../../lib/server/answers.ts'
-import {requestFlags, ServerRequest} from '../../../lib/server/request.ts'
+import {examples, Flags, filterFlag} from '../../../lib/core/flags/flags.ts'
+import type {Ipqueuesz} from '../../../lib/topics/server/answers.ts'
+import {requestFlags, ServerRequest} from '../../../lib/topics/server/request.ts'
 
 export default class ServerRequestIpqueue extends ServerRequest<Ipqueuesz> {
   readonly impact = 'reads'

@@ -1,6 +1,6 @@
-import {examples, Flags, filterFlag} from '../../../lib/flags/flags.ts'
-import type {Healthz} from '../../../lib/server/answers.ts'
-import {requestFlags, ServerRequest, wait} from '../../../lib/server/request.ts'
+import {examples, Flags, filterFlag} from '../../../lib/core/flags/flags.ts'
+import type {Healthz} from '../../../lib/topics/server/answers.ts'
+import {requestFlags, ServerRequest, wait} from '../../../lib/topics/server/request.ts'
 
 export default class ServerRequestJetstreamHealth extends ServerRequest<Healthz> {
   readonly impact = 'reads'

@@ -1,8 +1,8 @@
-import {examples, Flags, filterFlag} from '../../../lib/flags/flags.ts'
-import type {Jsz} from '../../../lib/server/answers.ts'
-import {pagedFlags, ServerRequest, wait} from '../../../lib/server/request.ts'
-import type {Answer} from '../../../lib/system/answer.ts'
-import {conform} from '../../../lib/system/conform.ts'
+import {examples, Flags, filterFlag} from '../../../lib/core/flags/flags.ts'
+import type {Answer} from '../../../lib/core/system-api/answer.ts'
+import {conform} from '../../../lib/core/system-api/conform.ts'
+import type {Jsz} from '../../../lib/topics/server/answers.ts'
+import {pagedFlags, ServerRequest, wait} from '../../../lib/topics/server/request.ts'
 
 export default class ServerRequestJetstream extends ServerRequest<Jsz> {
   readonly impact = 'reads'

@@ -1,12 +1,12 @@
-import {NotFoundError} from '../../../lib/base/errors.ts'
-import {toJson} from '../../../lib/base/json.ts'
-import {NatsCommand} from '../../../lib/command.ts'
-import {Args, examples, sequenceArg} from '../../../lib/flags/flags.ts'
-import type {Connection} from '../../../lib/server/answers.ts'
-import {requestFlags, toServerSelection, warnOfPages} from '../../../lib/server/request.ts'
-import {conform} from '../../../lib/system/conform.ts'
-import {commandServer} from '../../../lib/system/requests.ts'
-import {askOne, byNameOrId, isSelected, noSuchServer} from '../../../lib/system/servers.ts'
+import {NotFoundError} from '../../../lib/core/base/errors.ts'
+import {toJson} from '../../../lib/core/base/json.ts'
+import {NatsCommand} from '../../../lib/core/command.ts'
+import {Args, examples, sequenceArg} from '../../../lib/core/flags/flags.ts'
+import {conform} from '../../../lib/core/system-api/conform.ts'
+import {commandServer} from '../../../lib/core/system-api/requests.ts'
+import {askOne, byNameOrId, isSelected, noSuchServer} from '../../../lib/core/system-api/servers.ts'
+import type {Connection} from '../../../lib/topics/server/answers.ts'
+import {requestFlags, toServerSelection, warnOfPages} from '../../../lib/topics/server/request.ts'
 
 const {archive: _, ...flags} = requestFlags
 const CLIENT = {cid: 0, kind: '', name: '', ip: '', port: 0, authorized_user: '', account: ''}

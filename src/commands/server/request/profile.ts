@@ -1,13 +1,13 @@
 import {join} from 'node:path'
-import {CliError} from '../../../lib/base/errors.ts'
-import {NatsCommand} from '../../../lib/command.ts'
-import {Args, count, examples} from '../../../lib/flags/flags.ts'
-import {makeFolder, writeWhole} from '../../../lib/os/files.ts'
-import {fileTime} from '../../../lib/output/human.ts'
-import {requestFlags, toServerSelection, warnOfPages} from '../../../lib/server/request.ts'
-import type {Answer, Fault} from '../../../lib/system/answer.ts'
-import {conform} from '../../../lib/system/conform.ts'
-import {complete} from '../../../lib/system/servers.ts'
+import {CliError} from '../../../lib/core/base/errors.ts'
+import {NatsCommand} from '../../../lib/core/command.ts'
+import {Args, count, examples} from '../../../lib/core/flags/flags.ts'
+import {makeFolder, writeWhole} from '../../../lib/core/os/files.ts'
+import {fileTime} from '../../../lib/core/output/human.ts'
+import type {Answer, Fault} from '../../../lib/core/system-api/answer.ts'
+import {conform} from '../../../lib/core/system-api/conform.ts'
+import {complete} from '../../../lib/core/system-api/servers.ts'
+import {requestFlags, toServerSelection, warnOfPages} from '../../../lib/topics/server/request.ts'
 
 const SECOND = 1e9
 

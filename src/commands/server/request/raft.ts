@@ -1,6 +1,6 @@
-import {examples, filterFlag} from '../../../lib/flags/flags.ts'
-import type {Raftz} from '../../../lib/server/answers.ts'
-import {requestFlags, ServerRequest} from '../../../lib/server/request.ts'
+import {examples, filterFlag} from '../../../lib/core/flags/flags.ts'
+import type {Raftz} from '../../../lib/topics/server/answers.ts'
+import {requestFlags, ServerRequest} from '../../../lib/topics/server/request.ts'
 
 export default class ServerRequestRaft extends ServerRequest<Raftz> {
   readonly impact = 'reads'

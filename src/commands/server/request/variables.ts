@@ -1,6 +1,6 @@
 import type {Varz} from '../../../api-types/monitoring.ts'
-import {examples} from '../../../lib/flags/flags.ts'
-import {requestFlags, ServerRequest, wait} from '../../../lib/server/request.ts'
+import {examples} from '../../../lib/core/flags/flags.ts'
+import {requestFlags, ServerRequest, wait} from '../../../lib/topics/server/request.ts'
 
 export default class ServerRequestVariables extends ServerRequest<Varz> {
   readonly impact = 'reads'

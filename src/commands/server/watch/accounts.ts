@@ -1,6 +1,8 @@
-import {greatest, type Integer} from '../../../lib/base/integers.ts'
-import {examples} from '../../../lib/flags/flags.ts'
-import type {Columns} from '../../../lib/server/report.ts'
+import {greatest, type Integer} from '../../../lib/core/base/integers.ts'
+import {examples} from '../../../lib/core/flags/flags.ts'
+import type {Answer, Fault} from '../../../lib/core/system-api/answer.ts'
+import {conform, integers, pick, texts} from '../../../lib/core/system-api/conform.ts'
+import type {Columns} from '../../../lib/topics/server/report.ts'
 import {
   activityFlags,
   largestFirst,
@@ -14,9 +16,7 @@ import {
   trafficRate,
   WatchCommand,
   type WatchOrders,
-} from '../../../lib/server/watch.ts'
-import type {Answer, Fault} from '../../../lib/system/answer.ts'
-import {conform, integers, pick, texts} from '../../../lib/system/conform.ts'
+} from '../../../lib/topics/server/watch.ts'
 
 const ACCOUNT = {
   ...texts('acc', 'name'),

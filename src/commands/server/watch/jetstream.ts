@@ -1,6 +1,8 @@
-import {examples} from '../../../lib/flags/flags.ts'
-import {age, bytes, span} from '../../../lib/output/human.ts'
-import {type Columns, sum} from '../../../lib/server/report.ts'
+import {examples} from '../../../lib/core/flags/flags.ts'
+import {age, bytes, span} from '../../../lib/core/output/human.ts'
+import type {Answer, Fault} from '../../../lib/core/system-api/answer.ts'
+import {conform, integers, pick} from '../../../lib/core/system-api/conform.ts'
+import {type Columns, sum} from '../../../lib/topics/server/report.ts'
 import {
   activityFlags,
   largestFirst,
@@ -8,9 +10,7 @@ import {
   renderActivity,
   WatchCommand,
   type WatchOrders,
-} from '../../../lib/server/watch.ts'
-import type {Answer, Fault} from '../../../lib/system/answer.ts'
-import {conform, integers, pick} from '../../../lib/system/conform.ts'
+} from '../../../lib/topics/server/watch.ts'
 
 const FIGURES = {
   stats: {...integers('memory', 'storage', 'ha_assets'), api: integers('total', 'errors')},

@@ -1,6 +1,8 @@
-import {examples} from '../../../lib/flags/flags.ts'
-import {bytes} from '../../../lib/output/human.ts'
-import {type Columns, sum} from '../../../lib/server/report.ts'
+import {examples} from '../../../lib/core/flags/flags.ts'
+import {bytes} from '../../../lib/core/output/human.ts'
+import type {Answer, Fault} from '../../../lib/core/system-api/answer.ts'
+import {conform, integers, pick} from '../../../lib/core/system-api/conform.ts'
+import {type Columns, sum} from '../../../lib/topics/server/report.ts'
 import {
   activityFlags,
   largestFirst,
@@ -13,9 +15,7 @@ import {
   trafficRate,
   WatchCommand,
   type WatchOrders,
-} from '../../../lib/server/watch.ts'
-import type {Answer, Fault} from '../../../lib/system/answer.ts'
-import {conform, integers, pick} from '../../../lib/system/conform.ts'
+} from '../../../lib/topics/server/watch.ts'
 
 const FIGURES = {
   ...integers('connections', 'subscriptions', 'slow_consumers', 'mem', 'cpu', 'cores'),

@@ -1,10 +1,10 @@
-import {NatsCommand} from '../../../lib/command.ts'
-import {examples, Flags} from '../../../lib/flags/flags.ts'
-import {balance, checkAllMoved} from '../../../lib/jetstream/balance.ts'
-import {isSystemStream} from '../../../lib/jetstream/name.ts'
-import {checkComplete} from '../../../lib/jetstream/pages.ts'
-import {streamGroup} from '../../../lib/jetstream/streams.ts'
-import {findFlags, findStreams} from '../../../lib/stream/find.ts'
+import {NatsCommand} from '../../../lib/core/command.ts'
+import {examples, Flags} from '../../../lib/core/flags/flags.ts'
+import {balance, checkAllMoved} from '../../../lib/core/jetstream/balance.ts'
+import {isSystemStream} from '../../../lib/core/jetstream/name.ts'
+import {checkComplete} from '../../../lib/core/jetstream/pages.ts'
+import {streamGroup} from '../../../lib/core/jetstream/streams.ts'
+import {findFlags, findStreams} from '../../../lib/topics/stream/find.ts'
 
 export default class StreamClusterBalance extends NatsCommand {
   readonly impact = 'writes'

@@ -1,21 +1,21 @@
-import {CliError, ExitCode} from '../../../lib/base/errors.ts'
-import {NatsCommand} from '../../../lib/command.ts'
-import {examples} from '../../../lib/flags/flags.ts'
-import type {JetStreamApi} from '../../../lib/jetstream/api.ts'
-import {describeMove} from '../../../lib/jetstream/cluster-info.ts'
-import type {Forecast} from '../../../lib/jetstream/loss/announcement.ts'
-import {forecastLoss} from '../../../lib/jetstream/loss/forecast.ts'
-import {cancelMove} from '../../../lib/jetstream/loss/requests.ts'
-import {MOVE_VERSION, moveFlags} from '../../../lib/jetstream/move/flags.ts'
-import {waitForMove} from '../../../lib/jetstream/move/wait.ts'
-import {offerAll, pickOptions, pickStream, streamArg} from '../../../lib/jetstream/pick.ts'
-import {requireServer} from '../../../lib/jetstream/requirements.ts'
+import {CliError, ExitCode} from '../../../lib/core/base/errors.ts'
+import {NatsCommand} from '../../../lib/core/command.ts'
+import {examples} from '../../../lib/core/flags/flags.ts'
+import type {JetStreamApi} from '../../../lib/core/jetstream/api.ts'
+import {describeMove} from '../../../lib/core/jetstream/cluster-info.ts'
+import type {Forecast} from '../../../lib/core/jetstream/loss/announcement.ts'
+import {forecastLoss} from '../../../lib/core/jetstream/loss/forecast.ts'
+import {cancelMove} from '../../../lib/core/jetstream/loss/requests.ts'
+import {MOVE_VERSION, moveFlags} from '../../../lib/core/jetstream/move/flags.ts'
+import {waitForMove} from '../../../lib/core/jetstream/move/wait.ts'
+import {offerAll, pickOptions, pickStream, streamArg} from '../../../lib/core/jetstream/pick.ts'
+import {requireServer} from '../../../lib/core/jetstream/requirements.ts'
 import {
   type StreamConfig,
   type StreamInfo,
   streamGroup,
   streamInfo,
-} from '../../../lib/jetstream/streams.ts'
+} from '../../../lib/core/jetstream/streams.ts'
 
 type Cancelled = {
   stream: string

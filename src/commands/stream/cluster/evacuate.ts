@@ -1,18 +1,18 @@
-import {quoteForShell} from '../../../lib/base/text.ts'
-import {NatsCommand} from '../../../lib/command.ts'
-import {examples} from '../../../lib/flags/flags.ts'
-import {forecastMove} from '../../../lib/jetstream/loss/replicas.ts'
-import {evacuateStream} from '../../../lib/jetstream/loss/requests.ts'
+import {quoteForShell} from '../../../lib/core/base/text.ts'
+import {NatsCommand} from '../../../lib/core/command.ts'
+import {examples} from '../../../lib/core/flags/flags.ts'
+import {forecastMove} from '../../../lib/core/jetstream/loss/replicas.ts'
+import {evacuateStream} from '../../../lib/core/jetstream/loss/requests.ts'
 import {
   type Evacuated,
   explainNoReplacement,
   finishEvacuation,
-} from '../../../lib/jetstream/move/evacuate.ts'
-import {MOVE_VERSION, moveFlags, peerArg} from '../../../lib/jetstream/move/flags.ts'
-import {isLeaving, listServers, pickPeer} from '../../../lib/jetstream/move/peers.ts'
-import {offerAll, pickOptions, streamArg} from '../../../lib/jetstream/pick.ts'
-import {requireServer} from '../../../lib/jetstream/requirements.ts'
-import {pickStreamInfo, type StreamInfo, streamGroup} from '../../../lib/jetstream/streams.ts'
+} from '../../../lib/core/jetstream/move/evacuate.ts'
+import {MOVE_VERSION, moveFlags, peerArg} from '../../../lib/core/jetstream/move/flags.ts'
+import {isLeaving, listServers, pickPeer} from '../../../lib/core/jetstream/move/peers.ts'
+import {offerAll, pickOptions, streamArg} from '../../../lib/core/jetstream/pick.ts'
+import {requireServer} from '../../../lib/core/jetstream/requirements.ts'
+import {pickStreamInfo, type StreamInfo, streamGroup} from '../../../lib/core/jetstream/streams.ts'
 
 export default class StreamClusterEvacuate extends NatsCommand {
   readonly impact = 'writes'

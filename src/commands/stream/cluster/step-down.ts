@@ -1,9 +1,9 @@
-import {NatsCommand} from '../../../lib/command.ts'
-import {filterFlag, force} from '../../../lib/flags/flags.ts'
-import {all, pickStream, streamArg} from '../../../lib/jetstream/pick.ts'
-import {stepDown} from '../../../lib/jetstream/step-down.ts'
-import {streamGroup, streamInfo} from '../../../lib/jetstream/streams.ts'
-import {renderStreamInfo} from '../../../lib/stream/info.ts'
+import {NatsCommand} from '../../../lib/core/command.ts'
+import {filterFlag, force} from '../../../lib/core/flags/flags.ts'
+import {all, pickStream, streamArg} from '../../../lib/core/jetstream/pick.ts'
+import {stepDown} from '../../../lib/core/jetstream/step-down.ts'
+import {streamGroup, streamInfo} from '../../../lib/core/jetstream/streams.ts'
+import {renderStreamInfo} from '../../../lib/topics/stream/info.ts'
 
 export default class StreamClusterStepDown extends NatsCommand {
   readonly impact = 'writes'

@@ -1,10 +1,16 @@
-import {AccountCommand} from '../../../../lib/auth/command.ts'
-import {findShared, sharedArgs} from '../../../../lib/auth/exports.ts'
-import {writeNew} from '../../../../lib/auth/files.ts'
-import {signActivation} from '../../../../lib/auth/imports.ts'
-import {findAccountKey, operatorFlag} from '../../../../lib/auth/select.ts'
-import {UsageError} from '../../../../lib/base/errors.ts'
-import {examples, Flags, override, positiveDuration, text} from '../../../../lib/flags/flags.ts'
+import {UsageError} from '../../../../lib/core/base/errors.ts'
+import {
+  examples,
+  Flags,
+  override,
+  positiveDuration,
+  text,
+} from '../../../../lib/core/flags/flags.ts'
+import {AccountCommand} from '../../../../lib/topics/auth/command.ts'
+import {findShared, sharedArgs} from '../../../../lib/topics/auth/exports.ts'
+import {writeNew} from '../../../../lib/topics/auth/files.ts'
+import {signActivation} from '../../../../lib/topics/auth/imports.ts'
+import {findAccountKey, operatorFlag} from '../../../../lib/topics/auth/select.ts'
 
 export default class AuthAccountExportsActivation extends AccountCommand {
   readonly impact = 'reads'

@@ -1,15 +1,15 @@
-import {changeAccount} from '../../../../lib/auth/change.ts'
-import type {Export} from '../../../../lib/auth/claims.ts'
-import {AccountCommand} from '../../../../lib/auth/command.ts'
+import {UsageError} from '../../../../lib/core/base/errors.ts'
+import {Args, examples, Flags} from '../../../../lib/core/flags/flags.ts'
+import {changeAccount} from '../../../../lib/topics/auth/change.ts'
+import type {Export} from '../../../../lib/topics/auth/claims.ts'
+import {AccountCommand} from '../../../../lib/topics/auth/command.ts'
 import {
   applyExportFlags,
   exportFlags,
   renderExport,
   withExport,
-} from '../../../../lib/auth/exports.ts'
-import {accountArg, operatorFlag} from '../../../../lib/auth/select.ts'
-import {UsageError} from '../../../../lib/base/errors.ts'
-import {Args, examples, Flags} from '../../../../lib/flags/flags.ts'
+} from '../../../../lib/topics/auth/exports.ts'
+import {accountArg, operatorFlag} from '../../../../lib/topics/auth/select.ts'
 
 const RESPONSES: Record<string, string> = {one: 'Singleton', many: 'Stream', chunked: 'Chunked'}
 

@@ -1,14 +1,14 @@
-import {changeAccount} from '../../../../lib/auth/change.ts'
-import {AccountCommand} from '../../../../lib/auth/command.ts'
+import {examples} from '../../../../lib/core/flags/flags.ts'
+import {changeAccount} from '../../../../lib/topics/auth/change.ts'
+import {AccountCommand} from '../../../../lib/topics/auth/command.ts'
 import {
   applyExportFlags,
   exportFlags,
   findShared,
   renderExport,
   sharedArgs,
-} from '../../../../lib/auth/exports.ts'
-import {operatorFlag} from '../../../../lib/auth/select.ts'
-import {examples} from '../../../../lib/flags/flags.ts'
+} from '../../../../lib/topics/auth/exports.ts'
+import {operatorFlag} from '../../../../lib/topics/auth/select.ts'
 
 export default class AuthAccountExportsEdit extends AccountCommand {
   readonly impact = 'writes'

@@ -1,7 +1,7 @@
-import {AccountCommand} from '../../../../lib/auth/command.ts'
-import {findShared, renderExport} from '../../../../lib/auth/exports.ts'
-import {accountArg} from '../../../../lib/auth/select.ts'
-import {Args, examples} from '../../../../lib/flags/flags.ts'
+import {Args, examples} from '../../../../lib/core/flags/flags.ts'
+import {AccountCommand} from '../../../../lib/topics/auth/command.ts'
+import {findShared, renderExport} from '../../../../lib/topics/auth/exports.ts'
+import {accountArg} from '../../../../lib/topics/auth/select.ts'
 
 export default class AuthAccountExportsInfo extends AccountCommand {
   readonly impact = 'reads'

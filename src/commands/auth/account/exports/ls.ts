@@ -1,8 +1,8 @@
-import {AccountCommand} from '../../../../lib/auth/command.ts'
-import {kindName} from '../../../../lib/auth/exports.ts'
-import {accountArg} from '../../../../lib/auth/select.ts'
-import {examples} from '../../../../lib/flags/flags.ts'
-import {renderTable} from '../../../../lib/output/table.ts'
+import {examples} from '../../../../lib/core/flags/flags.ts'
+import {renderTable} from '../../../../lib/core/output/table.ts'
+import {AccountCommand} from '../../../../lib/topics/auth/command.ts'
+import {kindName} from '../../../../lib/topics/auth/exports.ts'
+import {accountArg} from '../../../../lib/topics/auth/select.ts'
 
 export default class AuthAccountExportsLs extends AccountCommand {
   readonly impact = 'reads'

@@ -1,7 +1,12 @@
-import {AccountCommand} from '../../../../lib/auth/command.ts'
-import {findShared, kindName, removeShared, sharedArgs} from '../../../../lib/auth/exports.ts'
-import {operatorFlag} from '../../../../lib/auth/select.ts'
-import {confirmation, examples} from '../../../../lib/flags/flags.ts'
+import {confirmation, examples} from '../../../../lib/core/flags/flags.ts'
+import {AccountCommand} from '../../../../lib/topics/auth/command.ts'
+import {
+  findShared,
+  kindName,
+  removeShared,
+  sharedArgs,
+} from '../../../../lib/topics/auth/exports.ts'
+import {operatorFlag} from '../../../../lib/topics/auth/select.ts'
 
 export default class AuthAccountExportsRm extends AccountCommand {
   readonly impact = 'deletes'

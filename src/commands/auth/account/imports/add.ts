@@ -1,7 +1,10 @@
-import {changeAccount} from '../../../../lib/auth/change.ts'
-import type {Import} from '../../../../lib/auth/claims.ts'
-import {AccountCommand} from '../../../../lib/auth/command.ts'
-import {readText} from '../../../../lib/auth/files.ts'
+import {Args, examples, Flags, text} from '../../../../lib/core/flags/flags.ts'
+import {checkSubject} from '../../../../lib/core/message/subject.ts'
+import {askText} from '../../../../lib/core/output/ask.ts'
+import {changeAccount} from '../../../../lib/topics/auth/change.ts'
+import type {Import} from '../../../../lib/topics/auth/claims.ts'
+import {AccountCommand} from '../../../../lib/topics/auth/command.ts'
+import {readText} from '../../../../lib/topics/auth/files.ts'
 import {
   applyImportFlags,
   completeImport,
@@ -9,11 +12,8 @@ import {
   importFlags,
   renderImport,
   withImport,
-} from '../../../../lib/auth/imports.ts'
-import {accountArg, operatorFlag} from '../../../../lib/auth/select.ts'
-import {Args, examples, Flags, text} from '../../../../lib/flags/flags.ts'
-import {checkSubject} from '../../../../lib/message/subject.ts'
-import {askText} from '../../../../lib/output/ask.ts'
+} from '../../../../lib/topics/auth/imports.ts'
+import {accountArg, operatorFlag} from '../../../../lib/topics/auth/select.ts'
 
 export default class AuthAccountImportsAdd extends AccountCommand {
   readonly impact = 'writes'

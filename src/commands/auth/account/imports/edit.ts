@@ -1,6 +1,7 @@
-import {changeAccount} from '../../../../lib/auth/change.ts'
-import {AccountCommand} from '../../../../lib/auth/command.ts'
-import {findShared, sharedArgs} from '../../../../lib/auth/exports.ts'
+import {examples} from '../../../../lib/core/flags/flags.ts'
+import {changeAccount} from '../../../../lib/topics/auth/change.ts'
+import {AccountCommand} from '../../../../lib/topics/auth/command.ts'
+import {findShared, sharedArgs} from '../../../../lib/topics/auth/exports.ts'
 import {
   applyImportFlags,
   checkCycle,
@@ -8,9 +9,8 @@ import {
   renderImport,
   sourceName,
   withImport,
-} from '../../../../lib/auth/imports.ts'
-import {operatorFlag} from '../../../../lib/auth/select.ts'
-import {examples} from '../../../../lib/flags/flags.ts'
+} from '../../../../lib/topics/auth/imports.ts'
+import {operatorFlag} from '../../../../lib/topics/auth/select.ts'
 
 export default class AuthAccountImportsEdit extends AccountCommand {
   readonly impact = 'writes'

@@ -1,8 +1,8 @@
-import {AccountCommand} from '../../../../lib/auth/command.ts'
-import {findShared} from '../../../../lib/auth/exports.ts'
-import {renderImport, sourceName} from '../../../../lib/auth/imports.ts'
-import {accountArg} from '../../../../lib/auth/select.ts'
-import {Args, examples} from '../../../../lib/flags/flags.ts'
+import {Args, examples} from '../../../../lib/core/flags/flags.ts'
+import {AccountCommand} from '../../../../lib/topics/auth/command.ts'
+import {findShared} from '../../../../lib/topics/auth/exports.ts'
+import {renderImport, sourceName} from '../../../../lib/topics/auth/imports.ts'
+import {accountArg} from '../../../../lib/topics/auth/select.ts'
 
 export default class AuthAccountImportsInfo extends AccountCommand {
   readonly impact = 'reads'

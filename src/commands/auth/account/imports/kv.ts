@@ -1,10 +1,10 @@
-import {changeAccount} from '../../../../lib/auth/change.ts'
-import {AccountCommand} from '../../../../lib/auth/command.ts'
-import {importsOfBucket} from '../../../../lib/auth/exports.ts'
-import {completeImport, findSourceAccount, withImport} from '../../../../lib/auth/imports.ts'
-import {accountArg} from '../../../../lib/auth/select.ts'
-import {Args, examples} from '../../../../lib/flags/flags.ts'
-import {bucketArg} from '../../../../lib/jetstream/bucket/flags.ts'
+import {Args, examples} from '../../../../lib/core/flags/flags.ts'
+import {bucketArg} from '../../../../lib/core/jetstream/bucket/flags.ts'
+import {changeAccount} from '../../../../lib/topics/auth/change.ts'
+import {AccountCommand} from '../../../../lib/topics/auth/command.ts'
+import {importsOfBucket} from '../../../../lib/topics/auth/exports.ts'
+import {completeImport, findSourceAccount, withImport} from '../../../../lib/topics/auth/imports.ts'
+import {accountArg} from '../../../../lib/topics/auth/select.ts'
 
 export default class AuthAccountImportsKv extends AccountCommand {
   readonly impact = 'writes'

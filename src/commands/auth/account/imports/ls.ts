@@ -1,9 +1,9 @@
-import {kindName, localSubject} from '../../../../lib/auth/exports.ts'
-import {sourceName} from '../../../../lib/auth/imports.ts'
-import {accountArg, chooseAccount, operatorArg} from '../../../../lib/auth/select.ts'
-import {NatsCommand} from '../../../../lib/command.ts'
-import {examples} from '../../../../lib/flags/flags.ts'
-import {renderTable} from '../../../../lib/output/table.ts'
+import {NatsCommand} from '../../../../lib/core/command.ts'
+import {examples} from '../../../../lib/core/flags/flags.ts'
+import {renderTable} from '../../../../lib/core/output/table.ts'
+import {kindName, localSubject} from '../../../../lib/topics/auth/exports.ts'
+import {sourceName} from '../../../../lib/topics/auth/imports.ts'
+import {accountArg, chooseAccount, operatorArg} from '../../../../lib/topics/auth/select.ts'
 
 const HEAD = [
   'Name',

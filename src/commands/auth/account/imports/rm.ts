@@ -1,13 +1,13 @@
-import {AccountCommand} from '../../../../lib/auth/command.ts'
+import {confirmation, examples} from '../../../../lib/core/flags/flags.ts'
+import {AccountCommand} from '../../../../lib/topics/auth/command.ts'
 import {
   findShared,
   kindName,
   localSubject,
   removeShared,
   sharedArgs,
-} from '../../../../lib/auth/exports.ts'
-import {operatorFlag} from '../../../../lib/auth/select.ts'
-import {confirmation, examples} from '../../../../lib/flags/flags.ts'
+} from '../../../../lib/topics/auth/exports.ts'
+import {operatorFlag} from '../../../../lib/topics/auth/select.ts'
 
 export default class AuthAccountImportsRm extends AccountCommand {
   readonly impact = 'deletes'

@@ -1,15 +1,20 @@
-import {changeAccount} from '../../../../lib/auth/change.ts'
-import {bearerRefused} from '../../../../lib/auth/change-user.ts'
-import type {Role} from '../../../../lib/auth/claims.ts'
-import {AccountCommand} from '../../../../lib/auth/command.ts'
-import {newKey} from '../../../../lib/auth/nkeys.ts'
-import {renderRole} from '../../../../lib/auth/render.ts'
-import {accountArg, operatorFlag} from '../../../../lib/auth/select.ts'
-import {type Account, listRoles} from '../../../../lib/auth/store.ts'
-import {applyUserFlags, isLimiting, NO_LIMITS, userFlags} from '../../../../lib/auth/user-limits.ts'
-import {CliError, ExitCode, UsageError} from '../../../../lib/base/errors.ts'
-import {Args, examples, Flags, filterFlag} from '../../../../lib/flags/flags.ts'
-import {askText} from '../../../../lib/output/ask.ts'
+import {CliError, ExitCode, UsageError} from '../../../../lib/core/base/errors.ts'
+import {Args, examples, Flags, filterFlag} from '../../../../lib/core/flags/flags.ts'
+import {askText} from '../../../../lib/core/output/ask.ts'
+import {changeAccount} from '../../../../lib/topics/auth/change.ts'
+import {bearerRefused} from '../../../../lib/topics/auth/change-user.ts'
+import type {Role} from '../../../../lib/topics/auth/claims.ts'
+import {AccountCommand} from '../../../../lib/topics/auth/command.ts'
+import {newKey} from '../../../../lib/topics/auth/nkeys.ts'
+import {renderRole} from '../../../../lib/topics/auth/render.ts'
+import {accountArg, operatorFlag} from '../../../../lib/topics/auth/select.ts'
+import {type Account, listRoles} from '../../../../lib/topics/auth/store.ts'
+import {
+  applyUserFlags,
+  isLimiting,
+  NO_LIMITS,
+  userFlags,
+} from '../../../../lib/topics/auth/user-limits.ts'
 
 export default class AuthAccountKeysAdd extends AccountCommand {
   readonly impact = 'writes'

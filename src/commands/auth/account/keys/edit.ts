@@ -1,19 +1,19 @@
-import {changeAccount} from '../../../../lib/auth/change.ts'
-import {bearerRefused} from '../../../../lib/auth/change-user.ts'
-import type {Role} from '../../../../lib/auth/claims.ts'
-import {AccountCommand} from '../../../../lib/auth/command.ts'
-import {renderRole} from '../../../../lib/auth/render.ts'
-import {accountArg, findRole, operatorFlag} from '../../../../lib/auth/select.ts'
-import {listRoles, listUsers} from '../../../../lib/auth/store.ts'
+import {UsageError} from '../../../../lib/core/base/errors.ts'
+import {Args, examples, mayBeEmpty, text} from '../../../../lib/core/flags/flags.ts'
+import {changeAccount} from '../../../../lib/topics/auth/change.ts'
+import {bearerRefused} from '../../../../lib/topics/auth/change-user.ts'
+import type {Role} from '../../../../lib/topics/auth/claims.ts'
+import {AccountCommand} from '../../../../lib/topics/auth/command.ts'
+import {renderRole} from '../../../../lib/topics/auth/render.ts'
+import {accountArg, findRole, operatorFlag} from '../../../../lib/topics/auth/select.ts'
+import {listRoles, listUsers} from '../../../../lib/topics/auth/store.ts'
 import {
   applyUserFlags,
   checkRoleTags,
   clearPermissions,
   NO_PERMISSIONS,
   userFlags,
-} from '../../../../lib/auth/user-limits.ts'
-import {UsageError} from '../../../../lib/base/errors.ts'
-import {Args, examples, mayBeEmpty, text} from '../../../../lib/flags/flags.ts'
+} from '../../../../lib/topics/auth/user-limits.ts'
 
 export default class AuthAccountKeysEdit extends AccountCommand {
   readonly impact = 'writes'

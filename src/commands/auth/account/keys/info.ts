@@ -1,8 +1,8 @@
-import type {Role} from '../../../../lib/auth/claims.ts'
-import {AccountCommand} from '../../../../lib/auth/command.ts'
-import {renderRole} from '../../../../lib/auth/render.ts'
-import {accountArg, findRole} from '../../../../lib/auth/select.ts'
-import {Args, examples} from '../../../../lib/flags/flags.ts'
+import {Args, examples} from '../../../../lib/core/flags/flags.ts'
+import type {Role} from '../../../../lib/topics/auth/claims.ts'
+import {AccountCommand} from '../../../../lib/topics/auth/command.ts'
+import {renderRole} from '../../../../lib/topics/auth/render.ts'
+import {accountArg, findRole} from '../../../../lib/topics/auth/select.ts'
 
 export default class AuthAccountKeysInfo extends AccountCommand {
   readonly impact = 'reads'

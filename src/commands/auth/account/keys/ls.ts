@@ -1,9 +1,9 @@
-import type {Rules} from '../../../../lib/auth/claims.ts'
-import {AccountCommand} from '../../../../lib/auth/command.ts'
-import {accountArg, listSigningKeys} from '../../../../lib/auth/select.ts'
-import {examples} from '../../../../lib/flags/flags.ts'
-import {number} from '../../../../lib/output/human.ts'
-import {renderTable} from '../../../../lib/output/table.ts'
+import {examples} from '../../../../lib/core/flags/flags.ts'
+import {number} from '../../../../lib/core/output/human.ts'
+import {renderTable} from '../../../../lib/core/output/table.ts'
+import type {Rules} from '../../../../lib/topics/auth/claims.ts'
+import {AccountCommand} from '../../../../lib/topics/auth/command.ts'
+import {accountArg, listSigningKeys} from '../../../../lib/topics/auth/select.ts'
 
 export default class AuthAccountKeysLs extends AccountCommand {
   readonly impact = 'reads'

@@ -1,9 +1,9 @@
-import {changeAccount} from '../../../../lib/auth/change.ts'
-import {AccountCommand} from '../../../../lib/auth/command.ts'
-import {accountArg, findRole, operatorFlag} from '../../../../lib/auth/select.ts'
-import {listUsers} from '../../../../lib/auth/store.ts'
-import {confirmation, examples, text} from '../../../../lib/flags/flags.ts'
-import {counted} from '../../../../lib/output/human.ts'
+import {confirmation, examples, text} from '../../../../lib/core/flags/flags.ts'
+import {counted} from '../../../../lib/core/output/human.ts'
+import {changeAccount} from '../../../../lib/topics/auth/change.ts'
+import {AccountCommand} from '../../../../lib/topics/auth/command.ts'
+import {accountArg, findRole, operatorFlag} from '../../../../lib/topics/auth/select.ts'
+import {listUsers} from '../../../../lib/topics/auth/store.ts'
 
 export default class AuthAccountKeysRm extends AccountCommand {
   readonly impact = 'deletes'

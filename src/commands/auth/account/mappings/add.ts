@@ -1,7 +1,11 @@
-import {changeAccount} from '../../../../lib/auth/change.ts'
-import type {Mappings} from '../../../../lib/auth/claims.ts'
-import {AccountCommand} from '../../../../lib/auth/command.ts'
-import {readText, shownFile} from '../../../../lib/auth/files.ts'
+import {UsageError} from '../../../../lib/core/base/errors.ts'
+import {quote} from '../../../../lib/core/base/text.ts'
+import {Args, examples, mayBeEmpty, text} from '../../../../lib/core/flags/flags.ts'
+import {askText} from '../../../../lib/core/output/ask.ts'
+import {changeAccount} from '../../../../lib/topics/auth/change.ts'
+import type {Mappings} from '../../../../lib/topics/auth/claims.ts'
+import {AccountCommand} from '../../../../lib/topics/auth/command.ts'
+import {readText, shownFile} from '../../../../lib/topics/auth/files.ts'
 import {
   askSource,
   isWeight,
@@ -9,12 +13,8 @@ import {
   renderMapping,
   sourceArg,
   withMapping,
-} from '../../../../lib/auth/mappings.ts'
-import {accountArg, operatorFlag} from '../../../../lib/auth/select.ts'
-import {UsageError} from '../../../../lib/base/errors.ts'
-import {quote} from '../../../../lib/base/text.ts'
-import {Args, examples, mayBeEmpty, text} from '../../../../lib/flags/flags.ts'
-import {askText} from '../../../../lib/output/ask.ts'
+} from '../../../../lib/topics/auth/mappings.ts'
+import {accountArg, operatorFlag} from '../../../../lib/topics/auth/select.ts'
 
 export default class AuthAccountMappingsAdd extends AccountCommand {
   readonly impact = 'writes'

@@ -1,7 +1,12 @@
-import {AccountCommand} from '../../../../lib/auth/command.ts'
-import {askSource, listTargets, renderMapping, sourceArg} from '../../../../lib/auth/mappings.ts'
-import {accountArg} from '../../../../lib/auth/select.ts'
-import {examples} from '../../../../lib/flags/flags.ts'
+import {examples} from '../../../../lib/core/flags/flags.ts'
+import {AccountCommand} from '../../../../lib/topics/auth/command.ts'
+import {
+  askSource,
+  listTargets,
+  renderMapping,
+  sourceArg,
+} from '../../../../lib/topics/auth/mappings.ts'
+import {accountArg} from '../../../../lib/topics/auth/select.ts'
 
 export default class AuthAccountMappingsInfo extends AccountCommand {
   readonly impact = 'reads'

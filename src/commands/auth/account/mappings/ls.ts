@@ -1,8 +1,8 @@
-import {AccountCommand} from '../../../../lib/auth/command.ts'
-import {getWeight} from '../../../../lib/auth/mappings.ts'
-import {accountArg} from '../../../../lib/auth/select.ts'
-import {examples} from '../../../../lib/flags/flags.ts'
-import {renderTable} from '../../../../lib/output/table.ts'
+import {examples} from '../../../../lib/core/flags/flags.ts'
+import {renderTable} from '../../../../lib/core/output/table.ts'
+import {AccountCommand} from '../../../../lib/topics/auth/command.ts'
+import {getWeight} from '../../../../lib/topics/auth/mappings.ts'
+import {accountArg} from '../../../../lib/topics/auth/select.ts'
 
 export default class AuthAccountMappingsLs extends AccountCommand {
   readonly impact = 'reads'

@@ -1,8 +1,8 @@
-import {changeAccount} from '../../../../lib/auth/change.ts'
-import {AccountCommand} from '../../../../lib/auth/command.ts'
-import {askSource, listTargets, sourceArg} from '../../../../lib/auth/mappings.ts'
-import {accountArg, operatorFlag} from '../../../../lib/auth/select.ts'
-import {confirmation, examples} from '../../../../lib/flags/flags.ts'
+import {confirmation, examples} from '../../../../lib/core/flags/flags.ts'
+import {changeAccount} from '../../../../lib/topics/auth/change.ts'
+import {AccountCommand} from '../../../../lib/topics/auth/command.ts'
+import {askSource, listTargets, sourceArg} from '../../../../lib/topics/auth/mappings.ts'
+import {accountArg, operatorFlag} from '../../../../lib/topics/auth/select.ts'
 
 export default class AuthAccountMappingsRm extends AccountCommand {
   readonly impact = 'deletes'

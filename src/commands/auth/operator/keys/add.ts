@@ -1,8 +1,8 @@
-import {changeOperator} from '../../../../lib/auth/change.ts'
-import {newKey} from '../../../../lib/auth/nkeys.ts'
-import {chooseOperator, operatorArg} from '../../../../lib/auth/select.ts'
-import {NatsCommand} from '../../../../lib/command.ts'
-import {examples} from '../../../../lib/flags/flags.ts'
+import {NatsCommand} from '../../../../lib/core/command.ts'
+import {examples} from '../../../../lib/core/flags/flags.ts'
+import {changeOperator} from '../../../../lib/topics/auth/change.ts'
+import {newKey} from '../../../../lib/topics/auth/nkeys.ts'
+import {chooseOperator, operatorArg} from '../../../../lib/topics/auth/select.ts'
 
 export default class AuthOperatorKeysAdd extends NatsCommand {
   readonly impact = 'writes'

@@ -1,9 +1,9 @@
-import {changeOperator} from '../../../../lib/auth/change.ts'
-import {chooseOperator, findOne} from '../../../../lib/auth/select.ts'
-import {listAccounts} from '../../../../lib/auth/store.ts'
-import {NatsCommand} from '../../../../lib/command.ts'
-import {Args, confirmation, examples} from '../../../../lib/flags/flags.ts'
-import {counted} from '../../../../lib/output/human.ts'
+import {NatsCommand} from '../../../../lib/core/command.ts'
+import {Args, confirmation, examples} from '../../../../lib/core/flags/flags.ts'
+import {counted} from '../../../../lib/core/output/human.ts'
+import {changeOperator} from '../../../../lib/topics/auth/change.ts'
+import {chooseOperator, findOne} from '../../../../lib/topics/auth/select.ts'
+import {listAccounts} from '../../../../lib/topics/auth/store.ts'
 
 export default class AuthOperatorKeysRm extends NatsCommand {
   readonly impact = 'deletes'

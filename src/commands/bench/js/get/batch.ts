@@ -1,5 +1,5 @@
-import {KindCommand} from '../../../../lib/bench/command.ts'
-import {jsGetBatch} from '../../../../lib/bench/kinds/js-get-batch.ts'
+import {KindCommand} from '../../../../lib/topics/bench/command.ts'
+import {jsGetBatch} from '../../../../lib/topics/bench/kinds/js-get-batch.ts'
 
 export default class BenchJsGetBatch extends KindCommand {
   readonly impact = 'reads'

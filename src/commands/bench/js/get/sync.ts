@@ -1,5 +1,5 @@
-import {KindCommand} from '../../../../lib/bench/command.ts'
-import {jsGetSync} from '../../../../lib/bench/kinds/js-get-sync.ts'
+import {KindCommand} from '../../../../lib/topics/bench/command.ts'
+import {jsGetSync} from '../../../../lib/topics/bench/kinds/js-get-sync.ts'
 
 export default class BenchJsGetSync extends KindCommand {
   readonly impact = 'reads'

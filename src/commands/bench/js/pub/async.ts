@@ -1,6 +1,6 @@
-import {KindCommand} from '../../../../lib/bench/command.ts'
-import {jsPubAsync} from '../../../../lib/bench/kinds/js-pub-async.ts'
-import {examples} from '../../../../lib/flags/flags.ts'
+import {examples} from '../../../../lib/core/flags/flags.ts'
+import {KindCommand} from '../../../../lib/topics/bench/command.ts'
+import {jsPubAsync} from '../../../../lib/topics/bench/kinds/js-pub-async.ts'
 
 export default class BenchJsPubAsync extends KindCommand {
   readonly impact = 'writes'

@@ -1,6 +1,6 @@
-import {KindCommand} from '../../../../lib/bench/command.ts'
-import {jsPubAtomic} from '../../../../lib/bench/kinds/js-pub-atomic.ts'
-import {examples} from '../../../../lib/flags/flags.ts'
+import {examples} from '../../../../lib/core/flags/flags.ts'
+import {KindCommand} from '../../../../lib/topics/bench/command.ts'
+import {jsPubAtomic} from '../../../../lib/topics/bench/kinds/js-pub-atomic.ts'
 
 export default class BenchJsPubAtomic extends KindCommand {
   readonly impact = 'writes'

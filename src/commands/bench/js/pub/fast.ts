@@ -1,6 +1,6 @@
-import {KindCommand} from '../../../../lib/bench/command.ts'
-import {jsPubFast} from '../../../../lib/bench/kinds/js-pub-fast.ts'
-import {examples} from '../../../../lib/flags/flags.ts'
+import {examples} from '../../../../lib/core/flags/flags.ts'
+import {KindCommand} from '../../../../lib/topics/bench/command.ts'
+import {jsPubFast} from '../../../../lib/topics/bench/kinds/js-pub-fast.ts'
 
 export default class BenchJsPubFast extends KindCommand {
   readonly impact = 'writes'

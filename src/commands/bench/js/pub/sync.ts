@@ -1,6 +1,6 @@
-import {KindCommand} from '../../../../lib/bench/command.ts'
-import {jsPubSync} from '../../../../lib/bench/kinds/js-pub-sync.ts'
-import {examples} from '../../../../lib/flags/flags.ts'
+import {examples} from '../../../../lib/core/flags/flags.ts'
+import {KindCommand} from '../../../../lib/topics/bench/command.ts'
+import {jsPubSync} from '../../../../lib/topics/bench/kinds/js-pub-sync.ts'
 
 export default class BenchJsPubSync extends KindCommand {
   readonly impact = 'writes'

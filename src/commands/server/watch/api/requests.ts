@@ -1,5 +1,5 @@
 import type {Msg} from '@nats-io/nats-core'
-import {UsageError} from '../../../../lib/base/errors.ts'
+import {UsageError} from '../../../../lib/core/base/errors.ts'
 import {
   count,
   duration,
@@ -7,18 +7,18 @@ import {
   Flags,
   filterFlag,
   withFallbacks,
-} from '../../../../lib/flags/flags.ts'
-import {tryJson} from '../../../../lib/jetstream/api.ts'
-import {dateTime, goDuration, number} from '../../../../lib/output/human.ts'
-import {renderTable} from '../../../../lib/output/table.ts'
+} from '../../../../lib/core/flags/flags.ts'
+import {tryJson} from '../../../../lib/core/jetstream/api.ts'
+import {dateTime, goDuration, number} from '../../../../lib/core/output/human.ts'
+import {renderTable} from '../../../../lib/core/output/table.ts'
+import {conform} from '../../../../lib/core/system-api/conform.ts'
+import {accountId} from '../../../../lib/core/system-api/servers.ts'
 import {
   interval,
   nameApiRequest,
   RequestCounts,
   WatchCommand,
-} from '../../../../lib/server/watch.ts'
-import {conform} from '../../../../lib/system/conform.ts'
-import {accountId} from '../../../../lib/system/servers.ts'
+} from '../../../../lib/topics/server/watch.ts'
 
 /** In the system account, JetStream receives the requests of all accounts on these subjects. */
 const REQUESTS = '$JS.API.>'

@@ -1,0 +1,115 @@
+import {decodeText} from '../base/decode-text.ts'
+import {ExitCode, UsageError} from '../base/errors.ts'
+import {parseDocument} from '../documents/json-file.ts'
+import type {BodyEncoder} from '../message/encoding.ts'
+import type {HeaderList} from '../message/headers.ts'
+import type {Codec, Compression} from './codec.ts'
+import {encodeJson} from './formats/json-input.ts'
+import {keepUnedited, type Part} from './formats/unedited.ts'
+import {type BodyKind, createKindHeaders, parseKind} from './kind.ts'
+import {MAX_BYTES} from './limits.ts'
+import {loadCodecs, loadCompressions} from './load.ts'
+import {needsSchema, type SchemaOptions, Schemas} from './schemas.ts'
+
+type FindCodec = (subject: string, headers: HeaderList | undefined) => Codec
+
+/** Converts bodies for `--encode`: the opposite of Decoder. */
+export class Encoder implements BodyEncoder {
+  readonly headers
+  readonly hasFormat: boolean
+  private readonly kind: BodyKind
+  private readonly codecFor: FindCodec
+  private readonly compression: Compression | undefined
+
+  private constructor(kind: BodyKind, codecFor: FindCodec, compression: Compression | undefined) {
+    this.headers = createKindHeaders(kind)
+    this.hasFormat = kind.format !== undefined
+    this.kind = kind
+    this.codecFor = codecFor
+    this.compression = compression
+  }
+
+  /** @throws UsageError for an unknown format; CliError for an unreadable schema */
+  static async open(encode: string, options: SchemaOptions): Promise<Encoder> {
+    const kind = parseKind(encode, '--encode')
+    const {format, compression} = kind
+    const schemas = await Schemas.open(options, format)
+    if ((format === 'protobuf' || format === 'avro') && !schemas.has(format)) {
+      throw needsSchema(format)
+    }
+
+    const codec = (await loadCodecs((name) => name === format)).get(format)
+    const loaded = (await loadCompressions((name) => name === compression)).get(compression)
+    if (compression && !loaded?.compress) {
+      throw new UsageError(
+        `--encode: ${compression} needs Node 22.15 or later`,
+        'update Node, or use gzip',
+      )
+    }
+
+    return new Encoder(
+      kind,
+      (subject, headers) => codec ?? findCodec(schemas, {subject, headers}, format),
+      loaded,
+    )
+  }
+
+  /** @throws UsageError if the body is not JSON, or does not fit the schema */
+  encode(
+    body: Uint8Array,
+    subject: string,
+    headers?: HeaderList,
+    original?: Uint8Array,
+  ): Uint8Array {
+    const {kind, compression} = this
+    const data = kind.format ? this.convert(body, this.codecFor(subject, headers), original) : body
+    return compression?.compress?.(data) ?? data
+  }
+
+  /** Undefined if the original has another format. */
+  private splitOriginal(codec: Codec, original: Uint8Array): Part | undefined {
+    const body = Buffer.from(original)
+    const attempts = [() => body, () => this.compression?.decompress(body, MAX_BYTES) ?? body]
+    for (const unpack of attempts) {
+      try {
+        return codec.split?.(unpack())
+      } catch {
+        // It may be compressed.
+      }
+    }
+    return undefined
+  }
+
+  private convert(body: Uint8Array, codec: Codec, original: Uint8Array | undefined): Uint8Array {
+    const {format} = this.kind
+    const text = decodeText(body, 'the body')
+    parseDocument('the body', text, undefined, ExitCode.Usage)
+
+    // Keep the text, so that numbers keep all their digits.
+    if (format === 'json') return Buffer.from(text)
+    try {
+      const encoded = encodeJson(text, codec)
+      const parts = original && codec.split && this.splitOriginal(codec, original)
+      return parts ? keepUnedited(codec.split!(Buffer.from(encoded)), parts) : encoded
+    } catch (error) {
+      throw new UsageError(
+        `the body cannot be written as ${codec.name}: ${(error as Error).message}`,
+      )
+    }
+  }
+}
+
+function findCodec(schemas: Schemas, ...[message, format]: Parameters<Schemas['find']>): Codec {
+  let codec: Codec | undefined
+  try {
+    codec = schemas.find(message, format)
+  } catch (error) {
+    throw new UsageError(`--schema: ${(error as Error).message}`)
+  }
+  if (codec) return codec
+
+  const hint = schemas.dependsOnHeaders
+    ? 'add the header that selects the schema with -H'
+    : undefined
+  throw new UsageError(`--schema has no ${format} schema for the subject ${message.subject}`, hint)
+}

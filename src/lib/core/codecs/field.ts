@@ -1,0 +1,87 @@
+import {UsageError} from '../base/errors.ts'
+import {parseJson} from '../base/json.ts'
+import {ALL, followPath, type PathStep, parseJsonPath} from '../documents/json-path.ts'
+import {suggest} from '../expression/suggest.ts'
+import {
+  findEntryType,
+  findFieldType,
+  hasKind,
+  listFields,
+  mayBe,
+  type ValueType,
+} from '../expression/types.ts'
+import {isContainer, readField} from '../expression/values.ts'
+import type {Message} from '../message/headers.ts'
+import {findPrintedField} from './printed-fields.ts'
+
+/**
+ * Compiles the path of `{{Field "items[*].sku"}}` to a function that returns the values there, as
+ * --decode prints them. It also finds fields that are not printed because they have their default
+ * value.
+ *
+ * @param type of the bodies
+ * @throws UsageError for an invalid path, or a field that the schema does not have
+ */
+export function compileField(path: string, type: ValueType): (message: Message) => unknown[] {
+  const steps = parseJsonPath(path, '--format')
+  checkPath(path, steps, type)
+  const hasWildcard = steps.includes(ALL)
+
+  return ({data, inspect}) => {
+    const printed = parseBody(data)
+    const found = printed === undefined ? [] : followPath(printed, steps)
+    // Inspecting decodes the body again.
+    if (!inspect || (found.length > 0 && !hasWildcard)) return found
+    return findValues(inspect(), printed, steps)
+  }
+}
+
+function parseBody(data: Uint8Array): unknown {
+  try {
+    return parseJson(Buffer.from(data).toString())
+  } catch {
+    return undefined
+  }
+}
+
+function findValues(inspected: unknown, printed: unknown, [step, ...rest]: PathStep[]): unknown[] {
+  if (step === undefined) {
+    return [printed, inspected].filter((value) => value !== undefined).slice(0, 1)
+  }
+  if (!isContainer(inspected)) return []
+
+  const keys = step === ALL ? listPrintedKeys(printed) : [step]
+  return keys.flatMap((key) =>
+    findValues(readField(inspected, key), findPrintedField(inspected, printed, key), rest),
+  )
+}
+
+/** The inspected object would have a field twice if it has two names. */
+function listPrintedKeys(printed: unknown): (string | number)[] {
+  if (Array.isArray(printed)) return [...printed.keys()]
+  return isContainer(printed) ? Object.keys(printed) : []
+}
+
+function checkPath(path: string, steps: PathStep[], body: ValueType): void {
+  let type = body
+  for (const step of steps) {
+    const isEntry =
+      step === ALL
+        ? mayBe(type, 'list', 'map', 'object')
+        : typeof step === 'number' && hasKind(type, 'list')
+    const name = step === ALL ? '*' : String(step)
+    const next = isEntry ? findEntryType(type) : findFieldType(type, name)
+
+    if (!next) {
+      const hint = hasKind(type, 'list')
+        ? `write [0].${name} or [*].${name}`
+        : suggest(name, listFields(type))
+      throw new UsageError(
+        `--format: unknown field ${name} in {{Field ${JSON.stringify(path)}}}`,
+        hint,
+      )
+    }
+
+    type = next
+  }
+}

@@ -1,0 +1,100 @@
+import {decodeText} from '../../base/decode-text.ts'
+import {toJson} from '../../base/json.ts'
+import {jsonProblem} from '../../documents/json-file.ts'
+import type {Codec} from '../codec.ts'
+import {MAX_DEPTH, MAX_VALUES, tooDeep, tooManyValues} from '../limits.ts'
+import {REPEATED_KEY, toPlainInteger} from '../plain.ts'
+import {countKeys} from '../print-json.ts'
+import {Decimal} from './decimal.ts'
+import {isPlainNumber, toWhole} from './json-numbers.ts'
+import {findEndOfNumber, findEndOfText, JsonParser} from './json-parser.ts'
+
+export const json: Codec = {
+  name: 'json',
+  decode(body, note) {
+    const text = readText(body)
+    const {keys, hasPlainNumbers} = scan(text)
+    // JSON.parse is several times as fast, and checks the syntax.
+    const value = parse(text)
+    if (hasPlainNumbers && countKeys(value) === keys) return value
+
+    const parser = new JsonParser(text, {
+      parseNumber: (number) => parseNumber(number, note),
+      onRepeatedKey: () => note?.(REPEATED_KEY),
+    })
+    return parser.readValue()
+  },
+  encode: (value) => Buffer.from(toJson(value)),
+}
+
+/** decodeText is slower, and needed only for errors, UTF-16 and a byte order mark. */
+function readText(body: Buffer): string {
+  const text = body.toString()
+  const isPlain = body[0] !== 0 && body[1] !== 0 && body[0] !== 0xef && !text.includes('\ufffd')
+  return isPlain ? text : decodeText(body)
+}
+
+function parse(text: string): unknown {
+  try {
+    return JSON.parse(text)
+  } catch {
+    throw new Error(jsonProblem(text))
+  }
+}
+
+/**
+ * Looks at a text before any value is created.
+ *
+ * @throws Error if it is above a limit
+ */
+function scan(text: string): {keys: number; hasPlainNumbers: boolean} {
+  let depth = 0
+  let keys = 0
+  let values = 0
+  let hasPlainNumbers = true
+
+  for (let at = 0; at < text.length; at++) {
+    const code = text.charCodeAt(at)
+    if (code === 0x22) {
+      at = findEndOfText(text, at)
+      values++
+    } else if (code === 0x3a) {
+      keys++
+    } else if (code >= 0x30 && code <= 0x39) {
+      const end = findEndOfNumber(text, at)
+      hasPlainNumbers &&= isPlainNumber(text, at, end)
+      at = end - 1
+      values++
+    } else if (code === 0x7b || code === 0x5b) {
+      if (++depth > MAX_DEPTH) throw tooDeep()
+      values++
+    } else if (code === 0x7d || code === 0x5d) {
+      depth--
+    } else if (code === 0x74 || code === 0x66 || code === 0x6e) {
+      // The first letter of true, false or null.
+      values++
+    }
+  }
+
+  if (values > MAX_VALUES) throw tooManyValues()
+  return {keys, hasPlainNumbers}
+}
+
+/**
+ * Whole numbers are exact, others have the precision of a double.
+ *
+ * @throws Error if there is no such double
+ */
+function parseNumber(text: string, note?: (text: string) => void): number | bigint {
+  const double = Number(text)
+  const decimal = isPlainNumber(text) ? undefined : Decimal.parse(text)
+  if (!decimal) return double
+
+  const whole = toWhole(decimal)
+  if (whole !== undefined) return toPlainInteger(whole)
+  if (!Number.isFinite(double)) throw new Error('it has a number that is too large for a double')
+  if (!decimal.describes(double)) {
+    note?.('has a number with more digits than a double, and is shown with it rounded')
+  }
+  return double
+}

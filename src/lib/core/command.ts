@@ -1,0 +1,499 @@
+import type {NatsConnection} from '@nats-io/nats-core'
+import type {Config, Interfaces} from '@oclif/core'
+import {Command} from '@oclif/core/command'
+import {
+  checkCompatVariable,
+  chooseExitCode,
+  dropRedundantFlags,
+  type Ending,
+  followsGoClient,
+} from './base/compat.ts'
+import {CliError, type Described, describeError, Exit, ExitCode} from './base/errors.ts'
+import {toJson} from './base/json.ts'
+import {Codecs} from './codecs/codecs.ts'
+import {type ConnectionPool, Connections} from './connection/connections.ts'
+import {type Impact, type ImpactOfFlags, resolveImpact} from './connection/impact.ts'
+import type {Settings} from './connection/settings.ts'
+import type {Variables} from './connection/variables.ts'
+import {globalFlags} from './flags/flags.ts'
+import {config} from './flags/oclif-config.ts'
+import {acceptWords, assignWords} from './flags/repeated-argument.ts'
+import {type Contradictions, dropEmpty, refuseContradictions, refuseEmpty} from './flags/usage.ts'
+import type {JetStreamApi} from './jetstream/api.ts'
+import type {Announcement, LossFlags, LossPlan} from './jetstream/loss/announcement.ts'
+import {Interruption} from './os/signals.ts'
+import type {Text} from './output/sanitize.ts'
+import {styled, useColorScheme} from './output/sanitize.ts'
+import {
+  checkOutput,
+  continueWithoutOutput,
+  finishOutput,
+  flush,
+  OutputClosed,
+  watchOutput,
+  write,
+  writeError,
+} from './output/stdout.ts'
+import {isInputTerminal, isOutputTerminal} from './output/terminal.ts'
+import {writeWarning} from './output/warning.ts'
+import type {ServerSource, Servers} from './system-api/servers.ts'
+
+// biome-ignore lint/suspicious/noExplicitAny: oclif's own signatures use it
+type Loose = any
+export type GlobalFlags = Partial<Interfaces.InferredFlags<typeof globalFlags>>
+
+/** Information about the program for commands such as `cheat`. */
+export type RunningProgram = {
+  /** `names` maps aliases to names. */
+  commands: {children: Record<string, Topic>; names: Record<string, string>}
+  /** Reads a file of the build, such as the help of a command. */
+  readFile: (name: string) => string
+  /** Runs a command line in this process, and returns its exit code. */
+  run: (argv: string[], session: Session) => Promise<number>
+  /** Completes the last word. Returns `files` or `folders` if it can be one. */
+  complete: (words: string[]) => Promise<{value: string}[] | 'files' | 'folders'>
+  /** Starts this program: `node bin/nats.js`. */
+  command: string[]
+  session?: Session
+}
+
+/** The session of `nats shell`, which its commands share. */
+export type Session = ConnectionPool & {
+  /** Runs a command line in its own process. */
+  runApart(argv: string[]): Promise<number>
+}
+
+export type Topic = {
+  id?: string
+  summary: string
+  hidden?: boolean
+  children: Record<string, Topic>
+}
+
+/**
+ * Base class of all commands: parses flags, connects, prompts, prints results and errors, and
+ * closes connections.
+ */
+export abstract class NatsCommand<Line extends object = never> extends Command {
+  static override baseFlags = globalFlags
+
+  /** Flags that exclude each other. Completion does not offer them together. */
+  static contradictions: readonly Contradictions<Loose>[] = []
+
+  /** The meaning of exit codes that differ from the general ones. */
+  static exitCodes?: {[code: number]: string}
+
+  protected static program?: RunningProgram
+
+  /** Read-only contexts refuse to connect, unless this is `reads`. */
+  abstract readonly impact: Impact
+  readonly impactOfFlags?: ImpactOfFlags
+
+  protected globals: GlobalFlags = {}
+  /** Set once the flags are read. */
+  private connections!: Connections
+  private readonly interruption = new Interruption()
+  private lost: (error: Error) => void = () => {}
+  /** Rejects when the connection is lost for good. */
+  private readonly disconnected = new Promise<never>((_, reject) => {
+    this.lost = reject
+  })
+
+  constructor(argv: string[], config: Config) {
+    super(argv, config)
+    this.notice = this.notice.bind(this)
+    this.warn = this.warn.bind(this)
+  }
+
+  /**
+   * Runs the command `id` (`context:add`) with its arguments. Never throws.
+   */
+  static async execute(id: string, argv: string[], program?: RunningProgram): Promise<Ending> {
+    NatsCommand.id = id
+    NatsCommand.program = program
+    const Class = this as unknown as new (argv: string[], config: Config) => NatsCommand
+    return {...(await new Class(argv, config).finish()), command: id}
+  }
+
+  // Runs the command. With --json, stdout contains only the returned value. The comment on each
+  // `run` is part of docs/commands/.
+  abstract override run(): Promise<unknown>
+
+  private async finish(): Promise<Ending> {
+    const forced = this.interruption.listen()
+    const closed = watchOutput()
+    try {
+      checkCompatVariable()
+      const running = this.run().finally(finishOutput)
+      this.printResult(await Promise.race([running, forced, this.disconnected, closed]))
+      checkOutput()
+      return {exitCode: ExitCode.Done, signalCode: this.interruption.exitCode}
+    } catch (error) {
+      return {exitCode: await this.fail(error), kind: (error as CliError | undefined)?.kind}
+    } finally {
+      await this.connections?.close(this.interruption.closeTimeout, this.interruption.isInterrupted)
+    }
+  }
+
+  private printResult(result: unknown): void {
+    if (this.jsonOutput && result !== undefined) write(`${toJson(result, 2)}\n`)
+    flush()
+  }
+
+  private async fail(error: unknown): Promise<number> {
+    if (error instanceof OutputClosed) return ExitCode.Done
+
+    try {
+      if (error instanceof CliError || error instanceof Exit) this.printResult(error.result)
+    } catch (closed) {
+      // The error still goes to stderr when stdout is closed.
+      if (!(closed instanceof OutputClosed)) throw closed
+    }
+
+    if (error instanceof Exit) return error.exitCode
+    if (this.connections?.isUsed) await (await import('./jetstream/explain.ts')).explain(error)
+    const described = describeError(error)
+    const system = this.connections?.unusedSystemContext
+    if (system && described.exitCode === ExitCode.Auth) {
+      described.hint = `the context ${system} has the system account: add --context ${system}`
+    }
+
+    const exitCode = this.toExitCode(described)
+    const ending = {exitCode, command: this.ctor.id, kind: (error as CliError | undefined)?.kind}
+    const label = chooseExitCode(ending) === ExitCode.Done ? 'warning:' : 'error:'
+    const {printError} = await import('./output/stdout.ts')
+    await printError(described, this.globals.trace, label)
+    return exitCode
+  }
+
+  protected toExitCode({exitCode}: Described): number {
+    return exitCode
+  }
+
+  protected override async parse<
+    F extends Interfaces.OutputFlags<Loose>,
+    B extends Interfaces.OutputFlags<Loose>,
+    A extends Interfaces.OutputArgs<Loose>,
+  >(options: Interfaces.Input<F, B, A>): Promise<Interfaces.ParserOutput<F, B, A>> {
+    const known = {...globalFlags, ...options.flags}
+    // oclif would read a missing argument from stdin, which may belong to the command or to a
+    // surrounding shell loop.
+    for (const arg of Object.values(options.args ?? {})) {
+      ;(arg as {ignoreStdin?: boolean}).ignoreStdin = true
+    }
+
+    try {
+      const parsed = await super.parse(acceptWords(options))
+      assignWords(options.args, parsed)
+      refuseEmpty(parsed.raw, options.flags ?? {}, options.args ?? {})
+      dropEmpty(parsed.flags, options.flags ?? {})
+      dropRedundantFlags(this.ctor.id, parsed.flags, this.warn)
+      if (followsGoClient()) {
+        const {handleDifferences} = await import('./flags/go-differences.ts')
+        handleDifferences(this.ctor.id, parsed, this.warn)
+      }
+      refuseContradictions(parsed.flags, ...(this.constructor as typeof NatsCommand).contradictions)
+      this.useFlags(parsed.flags as GlobalFlags)
+      useColorScheme(
+        () => this.globals.colors || process.env.NATS_COLOR || this.connections.colorScheme,
+      )
+      return parsed
+    } catch (error) {
+      // Hidden aliases are tried last, so that they cannot change the meaning of a valid command
+      // line.
+      const replaced = (await import('./flags/aliases.ts')).replaceAliases(this.argv, known)
+      if (replaced.some((word, i) => word !== this.argv[i])) {
+        this.argv = replaced
+        return this.parse(options)
+      }
+
+      const {toUsageError} = await import('./flags/parse-error.ts')
+      throw toUsageError(error as Error, this.ctor.id, this.argv, known)
+    }
+  }
+
+  private useFlags(flags: GlobalFlags): void {
+    const impact = resolveImpact(this, flags)
+    const name = `nats ${this.ctor.id.replaceAll(':', ' ')}`
+    this.globals = flags
+    this.connections = new Connections(flags, {
+      version: this.config.version,
+      events: {warn: this.warn, lost: this.lost, trace: flags.trace ? this.warn : undefined},
+      pool: NatsCommand.program?.session,
+      change:
+        impact === 'reads'
+          ? undefined
+          : `\`${name}\` can ${impact === 'writes' ? 'change' : 'delete'} data`,
+    })
+  }
+
+  /** Uses a context named by an argument, like --context. */
+  protected useContext(name: string): void {
+    this.useFlags({...this.globals, context: name, 'no-context': false})
+  }
+
+  /** Connection settings from flags, variables, the context and defaults. */
+  protected settings(): Promise<Settings> {
+    return this.connections.settings()
+  }
+
+  /** The variables with which a program that this command runs connects in the same way. */
+  protected async exportSettings(): Promise<Variables> {
+    const {exportSettings} = await import('./connection/variables.ts')
+    return exportSettings(await this.settings(), this.connections.context)
+  }
+
+  /** The connection: opened on first use, drained at the end of the command. */
+  protected connect(): Promise<NatsConnection> {
+    return this.connections.connect()
+  }
+
+  protected async jetstream(): Promise<JetStreamApi> {
+    return createApi(await this.connect(), await this.settings())
+  }
+
+  /** Prints, decodes and encodes bodies, by the flags and the defaults of the context. */
+  protected get codecs(): Codecs {
+    return new Codecs({
+      json: this.jsonOutput,
+      context: () => this.connections.context,
+      warn: this.warn,
+    })
+  }
+
+  /**
+   * Whether `servers` are asked about the account of the user, even if the system account is
+   * available.
+   */
+  protected readonly isAboutOwnAccount: boolean = false
+
+  /**
+   * All servers of the system, through a connection to the system account; or the servers in an
+   * archive, or those at some monitoring ports.
+   */
+  protected async servers({archive, monitor}: ServerSource = {}): Promise<Servers> {
+    refuseContradictions({archive, monitor}, {archive: ['monitor']})
+    if (monitor) {
+      const {MonitoredServers} = await import('./system-api/monitoring/servers.ts')
+      return MonitoredServers.open(monitor, await this.settings())
+    }
+
+    if (archive !== undefined)
+      return (await import('./system-api/archive.ts')).Archive.open(archive)
+    const nc = await (this.isAboutOwnAccount ? this.connect() : this.connections.connectSystem())
+    const {timeout} = await this.settings()
+    const {LiveServers} = await import('./system-api/live.ts')
+    return new LiveServers(nc, timeout.value)
+  }
+
+  /**
+   * The JetStream API of another context, through its own connection. The global flags and
+   * variables do not apply to it, except for the timeout and --trace.
+   *
+   * @throws NotFoundError (3) if the context does not exist
+   */
+  protected async connectJetStream(name: string): Promise<JetStreamApi> {
+    const settings = await this.loadSettings(name)
+    return createApi(await this.openOther(settings), settings)
+  }
+
+  /**
+   * A connection to another context.
+   *
+   * @throws NotFoundError (3) if the context does not exist
+   */
+  protected async connectTo(name: string): Promise<NatsConnection> {
+    return this.openOther(await this.loadSettings(name))
+  }
+
+  /** Opens another connection, which is closed at the end of the command. */
+  protected openOther(settings: Settings): Promise<NatsConnection> {
+    return this.connections.open(settings)
+  }
+
+  /**
+   * The settings of another context, or those of this command if `name` is undefined.
+   *
+   * @throws NotFoundError (3) if the context does not exist
+   */
+  protected loadSettings(name?: string): Promise<Settings> {
+    return name === undefined ? this.settings() : this.connections.loadSettings(name)
+  }
+
+  /**
+   * Call this before the first output of a command that changes something. If the reader of stdout
+   * exits (`| grep -q X`), the command then completes its work instead of ending half-way, and the
+   * exit code is that of the work. `confirm` does the same.
+   */
+  protected finishChanges(): void {
+    continueWithoutOutput()
+  }
+
+  /**
+   * Like `finishChanges`, for a command that changes something until it is interrupted.
+   *
+   * @returns a signal that is aborted like `interrupt`, and when the reader of stdout exits
+   */
+  protected untilClosed(): AbortSignal {
+    const closed = new AbortController()
+    continueWithoutOutput(() => closed.abort())
+    return AbortSignal.any([this.interrupt, closed.signal])
+  }
+
+  /**
+   * Prints what will change. If a question follows and the user does not see stdout, this goes to
+   * stderr, like the question.
+   */
+  protected announce(
+    text: Text,
+    {force, 'dry-run': isDry}: {force?: boolean; 'dry-run'?: boolean},
+  ): void {
+    if (!isDry) this.finishChanges()
+    const isAsking = !force && !isDry && isInputTerminal()
+    const isSeen = isOutputTerminal() && !this.jsonOutput
+    if (isAsking && !isSeen) writeError(styled`${text}\n`)
+    else this.log(text)
+  }
+
+  /** Asks for confirmation. Without a terminal, --force is required, or `flag` instead. */
+  protected async confirm(
+    question: string,
+    {force}: {force?: boolean},
+    flag = '--force',
+  ): Promise<void> {
+    this.finishChanges()
+    if (force) return
+    const {askYes} = await import('./output/ask.ts')
+    if (!(await askYes(this.withTarget(question), flag))) {
+      throw new CliError('aborted, nothing changed')
+    }
+  }
+
+  /**
+   * For a command that was asked to delete or edit something: reports what the server removes as a
+   * consequence, and asks. Without a terminal, --force is required.
+   *
+   * @throws as Announcement.make
+   */
+  protected confirmChange(plan: LossPlan, flags: LossFlags): Promise<Announcement> {
+    return this.announceLoss({...plan, asks: 'always'}, flags)
+  }
+
+  /**
+   * Reports what the server will remove because of a change. If there is something, a terminal
+   * asks, and a script gets a warning.
+   *
+   * @throws as Announcement.make
+   */
+  protected async announceLoss(plan: LossPlan, flags: LossFlags): Promise<Announcement> {
+    if (!flags['dry-run']) this.finishChanges()
+    const {Announcement} = await import('./jetstream/loss/announcement.ts')
+    return Announcement.make(plan, flags, {
+      log: (text) => this.log(text),
+      notice: this.notice,
+      warn: (text) => this.warn(this.withTarget(text)),
+      confirm: (question) => this.confirm(question, flags, plan.flag),
+    })
+  }
+
+  /** Reports on stderr what was deleted, and where. */
+  protected reportDeletion(text: string): void {
+    this.notice(this.withTarget(text))
+  }
+
+  /**
+   * Like `reportDeletion`, for a line of the result. Scripts read that without the target, which
+   * goes to stderr.
+   */
+  protected logDeletion(text: string): void {
+    if (isOutputTerminal()) {
+      this.log(this.withTarget(text))
+      return
+    }
+    this.log(text)
+    this.reportDeletion(text)
+  }
+
+  /**
+   * Puts the context, or else the server, in front of a text, if the command has connected:
+   * `[prod] Really …?`
+   */
+  protected withTarget(text: string): string {
+    const {target} = this.connections
+    return target === undefined ? text : `[${target}] ${text}`
+  }
+
+  /**
+   * Reports what the command would do without --dry-run.
+   *
+   * @param effect `delete Stream ORDERS with 2 messages (90 B)`
+   * @param result of the command without --dry-run
+   * @param isChange whether it would change anything
+   * @throws Exit (10) if it would
+   */
+  protected preview<T extends object>(
+    effect: string,
+    result: T,
+    isChange = true,
+  ): T & {dry_run: true} {
+    this.log(`Would ${effect}`)
+    const planned = {...result, dry_run: true as const}
+    if (isChange) throw new Exit(ExitCode.Different, planned)
+    return planned
+  }
+
+  protected get jsonOutput(): boolean {
+    return this.globals.json === true
+  }
+
+  /**
+   * Aborted by SIGINT or SIGTERM. A command that uses this signal ends with exit code 0 once it has
+   * drained.
+   */
+  protected get interrupt(): AbortSignal {
+    return this.interruption.signal
+  }
+
+  /** How long the command may take to end after a signal. A second signal ends it at once. */
+  protected set grace(milliseconds: number) {
+    this.interruption.grace = milliseconds
+  }
+
+  /** Passes all signals to `handOver`, for a program that this command runs. */
+  protected passSignals(handOver: (signal: NodeJS.Signals) => void): void {
+    this.interruption.passTo(handOver)
+  }
+
+  /**
+   * Prints a result on stdout, unless --json is given: text as a line, bytes unchanged. Pass a
+   * function if the text is expensive to create.
+   */
+  override log(result: Text | Uint8Array | (() => Text) = ''): void {
+    if (this.jsonOutput) return
+    write(typeof result === 'function' ? result() : result)
+    if (!(result instanceof Uint8Array)) write('\n')
+  }
+
+  /** Prints a result as a line of JSON with --json. For commands that stream. */
+  protected emit(record: Line): void {
+    if (this.jsonOutput) write(`${toJson(record)}\n`)
+  }
+
+  /**
+   * Prints a status line with the time on stderr, unless --json is given. It is bound: pass it as
+   * `this.notice`.
+   */
+  protected notice(text: string): void {
+    if (!this.jsonOutput) this.warn(text)
+  }
+
+  /** Prints a status line on stderr, also with --json. It is bound: pass it as `this.warn`. */
+  override warn(text: string): string {
+    writeWarning(text)
+    return text
+  }
+}
+
+async function createApi(connection: NatsConnection, settings: Settings): Promise<JetStreamApi> {
+  return (await import('./jetstream/api.ts')).createApi(connection, settings)
+}

@@ -1,0 +1,196 @@
+import type {NatsConnection} from '@nats-io/nats-core'
+import type {ConnectionEvents} from './connect.ts'
+import {
+  contextInUse,
+  findContext,
+  isContextNamed,
+  type SavedContext,
+} from './context-store/store.ts'
+import type {GivenFlags, Settings} from './settings.ts'
+
+/** Opens and keeps the connections of the commands in a shell. */
+export type ConnectionPool = {
+  connect(settings: Settings, events: ConnectionEvents): Promise<NatsConnection>
+  /** @param isReusable false if the command was interrupted, and may still use the connection */
+  release(connection: NatsConnection, isReusable: boolean): Promise<void>
+}
+
+export type ConnectionFlags = GivenFlags & {
+  context?: string
+  'no-context'?: boolean
+  timeout?: string
+  trace?: boolean
+}
+
+type Options = {
+  /** The version of this program. */
+  version: string
+  events: ConnectionEvents
+  pool?: ConnectionPool
+  /**
+   * What read-only settings refuse: `nats stream rm deletes data`. Undefined for a command that
+   * only reads.
+   */
+  change?: string
+}
+
+/**
+ * The context, or the reason why it cannot be read. The error is thrown only if a command needs the
+ * context.
+ */
+type ContextRead = {context?: SavedContext; error?: unknown}
+
+function readContext(flags: ConnectionFlags): ContextRead {
+  try {
+    return {context: contextInUse(flags)}
+  } catch (error) {
+    return {error}
+  }
+}
+
+/** The settings and connections of a command. Each connection is opened on first use. */
+export class Connections {
+  private readonly flags: ConnectionFlags
+  private readonly options: Options
+  /** Read at the start, so that the target stays the same while the command waits for input. */
+  private readonly read: ContextRead
+  private readonly opened: Promise<NatsConnection>[] = []
+  private resolved?: Promise<Settings>
+  private connection?: Promise<NatsConnection>
+  /** What the command acts on, once it has connected: the context, or else the server. */
+  target?: string
+  /** The context that has the system account, if the command needs that and did not use it. */
+  unusedSystemContext?: string
+
+  constructor(flags: ConnectionFlags, options: Options) {
+    this.flags = flags
+    this.options = options
+    this.read = readContext(flags)
+  }
+
+  get isUsed(): boolean {
+    return this.opened.length > 0
+  }
+
+  /** The context named by a flag or variable, or the selected one. */
+  get context(): SavedContext | undefined {
+    if (this.read.error) throw this.read.error
+    return this.read.context
+  }
+
+  /** The color scheme of the context, if that can be read. */
+  get colorScheme(): string {
+    return String(this.read.context?.context.color_scheme ?? '')
+  }
+
+  /** Settings from flags, variables, the context and defaults. */
+  settings(): Promise<Settings> {
+    this.resolved ??= this.resolveOwn()
+    return this.resolved
+  }
+
+  private async resolveOwn(): Promise<Settings> {
+    const settings = await this.resolve(this.flags, process.env, () => this.context)
+    if (this.context && isContextNamed(this.flags)) {
+      const {describeOverruled} = await import('./target.ts')
+      const warning = describeOverruled(settings, this.context)
+      if (warning) this.options.events.warn(warning)
+    }
+    return settings
+  }
+
+  /**
+   * The settings of another context. The flags and variables of the command do not apply to it,
+   * except for the timeout, --trace and read-only mode.
+   *
+   * @throws NotFoundError (3) if the context does not exist
+   */
+  loadSettings(name: string): Promise<Settings> {
+    const {timeout, trace} = this.flags
+    const {NATS_TIMEOUT, NATS_READ_ONLY} = process.env
+    return this.resolve({timeout, trace}, {NATS_TIMEOUT, NATS_READ_ONLY}, () => findContext(name))
+  }
+
+  private async resolve(
+    flags: ConnectionFlags,
+    env: NodeJS.ProcessEnv,
+    context: () => SavedContext | undefined,
+  ): Promise<Settings> {
+    const {resolveSettings, withServersOfNsc} = await import('./settings.ts')
+    return withServersOfNsc(resolveSettings(flags, env, context(), this.options.version))
+  }
+
+  /** The connection with the settings of the command. */
+  connect(): Promise<NatsConnection> {
+    this.connection ??= this.open(this.settings())
+    return this.connection
+  }
+
+  /**
+   * The connection for requests to all servers. Inside of `server exec`, or with a context NAME-sys,
+   * it is one to the system account, which `connect` then returns too, unless it was called before.
+   */
+  async connectSystem(): Promise<NatsConnection> {
+    const {withSystemLogin} = await import('./exec-login.ts')
+    const settings = withSystemLogin(await this.settings()) ?? (await this.loadSystemContext())
+    if (!settings) return this.connect()
+
+    const connection = this.open(settings)
+    this.connection ??= connection
+    return connection
+  }
+
+  /** A change is only made as the user that was asked for. */
+  private async loadSystemContext(): Promise<Settings | undefined> {
+    const {findSystemContext, hasOwnLogin} = await import('./context-store/partner.ts')
+    const own = await this.settings()
+    const name = hasOwnLogin(own) ? undefined : findSystemContext(own)
+    if (name === undefined) return undefined
+    if (this.options.change) {
+      this.unusedSystemContext = name
+      return undefined
+    }
+
+    this.options.events.warn(`Using the context ${name}, which has the system account`)
+    return this.loadSettings(name)
+  }
+
+  /** Opens another connection. */
+  open(settings: Settings | Promise<Settings>): Promise<NatsConnection> {
+    const connection = this.dial(settings)
+    this.opened.push(connection)
+    return connection
+  }
+
+  private async dial(settings: Settings | Promise<Settings>): Promise<NatsConnection> {
+    const {events, pool, change} = this.options
+    const resolved = await settings
+    const {describeTarget, refuseIfReadOnly} = await import('./target.ts')
+    if (change) refuseIfReadOnly(resolved, change)
+    if (this.resolved) this.target ??= describeTarget(await this.resolved)
+
+    if (pool && !events.trace) return pool.connect(resolved, events)
+    const {openConnection} = await import('./connect.ts')
+    return openConnection(resolved, events)
+  }
+
+  /**
+   * Closes all connections, or returns them to the shell.
+   *
+   * @param timeout how long to wait for the server, in milliseconds
+   */
+  async close(timeout: number, isInterrupted: boolean): Promise<void> {
+    if (!this.isUsed) return
+
+    const {closeConnection} = await import('./connect.ts')
+    const {pool} = this.options
+    const close = async (opened: Promise<NatsConnection>) => {
+      const connection = await opened.catch(() => undefined)
+      if (connection) {
+        await (pool?.release(connection, !isInterrupted) ?? closeConnection(connection, timeout))
+      }
+    }
+
+    await Promise.all(this.opened.map(close))
+  }
+}

@@ -1,0 +1,393 @@
+import type {Interfaces} from '@oclif/core'
+import {custom as customArg} from '@oclif/core/args'
+import {boolean, custom, string} from '@oclif/core/flags'
+import {UsageError} from '../base/errors.ts'
+import {type Integer, MAX_INT64, MAX_UINT64} from '../base/integers.ts'
+import {quote} from '../base/text.ts'
+import {parseBytes, parseCount, parseDuration, parseNanoseconds} from '../base/units.ts'
+
+export * as Args from '@oclif/core/args'
+export * as Flags from '@oclif/core/flags'
+
+/** The parsed values of a set of flags. Any of them may be missing. */
+export type Given<F extends Interfaces.FlagInput> = Partial<Interfaces.InferredFlags<F>>
+
+/*
+ * Empty text is most often an unset shell variable. test/values.test.ts checks this rule for every flag and argument:
+ * - Empty text is refused where it would widen or change what a command does: what to delete, purge, edit or name
+ *   (usage.ts).
+ * - `mayBeEmpty`: empty text is a value, such as an empty message body or a removed description.
+ * - `emptyIsNone`: the flag counts as not given, as in the Go client, where scripts pass `--filter ''` for "no filter".
+ * - Empty connection flags count as not given (connection/settings.ts); `context add` then clears the setting.
+ */
+
+/** Spread into a flag or argument that accepts empty text as a value. */
+export const mayBeEmpty = {mayBeEmpty: true}
+
+/** Spread into a flag that counts as not given if its value is empty. */
+export const emptyIsNone = {emptyIsNone: true}
+
+type Named = {name: string}
+
+/**
+ * Creates a parser for a flag or argument. `read` returns undefined for invalid text; `wanted`
+ * describes valid values.
+ */
+const reading =
+  <T>(dashes: '--' | '', wanted: string, read: (text: string) => T | undefined) =>
+  async (input: string, _context: unknown, options: unknown): Promise<T> => {
+    const value = read(input)
+    if (value === undefined) throw unreadable(`${dashes}${(options as Named).name}`, input, wanted)
+    return value
+  }
+
+export const valueFlag = (
+  helpValue: string,
+  wanted: string,
+  read: (text: string) => number | undefined,
+) => custom<number>({helpValue, parse: reading('--', wanted, read)})
+
+/** A flag for whole numbers of any size. */
+const integerFlag = (
+  helpValue: string,
+  wanted: string,
+  read: (text: string) => Integer | undefined,
+) => custom<Integer>({helpValue, parse: reading('--', wanted, read)})
+
+function unreadable(where: string, input: string, wanted: string): UsageError {
+  return new UsageError(`${where}: ${quote(input)} is not ${wanted}`)
+}
+
+const A_DURATION = 'a duration; give a number with a unit, for example 500ms, 5s or 1h30m'
+const A_COUNT = 'a count; give a whole number from 0 up, for example 1000 or 10k'
+const A_SEQUENCE = 'a sequence; give a whole number from 0 up'
+const A_SIZE = 'a size; give a number of bytes, for example 512, 10k or 1MiB'
+
+/** Reads a number from 0 to `largest`. */
+const upTo =
+  <T extends Integer>(largest: Integer, read: (text: string) => T | undefined) =>
+  (text: string) => {
+    const value = read(text)
+    return value !== undefined && value >= 0 && value <= largest ? value : undefined
+  }
+const parseNumber = upTo(Number.MAX_SAFE_INTEGER, parseCount) as (
+  text: string,
+) => number | undefined
+const parseSequence = upTo(MAX_UINT64, parseCount)
+/** Reads a duration in nanoseconds. */
+export const readNanoseconds = upTo(MAX_INT64, parseNanoseconds)
+
+/** A duration in milliseconds. */
+export const duration = valueFlag('DURATION', A_DURATION, upTo(Infinity, parseDuration))
+
+/** Refuses 0 and less with the words of the Go client. */
+export const positiveDuration = custom<number>({
+  helpValue: 'DURATION',
+  async parse(input, _context, {name}) {
+    const value = parseDuration(input)
+    if (value === undefined) throw unreadable(`--${name}`, input, A_DURATION)
+    if (value <= 0) throw new UsageError(`--${name} must be greater than 0`, 'for example 10s')
+    return value
+  },
+})
+
+/** A size in bytes; `10k`, `1MB` and `2GiB` are powers of 1024. */
+export const bytes = valueFlag(
+  'BYTES',
+  A_SIZE,
+  upTo(Number.MAX_SAFE_INTEGER, parseBytes) as typeof parseNumber,
+)
+
+/** A duration in nanoseconds, like the server's. */
+export const nanoseconds = integerFlag('DURATION', A_DURATION, readNanoseconds)
+
+/** A whole number from 0; accepts `10k` and `1M`. */
+export const count = valueFlag('COUNT', A_COUNT, parseNumber)
+
+/** A stream sequence, exact to 64 bits. */
+export const sequence = integerFlag('SEQUENCE', A_SEQUENCE, parseSequence)
+
+export const countArg = customArg<number>({parse: reading('', A_COUNT, parseNumber)})
+
+export const durationArg = customArg<number>({
+  parse: reading('', A_DURATION, upTo(Infinity, parseDuration)),
+})
+
+export const sequenceArg = customArg<Integer>({parse: reading('', A_SEQUENCE, parseSequence)})
+
+/** The summary of a flag as the description of a setting, without remarks about the flag. */
+export const aboutFlag = (flag: {summary?: string} | undefined): string | undefined =>
+  flag?.summary?.replace(/ \((-1 for [^)]*|repeatable|default [^)]*)\)/g, '')
+
+/**
+ * Spread into an option to show a default in its help only: unlike oclif's `default`, it does not
+ * set the flag. oclif requires `defaultHelp` to be a function.
+ */
+const fallback = (value: string) => ({defaultHelp: async () => value})
+
+export function withFallbacks<F extends Interfaces.FlagInput>(
+  flags: F,
+  fallbacks: {[name in keyof F]?: string},
+): F {
+  const entries = Object.entries(fallbacks).map(([name, value = '']) => {
+    const {summary, type} = flags[name]!
+    // oclif shows defaults of options only.
+    const own = type === 'boolean' ? {summary: `${summary} (default ${value})`} : fallback(value)
+    return [name, {...flags[name], ...own}]
+  })
+  return {...flags, ...Object.fromEntries(entries)}
+}
+
+/** `-H NAME:VALUE`, repeatable; lib/core/message/headers.ts parses them. */
+export const header = string({
+  char: 'H',
+  helpValue: 'NAME:VALUE',
+  multiple: true,
+  // Otherwise the following arguments would be headers too.
+  multipleNonGreedy: true,
+  summary: 'Header to send; can be given more than once',
+})
+
+/**
+ * Spread into a flag `force` that overrides no refusal, so that it can be given as -y or --yes
+ * (flag-aliases.ts).
+ */
+const onlySkipsQuestion = {onlySkipsQuestion: true}
+
+export const force = boolean({...onlySkipsQuestion, char: 'f', summary: 'Skip the confirmation'})
+
+/**
+ * A flag `force` that overrides a refusal, such as that to replace a file. --yes does not stand for
+ * it.
+ */
+export const override = (summary: string) => boolean({char: 'f', summary})
+
+/** For a command that asks, and whose --force also overrides a refusal. */
+export const yes = boolean({hidden: true, summary: 'Skip the confirmation, and nothing else'})
+
+/**
+ * The flag `--all` of stream commands that offer no list of streams. The Go client accepts it, too.
+ */
+export const ignoredAll = boolean({
+  char: 'a',
+  hidden: true,
+  summary: 'Accepted for consistency with other stream commands; ignored',
+})
+
+/**
+ * Flags of a command that deletes something. With --dry-run it returns `this.preview(…)` instead of
+ * asking.
+ */
+export const confirmation = {
+  force,
+  'dry-run': boolean({summary: 'Show what would change; the exit code is 10 if anything would'}),
+}
+
+/** Flags of a command that deletes something only in some configurations: see `announceLoss`. */
+export const lossFlags = {
+  force: {...force, summary: 'Skip the confirmation if this deletes messages'},
+  'dry-run': boolean({
+    summary: 'Show what this would delete, and change nothing; the exit code is 10',
+  }),
+}
+
+/** For commands that run other commands. */
+export const readOnly = boolean({
+  summary: 'Refuse commands that write or delete, in every context [env: NATS_READ_ONLY]',
+})
+
+const connection = (summary: string, env?: string) => ({
+  summary: env ? `${summary} [env: ${env}]` : summary,
+  helpGroup: 'CONNECTION',
+})
+const connectionText = (helpValue: string, summary: string, env?: string) =>
+  custom<string>()({helpValue, ...connection(summary, env)})
+
+/** The global flags. lib/core/connection combines them with variables, the context and defaults. */
+export const globalFlags = {
+  server: custom<string>()({
+    char: 's',
+    helpValue: 'URL',
+    ...connection('Server URLs, separated by commas', 'NATS_URL'),
+  }),
+  user: connectionText('NAME', 'User name, or a token if there is no password', 'NATS_USER'),
+  password: connectionText('PASSWORD', 'Password of the user', 'NATS_PASSWORD'),
+  token: connectionText('TOKEN', 'Authentication token', 'NATS_TOKEN'),
+  creds: connectionText('LOCATION', 'Credentials file, or env://, op://, nsc://', 'NATS_CREDS'),
+  nkey: connectionText('LOCATION', "File with the user's NKEY seed", 'NATS_NKEY'),
+  jwt: connectionText('JWT', 'User JWT, or a file with it', 'NATS_JWT'),
+  seed: connectionText('SEED', 'NKEY seed for the JWT, or a file with it', 'NATS_SEED'),
+  tlscert: connectionText('FILE', 'TLS client certificate (PEM)', 'NATS_CERT'),
+  tlskey: connectionText('FILE', 'Private key of the client certificate (PEM)', 'NATS_KEY'),
+  tlsca: connectionText(
+    'FILE',
+    'TLS certificate authority to trust (PEM); requires TLS',
+    'NATS_CA',
+  ),
+  tlsfirst: boolean({
+    allowNo: true,
+    aliases: ['tls-first'],
+    ...connection('Start TLS before the server sends INFO'),
+  }),
+  'socks-proxy': connectionText('URL', 'SOCKS5 proxy to connect through', 'NATS_SOCKS_PROXY'),
+  'http-proxy': connectionText('URL', 'HTTP proxy to connect through', 'NATS_HTTP_PROXY'),
+  timeout: custom<string>()({
+    helpValue: 'DURATION',
+    ...fallback('5s'),
+    ...connection('Timeout for connections and replies', 'NATS_TIMEOUT'),
+  }),
+  'connection-name': connectionText('NAME', 'Connection name shown in server reports'),
+  'inbox-prefix': connectionText('PREFIX', 'Prefix for inbox subjects (default _INBOX)'),
+  'js-domain': custom<string>()({
+    helpValue: 'DOMAIN',
+    aliases: ['domain'],
+    ...connection('JetStream domain'),
+  }),
+  'js-api-prefix': connectionText(
+    'PREFIX',
+    'Subject prefix of the JetStream API (default $JS.API)',
+  ),
+  'js-event-prefix': connectionText('PREFIX', 'Subject prefix of JetStream events and advisories'),
+  context: connectionText('NAME', 'Saved context to use, or a .json file', 'NATS_CONTEXT'),
+  'no-context': boolean(connection('Ignore the selected context')),
+  colors: custom<string>()({
+    helpValue: 'SCHEME',
+    options: ['blue', 'cyan', 'double', 'green', 'magenta', 'red', 'rounded', 'yellow'],
+    ...connection('Color scheme of tables', 'NATS_COLOR'),
+  }),
+  trace: boolean(connection('Print requests and replies to stderr, without secrets')),
+  json: boolean({char: 'j', summary: 'Print JSON'}),
+}
+
+/** -1 means no limit, or the server's default. Other negative numbers are refused. */
+const orUnlimited = (none: -1 | 0, read: (text: string) => Integer | undefined) => (text: string) =>
+  text === '-1' ? none : upTo(MAX_INT64, read)(text)
+const LIMIT = ', or -1 for no limit'
+
+/** Reads a limit, exact to 64 bits. `none` is the API's value for -1. */
+export const readLimit = (none: -1 | 0) => orUnlimited(none, parseCount)
+
+/** Reads a limit in bytes; `10k`, `1MB` and `2GiB` are powers of 1024. */
+export const readSizeLimit = (none: -1 | 0) => orUnlimited(none, parseBytes)
+
+/** Reads a limit in nanoseconds; no limit is 0 in the API. `-1s` is a default of the Go client. */
+export const readDurationLimit = (text: string): Integer | undefined =>
+  text === '-1s' ? 0 : orUnlimited(0, parseNanoseconds)(text.replaceAll(' ', ''))
+
+type LimitOptions = {summary: string; helpValue?: string; aliases?: string[]; meaning?: string}
+
+/** A flag that accepts -1; its help explains what that means. */
+const limitFlag =
+  (define: ReturnType<typeof integerFlag>) =>
+  ({summary, meaning = 'no limit', ...options}: LimitOptions) =>
+    define({...options, summary: `${summary} (-1 for ${meaning})`})
+
+/**
+ * A limit on a number.
+ *
+ * @param none the API's value for no limit, or for the server's default
+ */
+export const limit = (none: -1 | 0) =>
+  limitFlag(integerFlag('COUNT', A_COUNT + LIMIT, readLimit(none)))
+
+/** A limit in bytes. */
+export const sizeLimit = (none: -1 | 0) =>
+  limitFlag(integerFlag('BYTES', A_SIZE + LIMIT, readSizeLimit(none)))
+
+/** A limit in nanoseconds; no limit is 0 in the API. */
+export const durationLimit = limitFlag(
+  integerFlag('DURATION', A_DURATION + LIMIT, readDurationLimit),
+)
+
+/** A TCP port, or 0 for a free one. */
+export const port = valueFlag(
+  'PORT',
+  'a port; give a number from 1 to 65535, or 0 for a free one',
+  (text) => (/^\d+$/.test(text) && Number(text) <= 65535 ? Number(text) : undefined),
+)
+
+/**
+ * Options at the beginning of a Go expression, such as `(?i)`. JavaScript passes them separately.
+ */
+const SETTINGS = /^\(\?([ims]+)\)/
+
+/**
+ * Parses a regular expression, which may begin with options as in `(?i)error`. Returns undefined
+ * without a text.
+ *
+ * @param where the flag or argument, for errors
+ * @param flags flags of RegExp
+ */
+export function readPattern(where: string, text: string, flags?: string): RegExp
+export function readPattern(where: string, text: string | undefined): RegExp | undefined
+export function readPattern(
+  where: string,
+  text: string | undefined,
+  flags = '',
+): RegExp | undefined {
+  if (text === undefined) return undefined
+  const [, settings = ''] = SETTINGS.exec(text) ?? []
+  try {
+    return new RegExp(text.replace(SETTINGS, ''), [...new Set(flags + settings)].join(''))
+  } catch {
+    throw new UsageError(`${where}: ${JSON.stringify(text)} is not a regular expression`)
+  }
+}
+
+/**
+ * Splits the values of a repeatable flag at commas and spaces, and omits empty names.
+ *
+ * @throws UsageError if nothing is left: the server would use all names, or create one
+ */
+export function splitList(flag: string, values: string[]): string[] {
+  const list = values.flatMap((value) => value.split(/[\s,]+/)).filter(Boolean)
+  if (list.length === 0) {
+    throw new UsageError(
+      `${flag}: ${values.map((value) => JSON.stringify(value)).join(' ')} names nothing`,
+    )
+  }
+  return list
+}
+
+/**
+ * Parses `key=value` and `key:value`. The value may be empty and may contain `=` and `:`.
+ *
+ * @throws UsageError without a key or separator
+ */
+export function metadataMap(values: string[]): Record<string, string> {
+  return Object.fromEntries(
+    values.map((value) => {
+      const at = value.search(/[=:]/)
+      if (at < 1) throw new UsageError(`--metadata: ${JSON.stringify(value)} is not KEY=VALUE`)
+      return [value.slice(0, at), value.slice(at + 1)]
+    }),
+  )
+}
+
+type TextOptions = {
+  char?: 'S' | 'O'
+  aliases?: string[]
+  emptyIsNone?: boolean
+  mayBeEmpty?: boolean
+}
+
+export const text = (helpValue: string, summary: string, options: TextOptions = {}) =>
+  string({helpValue, summary, ...options})
+
+/** A text flag that can be repeated. */
+export const repeatable = (helpValue: string, summary: string, options: TextOptions = {}) =>
+  string({
+    multiple: true,
+    multipleNonGreedy: true,
+    helpValue,
+    summary: `${summary} (repeatable)`,
+    ...options,
+  })
+
+/** A text that selects what a command works on; empty text counts as not given. */
+export const filterFlag = (helpValue: string, summary: string) =>
+  string({...emptyIsNone, helpValue, summary})
+
+/** The examples of a command, by what follows its name: `examples('ORDERS --keep 100')`. */
+export const examples = (...lines: string[]): string[] =>
+  lines.map((line) => `<%= config.bin %> <%= command.id %> ${line}`.trimEnd())

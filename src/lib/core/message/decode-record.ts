@@ -1,0 +1,204 @@
+import {CliError} from '../base/errors.ts'
+import {jsonProblem} from '../documents/json-file.ts'
+import {decodeHeaders, type HeaderList, headerProblem, type Message} from './headers.ts'
+import {valuesByName} from './record.ts'
+
+export type Recorded = Message & {
+  /** That of the record, if it has one. */
+  time?: unknown
+  /** Whether the record has the field that --decode adds. */
+  hasDecoded?: boolean
+}
+
+type Fields = Record<string, unknown>
+
+/** The type of a response to `$JS.API.STREAM.MSG.GET`. */
+const GET_RESPONSE = 'io.nats.jetstream.api.v1.stream_msg_get_response'
+
+/**
+ * Decodes a record of a message: in the format of `encodeRecord`, which other programs can write
+ * too, of `stream get --json`, of a response to STREAM.MSG.GET, or of `kv get --json`.
+ *
+ * @param defaultSubject for a record without a subject
+ * @param usesDecoded whether `decoded` can take the place of the body
+ * @throws CliError, also if the record has no body
+ */
+export function decodeRecord(json: string, defaultSubject?: string, usesDecoded = false): Recorded {
+  const record = parseObject(json) as Fields
+  if (record.decoded === undefined) return readRecord(record, defaultSubject)
+  const empty = record.key === undefined ? {data: ''} : {value: ''}
+  return {
+    ...readRecord(usesDecoded ? {...empty, ...record} : record, defaultSubject),
+    hasDecoded: true,
+  }
+}
+
+function readRecord(record: Fields, defaultSubject?: string): Recorded {
+  if (record.type === GET_RESPONSE) return readResponse(record, defaultSubject)
+  if (isStored(record)) return readStored(record, defaultSubject)
+  if (isEntry(record)) return readEntry(record, defaultSubject)
+
+  const {subject = defaultSubject, reply, headers, hdrs, data, encoding, sequence, time} = record
+  if (reply !== undefined && typeof reply !== 'string') {
+    throw new CliError('"reply" is not a string')
+  }
+
+  const list = readHeaders(headers, hdrs)
+  return {
+    subject: checkSubject(subject),
+    reply: reply || undefined,
+    headers: sequence === undefined ? list : withoutFirstWrite(list),
+    data: readBody('data', data, encoding),
+    time,
+  }
+}
+
+function readResponse({error, message}: Fields, defaultSubject?: string): Recorded {
+  const {description} = (error ?? {}) as Fields
+  if (description !== undefined) throw new CliError(`it is an error of the server: ${description}`)
+  if (typeof message !== 'object' || message === null) throw new CliError('"message" is missing')
+  return readStored(message as Fields, defaultSubject)
+}
+
+/** Whether a record has the server's own format, in which the body is always base64. */
+const isStored = ({seq, time, headers, encoding}: Fields): boolean =>
+  seq !== undefined && time !== undefined && headers === undefined && encoding === undefined
+
+/** The server omits `data` if the body is empty. */
+function readStored({subject, hdrs, data = '', time}: Fields, defaultSubject?: string): Recorded {
+  return {
+    subject: checkSubject(subject ?? defaultSubject),
+    headers:
+      hdrs === undefined ? undefined : withoutFirstWrite(decodeHeaders(decodeBase64(hdrs, 'hdrs'))),
+    data: decodeBase64(data, 'data'),
+    time,
+  }
+}
+
+const isEntry = ({key, subject, data}: Fields): boolean =>
+  key !== undefined && subject === undefined && data === undefined
+
+/** The header KV-Operation, by the operation of an entry. */
+const MARKERS = new Map<unknown, string>([
+  ['DELETE', 'DEL'],
+  ['PURGE', 'PURGE'],
+])
+
+/**
+ * A deleted key is a message with a header. It does not delete older messages, as the original may
+ * have done.
+ */
+function readEntry(
+  {operation, headers, hdrs, value, encoding, created}: Fields,
+  subject?: string,
+): Recorded {
+  if (subject === undefined) {
+    throw new CliError('an entry of a bucket has no subject', {
+      hint: 'give a subject, or see how to store entries in a bucket: nats kv import --help',
+    })
+  }
+
+  const own = readHeaders(headers, hdrs) ?? []
+  const marker = MARKERS.get(operation)
+  const list: HeaderList = marker ? [['KV-Operation', marker], ...own] : own
+  return {
+    subject,
+    headers: list.length > 0 ? list : undefined,
+    data: readBody('value', value, encoding),
+    time: created,
+  }
+}
+
+function checkSubject(subject: unknown): string {
+  if (subject === undefined) throw new CliError('"subject" is missing')
+  if (typeof subject !== 'string') throw new CliError('"subject" is not a string')
+  return subject
+}
+
+/**
+ * Reads the member `name`, which is text or base64.
+ *
+ * @throws CliError
+ */
+export function readBody(name: string, body: unknown, encoding: unknown = 'utf8'): Buffer {
+  if (body === undefined) {
+    throw new CliError(`it has no body: "${name}" is missing`, {
+      hint: `for an empty body, write "${name}": ""`,
+    })
+  }
+  if (typeof body !== 'string') throw new CliError(`"${name}" is not a string`)
+  if (encoding === 'base64') return decodeBase64(body, name)
+  if (encoding !== 'utf8') throw new CliError('"encoding" is neither "utf8" nor "base64"')
+  return Buffer.from(body)
+}
+
+const BASE64 = /^[A-Za-z0-9+/]*={0,2}$/
+
+function decodeBase64(text: unknown, name: string): Buffer {
+  if (typeof text !== 'string' || !BASE64.test(text)) throw new CliError(`"${name}" is not base64`)
+  return Buffer.from(text, 'base64')
+}
+
+/**
+ * Headers that servers and consumers add, or that only apply to the first write. With them, a
+ * server would reject or drop the message, or delete a schedule. docs/reference/output.md lists them.
+ */
+const OF_FIRST_WRITE =
+  /^Nats-(Stream-Source|Scheduler|Schedule-Next|Counter-Sources|Pin-Id|(Expected|Batch|Trace)-.*)$/i
+
+/** The headers for another copy of a stored message. */
+export const withoutFirstWrite = (list: HeaderList | undefined) =>
+  list?.filter(([name]) => !OF_FIRST_WRITE.test(name))
+
+export function parseObject(json: string): object {
+  let value: unknown
+  try {
+    value = JSON.parse(json)
+  } catch {
+    throw new CliError(`it is not JSON: ${jsonProblem(json)}`)
+  }
+
+  if (typeof value !== 'object' || value === null || Array.isArray(value)) {
+    throw new CliError('it is not a JSON object')
+  }
+
+  return value
+}
+
+/**
+ * Reads the headers of a record.
+ *
+ * @param headers values by name: each a string or a list
+ * @param block the header block in base64. It is used only if it agrees with `headers`, which may
+ *   have been edited.
+ * @throws CliError
+ */
+export function readHeaders(headers: unknown, block: unknown): HeaderList | undefined {
+  if (headers === undefined || headers === null) return undefined
+  if (typeof headers !== 'object' || Array.isArray(headers)) {
+    throw new CliError('"headers" is not an object')
+  }
+  if (block === undefined || block === null) return readHeaderValues(headers)
+
+  const exact = decodeHeaders(decodeBase64(block, 'hdrs'))
+  const byName = valuesByName(exact)
+  const given = Object.entries(headers)
+  const isSame = ([name, values]: [string, unknown]) =>
+    JSON.stringify(values) === JSON.stringify(byName.get(name))
+  return given.length === byName.size && given.every(isSame) ? exact : readHeaderValues(headers)
+}
+
+function readHeaderValues(headers: object): HeaderList {
+  const list: HeaderList = []
+  for (const [name, values] of Object.entries(headers)) {
+    for (const value of Array.isArray(values) ? values : [values]) {
+      if (typeof value !== 'string') {
+        throw new CliError(`header ${JSON.stringify(name)} is not a string or a list of strings`)
+      }
+      const problem = headerProblem(name, value)
+      if (problem) throw new CliError(problem)
+      list.push([name, value])
+    }
+  }
+  return list
+}

@@ -1,0 +1,204 @@
+import type {NatsConnection} from '@nats-io/nats-core'
+import {greatest, type Integer} from '../../core/base/integers.ts'
+import {getServerInfo} from '../../core/connection/servers.ts'
+import {type AccountInfo, listTiers, type Usage} from '../../core/jetstream/requirements.ts'
+import {isNearLimit} from '../../core/jetstream/stream-health.ts'
+import {bytes, duration, goDuration, number} from '../../core/output/human.ts'
+import type {Row, Section} from '../../core/output/record.ts'
+import {
+  type Permissions,
+  type SubjectPermissions,
+  userInfo,
+} from '../../core/system-api/requests.ts'
+import {getPeerAddress, getSecurity} from '../../core/wire/internals.ts'
+
+export function accountSections(info: AccountInfo, maxPayload: number): Section[] {
+  const {domain, tiers, storage = 0, memory = 0, streams = 0, consumers = 0} = info
+  const list: [string, Usage][] = tiers ? listTiers(info) : [['Default', info]]
+  return [
+    {title: `JetStream Account Information${domain ? ` for domain ${domain}` : ''}`, rows: []},
+    {
+      title: 'Account Usage',
+      rows: [
+        ['Domain', domain || undefined],
+        ['Storage', bytes(storage)],
+        ['Memory', bytes(memory)],
+        ['Streams', number(streams)],
+        ['Consumers', number(consumers)],
+      ],
+    },
+    {title: 'Account Limits', rows: [['Max Message Payload', bytes(maxPayload)]]},
+    ...list.flatMap(([name, usage]) => tierSections(name, usage)),
+  ]
+}
+
+const formatLimit = (value: Integer | undefined, show: (value: Integer) => string) =>
+  value !== undefined && value > 0 ? show(value) : 'Unlimited'
+const ofLimit = (
+  used: Integer | undefined,
+  value: Integer | undefined,
+  show: (value: Integer) => string,
+) => `${show(used ?? 0)} of ${formatLimit(value, show)}`
+
+function tierSections(name: string, usage: Usage): Section[] {
+  const {reserved_memory = 0, reserved_storage = 0} = usage
+  const limits = usage.limits ?? {}
+  const reserved = (value: Integer) => (value > 0 ? ` (${bytes(value)} reserved)` : '')
+  const requirements: Row[] = [
+    ['Stream Requires Max Bytes Set', limits.max_bytes_required === true],
+    ['Consumer Maximum Ack Pending', formatLimit(limits.max_ack_pending, number)],
+  ]
+
+  const resources: Row[] = [
+    ['Memory', `${ofLimit(usage.memory, limits.max_memory, bytes)}${reserved(reserved_memory)}`],
+    ['Memory Per Stream', formatLimit(limits.memory_max_stream_bytes, bytes)],
+    [
+      'Storage',
+      `${ofLimit(usage.storage, limits.max_storage, bytes)}${reserved(reserved_storage)}`,
+    ],
+    ['Storage Per Stream', formatLimit(limits.storage_max_stream_bytes, bytes)],
+    ['Streams', ofLimit(usage.streams, limits.max_streams, number)],
+    [
+      'Consumers',
+      formatLimit(limits.max_consumers, (value) => `Maximum ${number(value)} per stream`),
+    ],
+  ]
+
+  return [
+    {title: `Tier: ${name}`, indent: 2, rows: []},
+    {title: 'Configuration Requirements', indent: 6, rows: requirements},
+    {title: 'Stream Resource Usage Limits', indent: 6, rows: resources},
+  ]
+}
+
+/** Warnings for limits that are almost reached. */
+export function accountWarnings(info: AccountInfo): string[] {
+  const list: [string, Usage][] = info.tiers ? listTiers(info) : [['', info]]
+  return list.flatMap(([name, usage]) => {
+    const limits = usage.limits ?? {}
+    const pairs = [
+      [
+        'storage',
+        greatest(usage.storage ?? 0, usage.reserved_storage ?? 0),
+        limits.max_storage,
+        bytes,
+      ],
+      ['memory', greatest(usage.memory ?? 0, usage.reserved_memory ?? 0), limits.max_memory, bytes],
+      ['streams', usage.streams ?? 0, limits.max_streams, number],
+    ] as const
+
+    return pairs.flatMap(([what, used, limit, show]) => {
+      if (!limit || !isNearLimit(used, limit)) return []
+      const where = name ? ` in tier ${name}` : ''
+      return [`${what}${where}: ${show(used)} of ${show(limit)} are used or reserved`]
+    })
+  })
+}
+
+type Identity = Awaited<ReturnType<typeof identify>>
+
+/** Requests the user of the connection. Servers before 2.10 do not report user and account. */
+export async function identify(nc: NatsConnection) {
+  const {user, account, account_name: name, expires, permissions} = await userInfo(nc)
+  const isSystem =
+    account === '$SYS' ||
+    name === '$SYS' ||
+    name === 'SYS' ||
+    (!permissions && (await servesSystem(nc)))
+
+  const started = performance.now()
+  await nc.flush()
+  const rtt = Math.round((performance.now() - started) * 1e6)
+  const info = getServerInfo(nc)
+  const security = getSecurity(nc)
+
+  return {
+    user: user ?? '',
+    account: account ? `${name ?? account} (${account})` : '',
+    system_account: isSystem,
+    expires: expires ? `in ${goDuration(Math.round(expires / 1e9) * 1000)}` : 'never',
+    client_id: info.client_id,
+    client_ip: info.client_ip,
+    /** In nanoseconds. */
+    rtt,
+    headers: info.headers === true,
+    max_payload: info.max_payload,
+    url: `${security ? 'tls' : 'nats'}://${nc.getServer()}`,
+    address: getPeerAddress(nc),
+    server_id: info.server_id,
+    server_version: info.version,
+    server_name: info.server_name,
+    cluster: info.cluster,
+    tls: security !== undefined,
+    tls_connection: security,
+    permissions: permissions ?? undefined,
+  }
+}
+
+/** Whether this is the system account: other accounts get no response to this request. */
+const servesSystem = (nc: NatsConnection): Promise<boolean> =>
+  nc.request(`$SYS.REQ.SERVER.${getServerInfo(nc).server_id}.STATSZ`, '', {timeout: 1000}).then(
+    () => true,
+    () => false,
+  )
+
+export function identitySections(identity: Identity): Section[] {
+  const {tls_connection: security, permissions} = identity
+  const encryption: Row[] = security
+    ? [
+        ['TLS Version', `${security.version} using ${security.cipher}`],
+        ['TLS Server', security.server],
+        ['TLS Verified', `issuer ${security.issuer}`],
+      ]
+    : [['TLS Connection', 'no']]
+
+  const rows: Row[] = [
+    ['User', identity.user],
+    ['Account', identity.account],
+    ['System Account', identity.system_account],
+    ['Expires', identity.expires],
+    ['Client ID', identity.client_id],
+    ['Client IP', identity.client_ip],
+    ['RTT', duration(identity.rtt / 1e6)],
+    ['Headers Supported', identity.headers],
+    ['Maximum Payload', bytes(identity.max_payload)],
+    ['Connected URL', identity.url],
+    ['Connected Address', identity.address],
+    ['Connected Server ID', identity.server_id],
+    ['Connected Server Version', identity.server_version],
+    ['Connected Server Name', identity.server_name],
+    ['Connected Cluster', identity.cluster],
+    ...encryption,
+  ]
+  return [{rows}, ...(permissions ? permissionSections(permissions) : [])]
+}
+
+function permissionSections({publish, subscribe, responses}: Permissions): Section[] {
+  const subjects = (
+    title: string,
+    permissions: SubjectPermissions | null | undefined,
+  ): Section => ({
+    title,
+    indent: 2,
+    rows: [
+      ['Allow', listed(permissions?.allow)],
+      ['Deny', listed(permissions?.deny)],
+    ],
+  })
+
+  const answers: Section = {
+    title: 'Responses',
+    indent: 2,
+    rows: [
+      ['Maximum Messages', responses?.max],
+      ['Maximum Time', responses?.ttl ? goDuration(responses.ttl / 1e6) : undefined],
+    ],
+  }
+
+  const sections = [subjects('Publish', publish), subjects('Subscribe', subscribe), answers]
+  const given = sections.filter(({rows}) => rows.some((row) => row?.[1] !== undefined))
+  return given.length > 0 ? [{title: 'Connection Permissions', rows: []}, ...given] : []
+}
+
+const listed = (subjects: string[] | null | undefined) =>
+  subjects?.length ? subjects.toSorted() : undefined

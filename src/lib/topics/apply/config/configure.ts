@@ -1,0 +1,157 @@
+import type {UsageError} from '../../../core/base/errors.ts'
+import {type Integer, isInteger} from '../../../core/base/integers.ts'
+import type {Json} from '../../../core/jetstream/api.ts'
+import {checkBucket, KV} from '../../../core/jetstream/bucket/kind.ts'
+import {changeConsumer} from '../../../core/jetstream/config/consumer-fields.ts'
+import {changeFields} from '../../../core/jetstream/config/exclusions.ts'
+import {differences, type Fields, isZero} from '../../../core/jetstream/config/fields.ts'
+import {ownMetadata, serverMetadata} from '../../../core/jetstream/config/metadata.ts'
+import {
+  changeStream,
+  defaultWindow,
+  deriveStream,
+} from '../../../core/jetstream/config/stream-fields.ts'
+import type {StreamConfig} from '../../../core/jetstream/streams.ts'
+import {MAX_HISTORY} from '../../kv/config.ts'
+import {type Asset, getAssetFields, newConfig} from './defaults.ts'
+
+/**
+ * The metadata key for the name of the set. `apply --set` adds it to the streams and consumers that
+ * it creates.
+ */
+export const SET = 'nats-cli-set'
+
+/**
+ * Applies the fields of a file to the configuration on the server, as `stream edit`, `kv edit` and
+ * `consumer edit` do. Null resets a field to its default.
+ *
+ * @param before undefined for a new asset, which gets the defaults of `stream add`, `kv add` or
+ *   `consumer add`
+ * @param stream the configuration of the stream of a consumer
+ */
+export function configure(
+  asset: Asset,
+  before: Json | undefined,
+  given: Json,
+  stream?: Json,
+): Json {
+  const {metadata, ...fields} = given
+  const defaults = newConfig(asset, given)
+  const changes = Object.fromEntries(
+    Object.entries(fields).map(([name, value]) => [name, value ?? defaults[name]]),
+  )
+
+  const config = {
+    ...(asset.consumer === undefined
+      ? changedStream(before as StreamConfig | undefined, changes, defaults as StreamConfig)
+      : changeConsumer(before, defaults, changes, stream)),
+    name: asset.consumer ?? asset.stream,
+  }
+
+  if (metadata !== undefined) {
+    const {[SET]: owner} = ownMetadata(before ?? {})
+    config.metadata = {
+      ...serverMetadata(before ?? {}),
+      ...(owner !== undefined && {[SET]: owner}),
+      ...(metadata as object),
+    }
+  }
+
+  return before ? withEqual(before, config, getAssetFields(asset)) : config
+}
+
+function changedStream(
+  before: StreamConfig | undefined,
+  changes: Json,
+  defaults: StreamConfig,
+): StreamConfig {
+  const config = changeStream(before ?? defaults, changes)
+  const isDetached = before?.mirror && !config.mirror
+  if (isDetached) config.subjects ??= defaults.subjects
+
+  // The default of the server is to detect no duplicates.
+  const isOpen = changes.duplicate_window === undefined && !isZero(config.sources)
+  if (
+    isOpen &&
+    ('duplicate_window' in changes || ((!before || isDetached) && !isZero(config.subjects)))
+  ) {
+    config.duplicate_window = defaultWindow(config)
+  }
+
+  return deriveStream(config, before)
+}
+
+/**
+ * Keeps the values on the server where the new ones mean the same, because servers compare some
+ * values as text.
+ */
+function withEqual(before: Json, config: Json, fields: Fields): Json {
+  const differing = differences(before, config, fields).map(({field}) => field.split('.', 1)[0])
+  const kept = Object.entries(before).filter(([name]) => !differing.includes(name))
+  return {...config, ...Object.fromEntries(kept)}
+}
+
+/** Applies the fields of a later file to those of an earlier file. */
+export const override = (before: Json = {}, changes: Json): Json => changeFields(before, changes)
+
+type Origin = Json & {name: string; subject_transforms?: unknown[]}
+
+/**
+ * Converts the fields that a file has for a bucket or object store to those of its stream. Mirrors
+ * and sources have the names of buckets in the file. As with `kv add`, keys from a source are
+ * stored under the name of this bucket (ADR-8).
+ *
+ * @param fault receives errors
+ */
+export function bucketFields(
+  stream: string,
+  config: Json,
+  fault: (problem: string) => void,
+  {isManifest = false} = {},
+): Json {
+  try {
+    if (config.name) checkBucket(String(config.name))
+    else fault('the name is missing')
+  } catch (error) {
+    fault((error as UsageError).detail)
+  }
+
+  if (!stream.startsWith(KV.prefix)) return config
+  const {
+    mirror,
+    sources,
+    max_msgs_per_subject: history,
+  } = config as {
+    mirror?: Origin | null
+    sources?: Origin[] | null
+    max_msgs_per_subject?: Integer | null
+  }
+
+  if (isInteger(history) && (history < 1 || history > MAX_HISTORY)) {
+    fault(`history: must be from 1 to ${MAX_HISTORY} but is ${history}`)
+  }
+
+  const isBucket = ({name}: Origin) => !name.startsWith(KV.prefix)
+  const toKeysSubject = (bucket: string) => `$KV.${bucket}.>`
+  const named = (origin: Origin) =>
+    isBucket(origin) ? {...origin, name: KV.prefix + origin.name} : origin
+
+  const transforms = (source: Origin) =>
+    isBucket(source) && {
+      subject_transforms: [
+        {src: toKeysSubject(source.name), dest: toKeysSubject(stream.slice(KV.prefix.length))},
+      ],
+    }
+
+  // For the controller, a source with its own transforms names a stream.
+  const toSource = (source: Origin) =>
+    isManifest && source.subject_transforms?.length
+      ? source
+      : {...transforms(source), ...named(source)}
+
+  return {
+    ...config,
+    ...(mirror && {mirror: named(mirror)}),
+    ...(sources && {sources: sources.map(toSource)}),
+  }
+}

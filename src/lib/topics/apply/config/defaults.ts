@@ -1,0 +1,55 @@
+import type {Json} from '../../../core/jetstream/api.ts'
+import {KV, OBJECT, toBucketName} from '../../../core/jetstream/bucket/kind.ts'
+import {CONSUMER_FIELDS} from '../../../core/jetstream/config/consumer-fields.ts'
+import type {Fields} from '../../../core/jetstream/config/fields.ts'
+import {newStream, STREAM_FIELDS} from '../../../core/jetstream/config/stream-fields.ts'
+import {newConsumer} from '../../consumer/config/build.ts'
+import {newKvConfig} from '../../kv/config.ts'
+import {newObjectConfig} from '../../object/config.ts'
+
+/**
+ * An asset on a server: a stream (also of a bucket or object store), a consumer, or a key of a
+ * bucket.
+ */
+export type Asset = {stream: string; consumer?: string; key?: string}
+
+export const getAssetFields = ({consumer}: Asset): Fields =>
+  consumer === undefined ? STREAM_FIELDS : CONSUMER_FIELDS
+
+/**
+ * The configuration that `stream add`, `kv add`, … create for a new asset if only these fields are
+ * given.
+ */
+export function newConfig(
+  {stream, consumer}: Asset,
+  {mirror, deliver_subject: target}: Json,
+): Json {
+  if (consumer !== undefined) {
+    return {...newConsumer({target: target as string | undefined}), durable_name: consumer}
+  }
+
+  const bucket = toBucketName(KV, stream)
+  const store = toBucketName(OBJECT, stream)
+
+  // Other clients may have created names that are not valid here.
+  const isValid = /^[\w-]+$/.test(bucket ?? store ?? '')
+  if (isValid && bucket !== undefined) {
+    const {mirror: _, ...config} = newKvConfig(bucket, mirror ? {mirror: 'ANY'} : {})
+    return config
+  }
+
+  return isValid && store !== undefined ? newObjectConfig(store, {}) : newStream(stream)
+}
+
+/**
+ * `stream ORDERS`, `bucket CONFIG`, `object store FILES`, `consumer ORDERS > BILLING`,
+ * `key CONFIG > theme`.
+ */
+export function formatAssetTitle({stream, consumer, key}: Asset): string {
+  if (consumer !== undefined) return `consumer ${stream} > ${consumer}`
+  const bucket = toBucketName(KV, stream)
+  const store = toBucketName(OBJECT, stream)
+  if (key !== undefined) return `key ${bucket} > ${key}`
+  if (bucket) return `bucket ${bucket}`
+  return store ? `object store ${store}` : `stream ${stream}`
+}

@@ -1,0 +1,100 @@
+import {forEachConcurrently} from '../../../core/base/concurrent.ts'
+import {CliError, ExitCode, NotFoundError} from '../../../core/base/errors.ts'
+import {joinWithAnd} from '../../../core/base/text.ts'
+import type {JetStreamApi, Json} from '../../../core/jetstream/api.ts'
+import {KV, OBJECT, toBucketName} from '../../../core/jetstream/bucket/kind.ts'
+import {type ConsumerInfo, listReachableConsumers} from '../../../core/jetstream/consumers.ts'
+import {listAtLeast} from '../../../core/jetstream/named-streams.ts'
+import {unreachable} from '../../../core/jetstream/pages.ts'
+import type {StreamConfig} from '../../../core/jetstream/streams.ts'
+import {counted} from '../../../core/output/human.ts'
+import {isTemporary} from '../perform/rehearse.ts'
+
+const REQUESTS = 64
+
+/** Consumers that servers create for mirrors and sources. */
+const isInternal = ({name, config}: ConsumerInfo) =>
+  config.sourcing === true || /^JS_(MIRROR|SRC)_/.test(name)
+
+/** A stream with its durable consumers, as configured on the server. */
+export type StoredAsset = {config: StreamConfig; consumers: {name: string; config: Json}[]}
+
+/** `1 stream, 2 consumers and 1 bucket` */
+export function describeStored(found: StoredAsset[]): string {
+  const buckets = found.filter(({config}) => toBucketName(KV, config.name)).length
+  const stores = found.filter(({config}) => toBucketName(OBJECT, config.name)).length
+  const counts = {
+    stream: found.length - buckets - stores,
+    consumer: found.flatMap(({consumers}) => consumers).length,
+    bucket: buckets,
+    'object store': stores,
+  }
+
+  const parts = Object.entries(counts).flatMap(([noun, count]) =>
+    count > 0 ? [counted(count, noun)] : [],
+  )
+  return parts.length > 0 ? joinWithAnd(parts) : '0 streams'
+}
+
+/**
+ * Reads the configurations of streams, buckets and their durable consumers.
+ *
+ * @param names of streams or buckets; all if empty
+ * @returns the streams in the order of their names, and the names of all streams
+ * @throws NotFoundError (3) for a missing name; CliError (9) that names the streams and consumers
+ *   without an answer
+ */
+export async function readStored(
+  api: JetStreamApi,
+  names: string[],
+): Promise<{found: StoredAsset[]; all: string[]}> {
+  const listing = await listAtLeast(api, names)
+  const forms = (stream: string) => {
+    const buckets = [KV, OBJECT].flatMap((kind) => toBucketName(kind, stream) ?? [])
+    return [stream, ...buckets]
+  }
+
+  // The server itself creates streams with the prefix `$MQTT_`, for MQTT clients.
+  const isChosen = (stream: string) =>
+    names.length > 0
+      ? forms(stream).some((form) => names.includes(form))
+      : !stream.startsWith('$MQTT_')
+  const lost = unreachable(listing).filter(([stream]) => isChosen(stream))
+  const all = [
+    ...listing.items.map(({config}) => config.name),
+    ...unreachable(listing).map(([stream]) => stream),
+  ]
+  const known = new Set(all.flatMap(forms))
+  const unknown = names.find((name) => !known.has(name))
+  if (unknown !== undefined) {
+    throw new NotFoundError(`there is no stream or bucket ${unknown}`, 'see: nats stream ls --all')
+  }
+
+  const found = listing.items
+    .filter(({config}) => isChosen(config.name) && !isTemporary(config))
+    .sort((a, b) => (a.config.name < b.config.name ? -1 : 1))
+    .map(({config, state}) => ({
+      config,
+      count: state.consumer_count,
+      consumers: [] as StoredAsset['consumers'],
+    }))
+
+  await forEachConcurrently(found, REQUESTS, async (stored) => {
+    const {name: stream} = stored.config
+    if (stored.count === 0) return
+    const inner = await listReachableConsumers(api, stream)
+    for (const [name, reason] of unreachable(inner)) lost.push([`${stream} > ${name}`, reason])
+    stored.consumers = inner.items.filter((info) => info.config.durable_name && !isInternal(info))
+  })
+  if (lost.length > 0) {
+    throw new CliError(
+      `the export would be incomplete: ${lost.map((words) => words.join(' ')).join('; ')}`,
+      {
+        exitCode: ExitCode.Partial,
+        hint: 'nothing was written; name the streams to export only these',
+      },
+    )
+  }
+
+  return {found, all}
+}

@@ -1,0 +1,204 @@
+import {CliError, describeError, ExitCode, UsageError} from '../../core/base/errors.ts'
+import {quoteForShell} from '../../core/base/text.ts'
+import {delay} from '../../core/base/timer.ts'
+import {closeConnection, openConnection} from '../../core/connection/connect.ts'
+import type {Settings} from '../../core/connection/settings.ts'
+import {createApi} from '../../core/jetstream/api.ts'
+import {Announcement} from '../../core/jetstream/loss/announcement.ts'
+import {isLoss} from '../../core/jetstream/loss/loss.ts'
+import {statIfExists} from '../../core/os/files.ts'
+import {counted, number} from '../../core/output/human.ts'
+import {formatAssetTitle} from './config/defaults.ts'
+import {applyChanges} from './perform/apply.ts'
+import {type Change, isStreamChange} from './plan/change.ts'
+import {planChanges} from './plan/plan.ts'
+import {listFiles} from './read/files.ts'
+import {readManifests, type Wanted} from './read/read.ts'
+import {renderChange} from './report/render.ts'
+
+/**
+ * How often to look for changed files. File system events are not used, because they do not reach a
+ * container that shares a folder with its host.
+ */
+const INTERVAL_MS = 300
+
+type Options = {
+  /** The context that is saved for the server. */
+  context?: string
+  /** The number of servers; undefined if a configuration file may connect them to others. */
+  size?: number
+  notice: (text: string) => void
+  warn: (text: string) => void
+}
+
+/** How to reach the local server. */
+type Target = {url: string; settings: Settings; interrupt?: AbortSignal}
+
+/** Files that are applied to a local server when it starts, and again when they change. */
+export class FollowedFiles {
+  private readonly paths: string[]
+  private readonly options: Options
+  private wanted: Wanted = new Map()
+  /** Files with values of keys, and their state when they were read. */
+  private readonly values = new Map<string, string>()
+  /** The state of all files when they were read. */
+  private known = ''
+  private readonly ended = new AbortController()
+  private following: Promise<void> | undefined
+
+  constructor(paths: string[], options: Options) {
+    this.paths = paths
+    this.options = options
+  }
+
+  /** @throws UsageError for mistakes in the files, and for more replicas than there are servers */
+  async read(): Promise<void> {
+    const {context, notice, size} = this.options
+    if (this.paths.includes('-')) throw new UsageError('--apply: name a file or folder, not stdin')
+
+    const files = this.files().map(stamp)
+    this.values.clear()
+
+    const opened = (file: string) => this.values.set(file, stamp(file))
+    try {
+      this.wanted = await readManifests(this.paths, {env: process.env, context, notice, opened})
+    } finally {
+      this.known = [...files, ...this.values.values()].join('\n')
+    }
+
+    if (size !== undefined) checkReplicas(this.wanted, size)
+  }
+
+  /**
+   * Applies the files as they were read, except changes that would delete messages or positions.
+   *
+   * @param show receives a line for each change
+   * @throws CliError (9) if a change fails
+   */
+  async apply(
+    {url, settings, interrupt: signal}: Target,
+    show: (line: string) => void,
+  ): Promise<void> {
+    const {warn} = this.options
+    const interrupt = AbortSignal.any([this.ended.signal, ...(signal ? [signal] : [])])
+    const connection = await openConnection(settings, {warn, lost() {}})
+
+    try {
+      const api = createApi(connection, settings)
+      const planned = await planChanges(api, this.wanted, {warn})
+      for (const line of planned.length > 0 ? planned.map(renderChange) : ['No changes']) show(line)
+
+      const withheld = deletions(planned)
+      if (withheld.size > 0) {
+        warn(
+          `WARNING: changes that delete data are not applied. To apply them: ${this.command(url)}`,
+        )
+      }
+
+      const applied = planned.filter((change) => !withheld.has(change))
+      const announcement = Announcement.withoutLoss(applied.filter(({forbidden}) => !forbidden))
+      const outcomes = await applyChanges(api, applied, {announcement, interrupt, report() {}})
+      if (interrupt.aborted) return
+
+      const failed = outcomes.filter(({status, change}) => status !== 'done' && !change.forbidden)
+      for (const {change, error} of failed) warn(`${formatAssetTitle(change)}: ${error}`)
+      if (failed.length > 0) {
+        throw new CliError(
+          `${number(failed.length)} of ${counted(planned.length, 'change')} not applied`,
+          {
+            exitCode: ExitCode.Partial,
+          },
+        )
+      }
+    } finally {
+      await closeConnection(connection)
+    }
+  }
+
+  /** Applies the files again whenever they change. Mistakes are reported. */
+  follow(target: Target, show: (line: string) => void): void {
+    this.following = this.watch(target, show)
+  }
+
+  /** Ends `follow`. Call this before the server stops. */
+  async stop(): Promise<void> {
+    this.ended.abort()
+    await this.following
+  }
+
+  private async watch(target: Target, show: (line: string) => void): Promise<void> {
+    const {signal} = this.ended
+    let latest = this.known
+    while (await hasPassed(INTERVAL_MS, signal)) {
+      const before = latest
+      latest = this.state()
+
+      // While files are being written, their state differs each time.
+      if (latest === this.known || latest !== before) continue
+      try {
+        await this.read()
+        await this.apply(target, show)
+      } catch (error) {
+        if (!signal.aborted) this.options.warn(describeError(error).message)
+      }
+    }
+  }
+
+  /** Differs when a file was changed, added or removed. */
+  private state(): string {
+    return [...this.files(), ...this.values.keys()].map(stamp).join('\n')
+  }
+
+  private files(): string[] {
+    return this.paths.flatMap((path) => {
+      try {
+        return listFiles(path)
+      } catch {
+        // Reading reports the error.
+        return []
+      }
+    })
+  }
+
+  private command(url: string): string {
+    const files = this.paths.flatMap((path) => ['-f', path])
+    return ['nats', 'apply', ...files, '--recreate', '--server', url].map(quoteForShell).join(' ')
+  }
+}
+
+/** Waits, unless the signal is aborted. */
+const hasPassed = (ms: number, signal: AbortSignal): Promise<boolean> =>
+  delay(ms, signal).then(
+    () => true,
+    () => false,
+  )
+
+function stamp(file: string): string {
+  const {mtimeMs, size, ino} = statIfExists(file) ?? {}
+  return [file, mtimeMs, size, ino].join(' ')
+}
+
+/**
+ * Finds changes that delete messages or positions of consumers, and the keys that would be set
+ * again after such a change of their bucket.
+ */
+function deletions(changes: Change[]): Set<Change> {
+  const lossy = changes.filter((change) => !change.forbidden && isLoss(change))
+  const kept = new Set(lossy.filter(isStreamChange).map(({stream}) => stream))
+  const keys = changes.filter(
+    ({kind, stream, action}) => kind === 'key' && action === 'recreate' && kept.has(stream),
+  )
+  return new Set([...lossy, ...keys])
+}
+
+/** Servers refuse streams with more replicas than servers. */
+function checkReplicas(wanted: Wanted, size: number): void {
+  for (const [stream, {config}] of wanted) {
+    const replicas = Number(config?.num_replicas ?? 1)
+    if (replicas > size) {
+      throw new UsageError(
+        `--apply: ${formatAssetTitle({stream})} has ${replicas} replicas; start as many servers with --cluster ${replicas}`,
+      )
+    }
+  }
+}

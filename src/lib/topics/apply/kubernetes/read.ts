@@ -1,0 +1,134 @@
+import type {YamlEntry, YamlValue} from '../../../core/documents/yaml.ts'
+import type {Json} from '../../../core/jetstream/api.ts'
+import {CONSUMER_FIELDS} from '../../../core/jetstream/config/consumer-fields.ts'
+import {bucketFields} from '../config/configure.ts'
+import type {Keys} from '../read/keys.ts'
+import {CONNECTION, type FileTarget, readTarget} from '../read/targets.ts'
+import {
+  type FileSource,
+  type Protection,
+  readFields,
+  readProtection,
+  readText,
+} from '../read/values.ts'
+import {GROUP, PROTECTION, RESOURCES, type Resource} from './fields.ts'
+
+/** Resources of the controller that configure nothing on a server. */
+const OTHERS = ['Account', 'StreamTemplate']
+
+/** The configuration of a stream, or of a consumer with the name of its stream. */
+export type Resolved = Protection & {
+  stream: string
+  consumer?: string
+  config: Json
+  /** The keys of a bucket. */
+  keys?: Keys
+  at: number
+  /** Where the controller for Kubernetes would create it. */
+  target?: FileTarget
+  /** The namespace and name of the resource. */
+  resource?: string
+}
+
+/**
+ * Reads a resource, or a list of them as kubectl prints it. Other resources are skipped, because
+ * they may be in the same files.
+ */
+export function readResource(
+  source: Omit<FileSource, 'dialect'>,
+  entries: Map<string, YamlEntry>,
+): Resolved[] {
+  const {document, notice} = source
+  const readEntryText = (key: string) => {
+    const entry = entries.get(key)
+    return entry && document.text(entry, key)
+  }
+
+  const version = readEntryText('apiVersion')
+  const kind = readEntryText('kind')
+  const items = entries.get('items')
+  if (kind?.endsWith('List') && items) {
+    return document
+      .items(items, 'items')
+      .flatMap((item) => readResource(source, document.entries(item, 'a resource')))
+  }
+
+  const resource = new Map<string, Resource>(Object.entries(RESOURCES)).get(kind ?? '')
+  if (!version?.startsWith(GROUP)) {
+    if (resource) notice(`ignored a ${kind} of ${version}: only those of ${GROUP} are read`)
+    return []
+  }
+
+  if (!resource) {
+    if (document.oneOf(entries.get('kind')!, 'kind', [...Object.keys(RESOURCES), ...OTHERS])) {
+      notice(`ignored ${kind}: it is not a stream, consumer or bucket`)
+    }
+    return []
+  }
+
+  const spec = entries.get('spec')
+  if (!spec) {
+    document.fault(entries.get('kind')!.at, `${resource.what} needs a spec`)
+    return []
+  }
+
+  const metadata = entries.get('metadata')
+  const identity = metadata && document.entries(metadata, 'metadata')
+  const words = ['namespace', 'name'].flatMap((key) => {
+    const entry = identity?.get(key)
+    return entry ? [document.text(entry, key)] : []
+  })
+
+  return [
+    {
+      ...readSpec({...source, dialect: resource.dialect, isForeign: true}, resource, spec),
+      resource: words.join('/'),
+    },
+  ]
+}
+
+function readSpec(
+  source: FileSource,
+  {fields, what, prefix = '', defaults}: Resource,
+  spec: YamlValue,
+): Resolved {
+  const {document, notice} = source
+  const isConsumer = fields === CONSUMER_FIELDS
+  const others = [...CONNECTION, ...PROTECTION, ...(isConsumer ? ['streamName'] : [])]
+  const read = readFields(source, spec, fields, what, others)
+
+  // The default of a resource also replaces null and an empty text.
+  const given = Object.entries(read).filter(
+    ([name, value]) => value !== null || !(name in defaults),
+  )
+  const config: Json = {...defaults, ...Object.fromEntries(given)}
+
+  // Kubernetes adds `ackWait: 1ns` if it is missing. A new consumer would redeliver without pause.
+  if (isConsumer && config.ack_wait === 1) delete config.ack_wait
+  const entries = document.entries(spec, what)
+  const target = readTarget(source, entries)
+  const ignored = CONNECTION.filter((name) => target[name])
+  if (ignored.length > 0) notice(`ignored ${ignored.join(', ')} of ${what}`)
+
+  const found = {config, at: spec.at, target, ...readProtection(source, entries, PROTECTION)}
+  if (!isConsumer) {
+    const stream = `${prefix}${config.name ?? ''}`
+    const fault = (problem: string) => document.fault(spec.at, problem)
+    return {
+      ...found,
+      stream,
+      config: prefix ? bucketFields(stream, config, fault, {isManifest: true}) : config,
+    }
+  }
+
+  const stream = entries.get('streamName')
+  return {
+    ...found,
+    stream: (stream && readText(source, stream, 'streamName')) ?? '',
+    consumer: String(config.durable_name ?? config.name ?? ''),
+  }
+}
+
+/** Whether a document is for Kubernetes. */
+export const isResource = (entries: Map<string, YamlEntry>): boolean =>
+  entries.has('apiVersion') && entries.has('kind')

@@ -1,0 +1,253 @@
+import {isInteger} from '../../../core/base/integers.ts'
+import {isObject} from '../../../core/base/json.ts'
+import {formatNanoseconds, GO_UNITS} from '../../../core/base/units.ts'
+import type {Json} from '../../../core/jetstream/api.ts'
+import {KV, OBJECT, toBucketName} from '../../../core/jetstream/bucket/kind.ts'
+import {type FieldKind, type Fields, isZero} from '../../../core/jetstream/config/fields.ts'
+import {newStream} from '../../../core/jetstream/config/stream-fields.ts'
+import type {StreamConfig} from '../../../core/jetstream/streams.ts'
+import {type Asset, formatAssetTitle} from '../config/defaults.ts'
+import {essential} from '../export/essential.ts'
+import {findFileSection, shortOrigin} from '../export/export.ts'
+import {type FindProtection, keepProtection} from '../export/export-replaced.ts'
+import {readRendered, renderYaml} from '../export/render-yaml.ts'
+import type {StoredAsset} from '../export/stored.ts'
+import {CONNECTION} from '../read/targets.ts'
+import {writeProtection} from '../read/values.ts'
+import {PROTECTION, RESOURCES, type Resource, type ResourceKind, VERSION} from './fields.ts'
+import {resourceNames} from './resource-names.ts'
+
+/** A resource for the JetStream controller. */
+export type Manifest = {apiVersion: string; kind: string; metadata: {name: string}; spec: Json}
+
+/** The names of resources, by their kind and by the names of all streams or buckets. */
+type Names = {[kind in Exclude<ResourceKind, 'Consumer'>]: Map<string, string>}
+
+/** @param all the names of all streams: a resource keeps its name if only some are exported */
+export function manifestNames(all: string[]): Names {
+  return {
+    Stream: resourceNames(all),
+    KeyValue: resourceNames(all.flatMap((stream) => toBucketName(KV, stream) ?? [])),
+    ObjectStore: resourceNames(all.flatMap((stream) => toBucketName(OBJECT, stream) ?? [])),
+  }
+}
+
+type Options = {
+  /** The JetStream domain of the streams, if the controller has to name it. */
+  domain?: string
+  findProtection?: FindProtection
+}
+
+/**
+ * Describes streams, buckets and consumers as resources of the JetStream controller. A bucket with
+ * settings that a KeyValue or ObjectStore cannot have is written as its Stream.
+ *
+ * @param warn receives a warning about settings that are lost, because the controller has no field
+ *   for them
+ */
+export function toManifests(
+  found: StoredAsset[],
+  names: Names,
+  warn: (text: string) => void,
+  {domain, findProtection = keepProtection([])}: Options = {},
+): Manifest[] {
+  return found.flatMap(({config, consumers}) => {
+    const {name: stream} = config
+    const name = names.Stream.get(stream)!
+    const inner = resourceNames(
+      consumers.map((one) => one.name),
+      `${name}.`,
+    )
+
+    const described = [
+      describeBucket(config, names) ??
+        describe('Stream', {stream}, config, {name, fresh: newStream(stream)}),
+      ...consumers.map((one) =>
+        describe('Consumer', {stream, consumer: one.name}, one.config, {
+          name: inner.get(one.name)!,
+          stream: config,
+        }),
+      ),
+    ]
+
+    for (const {asset, lost} of described) {
+      if (lost.length > 0) {
+        warn(
+          `WARNING: ${formatAssetTitle(asset)}: the controller has no field for ${lost.join(', ')}`,
+        )
+      }
+    }
+
+    return described.map(({asset, config, manifest}) => {
+      const protection = writeProtection(findProtection(asset, config), PROTECTION)
+      return {
+        ...manifest,
+        spec: {...manifest.spec, ...protection, ...(domain && {jsDomain: domain})},
+      }
+    })
+  })
+}
+
+type Described = {asset: Asset; config: Json; manifest: Manifest; lost: string[]}
+
+/**
+ * Returns undefined if the controller would create another configuration from a KeyValue or
+ * ObjectStore.
+ */
+function describeBucket(config: StreamConfig, names: Names): Described | undefined {
+  const {name: stream, mirror, sources} = config
+  const {section, name: bucket} = findFileSection(config)
+  if (section === 'streams') return undefined
+
+  const kind = section === 'buckets' ? 'KeyValue' : 'ObjectStore'
+  const described = describe(kind, {stream}, config, {name: names[kind].get(bucket)!})
+  const {spec} = described.manifest
+
+  // The controller derives the other fields of an origin from its name.
+  const origins = (sources ?? []).map((source) => ({name: shortOrigin(source, bucket, true)}))
+  if (mirror && spec.mirror) spec.mirror = {name: shortOrigin(mirror, bucket)}
+  if (spec.sources) spec.sources = origins
+  const isPlain = [spec.mirror as Json | undefined, ...origins].every(
+    (origin) => !isObject(origin?.name),
+  )
+  return described.lost.length === 0 && isPlain ? described : undefined
+}
+
+/**
+ * @param options.name of the resource
+ * @param options.stream the configuration of the stream of a consumer
+ * @param options.fresh the configuration that the controller creates if no field is given, without
+ *   the defaults of the resource
+ */
+function describe(
+  kind: ResourceKind,
+  asset: Asset,
+  config: Json,
+  {name, ...options}: {name: string; stream?: StreamConfig; fresh?: Json},
+): Described {
+  const resource: Resource = RESOURCES[kind]
+  const {prefix = '', defaults: implied} = resource
+  const fields = {
+    ...essential(asset, config, {...options, implied}),
+    ...alwaysWritten(kind, config),
+  }
+  const {stream, consumer} = asset
+
+  const identity = {
+    Stream: {name: stream},
+    Consumer: {streamName: stream, durableName: consumer},
+    KeyValue: {bucket: stream.slice(prefix.length)},
+    ObjectStore: {bucket: stream.slice(prefix.length)},
+  }[kind]
+
+  const lost: string[] = []
+  const spec = {
+    ...identity,
+    ...buildSpec(fields, resource.fields, resource, lost),
+  }
+  return {asset, config, manifest: {apiVersion: VERSION, kind, metadata: {name}, spec}, lost}
+}
+
+/**
+ * Fields that are written even if `apply` has their value as its default, because the controller
+ * has another.
+ */
+function alwaysWritten(kind: ResourceKind, config: Json): Json {
+  // Kubernetes adds a wait of one nanosecond.
+  if (kind === 'Consumer') return config.ack_wait ? {ack_wait: config.ack_wait} : {}
+  if (kind !== 'Stream') return {}
+
+  // The controller takes a maximum age of one year, and requests no duplicate window, which with
+  // sources means none.
+  const hasWindow = !isZero(config.sources) && !isZero(config.duplicate_window)
+  return {
+    max_age: config.max_age ?? 0,
+    ...(hasWindow && {duplicate_window: config.duplicate_window}),
+  }
+}
+
+/**
+ * Converts fields to those of the controller.
+ *
+ * @param lost receives the paths of fields that it does not have
+ */
+function buildSpec(
+  config: Json,
+  fields: Fields,
+  resource: Resource,
+  lost: string[],
+  path = '',
+): Json {
+  const {dialect, has, convert} = resource
+  const names = new Map([...dialect(fields)].map(([written, field]) => [field, written]))
+  const spec: Json = {}
+
+  // Manifests have the API prefix and the deliver prefix of an origin as fields of the origin
+  // itself.
+  const {external, ...others} = config
+  const prefixes = Object.entries(isObject(external) ? external : {})
+  const entries = [
+    ...Object.entries(others),
+    ...prefixes.map(([name, value]) => [`external.${name}`, value] as const),
+  ]
+
+  for (const [name, value] of entries) {
+    const written = names.get(name)
+    const kind = fields[name]?.kind ?? 'text'
+    const inner = (object: Json, of: Fields) =>
+      buildSpec(object, of, resource, lost, `${path}${name}.`)
+    const converted = convert[name]
+      ? convert[name](value as never)
+      : convertValue(value, kind, inner)
+
+    if (written === undefined || converted === undefined || !has(path + name)) {
+      lost.push(path + name)
+    } else {
+      spec[written] = converted
+    }
+  }
+
+  return spec
+}
+
+function convertValue(
+  value: unknown,
+  kind: FieldKind,
+  inner: (object: Json, fields: Fields) => Json,
+): unknown {
+  const duration = (time: unknown) => (isInteger(time) ? formatNanoseconds(time, GO_UNITS) : time)
+  if (kind === 'duration') return duration(value)
+  if (kind === 'durations' && Array.isArray(value)) return value.map(duration)
+  if (typeof kind !== 'object') return value
+  if ('fields' in kind && isObject(value)) return inner(value, kind.fields)
+  return 'each' in kind && Array.isArray(value)
+    ? value.map((item) => inner(item, kind.each))
+    : value
+}
+
+/**
+ * Renders a file with a document for each resource. Kubernetes reads YAML 1.1, where `no` is false.
+ */
+export const manifestsToYaml = (manifests: Manifest[]): string =>
+  manifests.map((manifest) => renderYaml(manifest, {version: '1.1'})).join(SEPARATOR)
+
+const SEPARATOR = '---\n'
+
+/**
+ * Whether a file is as `manifestsToYaml` writes it, without comments and fields that `toManifests`
+ * never writes.
+ */
+export function hasOnlyManifests(text: string): boolean {
+  const found = text.split(new RegExp(`^${SEPARATOR}`, 'm')).map((part) => readRendered(part))
+  return found.every(isOwn) && manifestsToYaml(found) === text
+}
+
+const ADDED = CONNECTION.filter((field) => field !== 'jsDomain')
+
+function isOwn(content: unknown): content is Manifest {
+  if (!isObject(content) || !isObject(content.metadata) || !isObject(content.spec)) return false
+  const {apiVersion, kind, metadata, spec, ...others} = content
+  const names = [...Object.keys(others), ...Object.keys(metadata)]
+  const isKnown = apiVersion === VERSION && Object.hasOwn(RESOURCES, String(kind))
+  return isKnown && names.join() === 'name' && !ADDED.some((field) => field in (spec as Json))
+}

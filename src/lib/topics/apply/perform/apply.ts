@@ -1,0 +1,156 @@
+import {forEachConcurrently} from '../../../core/base/concurrent.ts'
+import {describeError, ExitCode} from '../../../core/base/errors.ts'
+import {joinWithAnd} from '../../../core/base/text.ts'
+import {ApiError, type JetStreamApi} from '../../../core/jetstream/api.ts'
+import type {Announcement} from '../../../core/jetstream/loss/announcement.ts'
+import {formatAssetTitle} from '../config/defaults.ts'
+import type {Change, ConsumerChange} from '../plan/change.ts'
+import {inOrder, type Ordered} from './order.ts'
+import {isReconfiguring, perform} from './perform.ts'
+import {DeletedError} from './recreate.ts'
+
+/** The numbers of changes that are applied, and of values that are written, at the same time. */
+const CHANGES = 16
+const VALUES = 100
+
+/**
+ * `skipped`: protected, impossible, after an interrupt, or because another change that it needs
+ * failed.
+ */
+export type ApplyOutcome = {
+  change: Change
+  status: 'done' | 'failed' | 'skipped'
+  error?: string
+  /** Whether another run can succeed. */
+  isTemporary?: boolean
+  /** A file for `apply`, if a stream was deleted and could not be restored. */
+  deleted?: unknown
+}
+
+type Options = {
+  announcement: Announcement
+  interrupt: AbortSignal
+  report: (outcome: ApplyOutcome) => void
+}
+
+/**
+ * Applies changes, each after those that it depends on. A failure stops only the changes that
+ * depend on it.
+ */
+export async function applyChanges(
+  api: JetStreamApi,
+  changes: Change[],
+  {announcement, interrupt, report}: Options,
+): Promise<ApplyOutcome[]> {
+  const running = new Map<Change, Promise<ApplyOutcome>>()
+  const apply = async (one: Ordered): Promise<ApplyOutcome> => {
+    const {change, needed} = one
+    const earlier = await Promise.all(needed.map((other) => running.get(other)!))
+    const released = earlier
+      .filter((outcome) => hasReleased(outcome, change))
+      .map((outcome) => outcome.change)
+
+    // If another stream has already released its subjects, apply the change even after an
+    // interrupt. Otherwise, no stream would store them.
+    const obstacle = obstacleTo(change, earlier, interrupt.aborted && released.length === 0)
+    const outcome: ApplyOutcome = obstacle
+      ? {change, status: 'skipped', ...obstacle}
+      : await attempt(api, one, changes, announcement)
+    if (outcome.status === 'done' || released.length === 0) return outcome
+    return {
+      ...outcome,
+      error: `${outcome.error}; ${joinWithAnd(released.map(formatAssetTitle))} no longer stores its new subjects`,
+    }
+  }
+
+  const run = async (one: Ordered) => {
+    const outcome = apply(one)
+    running.set(one.change, outcome)
+    report(await outcome)
+  }
+
+  const ordered = inOrder(changes)
+  const isValue = ({change}: Ordered) => change.kind === 'key'
+  await forEachConcurrently(
+    ordered.filter((one) => !isValue(one)),
+    CHANGES,
+    run,
+  )
+  await forEachConcurrently(ordered.filter(isValue), VALUES, run)
+  return Promise.all(ordered.map(({change}) => running.get(change)!))
+}
+
+const hasReleased = ({status, change: other}: ApplyOutcome, change: Change): boolean =>
+  status === 'done' &&
+  change.kind === 'stream' &&
+  Boolean(change.previousOwners?.includes(other.stream))
+
+/**
+ * Why a change cannot be applied.
+ *
+ * @param earlier the outcomes of the changes that it needs
+ */
+function obstacleTo(
+  {forbidden, problem}: Change,
+  earlier: ApplyOutcome[],
+  isInterrupted: boolean,
+): Pick<ApplyOutcome, 'error' | 'isTemporary'> | undefined {
+  if (forbidden) return {error: `${forbidden} is set`}
+  if (problem !== undefined) return {error: problem}
+  if (isInterrupted) return {error: 'interrupted', isTemporary: true}
+  const missing = earlier.find(({status, change}) => status !== 'done' && !change.forbidden)
+  return missing && {error: `it needs ${formatAssetTitle(missing.change)}`}
+}
+
+/**
+ * @param changes all changes. Those of consumers are applied together with a stream that is created
+ *   again
+ */
+async function attempt(
+  api: JetStreamApi,
+  {change, needed}: Ordered,
+  changes: Change[],
+  announcement: Announcement,
+): Promise<ApplyOutcome> {
+  const isIncluded = change.kind === 'consumer' && needed.some(isRecreated)
+  if (isIncluded) return {change, status: 'done'}
+
+  const isInner = (other: Change): other is ConsumerChange =>
+    other.kind === 'consumer' && other.stream === change.stream && !other.forbidden
+  try {
+    await perform(
+      api,
+      change,
+      change.action === 'recreate' ? changes.filter(isInner) : [],
+      announcement,
+    )
+    return {change, status: 'done'}
+  } catch (error) {
+    const deleted = error instanceof DeletedError ? error.result : undefined
+    return {
+      change,
+      status: 'failed',
+      error: describeError(error).message,
+      isTemporary: isTemporary(error),
+      deleted,
+    }
+  }
+}
+
+const isRecreated = ({action, forbidden}: Change): boolean => action === 'recreate' && !forbidden
+
+const TEMPORARY: number[] = [
+  ExitCode.Conflict,
+  ExitCode.Unreachable,
+  ExitCode.Timeout,
+  ExitCode.NoResponders,
+]
+
+/**
+ * Whether another attempt can succeed. A server refuses the same request again, unless it is busy
+ * or has no leader.
+ */
+const isTemporary = (error: unknown): boolean =>
+  error instanceof ApiError
+    ? error.code === 503 || isReconfiguring(error)
+    : TEMPORARY.includes(describeError(error).exitCode)

@@ -1,0 +1,169 @@
+import {describeError, ExitCode} from '../../../core/base/errors.ts'
+import {retry} from '../../../core/base/retry.ts'
+import {ApiError, type JetStreamApi, type Json} from '../../../core/jetstream/api.ts'
+import {Bucket} from '../../../core/jetstream/bucket/keys.ts'
+import {KV, toBucketName} from '../../../core/jetstream/bucket/kind.ts'
+import {differences, sameValue} from '../../../core/jetstream/config/fields.ts'
+import {consumerInfo} from '../../../core/jetstream/consumers.ts'
+import type {Announcement} from '../../../core/jetstream/loss/announcement.ts'
+import {checkUnchanged, conflict} from '../../../core/jetstream/loss/check.ts'
+import {deleteConsumer, deleteStream} from '../../../core/jetstream/loss/requests.ts'
+import {createStream, updateStream} from '../../../core/jetstream/make-stream.ts'
+import {type StreamConfig, streamInfo} from '../../../core/jetstream/streams.ts'
+import {putConsumer} from '../../consumer/config/build.ts'
+import {createValue, putValue} from '../../kv/write.ts'
+import {getAssetFields} from '../config/defaults.ts'
+import type {Change, ConsumerChange, KeyChange, StreamChange} from '../plan/change.ts'
+import {recreateConsumer, recreateStream} from './recreate.ts'
+
+/** How long to wait until an earlier change of the replicas or the placement has ended. */
+const RECONFIGURING_MS = 20_000
+/** "stream move already in progress", "stream reconfiguration already in progress" */
+const RECONFIGURING = [10124, 10226]
+export const isReconfiguring = (error: unknown): boolean =>
+  error instanceof ApiError && RECONFIGURING.includes(error.errCode)
+
+/**
+ * Applies a change.
+ *
+ * @param inner the changes of the consumers of a stream, which are included if the stream is
+ *   created again
+ * @throws as checkUnchanged, recreateStream and the requests
+ */
+export async function perform(
+  api: JetStreamApi,
+  change: Change,
+  inner: ConsumerChange[],
+  announcement: Announcement,
+): Promise<void> {
+  switch (change.kind) {
+    case 'key':
+      return saveValue(api, change)
+    case 'stream':
+      await performOnStream(api, change, inner, announcement)
+      return checkSaved(change, () => streamInfo(api, change.stream))
+    case 'consumer':
+      await performOnConsumer(api, change, announcement)
+      return checkSaved(change, () => consumerInfo(api, change.stream, change.consumer))
+  }
+}
+
+async function performOnStream(
+  api: JetStreamApi,
+  change: StreamChange,
+  inner: ConsumerChange[],
+  announcement: Announcement,
+) {
+  await checkUnchanged(api, change, change)
+  switch (change.action) {
+    case 'create':
+      return addStream(api, change.after, announcement)
+    case 'update':
+      return updateInSteps(api, change.before, change.after, announcement)
+    case 'recreate':
+      return recreateStream(api, change, inner, announcement)
+    case 'delete':
+      return deleteStream(api, change.stream, announcement)
+  }
+}
+
+async function performOnConsumer(
+  api: JetStreamApi,
+  change: ConsumerChange,
+  announcement: Announcement,
+) {
+  const info = await checkUnchanged(api, change, change)
+  switch (change.action) {
+    case 'create':
+    case 'update':
+      return putConsumer(api, change.stream, change.after, announcement, change.action)
+    case 'recreate':
+      return recreateConsumer(api, info!, change, announcement)
+    case 'delete':
+      return deleteConsumer(api, change.stream, change.consumer, announcement)
+  }
+}
+
+/** @throws CliError (8) if a changed field does not have the new value */
+async function checkSaved(
+  change: StreamChange | ConsumerChange,
+  read: () => Promise<{config: Json}>,
+): Promise<void> {
+  if (!change.after || change.differences.length === 0) return
+
+  const saved = await read()
+  const requested = change.differences.map(({field}) => field)
+  const ignored = differences(saved.config, change.after, getAssetFields(change)).filter(
+    ({field}) => requested.includes(field),
+  )
+  if (ignored.length === 0) return
+
+  const fields = ignored.map(({field}) => field).join(', ')
+  throw conflict(`the server ignored ${fields}, or somebody else changed it at the same time`)
+}
+
+/** @throws CliError (8) if another client changed the key meanwhile */
+async function saveValue(api: JetStreamApi, {stream, key, value}: KeyChange): Promise<void> {
+  const {data, revision: expected} = value
+  const bucket = Bucket.assume(api, toBucketName(KV, stream)!)
+  const saved =
+    expected === undefined
+      ? createValue(bucket, key, data, {})
+      : putValue(bucket, key, data, {expected})
+  await saved.catch((error) => {
+    if (describeError(error).exitCode !== ExitCode.Conflict) throw error
+    throw conflict(expected === undefined ? 'it was created meanwhile' : 'it was changed meanwhile')
+  })
+}
+
+async function addStream(
+  api: JetStreamApi,
+  config: StreamConfig,
+  announcement: Announcement,
+): Promise<void> {
+  const created = await createStream(api, {...config, sealed: false}, announcement, {
+    requestWindow: true,
+  })
+  // Servers refuse to create a sealed stream.
+  if (config.sealed) {
+    await updateStream(api, created.config, {...created.config, sealed: true}, announcement)
+  }
+}
+
+/** Servers refuse to change the number of replicas and the placement at once (10123). */
+async function updateInSteps(
+  api: JetStreamApi,
+  before: StreamConfig,
+  after: StreamConfig,
+  announcement: Announcement,
+): Promise<void> {
+  const isMoved = !sameValue(before.placement ?? {}, after.placement ?? {})
+  const isScaled = before.num_replicas !== after.num_replicas
+  let current = before
+
+  if (isMoved && isScaled) {
+    current = await updateWhenReady(
+      api,
+      before,
+      {...after, placement: before.placement},
+      announcement,
+    )
+  }
+
+  await updateWhenReady(api, current, after, announcement)
+}
+
+/** Updates a stream, once an earlier change of its replicas or placement has ended. */
+async function updateWhenReady(
+  api: JetStreamApi,
+  before: StreamConfig,
+  after: StreamConfig,
+  announcement: Announcement,
+): Promise<StreamConfig> {
+  const {config} = await retry(() => updateStream(api, before, after, announcement), {
+    timeout: RECONFIGURING_MS,
+    interval: 250,
+    shouldRetry: isReconfiguring,
+  })
+  return config
+}

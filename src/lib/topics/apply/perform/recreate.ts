@@ -1,0 +1,219 @@
+import {isDeepStrictEqual} from 'node:util'
+import {CliError, describeError, ExitCode} from '../../../core/base/errors.ts'
+import {greatest, type Integer, plus} from '../../../core/base/integers.ts'
+import {ifFound, type JetStreamApi, type Json} from '../../../core/jetstream/api.ts'
+import {withoutServerMetadata} from '../../../core/jetstream/config/metadata.ts'
+import {type ConsumerConfig, listReachableConsumers} from '../../../core/jetstream/consumers.ts'
+import type {Announcement} from '../../../core/jetstream/loss/announcement.ts'
+import {checkUnchanged, conflict, isSameConfig} from '../../../core/jetstream/loss/check.ts'
+import {deleteConsumer, deleteStream} from '../../../core/jetstream/loss/requests.ts'
+import {createStream, updateStream} from '../../../core/jetstream/make-stream.ts'
+import {unreachable} from '../../../core/jetstream/pages.ts'
+import {isServerAtLeast} from '../../../core/jetstream/requirements.ts'
+import {
+  type StreamConfig,
+  type StreamInfo,
+  streamInfo,
+  streamNames,
+} from '../../../core/jetstream/streams.ts'
+import {counted} from '../../../core/output/human.ts'
+import {putConsumer} from '../../consumer/config/build.ts'
+import type {ConsumerChange, StreamChange} from '../plan/change.ts'
+import {gainedSubjects} from '../plan/relations.ts'
+import {rehearse} from './rehearse.ts'
+import {createDeadline, remove, retryUntil} from './retry.ts'
+
+const defined = (configs: (ConsumerConfig | undefined)[]) =>
+  configs.filter((config) => config !== undefined)
+
+/** A consumer before and after its stream is created again. Without `after`, it is deleted. */
+type Pair = {name: string; before?: ConsumerConfig; after?: ConsumerConfig}
+
+/** A stream was deleted and could not be restored. The result is a file for `apply`. */
+export class DeletedError extends CliError {}
+
+/**
+ * Deletes a stream and creates it again with other settings and all its consumers. Nothing is
+ * deleted before the server has accepted the same configuration under another name. If creating
+ * then fails, the old configuration is restored.
+ *
+ * @param changes the changes of its consumers
+ * @throws CliError that describes the lost data; a DeletedError if the stream could not be restored
+ */
+export async function recreateStream(
+  api: JetStreamApi,
+  change: StreamChange,
+  changes: ConsumerChange[],
+  announcement: Announcement,
+): Promise<void> {
+  const before = withoutServerMetadata(change.before as StreamConfig)
+  const after = withoutServerMetadata(change.after as StreamConfig)
+
+  const {name} = before
+  for (const subject of gainedSubjects(change)) {
+    const owner = (await streamNames(api, subject)).find((other) => other !== name)
+    if (owner) {
+      throw new CliError(`not deleted, because ${subject} is already stored by stream ${owner}`)
+    }
+  }
+
+  const pairs = await collectConsumers(api, name, changes)
+  await accepted(rehearse(api, before, after, defined(pairs.map((pair) => pair.after))))
+  const canContinue = (await isServerAtLeast(api, '2.10.0')) && !change.fixed.includes('first_seq')
+  const {state} = (await checkUnchanged(api, change, change))!
+
+  // What others changed during the rehearsal would be lost.
+  if (!isDeepStrictEqual(await collectConsumers(api, name, changes), pairs)) {
+    throw conflict('not deleted, because its consumers were changed meanwhile')
+  }
+
+  const existing = defined(pairs.map((pair) => pair.before))
+  const lost = `${counted(state.messages, 'message')} and the positions of ${counted(existing.length, 'consumer')}`
+  const file = {streams: [{...before, consumers: existing}]}
+  await remove(api, () => deleteStream(api, name, announcement)).catch((error) => {
+    const reason = describeError(error).message
+    throw new DeletedError(`it may be deleted, with ${lost}: ${reason}`, {result: file})
+  })
+
+  const next = canContinue ? plus(state.last_seq, 1) : 0
+  try {
+    await createOrFind(api, after, next, announcement)
+  } catch (error) {
+    const reason = describeError(error).message
+    await createOrFind(api, before, next, announcement).catch(() => {
+      throw new DeletedError(`deleted, with ${lost}, and could not be created again: ${reason}`, {
+        result: file,
+      })
+    })
+
+    const old = pairs.map((pair) => ({...pair, after: pair.before}))
+    await createConsumers(api, name, old, announcement)
+    throw new CliError(
+      `could not be created again, and has its old configuration without ${lost}: ${reason}`,
+    )
+  }
+
+  await createConsumers(api, name, pairs, announcement)
+}
+
+/**
+ * @throws CliError if not all consumers are known, or (8) if one was changed since the changes were
+ *   planned
+ */
+async function collectConsumers(
+  api: JetStreamApi,
+  stream: string,
+  changes: ConsumerChange[],
+): Promise<Pair[]> {
+  const listing = await listReachableConsumers(api, stream)
+  const [missing] = unreachable(listing)
+  if (missing) throw new CliError(`not deleted, because its consumer ${missing.join(' ')}`)
+
+  const changed = changes.find(({consumer, before}) => {
+    const current = listing.items.find(({name}) => name === consumer)?.config
+    return before && current ? !isSameConfig('consumer', current, before) : before !== current
+  })
+  if (changed) {
+    throw conflict(`not deleted, because its consumer ${changed.consumer} was changed meanwhile`)
+  }
+
+  const existing = listing.items
+    // Servers create these themselves, for mirrors and sources.
+    .filter(({config}) => !config.direct && !config.sourcing)
+    .map(({name, config}): Pair => {
+      const change = changes.find(({consumer}) => consumer === name)
+      const before = withoutServerMetadata({...config, name})
+      return {name, before, after: change ? change.after : before}
+    })
+
+  const added = changes.filter(({before}) => !before)
+  return [...existing, ...added.map(({consumer, after}) => ({name: consumer, after}))]
+}
+
+/**
+ * Creates a stream, unless an attempt without a response did.
+ *
+ * @param next the sequence of its first message, 0 for the default. Mirrors of the deleted stream
+ *   would skip messages whose sequences are lower than before
+ */
+async function createOrFind(
+  api: JetStreamApi,
+  config: StreamConfig,
+  next: Integer,
+  announcement: Announcement,
+): Promise<void> {
+  const first = next > 1 && !config.mirror ? {first_seq: greatest(next, config.first_seq ?? 0)} : {}
+  const deadline = createDeadline(api)
+  const create = () => createStream(api, {...config, ...first, sealed: false}, announcement)
+  await retryUntil(deadline, create).catch(async (error) => {
+    const found = await retryUntil(deadline, () => ifFound(streamInfo(api, config.name)))
+    // Another client could have created the stream.
+    if (
+      !found ||
+      !isSameConfig('stream', {...found.config, ...first}, {...config, ...first, sealed: false})
+    ) {
+      throw error
+    }
+  })
+
+  // The server needs first_seq only to create the stream.
+  if (first.first_seq || config.sealed) {
+    await retryUntil(deadline, () =>
+      updateStream(api, {...config, sealed: false}, config, announcement),
+    )
+  }
+}
+
+/** @throws CliError that names the consumers that could not be created */
+async function createConsumers(
+  api: JetStreamApi,
+  stream: string,
+  pairs: Pair[],
+  announcement: Announcement,
+): Promise<void> {
+  const failed: string[] = []
+  const deadline = createDeadline(api)
+  for (const {name, before, after} of pairs) {
+    if (!after) continue
+
+    const create = (config: Json) =>
+      retryUntil(deadline, () => putConsumer(api, stream, config, announcement))
+    await create(after).catch(async (error) => {
+      const restored = before && (await create(before).catch(() => undefined))
+      const result = restored ? 'has its old configuration' : 'is deleted'
+      failed.push(
+        `consumer ${name} ${result}, because it could not be created again: ${describeError(error).message}`,
+      )
+    })
+  }
+
+  if (failed.length > 0) throw new CliError(failed.join('; '), {exitCode: ExitCode.Partial})
+}
+
+/** Deletes a consumer and creates it again, as `recreateStream` does with a stream. */
+export async function recreateConsumer(
+  api: JetStreamApi,
+  {config}: StreamInfo,
+  change: ConsumerChange,
+  announcement: Announcement,
+): Promise<void> {
+  const {consumer, before, after} = change
+  const stream = withoutServerMetadata(config)
+
+  // Rehearse with all consumers: their number is limited, and those of a work queue must not select
+  // the same messages.
+  const all = await collectConsumers(api, stream.name, [change])
+  await accepted(rehearse(api, stream, stream, defined(all.map((pair) => pair.after))))
+  await checkUnchanged(api, change, change)
+  await remove(api, () => deleteConsumer(api, stream.name, consumer, announcement))
+  await createConsumers(api, stream.name, [{name: consumer, before, after}], announcement)
+}
+
+const accepted = (rehearsal: Promise<void>): Promise<void> =>
+  rehearsal.catch((error) => {
+    const {message, hint, exitCode} = describeError(error)
+    throw new CliError(
+      `not deleted, because the new configuration could not be created under a temporary name: ${message}`,
+      {hint, exitCode},
+    )
+  })

@@ -1,0 +1,110 @@
+import {CliError, describeError} from '../../../core/base/errors.ts'
+import {greatest, minus} from '../../../core/base/integers.ts'
+import {ApiError, type JetStreamApi, type Json} from '../../../core/jetstream/api.ts'
+import type {ConsumerConfig} from '../../../core/jetstream/consumers.ts'
+import {Announcement} from '../../../core/jetstream/loss/announcement.ts'
+import {deleteStream} from '../../../core/jetstream/loss/requests.ts'
+import {createStream} from '../../../core/jetstream/make-stream.ts'
+import type {StreamConfig, StreamSource, Transform} from '../../../core/jetstream/streams.ts'
+import {listStoredSubjects} from '../../../core/jetstream/streams.ts'
+import {putConsumer} from '../../consumer/config/build.ts'
+import {remove} from './retry.ts'
+
+/** Errors for exceeded limits of the account or server. */
+const NO_ROOM = [10002, 10023, 10028, 10047]
+
+/** The prefix of the names of temporary streams. */
+export const TEMPORARY = 'nats-apply-'
+const DESCRIPTION = 'temporary: `nats apply --recreate` checks a configuration with it'
+
+export const isTemporary = ({name, description}: StreamConfig): boolean =>
+  name.startsWith(TEMPORARY) && description === DESCRIPTION
+
+/**
+ * Creates a stream with its consumers under a temporary name and deletes it, to learn whether the
+ * server accepts the configuration. The temporary stream neither receives nor sends messages: no
+ * other stream or client uses its subjects, and nothing answers the requests for its mirror and
+ * sources.
+ *
+ * @param before the stream that will be deleted first, whose reserved space is available then
+ * @throws as createStream and putConsumer
+ */
+export async function rehearse(
+  api: JetStreamApi,
+  before: StreamConfig,
+  after: StreamConfig,
+  consumers: ConsumerConfig[],
+): Promise<void> {
+  const name = `${TEMPORARY}${Math.random().toString(36).slice(2, 12)}`
+  const config = isolated(after, name)
+  const own = Announcement.forOwnData(name)
+
+  try {
+    await createStream(api, config, own).catch((error) => {
+      const isShort = error instanceof ApiError && NO_ROOM.includes(error.errCode)
+      if (!isShort || !sharesSpace(before, after)) throw error
+      return createStream(
+        api,
+        {...config, max_bytes: greatest(minus(after.max_bytes!, before.max_bytes!), 1)},
+        own,
+      )
+    })
+    for (const consumer of consumers) {
+      await putConsumer(api, name, isolatedConsumer(consumer, name), own, 'create')
+    }
+  } finally {
+    await remove(api, () => deleteStream(api, name, own)).catch((error) => {
+      throw new CliError(
+        `the temporary stream ${name} could not be deleted: ${describeError(error).message}`,
+        {
+          hint: `if \`nats stream info ${name}\` still shows it, delete it: nats stream rm ${name}`,
+        },
+      )
+    })
+  }
+}
+
+const sharesSpace = (before: StreamConfig, after: StreamConfig): boolean =>
+  Number(before.max_bytes) > 0 &&
+  Number(after.max_bytes) > 0 &&
+  before.storage === after.storage &&
+  before.num_replicas === after.num_replicas
+
+/** Adds the same first token to all subjects, so that they overlap as before. */
+function isolated(config: StreamConfig, name: string): StreamConfig {
+  const {mirror, sources, subject_transform: transform, republish} = config
+  const subjects = listStoredSubjects(config)
+  const inside = <T extends Transform>({src, dest, ...rest}: T) => ({
+    ...rest,
+    src: src && `${name}.${src}`,
+    dest: dest && `${name}.${dest}`,
+  })
+
+  return {
+    ...config,
+    name,
+    description: DESCRIPTION,
+    sealed: false,
+    subjects: subjects.length > 0 ? subjects.map((subject) => `${name}.${subject}`) : undefined,
+    mirror: mirror && isolatedOrigin(mirror, name),
+    sources: sources?.map((source) => isolatedOrigin(source, name)),
+    subject_transform: transform && inside(transform),
+    republish: republish && inside(republish),
+  }
+}
+
+/** Nothing answers on the prefix of this API. */
+const isolatedOrigin = ({consumer: _, ...origin}: StreamSource, name: string): StreamSource => ({
+  ...origin,
+  external: {api: `${name}.api`, deliver: `${name}.deliver`},
+})
+
+function isolatedConsumer(config: ConsumerConfig, name: string): ConsumerConfig {
+  const {filter_subject: filter, filter_subjects: filters, deliver_subject: target} = config
+  const changed: Json = {
+    filter_subject: filter && `${name}.${filter}`,
+    filter_subjects: filters?.map((subject) => `${name}.${subject}`),
+    deliver_subject: target && `${name}.${target}`,
+  }
+  return {...config, ...changed}
+}

@@ -1,0 +1,28 @@
+import {retry} from '../../../core/base/retry.ts'
+import {ifFound, type JetStreamApi} from '../../../core/jetstream/api.ts'
+
+const ATTEMPTS = 3
+const FIRST_WAIT_MS = 50
+const MAX_WAIT_MS = 500
+
+/**
+ * Until when to repeat work that must not be left half done: long enough for a cluster to elect a
+ * leader.
+ */
+export const createDeadline = (api: JetStreamApi): number => Date.now() + 2 * api.timeout
+
+/**
+ * Repeats work until it succeeds or the deadline has passed, but at least three times.
+ *
+ * @throws the last error
+ */
+export const retryUntil = <T>(deadline: number, act: () => Promise<T>): Promise<T> =>
+  retry(act, {
+    timeout: deadline - Date.now(),
+    interval: (attempts) => Math.min(FIRST_WAIT_MS * attempts, MAX_WAIT_MS),
+    minAttempts: ATTEMPTS,
+  })
+
+/** Deletes a stream or consumer, until the server confirms that it does not exist. */
+export const remove = (api: JetStreamApi, request: () => Promise<unknown>): Promise<unknown> =>
+  retryUntil(createDeadline(api), () => ifFound(request()))

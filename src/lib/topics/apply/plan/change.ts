@@ -1,0 +1,57 @@
+import type {Integer} from '../../../core/base/integers.ts'
+import {KV, OBJECT, toBucketName} from '../../../core/jetstream/bucket/kind.ts'
+import type {Difference} from '../../../core/jetstream/config/fields.ts'
+import type {Loss} from '../../../core/jetstream/loss/loss.ts'
+import type {ConsumerOperation, StreamOperation} from '../../../core/jetstream/loss/operation.ts'
+import type {Asset} from '../config/defaults.ts'
+
+/** A difference between the files and the server. */
+export type Change = StreamChange | ConsumerChange | KeyChange
+
+export type ChangeAction = Change['action']
+
+type Planned = Loss & {
+  differences: Difference[]
+  /** Fields that the server cannot change. */
+  fixed: string[]
+  /** The field of the files that forbids the change. */
+  forbidden?: 'prevent_update' | 'prevent_delete'
+  /** Why the server will refuse the change. */
+  problem?: string
+}
+
+export type StreamChange = Planned &
+  StreamOperation & {
+    /** The streams that store its new subjects until the change. */
+    previousOwners?: string[]
+  }
+
+export type ConsumerChange = Planned & ConsumerOperation
+
+export type KeyChange = Planned & {
+  kind: 'key'
+  /** `recreate` sets the key again, because its bucket is created again. */
+  action: 'create' | 'update' | 'recreate'
+  stream: string
+  consumer?: undefined
+  key: string
+  /**
+   * The value to write, which can be a secret, and the revision that it replaces, if there is one.
+   */
+  value: {data: Buffer; revision?: Integer}
+}
+
+export const isStreamChange = (change: Change): change is StreamChange => change.kind === 'stream'
+
+/** The name of a bucket, object store or stream, without the prefix of the stream. */
+const ownName = (stream: string): string =>
+  toBucketName(KV, stream) ?? toBucketName(OBJECT, stream) ?? stream
+
+/** Sorts changes by the names in the files. Consumers and keys follow their stream. */
+export function inNameOrder<C extends Change>(changes: C[]): C[] {
+  const keys = new Map(changes.map((change) => [change, sortKey(change)]))
+  return changes.sort((a, b) => (keys.get(a)! < keys.get(b)! ? -1 : 1))
+}
+
+const sortKey = ({stream, consumer = '', key = ''}: Asset): string =>
+  [ownName(stream), stream, consumer, key].join('\0')

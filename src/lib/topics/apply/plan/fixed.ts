@@ -1,0 +1,72 @@
+import {readInteger} from '../../../core/base/integers.ts'
+import {compareVersions} from '../../../core/base/versions.ts'
+import type {Json} from '../../../core/jetstream/api.ts'
+import {KV} from '../../../core/jetstream/bucket/kind.ts'
+import {type Difference, isZero} from '../../../core/jetstream/config/fields.ts'
+import type {Asset} from '../config/defaults.ts'
+
+/** @param after the wanted configuration */
+type Rule =
+  | true
+  | ((
+      old: unknown,
+      fresh: unknown,
+      isOlderThan: (version: string) => boolean,
+      after: Json,
+    ) => boolean)
+const cannotDisable: Rule = (old) => old === true
+const isWorkQueue = (value: unknown) => value === 'workqueue'
+
+/** The fields that servers refuse to change, as tested with 2.9, 2.10 and 2.15. */
+const FIXED: {stream: {[field: string]: Rule}; consumer: {[field: string]: Rule}} = {
+  stream: {
+    storage: true,
+    retention: (old, fresh, isOlder) => isWorkQueue(old) || isWorkQueue(fresh) || isOlder('2.10.0'),
+    max_consumers: (_old, _fresh, isOlder) => isOlder('2.12.4'),
+    // A mirror can only become an ordinary stream. The keys of a bucket would keep their old
+    // subjects.
+    mirror: (_old, _fresh, isOlder, {name, mirror}) =>
+      !isZero(mirror) || isOlder('2.12.0') || String(name).startsWith(KV.prefix),
+    // Servers accept a higher sequence, and remove all messages below it at their next start.
+    first_seq: (old, fresh) => readInteger(fresh) > readInteger(old),
+    republish: (_old, _fresh, isOlder) => isOlder('2.10.0'),
+    persist_mode: true,
+    allow_msg_counter: true,
+    allow_msg_ttl: (old, _fresh, isOlder) =>
+      old === true || (!isOlder('2.11.0') && isOlder('2.11.2')),
+    allow_msg_schedules: cannotDisable,
+    deny_delete: cannotDisable,
+    deny_purge: cannotDisable,
+    sealed: cannotDisable,
+  },
+  consumer: {
+    deliver_policy: true,
+    opt_start_seq: true,
+    opt_start_time: true,
+    ack_policy: true,
+    replay_policy: true,
+    max_waiting: true,
+    flow_control: true,
+    idle_heartbeat: true,
+    durable_name: true,
+    mem_storage: (_old, _fresh, isOlder) => !isOlder('2.14.4'),
+    // A push consumer can get another subject, but not become a pull consumer.
+    deliver_subject: (old, fresh) => !old || !fresh,
+  },
+}
+
+/**
+ * Whether the server cannot change a field, so that the asset must be deleted and created again.
+ *
+ * @param after the wanted configuration
+ */
+export function isFixed(
+  {consumer}: Asset,
+  {field, old, new: fresh}: Difference,
+  version: string,
+  after: Json,
+): boolean {
+  const rule = FIXED[consumer === undefined ? 'stream' : 'consumer'][field.split('.', 1)[0]!]
+  const isOlder = (other: string) => compareVersions(version, other) < 0
+  return typeof rule === 'function' ? rule(old, fresh, isOlder, after) : rule === true
+}

@@ -1,0 +1,37 @@
+import {forEachConcurrently} from '../../../core/base/concurrent.ts'
+import {ifFound, ifPermitted, type JetStreamApi} from '../../../core/jetstream/api.ts'
+import {estimateLoss} from '../../../core/jetstream/loss/estimate.ts'
+import {streamInfo, streamNames} from '../../../core/jetstream/streams.ts'
+import {isTemporary, TEMPORARY} from '../perform/rehearse.ts'
+import type {Wanted} from '../read/read.ts'
+import type {Change} from './change.ts'
+
+const REQUESTS = 16
+/** A younger stream may still be in use. */
+const MIN_AGE_MS = 60_000
+
+/** Finds the temporary streams of runs that were killed, to delete them. */
+export async function findLeftovers(api: JetStreamApi, wanted: Wanted): Promise<Change[]> {
+  const names = (await ifPermitted(streamNames(api))) ?? []
+  const found: Change[] = []
+  await forEachConcurrently(
+    names.filter((name) => name.startsWith(TEMPORARY) && !wanted.has(name)),
+    REQUESTS,
+    async (stream) => {
+      const info = await ifFound(streamInfo(api, stream))
+      if (!info || !isTemporary(info.config)) return
+
+      const age = (Date.parse(info.ts ?? '') || Date.now()) - Date.parse(info.created ?? '')
+      if (age < MIN_AGE_MS) return
+
+      const removal = {kind: 'stream', stream, action: 'delete', before: info.config} as const
+      found.push({
+        ...removal,
+        ...(await estimateLoss(api, removal, info)),
+        differences: [],
+        fixed: [],
+      })
+    },
+  )
+  return found
+}

@@ -1,0 +1,99 @@
+import {forEachConcurrently} from '../../../core/base/concurrent.ts'
+import {joinWithAnd, quoteForShell} from '../../../core/base/text.ts'
+import {ifPermitted, type JetStreamApi} from '../../../core/jetstream/api.ts'
+import {listStoredSubjects, streamNames} from '../../../core/jetstream/streams.ts'
+import {overlap} from '../../../core/message/subject.ts'
+import {SubjectIndex} from '../../../core/message/subject-index.ts'
+import {type Change, inNameOrder, isStreamChange, type StreamChange} from './change.ts'
+import {createReleaseFinder, gainedSubjects, releasedSubjects} from './relations.ts'
+
+const REQUESTS = 32
+
+/**
+ * Adds a problem to changes with a subject that another stream stores: the server would refuse
+ * them.
+ */
+export async function findOverlaps(api: JetStreamApi, changes: Change[]): Promise<void> {
+  const streams = changes.filter(isStreamChange)
+  const byName = new Map(streams.map((change) => [change.stream, change]))
+  const gained = streams.flatMap((change) =>
+    gainedSubjects(change).map((subject) => ({change, subject})),
+  )
+
+  const created = new SubjectIndex<StreamChange>()
+  for (const {change, subject} of gained) {
+    if (change.action === 'create') created.add(subject, change)
+  }
+
+  await forEachConcurrently(gained, REQUESTS, async ({change, subject}) => {
+    const existing = (await ifPermitted(streamNames(api, subject))) ?? []
+    const owner = existing.find((name) => {
+      const other = byName.get(name)
+      const remaining = other && !other.forbidden ? listStoredSubjects(other.after) : [subject]
+      return name !== change.stream && remaining.some((one) => overlap(one, subject))
+    })
+
+    const other = firstOther(created.overlapping(subject), change)
+    if (owner !== undefined) change.problem ??= `${subject} is already stored by stream ${owner}`
+    else if (other) change.problem ??= `${subject} is also a subject of stream ${other.stream}`
+  })
+  findMoves(streams)
+}
+
+function firstOther(changes: Iterable<StreamChange>, own: StreamChange): StreamChange | undefined {
+  for (const change of changes) if (change !== own) return change
+  return undefined
+}
+
+/**
+ * Finds subjects that move from one stream to another. Adds a problem to streams that exchange
+ * subjects, because the server cannot change them at the same time.
+ */
+function findMoves(streams: StreamChange[]): void {
+  const releasing = createReleaseFinder(streams)
+  for (const change of streams) {
+    const owners = releasing(change)
+    if (owners.length === 0) continue
+    change.previousOwners = owners.map(({stream}) => stream).sort()
+    const cycle = findCycle(change, releasing)
+    if (cycle) change.problem ??= exchangeProblem(change, cycle)
+  }
+}
+
+/**
+ * The cycle of changes in which each needs a subject of the next; undefined if the change is in no
+ * cycle.
+ */
+function findCycle(
+  change: StreamChange,
+  releasing: (change: StreamChange) => StreamChange[],
+): StreamChange[] | undefined {
+  const seen = new Set<StreamChange>()
+  const follow = (one: StreamChange): StreamChange[] | undefined => {
+    if (seen.has(one)) return one === change ? [] : undefined
+    seen.add(one)
+    for (const other of releasing(one)) {
+      const others = follow(other)
+      if (others) return [one, ...others]
+    }
+    return undefined
+  }
+  return follow(change)
+}
+
+/** Describes how to exchange subjects: one of the streams has to release its subjects first. */
+function exchangeProblem(change: StreamChange, cycle: StreamChange[]): string {
+  const [first, ...others] = inNameOrder(cycle) as [StreamChange, ...StreamChange[]]
+  if (change !== first) return `it exchanges subjects with stream ${first.stream}: see there`
+
+  const released = releasedSubjects(first)
+  const kept = listStoredSubjects(first.before).filter((subject) => !released.includes(subject))
+
+  // The subject of a stream without subjects is its name.
+  const subjects = (kept.length > 0 ? kept : [first.stream]).join(',')
+  const command = ['nats', 'stream', 'edit', first.stream, '--subjects', subjects]
+    .map(quoteForShell)
+    .join(' ')
+  const names = joinWithAnd(others.map(({stream}) => stream))
+  return `it exchanges subjects with ${names}: run \`${command}\`, then apply again (${joinWithAnd(released)} is not stored in between)`
+}

@@ -1,0 +1,110 @@
+import {type Integer, readInteger} from '../../../core/base/integers.ts'
+import {getServerInfo} from '../../../core/connection/servers.ts'
+import type {JetStreamApi} from '../../../core/jetstream/api.ts'
+import {Bucket} from '../../../core/jetstream/bucket/keys.ts'
+import {NO_LOSS} from '../../../core/jetstream/loss/loss.ts'
+import type {StreamConfig, StreamInfo} from '../../../core/jetstream/streams.ts'
+import {encodeHeaders} from '../../../core/message/headers.ts'
+import {number} from '../../../core/output/human.ts'
+import type {Receiver} from '../../../core/wire/receiver.ts'
+import {frameEntry} from '../../kv/entry.ts'
+import {scanKeys} from '../../kv/scan.ts'
+import {revisionHeader} from '../../kv/write.ts'
+import type {Keys} from '../read/keys.ts'
+import type {Wanted} from '../read/read.ts'
+import {type Change, isStreamChange, type KeyChange} from './change.ts'
+
+/**
+ * If the bucket has more than this many times as many keys as the files, only the wanted keys are
+ * read.
+ */
+const MANY_OTHERS = 10
+/** The maximum number of keys that are selected at once. */
+const MAX_FILTERS = 100
+
+/**
+ * Finds the keys whose values differ from those in the files. Other keys stay as they are.
+ *
+ * @param streams the existing streams
+ * @param changes the changes of streams, buckets and consumers
+ */
+export async function planKeys(
+  api: JetStreamApi,
+  wanted: Wanted,
+  streams: Map<string, StreamInfo>,
+  changes: Change[],
+  warn: (text: string) => void,
+): Promise<KeyChange[]> {
+  const found: KeyChange[] = []
+  for (const [stream, {keys, preventUpdate}] of wanted) {
+    if (!keys?.size) continue
+
+    const info = streams.get(stream)
+    const change = changes.filter(isStreamChange).find((one) => one.stream === stream)
+    const config = change?.after ?? info!.config
+    const isDeleted = change?.action === 'recreate' && !change.forbidden
+    const hasKeys = info && !isDeleted && !config.mirror
+
+    const current = hasKeys ? await compareKeys(Bucket.of(api, info), keys, warn) : undefined
+    for (const [key, data] of keys) {
+      const revision = current?.get(key)
+      if (revision === 'same') continue
+
+      const action = revision === undefined ? 'create' : 'update'
+      found.push({
+        kind: 'key',
+        stream,
+        key,
+        action: isDeleted ? 'recreate' : action,
+        value: {data, revision},
+        differences: [],
+        fixed: [],
+        ...NO_LOSS,
+        forbidden: info && preventUpdate ? 'prevent_update' : undefined,
+        problem: findKeyProblem(api, config, {data, revision}),
+      })
+    }
+  }
+  return found
+}
+
+/**
+ * Returns the revisions of the wanted keys that have a value, or `same` instead if it is the wanted
+ * value.
+ */
+async function compareKeys(bucket: Bucket, keys: Keys, warn: (text: string) => void) {
+  const found = new Map<string, Integer | 'same'>()
+  const message: Receiver['message'] = (frame, delivered) => {
+    const {key, revision, value} = frameEntry(bucket, frame, delivered)!
+    const data = keys.get(key)
+    if (data) found.set(key, value.equals(data) ? 'same' : revision)
+  }
+
+  const scan = (selected: string[]) => scanKeys(bucket, {message}, {keys: selected, warn})
+  if (readInteger(bucket.info?.state.num_subjects) <= MANY_OTHERS * keys.size) {
+    await scan([])
+    return found
+  }
+
+  const names = [...keys.keys()]
+  for (let from = 0; from < names.length; from += MAX_FILTERS) {
+    await scan(names.slice(from, from + MAX_FILTERS))
+  }
+
+  return found
+}
+
+/** Why the server would refuse a value. */
+function findKeyProblem(
+  {connection}: JetStreamApi,
+  {mirror, max_msg_size: bucketLimit = -1}: StreamConfig,
+  {data, revision = 0}: KeyChange['value'],
+): string | undefined {
+  if (mirror) return 'the bucket is a mirror; set the key in its origin'
+  const size = data.length + encodeHeaders([revisionHeader(revision)])!.length
+  const takes = (who: string, limit: Integer) =>
+    `with its headers it has ${number(size)} bytes, and ${who} takes at most ${number(limit)}`
+  if (bucketLimit > 0 && size > bucketLimit) return takes('the bucket', bucketLimit)
+  const serverLimit = getServerInfo(connection).max_payload
+  return size > serverLimit ? takes('the server', serverLimit) : undefined
+}

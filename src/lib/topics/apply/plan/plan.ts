@@ -1,0 +1,155 @@
+import {forEachConcurrently} from '../../../core/base/concurrent.ts'
+import {CliError, UsageError} from '../../../core/base/errors.ts'
+import {ifFound, type JetStreamApi, type Json} from '../../../core/jetstream/api.ts'
+import {differences} from '../../../core/jetstream/config/fields.ts'
+import {consumerInfo} from '../../../core/jetstream/consumers.ts'
+import {estimateLoss} from '../../../core/jetstream/loss/estimate.ts'
+import type {ConsumerOperation, StreamOperation} from '../../../core/jetstream/loss/operation.ts'
+import {checkVersion, jetstreamVersion} from '../../../core/jetstream/requirements.ts'
+import {type StreamInfo, streamInfo} from '../../../core/jetstream/streams.ts'
+import {configure} from '../config/configure.ts'
+import {type Asset, getAssetFields} from '../config/defaults.ts'
+import type {Wanted} from '../read/read.ts'
+import type {Protection} from '../read/values.ts'
+import {type Change, inNameOrder} from './change.ts'
+import {isFixed} from './fixed.ts'
+import {findLeftovers} from './leftovers.ts'
+import {findOverlaps} from './overlap.ts'
+import {planKeys} from './plan-keys.ts'
+import {forbiddenBy, protectAffected, withMarks} from './protection.ts'
+import {findObsolete} from './prune.ts'
+import {withRequiredLimits} from './required-limit.ts'
+
+/** Concurrent requests. */
+const REQUESTS = 64
+
+/** An asset in the files. */
+type Given = {
+  asset: Asset
+  config: Json
+  own: Protection
+  /** The wanted configuration of the stream of a consumer. */
+  parent?: Json
+}
+
+type PlanOptions = {
+  /** The name of the set with which new streams and consumers are marked. */
+  set?: string
+  /**
+   * Delete streams and consumers that an earlier run with this set created and that are not in the
+   * files.
+   */
+  prune?: boolean
+  /** Receives warnings about interruptions while keys are read. */
+  warn?: (text: string) => void
+}
+
+/**
+ * Compares the files with the server.
+ *
+ * @throws UsageError if the files define nothing to keep and `prune` would delete the whole set
+ */
+export async function planChanges(
+  api: JetStreamApi,
+  wanted: Wanted,
+  {set, prune, warn = () => {}}: PlanOptions,
+): Promise<Change[]> {
+  if (prune && wanted.size === 0) {
+    throw new UsageError('--prune: the files define nothing, so it would delete the whole set')
+  }
+
+  const version = await jetstreamVersion(api)
+  if (set !== undefined) checkVersion(version, [{what: '--set', version: '2.10.0'}])
+  const streams = new Map<string, StreamInfo>()
+  await forEachConcurrently(wanted.keys(), REQUESTS, async (name) => {
+    const info = await ifFound(streamInfo(api, name))
+    if (info) streams.set(name, info)
+  })
+
+  const limited = await withRequiredLimits(api, wanted, streams)
+  const changes = await findLeftovers(api, wanted)
+  await forEachConcurrently(
+    listAssets(limited, streams),
+    REQUESTS,
+    async ({asset, config, own, parent}) => {
+      const {stream, consumer} = asset
+      const info = streams.get(stream)
+      const existing =
+        consumer === undefined || !info ? info : await ifFound(consumerInfo(api, stream, consumer))
+      const compared = compareAsset(asset, existing?.config, config, own, {set, version, parent})
+      if (!compared) return
+
+      const change = {...compared, ...(await estimateLoss(api, compared, info))}
+      changes.push({...change, forbidden: forbiddenBy(change, ownOrInherited(change, own, wanted))})
+    },
+  )
+  if (prune) changes.push(...(await findObsolete(api, wanted, set!, changes)))
+  await protectAffected(api, changes, wanted, streams)
+  await findOverlaps(api, changes)
+  changes.push(...(await planKeys(api, wanted, streams, changes, warn)))
+  return inNameOrder(changes)
+}
+
+/** @throws CliError (3) for consumers of a stream that neither exists nor is in the files */
+function listAssets(wanted: Wanted, streams: Map<string, StreamInfo>): Given[] {
+  return [...wanted].flatMap(([stream, {config, consumers, ...own}]) => {
+    if (!config && !streams.has(stream)) {
+      throw new CliError(
+        `stream ${stream} does not exist, and the files have only consumers of it`,
+        {exitCode: 3},
+      )
+    }
+
+    const existing = streams.get(stream)?.config
+    const parent = config ? configure({stream}, existing, config) : existing
+    const inner = [...consumers].map(
+      ([consumer, {config: given, ...protection}]): Given => ({
+        asset: {stream, consumer},
+        config: given,
+        own: protection,
+        parent,
+      }),
+    )
+    return config ? [{asset: {stream}, config, own}, ...inner] : inner
+  })
+}
+
+/**
+ * `prevent_delete` of a consumer also protects its stream from being created again or from deleting
+ * consumers.
+ */
+function ownOrInherited(
+  {kind, stream, action, positions}: Change,
+  own: Protection,
+  wanted: Wanted,
+): Protection {
+  const endangersConsumers = kind === 'stream' && (action === 'recreate' || positions > 0)
+  const isNeeded =
+    endangersConsumers &&
+    [...wanted.get(stream)!.consumers.values()].some((inner) => inner.preventDelete)
+  return isNeeded ? {...own, preventDelete: true} : own
+}
+
+type Compared = (StreamOperation | ConsumerOperation) & Pick<Change, 'differences' | 'fixed'>
+
+/** Returns undefined if nothing differs. */
+function compareAsset(
+  asset: Asset,
+  before: Json | undefined,
+  given: Json,
+  own: Protection,
+  {set, version, parent}: {set?: string; version: string; parent?: Json},
+): Compared | undefined {
+  const after = withMarks(configure(asset, before, given, parent), before, set, own)
+  const subject = {...asset, kind: asset.consumer === undefined ? 'stream' : 'consumer'}
+  if (!before) return {...subject, action: 'create', after, differences: [], fixed: []} as Compared
+
+  const found = differences(before, after, getAssetFields(asset))
+  if (found.length === 0) return undefined
+
+  const fixed = found
+    .filter((difference) => isFixed(asset, difference, version, after))
+    .map(({field}) => field)
+  const action = fixed.length > 0 ? 'recreate' : 'update'
+  return {...subject, action, before, after, differences: found, fixed} as Compared
+}

@@ -1,0 +1,82 @@
+import {isObject} from '../../../core/base/json.ts'
+import {ifFound, type JetStreamApi, type Json} from '../../../core/jetstream/api.ts'
+import {isLoss} from '../../../core/jetstream/loss/loss.ts'
+import {type StreamInfo, streamInfo} from '../../../core/jetstream/streams.ts'
+import {SET} from '../config/configure.ts'
+import type {Wanted} from '../read/read.ts'
+import type {Protection} from '../read/values.ts'
+import type {Change, ConsumerChange, StreamChange} from './change.ts'
+
+/** The metadata key that marks streams and consumers of a set that `--prune` must not delete. */
+export const PREVENT_DELETE = 'nats-cli-prevent-delete'
+
+const getMetadata = (config: Json | undefined): Json =>
+  isObject(config?.metadata) ? config.metadata : {}
+
+export const isMarked = (config: Json | undefined): boolean =>
+  getMetadata(config)[PREVENT_DELETE] === 'true'
+
+/**
+ * Adds the set and the protection from deletion to the metadata. Streams and consumers without a
+ * set have no marks, because `--prune` ignores them.
+ *
+ * @param set the set for a new stream or consumer
+ */
+export function withMarks(
+  after: Json,
+  before: Json | undefined,
+  set: string | undefined,
+  own: Protection,
+): Json {
+  const owner = before ? getMetadata(before)[SET] : set
+  if (owner === undefined) return after
+
+  const isKept = before && (own.preventUpdate || own.preventDelete === undefined)
+  const isProtected = isKept ? isMarked(before) : own.preventDelete
+  const {[PREVENT_DELETE]: _, ...metadata} = getMetadata(after)
+  return {
+    ...after,
+    metadata: {
+      ...metadata,
+      [SET]: owner,
+      ...(isProtected && {[PREVENT_DELETE]: 'true'}),
+    },
+  }
+}
+
+/** The field that forbids a change. Deleting messages or consumers counts as deletion. */
+export function forbiddenBy(
+  {action, before, messages, positions}: StreamChange | ConsumerChange,
+  own: Protection,
+): Change['forbidden'] {
+  if (action === 'create') return undefined
+  if (own.preventUpdate && action !== 'delete') return 'prevent_update'
+  const preventDelete = own.preventDelete ?? isMarked(before)
+  return preventDelete && (action !== 'update' || messages > 0 || positions > 0)
+    ? 'prevent_delete'
+    : undefined
+}
+
+/**
+ * Forbids the changes that delete data of a protected stream, although they are about something
+ * else: a consumer of it, or another stream that copies from it.
+ *
+ * @param streams the streams that were read so far
+ */
+export async function protectAffected(
+  api: JetStreamApi,
+  changes: Change[],
+  wanted: Wanted,
+  streams: Map<string, StreamInfo>,
+): Promise<void> {
+  const read = async (name: string) => streams.get(name) ?? (await ifFound(streamInfo(api, name)))
+  const isProtected = async (name: string) =>
+    wanted.get(name)?.preventDelete ?? isMarked((await read(name))?.config)
+
+  for (const change of changes.filter((one) => isLoss(one) && !one.forbidden)) {
+    const affected = [...(change.otherStreams ?? [])]
+    const losesMessages = change.messages > 0 || change.later !== undefined
+    if (change.kind === 'consumer' && losesMessages) affected.push(change.stream)
+    for (const name of affected) if (await isProtected(name)) change.forbidden = 'prevent_delete'
+  }
+}

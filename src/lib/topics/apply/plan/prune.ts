@@ -1,0 +1,115 @@
+import {forEachConcurrently} from '../../../core/base/concurrent.ts'
+import {CliError, UsageError} from '../../../core/base/errors.ts'
+import {isObject} from '../../../core/base/json.ts'
+import {joinWithAnd} from '../../../core/base/text.ts'
+import type {JetStreamApi, Json} from '../../../core/jetstream/api.ts'
+import {listReachableConsumers} from '../../../core/jetstream/consumers.ts'
+import {estimateLoss} from '../../../core/jetstream/loss/estimate.ts'
+import type {ConsumerOperation, StreamOperation} from '../../../core/jetstream/loss/operation.ts'
+import {type Listing, unreachable} from '../../../core/jetstream/pages.ts'
+import {listReachableStreams, type StreamInfo} from '../../../core/jetstream/streams.ts'
+import {SET} from '../config/configure.ts'
+import {formatAssetTitle} from '../config/defaults.ts'
+import {isTemporary} from '../perform/rehearse.ts'
+import type {Wanted} from '../read/read.ts'
+import type {Protection} from '../read/values.ts'
+import type {Change} from './change.ts'
+import {forbiddenBy, isMarked} from './protection.ts'
+
+const REQUESTS = 64
+
+/**
+ * Finds streams and consumers that an earlier run with this set created and that are no longer in
+ * the files.
+ *
+ * @param changes the other changes
+ * @throws CliError if a listing is incomplete; UsageError if nothing of the set would remain, or if
+ *   the files have consumers of a stream that would be deleted
+ */
+export async function findObsolete(
+  api: JetStreamApi,
+  wanted: Wanted,
+  set: string,
+  changes: Change[],
+): Promise<Change[]> {
+  const isOwn = (config: Json) => isObject(config.metadata) && config.metadata[SET] === set
+  const streams = complete(await listReachableStreams(api), 'streams').filter(
+    ({config}) => !isTemporary(config),
+  )
+  const found: Change[] = []
+  let kept = changes.filter(({action}) => action === 'create').length
+
+  const remove = async (
+    removal: StreamOperation | ConsumerOperation,
+    info: StreamInfo,
+    own: Protection,
+  ) => {
+    const change = {
+      ...removal,
+      ...(await estimateLoss(api, removal, info)),
+      differences: [],
+      fixed: [],
+    }
+    found.push({...change, forbidden: forbiddenBy(change, own)})
+  }
+
+  await forEachConcurrently(streams, REQUESTS, async (info) => {
+    const {name: stream} = info.config
+    const isObsolete = isOwn(info.config) && !wanted.get(stream)?.config
+    if (isOwn(info.config) && !isObsolete) kept++
+    const listing =
+      info.state.consumer_count > 0 ? await listReachableConsumers(api, stream) : undefined
+
+    const consumers = listing ? complete(listing, `consumers of ${stream}`) : []
+    if (isObsolete) {
+      // Its consumers are deleted with it.
+      const preventDelete = consumers.some(({config}) => isMarked(config)) || undefined
+      await remove({kind: 'stream', stream, action: 'delete', before: info.config}, info, {
+        preventDelete,
+      })
+      return
+    }
+
+    for (const {name: consumer, config} of consumers.filter((one) => isOwn(one.config))) {
+      const {consumers: inner, preventDelete} = wanted.get(stream) ?? {}
+      const removal = {
+        kind: 'consumer',
+        stream,
+        consumer,
+        action: 'delete',
+        before: config,
+      } as const
+
+      if (inner?.has(consumer)) kept++
+      else await remove(removal, info, {preventDelete: preventDelete || undefined})
+    }
+  })
+
+  const used = found.filter(
+    ({stream, consumer, forbidden}) => consumer === undefined && !forbidden && wanted.has(stream),
+  )
+  if (used.length > 0) {
+    throw new UsageError(
+      `the files have consumers of ${joinWithAnd(used.map(formatAssetTitle).sort())}, which --prune would delete`,
+      'add the stream to the files, or remove its consumers from them',
+    )
+  }
+  if (found.length > 0 && kept === 0) {
+    throw new UsageError(
+      `--prune would delete all of set ${set}, because the files have nothing of it`,
+      'check -f and --set; to delete the whole set, delete its streams with `nats stream rm`',
+    )
+  }
+
+  return found
+}
+
+/** @throws CliError that names the missing streams or consumers */
+function complete<T>(listing: Listing<T>, what: string): T[] {
+  const [first, ...others] = unreachable(listing)
+  if (!first) return listing.items
+  const more = others.length > 0 ? `, and ${others.length} more` : ''
+  throw new CliError(
+    `cannot prune, because the list of ${what} is incomplete: ${first.join(' ')}${more}`,
+  )
+}

@@ -1,0 +1,47 @@
+import {greatest, least} from '../../../core/base/integers.ts'
+import {DEFAULT_MAX_BYTES, findTier, fitMaxBytes} from '../../../core/jetstream/account-limits.ts'
+import {ifPermitted, type JetStreamApi} from '../../../core/jetstream/api.ts'
+import {accountInfo} from '../../../core/jetstream/requirements.ts'
+import type {StreamInfo} from '../../../core/jetstream/streams.ts'
+import type {Wanted} from '../read/read.ts'
+
+/**
+ * Adds the size limit of `stream add --defaults` if the account requires one: to new streams
+ * without `max_bytes`, and where it is null.
+ *
+ * @param existing the streams on the server
+ */
+export async function withRequiredLimits(
+  api: JetStreamApi,
+  wanted: Wanted,
+  existing: Map<string, StreamInfo>,
+): Promise<Wanted> {
+  const open = [...wanted].filter(
+    ([name, {config}]) =>
+      config &&
+      (config.max_bytes === null || (config.max_bytes === undefined && !existing.has(name))),
+  )
+
+  const account = open.length > 0 ? await ifPermitted(accountInfo(api)) : undefined
+  if (!account) return wanted
+
+  const limited = new Map(wanted)
+  for (const [name, stream] of open) {
+    const replicas = stream.config?.num_replicas || existing.get(name)?.config.num_replicas || 1
+    const placed = {
+      storage: stream.config?.storage as string | undefined,
+      num_replicas: Number(replicas),
+    }
+    if (!findTier(account, placed).limits?.max_bytes_required) continue
+
+    // What the stream has reserved must not lower its own limit at the next run.
+    const own = existing.get(name)?.config.max_bytes ?? 0
+    const fitting = greatest(
+      fitMaxBytes(account, placed, DEFAULT_MAX_BYTES),
+      least(own, DEFAULT_MAX_BYTES),
+    )
+    limited.set(name, {...stream, config: {...stream.config, max_bytes: fitting}})
+  }
+
+  return limited
+}

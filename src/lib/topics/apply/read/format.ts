@@ -1,0 +1,221 @@
+import {nearest} from '../../../core/base/flag-words.ts'
+import {joinWithAnd, quote} from '../../../core/base/text.ts'
+import type {YamlEntry, YamlValue} from '../../../core/documents/yaml.ts'
+import {KV, OBJECT} from '../../../core/jetstream/bucket/kind.ts'
+import {CONSUMER_FIELDS} from '../../../core/jetstream/config/consumer-fields.ts'
+import {STREAM_FIELDS} from '../../../core/jetstream/config/stream-fields.ts'
+import {bucketFields} from '../config/configure.ts'
+import {isResource, type Resolved, readResource} from '../kubernetes/read.ts'
+import {type KeySource, readKeys} from './keys.ts'
+import {createDialect, readFields, readProtection, readText} from './values.ts'
+
+/** Our format has the names of `stream info --json`, and shorter names for common fields. */
+const dialect = createDialect((fields) => {
+  const names = Object.fromEntries(Object.keys(fields).map((name) => [name, name]))
+  return fields.num_replicas ? {...names, replicas: 'num_replicas'} : names
+})
+/** Names of the fields of buckets, as the flags of `kv add`. */
+export const BUCKET_NAMES: {[field: string]: string} = {
+  max_msgs_per_subject: 'history',
+  max_age: 'ttl',
+  max_msg_size: 'max_value_size',
+  subject_delete_marker_ttl: 'marker_ttl',
+}
+const bucketDialect = createDialect((fields) => {
+  const names = Object.fromEntries(dialect(fields))
+  if (fields !== STREAM_FIELDS) return names
+  return {
+    ...names,
+    ...Object.fromEntries(Object.entries(BUCKET_NAMES).map(([field, name]) => [name, field])),
+  }
+})
+
+/** The sections of a file, with the prefix of their streams. */
+export const SECTIONS = {
+  streams: {what: 'a stream', prefix: '', dialect},
+  buckets: {what: 'a bucket', prefix: KV.prefix, dialect: bucketDialect},
+  objects: {what: 'an object store', prefix: OBJECT.prefix, dialect: bucketDialect},
+}
+
+/** `context` is the name of the context in use. */
+export type FileReading = KeySource & {context?: string}
+
+export const PROTECTION = ['prevent_update', 'prevent_delete'] as const
+
+/** Reads a document in any of the formats. Errors are added to it. */
+export function readRoot(source: FileReading, root: YamlValue): Resolved[] {
+  const {document} = source
+  if (document.isNull(root)) return []
+  // `kv ls --json` prints a list.
+  if (document.isList(root)) {
+    return document.items(root, 'the file').flatMap((item) => readRoot(source, item))
+  }
+
+  const entries = document.entries(root, 'the file')
+  if (isResource(entries)) return readResource(source, entries)
+
+  const config = entries.get('config')
+  if (config) return readInfo(source, config, entries.get('stream_name'))
+
+  const keys = Object.keys(SECTIONS)
+  if (!keys.some((key) => entries.has(key))) {
+    if (['durable_name', 'ack_policy', 'deliver_policy'].some((key) => entries.has(key))) {
+      return readConsumerFile(source, root, entries)
+    }
+    if (entries.has('name')) return readStream(source, root, SECTIONS.streams)
+  }
+
+  checkTopLevel(source, root, entries)
+  checkContext(source, entries.get('context'))
+  return Object.entries(SECTIONS).flatMap(([key, section]) => {
+    const items = entries.get(key)
+    return items
+      ? readItems(source, items).flatMap((item) => readStream(source, item, section))
+      : []
+  })
+}
+
+/** Adds errors for keys at the top of a file that have no meaning there. */
+function checkTopLevel(
+  {document}: FileReading,
+  root: YamlValue,
+  entries: Map<string, YamlEntry>,
+): void {
+  const sections = Object.keys(SECTIONS)
+  const known = [...sections, 'context']
+  const ofStreams = [...dialect(STREAM_FIELDS).keys(), 'consumers']
+
+  // Keys with x- are for anchors, as in Docker Compose.
+  const own = new Map([...entries].filter(([key]) => !key.startsWith('x-')))
+  if (
+    own.size > 0 &&
+    ![...own.keys()].some((key) => ofStreams.includes(key) || nearest(key, known))
+  ) {
+    document.fault(
+      root.at,
+      `this file is for another program: it has none of ${joinWithAnd(sections)}; leave it out`,
+    )
+    return
+  }
+
+  for (const [key, {keyAt}] of own) {
+    if (!ofStreams.includes(key)) continue
+    document.fault(keyAt, `${key} belongs to a stream: indent it below "- name"`)
+    own.delete(key)
+  }
+
+  document.checkKeys(own, known, 'the file')
+}
+
+/** The items of a list of streams or consumers. Adds an error for those that are not mappings. */
+function readItems({document}: FileReading, list: YamlEntry): YamlValue[] {
+  if (document.isNull(list)) return []
+  const example = `begin each item of ${list.key} with "- name: NAME"`
+  if (!document.isList(list)) document.fault(list.at, example)
+  const items = document.isList(list) ? document.items(list, list.key) : []
+  for (const item of items) if (!document.isMapping(item)) document.fault(item.at, example)
+  return items.filter((item) => document.isMapping(item))
+}
+
+/** Adds an error if a file is for another context. */
+function checkContext(source: FileReading, entry: YamlEntry | undefined): void {
+  if (!entry) return
+  const wanted = readText(source, entry, 'context')
+  if (wanted === undefined || wanted === source.context) return
+
+  const used =
+    source.context === undefined
+      ? 'the server is not that of a context'
+      : `${quote(source.context)} is in use`
+  const fix = `pass --context ${wanted || 'NAME'}, and neither --server nor NATS_URL`
+  source.document.fault(
+    entry.at,
+    `this file is for the context ${quote(wanted)}, but ${used}; ${fix}`,
+  )
+}
+
+/** Reads the output of `stream info --json` or `consumer info --json`. */
+function readInfo(source: FileReading, config: YamlEntry, stream?: YamlEntry): Resolved[] {
+  if (stream) {
+    return [readConsumer(source, config, source.document.text(stream, 'stream_name') ?? '')]
+  }
+
+  const read = readFields(
+    {...source, dialect},
+    config,
+    STREAM_FIELDS,
+    'the configuration of the stream',
+  )
+  return [{stream: String(read.name ?? ''), config: read, at: config.at}]
+}
+
+/** Reads a file of `consumer add --output`, to which people add the name of the stream. */
+function readConsumerFile(
+  source: FileReading,
+  root: YamlValue,
+  entries: Map<string, YamlEntry>,
+): Resolved[] {
+  const stream = entries.get('stream_name')
+  if (stream) return [readConsumer(source, root, source.document.text(stream, 'stream_name') ?? '')]
+  source.document.fault(
+    root.at,
+    'the name of the stream is missing; add it to this consumer as stream_name',
+  )
+  return []
+}
+
+function readConsumer(source: FileReading, value: YamlValue, stream: string): Resolved {
+  const read = readFields(
+    {...source, dialect},
+    value,
+    CONSUMER_FIELDS,
+    'the configuration of the consumer',
+    ['stream_name'],
+  )
+
+  const consumer = String(read.name ?? read.durable_name ?? '')
+  return {stream, consumer, config: {durable_name: null, ...read}, at: value.at}
+}
+
+function readStream(
+  source: FileReading,
+  item: YamlValue,
+  {what, prefix, dialect}: (typeof SECTIONS)['streams'],
+): Resolved[] {
+  const {document} = source
+  const own = {...source, dialect}
+  const others = [...PROTECTION, 'consumers', ...(prefix === KV.prefix ? ['keys'] : [])]
+  const read = readFields(own, item, STREAM_FIELDS, what, others)
+  const entries = document.entries(item, what)
+
+  // An invalid name was reported already.
+  if (entries.has('name') && read.name === undefined) return []
+  const stream = `${prefix}${read.name ?? ''}`
+  const fault = (problem: string) => document.fault(item.at, problem)
+  const config = prefix ? bucketFields(stream, read, fault) : read
+  const keys = others.includes('keys') ? entries.get('keys') : undefined
+
+  const found = {
+    stream,
+    config,
+    keys: keys && readKeys(source, keys),
+    at: item.at,
+    ...readProtection(own, entries, PROTECTION),
+  }
+
+  const consumers = entries.get('consumers')
+  if (!consumers) return [found]
+
+  const inner = readItems(source, consumers).map((entry): Resolved => {
+    const read = readFields(own, entry, CONSUMER_FIELDS, 'a consumer', [...PROTECTION])
+    const protection = readProtection(own, document.entries(entry, 'a consumer'), PROTECTION)
+    return {
+      stream,
+      consumer: String(read.name ?? read.durable_name ?? ''),
+      config: read,
+      at: entry.at,
+      ...protection,
+    }
+  })
+  return [found, ...inner]
+}

@@ -1,0 +1,268 @@
+import {dirname, resolve} from 'node:path'
+import {CliError, UsageError} from '../../../core/base/errors.ts'
+import {isObject} from '../../../core/base/json.ts'
+import {quote} from '../../../core/base/text.ts'
+import {YamlDocument} from '../../../core/documents/yaml.ts'
+import type {Json} from '../../../core/jetstream/api.ts'
+import {ownMetadata} from '../../../core/jetstream/config/metadata.ts'
+import {checkName} from '../../../core/jetstream/name.ts'
+import {inputName, readInputText} from '../../../core/message/stdin.ts'
+import {readNamedBytes} from '../../../core/os/files.ts'
+import {override} from '../config/configure.ts'
+import {formatAssetTitle} from '../config/defaults.ts'
+import type {Resolved} from '../kubernetes/read.ts'
+import {listFiles} from './files.ts'
+import {type FileReading, readRoot} from './format.ts'
+import {type Keys, MAX_VALUE_SIZE} from './keys.ts'
+import {type FileCandidate, selectFiles} from './select-files.ts'
+import {selectTarget} from './targets.ts'
+import type {Protection} from './values.ts'
+
+const HINT = 'nats help apply-files describes the files'
+const TEMPLATE_HINT = 'templates of Helm are rendered first: helm template CHART | nats diff -f -'
+const MAX_SHOWN = 30
+
+/** The wanted fields of a consumer. */
+export type WantedConsumer = Protection & {config: Json}
+/**
+ * The wanted fields of a stream and its consumers. Without `config`, only its consumers are in the
+ * files.
+ */
+export type WantedStream = Protection & {
+  config?: Json
+  consumers: Map<string, WantedConsumer>
+  keys?: Keys
+}
+/** By the name of the stream. */
+export type Wanted = Map<string, WantedStream>
+
+type Options = {
+  env: NodeJS.ProcessEnv
+  /** Receives notices, for example about ignored fields. */
+  notice: (text: string) => void
+  /** Reads only the manifests for Kubernetes of this account. */
+  account?: string
+  /** The context in use. A file for another context is refused. */
+  context?: string
+  /** Receives the paths of files with values of keys. */
+  opened?: (file: string) => void
+}
+
+/** `argument` is the index of the path on the command line that leads to the file. */
+type Found = Located & {file: string; argument: number}
+
+/**
+ * Reads files, folders and stdin (`-`). The fields of a later file override those of an earlier one
+ * for the same name.
+ *
+ * @throws UsageError with all errors, each with file, line and column; or if the files define
+ *   nothing
+ */
+export async function readManifests(paths: string[], options: Options): Promise<Wanted> {
+  const candidates: ReadFile[] = []
+  for (const [argument, path] of paths.entries()) {
+    for (const file of listFiles(path)) {
+      candidates.push(await readCandidate(file, path, argument, options))
+    }
+  }
+
+  const notes = new Set<string>()
+  const files = selectFiles(candidates, (note) => notes.add(note))
+  for (const file of files) {
+    if (file.error) throw file.error
+    for (const note of file.notes) notes.add(note)
+  }
+
+  const chosen = selectTarget(
+    files.flatMap(({found}) => found),
+    options.account,
+  )
+  const problems = [...files.flatMap((file) => file.problems), ...nameProblems(chosen)]
+
+  if (problems.length > 0) {
+    const more = problems.length - MAX_SHOWN
+    const shown = more > 0 ? [...problems.slice(0, MAX_SHOWN), `and ${more} more`] : problems
+    throw new UsageError(
+      shown.join('\n'),
+      files.some((file) => file.isTemplate) ? TEMPLATE_HINT : HINT,
+    )
+  }
+
+  for (const note of notes) options.notice(note)
+  if (chosen.length === 0) {
+    throw new UsageError(
+      `${paths.map(inputName).join(', ')}: no streams, consumers or buckets found`,
+      HINT,
+    )
+  }
+
+  return merge(chosen)
+}
+
+/** Errors and notices are kept until it is known whether the file is configuration. */
+type ReadFile = Omit<FileCandidate, 'found'> & {
+  found: Found[]
+  problems: string[]
+  notes: string[]
+  isTemplate?: boolean
+  error?: CliError
+}
+
+async function readCandidate(
+  file: string,
+  path: string,
+  argument: number,
+  options: Options,
+): Promise<ReadFile> {
+  const notes: string[] = []
+  const valueFiles: string[] = []
+  const candidate = {file, path, notes, valueFiles}
+
+  const opened = (valueFile: string) => {
+    valueFiles.push(valueFile)
+    options.opened?.(valueFile)
+  }
+
+  try {
+    const text = await readInputText(file, {name: inputName(file)})
+    const {found, problems} = readFile(text, file, {
+      ...options,
+      opened,
+      notice: (note) => notes.push(note),
+    })
+
+    const located = found.map((one) => ({...one, file, argument}))
+    return {
+      ...candidate,
+      found: located,
+      problems,
+      isTemplate: problems.length > 0 && isTemplate(text),
+    }
+  } catch (error) {
+    if (!(error instanceof CliError)) throw error
+    return {...candidate, found: [], problems: [], error}
+  }
+}
+
+/**
+ * Whether a text is a Helm template. Subject transforms also have functions in braces, such as
+ * `{{wildcard(1)}}`.
+ */
+const isTemplate = (text: string) =>
+  /\{\{(-|\s*([.$]|\/\*|(if|range|with|include|end|template|define|toYaml)\b))/.test(text)
+
+/** `place` is the file, line and column for errors. */
+type Located = Resolved & {place: string}
+
+/** Reads the documents of a file. `problems` are its errors. */
+export function readFile(
+  text: string,
+  file: string,
+  {env, notice, context, opened}: Options,
+): {found: Located[]; problems: string[]} {
+  const shown = file === '-' ? 'stdin' : file
+  try {
+    const document = YamlDocument.ofMany(text, shown, HINT)
+    const readBytes = (path: string) => {
+      const target = resolve(file === '-' ? '.' : dirname(file), path)
+      opened?.(target)
+      return readNamedBytes(target, {name: quote(path), maxSize: MAX_VALUE_SIZE})
+    }
+
+    const source: FileReading = {
+      document,
+      env,
+      context,
+      readBytes,
+      notice: (note) => notice(`${shown}: ${note}`),
+    }
+
+    const found = document.roots.flatMap((root) => readRoot(source, root))
+    return {
+      found: found.map((one) => ({...one, place: document.place(one.at)})),
+      problems: document.problems,
+    }
+  } catch (error) {
+    if (!(error instanceof UsageError)) throw error
+    return {found: [], problems: [error.detail]}
+  }
+}
+
+/** Errors in names, each with its place. */
+function nameProblems(all: Found[]): string[] {
+  const seen = new Map<string, Found>()
+  return all.flatMap((found) => {
+    const {stream, consumer, config, place} = found
+    const name = formatAssetTitle(found)
+    const isOther =
+      consumer !== undefined && config.durable_name && config.durable_name !== consumer
+    const problem =
+      nameProblem(stream, consumer) ??
+      (isOther ? 'name and durable_name must be the same' : repetition(name, found, seen.get(name)))
+    seen.set(name, found)
+    return problem ? [`${place}: ${problem}`] : []
+  })
+}
+
+/**
+ * Refuses a name that is repeated in a file, or in subfolders or resources that may be for
+ * different environments.
+ */
+function repetition(
+  name: string,
+  {file, argument, resource}: Found,
+  earlier: Found | undefined,
+): string | undefined {
+  if (earlier?.argument !== argument) return undefined
+  if (earlier.file === file) return `${name} is in this file twice`
+  if (resource && earlier.resource && resource !== earlier.resource) {
+    return `${name} is also in the resource ${earlier.resource} (${earlier.place}); pass only the files for one`
+  }
+  if (dirname(earlier.file) === dirname(file)) return undefined
+  return `${name} is also in another folder (${earlier.place}); pass the folders one by one: -f base -f prod`
+}
+
+/** Later fields override earlier ones. */
+function merge(all: Found[]): Wanted {
+  const wanted: Wanted = new Map()
+  for (const {stream, consumer, config, keys, ...protection} of all) {
+    const item: WantedStream = wanted.get(stream) ?? {consumers: new Map()}
+    wanted.set(stream, item)
+    const {name: _, ...rest} = config
+    if (isObject(rest.metadata)) rest.metadata = ownMetadata(rest)
+
+    if (consumer === undefined) {
+      protect(item, protection)
+      item.config = override(item.config, rest)
+      if (keys) item.keys = new Map([...(item.keys ?? []), ...keys])
+    } else {
+      const inner: WantedConsumer = item.consumers.get(consumer) ?? {
+        config: {durable_name: consumer},
+      }
+      item.consumers.set(consumer, inner)
+      protect(inner, protection)
+      inner.config = override(inner.config, rest)
+    }
+  }
+  return wanted
+}
+
+function protect(item: Protection, {preventUpdate, preventDelete}: Protection): void {
+  if (preventUpdate !== undefined) item.preventUpdate = preventUpdate
+  if (preventDelete !== undefined) item.preventDelete = preventDelete
+}
+
+function nameProblem(stream: string, consumer: string | undefined): string | undefined {
+  try {
+    if (stream === '') {
+      return consumer === undefined ? 'the name is missing' : 'the name of the stream is missing'
+    }
+    checkName('stream', stream)
+    if (consumer === '') return 'the name of the consumer is missing'
+    if (consumer !== undefined) checkName('consumer', consumer)
+    return undefined
+  } catch (error) {
+    if (!(error instanceof UsageError)) throw error
+    return error.detail
+  }
+}

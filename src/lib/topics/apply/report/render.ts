@@ -1,0 +1,182 @@
+import {toJson} from '../../../core/base/json.ts'
+import {cut, joinWithAnd} from '../../../core/base/text.ts'
+import type {Json} from '../../../core/jetstream/api.ts'
+import {
+  type Difference,
+  differences,
+  type FieldKind,
+  type Fields,
+  findFieldKind,
+  unsetValue,
+} from '../../../core/jetstream/config/fields.ts'
+import {describeLoss} from '../../../core/jetstream/loss/operation.ts'
+import {counted} from '../../../core/output/human.ts'
+import {paragraph} from '../../../core/output/paragraph.ts'
+import {join, type Span, styles, type Text} from '../../../core/output/sanitize.ts'
+import {SET} from '../config/configure.ts'
+import {formatAssetTitle, getAssetFields, newConfig} from '../config/defaults.ts'
+import {isTemporary} from '../perform/rehearse.ts'
+import type {Change, ChangeAction, ConsumerChange, KeyChange, StreamChange} from '../plan/change.ts'
+import {PREVENT_DELETE} from '../plan/protection.ts'
+import {BUCKET_NAMES} from '../read/format.ts'
+import {withUnit} from '../read/values.ts'
+
+/** A change for JSON. */
+export const toRecord = (change: Change) => ({
+  action: change.action,
+  stream: change.stream,
+  consumer: change.consumer,
+  /** A key of a bucket. Its value is never printed. */
+  key: change.kind === 'key' ? change.key : undefined,
+  /** Size of the new value of the key. */
+  size: change.kind === 'key' ? change.value.data.length : undefined,
+  differences: change.differences,
+  /** Fields that the server cannot change: `apply --recreate` is needed. */
+  fixed: change.fixed,
+  /** Number of messages that are deleted. */
+  messages: change.messages,
+  /** Whether `messages` is a maximum, because the exact number is not known. */
+  estimated: change.estimated !== undefined,
+  /** Number of consumers that lose their position. */
+  positions: change.positions,
+  /** The field of the files that forbids the change. */
+  forbidden: change.forbidden,
+  /** Why the server will refuse the change. */
+  problem: change.problem,
+})
+
+const SIGNS = {create: '+', update: '~', recreate: '!', delete: '-'} as const
+const MAX_VALUE = 60
+
+/** Renders a line for each change, and the number of changes. */
+export async function renderPlan(changes: Change[]): Promise<Span> {
+  const {red, green, cyan} = await styles()
+  const paint: {[action in ChangeAction]: (text: Text) => Text} = {
+    create: green,
+    update: cyan,
+    recreate: red,
+    delete: red,
+  }
+
+  const lines = changes.map((change) =>
+    paragraph(paint[change.action](renderHeading(change)), renderDetails(change), 4),
+  )
+  return join([...lines, paragraph('', summarizeChanges(changes))], '\n')
+}
+
+/**
+ * Renders a change as a line of text: `~ stream ORDERS: max_msgs 100 → 10; deletes 90 messages`.
+ */
+export const renderChange = (change: Change): string =>
+  renderHeading(change) + renderDetails(change)
+
+/** The same without the sign: `stream ORDERS: max_msgs 100 → 10; deletes 90 messages`. */
+export const describeChange = (change: Change): string =>
+  formatAssetTitle(change) + renderDetails(change)
+
+const renderHeading = (change: Change): string =>
+  `${SIGNS[change.action]} ${formatAssetTitle(change)}`
+
+const KINDS = ['stream', 'bucket', 'object store', 'consumer', 'key'] as const
+const kindOfAsset = (change: Change) =>
+  KINDS.find((kind) => formatAssetTitle(change).startsWith(`${kind} `))
+
+/** `3 changes: 1 stream and 1 bucket to create, 1 consumer to update`. */
+export function summarizeChanges(changes: Change[]): string {
+  const counts = (Object.keys(SIGNS) as ChangeAction[]).flatMap((action) => {
+    const kinds = changes.filter((change) => change.action === action).map(kindOfAsset)
+    const parts = KINDS.flatMap((kind) => {
+      const count = kinds.filter((other) => other === kind).length
+      return count > 0 ? [counted(count, kind)] : []
+    })
+    return parts.length > 0 ? [`${joinWithAnd(parts)} to ${action}`] : []
+  })
+  return `${counted(changes.length, 'change')}: ${counts.join(', ')}`
+}
+
+function renderDetails(change: Change): string {
+  const {fixed, forbidden, problem, unchecked} = change
+  const previousOwners = change.kind === 'stream' && change.previousOwners
+  const isLeftover =
+    change.kind === 'stream' && change.action === 'delete' && isTemporary(change.before)
+  const names = fixed.map((field) => writtenName(field, change))
+
+  const parts = [
+    change.kind === 'key' ? valueChange(change) : listSettings(change).join(', '),
+    fixed.length > 0 &&
+      !forbidden &&
+      `needs --recreate, because ${names.join(', ')} cannot be changed`,
+    ...describeLoss(change, change),
+    unchecked && `not checked ${unchecked}`,
+    isLeftover && 'left by a run of apply that was killed',
+    previousOwners && !forbidden && !problem && movedFrom(previousOwners),
+    forbidden && `not applied, because ${forbidden} is set`,
+    problem && `not possible: ${problem}`,
+  ].filter(Boolean)
+  return parts.length > 0 ? `: ${parts.join('; ')}` : ''
+}
+
+const valueChange = ({action, value}: KeyChange) => {
+  const size = counted(value.data.length, 'byte')
+  if (action === 'create') return size
+  return action === 'update' ? `changes (${size})` : `${size}, set again with its bucket`
+}
+
+const movedFrom = (streams: string[]): string =>
+  `takes subjects from ${cut(joinWithAnd(streams), MAX_VALUE)}: messages published at that moment are not stored`
+
+type ConfigChange = StreamChange | ConsumerChange
+
+const listSettings = (change: ConfigChange): string[] =>
+  change.action === 'create' ? renderSettings(change) : changedSettings(change)
+
+/** The settings of a new stream, bucket or consumer that differ from the defaults. */
+function renderSettings(change: ConfigChange): string[] {
+  const after: Json = change.after ?? {}
+  // A mirror has no subjects.
+  const hidden = ['name', `metadata.${SET}`, ...(after.mirror ? ['subjects'] : [])]
+  return differences(newConfig(change, after), after, getAssetFields(change))
+    .filter(({field}) => !hidden.includes(field))
+    .map(
+      ({field, new: value}) =>
+        `${writtenName(field, change)} ${renderValue(field, value, after, getAssetFields(change))}`,
+    )
+}
+
+function changedSettings(change: ConfigChange): string[] {
+  const {before = {}, after = {}} = change
+  const fields = getAssetFields(change)
+  return change.differences.map(({field, old, new: fresh}: Difference) => {
+    const values = [
+      renderValue(field, old, before, fields),
+      renderValue(field, fresh, after, fields),
+    ]
+    return `${writtenName(field, change)} ${values.join(' → ')}`
+  })
+}
+
+/** The name of a field in files: `history` instead of `max_msgs_per_subject` for a bucket. */
+function writtenName(field: string, change: Change): string {
+  if (field === `metadata.${PREVENT_DELETE}`) return 'prevent_delete'
+  if (field === 'num_replicas') return 'replicas'
+  const isBucket = change.consumer === undefined && kindOfAsset(change) !== 'stream'
+  return (isBucket && BUCKET_NAMES[field]) || field
+}
+
+function renderValue(field: string, value: unknown, config: Json, fields: Fields): string {
+  const path = field.split('.')
+  const effective =
+    value ?? (path.length === 1 && fields[field] ? unsetValue(fields[field], config) : undefined)
+  const kind = findFieldKind(path, fields)
+  if (effective === undefined) return kind === 'flag' ? 'false' : 'none'
+  return cut(formatValue(kind, effective), MAX_VALUE)
+}
+
+function formatValue(kind: FieldKind | undefined, value: unknown): string {
+  if (value === -1) return 'unlimited'
+  const shown = withUnit(value, kind)
+  const isList = (kind === 'durations' || kind === 'texts') && Array.isArray(shown)
+  const text = isList ? `[${shown.join(', ')}]` : shown
+  // A line break in a description must not look like another change.
+  return typeof text === 'string' && !/\p{Cc}/u.test(text) ? text : toJson(shown)
+}

@@ -1,0 +1,40 @@
+import {once} from 'node:events'
+import type {Msg} from '@nats-io/nats-core'
+import {failure} from '../../../core/base/errors.ts'
+import {NatsCommand} from '../../../core/command.ts'
+import {flush} from '../../../core/output/stdout.ts'
+import {type LoginRecord, renderLogin} from './login.ts'
+
+type Listener = {subject: string; queue?: string; receive(message: Msg): void}
+
+/** The base of the commands that run as the user of a callout service. */
+export abstract class CalloutCommand extends NatsCommand<LoginRecord> {
+  private readonly failure = failure()
+
+  /** Subscribes until the command is interrupted. */
+  protected async listen(listeners: Listener[], notice: string): Promise<void> {
+    const {interrupt} = this
+    const {failed, fail} = this.failure
+    const connection = await this.connect()
+    for (const {subject, queue, receive} of listeners) {
+      connection.subscribe(subject, {
+        queue,
+        callback: (error, message) => (error ? fail(error) : receive(message)),
+      })
+    }
+
+    await Promise.race([connection.flush(), failed])
+    this.warn(notice)
+    if (!interrupt.aborted) await Promise.race([once(interrupt, 'abort'), failed])
+  }
+
+  protected report(login: LoginRecord): void {
+    try {
+      this.log(() => renderLogin(login))
+      this.emit(login)
+      flush()
+    } catch (error) {
+      this.failure.fail(error)
+    }
+  }
+}

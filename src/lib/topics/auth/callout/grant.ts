@@ -1,0 +1,111 @@
+import {CliError} from '../../../core/base/errors.ts'
+import {isObject} from '../../../core/base/json.ts'
+import {MASK} from '../../../core/base/secrets.ts'
+import {cut} from '../../../core/base/text.ts'
+import {parseDuration, parseTime} from '../../../core/base/units.ts'
+import {tryJson} from '../../../core/jetstream/api.ts'
+import {runProgram} from '../../../core/message/program.ts'
+import {goDuration} from '../../../core/output/human.ts'
+import type {Permissions} from '../claims.ts'
+import {applyPermissionFlags} from '../user-limits.ts'
+import type {CalloutRequest} from './response.ts'
+
+/** What a client is admitted with. `expires` is in seconds since 1970. */
+export type Grant = {account?: string; name?: string; permissions?: Permissions; expires?: number}
+
+const MAX_REASON_LENGTH = 200
+
+/**
+ * Lets a program decide about a client. The request only reaches its stdin.
+ *
+ * @throws CliError with the reason for a refusal
+ */
+export async function askProgram(
+  argv: string[],
+  request: CalloutRequest,
+  timeout: number,
+): Promise<Grant> {
+  const signal = AbortSignal.timeout(timeout)
+  const input = Buffer.from(`${JSON.stringify(request)}\n`)
+  const {stdout, stderr, failure} = await runProgram(argv, input, {signal, keepsStderr: true})
+  if (signal.aborted) throw new CliError(`the command took more than ${goDuration(timeout)}`)
+  if (!failure) return readGrant(stdout.toString())
+
+  const {pass, auth_token: token} = request.connect_opts ?? {}
+  const secrets = [pass, token].filter(Boolean).map(String)
+  const [line = ''] = stderr.toString().trim().split('\n')
+  const reason = secrets.reduce((text, secret) => text.replaceAll(secret, MASK), line.trim())
+  throw new CliError(cut(reason, MAX_REASON_LENGTH) || failure)
+}
+
+const invalid = (problem: string) =>
+  new CliError(`the output of the command is invalid: ${problem}`)
+
+/**
+ * Output without an object chooses nothing. Anything unclear is refused, because a client would
+ * otherwise get more permissions than it was meant to.
+ */
+export function readGrant(output: string): Grant {
+  if (!output.includes('{')) return {}
+
+  const json = tryJson(output.trim())
+  const {account, name, permissions, expiry} = readFields(json, 'it', [
+    'account',
+    'name',
+    'permissions',
+    'expiry',
+  ])
+  return {
+    account: readText(account, 'account'),
+    name: readText(name, 'name'),
+    permissions: permissions === undefined ? undefined : readPermissions(permissions),
+    expires: readExpiry(readText(expiry, 'expiry')),
+  }
+}
+
+function readFields(value: unknown, what: string, known: string[]) {
+  if (!isObject(value)) throw invalid(`${what} is not one JSON object`)
+  if (Object.keys(value).every((key) => known.includes(key))) return value
+  throw invalid(`${what} may only have the fields ${known.join(', ')}`)
+}
+
+function readText(value: unknown, field: string): string | undefined {
+  if (value === undefined || (typeof value === 'string' && value !== '')) return value
+  throw invalid(`${field} is not a text`)
+}
+
+function readExpiry(text: string | undefined): number | undefined {
+  if (text === undefined) return undefined
+  const duration = parseDuration(text)
+  const time = duration === undefined ? parseTime(text)?.getTime() : Date.now() + duration
+  if (time !== undefined && time > Date.now()) return Math.ceil(time / 1000)
+  throw invalid('expiry is neither a duration, such as "1h", nor a time in the future')
+}
+
+function readPermissions(value: unknown): Permissions {
+  const {pub, sub, resp = false} = readFields(value, 'permissions', ['pub', 'sub', 'resp'])
+  if (typeof resp !== 'boolean') throw invalid('resp is neither true nor false')
+  const publish = readRules(pub, 'pub')
+  const subscribe = readRules(sub, 'sub')
+
+  const permissions: Permissions = {}
+  applyPermissionFlags(permissions, {
+    'pub-allow': publish.allow,
+    'pub-deny': publish.deny,
+    'sub-allow': subscribe.allow,
+    'sub-deny': subscribe.deny,
+    'allow-pub-response': resp,
+  })
+  return permissions
+}
+
+function readRules(value: unknown = {}, field = ''): {allow?: string[]; deny?: string[]} {
+  const rules = readFields(value, field, ['allow', 'deny'])
+  const isList = (list: unknown) =>
+    Array.isArray(list) && list.every((subject) => typeof subject === 'string')
+  if (!Object.values(rules).every(isList)) throw invalid(`${field} needs lists of subjects`)
+
+  // For a server, an empty list allows everything.
+  const {allow, deny} = rules as {allow?: string[]; deny?: string[]}
+  return allow?.length === 0 ? {deny: ['>']} : {allow, deny}
+}

@@ -1,0 +1,76 @@
+import type {Msg} from '@nats-io/nats-core'
+import type {KeyPair} from '@nats-io/nkeys'
+import {CliError, UsageError} from '../../../core/base/errors.ts'
+import {text} from '../../../core/flags/flags.ts'
+import {readKey} from '../files.ts'
+import {readJwt} from '../jwt.ts'
+import {kindOfKey, requireSeed} from '../nkeys.ts'
+import {findKey, ignoreBroken, listAccounts, operators} from '../store.ts'
+import type {CalloutRequest} from './response.ts'
+
+export const xkeyFlag = text(
+  'FILE',
+  'Seed of the curve key, if requests are encrypted (default: those in the store)',
+)
+
+/** The keys that can decrypt requests. */
+export async function loadXkeys(file: string | undefined): Promise<KeyPair[]> {
+  if (file === undefined) {
+    return operators(ignoreBroken)
+      .flatMap((operator) => listAccounts(operator, ignoreBroken))
+      .flatMap(({claims}) => claims.nats.authorization?.xkey ?? [])
+      .flatMap((xkey) => findKey(xkey) ?? [])
+  }
+
+  const key = await readKey(file)
+  if (kindOfKey(key.getPublicKey()) !== 'curve') throw new UsageError('--xkey is not a curve key')
+  requireSeed(key, 'decrypt')
+  return [key]
+}
+
+/** A request of a server, with the encryption that its response uses, too. */
+export type OpenedRequest = {
+  request: CalloutRequest
+  /** The public key of the configured issuer, or of the account with the callout. */
+  issuer: string
+  seal(response: string): Uint8Array
+  unseal(response: Uint8Array): string
+}
+
+const isSealed = (data: Uint8Array) => Buffer.from(data.subarray(0, 4)).toString() === 'xkv1'
+
+/** @throws CliError if it cannot be decrypted, or no server has signed it */
+export function openRequest({data, headers}: Msg, xkeys: KeyPair[]): OpenedRequest {
+  const server = headers?.get('Nats-Server-Xkey') ?? ''
+  const key = isSealed(data) ? xkeys.find((one) => tryOpen(one, data, server)) : undefined
+  if (isSealed(data) && !key) {
+    throw new CliError('it is encrypted for another key: give its seed with --xkey')
+  }
+
+  const unseal = (bytes: Uint8Array) =>
+    Buffer.from((key && tryOpen(key, bytes, server)) ?? bytes).toString()
+  const {claims} = readJwt<CalloutRequest>(unseal(data), 'the request', 'authorization_request')
+  if (claims.iss !== claims.nats.server_id?.id) throw new CliError('its server has not signed it')
+
+  return {
+    request: claims.nats,
+    issuer: claims.sub,
+    seal: (response) => key?.seal(Buffer.from(response), server) ?? Buffer.from(response),
+    unseal,
+  }
+}
+
+function tryOpen(key: KeyPair, data: Uint8Array, sender: string): Uint8Array | undefined {
+  try {
+    return key.open(data, sender) ?? undefined
+  } catch {
+    return undefined
+  }
+}
+
+/** Names a client without its secrets: `client_info.user` can be a token. */
+export function nameClient({connect_opts: login = {}}: CalloutRequest): string {
+  if (typeof login.user === 'string' && login.user !== '') return login.user
+  if (login.auth_token) return '(token)'
+  return typeof login.nkey === 'string' && !login.jwt ? login.nkey : '(no user)'
+}

@@ -1,0 +1,112 @@
+import type {KeyPair} from '@nats-io/nkeys'
+import {UsageError} from '../../../core/base/errors.ts'
+import {Flags, type Given, mayBeEmpty, repeatable, text} from '../../../core/flags/flags.ts'
+import {covers} from '../../../core/message/subject.ts'
+import type {Problem} from '../../../core/output/findings.ts'
+import type {AccountClaims, Callout} from '../claims.ts'
+import {kindOfKey, newKey} from '../nkeys.ts'
+import {findAccountKey, findUserKey} from '../select.ts'
+import {type Account, findUserRole, hasKey, ignoreBroken, listUsers, type User} from '../store.ts'
+import {CALLOUT_SUBJECT} from './response.ts'
+
+// The auth callout of an account, in operator mode.
+
+export const calloutFlags = {
+  'callout-user': repeatable(
+    'USER',
+    'User of the auth callout service, which bypasses the callout',
+  ),
+  'callout-account': repeatable(
+    'ACCOUNT',
+    "Account in which the callout may place clients, or '*'",
+  ),
+  'callout-xkey': text(
+    'KEY',
+    'Public curve key to encrypt requests for, or "generate"; empty for none',
+    mayBeEmpty,
+  ),
+  callout: Flags.boolean({allowNo: true, summary: '--no-callout removes the auth callout'}),
+}
+
+/** @param keys receives a new key, which has to be saved */
+export function applyCalloutFlags(
+  nats: AccountClaims,
+  account: Account,
+  flags: Given<typeof calloutFlags>,
+  keys: KeyPair[],
+): void {
+  const {'callout-user': users, 'callout-account': accounts, 'callout-xkey': xkey} = flags
+  if (flags.callout === false) delete nats.authorization
+  if (!flags.callout && !users && !accounts && xkey === undefined) return
+
+  const callout: Callout = {...nats.authorization}
+  if (users) callout.auth_users = users.map((user) => findUserKey(account, user))
+  if (accounts) callout.allowed_accounts = readAccounts(account, accounts)
+  if (xkey !== undefined) callout.xkey = readXkey(xkey, keys)
+  if (!callout.auth_users?.length) {
+    throw new UsageError(
+      'an auth callout needs the user of its service',
+      `add one with \`nats auth user add service ${account.name}\`, and give --callout-user service`,
+    )
+  }
+  nats.authorization = callout
+}
+
+function readAccounts({operator}: Account, names: string[]): string[] {
+  if (!names.includes('*')) return names.map((name) => findAccountKey(operator, name))
+  if (names.length > 1) throw new UsageError("--callout-account '*' excludes other accounts")
+  return names
+}
+
+function readXkey(given: string, keys: KeyPair[]): string | undefined {
+  if (given === '') return undefined
+  if (kindOfKey(given) === 'curve') return given
+  if (given !== 'generate') {
+    throw new UsageError(
+      '--callout-xkey is not a public curve key',
+      'give one that begins with X, or "generate"',
+    )
+  }
+
+  const key = newKey('curve')
+  keys.push(key)
+  return key.getPublicKey()
+}
+
+/** The usual mistakes in the callout of an account. */
+export function checkCallout(account: Account, accounts: Account[]): Problem[] {
+  const {authorization = {}} = account.claims.nats
+  const {auth_users: services = [], allowed_accounts: allowed = [], xkey} = authorization
+  const problems: Problem[] = []
+  const warn = (evidence: string) => problems.push({severity: 'warning', evidence})
+  const fail = (evidence: string) => problems.push({severity: 'critical', evidence})
+  if (services.length === 0) {
+    if (allowed.length > 0) fail('it has allowed accounts, but no user for the service')
+    return problems
+  }
+
+  const users = listUsers(account, ignoreBroken)
+  for (const key of services) {
+    const user = users.find(({claims}) => claims.sub === key)
+    if (!user) warn(`the user of the service is not in the store: ${key}`)
+    else if (!mayReceive(user)) fail(`user ${user.name} may not subscribe to ${CALLOUT_SUBJECT}`)
+  }
+  if (users.every(({claims}) => services.includes(claims.sub))) {
+    warn('all its users bypass the callout: clients need the credentials of another, a sentinel')
+  }
+
+  if (allowed.length === 0) warn('no account is allowed, so clients can only join this one')
+  for (const key of allowed.filter((one) => one !== '*')) {
+    if (!accounts.some(({claims}) => claims.sub === key)) {
+      warn(`the allowed account ${key} is unknown`)
+    }
+  }
+  if (xkey && !hasKey(xkey)) warn(`the seed of its encryption key is not stored: ${xkey}`)
+  return problems
+}
+
+function mayReceive(user: User): boolean {
+  const {allow = [], deny = []} = (findUserRole(user)?.template ?? user.claims.nats).sub ?? {}
+  const matches = (rule: string) => covers(rule.split(' ')[0]!, CALLOUT_SUBJECT)
+  return (allow.length === 0 || allow.some(matches)) && !deny.some(matches)
+}

@@ -1,0 +1,138 @@
+import type {Msg} from '@nats-io/nats-core'
+import type {KeyPair} from '@nats-io/nkeys'
+import {describeError} from '../../../core/base/errors.ts'
+import {tryJson} from '../../../core/jetstream/api.ts'
+import {conform} from '../../../core/system-api/conform.ts'
+import type {AuthorizationResponseClaims} from '../claims.ts'
+import {findOrigin} from '../explain.ts'
+import {readJwt} from '../jwt.ts'
+import {describeClient, elapsedSince, type LoginRecord} from './login.ts'
+import {type OpenedRequest, openRequest} from './request.ts'
+
+/** Servers publish here, in the account of the callout, why they refused a client. */
+export const REFUSAL_SUBJECT = '$SYS.ACCOUNT.CLIENT.AUTH.ERR'
+export const RESPONSE_SUBJECT = '$SYS._INBOX.>'
+
+/** A server that rejects a response says so within this time. */
+const SETTLE_MS = 500
+/** Longer than servers wait for a service. */
+const MAX_WAIT_MS = 30_000
+
+const NO_ANSWER = 'no answer in time'
+const WRONG_KEY = 'sign with the key of `issuer`, or of the account of the callout'
+
+/** By a part of the reason. */
+const HINTS: [reason: string, hint: string][] = [
+  [NO_ANSWER, 'start the service, or make it faster; it needs a user that bypasses the callout'],
+  ['service returned an error', 'the service refused the client; see its log'],
+  ['no reason supplied', 'the reply of the service is empty; it has to be a signed response'],
+  ['Not an authorization request claim', 'wrap the user JWT in an authorization response'],
+  ['Wrong issuer', WRONG_KEY],
+  ['signing key is unknown', WRONG_KEY],
+  ['Expected authorized user of', '`sub` of the user JWT has to be user_nkey of the request'],
+  ['Audience must be a server public key', '`aud` of the response has to be server_id.id'],
+  ['No valid account', '`aud` of the user JWT has to be the name of an account of the server'],
+  ['not permitted as valid account', 'allow it with `nats auth account edit --callout-account`'],
+]
+
+export function explainReason(given: string): {reason: string; hint?: string} {
+  const reason = given || NO_ANSWER
+  const [, hint] = HINTS.find(([part]) => reason.toLowerCase().includes(part.toLowerCase())) ?? []
+  return {reason, hint}
+}
+
+const REFUSAL = {server: {id: ''}, client: {id: 0, host: ''}, reason: ''}
+
+type Pending = {
+  opened: OpenedRequest
+  login: LoginRecord
+  reply: string
+  started: number
+  timer: NodeJS.Timeout
+}
+
+type Reporter = {report(login: LoginRecord): void; warn(text: string): void}
+
+/** Combines the request, the response and the refusal of each login. */
+export class LoginWatcher {
+  /** By server and connection. */
+  private readonly pending = new Map<string, Pending>()
+  private readonly warnings = new Set<string>()
+  private readonly xkeys: KeyPair[]
+  private readonly reporter: Reporter
+
+  constructor(xkeys: KeyPair[], reporter: Reporter) {
+    this.xkeys = xkeys
+    this.reporter = reporter
+  }
+
+  onRequest(message: Msg): void {
+    try {
+      const opened = openRequest(message, this.xkeys)
+      const key = `${opened.request.server_id.id} ${opened.request.client_info?.id}`
+      this.pending.set(key, {
+        opened,
+        login: {...describeClient(opened.request), verdict: 'unknown'},
+        reply: message.reply ?? '',
+        started: performance.now(),
+        timer: setTimeout(() => this.finish(key), MAX_WAIT_MS),
+      })
+    } catch (error) {
+      const text = `Cannot read a request, so only a refusal is shown: ${describeError(error).message}`
+      if (!this.warnings.has(text)) this.reporter.warn(text)
+      this.warnings.add(text)
+    }
+  }
+
+  onResponse({subject, data}: Msg): void {
+    const [key, one] = [...this.pending].find(([, {reply}]) => reply === subject) ?? []
+    if (!key || !one || one.login.elapsed !== undefined) return
+
+    Object.assign(one.login, readResponse(one.opened.unseal(data)))
+    one.login.elapsed = elapsedSince(one.started)
+    clearTimeout(one.timer)
+    one.timer = setTimeout(() => this.finish(key), SETTLE_MS)
+  }
+
+  onRefusal(message: Msg): void {
+    const {server, client, reason} = conform(tryJson(message.string()), REFUSAL)
+    const refusal = {verdict: 'refused' as const, ...explainReason(reason)}
+    const key = `${server.id} ${client.id}`
+    const one = this.pending.get(key)
+    if (!one) {
+      // The user in the event can be a token.
+      const time = new Date().toISOString()
+      this.reporter.report({time, user: `(connection ${client.id})`, host: client.host, ...refusal})
+      return
+    }
+
+    Object.assign(one.login, refusal)
+    one.login.elapsed ??= elapsedSince(one.started)
+    this.finish(key)
+  }
+
+  /** Reports the logins that are not finished. */
+  close(): void {
+    for (const key of this.pending.keys()) this.finish(key)
+  }
+
+  private finish(key: string): void {
+    const {login, timer} = this.pending.get(key)!
+    clearTimeout(timer)
+    this.pending.delete(key)
+    this.reporter.report(login)
+  }
+}
+
+function readResponse(text: string): Partial<LoginRecord> {
+  try {
+    const {error, jwt = ''} = readJwt<AuthorizationResponseClaims>(text, 'the response').claims.nats
+    if (error) return {verdict: 'refused', reason: error}
+
+    const {claims} = readJwt(jwt, 'the user in the response')
+    const key = claims.nats.issuer_account ?? claims.iss
+    return {verdict: 'admitted', account: findOrigin(claims).signer.account ?? claims.aud ?? key}
+  } catch (error) {
+    return {verdict: 'refused', reason: describeError(error).message}
+  }
+}

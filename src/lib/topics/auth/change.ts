@@ -1,0 +1,267 @@
+import {join} from 'node:path'
+import {isDeepStrictEqual} from 'node:util'
+import type {KeyPair} from '@nats-io/nkeys'
+import {CliError, ExitCode, UsageError} from '../../core/base/errors.ts'
+import {quote} from '../../core/base/text.ts'
+import {checkName} from '../../core/connection/context-store/context.ts'
+import {readIfExists, withLock, writeOwnFile} from '../../core/os/files.ts'
+import {checkNumbers, UNLIMITED} from './account-limits.ts'
+import type {AccountClaims, Claims, OperatorClaims, Type} from './claims.ts'
+import {withTags} from './flags.ts'
+import {nscFolder} from './folders.ts'
+import {readJwt, signJwt} from './jwt.ts'
+import {newKey} from './nkeys.ts'
+import {
+  type Account,
+  accountFile,
+  accountFolder,
+  type Entity,
+  isTrusted,
+  listAccountSigners,
+  type Operator,
+  operatorFile,
+  operatorFolder,
+  readAccount,
+  readOperator,
+  saveKey,
+  signerAmong,
+} from './store.ts'
+
+/** The name of the system account of new operators. */
+export const SYSTEM = 'SYSTEM'
+
+/**
+ * Changes the store under a lock. `work` must be synchronous, and read the files that it changes,
+ * because another process may have changed them before.
+ */
+export async function changing<T>(work: () => T): Promise<T> {
+  try {
+    return await withLock(join(nscFolder(), 'store.lock'), work)
+  } catch (cause) {
+    if (!('code' in (cause as Error))) throw cause
+    throw new CliError(`cannot change the store: ${(cause as Error).message}`, {
+      cause,
+      hint: `it is in ${nscFolder()}; set XDG_DATA_HOME to a folder that can be written`,
+    })
+  }
+}
+
+export function refuseTaken(file: string, type: Type, name: string): void {
+  if (readIfExists(file) === undefined) return
+  throw new CliError(`${type} ${quote(name)} already exists`, {
+    exitCode: ExitCode.Conflict,
+    hint: 'choose another name',
+  })
+}
+
+/**
+ * Changes, signs and saves claims. Unchanged claims need no key and are not written.
+ *
+ * @param options.isAccepted whether servers accept the saved JWT; otherwise it is always signed
+ *   again
+ * @param options.keys new keys to save; `change` can add some
+ */
+export function resigned<C>(
+  saved: Entity<C>,
+  change: (claims: Claims<C>) => void,
+  sign: (claims: Claims<C>) => string,
+  {isAccepted = true, keys = []}: {isAccepted?: boolean; keys?: KeyPair[]} = {},
+): Entity<C> {
+  const claims = structuredClone(saved.claims)
+  change(claims)
+  if (isAccepted && isDeepStrictEqual(claims, saved.claims)) return saved
+
+  // Earlier releases kept the case of tags, but servers only find them in lower case.
+  Object.assign(claims.nats, withTags(claims.nats.tags))
+  const jwt = sign(claims)
+
+  // First the keys: if saving one fails, the JWT must not trust a key whose seed is lost.
+  for (const key of keys) saveKey(key)
+  writeOwnFile(saved.file, jwt)
+  return {...saved, ...readJwt<C>(jwt, saved.file)}
+}
+
+type Signed = {name: string; jwt: string}
+
+export type WholeOperator = Signed & {accounts: (Signed & {users: Signed[]})[]; keys: KeyPair[]}
+
+/**
+ * Saves a new operator. Its own JWT is written last, so that other processes never see an
+ * incomplete operator.
+ */
+export async function addOperator({name, jwt, accounts, keys}: WholeOperator): Promise<Operator> {
+  checkName(name, 'operator')
+  for (const account of accounts) {
+    checkName(account.name, 'account')
+    for (const user of account.users) checkName(user.name, 'user')
+  }
+
+  const file = operatorFile(name)
+  return changing(() => {
+    refuseTaken(file, 'operator', name)
+    for (const key of keys) saveKey(key)
+    for (const account of accounts) {
+      const folder = accountFolder(name, account.name)
+      writeOwnFile(join(folder, `${account.name}.jwt`), account.jwt)
+      for (const user of account.users) {
+        writeOwnFile(join(folder, 'users', `${user.name}.jwt`), user.jwt)
+      }
+    }
+
+    const about = {managed: false, name, kind: 'operator', version: '1'}
+    writeOwnFile(join(operatorFolder(name), '.nsc'), JSON.stringify(about))
+    writeOwnFile(file, jwt)
+    return {name, file, ...readJwt<OperatorClaims>(jwt, file, 'operator')}
+  })
+}
+
+/**
+ * Creates an operator with a system account.
+ *
+ * @param keys its signing keys
+ */
+export async function createOperator(
+  name: string,
+  nats: OperatorClaims & {tags?: string[]},
+  keys: KeyPair[] = [],
+) {
+  const key = newKey('operator')
+  const system = newKey('account')
+  const sub = key.getPublicKey()
+  const system_account = system.getPublicKey()
+  const jwt = signJwt({name, iss: '', sub, nats: {type: 'operator', ...nats, system_account}}, key)
+
+  const account = {
+    name: SYSTEM,
+    iss: '',
+    sub: system_account,
+    nats: {type: 'account' as const, limits: UNLIMITED},
+  }
+
+  const accounts = [
+    {
+      name: SYSTEM,
+      jwt: signJwt(account, nats.strict_signing_key_usage ? keys[0]! : key),
+      users: [],
+    },
+  ]
+  return addOperator({name, jwt, accounts, keys: [key, system, ...keys]})
+}
+
+export async function addSystemAccount(operator: Operator): Promise<void> {
+  if (operator.claims.nats.system_account) return
+
+  // Fails before anything is changed if the identity key is not stored.
+  signerAmong([operator.claims.sub], `operator ${operator.name}`)
+  const {claims} =
+    readAccount(operator, SYSTEM) ??
+    (await createAccount(operator, SYSTEM, {nats: {type: 'account', limits: UNLIMITED}}))
+  await changeOperator(operator, (nats) => {
+    nats.system_account = claims.sub
+  })
+}
+
+/**
+ * Changes an operator, which only its identity key can sign.
+ *
+ * @param keys new keys to save
+ */
+export async function changeOperator(
+  operator: Operator,
+  change: (nats: Operator['claims']['nats']) => void,
+  keys: KeyPair[] = [],
+): Promise<Operator> {
+  return changing(() => {
+    const saved = readOperator(operator.name) ?? operator
+    return resigned(
+      saved,
+      (claims) => change(claims.nats),
+      (claims) => signJwt(claims, signerAmong([saved.claims.sub], `operator ${saved.name}`)),
+      {keys},
+    )
+  })
+}
+
+/**
+ * Creates an account.
+ *
+ * @param signer public key of the operator to sign with (default: the first with a stored seed)
+ */
+export async function createAccount(
+  operator: Operator,
+  name: string,
+  claims: Partial<Account['claims']>,
+  signer?: string,
+): Promise<Account> {
+  checkName(name, 'account')
+  const signers = listAccountSigners(operator)
+  if (signer !== undefined && !signers.includes(signer)) {
+    throw new UsageError(
+      `${quote(signer)} is not a key that signs accounts of operator ${operator.name}`,
+      `use ${signers.join(' or ')}`,
+    )
+  }
+
+  const file = accountFile(operator, name)
+  const key = newKey('account')
+  return changing(() => {
+    refuseTaken(file, 'account', name)
+    const signing = signerAmong(
+      signer === undefined ? signers : [signer],
+      `operator ${operator.name}`,
+    )
+    const nats = {type: 'account' as const, ...claims.nats}
+    const keys = [key, ...addRequiredKey(operator, nats)]
+    const jwt = signJwt({...claims, name, iss: '', sub: key.getPublicKey(), nats}, signing)
+    for (const one of keys) saveKey(one)
+    writeOwnFile(file, jwt)
+    return {name, file, ...readJwt<AccountClaims>(jwt, file), operator}
+  })
+}
+
+/**
+ * Changes an account. It is signed again even without changes if its operator no longer has the key
+ * that signed it.
+ *
+ * @param keys new keys to save; `change` can add some
+ */
+export async function changeAccount(
+  account: Account,
+  change: (claims: Account['claims']) => void,
+  keys: KeyPair[] = [],
+): Promise<Account> {
+  const {operator} = account
+  return changing(() => {
+    const saved = readAccount(operator, account.name) ?? account
+    const {iss} = saved.claims
+
+    // Prefer the key that signed the account before.
+    const signers = listAccountSigners(operator).toSorted(
+      (a, b) => Number(b === iss) - Number(a === iss),
+    )
+
+    const changed = resigned(
+      saved,
+      (claims) => {
+        change(claims)
+        keys.push(...addRequiredKey(operator, claims.nats))
+        checkNumbers(claims.nats, saved)
+      },
+      (claims) => signJwt(claims, signerAmong(signers, `operator ${operator.name}`)),
+      {isAccepted: isTrusted(saved), keys},
+    )
+    return {...changed, operator}
+  })
+}
+
+/**
+ * Adds a signing key if the operator requires one.
+ *
+ * @returns the new keys to save
+ */
+function addRequiredKey({claims}: Operator, nats: AccountClaims): KeyPair[] {
+  if (!claims.nats.strict_signing_key_usage || nats.signing_keys?.length) return []
+  const key = newKey('account')
+  nats.signing_keys = [key.getPublicKey()]
+  return [key]
+}

@@ -1,0 +1,29 @@
+import type {KeyPair} from '@nats-io/nkeys'
+import type {Interfaces} from '@oclif/core'
+import {NatsCommand} from '../../core/command.ts'
+import {describeReplacement, type PlannedImport, saveImport} from './import.ts'
+import {chooseAccount, operatorFlag} from './select.ts'
+
+/** The base of commands for one account. */
+export abstract class AccountCommand extends NatsCommand {
+  static override flags = {operator: operatorFlag}
+
+  /** Parses the command line, and finds the account. */
+  protected async parseAccount<F extends {operator?: string}, A extends {account?: string}>(
+    options: Interfaces.Input<F, object, A>,
+  ) {
+    const {args, flags} = await this.parse(options)
+    return {args, flags, account: await chooseAccount(args.account, flags.operator)}
+  }
+
+  /** Saves a JWT from outside. Asks before it replaces another version. */
+  protected async store(plan: PlannedImport, flags: {force?: boolean}, keys: KeyPair[] = []) {
+    if (plan.differences.length > 0) {
+      this.announce(describeReplacement(plan), flags)
+      await this.confirm(`Replace the stored ${plan.title}?`, flags)
+    }
+
+    await saveImport(plan, keys)
+    if (plan.warning) this.warn(`WARNING: ${plan.warning}`)
+  }
+}

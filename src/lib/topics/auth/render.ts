@@ -1,0 +1,211 @@
+import {MASK} from '../../core/base/secrets.ts'
+import {dateTime} from '../../core/output/human.ts'
+import {type Row, renderRecord, type Section} from '../../core/output/record.ts'
+import {hasJetStream, limitSections} from './account-limits.ts'
+import type {AccountClaims, Claims, Export, Import, Role, Seconds} from './claims.ts'
+import {getSeed} from './nkeys.ts'
+import {isSystem} from './select.ts'
+import {
+  type Account,
+  findKey,
+  findUserRole,
+  ignoreBroken,
+  isRevoked,
+  listAccounts,
+  listUsers,
+  type Operator,
+  type User,
+} from './store.ts'
+import {hasPermissions, permissionSections, subjectSections} from './user-limits.ts'
+
+/* Renders operators, accounts and users as text (`render…`), or as the JSON of the Go client (`stored…`). */
+
+export const shownTime = (seconds: Seconds | undefined): string | undefined =>
+  seconds === undefined ? undefined : dateTime(new Date(Number(seconds) * 1000))
+
+const configuration = (headline: string, rows: Row[], sections: Section[] = []): string =>
+  renderRecord(headline, [{title: 'Configuration', rows}, ...sections])
+
+export function renderOperator(operator: Operator): string {
+  const {sub, exp, nats} = operator.claims
+  const accounts = listAccounts(operator, ignoreBroken)
+  const system = accounts.find(isSystem)
+  return configuration(`Operator ${operator.name} (${sub})`, [
+    ['Name', operator.name],
+    ['Subject', sub],
+    ['Tags', nats.tags],
+    ['Service URL(s)', nats.operator_service_urls?.join(', ') || undefined],
+    ['Account Server', nats.account_server_url || undefined],
+    ['Expiry', shownTime(exp)],
+    ['Accounts', accounts.length],
+    [
+      'System Account',
+      system ? `${system.name} (${system.claims.sub})` : nats.system_account || 'not set',
+    ],
+    ['Signing Keys', nats.signing_keys?.length ? nats.signing_keys : undefined],
+    ['Requires Signing Keys', nats.strict_signing_key_usage || undefined],
+  ])
+}
+
+export function renderAccount(account: Account): string {
+  const about: Row[] = [
+    ['Operator', account.operator.name],
+    ['System Account', isSystem(account)],
+  ]
+  const {name, claims, operator} = account
+  const users = listUsers(account, ignoreBroken)
+  const known = [...users, ...listAccounts(operator, ignoreBroken)]
+  const label = (key: string) => {
+    const owner = known.find((one) => one.claims.sub === key)
+    return owner ? `${owner.name} (${key})` : key
+  }
+
+  return renderRecord(`Account ${name} (${claims.sub})`, [
+    ...accountSections(name, claims, about, users.length),
+    ...accessSections(claims.nats, label),
+  ])
+}
+
+/** @param label names a public key */
+function accessSections(nats: AccountClaims, label = (key: string) => key): Section[] {
+  const {authorization: callout, default_permissions: defaults = {}, revocations = {}} = nats
+  const sections = hasPermissions(defaults) ? subjectSections('Default Permissions', defaults) : []
+
+  if (callout?.auth_users?.length) {
+    const rows: Row[] = [
+      ['Service Users', callout.auth_users.map(label)],
+      ['Allowed Accounts', callout.allowed_accounts?.map(label) ?? 'only this one'],
+      ['Encryption Key', callout.xkey ?? 'none'],
+    ]
+    sections.push({title: 'Auth Callout', rows})
+  }
+
+  const revoked = Object.entries(revocations).map(
+    ([key, until]): Row => [
+      `Issued until ${shownTime(until)}`,
+      key === '*' ? 'all users' : label(key),
+    ],
+  )
+  return revoked.length > 0
+    ? [...sections, {title: 'Revoked Credentials', rows: revoked}]
+    : sections
+}
+
+/**
+ * Renders the claims of an account that may not be in the store.
+ *
+ * @param about additional rows
+ */
+export function renderAccountClaims(
+  name: string,
+  claims: Claims<AccountClaims>,
+  about: Row[] = [],
+): string {
+  return renderRecord(`Account ${name} (${claims.sub})`, [
+    ...accountSections(name, claims, about),
+    ...accessSections(claims.nats),
+  ])
+}
+
+export function accountSections(
+  name: string,
+  {iss, exp, nats}: Claims<AccountClaims>,
+  about: Row[] = [],
+  users?: number,
+): Section[] {
+  const count = (items: (Import | Export)[] = [], kind: string) =>
+    items.filter(({type}) => type === kind).length
+  const rows: Row[] = [
+    ['Name', name],
+    ['Issuer', iss],
+    ...about,
+    ['Description', nats.description || undefined],
+    ['Tags', nats.tags],
+    ['JetStream', hasJetStream(nats.limits)],
+    ['Expiry', shownTime(exp)],
+    ['Users', users],
+    ['Revocations', Object.keys(nats.revocations ?? {}).length],
+    ['Service Exports', count(nats.exports, 'service')],
+    ['Stream Exports', count(nats.exports, 'stream')],
+    ['Service Imports', count(nats.imports, 'service')],
+    ['Stream Imports', count(nats.imports, 'stream')],
+  ]
+  return [{title: 'Configuration', rows}, ...limitSections(nats)]
+}
+
+export function renderUser(user: User): string {
+  const {sub, iss, exp, nats} = user.claims
+  const role = findUserRole(user)
+  const {account} = user
+  const limits = role?.template ?? nats
+
+  const rows: Row[] = [
+    ['Account', `${account.name} (${account.claims.sub})`],
+    ['Issuer', iss],
+    ['Scoped', role !== undefined],
+    ['Role', role?.role],
+    ['Tags', nats.tags],
+    ['Expiry', shownTime(exp)],
+    ['Revoked', isRevoked(user) || undefined],
+    ['Locale', limits.times_location || undefined],
+    ['Bearer Token', limits.bearer_token ?? false],
+  ]
+  return configuration(`User ${user.name} (${sub})`, rows, permissionSections(limits))
+}
+
+export function renderRole({key, role, description, template}: Role): string {
+  const rows: Row[] = [
+    ['Description', description || undefined],
+    ['Key', key],
+    ['Role', role],
+    ['Locale', template.times_location || undefined],
+    ['Bearer Token', template.bearer_token ?? false],
+  ]
+  return renderRecord(`Scoped Signing Key ${key}`, [
+    {title: 'Config', rows},
+    ...permissionSections(template),
+  ])
+}
+
+type Options = {
+  /** Include seeds instead of `***`. */
+  secrets?: boolean
+}
+
+/** With `secrets`, returns null if the seed is not stored. */
+function storedKey(publicKey: string, {secrets}: Options) {
+  if (!secrets) return {key: MASK}
+  const key = findKey(publicKey)
+  return key ? {key: getSeed(key)} : null
+}
+
+const storedKeys = (keys: (string | {key: string})[] | undefined, options: Options) =>
+  keys?.length
+    ? keys.flatMap((key) => storedKey(typeof key === 'string' ? key : key.key, options) ?? [])
+    : null
+
+export const storedOperator = (operator: Operator, options: Options = {}) => ({
+  name: operator.name,
+  key: storedKey(operator.claims.sub, options),
+  token: operator.jwt,
+  signingKeys: storedKeys(operator.claims.nats.signing_keys, options),
+  accounts: listAccounts(operator).map((account) => storedAccount(account, options)),
+})
+
+export function storedAccount(account: Account, options: Options = {}) {
+  const users = listUsers(account).map((user) => storedUser(user, options))
+  return {
+    name: account.name,
+    key: storedKey(account.claims.sub, options),
+    token: account.jwt,
+    signingKeys: storedKeys(account.claims.nats.signing_keys, options),
+    users: users.length > 0 ? users : null,
+  }
+}
+
+/** The JWT of a bearer user is a secret too. */
+export const storedUser = ({name, claims, jwt}: User, options: Options = {}) => ({
+  name,
+  key: storedKey(claims.sub, options),
+  token: claims.nats.bearer_token && !options.secrets ? MASK : jwt,
+})

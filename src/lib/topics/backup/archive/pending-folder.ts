@@ -1,0 +1,115 @@
+import {
+  closeSync,
+  fsyncSync,
+  futimesSync,
+  mkdtempSync,
+  openSync,
+  readdirSync,
+  rmSync,
+} from 'node:fs'
+import {dirname, join, resolve} from 'node:path'
+import {CliError, ExitCode} from '../../../core/base/errors.ts'
+import {toJson} from '../../../core/base/json.ts'
+import {quote} from '../../../core/base/text.ts'
+import {makeFolder, replaceFile, statIfExists} from '../../../core/os/files.ts'
+import {isPartial, partialPath, removeAbandoned} from '../../../core/os/partial-file.ts'
+import {renameFile} from '../../../core/os/platform.ts'
+import {type BackupDescription, DESCRIPTION, NEW_ARCHIVE, refuseDash} from '../folder.ts'
+
+/** The archive is touched this often (ms), so that a quiet capture does not seem abandoned. */
+const TOUCH_MS = 60_000
+
+/** @throws CliError (8) unless the folder is missing or empty */
+export function checkTarget(folder: string): void {
+  refuseDash(folder)
+  const found = statIfExists(folder)
+  if (!found) return
+  if (found.isDirectory() && readdirSync(folder).every(isPartial)) return
+
+  const problem = found.isDirectory() ? 'is not empty' : 'is not a folder'
+  throw new CliError(`${quote(folder)} ${problem}`, {
+    exitCode: ExitCode.Conflict,
+    hint: 'give a new or empty folder for the backup',
+  })
+}
+
+/** A new backup folder, whose archive is a hidden file until it is complete. */
+export class PendingFolder {
+  /** The descriptor of the archive. */
+  readonly file: number
+  private readonly folder: string
+  private readonly path: string
+  private readonly timer: NodeJS.Timeout
+  private readonly onExit = () => this.abandon()
+  private isOpen = true
+
+  constructor(folder: string) {
+    checkTarget(folder)
+    this.folder = folder
+
+    // An existing folder is kept: it may be a mount point or the working directory.
+    const place = statIfExists(folder) ? join(folder, NEW_ARCHIVE) : resolve(folder)
+    makeFolder(dirname(place), 0o700)
+    removeAbandoned(place)
+    this.path = partialPath(place)
+    this.file = openSync(this.path, 'wx', 0o600)
+
+    this.timer = setInterval(() => this.touch(), TOUCH_MS).unref()
+    // A signal can end the program without running `finally`.
+    process.once('exit', this.onExit)
+  }
+
+  complete(description: BackupDescription): void {
+    fsyncSync(this.file)
+    this.close()
+    checkTarget(this.folder)
+    if (statIfExists(this.folder)) {
+      this.moveInto(this.folder, description)
+    } else {
+      this.createFolder(description)
+    }
+    process.removeListener('exit', this.onExit)
+  }
+
+  abandon(): void {
+    this.close()
+    rmSync(this.path, {force: true})
+    process.removeListener('exit', this.onExit)
+  }
+
+  private createFolder(description: BackupDescription): void {
+    const draft = mkdtempSync(join(dirname(this.path), '.backup-'))
+    try {
+      this.moveInto(draft, description)
+      renameFile(draft, resolve(this.folder))
+    } finally {
+      rmSync(draft, {recursive: true, force: true})
+    }
+  }
+
+  /** The description comes last: without it, a folder is not a backup. */
+  private moveInto(folder: string, description: BackupDescription): void {
+    const archive = join(folder, NEW_ARCHIVE)
+    renameFile(this.path, archive)
+    try {
+      replaceFile(join(folder, DESCRIPTION), `${toJson(description, 2)}\n`)
+    } catch (error) {
+      rmSync(archive, {force: true})
+      throw error
+    }
+  }
+
+  private touch(): void {
+    try {
+      futimesSync(this.file, new Date(), new Date())
+    } catch {
+      // Not all file systems allow it.
+    }
+  }
+
+  private close(): void {
+    clearInterval(this.timer)
+    if (this.isOpen) closeSync(this.file)
+    this.isOpen = false
+  }
+}

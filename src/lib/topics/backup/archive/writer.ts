@@ -1,0 +1,130 @@
+import {CliError} from '../../../core/base/errors.ts'
+import type {Integer} from '../../../core/base/integers.ts'
+import {toJson} from '../../../core/base/json.ts'
+import {S2_IDENTIFIER, storeChunk} from '../../../core/codecs/compressions/s2.ts'
+import type {StreamConfig, StreamState} from '../../../core/jetstream/streams.ts'
+import type {BackupDescription} from '../folder.ts'
+import {
+  type ArchivedConsumer,
+  type ArchivedMessage,
+  CONSUMER_PREFIX,
+  MAGIC,
+  MAX_CONTENT_BYTES,
+  MAX_HEAD_BYTES,
+  MAX_NAME_BYTES,
+  STATE_NAME,
+} from './format.ts'
+import {encodeHead} from './head.ts'
+import {ArchiveOutput, writeAt} from './output.ts'
+import {PendingFolder} from './pending-folder.ts'
+import {MessageTotals} from './totals.ts'
+
+const EMPTY = Buffer.alloc(0)
+const END_MARK = Buffer.alloc(5)
+/** The state is padded with spaces to this size. With the largest numbers it has about 300 bytes. */
+const STATE_BYTES = 384
+
+export type FinishOptions = Pick<BackupDescription, 'edit' | 'source'> & {
+  /** Replaces the configuration that the writer was created with. Its storage must be the same. */
+  config?: StreamConfig
+  /** The last sequence of the stream, if that is after its last message. */
+  lastSequence?: Integer
+}
+
+/**
+ * Writes a backup folder in the format of nats-server 2.15, in constant memory. Add the consumers,
+ * then the messages, and call `finish`, or `abandon` after an error. The folder appears only when
+ * it is complete.
+ *
+ * The state is the first entry, but is known last. It has an uncompressed chunk of a fixed size,
+ * which `finish` fills in.
+ */
+export class BackupWriter {
+  readonly totals: MessageTotals
+  private consumers = 0
+  private readonly config: StreamConfig
+  private readonly folder: PendingFolder
+  private readonly output: ArchiveOutput
+  private readonly time = BigInt(Date.now()) * 1_000_000n
+  private readonly head = Buffer.alloc(MAX_HEAD_BYTES)
+
+  /** @throws CliError (8) unless the folder is missing or empty */
+  constructor(folder: string, config: StreamConfig) {
+    this.config = config
+    this.totals = new MessageTotals(config)
+    this.folder = new PendingFolder(folder)
+    this.output = new ArchiveOutput(this.folder.file, this.encodeStart({}).length)
+  }
+
+  addConsumer({name, time, config, state}: ArchivedConsumer): void {
+    if (this.totals.messages > 0) throw new Error('consumers must be added before messages')
+
+    const body = Buffer.from(toJson({config, state}))
+    this.writeEntry(Buffer.from(CONSUMER_PREFIX + name), {time, sequence: 0, headers: EMPTY, body})
+    this.consumers++
+  }
+
+  /** @throws CliError unless its sequence is higher than the previous one */
+  addMessage(message: ArchivedMessage): void {
+    const previous = this.totals.last?.sequence ?? 0
+    if (message.sequence <= previous) {
+      throw new CliError(`cannot write message ${message.sequence} after sequence ${previous}`)
+    }
+
+    this.writeEntry(message.rawSubject ?? Buffer.from(message.subject), message)
+    this.totals.add(message)
+  }
+
+  /** @returns the content of `backup.json` */
+  finish({
+    config = this.config,
+    lastSequence,
+    edit,
+    source,
+  }: FinishOptions = {}): BackupDescription {
+    try {
+      const state = this.totals.toState(this.consumers, lastSequence)
+      this.output.write(END_MARK)
+      this.output.flush()
+      writeAt(this.folder.file, this.encodeStart(state), 0)
+
+      const description = {config, state, edit, source}
+      this.folder.complete(description)
+      return description
+    } catch (error) {
+      this.abandon()
+      throw error
+    }
+  }
+
+  /** Removes what was written. After `finish` it does nothing. */
+  abandon(): void {
+    this.folder.abandon()
+  }
+
+  private writeEntry(name: Buffer, entry: Omit<ArchivedMessage, 'subject'>): void {
+    const {headers, body} = entry
+    if (name.length > MAX_NAME_BYTES || headers.length + body.length > MAX_CONTENT_BYTES) {
+      throw new CliError(`the entry with sequence ${entry.sequence} is too large for a backup`)
+    }
+
+    this.output.write(this.encodeHead(name, entry))
+    this.output.write(name)
+    this.output.write(headers)
+    this.output.write(body)
+  }
+
+  /** The result is valid until the next call. */
+  private encodeHead(name: Buffer, entry: Omit<ArchivedMessage, 'subject'>): Buffer {
+    const {time, sequence, headers, body} = entry
+    const sizes = {nameBytes: name.length, headerBytes: headers.length, bodyBytes: body.length}
+    return this.head.subarray(0, encodeHead({time, sequence, ...sizes}, this.head, 0))
+  }
+
+  private encodeStart(state: Partial<StreamState>): Buffer {
+    const name = Buffer.from(STATE_NAME)
+    const body = Buffer.from(toJson(state).padEnd(STATE_BYTES))
+    const head = this.encodeHead(name, {time: this.time, sequence: 0, headers: EMPTY, body})
+    return Buffer.concat([S2_IDENTIFIER, storeChunk(Buffer.concat([MAGIC, head, name, body]))])
+  }
+}

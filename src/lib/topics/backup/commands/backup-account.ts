@@ -1,0 +1,121 @@
+import {readdirSync} from 'node:fs'
+import {join} from 'node:path'
+import {CliError, NotFoundError} from '../../../core/base/errors.ts'
+import {type Integer, plus} from '../../../core/base/integers.ts'
+import {NatsCommand} from '../../../core/command.ts'
+import {Args, Flags, force} from '../../../core/flags/flags.ts'
+import {unreachable} from '../../../core/jetstream/pages.ts'
+import {listReachableStreams, type StreamInfo} from '../../../core/jetstream/streams.ts'
+import {fileKey} from '../../../core/os/platform.ts'
+import {bytes, number} from '../../../core/output/human.ts'
+import {asError, type BackupFailure, type BackupProblem, eachStream, listFailures} from '../each.ts'
+import {refuseDash} from '../folder.ts'
+import {type ArchiveNaming, renderSaved, saveStream, UnsupportedError} from '../save.ts'
+
+/** `backup account` and `account backup`. */
+export abstract class BackupAccountCommand extends NatsCommand {
+  readonly impact = 'reads'
+  protected abstract readonly naming: ArchiveNaming
+  static override args = {
+    target: Args.string({
+      description: 'Backup folder, with a subfolder for each stream',
+      required: true,
+    }),
+  }
+  static override flags = {
+    check: Flags.boolean({summary: 'Verify all messages first'}),
+    consumers: Flags.boolean({allowNo: true, default: true, summary: 'Include consumers'}),
+    force,
+    'critical-warnings': Flags.boolean({
+      char: 'w',
+      summary: 'Treat streams that the server cannot back up as failures',
+    }),
+  }
+
+  async run() {
+    const {args, flags} = await this.parse(BackupAccountCommand)
+    const {target} = args
+    refuseDash(target)
+    const {check, consumers, 'critical-warnings': critical} = flags
+    const api = await this.jetstream()
+    const listing = await listReachableStreams(api)
+    const lost = unreachable(listing)
+    // Servers list an offline stream twice: also with its configuration.
+    const items = listing.items.filter(({config}) => !lost.some(([name]) => name === config.name))
+    const failed: BackupFailure[] = lost.map(([stream, reason]) => ({
+      stream,
+      reason: `it ${reason}`,
+    }))
+    if (items.length + failed.length === 0) throw new NotFoundError('no streams found')
+
+    this.logTotals(target, items)
+    await this.confirm('Perform backup?', flags)
+
+    const warnings: BackupFailure[] = []
+    const names = items.map(({config}) => config.name).sort()
+    const save = async (stream: string) => {
+      const owner = names.find((name) => fileKey(name) === fileKey(stream))
+      if (owner !== stream) throw new CliError(`${owner} uses the same folder on this system`)
+
+      const hooks = {
+        warn: this.warn,
+        begun: ({state}: {state: {bytes: Integer}}) =>
+          this.log(`Starting backup of Stream "${stream}" with ${bytes(state.bytes)}\n`),
+      }
+
+      const options = {check, consumers, naming: this.naming}
+      const saved = await saveStream(api, stream, join(target, stream), options, hooks)
+      this.log(`${renderSaved(saved)}\n`)
+      return saved
+    }
+
+    const outcome = await eachStream(api, names, save, ({stream, reason}) =>
+      this.log(`Backup of ${stream} failed: ${reason}\n`),
+    )
+
+    for (const failure of outcome.failed) {
+      const isUnsupported = failure.error instanceof UnsupportedError && !critical
+      ;(isUnsupported ? warnings : failed).push(failure)
+    }
+
+    const problems: {warnings: BackupProblem[]; failed: BackupProblem[]} = {warnings, failed}
+    const result = {target, streams: outcome.done, ...problems}
+    if (warnings.length > 0) this.log(listFailures('Backup Warnings', warnings))
+
+    // Without any backup, there may be no folder.
+    if (outcome.done.length > 0) {
+      this.warnOfOtherFiles(target, [
+        ...items.map(({config}) => config.name),
+        ...lost.map(([name]) => name),
+      ])
+    }
+
+    if (failed.length === 0) return result
+    this.log(listFailures('Backup Failures', failed))
+    throw asError('the backup', outcome.done.length, failed, result)
+  }
+
+  private logTotals(target: string, items: StreamInfo[]): void {
+    const total = (of: (info: StreamInfo) => Integer) =>
+      items.reduce((sum, info) => plus(sum, of(info)), 0 as Integer)
+    this.log(`Performing backup of all streams to ${target}\n`)
+    this.log(`    Streams: ${number(items.length)}`)
+    this.log(`       Size: ${bytes(total(({state}) => state.bytes))}`)
+    this.log(`  Consumers: ${number(total(({state}) => state.consumer_count))}\n`)
+  }
+
+  /**
+   * Warns of streams from an earlier backup in the folder, because a restore would restore
+   * them, too.
+   */
+  private warnOfOtherFiles(target: string, streams: string[]): void {
+    const others = readdirSync(target)
+      .sort()
+      .filter((name) => !streams.includes(name))
+    if (others.length > 0) {
+      this.warn(
+        `WARNING: ${target} also contains ${others.join(', ')}, which the account does not have now`,
+      )
+    }
+  }
+}

@@ -1,0 +1,55 @@
+import {NatsCommand} from '../../../core/command.ts'
+import {Args, bytes, Flags, ignoredAll} from '../../../core/flags/flags.ts'
+import {checkName} from '../../../core/jetstream/name.ts'
+import {checkExists} from '../../../core/jetstream/streams.ts'
+import {bytes as humanBytes} from '../../../core/output/human.ts'
+import {Progress} from '../../../core/output/progress.ts'
+import {type ArchiveNaming, renderSaved, saveStream} from '../save.ts'
+
+/** `backup stream` and `stream backup`. */
+export abstract class BackupStreamCommand extends NatsCommand {
+  readonly impact = 'reads'
+  protected abstract readonly naming: ArchiveNaming
+  static override args = {
+    stream: Args.string({description: 'Stream to back up', required: true}),
+    target: Args.string({description: 'Folder for the backup', required: true}),
+  }
+  static override flags = {
+    all: ignoredAll,
+    progress: Flags.boolean({
+      allowNo: true,
+      default: true,
+      summary: 'Show progress on a terminal, and the size and rate at the end',
+    }),
+    check: Flags.boolean({summary: 'Check all messages for corruption first'}),
+    consumers: Flags.boolean({allowNo: true, default: true, summary: 'Include the consumers'}),
+    'chunk-size': bytes({summary: 'Chunk size, from 1k to 1M (default 512k)'}),
+    'window-size': bytes({summary: 'Maximum unacknowledged data in flight (default 8M)'}),
+  }
+
+  async run() {
+    const {args, flags} = await this.parse(BackupStreamCommand)
+    this.finishChanges()
+    const {stream, target} = args
+    checkName('stream', stream)
+    const api = await this.jetstream()
+    await checkExists(api, stream)
+
+    let progress: Progress | undefined
+    const {consumers, check, 'chunk-size': chunkSize, 'window-size': windowSize} = flags
+    if (check) this.notice('The server checks all messages first; this can take a long time')
+    const options = {consumers, check, chunkSize, windowSize, naming: this.naming}
+    const saved = await saveStream(api, stream, target, options, {
+      warn: this.warn,
+      begun: ({state}) => {
+        this.log(`Starting backup of Stream "${stream}" with ${humanBytes(state.bytes)}\n`)
+        if (flags.progress) progress = new Progress(state.bytes, 'bytes')
+      },
+      progress: ({unpacked}) => progress?.update(unpacked),
+    }).finally(() => progress?.finish())
+
+    if (progress) this.log(` done! [${progress.summary()}]\n`)
+    this.log(renderSaved(saved))
+    return saved
+  }
+}

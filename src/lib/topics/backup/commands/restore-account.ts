@@ -1,0 +1,121 @@
+import {join} from 'node:path'
+import {NotFoundError} from '../../../core/base/errors.ts'
+import {Args, Flags, filterFlag, repeatable, splitList} from '../../../core/flags/flags.ts'
+import type {JetStreamApi} from '../../../core/jetstream/api.ts'
+import {streamNames} from '../../../core/jetstream/streams.ts'
+import {counted} from '../../../core/output/human.ts'
+import type {Text} from '../../../core/output/sanitize.ts'
+import {tagsFlag} from '../../../core/system-api/flags.ts'
+import {asError, type BackupFailure, type BackupProblem, eachStream, listFailures} from '../each.ts'
+import {type BackupDescription, backupFolders, readDescription} from '../folder.ts'
+import {overrideConfig} from '../override.ts'
+import {findExisting} from '../plan/existing.ts'
+import {listNeighbours, planRestore, type RestorePlan} from '../plan/plan.ts'
+import {restoreWithProgress} from '../restore.ts'
+import {RestoreCommand, restoreFlags} from './restore.ts'
+
+/** `backup restore account` and `account restore`. */
+export abstract class RestoreAccountCommand extends RestoreCommand {
+  static override args = {
+    directory: Args.string({description: 'Folder created by `backup account`', required: true}),
+  }
+  static override flags = {
+    stream: repeatable('STREAM', 'Restore only this stream'),
+    'skip-existing': Flags.boolean({summary: 'Skip the streams that exist'}),
+    cluster: filterFlag('CLUSTER', 'Place the streams in this cluster'),
+    tag: tagsFlag('Place the streams on servers with this tag (repeatable)'),
+    ...restoreFlags,
+  }
+
+  async run() {
+    const {args, flags} = await this.parse(RestoreAccountCommand)
+    this.finishChanges()
+    const {directory} = args
+    const {cluster, tag: tags, replicas} = flags
+    const selected = selectFolders(directory, flags.stream && splitList('--stream', flags.stream))
+
+    const api = await this.jetstream()
+    const all = flags.stream ? '' : 'all '
+    this.log(`Restoring backup of ${all}${selected.length} streams in directory "${directory}"\n`)
+    const skipped = await this.findSkipped(api, directory, selected, flags['skip-existing'])
+    const folders = selected.filter((name) => !skipped.includes(name))
+
+    const {notice, warn, interrupt: signal} = this
+    const log = (text: Text) => this.log(text)
+    const report = ({stream, reason, error}: BackupFailure) => {
+      const {hint} = error as {hint?: string}
+      log(`Restore of ${stream} failed: ${reason}${hint ? `; ${hint}` : ''}\n`)
+    }
+
+    const options = {withConsumers: flags.consumers, streams: await listNeighbours(api), signal}
+    const plans = new Map<string, RestorePlan>()
+    const plan = async (name: string) => {
+      const folder = join(directory, name)
+      const saved = readDescription(folder)
+      const backup = {...saved, config: overrideConfig(saved.config, {cluster, tags, replicas})}
+      plans.set(
+        name,
+        await planRestore(api, {folder, backup, savedName: saved.config.name}, options),
+      )
+    }
+    const planned = await eachStream(api, folders, plan, report, signal)
+    if (flags['dry-run'] && plans.size === 0 && planned.failed.length === 0) {
+      this.log('Nothing to restore')
+      return {directory, streams: [], failed: [], skipped}
+    }
+
+    const effect = `restore ${counted(plans.size, 'stream')}`
+    const announcement = await this.announcePlans(effect, [...plans.values()], flags)
+    const restore = (name: string) =>
+      restoreWithProgress(api, plans.get(name)!, {log, notice, warn, signal, announcement})
+    const restored = await eachStream(api, [...plans.keys()], restore, report, signal)
+
+    const failed: BackupProblem[] = [...planned.failed, ...restored.failed]
+    const result = {directory, streams: restored.done, failed, skipped}
+    if (failed.length === 0) return result
+
+    this.log(`\n${listFailures('Restore Failures', failed)}`)
+    throw asError('the restore', restored.done.length, failed, result)
+  }
+
+  /** @throws CliError (8) for a stream that exists and is not to be skipped, or is incomplete */
+  private async findSkipped(
+    api: JetStreamApi,
+    directory: string,
+    folders: string[],
+    skipsExisting: boolean,
+  ): Promise<string[]> {
+    const names = new Set(await streamNames(api))
+    const skipped: string[] = []
+    for (const folder of folders) {
+      const backup = tryDescription(join(directory, folder))
+      const existing = backup && names.has(backup.config.name) && (await findExisting(api, backup))
+      if (!existing) continue
+
+      const {error, isPartial} = existing
+      if (!skipsExisting) error.hint += '; --skip-existing skips complete streams'
+      if (!skipsExisting || isPartial) throw error
+      this.log(`Skipping Stream "${backup.config.name}", which exists`)
+      skipped.push(folder)
+    }
+    return skipped
+  }
+}
+
+function selectFolders(directory: string, wanted: string[] | undefined): string[] {
+  const folders = backupFolders(directory)
+  if (folders.length === 0) throw new NotFoundError(`no backup in ${directory}`)
+
+  const missing = wanted?.find((name) => !folders.includes(name))
+  if (missing) throw new NotFoundError(`--stream: no backup of ${missing} in ${directory}`)
+  return folders.filter((name) => wanted?.includes(name) ?? true)
+}
+
+/** An invalid backup is reported when its restore is planned. */
+function tryDescription(folder: string): BackupDescription | undefined {
+  try {
+    return readDescription(folder)
+  } catch {
+    return undefined
+  }
+}

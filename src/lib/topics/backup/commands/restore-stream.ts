@@ -1,0 +1,73 @@
+import {
+  Args,
+  emptyIsNone,
+  Flags,
+  filterFlag,
+  ignoredAll,
+  repeatable,
+  text,
+} from '../../../core/flags/flags.ts'
+import {readConfigFile} from '../../../core/jetstream/config/change.ts'
+import {STREAM_FIELDS} from '../../../core/jetstream/config/stream-fields.ts'
+import type {Text} from '../../../core/output/sanitize.ts'
+import {readDescription} from '../folder.ts'
+import {overrideConfig} from '../override.ts'
+import {findExisting} from '../plan/existing.ts'
+import {listNeighbours, planRestore} from '../plan/plan.ts'
+import {restoreWithProgress} from '../restore.ts'
+import {RestoreCommand, restoreFlags} from './restore.ts'
+
+/** `backup restore stream` and `stream restore`. */
+export abstract class RestoreStreamCommand extends RestoreCommand {
+  static override args = {
+    file: Args.string({description: 'Folder with the backup', required: true}),
+  }
+  static override flags = {
+    all: ignoredAll,
+    progress: Flags.boolean({
+      allowNo: true,
+      default: true,
+      summary: 'Show the size and rate at the end, and progress on a terminal',
+    }),
+    name: text('NAME', 'Restore under this name (needs a backup from nats-server 2.15)'),
+    subjects: repeatable('SUBJECTS', 'Subjects of the restored stream, separated by commas'),
+    config: text('FILE', 'Use the configuration in this JSON file, not that of the backup'),
+    cluster: filterFlag('CLUSTER', 'Place the stream in this cluster'),
+    tag: repeatable('TAG', 'Place the stream on servers with this tag', emptyIsNone),
+    ...restoreFlags,
+  }
+
+  async run() {
+    const {args, flags} = await this.parse(RestoreStreamCommand)
+    this.finishChanges()
+    const {name, subjects, cluster, tag: tags, replicas, progress} = flags
+    const folder = args.file
+    const file =
+      flags.config === undefined ? undefined : readConfigFile(flags.config, STREAM_FIELDS).config
+    const saved = readDescription(folder)
+    const config = overrideConfig(saved.config, {file, name, subjects, cluster, tags, replicas})
+    const backup = {...saved, config}
+
+    const api = await this.jetstream()
+    const existing = await findExisting(api, backup)
+    if (existing) throw existing.error
+
+    const plan = await planRestore(
+      api,
+      {folder, backup, savedName: saved.config.name},
+      {withConsumers: flags.consumers, streams: await listNeighbours(api), progress},
+    )
+    const announcement = await this.announcePlans(`restore Stream ${config.name}`, [plan], flags)
+
+    const {notice, warn, interrupt: signal} = this
+    const log = (text: Text) => this.log(text)
+    return restoreWithProgress(api, plan, {
+      log,
+      notice,
+      warn,
+      signal,
+      progress,
+      announcement,
+    })
+  }
+}

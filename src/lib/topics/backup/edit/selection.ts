@@ -1,0 +1,104 @@
+import {UsageError} from '../../../core/base/errors.ts'
+import {readOperation} from '../../../core/jetstream/bucket/keys.ts'
+import type {StreamConfig} from '../../../core/jetstream/streams.ts'
+import {decodeHeaders} from '../../../core/message/headers.ts'
+import type {ArchivedMessage} from '../archive/format.ts'
+import {getExactSubject} from '../inspect/contents.ts'
+import type {FilterKind, MessageFilter} from './filters.ts'
+import type {EditFlags} from './flags.ts'
+
+/** The number of messages that each step dropped. A message counts for the first one. */
+export type DropCounts = {
+  sequence: number
+  time: number
+  subject: number
+  header: number
+  payload: number
+  last_per_subject: number
+  kv_compact: number
+}
+
+/**
+ * Decides which messages an edit keeps. To keep the newest of each subject, a first pass counts the
+ * messages of each.
+ */
+export class Selection {
+  readonly dropped: DropCounts = {
+    sequence: 0,
+    time: 0,
+    subject: 0,
+    header: 0,
+    payload: 0,
+    last_per_subject: 0,
+    kv_compact: 0,
+  }
+  /** Delete markers of a bucket that a header or payload filter dropped. */
+  droppedMarkers = 0
+  /** Chunks of objects that were dropped. */
+  droppedChunks = 0
+  /** The number and the total length of the subjects that the first pass had to remember. */
+  readonly subjectState = {keys: 0, bytes: 0}
+  private readonly filter: MessageFilter
+  private readonly isBucket: boolean
+  private readonly isCompacting: boolean
+  private readonly perSubject: number | undefined
+  /** For each subject, the messages that pass the filters and are still to come. */
+  private readonly remaining = new Map<string, number>()
+
+  /** @throws UsageError for --kv-compact on another stream */
+  constructor(filter: MessageFilter, flags: EditFlags, config: StreamConfig) {
+    this.filter = filter
+    this.isBucket = config.name.startsWith('KV_')
+    this.isCompacting = flags['kv-compact'] === true
+    this.perSubject = this.isCompacting ? 1 : flags['last-per-subject']
+
+    if (this.isCompacting && !this.isBucket) {
+      throw new UsageError(
+        `--kv-compact: Stream ${config.name} is not a key-value bucket`,
+        'to keep the newest message of each subject, use --last-per-subject 1',
+      )
+    }
+  }
+
+  get needsFirstPass(): boolean {
+    return this.perSubject !== undefined
+  }
+
+  /** The first pass. */
+  count(message: ArchivedMessage): void {
+    if (this.filter(message)) return
+
+    const subject = getExactSubject(message)
+    const count = this.remaining.get(subject) ?? 0
+    this.remaining.set(subject, count + 1)
+    if (count > 0) return
+
+    this.subjectState.keys++
+    this.subjectState.bytes += Buffer.byteLength(subject)
+  }
+
+  /** Call it once for each message, in order. */
+  keeps(message: ArchivedMessage): boolean {
+    const reason = this.filter(message) ?? this.checkNewest(message)
+    if (!reason) return true
+
+    this.dropped[reason]++
+    if (/^\$O\.[^.]+\.C\./.test(message.subject)) this.droppedChunks++
+    const isByContent = reason === 'header' || reason === 'payload'
+    if (isByContent && this.isBucket && isDeleteMarker(message)) this.droppedMarkers++
+    return false
+  }
+
+  private checkNewest(message: ArchivedMessage): Exclude<keyof DropCounts, FilterKind> | undefined {
+    if (this.perSubject === undefined) return undefined
+
+    const subject = getExactSubject(message)
+    const newer = (this.remaining.get(subject) ?? 1) - 1
+    this.remaining.set(subject, newer)
+    if (this.isCompacting) return newer > 0 || isDeleteMarker(message) ? 'kv_compact' : undefined
+    return newer >= this.perSubject ? 'last_per_subject' : undefined
+  }
+}
+
+const isDeleteMarker = ({headers}: ArchivedMessage): boolean =>
+  headers.length > 0 && readOperation(decodeHeaders(headers)).operation !== 'PUT'

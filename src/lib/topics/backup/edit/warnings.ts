@@ -1,0 +1,49 @@
+import {type Integer, readInteger} from '../../../core/base/integers.ts'
+import type {StreamConfig, StreamState} from '../../../core/jetstream/streams.ts'
+import {bytes, counted, number, span} from '../../../core/output/human.ts'
+import type {EditFlags} from './flags.ts'
+
+type EditResult = {
+  before: StreamConfig
+  config: StreamConfig
+  restored: StreamState
+  droppedMarkers: number
+  droppedChunks: number
+  flags: EditFlags
+}
+
+/** Says where a restored stream will differ from what the report suggests. */
+export function listWarnings(result: EditResult): string[] {
+  const {before, config, restored, droppedMarkers, droppedChunks, flags} = result
+  const warnings = listExceededLimits(config, restored).map(
+    (limit) => `the copy exceeds the stream's limit of ${limit}, which can remove messages`,
+  )
+
+  if (droppedMarkers > 0) {
+    warnings.push(`without ${counted(droppedMarkers, 'delete marker')}, deleted keys may be back`)
+  }
+  if (droppedChunks > 0) {
+    warnings.push(`without ${counted(droppedChunks, 'chunk')}, some objects cannot be read`)
+  }
+  if (flags.renumber && config.mirror) {
+    warnings.push('the sequences of this mirror are no longer those of its origin')
+  }
+  if (config.max_msg_size !== before.max_msg_size) {
+    warnings.push(
+      `max_msg_size was raised to ${config.max_msg_size}, the size of the largest message`,
+    )
+  }
+  return warnings
+}
+
+function listExceededLimits(config: StreamConfig, state: StreamState): string[] {
+  const age = state.messages > 0 ? (Date.now() - Date.parse(state.first_ts ?? '')) * 1e6 : 0
+  const limits: [Integer, Integer, (limit: Integer) => string][] = [
+    [state.messages, readInteger(config.max_msgs), (limit) => `${number(limit)} messages`],
+    [state.bytes, readInteger(config.max_bytes), bytes],
+    [age, readInteger(config.max_age), span],
+  ]
+  return limits
+    .filter(([value, limit]) => limit > 0 && value > limit)
+    .map(([, limit, format]) => format(limit))
+}

@@ -1,0 +1,321 @@
+import {createHash} from 'node:crypto'
+import {existsSync, readdirSync, rmdirSync, rmSync, utimesSync, writeFileSync} from 'node:fs'
+import {join} from 'node:path'
+import {CliError, NotFoundError, UsageError} from '../../core/base/errors.ts'
+import {isObject, toJson} from '../../core/base/json.ts'
+import {parseDocument} from '../../core/documents/json-file.ts'
+import {readStreamInfo, type StreamConfig, type StreamState} from '../../core/jetstream/streams.ts'
+import {makeFolder, readNamedFile, statIfExists, withLock} from '../../core/os/files.ts'
+import {partialPath, removeAbandoned} from '../../core/os/partial-file.ts'
+import {renameFile} from '../../core/os/platform.ts'
+import {counted} from '../../core/output/human.ts'
+
+export const DESCRIPTION = 'backup.json'
+export const ARCHIVE = 'stream.tar.s2'
+/** The name that the Go client gives to archives in the format of nats-server 2.15. */
+export const NEW_ARCHIVE = 'stream.arc.s2'
+const LOCK = '.backup.lock'
+/** A backup in progress is touched this often (ms), so that it does not seem abandoned. */
+const TOUCH_MS = 60_000
+
+/** The size in bytes and the digest of an archive (`SHA-256=` and base64url). */
+export type ArchiveMark = {size: number; digest: string}
+
+/** How `backup edit` made a backup. `source_digest` is `sha256:` and hex digits. */
+export type EditRecord = {
+  version?: string
+  options?: string[] | null
+  source_digest?: string
+  obfuscated?: boolean
+}
+
+/** What `subscribe --backup` captured. */
+export type CaptureRecord = {
+  subjects?: string[] | null
+  stream?: string
+  started?: string
+  ended?: string
+  dropped?: number
+}
+
+/** The content of `backup.json`. Only this program adds `archive`. */
+export type BackupDescription = {
+  config: StreamConfig
+  state: StreamState
+  archive?: ArchiveMark
+  edit?: EditRecord
+  source?: CaptureRecord
+}
+
+/**
+ * Returns the path of the archive in a folder, which has one of two names. The name does not tell
+ * the format.
+ *
+ * @throws CliError if both exist
+ */
+export function archivePath(folder: string): string {
+  const oldPath = join(folder, ARCHIVE)
+  const newPath = join(folder, NEW_ARCHIVE)
+  if (!existsSync(newPath)) return oldPath
+  if (!existsSync(oldPath)) return newPath
+
+  throw new CliError(`${folder} has two archives, ${NEW_ARCHIVE} and ${ARCHIVE}`, {
+    hint: `move the one that does not belong to its ${DESCRIPTION} out of the folder`,
+  })
+}
+
+/**
+ * Reads the description of a backup.
+ *
+ * @throws NotFoundError if the folder is missing; CliError if it has no complete backup
+ */
+export function readDescription(folder: string): BackupDescription {
+  const path = join(folder, DESCRIPTION)
+  if (!existsSync(path)) {
+    checkFolder(folder)
+    const [stream] = listAccountStreams(folder)
+    if (stream) {
+      const hint = `name one of its streams, such as ${join(folder, stream)}, or use nats backup restore account`
+      throw new NotFoundError(`no backup in ${folder}: it has those of an account`, hint)
+    }
+
+    const hint = `a backup is a folder with ${DESCRIPTION} and ${NEW_ARCHIVE} or ${ARCHIVE}`
+    throw new NotFoundError(`no backup in ${folder}`, hint)
+  }
+
+  const description = parseDocument(`${path} is damaged: it`, readNamedFile(path, {name: path}))
+  if (!isObject(description)) throw new CliError(`${path} is damaged: it is not a JSON object`)
+  if (!isObject(description.config) || typeof description.config.name !== 'string') {
+    throw new CliError(`${path} is damaged: it has no stream configuration`)
+  }
+
+  const {config, state} = readStreamInfo(description)
+  return {
+    config,
+    state,
+    archive: isObject(description.archive) ? (description.archive as ArchiveMark) : undefined,
+    edit: isObject(description.edit) ? description.edit : undefined,
+    source: isObject(description.source) ? description.source : undefined,
+  }
+}
+
+/**
+ * The folders that `account backup` created in a directory, sorted.
+ *
+ * @throws NotFoundError if it does not exist
+ */
+export function backupFolders(directory: string): string[] {
+  checkFolder(directory)
+  return readdirSync(directory, {withFileTypes: true})
+    .filter((entry) => entry.isDirectory())
+    .map(({name}) => name)
+    .sort()
+}
+
+/** The streams in the backup of an account; none for another folder. */
+export function listAccountStreams(folder: string): string[] {
+  if (existsSync(join(folder, DESCRIPTION))) return []
+  const names = backupFolders(folder)
+  return names.some((name) => existsSync(join(folder, name, DESCRIPTION))) ? names : []
+}
+
+/** @throws UsageError for the name that other commands take for stdin and stdout */
+export function refuseDash(folder: string): void {
+  if (folder !== '-') return
+  throw new UsageError(
+    'a backup is a folder, and cannot be on stdin or stdout',
+    'name a folder; for messages in a pipe, use nats stream cat --json',
+  )
+}
+
+function checkFolder(path: string): void {
+  refuseDash(path)
+  const found = statIfExists(path)
+  if (!found) throw new NotFoundError(`no such folder: ${path}`)
+  if (!found.isDirectory()) throw new NotFoundError(`${path} is not a folder`)
+}
+
+/**
+ * A backup in progress. It replaces an existing backup only when it is complete. Several can be
+ * written to one folder at the same time, each to its own file; the last one to complete is kept.
+ * If the program is killed, a hidden file remains, which the next backup removes.
+ */
+export class PendingBackup {
+  /** Where to write the archive. */
+  readonly partialPath: string
+  private readonly folder: string
+  private readonly createdFolder: string | undefined
+  private readonly onExit = () => this.abandon()
+  private readonly timer: NodeJS.Timeout
+
+  constructor(folder: string) {
+    refuseDash(folder)
+    this.folder = folder
+    this.createdFolder = makeFolder(folder, 0o700)
+    removeAbandoned(join(folder, ARCHIVE))
+    this.partialPath = partialPath(join(folder, ARCHIVE))
+
+    // The server may check a stream for hours before it sends anything.
+    this.timer = setInterval(() => touch(this.partialPath), TOUCH_MS).unref()
+    // A signal can end the program without running `finally`.
+    process.once('exit', this.onExit)
+  }
+
+  /**
+   * @param name of the archive
+   * @param warn reports a backup that is replaced
+   */
+  async complete(
+    description: BackupDescription,
+    name: string,
+    warn: (text: string) => void,
+  ): Promise<void> {
+    const {folder, partialPath} = this
+    const draft = `${partialPath}.json`
+    try {
+      writeFileSync(draft, `${toJson(description, 2)}\n`)
+      await withLock(join(folder, LOCK), () => {
+        const replaced = describeBackup(folder)
+        // The old description is removed first, so that it is never combined with the new archive.
+        rmSync(join(folder, DESCRIPTION), {force: true})
+        rmSync(join(folder, name === ARCHIVE ? NEW_ARCHIVE : ARCHIVE), {force: true})
+        renameFile(partialPath, join(folder, name))
+        renameFile(draft, join(folder, DESCRIPTION))
+        if (replaced) warn(`Replaced ${replaced} in ${folder}`)
+      })
+    } finally {
+      rmSync(draft, {force: true})
+    }
+
+    this.end()
+  }
+
+  abandon(): void {
+    this.end()
+    rmSync(this.partialPath, {force: true})
+    rmSync(`${this.partialPath}.json`, {force: true})
+
+    try {
+      if (this.createdFolder) rmdirSync(this.folder)
+    } catch {
+      // The folder is not empty.
+    }
+  }
+
+  private end(): void {
+    clearInterval(this.timer)
+    process.removeListener('exit', this.onExit)
+  }
+}
+
+/** `the backup of ORDERS with 12 messages`; undefined if the folder has no file of a backup. */
+function describeBackup(folder: string): string | undefined {
+  const files = [DESCRIPTION, ARCHIVE, NEW_ARCHIVE].filter((name) => existsSync(join(folder, name)))
+  if (files.length === 0) return undefined
+  try {
+    const {config, state} = readDescription(folder)
+    return `the backup of ${config.name} with ${counted(state.messages, 'message')}`
+  } catch {
+    return files.join(' and ')
+  }
+}
+
+function touch(path: string): void {
+  try {
+    utimesSync(path, new Date(), new Date())
+  } catch {
+    // The file does not exist yet.
+  }
+}
+
+const COMPRESSED = 0x00
+const UNCOMPRESSED = 0x01
+const LAST_RESERVED = 0x7f
+const STREAM_IDENTIFIER = 0xff
+/** The identifiers of Snappy and of S2, which the server writes. */
+const MAGIC = /^(?:sNaPpY|S2sTwO)$/
+const CHECKSUM_BYTES = 4
+/**
+ * Type and length (3 bytes) of a chunk; if compressed, also its checksum and uncompressed size (up
+ * to 5 bytes).
+ */
+const HEAD_BYTES = 4 + CHECKSUM_BYTES + 5
+
+/**
+ * Measures and digests the archive of a stream while it is transferred. It parses the framing of
+ * S2, which is that of Snappy (https://github.com/google/snappy/blob/main/framing_format.txt), for
+ * the uncompressed size and to detect truncation.
+ */
+export class ArchiveMeter {
+  /** Bytes so far. */
+  size = 0
+  /** Uncompressed bytes so far. */
+  unpacked = 0
+  private readonly hash = createHash('sha256')
+  /** The beginning of the current chunk, which can be split between pieces. */
+  private readonly head = Buffer.alloc(HEAD_BYTES)
+  private headSize = 0
+  /** Remaining bytes of the current chunk. */
+  private left = 0
+  private chunks = 0
+
+  /** @throws CliError if this is not the archive of a stream */
+  update(piece: Uint8Array): void {
+    this.hash.update(piece)
+    this.size += piece.length
+    for (let at = 0; at < piece.length; ) {
+      if (this.left > 0) {
+        const skipped = Math.min(this.left, piece.length - at)
+        this.left -= skipped
+        at += skipped
+        continue
+      }
+
+      this.head[this.headSize++] = piece[at++]!
+      if (this.headSize >= 4 && this.headSize === this.neededHead()) this.readHead()
+    }
+  }
+
+  /** @throws CliError if the last chunk is incomplete */
+  end(): ArchiveMark {
+    if (this.left > 0 || this.headSize > 0 || this.chunks < 2) {
+      throw new CliError('the archive is truncated')
+    }
+    return {size: this.size, digest: `SHA-256=${this.hash.digest('base64url')}`}
+  }
+
+  private get chunkLength(): number {
+    return this.head.readUIntLE(1, 3)
+  }
+
+  private neededHead(): number {
+    const [type] = this.head
+    if (type === COMPRESSED) return 4 + Math.min(9, this.chunkLength)
+    if (type === STREAM_IDENTIFIER) return 4 + Math.min(6, this.chunkLength)
+    return 4
+  }
+
+  private readHead(): void {
+    const {head, chunkLength} = this
+    const type = head[0]!
+    const isIdentifier = type === STREAM_IDENTIFIER && MAGIC.test(head.toString('latin1', 4, 10))
+    if (this.chunks === 0 && !isIdentifier) throw new CliError('this is not a stream archive')
+    if (type > UNCOMPRESSED && type <= LAST_RESERVED) throw new CliError('the archive is damaged')
+
+    if (type === COMPRESSED) this.unpacked += this.uncompressedSize()
+    if (type === UNCOMPRESSED) this.unpacked += Math.max(0, chunkLength - CHECKSUM_BYTES)
+    this.left = chunkLength + 4 - this.headSize
+    this.headSize = 0
+    this.chunks++
+  }
+
+  /** The size at the beginning of a compressed block: 7 bits per byte, lowest first. */
+  private uncompressedSize(): number {
+    let size = 0
+    for (let i = 4 + CHECKSUM_BYTES, weight = 1; i < this.headSize; i++, weight *= 128) {
+      size += (this.head[i]! & 127) * weight
+      if (this.head[i]! < 128) break
+    }
+    return size
+  }
+}

@@ -1,0 +1,91 @@
+import {createHash} from 'node:crypto'
+import {CliError, NotFoundError} from '../../../core/base/errors.ts'
+import {quote} from '../../../core/base/text.ts'
+import {Flags} from '../../../core/flags/flags.ts'
+import {statIfExists} from '../../../core/os/files.ts'
+import {bytes} from '../../../core/output/human.ts'
+import {Progress} from '../../../core/output/progress.ts'
+import {archivePath, type BackupDescription, NEW_ARCHIVE, readDescription} from '../folder.ts'
+
+export const progressFlag = Flags.boolean({
+  allowNo: true,
+  default: true,
+  summary: 'Show the size at the start, and progress on a terminal',
+})
+
+export type ReadReporter = {progress: boolean; log: (text: string) => void; signal: AbortSignal}
+
+/** A backup folder that a command reads from start to end, once or several times. */
+export class StoredBackup {
+  readonly description: BackupDescription
+  readonly path: string
+  /** SHA-256 of the archive, after it was read. */
+  digest: Buffer | undefined
+  private readonly folder: string
+  private readonly size: number
+  private readonly reporter: ReadReporter
+  private progress: Progress | undefined
+  private done = 0
+
+  /** @throws NotFoundError (3) if the folder has no complete backup */
+  constructor(folder: string, reporter: ReadReporter) {
+    this.folder = folder
+    this.reporter = reporter
+    this.description = readDescription(folder)
+    this.path = archivePath(folder)
+
+    const found = statIfExists(this.path)
+    if (!found?.isFile()) {
+      throw new NotFoundError(
+        `the backup in ${folder} has no archive`,
+        `its file ${NEW_ARCHIVE} or stream.tar.s2 is missing`,
+      )
+    }
+    this.size = found.size
+  }
+
+  /** @param activity `Validating` */
+  announce(activity: string, passes = 1): void {
+    if (!this.reporter.progress) return
+
+    const repeated = passes > 1 ? ` in ${passes} passes` : ''
+    this.reporter.log(`${activity} backup in ${this.folder} with ${bytes(this.size)}${repeated}\n`)
+    this.progress = new Progress(this.size * passes, 'bytes')
+  }
+
+  /**
+   * Runs one pass over the archive, with progress.
+   *
+   * @param read must pass `onRead` to the reader
+   * @throws CliError if the archive is not the one that backup.json or an earlier pass had
+   */
+  async pass<T>(read: (onRead: (piece: Buffer) => void) => Promise<T>): Promise<T> {
+    const hash = createHash('sha256')
+    try {
+      const result = await read((piece) => {
+        this.reporter.signal.throwIfAborted()
+        hash.update(piece)
+        this.done += piece.length
+        this.progress?.update(this.done)
+      })
+      this.checkDigest(hash.digest())
+      return result
+    } finally {
+      this.progress?.finish()
+    }
+  }
+
+  private checkDigest(digest: Buffer): void {
+    if (this.digest && !this.digest.equals(digest)) {
+      throw new CliError(`${quote(this.path)} changed while it was read`)
+    }
+
+    const expected = this.description.archive?.digest
+    if (expected !== undefined && expected !== `SHA-256=${digest.toString('base64url')}`) {
+      throw new CliError(`${quote(this.path)} does not have the digest that is in backup.json`, {
+        hint: 'the two files are not from the same backup',
+      })
+    }
+    this.digest = digest
+  }
+}

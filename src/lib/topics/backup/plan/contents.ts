@@ -1,0 +1,67 @@
+import {CliError} from '../../../core/base/errors.ts'
+import type {StreamConfig, StreamState} from '../../../core/jetstream/streams.ts'
+import type {ArchivedConsumer, ArchivedMessage, ArchiveEntry} from '../archive/format.ts'
+import {checkMessageSize} from '../archive/validate.ts'
+import {type ConsumerChoice, chooseConsumers, SavedPosition} from './consumers.ts'
+import {findExpiry} from './expiry.ts'
+
+/** Why a server deletes a message after it has restored it. */
+export type DropReason = 'max_age' | 'ttl' | 'failed' | 'no_interest'
+
+/** Finds out from the entries of an archive what a server will make of them. */
+export class RestoredContents {
+  /** The state in the archive. */
+  state: StreamState | undefined
+  messages = 0
+  readonly saved: ArchivedConsumer[] = []
+  readonly dropped: Record<DropReason, number> = {max_age: 0, ttl: 0, failed: 0, no_interest: 0}
+  private positions: SavedPosition[] | undefined
+  private readonly config: StreamConfig
+  private readonly choice: ConsumerChoice
+  private readonly maxPayload: number
+  private readonly now = Date.now()
+
+  constructor(config: StreamConfig, choice: ConsumerChoice, maxPayload = Infinity) {
+    this.config = config
+    this.choice = choice
+    this.maxPayload = maxPayload
+  }
+
+  /** @throws CliError for a message that the server would refuse */
+  add(entry: ArchiveEntry): void {
+    if (entry.kind === 'state') this.state = entry.state
+    if (entry.kind === 'consumer') this.saved.push(entry)
+    if (entry.kind !== 'message') return
+
+    checkMessageSize(entry, this.config)
+    this.checkPayload(entry)
+    this.messages++
+    const reason = findExpiry(entry, this.config, this.now) ?? this.checkRetention(entry)
+    if (reason) this.dropped[reason]++
+  }
+
+  chooseConsumers() {
+    return chooseConsumers(this.saved, this.config, this.choice)
+  }
+
+  private checkPayload({sequence, headers, body}: ArchivedMessage): void {
+    const size = headers.length + body.length
+    if (size <= this.maxPayload) return
+
+    throw new CliError(
+      `message ${sequence} has ${size} bytes, and exceeds the max_payload of the server, ${this.maxPayload}`,
+      {hint: 'nothing was restored; raise max_payload in the configuration of the server'},
+    )
+  }
+
+  private checkRetention(message: ArchivedMessage): DropReason | undefined {
+    const {retention = 'limits'} = this.config
+    if (retention === 'limits') return undefined
+
+    this.positions ??= this.chooseConsumers().consumers.map((one) => new SavedPosition(one))
+    const readers = this.positions.filter(({selects}) => selects(message.subject))
+    if (readers.length === 0) return retention === 'interest' ? 'no_interest' : undefined
+    if (!readers.every((reader) => reader.isDone(message))) return undefined
+    return readers.some(({canGiveUp}) => canGiveUp) ? 'failed' : 'no_interest'
+  }
+}

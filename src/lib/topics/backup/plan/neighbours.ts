@@ -1,0 +1,52 @@
+import {joinWithAnd, quoteForShell} from '../../../core/base/text.ts'
+import {ifFound, type JetStreamApi} from '../../../core/jetstream/api.ts'
+import {listOrigins} from '../../../core/jetstream/loss/origins.ts'
+import {type StreamConfig, type StreamInfo, streamInfo} from '../../../core/jetstream/streams.ts'
+import type {BackupDescription} from '../folder.ts'
+import {ifAnswered} from './target.ts'
+
+// What a restored stream does to other streams and to subscribers.
+
+/** Removes the settings with which a copy would change something that is live. */
+export async function isolateCopy(api: JetStreamApi, config: StreamConfig, savedName: string) {
+  const {republish, ...copy} = config
+  const notes: string[] = []
+  if (republish) {
+    notes.push('republish is left out of the copy, because it would publish to live subscribers')
+  }
+
+  const consumed: string[] = []
+  for (const {name, external} of listOrigins(config)) {
+    const origin = external?.api ? undefined : await ifAnswered(ifFound(streamInfo(api, name)))
+    if (origin && origin.config.retention !== 'limits') consumed.push(name)
+  }
+  if (consumed.length > 0) {
+    copy.mirror = undefined
+    copy.sources = config.sources?.filter(({name}) => !consumed.includes(name))
+    notes.push(`the copy does not follow ${joinWithAnd(consumed)}, because it would consume there`)
+  }
+
+  if (/^(KV|OBJ)_/.test(config.name)) {
+    notes.push(
+      `it does not work as a bucket, because its messages keep the subjects of ${savedName}`,
+    )
+  }
+  return {config: copy as StreamConfig, notes}
+}
+
+/** Streams that copy from this one continue at their own position, which may be after its end. */
+export function describeFollowers({config, state}: BackupDescription, streams: StreamInfo[]) {
+  const follows = (other: StreamInfo) =>
+    listOrigins(other.config).some(({name, external}) => name === config.name && !external?.api)
+
+  return streams.filter(follows).flatMap((other) => {
+    const {name, mirror} = other.config
+    const {last_seq: position} = other.state
+    if (!mirror && position === 0) return []
+    if (!mirror) {
+      return `${name} has it as a source, and skips new messages if it has copied beyond sequence ${state.last_seq}; then create ${name} again`
+    }
+    if (position <= state.last_seq) return []
+    return `its mirror ${name} is at sequence ${position}, and the backup at ${state.last_seq}: the mirror will skip new messages. Save it with \`nats backup stream ${quoteForShell(name)} FOLDER\`, and create it again`
+  })
+}

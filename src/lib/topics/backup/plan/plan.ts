@@ -1,0 +1,161 @@
+import {statSync} from 'node:fs'
+import {CliError} from '../../../core/base/errors.ts'
+import type {Integer} from '../../../core/base/integers.ts'
+import type {JetStreamApi} from '../../../core/jetstream/api.ts'
+import type {Forecast} from '../../../core/jetstream/loss/announcement.ts'
+import {forecastNewStream} from '../../../core/jetstream/loss/forecast.ts'
+import {listReachableStreams, type StreamInfo} from '../../../core/jetstream/streams.ts'
+import {counted} from '../../../core/output/human.ts'
+import {Progress} from '../../../core/output/progress.ts'
+import {isNewFormat} from '../archive/reader.ts'
+import type {CheckedFile} from '../archive/source.ts'
+import {replaceConsumers} from '../archive/start.ts'
+import {archivePath, type BackupDescription} from '../folder.ts'
+import {checkArchive} from './check-archive.ts'
+import {RestoredContents} from './contents.ts'
+import {describeDropped, estimateDropped, refuseLosingFailed} from './losses.ts'
+import {describeFollowers, isolateCopy} from './neighbours.ts'
+import {checkReplicas, checkServer, checkSubjects, findOwnServer, ifAnswered} from './target.ts'
+
+export type RestoreRequest = {
+  folder: string
+  /** With the configuration that the user asks for. */
+  backup: BackupDescription
+  /** The name of the stream in the backup. */
+  savedName: string
+}
+
+/** What a restore sends, and what the server makes of it. */
+export type RestorePlan = {
+  folder: string
+  /** With the configuration and state that are sent. */
+  backup: BackupDescription
+  file: CheckedFile
+  messages: Integer
+  /** The messages that the consumers deliver again, because they were not acknowledged. */
+  redeliveries: number
+  forecasts: Forecast[]
+  /** Why the restore needs --force. */
+  refusal?: CliError
+}
+
+export type PlanOptions = {
+  withConsumers: boolean
+  /** The streams of the account; undefined if they cannot be listed. */
+  streams: StreamInfo[] | undefined
+  signal?: AbortSignal
+  progress?: boolean
+}
+
+export const listNeighbours = async (api: JetStreamApi): Promise<StreamInfo[] | undefined> =>
+  (await ifAnswered(listReachableStreams(api)))?.items
+
+/**
+ * Finds out what a restore does, before anything is sent. The quick checks come first, because
+ * reading a large archive takes time.
+ *
+ * @throws CliError if the archive is damaged or cannot be restored in this way (1), or another
+ *   stream stores one of the subjects (8)
+ */
+export async function planRestore(
+  api: JetStreamApi,
+  request: RestoreRequest,
+  options: PlanOptions,
+): Promise<RestorePlan> {
+  const {folder, savedName} = request
+  const {withConsumers, streams} = options
+  const isCopy = request.backup.config.name !== savedName
+  const {file, isNew} = await openArchive(request, withConsumers)
+  const {config, notes} = isCopy
+    ? await isolateCopy(api, request.backup.config, savedName)
+    : {config: request.backup.config, notes: []}
+  const backup = {...request.backup, config}
+
+  if (isNew) await checkServer(api, folder)
+  notes.push(...checkReplicas(api, config))
+  await checkSubjects(api, config)
+
+  const maxPayload = findOwnServer(api)?.max_payload
+  const contents = new RestoredContents(config, {withConsumers, isCopy}, maxPayload)
+  await readContents(contents, {...file, isNew}, backup, options)
+
+  const {consumers, notes: aboutConsumers} = contents.chooseConsumers()
+  const {saved, state, dropped} = contents
+  if (state && saved.some((consumer) => !consumers.includes(consumer))) {
+    file.start = await replaceConsumers(file.path, state, consumers)
+    backup.state = {...backup.state, consumer_count: consumers.length}
+  }
+
+  const {loss, descriptions} = isNew ? describeDropped(backup, contents) : estimateDropped(backup)
+  const own: Forecast = {
+    title: `Stream ${config.name}`,
+    stream: config.name,
+    loss: {...loss, unchecked: streams ? undefined : 'which streams copy from it'},
+    descriptions: [
+      ...descriptions,
+      ...notes,
+      ...aboutConsumers,
+      ...describeFollowers(backup, streams ?? []),
+    ],
+  }
+
+  return {
+    folder,
+    backup,
+    file,
+    messages: isNew ? contents.messages : backup.state.messages,
+    redeliveries: consumers.reduce(
+      (sum, one) => sum + Object.keys(one.state.pending ?? {}).length,
+      0,
+    ),
+    forecasts: [own, await forecastNewStream(api, config)],
+    refusal: dropped.failed > 0 ? refuseLosingFailed(backup, dropped.failed) : undefined,
+  }
+}
+
+async function openArchive({folder, backup, savedName}: RestoreRequest, withConsumers: boolean) {
+  const {archive, config} = backup
+  const path = archivePath(folder)
+  const file: CheckedFile = {path, stats: statSync(path)}
+  const {size} = file.stats
+  if (archive && archive.size !== size) {
+    throw new CliError(`the archive in ${folder} has ${size} bytes instead of ${archive.size}`)
+  }
+
+  const isNew = await isNewFormat(path)
+  const isCopy = config.name !== savedName
+  if (isNew || (!isCopy && withConsumers)) return {file, isNew}
+
+  const flag = isCopy ? '--name' : '--no-consumers'
+  throw new CliError(
+    `${flag} needs a backup from nats-server 2.15; ${folder} is from an older server`,
+    {hint: `restore it as ${savedName} on nats-server 2.15, and back it up again`},
+  )
+}
+
+async function readContents(
+  contents: RestoredContents,
+  file: CheckedFile & {isNew: boolean},
+  backup: BackupDescription,
+  {signal, progress}: PlanOptions,
+): Promise<void> {
+  const bar = progress ? new Progress(file.stats.size, 'bytes') : undefined
+  await checkArchive(file, backup, {
+    signal,
+    progress: (read) => bar?.update(read),
+    onEntry: (entry) => contents.add(entry),
+  }).finally(() => bar?.finish())
+}
+
+/** `Stream ORDERS: 12 messages, 2 consumers, 3 replicas` */
+export function renderPlan({backup: {config, state}, messages, redeliveries}: RestorePlan): string {
+  const parts = [
+    counted(messages, 'message'),
+    counted(state.consumer_count, 'consumer'),
+    counted(config.num_replicas || 1, 'replica'),
+  ]
+  if (redeliveries > 0) {
+    parts.push(`${counted(redeliveries, 'unacknowledged message')} to redeliver`)
+  }
+  return `Stream ${config.name}: ${parts.join(', ')}`
+}

@@ -1,0 +1,84 @@
+import {mapConcurrently} from '../../../core/base/concurrent.ts'
+import {CliError, ExitCode, isDenied} from '../../../core/base/errors.ts'
+import type {JetStreamApi} from '../../../core/jetstream/api.ts'
+import {accountInfo} from '../../../core/jetstream/requirements.ts'
+import {
+  listStoredSubjects,
+  type StreamConfig,
+  streamNames,
+} from '../../../core/jetstream/streams.ts'
+
+// Checks of the servers that a stream is restored on.
+
+/** The API level of nats-server 2.15, which introduced the new archive. */
+const NEW_ARCHIVE_LEVEL = 5
+/** Number of subjects that are looked up at the same time. */
+const CONCURRENCY = 32
+
+export const REPLICAS_HINT =
+  'nothing was restored; restore with fewer replicas, such as --replicas 1'
+
+/** What the connected server says about itself, if it is the one that answers the API. */
+export function findOwnServer({connection, prefix}: JetStreamApi) {
+  return prefix === '$JS.API' && connection.info?.jetstream ? connection.info : undefined
+}
+
+/**
+ * Only the system account can count the servers of a cluster, which refuses before it gets data.
+ *
+ * @returns a warning if the cluster seems too small
+ * @throws CliError if a single server is to hold several replicas
+ */
+export function checkReplicas(api: JetStreamApi, config: StreamConfig): string[] {
+  const server = findOwnServer(api)
+  const {name, num_replicas: replicas = 1} = config
+  if (!server || replicas <= 1) return []
+  if (!server.cluster) {
+    throw new CliError(`Stream ${name} has ${replicas} replicas, and the server is not clustered`, {
+      hint: REPLICAS_HINT,
+    })
+  }
+
+  const announced = server.connect_urls?.length ?? Infinity
+  if (announced >= replicas || config.placement?.cluster) return []
+  return [
+    `it has ${replicas} replicas, but the cluster announces ${announced} servers; see --replicas`,
+  ]
+}
+
+export async function checkServer(api: JetStreamApi, folder: string): Promise<void> {
+  const info = await ifAnswered(accountInfo(api))
+  if (!info || (info.api?.level ?? 0) >= NEW_ARCHIVE_LEVEL) return
+
+  throw new CliError(`the backup in ${folder} needs nats-server 2.15, and the server is older`, {
+    hint: 'update the server, or publish the messages again: nats stream cat ./FOLDER --json | nats publish --ndjson --jetstream',
+  })
+}
+
+export async function checkSubjects(api: JetStreamApi, config: StreamConfig): Promise<void> {
+  const conflicts = await mapConcurrently(
+    listStoredSubjects(config),
+    CONCURRENCY,
+    async (subject) => {
+      const names = await ifAnswered(streamNames(api, subject))
+      const owner = names?.find((name) => name !== config.name)
+      return owner && `${subject} is already stored by stream ${owner}`
+    },
+  )
+  const conflict = conflicts.find(Boolean)
+  if (!conflict) return
+
+  // Scripts search for the words and the code of the server.
+  throw new CliError(`subjects overlap with an existing stream (10065): ${conflict}`, {
+    exitCode: ExitCode.Conflict,
+    hint: "give the restored stream other subjects, such as --subjects 'restored.>'; its messages keep theirs",
+  })
+}
+
+/** A user or an import of the API may allow only restores. Then the server decides. */
+export function ifAnswered<T>(request: Promise<T>): Promise<T | undefined> {
+  return request.catch((error) => {
+    if (isDenied(error) || error.exitCode === ExitCode.NoResponders) return undefined
+    throw error
+  })
+}

@@ -1,0 +1,200 @@
+import {CliError, describeError, ExitCode} from '../../core/base/errors.ts'
+import {minus} from '../../core/base/integers.ts'
+import {within} from '../../core/base/timer.ts'
+import {ApiError, type JetStreamApi} from '../../core/jetstream/api.ts'
+import type {Announcement} from '../../core/jetstream/loss/announcement.ts'
+import {beginRestore} from '../../core/jetstream/loss/requests.ts'
+import {readStreamInfo, type StreamInfo, streamInfo} from '../../core/jetstream/streams.ts'
+import {counted, duration, number} from '../../core/output/human.ts'
+import {Progress} from '../../core/output/progress.ts'
+import type {Text} from '../../core/output/sanitize.ts'
+import {flush} from '../../core/output/stdout.ts'
+import {checkLiveness} from '../../core/wire/liveness.ts'
+import {renderStreamInfo} from '../stream/info.ts'
+import {ArchiveSource} from './archive/source.ts'
+import type {BackupDescription} from './folder.ts'
+import type {RestorePlan} from './plan/plan.ts'
+import {REPLICAS_HINT} from './plan/target.ts'
+import {undoRestore} from './undo.ts'
+import {startUpload, type Upload} from './upload.ts'
+
+/**
+ * Maximum number of consecutive requests without a response after the server has the whole archive.
+ */
+const MAX_MISSED = 3
+/** The errors of a cluster that cannot place the replicas. */
+const NO_SERVERS = [10005, 10023, 10074]
+
+type Reporter = {
+  log(text: Text): void
+  notice(text: string): void
+  warn(text: string): void
+  /** Aborts the restore. */
+  signal: AbortSignal
+  progress?: boolean
+  announcement: Announcement
+}
+
+/**
+ * Restores a stream from a backup (STREAM.RESTORE) and reports the progress. If it fails, the
+ * partial stream is removed.
+ *
+ * @throws ApiError if the server refuses; CliError for a damaged archive (1), a lost connection
+ *   (5), no progress for `--timeout` (6), or if a partial stream may remain (9)
+ */
+export async function restoreWithProgress(api: JetStreamApi, plan: RestorePlan, report: Reporter) {
+  const {backup} = plan
+  const {config} = backup
+  const started = performance.now()
+
+  // A closed stdout must be detected while the restore can be undone.
+  const log = (text: Text) => {
+    report.log(text)
+    flush()
+  }
+
+  const source = await ArchiveSource.open(plan.file)
+  let info: StreamInfo
+  try {
+    info = await transfer(api, plan, source, {...report, log})
+  } finally {
+    await source.close()
+  }
+
+  // The Go client rounds to seconds.
+  const seconds = Math.round((performance.now() - started) / 1000)
+  log(`Restored stream "${config.name}" in ${duration(seconds * 1000)}\n`)
+  log(renderStreamInfo(info))
+
+  const missing = minus(backup.state.messages, info.state.messages)
+  if (missing > 0) {
+    const numbers = `${number(missing)} of the ${counted(backup.state.messages, 'message')} in the backup`
+    report.warn(
+      `WARNING: Stream ${config.name}: its limits or its retention policy removed ${numbers}`,
+    )
+  }
+
+  return info
+}
+
+async function transfer(
+  api: JetStreamApi,
+  {folder, file, backup}: RestorePlan,
+  source: ArchiveSource,
+  {log, notice, warn, signal, progress: showProgress, announcement}: Reporter,
+): Promise<StreamInfo> {
+  const {name} = backup.config
+  const {size} = source
+  signal.throwIfAborted()
+  const upload = startUpload(api, await openUpload(api, backup, announcement))
+  const interrupt = () => upload.fail(signal.reason)
+  signal.addEventListener('abort', interrupt)
+
+  let progress: Progress | undefined
+  const send = async () => {
+    signal.throwIfAborted()
+    const chunks = upload.chunksOf(size)
+    log(`Starting restore of Stream "${name}" from file "${folder}"\n`)
+    notice(`Starting restore of "${name}" from ${file.path} using ${chunks} chunks`)
+    if (showProgress) progress = new Progress(size, 'bytes')
+    await upload.send(source, (sent) => progress?.update(sent))
+    progress?.finish()
+    if (progress) log(` done! [${progress.summary()}]\n`)
+    notice(
+      `Sent ${chunks} chunks, server will now restore the snapshot, this might take a long time`,
+    )
+    return finish(api, upload, backup)
+  }
+
+  try {
+    return await Promise.race([send(), upload.failed])
+  } catch (error) {
+    upload.stop()
+    progress?.finish()
+    const delayed = ({message}: Error) =>
+      warn(`Cannot delete the partially restored stream "${name}" yet: ${message}`)
+
+    const removed = await undoRestore(api, upload, backup, signal, delayed).catch((problem) => {
+      const {message} = describeError(error)
+      const {message: reason} = describeError(problem)
+      throw new CliError(`${message}; stream "${name}" may be partially restored: ${reason}`, {
+        exitCode: ExitCode.Partial,
+        hint: `check \`nats stream info ${name}\` and delete the stream before you retry: nats stream rm ${name}`,
+        cause: error,
+      })
+    })
+    if (removed) warn(`Deleted the partially restored stream "${name}"`)
+    throw error
+  } finally {
+    signal.removeEventListener('abort', interrupt)
+    upload.close()
+  }
+}
+
+/** Requests a subject to send the archive to. */
+async function openUpload(
+  api: JetStreamApi,
+  backup: BackupDescription,
+  announcement: Announcement,
+): Promise<string> {
+  const {name} = backup.config
+  const {deliver_subject} = await beginRestore(api, backup, announcement).catch((error) => {
+    if (error instanceof ApiError && NO_SERVERS.includes(error.errCode)) {
+      error.hint ??= REPLICAS_HINT
+    }
+    if (!(error instanceof CliError) || error.exitCode !== ExitCode.Timeout) throw error
+    const hint = `the restore may have started: check \`nats stream info ${name}\` before you retry`
+    throw new CliError(error.message, {exitCode: error.exitCode, hint, cause: error})
+  })
+  if (typeof deliver_subject !== 'string') {
+    throw new CliError('the server sent no subject for the archive')
+  }
+
+  return deliver_subject
+}
+
+/**
+ * Waits for the stream after the whole archive is sent. This can take any time, and the connection
+ * may be lost meanwhile, but the server must respond to requests.
+ */
+async function finish(
+  api: JetStreamApi,
+  upload: Upload,
+  {config, state}: BackupDescription,
+): Promise<StreamInfo> {
+  let missed = 0
+  let resolveFound!: (info: StreamInfo) => void
+  const found = new Promise<StreamInfo>((resolve) => {
+    resolveFound = resolve
+  })
+
+  const findStream = async () => {
+    try {
+      const info = await streamInfo(api, config.name)
+      // The stream is complete, but the result of the restore may be late or lost.
+      if (info.state.last_seq >= state.last_seq) setTimeout(resolveFound, api.timeout, info).unref()
+      missed = 0
+    } catch (error) {
+      missed = error instanceof ApiError ? 0 : missed + 1
+      if (missed > 0) checkLiveness(api.connection)
+      if (missed === MAX_MISSED) upload.fail(error)
+    }
+  }
+
+  const timer = setInterval(findStream, api.timeout)
+  try {
+    upload.end()
+    const info = await Promise.race([found, upload.concluded, upload.failed])
+    const verdict = upload.verdict()
+    if (info) return info
+    if (verdict instanceof Error) throw verdict
+    if (verdict && verdict !== 'gone') return readStreamInfo(verdict)
+
+    // The result was lost with the connection.
+    const restored = await within(MAX_MISSED * api.timeout, Promise.race([found, upload.failed]))
+    if (!restored) throw new CliError('the server aborted the restore')
+    return restored
+  } finally {
+    clearInterval(timer)
+  }
+}

@@ -1,0 +1,323 @@
+import {type FileHandle, open} from 'node:fs/promises'
+import {createInbox, type Msg} from '@nats-io/nats-core'
+import {CliError, ExitCode, failure} from '../../core/base/errors.ts'
+import type {Integer} from '../../core/base/integers.ts'
+import {isObject} from '../../core/base/json.ts'
+import {retry} from '../../core/base/retry.ts'
+import {watchLife} from '../../core/connection/watch.ts'
+import {ApiError, isNotFound, type JetStreamApi} from '../../core/jetstream/api.ts'
+import {readStreamInfo, streamInfo} from '../../core/jetstream/streams.ts'
+import {bytes, duration, goDuration} from '../../core/output/human.ts'
+import {inboxPrefix} from '../../core/wire/internals.ts'
+import {checkLiveness} from '../../core/wire/liveness.ts'
+import {isNewFormat} from './archive/reader.ts'
+import {
+  ARCHIVE,
+  type ArchiveMark,
+  ArchiveMeter,
+  type BackupDescription,
+  NEW_ARCHIVE,
+  PendingBackup,
+} from './folder.ts'
+
+/** Maximum number of attempts: an interrupted snapshot starts again from the beginning. */
+const ATTEMPTS = 3
+/** How long a stream may be without a leader or unreachable, in milliseconds. */
+const GIVE_UP_MS = 60_000
+const PAUSE_MS = 250
+/** The largest chunks that servers send; their default is smaller. */
+const CHUNK_BYTES = 512 * 1024
+/** Maximum unacknowledged data in flight. */
+const WINDOW_BYTES = 8 * 1024 * 1024
+/** Checking all messages can take very long. */
+const CHECK_MS = 7 * 24 * 3600 * 1000
+
+/**
+ * `tar` is stream.tar.s2 for both formats, which the scripts around the older commands expect.
+ */
+export type ArchiveNaming = 'tar' | 'by-format'
+
+type SaveOptions = {
+  naming: ArchiveNaming
+  consumers: boolean
+  /** Let the server check all messages first. */
+  check: boolean
+  chunkSize?: number
+  windowSize?: number
+}
+
+type SaveHooks = {
+  /** Called when the server begins to send. */
+  begun?(description: BackupDescription): void
+  progress?(meter: ArchiveMeter): void
+  warn(text: string): void
+}
+
+/** A complete backup. Sizes are in bytes, `elapsed` is in nanoseconds. */
+export type Saved = ArchiveMark & {
+  stream: string
+  folder: string
+  messages: Integer
+  uncompressed: number
+  chunks: number
+  elapsed: number
+}
+
+/** The server cannot back up such a stream. */
+export class UnsupportedError extends CliError {}
+
+/** The transfer was interrupted and can be repeated. */
+class TransferError extends CliError {}
+
+/** Backs up a stream to a folder. If this fails, an existing backup in the folder is kept. */
+export async function saveStream(
+  api: JetStreamApi,
+  stream: string,
+  folder: string,
+  options: SaveOptions,
+  hooks: SaveHooks,
+): Promise<Saved> {
+  const started = performance.now()
+  const backup = new PendingBackup(folder)
+  try {
+    for (let attempt = 1; ; attempt++) {
+      try {
+        const {description, chunks, meter} = await takeSnapshot(
+          api,
+          stream,
+          backup.partialPath,
+          options,
+          hooks,
+        )
+        const hasNewName = options.naming === 'by-format' && (await isNewFormat(backup.partialPath))
+        await backup.complete(description, hasNewName ? NEW_ARCHIVE : ARCHIVE, hooks.warn)
+
+        const {archive, state} = description
+        const elapsed = Math.round((performance.now() - started) * 1e6)
+        return {
+          stream,
+          folder,
+          messages: state.messages,
+          ...archive,
+          uncompressed: meter.unpacked,
+          chunks,
+          elapsed,
+        }
+      } catch (error) {
+        if (!(error instanceof TransferError) || attempt === ATTEMPTS) throw error
+        hooks.warn(`Restarting the backup of ${stream}: ${error.message}`)
+        await untilReachable(api, stream)
+      }
+    }
+  } catch (error) {
+    backup.abandon()
+    throw error
+  }
+}
+
+/**
+ * Waits until the leader of a stream responds.
+ *
+ * @throws the last error if that takes too long
+ */
+function untilReachable(api: JetStreamApi, stream: string): Promise<void> {
+  const checkLeader = async () => {
+    const {cluster} = await streamInfo(api, stream).catch((error) => {
+      checkLiveness(api.connection)
+      throw error
+    })
+    if (cluster && !cluster.leader) {
+      throw new CliError(`${stream} has no leader`, {exitCode: ExitCode.Timeout})
+    }
+  }
+
+  return retry(checkLeader, {
+    timeout: GIVE_UP_MS,
+    interval: PAUSE_MS,
+    shouldRetry: (error) => !isNotFound(error) && !api.connection.isClosed(),
+  })
+}
+
+export function renderSaved({stream, size, chunks, elapsed, uncompressed}: Saved): string {
+  const received = `Received ${bytes(size)} compressed data in ${chunks} chunks for stream "${stream}"`
+  return `${received} in ${duration(elapsed / 1e6)}, ${bytes(uncompressed)} uncompressed`
+}
+
+/**
+ * Requests an archive of a stream (STREAM.SNAPSHOT) and writes it to a file. Chunks are
+ * acknowledged when they arrive, or only when they are written if more than 8 MiB wait for the
+ * disk, so that memory does not grow.
+ *
+ * @throws TransferError if chunks are missing, or none arrived within `--timeout`; ApiError if the
+ *   server refuses
+ */
+async function takeSnapshot(
+  api: JetStreamApi,
+  stream: string,
+  path: string,
+  options: SaveOptions,
+  hooks: SaveHooks,
+) {
+  const {consumers, check, chunkSize = CHUNK_BYTES, windowSize = WINDOW_BYTES} = options
+  const request = {
+    deliver_subject: createInbox(inboxPrefix(api.connection)),
+    no_consumers: consumers ? undefined : true,
+    jsck: check || undefined,
+    chunk_size: chunkSize,
+    window_size: windowSize,
+  }
+
+  const file = await open(path, 'w')
+  const download = startDownload(api, file, hooks)
+  const unwatch = watchLife(api.connection, {
+    lost: () => download.fail(new TransferError('the connection was lost')),
+  })
+  const subscription = api.connection.subscribe(request.deliver_subject, {
+    callback: download.receive,
+  })
+
+  try {
+    const unwatchLeader = check ? watchLeader(api, stream, download.fail) : () => {}
+    const response = await Promise.race([
+      api.request(`STREAM.SNAPSHOT.${stream}`, request, check ? CHECK_MS : undefined),
+      // All data can arrive before the response, so only errors count.
+      download.done.then(() => new Promise<never>(() => {})),
+    ]).finally(unwatchLeader)
+
+    const {config, state} = readStreamInfo(response)
+    hooks.begun?.({config, state})
+    download.expectData()
+    const chunks = await download.done
+    const {meter} = download
+
+    // Chunks can arrive before the response.
+    hooks.progress?.(meter)
+    return {description: {config, state, archive: meter.end()}, chunks, meter}
+  } catch (error) {
+    if (error instanceof ApiError && error.description.includes('no impl')) {
+      throw new UnsupportedError('this server cannot back up streams with memory storage', {
+        cause: error,
+      })
+    }
+    throw error
+  } finally {
+    unwatch()
+    subscription.unsubscribe()
+    await download.stop()
+    await file.close()
+  }
+}
+
+/**
+ * Fails if the stream gets another leader while the server checks the messages. A check can take
+ * hours, and stops when the leader changes.
+ *
+ * @returns stops watching
+ */
+function watchLeader(api: JetStreamApi, stream: string, fail: (error: Error) => void): () => void {
+  let first: unknown
+  const timer = setInterval(async () => {
+    try {
+      const {cluster} = await api.request(`STREAM.INFO.${stream}`)
+      const leader = isObject(cluster) ? cluster.leader : undefined
+      first ??= leader
+      if (leader !== first) fail(new TransferError('the stream leader changed'))
+    } catch (error) {
+      fail(
+        new TransferError(`the stream cannot be reached: ${(error as Error).message}`, {
+          cause: error,
+        }),
+      )
+    }
+  }, api.timeout)
+  return () => clearInterval(timer)
+}
+
+/** Writes the chunks of a snapshot to a file. */
+function startDownload({connection, timeout}: JetStreamApi, file: FileHandle, hooks: SaveHooks) {
+  const meter = new ArchiveMeter()
+  const {failed, fail: reject} = failure()
+  let resolveComplete = () => {}
+  const complete = new Promise<void>((resolve) => {
+    resolveComplete = resolve
+  })
+  let writing = Promise.resolve()
+  let chunks = 0
+  let unwritten = 0
+  let isComplete = false
+  let isStopped = false
+  let timer: NodeJS.Timeout | undefined
+
+  const fail = (error: unknown) => {
+    isStopped = true
+    reject(error)
+  }
+
+  /**
+   * The subject for the acknowledgement ends with the size and number of the chunk. The last chunk
+   * may have none.
+   */
+  const receiveChunk = ({data, reply}: Msg) => {
+    chunks++
+    if (reply && !reply.endsWith(`.${data.length}.${chunks}`)) {
+      throw new TransferError('chunks were lost')
+    }
+
+    meter.update(data)
+    hooks.progress?.(meter)
+    const acknowledge = () => {
+      if (reply && !isStopped) connection.publish(reply)
+    }
+
+    const isDiskSlow = unwritten > WINDOW_BYTES
+    if (!isDiskSlow) acknowledge()
+    unwritten += data.length
+    writing = writing.then(async () => {
+      await file.appendFile(data)
+      unwritten -= data.length
+      if (isDiskSlow) acknowledge()
+    })
+    writing.catch(fail)
+  }
+
+  const receive = (error: Error | null, msg: Msg) => {
+    if (isStopped || isComplete) return
+
+    timer?.refresh()
+    try {
+      if (error) throw error
+      if (msg.data.length > 0) return receiveChunk(msg)
+
+      const {code = 0, description} = msg.headers ?? {}
+      if (code >= 300) {
+        throw new TransferError(`the server aborted the backup: ${description || code}`)
+      }
+
+      isComplete = true
+      writing.then(resolveComplete, fail)
+    } catch (thrown) {
+      fail(thrown)
+    }
+  }
+
+  return {
+    meter,
+    fail,
+    receive,
+    /** Resolves to the number of chunks when everything is written. */
+    done: Promise.race([complete.then(() => chunks), failed]),
+    /** From now on, fails if nothing arrives within `--timeout`. */
+    expectData() {
+      timer = setTimeout(() => {
+        checkLiveness(connection)
+        fail(new TransferError(`no data received for ${goDuration(timeout)}`))
+      }, timeout)
+    },
+    /** Resolves when the file is no longer used. */
+    async stop() {
+      isStopped = true
+      clearTimeout(timer)
+      await writing.catch(() => {})
+    },
+  }
+}

@@ -1,0 +1,173 @@
+import {createInbox, type Msg} from '@nats-io/nats-core'
+import {CliError, ExitCode, failure} from '../../core/base/errors.ts'
+import {isObject} from '../../core/base/json.ts'
+import {watchLife} from '../../core/connection/watch.ts'
+import {ApiError, type JetStreamApi, type Json, tryJson} from '../../core/jetstream/api.ts'
+import {goDuration} from '../../core/output/human.ts'
+import {inboxPrefix} from '../../core/wire/internals.ts'
+import {checkLiveness} from '../../core/wire/liveness.ts'
+import type {ArchiveSource} from './archive/source.ts'
+
+const CHUNK_BYTES = 512 * 1024
+/** Maximum number of unacknowledged chunks. */
+const WINDOW = 16
+const NO_RESPONDERS = 503
+
+/** The result of a restore: the new stream or an error; `gone` if the server no longer listens. */
+export type UploadVerdict = Json | Error | 'gone'
+
+export type Upload = {
+  /**
+   * Rejects if the server refuses, accepts no data for `--timeout` (6), or the connection is lost
+   * (5).
+   */
+  failed: Promise<never>
+  fail(thrown: unknown): void
+  /** Resolves when there is a verdict. */
+  concluded: Promise<void>
+  /**
+   * Sends the archive. Resolves when the server has all chunks, but does not send the end of the
+   * archive.
+   *
+   * @throws CliError if the archive was changed
+   */
+  send(source: ArchiveSource, progress?: (sent: number) => void): Promise<void>
+  /** Marks the end of the archive. The result of the restore follows. */
+  end(): void
+  stop(): void
+  verdict(): UploadVerdict | undefined
+  /** Whether the end of the archive was sent to the server. */
+  isEnded(): boolean
+  /** Number of chunks of an archive with this size. */
+  chunksOf(size: number): number
+  /**
+   * Makes the server discard the archive: it aborts on a message without a reply subject. There is
+   * no response.
+   */
+  abort(): void
+  close(): void
+}
+
+/**
+ * Sends an archive to the subject that the server opened for it (STREAM.RESTORE). The server
+ * acknowledges each chunk.
+ */
+export function startUpload({connection, timeout}: JetStreamApi, subject: string): Upload {
+  const chunkSize = Math.min(CHUNK_BYTES, connection.info?.max_payload ?? CHUNK_BYTES)
+  const inbox = createInbox(inboxPrefix(connection))
+  const {failed, fail} = failure()
+  let resolveConcluded = () => {}
+  const concluded = new Promise<void>((resolve) => {
+    resolveConcluded = resolve
+  })
+  let verdict: UploadVerdict | undefined
+  let isEnded = false
+  let isStopped = false
+  let timer: NodeJS.Timeout | undefined
+  let onAck = () => {}
+  const unused: Buffer[] = []
+  const unacknowledged: Buffer[] = []
+
+  const conclude = (result: UploadVerdict) => {
+    verdict ??= result
+    resolveConcluded()
+    if (result instanceof Error) fail(result)
+    else if (result === 'gone' && !isEnded) fail(new CliError('the server aborted the restore'))
+  }
+
+  /** Acknowledgements are empty and arrive in order. Everything else is the verdict. */
+  const receive = (error: Error | null, msg: Msg) => {
+    timer?.refresh()
+    if (error) return fail(error)
+    if (msg.headers?.code === NO_RESPONDERS) return conclude('gone')
+    if (msg.data.length > 0) return conclude(readVerdict(msg))
+
+    const buffer = unacknowledged.shift()
+    if (!buffer) return
+
+    unused.push(buffer)
+    onAck()
+  }
+
+  const nextAck = () =>
+    new Promise<void>((resolve) => {
+      onAck = resolve
+    })
+
+  const end = () => {
+    isEnded = true
+    connection.publish(subject, '', {reply: inbox})
+  }
+
+  const stop = () => {
+    isStopped = true
+    clearTimeout(timer)
+    timer = undefined
+  }
+
+  const subscription = connection.subscribe(inbox, {callback: receive})
+  const lost = () =>
+    fail(
+      new CliError('the connection was lost during the restore', {exitCode: ExitCode.Unreachable}),
+    )
+
+  const unwatch = watchLife(connection, {
+    // A server with the complete archive continues without the connection.
+    lost: () => isEnded || lost(),
+    renewed: () => isEnded && end(),
+    closed: lost,
+  })
+
+  async function send(source: ArchiveSource, progress?: (sent: number) => void) {
+    timer = setTimeout(() => {
+      checkLiveness(connection)
+      const message = `the server accepted no data for ${goDuration(timeout)}`
+      fail(
+        new CliError(message, {exitCode: ExitCode.Timeout, hint: 'raise --timeout to wait longer'}),
+      )
+    }, timeout)
+
+    let sent = 0
+    while (sent < source.size && !isStopped) {
+      if (unacknowledged.length === WINDOW) await nextAck()
+      const buffer = unused.pop() ?? Buffer.allocUnsafeSlow(chunkSize)
+      const chunk = await source.read(buffer, sent)
+      if (chunk.length === 0 || isStopped) break
+
+      sent += chunk.length
+      unacknowledged.push(buffer)
+      connection.publish(subject, chunk, {reply: inbox})
+      progress?.(sent)
+    }
+
+    source.checkUnchanged()
+    if (sent < source.size) throw new CliError('the archive was not sent completely')
+    while (unacknowledged.length > 0) await nextAck()
+    stop()
+  }
+
+  return {
+    failed,
+    fail,
+    concluded,
+    send,
+    end,
+    stop,
+    verdict: () => verdict,
+    isEnded: () => isEnded,
+    chunksOf: (size: number) => Math.ceil(size / chunkSize),
+    abort: () => connection.publish(subject, ''),
+    close() {
+      stop()
+      subscription.unsubscribe()
+      unwatch()
+    },
+  }
+}
+
+/** Some errors are not JSON: -ERR 'storage failure during restore' */
+function readVerdict(msg: Msg): Json | Error {
+  const answer = tryJson(msg.string())
+  if (isObject(answer)) return isObject(answer.error) ? new ApiError(answer.error) : answer
+  return new CliError(`the server aborted the restore: ${msg.string().replace(/^-ERR /, '')}`)
+}

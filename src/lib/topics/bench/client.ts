@@ -1,0 +1,213 @@
+import {deferred, type NatsConnection, nuid, type Subscription} from '@nats-io/nats-core'
+import {failure} from '../../core/base/errors.ts'
+import {after} from '../../core/base/timer.ts'
+import {closeConnection, openConnection} from '../../core/connection/connect.ts'
+import type {Settings} from '../../core/connection/settings.ts'
+import {watchLife} from '../../core/connection/watch.ts'
+import {JetStreamApi} from '../../core/jetstream/api.ts'
+import {sendOperations} from '../../core/wire/connection.ts'
+import {inboxPrefix} from '../../core/wire/internals.ts'
+import type {Receiver} from '../../core/wire/receiver.ts'
+import {tapSubscription} from '../../core/wire/tap.ts'
+import {clock, Pace, whenAborted} from './clock.ts'
+import type {RunTime, Share} from './plan.ts'
+import type {Tally} from './tally.ts'
+
+/**
+ * Maximum time to close a connection. All counted messages have been sent, and ^C should end a
+ * benchmark soon.
+ */
+const CLOSE_MS = 200
+/** How long a run waits for unfinished work after its end. */
+const SETTLE_MS = 300
+
+export class ClientRun {
+  readonly tally: Tally
+  readonly share: Share
+  /** The number of the run, from 0; the warm-up is -1. */
+  readonly number: number
+  /** Aborted when the run is interrupted. */
+  readonly cancelled: AbortSignal
+  /** Resolves to the number of messages that each publisher sent, when all are done. */
+  readonly published: Promise<Map<number, number>>
+  pace: Pace | undefined
+  readonly completed = deferred<void>()
+  private readonly end = new AbortController()
+  private endedAt = Infinity
+  private cancelTimer = () => {}
+
+  constructor(options: Pick<ClientRun, 'tally' | 'share' | 'number' | 'cancelled' | 'published'>) {
+    this.tally = options.tally
+    this.share = options.share
+    this.number = options.number
+    this.cancelled = options.cancelled
+    this.published = options.published
+    this.cancelled.addEventListener('abort', () => this.stop(), {once: true})
+  }
+
+  begin({start, duration}: RunTime): void {
+    const {share, tally, signal} = this
+    if (share.rate) this.pace = new Pace(start, share.rate, share.phase ?? 1, signal)
+    tally.started ||= start
+    if (duration !== undefined) {
+      this.cancelTimer = after(Math.max(0, start + duration - clock()), () => this.stop())
+    }
+  }
+
+  private stop(): void {
+    this.endedAt = Math.min(this.endedAt, clock())
+    this.end.abort()
+  }
+
+  /** Aborted when the run is interrupted or its time is up. */
+  get signal(): AbortSignal {
+    return this.end.signal
+  }
+
+  get isOver(): boolean {
+    return this.signal.aborted
+  }
+
+  /** Whether the run ended so long ago that unfinished work is abandoned. */
+  get isExpired(): boolean {
+    return clock() - this.endedAt > SETTLE_MS
+  }
+
+  /**
+   * Waits for `work`, whether it succeeds or not. After the end of the run it waits only a short
+   * time.
+   */
+  settle(work: Promise<unknown>): Promise<void> {
+    const {signal} = this
+    return new Promise((resolve) => {
+      let timer: NodeJS.Timeout | undefined
+      const done = () => {
+        signal.removeEventListener('abort', over)
+        clearTimeout(timer)
+        resolve()
+      }
+
+      const over = () => {
+        timer = setTimeout(done, Math.max(0, SETTLE_MS - (clock() - this.endedAt)))
+      }
+
+      work.then(done, done)
+      if (signal.aborted) over()
+      else signal.addEventListener('abort', over)
+    })
+  }
+
+  /** Ends the measured time, unless the workload ended it after its last message. */
+  finish(): void {
+    this.cancelTimer()
+    this.tally.ended ||= clock()
+  }
+}
+
+/** One client of a benchmark, with its own connection. */
+export class BenchClient {
+  readonly connection: NatsConnection
+  readonly api: JetStreamApi
+  /**
+   * Rejects when the client cannot continue: the connection is lost for good, permission is denied,
+   * or `fail` is called.
+   */
+  readonly failed: Promise<never>
+  readonly fail: (error: unknown) => void
+  /**
+   * A permissions violation. After it, a PONG no longer confirms that the server accepted the
+   * messages before it.
+   */
+  refusal: Error | undefined
+  reconnects = 0
+  isConnected = true
+  /** The current run, from its preparation to its end. */
+  run: ClientRun | undefined
+  /** Resolves when the client is connected again. */
+  private reconnected = deferred<void>()
+  private readonly stopWatching: () => void
+
+  private constructor(
+    connection: NatsConnection,
+    settings: Settings,
+    {failed, fail}: ReturnType<typeof failure>,
+  ) {
+    this.connection = connection
+    this.failed = failed
+    this.fail = fail
+    const {'js-domain': domain, 'js-api-prefix': prefix, timeout} = settings
+
+    this.api = new JetStreamApi(connection, {
+      domain: domain?.value,
+      prefix: prefix?.value,
+      timeout: timeout.value,
+    })
+
+    this.stopWatching = watchLife(connection, {
+      lost: () => {
+        this.isConnected = false
+        this.reconnected = deferred()
+      },
+      renewed: () => {
+        this.isConnected = true
+        this.reconnects++
+        this.reconnected.resolve()
+      },
+    })
+  }
+
+  static async open(settings: Settings, warn: (text: string) => void): Promise<BenchClient> {
+    const life = failure()
+    let client: BenchClient | undefined
+    const refused = (error: Error) => {
+      if (client) client.refusal ??= error
+      life.fail(error)
+    }
+
+    client = new BenchClient(
+      await openConnection(settings, {warn, lost: life.fail, refused}),
+      settings,
+      life,
+    )
+    return client
+  }
+
+  /** `run`, for code that is only called during a run. */
+  get currentRun(): ClientRun {
+    if (!this.run) throw new Error('the client is not in a run')
+    return this.run
+  }
+
+  /** Resolves when the client is connected, or `run` is over. */
+  async whenConnected(run?: ClientRun): Promise<void> {
+    if (!this.isConnected) {
+      await Promise.race([this.reconnected, ...(run ? [whenAborted(run.signal)] : [])])
+    }
+  }
+
+  send(operations: Buffer): void {
+    sendOperations(this.connection, operations)
+  }
+
+  /** Receives the messages on a subject, without creating an object for each. */
+  receive(subject: string, receiver: Receiver<void>, options?: {queue: string}): Subscription {
+    return tapSubscription(
+      this.connection,
+      subject,
+      Object.assign(receiver, {error: this.fail}),
+      options,
+    )
+  }
+
+  /** Receives replies on the subjects below a new inbox. Returns the inbox. */
+  receiveReplies(receiver: Receiver<void>): string {
+    const inbox = `${inboxPrefix(this.connection)}.${nuid.next()}`
+    this.receive(`${inbox}.>`, receiver)
+    return inbox
+  }
+
+  async close(): Promise<void> {
+    this.stopWatching()
+    await closeConnection(this.connection, CLOSE_MS)
+  }
+}

@@ -1,0 +1,248 @@
+import {UsageError} from '../../core/base/errors.ts'
+import {type FlagShape, flagTable, flagWord} from '../../core/base/flag-words.ts'
+import {quoteForShell} from '../../core/base/text.ts'
+import {NatsCommand} from '../../core/command.ts'
+import {globalFlags} from '../../core/flags/flags.ts'
+import type {Announcement, LossFlags} from '../../core/jetstream/loss/announcement.ts'
+import {counted, duration, number} from '../../core/output/human.ts'
+import {RateBar} from '../../core/output/progress.ts'
+import {createPlan, unusedFlags} from './create-plan.ts'
+import type {BenchmarkObserver, EngineEnvironment} from './engine.ts'
+import {type BenchOptions, readPayload} from './flags.ts'
+import {type BenchKindName, type BenchmarkPlan, getGroupTitle, kinds} from './kinds/index.ts'
+import {type ClientRole, planFacts} from './plan.ts'
+import {labelled} from './report/figures.ts'
+import {openReports, type ReportPaths} from './report/files.ts'
+import type {AgentFacts, BenchmarkResult} from './result.ts'
+import {assignRoles, assignShares, countExpectedMessages, getMeasuredClients} from './shares.ts'
+import {toAgentWords} from './words.ts'
+
+type ReportFlags = ReportPaths & LossFlags & {progress?: boolean}
+type AgentFlags = {agents?: string; 'control-context'?: string}
+type Options = BenchOptions & ReportFlags & AgentFlags
+
+/** Time to report the results after an interruption, even on a busy machine. */
+const GRACE_MS = 10_000
+
+/**
+ * The base of benchmark commands: creates a plan from the flags, runs it and reports the result.
+ */
+export abstract class BenchCommand extends NatsCommand {
+  private progress: ProgressView | undefined
+
+  /** Clears the progress bar before it prints the warning. */
+  override warn(text: string): string {
+    this.progress?.clear()
+    return super.warn(text)
+  }
+
+  /** @param words the flags and the subject, for agents */
+  protected async bench(
+    kind: BenchKindName,
+    options: Options,
+    words: string[] = [],
+  ): Promise<BenchmarkResult> {
+    this.finishChanges()
+    const payload = readPayload(options)
+    const plan = createPlan(kind, options, payload?.length)
+    const unused = unusedFlags(kind, options).map((flag) => `--${flag}`)
+    if (unused.length > 0) this.warn(`Ignored without --create: ${unused.join(', ')}`)
+    const {csv, hgrm, histogram, html} = options
+    const reports = openReports({csv, hgrm, histogram, html}, this.warn)
+    const {runBench} = await import('./engine.ts')
+    const host = await this.host(options)
+    host.agents?.checkClients(assignRoles(plan).length)
+
+    const announcement = await this.announcePlans([plan], options)
+    for (const line of startLines(plan)) this.notice(line)
+    if (options.progress !== false) this.progress = await progressView(plan)
+    const observer = {
+      ...this.progress,
+      gathered: (agents: AgentFacts[]) => this.reportAgents(agents),
+    }
+    const {result, failure} = await runBench(
+      {plan, payload, words},
+      {...host, announcement, observer},
+    )
+    for (const warning of result.warnings) this.warn(warning)
+    const {renderResult} = await import('./report/text.ts')
+    this.log(() => renderResult(result))
+    for (const saved of await reports.write(labelled([result]), result)) this.notice(saved)
+    if (failure) throw failure
+    return result
+  }
+
+  protected async host(flags: AgentFlags = {}): Promise<EngineEnvironment> {
+    this.grace = GRACE_MS
+    const agents = await this.findAgents(flags)
+    const [connection, settings, api] = await Promise.all([
+      this.connect(),
+      this.settings(),
+      this.jetstream(),
+    ])
+
+    const {version} = this.config
+    const command = commandLine(this.ctor.id, this.argv, globalFlags)
+    return {
+      settings,
+      connection,
+      api,
+      agents,
+      warn: this.warn,
+      signal: this.interrupt,
+      version,
+      command,
+    }
+  }
+
+  private async findAgents({
+    agents,
+    'control-context': context,
+  }: AgentFlags): Promise<EngineEnvironment['agents']> {
+    if (agents === undefined) {
+      if (context !== undefined) throw new UsageError('--control-context needs --agents')
+      return undefined
+    }
+
+    const {Agents, parseAgents} = await import('./agent/agents.ts')
+    const selection = parseAgents(agents)
+    const connection = await (context === undefined ? this.connect() : this.connectTo(context))
+    const {timeout} = await this.settings()
+
+    return new Agents(selection, {
+      connection,
+      timeout: timeout.value,
+      signal: this.interrupt,
+      version: this.config.version,
+    })
+  }
+
+  private reportAgents(agents: AgentFacts[]): void {
+    for (const {host, clients, clock_offset: offset, uncertainty} of agents) {
+      const clock = `${duration(Math.abs(offset))} ${offset < 0 ? 'behind' : 'ahead'}`
+      this.notice(
+        `Agent ${host}: ${counted(clients.length, 'client')}, clock ${clock}, synchronized to ±${duration(uncertainty)}`,
+      )
+    }
+  }
+
+  /**
+   * Announces what benchmarks do to data that no benchmark created. Purging that needs --force
+   * without a terminal.
+   *
+   * @throws as announceLoss
+   */
+  protected async announcePlans(plans: BenchmarkPlan[], flags: LossFlags): Promise<Announcement> {
+    const {forecastBenchmarks} = await import('./setup/loss.ts')
+    const {plan, ownPurges} = await forecastBenchmarks(
+      await this.jetstream(),
+      plans,
+      flags['dry-run'],
+    )
+    const announcement = await this.announceLoss(plan, flags)
+    for (const purge of ownPurges) this.reportDeletion(`Purging ${purge}`)
+    return announcement
+  }
+}
+
+/**
+ * The base of commands that run one kind of benchmark. The ID of the command names the kind:
+ * `bench:js:consume`.
+ */
+export abstract class KindCommand extends BenchCommand {
+  async run(): Promise<BenchmarkResult> {
+    const {args, flags, raw} = await this.parse(this.ctor)
+    const kind = this.ctor.id.split(':').slice(1).join(' ') as BenchKindName
+    return this.bench(kind, {...args, ...flags} as Options, toAgentWords(kind, raw))
+  }
+}
+
+/**
+ * The command line without global flags, which can contain secrets.
+ *
+ * @param id such as `bench:js:consume`
+ */
+export function commandLine(
+  id: string,
+  argv: string[],
+  globals: {[name: string]: FlagShape},
+): string {
+  const table = flagTable(globals)
+  const words = ['nats', ...id.split(':')]
+  const remaining = argv.values()
+  for (const word of remaining) {
+    const {written, attached} = flagWord(word)
+    const flag = table.get(written)
+    if (!flag) words.push(quoteForShell(word))
+    else if (flag.type === 'option' && !attached) remaining.next()
+  }
+
+  return words.join(' ')
+}
+
+const MAX_LINES = 20
+
+/**
+ * Lines printed before a benchmark starts: `Starting … benchmark [clients=1, …]`, and a line for
+ * each client.
+ */
+function startLines(plan: BenchmarkPlan): string[] {
+  const {title} = kinds[plan.kind]
+  const isMixed = plan.subscribers !== undefined
+  const facts = Object.entries(planFacts(plan))
+    .filter(([, value]) => value !== undefined)
+    .map(([name, value]) => `${name}=${typeof value === 'number' ? number(value) : value}`)
+    .sort()
+  const roles = assignRoles(plan)
+  const shares = assignShares(plan, roles)
+  const lines = roles.slice(0, MAX_LINES).map((role, i) => {
+    const count = isMixed && role === 'subscriber' ? plan.messages : shares[i]!.count
+    return `[${i + 1}] Starting ${isMixed ? getGroupTitle(plan.kind, role) : title}, ${describeTask(plan, role, count)}`
+  })
+  if (roles.length > MAX_LINES) lines.push(`… and ${number(roles.length - MAX_LINES)} more`)
+  return [`Starting ${title} benchmark [${facts.join(', ')}]`, ...lines]
+}
+
+function describeTask({kind, way}: BenchmarkPlan, role: ClientRole, count = Infinity): string {
+  if (kinds[kind].isEndless && count === Infinity) return 'hit control-c to stop'
+
+  const verbs: {[role in ClientRole]?: string} = {
+    publisher: 'publishing',
+    putter: 'publishing',
+    requester: way === undefined || way === 'request' ? 'requesting' : 'publishing',
+    responder: 'answering',
+    getter: 'trying to get',
+  }
+
+  const verb = verbs[role] ?? (getMeasuredClients(kind).share === 'pool' ? 'sharing' : 'expecting')
+  return `${verb} ${count === Infinity ? 'messages' : counted(count, 'message')}`
+}
+
+type ProgressView = BenchmarkObserver & {clear(): void}
+
+/** Shows progress and rate while a benchmark runs; undefined if stderr is not a terminal. */
+async function progressView(plan: BenchmarkPlan): Promise<ProgressView | undefined> {
+  const createBar = await RateBar.forTerminal()
+  if (!createBar) return undefined
+
+  const total = countExpectedMessages(plan)
+  let bar: RateBar | undefined
+  const clear = () => bar?.clear()
+  return {
+    begins(run) {
+      const waiting = kinds[plan.kind].waitsForFirst ? 'Waiting for the first message' : undefined
+      bar =
+        run < 0
+          ? createBar({label: 'Warming up', duration: plan.warmup, waiting})
+          : createBar({
+              label: plan.repeat > 1 ? `Run ${run + 1} of ${plan.repeat}` : undefined,
+              total,
+              duration: plan.duration,
+              waiting,
+            })
+    },
+    progress: (done, elapsed) => bar?.update(done, elapsed),
+    clear,
+    ends: clear,
+  }
+}

@@ -1,0 +1,142 @@
+import {UsageError} from '../../../core/base/errors.ts'
+import type {Integer} from '../../../core/base/integers.ts'
+import {quote} from '../../../core/base/text.ts'
+import {parseBytes, parseDecimal, parseDuration} from '../../../core/base/units.ts'
+import {countsDuplicates} from '../kinds/index.ts'
+import {
+  FIGURES,
+  type FigureName,
+  type FigureUnit,
+  figure,
+  formatAmount,
+  summarizeFigure,
+} from '../report/figures.ts'
+import type {BenchmarkResult} from '../result.ts'
+import type {ResultGroup} from './compare.ts'
+
+const OPERATORS = {
+  '>=': (a: number, b: number) => a >= b,
+  '<=': (a: number, b: number) => a <= b,
+  '==': (a: number, b: number) => a === b,
+  '>': (a: number, b: number) => a > b,
+  '<': (a: number, b: number) => a < b,
+}
+
+/**
+ * A condition for a figure. `value` has the unit of the figure, or is a ratio to the first result.
+ */
+type Assertion = {
+  text: string
+  name: FigureName
+  operator: keyof typeof OPERATORS
+  value: number
+  relative: boolean
+}
+
+const GRAMMAR = /^\s*([a-z][\w.-]*)\s*(>=|<=|==|>|<)\s*(\S+)\s*$/i
+const FORM =
+  'write NAME >= VALUE, with >=, <=, ==, > or <, for example "rate >= 1e6", "p99 <= 5ms" or "rate >= 0.95x"'
+
+/** Multiplies a number. Returns undefined if it is missing or negative. */
+const scaled = (value: Integer | undefined, factor = 1): number | undefined =>
+  value === undefined || value < 0 ? undefined : Number(value) * factor
+
+/** Reads the value of an assertion, in the unit of the figures. */
+const READERS: Record<FigureUnit, {wanted: string; read: (text: string) => number | undefined}> = {
+  rate: {wanted: 'a rate, for example 10k or 1e6', read: parseDecimal},
+  count: {wanted: 'a count, for example 0 or 10k', read: parseDecimal},
+  byte_rate: {
+    wanted: 'a size, for example 100MiB',
+    read: (text) => scaled(parseBytes(text)) ?? parseDecimal(text),
+  },
+  seconds: {
+    wanted: 'a duration, for example 10s',
+    read: (text) => scaled(parseDuration(text), 1 / 1000) ?? parseDecimal(text),
+  },
+  latency: {
+    wanted: 'a duration, for example 5ms',
+    read: (text) => scaled(parseDuration(text), 1000),
+  },
+}
+
+/**
+ * Reads `NAME OPERATOR VALUE`, such as `rate >= 10k`, `p99 <= 5ms` or `rate >= 0.95x`.
+ *
+ * @throws UsageError
+ */
+export function parseAssertion(text: string): Assertion {
+  const [, name = '', operator = '', value = ''] = GRAMMAR.exec(text) ?? []
+  if (!operator) throw new UsageError(`--assert: ${quote(text)} is not an assertion`, FORM)
+  if (!Object.hasOwn(FIGURES, name)) {
+    throw new UsageError(
+      `--assert: unknown figure ${quote(name)}`,
+      `the figures are ${Object.keys(FIGURES).join(', ')}`,
+    )
+  }
+
+  const ratio = /^(\d+(?:\.\d+)?|\.\d+)x$/i.exec(value)
+  const {wanted, read} = READERS[figure(name as FigureName).unit]
+  const number = ratio ? Number(ratio[1]) : read(value)
+  if (number === undefined) {
+    throw new UsageError(`--assert: ${quote(value)} is not ${wanted}, which ${name} needs`, FORM)
+  }
+
+  return {
+    text: text.trim(),
+    name: name as FigureName,
+    operator: operator as Assertion['operator'],
+    value: number,
+    relative: ratio !== null,
+  }
+}
+
+type Finding = {assertion: string; held: boolean; found?: number; wanted?: number; ratio?: number}
+
+/** Undefined if it was not measured. Results have 0 duplicates even if no client counted them. */
+function readFigure(result: BenchmarkResult, name: FigureName): number | undefined {
+  if (name === 'duplicates' && !countsDuplicates(result.plan)) return undefined
+  return summarizeFigure(result, name)?.value
+}
+
+/**
+ * Checks an assertion.
+ *
+ * @param first the result that ratios refer to
+ */
+export function check(
+  {text, name, operator, value, relative}: Assertion,
+  result: BenchmarkResult,
+  first: BenchmarkResult,
+): Finding {
+  const found = readFigure(result, name)
+  const base = relative ? readFigure(first, name) : undefined
+  if (found === undefined || (relative && base === undefined)) {
+    return {assertion: text, held: false, found}
+  }
+
+  const wanted = base === undefined ? value : value * base
+  const ratio = base ? found / base : undefined
+  return {assertion: text, held: OPERATORS[operator](found, wanted), found, wanted, ratio}
+}
+
+/** Describes a finding: `rate >= 0.95x: 920,000 msgs/sec (0.920x)` */
+export function explain({assertion, found, wanted, ratio}: Finding, name: FigureName): string {
+  if (found === undefined) return `${assertion}: ${name} was not measured`
+  if (wanted === undefined) return `${assertion}: ${name} was not measured in the first result`
+  return `${assertion}: ${formatAmount(name, found)}${ratio === undefined ? '' : ` (${ratio.toFixed(3)}x)`}`
+}
+
+/** Checks all assertions for all results. Ratios are not checked for the first result. */
+export const checkAll = (
+  groups: ResultGroup[],
+  assertions: Assertion[],
+): (Finding & {label: string; text: string})[] =>
+  groups.flatMap(({title, entries}) =>
+    assertions.flatMap((assertion) =>
+      (assertion.relative ? entries.slice(1) : entries).map(({label, result}) => {
+        const finding = check(assertion, result, entries[0].result)
+        const where = groups.length > 1 ? `${title} of ${label}` : label
+        return {label, ...finding, text: `${where}: ${explain(finding, assertion.name)}`}
+      }),
+    ),
+  )

@@ -1,0 +1,30 @@
+import {duration, text} from '../../../core/flags/flags.ts'
+import {batch, createBenchFlags, expectedSize, stream} from '../flags.ts'
+import {type BenchmarkKind, FROM_START} from './kind.ts'
+import {getBatchSize, planFilter, planStream} from './settings.ts'
+
+export const jsGetBatch: BenchmarkKind<'stream' | 'batch'> = {
+  title: 'JetStream batched direct getter',
+  clients: {role: 'getter', share: 'split', latencyOf: 'batch get'},
+  timed: `${FROM_START} the last message. The latency is that of a request for a batch.`,
+  args: {},
+  flags: createBenchFlags(
+    {
+      ...stream,
+      filter: text('SUBJECT', 'Only messages on this subject (wildcards allowed)'),
+      ...batch('Messages per batch'),
+      sleep: duration({summary: 'Time between two batches of a client'}),
+      ...expectedSize,
+    },
+    {size: undefined, filter: '>'},
+  ),
+  receives: true,
+  settings: (options) => ({
+    stream: planStream(options),
+    consumer: {filter: planFilter(options)},
+    batch: getBatchSize(options),
+  }),
+  setUp: async (context) => (await import('../setup/read.ts')).setUpBatchGetting(context),
+  facts: ['first', 'last', 'messages', 'direct', 'gaps'],
+  workload: async (options) => (await import('../workload/get.ts')).getInBatches(options),
+}

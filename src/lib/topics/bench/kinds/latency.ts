@@ -1,0 +1,41 @@
+import {Flags} from '../../../core/flags/flags.ts'
+import {
+  type BenchOptions,
+  createBenchFlags,
+  payload,
+  subjectArg,
+  subjects,
+  throughput,
+} from '../flags.ts'
+import {type BenchmarkSettings, MARK_BYTES} from '../plan.ts'
+import {type BenchmarkKind, FROM_START} from './kind.ts'
+import {getMessageCount} from './settings.ts'
+
+const request = Flags.boolean({summary: 'Send requests to a service on the subject'})
+
+/** `bench latency`, and `latency` between two servers. */
+export const latency: BenchmarkKind<'subject'> = {
+  title: 'Core NATS latency',
+  clients: {role: 'requester', share: 'split', latencyOf: 'round trip'},
+  timed: `${FROM_START} the last answer or delivery. The latency counts from when a message was due, also where the client was late (no coordinated omission).`,
+  args: subjectArg('Subject; without --request, a token is added for each client'),
+  flags: createBenchFlags(
+    {...payload, ...subjects, ...throughput, request},
+    {msgs: '10000', throughput: '1000'},
+  ),
+  settings: (options) => ({
+    messages: getMessageCount(options, 10_000),
+    rate: options.throughput || 1000,
+    way: chooseWay(options),
+  }),
+  // A request without a reply is an error.
+  measuresLoss: ({way}) => way !== 'request',
+  minSize: ({request}) => (request ? 0 : MARK_BYTES),
+  setUp: async (context) => (await import('../setup/publish.ts')).warnIfStored(context),
+  workload: async (options) => (await import('../workload/latency.ts')).measureLatency(options),
+}
+
+function chooseWay({request, 'server-b': other}: BenchOptions): BenchmarkSettings['way'] {
+  if (request) return 'request'
+  return other === undefined ? 'publish' : 'deliver'
+}

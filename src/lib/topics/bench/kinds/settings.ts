@@ -1,0 +1,102 @@
+import {UsageError} from '../../../core/base/errors.ts'
+import {checkBucket} from '../../../core/jetstream/bucket/kind.ts'
+import {checkName} from '../../../core/jetstream/name.ts'
+import {checkSubject} from '../../../core/message/subject.ts'
+import type {BenchOptions} from '../flags.ts'
+import {type BucketPlan, type ConsumerPlan, OWN_CONSUMER, type StreamPlan} from '../plan.ts'
+
+// Settings that several kinds have in common.
+
+const GIB = 1024 ** 3
+
+/** The number of messages. With --duration there is no default. */
+export const getMessageCount = (
+  {msgs, duration}: BenchOptions,
+  byDefault: number,
+): number | undefined => msgs ?? (duration ? undefined : byDefault)
+
+export const getBatchSize = ({batch = 500}: BenchOptions): number => batch
+
+/** The storage of a new stream or bucket. */
+export const planStorage = ({storage, replicas, maxbytes}: BenchOptions) => ({
+  storage: (storage ?? 'file') as 'file' | 'memory',
+  replicas: replicas ?? 1,
+  maxBytes: maxbytes ?? GIB,
+})
+
+/**
+ * The stream of `js` kinds.
+ *
+ * @throws UsageError for an invalid name
+ */
+export function planStream(options: BenchOptions): StreamPlan {
+  const {
+    stream: name = 'benchstream',
+    create,
+    purge,
+    dedup,
+    dedupwindow: window,
+    persistasync,
+  } = options
+  checkName('stream', name)
+  if (!create) return {name, purge, dedup}
+
+  const dedupWindow = window === undefined ? undefined : Number(window)
+  return {
+    name,
+    purge,
+    dedup,
+    create,
+    ...planStorage(options),
+    dedupWindow,
+    persistAsync: persistasync,
+  }
+}
+
+/**
+ * The subjects to read.
+ *
+ * @throws UsageError if one is invalid
+ */
+export function planFilter({filter}: BenchOptions): string[] | undefined {
+  const filters = filter === undefined ? undefined : [filter].flat()
+  for (const subject of filters ?? []) checkSubject(subject, '--filter', {wildcards: true})
+  return filters
+}
+
+/**
+ * The durable consumer that all clients share.
+ *
+ * @throws UsageError for an invalid name, or a filter for an existing consumer
+ */
+export function planConsumer(options: BenchOptions): ConsumerPlan {
+  const {consumer: name = OWN_CONSUMER, acks, doubleack} = options
+  const filter = planFilter(options)
+  checkName('consumer', name)
+  if (filter && name !== OWN_CONSUMER) {
+    throw new UsageError(
+      '--filter and --consumer cannot be combined; an existing consumer has its own filter',
+    )
+  }
+
+  return {name, acks: (acks ?? 'explicit') as 'explicit', doubleAck: doubleack, filter}
+}
+
+/**
+ * The bucket of `kv` kinds.
+ *
+ * @throws UsageError for an invalid name
+ */
+export const planKvBucket = ({bucket = 'benchbucket', randomize}: BenchOptions): BucketPlan => ({
+  name: checkBucket(bucket),
+  randomize: randomize || undefined,
+})
+
+/**
+ * The bucket of `object` kinds.
+ *
+ * @throws UsageError for an invalid name
+ */
+export const planObjectStore = ({bucket = 'benchobjects'}: BenchOptions): BucketPlan => ({
+  name: checkBucket(bucket),
+})

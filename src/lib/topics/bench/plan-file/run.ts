@@ -1,0 +1,149 @@
+import {CliError, describeError, ExitCode} from '../../../core/base/errors.ts'
+import {largest} from '../../../core/base/integers.ts'
+import {number} from '../../../core/output/human.ts'
+import {clock} from '../clock.ts'
+import {type BenchmarkOutcome, type Host, runBench} from '../engine.ts'
+import {kinds} from '../kinds/index.ts'
+import type {BenchmarkResult} from '../result.ts'
+import type {PlanJob, PlanStage} from './read.ts'
+
+/**
+ * Runs stages one after the other. Stops after a stage with an incomplete job, but continues after
+ * failed or lost messages.
+ *
+ * @param notice reports each stage before it starts, and the rates afterwards
+ */
+export async function runStages(stages: PlanStage[], host: Host, notice: (text: string) => void) {
+  const results: BenchmarkResult[] = []
+  const failures: CliError[] = []
+  for (const [i, stage] of stages.entries()) {
+    notice(
+      `Stage ${i + 1} of ${stages.length}: ${stage.name} (${stage.jobs.map(({name}) => name).join(', ')})`,
+    )
+    const outcomes = await runStage(stage, host)
+    const found = outcomes.flatMap(({result}) => result ?? [])
+    for (const {name, rate} of found) notice(`${name}: ${number(Math.round(rate.median))} msgs/sec`)
+    results.push(...found)
+    failures.push(...outcomes.flatMap(({failure}) => failure ?? []))
+    if (outcomes.some(({result}) => !result || result.incomplete)) break
+  }
+
+  return {results, failure: combine(host.signal.aborted ? [host.signal.reason] : failures, results)}
+}
+
+function combine(failures: CliError[], result: BenchmarkResult[]): CliError | undefined {
+  const [first] = failures
+  if (!first) return undefined
+  const {hint, exitCode} =
+    failures.length === 1 ? first : {hint: undefined, exitCode: ExitCode.Partial}
+  return new CliError(failures.map(({message}) => message).join('\n'), {hint, exitCode, result})
+}
+
+/**
+ * The reason for stopping a job when the other jobs of its stage are done, or one of them has
+ * failed.
+ */
+const STOPPED = new CliError('stopped with the other jobs of the stage')
+
+/** Connects the jobs of a stage one after the other, and starts their runs together. */
+async function runStage(stage: PlanStage, host: Host): Promise<Partial<BenchmarkOutcome>[]> {
+  const rendezvous = new Rendezvous(stage.jobs.length, (lead) => clock() + lead)
+  const stop = new AbortController()
+  const signal = AbortSignal.any([host.signal, stop.signal])
+  let unfinished = stage.jobs.filter((job) => !isEndless(job)).length
+
+  const run = async (job: PlanJob, ready: () => void): Promise<Partial<BenchmarkOutcome>> => {
+    const name = `${stage.name}: ${job.name}`
+    const {repeat, warmup} = job.plan
+
+    let runs = isEndless(job) ? 1 : repeat + (warmup ? 1 : 0)
+    const leave = () => {
+      if (runs >= 0) rendezvous.leave()
+      runs = -1
+    }
+
+    const schedule = async (lead: number) => {
+      ready()
+      const start = await rendezvous.meet(lead)
+      // Other jobs can have more runs.
+      if (--runs === 0) leave()
+      return start
+    }
+
+    try {
+      const {result, failure} = await runBench(
+        {...job, payload: job.readPayload()},
+        {...host, signal},
+        schedule,
+      )
+
+      const isStopped = result.runs.at(-1)?.interrupted && !host.signal.aborted
+      if (isStopped) return {result: {...(isEndless(job) ? completed(result) : result), name}}
+
+      if (result.incomplete) stop.abort(STOPPED)
+      return {result: {...result, name}, failure: failure && named(name, failure)}
+    } catch (error) {
+      stop.abort(STOPPED)
+      return {failure: named(name, error)}
+    } finally {
+      leave()
+      ready()
+      if (!isEndless(job) && --unfinished === 0) stop.abort(STOPPED)
+    }
+  }
+
+  const outcomes: Promise<Partial<BenchmarkOutcome>>[] = []
+  for (const job of stage.jobs) {
+    // A job can use the stream that the previous one created.
+    if (signal.aborted) rendezvous.leave()
+    else await new Promise<void>((ready) => outcomes.push(run(job, ready)))
+  }
+
+  return Promise.all(outcomes)
+}
+
+const completed = (result: BenchmarkResult): BenchmarkResult => ({
+  ...result,
+  incomplete: undefined,
+  runs: result.runs.map((run) => ({...run, interrupted: undefined})),
+})
+
+/** Whether a job runs until the other jobs of its stage are done. */
+const isEndless = ({plan}: PlanJob): boolean =>
+  kinds[plan.kind].isEndless || (plan.messages === undefined && plan.duration === undefined)
+
+function named(name: string, error: unknown): CliError {
+  const {message, hint, exitCode} = describeError(error)
+  return new CliError(`${name}: ${message}`, {hint, exitCode, cause: error})
+}
+
+export class Rendezvous {
+  private present: number
+  private waiting: {lead: number; start(time: number): void}[] = []
+  private readonly startTime: (lead: number) => number
+
+  /** @param startTime returns the start time, which is announced `lead` milliseconds before */
+  constructor(jobs: number, startTime: (lead: number) => number) {
+    this.present = jobs
+    this.startTime = startTime
+  }
+
+  /** Waits for all jobs that have not left. Returns their common start time. */
+  meet(lead: number): Promise<number> {
+    return new Promise((start) => {
+      this.waiting.push({lead, start})
+      this.release()
+    })
+  }
+
+  leave(): void {
+    this.present--
+    this.release()
+  }
+
+  private release(): void {
+    if (this.waiting.length === 0 || this.waiting.length < this.present) return
+    const time = this.startTime(largest(this.waiting.map(({lead}) => lead)))
+    for (const {start} of this.waiting.splice(0)) start(time)
+  }
+}

@@ -1,0 +1,206 @@
+import {largest, smallest} from '../../../../core/base/integers.ts'
+import type {Run} from '../../result.ts'
+import type {LatencyStats} from '../../tally.ts'
+import {
+  createPercentileReader,
+  type LabelledResult,
+  latency,
+  medianRun,
+  rate,
+  tick,
+} from '../figures.ts'
+import {
+  type Chart,
+  type ChartAxis,
+  type ChartLine,
+  drawChart,
+  linearAxis,
+  logAxis,
+  type Point,
+  percentileAxis,
+  short,
+  type Tip,
+  timeAxis,
+} from './chart.ts'
+import {html, type Markup} from './markup.ts'
+
+/** A result in the report, with the number of its colour. */
+export type Shown = LabelledResult & {color: number}
+
+const WIDE = {width: 960, height: 320}
+/** For phones, where a smaller chart would have tiny text. */
+const NARROW = {width: 340, height: 260}
+const MAX_TIP_VALUES = 12
+/** Number of places with a tip. */
+const PLACES = 80
+
+type Curve = ChartLine & {label: string; read: (x: number) => number | undefined}
+
+/** The lines of all runs. Those with the median rate are drawn over the others. */
+const createCurves = (
+  shown: Shown[],
+  getPoints: (run: Run) => Point[],
+  read: (points: Point[]) => Curve['read'],
+): Curve[] =>
+  shown.flatMap(({result, label, color}) => {
+    const median = medianRun(result)?.run
+    const runs = [...result.runs.filter((run) => run !== median), ...(median ? [median] : [])]
+    const runLabel = result.runs.length > 1 ? 'median run' : ''
+    const name = shown.length > 1 ? label : runLabel
+    return runs.flatMap((run) => {
+      const points = getPoints(run)
+      return points.length > 1
+        ? {points, color, faint: run !== median, label: name, read: read(points)}
+        : []
+    })
+  })
+
+const listXValues = (curves: Curve[]) => curves.flatMap(({points}) => points.map(([x]) => x))
+const listYValues = (curves: Curve[]) => curves.flatMap(({points}) => points.map(([, y]) => y))
+
+type Diagram = Omit<Chart, 'x' | 'y' | 'lines' | 'tips'> & {
+  curves: Curve[]
+  axes(isNarrow: boolean): {x: ChartAxis; y: ChartAxis}
+  /** The edges of the places with tips, and the texts of the tips. */
+  edges: number[]
+  middle(from: number, to: number): number
+  titleAt(x: number): string
+  format(y: number): string
+}
+
+/** Draws a chart in two sizes; the page shows the one that fits. */
+function drawBoth({id, curves, axes, edges, middle, titleAt, format, ...chart}: Diagram): Markup {
+  const readable = curves.filter(({faint}) => !faint).slice(0, MAX_TIP_VALUES)
+  const tips = edges.slice(1).flatMap((to, i): Tip[] => {
+    const from = edges[i]!
+    const at = middle(from, to)
+    const values = readable.flatMap(({label, color, read}) => {
+      const y = read(at)
+      return y === undefined ? [] : {label, color, y, value: format(y)}
+    })
+    return values.length > 0 ? [{from, to, title: titleAt(at), values}] : []
+  })
+
+  const wide = drawChart({...chart, id: `${id}-w`, ...axes(false), lines: curves, tips}, WIDE)
+  const narrow = drawChart({...chart, id: `${id}-n`, ...axes(true), lines: curves}, NARROW)
+  return html`<div class="wide">${wide}</div><div class="narrow">${narrow}</div>`
+}
+
+/** The rate over time; undefined if no run was long enough. */
+export function rateChart(shown: Shown[]): Markup | undefined {
+  const readAt = (points: Point[]) => (x: number) =>
+    x < points[0]![0] ? undefined : points.find(([at]) => at >= x)?.[1]
+  const curves = createCurves(shown, listRates, readAt).map(
+    (curve): Curve => ({...curve, steps: true, filled: !curve.faint && shown.length === 1}),
+  )
+  if (curves.length === 0) return undefined
+
+  const seconds = largest(listXValues(curves))
+  const [only] = shown.length === 1 ? shown : []
+  const target = only?.result.plan.rate
+  const max = 1.02 * largest(listYValues(curves), target)
+  return drawBoth({
+    id: 'rate',
+    title: 'Messages per second over time',
+    description: shown
+      .map(({result, label}) => `${label}: ${rate(result.rate.median)} messages per second`)
+      .join('; '),
+    curves,
+    axes: (isNarrow) => ({
+      x: timeAxis(seconds, isNarrow ? 4 : 10),
+      y: linearAxis(max, isNarrow ? 4 : 6, short),
+    }),
+    goal: target ? {value: target, label: `target: ${rate(target)}/s`} : undefined,
+    edges: Array.from({length: PLACES + 1}, (_, i) => (i * seconds) / PLACES),
+    middle: (from, to) => (from + to) / 2,
+    titleAt: (x) => `${x.toFixed(2)} s`,
+    format: (y) => `${rate(y)}/s`,
+  })
+}
+
+/** The mean rate of each interval, at its end; and of the first interval also at its start. */
+export function listRates({timeline, seconds}: Run): Point[] {
+  const {messages} = timeline
+  const interval = timeline.interval_ms / 1000
+  const last = messages.indexOf(messages.at(-1) ?? 0)
+
+  // A client that waits for its first message is timed from then on.
+  const first = last * interval - interval > seconds ? Math.max(0, messages.lastIndexOf(0)) : 0
+  const points: Point[] = []
+  for (let i = first + 1; i <= last; i++) {
+    const from = (i - 1 - first) * interval
+    const length = i === last && seconds > from ? Math.min(seconds - from, interval) : interval
+    // The last interval can be too short for a meaningful rate.
+    if (length < interval / 5 && points.length > 0) continue
+    const perSecond = (messages[i]! - messages[i - 1]!) / length
+    if (points.length === 0) points.push([from, perSecond])
+    points.push([from + length, perSecond])
+  }
+
+  return points
+}
+
+/** Latency by percentile; undefined if no latencies were measured. */
+export function latencyChart(shown: Shown[]): Markup | undefined {
+  const curves = createCurves(
+    shown,
+    (run) => (run.latency ? percentilePoints(run.latency) : []),
+    interpolate,
+  )
+  if (curves.length === 0) return undefined
+
+  const min = smallest(listYValues(curves))
+  const max = largest(listYValues(curves))
+  const end = largest(listXValues(curves))
+  const descriptions = shown.flatMap(({label, result}) => {
+    const measured = medianRun(result)?.run.latency
+    if (!measured) return []
+    const {p50, p99, max} = measured
+    return `${label}: P50 ${latency(p50)}, P99 ${latency(p99)}, max ${latency(max)}`
+  })
+
+  return drawBoth({
+    id: 'latency',
+    title: 'Latency by percentile',
+    description: descriptions.join('; '),
+    curves,
+    axes: (isNarrow) => ({x: percentileAxis(end), y: logAxis(min, max, isNarrow ? 8 : 12, tick)}),
+    edges: Array.from({length: PLACES + 1}, (_, i) => Math.max(10, end) ** (i / PLACES)),
+    middle: (from, to) => Math.sqrt(from * to),
+    titleAt: (x) => `P${percentage(x)}`,
+    format: latency,
+  })
+}
+
+/** Latencies in microseconds by 1/(1 - p), up to the number of samples. */
+function percentilePoints(measured: LatencyStats): Point[] {
+  const {count, max} = measured
+  const at = createPercentileReader(measured)
+
+  // A logarithmic axis has no 0.
+  const positive = (microseconds: number) => Math.max(0.001, microseconds)
+  if (count === 1) return [1, 10].map((x): Point => [x, positive(max)])
+
+  const steps = Math.ceil(Math.log10(count) * 24)
+  return Array.from({length: steps + 1}, (_, i): Point => {
+    const inverse = count ** (i / steps)
+    return [inverse, positive(i === steps ? max : at(100 * (1 - 1 / inverse)))]
+  })
+}
+
+const percentage = (inverse: number) => {
+  const percent = 100 * (1 - 1 / inverse)
+  return percent < 90 ? percent.toFixed(0) : percent.toFixed(Math.ceil(Math.log10(inverse)) - 1)
+}
+
+/** Reads a curve between its points, on logarithmic axes. */
+const interpolate = (points: Point[]) => (x: number) => {
+  const next = points.findIndex(([at]) => at >= x)
+  const before = points[next - 1]
+  const after = points[next]
+  if (!before || !after) return after?.[1]
+
+  const [x0, y0] = before
+  const [x1, y1] = after
+  return y0 * (y1 / y0) ** (Math.log(x / x0) / Math.log(x1 / x0))
+}

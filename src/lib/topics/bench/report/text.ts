@@ -1,0 +1,248 @@
+import {largest, smallest} from '../../../core/base/integers.ts'
+import {bytes, counted, duration, number} from '../../../core/output/human.ts'
+import {type Bar, renderLogBars} from '../../../core/output/plot.ts'
+import {type Row, renderRecord} from '../../../core/output/record.ts'
+import {join, perScreen, type Span, styled, type Text} from '../../../core/output/sanitize.ts'
+import {type Cell, renderTable} from '../../../core/output/table.ts'
+import {type BenchmarkPlan, getGroupTitle, kinds} from '../kinds/index.ts'
+import type {ClientRole} from '../plan.ts'
+import type {BenchmarkResult, BenchServerFacts, ClientResult, Run} from '../result.ts'
+import type {LatencyStats, Totals} from '../tally.ts'
+import {spread, sum} from '../totals.ts'
+import {listDeliveryRows} from './delivery.ts'
+import {
+  createPercentileReader,
+  figure,
+  formatCell,
+  isUnmeasured,
+  latency as latencyText,
+  medianRun,
+  micros,
+  NOT_MEASURED,
+  rate,
+  rates,
+  selectColumns,
+  tick,
+} from './figures.ts'
+
+const MAX_ERRORS = 5
+
+/**
+ * Renders a result: the lines of the Go client, faults, and the distribution of latencies. With
+ * several runs, these are of the run with the median rate, followed by a table of all runs.
+ */
+export function renderResult(result: BenchmarkResult): Text {
+  const median = medianRun(result)
+  if (!median) return '\nNo runs. Nothing to report.\n'
+  if (result.receiver) return renderBetween(result)
+
+  const {run, index} = median
+  const isShownBelow = run.delivery !== undefined
+  const loss = isUnmeasured(result, 'lost') && !isShownBelow ? `Lost: ${NOT_MEASURED}\n` : ''
+  const parts: Text[] = [join([renderLines(result.plan, run), loss], '')]
+  if (result.runs.length > 1) {
+    parts.push(`Run ${index + 1} of ${result.runs.length}, with the median rate.\n`)
+  }
+
+  for (const [i, {title, totals}] of listGroups(result.plan, run).entries()) {
+    // The first group sends the messages, so the target rate applies to it.
+    const rows = [
+      ...(i === 0 ? targetRows(result.plan, run, totals) : []),
+      ...faultRows(isShownBelow ? {...totals, lost: 0, duplicates: 0, redelivered: 0} : totals),
+    ]
+    if (rows.length > 0) parts.push(`${renderRecord(title, [{rows}])}\n`)
+  }
+
+  if (isShownBelow) parts.push(`${renderRecord('Delivery', [{rows: listDeliveryRows(run)}])}\n`)
+  if (run.latency) parts.push(join([renderDistribution(run.latency), ''], '\n'))
+  if (result.runs.length > 1) parts.push(join([renderRuns(result), ''], '\n'))
+  return join(parts, '\n')
+}
+
+const known = (rows: Row[]): Row[] => rows.filter(([, value]) => value !== undefined)
+
+function targetRows(plan: BenchmarkPlan, run: Run, {rate: achieved}: Totals): Row[] {
+  const target = run.wanted_rate ?? plan.rate
+  const percent = target ? ` (${((100 * achieved) / target).toFixed(1)}%)` : ''
+  return known([
+    ['Target Rate', target ? `${rate(target)} msgs/sec` : undefined],
+    ['Achieved Rate', target ? `${rate(achieved)} msgs/sec${percent}` : undefined],
+    ['Interrupted', run.interrupted ? `after ${counted(run.messages, 'message')}` : undefined],
+  ])
+}
+
+function faultRows({error_messages: errors, ...totals}: Totals): Row[] {
+  const count = (value: number) => (value > 0 ? number(value) : undefined)
+  const messages = errors
+    .slice(0, MAX_ERRORS)
+    .map(({message, count}) => `${number(count)} x ${message}`)
+  const more = errors.length - MAX_ERRORS
+  if (more > 0) messages.push(`and ${counted(more, 'other message')}`)
+
+  return known([
+    ['Lost', count(totals.lost)],
+    ['Duplicates', count(totals.duplicates)],
+    ['Redelivered', count(totals.redelivered)],
+    ['Retries', count(totals.retries)],
+    ['Reconnects', count(totals.reconnects)],
+    ['Errors', totals.errors > 0 ? [number(totals.errors), ...messages] : undefined],
+  ])
+}
+
+function renderRuns(result: BenchmarkResult): Text {
+  const {runs} = result
+  const columns = selectColumns(runs, [
+    'rate',
+    'p50',
+    'p99',
+    'p999',
+    'errors',
+    'lost',
+    'ack_pause',
+    'delivery_pause',
+  ])
+  const rows = runs.map((run, i): Cell[] => [
+    i + 1,
+    ...columns.map((name) => formatCell(name, figure(name).of(run))),
+  ])
+
+  const totals = columns.map((name) => {
+    const {min, median, max} = spread(
+      runs.map(figure(name).of).filter((value) => value !== undefined),
+    )
+    return [min, median, max].map((value) => formatCell(name, value)).join('\n')
+  })
+  return renderTable('Runs', ['Run', ...columns.map((name) => figure(name).head)], rows, {
+    totals: ['min\nmedian\nmax', ...totals],
+  })
+}
+
+const MAX_LINES = 100
+
+type Group = {title: string; role: ClientRole; totals: Totals; clients: ClientResult[]}
+
+/** The groups of a run: for `pubsub`, publishers and subscribers. */
+export function listGroups({kind}: BenchmarkPlan, run: Run): Group[] {
+  const {title, clients} = kinds[kind]
+  if (!run.publishers) return [{title, role: clients.role, totals: run, clients: run.clients}]
+
+  const group = (of: ClientRole, totals: Totals): Group => ({
+    title: getGroupTitle(kind, of),
+    role: of,
+    totals,
+    clients: run.clients.filter((client) => client.role === of),
+  })
+  return [group('publisher', run.publishers), group('subscriber', run)]
+}
+
+/**
+ * Renders a run like the Go client: a line for each client, and their totals. In a terminal the
+ * lines have no latencies, because a chart of them follows.
+ */
+export const renderLines = (plan: BenchmarkPlan, run: Run): Span =>
+  perScreen(({terminal}) => {
+    const lines = listGroups(plan, run).flatMap((group, i) => [
+      ...(i === 0 ? [] : ['']),
+      ...formatGroup(group, terminal),
+    ])
+    return `\n${lines.join('\n')}\n`
+  })
+
+function formatGroup({title, totals, clients}: Group, isShort: boolean): string[] {
+  const name = isShort ? title : `NATS ${title}`
+  const latencies = (latency: LatencyStats | undefined) =>
+    latency && !isShort ? formatLatencies(latency) : ''
+  if (clients.length <= 1) return [`${name} stats: ${rates(totals)}${latencies(totals.latency)}`]
+
+  const lines = clients
+    .slice(0, MAX_LINES)
+    .map(
+      (client, n) =>
+        `  [${n + 1}] ${rates(client)}${latencies(client.latency)} (${number(client.messages)} msgs)`,
+    )
+
+  return [
+    ...lines,
+    ...(clients.length > MAX_LINES
+      ? [`  … and ${counted(clients.length - MAX_LINES, 'client')} more`]
+      : []),
+    '',
+    ` ${name} aggregated stats: ${rates(totals)}`,
+    ` message rates ${formatSpread(clients.map((client) => client.rate))} msgs`,
+    ...(totals.latency && !isShort
+      ? [` latencies per operation ${allLatencies(totals.latency)}`]
+      : []),
+  ]
+}
+
+function formatLatencies({min, mean, max, p50, p90, p99, p999}: LatencyStats): string {
+  const values = {min, avg: mean, max, P50: p50, P90: p90, P99: p99, 'P99.9': p999}
+  return Object.entries(values)
+    .map(([name, value]) => ` ~ ${name}: ${micros(value)}`)
+    .join('')
+}
+
+const listed = (values: {[name: string]: number}, write: (value: number) => string): string =>
+  Object.entries(values)
+    .map(([name, value]) => `${name} ${write(value)}`)
+    .join(' | ')
+
+/** Only P99.9 has a colon, like in the Go client. */
+const allLatencies = ({min, mean, max, stddev, p50, p90, p99, p999}: LatencyStats): string =>
+  listed({min, avg: mean, max, stddev, P50: p50, P90: p90, P99: p99, 'P99.9:': p999}, micros)
+
+function formatSpread(values: number[]): string {
+  const avg = sum(values) / values.length
+  const variance = sum(values.map((value) => (value - avg) ** 2)) / values.length
+  return listed(
+    {min: smallest(values), avg, max: largest(values), stddev: Math.sqrt(variance)},
+    rate,
+  )
+}
+
+/** The latency between two servers, like in the Go client. */
+function renderBetween({plan, server, receiver = server, runs: [run]}: BenchmarkResult): Text {
+  const {latency, messages, rate, lost} = run!
+  const labelServer = ({name, url}: BenchServerFacts) => name || url
+  const rows: Row[] = [
+    ['Pub Server RTT', duration(server.rtt)],
+    ['Sub Server RTT', duration(receiver.rtt)],
+    ['Message Payload', bytes(plan.size)],
+    ['Target Msgs/Sec', number(plan.rate!)],
+    ['Actual Msgs/Sec', number(Math.round(rate))],
+    ['Messages', number(messages)],
+    ['Lost', lost > 0 ? number(lost) : undefined],
+    ['Minimum Latency', latency && latencyText(latency.min)],
+    ['Median Latency', latency && latencyText(latency.p50)],
+    ['Maximum Latency', latency && latencyText(latency.max)],
+  ]
+
+  const record = renderRecord(`Latency from ${labelServer(server)} to ${labelServer(receiver)}`, [
+    {rows},
+  ])
+  return latency ? styled`${record}\n\n${renderDistribution(latency)}` : record
+}
+
+/** Percentiles, and the samples that each needs. With fewer samples it would equal the maximum. */
+const PERCENTILES: [percentile: number, samples: number][] = [
+  [50, 1],
+  [75, 4],
+  [90, 10],
+  [99, 100],
+  [99.9, 1000],
+  [99.99, 10_000],
+]
+
+/** A bar for each percentile, on a logarithmic scale. */
+export function renderDistribution(latency: LatencyStats): Span {
+  const {of, count, min, mean, max, stddev} = latency
+  const at = createPercentileReader(latency)
+  const percentiles = PERCENTILES.filter(([, samples]) => count >= samples)
+  const values = [['min', min], ...percentiles.map(([p]) => [`P${p}`, at(p)]), ['max', max]] as [
+    string,
+    number,
+  ][]
+  const bars = values.map(([name, value]): Bar => ({name, value, text: latencyText(value)}))
+  const title = `Latency of ${of}: ${counted(count, 'sample')}, mean ${latencyText(mean)}, standard deviation ${latencyText(stddev)}`
+  return styled`${title}\n\n${renderLogBars(bars, tick)}`
+}

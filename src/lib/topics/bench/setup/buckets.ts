@@ -1,0 +1,155 @@
+import {applyBucketOptions, createBucket} from '../../../core/jetstream/bucket/config.ts'
+import {
+  type BucketKind,
+  bucketInfo,
+  KV,
+  OBJECT,
+  toStreamName,
+} from '../../../core/jetstream/bucket/kind.ts'
+import {purgeStream} from '../../../core/jetstream/loss/requests.ts'
+import {type StreamConfig, type StreamInfo, subjectPages} from '../../../core/jetstream/streams.ts'
+import {newObjectConfig} from '../../object/config.ts'
+import {metaSubject, metaSubjects} from '../../object/meta.ts'
+import type {BucketPlan} from '../plan.ts'
+import type {SetupContext, WorkloadSetup} from '../workload/workload.ts'
+import {ifFound} from './publish.ts'
+import {BUCKET_DESCRIPTION, isCreatedByBenchmark, reconfigure} from './reconfigure.ts'
+
+const toBucketOptions = ({storage, replicas, maxBytes}: BucketPlan) => ({
+  description: BUCKET_DESCRIPTION,
+  storage,
+  replicas,
+  'max-bucket-size': maxBytes,
+})
+
+export const setUpPuttingKeys = (context: SetupContext<'bucket'>): Promise<WorkloadSetup> => {
+  const {bucket} = context.plan
+  return setUpPutting(context, KV, applyBucketOptions(newKvConfig(bucket), toBucketOptions(bucket)))
+}
+
+export const setUpPuttingObjects = (context: SetupContext<'bucket'>): Promise<WorkloadSetup> => {
+  const {bucket} = context.plan
+  return setUpPutting(context, OBJECT, newObjectConfig(bucket.name, toBucketOptions(bucket)))
+}
+
+/** Finds or creates the bucket. */
+async function setUpPutting(
+  context: SetupContext<'bucket'>,
+  kind: BucketKind,
+  config: StreamConfig,
+): Promise<WorkloadSetup> {
+  const {plan, api, announcement} = context
+  const {name, purge} = plan.bucket
+  const found = await ifFound(bucketInfo(api, kind, name))
+  const info = found
+    ? await adapt(found, config, context)
+    : await createBucket(api, kind, config, announcement)
+
+  if (purge) await purgeStream(api, info.config.name, {}, announcement)
+  return {facts: collectFacts(info, 0), stream: info.config}
+}
+
+const FIELDS = {
+  storage: 'storage',
+  replicas: 'num_replicas',
+  history: 'max_msgs_per_subject',
+  maxbytes: 'max_bytes',
+}
+
+/** Applies the given flags to the bucket of an earlier benchmark. Other buckets are not changed. */
+async function adapt(
+  found: StreamInfo,
+  wanted: StreamConfig,
+  context: SetupContext<'bucket'>,
+): Promise<StreamInfo> {
+  const {name, given = []} = context.plan.bucket
+  const changes = given
+    .map((flag) => FIELDS[flag])
+    .filter((field) => wanted[field] !== found.config[field])
+    .map((field) => [field, wanted[field]])
+  const isChanged = changes.length > 0 && isCreatedByBenchmark(found.config)
+  const config = {...found.config, ...Object.fromEntries(changes)}
+  const info = isChanged ? await reconfigure(found, config, `bucket ${name}`, context) : found
+
+  const different = listDifferences(info.config, wanted).join(', ')
+  if (different) {
+    context.warn(
+      isChanged
+        ? `Bucket ${name} keeps ${different}`
+        : `Using the existing bucket ${name} unchanged: ${different}`,
+    )
+  }
+  return info
+}
+
+const COMPARED = {
+  storage: 'storage',
+  num_replicas: 'replicas',
+  max_msgs_per_subject: 'history',
+  max_bytes: 'maximum bytes',
+}
+
+const listDifferences = (existing: StreamConfig, wanted: StreamConfig): string[] =>
+  Object.entries(COMPARED)
+    .filter(([field]) => wanted[field] !== undefined && wanted[field] !== existing[field])
+    .map(([field, title]) => `${title} ${existing[field]}`)
+
+/** A key-value bucket (ADR-8). */
+const newKvConfig = ({name, history = 1}: BucketPlan): StreamConfig => ({
+  name: toStreamName(KV, name),
+  subjects: [`$KV.${name}.>`],
+  retention: 'limits',
+  max_msgs_per_subject: history,
+  discard: 'new',
+  allow_rollup_hdrs: true,
+  deny_delete: true,
+  allow_direct: true,
+})
+
+/**
+ * @param values number of keys or objects from `0` up to the first missing name, if a run needs it
+ */
+const collectFacts = ({config}: StreamInfo, values: number) => ({
+  direct: config.allow_direct === true,
+  values,
+})
+
+/** @throws NotFoundError */
+export const setUpGettingKeys = (context: SetupContext<'bucket'>): Promise<WorkloadSetup> => {
+  const {name} = context.plan.bucket
+  return setUpGetting(context, KV, `$KV.${name}.*`, (key) => `$KV.${name}.${key}`)
+}
+
+/** @throws NotFoundError */
+export const setUpGettingObjects = (context: SetupContext<'bucket'>): Promise<WorkloadSetup> => {
+  const {name} = context.plan.bucket
+  return setUpGetting(context, OBJECT, metaSubjects(name), (object) => metaSubject(name, object))
+}
+
+/**
+ * Finds the bucket.
+ *
+ * @param all wildcard subject of all names
+ * @param subjectOf returns the subject of one name
+ */
+async function setUpGetting(
+  {plan, api}: SetupContext<'bucket'>,
+  kind: BucketKind,
+  all: string,
+  subjectOf: (name: string) => string,
+): Promise<WorkloadSetup> {
+  const info = await bucketInfo(api, kind, plan.bucket.name)
+  const stream = info.config
+  if (plan.messages !== undefined && !plan.warmup) return {facts: collectFacts(info, 0), stream}
+
+  const present = new Set<string>()
+  for await (const subjects of subjectPages(api, stream.name, all)) {
+    for (const subject of subjects) present.add(subject)
+  }
+
+  // Clients that put without a number of messages take turns with the names, so the last names can
+  // have gaps.
+  let values = 0
+  while (present.has(subjectOf(String(values)))) values++
+  return {facts: collectFacts(info, values), stream}
+}

@@ -1,0 +1,153 @@
+import {createInbox} from '@nats-io/nats-core'
+import {describeError, ExitCode} from '../../../core/base/errors.ts'
+import {ApiError, type JetStreamApi} from '../../../core/jetstream/api.ts'
+import {
+  type ConsumerConfig,
+  type ConsumerInfo,
+  consumerInfoIfPermitted,
+} from '../../../core/jetstream/consumers.ts'
+import {deleteConsumer, sendConsumer} from '../../../core/jetstream/loss/requests.ts'
+import {inboxPrefix} from '../../../core/wire/internals.ts'
+import {OWN_CONSUMER, type SettingsWith} from '../plan.ts'
+import type {SetupContext, WorkloadSetup} from '../workload/workload.ts'
+import {ifFound} from './publish.ts'
+
+/** The default of the server, in milliseconds. */
+const MAX_ACK_WAIT_MS = 30_000
+/** Large messages need some time, and should not be delivered twice. */
+const MIN_ACK_WAIT_MS = 2000
+/** The default of the server. */
+const MIN_ACK_PENDING = 1000
+/** "consumer max ack pending exceeds system limit" */
+const MAX_ACK_PENDING_ERROR = 10121
+/** "consumer already exists" */
+const EXISTS_ERROR = 10148
+
+/** The metadata with the inbox of the benchmark, which shows others whether it is still running. */
+const OWNER = 'nats-bench-inbox'
+const MAX_OWNER_WAIT_MS = 500
+
+/**
+ * Creates the durable consumer that all clients share. It is created again for each run, and
+ * deleted at the end. If another benchmark uses `nats-bench`, the consumer is called
+ * `nats-bench-2`, and so on.
+ */
+export async function setUpOwnConsumer(
+  context: SetupContext<'consumer'>,
+  stream: string,
+): Promise<WorkloadSetup> {
+  const {plan, api, warn} = context
+  const {connection} = api
+  const inbox = createInbox(inboxPrefix(connection))
+  const subscription = connection.subscribe(inbox, {
+    callback: (error, request) => void (!error && request.respond()),
+  })
+  const config = {...createConsumerConfig(plan), metadata: {[OWNER]: inbox}}
+
+  const name = await createUnused(context, stream, config)
+  if (name !== OWN_CONSUMER) {
+    warn(`Using the consumer ${name}, because another benchmark uses ${OWN_CONSUMER}`)
+  }
+
+  // The first run reads with the consumer that was just created.
+  let isNew = true
+  return {
+    facts: {consumer: {...config, name}},
+    async beforeRun() {
+      if (!isNew) {
+        await removeConsumer(context, stream, name)
+        await createConsumer(context, stream, name, config)
+      }
+      isNew = false
+    },
+    async close() {
+      await removeConsumer(context, stream, name)
+      subscription.unsubscribe()
+    },
+  }
+}
+
+/** Creates the consumer with the first name that no other benchmark uses, and returns this name. */
+async function createUnused(
+  context: SetupContext,
+  stream: string,
+  config: ConsumerConfig,
+): Promise<string> {
+  const {api} = context
+  for (let number = 1; ; number++) {
+    const name = number === 1 ? OWN_CONSUMER : `${OWN_CONSUMER}-${number}`
+    const found = await ifFound(consumerInfoIfPermitted(api, stream, name))
+    if (found && (await isInUse(api, found))) continue
+
+    // A benchmark that was killed left it behind.
+    if (found) await removeConsumer(context, stream, name)
+    try {
+      await createConsumer(context, stream, name, config)
+      return name
+    } catch (error) {
+      // Another benchmark created it in the meantime.
+      if (!(error instanceof ApiError) || error.errCode !== EXISTS_ERROR) throw error
+    }
+  }
+}
+
+async function isInUse(
+  {connection}: JetStreamApi,
+  {config, num_waiting}: ConsumerInfo,
+): Promise<boolean> {
+  if (num_waiting) return true
+
+  const inbox = config.metadata?.[OWNER]
+  if (!inbox) return false
+  // Others can write any subject there.
+  if (!inbox.startsWith(`${inboxPrefix(connection)}.`)) return true
+
+  try {
+    await connection.request(inbox, '', {timeout: MAX_OWNER_WAIT_MS})
+    return true
+  } catch (error) {
+    return describeError(error).exitCode !== ExitCode.NoResponders
+  }
+}
+
+export async function createConsumer(
+  {api, announcement}: SetupContext,
+  stream: string,
+  name: string,
+  config: ConsumerConfig,
+): Promise<void> {
+  const request = (config: ConsumerConfig) =>
+    sendConsumer(api, stream, {...config, name, durable_name: name}, announcement, 'create')
+  try {
+    await request(config)
+  } catch (error) {
+    if (!(error instanceof ApiError) || error.errCode !== MAX_ACK_PENDING_ERROR) throw error
+    // Without the field the server uses the limit of the stream or account.
+    const {max_ack_pending: _, ...limited} = config
+    await request(limited)
+  }
+}
+
+export const removeConsumer = ({api, announcement}: SetupContext, stream: string, name: string) =>
+  ifFound(deleteConsumer(api, stream, name, announcement))
+
+export function createConsumerConfig({
+  consumer,
+  clients,
+  batch = 1,
+  idleTimeout,
+}: SettingsWith<'consumer'>): ConsumerConfig {
+  const {acks = 'explicit', filter = []} = consumer
+  // Messages that are lost with a connection must be delivered again before the run counts as idle.
+  const ackWait = Math.floor(Math.min(MAX_ACK_WAIT_MS, Math.max(MIN_ACK_WAIT_MS, idleTimeout / 3)))
+  return {
+    deliver_policy: 'all',
+    ack_policy: acks,
+    replay_policy: 'instant',
+    ...(filter.length === 1 ? {filter_subject: filter[0]} : {}),
+    ...(filter.length > 1 ? {filter_subjects: filter} : {}),
+    ...(acks === 'none'
+      ? {}
+      : {ack_wait: ackWait * 1e6, max_ack_pending: Math.max(MIN_ACK_PENDING, 2 * batch * clients)}),
+  }
+}

@@ -1,0 +1,265 @@
+import {headers} from '@nats-io/nats-core'
+import {CliError, describeError, ExitCode, NotFoundError} from '../../../core/base/errors.ts'
+import type {Integer} from '../../../core/base/integers.ts'
+import {isNotFound, JetStreamApi} from '../../../core/jetstream/api.ts'
+import {purgeStream} from '../../../core/jetstream/loss/requests.ts'
+import {createStream} from '../../../core/jetstream/make-stream.ts'
+import {
+  checkVersion,
+  jetstreamVersion,
+  newerThan,
+  type Requirement,
+} from '../../../core/jetstream/requirements.ts'
+import {
+  type StreamConfig,
+  type StreamInfo,
+  streamInfo,
+  streamNames,
+} from '../../../core/jetstream/streams.ts'
+import {matcher} from '../../../core/message/subject.ts'
+import {getSubjectFilter, type SettingsWith} from '../plan.ts'
+import {subjectDigits} from '../subjects.ts'
+import type {SetupContext, WorkloadSetup} from '../workload/workload.ts'
+import {
+  findFixedSetting,
+  isCreatedByBenchmark,
+  reconfigure,
+  STREAM_DESCRIPTION,
+} from './reconfigure.ts'
+
+const OWN_STREAMS = ['benchstream', 'KV_benchbucket']
+
+/** Whether a stream is meant for benchmarks. It is then purged without confirmation. */
+export const isOwnStream = (config: StreamConfig): boolean =>
+  OWN_STREAMS.includes(config.name) || isCreatedByBenchmark(config)
+
+/** Resolves to undefined if the requested stream, consumer or bucket does not exist. */
+export async function ifFound<T>(request: Promise<T>): Promise<T | undefined> {
+  try {
+    return await request
+  } catch (error) {
+    if (isNotFound(error) || error instanceof NotFoundError) return undefined
+    throw error
+  }
+}
+
+const ATOMIC: Requirement = {what: 'an atomic batch', version: '2.12.0'}
+const FAST: Requirement = {what: 'a fast batch', version: '2.14.0'}
+
+const BATCHES = {
+  atomic: {needs: ATOMIC, field: 'allow_atomic', flag: '--allow-atomic'},
+  fast: {needs: FAST, field: 'allow_batched', flag: '--allow-batch'},
+}
+
+/**
+ * Finds, creates (--create) or purges (--purge) the stream to publish to.
+ *
+ * @param batch the kind of batches that the stream has to allow
+ * @throws NotFoundError; CliError if the stream does not accept the subject or this way of
+ *   publishing
+ */
+export async function setUpStream(
+  context: SetupContext<'subject' | 'stream'>,
+  batch?: keyof typeof BATCHES,
+): Promise<WorkloadSetup> {
+  const {plan, api, announcement} = context
+  const {persistAsync, purge} = plan.stream
+  const batches = batch && BATCHES[batch]
+  const version = await jetstreamVersion(api)
+  checkVersion(version, [
+    ...(batches ? [batches.needs] : []),
+    ...(persistAsync ? [{what: '--persistasync', version: '2.12.0'}] : []),
+  ])
+
+  const {config} = await findOrCreate(context, version)
+  if (batches && !config[batches.field]) {
+    throw new CliError(`stream ${config.name} does not allow ${batch} batches`, {
+      hint: `nats stream edit ${config.name} ${batches.flag} allows them`,
+    })
+  }
+
+  if (purge) await purgeStream(api, config.name, {}, announcement)
+  return {facts: {}, stream: config}
+}
+
+async function findOrCreate(
+  context: SetupContext<'subject' | 'stream'>,
+  version: string,
+): Promise<StreamInfo> {
+  const {plan, api, announcement} = context
+  const {name, create, persistAsync} = plan.stream
+  const found = await ifFound(streamInfo(api, name))
+  const staysAsync = found?.config.persist_mode === 'async' && !findFixedSetting(plan, found.config)
+  const isAsync = persistAsync || staysAsync
+  if (found) {
+    return create
+      ? adapt(found, newConfig(plan, version, isAsync), context)
+      : checkAccepts(found, plan, api)
+  }
+  if (create) return createStream(api, newConfig(plan, version, isAsync), announcement)
+  throw new NotFoundError(
+    `stream ${name} does not exist`,
+    `create it with --create, or select another one with --stream`,
+  )
+}
+
+type NewConfig = StreamConfig & {subjects: string[]}
+
+/**
+ * The configuration as in the Go client. It allows all ways of publishing, to compare them on the
+ * same stream.
+ */
+function newConfig(
+  plan: SettingsWith<'subject' | 'stream'>,
+  version: string,
+  isAsync: boolean,
+): NewConfig {
+  const {name, storage, replicas, maxBytes, dedupWindow} = plan.stream
+  const supports = (feature: Requirement) => newerThan(version, [feature]).length === 0
+  return {
+    name,
+    description: STREAM_DESCRIPTION,
+    subjects: [getSubjectFilter(plan)],
+    retention: 'limits',
+    // Publishing to a full stream must fail, because deleting old messages would affect the result.
+    discard: 'new',
+    storage: storage ?? 'file',
+    num_replicas: replicas ?? 1,
+    max_bytes: maxBytes as Integer,
+    allow_direct: true,
+    ...(dedupWindow === undefined ? {} : {duplicate_window: dedupWindow as Integer}),
+    // The server does not combine atomic batches with asynchronous persistence.
+    ...(supports(ATOMIC) && !isAsync ? {allow_atomic: true} : {}),
+    ...(supports(FAST) ? {allow_batched: true} : {}),
+    ...(isAsync ? {persist_mode: 'async'} : {}),
+  }
+}
+
+/** Updates an existing stream for --create. Only streams that a benchmark created are changed. */
+async function adapt(
+  found: StreamInfo,
+  wanted: NewConfig,
+  context: SetupContext<'subject' | 'stream'>,
+): Promise<StreamInfo> {
+  const {plan, api, warn} = context
+  const before = found.config
+  const {storage, num_replicas: replicas, name, subjects = []} = before
+  const isOwn = isOwnStream(before)
+  if (!isOwn && (storage !== wanted.storage || replicas !== wanted.num_replicas)) {
+    throw new CliError(
+      `stream ${name} already exists with storage ${storage} and ${replicas} replicas, not ${wanted.storage} and ${wanted.num_replicas}`,
+      {
+        exitCode: ExitCode.Conflict,
+        hint: `omit --create to use it unchanged, or create another one with --stream NAME`,
+      },
+    )
+  }
+  if (!isOwn) return checkAccepts(found, plan, api)
+
+  const all = accepts(before, plan) ? subjects : [...subjects, ...wanted.subjects]
+  if (wanted.persist_mode === 'async' && !plan.stream.persistAsync) {
+    warn(
+      `Stream ${name} keeps its asynchronous persistence; use another --stream to measure without it`,
+    )
+  }
+
+  // An update must not mark a stream of the user as one that benchmarks may delete.
+  const kept = findFixedSetting(plan, before)
+    ? {}
+    : {...before, ...wanted, description: before.description}
+  return reconfigure(found, {...wanted, ...kept, subjects: all}, `stream ${name}`, context)
+}
+
+async function checkAccepts(
+  found: StreamInfo,
+  plan: SettingsWith<'subject'>,
+  api: JetStreamApi,
+): Promise<StreamInfo> {
+  const {subjects = [], name, mirror} = found.config
+  if (mirror) {
+    throw new CliError(`stream ${name} is a mirror, which does not accept published messages`)
+  }
+  if (!accepts(found.config, plan) && !(await isReached(name, plan, api))) {
+    throw new CliError(
+      `stream ${name} does not store ${getSampleSubject(plan)}; its subjects are ${subjects.join(', ') || 'none'}`,
+      {
+        exitCode: ExitCode.NoResponders,
+        hint: 'publish to one of them, or create another stream with --create --stream NAME',
+      },
+    )
+  }
+
+  return found
+}
+
+/** "expected stream does not match" */
+const WRONG_STREAM_ERROR = 10060
+
+/**
+ * Asks the server whether the messages reach a stream: account mappings, imports and transforms can
+ * change subjects. The request expects an impossible sequence, so it is not stored.
+ */
+async function isReached(
+  stream: string,
+  plan: SettingsWith<'subject'>,
+  {connection, timeout}: JetStreamApi,
+): Promise<boolean> {
+  const conditions = headers()
+  conditions.set('Nats-Expected-Stream', stream)
+  conditions.set('Nats-Expected-Last-Sequence', String(Number.MAX_SAFE_INTEGER))
+
+  try {
+    const answer = await connection.request(getSampleSubject(plan), '', {
+      headers: conditions,
+      timeout,
+    })
+    const {error} = answer.json<{error?: {err_code?: number}}>()
+    return error !== undefined && error.err_code !== WRONG_STREAM_ERROR
+  } catch (error) {
+    if (error instanceof SyntaxError || describeError(error).exitCode === ExitCode.NoResponders) {
+      return false
+    }
+    throw error
+  }
+}
+
+const accepts = ({subjects = []}: StreamConfig, plan: SettingsWith<'subject'>): boolean =>
+  matcher(subjects)(getSampleSubject(plan))
+
+const getSampleSubject = ({subject, subjects}: SettingsWith<'subject'>): string =>
+  subjects === undefined ? subject : `${subject}.${'0'.repeat(subjectDigits(subjects))}`
+
+/** Maximum time to look up streams. It is short, because JetStream may not respond at all. */
+const MAX_WAIT_MS = 500
+
+/** The streams that store a subject, as far as the user may know and JetStream responds. */
+export async function findStoringStreams(api: JetStreamApi, subject: string): Promise<string[]> {
+  const brief = new JetStreamApi(api.connection, {
+    prefix: api.prefix,
+    timeout: Math.min(MAX_WAIT_MS, api.timeout),
+  })
+  return streamNames(brief, subject).catch(() => [])
+}
+
+/**
+ * Warns if a stream stores the messages of a Core NATS benchmark, which slows it down and fills the
+ * stream.
+ */
+export async function warnIfStored({
+  plan,
+  api,
+  warn,
+}: SetupContext<'subject'>): Promise<WorkloadSetup> {
+  const {jetstream} = api.connection.info as {jetstream?: boolean}
+  if (!jetstream || plan.way === 'request') return {facts: {}}
+
+  const subject =
+    plan.subjects === undefined && plan.way === undefined ? plan.subject : `${plan.subject}.>`
+  const names = await findStoringStreams(api, subject)
+
+  if (names.length > 0) {
+    warn(`Stream ${names.join(', ')} stores messages on ${subject}, which affects the result`)
+  }
+
+  return {facts: {}}
+}

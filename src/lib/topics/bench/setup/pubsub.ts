@@ -1,0 +1,112 @@
+import {nuid} from '@nats-io/nats-core'
+import {CliError, describeError, NotFoundError} from '../../../core/base/errors.ts'
+import {ifFound} from '../../../core/jetstream/api.ts'
+import {type ConsumerConfig, consumerInfo} from '../../../core/jetstream/consumers.ts'
+import {type StreamInfo, streamInfo} from '../../../core/jetstream/streams.ts'
+import {readStored} from '../delivery/stored.ts'
+import {getSubjectFilter, getSubscriberConsumer, OWN_CONSUMER} from '../plan.ts'
+import type {SetupContext, WorkloadSetup} from '../workload/workload.ts'
+import {createConsumer, createConsumerConfig, removeConsumer} from './own-consumer.ts'
+import {setUpStream} from './publish.ts'
+
+type Context = SetupContext<'subject' | 'stream'>
+type NamedConsumer = ConsumerConfig & {name: string}
+
+/** After this time the server deletes the consumers of a benchmark that was killed. */
+const MIN_INACTIVE_MS = 300_000
+/** Clients keep sequences as numbers, which must stay exact during the benchmark. */
+const MAX_SEQUENCE = 2 ** 52
+
+/** `js pubsub`: prepares the stream, and a durable consumer for each subscriber. */
+export async function setUpPubsub(context: Context): Promise<WorkloadSetup> {
+  const {plan, api, warn} = context
+  const stream = plan.stream.name
+  const existing = await ifFound(streamInfo(api, stream))
+  if (existing) checkStream(existing)
+
+  const setup = await setUpStream(context)
+  const common = planConsumers(context, await streamInfo(api, stream))
+  const consumers = Array.from({length: plan.subscribers ?? 1}, (_, client) =>
+    getSubscriberConsumer(plan, common, client),
+  )
+
+  // The result must be reported even if the server is gone.
+  const close = async () => {
+    try {
+      for (const {name} of consumers) await removeConsumer(context, stream, name)
+    } catch (error) {
+      warn(`The consumers ${common.name}-* were not deleted: ${describeError(error).message}`)
+    }
+  }
+
+  try {
+    for (const consumer of consumers) await createConsumer(context, stream, consumer.name, consumer)
+  } catch (error) {
+    await close()
+    throw error
+  }
+
+  const subjects = common.filter_subject ? [common.filter_subject] : []
+  return {
+    ...setup,
+    facts: {consumer: common},
+    repair: () => repair(context, consumers),
+    readStored: ({stamp, elapsed}, signal) =>
+      readStored(api, {stream, subjects, run: stamp, elapsed}, signal).catch((error) => {
+        warn(`Cannot check that the messages are still stored: ${describeError(error).message}`)
+        return 'unknown' as const
+      }),
+    close,
+  }
+}
+
+function checkStream({config: {name, retention}, state}: StreamInfo): void {
+  const hint = 'create another stream with --create --stream NAME'
+  if (retention === 'workqueue') {
+    throw new CliError(`stream ${name} is a work queue; reading it would delete messages`, {hint})
+  }
+  if (state.last_seq > MAX_SEQUENCE) {
+    throw new CliError(`the sequences of stream ${name} are too high for this benchmark`, {hint})
+  }
+}
+
+function planConsumers({plan}: Context, {config, state}: StreamInfo): NamedConsumer {
+  // A transform stores the messages under other subjects. Subscribers recognize them by their stamps.
+  const consumer = {filter: config.subject_transform ? [] : [getSubjectFilter(plan)]}
+  const inactive = Math.max(MIN_INACTIVE_MS, 2 * plan.idleTimeout) * 1e6
+  return {
+    ...createConsumerConfig({...plan, consumer, clients: 1}),
+    name: `${OWN_CONSUMER}-${nuid.next()}`,
+    inactive_threshold: config.consumer_limits?.inactive_threshold || inactive,
+    // Unlike a sequence, a time remains the right start when the stream loses its data.
+    ...(state.messages > 0 ? {deliver_policy: 'by_start_time', opt_start_time: state.last_ts} : {}),
+  }
+}
+
+/**
+ * Creates the stream and the consumers again if they are gone, as after the restart of a server
+ * with a memory stream.
+ *
+ * @throws NotFoundError if the stream is gone, and the benchmark has no --create
+ */
+async function repair(context: Context, consumers: NamedConsumer[]): Promise<void> {
+  const {plan, api, warn} = context
+  const {name: stream, create} = plan.stream
+  if (!(await ifFound(streamInfo(api, stream)))) {
+    if (!create) {
+      throw new NotFoundError(
+        `stream ${stream} no longer exists`,
+        'with --create, the benchmark creates it again and continues',
+      )
+    }
+
+    await setUpStream({...context, plan: {...plan, stream: {...plan.stream, purge: false}}})
+    warn(`Stream ${stream} no longer existed, and was created again`)
+  }
+
+  for (const consumer of consumers) {
+    if (await ifFound(consumerInfo(api, stream, consumer.name))) continue
+    await createConsumer(context, stream, consumer.name, consumer)
+    warn(`Consumer ${consumer.name} no longer existed, and was created again`)
+  }
+}

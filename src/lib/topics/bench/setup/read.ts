@@ -1,0 +1,169 @@
+import {CliError, NotFoundError} from '../../../core/base/errors.ts'
+import {type ConsumerConfig, consumerInfo, isPush} from '../../../core/jetstream/consumers.ts'
+import {purgeStream} from '../../../core/jetstream/loss/requests.ts'
+import {readDirectMessage} from '../../../core/jetstream/read/direct-message.ts'
+import {checkFeatures} from '../../../core/jetstream/requirements.ts'
+import {type StreamInfo, streamInfo} from '../../../core/jetstream/streams.ts'
+import {headerBlock} from '../../../core/wire/internals.ts'
+import {OWN_CONSUMER} from '../plan.ts'
+import type {SetupContext, WorkloadSetup} from '../workload/workload.ts'
+import {setUpOwnConsumer} from './own-consumer.ts'
+import {ifFound} from './publish.ts'
+
+/**
+ * Finds the stream, and purges it with --purge.
+ *
+ * @throws NotFoundError
+ */
+async function findStream({plan, api, announcement}: SetupContext<'stream'>): Promise<StreamInfo> {
+  const {name, purge} = plan.stream
+  const found = await ifFound(streamInfo(api, name))
+  if (!found) {
+    throw new NotFoundError(
+      `stream ${name} does not exist`,
+      `select another one with --stream, or create and fill it: nats bench js pub async SUBJECT --create --stream ${name}`,
+    )
+  }
+
+  if (purge) await purgeStream(api, name, {}, announcement)
+  return found
+}
+
+/** `js ordered` */
+export async function setUpReading(context: SetupContext<'stream'>): Promise<WorkloadSetup> {
+  const {config} = await findStream(context)
+  const {name, retention = 'limits'} = config
+  if (retention !== 'limits') {
+    context.warn(
+      `Stream ${name} has the retention policy ${retention}: it is read with gets, not with a consumer`,
+    )
+  }
+
+  return {facts: {retention}, stream: config}
+}
+
+/** `js get sync` */
+export async function setUpGetting(context: SetupContext<'stream'>): Promise<WorkloadSetup> {
+  const info = await findStream(context)
+  const facts = collectFacts(info)
+  return {
+    facts,
+    stream: info.config,
+    available: facts.messages,
+    where: `in stream ${info.config.name}`,
+  }
+}
+
+export type GetFacts = {
+  /** Sequence of the first message. */
+  first: number
+  last: number
+  messages: number
+  /** Whether the stream allows direct gets (ADR-31). */
+  direct: boolean
+  /** Whether sequences are missing. */
+  gaps: boolean
+}
+
+function collectFacts({config, state}: StreamInfo): GetFacts {
+  const first = Number(state.first_seq)
+  const last = Number(state.last_seq)
+  const messages = Number(state.messages)
+  return {
+    first,
+    last,
+    messages,
+    direct: config.allow_direct === true,
+    gaps: last - first + 1 !== messages,
+  }
+}
+
+/**
+ * `js get batch`.
+ *
+ * @throws CliError if the server is too old, or the stream does not allow direct gets
+ */
+export async function setUpBatchGetting(context: SetupContext<'stream'>): Promise<WorkloadSetup> {
+  const {plan, api} = context
+  await checkFeatures(api, [{what: 'a batched direct get', version: '2.11.0'}])
+  const info = await findStream(context)
+  const {name} = info.config
+  const facts = collectFacts(info)
+  if (!facts.direct) {
+    throw new CliError(`stream ${name} does not allow direct gets`, {
+      hint: `nats stream edit ${name} --allow-direct allows them`,
+    })
+  }
+
+  const [filter = '>'] = plan.consumer?.filter ?? []
+  if (filter !== '>') {
+    // The first message on the subject reports how many follow.
+    const answer = await api.ask(`DIRECT.GET.${name}`, {
+      seq: facts.first,
+      next_by_subj: filter,
+      batch: 1,
+    })
+
+    const first = readDirectMessage({
+      headers: Buffer.from(headerBlock(answer) ?? []),
+      body: Buffer.alloc(0),
+    })
+    facts.messages = first ? 1 + first.delivered.pending : 0
+    if (first) facts.first = Number(first.delivered.sequence)
+  }
+
+  return {
+    facts,
+    stream: info.config,
+    available: facts.messages,
+    where: `on ${filter} in stream ${name}`,
+  }
+}
+
+/**
+ * `js consume` and `js fetch`: prepares the durable consumer that all clients share. Only the
+ * default one is created; any other consumer must exist.
+ *
+ * @throws NotFoundError; CliError for a push consumer
+ */
+export async function setUpConsumer(
+  context: SetupContext<'stream' | 'consumer'>,
+): Promise<WorkloadSetup> {
+  const {config: stream} = await findStream(context)
+  if (context.plan.consumer.name === OWN_CONSUMER) {
+    return {...(await setUpOwnConsumer(context, stream.name)), stream}
+  }
+  return {facts: {consumer: await findConsumer(context)}, stream}
+}
+
+async function findConsumer({
+  plan,
+  api,
+  warn,
+}: SetupContext<'stream' | 'consumer'>): Promise<ConsumerConfig> {
+  const stream = plan.stream.name
+  const name = plan.consumer.name!
+  const {acks} = plan.consumer
+  const found = await ifFound(consumerInfo(api, stream, name))
+  if (!found) {
+    throw new NotFoundError(
+      `consumer ${name} does not exist in stream ${stream}`,
+      `omit --consumer to create one automatically, or run: nats consumer add ${stream} ${name} --pull`,
+    )
+  }
+
+  const {config} = found
+  if (isPush(config)) {
+    throw new CliError(
+      `consumer ${name} is a push consumer (it delivers to ${config.deliver_subject}); a pull consumer is needed`,
+    )
+  }
+
+  if (config.ack_policy !== acks) {
+    warn(
+      `Consumer ${name} has ack policy ${config.ack_policy}, not ${acks} (--acks); unacknowledged messages are redelivered`,
+    )
+  }
+
+  return {...config, name}
+}

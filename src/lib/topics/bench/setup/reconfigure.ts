@@ -1,0 +1,117 @@
+import {CliError, ExitCode} from '../../../core/base/errors.ts'
+import {poll} from '../../../core/base/retry.ts'
+import {listPeers} from '../../../core/jetstream/cluster-info.ts'
+import {withoutServerMetadata} from '../../../core/jetstream/config/metadata.ts'
+import {listConsumers} from '../../../core/jetstream/consumers.ts'
+import {deleteStream} from '../../../core/jetstream/loss/requests.ts'
+import {createStream, updateStream} from '../../../core/jetstream/make-stream.ts'
+import {describeUnfinished} from '../../../core/jetstream/move/wait.ts'
+import {type StreamConfig, type StreamInfo, streamInfo} from '../../../core/jetstream/streams.ts'
+import {bytes, counted} from '../../../core/output/human.ts'
+import {type BenchmarkSettings, OWN_CONSUMER} from '../plan.ts'
+import type {SetupContext} from '../workload/workload.ts'
+
+export const STREAM_DESCRIPTION = 'nats bench stream'
+export const BUCKET_DESCRIPTION = 'nats bench bucket'
+
+/** Only such streams are deleted. A name is no proof, because anybody can create `benchstream`. */
+export const isCreatedByBenchmark = ({description}: StreamConfig): boolean =>
+  description === STREAM_DESCRIPTION || description === BUCKET_DESCRIPTION
+
+/** Describes the setting of a plan that the server cannot change in an existing stream, if any. */
+export function findFixedSetting(
+  {stream, bucket}: BenchmarkSettings,
+  existing: Pick<StreamConfig, 'storage' | 'persist_mode'>,
+): string | undefined {
+  const storage = bucket?.given?.includes('storage') ? bucket.storage : stream?.storage
+  if (storage !== undefined && storage !== existing.storage) return `${storage} storage`
+  if (stream?.persistAsync && existing.persist_mode !== 'async') return 'asynchronous persistence'
+  return undefined
+}
+
+/**
+ * Gives the stream of an earlier benchmark another configuration. If the server cannot update it,
+ * it is deleted and created again. Deletions are reported first, also with --json.
+ *
+ * @param what `bucket benchbucket`
+ * @throws CliError (8) if that would delete a stream or consumer that no benchmark created
+ */
+export async function reconfigure(
+  found: StreamInfo,
+  wanted: StreamConfig,
+  what: string,
+  context: SetupContext,
+): Promise<StreamInfo> {
+  const {plan, api, announcement, warn} = context
+  const {config, state} = found
+  const setting = findFixedSetting(plan, config)
+  if (setting === undefined) {
+    for (const limit of listLoweredLimits(found, wanted)) {
+      warn(`Deleting the oldest messages of ${what} that exceed ${limit}`)
+    }
+
+    const updated = await updateStream(api, config, wanted, announcement)
+    if (wanted.num_replicas !== config.num_replicas) await waitForReplicas(wanted, what, context)
+    return updated
+  }
+
+  await checkDeletable(found, `${what} must be created again for ${setting}`, context)
+  const consumers = state.consumer_count ? ` and ${counted(state.consumer_count, 'consumer')}` : ''
+  warn(
+    `Deleting ${what} of an earlier benchmark, with ${counted(state.messages, 'message')}${consumers}, to create it with ${setting}`,
+  )
+  await deleteStream(api, config.name, announcement)
+  return createStream(api, withoutServerMetadata(wanted), announcement)
+}
+
+const MAX_SCALING_MS = 30_000
+/** Without a leader there is no response, so the next request must not wait long. */
+const RESPONSE_MS = 500
+
+/** Otherwise the benchmark would measure the election and the copying of old messages. */
+async function waitForReplicas(
+  {name, num_replicas: replicas = 1}: StreamConfig,
+  what: string,
+  {api, warn}: SetupContext,
+): Promise<void> {
+  const isReady = async () => {
+    const cluster = (await streamInfo(api, name, RESPONSE_MS).catch(() => undefined))?.cluster
+    const peers = listPeers(cluster)
+    const areCurrent = peers.length === replicas - 1 && peers.every(({current}) => current)
+    return areCurrent && describeUnfinished(cluster) === undefined
+  }
+
+  if (await poll(isReady, {timeout: MAX_SCALING_MS, interval: 100, until: Boolean})) return
+  warn(`The replicas of ${what} are not ready yet, which affects the result`)
+}
+
+function listLoweredLimits({config, state}: StreamInfo, wanted: StreamConfig): string[] {
+  const maxBytes = Number(wanted.max_bytes ?? -1)
+  const history = Number(wanted.max_msgs_per_subject ?? -1)
+  const isShorter = history > 0 && history < Number(config.max_msgs_per_subject)
+  return [
+    ...(maxBytes > 0 && state.bytes > maxBytes ? [`the new maximum of ${bytes(maxBytes)}`] : []),
+    ...(isShorter && state.messages > 0 ? [`the new history of ${history}`] : []),
+  ]
+}
+
+async function checkDeletable(
+  {config, state}: StreamInfo,
+  need: string,
+  {plan, api}: SetupContext,
+): Promise<void> {
+  const refuse = (reason: string) =>
+    new CliError(`${need}, but ${reason}`, {
+      exitCode: ExitCode.Conflict,
+      hint: `use another name with ${plan.bucket ? '--bucket' : '--stream'}, or see whether it is still needed: nats stream info ${config.name}`,
+    })
+  if (!isCreatedByBenchmark(config)) throw refuse('no benchmark created it')
+  if (!state.consumer_count) return
+
+  const foreign = (await listConsumers(api, config.name)).items
+    .flatMap((consumer) => consumer.config.durable_name ?? [])
+    .filter((name) => !name.startsWith(OWN_CONSUMER))
+  if (foreign.length > 0) {
+    throw refuse(`it has consumers that no benchmark created: ${foreign.join(', ')}`)
+  }
+}

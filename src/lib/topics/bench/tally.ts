@@ -1,0 +1,275 @@
+import {
+  build,
+  decodeFromCompressedBase64,
+  encodeIntoCompressedBase64,
+  type Histogram,
+} from 'hdr-histogram-js'
+import {type Described, describeError} from '../../core/base/errors.ts'
+import {largest, smallest} from '../../core/base/integers.ts'
+import type {ClientRecord} from './delivery/records.ts'
+import type {GroupMember} from './plan.ts'
+
+/** Maximum number of different error messages; others are counted together. */
+const MAX_ERROR_KINDS = 20
+
+/** Totals of some clients in one run. */
+export type Totals = {
+  /** Confirmed by the server, received or answered. */
+  messages: number
+  /** Bytes of their bodies and headers. */
+  bytes: number
+  /** From the synchronized start to the end of the last client. */
+  seconds: number
+  /** Messages and bytes per second. */
+  rate: number
+  byte_rate: number
+  /** Operations that failed permanently. */
+  errors: number
+  /** By frequency, highest first. */
+  error_messages: {message: string; count: number}[]
+  /** Sent again after a temporary failure. */
+  retries: number
+  reconnects: number
+  /** Expected but not received. Always 0 if `loss_measured` is false. */
+  lost: number
+  /** Received more than once; for `js pubsub`, stored more than once. */
+  duplicates: number
+  /** Delivered again by the server. */
+  redelivered: number
+  /** In microseconds; missing if no latency is measured. */
+  latency?: LatencyStats
+  /** Why `latency` is missing, for a kind that measures one. */
+  latency_not_measured?: string
+}
+
+/** All times in microseconds. */
+export type LatencyStats = {
+  /** What was measured: `request`, `flush round trip`, … */
+  of: string
+  count: number
+  min: number
+  mean: number
+  max: number
+  stddev: number
+  p50: number
+  p90: number
+  p99: number
+  p999: number
+  p9999: number
+  /** HdrHistogram V2, compressed, base64; its values are nanoseconds. */
+  histogram: string
+}
+
+/** The work of one client in one run. Times are those of clock.ts. */
+export type ClientReport = GroupMember &
+  Omit<Totals, 'seconds' | 'rate' | 'byte_rate' | 'error_messages'> & {
+    started: number
+    ended: number
+    errorMessages: [message: string, count: number][]
+    failure?: Described
+    record?: ClientRecord
+  }
+
+/** An unfinished message counts less than 1. */
+const MAX_PARTIAL = 0.999
+
+/**
+ * Memory shared by all threads: the messages of each client in this run, followed by its errors.
+ */
+export const sharedCounters = (clients: number): SharedArrayBuffer =>
+  new SharedArrayBuffer(16 * Math.max(1, clients))
+
+/** Counts the work of one client in one run, also in `cell` of the shared counters. */
+export class Tally {
+  messages = 0
+  bytes = 0
+  retries = 0
+  lost = 0
+  duplicates = 0
+  redelivered = 0
+  readonly latencies = new Latencies()
+  /** Start of the first counted message, and end of the last one. */
+  started = 0
+  ended = 0
+  /** For `js pubsub`: which messages were acknowledged or received. */
+  recorder: {toRecord(): ClientRecord} | undefined
+  private errors = 0
+  private readonly errorMessages = new Map<string, number>()
+  private readonly counters: Float64Array
+  private readonly cell: number
+
+  constructor(counters: Float64Array, cell: number) {
+    this.counters = counters
+    this.cell = cell
+    counters[cell] = counters[cell + counters.length / 2] = 0
+  }
+
+  did(messages: number, bytes: number): void {
+    this.messages += messages
+    this.bytes += bytes
+    this.counters[this.cell] = this.messages
+  }
+
+  /** Progress of the next message, from 0 to 1. */
+  reached(part: number): void {
+    this.counters[this.cell] = this.messages + Math.min(part, MAX_PARTIAL)
+  }
+
+  failed(count: number, error: unknown): void {
+    const {counters, errorMessages} = this
+    this.errors += count
+    counters[this.cell + counters.length / 2] = this.errors
+    const {message} = describeError(error)
+    const kind =
+      errorMessages.has(message) || errorMessages.size < MAX_ERROR_KINDS ? message : 'other errors'
+    errorMessages.set(kind, (errorMessages.get(kind) ?? 0) + count)
+  }
+
+  report({client, role}: GroupMember, latencyOf: string, reconnects: number): ClientReport {
+    const {messages, bytes, started, ended, errors, retries, lost, duplicates, redelivered} = this
+    return {
+      client,
+      role,
+      messages,
+      bytes,
+      started,
+      ended,
+      errors,
+      retries,
+      reconnects,
+      lost,
+      duplicates,
+      redelivered,
+      errorMessages: [...this.errorMessages],
+      latency: this.latencies.summary(latencyOf),
+      latency_not_measured: this.latencies.problem,
+      record: this.recorder?.toRecord(),
+    }
+  }
+}
+
+/** The maximum latency that is recorded, an hour in nanoseconds. */
+const MAX_LATENCY = 3_600_000_000_000
+const MICROSECOND = 1000
+
+export class Latencies {
+  private readonly histogram: Histogram = build({
+    bitBucketSize: 32,
+    autoResize: true,
+    useWebAssembly: false,
+    lowestDiscernibleValue: 1,
+    highestTrackableValue: 10_000_000_000,
+    numberOfSignificantValueDigits: 3,
+  })
+  /** The latest value and its count: messages that are answered together have the same latency. */
+  private latest = 0
+  private times = 0
+  /** Calculates the mean and the standard deviation faster than the histogram. */
+  private readonly spread = new Spread()
+
+  /** Why there is no summary, although latencies were recorded. */
+  problem: string | undefined
+
+  record(milliseconds: number): void {
+    if (milliseconds !== this.latest) this.flush()
+    this.latest = milliseconds
+    this.times++
+  }
+
+  private flush(): void {
+    if (this.times === 0) return
+    const nanoseconds = Math.min(Math.round(this.latest * 1e6), MAX_LATENCY)
+    if (nanoseconds >= 0) {
+      this.histogram.recordValueWithCount(nanoseconds, this.times)
+      this.spread.add(this.times, nanoseconds, 0)
+    } else {
+      this.problem =
+        'messages seemed to arrive before they were sent, so the clocks of the clients differ'
+    }
+    this.times = 0
+  }
+
+  add({histogram, count, mean, stddev}: LatencyStats): void {
+    this.histogram.add(decodeHistogram(histogram))
+    this.spread.add(count, mean * MICROSECOND, stddev * MICROSECOND)
+  }
+
+  /** @param of what the latencies measure */
+  summary(of: string): LatencyStats | undefined {
+    this.flush()
+    const {histogram, spread} = this
+    const {totalCount: count, minNonZeroValue: min, maxValue: max} = histogram
+    if (count === 0 || this.problem) return undefined
+
+    const at = (percentile: number) => histogram.getValueAtPercentile(percentile) / MICROSECOND
+    return withinExtremes({
+      of,
+      count,
+      min: min === Number.MAX_SAFE_INTEGER ? 0 : min / MICROSECOND,
+      max: max / MICROSECOND,
+      mean: spread.mean / MICROSECOND,
+      stddev: spread.deviation / MICROSECOND,
+      p50: at(50),
+      p90: at(90),
+      p99: at(99),
+      p999: at(99.9),
+      p9999: at(99.99),
+      histogram: encodeIntoCompressedBase64(histogram),
+    })
+  }
+}
+
+/** Mean and standard deviation of groups of values (Chan, Golub and LeVeque, 1979). */
+class Spread {
+  mean = 0
+  private count = 0
+  private squares = 0
+
+  add(count: number, mean: number, deviation: number): void {
+    const distance = mean - this.mean
+    const all = this.count + count
+    this.squares += count * deviation ** 2 + (distance ** 2 * this.count * count) / all
+    this.mean += (distance * count) / all
+    this.count = all
+  }
+
+  get deviation(): number {
+    return Math.sqrt(this.squares / this.count)
+  }
+}
+
+/**
+ * Histograms are accurate to three digits, extremes are exact: limits the other values to the
+ * extremes.
+ */
+function withinExtremes(latency: LatencyStats): LatencyStats {
+  const within = (value: number) => Math.min(Math.max(value, latency.min), latency.max)
+  const {mean, p50, p90, p99, p999, p9999} = latency
+  return {
+    ...latency,
+    mean: within(mean),
+    p50: within(p50),
+    p90: within(p90),
+    p99: within(p99),
+    p999: within(p999),
+    p9999: within(p9999),
+  }
+}
+
+/** Decodes the histogram of a result. Its values are nanoseconds. */
+export const decodeHistogram = (encoded: string): Histogram =>
+  decodeFromCompressedBase64(encoded, 32, false)
+
+/** Merges the latencies of several clients or runs; undefined if there are none. */
+export function mergeLatencies(latencies: (LatencyStats | undefined)[]): LatencyStats | undefined {
+  const all = latencies.filter((latency) => latency !== undefined)
+  if (all.length === 1) return all[0]
+
+  const merged = new Latencies()
+  for (const latency of all) merged.add(latency)
+  const summary = all[0] && merged.summary(all[0].of)
+
+  // The extremes of encoded histograms are not exact.
+  const extremes = {min: smallest(all.map(({min}) => min)), max: largest(all.map(({max}) => max))}
+  return summary && withinExtremes({...summary, ...extremes})
+}

@@ -1,0 +1,281 @@
+import {CliError, type Described, describeError, ExitCode} from '../../core/base/errors.ts'
+import {largest, smallest} from '../../core/base/integers.ts'
+import {counted, duration, number} from '../../core/output/human.ts'
+import {type GroupReport, worstLoad} from './client-group.ts'
+import {checkDelivery} from './delivery/check.ts'
+import {describeLostSequences} from './delivery/describe.ts'
+import type {StoredMessages} from './delivery/stored.ts'
+import {type BenchmarkPlan, kinds, measuresLoss} from './kinds/index.ts'
+import type {AgentFacts, BenchmarkResult, ClientResult, Run, Spread, Timeline} from './result.ts'
+import {assignRoles, countExpectedMessages, getMeasuredClients} from './shares.ts'
+import {type ClientReport, mergeLatencies, type Totals} from './tally.ts'
+import type {WorkloadSetup} from './workload/workload.ts'
+
+export const sum = (values: number[]) => values.reduce((total, value) => total + value, 0)
+
+export function sumReports(reports: ClientReport[]): Totals {
+  const working = reports.filter(({messages}) => messages > 0)
+  const timed = working.length > 0 ? working : reports
+  const milliseconds =
+    largest(timed.map(({ended}) => ended)) - smallest(timed.map(({started}) => started))
+  const seconds = Math.max(0, milliseconds / 1000)
+  const messages = sum(reports.map((report) => report.messages))
+  const bytes = sum(reports.map((report) => report.bytes))
+  const of = (name: 'errors' | 'retries' | 'reconnects' | 'lost' | 'duplicates' | 'redelivered') =>
+    sum(reports.map((report) => report[name]))
+
+  const errors = new Map<string, number>()
+  for (const [message, count] of reports.flatMap(({errorMessages}) => errorMessages)) {
+    errors.set(message, (errors.get(message) ?? 0) + count)
+  }
+
+  const problem = reports.find((report) => report.latency_not_measured)?.latency_not_measured
+  return {
+    messages,
+    bytes,
+    seconds,
+    rate: seconds > 0 ? messages / seconds : 0,
+    byte_rate: seconds > 0 ? bytes / seconds : 0,
+    errors: of('errors'),
+    error_messages: [...errors]
+      .map(([message, count]) => ({message, count}))
+      .sort((a, b) => b.count - a.count),
+    retries: of('retries'),
+    reconnects: of('reconnects'),
+    lost: of('lost'),
+    duplicates: of('duplicates'),
+    redelivered: of('redelivered'),
+    latency: problem ? undefined : mergeLatencies(reports.map(({latency}) => latency)),
+    latency_not_measured: problem,
+  }
+}
+
+/** Combines the reports of a run, without the clients of lost agents. */
+export function combineRun(
+  plan: BenchmarkPlan,
+  reports: GroupReport[],
+  agents: AgentFacts[],
+  stored?: StoredMessages | 'unknown',
+) {
+  const {kind, rate} = plan
+  const hosts = new Map(
+    agents.flatMap(({clients, host}) => clients.map((client) => [client, host])),
+  )
+  const clients = reports.flatMap((report) => report.clients).sort((a, b) => a.client - b.client)
+  const measured = clients.filter(({role}) => role === getMeasuredClients(kind).role)
+  const publishers =
+    kinds[kind].subscribers && clients.filter((client) => !measured.includes(client))
+  const checked = checkDelivery(clients, assignRoles(plan).length, stored)
+
+  return {
+    ...sumReports(measured),
+    ...checked?.totals,
+    wanted_rate: rate,
+    publishers: publishers && sumReports(publishers),
+    clients: clients.map((report): ClientResult => {
+      const client = report.client + 1
+      const lost = checked?.lostByClient.get(report.client) ?? report.lost
+      return {client, role: report.role, agent: hosts.get(client), ...sumReports([report]), lost}
+    }),
+    client_load: worstLoad(reports.map(({load}) => load)),
+  }
+}
+
+/** False if the kind cannot detect loss, or a run ended before it was known that there is none. */
+export function isLossMeasured({plan, runs}: Pick<BenchmarkResult, 'plan' | 'runs'>): boolean {
+  const isConclusive = runs.every(({delivery}) => delivery?.conclusive ?? true)
+  return measuresLoss(plan) && (isConclusive || runs.some(({lost}) => lost > 0))
+}
+
+/** Utilization from which a thread is CPU-bound. */
+const CPU_BOUND = 0.97
+/** In seconds; the utilization of shorter runs is not meaningful. */
+const SHORT_S = 1
+/** Share of the target rate that counts as reached. */
+const TARGET_SHARE = 0.99
+
+/** Share of a latency that may be a clock error. */
+const MAX_CLOCK_ERROR = 0.1
+
+export type EarlyEnd = {interrupted?: unknown; idle?: string; failed?: Described}
+
+export function spread(values: number[]): Spread {
+  const sorted = values.toSorted((a, b) => a - b)
+  const middle = (sorted.length - 1) / 2
+  const median = (sorted[Math.floor(middle)]! + sorted[Math.ceil(middle)]!) / 2
+  return {min: sorted[0]!, median, max: sorted.at(-1)!}
+}
+
+/** Reasons to doubt a result. */
+export function listWarnings(
+  plan: BenchmarkPlan,
+  runs: Run[],
+  agents: AgentFacts[] = [],
+): string[] {
+  const warnings: string[] = []
+  const busy = largest(runs.map(({client_load: load}) => load.utilization))
+  const percent = `${Math.round(100 * busy)} %`
+  const slowest = smallest(runs.map(({rate}) => rate))
+
+  if (plan.rate && slowest < TARGET_SHARE * plan.rate) {
+    warnings.push(
+      `The target rate of ${number(plan.rate)} messages per second was not reached: ${number(Math.round(slowest))} (client CPU ${percent})`,
+    )
+  } else if (!plan.rate && busy >= CPU_BOUND && runs.every(({seconds}) => seconds >= SHORT_S)) {
+    warnings.push(`The benchmark client is CPU-bound (${percent}); try more --clients`)
+  }
+
+  const messages = sum(runs.map((run) => run.messages))
+  const bytes = sum(runs.map((run) => run.bytes))
+
+  const mean = Math.round(bytes / messages)
+  if (kinds[plan.kind].receives && plan.size > 0 && messages > 0 && mean !== plan.size) {
+    warnings.push(
+      `Messages have ${number(mean)} bytes on average, including headers, not ${number(plan.size)} (--size)`,
+    )
+  }
+
+  const problem = runs.find((run) => run.latency_not_measured)?.latency_not_measured
+  if (problem) warnings.push(`The latency is not measured: ${problem}`)
+
+  for (const {host, late} of agents) {
+    if (late) warnings.push(`Agent ${host} started ${duration(late)} late`)
+  }
+
+  const apart = 2 * largest(agents.map(({uncertainty}) => uncertainty))
+  const quick = smallest(runs.flatMap(({latency}) => (latency ? latency.p50 / 1000 : [])))
+  if (plan.subscribers !== undefined && agents.length > 1 && apart > MAX_CLOCK_ERROR * quick) {
+    warnings.push(
+      `Latencies between agents are inaccurate by up to ${duration(apart)}, because of clock differences (the median is ${duration(quick)})`,
+    )
+  }
+
+  return warnings
+}
+
+/** Whether some planned work was not measured. Interrupting an endless responder is normal. */
+export const isIncomplete = (plan: BenchmarkPlan, ending: EarlyEnd | undefined): boolean =>
+  ending !== undefined &&
+  !(ending.interrupted && kinds[plan.kind].isEndless && plan.messages === undefined)
+
+/**
+ * The error of a failed benchmark, with the result: messages failed or were lost, or it ended
+ * early.
+ */
+export function findFailure(
+  result: BenchmarkResult,
+  ending: EarlyEnd | undefined,
+): CliError | undefined {
+  const failure = explainFailure(result, ending)
+  const loss = describeLoss(result.runs)
+  if (loss === undefined) return failure && new CliError(failure.message, {...failure, result})
+
+  // Loss is reported whatever else went wrong.
+  const message = failure ? `${failure.message}; ${loss}` : loss
+  return new CliError(message, {hint: failure?.hint, exitCode: ExitCode.Partial, result})
+}
+
+/** Names the acknowledged messages that `js pubsub` has lost. */
+function describeLoss(runs: Run[]): string | undefined {
+  const losses = runs.flatMap(({lost, delivery}, i) => {
+    if (!delivery || lost === 0) return []
+
+    const where = runs.length > 1 ? ` in run ${i + 1}` : ''
+    const text = `${counted(lost, 'acknowledged message')} lost${where}`
+    const sequences = describeLostSequences(delivery)
+    return sequences ? `${text}: ${sequences}` : text
+  })
+  return losses.length > 0 ? losses.join('; ') : undefined
+}
+
+function explainFailure(
+  {runs, plan, agents = []}: BenchmarkResult,
+  ending: EarlyEnd | undefined,
+): Described | undefined {
+  const done = sum(runs.map((run) => run.messages))
+  if (ending?.interrupted) {
+    return isIncomplete(plan, ending) ? describeError(ending.interrupted) : undefined
+  }
+
+  const gone = agents
+    .filter(({lost}) => lost !== undefined)
+    .map(({host, lost}) => `agent ${host} was lost: ${lost}`)
+  if (gone.length > 0) {
+    return {
+      message: `${gone.join('; ')}; the result contains only the other agents`,
+      exitCode: ExitCode.Partial,
+    }
+  }
+
+  if (ending?.failed) {
+    const isPartial = done > 0 && ending.failed.exitCode === ExitCode.Failed
+    return isPartial ? {...ending.failed, exitCode: ExitCode.Partial} : ending.failed
+  }
+
+  if (ending?.idle) {
+    const expected = countExpectedMessages(plan)
+    const of = expected ? ` of ${number(expected)}` : ''
+    return {
+      message: `nothing happened for ${ending.idle} after ${number(done)}${of} messages`,
+      exitCode: ExitCode.Timeout,
+      hint: runs.some(({delivery}) => delivery)
+        ? 'check that the stream has a leader, or increase --idle-timeout'
+        : 'check that there are --msgs messages, or increase --idle-timeout',
+    }
+  }
+
+  // Messages that a publisher of `pubsub` could not send are not lost, but they are errors.
+  const parts = runs.flatMap((run) => [run, ...(run.publishers ? [run.publishers] : [])])
+  const errors = sum(parts.map((part) => part.errors))
+  const [worst] = parts.flatMap((part) => part.error_messages)
+  const missing = sum(runs.map((run) => (run.delivery ? 0 : run.lost)))
+  const faults = [
+    ...(errors > 0 ? [`${counted(errors, 'message')} failed: ${worst!.message}`] : []),
+    ...(missing > 0 ? [`${counted(missing, 'message')} lost`] : []),
+  ]
+  return faults.length > 0 ? {message: faults.join('; '), exitCode: ExitCode.Partial} : undefined
+}
+
+/** Returns an error if fewer messages were available than planned. */
+export function missingMessages(
+  {messages = 1}: BenchmarkPlan,
+  {available = Infinity, where}: Pick<WorkloadSetup, 'available' | 'where'>,
+  runs: Run[],
+): EarlyEnd | undefined {
+  if (messages <= available || runs.every((run) => run.messages + run.errors < available)) {
+    return undefined
+  }
+
+  const error = new CliError(
+    `only ${counted(available, 'message')} ${where}, not ${number(messages)}`,
+    {
+      exitCode: ExitCode.Partial,
+      hint: `use --msgs ${available || 'COUNT'}, or store more messages`,
+    },
+  )
+  return {failed: describeError(error)}
+}
+
+const INTERVAL_MS = 100
+/** With more points, every second one is removed and the interval doubles. */
+const MAX_POINTS = 600
+
+export class TimelineRecorder {
+  private interval = INTERVAL_MS
+  private points: number[] = []
+
+  /**
+   * @param elapsed milliseconds since the start
+   * @param messages in all by now
+   */
+  sample(elapsed: number, messages: number): void {
+    while (this.points.length <= Math.floor(elapsed / this.interval)) this.points.push(messages)
+    if (this.points.length <= MAX_POINTS) return
+    this.points = this.points.filter((_, i) => i % 2 === 0)
+    this.interval *= 2
+  }
+
+  get timeline(): Timeline {
+    return {interval_ms: this.interval, messages: this.points}
+  }
+}

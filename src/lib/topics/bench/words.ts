@@ -1,0 +1,40 @@
+import {type BenchOptions, jobFlags} from './flags.ts'
+import {type BenchKindName, kinds} from './kinds/index.ts'
+
+/**
+ * A flag and its value; `input` is the flag itself if it takes no value. Without `flag`, `input` is
+ * the subject.
+ */
+export type GivenFlag = {flag?: string; input: string}
+
+/**
+ * The flags that agents receive. Agents read no files, so the body of --payload is sent separately.
+ */
+function flagsForAgents(kind: BenchKindName) {
+  const {payload: _, ...flags} = jobFlags(kinds[kind].flags)
+  return flags
+}
+
+/**
+ * Writes the flags and the subject of a benchmark for an agent:
+ * `['--msgs=10k', '--', 'bench.orders']`.
+ */
+export function toAgentWords(kind: BenchKindName, given: GivenFlag[]): string[] {
+  const flags = flagsForAgents(kind)
+  const words = given.flatMap(({flag, input}) => {
+    const definition = flag === undefined ? undefined : flags[flag]
+    if (!definition) return []
+    return definition.type === 'boolean' ? input : `--${flag}=${input}`
+  })
+  return [...words, '--', ...given.flatMap(({flag, input}) => (flag === undefined ? input : []))]
+}
+
+/**
+ * Parses the words that `toAgentWords` returned, like a command line.
+ *
+ * @throws UsageError
+ */
+export async function readWords(kind: BenchKindName, words: string[]): Promise<BenchOptions> {
+  const {parseWords} = await import('../../core/flags/parse-words.ts')
+  return parseWords(`bench ${kind}`, words, {flags: flagsForAgents(kind), args: kinds[kind].args})
+}

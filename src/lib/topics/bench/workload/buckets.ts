@@ -1,0 +1,240 @@
+import {NotFoundError} from '../../../core/base/errors.ts'
+import {OBJECT, toStreamName} from '../../../core/jetstream/bucket/kind.ts'
+import {Announcement} from '../../../core/jetstream/loss/announcement.ts'
+import {decodeHeaders} from '../../../core/message/headers.ts'
+import {type FrameMessage, writeDigits} from '../../../core/wire/frames.ts'
+import type {Frame} from '../../../core/wire/scanner.ts'
+import {findMeta, findStored} from '../../object/meta.ts'
+import {putObject} from '../../object/put.ts'
+import {readObject} from '../../object/read.ts'
+import type {Blocks, UploadBlock, UploadSource} from '../../object/source.ts'
+import type {ClientRun} from '../client.ts'
+import {clock} from '../clock.ts'
+import {randomBelow} from '../subjects.ts'
+import {type Dialogue, Exchange} from './exchange.ts'
+import {type Got, readDirect, readStored} from './get.ts'
+import {judgeAck} from './js-publish.ts'
+import {isNoResponders, type Layout} from './messages.ts'
+import {getBody, type Workload, type WorkloadOptions} from './workload.ts'
+
+/**
+ * Selects the key or object for each message: `0`, `1` and so on.
+ *
+ * @param values their number; a run without a number of messages starts again at `0` after the last
+ *   one
+ */
+function createKeyChooser(
+  {plan, client, member}: WorkloadOptions<'bucket'>,
+  values = Infinity,
+): (index: number) => number {
+  const {randomize} = plan.bucket
+  if (randomize) return (index) => randomBelow(randomize, index)
+  return (index) => {
+    const {first, count} = client.currentRun.share
+    // Without a number of messages the clients take turns.
+    return count < Infinity
+      ? index
+      : ((index - first) * plan.clients + member.client) % Math.max(1, values)
+  }
+}
+
+type KeyMessages = {
+  create(key: string): FrameMessage
+  /** Whether the key is at the end of a JSON body, not of the subject. */
+  isInBody?: boolean
+  judge: Dialogue['judge']
+}
+
+/**
+ * Sends messages for keys, one at a time. Messages with keys of the same length are framed once.
+ */
+function forKeys(
+  {plan, client}: WorkloadOptions,
+  keyOf: (index: number) => number,
+  messages: KeyMessages,
+): Workload {
+  const {create, isInBody, judge} = messages
+  const exchange = new Exchange(client, plan, {window: 1})
+  const makers = new Map<number, Dialogue['make']>()
+
+  const newMaker = (digits: number) => {
+    const message = create('0'.repeat(digits))
+    const vary = ({body, subjectEnd}: Layout) => {
+      const end = isInBody ? body + message.data.length - '"}'.length : subjectEnd
+      return (block: Buffer, at: number, index: number) =>
+        writeDigits(block, at + end, digits, keyOf(index))
+    }
+    return exchange.frame({message, vary: [vary]}).make
+  }
+
+  const make: Dialogue['make'] = (index, count) => {
+    const digits = String(keyOf(index)).length
+    const maker = makers.get(digits) ?? newMaker(digits)
+    makers.set(digits, maker)
+    return maker(index, count)
+  }
+
+  return {work: (run) => exchange.run(run, {make, judge, bytes: plan.size})}
+}
+
+export function putKeys(options: WorkloadOptions<'bucket'>): Workload {
+  const {plan, client} = options
+  const body = getBody(options)
+  const {isForeign, prefix} = client.api
+
+  // Buckets of other domains and accounts are reached through the API prefix (ADR-8, ADR-19).
+  const subject = `${isForeign ? `${prefix}.` : ''}$KV.${plan.bucket.name}.`
+  return forKeys(options, createKeyChooser(options), {
+    create: (key) => ({subject: subject + key, data: body}),
+    judge: (frame) => judgeAck(frame, body.length),
+  })
+}
+
+/** `bench kv get`: uses direct gets if the bucket allows them. */
+export function getKeys(options: WorkloadOptions<'bucket'>): Workload {
+  const {plan, client, facts} = options
+  const {prefix} = client.api
+  const {direct, values} = facts
+  const {name} = plan.bucket
+
+  return forKeys(options, createKeyChooser(options, values), {
+    isInBody: !direct,
+    create(key) {
+      const subject = `$KV.${name}.${key}`
+      return direct
+        ? {subject: `${prefix}.DIRECT.GET.KV_${name}.${subject}`, data: Buffer.alloc(0)}
+        : {
+            subject: `${prefix}.STREAM.MSG.GET.KV_${name}`,
+            data: Buffer.from(`{"last_by_subj":"${subject}"}`),
+          }
+    },
+    judge(frame) {
+      if (isNoResponders(frame)) return 'again'
+
+      const got = direct ? readDirect(frame) : readStored(frame)
+      if ('bytes' in got) return isDeleted(frame, got) ? new Error('key is deleted') : got.bytes
+
+      const {status, description} = got
+      return new Error(
+        status === 404
+          ? 'key not found'
+          : `the bucket returned an error: ${description} (${status})`,
+      )
+    },
+  })
+}
+
+/** Whether a value is a delete marker (ADR-8, ADR-48). */
+function isDeleted(frame: Frame, {message, bytes}: Exclude<Got, {status: number}>): boolean {
+  const encoded = message?.hdrs
+  if (message ? !encoded : bytes === frame.end - frame.start) return false
+  const headers = decodeHeaders(encoded ? Buffer.from(encoded, 'base64') : frame.headers)
+  return headers.some(([name]) => name === 'KV-Operation' || name === 'Nats-Marker-Reason')
+}
+
+/** `bench object put`: one object at a time, with its metadata (ADR-20). */
+export function putObjects(options: WorkloadOptions<'bucket'>): Workload {
+  const {plan, client, warn} = options
+  const {size, bucket} = plan
+  const {name: bucketName, chunkSize} = bucket
+  const source = zeros(size)
+
+  // The command has announced the objects of others that are replaced. Threads and agents only get
+  // the plan.
+  const announcement = Announcement.forOwnData(toStreamName(OBJECT, bucketName))
+  return forObjects(options, createKeyChooser(options), async ({signal, tally}, name) => {
+    const before = await findStored(client.api, bucketName, name)
+    await putObject(
+      client.api,
+      source,
+      {bucket: bucketName, name, chunkSize, before},
+      {
+        announcement,
+        signal,
+        progress: (stored) => tally.reached(stored / size),
+        warn(text) {
+          tally.retries++
+          warn(text)
+        },
+      },
+    )
+    return size
+  })
+}
+
+/** `bench object get`: one object at a time, with verified digests. */
+export function getObjects(options: WorkloadOptions<'bucket'>): Workload {
+  const {plan, client, warn, facts} = options
+  const sink = {write() {}, busy: undefined}
+  return forObjects(
+    options,
+    createKeyChooser(options, facts.values),
+    async ({signal, tally}, name) => {
+      const stored = await findMeta(client.api, plan.bucket.name, name)
+      const size = Number(stored.meta.size)
+      const progress = (read: number) => tally.reached(size > 0 ? read / size : 0)
+      await readObject(client.api, stored, sink, {}, {signal, warn, progress})
+      return size
+    },
+  )
+}
+
+/**
+ * Transfers objects, one at a time.
+ *
+ * @param transfer returns the size of the object
+ */
+function forObjects(
+  {client}: WorkloadOptions,
+  keyOf: (index: number) => number,
+  transfer: (run: ClientRun, name: string) => Promise<number>,
+): Workload {
+  /** Tries again after a reconnect, because responses were lost with the connection. */
+  async function transferWithRetries(run: ClientRun, name: string): Promise<number> {
+    for (;;) {
+      const {reconnects} = client
+      try {
+        return await transfer(run, name)
+      } catch (error) {
+        if (run.isOver || (client.isConnected && client.reconnects === reconnects)) throw error
+        run.tally.retries++
+        await run.settle(client.whenConnected())
+      }
+    }
+  }
+
+  return {
+    async work(run) {
+      const {share, tally} = run
+      for (let i = 0; i < share.count && !run.isOver; i++) {
+        const since = clock()
+        try {
+          const bytes = await transferWithRetries(run, String(keyOf(share.first + i)))
+          tally.latencies.record(clock() - since)
+          tally.did(1, bytes)
+        } catch (error) {
+          if (run.isOver) break
+          const isMissing =
+            error instanceof NotFoundError && error.message.startsWith('object not found')
+          tally.failed(1, isMissing ? new Error('object not found') : error)
+        }
+      }
+    },
+  }
+}
+
+const zeros = (size: number): UploadSource => ({
+  what: 'an object',
+  isRepeatable: true,
+  size,
+  async *read(blocks: Blocks): AsyncGenerator<UploadBlock> {
+    for (let left = size; left > 0; ) {
+      const block = blocks.take()
+      block.size = Math.min(left, block.buffer.length)
+      block.buffer.fill(0, 0, block.size)
+      left -= block.size
+      yield block
+    }
+  },
+  close: async () => {},
+})

@@ -1,0 +1,278 @@
+import {CliError, ExitCode} from '../../../core/base/errors.ts'
+import {goDuration} from '../../../core/output/human.ts'
+import {sendNow} from '../../../core/wire/connection.ts'
+import {readDigits, writeDigits} from '../../../core/wire/frames.ts'
+import {checkLiveness} from '../../../core/wire/liveness.ts'
+import type {Receiver} from '../../../core/wire/receiver.ts'
+import type {Frame} from '../../../core/wire/scanner.ts'
+import type {BenchClient, ClientRun} from '../client.ts'
+import {clock, pause} from '../clock.ts'
+import type {BenchmarkSettings} from '../plan.ts'
+import {createFrames, type FrameTemplate, SendTimes} from './messages.ts'
+import {withPeriodicCheck} from './workload.ts'
+
+const NUMBER_DIGITS = 10
+const RETRY_DELAY_MS = 100
+const MAX_IN_FLIGHT_BYTES = 64 * 1024 * 1024
+const MAX_WRITE_BYTES = 1024 * 1024
+
+/**
+ * The meaning of an answer: the bytes to count after a success, `again` for a temporary failure, or
+ * an error.
+ */
+export type ReplyVerdict = number | 'again' | Error
+
+/** The messages of an exchange, and what their answers mean. */
+export type Dialogue = {
+  /** Returns the operations of `count` messages, from number `first` of the benchmark. */
+  make(first: number, count: number): Buffer
+  /**
+   * @param index of the message in the run, from 0
+   * @param now when the answer arrived
+   */
+  judge(frame: Frame, index: number, now: number): ReplyVerdict
+  /** Bytes of a message. */
+  bytes: number
+}
+
+export type BenchExchangeOptions = {
+  /** Maximum number of unanswered messages. */
+  window: number
+  /** Fails if there are no responders to the first message. */
+  needsResponder?: boolean
+  /** Sends messages exactly when they are due, not with the next tick of a timer. */
+  isPrecise?: boolean
+  /**
+   * Whether each message has only one answer, so that a few reply subjects are enough. A server
+   * caches the routes of about a thousand subjects; a new subject costs half as much as storing a
+   * message.
+   */
+  isAnsweredOnce?: boolean
+}
+
+/**
+ * Maximum time for a message or batch. If nothing happens at all, the engine ends the run earlier.
+ */
+export const getMaxWait = ({idleTimeout}: BenchmarkSettings): number => 2 * idleTimeout
+
+/**
+ * Sends messages and receives their answers. The latency of a message starts when it is first sent
+ * or, with a rate, when it is due. One subscription receives all answers, without a promise or
+ * timer for each.
+ */
+export class Exchange implements Receiver<void> {
+  private readonly client: BenchClient
+  private readonly plan: BenchmarkSettings
+  private readonly options: BenchExchangeOptions
+  private readonly reply: string
+  private readonly inFlight: SendTimes
+  private dialogue!: Dialogue
+  private window = 1
+  private maxWrite = 1
+  private hasAnswer = false
+  private reconnects = 0
+  /** When the current chunk arrived, and how many answers it has. */
+  private chunkTime = 0
+  private answers = 0
+  private wake: () => void = () => {}
+
+  constructor(client: BenchClient, plan: BenchmarkSettings, options: BenchExchangeOptions) {
+    this.client = client
+    this.plan = plan
+    this.options = {isPrecise: options.window === 1, ...options}
+    this.inFlight = new SendTimes(options.window, options.isAnsweredOnce)
+    this.reply = `${client.receiveReplies(this)}.${'0'.repeat(NUMBER_DIGITS)}`
+  }
+
+  /** Frames messages whose reply subjects contain their numbers. */
+  frame({message, vary}: FrameTemplate): Pick<Dialogue, 'make' | 'bytes'> {
+    const {client, options, inFlight, reply} = this
+    const numbered: FrameTemplate = {
+      message: {...message, reply},
+      vary: [
+        ...vary,
+        ({replyEnd}) =>
+          (block, at, index) =>
+            writeDigits(
+              block,
+              at + replyEnd,
+              NUMBER_DIGITS,
+              inFlight.numberOf(index - client.currentRun.share.first),
+            ),
+      ],
+    }
+
+    const {frames, bytes} = createFrames(client, numbered, options.window)
+    // A single message is answered before the next one overwrites its block.
+    const block = frames.copy()
+    const make: Dialogue['make'] =
+      options.window === 1
+        ? (first) => frames.fill(block, first, 1)
+        : (first, count) => frames.make(first, count)
+    return {make, bytes}
+  }
+
+  /** When the latency of an unanswered message started. */
+  getStartTime(index: number): number {
+    return this.inFlight.begunAt(index)
+  }
+
+  async run(run: ClientRun, dialogue: Dialogue): Promise<void> {
+    const {client, options, inFlight} = this
+    const bytes = Math.max(1, dialogue.bytes)
+    this.dialogue = dialogue
+    this.window = Math.min(options.window, Math.max(1, Math.floor(MAX_IN_FLIGHT_BYTES / bytes)))
+    this.maxWrite = Math.max(1, Math.floor(MAX_WRITE_BYTES / bytes))
+    this.reconnects = client.reconnects
+    await withPeriodicCheck(() => this.check(), this.work(run))
+    inFlight.reset()
+  }
+
+  /** Sends messages as fast as they are answered, or on schedule. */
+  private async work(run: ClientRun): Promise<void> {
+    const {inFlight, options, plan, client} = this
+    const {share, pace, signal} = run
+    if (!this.isPaced) this.send()
+
+    while (this.isPaced && inFlight.next < share.count && !run.isOver) {
+      if (pace) {
+        await (options.isPrecise ? pace.exactly(inFlight.next) : pace.roughly(inFlight.next))
+      } else {
+        await pause(plan.sleep!, signal)
+      }
+
+      if (run.isOver) break
+      this.send()
+      if (!pace || this.room < 1 || !client.isConnected) await this.change(signal)
+    }
+
+    while (!run.isOver && (inFlight.next < share.count || inFlight.waiting > 0)) {
+      await this.change(signal)
+    }
+
+    await run.settle(this.allAnswered())
+  }
+
+  private get isPaced(): boolean {
+    return this.plan.rate !== undefined || this.plan.sleep !== undefined
+  }
+
+  private async allAnswered(): Promise<void> {
+    while (this.inFlight.waiting > 0) await this.change()
+  }
+
+  /** Resolves after the next answers, or at the end of the run. */
+  private async change(signal?: AbortSignal): Promise<void> {
+    await new Promise<void>((resolve) => {
+      this.wake = resolve
+      signal?.addEventListener('abort', this.wake, {once: true})
+    })
+    signal?.removeEventListener('abort', this.wake)
+  }
+
+  private get room(): number {
+    const {inFlight, window, client} = this
+    return Math.min(
+      window - inFlight.waiting,
+      inFlight.room,
+      client.currentRun.share.count - inFlight.next,
+    )
+  }
+
+  /** Sends the messages that are due, if there is room for them. */
+  private send(): void {
+    const {inFlight, client, dialogue, maxWrite, plan} = this
+    const {run} = client
+    if (!run || run.isOver || !client.isConnected) return
+
+    const {pace, share} = run
+    const from = inFlight.next
+    const unpaced = plan.sleep ? 1 : Infinity
+    const wanted = pace ? pace.count() - from : unpaced
+    const due = Math.min(this.room, wanted)
+    if (due < 1) return
+
+    const now = clock()
+    for (let i = from; i < from + due; i++) inFlight.add(pace ? pace.due(i) : now, now)
+    for (let i = from; i < from + due; i += maxWrite) {
+      const operations = dialogue.make(share.first + i, Math.min(maxWrite, from + due - i))
+      sendNow(client.connection, operations)
+    }
+  }
+
+  message(frame: Frame): void {
+    const {inFlight, options, client} = this
+    const {chunk, subjectEnd} = frame
+    const index = inFlight.find(readDigits(chunk, subjectEnd - NUMBER_DIGITS, subjectEnd))
+    if (!client.run || index === undefined) return
+
+    const {tally} = client.run
+    if (this.answers === 0) this.chunkTime = clock()
+    this.answers++
+
+    const verdict = this.dialogue.judge(frame, index, this.chunkTime)
+    if (verdict === 'again') {
+      if (options.needsResponder && !this.hasAnswer) client.fail(noRespondersError())
+      inFlight.sentAgain(index, this.chunkTime + RETRY_DELAY_MS - client.api.timeout)
+      return
+    }
+
+    this.hasAnswer = true
+    if (typeof verdict === 'number') {
+      tally.latencies.record(this.chunkTime - inFlight.begunAt(index))
+      tally.did(1, verdict)
+    } else {
+      tally.failed(1, verdict)
+    }
+
+    inFlight.remove(index)
+  }
+
+  chunk(): void {
+    if (this.answers === 0) return
+    this.answers = 0
+    this.inFlight.advance()
+    if (!this.isPaced) this.send()
+    if (this.isPaced || this.inFlight.waiting === 0 || this.client.run?.isOver) this.wake()
+  }
+
+  /**
+   * Repeats late messages, and after a reconnect all unanswered ones. Gives up on a message after
+   * `maxWait`.
+   */
+  private check(): void {
+    const {client, inFlight, plan} = this
+    const {run, connection, api, isConnected} = client
+    if (!run || !isConnected) return
+
+    const isNew = client.reconnects !== this.reconnects
+    this.reconnects = client.reconnects
+
+    const now = clock()
+    const maxWait = getMaxWait(plan)
+    for (let i = inFlight.oldest; i < inFlight.next; i++) {
+      if (!inFlight.has(i)) continue
+
+      const isLate = now - inFlight.lastSent(i) > api.timeout
+      if (now - inFlight.firstSent(i) > maxWait) {
+        run.tally.failed(1, new Error(`no answer within ${goDuration(maxWait)}`))
+        inFlight.remove(i, false)
+      } else if (isNew || isLate) {
+        if (isLate) checkLiveness(connection)
+        inFlight.sentAgain(i, now)
+        run.tally.retries++
+        client.send(this.dialogue.make(run.share.first + i, 1))
+      }
+    }
+
+    inFlight.advance()
+    if (!this.isPaced) this.send()
+    this.wake()
+  }
+}
+
+const noRespondersError = (): CliError =>
+  new CliError('no responders', {
+    exitCode: ExitCode.NoResponders,
+    hint: 'start a service on the subject first, for example with nats bench service serve',
+  })

@@ -1,0 +1,257 @@
+import {CliError} from '../../../core/base/errors.ts'
+import {isObject, parseJson, toJson} from '../../../core/base/json.ts'
+import {ApiError} from '../../../core/jetstream/api.ts'
+import type {StoredMessage} from '../../../core/jetstream/read/get.ts'
+import {readDigits, writePadded} from '../../../core/wire/frames.ts'
+import {checkLiveness} from '../../../core/wire/liveness.ts'
+import type {Frame} from '../../../core/wire/scanner.ts'
+import type {ClientRun} from '../client.ts'
+import {clock, sleep} from '../clock.ts'
+import type {GetFacts} from '../setup/read.ts'
+import {Exchange, type ReplyVerdict} from './exchange.ts'
+import {isNoResponders} from './messages.ts'
+import {type Workload, type WorkloadOptions, withPeriodicCheck} from './workload.ts'
+
+/** Digits of the largest exact number. */
+const DIGITS = 16
+
+/**
+ * `bench js get sync`: gets one message at a time, by sequence or, if sequences are missing, the
+ * next message. Without a number of messages it restarts at the end of the stream.
+ */
+export function getOneByOne({plan, client, facts}: WorkloadOptions<'stream'>): Workload {
+  const {first, last, messages, direct, gaps} = facts as GetFacts
+  const exchange = new Exchange(client, plan, {window: 1})
+  const subject = `${client.api.prefix}.${direct ? 'DIRECT.GET' : 'STREAM.MSG.GET'}.${plan.stream.name}`
+  let hasGaps = gaps
+
+  /** The sequence after the last received message. */
+  let next = first
+  const request = (rest: string) => {
+    const head = `{"seq":${'0'.repeat(DIGITS)}`
+    const template = {
+      message: {subject, data: Buffer.from(head + rest)},
+      vary: [
+        ({body}: {body: number}) =>
+          (block: Buffer, at: number, index: number) =>
+            writePadded(
+              block,
+              at + body + head.length,
+              DIGITS,
+              hasGaps ? next : first + (index % messages),
+            ),
+      ],
+    }
+    return exchange.frame(template).make
+  }
+
+  const getExactly = request('}')
+  const getNext = request(',"next_by_subj":">"}')
+
+  function judge(frame: Frame): ReplyVerdict {
+    if (isNoResponders(frame)) return 'again'
+
+    const got = direct ? readDirect(frame) : readStored(frame)
+    const isEndless = client.currentRun.share.count === Infinity
+    if ('bytes' in got) {
+      const sequence = hasGaps ? Number(got.message?.seq ?? readSequence(frame)) : 0
+      next = sequence >= last && isEndless ? first : sequence + 1
+      return got.bytes
+    }
+
+    const {status, description} = got
+    if (status !== 404) return new Error(`the stream returned an error: ${description} (${status})`)
+    if (hasGaps && !isEndless) return new Error('the stream has no more messages')
+
+    // The message was deleted after the setup.
+    if (hasGaps) next = first
+    hasGaps = true
+    return 'again'
+  }
+
+  const make = (index: number, count: number) => (hasGaps ? getNext : getExactly)(index, count)
+  return {
+    async work(run) {
+      next = first + (run.share.first % Math.max(1, messages))
+      if (messages > 0) await exchange.run(run, {bytes: 0, make, judge})
+    },
+  }
+}
+
+/** The headers of the server follow those of the message. */
+const readSequence = ({headers}: Frame): number => {
+  const text = headers.toString('latin1')
+  return Number(/\d+/.exec(text.slice(text.lastIndexOf('\r\nNats-Sequence: ')))?.[0])
+}
+
+/** Maximum size of a batch, in addition to one message of any size. */
+const BATCH_BYTES = 8 * 1024 * 1024
+const RETRY_MS = 250
+
+/**
+ * The end of a batch: the sequence where the next batch starts, and the number of remaining
+ * messages.
+ */
+type End = {next: number; left: number} | 'again'
+
+/**
+ * `bench js get batch`: batched direct gets (ADR-31), one at a time. Only complete batches count,
+ * because a batch that is interrupted by a reconnect is requested again.
+ */
+export function getInBatches({plan, client, facts}: WorkloadOptions<'stream' | 'batch'>): Workload {
+  const {first, messages: available} = facts as GetFacts
+  const {api, connection} = client
+  const [filter = '>'] = plan.consumer?.filter ?? []
+
+  /**
+   * The number of the current request, its messages and bytes, and the time of the latest answer.
+   */
+  let request = 0
+  let messages = 0
+  let bytes = 0
+  let answeredAt = 0
+  let end: (how: End) => void = () => {}
+
+  const inbox = client.receiveReplies({
+    message(frame) {
+      const {chunk, subjectStart, subjectEnd} = frame
+      if (readDigits(chunk, subjectStart + inbox.length + 1, subjectEnd) !== request) return
+
+      const got = readDirect(frame)
+      if ('bytes' in got) {
+        messages++
+        bytes += got.bytes
+        return
+      }
+
+      const {status, description} = got
+      const headers = frame.headers.toString('latin1')
+      const field = (name: string) =>
+        Number(new RegExp(`^Nats-${name}: *(\\d+)`, 'm').exec(headers)?.[1] ?? 0)
+
+      if (status === 204) {
+        end({next: field('Last-Sequence') + 1, left: field('Num-Pending')})
+      } else if (status === 404) {
+        end({next: 0, left: 0})
+      } else if (status === 503) {
+        end('again')
+      } else {
+        client.fail(
+          new CliError(`the stream rejected a batched direct get: ${description} (${status})`),
+        )
+      }
+    },
+    chunk() {
+      answeredAt = clock()
+    },
+  })
+
+  function get(seq: number, batch: number): Promise<End> {
+    const body = {
+      seq,
+      next_by_subj: filter,
+      batch,
+      max_bytes: BATCH_BYTES + connection.info!.max_payload,
+    }
+    messages = 0
+    bytes = 0
+    answeredAt = clock()
+
+    return new Promise((resolve) => {
+      end = resolve
+      const reply = `${inbox}.${++request}`
+      connection.publish(`${api.prefix}.DIRECT.GET.${plan.stream.name}`, toJson(body), {reply})
+    })
+  }
+
+  async function getAll({share, tally, signal}: ClientRun): Promise<void> {
+    let next = first + (share.first % available)
+    while (tally.messages < share.count && !signal.aborted) {
+      const since = clock()
+      const how = client.isConnected
+        ? await get(next, Math.min(plan.batch, share.count - tally.messages))
+        : 'again'
+
+      if (how === 'again') {
+        if (signal.aborted) return
+        tally.retries++
+        await sleep(RETRY_MS, signal)
+        continue
+      }
+
+      next = how.next
+      tally.did(messages, bytes)
+      if (messages > 0) tally.latencies.record(clock() - since)
+
+      if (how.left === 0 && tally.messages < share.count) {
+        if (share.count < Infinity) throw new CliError(`the stream has no more messages`)
+        next = first
+      }
+
+      if (plan.sleep) await sleep(plan.sleep, signal)
+    }
+  }
+
+  return {
+    async work(run) {
+      let {reconnects} = client
+      const check = () => {
+        if (!client.isConnected) return
+        const isNew = client.reconnects !== reconnects
+        const isLate = clock() - answeredAt > api.timeout
+        if (isLate && !isNew) checkLiveness(connection)
+        if (isLate || isNew) end('again')
+        reconnects = client.reconnects
+      }
+
+      run.signal.addEventListener('abort', () => end('again'), {once: true})
+      if (available > 0) await withPeriodicCheck(check, getAll(run))
+    },
+  }
+}
+
+const SPACE = 32
+const VERSION = 'NATS/1.0'
+const ORIGIN = Buffer.from('\r\nNats-Stream: ')
+const BLOCK_END = 4
+/** "no message found" */
+const NO_MESSAGE_ERROR = 10037
+
+export type Got = {bytes: number; message?: StoredMessage} | {status: number; description: string}
+
+/**
+ * Reads a response to a direct get (ADR-31) as far as necessary. `bytes` excludes headers that the
+ * server added.
+ */
+export function readDirect({chunk, headersStart, start, end}: Frame): Got {
+  const version = headersStart + VERSION.length
+  if (chunk[version] === SPACE) {
+    const [line = ''] = chunk.toString('latin1', version + 1, start).split('\r\n')
+    return {status: Number(line.slice(0, 3)), description: line.slice(4)}
+  }
+
+  const hasOwnHeaders =
+    chunk.compare(ORIGIN, 0, ORIGIN.length, version, version + ORIGIN.length) !== 0
+  if (!hasOwnHeaders) return {bytes: end - start}
+
+  const cut = chunk.subarray(headersStart, start).lastIndexOf(ORIGIN)
+  return {bytes: end - start + (cut < 0 ? start - headersStart : cut + BLOCK_END)}
+}
+
+/**
+ * Reads a response of STREAM.MSG.GET.
+ *
+ * @throws ApiError unless the message does not exist
+ */
+export function readStored(frame: Frame): Got {
+  const answer = parseJson(frame.body.toString())
+  if (isObject(answer) && isObject(answer.error)) {
+    const error = new ApiError(answer.error)
+    if (error.errCode !== NO_MESSAGE_ERROR) throw error
+    return {status: 404, description: error.message}
+  }
+
+  const {message} = answer as {message: StoredMessage}
+  const size = (base64 = '') => Buffer.byteLength(base64, 'base64')
+  return {message, bytes: size(message.data) + size(message.hdrs)}
+}

@@ -1,0 +1,78 @@
+import {readOutcome} from '../../../core/jetstream/publish/outcome.ts'
+import {readDigits} from '../../../core/wire/frames.ts'
+import {type Frame, hasBytes} from '../../../core/wire/scanner.ts'
+import {clock} from '../clock.ts'
+import {PublisherRecorder} from '../delivery/records.ts'
+import {Exchange, type ReplyVerdict} from './exchange.ts'
+import {StreamSubscriber, type StreamSubscriberOptions} from './js-subscriber.ts'
+import {createTemplate, runNumber, writeStamp} from './messages.ts'
+import {getBody, type Workload, type WorkloadOptions} from './workload.ts'
+
+/** `bench js pubsub` */
+export const storeOrConsume = (options: StreamSubscriberOptions): Workload =>
+  options.member.role === 'publisher' ? storeNumbered(options) : new StreamSubscriber(options)
+
+/** Publishes like `js pub async`, and records which messages are acknowledged. */
+function storeNumbered(options: WorkloadOptions<'batch'>): Workload {
+  const {plan, client, member, id} = options
+  const exchange = new Exchange(client, plan, {window: plan.batch, isAnsweredOnce: true})
+  const stamp = {run: 0, publisher: member.client, index: 0, time: 0}
+  let recorder = new PublisherRecorder()
+
+  const template = createTemplate(client, plan, getBody(options))
+  template.vary.push(({body}) => (block, at, index) => {
+    stamp.index = index - client.currentRun.share.first
+    stamp.time = exchange.getStartTime(stamp.index)
+    recorder.sent = Math.max(recorder.sent, stamp.index + 1)
+    writeStamp(block, at + body, stamp)
+  })
+  const framed = exchange.frame(template)
+
+  function judge(frame: Frame, number: number, now: number): ReplyVerdict {
+    const sequence = readPlainAck(frame)
+    if (sequence > 0) {
+      recorder.acknowledge(number, sequence)
+    } else {
+      const outcome = readOutcome(frame)
+      if (outcome.kind === 'refused') {
+        recorder.refuse(number)
+        return outcome.error
+      }
+
+      if (outcome.kind !== 'stored') return 'again'
+      recorder.acknowledge(number, Number(outcome.ack.seq), outcome.ack.duplicate)
+    }
+
+    recorder.pauses.record(now - client.currentRun.tally.started)
+    return framed.bytes
+  }
+
+  return {
+    prepare({number, share, tally}) {
+      stamp.run = runNumber(id, number)
+      recorder = new PublisherRecorder(share.rate)
+      tally.recorder = recorder
+    },
+    async work(run) {
+      await exchange.run(run, {...framed, judge})
+      const isUnanswered = recorder
+        .toRecord()
+        .unknown.some(([, last]) => last + 1 === recorder.sent)
+      if (isUnanswered || !client.isConnected) recorder.pauses.record(clock() - run.tally.started)
+    },
+  }
+}
+
+const STREAM_FIELD = Buffer.from('{"stream"')
+const SEQUENCE_FIELD = Buffer.from('"seq":')
+const isDigit = (byte = 0) => byte >= 48 && byte <= 57
+
+/** Reads the sequence of `{"stream":"S","seq":1}` without parsing it; 0 for any other answer. */
+function readPlainAck({chunk, start, end}: Frame): number {
+  if (end - start <= STREAM_FIELD.length || !hasBytes(chunk, start, STREAM_FIELD)) return 0
+
+  let digits = end - 1
+  while (isDigit(chunk[digits - 1])) digits--
+  const isSequence = hasBytes(chunk, digits - SEQUENCE_FIELD.length, SEQUENCE_FIELD)
+  return isSequence ? readDigits(chunk, digits, end - 1) : 0
+}

@@ -1,0 +1,220 @@
+import {CliError, isDenied} from '../../../core/base/errors.ts'
+import type {Integer} from '../../../core/base/integers.ts'
+import {poll} from '../../../core/base/retry.ts'
+import {ApiError, ifFound} from '../../../core/jetstream/api.ts'
+import {Delivery} from '../../../core/jetstream/consume/delivery.ts'
+import {type PullStatus, readStatus} from '../../../core/jetstream/consume/status.ts'
+import {consumerInfo} from '../../../core/jetstream/consumers.ts'
+import type {Receiver} from '../../../core/wire/receiver.ts'
+import type {Frame} from '../../../core/wire/scanner.ts'
+import type {ClientRun} from '../client.ts'
+import {clock, sleep, whenAborted} from '../clock.ts'
+import {SubscriberRecorder} from '../delivery/records.ts'
+import {getSubscriberConsumer} from '../plan.ts'
+import {isStamp, readIndex, readPublisher, readTime, runNumber} from './messages.ts'
+import {Acks, PullInbox} from './pull-requests.ts'
+import {type Workload, type WorkloadOptions, withPeriodicCheck} from './workload.ts'
+
+export type StreamSubscriberOptions = WorkloadOptions<'subject' | 'stream' | 'batch'>
+
+const RETRY_MS = 100
+const DRAIN_CHECK_MS = 100
+/** How long a subscriber continues after a run was stopped, to find out what is lost. */
+const STOP_MS = 2000
+/** "stream not found" */
+const NO_STREAM_ERROR = 10059
+
+/**
+ * A subscriber of `js pubsub`: reads all messages with its own durable consumer, until the
+ * publishers are done and the server has nothing more to deliver.
+ */
+export class StreamSubscriber implements Workload, Receiver<void> {
+  private readonly options: StreamSubscriberOptions
+  private readonly consumer: string
+  private readonly delivery = new Delivery()
+  private readonly inbox: PullInbox
+  private readonly acks: Acks
+  private recorder = new SubscriberRecorder()
+  private runNumber = 0
+  private reconnects = 0
+  /** No requests before this time. */
+  private waitUntil = 0
+  /** When the current chunk arrived; 0 before its first frame. */
+  private chunkTime = 0
+  /** The new messages of the current chunk, and their bytes. */
+  private messages = 0
+  private bytes = 0
+
+  constructor(options: StreamSubscriberOptions) {
+    const {plan, client, facts, member} = options
+    const consumer = getSubscriberConsumer(plan, facts.consumer!, member.client)
+    this.options = options
+    this.consumer = consumer.name
+    this.inbox = new PullInbox({...options, facts: {consumer}}, this)
+    this.acks = new Acks(client, {coversAll: false, confirmsEach: false, onConfirmed() {}})
+  }
+
+  prepare({number, tally}: ClientRun): void {
+    const {id, plan} = this.options
+    this.runNumber = runNumber(id, number)
+    this.recorder = new SubscriberRecorder(plan.rate)
+    tally.recorder = this.recorder
+  }
+
+  async work(run: ClientRun): Promise<void> {
+    const {inbox, recorder} = this
+    const {tally, cancelled} = run
+    const finished = new AbortController()
+    this.reconnects = this.options.client.reconnects
+    inbox.open()
+    this.request()
+
+    try {
+      const stopped = whenAborted(cancelled).then(() => sleep(STOP_MS, finished.signal))
+      const over = Promise.race([this.waitUntilDrained(run, finished.signal), stopped])
+      await withPeriodicCheck(() => this.check(), over)
+    } finally {
+      finished.abort()
+    }
+
+    if (!recorder.isDrained) recorder.pauses.record(clock() - tally.started)
+    inbox.close().catch(() => {})
+    this.acks.reset()
+  }
+
+  private async waitUntilDrained({published}: ClientRun, signal: AbortSignal): Promise<void> {
+    const {recorder} = this
+    await published
+
+    // The end must not move when other clients keep publishing on the subject.
+    let end = Infinity
+    const isDrained = async () => {
+      try {
+        end = Math.min(end, await this.findLastSequence())
+        return await this.hasReached(end)
+      } catch (error) {
+        if (isDenied(error)) throw error
+        // After other errors, such as a missing leader, messages may still arrive.
+        return error instanceof ApiError && error.errCode === NO_STREAM_ERROR
+      }
+    }
+
+    await poll(isDrained, {timeout: Infinity, interval: DRAIN_CHECK_MS, until: Boolean, signal})
+    if (!signal.aborted) recorder.isDrained = true
+  }
+
+  /**
+   * Asks the leader of the stream, because the consumer may be on a replica that is behind.
+   *
+   * @returns 0 if there are no messages on the subject
+   */
+  private async findLastSequence(): Promise<number> {
+    const {client, plan, facts} = this.options
+    const found = await ifFound(
+      client.api.request<{message: {seq: Integer}}>(`STREAM.MSG.GET.${plan.stream.name}`, {
+        last_by_subj: facts.consumer?.filter_subject ?? '>',
+      }),
+    )
+    return Number(found?.message.seq ?? 0)
+  }
+
+  /** Whether the consumer will deliver nothing more up to a sequence. */
+  private async hasReached(end: number): Promise<boolean> {
+    const {client, plan} = this.options
+    const info = await consumerInfo(client.api, plan.stream.name, this.consumer)
+    const isIdle = Number(info.num_pending) === 0 && Number(info.num_ack_pending) === 0
+    if (end === 0) return isIdle
+    if (this.recorder.highestSequence < end) {
+      return isIdle && (info.delivered?.stream_seq ?? 0) >= end
+    }
+    return isIdle || (info.ack_floor?.stream_seq ?? 0) >= end
+  }
+
+  message(frame: Frame): void {
+    const {delivery, inbox} = this
+    const {run} = this.options.client
+    if (!run) return
+
+    this.chunkTime ||= clock()
+    if (!delivery.read(frame)) {
+      if (inbox.has(frame)) this.handleStatus(readStatus(frame, inbox.batch))
+      return
+    }
+
+    // Messages of abandoned requests are deliveries, too.
+    if (inbox.has(frame)) inbox.tookMessage(frame)
+    this.acks.add(frame.chunk, frame.replyStart, frame.replyEnd, Number(delivery.sequence), 0)
+    this.count(frame, run)
+  }
+
+  private count({chunk, headersStart, start, end}: Frame, {tally}: ClientRun): void {
+    const {delivery, recorder} = this
+    const isNewSequence = recorder.addDelivery(delivery)
+    if (!isStamp(chunk, start, end, this.runNumber)) return
+
+    const isNew = recorder.addMessage(readPublisher(chunk, start), readIndex(chunk, start))
+    if (delivery.deliveries > 1 || !(isNew || isNewSequence)) tally.redelivered++
+    if (isNew) {
+      tally.latencies.record(this.chunkTime - readTime(chunk, start))
+      this.messages++
+      this.bytes += end - headersStart
+    } else if (isNewSequence) {
+      tally.duplicates++
+    }
+  }
+
+  chunk(): void {
+    const {chunkTime, messages, bytes} = this
+    const {run} = this.options.client
+    this.chunkTime = 0
+    this.messages = 0
+    this.bytes = 0
+    if (!run || chunkTime === 0) return
+
+    if (messages > 0) {
+      run.tally.did(messages, bytes)
+      run.tally.ended = chunkTime
+      this.recorder.pauses.record(chunkTime - run.tally.started)
+    }
+
+    this.acks.send()
+    this.inbox.renew()
+    this.request()
+  }
+
+  private handleStatus(status: PullStatus | undefined): void {
+    if (!status) return
+
+    const {client, plan} = this.options
+    const {meaning, description, code} = status
+    this.inbox.tookStatus()
+    if (meaning === 'refused') {
+      const consumer = `consumer ${plan.stream.name} > ${this.consumer}`
+      client.fail(new CliError(`${consumer} rejected a request: ${description} (${code})`))
+    } else if (meaning === 'retry' || meaning === 'gone') {
+      // The coordinator creates a missing consumer again.
+      this.waitUntil = clock() + RETRY_MS
+      this.inbox.open()
+    } else if (meaning !== 'alive') {
+      this.inbox.end(status)
+    }
+  }
+
+  private request(): void {
+    const {inbox} = this
+    const {client, plan} = this.options
+    if (!inbox.isOpen || !client.isConnected || clock() < this.waitUntil) return
+    if (inbox.expected <= plan.batch / 2) inbox.ask(plan.batch - inbox.expected)
+  }
+
+  private check(): void {
+    const {reconnects, isConnected} = this.options.client
+    if (!isConnected) return
+
+    const isNew = reconnects !== this.reconnects
+    this.reconnects = reconnects
+    this.acks.resend(isNew)
+    if (isNew || this.inbox.isLost()) this.inbox.open()
+    this.request()
+  }
+}

@@ -1,0 +1,258 @@
+import {CliError, ExitCode} from '../../../core/base/errors.ts'
+import {delay} from '../../../core/base/timer.ts'
+import {goDuration} from '../../../core/output/human.ts'
+import type {Frame} from '../../../core/wire/scanner.ts'
+import {BenchClient, type ClientRun} from '../client.ts'
+import {clock, pause, sleep, whenAborted} from '../clock.ts'
+import {Exchange, type ReplyVerdict} from './exchange.ts'
+import {
+  checkSize,
+  createFrames,
+  createTemplate,
+  isNoResponders,
+  markedIndex,
+  ReceivedNumbers,
+  runNumber,
+  writeMark,
+} from './messages.ts'
+import {getBody, type Workload, type WorkloadOptions, withPeriodicCheck} from './workload.ts'
+
+const NEVER = new AbortController().signal
+/** The queue group of services (ADR-32). */
+const QUEUE = 'q'
+const PUB = Buffer.from('PUB ')
+
+/**
+ * `bench service serve`: replies to each request with a body of the planned size. Requests before
+ * the start of a run are answered too, and count in the next run.
+ */
+export function serve(options: WorkloadOptions<'subject'>): Workload {
+  const {plan, client, pool} = options
+  const body = getBody(options)
+  checkSize(client, body.length)
+  const tail = Buffer.concat([Buffer.from(` ${body.length}\r\n`), body, Buffer.from('\r\n')])
+  let replies: Buffer[] = []
+
+  /** Requests that do not count yet, and the times of the first and last reply. */
+  let answered = 0
+  let first = 0
+  let last = 0
+  let delayed: Promise<void> = Promise.resolve()
+
+  const count = () => {
+    const {run} = client
+    if (!run || answered === 0) return
+
+    const {tally} = run
+    const messages = pool.take(answered)
+    answered = 0
+    if (messages === 0) return
+
+    if (tally.messages === 0) tally.started = first
+    tally.did(messages, messages * body.length)
+    tally.ended = last
+    if (pool.isEmpty) run.completed.resolve()
+  }
+
+  const send = (operations: Buffer[]) => {
+    if (operations.length === 0) return
+    client.send(Buffer.concat(operations))
+    last = clock()
+    first ||= last
+    answered += operations.length / 3
+    count()
+  }
+
+  const receiver = {
+    message({chunk, replyStart, replyEnd}: Frame) {
+      if (replyEnd === replyStart) return
+
+      const operation = [PUB, Buffer.from(chunk.subarray(replyStart, replyEnd)), tail]
+      const {sleep} = plan
+      if (!sleep) {
+        replies.push(...operation)
+        return
+      }
+
+      delayed = delayed.then(async () => {
+        await pause(sleep, client.run?.signal ?? NEVER)
+        send(operation)
+      })
+    },
+    chunk() {
+      const all = replies
+      replies = []
+      send(all)
+    },
+  }
+  client.receive(plan.subject, receiver, {queue: QUEUE})
+
+  return {
+    prepare: count,
+    async work(run) {
+      // The server decides how many requests each client receives, so all clients end together.
+      const over = Promise.race([run.completed, whenAborted(run.signal)])
+      await withPeriodicCheck(() => pool.isEmpty && run.completed.resolve(), over)
+      await client.connection.flush().catch(() => {})
+      answered = 0
+      first = 0
+      last = 0
+    },
+  }
+}
+
+/**
+ * `bench service request` and `bench latency --request`.
+ *
+ * @param window maximum number of unanswered requests
+ */
+export function request(options: WorkloadOptions, window = 1): Workload {
+  const {plan, client} = options
+  const exchange = new Exchange(client, plan, {window, needsResponder: true, isPrecise: true})
+  const framed = exchange.frame(createTemplate(client, plan, getBody(options)))
+  const dialogue = {...framed, judge: (frame: Frame) => judgeReply(frame, framed.bytes)}
+  return {work: (run) => exchange.run(run, dialogue)}
+}
+
+/** A reply can be the error of a service (ADR-32). */
+function judgeReply(frame: Frame, bytes: number): ReplyVerdict {
+  if (frame.headersStart === frame.start) return bytes
+  if (isNoResponders(frame)) return 'again'
+  const headers = frame.headers.toString('latin1')
+  const code = /^Nats-Service-Error-Code: *(.*)$/im.exec(headers)?.[1]
+  if (code === undefined) return bytes
+  const text = /^Nats-Service-Error: *(.*)$/im.exec(headers)?.[1] ?? ''
+  return new CliError(`the service returned error ${code} ${text}`.trim())
+}
+
+/** Maximum number of unanswered requests: a slow answer must not delay the next requests. */
+const MAX_REQUESTS = 4096
+const MAX_BLOCK = 64
+/**
+ * Messages through another server that do not arrive within this time after the last one are lost.
+ */
+const LOSS_TIMEOUT_MS = 2000
+const RETRY_INTERVAL_MS = 50
+const CHECK_INTERVAL_MS = 20
+
+/** `bench latency`: sends requests or messages to itself, each when it is due. */
+export async function measureLatency(options: WorkloadOptions): Promise<Workload> {
+  const {plan, receiving, warn} = options
+  if (plan.way === 'request') return request(options, MAX_REQUESTS)
+  return measureDelivery(options, receiving && (await BenchClient.open(receiving, warn)))
+}
+
+/** @param receiver receives the messages from another server */
+async function measureDelivery(
+  options: WorkloadOptions,
+  receiver?: BenchClient,
+): Promise<Workload> {
+  const {plan, client, member, id} = options
+  const {connection, api} = client
+  let run = 0
+  let sent = 0
+  let now = 0
+  let received = new ReceivedNumbers()
+  let isReached = false
+  receiver?.failed.catch(client.fail)
+
+  // Each client has its own subject.
+  const subject = `${plan.subject}.${member.client}`
+  const template = createTemplate(client, {...plan, subject}, getBody(options))
+  template.vary.push(
+    ({body: bodyAt}) =>
+      (block, at, index) =>
+        writeMark(block, at + bodyAt, run, index - client.currentRun.share.first),
+  )
+
+  const {frames, bytes} = createFrames(client, template, MAX_BLOCK)
+  const inbound = receiver ?? client
+  inbound.receive(plan.subjects === undefined ? subject : `${subject}.*`, {
+    message({chunk, start, end}) {
+      isReached = true
+      const index = client.run && markedIndex(chunk, start, end, run)
+      if (!client.run || index === undefined) return
+      const {tally, pace} = client.run
+      if (now === 0) now = clock()
+      if (received.add(index)) tally.latencies.record(now - pace!.due(index))
+      else tally.duplicates++
+    },
+    chunk() {
+      if (!client.run || now === 0) return
+      now = 0
+      const {tally} = client.run
+      const more = received.count - tally.messages
+      tally.did(more, more * bytes)
+      tally.ended = clock()
+    },
+  })
+
+  /**
+   * Waits until the servers have exchanged the subscription.
+   *
+   * @throws CliError if no message arrives in time
+   */
+  async function untilReached(to: BenchClient): Promise<void> {
+    await to.connection.flush()
+    for (const end = clock() + api.timeout; !isReached; ) {
+      if (clock() > end) {
+        const from = connection.getServer()
+        const other = to.connection.getServer()
+        throw new CliError(
+          `messages from ${from} do not reach ${other} within ${goDuration(api.timeout)}`,
+          {
+            exitCode: ExitCode.Timeout,
+            hint: 'check that the servers are connected and both users belong to the same account',
+          },
+        )
+      }
+
+      connection.publish(subject)
+      await Promise.race([delay(RETRY_INTERVAL_MS), client.failed])
+    }
+  }
+
+  async function send(current: ClientRun): Promise<void> {
+    const {share, pace, tally, cancelled} = current
+    const isCurrent = () => client.run === current && !connection.isClosed()
+    while (sent < share.count && !current.isOver && isCurrent()) {
+      await pace!.exactly(sent)
+      if (current.isOver) break
+      const count = Math.min(pace!.count() - sent, share.count - sent, frames.perBlock)
+      if (count < 1) continue
+      if (client.isConnected) client.send(frames.make(share.first + sent, count))
+      sent += count
+    }
+
+    // Messages arrive before the PONG, or were lost with the connection.
+    while (received.count < sent && isCurrent()) {
+      const isConfirmed = await connection.flush().then(
+        () => true,
+        () => false,
+      )
+      if (isConfirmed) break
+      await client.whenConnected()
+    }
+
+    const confirmed = clock()
+    const isQuiet = () => clock() - Math.max(confirmed, tally.ended) > LOSS_TIMEOUT_MS
+    while (receiver && received.count < sent && isCurrent() && !isQuiet()) {
+      await sleep(CHECK_INTERVAL_MS, cancelled)
+    }
+  }
+
+  if (receiver) await untilReached(receiver)
+  return {
+    prepare({number}) {
+      run = runNumber(id, number)
+      sent = 0
+      now = 0
+      received = new ReceivedNumbers()
+    },
+    async work(current) {
+      await current.settle(send(current))
+      current.tally.lost = sent - received.count
+    },
+    close: async () => receiver?.close(),
+  }
+}

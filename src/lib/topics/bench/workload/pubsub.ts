@@ -1,0 +1,267 @@
+import {setImmediate as nextTurn} from 'node:timers/promises'
+import type {Frame} from '../../../core/wire/scanner.ts'
+import type {BenchClient, ClientRun} from '../client.ts'
+import {clock, pause, sleep, whenAborted} from '../clock.ts'
+import {type BenchmarkSettings, getSubjectFilter} from '../plan.ts'
+import {
+  createFrames,
+  createTemplate,
+  type FrameTemplate,
+  isStamp,
+  ReceivedNumbers,
+  readIndex,
+  readPublisher,
+  readTime,
+  runNumber,
+  writeStamp,
+} from './messages.ts'
+import {getBody, type Workload, type WorkloadOptions} from './workload.ts'
+
+/**
+ * When everything is published, messages that do not arrive within this time after the last one are
+ * lost.
+ */
+const LOSS_TIMEOUT_MS = 2000
+
+/** `bench pubsub`: each message has a stamp, and each subscriber expects all messages once. */
+export function publishOrSubscribe(options: WorkloadOptions<'subject'>): Workload {
+  const {plan, client, member, id} = options
+  if (member.role === 'subscriber') return checkingSubscriber(options)
+
+  let run = 0
+  const template = createTemplate(client, plan, getBody(options))
+  template.vary.push(({body: bodyAt}) => (block, at, index) => {
+    const {share, pace} = client.currentRun
+    const own = index - share.first
+    const time = pace ? pace.due(own) : clock()
+    writeStamp(block, at + bodyAt, {run, publisher: member.client, index: own, time})
+  })
+
+  return {
+    ...publisher(client, plan, template),
+    prepare({number}) {
+      run = runNumber(id, number)
+    },
+  }
+}
+
+function checkingSubscriber({plan, client, id}: WorkloadOptions<'subject'>): Workload {
+  let run = 0
+  let now = 0
+  let messages = 0
+  let bytes = 0
+  let last = 0
+
+  /** The received messages of each publisher. */
+  let received = new Map<number, ReceivedNumbers>()
+  let published: Map<number, number> | undefined
+  const missing = () =>
+    [...(published ?? [])].reduce(
+      (sum, [publisher, count]) => sum + Math.max(0, count - (received.get(publisher)?.count ?? 0)),
+      0,
+    )
+
+  client.receive(getSubjectFilter(plan), {
+    message({chunk, headersStart, start, end}) {
+      if (!client.run || !isStamp(chunk, start, end, run)) return
+
+      const {tally} = client.run
+      if (now === 0) now = clock()
+      const publisher = readPublisher(chunk, start)
+      const from = received.get(publisher) ?? new ReceivedNumbers()
+      if (from.count === 0) received.set(publisher, from)
+
+      if (!from.add(readIndex(chunk, start))) {
+        tally.duplicates++
+        return
+      }
+
+      messages++
+      bytes += end - headersStart
+      tally.latencies.record(now - readTime(chunk, start))
+    },
+    chunk() {
+      if (!client.run || now === 0) return
+      const {tally, completed} = client.run
+      last = tally.ended = now
+      now = 0
+      tally.did(messages - tally.messages, bytes - tally.bytes)
+      if (published && missing() === 0) completed.resolve()
+    },
+  })
+
+  /** Waits for messages that are still on their way, when the publishers are done. */
+  async function waitForRest(current: ClientRun): Promise<void> {
+    const {cancelled} = current
+    published = await current.published
+    last = Math.max(last, clock())
+    while (missing() > 0 && clock() - last < LOSS_TIMEOUT_MS && !cancelled.aborted) {
+      await sleep(20, cancelled)
+    }
+  }
+
+  return {
+    prepare({number}) {
+      run = runNumber(id, number)
+      now = 0
+      messages = 0
+      bytes = 0
+      last = 0
+      received = new Map()
+      published = undefined
+    },
+    async work(current) {
+      await Promise.race([current.completed, waitForRest(current), whenAborted(current.cancelled)])
+      current.tally.lost = missing()
+    },
+  }
+}
+
+/** After this many bytes, or after this time, a PING follows. */
+const GROUP_BYTES = 1024 * 1024
+const GROUP_MS = 10
+/**
+ * Maximum number of groups without a PONG: enough to keep the server busy without using much
+ * memory.
+ */
+const WINDOW = 4
+/** With a rate there are many small groups, which a slow network must not delay. */
+const RATE_WINDOW = 1000
+
+/** Messages followed by a PING. */
+type Group = {count: number; blocks: Buffer[]; size: number; since: number}
+
+/** `bench pub`: publishes as fast as the server accepts it, or at a rate. */
+export function publish(options: WorkloadOptions): Workload {
+  const {plan, client} = options
+  return publisher(client, plan, createTemplate(client, plan, getBody(options)))
+}
+
+/**
+ * Returns the most messages of a block. Preparing a large block takes longer than sending few
+ * messages. With a rate, few are due at a time.
+ */
+function chooseMaxBlock({sleep, rate, messages}: BenchmarkSettings): number | undefined {
+  if (sleep) return 1
+  return rate ? Math.ceil((rate * GROUP_MS) / 1000) : messages
+}
+
+const isFull = (group: Group, now: number): boolean =>
+  group.size >= GROUP_BYTES || now - group.since >= GROUP_MS
+
+/**
+ * Publishes groups of blocks. The PONG after a group confirms that the server has received it. The
+ * latency is the time from the PING (with a rate: from when the first message of the group was due)
+ * to its PONG.
+ */
+function publisher(
+  client: BenchClient,
+  plan: BenchmarkSettings,
+  template: FrameTemplate,
+): Workload {
+  const {sleep: pauseMs} = plan
+  const {frames, bytes} = createFrames(client, template, chooseMaxBlock(plan))
+  const spare: Buffer[] = []
+
+  function write(group: Group, first: number, count: number): void {
+    const block = spare.pop() ?? frames.copy()
+    client.send(frames.fill(block, first, count))
+    group.blocks.push(block)
+    group.count += count
+    group.size += count * frames.size
+  }
+
+  /** Sends the PING, and counts the messages when the PONG arrives. */
+  async function confirm({tally, pace}: ClientRun, {count, blocks, since}: Group): Promise<void> {
+    const sent = clock()
+    try {
+      await client.connection.flush()
+      if (client.refusal) throw client.refusal
+      tally.did(count, count * bytes)
+      tally.latencies.record(clock() - (pace ? since : sent))
+      spare.push(...blocks)
+    } catch {
+      const lost = new Error('the connection was lost before the server confirmed the message')
+      tally.failed(count, client.refusal ?? lost)
+    }
+  }
+
+  async function work(run: ClientRun): Promise<void> {
+    const {share, pace, signal} = run
+    const window = pace ? RATE_WINDOW : WINDOW
+    const unconfirmed: Promise<void>[] = []
+    let group: Group | undefined
+
+    const endGroup = () => {
+      if (group) unconfirmed.push(confirm(run, group))
+      group = undefined
+    }
+
+    for (let sent = 0; sent < share.count && !run.isOver; ) {
+      if (!client.isConnected) {
+        endGroup()
+        await client.whenConnected(run)
+        continue
+      }
+
+      const due = pace ? pace.count() - sent : Infinity
+      if (due < 1) {
+        await pace!.roughly(sent)
+        continue
+      }
+
+      const count = Math.min(frames.perBlock, share.count - sent, due)
+      const now = clock()
+      group ??= {count: 0, blocks: [], size: 0, since: pace ? pace.due(sent) : now}
+      write(group, share.first + sent, count)
+      sent += count
+      if (pace || pauseMs || isFull(group, now)) endGroup()
+
+      if (unconfirmed.length >= window) {
+        await run.settle(unconfirmed.shift()!)
+      }
+
+      if (pauseMs) {
+        await pause(pauseMs, signal)
+      } else if (pace) {
+        // A publisher that is late never waits, but the answers of the server must be read.
+        await nextTurn()
+      }
+    }
+
+    endGroup()
+    await run.settle(Promise.all(unconfirmed))
+  }
+
+  return {work}
+}
+
+/** `bench sub`: a run starts with the first message. */
+export function subscribe({plan, client}: WorkloadOptions<'subject'>): Workload {
+  let messages = 0
+  let bytes = 0
+  client.receive(getSubjectFilter(plan), {
+    message({headersStart, end}: Frame) {
+      if (!client.run || messages >= client.run.share.count) return
+      messages++
+      bytes += end - headersStart
+    },
+    chunk() {
+      if (!client.run || messages === client.run.tally.messages) return
+      const {tally, share, completed} = client.run
+      const now = clock()
+      if (tally.messages === 0) tally.started = now
+      tally.ended = now
+      tally.did(messages - tally.messages, bytes - tally.bytes)
+      if (messages >= share.count) completed.resolve()
+    },
+  })
+
+  return {
+    prepare() {
+      messages = 0
+      bytes = 0
+    },
+    work: (run) => Promise.race([run.completed, whenAborted(run.signal)]),
+  }
+}

@@ -1,0 +1,263 @@
+import {createInbox, type Subscription} from '@nats-io/nats-core'
+import {PullRequests, planRequest, readPin} from '../../../core/jetstream/consume/request.ts'
+import type {PullStatus} from '../../../core/jetstream/consume/status.ts'
+import type {ConsumerConfig} from '../../../core/jetstream/consumers.ts'
+import {inboxPrefix} from '../../../core/wire/internals.ts'
+import {checkLiveness} from '../../../core/wire/liveness.ts'
+import type {Receiver} from '../../../core/wire/receiver.ts'
+import type {Frame} from '../../../core/wire/scanner.ts'
+import type {BenchClient} from '../client.ts'
+import {clock} from '../clock.ts'
+import type {WorkloadOptions} from './workload.ts'
+
+/**
+ * The pull requests of a client, and the subscription for their messages. When requests are lost, a
+ * new subscription replaces the old one, so that late messages are recognized.
+ */
+export class PullInbox {
+  private readonly options: WorkloadOptions<'stream'>
+  private readonly consumer: ConsumerConfig
+  private readonly receiver: Receiver<void>
+  private subscription: Subscription | undefined
+  private sid = -1
+  private requests: PullRequests | undefined
+  /** The number of requests, and of responses to them. */
+  private asked = 0
+  private answered = 0
+  /** Whether a request can have only one response, see PullRequests. */
+  private isSingle = false
+  /** Without a response for this time, the requests count as lost. */
+  private maxSilence = 0
+  private lostAt = Infinity
+
+  constructor(options: WorkloadOptions<'stream'>, receiver: Receiver<void>) {
+    this.options = options
+    this.consumer = options.facts.consumer!
+    this.receiver = receiver
+  }
+
+  get expected(): number {
+    return this.requests?.expected ?? 0
+  }
+
+  private get openRequests(): PullRequests {
+    if (!this.requests) throw new Error('the inbox is not open')
+    return this.requests
+  }
+
+  open(): void {
+    const {plan, client} = this.options
+    this.subscription?.drain().catch(() => {})
+    const inbox = createInbox(inboxPrefix(client.connection))
+    this.requests = new PullRequests(
+      client.api,
+      plan.stream.name,
+      this.consumer.name!,
+      inbox,
+      this.requests?.pin,
+    )
+    this.subscription = client.receive(`${inbox}.*`, this.receiver)
+    this.sid = this.subscription.getID()
+    this.asked = this.answered = 0
+    this.lostAt = Infinity
+  }
+
+  get batch(): number | undefined {
+    return this.requests?.batch
+  }
+
+  /** Whether a frame is a response to the current requests. */
+  has({sid}: Frame): boolean {
+    return sid === this.sid
+  }
+
+  get isOpen(): boolean {
+    return this.sid !== -1
+  }
+
+  /** Resolves when no more messages arrive. */
+  async close(): Promise<void> {
+    this.sid = -1
+    this.lostAt = Infinity
+    if (this.expected > 0) await this.subscription?.drain()
+    else this.subscription?.unsubscribe()
+  }
+
+  /** Requests messages. Returns their number, which the consumer can limit. */
+  ask(wanted: number): number {
+    const {plan, client} = this.options
+    const wish = {
+      wanted,
+      left: Infinity,
+      maxPayload: client.connection.info!.max_payload,
+      single: this.isSingle,
+    }
+
+    const {body, times, maxSilence} = planRequest(this.consumer, wish, plan.batch)
+    this.maxSilence = maxSilence
+    this.lostAt = clock() + maxSilence
+    this.asked += times
+    this.openRequests.send(body, times)
+    return body.batch * times
+  }
+
+  tookMessage(frame: Frame): void {
+    this.answered++
+    const requests = this.openRequests
+    requests.took()
+    if (this.consumer.priority_policy === 'pinned_client') requests.pin ??= readPin(frame)
+  }
+
+  tookStatus(): void {
+    this.answered++
+  }
+
+  /** Ends a request. Returns the number of messages that it did not deliver. */
+  end(status: PullStatus): number {
+    const before = this.expected
+    this.openRequests.ended(status)
+    return before - this.expected
+  }
+
+  /** Called for each chunk with a response. */
+  renew(): void {
+    if (this.lostAt < Infinity) this.lostAt = clock() + this.maxSilence
+  }
+
+  /** Whether the requests are lost, because not even heartbeats arrive. */
+  isLost(): boolean {
+    const {client} = this.options
+    if (this.expected === 0 || clock() <= this.lostAt) return false
+    checkLiveness(client.connection)
+    this.isSingle ||= client.api.isForeign && this.answered > 0 && this.answered <= this.asked
+    return true
+  }
+}
+
+const PUB = Buffer.from('PUB ')
+const ACK = ' 4\r\n+ACK\r\n'
+/** After this time without confirmation, acknowledgements are sent again. */
+const LATE_MS = 1000
+/** Maximum length of a reply subject, and of the rest of an operation. */
+const MAX_OPERATION = 4096 + 64
+
+/** Acknowledgements sent in one write. */
+type Batch = {operations: Buffer; sequences: number[]; bytes: number; sent: number}
+
+type AcksOptions = {
+  /** Whether the last acknowledgement covers all messages (ack policy `all`). */
+  coversAll: boolean
+  /** Whether the server confirms each acknowledgement, not only the last one of a write. */
+  confirmsEach: boolean
+  onConfirmed(messages: number, bytes: number): void
+}
+
+/**
+ * Acknowledges messages in bulk (ADR-15): one write for all messages of a chunk. The server
+ * confirms the last acknowledgement, which implies the others. Unconfirmed ones are sent again;
+ * repeated acknowledgements are harmless.
+ */
+export class Acks {
+  private readonly client: BenchClient
+  private readonly options: AcksOptions
+  private readonly inbox: string
+  /** Follows the reply subject in each operation except the last one of a write. */
+  private readonly tail: Buffer
+  private buffer = Buffer.allocUnsafeSlow(64 * 1024)
+  private size = 0
+  /** The end of the last reply subject in the buffer. */
+  private replyEnd = 0
+  private sequences: number[] = []
+  private bytes = 0
+  private batches = 0
+  private readonly unconfirmed = new Map<number, Batch>()
+  private resolve: () => void = () => {}
+
+  constructor(client: BenchClient, options: AcksOptions) {
+    this.client = client
+    this.options = options
+    this.inbox = client.receiveReplies({message: (frame) => this.confirm(frame)})
+    this.tail = Buffer.from(options.confirmsEach ? ` ${this.inbox}.each${ACK}` : ACK)
+  }
+
+  add(chunk: Buffer, replyStart: number, replyEnd: number, sequence: number, bytes: number): void {
+    if (this.options.coversAll) this.size = 0
+    if (this.size + MAX_OPERATION > this.buffer.length) {
+      this.buffer = Buffer.concat([this.buffer], 2 * this.buffer.length)
+    }
+
+    const {buffer, tail} = this
+    let at = this.size
+    for (let i = 0; i < PUB.length; i++) buffer[at++] = PUB[i]!
+    for (let i = replyStart; i < replyEnd; i++) buffer[at++] = chunk[i]!
+    this.replyEnd = at
+    for (let i = 0; i < tail.length; i++) buffer[at++] = tail[i]!
+    this.size = at
+    this.sequences.push(sequence)
+    this.bytes += bytes
+  }
+
+  send(): void {
+    const {sequences, bytes, client, inbox} = this
+    if (sequences.length === 0) return
+
+    const number = ++this.batches
+    const last = Buffer.from(` ${inbox}.${number}${ACK}`)
+    const operations = Buffer.concat([this.buffer.subarray(0, this.replyEnd), last])
+    this.unconfirmed.set(number, {operations, sequences, bytes, sent: clock()})
+    this.size = 0
+    this.bytes = 0
+    this.sequences = []
+    client.send(operations)
+  }
+
+  /**
+   * Whether a message is acknowledged without confirmation, so that the server may deliver it
+   * again.
+   */
+  has(sequence: number): boolean {
+    const open = [...this.unconfirmed.values()]
+    return (
+      this.sequences.includes(sequence) || open.some(({sequences}) => sequences.includes(sequence))
+    )
+  }
+
+  resend(all: boolean): void {
+    const now = clock()
+    for (const batch of this.unconfirmed.values()) {
+      if (!all && now - batch.sent < LATE_MS) continue
+      batch.sent = now
+      this.client.send(batch.operations)
+    }
+  }
+
+  /** Resolves when everything is confirmed. */
+  async confirmed(): Promise<void> {
+    while (this.unconfirmed.size > 0) {
+      await new Promise<void>((resolve) => {
+        this.resolve = resolve
+      })
+    }
+  }
+
+  reset(): void {
+    this.unconfirmed.clear()
+    this.resolve()
+  }
+
+  private confirm({chunk, subjectStart, subjectEnd, headersStart, start}: Frame): void {
+    // A status means that there were no responders, for example during an election. The batch is
+    // sent again.
+    if (headersStart < start) return
+
+    const number = Number(
+      chunk.toString('latin1', subjectStart + this.inbox.length + 1, subjectEnd),
+    )
+    const batch = this.unconfirmed.get(number)
+    if (!batch) return
+
+    this.unconfirmed.delete(number)
+    this.options.onConfirmed(batch.sequences.length, batch.bytes)
+    if (this.unconfirmed.size === 0) this.resolve()
+  }
+}

@@ -1,0 +1,236 @@
+import {isUtf8} from 'node:buffer'
+import type {Integer} from '../../core/base/integers.ts'
+import type {Decoder} from '../../core/codecs/decoder.ts'
+import type {JetStreamApi} from '../../core/jetstream/api.ts'
+import {Bucket} from '../../core/jetstream/bucket/keys.ts'
+import {
+  type BucketKind,
+  KV,
+  OBJECT,
+  toBucketName,
+  toStreamName,
+} from '../../core/jetstream/bucket/kind.ts'
+import {limit} from '../../core/jetstream/config/metadata.ts'
+import {getMessage, toMessage} from '../../core/jetstream/read/get.ts'
+import type {StreamInfo} from '../../core/jetstream/streams.ts'
+import {age, bytes, dateTime, number, serverClock, span} from '../../core/output/human.ts'
+import {join, type Text} from '../../core/output/sanitize.ts'
+import type {Receiver} from '../../core/wire/receiver.ts'
+import {type Entry, frameEntry, isPattern, valueSize} from '../kv/entry.ts'
+import {type HistoryRow, historyRow, renderHistory} from '../kv/render.ts'
+import {readHistory, scanKeys} from '../kv/scan.ts'
+import {readContents} from '../object/contents.ts'
+import type {StoredMeta} from '../object/meta.ts'
+import {renderObject} from '../object/render.ts'
+import {byProblem, completeList, type ListSource, ListView} from './list.ts'
+import {describeState, findWorstProblem, getLeader, streamSource} from './streams.ts'
+import {readable, TextView} from './text.ts'
+import {type BrowsePage, createPage, formatCommandLine, type KeyAction} from './view.ts'
+
+/** Maximum number of keys that are read. A filter with wildcards can select others. */
+const MAX_KEYS = 10_000
+
+const kvCells = ({config, state}: StreamInfo) => [
+  number(state.messages),
+  bytes(state.bytes),
+  number(config.max_msgs_per_subject ?? 1),
+  limit(config.max_age, span),
+]
+const objectCells = ({config, state}: StreamInfo) => [
+  bytes(state.bytes),
+  limit(config.max_age, span),
+]
+
+/** @param open shows the content of a bucket */
+function bucketList(
+  api: JetStreamApi,
+  kind: BucketKind,
+  open: (bucket: string) => BrowsePage,
+): ListSource {
+  const isKv = kind === KV
+  const titles = isKv ? ['Values', 'Size', 'History', 'TTL'] : ['Size', 'TTL']
+  const head = ['Bucket', ...titles, 'Last Update', 'Leader', 'Problem']
+  const toLabel = (stream: string) => toBucketName(kind, stream) ?? stream
+
+  return streamSource(api, {
+    head,
+    layout: {
+      main: head.length - 1,
+      shorten: [0],
+      drop: [head.length - 2, ...(isKv ? [3, 4] : [2])],
+    },
+    empty: isKv
+      ? 'There are no key-value buckets yet. Press a to create one.'
+      : 'There are no object stores yet. They keep files of any size. Press a to create one.',
+    actions: [{key: 'a', line: `${kind.topic} add `}],
+    orders: {
+      problem: (stream) => byProblem(findWorstProblem(stream)),
+      name: undefined,
+      size: ({info}) => info?.state.bytes ?? 0,
+      ...(isKv ? {values: ({info}) => info?.state.messages ?? 0} : {}),
+    },
+    isShown: (stream) => toBucketName(kind, stream) !== undefined,
+    label: toLabel,
+    item: (stream) => {
+      const bucket = toLabel(stream.name)
+      const problem = findWorstProblem(stream)
+      const {info} = stream
+      const figures = info ? (isKv ? kvCells : objectCells)(info) : titles.map(() => '')
+      const last = info ? age(info.state.last_ts, serverClock(info)) : ''
+      const leader = getLeader(info?.cluster)
+
+      return {
+        cells: [bucket, ...figures, last, leader, describeState(problem, info?.cluster)],
+        problem,
+        open: () => open(bucket),
+        actions: bucketActions(kind, bucket),
+      }
+    },
+  })
+}
+
+const bucketActions = ({topic}: BucketKind, bucket: string): KeyAction[] => [
+  {key: 'e', line: `${formatCommandLine(`${topic} edit`, bucket)} `},
+  {key: 'd', line: formatCommandLine(`${topic} del`, bucket)},
+]
+
+export const kvBuckets = (api: JetStreamApi, decoder: Decoder): BrowsePage =>
+  createPage(
+    'Buckets',
+    () => new ListView(bucketList(api, KV, (bucket) => keyPage(api, decoder, bucket))),
+  )
+
+export const objectBuckets = (api: JetStreamApi): BrowsePage =>
+  createPage(
+    'Objects',
+    () => new ListView(bucketList(api, OBJECT, (bucket) => objectPage(api, bucket))),
+  )
+
+type Key = {
+  key: string
+  revision: Integer
+  created: number
+  size: number
+  value?: string | undefined
+}
+
+/** Larger values (bytes) are not read for the list. */
+const MAX_VALUE = 64 * 1024
+/** Characters of a value in the list. */
+const PREVIEW = 200
+
+/** Adds the values of visible keys. A revision never changes, so it is read once. */
+function valueReader(api: JetStreamApi, bucket: string): (keys: Key[]) => Promise<Key[]> {
+  let known = new Map<Integer, Promise<string | undefined>>()
+  const read = async ({revision, size}: Key) => {
+    if (size > MAX_VALUE) return undefined
+    const stored = await getMessage(api, toStreamName(KV, bucket), {seq: revision})
+    return stored && preview(toMessage(stored).data)
+  }
+
+  return async (keys) => {
+    known = new Map(keys.map((key) => [key.revision, known.get(key.revision) ?? read(key)]))
+    return Promise.all(keys.map(async (key) => ({...key, value: await known.get(key.revision)})))
+  }
+}
+
+const preview = (data: Uint8Array): string =>
+  isUtf8(data)
+    ? Buffer.from(data).toString().slice(0, PREVIEW)
+    : `${Buffer.from(data).toString('base64', 0, PREVIEW)}`
+
+/** The first keys that match a filter. */
+async function readKeys(bucket: Bucket, filter: string): Promise<Key[]> {
+  const keys: Key[] = []
+  const enough = new AbortController()
+  const message: Receiver['message'] = (frame, delivered) => {
+    const {key, revision, created} = frameEntry(bucket, frame, delivered)!
+    if (keys.length < MAX_KEYS) keys.push({key, revision, created, size: valueSize(frame)})
+    else enough.abort()
+  }
+
+  const patterns = isPattern(filter) ? [filter] : []
+  await scanKeys(
+    bucket,
+    {message},
+    {keys: patterns, headersOnly: true, warn() {}, interrupt: enough.signal},
+  )
+  return keys
+}
+
+function keyPage(api: JetStreamApi, decoder: Decoder, name: string): BrowsePage {
+  const source = completeList<Key>({
+    head: ['Key', 'Value', 'Size', 'Revision', 'Created'],
+    layout: {main: 1, shorten: [0], drop: [3, 4, 2]},
+    empty: 'This bucket has no keys. Press a to add one.',
+    orders: {name: undefined, 'last change': ({revision}) => revision, size: ({size}) => size},
+    name: ({key}) => key,
+    read: async (filter) => readKeys(await Bucket.open(api, name), filter),
+    complete: valueReader(api, name),
+    actions: [{key: 'a', line: `${formatCommandLine('kv put', name)} `}],
+    item: ({key, value = '', revision, created, size}) => {
+      const actions: KeyAction[] = [
+        {key: 'e', line: formatCommandLine('kv edit-value', name, key)},
+        {key: 'd', line: formatCommandLine('kv del', name, key)},
+      ]
+      return {
+        cells: [key, value, bytes(size), String(revision), dateTime(new Date(created))],
+        actions,
+        open: () =>
+          createPage(key, () => new TextView(() => describeKey(api, decoder, name, key), actions)),
+      }
+    },
+  })
+  return createPage(name, () => new ListView(source))
+}
+
+/** The current value and the history of a key. */
+async function describeKey(
+  api: JetStreamApi,
+  decoder: Decoder,
+  name: string,
+  key: string,
+): Promise<Text> {
+  const rows: HistoryRow[] = []
+  let last: Entry | undefined
+  const entry = (found: Entry) => {
+    rows.push(historyRow(found))
+    last = {...found, value: Buffer.from(found.value)}
+  }
+
+  await readHistory(await Bucket.open(api, name), key, {entry, warn() {}})
+  const value =
+    last?.operation === 'PUT'
+      ? readable(
+          decoder.textOf({subject: `$KV.${name}.${key}`, headers: last.headers, data: last.value}),
+        )
+      : 'The key has no value.'
+  return join([value, renderHistory(name, key, rows)], '\n\n')
+}
+
+function objectPage(api: JetStreamApi, bucket: string): BrowsePage {
+  const source = completeList<StoredMeta>({
+    head: ['Name', 'Size', 'Stored', 'Description'],
+    layout: {main: 3, shorten: [0], drop: [3, 2]},
+    empty: 'This object store is empty. Press a to upload a file.',
+    orders: {name: undefined, size: ({meta}) => meta.size, 'last change': ({revision}) => revision},
+    name: ({meta}) => meta.name,
+    read: async () => (await readContents(api, bucket, () => {})).live,
+    actions: [{key: 'a', line: `${formatCommandLine('object put', bucket)} `}],
+    item: (stored) => {
+      const {meta, time} = stored
+      const actions: KeyAction[] = [
+        {key: 'w', line: `${formatCommandLine('object get', bucket, meta.name)} `},
+        {key: 'd', line: formatCommandLine('object del', bucket, meta.name)},
+      ]
+
+      return {
+        cells: [meta.name, bytes(meta.size), dateTime(new Date(time)), meta.description ?? ''],
+        actions,
+        open: () =>
+          createPage(meta.name, () => new TextView(async () => renderObject(stored), actions)),
+      }
+    },
+  })
+  return createPage(bucket, () => new ListView(source))
+}

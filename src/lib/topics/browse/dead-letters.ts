@@ -1,0 +1,60 @@
+import {quoteForShell} from '../../core/base/text.ts'
+import type {Decoder} from '../../core/codecs/decoder.ts'
+import type {JetStreamApi} from '../../core/jetstream/api.ts'
+import {readStore} from '../../core/jetstream/dead-letter-streams.ts'
+import {localTime, number} from '../../core/output/human.ts'
+import {type Letter, readLetters} from '../dead-letters/letters.ts'
+import {readMessages} from '../dead-letters/messages.ts'
+import {type LetterSummary, toLetterSummary} from '../dead-letters/record.ts'
+import {formatReason} from '../dead-letters/render.ts'
+import {completeList, type ListSource} from './list.ts'
+import {MessageView} from './messages.ts'
+import {createPage, type KeyAction} from './view.ts'
+
+const warn = () => {}
+
+/**
+ * The dead letters in a stream. To show subjects, the messages of visible dead letters are read.
+ */
+export const letterList = (api: JetStreamApi, decoder: Decoder, store: string): ListSource =>
+  completeList<Letter & Partial<LetterSummary>>({
+    head: ['ID', 'Given Up', 'Stream', 'Consumer', 'Subject', 'Deliveries', 'Reason'],
+    layout: {main: 4, shorten: [6, 3, 2], drop: [5]},
+    empty: 'There are no dead letters.',
+    orders: {newest: ({id}) => id, stream: undefined},
+    name: ({stream, consumer, id}) => `${stream} ${consumer} ${id}`,
+    read: async () => readLetters(api, [await readStore(api, store)], warn),
+    async complete(letters) {
+      const found = new Map<Letter, LetterSummary>()
+      for await (const one of readMessages(api, letters, warn)) {
+        found.set(one.letter, toLetterSummary(one))
+      }
+      return letters.map((letter) => found.get(letter)!)
+    },
+    item: (letter) => {
+      const {id, given_up, stream, consumer, sequence, deliveries, subject, problem = ''} = letter
+      const from = `--store=${quoteForShell(store)}`
+      const actions: KeyAction[] = [
+        {key: 'y', line: `dead-letters replay ${id} ${from}`},
+        {key: 'd', line: `dead-letters drop ${id} ${from}`},
+      ]
+
+      return {
+        cells: [
+          String(id),
+          localTime(given_up),
+          stream,
+          consumer,
+          subject ?? problem,
+          number(deliveries),
+          formatReason(letter),
+        ],
+        actions,
+        open: () =>
+          createPage(
+            `${stream} ${sequence}`,
+            () => new MessageView(api, decoder, stream, {next: async () => sequence}),
+          ),
+      }
+    },
+  })

@@ -1,0 +1,248 @@
+import {compareValues, type Integer} from '../../core/base/integers.ts'
+import {covers} from '../../core/message/subject.ts'
+import type {Problem} from '../../core/output/findings.ts'
+import {number} from '../../core/output/human.ts'
+import {type ListLayout, renderList} from '../../core/output/list.ts'
+import type {Styles, Text} from '../../core/output/sanitize.ts'
+import type {Cell} from '../../core/output/table.ts'
+import {isPattern} from '../kv/entry.ts'
+import {
+  type BrowsePage,
+  getScrollDistance,
+  type KeyAction,
+  type Prompt,
+  type Size,
+  type View,
+} from './view.ts'
+
+export type Item = {
+  /** Identifies the item when the list changes. */
+  name: string
+  cells: Cell[]
+  problem?: Problem | undefined
+  /** Returns the page of the item, or does something else. */
+  open?: () => BrowsePage | undefined
+  actions?: KeyAction[]
+}
+
+/** The part of a list to read. `order` is undefined until the user selects one. */
+export type Query = {first: number; count: number; filter: string; order: string | undefined}
+/** `total` is the length of the whole list, `order` the one in use. */
+export type ListResult = {items: Item[]; total: number; order: string}
+
+export type ListSource = {
+  head: string[]
+  layout?: ListLayout
+  /** What to do if the list is empty. */
+  empty?: string
+  orders: string[]
+  read: (query: Query) => Promise<ListResult>
+  /** Actions that need no item. */
+  actions?: KeyAction[]
+}
+
+/** A list of any length. It reads only the visible part. */
+export class ListView implements View {
+  private readonly source: ListSource
+  private found: ListResult & {first: number} = {items: [], total: 0, order: '', first: 0}
+  private latest: Query | undefined
+  /** Whether the items belong to an earlier filter or order. */
+  private isOld = true
+  private first = 0
+  /** Position in the whole list. */
+  private selected = 0
+  private filter = ''
+  private order: string | undefined
+
+  constructor(source: ListSource) {
+    this.source = source
+  }
+
+  private get item(): Item | undefined {
+    return this.isOld ? undefined : this.found.items[this.selected - this.found.first]
+  }
+
+  get isReady(): boolean {
+    return !this.isOld
+  }
+
+  get caption(): string {
+    const {filter, found} = this
+    const matching = filter ? ` with "${filter}"` : ''
+    return `${number(found.total)}${matching}${found.order && `, by ${found.order}`}`
+  }
+
+  get empty(): string {
+    if (this.filter) return `No name matches "${this.filter}". Press escape to remove the filter.`
+    return this.source.empty ?? 'Nothing to show.'
+  }
+
+  readonly prompts: Prompt[] = [
+    {
+      key: '/',
+      label: 'text or pattern',
+      initial: () => this.filter,
+      apply: (text) => this.select({filter: text.trim()}),
+    },
+  ]
+
+  get actions(): KeyAction[] {
+    return [...(this.source.actions ?? []), ...(this.item?.actions ?? [])]
+  }
+
+  get keys(): string[] {
+    return this.source.orders.length > 1 ? [`s: sort by ${this.source.orders.join(', ')}`] : []
+  }
+
+  get problem(): Problem | undefined {
+    return this.item?.problem
+  }
+
+  open(): BrowsePage | undefined {
+    return this.item?.open?.()
+  }
+
+  async load(size: Size): Promise<void> {
+    const {first, filter, order} = this
+    const query = {first, count: countVisibleRows(size), filter, order}
+    this.latest = query
+    const found = await this.source.read(query)
+    if (this.latest !== query) return
+
+    const name = this.item?.name
+    const wasVisible = this.found.first === first
+    this.found = {...found, first}
+    this.isOld = false
+
+    // Keep the item selected if it has moved, unless the user has scrolled.
+    const moved = wasVisible ? found.items.findIndex((item) => item.name === name) : -1
+    if (moved >= 0) this.selected = first + moved
+    if (this.move(0, size)) await this.load(size)
+  }
+
+  draw({width}: Size, styles: Styles): Text[] {
+    const {items, first} = this.found
+    if (items.length === 0) return []
+
+    const rows = items.map(({cells, problem}) => ({cells, severity: problem?.severity}))
+    return renderList(this.source.head, rows, {
+      ...this.source.layout,
+      width,
+      styles,
+      selected: this.isOld ? -1 : this.selected - first,
+    })
+  }
+
+  press(key: string, size: Size): boolean | undefined {
+    const distance = getScrollDistance(key, countVisibleRows(size))
+    if (distance !== undefined) return this.move(distance, size)
+
+    const {orders} = this.source
+    if (key === 's') {
+      const present = this.order ?? this.found.order
+      this.select({order: orders[(orders.indexOf(present) + 1) % orders.length]!})
+      return true
+    }
+
+    if (key !== 'escape' || !this.filter) return undefined
+    this.select({filter: ''})
+    return true
+  }
+
+  /** Changes the filter or the order, and starts again from the first item. */
+  private select(changes: {filter?: string; order?: string}): void {
+    Object.assign(this, changes)
+    this.isOld = true
+    this.first = 0
+    this.selected = 0
+  }
+
+  /** Returns whether other items have become visible. */
+  private move(distance: number, size: Size): boolean {
+    const {first} = this
+    const lines = countVisibleRows(size)
+    this.selected = Math.max(0, Math.min(this.selected + distance, this.found.total - 1))
+    this.first = Math.max(
+      0,
+      Math.min(first, this.selected, this.found.total - lines),
+      this.selected - lines + 1,
+    )
+    return this.first !== first
+  }
+}
+
+/** The first line has the titles of the columns. */
+const countVisibleRows = ({height}: Size) => Math.max(1, height - 1)
+
+/**
+ * For each order, a function that returns the value to sort by, largest first. Of two values, the
+ * second one decides if the first ones are equal. The order `name` has no function.
+ */
+export type SortOrders<T> = {
+  [order: string]: ((value: T) => Integer | [Integer, Integer]) | undefined
+}
+
+/** Sorts by value, largest first, and equal values by name. */
+export function sortBy<T>(
+  values: T[],
+  value: SortOrders<T>[string],
+  nameOf: (value: T) => string,
+): T[] {
+  const ranked = values.map((item) => ({
+    item,
+    name: nameOf(item),
+    rank: [value?.(item) ?? 0].flat(),
+  }))
+
+  const compare = ({rank: a}: (typeof ranked)[number], {rank: b}: (typeof ranked)[number]) =>
+    compareValues(b[0]!, a[0]!) || compareValues(b[1] ?? 0, a[1] ?? 0)
+  return ranked.sort((a, b) => compare(a, b) || (a.name < b.name ? -1 : 1)).map(({item}) => item)
+}
+
+/**
+ * The order that shows problems first, critical ones before warnings.
+ *
+ * @param size decides between equal ones
+ */
+export const byProblem = (problem: Problem | undefined, size: Integer = 0): [Integer, Integer] =>
+  problem ? [problem.severity === 'critical' ? 2 : 1, size] : [0, 0]
+
+/**
+ * Whether a name matches a pattern with wildcards (`orders.*`), or contains another text, ignoring
+ * case.
+ */
+export const matches = (name: string, filter: string): boolean =>
+  isPattern(filter) ? covers(filter, name) : name.toLowerCase().includes(filter.toLowerCase())
+
+type Complete<T> = Pick<ListSource, 'head' | 'layout' | 'empty' | 'actions'> & {
+  /** The first one is the default. */
+  orders: SortOrders<T>
+  name: (value: T) => string
+  read: (filter: string) => Promise<T[]>
+  item: (value: T) => Omit<Item, 'name'>
+  /** Reads more about the visible values. */
+  complete?: (values: T[]) => Promise<T[]>
+}
+
+/** A list that is read completely each time. */
+export const completeList = <T>({
+  orders,
+  name,
+  read,
+  item,
+  complete,
+  ...source
+}: Complete<T>): ListSource => ({
+  ...source,
+  orders: Object.keys(orders),
+  async read({first, count, filter, order = Object.keys(orders)[0]!}) {
+    const found = (await read(filter)).filter((value) => matches(name(value), filter))
+    const visible = sortBy(found, orders[order], name).slice(first, first + count)
+    const shown = (await complete?.(visible)) ?? visible
+    return {
+      items: shown.map((value) => ({name: name(value), ...item(value)})),
+      total: found.length,
+      order,
+    }
+  },
+})

@@ -1,0 +1,319 @@
+import {NotFoundError} from '../../core/base/errors.ts'
+import {type Integer, minus, plus} from '../../core/base/integers.ts'
+import {toJson} from '../../core/base/json.ts'
+import type {Decoder} from '../../core/codecs/decoder.ts'
+import type {JetStreamApi} from '../../core/jetstream/api.ts'
+import {getMessage, toMessage} from '../../core/jetstream/read/get.ts'
+import {startOfLast} from '../../core/jetstream/read/last.ts'
+import {type Position, parsePosition} from '../../core/jetstream/read/position.ts'
+import {readSlice} from '../../core/jetstream/read/reader.ts'
+import {type SequenceRange, streamState} from '../../core/jetstream/read/start.ts'
+import {checkSubject} from '../../core/message/subject.ts'
+import {bytes, dateTime, number} from '../../core/output/human.ts'
+import {renderList} from '../../core/output/list.ts'
+import type {Styles, Text} from '../../core/output/sanitize.ts'
+import type {Receiver} from '../../core/wire/receiver.ts'
+import {compileMatcher} from '../stream/grep.ts'
+import {renderItem, toStored} from '../stream/messages.ts'
+import {readable, TextView} from './text.ts'
+import {
+  type BrowsePage,
+  createPage,
+  formatCommandLine,
+  getScrollDistance,
+  type KeyAction,
+  type Prompt,
+  type Size,
+  type View,
+} from './view.ts'
+
+/** Characters of a body in the list. */
+const PREVIEW = 200
+
+type Row = {sequence: Integer; time: number; subject: string; size: number; body: string}
+
+/**
+ * Which messages are visible: the newest, the next ones of a consumer, those from a position on, or
+ * those before a sequence.
+ */
+type Place = 'newest' | 'next' | {from: Position} | {before: Integer}
+
+type Options = {
+  /** Only messages on these subjects. */
+  subjects?: string[]
+  /**
+   * Returns the first sequence that a consumer may not have processed. The messages from there on
+   * are shown first.
+   */
+  next?: () => Promise<Integer>
+}
+
+/** The messages of a stream. It reads only the visible ones. */
+export class MessageView implements View {
+  private readonly api: JetStreamApi
+  private readonly decoder: Decoder
+  private readonly stream: string
+  private rows: Row[] | undefined
+  /** Whether the rows belong to an earlier place. */
+  private isOld = true
+  private selected = 0
+  private place: Place
+  private readonly options: Options
+  /** Only messages on this subject, as the user typed it. */
+  private subject = ''
+  /** The place, the subjects and the state of the stream for which the rows were read, as JSON. */
+  private shown = ''
+  private searched = ''
+
+  constructor(api: JetStreamApi, decoder: Decoder, stream: string, options: Options = {}) {
+    this.api = api
+    this.decoder = decoder
+    this.stream = stream
+    this.options = options
+    this.place = options.next ? 'next' : 'newest'
+  }
+
+  private get row(): Row | undefined {
+    return this.isOld ? undefined : this.rows?.[this.selected]
+  }
+
+  private get subjects(): string[] {
+    return this.subject ? [this.subject] : (this.options.subjects ?? [])
+  }
+
+  get isReady(): boolean {
+    return this.rows !== undefined
+  }
+
+  get caption(): string {
+    const {subjects} = this
+    return subjects.length > 0 ? `on ${subjects.join(', ')}` : ''
+  }
+
+  get empty(): string {
+    if (this.subject) return `No message is on ${this.subject}. Press / to change the subject.`
+    if (this.place === 'next') return 'All messages of this consumer are processed.'
+    return 'There are no messages yet. Press a to publish one.'
+  }
+
+  readonly keys = []
+
+  readonly prompts: Prompt[] = [
+    {
+      key: '/',
+      label: 'subject',
+      initial: () => this.subject,
+      apply: (text) => {
+        const subject = text.trim()
+        if (subject) checkSubject(subject, 'subject', {wildcards: true})
+        this.subject = subject
+        this.go('newest')
+      },
+    },
+    {
+      key: 'g',
+      label: 'sequence or time',
+      initial: () => '',
+      apply: (text) => {
+        this.go({from: parsePosition(text.trim(), 'position')})
+      },
+    },
+    {
+      key: 'f',
+      label: 'text',
+      initial: () => this.searched,
+      apply: (text, interrupt) => this.find(text, interrupt),
+    },
+  ]
+
+  get actions(): KeyAction[] {
+    const [subject = ''] = this.subjects
+    const isExact = subject !== '' && !/[*>]/.test(subject)
+    const add: KeyAction = {
+      key: 'a',
+      line: `${isExact ? formatCommandLine('publish', subject) : 'publish'} `,
+    }
+    if (!this.row) return [add]
+    return [
+      {key: 'd', line: formatCommandLine('stream rmm', this.stream, String(this.row.sequence))},
+      add,
+    ]
+  }
+
+  open(): BrowsePage | undefined {
+    const {row} = this
+    return (
+      row &&
+      createPage(`${row.sequence}`, () => new TextView(() => this.read(row.sequence), this.actions))
+    )
+  }
+
+  private async read(sequence: Integer): Promise<string> {
+    const stored = await getMessage(this.api, this.stream, {seq: sequence})
+    if (!stored) throw new NotFoundError(`message ${sequence} was deleted`)
+    const message = toMessage(stored)
+    const data = Buffer.from(readable(this.decoder.textOf(message)))
+    return Buffer.from(renderItem(this.stream, stored, {...message, data})).toString()
+  }
+
+  async load(size: Size): Promise<void> {
+    const {api, stream, subjects, place: shown} = this
+    const count = Math.max(1, size.height - 1)
+    const place = shown === 'next' ? {from: {sequence: await this.options.next!()}} : shown
+    const state = await streamState(api, stream)
+    const {firstSequence, lastSequence, messages} = state
+    const wanted = toJson([place, subjects, count, firstSequence, lastSequence, messages])
+    if (wanted === this.shown && !this.isOld) return
+
+    const rows: Row[] = []
+    const message: Receiver['message'] = (frame, delivered) => {
+      const {body} = frame
+      const {sequence, time} = delivered
+      const text = body.toString('utf8', 0, PREVIEW)
+      return (
+        rows.push({sequence, time, subject: frame.subject, size: body.length, body: text}) >= count
+      )
+    }
+
+    const start = await this.startOf(place, count, state)
+    if (messages > 0 && !('sequence' in start && start.sequence > lastSequence)) {
+      await readSlice(
+        api,
+        {stream, subjects, start, end: lastSequence, state},
+        {message},
+        {warn() {}},
+      )
+    }
+
+    if (shown !== this.place || subjects[0] !== this.subjects[0]) return
+    if (rows.length === 0 && typeof shown === 'object') {
+      this.go('newest')
+      return this.load(size)
+    }
+
+    const selected = rows.findIndex(({sequence}) => sequence === this.row?.sequence)
+    if (this.isOld) this.selected = selectedAt(shown, rows)
+    else if (selected >= 0) this.selected = selected
+
+    this.selected = Math.max(0, Math.min(this.selected, rows.length - 1))
+    this.rows = rows
+    this.shown = wanted
+    this.isOld = false
+  }
+
+  private async startOf(
+    place: Exclude<Place, 'next'>,
+    count: number,
+    state: SequenceRange,
+  ): Promise<Position> {
+    if (place !== 'newest' && 'from' in place) return place.from
+
+    const {firstSequence, lastSequence} = state
+    const end = place === 'newest' ? lastSequence : minus(place.before, 1)
+    if (end < firstSequence) return {sequence: firstSequence}
+
+    const isWhole = state.messages === minus(plus(lastSequence, 1), firstSequence)
+    const messages = isWhole ? minus(plus(end, 1), firstSequence) : state.messages
+    return {
+      sequence: await startOfLast(this.api, this.stream, this.subjects, count, {
+        ...state,
+        lastSequence: end,
+        messages,
+      }),
+    }
+  }
+
+  draw({width}: Size, styles: Styles): Text[] {
+    if (!this.rows?.length) return []
+
+    const rows = this.rows.map(({sequence, time, subject, size, body}) => ({
+      cells: [String(sequence), dateTime(new Date(time)), subject, bytes(size), body],
+    }))
+    const head = ['Sequence', 'Time', 'Subject', 'Size', 'Body']
+    const selected = this.isOld ? -1 : this.selected
+
+    return renderList(head, rows, {
+      width,
+      styles,
+      selected,
+      right: [0],
+      main: 4,
+      shorten: [2],
+      drop: [3, 1],
+    })
+  }
+
+  press(key: string, {height}: Size): boolean | undefined {
+    const distance = getScrollDistance(key, height - 1)
+    if (distance === undefined) return undefined
+    if (!this.rows || this.isOld) return false
+
+    const first = this.rows[0]
+    const last = this.rows.at(-1)
+    const next = this.selected + distance
+    if (distance === -Infinity) return this.go({from: {sequence: 1}})
+    if (distance === Infinity) return this.go('newest')
+    if (next < 0 && first && this.selected === 0) return this.go({before: first.sequence})
+    if (
+      next >= this.rows.length &&
+      last &&
+      this.selected === this.rows.length - 1 &&
+      this.place !== 'newest'
+    ) {
+      return this.go({from: {sequence: plus(last.sequence, 1)}})
+    }
+
+    this.selected = Math.max(0, Math.min(next, this.rows.length - 1))
+    // New messages must not move the selected one.
+    if (this.place === 'newest' && next < this.rows.length - 1) {
+      this.place = {from: {sequence: first!.sequence}}
+    }
+
+    return false
+  }
+
+  private go(place: Place): true {
+    this.place = place
+    this.isOld = true
+    return true
+  }
+
+  /** Goes to the next message that contains a text. */
+  private async find(text: string, interrupt: AbortSignal): Promise<void> {
+    this.searched = text
+    const {api, stream, subjects} = this
+    const matches = compileMatcher({
+      pattern: text,
+      fixed: true,
+      ignoreCase: true,
+      places: ['subject', 'headers', 'body'],
+    })
+
+    const {lastSequence} = await streamState(api, stream)
+    const after = this.row?.sequence ?? 0
+
+    let found: Integer | undefined
+    const message: Receiver['message'] = (frame, delivered) => {
+      if (this.decoder.finds(toStored(frame, delivered).message, matches)) {
+        found = delivered.sequence
+      }
+      return found !== undefined
+    }
+
+    const slice = {stream, subjects, start: {sequence: plus(after, 1)}, end: lastSequence}
+    if (after < lastSequence) await readSlice(api, slice, {message}, {warn() {}, interrupt})
+    if (found !== undefined) {
+      this.go({from: {sequence: found}})
+    } else if (!interrupt.aborted) {
+      throw new NotFoundError(`no message after ${number(after)} contains "${text}"`)
+    }
+  }
+}
+
+/** The message to select after going to a place. */
+function selectedAt(place: Place, rows: Row[]): number {
+  if (place === 'newest') return rows.length - 1
+  return place === 'next' || 'from' in place
+    ? 0
+    : rows.findLastIndex(({sequence}) => sequence < place.before)
+}

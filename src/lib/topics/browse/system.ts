@@ -1,0 +1,193 @@
+import type {NatsConnection} from '@nats-io/nats-core'
+import {allInOrder} from '../../core/base/concurrent.ts'
+import {NotFoundError} from '../../core/base/errors.ts'
+import {type Integer, plus, readInteger} from '../../core/base/integers.ts'
+import {toJson} from '../../core/base/json.ts'
+import type {Json} from '../../core/jetstream/api.ts'
+import {bytes, counted, duration, number, span} from '../../core/output/human.ts'
+import {collectAnswers, type Servers} from '../../core/system-api/servers.ts'
+import {accountName, toConnectionRow as connectionRow} from '../server/connections.ts'
+import {renderServerInfo} from '../server/info.ts'
+import {toServerRow as serverRow} from '../server/list.ts'
+import {matchStats, renderInfo} from '../service/info.ts'
+import {Services, type Stats} from '../service/services.ts'
+import {completeList, ListView} from './list.ts'
+import {readStatistics} from './outage.ts'
+import {TextView} from './text.ts'
+import {type BrowsePage, createPage} from './view.ts'
+
+type Service = {name: string; instances: Stats[]}
+
+const sum = (
+  {instances}: Service,
+  field: 'num_requests' | 'num_errors' | 'processing_time',
+): Integer =>
+  instances
+    .flatMap(({endpoints}) => endpoints.map((endpoint) => readInteger(endpoint[field])))
+    .reduce(plus, 0)
+
+const averageTime = (service: Service): number =>
+  Math.round(
+    Number(sum(service, 'processing_time')) / Math.max(1, Number(sum(service, 'num_requests'))),
+  )
+
+export function serviceList(nc: NatsConnection, timeout: number): BrowsePage {
+  const services = new Services(nc, timeout)
+  const describe = async (name: string) => {
+    const [infos, stats] = await allInOrder([
+      services.all('INFO', {name}),
+      services.all('STATS', {name}),
+    ])
+    return renderInfo(matchStats(infos.instances, stats.instances).instances)
+  }
+
+  const source = completeList<Service>({
+    head: [
+      'Name',
+      'Version',
+      'Instances',
+      'Endpoints',
+      'Requests',
+      'Errors',
+      'Average Time',
+      'Last Error',
+    ],
+    layout: {main: 7, shorten: [0], drop: [1, 3, 2]},
+    orders: {
+      name: undefined,
+      requests: (service) => sum(service, 'num_requests'),
+      errors: (service) => sum(service, 'num_errors'),
+      'average time': averageTime,
+    },
+    name: ({name}) => name,
+    async read() {
+      const {instances} = await services.all('STATS', {}).catch((error) => {
+        if (error instanceof NotFoundError) return {instances: []}
+        throw error
+      })
+      const names = [...new Set(instances.map(({name}) => name))]
+      return names.map((name) => ({
+        name,
+        instances: instances.filter((instance) => instance.name === name),
+      }))
+    },
+    item: (service) => {
+      const {name, instances} = service
+      const endpoints = instances.flatMap((instance) => instance.endpoints)
+      const lastError = endpoints.map((endpoint) => endpoint.last_error).find(Boolean)
+      const cells = [
+        name,
+        [...new Set(instances.map(({version}) => version))].join(', '),
+        number(instances.length),
+        number(new Set(endpoints.map((endpoint) => endpoint.name)).size),
+        number(sum(service, 'num_requests')),
+        number(sum(service, 'num_errors')),
+        span(averageTime(service)),
+        lastError ?? '',
+      ]
+      return {cells, open: () => createPage(name, () => new TextView(() => describe(name)))}
+    },
+  })
+  return createPage('Services', () => new ListView(source))
+}
+
+/** A server that is down has no row. */
+type ListedServer = {name: string; row?: ReturnType<typeof serverRow>}
+
+export function serverList(servers: Servers): BrowsePage {
+  const describe = async (id: string) => {
+    const {answers} = await collectAnswers(servers, {kind: 'VARZ', select: {id}, expect: 1})
+    return answers.map(({server, data}) => renderServerInfo(server, data)).join('\n')
+  }
+
+  const source = completeList<ListedServer>({
+    head: ['Name', 'Cluster', 'Version', 'Conns', 'Subs', 'Mem', 'CPU %', 'Slow', 'Uptime', 'RTT'],
+    layout: {shorten: [0, 1], drop: [9, 4, 2, 8, 6]},
+    orders: {
+      name: undefined,
+      connections: ({row}) => row?.connections ?? 0,
+      memory: ({row}) => row?.mem ?? 0,
+      cpu: ({row}) => Math.round(row?.cpu ?? 0),
+    },
+    name: ({name}) => name,
+    async read() {
+      const {answers, down} = await readStatistics(servers)
+      const running = answers.map(serverRow).map((row) => ({name: row.name, row}))
+      return [...running, ...down.map((name) => ({name}))]
+    },
+    item: ({name, row}) => {
+      if (!row) {
+        const problem = {severity: 'critical', evidence: `${name} does not answer`} as const
+        return {cells: [name, '', 'down', '', '', '', '', '', '', ''], problem}
+      }
+
+      const {slow_consumers: slow} = row
+      const evidence = `disconnected ${counted(slow, 'slow consumer')} since its start`
+      return {
+        cells: [
+          name,
+          row.cluster,
+          row.ver,
+          number(row.connections),
+          number(row.subscriptions),
+          bytes(row.mem),
+          String(Math.round(row.cpu)),
+          number(slow),
+          duration(row.uptime),
+          duration(row.rtt),
+        ],
+        problem: slow > 0 ? {severity: 'warning', evidence} : undefined,
+        open: () => createPage(name, () => new TextView(() => describe(row.id))),
+      }
+    },
+  })
+  return createPage('Servers', () => new ListView(source))
+}
+
+/** Maximum number of connections that are read from each server. */
+const MAX_CONNECTIONS = 1024
+
+/** The connections of the account, or of all accounts for a user of the system account. */
+export function connectionList(servers: Servers): BrowsePage {
+  type Row = ReturnType<typeof connectionRow> & {whole: Json}
+  const source = completeList<Row>({
+    head: ['CID', 'Name', 'Account', 'Address', 'Server', 'Uptime', 'In Msgs', 'Out Msgs', 'Subs'],
+    layout: {shorten: [1, 2, 3, 4], drop: [4, 3, 8, 5]},
+    orders: {
+      'out msgs': ({out_msgs}) => out_msgs,
+      'in msgs': ({in_msgs}) => in_msgs,
+      subs: ({subscriptions}) => subscriptions,
+      name: undefined,
+    },
+    name: ({name, server, cid}) => `${name} ${server} ${cid}`,
+    async read() {
+      const options = {auth: true, subscriptions: true, limit: MAX_CONNECTIONS, sort: 'msgs_to'}
+      const {answers} = await collectAnswers(servers, {kind: 'CONNZ', options, onePage: true})
+      return answers.flatMap(({server, data}) =>
+        (data.connections as Json[]).map((whole) => ({
+          ...connectionRow(whole, server, data.now),
+          whole,
+        })),
+      )
+    },
+    item: (row) => ({
+      cells: [
+        row.cid,
+        row.name,
+        accountName(row.account, row),
+        row.address,
+        row.server,
+        span(row.uptime),
+        number(row.in_msgs),
+        number(row.out_msgs),
+        number(row.subscriptions),
+      ],
+      open: () =>
+        createPage(
+          `${row.server} ${row.cid}`,
+          () => new TextView(async () => toJson(row.whole, 2)),
+        ),
+    }),
+  })
+  return createPage('Connections', () => new ListView(source))
+}

@@ -1,0 +1,163 @@
+import {UsageError} from '../../../core/base/errors.ts'
+import {
+  aboutFlag,
+  count,
+  durationLimit,
+  emptyIsNone,
+  Flags,
+  type Given,
+  limit,
+  mayBeEmpty,
+  nanoseconds,
+  repeatable,
+  sizeLimit,
+  text,
+  withFallbacks,
+} from '../../../core/flags/flags.ts'
+import {atMostOne, type Contradictions} from '../../../core/flags/usage.ts'
+import type {Field} from '../../../core/jetstream/config/fields.ts'
+
+const unlimited = limit(-1)
+const orDefault = limit(0)
+
+const percent = Flags.custom<number>({
+  helpValue: 'PERCENT',
+  async parse(input) {
+    const value = /^\d+(\.\d+)?%?$/.test(input) ? Number.parseFloat(input) : Number.NaN
+    if (value <= 100) return value
+    throw new UsageError(`--sample: ${JSON.stringify(input)} is not a share; give 0 to 100 percent`)
+  },
+})
+
+/** Flags of `consumer edit`. */
+export const editableFlags = {
+  ...withFallbacks(
+    {
+      backoff: Flags.string({
+        options: ['linear', 'none'],
+        summary: 'Backoff policy for redeliveries',
+      }),
+      'backoff-steps': count({summary: 'Number of steps of a linear backoff'}),
+      'backoff-min': nanoseconds({summary: 'Shortest delay of a linear backoff'}),
+      'backoff-max': nanoseconds({summary: 'Longest delay of a linear backoff'}),
+    },
+    {'backoff-steps': '10', 'backoff-min': '1m', 'backoff-max': '20m'},
+  ),
+  description: Flags.string({
+    ...mayBeEmpty,
+    helpValue: 'TEXT',
+    summary: "Description of the consumer; '' removes it",
+  }),
+  filter: repeatable('SUBJECTS', 'Filter subjects: one, or a comma-separated list; > for all'),
+  'headers-only': Flags.boolean({allowNo: true, summary: 'Deliver headers without bodies'}),
+  'max-deliver': unlimited({summary: 'Maximum number of deliveries of a message'}),
+  'max-pending': unlimited({
+    aliases: ['max-outstanding'],
+    summary: 'Maximum pending acknowledgements before delivery stops',
+  }),
+  'max-pull-batch': orDefault({summary: 'Maximum number of messages of one pull request'}),
+  'max-pull-expire': nanoseconds({summary: 'Maximum wait of one pull request'}),
+  'max-pull-bytes': sizeLimit(0)({summary: 'Maximum size of the messages of one pull request'}),
+  sample: percent({summary: 'Percentage of acknowledgements to publish metrics for'}),
+  target: text('SUBJECT', 'Deliver subject, which makes it a push consumer'),
+  wait: durationLimit({
+    summary: 'Ack wait: redeliver messages not acknowledged within this time',
+    meaning: 'the server default',
+  }),
+  'inactive-threshold': nanoseconds({
+    summary: 'Inactive threshold: delete the consumer when unused for this long',
+  }),
+  replicas: count({summary: "Number of replicas; 0 to use the stream's"}),
+  metadata: repeatable('KEY=VALUE', 'Metadata, replacing the existing metadata'),
+}
+
+/** Flags of `consumer copy`. */
+export const consumerFlags = {
+  ...editableFlags,
+  ack: Flags.string({
+    options: ['none', 'all', 'explicit', 'flow_control'],
+    summary: 'Ack policy: which messages need an acknowledgement',
+  }),
+  bps: limit(0)({summary: 'Rate limit of a push consumer, in bits per second'}),
+  deliver: Flags.string({
+    helpValue: 'POLICY',
+    summary:
+      'Deliver policy: start with all, new, last or the last of each subject (subject), or at a sequence, a time, or a duration ago',
+  }),
+  'deliver-group': text('GROUP', 'Deliver group: queue group of a push consumer'),
+  ephemeral: Flags.boolean({summary: 'Create an ephemeral consumer, deleted when inactive'}),
+  'flow-control': Flags.boolean({summary: 'Flow control of a push consumer; needs --heartbeat'}),
+  heartbeat: durationLimit({summary: 'Idle heartbeat of a push consumer', meaning: 'none'}),
+  'max-waiting': limit(0)({
+    summary: 'Maximum number of waiting pull requests',
+    meaning: 'the server default',
+  }),
+  pull: Flags.boolean({summary: 'Create a pull consumer'}),
+  replay: Flags.string({
+    options: ['instant', 'original'],
+    summary:
+      'Replay policy: deliver as fast as possible, or at the rate at which messages were stored',
+  }),
+  memory: Flags.boolean({summary: 'Store the consumer state in memory'}),
+  pause: text('UNTIL', 'Pause the consumer for a duration, or until a time'),
+  'pinned-groups': repeatable(
+    'GROUPS',
+    'Priority groups with the policy pinned_client: one client at a time is served',
+  ),
+  'pinned-ttl': nanoseconds({
+    summary: 'Pinned TTL: pin another client when the pinned one is idle for this long',
+  }),
+  'overflow-groups': repeatable(
+    'GROUPS',
+    'Priority groups with the policy overflow: served when enough is pending',
+  ),
+  'prioritized-groups': repeatable(
+    'GROUPS',
+    'Priority groups with the policy prioritized: served by priority',
+  ),
+}
+
+const orNone = <F extends object>(flag: F): F => ({...flag, ...emptyIsNone})
+
+/** Flags of `consumer add`, with the defaults of a new consumer. */
+const newFlags = {
+  ...consumerFlags,
+  'deliver-group': orNone(consumerFlags['deliver-group']),
+  filter: orNone(consumerFlags.filter),
+  target: orNone(consumerFlags.target),
+}
+export const addFlags = withFallbacks(newFlags, {
+  ack: 'explicit for pull consumers, none for push consumers',
+  deliver: 'all',
+  'max-deliver': '-1',
+  'max-pending': '1000',
+  'max-waiting': '512',
+  'pinned-ttl': '2m',
+  replay: 'instant',
+  replicas: '0',
+  wait: '30s',
+})
+
+/** Values of the flags. Durations are in nanoseconds. */
+export type ConsumerOptions = Given<typeof consumerFlags>
+
+const GROUPS = ['pinned-groups', 'overflow-groups', 'prioritized-groups'] as const
+export const PULL_ONLY = [
+  'max-waiting',
+  'max-pull-batch',
+  'max-pull-expire',
+  'max-pull-bytes',
+  'pinned-ttl',
+  ...GROUPS,
+] as const
+export const PUSH_ONLY = ['deliver-group', 'bps', 'heartbeat', 'flow-control'] as const
+
+export const contradictions: Contradictions<ConsumerOptions> = {
+  pull: ['target', ...PUSH_ONLY],
+  target: PULL_ONLY,
+  ...atMostOne(GROUPS),
+}
+
+/** The description of a field, from the flag that sets it. */
+export const aboutField = ({flag}: Field): string | undefined =>
+  flag && aboutFlag(consumerFlags[flag as keyof typeof consumerFlags])

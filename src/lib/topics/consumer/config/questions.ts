@@ -1,0 +1,193 @@
+import type {UsageError} from '../../../core/base/errors.ts'
+import {readDurationLimit, readLimit, readNanoseconds} from '../../../core/flags/flags.ts'
+import {checkName} from '../../../core/jetstream/name.ts'
+import {
+  type AnswerCheck,
+  askChoice,
+  askText,
+  askYes,
+  needAnswers,
+} from '../../../core/output/ask.ts'
+import type {ConsumerOptions} from './flags.ts'
+import {startPolicy} from './time.ts'
+
+/** Reports the error that `read` throws. */
+const checkWith =
+  (read: (answer: string) => unknown): AnswerCheck =>
+  (answer) => {
+    try {
+      read(answer)
+      return undefined
+    } catch (error) {
+      return (error as UsageError).detail
+    }
+  }
+const readCount = readLimit(-1)
+const isCount: AnswerCheck = (answer) =>
+  readCount(answer) === undefined ? 'give a whole number, or -1' : undefined
+const isDuration: AnswerCheck = (answer) =>
+  readDurationLimit(answer) === undefined ? 'give a duration, for example 30s or 1h' : undefined
+const isStart = checkWith((answer) => startPolicy(answer, new Date()))
+
+export const askName = (): Promise<string> =>
+  askText(
+    'Consumer name',
+    'the argument CONSUMER',
+    '',
+    checkWith((name) => checkName('consumer', name)),
+  )
+
+/**
+ * Asks for the deliver subject, the only setting without a default. Without one, it is a pull
+ * consumer.
+ */
+export async function askMode(given: ConsumerOptions): Promise<ConsumerOptions> {
+  if (given.pull || given.target) return given
+  const target = await askText(
+    'Delivery target (empty for Pull Consumers)',
+    '--pull, or --target SUBJECT,',
+  )
+  return target ? {...given, target} : {...given, pull: true}
+}
+
+type Question = {
+  option: keyof ConsumerOptions
+  /** Asked only if this is true. */
+  when?: (options: ConsumerOptions) => boolean
+  /**
+   * Returns the value of the option.
+   *
+   * @param flag named if there is no terminal
+   */
+  ask: (flag: string, options: ConsumerOptions) => Promise<unknown>
+}
+
+const isPush = ({target}: ConsumerOptions) => Boolean(target)
+const isAcknowledged = ({ack}: ConsumerOptions) => ack !== 'none'
+const choices = <T extends string>(...values: T[]) => values.map((value) => ({name: value, value}))
+
+/** All questions, with the order and the defaults of the Go client. */
+const QUESTIONS: Question[] = [
+  {
+    option: 'deliver-group',
+    when: isPush,
+    ask: async (flag) => (await askText('Delivery Queue Group', flag)) || undefined,
+  },
+  {
+    option: 'deliver',
+    ask: (flag) =>
+      askText('Start policy (all, new, last, subject, 1h, msg sequence)', flag, 'all', isStart),
+  },
+  {
+    option: 'ack',
+    ask: (flag, options) =>
+      askChoice(
+        'Acknowledgment policy',
+        flag,
+        choices('explicit', 'all', 'none'),
+        isPush(options) ? 'none' : 'explicit',
+      ),
+  },
+  {
+    option: 'replay',
+    ask: (flag) => askChoice('Replay policy', flag, choices('instant', 'original'), 'instant'),
+  },
+  {
+    option: 'filter',
+    ask: async (flag) => {
+      const subjects = await askText('Filter Stream by subjects (blank for all)', flag)
+      return subjects ? [subjects] : undefined
+    },
+  },
+  {
+    option: 'max-deliver',
+    when: isAcknowledged,
+    ask: async (flag) =>
+      readCount(await askText('Maximum Allowed Deliveries', flag, '-1', isCount)),
+  },
+  {
+    option: 'max-pending',
+    when: isAcknowledged,
+    ask: async (flag) =>
+      readCount(await askText('Maximum Acknowledgments Pending', flag, '0', isCount)),
+  },
+  {
+    option: 'heartbeat',
+    when: isPush,
+    ask: async (flag) => readDurationLimit(await askText('Idle Heartbeat', flag, '0s', isDuration)),
+  },
+  {
+    option: 'flow-control',
+    when: isPush,
+    ask: (flag) => askYes('Enable Flow Control, ie --flow-control', flag),
+  },
+  {
+    option: 'headers-only',
+    ask: () => askYes('Deliver headers only without bodies', '--no-headers-only'),
+  },
+  {option: 'backoff', when: isAcknowledged, ask: askBackoff},
+]
+
+/** @param given the flags on the command line; an empty one means "none" and is not in `options` */
+const isOpen = ({option, when}: Question, options: ConsumerOptions, given: Set<string>) =>
+  options[option] === undefined && !given.has(option) && when?.(options) !== false
+
+/**
+ * Checks that there is a terminal if a setting is missing.
+ *
+ * @param names missing arguments
+ * @throws UsageError with everything that is missing
+ */
+export function checkAnswers(
+  names: string[],
+  options: ConsumerOptions,
+  given: Set<string>,
+  defaults = false,
+): void {
+  const required = [
+    ...names,
+    ...(options.pull || options.target ? [] : ['--pull (or --target SUBJECT)']),
+  ]
+  const open = QUESTIONS.filter((question) => !defaults && isOpen(question, options, given))
+  needAnswers(
+    required,
+    open.map(({option}) => `--${option}`),
+  )
+}
+
+/** Prompts for the settings without a flag. */
+export async function askConsumer(
+  flags: ConsumerOptions,
+  given: Set<string>,
+): Promise<ConsumerOptions> {
+  const options: ConsumerOptions = {...flags}
+  for (const question of QUESTIONS) {
+    const {option, ask} = question
+    if (isOpen(question, options, given)) {
+      Object.assign(options, {[option]: await ask(`--${option}`, options)})
+    }
+  }
+  return options
+}
+
+/** Also sets the other options of a backoff. */
+async function askBackoff(flag: string, options: ConsumerOptions): Promise<'linear' | undefined> {
+  if (!(await askYes('Add a Retry Backoff Policy', flag))) return undefined
+  if ((await askChoice('Backoff policy', flag, choices('linear', 'none'), 'none')) === 'none') {
+    return undefined
+  }
+
+  const isWait: AnswerCheck = (answer) =>
+    readNanoseconds(answer) ? undefined : 'give a duration, for example 30s or 1h'
+  options['backoff-min'] = readNanoseconds(await askText('Minimum retry time', flag, '1m', isWait))
+  options['backoff-max'] = readNanoseconds(await askText('Maximum retry time', flag, '10m', isWait))
+
+  const atLeastOne: AnswerCheck = (answer) =>
+    (readCount(answer) ?? 0) > 0 ? undefined : 'give a whole number from 1 up'
+  const steps = Number(
+    await askText('Number of steps to generate in the policy', flag, '20', atLeastOne),
+  )
+  options['backoff-steps'] = steps
+  if (options['max-deliver'] === -1 && !options.target) options['max-deliver'] = steps + 1
+  return 'linear'
+}

@@ -1,0 +1,52 @@
+import {UsageError} from '../../../core/base/errors.ts'
+import {parseInteger} from '../../../core/base/integers.ts'
+import {parseDuration, parseTime, toRfc3339} from '../../../core/base/units.ts'
+import type {ConsumerConfig} from '../../../core/jetstream/consumers.ts'
+
+/** Values of --deliver, of the Go client and of the API. */
+const POLICIES: Record<string, string> = {
+  all: 'all',
+  new: 'new',
+  next: 'new',
+  last: 'last',
+  subject: 'last_per_subject',
+  last_per_subject: 'last_per_subject',
+}
+
+/**
+ * Parses --deliver: a policy, a sequence, a time or an age.
+ *
+ * @throws UsageError
+ */
+export function startPolicy(text: string, now: Date): Partial<ConsumerConfig> {
+  const policy = POLICIES[text]
+  if (policy) return {deliver_policy: policy}
+  if (/^[1-9]\d*$/.test(text)) {
+    return {deliver_policy: 'by_start_sequence', opt_start_seq: parseInteger(text)}
+  }
+
+  const ago = parseDuration(text)
+  const start =
+    ago !== undefined && ago > 0 ? new Date(now.getTime() - ago).toISOString() : toRfc3339(text)
+  if (start) return {deliver_policy: 'by_start_time', opt_start_time: start}
+  throw new UsageError(
+    `--deliver: ${JSON.stringify(text)} is no place to start`,
+    'give all, new, last, subject, a sequence from 1 up, how long ago (1h), or a time (2026-01-02T03:04:05Z, local without a zone)',
+  )
+}
+
+/**
+ * Parses the end of a pause: a duration or a time.
+ *
+ * @throws UsageError
+ */
+export function pauseUntil(text: string, now: Date): Date {
+  const ahead = parseDuration(text)
+  const until =
+    ahead !== undefined && ahead >= 0 ? new Date(now.getTime() + ahead) : parseTime(text)
+  if (until) return until
+  throw new UsageError(
+    `${JSON.stringify(text)} is neither a duration nor a time to pause until`,
+    'give for example 1h, or 2026-01-02T03:04:05Z; without a zone it is local time',
+  )
+}

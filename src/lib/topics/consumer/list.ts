@@ -1,0 +1,149 @@
+import {describeError, UsageError} from '../../core/base/errors.ts'
+import {plus} from '../../core/base/integers.ts'
+import {count, Flags, type Given} from '../../core/flags/flags.ts'
+import {rank, sortFlag} from '../../core/flags/rank.ts'
+import type {JetStreamApi} from '../../core/jetstream/api.ts'
+import {
+  type ConsumerInfo,
+  describeMissingConsumers,
+  listConsumers,
+  listConsumersOfStreams,
+  listReachableConsumers,
+} from '../../core/jetstream/consumers.ts'
+import type {HealthProblem} from '../../core/jetstream/health.ts'
+import {isSystemStream} from '../../core/jetstream/name.ts'
+import {describeMissing} from '../../core/jetstream/pages.ts'
+import {listReachableStreams, type StreamInfo} from '../../core/jetstream/streams.ts'
+import {isTime, serverClock} from '../../core/output/human.ts'
+
+const SORTS = {
+  name: 'name',
+  lag: 'lag',
+  pending: 'pending',
+  'ack-pending': 'unacknowledged',
+  idle: 'idle',
+} as const
+
+/** Flags of the commands that list consumers. */
+export const listFlags = {
+  'all-streams': Flags.boolean({char: 'A', summary: 'List the consumers of all streams'}),
+  unhealthy: Flags.boolean({summary: 'Show only consumers with a problem, and describe it'}),
+  sort: {
+    ...sortFlag(SORTS, 'name'),
+    summary:
+      'Order of the rows; lag is the sum of pending and ack-pending, idle the time since the last delivery',
+  },
+  reverse: Flags.boolean({char: 'R', summary: 'Reverse the order of the rows'}),
+  top: count({summary: 'Show only this many rows: the largest numbers, or the first names'}),
+}
+
+type ListOptions = Given<typeof listFlags>
+
+/** Whether selecting and sorting the consumers needs more than their names. */
+export const needsState = ({unhealthy, sort, reverse, top}: ListOptions): boolean =>
+  Boolean(unhealthy || reverse) || sort !== 'name' || top !== undefined
+
+/** @throws UsageError for a stream together with --all-streams */
+export function refuseStream({stream}: {stream?: string}, flags: ListOptions): void {
+  if (flags['all-streams'] && stream !== undefined) {
+    throw new UsageError(`--all-streams lists the consumers of all streams: leave out ${stream}`)
+  }
+}
+
+type Found = {
+  consumers: ListedConsumer[]
+  /** What is missing, and why: `ORDERS > DISPATCH cannot be reached: …`. */
+  missing: string[]
+  /** Empty unless all streams were requested. */
+  streams: StreamInfo[]
+  /** With --unhealthy: lines about problems of no single consumer, and about what to do. */
+  notices?: string[]
+}
+
+/**
+ * The consumers of a stream, or of all streams. With `all`, these include the streams of buckets
+ * and object stores.
+ *
+ * @throws ApiError (3) if the stream does not exist
+ */
+export async function findConsumers(
+  api: JetStreamApi,
+  stream: string | undefined,
+  {all, unhealthy}: {all?: boolean; unhealthy?: boolean},
+): Promise<Found> {
+  const found = await fetchConsumers(api, stream, all)
+  if (!unhealthy) return found
+
+  const {addProblems} = await import('./problems.ts')
+  return {...found, ...(await addProblems(api, stream, found))}
+}
+
+async function fetchConsumers(
+  api: JetStreamApi,
+  stream: string | undefined,
+  all: boolean | undefined,
+): Promise<Found> {
+  if (stream !== undefined) {
+    const listing = await listReachableConsumers(api, stream)
+    return {
+      consumers: listing.items,
+      missing: describeMissingConsumers(stream, listing),
+      streams: [],
+    }
+  }
+
+  const listing = await listReachableStreams(api)
+  const isShown = (name: string) => all || !isSystemStream(name)
+  const streams = listing.items
+    .filter(({config}) => isShown(config.name))
+    .sort((a, b) => (a.config.name < b.config.name ? -1 : 1))
+  const {listings, denied, failure} = await listConsumersOfStreams(api, streams)
+
+  // If listing is not permitted for any stream, throw the error for the first one.
+  if (denied[0] !== undefined && listings.length === 0) await listConsumers(api, denied[0])
+  return {
+    consumers: listings.flatMap(({items}) => items),
+    missing: [
+      ...(failure ? [`cannot list all consumers: ${describeError(failure).message}`] : []),
+      ...describeMissing(listing, (name) => (isShown(name) ? name : undefined)),
+      ...listings.flatMap((inner) => describeMissingConsumers(inner.stream, inner)),
+      ...denied.map((name) => `you are not permitted to list the consumers of ${name}`),
+    ],
+    streams,
+  }
+}
+
+export type ListedConsumer = ConsumerInfo & {
+  /** Only with --unhealthy. */
+  problems?: HealthProblem[]
+}
+
+/** The consumers that the flags select, in their order. */
+export function selectConsumers(
+  consumers: ListedConsumer[],
+  options: ListOptions,
+): ListedConsumer[] {
+  const {unhealthy, sort = 'name', reverse, top} = options
+  const selected = unhealthy
+    ? consumers.filter(({problems = []}) => problems.length > 0)
+    : consumers
+
+  const rows = selected.map((info) => {
+    const {num_pending: pending = 0, num_ack_pending: unacknowledged = 0} = info
+    const name = `${info.stream_name} ${info.name}`
+    return {
+      info,
+      name,
+      pending,
+      unacknowledged,
+      lag: plus(pending, unacknowledged),
+      idle: idleTime(info),
+    }
+  })
+  return rank(rows, {by: SORTS[sort], ties: ['name'], reverse, top}).map(({info}) => info)
+}
+
+function idleTime(info: ConsumerInfo): number {
+  const last = info.delivered?.last_active
+  return isTime(last) ? serverClock(info) - Date.parse(last) : Infinity
+}

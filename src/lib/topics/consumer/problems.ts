@@ -1,0 +1,62 @@
+import {CliError} from '../../core/base/errors.ts'
+import type {JetStreamApi} from '../../core/jetstream/api.ts'
+import {consumerProblems} from '../../core/jetstream/consumer-health.ts'
+import type {ConsumerInfo} from '../../core/jetstream/consumers.ts'
+import {observeStreams} from '../../core/jetstream/progress/observe.ts'
+import {findProgressProblems} from '../../core/jetstream/progress/problems.ts'
+import {createSample} from '../../core/jetstream/progress/sample.ts'
+import {type StreamInfo, streamInfo} from '../../core/jetstream/streams.ts'
+import {shortList} from '../../core/output/human.ts'
+
+/**
+ * Adds their problems to the consumers of a stream, or of all streams.
+ *
+ * @returns also lines for stderr: problems of no single consumer, and checks that failed
+ */
+export async function addProblems(
+  api: JetStreamApi,
+  stream: string | undefined,
+  found: {consumers: ConsumerInfo[]; streams: StreamInfo[]},
+) {
+  const warnings: string[] = []
+  const warn = (text: string) => warnings.push(text)
+  const streams = stream === undefined ? found.streams : await readStream(api, stream, warn)
+
+  const byStream = new Map<string, ConsumerInfo[]>(streams.map(({config}) => [config.name, []]))
+  for (const consumer of found.consumers) byStream.get(consumer.stream_name)?.push(consumer)
+  const samples = streams.map((info) => createSample(info, byStream.get(info.config.name) ?? []))
+  const observations = await observeStreams(api, samples, warn)
+
+  const progress = new Map(
+    observations.map((one) => [one.info.config.name, findProgressProblems(one)]),
+  )
+  for (const [name, problems] of progress) {
+    for (const {consumer, evidence} of problems) {
+      if (!consumer) warn(`${name} ${evidence}`)
+    }
+  }
+
+  const consumers = found.consumers.map((info) => {
+    const own = (progress.get(info.stream_name) ?? [])
+      .filter(({consumer}) => consumer === info.name)
+      .map(({consumer: _, ...problem}) => problem)
+    return {...info, problems: [...consumerProblems(info), ...own]}
+  })
+
+  const notices = shortList(warnings).map((text) => `WARNING: ${text}`)
+  if ([...progress.values()].some((problems) => problems.length > 0)) {
+    notices.push('Run `nats lint` to see what to do.')
+  }
+  return {consumers, notices}
+}
+
+/** A user may be permitted to list the consumers of a stream, and nothing else. */
+async function readStream(api: JetStreamApi, name: string, warn: (text: string) => void) {
+  try {
+    return [await streamInfo(api, name)]
+  } catch (error) {
+    if (!(error instanceof CliError)) throw error
+    warn(`cannot check the backlog of ${name}: ${error.message}`)
+    return []
+  }
+}

@@ -1,0 +1,115 @@
+import {CliError, describeError, ExitCode} from '../../core/base/errors.ts'
+import {parseDecode} from '../../core/codecs/kind.ts'
+import {
+  contextPath,
+  readContext,
+  type SavedContext,
+} from '../../core/connection/context-store/store.ts'
+import {missingReferences} from './references.ts'
+import {type ConnectionResult, type MaskedContext, maskedContext, renderContext} from './render.ts'
+
+/** The result of a check. An unreadable context only has a name. */
+export type CheckedContext = ({name: string} | MaskedContext) & {valid: boolean; faults: string[]}
+/** `exitCode` is that of commands with this context. */
+export type ContextCheck = {
+  result: CheckedContext
+  exitCode: number
+  saved?: SavedContext
+  attempt?: ConnectionResult
+}
+
+/** Checks a context, its files and settings, and with `connect` the connection. */
+export async function checkContext(
+  name: string,
+  flags: {connect?: boolean; timeout?: string; trace?: boolean},
+  warn: (text: string) => void,
+): Promise<ContextCheck> {
+  let saved: SavedContext
+  try {
+    saved = {name, path: contextPath(name), context: readContext(name)}
+  } catch (error) {
+    const {message, exitCode} = describeError(error)
+    return {result: {name, valid: false, faults: [message]}, exitCode}
+  }
+
+  const faults = missingReferences(saved.context)
+  if (faults.length === 0) faults.push(...(await settingsFaults(saved)))
+  const attempt = flags.connect ? await tryConnection(saved, flags, warn) : undefined
+  const attemptCode = attempt?.ok === false ? attempt.exitCode : ExitCode.Done
+  const exitCode = faults.length > 0 ? ExitCode.Usage : attemptCode
+  if (attempt?.ok === false && !faults.includes(attempt.error)) faults.push(attempt.error)
+
+  return {
+    result: {...maskedContext(saved, attempt), valid: faults.length === 0, faults},
+    exitCode,
+    saved,
+    attempt,
+  }
+}
+
+/**
+ * Finds the errors that commands with this context report before they connect. Does not run nsc and
+ * op.
+ */
+async function settingsFaults(saved: SavedContext): Promise<string[]> {
+  const {resolveSettings} = await import('../../core/connection/settings.ts')
+  const {prepare} = await import('../../core/connection/connect.ts')
+  try {
+    parseDecode(saved.context.decode, 'decode')
+    const settings = resolveSettings({}, {}, saved, VERSION)
+    const {nsc, creds, nkey, jwt, seed} = settings
+    const usesProgram =
+      nsc || [creds, nkey, jwt, seed].some((one) => /^(nsc|op):/.test(one?.value ?? ''))
+
+    const none = {
+      nsc: undefined,
+      creds: undefined,
+      nkey: undefined,
+      jwt: undefined,
+      seed: undefined,
+    }
+    await prepare(usesProgram ? {...settings, ...none} : settings)
+    return []
+  } catch (error) {
+    const {message, stack} = describeError(error)
+    if (stack) throw error
+    return [message]
+  }
+}
+
+export const renderCheck = ({result, saved, attempt}: ContextCheck): string =>
+  saved
+    ? renderContext(saved, attempt)
+    : `Could not load ${result.name}: ${result.faults.join('; ')}\n`
+
+/** Tests the connection with only the settings of a context, and the given timeout. */
+export async function tryConnection(
+  {name, context}: SavedContext,
+  {timeout, trace}: {timeout?: string; trace?: boolean},
+  warn: (text: string) => void,
+): Promise<ConnectionResult> {
+  try {
+    const {resolveSettings, withServersOfNsc} = await import('../../core/connection/settings.ts')
+    const {closeConnection, openConnection} = await import('../../core/connection/connect.ts')
+    const {NATS_TIMEOUT} = process.env
+    const settings = await withServersOfNsc(
+      resolveSettings({timeout, trace}, {NATS_TIMEOUT}, {name, context}, VERSION),
+    )
+    await closeConnection(await openConnection(settings, {warn, trace: trace ? warn : undefined}))
+    return {ok: true}
+  } catch (error) {
+    const {message, exitCode, stack} = describeError(error)
+    if (stack) throw error
+    return {ok: false, error: message, exitCode}
+  }
+}
+
+export const connectionFailure = (
+  {error, exitCode}: ConnectionResult & {ok: false},
+  result: unknown,
+): CliError =>
+  new CliError(error, {
+    exitCode,
+    result,
+    hint: '`nats context explain --connect` shows which step fails',
+  })

@@ -1,0 +1,219 @@
+import {resolve} from 'node:path'
+import {CliError, ExitCode, NotFoundError, UsageError} from '../../core/base/errors.ts'
+import {quote} from '../../core/base/text.ts'
+import {parseDecode} from '../../core/codecs/kind.ts'
+import {resolveSchemaFlag} from '../../core/codecs/schema-flag.ts'
+import {NatsCommand} from '../../core/command.ts'
+import {type Context, emptyContext} from '../../core/connection/context-store/context.ts'
+import {
+  contextNames,
+  contextPath,
+  readContext,
+  type SavedContext,
+  selectContext,
+  selectedContext,
+  updateContext,
+} from '../../core/connection/context-store/store.ts'
+import {parseServers} from '../../core/connection/servers.ts'
+import {textSettings} from '../../core/connection/settings.ts'
+import {Flags, mayBeEmpty} from '../../core/flags/flags.ts'
+import type {SchemaFlags} from '../../core/message/encoding.ts'
+import {pickName} from '../../core/output/ask.ts'
+import {isErrorTerminal, isInputTerminal} from '../../core/output/terminal.ts'
+import {tryConnection} from './check.ts'
+import {removeOverruled} from './logins.ts'
+import {embedFiles} from './references.ts'
+import {type ConnectionResult, type MaskedContext, maskedContext, renderContext} from './render.ts'
+
+const paths = (helpValue: string, summary: string) =>
+  Flags.string({
+    ...mayBeEmpty,
+    multiple: true,
+    multipleNonGreedy: true,
+    helpValue,
+    summary: `${summary} (repeatable)`,
+  })
+
+/** The flags of `add` and `copy` besides the connection flags, which they save. */
+export const saveFlags = {
+  description: Flags.string({
+    ...mayBeEmpty,
+    helpValue: 'TEXT',
+    summary: 'Description of the context',
+  }),
+  decode: Flags.custom<string>({
+    ...mayBeEmpty,
+    helpValue: 'FORMAT',
+    summary: 'Default of --decode for commands that print messages, such as auto',
+    parse: async (text) => {
+      parseDecode(text)
+      return text.trim()
+    },
+  })(),
+  schema: paths('[SUBJECT=]FILE[:MESSAGE]', 'Default of --schema, saved with an absolute path'),
+  'import-path': paths('FOLDER', 'Folder in which to find what schemas import'),
+  'read-only': Flags.boolean({
+    allowNo: true,
+    summary: 'Refuse commands that write or delete, to prevent mistakes',
+  }),
+  select: Flags.boolean({summary: 'Select the context and test the connection'}),
+  embed: Flags.boolean({
+    summary:
+      'Save the contents of credentials, nkey, JWT and seed files instead of their paths (not TLS files)',
+  }),
+}
+
+/** The base of commands that show a context. */
+export abstract class ContextCommand extends NatsCommand {
+  protected show(saved: SavedContext, connection?: ConnectionResult): MaskedContext {
+    this.log(renderContext(saved, connection))
+    return maskedContext(saved, connection)
+  }
+
+  protected async select(name: string): Promise<MaskedContext> {
+    const context = await selectContext(name)
+    const shown = this.show({name, path: contextPath(name), context})
+    this.noteOverrides()
+    return shown
+  }
+
+  /** Prints which variables take precedence over the selected context. */
+  protected noteOverrides(): void {
+    const {NATS_CONTEXT, ...others} = process.env
+    // `nats shell` sets this variable for its commands, and reports itself that it keeps its
+    // context.
+    const isOwn = NatsCommand.program?.session !== undefined
+    for (const text of overrides(isOwn ? others : {...others, NATS_CONTEXT})) this.notice(text)
+  }
+
+  /** Saves the given flags and variables in a context, or in a new copy of `source`. */
+  protected async save(
+    name: string,
+    flags: Record<string, unknown> &
+      SchemaFlags & {embed?: boolean; select?: boolean; timeout?: string; trace?: boolean},
+    source?: string,
+  ): Promise<MaskedContext> {
+    const given = givenSettings({...flags, ...(await resolveSchemas(flags))}, process.env)
+    const {url} = given.settings
+    if (url) parseServers(url, given.variables.includes('NATS_URL') ? 'NATS_URL' : '--server')
+    const copied = source === undefined ? undefined : readContext(source)
+
+    let removed: string[] = []
+    const {context} = await updateContext(name, (existing) => {
+      if (copied && existing) {
+        throw new CliError(`context "${name}" already exists`, {
+          exitCode: ExitCode.Conflict,
+          hint: 'choose another name, or check it with `nats context info` and remove it first with `nats context rm`',
+        })
+      }
+
+      const before = copied ?? existing
+      const fromFlags = givenSettings(flags, {})
+      const sources = [fromFlags, given].map(({settings}) => readLogin(settings, before))
+      const result = removeOverruled(withGiven(before, given), [...sources, before ?? {}])
+      removed = result.removed
+      return flags.embed ? embedFiles(result.context) : result.context
+    })
+
+    for (const text of removed) this.warn(`WARNING: removed ${text}`)
+
+    if (given.variables.length > 0) {
+      this.warn(`WARNING: saved from the environment: ${given.variables.join(', ')}`)
+    }
+
+    const saved = {name, path: contextPath(name), context}
+    if (!flags.select) return this.show(saved)
+
+    await selectContext(name)
+    return this.show(saved, await tryConnection(saved, flags, this.warn))
+  }
+}
+
+/**
+ * Makes the paths absolute, and omits empty ones.
+ *
+ * @throws as Schemas.open, so that no broken schema is saved
+ */
+async function resolveSchemas(flags: SchemaFlags): Promise<SchemaFlags> {
+  const schema = flags.schema?.filter(Boolean).map(resolveSchemaFlag)
+  const importPaths = flags['import-path']?.filter(Boolean).map((path) => resolve(path))
+  if (schema?.length) {
+    await (await import('../../core/codecs/schemas.ts')).Schemas.open({schema, importPaths})
+  }
+  return {schema, 'import-path': importPaths}
+}
+
+/** The flags and variables that are saved in a context. */
+const savedSettings: Record<string, {key?: string; env?: string}> = {
+  ...textSettings,
+  tlsfirst: {key: 'tls_first'},
+  description: {key: 'description'},
+  decode: {key: 'decode'},
+  schema: {key: 'schema'},
+  'import-path': {key: 'import_path'},
+  'read-only': {key: 'read_only'},
+}
+
+/** Settings from the command line and the environment; `variables` are the used ones. */
+type Given = {settings: Partial<Context>; variables: string[]}
+
+/**
+ * A flag takes precedence over its variable. An empty flag clears a setting, an empty variable does
+ * not.
+ */
+export function givenSettings(flags: Record<string, unknown>, env: NodeJS.ProcessEnv): Given {
+  const settings: Record<string, unknown> = {}
+  const variables: string[] = []
+  for (const [flag, {key, env: variable}] of Object.entries(savedSettings)) {
+    if (!key) continue
+    const fromVariable = variable && env[variable]
+    if (flags[flag] === undefined && fromVariable) variables.push(variable)
+    const value = flags[flag] ?? (fromVariable || undefined)
+    if (value !== undefined) settings[key] = value
+  }
+
+  return {settings, variables}
+}
+
+/** As for other commands, a user without a password is a token. */
+function readLogin(settings: Partial<Context>, context?: Context): Partial<Context> {
+  const {user, ...others} = settings
+  return user && !(settings.password ?? context?.password) ? {...others, token: user} : settings
+}
+
+/** Adds settings to a context. */
+export const withGiven = (context: Context | undefined, {settings}: Given): Context => ({
+  ...emptyContext,
+  ...context,
+  ...readLogin(settings, context),
+})
+
+/** Notes about variables that take precedence over the selected context. */
+export function overrides(env: NodeJS.ProcessEnv): string[] {
+  const variables = Object.values(savedSettings).flatMap(({key, env: variable}) =>
+    key && variable && env[variable] ? [variable] : [],
+  )
+  const named = env.NATS_CONTEXT && quote(env.NATS_CONTEXT)
+
+  return [
+    ...(named
+      ? [`NATS_CONTEXT takes precedence over the selected context: commands use ${named}`]
+      : []),
+    ...(variables.length > 0
+      ? [`environment variables override the context: ${variables.join(', ')}`]
+      : []),
+  ]
+}
+
+export async function pickContext(question: string): Promise<string> {
+  const names = contextNames()
+  if (names.length === 0) {
+    throw new NotFoundError('no context is saved', 'save one: nats context add NAME --server URL')
+  }
+  if (!isInputTerminal() || !isErrorTerminal()) {
+    throw new UsageError(`required argument 'name' not provided`, 'see: nats context ls --names')
+  }
+
+  const selected = selectedContext()
+  return pickName(question, names, (name) => (name === selected ? `${name} (selected)` : name))
+}

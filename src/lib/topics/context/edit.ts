@@ -1,0 +1,156 @@
+import {isMap, isScalar, LineCounter, type Scalar, stringify} from 'yaml'
+import {CliError} from '../../core/base/errors.ts'
+import {quote} from '../../core/base/text.ts'
+import {parseDecode} from '../../core/codecs/kind.ts'
+import {
+  type Context,
+  contextKeys,
+  emptyContext,
+} from '../../core/connection/context-store/context.ts'
+import {readContext, updateContext} from '../../core/connection/context-store/store.ts'
+import {parseServers} from '../../core/connection/servers.ts'
+import {parseYaml} from '../../core/documents/yaml.ts'
+import {editText} from '../../core/output/programs.ts'
+
+/**
+ * Opens a context in the editor. Only changed settings are written, to keep changes of other
+ * processes.
+ */
+export async function editContext(name: string, warn: (text: string) => void) {
+  const shown = readContext(name)
+  const edited = {file: `${name}.yaml`, text: contextToYaml(name, shown), what: `context "${name}"`}
+  const read = (text: string) => {
+    const {context, leftOut} = contextFromYaml(text)
+    const changed = contextKeys.filter(
+      (key) => JSON.stringify(shown[key]) !== JSON.stringify(context[key]),
+    )
+    if (changed.includes('url')) parseServers(context.url, 'url')
+    parseDecode(context.decode, 'decode')
+    return {changes: Object.fromEntries(changed.map((key) => [key, context[key]])), leftOut}
+  }
+
+  return editText(edited, read, async ({changes, leftOut}) => {
+    const isChanged = Object.keys(changes).length > 0
+    const result =
+      isChanged && (await updateContext(name, (saved) => ({...(saved ?? shown), ...changes})))
+    for (const text of leftOut) warn(text)
+    return result || {context: shown, changed: false}
+  })
+}
+
+/** The order of settings in the editor, with comments. */
+const sections: Array<[comment: string, keys: Array<keyof Context>]> = [
+  ['Description, for lists', ['description']],
+  [
+    'Servers, separated by commas: nats://, tls://, ws://, wss://; empty for nats://127.0.0.1:4222',
+    ['url'],
+  ],
+  ['User and password', ['user', 'password']],
+  [
+    'Credentials: a file, or env://NAME, op://VAULT/ITEM/FIELD, nsc://OPERATOR/ACCOUNT/USER',
+    ['creds'],
+  ],
+  ['File with an nkey seed', ['nkey']],
+  ['User JWT, and its nkey seed', ['user_jwt', 'user_seed']],
+  ['Token, instead of user and password', ['token']],
+  ['TLS: client certificate and its key (files)', ['cert', 'key']],
+  ['TLS: certificate authorities to trust (file)', ['ca']],
+  ['TLS: true when TLS starts before the server sends INFO', ['tls_first']],
+  [
+    'TLS: certificates from the Windows certificate store',
+    ['windows_cert_store', 'windows_cert_match', 'windows_cert_match_by', 'windows_ca_certs_match'],
+  ],
+  ['Prefix of the inbox subjects for replies', ['inbox_prefix']],
+  [
+    'Color scheme of tables: rounded, double, or red, green, yellow, blue, magenta, cyan',
+    ['color_scheme'],
+  ],
+  ['JetStream domain', ['jetstream_domain']],
+  [
+    'JetStream with mapped subjects: prefix of the API, prefix of events',
+    ['jetstream_api_prefix', 'jetstream_event_prefix'],
+  ],
+  ['How to show message bodies: auto, json, msgpack, …, as for --decode', ['decode']],
+  ['SOCKS5 proxy: socks5://HOST:PORT', ['socks_proxy']],
+  ['HTTP proxy: http://HOST:PORT', ['http_proxy']],
+  ['User in the nsc program: OPERATOR/ACCOUNT/USER (older form of creds: nsc://…)', ['nsc']],
+]
+
+export function contextToYaml(name: string, context: Context): string {
+  const head = `# Context ${JSON.stringify(name)}. An empty or removed setting is not set.\n`
+  return sections.reduce((text, [comment, keys]) => {
+    const lines = keys.map((key) => stringify({[key]: context[key]}, {lineWidth: 0}))
+    return `${text}\n# ${comment}\n${lines.join('')}`
+  }, head)
+}
+
+/**
+ * Parses an edited context. Errors never quote values. `leftOut` describes unknown keys without a
+ * value.
+ */
+export function contextFromYaml(text: string): {context: Context; leftOut: string[]} {
+  const lines = new LineCounter()
+  const place = (offset: number, what: string) => `line ${lines.linePos(offset).line}: ${what}`
+  const fault = (offset: number, what: string) => new CliError(place(offset, what))
+
+  // The failsafe schema keeps text as written: the password 0123 is not a number, and NO is not a
+  // boolean.
+  const document = parseYaml(text, {
+    schema: 'failsafe',
+    lineCounter: lines,
+    prettyErrors: false,
+    uniqueKeys: true,
+  })
+
+  const [error] = document.errors
+  // After a colon, the message quotes the text, which may be a secret.
+  if (error) throw fault(error.pos[0], `not YAML: ${error.message.split(': ', 1)[0]}`)
+
+  const context = {...emptyContext}
+  const leftOut: string[] = []
+  if (document.contents === null) return {context, leftOut}
+  if (!isMap<Scalar, unknown>(document.contents)) {
+    throw fault(0, 'settings are written as NAME: VALUE')
+  }
+
+  for (const {key: node, value} of document.contents.items) {
+    const at = node.range?.[0] ?? 0
+    const key = contextKeys.find((known) => known === node.value)
+    if (key) {
+      Object.assign(context, {
+        [key]: settingFrom(key, value, (what) => fault(at, `"${key}" ${what}`)),
+      })
+      continue
+    }
+
+    const problem = `${quote(String(node.value))} is not a setting of a context`
+    if (!/^(|~|null|false)$/.test(isScalar(value) ? String(value.value) : 'something')) {
+      throw fault(at, problem)
+    }
+
+    leftOut.push(place(at, `${problem}; it was left out`))
+  }
+
+  return {context, leftOut}
+}
+
+function settingFrom(
+  key: keyof Context,
+  node: unknown,
+  fault: (what: string) => Error,
+): Context[keyof Context] {
+  const plain = isScalar(node) && node.type === 'PLAIN'
+  const isNull = node === null || (plain && /^(|~|null)$/.test(String(node.value)))
+  if (key === 'windows_ca_certs_match') {
+    if (isNull) return null
+    const items = (node as {items?: unknown[]}).items
+    if (!items?.every(isScalar)) throw fault('must be a list of texts, or null')
+    return items.map((item) => String(item.value))
+  }
+
+  if (!isScalar(node) && !isNull) throw fault('must be one text')
+  const value = isNull ? '' : String((node as {value: unknown}).value)
+  if (key !== 'tls_first') return value
+  if (!/^(true|false|)$/.test(value)) throw fault('must be true or false')
+  return value === 'true'
+}

@@ -1,0 +1,94 @@
+import {accessSync, constants, statSync} from 'node:fs'
+import {UsageError} from '../../core/base/errors.ts'
+import {MASK} from '../../core/base/secrets.ts'
+import type {Context} from '../../core/connection/context-store/context.ts'
+import {
+  describeReadError,
+  filePath,
+  NOT_A_FILE,
+  readLocation,
+  shownLocation,
+} from '../../core/connection/location.ts'
+
+const referenceKeys = ['creds', 'nkey', 'user_jwt', 'user_seed', 'cert', 'key', 'ca'] as const
+export type ReferenceKey = (typeof referenceKeys)[number]
+
+export const isReference = (key: string): key is ReferenceKey =>
+  (referenceKeys as readonly string[]).includes(key)
+
+/** Whether a setting may contain the secret itself. */
+export const mayHoldSecret = (key: string): boolean => key === 'user_jwt' || key === 'user_seed'
+
+const SEED = /^\s*S[UANCOX][A-Z2-7]{40,}\s*$/
+const JWT = /^\s*eyJ[\w-]+\.[\w-]+\.[\w-]*\s*$/
+
+/**
+ * `embedded` is the secret itself; `nsc` and `op` are other programs; `OK` is an existing file or
+ * variable.
+ */
+export type ReferenceState =
+  | {state: 'embedded' | 'nsc' | 'op' | 'OK'}
+  | {state: 'ERROR'; reason: string}
+
+/** Checks whether a location exists, without reading it. */
+export function checkReference(key: ReferenceKey, value: string): ReferenceState {
+  const isItself = mayHoldSecret(key) && (SEED.test(value) || JWT.test(value))
+  if (value.startsWith('data:') || isItself) return {state: 'embedded'}
+
+  const [, scheme] = value.match(/^(nsc|op|env):\/\//) ?? []
+  if (scheme === 'nsc' || scheme === 'op') return {state: scheme}
+
+  if (scheme === 'env') {
+    const variable = value.slice('env://'.length)
+    return process.env[variable]
+      ? {state: 'OK'}
+      : {state: 'ERROR', reason: `the variable ${variable} is not set`}
+  }
+
+  const reason = unreadable(value)
+  if (!reason) return {state: 'OK'}
+
+  const shown = shownLocation(value, mayHoldSecret(key))
+  return {state: 'ERROR', reason: shown === MASK ? NOT_A_FILE : `${shown}: ${reason}`}
+}
+
+export function missingReferences(context: Context): string[] {
+  return referenceKeys.flatMap((key) => {
+    const found = context[key] ? checkReference(key, context[key]) : undefined
+    return found?.state === 'ERROR' ? [`${key}: ${found.reason}`] : []
+  })
+}
+
+/**
+ * Replaces file names by the contents of the files, where the Go client supports it: not for TLS
+ * files.
+ */
+export function embedFiles(context: Context): Context {
+  const embedded = {...context}
+  for (const key of ['creds', 'nkey', 'user_jwt', 'user_seed'] as const) {
+    const value = context[key]
+    if (value === '' || value.startsWith('env://')) continue
+
+    const found = checkReference(key, value)
+    if (found.state === 'ERROR') {
+      throw new UsageError(`--embed: cannot read ${key}: ${found.reason}`)
+    }
+    if (found.state !== 'OK') continue
+
+    const text = readLocation(value, `--embed: ${key}`, mayHoldSecret(key))
+    embedded[key] = mayHoldSecret(key)
+      ? text.trim()
+      : `data:;base64,${Buffer.from(text).toString('base64')}`
+  }
+  return embedded
+}
+
+function unreadable(value: string): string | undefined {
+  try {
+    const path = filePath(value)
+    accessSync(path, constants.R_OK)
+    return statSync(path).isFile() ? undefined : 'not a file'
+  } catch (error) {
+    return describeReadError(error)
+  }
+}

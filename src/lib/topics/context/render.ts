@@ -1,0 +1,103 @@
+import {largest} from '../../core/base/integers.ts'
+import {MASK, maskUrls} from '../../core/base/secrets.ts'
+import {type Context, contextKeys} from '../../core/connection/context-store/context.ts'
+import {
+  displayPath,
+  type SavedContext,
+  selectedContext,
+} from '../../core/connection/context-store/store.ts'
+import {shownLocation} from '../../core/connection/location.ts'
+import {checkReference, isReference, mayHoldSecret, type ReferenceKey} from './references.ts'
+
+export type ConnectionResult = {ok: true} | {ok: false; error: string; exitCode: number}
+
+const DEFAULT_SERVER = 'nats://127.0.0.1:4222'
+
+export function renderContext(
+  {name, path, context}: SavedContext,
+  connection?: ConnectionResult,
+): string {
+  const secret = (value: string) => value && '*'
+  const reference = (key: ReferenceKey) => {
+    const value = context[key]
+    if (value === '') return ''
+    const {state} = checkReference(key, value)
+    if (state === 'embedded') return 'embedded data'
+    return `${shownLocation(value, mayHoldSecret(key)).replace(MASK, '*')} (${state})`
+  }
+
+  const lines: Array<[label: string, value: string]> = [
+    ['Description', context.description],
+    ['Read-only', context.read_only ? 'true' : ''],
+    ['Server URLs', maskUrls(context.url) || `${DEFAULT_SERVER} (default)`],
+    ['SOCKS5 Proxy', maskUrls(context.socks_proxy)],
+    ['HTTP Proxy', maskUrls(context.http_proxy)],
+    ['Username', context.user],
+    ['Password', secret(context.password)],
+    ['Token', secret(context.token)],
+    ['Credentials', reference('creds')],
+    ['NKey', reference('nkey')],
+    ['NSC', context.nsc && shownLocation(context.nsc)],
+    ['User JWT', reference('user_jwt')],
+    ['User Seed', reference('user_seed')],
+    ['Certificate', reference('cert')],
+    ['Key', reference('key')],
+    ['CA', reference('ca')],
+    ['Windows Store', context.windows_cert_store],
+    ['Windows Match By', context.windows_cert_match_by],
+    ['Windows Match', context.windows_cert_match],
+    ['Windows CA Match', (context.windows_ca_certs_match ?? []).join(', ')],
+    ['TLS First', context.tls_first ? 'true' : ''],
+    ['JS API Prefix', context.jetstream_api_prefix],
+    ['JS Event Prefix', context.jetstream_event_prefix],
+    ['JS Domain', context.jetstream_domain],
+    ['Inbox Prefix', context.inbox_prefix],
+    ['Path', displayPath(path)],
+    ['Color Scheme', context.color_scheme],
+    ['Decode', context.decode],
+    ...context.schema.map((schema): [string, string] => ['Schema', schema]),
+    ['Import Paths', context.import_path.join(', ')],
+    ['Connection', connection?.ok ? 'OK' : (connection?.error ?? '')],
+  ]
+
+  const shown = lines.filter(([, value]) => value !== '')
+  const width = largest(shown.map(([label]) => label.length))
+  const rows = shown.map(
+    ([label, value]) => `  ${label.padStart(width)}: ${value.replaceAll('\n', ' ')}`,
+  )
+  return `NATS Configuration Context "${name}"\n\n${rows.join('\n')}\n`
+}
+
+/** A context as JSON, without secrets: the keys of its file, and information for scripts. */
+export type MaskedContext = {name: string} & Context & {
+    path: string
+    selected: boolean
+    connection?: ConnectionResult
+  }
+
+export function maskedContext(
+  {name, path, context}: SavedContext,
+  connection?: ConnectionResult,
+): MaskedContext {
+  const masked = Object.fromEntries(
+    contextKeys.map((key) => [key, maskedValue(key, context[key])]),
+  ) as Context
+  return {
+    name,
+    ...masked,
+    path,
+    selected: selectedContext() === name,
+    ...(connection && {connection}),
+  }
+}
+
+function maskedValue(key: keyof Context, value: Context[keyof Context]) {
+  if (typeof value !== 'string' || value === '') return value
+  if (key === 'token' || key === 'password') return MASK
+  if (key === 'url' || key.endsWith('_proxy')) return maskUrls(value)
+  if (key === 'nsc') return shownLocation(value)
+  if (!isReference(key)) return value
+  return checkReference(key, value).state === 'embedded'
+    ? MASK
+    : shownLocation(value, mayHoldSecret(key))
+}

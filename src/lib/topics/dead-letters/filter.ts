@@ -1,0 +1,87 @@
+import {isUtf8} from 'node:buffer'
+import type {Decoder} from '../../core/codecs/decoder.ts'
+import {MESSAGE_FIELDS, MessageFilter, MessageScope} from '../../core/codecs/filter.ts'
+import {BOOLEAN, NUMBER, TEXT, TIME, type ValueType} from '../../core/expression/types.ts'
+import {checkSubject, matcher} from '../../core/message/subject.ts'
+import type {Letter, Warn} from './letters.ts'
+import {isStored, type LetterWithMessage} from './messages.ts'
+
+const OPTIONAL_TEXT: ValueType = {...TEXT, fallback: ''}
+
+const LETTER_FIELDS: {[name in keyof Letter]-?: ValueType} = {
+  id: NUMBER,
+  store: TEXT,
+  stream: TEXT,
+  consumer: TEXT,
+  sequence: NUMBER,
+  deliveries: NUMBER,
+  cause: {kind: 'enum', names: ['max_deliver', 'terminated'] satisfies Letter['cause'][]},
+  reason: OPTIONAL_TEXT,
+  given_up: TIME,
+  domain: OPTIONAL_TEXT,
+}
+
+/** The names of an expression are those of `dead-letters show --json`. */
+const FIELDS: {[name: string]: ValueType} = {
+  ...LETTER_FIELDS,
+  ...MESSAGE_FIELDS,
+  stored: BOOLEAN,
+  problem: OPTIONAL_TEXT,
+  encoding: {kind: 'enum', names: ['utf8', 'base64']},
+}
+
+class LetterScope extends MessageScope {
+  constructor({letter, message, problem}: LetterWithMessage) {
+    super(message?.message, {sequence: letter.sequence, time: message?.time})
+    Object.assign(this, letter, {stored: isStored(problem), problem})
+  }
+
+  get encoding() {
+    const data = this.use()?.data
+    if (!data) return undefined
+    return isUtf8(data) ? 'utf8' : 'base64'
+  }
+}
+
+/** Both methods throw as those of MessageFilter. */
+export type LetterFilter = {matches(found: LetterWithMessage): boolean; finish(): void}
+
+type Options = {
+  subjects?: string[]
+  expression?: string
+  decoder?: Decoder
+  warn: Warn
+  isStrict: boolean
+}
+
+/**
+ * Creates the filter of --subject and --expression.
+ *
+ * @throws UsageError if one is invalid
+ */
+export function createLetterFilter({
+  subjects,
+  expression,
+  decoder,
+  warn,
+  isStrict,
+}: Options): LetterFilter {
+  for (const subject of subjects ?? []) checkSubject(subject, '--subject', {wildcards: true})
+  const isOnSubject = subjects && matcher(subjects)
+  const options = {decoder, warn, isStrict, fields: FIELDS}
+  const filter = expression === undefined ? undefined : new MessageFilter(expression, options)
+
+  function matches(found: LetterWithMessage): boolean {
+    const message = found.message?.message
+    if (isOnSubject && !(message && isOnSubject(message.subject))) return false
+    if (!filter) return true
+
+    const scope = new LetterScope(found)
+    const isMatch = filter.matches(scope)
+    // `data != "keep"` must not select a message only because it cannot be read now.
+    const isUnreadable = !message && isStored(found.problem)
+    return isMatch && !(isUnreadable && scope.isMessageUsed)
+  }
+
+  return {matches, finish: () => filter?.finish()}
+}

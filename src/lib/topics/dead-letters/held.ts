@@ -1,0 +1,114 @@
+import {CliError} from '../../core/base/errors.ts'
+import {ifFound, ifPermitted, type JetStreamApi} from '../../core/jetstream/api.ts'
+import {newStream} from '../../core/jetstream/config/stream-fields.ts'
+import type {Announcement} from '../../core/jetstream/loss/announcement.ts'
+import {createStream} from '../../core/jetstream/make-stream.ts'
+import {publishOne} from '../../core/jetstream/publish/one.ts'
+import {getMessage, toMessage} from '../../core/jetstream/read/get.ts'
+import {streamInfo, streamSubjects} from '../../core/jetstream/streams.ts'
+import {decodeHeaders, encodeHeaders, type HeaderList} from '../../core/message/headers.ts'
+import type {StreamMessage} from '../stream/messages.ts'
+import type {Letter} from './letters.ts'
+import type {LetterOrigin} from './origin.ts'
+import type {RemovalTarget} from './remove.ts'
+
+/**
+ * Keeps a message while it is neither in its work queue nor published again. That is necessary if
+ * the queue has room for the copy only without the original. The stream is never deleted, because
+ * another replay may be using it.
+ */
+export const HELD_STREAM = 'DEAD_LETTERS_HELD'
+
+const SUBJECT = 'Dead-Letter-Subject'
+const TIME = 'Dead-Letter-Time'
+/** In base64, so that the server does not obey them. */
+const HEADERS = 'Dead-Letter-Headers'
+
+/** The messages in HELD_STREAM. */
+export class HeldMessages {
+  private readonly api: JetStreamApi
+  /** With the domain, because subjects cross leaf node connections. */
+  private readonly prefix: string
+  private subjects: Promise<Set<string>> | undefined
+
+  constructor(api: JetStreamApi, domain: string | undefined) {
+    this.api = api
+    this.prefix = `$DEAD_LETTERS.${domain ?? '_'}`
+  }
+
+  /**
+   * Creates the stream unless it exists, with the storage and replicas of the stream that the
+   * messages come from.
+   */
+  async prepare({api, config: like}: LetterOrigin, announcement: Announcement): Promise<void> {
+    if (await ifFound(streamInfo(this.api, HELD_STREAM))) return
+
+    const config = {
+      ...newStream(HELD_STREAM),
+      description:
+        'Messages that nats dead-letters replay has taken out of a full stream and not published yet',
+      subjects: [`${this.prefix}.>`],
+      discard: 'new',
+      storage: like.storage,
+      num_replicas: api === this.api ? like.num_replicas : 1,
+    }
+    await createStream(this.api, config, announcement, {chooseLimit: true})
+  }
+
+  /**
+   * Stores the message of a letter, and reads it back.
+   *
+   * @throws CliError if the stream does not have it
+   */
+  async add(letter: Letter, {message, time}: StreamMessage): Promise<RemovalTarget> {
+    const subject = this.toSubject(letter)
+    const headers: HeaderList = [
+      [SUBJECT, message.subject],
+      [TIME, String(Math.floor(time))],
+      [HEADERS, encodeHeaders(message.headers)?.toString('base64') ?? ''],
+    ]
+    const {seq} = await publishOne(this.api, {subject, headers, data: message.data})
+
+    const stored = await getMessage(this.api, HELD_STREAM, {seq})
+    if (stored?.subject !== subject || Buffer.compare(toMessage(stored).data, message.data) !== 0) {
+      throw new CliError(`stream ${HELD_STREAM} does not keep messages`)
+    }
+    return {api: this.api, stream: HELD_STREAM, sequence: seq}
+  }
+
+  /** The message of a letter as it was in its stream, and where it is now. */
+  async read(
+    letter: Letter,
+    origin: LetterOrigin,
+  ): Promise<{message: StreamMessage; place: RemovalTarget} | undefined> {
+    const subject = this.toSubject(letter)
+    this.subjects ??= this.listSubjects()
+    if (!(await this.subjects).has(subject)) return undefined
+
+    const stored = await getMessage(this.api, HELD_STREAM, {last_by_subj: subject})
+    // An older one is from an earlier stream with the same name.
+    if (!stored || Date.parse(stored.time) < Date.parse(origin.created ?? '')) return undefined
+
+    const {headers, data} = toMessage(stored)
+    const fields = new Map(headers)
+    const block = Buffer.from(fields.get(HEADERS) ?? '', 'base64')
+    const message = {
+      subject: fields.get(SUBJECT) ?? '',
+      data,
+      ...(block.length > 0 && {headers: decodeHeaders(block)}),
+    }
+    return {
+      message: {message, sequence: letter.sequence, time: Number(fields.get(TIME))},
+      place: {api: this.api, stream: HELD_STREAM, sequence: stored.seq},
+    }
+  }
+
+  private async listSubjects(): Promise<Set<string>> {
+    const subjects = await ifPermitted(ifFound(streamSubjects(this.api, HELD_STREAM)))
+    return new Set(subjects?.map(({name}) => name))
+  }
+
+  private toSubject({domain = '_', stream, sequence}: Letter): string {
+    return `${this.prefix}.${domain}.${stream}.${sequence}`
+  }
+}

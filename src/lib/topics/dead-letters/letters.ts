@@ -1,0 +1,134 @@
+import {CliError, NotFoundError} from '../../core/base/errors.ts'
+import type {Integer} from '../../core/base/integers.ts'
+import {type JetStreamApi, tryJson} from '../../core/jetstream/api.ts'
+import {deadLetterStreams, readStore} from '../../core/jetstream/dead-letter-streams.ts'
+import {
+  DEAD_LETTER_SUBJECTS,
+  findStoreDefect,
+  LIMIT_REACHED,
+} from '../../core/jetstream/dead-letters.ts'
+import {isName} from '../../core/jetstream/name.ts'
+import {readSlice} from '../../core/jetstream/read/reader.ts'
+import type {StreamInfo} from '../../core/jetstream/streams.ts'
+import {counted} from '../../core/output/human.ts'
+import {conform, integers, texts} from '../../core/system-api/conform.ts'
+import type {Receiver} from '../../core/wire/receiver.ts'
+
+/** The report of a server that a consumer gave up on a message. */
+export type Letter = {
+  /** The sequence of the report in its stream. */
+  id: Integer
+  /** The stream with the report. */
+  store: string
+  stream: string
+  consumer: string
+  sequence: Integer
+  deliveries: Integer
+  cause: 'max_deliver' | 'terminated'
+  /** The reason that the client gave when it terminated the message. */
+  reason?: string
+  /** When the consumer gave up. */
+  given_up: string
+  /** The JetStream domain of the stream, if it has one. */
+  domain?: string
+}
+
+export type Warn = (text: string) => void
+
+/**
+ * Finds the streams with dead letters.
+ *
+ * @param name use only this stream
+ * @throws NotFoundError if there is none; CliError if one cannot be reached, or is empty because it
+ *   keeps no letters
+ */
+export async function findStores(
+  api: JetStreamApi,
+  name: string | undefined,
+  warn: Warn,
+): Promise<StreamInfo[]> {
+  const stores = name === undefined ? await deadLetterStreams(api) : [await readStore(api, name)]
+  if (stores.length === 0) {
+    throw new NotFoundError('no stream keeps dead letters', 'create one: nats dead-letters setup')
+  }
+
+  for (const store of stores) {
+    const defect = findStoreDefect(store)
+    if (!defect) continue
+
+    const problem = `${store.config.name} does not keep dead letters: ${defect}`
+    if (stores.some(({state}) => state.messages > 0)) {
+      warn(problem)
+    } else {
+      throw new CliError(`stream ${problem}`, {
+        hint: '`nats dead-letters setup` says what to change',
+      })
+    }
+  }
+
+  return stores
+}
+
+/** Reads all dead letters, the oldest first. */
+export async function readLetters(
+  api: JetStreamApi,
+  stores: StreamInfo[],
+  warn: Warn,
+): Promise<Letter[]> {
+  const letters: Letter[] = []
+  for (const {config, state} of stores) {
+    if (state.messages === 0) continue
+
+    let ignored = 0
+    const message: Receiver['message'] = ({subject, body}, {sequence}) => {
+      const letter = toLetter(config.name, sequence, subject, body)
+      if (letter) letters.push(letter)
+      else ignored++
+    }
+
+    const slice = {
+      stream: config.name,
+      subjects: DEAD_LETTER_SUBJECTS,
+      start: {sequence: state.first_seq},
+    }
+    await readSlice(api, {...slice, end: state.last_seq}, {message}, {warn})
+    if (ignored > 0) warn(`Ignored ${counted(ignored, 'other message')} in ${config.name}`)
+  }
+  return letters
+}
+
+const ADVISORY = {
+  ...integers('stream_seq', 'deliveries'),
+  ...texts('stream', 'consumer', 'reason', 'timestamp', 'domain'),
+}
+
+/** Returns undefined for other messages: every client can publish on these subjects. */
+function toLetter(store: string, id: Integer, subject: string, body: Buffer): Letter | undefined {
+  const advisory = conform(tryJson(body.toString()), ADVISORY)
+  const {stream, consumer, stream_seq: sequence, deliveries, reason, timestamp, domain} = advisory
+  if (
+    !isName(stream) ||
+    !isName(consumer) ||
+    !(sequence > 0) ||
+    Number.isNaN(Date.parse(timestamp))
+  ) {
+    return undefined
+  }
+
+  return {
+    id,
+    store,
+    stream,
+    consumer,
+    sequence,
+    deliveries,
+    cause: subject.startsWith(LIMIT_REACHED) ? 'max_deliver' : 'terminated',
+    reason: reason || undefined,
+    given_up: timestamp,
+    domain: domain || undefined,
+  }
+}
+
+/** Identifies the message of a letter. Several consumers can give up on the same one. */
+export const messageKey = ({domain = '', stream, sequence}: Letter): string =>
+  `${domain} ${stream} ${sequence}`

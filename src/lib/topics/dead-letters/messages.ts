@@ -1,0 +1,210 @@
+import {mapConcurrently} from '../../core/base/concurrent.ts'
+import {CliError} from '../../core/base/errors.ts'
+import {compareValues, type Integer, minus} from '../../core/base/integers.ts'
+import {isNotFound, type JetStreamApi} from '../../core/jetstream/api.ts'
+import {toReceived} from '../../core/jetstream/read/direct-message.ts'
+import {getMessage} from '../../core/jetstream/read/get.ts'
+import {readSlice} from '../../core/jetstream/read/reader.ts'
+import type {Receiver} from '../../core/wire/receiver.ts'
+import {type StreamMessage, toStored} from '../stream/messages.ts'
+import {groupBy} from './group.ts'
+import {HeldMessages} from './held.ts'
+import type {Letter, Warn} from './letters.ts'
+import {findDomain, findOrigin, type LetterOrigin} from './origin.ts'
+import type {RemovalTarget} from './remove.ts'
+
+/**
+ * Maximum number of concurrent requests for information about streams. A request for a stream
+ * without a leader lasts until the timeout.
+ */
+const STREAMS = 16
+/** Bytes of messages that are in memory at the same time. */
+const MAX_BYTES = 32 * 1024 * 1024
+/**
+ * Reading this many times as many messages in one go is still faster than a request for each wanted
+ * message.
+ */
+const DENSITY = 10
+/** How many separate requests are sent at the same time. */
+const REQUESTS = 100
+/** By how much (ms) the clocks of servers may differ. */
+export const CLOCK_MS = 1000
+
+const GONE = 'no longer stored'
+const DELETED = 'stream deleted'
+const REPLACED = 'stream restored or created again'
+
+/**
+ * A letter with its message, or the reason why that cannot be read. `held` is where a replay has
+ * put the message.
+ */
+export type LetterWithMessage = {letter: Letter} & (
+  | {origin: LetterOrigin; message: StreamMessage; held?: RemovalTarget; problem?: undefined}
+  | {origin?: undefined; message?: undefined; held?: undefined; problem: string}
+)
+
+/**
+ * Whether a message may still be stored. Other problems, such as a stream without a leader, are
+ * temporary.
+ */
+export const isStored = (problem: string | undefined): boolean =>
+  problem !== GONE && problem !== DELETED && problem !== REPLACED
+
+/** Reads the messages of letters, in the order in which each stream has them. */
+export async function* readMessages(
+  api: JetStreamApi,
+  letters: Letter[],
+  warn: Warn,
+): AsyncGenerator<LetterWithMessage> {
+  if (letters.length === 0) return
+  const ours = await findDomain(api)
+  const held = new HeldMessages(api, ours)
+  const groups = groupBy(letters, ({domain, stream}) => `${domain} ${stream}`)
+  const streams = await mapConcurrently([...groups.values()], STREAMS, async (group) => ({
+    group: group.sort((a, b) => compareValues(a.sequence, b.sequence)),
+    origin: await orProblem(() => findOrigin(api, ours, group[0])),
+  }))
+
+  for (const {group, origin} of streams) {
+    if (typeof origin === 'string') yield* group.map((letter) => ({letter, problem: origin}))
+    else yield* readStream(origin, group, held, warn)
+  }
+}
+
+/**
+ * Returns the message of an expected error instead of throwing it, because other messages may still
+ * be readable.
+ */
+async function orProblem<T>(work: () => Promise<T>): Promise<T | string> {
+  try {
+    return await work()
+  } catch (error) {
+    if (!(error instanceof CliError)) throw error
+    return isNotFound(error) ? DELETED : error.message
+  }
+}
+
+/** @param letters sorted by sequence */
+async function* readStream(
+  origin: LetterOrigin,
+  letters: Letter[],
+  held: HeldMessages,
+  warn: Warn,
+): AsyncGenerator<LetterWithMessage> {
+  const bySequence = groupBy(letters, ({sequence}) => sequence)
+  const sequences = [...bySequence.keys()]
+  let problem: string | undefined
+
+  for (let next = 0; next < sequences.length; ) {
+    const read = problem ?? (await orProblem(() => readNext(origin, sequences, next, warn)))
+    // Further requests would fail in the same way, each after the timeout.
+    if (typeof read === 'string') problem = read
+
+    const count = typeof read === 'string' ? sequences.length - next : read.count
+    const part = sequences
+      .slice(next, next + count)
+      .flatMap((sequence) => bySequence.get(sequence) ?? [])
+    next += count
+    if (typeof read === 'string') {
+      yield* part.map((letter) => ({letter, problem: read}))
+    } else {
+      yield* await mapConcurrently(part, REQUESTS, (letter) =>
+        findMessage(letter, origin, read, held),
+      )
+    }
+  }
+}
+
+async function findMessage(
+  letter: Letter,
+  origin: LetterOrigin,
+  {messages}: Read,
+  held: HeldMessages,
+): Promise<LetterWithMessage> {
+  const message = messages.get(letter.sequence)
+  if (message) return matchMessage(letter, origin, message)
+  if (origin.config.retention === 'limits') return {letter, problem: GONE}
+
+  const found = await orProblem(() => held.read(letter, origin))
+  if (typeof found === 'string') return {letter, problem: found}
+  return found ? matchMessage(letter, origin, found.message, found.place) : {letter, problem: GONE}
+}
+
+/** A stream that was created again uses the same sequences for other messages. */
+function matchMessage(
+  letter: Letter,
+  origin: LetterOrigin,
+  message: StreamMessage,
+  held?: RemovalTarget,
+): LetterWithMessage {
+  const givenUp = Date.parse(letter.given_up)
+  // Mirrors and restored streams have messages that are older than the stream.
+  if (Date.parse(origin.created ?? '') > givenUp) {
+    return {letter, problem: message.time > givenUp ? GONE : REPLACED}
+  }
+  // A stream in memory starts again with its server, but keeps its time of creation.
+  if (message.time > givenUp + CLOCK_MS) return {letter, problem: GONE}
+  return {letter, origin, message, held}
+}
+
+/** Messages by their sequence, and how many of the wanted sequences were read. */
+type Read = {messages: Map<Integer, StreamMessage>; count: number}
+
+/** Reads some messages, beginning with the one whose sequence is at `start` in the list. */
+function readNext(
+  origin: LetterOrigin,
+  sequences: Integer[],
+  start: number,
+  warn: Warn,
+): Promise<Read> {
+  const range = {from: sequences[start] ?? 0, to: sequences.at(-1) ?? 0}
+  const isDense = minus(range.to, range.from) < DENSITY * (sequences.length - start)
+  // Work queues allow no other consumer, and with old servers it would delete messages of an
+  // interest stream.
+  return isDense && origin.config.retention === 'limits'
+    ? readInOneGo(origin, sequences, start, range, warn)
+    : readEach(origin, sequences.slice(start, start + REQUESTS))
+}
+
+async function readInOneGo(
+  {api, config}: LetterOrigin,
+  sequences: Integer[],
+  start: number,
+  {from, to}: {from: Integer; to: Integer},
+  warn: Warn,
+): Promise<Read> {
+  const messages = new Map<Integer, StreamMessage>()
+  let next = start
+  let bytes = 0
+
+  const message: Receiver['message'] = (frame, delivered) => {
+    while ((sequences[next] ?? Infinity) < delivered.sequence) next++
+    if (sequences[next] !== delivered.sequence) return false
+    next++
+
+    const stored = toStored(frame, delivered)
+    // The network buffer is reused.
+    stored.message.data = Buffer.from(stored.message.data)
+    messages.set(stored.sequence, stored)
+    bytes += stored.message.data.length
+    return bytes >= MAX_BYTES
+  }
+
+  await readSlice(
+    api,
+    {stream: config.name, subjects: [], start: {sequence: from}, end: to},
+    {message},
+    {warn},
+  )
+  return {messages, count: (bytes >= MAX_BYTES ? next : sequences.length) - start}
+}
+
+async function readEach({api, config}: LetterOrigin, sequences: Integer[]): Promise<Read> {
+  const messages = new Map<Integer, StreamMessage>()
+  const read = async (seq: Integer) => {
+    const stored = await getMessage(api, config.name, {seq})
+    if (stored) messages.set(seq, toStored(...toReceived(stored)))
+  }
+  await Promise.all(sequences.map(read))
+  return {messages, count: sequences.length}
+}

@@ -1,0 +1,112 @@
+import {forEachConcurrently} from '../../core/base/concurrent.ts'
+import {CliError, ExitCode, isDenied} from '../../core/base/errors.ts'
+import type {Integer} from '../../core/base/integers.ts'
+import {ApiError, type JetStreamApi} from '../../core/jetstream/api.ts'
+import type {Announcement} from '../../core/jetstream/loss/announcement.ts'
+import {deleteMessage} from '../../core/jetstream/loss/requests.ts'
+import {getMessage} from '../../core/jetstream/read/get.ts'
+import {type StreamInfo, streamInfo} from '../../core/jetstream/streams.ts'
+import {type Letter, readLetters} from './letters.ts'
+import type {LetterOrigin} from './origin.ts'
+
+const CONCURRENCY = 500
+/**
+ * How long (ms) requests may take to complete after an interrupt, so that the command can report
+ * what it did.
+ */
+export const GRACE_MS = 10_000
+
+/**
+ * Checks what other commands have changed while the user was asked for confirmation.
+ *
+ * @param origins the streams of the messages that the command uses
+ * @param stores the streams with the letters
+ * @returns whether a letter still exists: another command may have replayed or dropped it
+ * @throws CliError (8) if a stream was deleted and created again; ApiError (3) if it does not exist
+ */
+export async function checkAgain(
+  api: JetStreamApi,
+  origins: Iterable<LetterOrigin>,
+  stores: StreamInfo[],
+): Promise<(letter: Letter) => boolean> {
+  for (const origin of origins) await currentInfo(origin.api, origin)
+  const current = await Promise.all(stores.map((store) => currentInfo(api, store)))
+  const toKey = ({store, id}: Letter) => `${store} ${id}`
+  // The first reading has printed the warnings.
+  const existing = new Set((await readLetters(api, current, () => {})).map(toKey))
+  return (letter) => existing.has(toKey(letter))
+}
+
+async function currentInfo(
+  api: JetStreamApi,
+  {config, created}: Pick<StreamInfo, 'config' | 'created'>,
+) {
+  const info = await streamInfo(api, config.name)
+  if (info.created === created) return info
+  throw new CliError(
+    `stream ${config.name} was deleted and created again meanwhile: nothing was changed`,
+    {
+      exitCode: ExitCode.Conflict,
+    },
+  )
+}
+
+/** A message to delete. */
+export type RemovalTarget = {api: JetStreamApi; stream: string; sequence: Integer}
+
+/** Deletes a message. Another command may have deleted it already. */
+export async function removeMessage(
+  {api, stream, sequence: seq}: RemovalTarget,
+  announcement: Announcement,
+): Promise<void> {
+  try {
+    await deleteMessage(api, stream, {seq, no_erase: true}, announcement)
+  } catch (error) {
+    if (!(error instanceof ApiError) || (await getMessage(api, stream, {seq}))) throw error
+  }
+}
+
+/**
+ * Finds out whether the user may delete messages of a stream. No message has the sequence 0.
+ *
+ * @throws CliError (4) if not
+ */
+export async function checkMayRemove(
+  api: JetStreamApi,
+  stream: string,
+  announcement: Announcement,
+): Promise<void> {
+  try {
+    await removeMessage({api, stream, sequence: 0}, announcement)
+  } catch (error) {
+    if (isDenied(error) || !(error instanceof ApiError)) throw error
+  }
+}
+
+/** How many of the planned messages were deleted, and why not all. */
+export type Removed = {done: number; planned: number; error?: unknown}
+
+/**
+ * Deletes messages until that fails or is interrupted.
+ *
+ * @param error the error of an earlier step, after which nothing is deleted
+ */
+export async function removeMessages(
+  targets: RemovalTarget[],
+  announcement: Announcement,
+  interrupt: AbortSignal,
+  error?: unknown,
+): Promise<Removed> {
+  const removed: Removed = {done: 0, planned: targets.length, error}
+  await forEachConcurrently(targets, CONCURRENCY, async (target) => {
+    removed.error ??= interrupt.reason
+    if (removed.error) return
+    try {
+      await removeMessage(target, announcement)
+      removed.done++
+    } catch (thrown) {
+      removed.error ??= thrown
+    }
+  })
+  return removed
+}

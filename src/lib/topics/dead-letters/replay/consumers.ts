@@ -1,0 +1,89 @@
+import {mapConcurrently} from '../../../core/base/concurrent.ts'
+import {ifFound, ifPermitted} from '../../../core/jetstream/api.ts'
+import {
+  type ConsumerInfo,
+  consumerInfo,
+  listReachableConsumers,
+} from '../../../core/jetstream/consumers.ts'
+import {unreachable} from '../../../core/jetstream/pages.ts'
+import {SubjectIndex} from '../../../core/message/subject-index.ts'
+import {groupBy} from '../group.ts'
+import {type Copy, listLetters, originKey} from './copies.ts'
+import type {CopyPlace} from './places.ts'
+
+const CONCURRENCY = 16
+
+/** The consumers of the streams that store some copies. */
+export class Consumers {
+  /** Why consumers may be missing, by the key of their stream. */
+  readonly gaps = new Map<string, string>()
+  private readonly byStream = new Map<string, SubjectIndex<ConsumerInfo>>()
+
+  static async read(copies: Copy[]): Promise<Consumers> {
+    const consumers = new Consumers()
+    const places = new Map(copies.flatMap((copy) => copy.places).map((place) => [place.key, place]))
+    const byStream = groupBy(copies.flatMap(listLetters), ({stream}) => stream)
+    await mapConcurrently([...places.values()], CONCURRENCY, (place) => {
+      const letters = byStream.get(place.stream.config.name) ?? []
+      return consumers.readStream(place, new Set(letters.map(({consumer}) => consumer)))
+    })
+    return consumers
+  }
+
+  /** @param names the consumers to ask for if the user may not list them */
+  private async readStream({api, key, stream}: CopyPlace, names: Set<string>): Promise<void> {
+    if (stream.state.consumer_count === 0) return
+    const {name} = stream.config
+    const listing = await ifPermitted(listReachableConsumers(api, name))
+    const [silent] = listing ? unreachable(listing) : []
+    if (!listing) this.gaps.set(key, `not permitted to list the consumers of ${name}`)
+    if (silent) this.gaps.set(key, `consumer ${name} > ${silent.join(' ')}`)
+
+    const readOne = (consumer: string) => ifPermitted(ifFound(consumerInfo(api, name, consumer)))
+    const index = new SubjectIndex<ConsumerInfo>()
+    for (const consumer of listing?.items ??
+      (await mapConcurrently([...names], CONCURRENCY, readOne))) {
+      if (!consumer) continue
+      const {filter_subject: one, filter_subjects: several} = consumer.config
+      for (const filter of several?.length ? several : [one || '>']) index.add(filter, consumer)
+    }
+    this.byStream.set(key, index)
+  }
+
+  /** The consumers that get a copy, including those with which servers copy it to other streams. */
+  findAll({key, subject}: CopyPlace): ConsumerInfo[] {
+    return [...new Set(this.byStream.get(key)?.overlapping(subject))]
+  }
+
+  /** The consumers of clients that get a copy. */
+  find(place: CopyPlace): ConsumerInfo[] {
+    return this.findAll(place).filter(({config}) => !config.sourcing && !config.direct)
+  }
+}
+
+/** A consumer that receives copies of messages that it has not given up on. */
+export type OtherConsumer = {stream: string; consumer: string; messages: number}
+
+export function listOtherConsumers(copies: Copy[], consumers: Consumers): OtherConsumer[] {
+  const others = new Map<string, OtherConsumer>()
+  for (const {places, originals} of copies) {
+    const failed = originals.flatMap((one) =>
+      one.letters.map(({consumer}) => `${originKey(one)} ${consumer}`),
+    )
+    for (const place of places) {
+      for (const {name} of consumers.find(place)) {
+        const key = `${place.key} ${name}`
+        if (failed.includes(key)) continue
+
+        const other = others.get(key) ?? {
+          stream: place.stream.config.name,
+          consumer: name,
+          messages: 0,
+        }
+        other.messages++
+        others.set(key, other)
+      }
+    }
+  }
+  return [...others.values()]
+}

@@ -1,0 +1,167 @@
+import {mapConcurrently} from '../../../core/base/concurrent.ts'
+import {quote} from '../../../core/base/text.ts'
+import {isoTime} from '../../../core/base/units.ts'
+import type {JetStreamApi} from '../../../core/jetstream/api.ts'
+import {groupBy} from '../group.ts'
+import {type Letter, messageKey, type Warn} from '../letters.ts'
+import {readMessages} from '../messages.ts'
+import {streamKey} from '../origin.ts'
+import {refuse} from '../problems.ts'
+import {
+  findFirstPosition,
+  type Original,
+  type OriginalPosition,
+  readOriginals,
+} from './originals.ts'
+import type {CopyPlace, Places} from './places.ts'
+import {findPublishSubject} from './subjects.ts'
+
+const CONCURRENCY = 100
+
+/** A message to publish again. */
+export type Copy = {
+  subject: string
+  /** The message ID, which is the same in each run, so that a later one recognizes the copy. */
+  id: string
+  /** Bytes of the headers and body. */
+  size: number
+  /** The streams that store it. The first one acknowledges it. */
+  places: [CopyPlace, ...CopyPlace[]]
+  /**
+   * The same message in each stream in which a consumer gave up on it. The copy has the content of
+   * the first.
+   */
+  originals: [Original, ...Original[]]
+  /** Whether it has the subject of --to. */
+  isRedirected: boolean
+}
+
+export const originKey = ({origin}: Original): string => streamKey(origin.api, origin.config.name)
+
+export const listLetters = ({originals}: Copy): Letter[] =>
+  originals.flatMap(({letters}) => letters)
+
+const reaches = (copy: Copy, original: Original) =>
+  copy.places.some(({key}) => key === originKey(original))
+
+/**
+ * The originals that must be deleted, because work queues and interest streams keep a message until
+ * it is acknowledged. The other consumers of an interest stream still need it unless they get the
+ * copy.
+ */
+export function listStuck(copy: Copy): Original[] {
+  return copy.originals.filter((original) => {
+    const {retention, deny_delete} = original.config
+    if (deny_delete || original.held) return false
+    return (
+      retention === 'workqueue' ||
+      (retention === 'interest' && !copy.isRedirected && reaches(copy, original))
+    )
+  })
+}
+
+/**
+ * Plans one copy of each message, even if consumers of several streams gave up on it.
+ *
+ * @throws CliError if no stream would store a copy
+ */
+export async function planCopies(
+  places: Places,
+  originals: Original[],
+  to: string | undefined,
+): Promise<Copy[]> {
+  const traced = await traceAll(places, originals, to)
+  const copies = new Map<string, Copy[]>()
+
+  // The copy for the first stream also reaches those that copy from it.
+  for (const {original, first, id, key} of traced.sort((a, b) => a.steps - b.steps)) {
+    const known = copies.get(key) ?? []
+    const shared = known.find((copy) => copy.isRedirected || reaches(copy, original))
+    if (shared) {
+      shared.originals.push(original)
+      continue
+    }
+
+    const subject = to ?? findPublishSubject(places.routes(original.origin), original, first)
+    const [entry, ...others] = places.find(original.origin, subject)
+    if (!entry) throw refuseSubject(subject, places.gaps)
+
+    const size = original.copySize + Buffer.byteLength(id)
+    known.push({
+      subject,
+      id,
+      size,
+      places: [entry, ...others],
+      originals: [original],
+      isRedirected: to !== undefined,
+    })
+    copies.set(key, known)
+  }
+
+  return [...copies.values()].flat()
+}
+
+function refuseSubject(subject: string, gaps: string[]): Error {
+  if (gaps.length > 0) {
+    return refuse(`cannot tell which stream stores ${quote(subject)}`, gaps.join('; '))
+  }
+  return refuse(
+    `no stream stores ${quote(subject)}`,
+    'create one with `nats stream add`, or choose another subject with --to',
+  )
+}
+
+function traceAll(places: Places, originals: Original[], to: string | undefined) {
+  return mapConcurrently(originals, CONCURRENCY, async (original) => {
+    const {first, steps} = await findFirstPosition(places.routes(original.origin), original)
+    const id = createId(first, to)
+    return {original, first, steps, id, key: `${id} ${original.digest}`}
+  })
+}
+
+function createId({sequence, time, subject}: OriginalPosition, to: string | undefined): string {
+  return `dead-letter:${sequence}:${isoTime(Math.floor(time))}:${subject}${to === undefined ? '' : `:${to}`}`
+}
+
+/**
+ * Adds the letters that were not selected, but whose consumers receive one of the copies. Replaying
+ * these later would deliver the message once more.
+ */
+export async function addOtherLetters(
+  api: JetStreamApi,
+  places: Places,
+  copies: Copy[],
+  all: Letter[],
+  warn: Warn,
+) {
+  const selected = copies.flatMap(listLetters)
+  const messages = new Set(selected.map(messageKey))
+  const domains = new Set(selected.map(({domain}) => domain))
+  const shared = copies.filter((copy) => copy.places.length > 1)
+  const streams = new Set(
+    shared.flatMap((copy) => copy.places.map(({stream}) => stream.config.name)),
+  )
+  const isSelected = new Set(selected)
+
+  const others = all
+    .filter((letter) => !isSelected.has(letter))
+    .filter(
+      (letter) =>
+        messages.has(messageKey(letter)) ||
+        (domains.has(letter.domain) && streams.has(letter.stream)),
+    )
+
+  const {originals} = await readOriginals(readMessages(api, others, warn))
+  const byKey = groupBy(copies, ({id, originals: [{digest}]}) => `${id} ${digest}`)
+  for (const {original, key} of await traceAll(places, originals, undefined)) {
+    const isSame = (one: Original) =>
+      originKey(one) === originKey(original) && one.sequence === original.sequence
+    const copy = byKey.get(key)?.find((one) => one.originals.some(isSame) || reaches(one, original))
+    if (!copy) continue
+
+    const index = copy.originals.findIndex(isSame)
+    const known = copy.originals[index]
+    if (known) copy.originals[index] = {...known, letters: [...known.letters, ...original.letters]}
+    else copy.originals.push(original)
+  }
+}

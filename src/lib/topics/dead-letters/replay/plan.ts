@@ -1,0 +1,134 @@
+import {CliError, ExitCode} from '../../../core/base/errors.ts'
+import type {JetStreamApi} from '../../../core/jetstream/api.ts'
+import {counted, span} from '../../../core/output/human.ts'
+import type {Letter, Warn} from '../letters.ts'
+import {Consumers, listOtherConsumers, type OtherConsumer} from './consumers.ts'
+import {addOtherLetters, type Copy, listStuck, originKey, planCopies} from './copies.ts'
+import {planRoom, type Room} from './limits.ts'
+import type {Original} from './originals.ts'
+import {Places} from './places.ts'
+import {findEarlierCopies} from './search.ts'
+import {checkNoValues, checkTargets, findRefusal} from './targets.ts'
+
+/** Everything that a replay will do. */
+export type Plan = Room & {
+  /** Copies that an earlier run has stored. Only their originals and letters are left to delete. */
+  earlier: Copy[]
+  consumers: Consumers
+  others: OtherConsumer[]
+  /** What the user must know, besides what is published and deleted. */
+  warnings: string[]
+}
+
+type Options = {
+  /** All dead letters, also those that are not selected. */
+  all: Letter[]
+  to: string | undefined
+  warn: Warn
+}
+
+/** A copy that expires this soon (ns) can be gone before somebody has looked at it. */
+const SHORT_AGE = 3600 * 1e9
+
+/**
+ * Finds out where the copy of each message will be stored, who receives it and what it deletes.
+ * Changes nothing.
+ *
+ * @throws CliError if that is not known, or a message could be lost
+ */
+export async function planReplay(
+  api: JetStreamApi,
+  originals: Original[],
+  {all, to, warn}: Options,
+): Promise<Plan> {
+  if (to === undefined) checkNoValues(originals)
+  const places = await Places.read(
+    api,
+    originals.map(({origin}) => origin),
+  )
+
+  const copies = await planCopies(places, originals, to)
+  if (to === undefined) await addOtherLetters(api, places, copies, all, warn)
+
+  const consumers = await Consumers.read(copies)
+  const earlier = await findEarlierCopies(copies, warn)
+  const wanted = copies.filter((copy) => !earlier.has(copy))
+  await checkTargets(wanted, consumers)
+
+  const refused = new Map<Copy, string>()
+  for (const copy of wanted) {
+    const reason = findRefusal(copy, consumers)
+    if (reason) refused.set(copy, reason)
+  }
+  const room = await planRoom(
+    places.domains,
+    wanted.filter((copy) => !refused.has(copy)),
+    consumers,
+  )
+
+  return {
+    ...room,
+    refused: new Map([...refused, ...room.refused]),
+    earlier: [...earlier],
+    consumers,
+    others: listOtherConsumers(room.copies, consumers),
+    warnings: room.copies.length > 0 ? listWarnings(room.copies, places, consumers) : [],
+  }
+}
+
+function listWarnings(copies: Copy[], places: Places, consumers: Consumers): string[] {
+  const warnings = new Set([
+    ...places.gaps.map(
+      (gap) => `Other streams may store the copies, too, and delete messages for them: ${gap}`,
+    ),
+    ...[...consumers.gaps.values()].map((gap) => `Other consumers may receive the copies: ${gap}`),
+  ])
+
+  const instructions = new Set(copies.flatMap(({originals}) => originals[0].instructions))
+  if (instructions.size > 0) {
+    warnings.add(`Omitting headers that instruct the server: ${[...instructions].join(', ')}`)
+  }
+
+  let unreceived = 0
+  for (const copy of copies) {
+    const [entry] = copy.places
+    const {name, retention, max_age: maxAge = 0} = entry.stream.config
+    const isReceived = copy.places.some(
+      (place) => consumers.gaps.has(place.key) || consumers.find(place).length > 0,
+    )
+    if (retention === 'workqueue' && !isReceived) unreceived++
+
+    const leavesStream = listStuck(copy).some((original) => originKey(original) !== entry.key)
+    if (leavesStream && maxAge > 0 && maxAge < SHORT_AGE) {
+      warnings.add(`${name} deletes the copies after ${span(maxAge)}`)
+    }
+  }
+
+  if (unreceived > 0) {
+    warnings.add(`No consumer receives ${counted(unreceived, 'message')} at present`)
+  }
+
+  return [...warnings]
+}
+
+/** The originals that a plan deletes from their streams. */
+export const listDeleted = ({copies, earlier}: Plan): Original[] =>
+  [...copies, ...earlier].flatMap(listStuck)
+
+/** @throws CliError (8) if a new plan does more than the one that the user has confirmed */
+export function checkAsConfirmed(confirmed: Plan, plan: Plan): void {
+  const losses = new Map(confirmed.losses.map(({key, loss}) => [key, loss.messages]))
+  const others = new Set(confirmed.others.map(({stream, consumer}) => `${stream} ${consumer}`))
+  const doesMore =
+    plan.copies.length > confirmed.copies.length ||
+    plan.refused.size > confirmed.refused.size ||
+    listDeleted(plan).length > listDeleted(confirmed).length ||
+    (plan.inTheWay.length > 0 && confirmed.inTheWay.length === 0) ||
+    plan.losses.some(({key, loss}) => loss.messages > (losses.get(key) ?? 0)) ||
+    plan.others.some(({stream, consumer}) => !others.has(`${stream} ${consumer}`))
+  if (!doesMore) return
+  throw new CliError('streams or consumers have changed meanwhile: nothing was published', {
+    exitCode: ExitCode.Conflict,
+    hint: 'run the command again to see what it does now',
+  })
+}

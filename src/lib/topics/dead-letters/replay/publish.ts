@@ -1,0 +1,319 @@
+import {forEachConcurrently} from '../../../core/base/concurrent.ts'
+import {CliError, describeError, ExitCode} from '../../../core/base/errors.ts'
+import {ApiError, explainFailure, type JetStreamApi} from '../../../core/jetstream/api.ts'
+import type {Announcement} from '../../../core/jetstream/loss/announcement.ts'
+import {type PubAck, UnknownOutcomeError} from '../../../core/jetstream/publish/outcome.ts'
+import {StreamPublisher} from '../../../core/jetstream/publish/stream-publisher.ts'
+import type {Outgoing} from '../../../core/message/outgoing.ts'
+import {HELD_STREAM, HeldMessages} from '../held.ts'
+import type {Letter, Warn} from '../letters.ts'
+import {type LetterWithMessage, readMessages} from '../messages.ts'
+import {findDomain} from '../origin.ts'
+import {checkMayRemove, type RemovalTarget, removeMessage} from '../remove.ts'
+import {type Copy, listLetters, listStuck} from './copies.ts'
+import {copyHeaders} from './headers.ts'
+import {digestBody, type Original} from './originals.ts'
+import {listDeleted, type Plan} from './plan.ts'
+import {readBack, readEnds} from './read-back.ts'
+
+/**
+ * Letters are removed each time that this many messages are published, so a command that is killed
+ * leaves at most this many.
+ */
+const CHUNK = 500
+const CHUNK_BYTES = 16 * 2 ** 20
+/**
+ * Exit codes of errors after a long wait. Publishing stops, because all other messages would take
+ * as long.
+ */
+const SLOW: number[] = [ExitCode.Unreachable, ExitCode.Timeout, ExitCode.NoResponders]
+
+const NOT_FOUND = 'the stream has acknowledged the copy, but does not have it'
+const NOT_FOUND_AGAIN = 'an earlier run has published a copy, which the stream no longer has'
+
+/** What became of a copy whose letters remain. */
+export type Unresolved = {published: 'yes' | 'no' | 'unknown'; problem: string}
+
+export type Replayed = {
+  /** The number of copies that were published and read back. */
+  published: number
+  /** The originals that were deleted from their streams. */
+  deleted: Set<Original>
+  /** The number of dead letters that were deleted. */
+  letters: number
+  unresolved: Map<Copy, Unresolved>
+  /** Originals that could not be deleted, and have no letters any more. */
+  left: {original: Original; problem: string}[]
+  /** Whether messages may remain in HELD_STREAM. */
+  isHolding: boolean
+  /**
+   * Why the command ended before it tried all messages: it was interrupted, or the connection did
+   * not come back.
+   */
+  stopped?: unknown
+}
+
+type Context = {announcement: Announcement; warn: Warn; interrupt: AbortSignal}
+type Item = Outgoing & {copy: Copy}
+
+/**
+ * Publishes the copies of a plan, reads them back, and then deletes their originals and letters.
+ * Stops after a failure that affects all messages.
+ *
+ * @throws CliError (4) before anything is changed, if the user may not complete the work
+ */
+export async function performReplay(
+  api: JetStreamApi,
+  plan: Plan,
+  context: Context,
+): Promise<Replayed> {
+  await checkPermissions(api, plan, context.announcement)
+  return new Replay(api, plan, context).run()
+}
+
+/**
+ * A copy that consumers have acknowledged leaves no trace, so a later run would publish it again.
+ */
+async function checkPermissions(
+  api: JetStreamApi,
+  plan: Plan,
+  announcement: Announcement,
+): Promise<void> {
+  const origins = new Set(listDeleted(plan).map(({origin}) => origin))
+  const fleeting = plan.copies.filter((copy) => !isTraceable(copy))
+  const stores = new Set(fleeting.flatMap(listLetters).map(({store}) => store))
+  const checks = [
+    ...[...origins].map((origin) => checkMayRemove(origin.api, origin.config.name, announcement)),
+    ...[...stores].map((store) => checkMayRemove(api, store, announcement)),
+  ]
+  await explainFailure('nothing was published', Promise.all(checks))
+}
+
+const isTraceable = ({places}: Copy) => places[0].stream.config.retention === 'limits'
+
+class Replay {
+  private readonly api: JetStreamApi
+  private readonly plan: Plan
+  private readonly context: Context
+  private readonly result: Replayed = {
+    published: 0,
+    deleted: new Set(),
+    letters: 0,
+    unresolved: new Map(),
+    left: [],
+    isHolding: false,
+  }
+  /** The copies that were neither published nor refused yet. */
+  private readonly waiting: Set<Copy>
+  /** Where the originals are that were taken out of their streams. */
+  private readonly held = new Map<Original, RemovalTarget>()
+  private hasFailed = false
+
+  constructor(api: JetStreamApi, plan: Plan, context: Context) {
+    this.api = api
+    this.plan = plan
+    this.context = context
+    this.waiting = new Set(plan.copies)
+  }
+
+  async run(): Promise<Replayed> {
+    const {plan, result} = this
+    try {
+      await this.removeAll(plan.earlier)
+      await this.makeRoom()
+      for await (const chunk of this.readChunks(plan.copies, (copy) => copy.originals[0])) {
+        await this.publish(chunk)
+      }
+    } catch (error) {
+      result.stopped = error
+    }
+
+    const problem = result.stopped
+      ? describeError(result.stopped).message
+      : 'stopped after another failure'
+    for (const copy of this.waiting) result.unresolved.set(copy, {published: 'no', problem})
+    result.isHolding = [...result.unresolved.keys()].some(({originals}) =>
+      originals.some((original) => original.held || this.held.has(original)),
+    )
+    return result
+  }
+
+  /**
+   * Reads messages again. Ends early after a failure.
+   *
+   * @throws Interrupted
+   */
+  private async *readChunks<T>(
+    items: T[],
+    toOriginal: (item: T) => Original,
+  ): AsyncGenerator<[T, LetterWithMessage][]> {
+    const {warn, interrupt} = this.context
+    const byLetter = new Map<Letter, T>(items.map((item) => [toOriginal(item).letters[0], item]))
+    let chunk: [T, LetterWithMessage][] = []
+    let bytes = 0
+    let left = byLetter.size
+    if (this.hasFailed) return
+
+    for await (const found of readMessages(this.api, [...byLetter.keys()], warn)) {
+      const item = byLetter.get(found.letter)
+      if (item) chunk.push([item, found])
+      bytes += found.message?.message.data.length ?? 0
+      left--
+      if (chunk.length < CHUNK && bytes < CHUNK_BYTES && left > 0) continue
+
+      interrupt.throwIfAborted()
+      yield chunk
+      if (this.hasFailed) return
+      chunk = []
+      bytes = 0
+    }
+  }
+
+  /**
+   * Moves the originals that fill their streams to HELD_STREAM.
+   *
+   * @throws CliError unless all of them are moved
+   */
+  private async makeRoom(): Promise<void> {
+    const [first] = this.plan.inTheWay
+    if (!first || this.hasFailed) return
+
+    const stream = new HeldMessages(this.api, await findDomain(this.api))
+    await stream.prepare(first.origin, this.context.announcement)
+    await checkMayRemove(this.api, HELD_STREAM, this.context.announcement)
+
+    const move = async ([original, {letter, message, held, problem}]: [
+      Original,
+      LetterWithMessage,
+    ]) => {
+      if (!message) {
+        throw new CliError(`cannot read message ${letter.sequence} of ${letter.stream}: ${problem}`)
+      }
+      this.held.set(original, held ?? (await stream.add(letter, message)))
+      await this.removeOriginal(original)
+    }
+
+    for await (const chunk of this.readChunks(this.plan.inTheWay, (original) => original)) {
+      const outcomes = await Promise.allSettled(chunk.map(move))
+      for (const outcome of outcomes) if (outcome.status === 'rejected') throw outcome.reason
+    }
+  }
+
+  private async publish(chunk: [Copy, LetterWithMessage][]): Promise<void> {
+    const {unresolved} = this.result
+    const ends = await readEnds(chunk.map(([copy]) => copy))
+    const acks = await this.send(chunk)
+
+    let arrived: Set<Copy>
+    try {
+      arrived = await readBack(acks, ends, this.plan.consumers, this.context.warn)
+    } catch (error) {
+      const problem = `cannot read the copy back: ${describeError(error).message}`
+      for (const copy of acks.keys()) unresolved.set(copy, {published: 'unknown', problem})
+      throw error
+    }
+
+    for (const [copy, {duplicate}] of acks) {
+      if (arrived.has(copy)) continue
+      unresolved.set(copy, {published: 'unknown', problem: duplicate ? NOT_FOUND_AGAIN : NOT_FOUND})
+      this.hasFailed ||= !duplicate
+    }
+    this.result.published += arrived.size
+    await this.removeAll([...arrived])
+  }
+
+  /** Returns the acknowledgements, also if the connection is lost half-way. */
+  private async send(chunk: [Copy, LetterWithMessage][]): Promise<Map<Copy, PubAck>> {
+    const {unresolved} = this.result
+    const acks = new Map<Copy, PubAck>()
+    const publisher = new StreamPublisher<Item>(this.api, {
+      onStored: ({copy}, ack) => {
+        // A subscriber that is no stream can answer without a body.
+        if (!ack) return
+        acks.set(copy, ack)
+        unresolved.delete(copy)
+      },
+      onRefused: ({copy}, error) => {
+        unresolved.set(copy, {
+          published: isRefused(error) ? 'no' : 'unknown',
+          problem: error.message,
+        })
+        this.hasFailed ||= SLOW.includes(error.exitCode)
+      },
+    })
+
+    try {
+      for (const [copy, {message, problem = 'the message has changed'}] of chunk) {
+        if (publisher.full) await publisher.ready()
+        this.waiting.delete(copy)
+        if (!message || digestBody(message.message.data) !== copy.originals[0].digest) {
+          unresolved.set(copy, {published: 'no', problem})
+          continue
+        }
+
+        const {headers, data} = message.message
+        unresolved.set(copy, {published: 'unknown', problem: 'no stream has acknowledged the copy'})
+        publisher.send({subject: copy.subject, headers: copyHeaders(headers, copy.id), data, copy})
+      }
+      await publisher.answeredAll()
+    } catch (error) {
+      this.result.stopped = error
+      this.hasFailed = true
+    } finally {
+      publisher.close()
+    }
+
+    return acks
+  }
+
+  private async removeAll(copies: Copy[]): Promise<void> {
+    await forEachConcurrently(copies, CHUNK, async (copy) => {
+      try {
+        await this.remove(copy)
+      } catch (error) {
+        this.result.unresolved.set(copy, {published: 'yes', problem: describeError(error).message})
+        this.hasFailed = true
+      }
+    })
+  }
+
+  /** Deletes the originals first, so that the letters let a later run complete the work. */
+  private async remove(copy: Copy): Promise<void> {
+    for (const original of listStuck(copy).filter((one) => !this.held.has(one))) {
+      try {
+        await this.removeOriginal(original)
+      } catch (error) {
+        if (isTraceable(copy)) throw error
+        // A later run might not find the copy, and would publish the message again if it had a
+        // letter.
+        this.result.left.push({original, problem: describeError(error).message})
+        this.hasFailed = true
+      }
+    }
+
+    for (const original of copy.originals) {
+      const held = original.held ?? this.held.get(original)
+      if (held) await removeMessage(held, this.context.announcement)
+    }
+
+    for (const {store, id} of listLetters(copy)) {
+      await removeMessage({api: this.api, stream: store, sequence: id}, this.context.announcement)
+      this.result.letters++
+    }
+  }
+
+  private async removeOriginal(original: Original): Promise<void> {
+    const {origin, config, sequence} = original
+    await removeMessage({api: origin.api, stream: config.name, sequence}, this.context.announcement)
+    this.result.deleted.add(original)
+  }
+}
+
+/**
+ * Whether a message is certainly not stored. A subscriber that is no stream can answer before the
+ * stream does.
+ */
+function isRefused(error: CliError): boolean {
+  if (error instanceof UnknownOutcomeError) return false
+  return error instanceof ApiError || error.exitCode !== ExitCode.Failed
+}

@@ -1,0 +1,193 @@
+import {CliError, ExitCode} from '../../../core/base/errors.ts'
+import {compareValues, type Integer} from '../../../core/base/integers.ts'
+import {counted, shortList} from '../../../core/output/human.ts'
+import {groupBy} from '../group.ts'
+import {HELD_STREAM} from '../held.ts'
+import {type Letter, messageKey, type Warn} from '../letters.ts'
+import {isStored} from '../messages.ts'
+import {listNumbers} from '../problems.ts'
+import type {OtherConsumer} from './consumers.ts'
+import {type Copy, listLetters} from './copies.ts'
+import type {Effect} from './limits.ts'
+import type {Missing, Original} from './originals.ts'
+import {listDeleted, type Plan} from './plan.ts'
+import type {Replayed, Unresolved} from './publish.ts'
+
+/** A selected dead letter that still exists. */
+export type RemainingLetter = {
+  id: Integer
+  store: string
+  /** Whether a copy of its message was published. */
+  published: 'yes' | 'no' | 'unknown'
+  problem: string
+}
+
+export type ReplayResult = {
+  planned: number
+  /** Messages that were published and read back, including those of `already_published`. */
+  published: number
+  /** Messages that cannot be read. */
+  skipped: number
+  /** Messages whose copies an earlier run has stored. */
+  already_published: number
+  /** Originals that were deleted from work queues and interest streams. */
+  originals_deleted: number
+  /** Consumers that receive copies of messages that they have not given up on. */
+  other_consumers: OtherConsumer[]
+  /**
+   * Older messages that the limits of streams delete for the planned copies; the maximum if
+   * `estimated`.
+   */
+  deleted_by_limits: {stream: string; messages: Integer; estimated: boolean}[]
+  /** The dead letters that remain. */
+  remaining: RemainingLetter[]
+}
+
+/** @param replayed absent if nothing was done */
+export function toResult(plan: Plan, missing: Missing[], replayed?: Replayed): ReplayResult {
+  const {copies, earlier, refused, others, losses} = plan
+  const unread = missing.map(({letter: {id, store}, problem}) => ({
+    id,
+    store,
+    published: 'no' as const,
+    problem,
+  }))
+
+  const unresolved = [...listRefused(plan), ...(replayed?.unresolved ?? [])].flatMap(
+    ([copy, outcome]) => listLetters(copy).map(({id, store}) => ({id, store, ...outcome})),
+  )
+  return {
+    planned: copies.length + earlier.length + refused.size,
+    published: replayed ? replayed.published + earlier.length : 0,
+    skipped: listProblems(missing).length,
+    already_published: earlier.length,
+    originals_deleted: replayed?.deleted.size ?? 0,
+    other_consumers: others,
+    deleted_by_limits: losses.map(({stream, loss}) => ({
+      stream: stream.config.name,
+      messages: loss.messages,
+      estimated: loss.estimated !== undefined,
+    })),
+    remaining: [...unread, ...unresolved].sort((a, b) => compareValues(a.id, b.id)),
+  }
+}
+
+export function listRefused({refused}: Plan): [Copy, Unresolved][] {
+  return [...refused].map(([copy, problem]) => [copy, {published: 'no', problem}])
+}
+
+/** `12 messages again (also received by ORDERS > MAIL), and delete 3 originals from ORDERS` */
+export function describePlan(plan: Plan, to: string | undefined): string {
+  const target = to === undefined ? '' : ` to ${to}`
+  const others = plan.others.length > 0 ? ` (${describeOthers(plan, to)})` : ''
+
+  const originals = listDeleted(plan)
+  const deletions = plan.losses.map(describeLoss)
+  if (originals.length > 0) deletions.unshift(describeOriginals(originals))
+  if (plan.earlier.length > 0) {
+    deletions.push(`the dead letters of ${counted(plan.earlier.length, 'published message')}`)
+  }
+  const deletion = deletions.length > 0 ? `, and delete ${deletions.join(' and ')}` : ''
+  return `${counted(plan.copies.length, 'message')} again${target}${others}${deletion}`
+}
+
+/** `also received by ORDERS > MAIL` */
+export function describeOthers({others}: Plan, to: string | undefined): string {
+  const names = shortList(others.map(({stream, consumer}) => `${stream} > ${consumer}`))
+  return `${to === undefined ? 'also ' : ''}received by ${names.join(', ')}`
+}
+
+/** `3 originals from ORDERS` */
+export function describeOriginals(originals: Original[]): string {
+  const streams = [...new Set(originals.map(({config}) => config.name))]
+  return `${counted(originals.length, 'original')} from ${streams.join(', ')}`
+}
+
+/** `3 older messages from ORDERS (max_msgs)` */
+export function describeLoss({stream, loss, limits}: Effect): string {
+  const messages = `${loss.estimated ? 'at most ' : ''}${counted(loss.messages, 'older message')}`
+  return `${messages} from ${stream.config.name} (${limits.join(', ')})`
+}
+
+/**
+ * `IDs 1 2 3`.
+ *
+ * @param hasStores whether several streams keep dead letters, each with its own IDs
+ */
+function describeIds(letters: Letter[], hasStores: boolean): string {
+  const parts = [...groupBy(letters, ({store}) => store)].map(
+    ([store, own]) => `${listNumbers(own.map(({id}) => id))}${hasStores ? ` in ${store}` : ''}`,
+  )
+  return `${letters.length === 1 ? 'ID' : 'IDs'} ${parts.join(', ')}`
+}
+
+const OUTCOMES = {
+  no: (count: number) => `${counted(count, 'message')} not published`,
+  unknown: (count: number) => `${counted(count, 'message')} possibly published`,
+  yes: (count: number) =>
+    `${counted(count, 'published message')} not removed from the dead letters`,
+}
+
+/** A line for each problem, with the IDs of its letters. */
+export function describeUnresolved(
+  unresolved: Iterable<[Copy, Unresolved]>,
+  hasStores: boolean,
+): string[] {
+  const groups = groupBy(unresolved, ([, {published, problem}]) => `${published} ${problem}`)
+  return [...groups.values()].map((group) => {
+    const [[, {published, problem}]] = group
+    const letters = group.flatMap(([copy]) => listLetters(copy))
+    return `${OUTCOMES[published](group.length)}: ${problem} (${describeIds(letters, hasStores)})`
+  })
+}
+
+/** Reports the messages that are not where a complete replay would have left them. */
+export function warnOfLeftovers({left, isHolding}: Replayed, warn: Warn): void {
+  for (const [name, group] of groupBy(left, ({original}) => original.config.name)) {
+    const sequences = listNumbers(group.map(({original}) => original.sequence))
+    warn(
+      `${counted(group.length, 'original')} not deleted from ${name}: ${group[0].problem} (sequences ${sequences})`,
+    )
+  }
+  if (isHolding) {
+    warn(`Stream ${HELD_STREAM} keeps the originals of remaining dead letters for the next replay`)
+  }
+}
+
+/** The problem of each message. Several letters can be about the same one. */
+export const listProblems = (missing: Missing[]): string[] => [
+  ...new Map(missing.map(({letter, problem}) => [messageKey(letter), problem])).values(),
+]
+
+const DROP_PUBLISHED =
+  'their messages were published: run the command again when the cause is fixed, or drop these IDs'
+const CHECK_UNKNOWN =
+  'drop these IDs with --messages if the messages were processed, otherwise run the command again later'
+const DELETE_ORIGINALS =
+  'their copies were published: check them with `nats stream get`, then delete them with `nats stream rmm`'
+const DROP_MISSING =
+  "check them with `nats dead-letters ls`, then delete dead letters without a message: nats dead-letters drop --expression 'not stored'"
+const TRY_AGAIN = 'their dead letters remain: run the command again when the cause is fixed'
+
+/** @throws CliError (9) if something is left to do */
+export function checkComplete(
+  {refused}: Plan,
+  {unresolved, left}: Replayed,
+  missing: Missing[],
+  result: object,
+): void {
+  const outcomes = [...unresolved.values()]
+  const problems = listProblems(missing)
+  const fail = (message: string, hint: string) =>
+    new CliError(message, {exitCode: ExitCode.Partial, hint, result})
+  const count = (published: Unresolved['published']) =>
+    outcomes.filter((one) => one.published === published).length
+
+  if (count('unknown') > 0) throw fail(OUTCOMES.unknown(count('unknown')), CHECK_UNKNOWN)
+  if (count('yes') > 0) throw fail('some dead letters remain', DROP_PUBLISHED)
+  if (left.length > 0) throw fail('some originals remain', DELETE_ORIGINALS)
+  const unpublished = count('no') + refused.size + problems.length
+  if (unpublished > 0) {
+    throw fail(OUTCOMES.no(unpublished), problems.every(isStored) ? TRY_AGAIN : DROP_MISSING)
+  }
+}

@@ -1,0 +1,92 @@
+import {quote} from '../../../core/base/text.ts'
+import {listLocalSources, listTransforms, type Routes} from '../../../core/jetstream/loss/routes.ts'
+import {applyTransform, reverseTransform} from '../../../core/jetstream/loss/transform.ts'
+import type {StreamConfig} from '../../../core/jetstream/streams.ts'
+import {covers} from '../../../core/message/subject.ts'
+import {refuse} from '../problems.ts'
+import type {OriginalPosition} from './originals.ts'
+
+/**
+ * Finds the subject on which a message must be published, so that its stream stores it under the
+ * same subject again. These differ if the stream or one of its sources has a transform.
+ *
+ * @param first where the message was stored first
+ * @throws CliError if there is no such subject, or it is not known by which source the message came
+ */
+export function findPublishSubject(
+  routes: Routes,
+  original: OriginalPosition,
+  first: OriginalPosition,
+): string {
+  const {config, subject} = original
+  const isCopying = Boolean(config.mirror || config.sources?.length)
+  if (!isCopying && !config.subject_transform) return subject
+
+  // This reaches the fewest other consumers.
+  const direct = findDirectSubject(config, subject)
+  if (direct !== undefined) return direct
+
+  const arrives = (candidate: string) =>
+    routes
+      .find(candidate)
+      .some((place) => place.stream.config.name === config.name && place.subject === subject)
+  const candidates = new Set(
+    listSubjects(routes, first.config, first.subject, first.source?.stream).filter(arrives),
+  )
+  const [only] = candidates
+  if (only !== undefined && candidates.size === 1) return only
+
+  const cause = isCopying ? 'has it from a source or transform' : 'has a subject transform'
+  throw refuse(
+    `cannot tell on which subject ${quote(subject)} was published, because stream ${config.name} ${cause}`,
+    [...routes.gaps, 'name the subject with --to, and select its messages with --subject'].join(
+      '; ',
+    ),
+  )
+}
+
+/** The subjects that the transform of a stream turns into the given one, or leaves as that. */
+function listIncoming({subject_transform: transform}: StreamConfig, subject: string): string[] {
+  if (!transform) return [subject]
+  const isUnchanged = (applyTransform(transform, subject) ?? subject) === subject
+  return [isUnchanged ? subject : undefined, reverseTransform(transform, subject)].filter(
+    (one) => one !== undefined,
+  )
+}
+
+function findDirectSubject(config: StreamConfig, subject: string): string | undefined {
+  return listIncoming(config, subject).find((one) =>
+    config.subjects?.some((pattern) => covers(pattern, one)),
+  )
+}
+
+/** @param via the source that a message came from, if that is known */
+function listSubjects(
+  routes: Routes,
+  config: StreamConfig,
+  subject: string,
+  via?: string,
+  passed: string[] = [],
+): string[] {
+  const direct = findDirectSubject(config, subject)
+  if (direct !== undefined) return [direct]
+
+  const found: string[] = []
+  for (const source of listLocalSources(config)) {
+    const from = routes.stream(source.name)?.config
+    if (!from || passed.includes(from.name) || (via !== undefined && via !== from.name)) continue
+
+    const subjects = listTransforms(source).flatMap((transform) =>
+      listIncoming(config, subject).flatMap(
+        (incoming) => reverseTransform(transform, incoming) ?? [],
+      ),
+    )
+    found.push(
+      ...subjects.flatMap((one) =>
+        listSubjects(routes, from, one, undefined, [...passed, config.name]),
+      ),
+    )
+  }
+
+  return found
+}

@@ -1,0 +1,167 @@
+import {NotFoundError, UsageError} from '../../core/base/errors.ts'
+import type {Integer} from '../../core/base/integers.ts'
+import type {Decoder} from '../../core/codecs/decoder.ts'
+import {decodeFlags} from '../../core/codecs/flags.ts'
+import {
+  confirmation,
+  duration,
+  Flags,
+  type Given,
+  repeatable,
+  sequenceArg,
+  text,
+} from '../../core/flags/flags.ts'
+import type {JetStreamApi} from '../../core/jetstream/api.ts'
+import {checkName} from '../../core/jetstream/name.ts'
+import {nearLimits} from '../../core/jetstream/stream-health.ts'
+import type {StreamInfo} from '../../core/jetstream/streams.ts'
+import {counted} from '../../core/output/human.ts'
+import {createLetterFilter, type LetterFilter} from './filter.ts'
+import {findStores, type Letter, readLetters, type Warn} from './letters.ts'
+import {isStored, type LetterWithMessage, readMessages} from './messages.ts'
+import {countEach} from './problems.ts'
+
+/** Filters of all commands that select dead letters. */
+const filterFlags = {
+  subject: repeatable('SUBJECT', 'Only messages on this subject (wildcards allowed)'),
+  expression: text(
+    'EXPRESSION',
+    'Only dead letters for which this expression is true, for example: cause == "terminated" and data contains "acme"',
+  ),
+  since: duration({summary: 'Only messages that a consumer gave up on in this time: 2h'}),
+  ...decodeFlags,
+  decode: text(
+    'FORMAT',
+    'Format of the bodies, for --expression "decoded.total > 100": json, msgpack, …',
+  ),
+  store: text('STREAM', 'Stream that keeps the dead letters, if there are several'),
+}
+
+export const selectionFlags = {
+  stream: text('STREAM', 'Only messages of this stream'),
+  consumer: text('CONSUMER', 'Only messages that this consumer gave up on'),
+  ...filterFlags,
+}
+
+/** Flags of commands that change something. */
+export const changeFlags = {
+  all: Flags.boolean({summary: 'Select all dead letters'}),
+  ...confirmation,
+}
+
+export const idArg = sequenceArg({
+  multiple: true,
+  description: 'IDs of dead letters, as `nats dead-letters ls` shows them',
+})
+
+export type LetterSelection = Given<typeof selectionFlags> & {id?: Integer[]}
+
+/**
+ * An unset shell variable instead of an ID must not select everything.
+ *
+ * @throws UsageError without a filter
+ */
+export function needSelection({
+  id,
+  stream,
+  consumer,
+  subject,
+  expression,
+  since,
+  all,
+}: LetterSelection & {all?: boolean}) {
+  if (
+    all ||
+    [id, stream, consumer, subject, expression, since].some((filter) => filter !== undefined)
+  ) {
+    return
+  }
+  throw new UsageError(
+    'no dead letters selected',
+    'pass their IDs, a filter such as --stream, or --all',
+  )
+}
+
+export type Selected = {
+  /** The streams with dead letters. */
+  stores: StreamInfo[]
+  /** All dead letters. */
+  all: Letter[]
+  /** Returns the selected dead letters with their messages. */
+  read(): AsyncGenerator<LetterWithMessage>
+}
+
+/**
+ * Checks filters before anything is requested.
+ *
+ * @param decoder for `decoded` in the expression
+ * @param isStrict for commands that delete: reading fails if the expression does, or names a field
+ *   that no message has
+ * @returns a function that finds the dead letters. It throws a NotFoundError for an unknown id.
+ * @throws UsageError for an invalid filter
+ */
+export function selector(
+  {id: ids = [], stream, consumer, subject, expression, since, store}: LetterSelection,
+  decoder: Decoder | undefined,
+  warn: Warn,
+  {isStrict = false} = {},
+) {
+  if (stream !== undefined) checkName('stream', stream)
+  if (consumer !== undefined) checkName('consumer', consumer)
+  const filter = createLetterFilter({subjects: subject, expression, decoder, warn, isStrict})
+
+  return async (api: JetStreamApi): Promise<Selected> => {
+    const stores = await findStores(api, store, warn)
+    if (ids.length > 0 && stores.length > 1) {
+      throw new UsageError(
+        `IDs are not unique, because ${stores.length} streams keep dead letters`,
+        `select one with --store: ${stores.map(({config}) => config.name).join(', ')}`,
+      )
+    }
+
+    for (const info of stores) {
+      for (const {evidence} of nearLimits(info)) warn(`${info.config.name} ${evidence}`)
+    }
+
+    const all = await readLetters(api, stores, warn)
+    const start = since === undefined ? 0 : Date.now() - since
+    const letters = (ids.length > 0 ? withIds(all, ids) : all).filter(
+      (letter) =>
+        (stream === undefined || letter.stream === stream) &&
+        (consumer === undefined || letter.consumer === consumer) &&
+        Date.parse(letter.given_up) >= start,
+    )
+    return {stores, all, read: () => readMatching(api, letters, filter, warn)}
+  }
+}
+
+function withIds(letters: Letter[], ids: Integer[]): Letter[] {
+  const wanted = new Set(ids)
+  const found = letters.filter(({id}) => wanted.delete(id))
+  if (wanted.size === 0) return found
+  throw new NotFoundError(
+    `no dead letter has the ID ${[...wanted].join(', ')}`,
+    '`nats dead-letters ls` lists them',
+  )
+}
+
+async function* readMatching(
+  api: JetStreamApi,
+  letters: Letter[],
+  filter: LetterFilter,
+  warn: Warn,
+) {
+  const unread: string[] = []
+  for await (const found of readMessages(api, letters, warn)) {
+    if (filter.matches(found)) yield found
+    else if (found.problem && isStored(found.problem)) unread.push(found.problem)
+  }
+
+  for (const [problem, count] of countEach(unread)) {
+    warn(
+      `Omitted ${counted(count, 'dead letter')}, because the message cannot be read now: ${problem}`,
+    )
+  }
+
+  filter.finish()
+}

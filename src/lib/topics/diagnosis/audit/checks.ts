@@ -1,0 +1,371 @@
+import {largest} from '../../../core/base/integers.ts'
+import type {Violation} from '../../../core/output/findings.ts'
+import {bytes, counted, number} from '../../../core/output/human.ts'
+import {
+  busyServers,
+  expiringCertificates,
+  nearStorageLimits,
+  offline,
+  ofServers,
+  slowConsumers,
+} from '../rules.ts'
+import {describeSpace, isNear, type ServerFacts} from '../servers.ts'
+import {formatStreamTitle} from '../system.ts'
+import type {AuditFacts, Part} from './facts.ts'
+
+// The checks of the Go client, with its codes, names and descriptions.
+
+export type AuditSetting = {description: string; default: number; unit?: '%' | ''}
+
+type Definition<Name extends string> = {
+  configuration?: {[name in Name]: AuditSetting}
+  /**
+   * Without this part of an archive, the check is skipped. Defaults to the variables of servers.
+   */
+  reads?: Part
+  /** The outcome of every problem. Without it, the severity of the problems decides. */
+  outcome?: 'FAIL' | 'WARN'
+  /** @param values the values of the configuration; percentages as shares from 0 to 1 */
+  find: (facts: AuditFacts, values: {[name in Name]: number}) => Violation[]
+}
+
+export type AuditCheck = Definition<string> & {code: string; name: string; description: string}
+
+const check = <Name extends string = never>(
+  code: string,
+  name: string,
+  description: string,
+  definition: Definition<Name>,
+): AuditCheck => ({code, name, description, ...(definition as Definition<string>)})
+
+const percentage = (description: string, value = 90): AuditSetting => ({
+  description,
+  default: value,
+  unit: '%',
+})
+
+const ofLimit = (what: string) =>
+  percentage(`Alerting threshold as a fraction of configured ${what} limit`)
+
+const DAY_MS = 86_400_000
+/**
+ * Servers are asked one after the other, so a replica that answered this much later may have more
+ * messages.
+ */
+const APART_MS = 1000
+
+const hasSpace = (name: string) => /\s/.test(name)
+
+/** A problem that needs no evidence. */
+const named = (object: string): Violation => ({object, evidence: ''})
+
+function byCluster(servers: ServerFacts[]): [cluster: string, servers: ServerFacts[]][] {
+  const clusters = new Map<string, ServerFacts[]>()
+  for (const server of servers) {
+    clusters.set(server.cluster, [...(clusters.get(server.cluster) ?? []), server])
+  }
+  clusters.delete('')
+  return [...clusters]
+}
+
+const accounts = [
+  check('ACCOUNTS_001', 'Account Limits', 'Account usage is below the configured limits', {
+    configuration: {connections: ofLimit('connections'), subscriptions: ofLimit('subscriptions')},
+    reads: 'accounts',
+    outcome: 'WARN',
+    find: ({limits}, shares) =>
+      limits.flatMap((account) =>
+        (['connections', 'subscriptions'] as const)
+          .filter((what) => isNear(account[what], shares[what]))
+          .map((what) => ({
+            object: account.name,
+            evidence: `${describeSpace(account[what], number)} ${what}`,
+          })),
+      ),
+  }),
+]
+
+const cluster = [
+  check(
+    'CLUSTER_001',
+    'Cluster Memory Usage Outliers',
+    'Memory usage is uniform across nodes in a cluster',
+    {
+      configuration: {
+        memory: {description: 'Threshold of memory usage above average', default: 1.5},
+      },
+      outcome: 'WARN',
+      find: ({servers}, {memory: factor}) =>
+        byCluster(servers).flatMap(([cluster, members]) => {
+          const average = members.reduce((sum, {memory}) => sum + memory, 0) / members.length
+          return ofServers({servers: members}, ({memory}) => {
+            return (
+              memory > average * factor &&
+              `${bytes(memory)}, the average of cluster ${cluster} is ${bytes(average)}`
+            )
+          })
+        }),
+    },
+  ),
+  check(
+    'CLUSTER_002',
+    'Cluster Uniform Gateways',
+    'All nodes in a cluster share the same gateways configuration',
+    {
+      outcome: 'FAIL',
+      find: ({servers}) =>
+        byCluster(servers).flatMap(([, members]) => {
+          const formatGateways = ({gateways}: ServerFacts) =>
+            gateways.toSorted().join(', ') || 'none'
+          const isUniform = new Set(members.map(formatGateways)).size === 1
+          return isUniform ? [] : ofServers({servers: members}, formatGateways)
+        }),
+    },
+  ),
+  check('CLUSTER_003', 'Cluster High HA Assets', 'Number of HA assets is below a given threshold', {
+    configuration: {assets: {description: 'Number of HA assets per server', default: 1000}},
+    outcome: 'WARN',
+    find: (facts, {assets: max}) =>
+      ofServers(
+        facts,
+        ({jetstream: {assets} = {assets: 0}}) => assets > max && `${number(assets)} HA assets`,
+      ),
+  }),
+  check('CLUSTER_004', 'Whitespace in cluster name', 'No cluster name contains whitespace', {
+    outcome: 'FAIL',
+    find: ({servers}) =>
+      byCluster(servers).flatMap(([cluster]) =>
+        hasSpace(cluster) ? [named(`Cluster "${cluster}"`)] : [],
+      ),
+  }),
+]
+
+const jetstream = [
+  check('JETSTREAM_001', 'Stream Lagging Replicas', 'All replicas of a stream are keeping up', {
+    configuration: {
+      last_seq: percentage(
+        'Alerting threshold as a fraction of how far behind the last sequence of a replica is',
+        10,
+      ),
+    },
+    reads: 'streams',
+    outcome: 'FAIL',
+    find: ({streams}, {last_seq: share}) =>
+      streams.flatMap((stream) =>
+        stream.replicas.flatMap(({server, last, at}) => {
+          const before = stream.replicas.filter((other) => !(other.at > at + APART_MS))
+          const highest = largest(before.map((other) => other.last))
+          if (last >= highest * (1 - share)) return []
+          const evidence = `${server} is at sequence ${number(last)}, others at ${number(highest)}`
+          return [{object: formatStreamTitle(stream), evidence}]
+        }),
+      ),
+  }),
+  check(
+    'JETSTREAM_002',
+    'Stream High Cardinality',
+    'Streams unique subjects do not exceed a given threshold',
+    {
+      configuration: {
+        subjects: {
+          description: 'Alerting threshold for the number of unique subjects',
+          default: 1e6,
+        },
+      },
+      reads: 'streams',
+      outcome: 'WARN',
+      find: ({streams}, {subjects: max}) =>
+        streams.flatMap((stream) => {
+          const {subjects} = stream.usage ?? {subjects: 0}
+          return subjects > max
+            ? [{object: formatStreamTitle(stream), evidence: counted(subjects, 'subject')}]
+            : []
+        }),
+    },
+  ),
+  check('JETSTREAM_003', 'Stream Limits', 'Stream usage is below the configured limits', {
+    configuration: {
+      bytes: ofLimit('bytes'),
+      consumers: ofLimit('consumers'),
+      messages: ofLimit('messages'),
+    },
+    reads: 'streams',
+    outcome: 'WARN',
+    find: ({streams}, shares) =>
+      streams.flatMap((stream) => {
+        const {usage} = stream
+        if (!usage) return []
+
+        const {effect} = usage
+        const evidence = {
+          bytes: effect && `${describeSpace(usage.bytes, bytes)}; ${effect}`,
+          consumers: `${describeSpace(usage.consumers, number)} consumers`,
+          messages: effect && `${describeSpace(usage.messages, number)} messages; ${effect}`,
+        }
+        return (['bytes', 'consumers', 'messages'] as const).flatMap((what) => {
+          const text = isNear(usage[what], shares[what]) && evidence[what]
+          return text ? [{object: formatStreamTitle(stream), evidence: text}] : []
+        })
+      }),
+  }),
+  check(
+    'JETSTREAM_004',
+    'Stream Metadata based monitoring',
+    "Stream health using the 'nats server check stream' metadata",
+    {reads: 'streams', find: ({streams}) => streams.flatMap(({alerts}) => alerts)},
+  ),
+  check(
+    'JETSTREAM_005',
+    'Consumer Metadata based monitoring',
+    "Consumer health using the 'nats server check consumer' metadata",
+    {
+      reads: 'consumers',
+      find: ({streams}) => streams.flatMap(({consumerAlerts}) => consumerAlerts),
+    },
+  ),
+]
+
+const leaf = [
+  check('LEAF_001', 'Whitespace in leafnode name', 'No Leafnode contains whitespace in its name', {
+    reads: 'leaf nodes',
+    outcome: 'FAIL',
+    find: ({leaves}) =>
+      leaves.flatMap(({server, name}) =>
+        hasSpace(name) ? [named(`Leafnode "${name}", connected to ${server}`)] : [],
+      ),
+  }),
+]
+
+const meta = [
+  check(
+    'META_001',
+    'Meta cluster offline replicas',
+    'All nodes part of the meta group are online',
+    {
+      outcome: 'FAIL',
+      find: ({meta}) =>
+        [...meta.values()].flatMap(({peers}) =>
+          peers
+            .filter(({isOnline}) => !isOnline)
+            .map((peer) => ({object: peer.name, evidence: offline(peer)})),
+        ),
+    },
+  ),
+  check(
+    'META_002',
+    'Meta cluster leader',
+    'All nodes part of the meta group agree on the meta cluster leader',
+    {
+      outcome: 'FAIL',
+      find: ({meta}) =>
+        [...meta.values()].flatMap(({members}) => {
+          const isAgreed = members.every(
+            ({leader}) => leader !== '' && leader === members[0]!.leader,
+          )
+          return isAgreed
+            ? []
+            : members.map(({name, leader}) => named(`${name} follows ${leader || 'no leader'}`))
+        }),
+    },
+  ),
+]
+
+const server = [
+  check('SERVER_001', 'Server Health', 'All known nodes are healthy', {
+    reads: 'health reports',
+    outcome: 'FAIL',
+    find: ({faults, unhealthy}) => [
+      ...faults.map(({server = '', problem}) => ({object: server, evidence: problem})),
+      ...unhealthy.map(({server, status, reasons: [first]}) => {
+        return {object: server, evidence: first ? `${status}: ${first}` : status}
+      }),
+    ],
+  }),
+  check('SERVER_002', 'Server Version', 'All known nodes are running the same software version', {
+    outcome: 'FAIL',
+    find: ({servers}) => {
+      const first = new Map(servers.toReversed().map(({name, version}) => [version, name]))
+      return first.size > 1
+        ? [...first].reverse().map(([version, name]) => named(`${name} - ${version}`))
+        : []
+    },
+  }),
+  check(
+    'SERVER_003',
+    'Server CPU Usage',
+    'CPU usage for all known nodes is below a given threshold',
+    {
+      configuration: {cpu: percentage('CPU usage limit threshold')},
+      outcome: 'WARN',
+      find: (facts, {cpu}) => busyServers(facts, cpu),
+    },
+  ),
+  check('SERVER_004', 'Slow Consumers', 'No node is reporting slow consumers', {
+    outcome: 'WARN',
+    find: slowConsumers,
+  }),
+  check(
+    'SERVER_005',
+    'Server Resources Limits',
+    'Resources are below a given threshold compared to the configured limit',
+    {
+      configuration: {
+        memory: percentage('Threshold for memory usage'),
+        store: percentage('Threshold for store usage'),
+      },
+      outcome: 'WARN',
+      find: (facts, {memory, store: storage}) => nearStorageLimits(facts, {memory, storage}),
+    },
+  ),
+  check(
+    'SERVER_006',
+    'Whitespace in JetStream domains',
+    'No JetStream server is configured with whitespace in its domain',
+    {
+      outcome: 'FAIL',
+      find: (facts) =>
+        ofServers(
+          facts,
+          ({jetstream: {domain} = {domain: ''}}) => hasSpace(domain) && `domain "${domain}"`,
+        ),
+    },
+  ),
+  check('SERVER_007', 'Authentication required', 'Each server requires authentication', {
+    outcome: 'FAIL',
+    find: ({servers}) =>
+      servers.filter(({authRequired}) => !authRequired).map(({name}) => named(name)),
+  }),
+  check(
+    'SERVER_008',
+    'Server TLS certificates',
+    'TLS certificates are valid and not expiring soon',
+    {
+      configuration: {
+        tls_expire_critical: {description: 'Days before expiry that are critical', default: 7},
+        tls_expire_warning: {
+          description: 'Days before expiry that are worth a warning',
+          default: 30,
+        },
+      },
+      reads: 'certificates',
+      find: (facts, {tls_expire_critical: critical, tls_expire_warning: warning}) =>
+        expiringCertificates(facts, facts.captured, {
+          warning: warning * DAY_MS,
+          critical: critical * DAY_MS,
+        }),
+    },
+  ),
+]
+
+export const SUITES: {[suite: string]: AuditCheck[]} = {
+  accounts,
+  cluster,
+  jetstream,
+  leaf,
+  meta,
+  server,
+}
+
+export const CHECKS = Object.entries(SUITES).flatMap(([suite, checks]) =>
+  checks.map((check) => ({suite, ...check})),
+)

@@ -1,0 +1,118 @@
+import {NotFoundError} from '../../../core/base/errors.ts'
+import type {Answer, Fault} from '../../../core/system-api/answer.ts'
+import type {Metadata} from '../../../core/system-api/archive-format.ts'
+import {conform} from '../../../core/system-api/conform.ts'
+import type {Question, Servers} from '../../../core/system-api/servers.ts'
+import {type Space, space} from '../servers.ts'
+import {readSystem, type System} from '../system.ts'
+
+const STORED = ['streams', 'consumers'] as const
+/** The parts of an archive that checks need, by the question that they answer. */
+const PARTS = {
+  VARZ: ['variables of servers'],
+  HEALTHZ: ['health reports'],
+  LEAFZ: ['leaf nodes'],
+  JSZ: STORED,
+} as const
+export type Part = (typeof PARTS)[keyof typeof PARTS][number] | 'certificates' | 'accounts'
+
+/** Parts that are missing although there are answers, by the option that excluded them. */
+const EXCLUDED: {[option: string]: readonly Part[]} = {
+  details: STORED,
+  streams: STORED,
+  consumers: ['consumers'],
+}
+
+export type AuditFacts = System & {
+  parts: Set<Part>
+  /** When the archive was gathered, in milliseconds since the epoch. */
+  captured: number
+  /**
+   * For each account: its connections on all servers, and the highest number of subscriptions of
+   * one connection.
+   */
+  limits: {name: string; connections: Space; subscriptions: Space}[]
+  /** Leaf nodes, and the servers that they are connected to. */
+  leaves: {server: string; name: string}[]
+}
+
+export async function readFacts(
+  archive: Pick<Servers, 'ask'>,
+  metadata: Metadata,
+): Promise<AuditFacts> {
+  const parts = new Set<Part>()
+  const silent: Fault[] = metadata.problems.filter((problem) => problem.silent)
+  const ask = async (
+    question: Question,
+    read: (answer: Answer) => void,
+    found = getParts(question),
+  ) => {
+    try {
+      await archive.ask(question, read)
+      for (const part of found) parts.add(part)
+    } catch (error) {
+      if (!(error instanceof NotFoundError)) throw error
+    }
+    return question.kind === 'VARZ' ? silent : []
+  }
+
+  const system = await readSystem(ask)
+  if (system.servers.some(({certificates}) => certificates.length > 0)) parts.add('certificates')
+  const leaves: AuditFacts['leaves'] = []
+  await ask({kind: 'LEAFZ'}, ({server, data}) => {
+    for (const {name} of conform(data.leafs, [{name: ''}])) leaves.push({server: server.name, name})
+  })
+
+  const limits = await readLimits(ask)
+  for (const part of metadata.left_out.flatMap((option) => EXCLUDED[option] ?? [])) {
+    parts.delete(part)
+  }
+
+  return {
+    ...system,
+    parts,
+    captured: Date.parse(metadata.capture_timestamp) || Date.now(),
+    limits,
+    leaves,
+  }
+}
+
+const getParts = ({kind}: Question): readonly Part[] =>
+  kind in PARTS ? PARTS[kind as keyof typeof PARTS] : []
+
+type Ask = (question: Question, read: (answer: Answer) => void, parts?: Part[]) => Promise<unknown>
+
+const ACCOUNT = {client_connections: 0, decoded_jwt: {nats: {limits: {conn: 0, subs: 0}}}}
+
+/** Servers only report the limits of accounts with a JWT. */
+async function readLimits(ask: Ask): Promise<AuditFacts['limits']> {
+  const names = new Set<string>()
+  await ask({kind: 'ACCOUNTZ'}, ({data}) => {
+    for (const name of conform(data.accounts, [''])) names.add(name)
+  })
+
+  const accounts = new Map<string, AuditFacts['limits'][number]>()
+  for (const name of names) {
+    const read = ({data}: Answer) => {
+      const {client_connections: connections, decoded_jwt} = conform(data.account_detail, ACCOUNT)
+      const {conn, subs} = decoded_jwt.nats.limits
+      const {used} = accounts.get(name)?.connections ?? {used: 0}
+      accounts.set(name, {
+        name,
+        connections: space(used + connections, conn),
+        subscriptions: space(0, subs),
+      })
+    }
+    await ask({kind: 'ACCOUNTZ', options: {account: name}}, read, ['accounts'])
+  }
+
+  await ask({kind: 'CONNZ'}, ({data}) => {
+    for (const {account, subscriptions} of conform(data.connections, [
+      {account: '', subscriptions: 0},
+    ])) {
+      const most = accounts.get(account)?.subscriptions
+      if (most) most.used = Math.max(most.used, subscriptions)
+    }
+  })
+  return [...accounts.values()]
+}

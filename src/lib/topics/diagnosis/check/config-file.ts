@@ -1,0 +1,147 @@
+import {CliError, ExitCode} from '../../../core/base/errors.ts'
+import type {Settings} from '../../../core/connection/settings.ts'
+import {
+  flagValue,
+  validFields,
+  YamlDocument,
+  type YamlEntry,
+  type YamlFlag,
+} from '../../../core/documents/yaml.ts'
+import {readNamedFile} from '../../../core/os/files.ts'
+import {connection, credential, request} from './connection.ts'
+import {deadLetters} from './dead-letters.ts'
+import {jetstream} from './jetstream.ts'
+import type {Check, Task} from './run.ts'
+import {meta, server} from './servers.ts'
+import {consumer, kv, message, stream} from './streams.ts'
+import type {GivenOption} from './zero-threshold.ts'
+
+export type CheckJob = Task & {
+  name: string
+  /** The properties that were read as 0. */
+  zeros: GivenOption[]
+}
+
+/** In bytes; enough for thousands of checks. */
+const MAX_SIZE = 2 ** 20
+
+/**
+ * Reads the checks of `server check all` and the exporter from a file (see docs/guides/checks.md).
+ *
+ * @param findSettings returns the connection settings of a context.
+ * @throws CliError when it does not exist
+ * @throws CliError when the file cannot be read; UsageError with all its mistakes, and where they
+ *   are
+ */
+export async function readChecks(
+  path: string,
+  findSettings: (context: string | undefined) => Promise<Settings>,
+) {
+  const text = readNamedFile(path, {maxSize: MAX_SIZE, absentCode: ExitCode.NotFound})
+  const document = new YamlDocument(text, path, 'nats help checks describes this file')
+  const file = document.entries(document.root, 'a configuration')
+  document.checkKeys(file, ['context', 'checks'], 'a configuration')
+
+  const listed = file.get('checks')
+  if (!listed) {
+    document.fault(document.root.at, 'a configuration has checks: a list of what is checked')
+  }
+
+  /** Checks of the same context share their settings, and thereby a connection. */
+  const known = new Map<string | undefined, Promise<Settings>>()
+  const readContextSettings = async (
+    context: YamlEntry | undefined,
+  ): Promise<Settings | undefined> => {
+    const name = context && document.text(context, 'context')
+    if (context && name === undefined) return undefined
+
+    const settings = known.get(name) ?? findSettings(name)
+    known.set(name, settings)
+    return settings.catch((error) => {
+      if (!context || !(error instanceof CliError)) throw error
+      document.fault(context.at, error.message)
+      return undefined
+    })
+  }
+
+  const jobs: CheckJob[] = []
+  const names: {name: string; at: number}[] = []
+  for (const item of listed ? document.items(listed, 'checks', '- name: orders') : []) {
+    const fields = document.entries(item, 'a check')
+    document.checkKeys(fields, ['name', 'kind', 'context', 'properties'], 'a check')
+    for (const field of ['name', 'kind']) {
+      if (!fields.has(field)) document.fault(item.at, `a check has a ${field}`)
+    }
+
+    const nameField = fields.get('name')
+    const kindField = fields.get('kind')
+    const kind =
+      kindField && document.oneOf(kindField, 'kind', Object.keys(KINDS) as (keyof typeof KINDS)[])
+    const name = nameField && document.text(nameField, 'name')
+    const settings = await readContextSettings(fields.get('context') ?? file.get('context'))
+    const read = kind && (await readProperties(document, kind, fields.get('properties'), item.at))
+    if (!read || name === undefined || !settings) continue
+
+    jobs.push({name, check: KINDS[kind], ...read, settings})
+    names.push({name, at: item.at})
+  }
+
+  document.checkNames(names, 'checks')
+  document.throwFaults()
+  return jobs
+}
+
+/**
+ * Reads the properties of a check, which are the flags of its command.
+ *
+ * @returns undefined if some are invalid
+ */
+async function readProperties(
+  document: YamlDocument,
+  kind: keyof typeof KINDS,
+  entry: YamlEntry | undefined,
+  at: number,
+) {
+  const check: Check = KINDS[kind]
+  const properties = entry ? document.entries(entry, 'properties') : new Map<string, YamlEntry>()
+  const flags = check.flags as unknown as {
+    [name: string]: YamlFlag & {required?: boolean; default?: unknown}
+  }
+  document.checkKeys(properties, Object.keys(flags), `a check of kind ${kind}`)
+
+  // oclif's type of flags includes `json`.
+  const options: {[name: string]: unknown; json: undefined} = {json: undefined}
+  const zeros: GivenOption[] = []
+  let isComplete = true
+  for (const [name, flag] of Object.entries(flags)) {
+    const property = properties.get(name)
+    options[name] = property ? await flagValue(document, property, flag) : flag.default
+    if (!property && flag.required) {
+      document.fault(entry?.keyAt ?? at, `a check of kind ${kind} has the property ${name}`)
+    }
+    if (options[name] === undefined && (property || flag.required)) isComplete = false
+
+    const value = options[name]
+    if (property && value === 0) zeros.push({name, value, text: document.text(property, name)})
+  }
+
+  if (!isComplete) return undefined
+  const ready = await validFields(document, properties, at, () => check.prepare(options))
+  return ready && {ready, zeros}
+}
+
+const KINDS = {
+  connection,
+  consumer,
+  credential,
+  'dead-letters': deadLetters,
+  jetstream,
+  kv,
+  message,
+  meta,
+  request,
+  server,
+  stream,
+} satisfies {
+  [kind: string]: Check
+}

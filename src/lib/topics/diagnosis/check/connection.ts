@@ -1,0 +1,204 @@
+import {createInbox, type NatsConnection} from '@nats-io/nats-core'
+import {CliError, describeError, failure, UsageError} from '../../../core/base/errors.ts'
+import {smallest} from '../../../core/base/integers.ts'
+import {credentialClaims} from '../../../core/connection/credentials.ts'
+import {flushWithin} from '../../../core/connection/flush.ts'
+import {Flags, mayBeEmpty, readPattern, text, withFallbacks} from '../../../core/flags/flags.ts'
+import {parseHeaders} from '../../../core/message/headers.ts'
+import type {Outgoing} from '../../../core/message/outgoing.ts'
+import {type Reply, Requester} from '../../../core/message/requester.ts'
+import {checkSubject} from '../../../core/message/subject.ts'
+import {dateTime, duration} from '../../../core/output/human.ts'
+import {inboxPrefix} from '../../../core/wire/internals.ts'
+import {alertFlags, demand, readLimits, seconds, time, timed} from '../status.ts'
+import {defineCheck, ready} from './run.ts'
+
+const DEFAULTS = {defaults: {warn: 500, critical: 1000}, isLow: false}
+
+export const connection = defineCheck({
+  suite: 'connections',
+  flags: withFallbacks(
+    {
+      ...alertFlags('connect', time, 'when connecting takes this long'),
+      ...alertFlags('rtt', time, 'when the server takes this long to answer a ping'),
+      ...alertFlags('req', time, 'when a request and its reply take this long'),
+    },
+    {
+      'connect-warn': '500ms',
+      'connect-critical': '1s',
+      'rtt-warn': '500ms',
+      'rtt-critical': '1s',
+      'req-warn': '500ms',
+      'req-critical': '1s',
+    },
+  ),
+  prepare(options) {
+    const ofConnect = readLimits(options, 'connect-warn', 'connect-critical', DEFAULTS)
+    const ofPing = readLimits(options, 'rtt-warn', 'rtt-critical', DEFAULTS)
+    const ofRequest = readLimits(options, 'req-warn', 'req-critical', DEFAULTS)
+    return ready('Connection', async (target) => {
+      const started = performance.now()
+      const nc = await target.connect()
+      const connect = performance.now() - started
+      const ping = await measureBestTime(() => flushWithin(nc, target.timeout))
+      const request = await measureBestTime(() => requestSelf(nc, target.timeout))
+
+      return {
+        statuses: [
+          timed(`connected to ${nc.getServer()} in ${duration(connect)}`, connect, ofConnect),
+          timed(`rtt time ${duration(ping)}`, ping, ofPing),
+          timed(`round trip took ${duration(request)}`, request, ofRequest),
+        ],
+        measures: [
+          seconds('connect_time', connect, ofConnect, 'Time taken to connect to NATS'),
+          seconds('rtt', ping, ofPing, 'Time that the server took to answer a ping'),
+          seconds('request_time', request, ofRequest, 'Time taken for a request and its reply'),
+        ],
+      }
+    })
+  },
+})
+
+/** Measures the faster of two attempts, because the first one also loads code. */
+async function measureBestTime(act: () => Promise<void>): Promise<number> {
+  const times: number[] = []
+  while (times.length < 2) {
+    const started = performance.now()
+    await act()
+    times.push(performance.now() - started)
+  }
+  return smallest(times)
+}
+
+/** Sends a request to this connection, so that no service is needed. */
+async function requestSelf(nc: NatsConnection, timeout: number): Promise<void> {
+  const subject = createInbox(inboxPrefix(nc))
+  const {failed, fail} = failure()
+  const subscription = nc.subscribe(subject, {
+    callback: (error, request) => void (error ? fail(error) : request.respond()),
+  })
+
+  try {
+    await Promise.race([nc.request(subject, '', {timeout}), failed])
+  } finally {
+    if (!nc.isClosed()) subscription.unsubscribe()
+  }
+}
+
+const headerFlag = (summary: string) =>
+  Flags.string({multiple: true, multipleNonGreedy: true, helpValue: 'NAME:VALUE', summary})
+
+export const request = defineCheck({
+  suite: 'request',
+  flags: {
+    subject: Flags.string({
+      required: true,
+      helpValue: 'SUBJECT',
+      summary: 'Subject to send the request to',
+    }),
+    payload: Flags.string({...mayBeEmpty, helpValue: 'TEXT', summary: 'Body of the request'}),
+    headers: headerFlag('Header of the request (repeatable)'),
+    'match-payload': text('PATTERN', 'Critical unless the reply matches this regular expression'),
+    'match-headers': headerFlag(
+      'Critical unless a header of the reply matches this regular expression (repeatable)',
+    ),
+    ...alertFlags('response', time, 'when the reply takes this long'),
+  },
+  prepare(options) {
+    const {subject, payload = '', 'match-payload': wanted} = options
+    const outgoing = {
+      subject: checkSubject(subject, '--subject'),
+      headers: parseHeaders(options.headers),
+      data: Buffer.from(payload),
+    }
+
+    const pattern = readPattern('--match-payload', wanted)
+    const patterns = parseHeaders(options['match-headers']).map(
+      ([name, value]) => [name, readPattern('--match-headers', value)] as const,
+    )
+    const ofTime = readLimits(options, 'response-warn', 'response-critical')
+
+    return ready(subject, async (target) => {
+      if (target.settings.readOnly) {
+        throw new UsageError('not checked: requests are not sent in read-only mode')
+      }
+
+      const {message, rtt} = await ask(await target.connection(), outgoing, target.timeout)
+      const values = (name: string) =>
+        (message.headers ?? []).flatMap(([other, value]) =>
+          other.toLowerCase() === name.toLowerCase() ? [value] : [],
+        )
+      const [error] = values('Nats-Service-Error')
+
+      const statuses = [
+        ...(error === undefined
+          ? []
+          : [`the service reports ${values('Nats-Service-Error-Code')}: ${error}`]),
+        ...(pattern && !pattern.test(Buffer.from(message.data).toString())
+          ? [`the reply does not match ${pattern.source}`]
+          : []),
+        ...patterns
+          .filter(([name, value]) => !values(name).some((text) => value.test(text)))
+          .map(([name, value]) => `no header ${name} of the reply matches ${value.source}`),
+      ].map((text) => demand(false, text))
+
+      return {
+        statuses: [
+          ...(statuses.length > 0 ? statuses : [demand(true, 'Valid response')]),
+          timed(`reply took ${duration(rtt)}`, rtt, ofTime),
+        ],
+        measures: [seconds('time', rtt, ofTime, 'Time until the reply came')],
+      }
+    })
+  },
+})
+
+async function ask(nc: NatsConnection, request: Outgoing, timeout: number): Promise<Reply> {
+  const replies = new Requester(nc).request(request, {replies: 1, untilEmpty: false, timeout})
+  for await (const reply of replies) return reply
+  throw new CliError(`no reply on "${request.subject}"`)
+}
+
+export const credential = defineCheck({
+  suite: 'credential',
+  flags: {
+    credential: Flags.string({
+      required: true,
+      helpValue: 'LOCATION',
+      summary: 'Credentials file, or env://, op://, nsc://',
+    }),
+    ...alertFlags('validity', time, 'when it expires within this time'),
+    'require-expiry': Flags.boolean({
+      allowNo: true,
+      default: true,
+      summary: 'Critical if it never expires',
+    }),
+  },
+  prepare(options) {
+    const {credential: value} = options
+    const ofValidity = readLimits(options, 'validity-warn', 'validity-critical', {isLow: true})
+    return ready('Credential', async () => {
+      const setting = {value, source: {from: 'flag' as const, name: '--credential'}}
+      let expires: number | undefined
+      try {
+        expires = (await credentialClaims(setting)).exp
+      } catch (error) {
+        return {statuses: [demand(false, describeError(error).message)], measures: []}
+      }
+
+      if (!expires) {
+        return {statuses: [demand(!options['require-expiry'], 'never expires')], measures: []}
+      }
+
+      const left = expires * 1000 - Date.now()
+      const text =
+        left > 0
+          ? `expires in ${duration(left)}, at ${dateTime(new Date(expires * 1000))}`
+          : `expired at ${dateTime(new Date(expires * 1000))}`
+      return {
+        statuses: [left > 0 ? timed(text, left, ofValidity) : demand(false, text)],
+        measures: [seconds('expiry', left, ofValidity, 'Time until the credential expires')],
+      }
+    })
+  },
+})

@@ -1,0 +1,71 @@
+import {type Integer, plus} from '../../../core/base/integers.ts'
+import {text} from '../../../core/flags/flags.ts'
+import {deadLetterStreams} from '../../../core/jetstream/dead-letter-streams.ts'
+import {DEAD_LETTER_SUBJECTS, findStoreDefect} from '../../../core/jetstream/dead-letters.ts'
+import {checkName} from '../../../core/jetstream/name.ts'
+import {type StreamInfo, streamSubjects} from '../../../core/jetstream/streams.ts'
+import {overlap} from '../../../core/message/subject.ts'
+import {counted} from '../../../core/output/human.ts'
+import {alertFlags, compare, countLimit, demand, readLimits} from '../status.ts'
+import {defineCheck, ready} from './run.ts'
+
+export const deadLetters = defineCheck({
+  suite: 'dead_letters',
+  flags: {
+    stream: text('STREAM', 'Only dead letters of this stream'),
+    consumer: text('CONSUMER', 'Only dead letters of this consumer'),
+    ...alertFlags('letters', countLimit, 'at this many dead letters or more'),
+  },
+  prepare(options) {
+    const {stream, consumer} = options
+    if (stream !== undefined) checkName('stream', stream)
+    if (consumer !== undefined) checkName('consumer', consumer)
+    const ofLetters = readLimits(options, 'letters-warn', 'letters-critical')
+    const item = [stream, consumer].filter(Boolean).join('_') || 'Dead Letters'
+
+    return ready(item, async (target) => {
+      const api = await target.jetstream()
+      const stores = await deadLetterStreams(api)
+      const filters = DEAD_LETTER_SUBJECTS.map((all) =>
+        all.replace('>', `${stream ?? '*'}.${consumer ?? '*'}`),
+      )
+      const problem = findProblem(stores, filters)
+      if (problem) return {statuses: [demand(false, problem)], measures: []}
+
+      let count: Integer = 0
+      for (const {config} of stores) {
+        for (const filter of filters) {
+          // The server counts the messages of each subject, so that no message is read.
+          for (const {messages} of await streamSubjects(api, config.name, filter)) {
+            count = plus(count, messages)
+          }
+        }
+      }
+
+      const text = counted(count, 'dead letter')
+      const statuses = compare(count, ofLetters, text)
+      return {
+        statuses: statuses.length > 0 ? statuses : [demand(true, text)],
+        measures: [
+          {name: 'letters', value: count, ...ofLetters, help: 'Messages that consumers gave up on'},
+        ],
+      }
+    })
+  },
+})
+
+/** Why a number of messages in the streams would not be the number of dead letters. */
+function findProblem(stores: StreamInfo[], filters: string[]): string | undefined {
+  const used = stores.filter(({config: {subjects = []}}) =>
+    subjects.some((subject) => filters.some((filter) => overlap(subject, filter))),
+  )
+  if (used.length === 0) {
+    return 'no stream keeps dead letters: create it with nats dead-letters setup'
+  }
+
+  for (const store of used) {
+    const defect = findStoreDefect(store)
+    if (defect) return `stream ${store.config.name} does not keep dead letters: ${defect}`
+  }
+  return undefined
+}

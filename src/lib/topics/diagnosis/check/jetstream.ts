@@ -1,0 +1,261 @@
+import {type Integer, readInteger} from '../../../core/base/integers.ts'
+import {count, duration, Flags, withFallbacks} from '../../../core/flags/flags.ts'
+import {
+  isJoining,
+  isMoveProgressing,
+  listPeers,
+  stuckMoveWarning,
+} from '../../../core/jetstream/cluster-info.ts'
+import {type Listing, unreachable} from '../../../core/jetstream/pages.ts'
+import {
+  type AccountInfo,
+  accountInfo,
+  listTiers,
+  type Usage,
+} from '../../../core/jetstream/requirements.ts'
+import {
+  listReachableStreams,
+  listStreams,
+  type StreamInfo,
+} from '../../../core/jetstream/streams.ts'
+import {bytes, counted, number, serverClock} from '../../../core/output/human.ts'
+import type {CheckLimits, CheckVerdict} from '../status.ts'
+import {
+  alertFlags,
+  compare,
+  demand,
+  formatNames,
+  isOver,
+  merged,
+  percentLimit,
+  readFollower,
+  readLimits,
+} from '../status.ts'
+import {defineCheck, ready} from './run.ts'
+
+const FULL = {defaults: {warn: 75, critical: 90}, isLow: false}
+
+export const jetstream = defineCheck({
+  suite: 'jetstream',
+  flags: withFallbacks(
+    {
+      ...alertFlags('mem', percentLimit, 'when this much of the memory is used'),
+      ...alertFlags('store', percentLimit, 'when this much of the storage is used'),
+      ...alertFlags('streams', percentLimit, 'when this much of the stream limit is used'),
+      ...alertFlags(
+        'consumers',
+        percentLimit,
+        'when this much of the consumer limit of a stream is used',
+      ),
+      replicas: Flags.boolean({
+        allowNo: true,
+        default: true,
+        summary: 'Check the replicas of all streams',
+      }),
+      'replica-seen-critical': duration({
+        summary: 'Critical when a replica was last seen this long ago',
+      }),
+      'replica-lag-critical': count({summary: 'Critical when a replica is this far behind'}),
+    },
+    {
+      'mem-warn': '75',
+      'mem-critical': '90',
+      'store-warn': '75',
+      'store-critical': '90',
+      'replica-seen-critical': '5s',
+      'replica-lag-critical': '200',
+    },
+  ),
+  prepare(options) {
+    const {'replica-seen-critical': silence = 5000, 'replica-lag-critical': lag = 200} = options
+    const limits = {
+      memory: readLimits(options, 'mem-warn', 'mem-critical', FULL),
+      storage: readLimits(options, 'store-warn', 'store-critical', FULL),
+      streams: readLimits(options, 'streams-warn', 'streams-critical'),
+      consumers: readLimits(options, 'consumers-warn', 'consumers-critical'),
+    }
+
+    return ready('JetStream', async (target) => {
+      const api = await target.jetstream()
+      const info = await accountInfo(api)
+      const needsStreams = options.replicas || limits.consumers.warn || limits.consumers.critical
+
+      // The check of replicas reports streams that cannot be reached.
+      const list = options.replicas ? listReachableStreams : listStreams
+      const listing = needsStreams ? await list(api) : undefined
+      return merged([
+        checkUsage(info, listing?.items, limits),
+        ...(options.replicas ? [checkReplicas(listing!, {lag, silence})] : []),
+      ])
+    })
+  },
+})
+
+/** In percent of the limits of the account. */
+type UsageLimits = {
+  memory: CheckLimits
+  storage: CheckLimits
+  streams: CheckLimits
+  consumers: CheckLimits
+}
+
+/**
+ * Compares the JetStream usage of an account with its limits.
+ *
+ * @param streams all streams, if their consumers are to be checked
+ */
+export function checkUsage(
+  info: AccountInfo,
+  streams: StreamInfo[] | undefined,
+  limits: UsageLimits,
+): CheckVerdict {
+  const tiers = listTiers(info)
+  const usages = tiers.length > 0 ? tiers.map(([, usage]) => usage) : [info]
+  return merged([
+    used('memory', info.memory, fullest(usages, 'memory'), limits.memory, bytes),
+    used('storage', info.storage, fullest(usages, 'storage'), limits.storage, bytes),
+    used('streams', info.streams, fullest(usages, 'streams'), limits.streams, number),
+    used('consumers', info.consumers, fullestStream(info, streams), limits.consumers, number),
+  ])
+}
+
+type Share = {value: Integer; limit: Integer}
+
+const percent = ({value, limit}: Share) => (Number(value) / Number(limit)) * 100
+
+/** The limit with the highest usage; undefined without limits. */
+const most = (shares: Share[]): Share | undefined =>
+  shares.filter(({limit}) => limit > 0).toSorted((a, b) => percent(b) - percent(a))[0]
+
+const readLimit = ({limits}: Usage, name: keyof NonNullable<Usage['limits']>) =>
+  readInteger(limits?.[name])
+
+/** The usage of the tier that is closest to its limit. */
+const fullest = (usages: Usage[], what: 'memory' | 'storage' | 'streams'): Share | undefined =>
+  most(
+    usages.map((usage) => ({
+      value: readInteger(usage[what]),
+      limit: readLimit(usage, `max_${what}`),
+    })),
+  )
+
+/**
+ * The stream that is closest to a limit on consumers: its own, or that of its tier or the account.
+ */
+function fullestStream(info: AccountInfo, streams: StreamInfo[] = []): Share | undefined {
+  const tiers = new Map(listTiers(info))
+  return most(
+    streams.flatMap(({config, state}) => {
+      const usage = tiers.size > 0 ? (tiers.get(`R${config.num_replicas}`) ?? {}) : info
+      const limits = [readInteger(config.max_consumers), readLimit(usage, 'max_consumers')]
+      return limits.map((limit) => ({value: state.consumer_count, limit}))
+    }),
+  )
+}
+
+function used(
+  name: string,
+  total: Integer | undefined,
+  share: Share | undefined,
+  limits: CheckLimits,
+  show: (value: Integer) => string,
+): CheckVerdict {
+  const value = share ? Number(percent(share).toFixed(2)) : 0
+  const unit = show === bytes ? {unit: 'B' as const} : {}
+  return {
+    statuses: share
+      ? compare(value, limits, `${name}: ${show(share.value)} of ${show(share.limit)} (${value}%)`)
+      : [],
+    measures: [
+      {name, value: readInteger(total), ...unit, help: `JetStream ${name} in use`},
+      {
+        name: `${name}_pct`,
+        value,
+        unit: '%',
+        ...limits,
+        help: `JetStream ${name} in use, in percent of the limit`,
+      },
+    ],
+  }
+}
+
+/**
+ * Checks the leaders and replicas of all streams.
+ *
+ * @param limits with the silence in milliseconds
+ */
+export function checkReplicas(
+  listing: Listing<StreamInfo>,
+  limits: {lag: number; silence: number},
+): CheckVerdict {
+  const clustered = listing.items.filter(({cluster}) => cluster?.name)
+  const named = (isWrong: (stream: StreamInfo) => boolean) =>
+    clustered.filter(isWrong).map(({config}) => config.name)
+  const followers = ({cluster}: StreamInfo) =>
+    listPeers(cluster)
+      .filter(({pending}) => !pending)
+      .map(readFollower)
+  const streamsOver = (limit: 'lag' | 'silence') =>
+    named((stream) => followers(stream).some((follower) => isOver(follower[limit], limits[limit])))
+  // Servers report no lag for a pending replica, which may have no messages yet.
+  const incomplete = named(
+    ({cluster}) =>
+      limits.lag > 0 &&
+      listPeers(cluster).some((peer) => peer.pending && isJoining(peer, cluster ?? {})),
+  )
+  const stuck = named((stream) => Boolean(stuckMoveWarning(stream.cluster, serverClock(stream))))
+  const moving = named((stream) => isMoveProgressing(stream.cluster, serverClock(stream)))
+
+  const wrong = {
+    'without a leader': [
+      ...unreachable(listing).map(([name]) => name),
+      ...named(({cluster}) => !cluster?.leader),
+    ],
+    'with too few replicas': named(
+      ({config, cluster}) => listPeers(cluster).length + 1 < (config.num_replicas ?? 1),
+    ),
+    'with a replica that is behind': [...new Set([...streamsOver('lag'), ...incomplete])],
+    'with a replica that is silent': streamsOver('silence'),
+    'with a move that is stuck': stuck,
+  }
+
+  const failing = new Set(Object.values(wrong).flat())
+  const all = listing.items.length + unreachable(listing).length
+  const [leaderless = 0, missing = 0, lagged = 0, silent = 0] = Object.values(wrong).map(
+    ({length}) => length,
+  )
+
+  const describe = (isMet: boolean, how: string, names: string[]) =>
+    names.length > 0
+      ? [demand(isMet, `${counted(names.length, 'stream')} ${how}: ${formatNames(names)}`)]
+      : []
+
+  return {
+    statuses: [
+      ...Object.entries(wrong).flatMap(([how, names]) => describe(false, how, names)),
+      ...describe(true, 'moving', moving),
+    ],
+    measures: [
+      {name: 'replicas_ok', value: all - failing.size, help: 'Streams with healthy replicas'},
+      {name: 'replicas_no_leader', value: leaderless, help: 'Streams without a leader'},
+      {
+        name: 'replicas_missing_replicas',
+        value: missing,
+        help: 'Streams with fewer replicas than configured',
+      },
+      {
+        name: 'replicas_lagged',
+        value: lagged,
+        critical: limits.lag,
+        help: 'Streams with a replica that lags',
+      },
+      // The threshold is a time, so it does not apply to this number of streams.
+      {
+        name: 'replicas_not_seen',
+        value: silent,
+        help: 'Streams with a replica not seen for too long',
+      },
+      {name: 'replicas_fail', value: failing.size, help: 'Streams with unhealthy replicas'},
+    ],
+  }
+}

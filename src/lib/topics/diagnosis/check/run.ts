@@ -1,0 +1,196 @@
+import type {NatsConnection} from '@nats-io/nats-core'
+import type {Interfaces} from '@oclif/core'
+import {forEachConcurrently} from '../../../core/base/concurrent.ts'
+import {describeError} from '../../../core/base/errors.ts'
+import {after} from '../../../core/base/timer.ts'
+import {closeConnection, openConnection} from '../../../core/connection/connect.ts'
+import {resolveSystemContext} from '../../../core/connection/context-store/partner.ts'
+import {withSystemLogin} from '../../../core/connection/exec-login.ts'
+import type {Settings} from '../../../core/connection/settings.ts'
+import {createApi, type JetStreamApi} from '../../../core/jetstream/api.ts'
+import {goDuration} from '../../../core/output/human.ts'
+import type {Servers} from '../../../core/system-api/servers.ts'
+import type {CheckStatus, CheckVerdict, Level} from '../status.ts'
+
+export type CheckResult = CheckVerdict & {
+  suite: string
+  item: string
+  name?: string
+  /** Whether the object could be checked. */
+  isReached: boolean
+  /** In milliseconds. */
+  duration: number
+}
+
+/** The exit codes of Nagios plugins. */
+export const CODES = {ok: 0, warning: 1, critical: 2, unknown: 3} as const
+
+/** By importance: a warning matters more than an unknown status. */
+export const LEVELS: readonly Level[] = ['critical', 'warning', 'unknown', 'ok']
+
+export const findWorstLevel = (statuses: readonly CheckStatus[]): Level =>
+  LEVELS.find((level) => statuses.some((status) => status.level === level)) ?? 'ok'
+
+/**
+ * Requests fail at the timeout with an error that names the cause, so the check waits a little
+ * longer.
+ */
+const SLACK_MS = 250
+
+/**
+ * Runs a check within the timeout of the target. An unreachable, slow or hung server is a result as
+ * well.
+ */
+async function runCheck(
+  {suite}: Check,
+  {item, look}: Ready,
+  target: CheckTarget,
+): Promise<CheckResult> {
+  const started = performance.now()
+  const {timeout} = target
+  const outcome = await new Promise<Outcome>((resolve) => {
+    const late = () => resolve(failed('critical', `no result within ${goDuration(timeout)}`))
+    const cancel = after(timeout + SLACK_MS, late)
+    look(target)
+      .then((verdict) => resolve({...verdict, isReached: true}))
+      .catch((error) => resolve(explained(error, target)))
+      .finally(cancel)
+  })
+  return {suite, item, ...outcome, duration: performance.now() - started}
+}
+
+type Outcome = CheckVerdict & {isReached: boolean}
+
+const failed = (level: Level, text: string): Outcome => ({
+  statuses: [{level, text}],
+  measures: [],
+  isReached: false,
+})
+
+/**
+ * Problems of the system are critical. After errors in settings or this program, its status is
+ * unknown.
+ */
+function explained(error: unknown, {trace}: CheckTarget): Outcome {
+  const {message, stack} = describeError(error)
+  if (stack) trace?.(stack)
+  const isOurs = stack !== undefined || (error as Error).name === 'UsageError'
+  return failed(isOurs ? 'unknown' : 'critical', message.replace(/:?\s*\n\s*/g, '; '))
+}
+
+export type Ready = {
+  /** The name of the checked object, `ORDERS`. */
+  item: string
+  /** @throws CliError when the object cannot be checked */
+  look(target: CheckTarget): Promise<CheckVerdict>
+}
+export const ready = (item: string, look: Ready['look']): Ready => ({item, look})
+
+export type Check<F extends Interfaces.FlagInput = Interfaces.FlagInput> = {
+  /** Its name in metrics and JSON. */
+  suite: string
+  flags: F
+  /** @throws UsageError for invalid options, before anything connects */
+  prepare(options: Interfaces.InferredFlags<F>): Ready
+}
+
+/** Infers the types of the options from the flags. */
+export const defineCheck = <F extends Interfaces.FlagInput>(check: Check<F>): Check<F> => check
+
+/** A check to run, with the settings of its connection. Checks in a configuration have names. */
+export type Task = {name?: string; check: Check; ready: Ready; settings: Settings}
+
+const MAX_CONCURRENT = 10
+
+/**
+ * Runs checks in parallel, with one connection for equal settings. Returns the results in the order
+ * of the checks.
+ */
+export async function runAll(
+  tasks: readonly Task[],
+  trace?: (text: string) => void,
+): Promise<CheckResult[]> {
+  const targets = new Map<Settings, CheckTarget>()
+  const ensureTarget = (settings: Settings) => {
+    const target = targets.get(settings) ?? createTarget(settings, trace)
+    targets.set(settings, target)
+    return target
+  }
+
+  const results: CheckResult[] = []
+  try {
+    await forEachConcurrently(
+      tasks.entries(),
+      MAX_CONCURRENT,
+      async ([i, {name, check, ready, settings}]) => {
+        results[i] = {name, ...(await runCheck(check, ready, ensureTarget(settings)))}
+      },
+    )
+    return results
+  } finally {
+    await Promise.all([...targets.values()].map((target) => target.close()))
+  }
+}
+
+/** Maximum time to close a connection. No requests are pending then. */
+const CLOSE_MS = 250
+
+/** The shared connection of checks with the same settings. */
+export type CheckTarget = {
+  settings: Settings
+  /** Undefined without --trace. */
+  trace?: (text: string) => void
+  /** In milliseconds. */
+  timeout: number
+  /** Opens a separate connection. All servers are tried within the timeout, even if some hang. */
+  connect(): Promise<NatsConnection>
+  connection(): Promise<NatsConnection>
+  jetstream(): Promise<JetStreamApi>
+  servers(): Promise<Servers>
+  close(): Promise<void>
+}
+
+function createTarget(settings: Settings, trace: CheckTarget['trace']): CheckTarget {
+  const opened: Promise<NatsConnection>[] = []
+  let shared: Promise<NatsConnection> | undefined
+  let system: Promise<NatsConnection> | undefined
+
+  const open = (wanted: Settings) => {
+    const {server, timeout} = wanted
+    const each = Math.ceil(timeout.value / server.value.length)
+
+    // The result of the check reports connection problems.
+    const connection = openConnection(
+      {...wanted, timeout: {...timeout, value: each}},
+      {warn: () => {}, trace},
+    )
+    connection.catch(() => {})
+    opened.push(connection)
+    return connection
+  }
+
+  const connect = () => open(settings)
+  const connection = () => {
+    shared ??= connect()
+    return shared
+  }
+
+  return {
+    settings,
+    trace,
+    timeout: settings.timeout.value,
+    connect,
+    connection,
+    jetstream: async () => createApi(await connection(), settings),
+    async servers() {
+      const {LiveServers} = await import('../../../core/system-api/live.ts')
+      const ofSystem = withSystemLogin(settings) ?? resolveSystemContext(settings)
+      system ??= ofSystem ? open(ofSystem) : connection()
+      return new LiveServers(await system, settings.timeout.value)
+    },
+    async close() {
+      const close = (connection: NatsConnection) => closeConnection(connection, CLOSE_MS)
+      await Promise.allSettled(opened.map((connection) => connection.then(close)))
+    },
+  }
+}

@@ -1,0 +1,206 @@
+import {allInOrder} from '../../../core/base/concurrent.ts'
+import {isDenied} from '../../../core/base/errors.ts'
+import {Flags, readPattern, text, withFallbacks} from '../../../core/flags/flags.ts'
+import {explainFailure} from '../../../core/jetstream/api.ts'
+import {Bucket, readOperation} from '../../../core/jetstream/bucket/keys.ts'
+import {bucketInfo, checkBucket, KV} from '../../../core/jetstream/bucket/kind.ts'
+import {consumerInfo} from '../../../core/jetstream/consumers.ts'
+import {checkName} from '../../../core/jetstream/name.ts'
+import {getMessage, toMessage} from '../../../core/jetstream/read/get.ts'
+import {streamInfo} from '../../../core/jetstream/streams.ts'
+import {checkSubject} from '../../../core/message/subject.ts'
+import {counted, duration, serverClock} from '../../../core/output/human.ts'
+import {consumerFlags, monitorConsumer, monitorStream, streamFlags} from '../monitor.ts'
+import {checkMove} from '../replicas.ts'
+import {
+  alertFlags,
+  type CheckStatus,
+  compare,
+  countLimit,
+  demand,
+  merged,
+  orientLimits,
+  readLimits,
+  seconds,
+  time,
+  timed,
+} from '../status.ts'
+import {defineCheck, ready} from './run.ts'
+
+export const stream = defineCheck({
+  suite: 'stream',
+  flags: {
+    stream: Flags.string({required: true, helpValue: 'STREAM', summary: 'Stream to check'}),
+    ...streamFlags,
+  },
+  prepare(options) {
+    const {stream: name} = options
+    checkName('stream', name)
+    return ready(name, async (target) => {
+      const info = await explainFailure(
+        'could not load info',
+        streamInfo(await target.jetstream(), name),
+      )
+      return merged([monitorStream(info, options), checkMove(info)])
+    })
+  },
+})
+
+export const consumer = defineCheck({
+  suite: 'consumer',
+  flags: {
+    stream: Flags.string({
+      required: true,
+      helpValue: 'STREAM',
+      summary: 'Stream that the consumer reads',
+    }),
+    consumer: Flags.string({required: true, helpValue: 'CONSUMER', summary: 'Consumer to check'}),
+    ...consumerFlags,
+  },
+  prepare(options) {
+    const {stream, consumer: name} = options
+    checkName('stream', stream)
+    checkName('consumer', name)
+    return ready(`${stream}_${name}`, async (target) => {
+      const info = await explainFailure(
+        'could not load info',
+        consumerInfo(await target.jetstream(), stream, name),
+      )
+      return merged([monitorConsumer(info, options), checkMove(info)])
+    })
+  },
+})
+
+export const kv = defineCheck({
+  suite: 'kv',
+  flags: {
+    bucket: Flags.string({
+      required: true,
+      helpValue: 'BUCKET',
+      summary: 'Key-value bucket to check',
+    }),
+    ...alertFlags('values', countLimit, 'at this many values or more'),
+    key: text('KEY', 'Critical unless this key has a value'),
+  },
+  prepare(options) {
+    const {bucket: name, key} = options
+    checkBucket(name)
+    if (key !== undefined) checkSubject(key, '--key')
+    const ofValues = orientLimits(readLimits(options, 'values-warn', 'values-critical', {}))
+
+    return ready(name, async (target) => {
+      const api = await target.jetstream()
+      const info = await bucketInfo(api, KV, name)
+      const bucket = Bucket.of(api, info)
+      const {messages, bytes} = info.state
+      const stored =
+        key === undefined
+          ? undefined
+          : await getMessage(api, bucket.stream, {last_by_subj: bucket.subject(key)})
+      const isFound =
+        stored !== undefined && readOperation(toMessage(stored).headers).operation === 'PUT'
+
+      return {
+        statuses: [
+          demand(true, `bucket ${name}`),
+          ...compare(messages, ofValues, counted(messages, 'value')),
+          ...(key === undefined
+            ? []
+            : [demand(isFound, `key ${key} ${isFound ? 'found' : 'not found'}`)]),
+        ],
+        measures: [
+          {
+            name: 'values',
+            value: messages,
+            ...ofValues,
+            help: 'Values that the bucket has, history included',
+          },
+          {name: 'bytes', value: bytes, unit: 'B', help: 'Bytes that the bucket takes'},
+          {
+            name: 'replicas',
+            value: info.config.num_replicas ?? 1,
+            help: 'Servers that keep the bucket',
+          },
+        ],
+      }
+    })
+  },
+})
+
+export const message = defineCheck({
+  suite: 'message',
+  flags: withFallbacks(
+    {
+      stream: Flags.string({required: true, helpValue: 'STREAM', summary: 'Stream of the message'}),
+      subject: text('SUBJECT', 'Check the last message on this subject'),
+      ...alertFlags('age', time, 'when the message is this old'),
+      content: text('PATTERN', 'Critical unless the body matches this regular expression'),
+      'body-timestamp': Flags.boolean({
+        summary: 'Read the time of the message from its body, in seconds since 1970',
+      }),
+    },
+    {subject: '>'},
+  ),
+  prepare(options) {
+    const {stream, subject = '>', content} = options
+    checkName('stream', stream)
+    checkSubject(subject, '--subject', {wildcards: true})
+    const pattern = readPattern('--content', content)
+    const ofAge = readLimits(options, 'age-warn', 'age-critical')
+
+    return ready('Stream Message', async (target) => {
+      const api = await target.jetstream()
+      const [now, stored] = await allInOrder([
+        readServerClock(() => streamInfo(api, stream)),
+        getMessage(api, stream, {last_by_subj: subject}),
+      ])
+      if (!stored) {
+        return {statuses: [demand(false, `no message on ${stream} > ${subject}`)], measures: []}
+      }
+
+      const {data} = toMessage(stored)
+      const size = {name: 'size', value: data.length, unit: 'B' as const, help: 'Size of the body'}
+      const body = Buffer.from(data).toString()
+      const time = options['body-timestamp'] ? timeIn(body) : Date.parse(stored.time)
+      if (time === undefined) {
+        return {
+          statuses: [demand(false, 'the body is not a time in seconds since 1970')],
+          measures: [size],
+        }
+      }
+
+      const age = now - time
+      const statuses: CheckStatus[] = [
+        ...(ofAge.warn || ofAge.critical
+          ? [timed(`${duration(Math.max(0, age))} old`, age, ofAge)]
+          : []),
+        ...(pattern && !pattern.test(body)
+          ? [demand(false, `the body does not match ${pattern.source}`)]
+          : []),
+      ]
+
+      const isGood = statuses.every(({level}) => level === 'ok')
+      return {
+        statuses: isGood
+          ? [demand(true, `Valid message on ${stream} > ${stored.subject}`), ...statuses]
+          : statuses,
+        measures: [seconds('age', age, ofAge, 'Age of the message'), size],
+      }
+    })
+  },
+})
+
+/** Reads the clock of the server, or our own clock if that is not permitted. */
+async function readServerClock(info: () => Promise<{ts?: string}>): Promise<number> {
+  try {
+    return serverClock(await info())
+  } catch (error) {
+    if (!isDenied(error)) throw error
+    return Date.now()
+  }
+}
+
+function timeIn(body: string): number | undefined {
+  const text = body.trim()
+  return /^\d{1,12}(\.\d+)?$/.test(text) ? Number(text) * 1000 : undefined
+}

@@ -1,0 +1,313 @@
+import {CliError} from '../../core/base/errors.ts'
+import {quoteForShell} from '../../core/base/text.ts'
+import {
+  type Finding,
+  type Note,
+  renderFindings,
+  type Severity,
+  type Violation,
+  worstFirst,
+} from '../../core/output/findings.ts'
+import {counted, number} from '../../core/output/human.ts'
+import type {Text} from '../../core/output/sanitize.ts'
+import type {Servers} from '../../core/system-api/servers.ts'
+import {findCause} from './cause.ts'
+import {ACCOUNT_RULES, RULES, type StreamRule} from './lint/rules.ts'
+import {offlineStreams} from './offline.ts'
+import {listUndecided} from './progress.ts'
+import * as rules from './rules.ts'
+import {formatStreamTitle, readSystem, type System} from './system.ts'
+
+const DAY_MS = 86_400_000
+
+type Thresholds = {
+  /** Share of a limit, from 0 to 1. */
+  usage: number
+  /** Milliseconds before a certificate expires. */
+  expiry: number
+}
+
+type Check = {
+  severity: Severity
+  title: string
+  /** The effect of the problem, if the title does not say it. */
+  why?: string
+  action?: string
+  more: string
+  find: (system: System, thresholds: Thresholds) => Violation[]
+}
+
+/** @param more the subcommand of `nats server` that shows details */
+const check = (severity: Severity) => (title: string, more: string, find: Check['find']) =>
+  ({severity, title, more: `nats server ${more}`, find}) satisfies Check
+const critical = check('critical')
+const warning = check('warning')
+
+/** A check of `lint`, for the streams of all accounts. */
+function ofStreams(check: StreamRule): Check {
+  const {severity, title, why, action} = RULES[check]
+  return {
+    severity,
+    title,
+    why,
+    action,
+    more: 'nats lint',
+    find: (system) => rules.problemsOfStreams(system, check),
+  }
+}
+
+/** All checks, by the names that `--check` accepts. Causes come before their effects. */
+export const CHECKS = {
+  servers: {
+    ...critical('Servers that do not answer', 'list', rules.silentServers),
+    why: 'Start them, or look at their logs and their network.',
+  },
+  routes: critical(
+    'Missing routes between servers of a cluster',
+    'report routes',
+    rules.missingRoutes,
+  ),
+  gateways: critical('Missing gateway connections', 'report gateways', rules.missingGateways),
+  meta: critical(
+    'JetStream without a leader: streams and consumers cannot be created or changed',
+    'report jetstream',
+    ({meta}) =>
+      [...meta].flatMap(([domain, group]) =>
+        rules.withoutQuorum(domain ? `domain ${domain}` : 'JetStream', group),
+      ),
+  ),
+  streams: critical(
+    'Streams without a leader: they neither store nor deliver messages',
+    'stream-check',
+    ({streams}) =>
+      streams.flatMap((stream) => rules.withoutQuorum(formatStreamTitle(stream), stream)),
+  ),
+  offline: {
+    severity: 'critical',
+    title: 'Streams and consumers whose servers are all down',
+    why: 'They neither store nor deliver messages until one of their servers is back.',
+    more: 'nats lint --check leader',
+    find: offlineStreams,
+  } satisfies Check,
+  leader: ofStreams('leader'),
+  blocked: ofStreams('blocked'),
+  lost: ofStreams('lost'),
+  skipped: ofStreams('skipped'),
+  ahead: ofStreams('ahead'),
+  interest: ofStreams('interest'),
+  'work-queue': ofStreams('work-queue'),
+  copies: ofStreams('copies'),
+  filters: ofStreams('filters'),
+  health: critical('Servers that report a problem', 'report health', rules.unhealthyServers),
+  members: warning(
+    'JetStream servers that are offline or behind',
+    'report jetstream',
+    rules.laggingMembers,
+  ),
+  replicas: warning(
+    'Replicas of streams and consumers that are offline or behind',
+    'stream-check --unsynced',
+    rules.laggingReplicas,
+  ),
+  'stuck-moves': ofStreams('stuck-moves'),
+  moves: {
+    severity: 'warning',
+    title: 'Replicas that are moving',
+    more: 'nats stream report',
+    find: rules.movingReplicas,
+  } satisfies Check,
+  full: ofStreams('full'),
+  mirrors: ofStreams('mirrors'),
+  'no-client': ofStreams('no-client'),
+  behind: ofStreams('behind'),
+  'stuck-messages': ofStreams('stuck-messages'),
+  redelivered: ofStreams('redelivered'),
+  paused: ofStreams('paused'),
+  thresholds: ofStreams('thresholds'),
+  'dead-letters': {...ofStreams('dead-letters'), more: 'nats dead-letters ls'},
+  'no-dead-letters': {
+    ...ACCOUNT_RULES['no-dead-letters'],
+    more: 'nats dead-letters setup',
+    find: rules.withoutDeadLetters,
+  },
+  storage: warning('Servers near their JetStream limits', 'report jetstream', (system, {usage}) =>
+    rules.nearStorageLimits(system, {memory: usage, storage: usage}),
+  ),
+  accounts: warning(
+    'Accounts near their JetStream limits',
+    'report accounts',
+    ({accounts}, {usage}) =>
+      accounts.flatMap(({name, ...spaces}) => rules.nearLimits(name, spaces, usage)),
+  ),
+  connections: warning(
+    'Servers near their connection limit',
+    'report connections',
+    ({servers}, {usage}) =>
+      servers.flatMap(({name, connections}) =>
+        rules.nearLimits(name, {connections}, usage, number),
+      ),
+  ),
+  certificates: warning('Certificates that expire soon', 'request variables', (system, {expiry}) =>
+    rules.expiringCertificates(system, Date.now(), {
+      warning: expiry,
+      critical: Math.min(expiry, DAY_MS),
+    }),
+  ),
+  api: warning(
+    'Servers with many waiting JetStream API requests',
+    'report jetstream',
+    rules.waitingRequests,
+  ),
+  cpu: warning('Servers with a high CPU usage', 'report cpu', (system, {usage}) =>
+    rules.busyServers(system, usage),
+  ),
+  'slow-consumers': warning(
+    'Servers that disconnected slow consumers',
+    'report connections --state closed',
+    rules.slowConsumers,
+  ),
+  clocks: warning('Clocks that are not synchronized', 'request variables', rules.wrongClocks),
+  folders: warning(
+    'JetStream directories that are shared or out of date',
+    'request jetstream',
+    rules.wrongFolders,
+  ),
+  versions: warning('Servers of different versions', 'list', rules.differentVersions),
+  monitoring: warning(
+    'Monitoring pages that every network can reach',
+    'request variables',
+    rules.openMonitoring,
+  ),
+}
+
+export type CheckName = keyof typeof CHECKS
+
+const ELECTION =
+  'an election ends within seconds, so run this again; otherwise check the logs of the members'
+
+/** What to check outside, for the problems of servers. The JSON has a command that shows details. */
+const ACTIONS: {[check in CheckName]?: string} = {
+  routes: 'check `routes` in their configurations, and the firewall for the cluster port',
+  gateways: 'check `gateways` in its configuration, and the firewall for the gateway port',
+  meta: ELECTION,
+  streams: ELECTION,
+  health: 'read the log of the server',
+  members: 'check the disk, CPU and network of the server',
+  replicas: 'check the disk, CPU and network of the server',
+  storage: 'lower the limits of streams, or raise max_file_store or max_memory_store',
+  accounts: 'lower the limits of its streams, or raise those of the account',
+  connections: 'raise max_connections, or find the clients that do not close theirs',
+  certificates: 'renew them, then run `nats server config reload`',
+  api: 'find the clients that create or list streams and consumers in a loop',
+  clocks: 'check NTP on these machines',
+  folders: 'give each server a store_dir of its own, and move old data away',
+  versions: 'finish the upgrade, one server at a time',
+  monitoring: 'set `http` to an address like 127.0.0.1:8222, or block the port',
+}
+
+/**
+ * @throws CliError when no server returns its variables: this is not a system account (4), or none
+ *   answers in time (6)
+ */
+export const readWholeSystem = (servers: Servers): Promise<System> =>
+  readSystem(async (question, read) => {
+    const isRequired = question.kind === 'VARZ'
+    try {
+      const {faults} = await servers.ask(question, read)
+      // Faults without a server name are already reported for the variables.
+      return isRequired ? faults : faults.filter(({server}) => server !== undefined)
+    } catch (error) {
+      if (isRequired || !(error instanceof CliError)) throw error
+      return [{server: 'all servers', problem: error.message}]
+    }
+  })
+
+/** The result of `server doctor --json`. */
+export type Diagnosis = {
+  status: 'ok' | Severity
+  /** Critical ones first. */
+  findings: (Finding & {check: CheckName; command: string})[]
+  /** Advice about a healthy system, which does not change the status. */
+  notes: (Note & {check: CheckName; command: string})[]
+  checks: CheckName[]
+  /** How many of these were checked. */
+  servers: number
+  streams: number
+  accounts: number
+  /** With `--monitor`: servers for which no address answered, and what only they can tell. */
+  not_checked?: string[]
+}
+
+/** Checks whose findings are advice, and no problem of a running system. */
+const ADVICE: CheckName[] = ['moves', 'no-dead-letters']
+
+/** @param advice the checks whose findings are only notes */
+export function diagnose(
+  system: System,
+  checks: CheckName[],
+  thresholds: Thresholds,
+  advice = ADVICE,
+): Diagnosis {
+  const found = checks.flatMap((check) => {
+    const {find, severity: usual, more}: Check = CHECKS[check]
+    return find(system, thresholds).map(({severity = usual, ...problem}) => ({
+      check,
+      severity,
+      ...problem,
+      command: problem.command ?? more,
+    }))
+  })
+
+  const servers = system.servers.length
+  const streams = system.streams.length
+  const accounts = system.accounts.length
+  const sorted = worstFirst(found.filter(({check}) => !advice.includes(check)))
+  const notes = found
+    .filter(({check}) => advice.includes(check))
+    .map(({severity: _, ...note}) => note)
+
+  return {
+    status: sorted[0]?.severity ?? 'ok',
+    findings: sorted,
+    notes: [...notes, ...listUndecided(system, checks)],
+    checks,
+    servers,
+    streams,
+    accounts,
+  }
+}
+
+/** The contexts for suggested commands, where they differ from the one in use. */
+export type OtherContexts = {system?: string; account?: string}
+
+/** Adds the context that each suggested command needs. */
+export function addContexts(diagnosis: Diagnosis, {system, account}: OtherContexts): Diagnosis {
+  const add = <T extends {command: string}>(item: T): T => {
+    const context = item.command.startsWith('nats server ') ? system : account
+    if (context === undefined) return item
+    const flag = `--context ${quoteForShell(context)}`
+    return {...item, command: item.command.replace(/ && | # |$/g, (end) => ` ${flag}${end}`)}
+  }
+  return {...diagnosis, findings: diagnosis.findings.map(add), notes: diagnosis.notes.map(add)}
+}
+
+export function renderDiagnosis({
+  findings,
+  notes,
+  checks,
+  servers,
+  streams,
+  not_checked,
+}: Diagnosis): Promise<Text> {
+  const scope = [
+    counted(servers, 'server'),
+    counted(streams, 'stream'),
+    counted(checks.length, 'check'),
+  ]
+  const texts = Object.entries<Check>(CHECKS).map(([name, check]) => [
+    name,
+    {...check, action: check.action ?? ACTIONS[name as CheckName]},
+  ])
+  const more = {notes, unchecked: not_checked, cause: findCause(findings)}
+  return renderFindings(findings, Object.fromEntries(texts), scope.join(', '), more)
+}

@@ -1,0 +1,219 @@
+import {greatest, largest, plus, times} from '../../../core/base/integers.ts'
+import {formatNanoseconds} from '../../../core/base/units.ts'
+import {countRedeliveries, isAcknowledging} from '../../../core/jetstream/consumer-health.ts'
+import {overlap} from '../../../core/message/subject.ts'
+import {counted, duration, isTime, number, serverClock, span} from '../../../core/output/human.ts'
+import {formatNames} from '../status.ts'
+import {
+  type Consumer,
+  command,
+  type Find,
+  type LintSetup,
+  type LintViolation,
+  listFilters,
+  type Rule,
+  rule,
+} from './setup.ts'
+
+/** Defaults of the server; the wait in nanoseconds. */
+const ACK_WAIT = 30e9
+const MAX_ACK_PENDING = 1000
+const MINUTE_MS = 60_000
+
+/** The evidence, and the flags that fix the consumer; or a problem with another solution. */
+type Found = [evidence: string, ...flags: string[]] | LintViolation | undefined
+
+const ofConsumers = (
+  severity: Rule['severity'],
+  title: string,
+  why: string,
+  find: (consumer: Consumer, stream: LintSetup['stream'], options: Parameters<Find>[1]) => Found,
+): Rule =>
+  rule(severity, title, why, ({stream, consumers}, options) =>
+    consumers.flatMap((consumer) => {
+      const {name} = consumer
+      const found = find(consumer, stream, options)
+      if (!Array.isArray(found)) return found ? [{consumer: name, ...found}] : []
+
+      const [evidence, ...flags] = found
+      return [
+        {
+          consumer: name,
+          evidence,
+          fix: [command('consumer', 'edit', [stream.config.name, name], ...flags)],
+        },
+      ]
+    }),
+  )
+
+/** Returns the flags that create a consumer with the same filters, ack wait and limits. */
+function toFlags({config}: Pick<Consumer, 'config'>): string[] {
+  const wanted = listFilters({config})
+  return [
+    ...(wanted.length > 0 ? ['--filter', wanted.join(',')] : []),
+    ...(config.backoff.length > 0 ? [] : ['--wait', formatNanoseconds(config.ack_wait)]),
+    '--max-deliver',
+    String(config.max_deliver),
+    '--max-pending',
+    String(config.max_ack_pending),
+  ]
+}
+
+export const CONSUMER_RULES = {
+  /**
+   * Streams with mirrors, sources or subject transforms store other subjects than those of their
+   * configuration.
+   */
+  filters: ofConsumers(
+    'critical',
+    'Consumers with subjects that their stream does not store',
+    'They never receive a message.',
+    (consumer, {config}) => {
+      const wanted = listFilters(consumer)
+      const stored = config.subjects
+      const isKnown =
+        !config.mirror.name && config.sources.length === 0 && !config.subject_transform.dest
+
+      // The consumer still has messages from before a change of the stream.
+      const isBusy = consumer.num_pending > 0 || consumer.num_ack_pending > 0
+      if (!isKnown || isBusy || wanted.length === 0) return
+      if (wanted.some((filter) => stored.some((subject) => overlap(filter, subject)))) return
+      return {
+        evidence: `filters on ${formatNames(wanted)}, but its stream stores ${formatNames(stored)}`,
+        fix: [
+          command('stream', 'edit', [config.name], '--subjects', [...stored, ...wanted].join(',')),
+        ],
+      }
+    },
+  ),
+  'max-deliver': ofConsumers(
+    'warning',
+    'Work queue consumers without a delivery limit',
+    'A message that no client can process is redelivered forever, and delays others.',
+    ({config}, stream) => {
+      if (stream.config.retention !== 'workqueue' || config.max_deliver > 0) return
+      // Each wait of a backoff is followed by a delivery.
+      return [
+        'has no delivery limit',
+        '--max-deliver',
+        String(Math.max(10, config.backoff.length + 1)),
+      ]
+    },
+  ),
+  /**
+   * Finds consumers whose clients do acknowledge messages, but too late. With a backoff, this is
+   * intended.
+   */
+  'ack-wait': ofConsumers(
+    'warning',
+    'Consumers that redeliver messages too early',
+    'With an ack wait shorter than the processing time, messages are processed twice.',
+    (consumer) => {
+      const {config, ack_floor, num_ack_pending: all} = consumer
+      const again = countRedeliveries(consumer)
+      const wait = Number(config.ack_wait)
+      if (config.ack_policy === 'none' || config.backoff.length > 0 || again === 0) return
+
+      const silence = serverClock(consumer) - Date.parse(ack_floor.last_active)
+      if (!isTime(ack_floor.last_active) || silence > Math.max(MINUTE_MS, (10 * wait) / 1e6)) return
+
+      const messages = `${number(again)} of ${counted(all, 'unacknowledged message')}`
+      const longer = formatNanoseconds(Math.max(ACK_WAIT, 4 * wait))
+      return [`redelivered ${messages} after an ack wait of ${span(wait)}`, '--wait', longer]
+    },
+  ),
+  'ack-pending': ofConsumers(
+    'warning',
+    'Consumers that deliver fewer messages than clients request',
+    'Clients wait for acknowledgements although messages are pending.',
+    (consumer) => {
+      const {config, num_ack_pending: unacknowledged, num_waiting: waiting, num_pending} = consumer
+
+      const {max_ack_pending: limit, max_batch: batch} = config
+      if (limit <= 0) return
+
+      const flags = [
+        '--max-pending',
+        String(greatest(MAX_ACK_PENDING, greatest(times(2, limit), batch))),
+      ]
+      if (batch > limit) {
+        return [
+          `allows pulls of ${number(batch)} messages, but only ${counted(limit, 'unacknowledged one')}`,
+          ...flags,
+        ]
+      }
+      if (unacknowledged < limit || waiting === 0 || num_pending === 0) return
+      // A higher limit does not help clients that fail.
+      if (countRedeliveries(consumer) > 0 || !isAcknowledging(consumer)) return
+
+      const evidence = `reached its limit of ${counted(unacknowledged, 'unacknowledged message')}`
+      return [`${evidence}, with ${counted(waiting, 'request')} waiting`, ...flags]
+    },
+  ),
+  push: ofConsumers(
+    'warning',
+    'Push consumers that distribute work',
+    'They deliver to busy clients as well. With a pull consumer, clients request what they can process.',
+    ({name, config, ack_floor}, stream) => {
+      const {deliver_subject: subject, deliver_group: group} = config
+      if (!subject || !group) return
+
+      const at = stream.config.name
+      const remove = command('consumer', 'rm', [at, name])
+      const next = String(plus(ack_floor.stream_seq, 1))
+      return {
+        evidence: `pushes to ${subject} for the group ${group}`,
+        fix:
+          // A work queue allows no second consumer for the same messages, but keeps them for the
+          // new one.
+          stream.config.retention === 'workqueue'
+            ? [
+                command('consumer', 'info', [at, name]),
+                remove,
+                command(
+                  'consumer',
+                  'add',
+                  [at, name],
+                  '--pull',
+                  ...toFlags({config}),
+                  '--defaults',
+                ),
+              ]
+            : [
+                command(
+                  'consumer',
+                  'copy',
+                  [at, name, `${name}_PULL`],
+                  '--pull',
+                  '--deliver',
+                  next,
+                ),
+                remove,
+              ],
+      }
+    },
+  ),
+  unused: ofConsumers(
+    'warning',
+    'Unused durable consumers',
+    'Servers keep their state, and interest streams and work queues keep their messages.',
+    (consumer, stream, {idle}) => {
+      const {config, delivered, ack_floor, push_bound, num_waiting, num_pending, paused} = consumer
+      if (!config.durable_name || push_bound || num_waiting > 0 || paused) return
+
+      const known = [consumer.created, delivered.last_active, ack_floor.last_active].filter(isTime)
+      // A server forgets the time of deliveries when it restarts.
+      const isKnown = delivered.consumer_seq === 0 || known.length > 1
+      const silence = serverClock(consumer) - largest(known.map((time) => Date.parse(time)))
+      if (!isKnown || !(silence >= idle)) return
+
+      const pending = num_pending > 0 ? ` and has ${counted(num_pending, 'pending message')}` : ''
+      return {
+        evidence: `had no activity for ${duration(silence)}${pending}`,
+        fix: ['info', 'rm'].map((verb) =>
+          command('consumer', verb, [stream.config.name, consumer.name]),
+        ),
+      }
+    },
+  ),
+}

@@ -1,0 +1,248 @@
+import {CliError} from '../../../core/base/errors.ts'
+import {maskUrls} from '../../../core/base/secrets.ts'
+import {shownLocation} from '../../../core/connection/location.ts'
+import {ApiError, ifPermitted, type JetStreamApi} from '../../../core/jetstream/api.ts'
+import {listDeadLetterStreams} from '../../../core/jetstream/dead-letter-streams.ts'
+import {limitReports, unrecorded} from '../../../core/jetstream/dead-letters.ts'
+import {accountInfo} from '../../../core/jetstream/requirements.ts'
+import {
+  type Finding,
+  renderFindings,
+  type Severity,
+  type Violation,
+  worstFirst,
+} from '../../../core/output/findings.ts'
+import {counted} from '../../../core/output/human.ts'
+import type {Text} from '../../../core/output/sanitize.ts'
+import {collectAnswers, describeFaults, type Servers} from '../../../core/system-api/servers.ts'
+import {accountWarnings} from '../../account/info.ts'
+import {openMonitoring} from '../rules.ts'
+import {readVariables} from '../servers.ts'
+import {mergeReplicaProblems} from './replicas.ts'
+import {
+  ACCOUNT_RULES,
+  type AccountRule,
+  findProblems,
+  RULES,
+  type RuleName,
+  SERVER_RULES,
+  type StreamRule,
+} from './rules.ts'
+import {command, formatFix, type LintViolation} from './setup.ts'
+import {inspectStreams} from './streams.ts'
+
+const OF_ACCOUNT = {...RULES, ...ACCOUNT_RULES}
+const ALL = {...OF_ACCOUNT, ...SERVER_RULES}
+export const RULE_NAMES = Object.keys(ALL) as RuleName[]
+
+/** The result of `lint --json`. */
+export type LintReport = {
+  status: 'ok' | Severity
+  /** Critical ones first. */
+  findings: (Finding & {check: RuleName; title: string; why: string})[]
+  checks: RuleName[]
+  /** How many of these were checked. */
+  streams: number
+  consumers: number
+  servers: number
+}
+/**
+ * `missing` are streams and consumers that could not be listed, `unchecked` other reasons for
+ * incomplete checks.
+ */
+type Result = {report: LintReport; missing?: string[]; unchecked: string[]}
+
+type Options = {
+  stream?: string
+  checks: RuleName[]
+  /** Milliseconds without clients after which a durable consumer is unused. */
+  idle: number
+  /** Connection flags for the suggested commands. */
+  flags: string[]
+}
+
+/** JetStream not enabled for account */
+const WITHOUT_JETSTREAM = 10039
+
+/** Checks the streams of the account or, in a system account, which has none, the servers. */
+export async function lint(
+  api: JetStreamApi,
+  servers: () => Promise<Servers>,
+  options: Options,
+): Promise<Result> {
+  const checks = options.checks.filter((check): check is AccountRule => check in OF_ACCOUNT)
+  if (checks.length === 0) return lintServers(await servers(), options)
+  try {
+    return await lintStreams(api, {...options, checks})
+  } catch (error) {
+    const isWithoutStreams = error instanceof ApiError && error.errCode === WITHOUT_JETSTREAM
+    const allowsServers = options.stream === undefined && checks.length < options.checks.length
+    if (!isWithoutStreams || !allowsServers) throw error
+    return lintServers(await servers(), options).catch(() => Promise.reject(error))
+  }
+}
+
+async function lintStreams(
+  api: JetStreamApi,
+  options: Options & {checks: AccountRule[]},
+): Promise<Result> {
+  const {stream, checks} = options
+  const rules = checks.filter((check): check is StreamRule => check in RULES)
+  const findings: LintReport['findings'] = []
+  const reports: string[] = []
+
+  const {silent, unlisted, unchecked, ...seen} = await inspectStreams(
+    api,
+    stream,
+    checks,
+    (setup, {cluster}) => {
+      reports.push(...limitReports(setup.stream.config.name, setup.consumers))
+      const problems = mergeReplicaProblems(findProblems(setup, rules, options), cluster)
+      for (const {check, consumer, ...problem} of problems) {
+        const {name} = setup.stream.config
+        problem.fix ??= [showInfo(name, consumer)]
+        findings.push(
+          toFinding(
+            check,
+            {object: consumer ? `${name} > ${consumer}` : name, ...problem},
+            options,
+          ),
+        )
+      }
+    },
+  )
+
+  if (checks.includes('leader')) {
+    for (const problem of silent) {
+      findings.push(toFinding('leader', {...problem, fix: [['server', 'doctor']]}, options))
+    }
+  }
+
+  if (checks.includes('account')) {
+    for (const evidence of accountWarnings((await ifPermitted(accountInfo(api))) ?? {})) {
+      findings.push(
+        toFinding(
+          'account',
+          {object: 'the account', evidence, fix: [['account', 'info']]},
+          options,
+        ),
+      )
+    }
+  }
+
+  if (checks.includes('no-dead-letters') && reports.length > 0) {
+    const evidence = await findUnrecorded(api, reports, unchecked)
+    const problem = {object: 'the account', fix: [['dead-letters', 'setup']]}
+    if (evidence) findings.push(toFinding('no-dead-letters', {...problem, evidence}, options))
+  }
+
+  const unreported = checks.includes('leader') ? [] : silent
+  const texts = unreported.map(({object, evidence}) => `${object} ${evidence}`)
+  return {
+    report: buildReport(findings, checks, {...seen, servers: 0}),
+    missing: [...texts, ...unlisted],
+    unchecked,
+  }
+}
+
+const showInfo = (stream: string, consumer: string | undefined): string[] =>
+  consumer ? command('consumer', 'info', [stream, consumer]) : command('stream', 'info', [stream])
+
+/**
+ * Describes the reports that no stream stores. A user who checks one stream may not list the
+ * others.
+ */
+async function findUnrecorded(api: JetStreamApi, reports: string[], unchecked: string[]) {
+  try {
+    const {stores, unreachable} = await listDeadLetterStreams(api)
+    const configs = stores.map(({config}) => config)
+    // A stream that cannot be reached is reported anyway, and may keep the dead letters.
+    return unreachable.length > 0 ? undefined : unrecorded(reports, configs)
+  } catch (error) {
+    if (!(error instanceof CliError)) throw error
+    unchecked.push(`cannot check whether a stream keeps dead letters: ${error.message}`)
+    return undefined
+  }
+}
+
+async function lintServers(servers: Servers, options: Options): Promise<Result> {
+  const {answers, faults} = await collectAnswers(servers, {kind: 'VARZ'})
+  const problems = openMonitoring({servers: answers.map(readVariables)})
+  const findings = problems.map((problem) =>
+    toFinding('monitoring', {...problem, fix: [['server', 'info', problem.object]]}, options),
+  )
+  const checks = options.checks.filter((check) => check in SERVER_RULES)
+  const seen = {streams: 0, consumers: 0, servers: answers.length}
+  return {
+    report: buildReport(findings, checks, seen),
+    unchecked: faults.map((fault) => describeFaults([fault])),
+  }
+}
+
+function toFinding(
+  check: RuleName,
+  {fix, ...problem}: Violation & Pick<LintViolation, 'fix'>,
+  {flags}: Options,
+) {
+  const {title, why, severity} = ALL[check]
+  return {check, severity, ...problem, title, why, command: fix && formatFix(fix, flags)}
+}
+
+/** Sorts findings by severity, check and name. */
+function buildReport(
+  found: LintReport['findings'],
+  checks: RuleName[],
+  seen: Pick<LintReport, 'streams' | 'consumers' | 'servers'>,
+): LintReport {
+  const byName = found.toSorted((a, b) => (a.object < b.object ? -1 : 1))
+  const findings = worstFirst(
+    checks.flatMap((check) => byName.filter((finding) => finding.check === check)),
+  )
+  return {status: findings[0]?.severity ?? 'ok', findings, checks, ...seen}
+}
+
+export function renderReport({
+  findings,
+  checks,
+  streams,
+  consumers,
+  servers,
+}: LintReport): Promise<Text> {
+  const objects =
+    servers > 0
+      ? [counted(servers, 'server')]
+      : [counted(streams, 'stream'), counted(consumers, 'consumer')]
+
+  // The titles include the names for --skip.
+  const named = checks.map((check) => [
+    check,
+    {...ALL[check], title: `${ALL[check].title} (${check})`},
+  ])
+
+  return renderFindings(
+    findings,
+    Object.fromEntries(named),
+    [...objects, counted(checks.length, 'check')].join(', '),
+  )
+}
+
+const LOCATIONS = ['creds', 'nkey', 'tlscert', 'tlskey', 'tlsca']
+const CONNECTION = [
+  'context',
+  'no-context',
+  'server',
+  ...LOCATIONS,
+  'tlsfirst',
+  'js-domain',
+  'js-api-prefix',
+]
+
+/** Selects the flags that another command needs to reach the same streams, without secrets. */
+export const sameConnection = (given: {[name: string]: unknown}): string[] =>
+  CONNECTION.flatMap((name) => {
+    const value = given[name]
+    if (value === true) return [`--${name}`]
+    if (typeof value !== 'string') return []
+    if (name === 'server') return ['--server', maskUrls(value)]
+    return [`--${name}`, LOCATIONS.includes(name) ? shownLocation(value) : value]
+  })

@@ -1,0 +1,34 @@
+import {type ClusterInfo, isOneFailureAway} from '../../../core/jetstream/cluster-info.ts'
+import {formatNames} from '../status.ts'
+import type {StreamProblem} from './rules.ts'
+
+const isOfReplicas = ({check}: StreamProblem) => check === 'leader' || check === 'lagging-replicas'
+
+/**
+ * A server that is down affects a stream and all its consumers in the same way. This makes one
+ * problem of them. Consumers keep their own if it is worse than that of the stream.
+ *
+ * @param cluster of the stream
+ */
+export function mergeReplicaProblems(
+  problems: StreamProblem[],
+  cluster: ClusterInfo | null | undefined,
+): StreamProblem[] {
+  const own = problems.filter((problem) => isOfReplicas(problem) && !problem.consumer)
+  const [first] = own
+  if (!first) return problems
+
+  const shared = problems.filter(
+    ({check, consumer}) => consumer && (check === first.check || check === 'lagging-replicas'),
+  )
+  const consumers = [...new Set(shared.flatMap(({consumer}) => consumer ?? []))]
+  const parts = own.map(({evidence}) => evidence)
+  if (isOneFailureAway(cluster)) parts.push('one more failure stops it')
+  if (consumers.length > 0) parts.push(`also affected: its consumers ${formatNames(consumers)}`)
+
+  const merged = new Set([...own, ...shared])
+  return [
+    {...first, evidence: parts.join('; ')},
+    ...problems.filter((problem) => !merged.has(problem)),
+  ]
+}

@@ -1,0 +1,101 @@
+import type {ConsumerInfo} from '../../../core/jetstream/consumers.ts'
+import {readStreamInfo, type StreamInfo} from '../../../core/jetstream/streams.ts'
+import type {Severity} from '../../../core/output/findings.ts'
+import {CONSUMER_RULES} from './consumer-rules.ts'
+import {createLintSetup, type LintSetup, type LintViolation, type Rule} from './setup.ts'
+import {STATE_RULES} from './state-rules.ts'
+import {STREAM_RULES} from './stream-rules.ts'
+
+/** Rules for streams and consumers, by the names that `--check` accepts. */
+export const RULES = {...STATE_RULES, ...STREAM_RULES, ...CONSUMER_RULES}
+
+/** Rules for the account as a whole. */
+export const ACCOUNT_RULES = {
+  account: {
+    severity: 'warning',
+    title: 'Accounts near their JetStream limits',
+    why: 'At the limit, streams refuse messages, or cannot be created.',
+  },
+  'no-dead-letters': {
+    severity: 'warning',
+    title: 'Consumers that give up on messages without a record',
+    why: 'After the last delivery, a message is skipped silently. A stream can keep a list of such dead letters.',
+  },
+} satisfies Record<string, Omit<Rule, 'find'>>
+
+/** Rules for servers, which require the system account. */
+export const SERVER_RULES = {
+  monitoring: {
+    severity: 'warning',
+    title: 'Monitoring pages that every network can reach',
+    why: 'They show all accounts and clients. Set http to an address like 127.0.0.1:8222.',
+  },
+} satisfies Record<string, Omit<Rule, 'find'>>
+
+export type StreamRule = keyof typeof RULES
+export type AccountRule = StreamRule | keyof typeof ACCOUNT_RULES
+export type RuleName = AccountRule | keyof typeof SERVER_RULES
+
+/**
+ * Checks whose problems need attention now: the present state, and mistakes that lose messages or
+ * process them twice. `browse` and `server doctor` show them, too.
+ */
+export const URGENT = (Object.keys(RULES) as StreamRule[]).filter(
+  (check) => check in STATE_RULES || RULES[check].severity === 'critical',
+)
+
+/** Checks that compare two samples if one is not enough. */
+export const PROGRESS_RULES = ['ahead', 'behind', 'stuck-messages'] as const satisfies StreamRule[]
+
+/** For general checks: the specific check that explains the same problem better. */
+const SPECIFIC: {[general in StreamRule]?: StreamRule} = {
+  blocked: 'ack-pending',
+  redelivered: 'ack-wait',
+  'no-client': 'unused',
+}
+
+export type StreamProblem = LintViolation & {check: StreamRule; severity: Severity}
+
+/**
+ * Finds the problems of a stream and its consumers.
+ *
+ * @param idle milliseconds after which an unused consumer is a problem
+ */
+export function findProblems(
+  setup: LintSetup,
+  checks: StreamRule[],
+  {idle = Infinity} = {},
+): StreamProblem[] {
+  // The configuration of a sealed stream is final.
+  const useful = setup.stream.config.sealed
+    ? checks.filter((check) => check in STATE_RULES)
+    : checks
+  const found = useful.flatMap((check) => {
+    const {find, severity} = RULES[check]
+    return find(setup, {idle}).map((problem) => ({check, severity, ...problem}))
+  })
+  const isExplained = ({check, consumer}: StreamProblem) =>
+    found.some((other) => other.check === SPECIFIC[check] && other.consumer === consumer)
+  return found.filter((problem) => problem.severity === 'critical' || !isExplained(problem))
+}
+
+/** Rules about configurations that are never useful. */
+const ALWAYS_WRONG: StreamRule[] = ['even-replicas', 'tokens', 'ack-pending']
+
+/**
+ * Warnings about the configuration of a stream. With `before`, only those that the change caused.
+ */
+export function streamAdvice(info: StreamInfo, before?: StreamInfo): string[] {
+  const known = before ? streamAdvice(before) : []
+  return adviceOn(createLintSetup(info, [])).filter((advice) => !known.includes(advice))
+}
+
+/** Warnings about the configuration of a consumer. */
+export const consumerAdvice = (info: ConsumerInfo): string[] =>
+  adviceOn(createLintSetup(readStreamInfo({config: {name: info.stream_name}}), [info]))
+
+const adviceOn = (setup: LintSetup): string[] =>
+  findProblems(setup, ALWAYS_WRONG).map(({check, consumer, evidence}) => {
+    const object = [setup.stream.config.name, ...(consumer ? [consumer] : [])].join(' > ')
+    return `WARNING: ${object} ${evidence}. ${RULES[check].why}`
+  })

@@ -1,0 +1,205 @@
+import {quoteForShell} from '../../../core/base/text.ts'
+import {consumerProblems} from '../../../core/jetstream/consumer-health.ts'
+import type {ConsumerInfo} from '../../../core/jetstream/consumers.ts'
+import type {HealthCheck} from '../../../core/jetstream/health.ts'
+import {findProgressProblems} from '../../../core/jetstream/progress/problems.ts'
+import type {Observation} from '../../../core/jetstream/progress/sample.ts'
+import {streamProblems} from '../../../core/jetstream/stream-health.ts'
+import type {StreamInfo} from '../../../core/jetstream/streams.ts'
+import type {CheckText, Problem, Severity, Violation} from '../../../core/output/findings.ts'
+import {pick} from '../../../core/system-api/conform.ts'
+import type {Orphan} from '../../object/contents.ts'
+import {monitorConsumer, monitorStream} from '../monitor.ts'
+import type {CheckVerdict} from '../status.ts'
+
+const TRANSFORM = {src: '', dest: ''}
+/** A mirror or source. */
+export const ORIGIN = {
+  name: '',
+  filter_subject: '',
+  subject_transforms: [TRANSFORM],
+  external: {api: ''},
+}
+
+/** The fields of a stream that rules need. Mirrors and sources keep all fields, see `ORIGIN`. */
+export const STREAM = {
+  ts: '',
+  config: {
+    name: '',
+    subjects: [''],
+    retention: 'limits',
+    storage: 'file',
+    num_replicas: 1,
+    max_consumers: -1,
+    max_msgs: -1,
+    max_msgs_per_subject: -1,
+    max_bytes: -1,
+    max_age: 0,
+    duplicate_window: 0,
+    sealed: false,
+    mirror: {name: ''},
+    sources: [{name: ''}],
+    subject_transform: TRANSFORM,
+  },
+  state: {
+    messages: 0,
+    bytes: 0,
+    num_subjects: 0,
+    consumer_count: 0,
+    first_seq: 0,
+    first_ts: '',
+    last_ts: '',
+  },
+  cluster: {name: '', leader: ''},
+}
+export type LintedStream = typeof STREAM
+
+const PROGRESS = {consumer_seq: 0, stream_seq: 0, last_active: ''}
+
+/** The fields of a consumer that rules need. */
+export const CONSUMER = {
+  ts: '',
+  name: '',
+  created: '',
+  config: {
+    durable_name: '',
+    deliver_subject: '',
+    deliver_group: '',
+    filter_subject: '',
+    filter_subjects: [''],
+    ack_policy: 'none',
+    ack_wait: 0,
+    backoff: [0],
+    max_deliver: -1,
+    max_ack_pending: -1,
+    max_batch: 0,
+    /**
+     * Since 2.14, servers set this on their own consumers, which copy messages into another stream.
+     */
+    sourcing: false,
+  },
+  delivered: PROGRESS,
+  ack_floor: PROGRESS,
+  push_bound: false,
+  paused: false,
+  num_ack_pending: 0,
+  num_redelivered: 0,
+  num_waiting: 0,
+  num_pending: 0,
+}
+export type Consumer = typeof CONSUMER
+
+/**
+ * A subject that a stream copies from another domain, although a second stream of this domain
+ * stores it, too.
+ */
+export type Twin = {
+  subject: string
+  /** The stream with the original messages, and its domain. */
+  origin: string
+  domain: string
+  /** The second stream of this domain. */
+  store: {name: string; subjects: string[]}
+}
+
+/**
+ * A problem that `stream info` or `consumer info` reports as well, or a reached threshold in the
+ * metadata.
+ */
+export type StateProblem = Problem & {
+  check: HealthCheck | 'thresholds'
+  consumer?: string
+}
+
+/** A stream with everything that the rules need. */
+export type LintSetup = {
+  stream: LintedStream
+  consumers: Consumer[]
+  /** Problems in the present state of the stream and its consumers. */
+  health: StateProblem[]
+  twins: Twin[]
+  /** Chunks of interrupted uploads in an object store. */
+  orphans: Orphan[]
+  /** The domain of the stream; '' without one. */
+  domain: string
+}
+
+const alertsIn = ({statuses}: CheckVerdict): StateProblem[] =>
+  statuses.flatMap(({level, text: evidence}) =>
+    level === 'ok'
+      ? []
+      : [{check: 'thresholds', severity: level === 'critical' ? level : 'warning', evidence}],
+  )
+
+/** @param more facts that the server does not report with the stream */
+export function createLintSetup(
+  info: StreamInfo,
+  consumers: ConsumerInfo[],
+  more: Partial<Pick<LintSetup, 'twins' | 'orphans' | 'domain'> & {observation: Observation}> = {},
+): LintSetup {
+  const {observation = {info, consumers}, ...facts} = more
+  const own = consumers.filter(({config}) => !config.sourcing)
+  const ofConsumers = own.flatMap((consumer) =>
+    [...consumerProblems(consumer), ...alertsIn(monitorConsumer(consumer))].map((problem) => ({
+      ...problem,
+      consumer: consumer.name,
+    })),
+  )
+
+  return {
+    stream: pick(info as unknown as LintedStream, STREAM),
+    consumers: own.map((consumer) => pick(consumer as unknown as Consumer, CONSUMER)),
+    health: [
+      ...streamProblems(info),
+      ...alertsIn(monitorStream(info)),
+      ...ofConsumers,
+      ...findProgressProblems(observation),
+    ],
+    twins: [],
+    orphans: [],
+    domain: '',
+    ...facts,
+  }
+}
+
+export type LintViolation = Omit<Violation, 'object' | 'command'> & {
+  consumer?: string
+  /** Commands that solve it, each as a list of words without `nats`. */
+  fix?: string[][]
+}
+
+/** @param idle milliseconds after which an unused consumer is a problem */
+export type Find = (setup: LintSetup, options: {idle: number}) => LintViolation[]
+
+/**
+ * A rule, with the problem that it finds and its effect. Critical problems lose messages or process
+ * them twice.
+ */
+export type Rule = CheckText & {why: string; severity: Severity; find: Find}
+
+export const rule = (severity: Severity, title: string, why: string, find: Find): Rule => ({
+  severity,
+  title,
+  why,
+  find,
+})
+
+/** The subject filters of a consumer; empty if it receives everything. */
+export const listFilters = ({
+  config: {filter_subject: one, filter_subjects: many},
+}: Pick<Consumer, 'config'>) => (one ? [one] : many)
+
+/** Creates the words of a command. Names with a leading dash follow `--`. */
+export const command = (
+  topic: string,
+  verb: string,
+  names: string[],
+  ...flags: string[]
+): string[] =>
+  names.some((name) => name.startsWith('-'))
+    ? [topic, verb, ...flags, '--', ...names]
+    : [topic, verb, ...names, ...flags]
+
+/** @param flags connection flags for each command */
+export const formatFix = (fix: string[][], flags: string[] = []): string =>
+  fix.map((words) => ['nats', ...flags, ...words].map(quoteForShell).join(' ')).join(' && ')

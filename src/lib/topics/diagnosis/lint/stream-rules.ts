@@ -1,0 +1,291 @@
+import {toJson} from '../../../core/base/json.ts'
+import {formatNanoseconds} from '../../../core/base/units.ts'
+import {OBJECT, toBucketName} from '../../../core/jetstream/bucket/kind.ts'
+import {DUPLICATE_WINDOW} from '../../../core/jetstream/config/stream-fields.ts'
+import {isNearLimit} from '../../../core/jetstream/stream-health.ts'
+import {covers, overlap} from '../../../core/message/subject.ts'
+import {bytes, counted, isTime, number, serverClock, span} from '../../../core/output/human.ts'
+import {conform} from '../../../core/system-api/conform.ts'
+import type {Consumer, LintedStream, LintSetup, LintViolation, Rule} from './setup.ts'
+import {command, listFilters, ORIGIN, rule} from './setup.ts'
+
+/** Recommended by the NATS documentation. */
+const MAX_TOKENS = 16
+/** Fewer abandoned consumers are normal: they remain for a while after their clients have ended. */
+const MANY_CONSUMERS = 100
+/** Fewer old revisions do not matter. */
+const MANY_REVISIONS = 1000
+const GIB = 2 ** 30
+
+/**
+ * Creates a warning about a stream. Its function returns the evidence, and the flags that fix the
+ * stream.
+ */
+const ofStream = (
+  title: string,
+  why: string,
+  find: (
+    stream: LintedStream,
+    setup: LintSetup,
+  ) => [evidence: string, ...flags: string[]] | undefined,
+): Rule =>
+  rule('warning', title, why, (setup) => {
+    const [evidence, ...flags] = find(setup.stream, setup) ?? []
+    return evidence
+      ? [{evidence, fix: [command('stream', 'edit', [setup.stream.config.name], ...flags)]}]
+      : []
+  })
+
+const listConsumedSubjects = (consumer: Consumer) => {
+  const filters = listFilters(consumer)
+  return filters.length > 0 ? filters : ['>']
+}
+
+/**
+ * The command that removes shared subjects from `consumer`; undefined if `other` does not cover
+ * them completely.
+ */
+function withoutShared(stream: string, consumer: Consumer, other: Consumer): LintViolation['fix'] {
+  const others = listConsumedSubjects(other)
+  const isShared = (subject: string) => others.some((one) => overlap(subject, one))
+  const shared = listConsumedSubjects(consumer).filter(isShared)
+  const own = listFilters(consumer).filter((one) => !isShared(one))
+  if (!shared.every((subject) => others.some((one) => covers(one, subject)))) return undefined
+
+  const names = [stream, consumer.name]
+  if (own.length > 0) return [command('consumer', 'edit', names, '--filter', own.join(','))]
+  return [command('consumer', 'info', names), command('consumer', 'rm', names)]
+}
+
+/**
+ * Finds two sources that copy the same messages from a stream. The server only refuses equal
+ * filters.
+ */
+function doubled({config: {name, sources}}: LintedStream): LintViolation[] {
+  const read = sources.map((source) => conform(source as unknown, ORIGIN))
+  for (const [i, one] of read.entries()) {
+    for (const [j, other] of read.entries()) {
+      const a = one.filter_subject || '>'
+      const b = other.filter_subject || '>'
+      const isSame = one.name === other.name && one.external.api === other.external.api
+
+      // With transforms, the copies have other subjects, which may be intended.
+      const isPlain = one.subject_transforms.length + other.subject_transforms.length === 0
+      if (j <= i || !isSame || !isPlain || !overlap(a, b)) continue
+
+      const all = spanning(a, b)
+      const joined = {...sources[i]!, filter_subject: all === '>' ? undefined : all}
+      const left = sources.map((source, n) => (n === i ? joined : source)).filter((_, n) => n !== j)
+      const fix = [
+        command(
+          'stream',
+          'edit',
+          [name],
+          ...left.flatMap((source) => ['--source', formatSource(source)]),
+        ),
+      ]
+      return [{evidence: `has two sources that copy ${covers(a, b) ? b : a} from ${one.name}`, fix}]
+    }
+  }
+  return []
+}
+
+/** Formats a source for the flag: its name, or JSON if it has other settings. */
+const formatSource = (source: {name: string}): string =>
+  Object.values(source).filter((value) => value !== undefined).length > 1
+    ? toJson(source)
+    : source.name
+
+/** The narrowest subject that covers two overlapping subjects. */
+function spanning(one: string, other: string): string {
+  const a = one.split('.')
+  const b = other.split('.')
+  const rest = a.findIndex((token, i) => token === '>' || b[i] === '>')
+  const tokens = a.map((token, i) => (token === b[i] ? token : '*'))
+  return (rest < 0 ? tokens : [...tokens.slice(0, rest), '>']).join('.')
+}
+
+/**
+ * Finds messages that the stream copies from another domain, although a stream of its own domain
+ * stores them, too.
+ */
+const twice = ({twins, domain}: LintSetup): LintViolation[] =>
+  twins.map(({subject, origin, domain: there, store: {name, subjects}}) => {
+    const apart = subjects.map((own) => (overlap(own, subject) ? `${domain}.${own}` : own))
+    return {
+      severity: 'warning',
+      evidence: `copies ${subject} from ${origin} of domain ${there}, but ${name} stores it here, too`,
+      fix: domain ? [command('stream', 'edit', [name], '--subjects', apart.join(','))] : undefined,
+    }
+  })
+
+export const STREAM_RULES = {
+  interest: rule(
+    'critical',
+    'Interest streams without a consumer',
+    'The stream drops every message immediately.',
+    ({stream, health}) =>
+      health
+        .filter(({check}) => check === 'interest')
+        .map(({evidence}) => ({
+          evidence,
+          fix: [command('consumer', 'add', [stream.config.name, 'WORKER'], '--pull', '--defaults')],
+        })),
+  ),
+  /**
+   * Servers refuse to create such consumers, but some versions allow changing existing consumers in
+   * this way.
+   */
+  'work-queue': rule(
+    'critical',
+    'Work queues with consumers that receive the same messages',
+    'Both deliver them, so they are processed twice.',
+    ({stream: {config}, consumers}) => {
+      if (config.retention !== 'workqueue') return []
+      return consumers.flatMap((consumer, i) => {
+        const subjects = listConsumedSubjects(consumer)
+        for (const other of consumers.slice(0, i)) {
+          const others = listConsumedSubjects(other)
+          const shared = subjects.filter((subject) => others.some((one) => overlap(subject, one)))
+          if (shared.length === 0) continue
+
+          const [first] = shared
+          const narrow = others.find((one) => covers(first!, one)) ?? first
+          const fix =
+            withoutShared(config.name, consumer, other) ??
+            withoutShared(config.name, other, consumer)
+          return [{evidence: `${other.name} and ${consumer.name} both receive ${narrow}`, fix}]
+        }
+        return []
+      })
+    },
+  ),
+  copies: rule(
+    'critical',
+    'Streams that store the same messages twice',
+    'They are processed twice. Each subject should reach a stream in only one way.',
+    (setup) => [...doubled(setup.stream), ...twice(setup)],
+  ),
+  /** Buckets are meant to keep the last value of each key. */
+  limits: ofStream(
+    'Streams without a limit on age, size or number of messages',
+    'They grow until the storage is full and no stream can store messages.',
+    ({config, state}) => {
+      const all = [config.max_age, config.max_msgs, config.max_bytes, config.max_msgs_per_subject]
+      if (/^(KV|OBJ)_/.test(config.name) || all.some((limit) => limit > 0)) return
+
+      const size = 2 ** Math.ceil(Math.log2(Math.max(1, (2 * Number(state.bytes)) / GIB)))
+      // Pending work must not be dropped, so publishers get an error instead.
+      const discard = config.retention === 'limits' ? [] : ['--discard', 'new']
+      const content = `has ${counted(state.messages, 'message')}, ${bytes(state.bytes)}`
+
+      return [
+        state.messages > 0 ? content : 'is still empty',
+        '--max-bytes',
+        `${size}GiB`,
+        ...discard,
+      ]
+    },
+  ),
+  /** A cluster with JetStream has at least three servers. */
+  replicas: ofStream(
+    'Streams with a single replica in a cluster',
+    'They are unavailable while the server is down, and its disk has the only copy.',
+    ({config, cluster}) => {
+      if (!cluster.name || config.storage !== 'file' || config.num_replicas !== 1) return
+      return [`is only on ${cluster.leader || 'one server'}`, '--replicas', '3']
+    },
+  ),
+  'even-replicas': ofStream(
+    'Streams with an even number of replicas',
+    'They tolerate no more failures than with one replica less, and cost more.',
+    ({config: {num_replicas: count}}) =>
+      count > 0 && count % 2 === 0 ? [`has ${count} replicas`, '--replicas', '3'] : undefined,
+  ),
+  ephemerals: ofStream(
+    'Streams with many abandoned ephemeral consumers',
+    'Clients create new ones instead of reusing one. A limit protects the servers.',
+    ({config}, {consumers}) => {
+      const abandoned = consumers.filter(
+        (consumer) =>
+          !consumer.config.durable_name && !consumer.push_bound && consumer.num_waiting === 0,
+      )
+      if (abandoned.length < MANY_CONSUMERS || config.max_consumers > 0) return
+
+      return [
+        `has ${number(abandoned.length)} without a client`,
+        '--max-consumers',
+        String(2 * consumers.length),
+      ]
+    },
+  ),
+  /** Finds streams whose limits removed messages that are younger than the window. */
+  'duplicate-window': ofStream(
+    'Duplicate windows that are longer than the age of messages',
+    'After a restart, servers only know the IDs of stored messages.',
+    (stream) => {
+      const {config, state} = stream
+      const window = config.duplicate_window
+      const isFull =
+        isNearLimit(state.messages, config.max_msgs) || isNearLimit(state.bytes, config.max_bytes)
+      if (config.retention !== 'limits' || !isFull || !isTime(state.first_ts)) return
+
+      const kept =
+        Math.max(0, Math.floor((serverClock(stream) - Date.parse(state.first_ts)) / 1000)) * 1e9
+      const enough = Math.max(DUPLICATE_WINDOW, kept)
+      if (window <= enough) return
+
+      const evidence = `remembers IDs for ${span(window)}, and keeps messages for ${span(kept)}`
+      return [evidence, '--dupe-window', formatNanoseconds(enough)]
+    },
+  ),
+  tokens: ofStream(
+    'Streams with subjects of more than 16 tokens',
+    'Each token slows down every message. Use shorter subjects.',
+    ({config: {subjects}}) => {
+      const split = subjects.map((subject) => subject.split('.'))
+      const longest = split.reduce((most, {length}) => Math.max(most, length), 0)
+      if (longest <= MAX_TOKENS) return
+
+      const shorter = split.map((subject) =>
+        subject.length > MAX_TOKENS
+          ? [...subject.slice(0, MAX_TOKENS - 1), '>'].join('.')
+          : subject.join('.'),
+      )
+      return [`has a subject with ${longest} tokens`, '--subjects', [...new Set(shorter)].join(',')]
+    },
+  ),
+  history: ofStream(
+    'Buckets with mostly old revisions',
+    'They use storage on each replica and slow down reading the history.',
+    ({config, state}) => {
+      const values = Number(state.messages)
+      const keys = Number(state.num_subjects)
+      const old = values - keys
+      if (!config.name.startsWith('KV_') || old < MANY_REVISIONS || values < 10 * keys) return
+
+      const evidence = `keeps ${number(config.max_msgs_per_subject)} revisions of a key`
+      return [
+        `${evidence}: ${number(old)} of its ${number(values)} values are old`,
+        '--max-msgs-per-subject',
+        '5',
+      ]
+    },
+  ),
+  orphans: rule(
+    'warning',
+    'Object stores with chunks of interrupted uploads',
+    'They use storage but belong to no object.',
+    ({stream, orphans}) => {
+      const bucket = toBucketName(OBJECT, stream.config.name)
+      if (bucket === undefined || orphans.length === 0) return []
+      const chunks = orphans.reduce((sum, orphan) => sum + orphan.chunks, 0)
+      const size = orphans.reduce((sum, orphan) => sum + orphan.size, 0)
+      const fix = [
+        command('object', 'info', [bucket]),
+        command('object', 'del', [bucket], '--orphans'),
+      ]
+      return [{evidence: `has ${counted(chunks, 'orphaned chunk')} (${bytes(size)})`, fix}]
+    },
+  ),
+}

@@ -1,0 +1,193 @@
+import {forEachConcurrently} from '../../../core/base/concurrent.ts'
+import {CliError} from '../../../core/base/errors.ts'
+import {JetStreamApi, readDomain} from '../../../core/jetstream/api.ts'
+import {OBJECT, toBucketName} from '../../../core/jetstream/bucket/kind.ts'
+import {
+  type ClusterInfo,
+  describeDown,
+  listOfflinePeers,
+} from '../../../core/jetstream/cluster-info.ts'
+import {type ConsumerInfo, listReachableConsumers} from '../../../core/jetstream/consumers.ts'
+import {type Listing, unreachable} from '../../../core/jetstream/pages.ts'
+import {observeStreams} from '../../../core/jetstream/progress/observe.ts'
+import {createSample, type Sample} from '../../../core/jetstream/progress/sample.ts'
+import {
+  listReachableStreams,
+  type StreamInfo,
+  streamInfo,
+  streamNames,
+} from '../../../core/jetstream/streams.ts'
+import {serverClock} from '../../../core/output/human.ts'
+import {conform} from '../../../core/system-api/conform.ts'
+import {ABANDONED, findOrphans, type Orphan} from '../../object/contents.ts'
+import {PROGRESS_RULES} from './rules.ts'
+import {createLintSetup, type LintSetup, ORIGIN, type Twin} from './setup.ts'
+
+/** The number of streams whose consumers are listed at the same time. */
+const MAX_CONCURRENT = 16
+
+type Seen = {
+  /** The number of checked objects. */
+  streams: number
+  consumers: number
+  /** Streams and consumers without information, such as those without a leader. */
+  silent: {object: string; evidence: string}[]
+  /** Why the consumers of some streams could not be listed. */
+  unlisted: string[]
+  /** Other reasons for incomplete checks. */
+  unchecked: string[]
+}
+
+/**
+ * Separates what did not answer. Once servers know that something is offline, they list it too, but
+ * with an empty state that rules must not judge.
+ */
+function separateSilent<T extends {cluster?: ClusterInfo | null}>(
+  listing: Listing<T>,
+  getName: (item: T) => string,
+  prefix = '',
+) {
+  const reasons = new Map(unreachable(listing))
+  const byName = new Map(listing.items.map((item) => [getName(item), item]))
+  const silent = [...reasons].map(([name, reason]) => {
+    const down = listOfflinePeers(byName.get(name)?.cluster).map((peer) => peer.name)
+    const object = prefix + name
+    if (down.length > 0) return {object, evidence: `is offline while ${describeDown(down)}`}
+    if (name in listing.offline) return {object, evidence: reason}
+    return {object, evidence: `${reason}; only the system account can see which server is down`}
+  })
+  return {silent, items: listing.items.filter((item) => !reasons.has(getName(item)))}
+}
+
+/**
+ * Passes each stream to `look`, except internal ones.
+ *
+ * @param checks the slow work for other checks is left out
+ */
+export async function inspectStreams(
+  api: JetStreamApi,
+  name: string | undefined,
+  checks: string[],
+  look: (setup: LintSetup, info: StreamInfo) => void,
+): Promise<Seen> {
+  const listing: Listing<StreamInfo> =
+    name === undefined
+      ? await listReachableStreams(api)
+      : {items: [await streamInfo(api, name)], missing: [], offline: {}}
+  const {items, silent} = separateSilent(listing, ({config}) => config.name)
+  const streams = items.filter(({config}) => !config.name.startsWith('$'))
+
+  const seen: Seen = {
+    streams: streams.length,
+    consumers: 0,
+    silent,
+    unlisted: [],
+    unchecked: [],
+  }
+
+  const domain = getDomain(api)
+  const found: {sample: Sample; twins: Twin[]; orphans: Orphan[]}[] = []
+  await forEachConcurrently(streams, MAX_CONCURRENT, async (info) => {
+    const consumers =
+      info.state.consumer_count > 0 ? await fetchConsumers(api, info.config.name, seen) : []
+    const sample = createSample(info, consumers)
+    seen.consumers += consumers.filter(({config}) => !config.sourcing).length
+    const twins = await findTwins(api, info, domain)
+    const orphans = checks.includes('orphans')
+      ? await abandonedChunks(api, info, seen.unchecked)
+      : []
+    found.push({sample, twins, orphans})
+  })
+
+  const samples = found.map(({sample}) => sample)
+  const observations = PROGRESS_RULES.some((check) => checks.includes(check))
+    ? await observeStreams(api, samples, (text) => seen.unlisted.push(text))
+    : samples
+  for (const [i, {sample, twins, orphans}] of found.entries()) {
+    const more = {twins, orphans, domain, observation: observations[i]}
+    look(createLintSetup(sample.info, sample.consumers, more), sample.info)
+  }
+  return seen
+}
+
+async function fetchConsumers(
+  api: JetStreamApi,
+  stream: string,
+  seen: Seen,
+): Promise<ConsumerInfo[]> {
+  try {
+    const listing = await listReachableConsumers(api, stream)
+    const {items, silent} = separateSilent(listing, ({name}) => name, `${stream} > `)
+    seen.silent.push(...silent)
+    return items
+  } catch (error) {
+    if (!(error instanceof CliError)) throw error
+    seen.unlisted.push(`cannot list the consumers of ${stream}: ${error.message}`)
+    return []
+  }
+}
+
+/** The maximum time for an answer of another domain, in milliseconds. */
+const DOMAIN_TIMEOUT = 2000
+
+/** The domain of an API; '' without one. */
+function getDomain({prefix, connection}: JetStreamApi): string {
+  const {domain} = conform(connection.info as unknown, {domain: ''})
+  return readDomain(prefix) ?? domain
+}
+
+/** Finds streams of our domain with subjects that this stream copies from other domains. */
+async function findTwins(api: JetStreamApi, {config}: StreamInfo, ours: string): Promise<Twin[]> {
+  const origins = [config.mirror, ...(config.sources ?? [])].map((origin) =>
+    conform(origin as unknown, ORIGIN),
+  )
+  const twins = origins.map(
+    async ({name: origin, filter_subject, subject_transforms, external}): Promise<Twin[]> => {
+      const domain = readDomain(external.api)
+      if (!domain || domain === ours || subject_transforms.length > 0) return []
+
+      const timeout = Math.min(DOMAIN_TIMEOUT, api.timeout)
+      const other = new JetStreamApi(api.connection, {prefix: external.api, timeout})
+      const subjects = filter_subject
+        ? [filter_subject]
+        : ((await streamInfo(other, origin)).config.subjects ?? [])
+
+      const found = subjects.map(async (subject) => {
+        const stores = await Promise.all(
+          (await streamNames(api, subject)).map((name) => streamInfo(api, name)),
+        )
+        return stores.map(({config: {name, subjects = []}}) => ({
+          subject,
+          origin,
+          domain,
+          store: {name, subjects},
+        }))
+      })
+      return (await Promise.all(found)).flat()
+    },
+  )
+
+  // A domain that cannot be reached is skipped.
+  return (await Promise.all(twins.map((twin) => twin.catch(() => [])))).flat()
+}
+
+/**
+ * Finds chunks of interrupted uploads in an object store. Skips new chunks, whose upload may still
+ * be in progress.
+ */
+export async function abandonedChunks(
+  api: JetStreamApi,
+  info: StreamInfo,
+  unchecked: string[],
+): Promise<Orphan[]> {
+  const bucket = toBucketName(OBJECT, info.config.name)
+  if (bucket === undefined) return []
+  try {
+    const {orphans} = await findOrphans(api, bucket, (text) => unchecked.push(text))
+    return orphans.filter(({newest}) => serverClock(info) - Date.parse(newest) > ABANDONED)
+  } catch (error) {
+    if (!(error instanceof CliError)) throw error
+    unchecked.push(`cannot look for orphaned chunks in ${info.config.name}: ${error.message}`)
+    return []
+  }
+}

@@ -1,0 +1,354 @@
+import {followsGoClient} from '../../core/base/compat.ts'
+import {type Integer, readInteger} from '../../core/base/integers.ts'
+import {isObject} from '../../core/base/json.ts'
+import {quote} from '../../core/base/text.ts'
+import {parseCount, parseDuration} from '../../core/base/units.ts'
+import {count, Flags} from '../../core/flags/flags.ts'
+import type {ConsumerInfo} from '../../core/jetstream/consumers.ts'
+import type {StreamInfo} from '../../core/jetstream/streams.ts'
+import {counted, duration, isTime, number, serverClock} from '../../core/output/human.ts'
+import {checkPeers} from './replicas.ts'
+import type {CheckLimits, CheckStatus, CheckVerdict, Follower, Measure} from './status.ts'
+import {
+  checkFollowers,
+  compare,
+  countLimit,
+  demand,
+  expectCount,
+  formatNames,
+  merged,
+  orientLimits,
+  readFollower,
+  time,
+} from './status.ts'
+
+/** Prefix of thresholds in the metadata of a stream or consumer, as in the Go client. */
+const PREFIX = 'io.nats.monitor.'
+
+/** In metadata, both -1 and 0 mean no threshold. */
+const orNone =
+  <T>(read: (text: string) => T | undefined) =>
+  (text: string) =>
+    text === '-1' ? (0 as T) : read(text)
+
+/** Each threshold has a flag, and a reader for its value in metadata. */
+const COUNT = {wanted: 'a count', read: orNone<Integer>(parseCount)}
+const atCount = (summary: string) => ({...COUNT, flag: count({summary})})
+const atLimit = (summary: string) => ({...COUNT, flag: countLimit(summary)})
+const afterTime = (summary: string) => ({
+  wanted: 'a duration',
+  read: orNone(parseDuration),
+  flag: time(summary),
+})
+const SWITCH = {wanted: 'true or false', read: parseSwitch}
+
+function parseSwitch(text: string): boolean | undefined {
+  if (/^(1|t|true)$/i.test(text)) return true
+  if (/^(0|f|false)$/i.test(text)) return false
+  return undefined
+}
+
+type Readers = {[name: string]: {wanted: string; read: (text: string) => unknown; flag: unknown}}
+type Thresholds<R extends Readers> = {[name in keyof R]?: NonNullable<ReturnType<R[name]['read']>>}
+
+const toFlags = <R extends Readers>(thresholds: R) =>
+  Object.fromEntries(Object.entries(thresholds).map(([name, {flag}]) => [name, flag])) as {
+    [name in keyof R]: R[name]['flag']
+  }
+
+/**
+ * Completes the given thresholds with those in the metadata of a stream or consumer, unless
+ * `io.nats.monitor.enabled` is false there. Invalid thresholds are reported as a status, because
+ * they would never raise an alert.
+ */
+function readThresholds<R extends Readers>(
+  readers: R,
+  {metadata}: {metadata?: unknown},
+  given: Thresholds<R>,
+) {
+  const saved = isObject(metadata) ? metadata : {}
+  const isEnabled = SWITCH.read(String(saved[`${PREFIX}enabled`] ?? true)) !== false
+  const thresholds: {[name: string]: unknown} = {}
+  const problems: CheckStatus[] = []
+
+  for (const [name, {wanted, read}] of Object.entries(readers)) {
+    const text = isEnabled ? saved[PREFIX + name] : undefined
+    thresholds[name] = given[name] ?? (text === undefined ? undefined : read(String(text)))
+    if (text !== undefined && thresholds[name] === undefined) {
+      problems.push({
+        level: 'unknown',
+        text: `metadata ${PREFIX}${name}: ${quote(String(text))} is not ${wanted}`,
+      })
+    }
+  }
+
+  return {thresholds: thresholds as Thresholds<R>, problems}
+}
+
+const peerThresholds = (kind: string) => ({
+  'peer-expect': atCount(`Critical unless the ${kind} has this many replicas`),
+  'peer-lag-critical': atCount('Critical when a replica is this far behind'),
+  'peer-seen-critical': afterTime('Critical when a replica was last seen this long ago'),
+})
+
+export const STREAM_THRESHOLDS = {
+  'lag-critical': atCount('Critical when the mirror or a source is this far behind'),
+  'seen-critical': afterTime('Critical when the mirror or a source was last seen this long ago'),
+  'min-sources': atCount('Critical with fewer sources'),
+  'max-sources': atCount('Critical with more sources'),
+  ...peerThresholds('stream'),
+  'msgs-warn': atCount('Warn at this many messages or fewer'),
+  'msgs-critical': atCount('Critical at this many messages or fewer'),
+  'subjects-warn': atCount('Warn at this many subjects or more'),
+  'subjects-critical': atCount('Critical at this many subjects or more'),
+}
+
+export const streamFlags = toFlags(STREAM_THRESHOLDS)
+/** Durations are in milliseconds. */
+export type StreamThresholds = Thresholds<typeof STREAM_THRESHOLDS>
+
+/**
+ * Compares a stream with the given thresholds and those in its metadata, such as
+ * `io.nats.monitor.msgs-warn`.
+ */
+export function monitorStream(info: StreamInfo, given: StreamThresholds = {}): CheckVerdict {
+  const {thresholds, problems} = readThresholds(STREAM_THRESHOLDS, info.config, given)
+  return merged([
+    {statuses: problems, measures: []},
+    checkContent(info, thresholds),
+    checkPeers('stream', info, thresholds),
+    checkSources(info, thresholds),
+  ])
+}
+
+function checkContent({state}: StreamInfo, thresholds: StreamThresholds): CheckVerdict {
+  const {messages} = state
+  const subjects = readInteger(state.num_subjects)
+  const ofMessages = {
+    warn: thresholds['msgs-warn'],
+    critical: thresholds['msgs-critical'],
+    isLow: true,
+  }
+
+  const ofSubjects = orientLimits({
+    warn: thresholds['subjects-warn'],
+    critical: thresholds['subjects-critical'],
+  })
+  return {
+    statuses: [
+      ...checkOrder(ofMessages),
+      ...compare(messages, ofMessages, counted(messages, 'message')),
+      ...compare(subjects, ofSubjects, counted(subjects, 'subject')),
+    ],
+    measures: [
+      {name: 'messages', value: messages, ...ofMessages, help: 'Messages stored in the stream'},
+      {
+        name: 'subjects',
+        value: subjects,
+        ...ofSubjects,
+        help: 'Subjects of the messages in the stream',
+      },
+    ],
+  }
+}
+
+/**
+ * Reports thresholds that are meant as "this many or more": they would never raise an alert on a
+ * growing stream.
+ */
+function checkOrder({warn, critical}: CheckLimits): CheckStatus[] {
+  if (!warn || !critical || warn >= critical) return []
+  const text = `msgs-warn ${number(warn)} is below msgs-critical ${number(critical)}: both mean this many messages or fewer`
+  return [{level: followsGoClient() ? 'ok' : 'unknown', text}]
+}
+
+function checkSources({mirror, sources}: StreamInfo, thresholds: StreamThresholds): CheckVerdict {
+  const {
+    'lag-critical': lag,
+    'seen-critical': silence,
+    'min-sources': least,
+    'max-sources': most,
+  } = thresholds
+
+  const own = Array.isArray(sources) ? sources : []
+  const copied = mirror ? [mirror] : own
+  const followers = copied.map(readFollower)
+  const {statuses: found, lagged, inactive} = checkFollowers('source', followers, {lag, silence})
+
+  // The lag of a source that has never connected is not 0, but unknown.
+  const unheard = followers.filter((one) => one.silence === Infinity).map(({name}) => name)
+  const statuses = found.filter(({level}) => level !== 'ok' || unheard.length === 0)
+  if (lag && !silence && unheard.length > 0) {
+    statuses.push(
+      demand(
+        false,
+        `${counted(unheard.length, 'source')} never connected: ${formatNames(unheard)}`,
+      ),
+    )
+  }
+  const isWatched = Boolean(lag || silence)
+
+  return {
+    statuses: [
+      ...(least || most ? [expectCount(own.length, 'source', least, most)] : []),
+      ...(isWatched && copied.length === 0
+        ? [demand(false, 'the stream has neither a mirror nor sources')]
+        : statuses),
+    ],
+    measures: [
+      {
+        name: 'sources',
+        value: own.length,
+        warn: least,
+        critical: most,
+        isLow: 'warn',
+        help: 'Sources that the stream copies from',
+      },
+      ...(mirror ? measureMirror(readFollower(mirror), thresholds) : []),
+      ...(isWatched
+        ? [
+            {
+              name: 'sources_lagged',
+              value: lagged,
+              help: 'Sources that are too many messages behind',
+            },
+            {
+              name: 'sources_inactive',
+              value: inactive,
+              help: 'Sources that were not seen for too long',
+            },
+          ]
+        : []),
+    ],
+  }
+}
+
+/** The lag of a mirror, and the time since it last reached its origin: -1 for never. */
+function measureMirror({lag, silence}: Follower, thresholds: StreamThresholds): Measure[] {
+  const {'lag-critical': mostLag, 'seen-critical': mostSilence} = thresholds
+  return [
+    {
+      name: 'lag',
+      value: lag,
+      critical: mostLag,
+      help: 'Messages that the mirror is behind its origin',
+    },
+    {
+      name: 'active',
+      value: silence === Infinity ? -1 : silence / 1000,
+      unit: 's',
+      critical: mostSilence && mostSilence / 1000,
+      help: 'Time since the mirror last reached its origin',
+    },
+  ]
+}
+
+export const CONSUMER_THRESHOLDS = {
+  'outstanding-ack-critical': atLimit('Critical at this many unacknowledged messages'),
+  'waiting-critical': atLimit('Critical at this many waiting pull requests'),
+  'unprocessed-critical': atLimit('Critical at this many undelivered messages'),
+  'last-delivery-critical': afterTime('Critical when nothing was delivered for this long'),
+  'last-ack-critical': afterTime('Critical when nothing was acknowledged for this long'),
+  'redelivery-critical': atLimit('Critical at this many redelivered messages'),
+  ...peerThresholds('consumer'),
+  pinned: {
+    ...SWITCH,
+    flag: Flags.boolean({summary: 'Critical when a priority group has no pinned client'}),
+  },
+}
+
+export const consumerFlags = toFlags(CONSUMER_THRESHOLDS)
+export type ConsumerThresholds = Thresholds<typeof CONSUMER_THRESHOLDS>
+
+/** Compares the state of a consumer with thresholds, like `monitorStream`. */
+export function monitorConsumer(info: ConsumerInfo, given: ConsumerThresholds = {}): CheckVerdict {
+  const {thresholds, problems} = readThresholds(CONSUMER_THRESHOLDS, info.config, given)
+  const counts = COUNTS.map(([field, flag, name, title, help]) => ({
+    title,
+    name,
+    help,
+    value: readInteger(info[field]),
+    critical: thresholds[flag],
+  }))
+
+  const now = serverClock(info)
+  const peers = checkPeers('consumer', info, thresholds)
+  return {
+    statuses: [
+      ...problems,
+      ...counts.flatMap(({title, value, critical}) =>
+        compare(value, {critical}, `${title}: ${number(value)}`),
+      ),
+      ...checkAge(
+        'delivery',
+        info.delivered?.last_active,
+        now,
+        thresholds['last-delivery-critical'],
+      ),
+      ...checkAge(
+        'acknowledgement',
+        info.ack_floor?.last_active,
+        now,
+        thresholds['last-ack-critical'],
+      ),
+      ...(thresholds.pinned ? checkPinned(info) : []),
+      ...peers.statuses,
+    ],
+    measures: [...counts.map(({title: _, ...measure}) => measure), ...peers.measures],
+  }
+}
+
+/**
+ * Counts of a consumer: field, threshold, name of the metric, title of the status, and description.
+ */
+const COUNTS = [
+  [
+    'num_ack_pending',
+    'outstanding-ack-critical',
+    'ack_pending',
+    'Ack Pending',
+    'Unacknowledged messages',
+  ],
+  ['num_waiting', 'waiting-critical', 'pull_waiting', 'Waiting Pulls', 'Waiting pull requests'],
+  [
+    'num_pending',
+    'unprocessed-critical',
+    'pending',
+    'Unprocessed Messages',
+    'Undelivered messages',
+  ],
+  [
+    'num_redelivered',
+    'redelivery-critical',
+    'redelivered',
+    'Redelivered Messages',
+    'Redelivered, unacknowledged messages',
+  ],
+] as const
+
+function checkAge(
+  what: string,
+  last: string | undefined,
+  now: number,
+  critical: number | undefined,
+): CheckStatus[] {
+  if (!critical) return []
+  if (!isTime(last)) return [demand(false, `No ${what} yet`)]
+  const age = Math.max(0, now - Date.parse(last))
+  return compare(age, {critical}, `Last ${what} ${duration(age)} ago`)
+}
+
+function checkPinned({config, priority_groups}: ConsumerInfo): CheckStatus[] {
+  if (config.priority_policy !== 'pinned_client') {
+    return [demand(false, 'the consumer does not pin clients')]
+  }
+
+  const groups = Array.isArray(priority_groups) ? priority_groups : []
+  if (groups.length === 0) return [demand(false, 'no client is pinned')]
+  return groups.map(({group, pinned_client_id: id}) =>
+    demand(
+      Boolean(id),
+      id ? `group ${group} has a pinned client` : `group ${group} has no pinned client`,
+    ),
+  )
+}

@@ -1,0 +1,115 @@
+import {forEachConcurrently} from '../../core/base/concurrent.ts'
+import {CliError} from '../../core/base/errors.ts'
+import {ifFound, type JetStreamApi} from '../../core/jetstream/api.ts'
+import {type ClusterInfo, describeDown} from '../../core/jetstream/cluster-info.ts'
+import {isUnreachable} from '../../core/jetstream/explain.ts'
+import {streamNames} from '../../core/jetstream/streams.ts'
+import type {Violation} from '../../core/output/findings.ts'
+import {userInfo} from '../../core/system-api/requests.ts'
+import {silentServers} from './rules.ts'
+import {formatNames} from './status.ts'
+import type {OwnAccount, System} from './system.ts'
+
+// A server only reports the streams and consumers that it has itself. So the system account cannot
+// see those whose servers are all down. A user of their account can list their names.
+
+/** How long a stream or consumer that no server has reported gets to answer, in milliseconds. */
+const MAX_WAIT_MS = 1000
+const MAX_LISTINGS = 16
+/** Most of these requests get no answer, so they cause little load. */
+const MAX_REQUESTS = 200
+
+/** The servers that are down and may have streams. */
+function listDownServers(system: System): string[] {
+  const members = [...system.meta.values()].flatMap(({peers}) => peers.map(({name}) => name))
+  const silent = silentServers(system).map(({object}) => object)
+  // The followers of a leader that has just failed may not list the members.
+  const isKnown = [...system.meta.values()].every(({leader}) => leader)
+  return isKnown ? silent.filter((name) => members.includes(name)) : silent
+}
+
+/**
+ * Finds the streams and consumers of an account that no server has reported.
+ *
+ * @param connect only called if a server is down
+ */
+export async function readOwnAccount(
+  system: System,
+  connect: () => Promise<JetStreamApi>,
+): Promise<OwnAccount | undefined> {
+  if (listDownServers(system).length === 0) return undefined
+
+  try {
+    const api = await connect()
+    const {account, account_name: name = account} = await userInfo(api.connection)
+    const reported = system.streams.filter(
+      (stream) => account === undefined || [account, name].includes(stream.account),
+    )
+    return {name, offline: await findOffline(api, reported)}
+  } catch (error) {
+    if (!(error instanceof CliError)) throw error
+    return {offline: [], failure: error.message}
+  }
+}
+
+async function findOffline(api: JetStreamApi, reported: System['streams']) {
+  const byName = new Map(reported.map((stream) => [stream.name, stream]))
+  const unreported: OwnAccount['offline'] = []
+  await forEachConcurrently(await streamNames(api), MAX_LISTINGS, async (stream) => {
+    const listing = await ifFound(api.list<string>(`CONSUMER.NAMES.${stream}`, 'consumers'))
+    const names = listing?.items ?? []
+    const known = byName.get(stream)
+    if (!known) {
+      unreported.push({stream, consumers: names})
+      return
+    }
+
+    for (const consumer of names) {
+      if (!known.consumers.has(consumer)) unreported.push({stream, consumer, consumers: []})
+    }
+  })
+
+  // They may have been created since the servers answered.
+  const offline: OwnAccount['offline'] = []
+  await forEachConcurrently(unreported, MAX_REQUESTS, async (item) => {
+    const {stream, consumer} = item
+    const subject = consumer ? `CONSUMER.INFO.${stream}.${consumer}` : `STREAM.INFO.${stream}`
+    if (await isOffline(api, subject)) offline.push(item)
+  })
+  return offline
+}
+
+async function isOffline(api: JetStreamApi, subject: string): Promise<boolean> {
+  try {
+    const info = await ifFound(api.request(subject, undefined, MAX_WAIT_MS))
+    return info !== undefined && !(info.cluster as ClusterInfo | undefined)?.leader
+  } catch (error) {
+    if (!isUnreachable(error)) throw error
+    return true
+  }
+}
+
+/** Reports the streams and consumers that are offline, and which of them cannot be seen. */
+export function offlineStreams(system: System): Violation[] {
+  const down = listDownServers(system)
+  if (down.length === 0) return []
+
+  const {own} = system
+  const servers = formatNames(down)
+  const account = own?.name ? `account ${own.name}` : 'your account'
+  const cause = `is offline while ${describeDown(down)}`
+  const found = (own?.offline ?? []).map(({stream, consumer, consumers}) => ({
+    object: `${consumer ? `${consumer} of ` : ''}${stream} in ${account}`,
+    evidence:
+      consumers.length > 0 ? `${cause}, with its consumers ${formatNames(consumers)}` : cause,
+  }))
+
+  const isListed = own !== undefined && own.failure === undefined
+  const reason = own?.failure ? ` (yours failed: ${own.failure})` : ''
+  const unseen: Violation = {
+    object: isListed ? `accounts other than ${own.name ?? 'yours'}` : 'all accounts',
+    evidence: `the system account cannot see what is only on ${servers}; a user of each account can list it${reason}`,
+    severity: 'warning',
+  }
+  return [...found.toSorted((a, b) => (a.object < b.object ? -1 : 1)), unseen]
+}

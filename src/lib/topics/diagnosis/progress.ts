@@ -1,0 +1,97 @@
+import {CliError} from '../../core/base/errors.ts'
+import {delay} from '../../core/base/timer.ts'
+import {mayBeBehind} from '../../core/jetstream/progress/behind.ts'
+import {needsSecondSample} from '../../core/jetstream/progress/problems.ts'
+import {countBacklog, INTERVAL_MS, type Sample} from '../../core/jetstream/progress/sample.ts'
+import {isQuiet, mayBeStuck} from '../../core/jetstream/progress/stuck.ts'
+import {NOT_CHECKED, type Note} from '../../core/output/findings.ts'
+import {counted} from '../../core/output/human.ts'
+import type {Servers} from '../../core/system-api/servers.ts'
+import {findProblems, PROGRESS_RULES} from './lint/rules.ts'
+import {createLintSetup} from './lint/setup.ts'
+import {
+  consumerTitle,
+  formatStreamTitle,
+  readSystem,
+  type System,
+  type SystemStream,
+} from './system.ts'
+
+type ProgressRule = (typeof PROGRESS_RULES)[number]
+
+/** Undefined for a stream without a leader, and for internal streams. */
+const toSample = ({name, info, consumers}: SystemStream): Sample | undefined =>
+  info && !name.startsWith('$') ? {info, consumers: [...consumers.values()]} : undefined
+
+/** Streams of different domains can have the same name and account. */
+const identify = ({account, name, info}: SystemStream): string =>
+  JSON.stringify([account, name, info?.cluster?.name, info?.created])
+
+/**
+ * Asks running servers a second time if a consumer may be behind or messages may be stuck, and
+ * updates the problems of those streams.
+ */
+export async function addSecondSample(system: System, servers: Servers, checks: string[]) {
+  if (!PROGRESS_RULES.some((check) => checks.includes(check))) return
+  const suspects = system.streams.filter((stream) => {
+    const sample = toSample(stream)
+    return sample && needsSecondSample(sample)
+  })
+  if (suspects.length === 0) return
+
+  await delay(INTERVAL_MS)
+  const later = await readStreams(servers, system.servers.length)
+  for (const stream of suspects) {
+    const sample = later.get(identify(stream))
+    if (!sample) continue
+
+    const observation = {...sample, earlier: toSample(stream)}
+    const setup = createLintSetup(sample.info, sample.consumers, {observation})
+    stream.problems = [
+      ...stream.problems.filter(({check}) => !PROGRESS_RULES.some((own) => own === check)),
+      ...findProblems(setup, [...PROGRESS_RULES]),
+    ]
+    stream.hasTwoSamples = true
+  }
+}
+
+/** @param expect the number of servers that answered before; the others are not waited for */
+async function readStreams(servers: Servers, expect: number) {
+  const {streams} = await readSystem(async (question, read) => {
+    try {
+      if (question.kind === 'JSZ') await servers.ask({...question, expect}, read)
+    } catch (error) {
+      // `listUndecided` reports the streams that stay without a second sample.
+      if (!(error instanceof CliError)) throw error
+    }
+    return []
+  })
+  return new Map(streams.map((stream) => [identify(stream), toSample(stream)]))
+}
+
+/** Says which consumers and work queues could not be judged, because there is only one sample. */
+export function listUndecided({streams}: System, checks: string[]) {
+  const notes: (Note & {check: ProgressRule; command: string})[] = []
+  const add = (check: ProgressRule, object: string, state: string) => {
+    const evidence = `${NOT_CHECKED}: ${state}, and there is no second sample to compare with`
+    if (checks.includes(check)) notes.push({check, object, evidence, command: 'nats lint'})
+  }
+
+  for (const stream of streams) {
+    const sample = toSample(stream)
+    if (!sample || stream.hasTwoSamples) continue
+
+    for (const consumer of sample.consumers) {
+      const isReported = stream.problems.some(
+        (problem) => problem.check === 'behind' && problem.consumer === consumer.name,
+      )
+      if (isReported || !mayBeBehind(sample, consumer)) continue
+      const backlog = counted(countBacklog(consumer), 'unprocessed message')
+      add('behind', consumerTitle(stream, consumer.name), `it has ${backlog}`)
+    }
+    if (mayBeStuck(sample) && !isQuiet(sample) && sample.consumers.length > 0) {
+      add('stuck-messages', formatStreamTitle(stream), 'it is busy')
+    }
+  }
+  return notes
+}

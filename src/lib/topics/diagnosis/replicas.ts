@@ -1,0 +1,119 @@
+import type {Integer} from '../../core/base/integers.ts'
+import {
+  type ClusterInfo,
+  describeMove,
+  isJoining,
+  listPeers,
+  listTargets,
+  stuckMoveWarning,
+} from '../../core/jetstream/cluster-info.ts'
+import {counted, serverClock} from '../../core/output/human.ts'
+import {
+  type CheckStatus,
+  type CheckVerdict,
+  checkFollowers,
+  demand,
+  expectCount,
+  formatNames,
+  readFollower,
+} from './status.ts'
+
+type Replicated = {cluster?: ClusterInfo | null; ts?: string}
+
+/** The time is in milliseconds. */
+type PeerThresholds = {
+  'peer-expect'?: Integer
+  'peer-lag-critical'?: Integer
+  'peer-seen-critical'?: number
+}
+
+/** Compares the replicas of a stream or consumer with thresholds. */
+export function checkPeers(
+  kind: 'stream' | 'consumer',
+  {cluster}: Replicated,
+  thresholds: PeerThresholds,
+): CheckVerdict {
+  const {
+    'peer-expect': expected,
+    'peer-lag-critical': lag,
+    'peer-seen-critical': silence,
+  } = thresholds
+  if (!expected && !lag && !silence) return {statuses: [], measures: []}
+  if (!cluster?.name) {
+    return {statuses: [demand(false, `the ${kind} is not clustered`)], measures: []}
+  }
+
+  const members = listPeers(cluster).filter(({pending}) => !pending)
+  const size = members.length + (cluster.leader ? 1 : 0)
+  const ofLag = checkLag(cluster, lag)
+  const ofSilence = checkFollowers('replica', members.map(readFollower), {silence})
+
+  return {
+    statuses: [
+      ...(cluster.leader ? [] : [demand(false, 'there is no leader')]),
+      ...(expected ? [expectCount(size, 'peer', expected, expected)] : []),
+      ...ofLag.statuses,
+      ...ofSilence.statuses,
+    ],
+    measures: [
+      {
+        name: 'peers',
+        value: size,
+        warn: expected,
+        critical: expected,
+        help: `Servers that keep the ${kind}`,
+      },
+      {
+        name: 'peer_lagged',
+        value: ofLag.lagged,
+        help: 'Replicas that are too many operations behind',
+      },
+      {
+        name: 'peer_inactive',
+        value: ofSilence.inactive,
+        help: 'Replicas that were not seen for too long',
+      },
+    ],
+  }
+}
+
+/**
+ * Servers report no lag, or a small one, for a replica that has not answered its leader yet,
+ * although it may have no data at all. Such a replica counts as behind.
+ */
+function checkLag(cluster: ClusterInfo, limit: Integer | undefined) {
+  if (!limit) return {statuses: [], lagged: 0}
+
+  const peers = listPeers(cluster)
+  const {statuses, lagged} = checkFollowers('replica', peers.map(readFollower), {lag: limit})
+  const problems = statuses.filter(({level}) => level !== 'ok')
+  const unheard = peers
+    .filter((peer) => (peer.lag ?? 0) < limit)
+    .filter((peer) => (peer.pending ? isJoining(peer, cluster) : peer.active === 0))
+  const unlisted = listTargets(cluster).filter(
+    ({name}) => name !== cluster.leader && !peers.some((peer) => peer.name === name),
+  )
+  const unknown = [...unheard, ...unlisted].map(({name}) => name)
+
+  if (cluster.leader && unknown.length > 0) {
+    const text = `${counted(unknown.length, 'replica')} with an unknown lag: ${formatNames(unknown)}`
+    return {statuses: [...problems, demand(false, text)], lagged: lagged + unknown.length}
+  }
+
+  // A new replica is reported as current between joining the group and asking for the messages.
+  if (cluster.desired && problems.length === 0) {
+    const text = 'replicas may be behind until the move has ended'
+    return {statuses: [{level: 'warning', text} satisfies CheckStatus], lagged}
+  }
+
+  return {statuses, lagged}
+}
+
+/** Shows a move of replicas, and warns if it is stuck. */
+export function checkMove(info: Replicated): CheckVerdict {
+  const stuck = stuckMoveWarning(info.cluster, serverClock(info))
+  if (stuck) return {statuses: [{level: 'warning', text: stuck}], measures: []}
+
+  const move = describeMove(info.cluster)
+  return {statuses: move ? [demand(true, move)] : [], measures: []}
+}

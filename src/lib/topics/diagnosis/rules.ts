@@ -1,0 +1,371 @@
+import {
+  describeMove,
+  isMoveProgressing,
+  listPeers,
+  MAX_LAG,
+} from '../../core/jetstream/cluster-info.ts'
+import {limitReports, unrecorded} from '../../core/jetstream/dead-letters.ts'
+import type {Violation} from '../../core/output/findings.ts'
+import {bytes, counted, duration, serverClock} from '../../core/output/human.ts'
+import type {StreamRule} from './lint/rules.ts'
+import {formatFix} from './lint/setup.ts'
+import {
+  describeCertificate,
+  describeSpace,
+  isNear,
+  type ServerFacts,
+  type Space,
+} from './servers.ts'
+import {formatNames} from './status.ts'
+import {
+  consumerTitle,
+  formatStreamTitle,
+  type Peer,
+  type RaftGroup,
+  type System,
+  type SystemStream,
+} from './system.ts'
+
+// Rules about servers and JetStream. `server doctor` uses all of them, `audit analyze` and `lint`
+// some.
+
+/** By default, a server drops API requests when 10,000 are waiting. */
+const MAX_REQUESTS = 1000
+/** Clocks that are synchronized over the network differ by less. */
+const MAX_SKEW_MS = 100
+/** The share of a limit from which on it counts as reached. */
+const FULL = 0.98
+
+type Servers = Pick<System, 'servers'>
+
+/** Reports each server for which `find` returns evidence. */
+export const ofServers = (
+  {servers}: Servers,
+  find: (server: ServerFacts) => string | false | undefined,
+): Violation[] =>
+  servers.flatMap((server) => {
+    const evidence = find(server)
+    return evidence ? [{object: server.name, evidence}] : []
+  })
+
+/**
+ * Reports the limits that are nearly reached.
+ *
+ * @param usage the share of a limit from which on to report it, from 0 to 1
+ */
+export const nearLimits = (
+  object: string,
+  spaces: {[name: string]: Space},
+  usage: number,
+  show: (value: number) => string = bytes,
+): Violation[] =>
+  Object.entries(spaces).flatMap(([name, space]) => {
+    if (!isNear(space, usage)) return []
+    const evidence = `${name}: ${describeSpace(space, show)}`
+    return [{object, evidence, ...(isNear(space, FULL) ? {severity: 'critical'} : {})}]
+  })
+
+export const nearStorageLimits = (
+  {servers}: Servers,
+  usage: {memory: number; storage: number},
+): Violation[] =>
+  servers.flatMap(({name, jetstream}) => {
+    if (!jetstream) return []
+    const {memory, storage} = jetstream
+    return [
+      ...nearLimits(name, {memory}, usage.memory),
+      ...nearLimits(name, {storage}, usage.storage),
+    ]
+  })
+
+/** @param limits milliseconds before the expiry */
+export const expiringCertificates = (
+  {servers}: Servers,
+  now: number,
+  limits: {warning: number; critical: number},
+): Violation[] =>
+  servers.flatMap(({name: object, certificates}) =>
+    certificates
+      .filter(({expires}) => expires - now < limits.warning)
+      .map((certificate) => ({
+        object,
+        evidence: describeCertificate(certificate, now),
+        severity: certificate.expires - now < limits.critical ? 'critical' : 'warning',
+      })),
+  )
+
+/** @param share of all cores, from 0 to 1 */
+export const busyServers = (system: Servers, share: number): Violation[] =>
+  ofServers(
+    system,
+    ({load, cores}) =>
+      load >= share && `uses ${Math.round(load * 100)}% of ${counted(cores, 'core')}`,
+  )
+
+export const slowConsumers = (system: Servers): Violation[] =>
+  ofServers(
+    system,
+    ({slowConsumers: count, uptime}) =>
+      count > 0 && `${counted(count, 'slow consumer')} since it started ${duration(uptime)} ago`,
+  )
+
+export const openMonitoring = (system: Servers): Violation[] =>
+  ofServers(system, ({openMonitoring: address}) => address && `serves them on ${address}`)
+
+/**
+ * Reports servers that did not answer. If a fault has no server name, it gets the name of a server
+ * that is known to other servers and did not answer. Members of JetStream are reported for as long
+ * as they are down, although the others stop counting them.
+ */
+export function silentServers({servers, faults, routes, gateways, meta}: System): Violation[] {
+  const answered = new Set(servers.flatMap(({id, name}) => [id, name]))
+  // A server that hangs keeps its connections.
+  const connected = [...routes.values()].flatMap((remotes) =>
+    [...remotes.values()].map(({name}) => name),
+  )
+
+  // The member that was seen most recently is the most likely one.
+  const members = [...meta.values()]
+    .flatMap(({peers}) => peers)
+    .toSorted((a, b) => (a.silence < b.silence ? -1 : 1))
+  const remotes = [...gateways.values()].flatMap((outbound) => [...outbound])
+  const unnamed = remotes.flatMap(([cluster, id]) =>
+    answered.has(id) ? [] : [`a server of cluster ${cluster}`],
+  )
+  const known = new Set([...connected, ...members.map(({name}) => name), ...unnamed])
+  const names = [...known].filter(
+    (name) => !answered.has(name) && !faults.some(({server}) => server === name),
+  )
+
+  // A slow server may have failed to answer several questions. It is reported once.
+  const distinct = faults.filter(
+    ({server}, i) => !server || faults.findIndex((other) => other.server === server) === i,
+  )
+  const silent = distinct.map(
+    ({server: object = names.shift() ?? 'an unknown server', problem}) => {
+      const links = connected.filter((name) => name === object).length
+      return {
+        object,
+        evidence:
+          links > 0 ? `${problem}, though it is connected to ${counted(links, 'server')}` : problem,
+      }
+    },
+  )
+
+  const stopped = members
+    .filter(({isOnline, isStopped}) => isStopped || !isOnline)
+    .filter(({name}) => !answered.has(name) && !silent.some(({object}) => object === name))
+  return [...silent, ...stopped.map((peer) => ({object: peer.name, evidence: offline(peer)}))]
+}
+
+/** Finds pairs of servers without a route, so that messages of one do not reach the other. */
+export const missingRoutes = ({servers, routes}: System): Violation[] =>
+  servers.flatMap((one, i) =>
+    servers.slice(i + 1).flatMap((other) => {
+      const there = routes.get(one.id)
+      const back = routes.get(other.id)
+      if (!one.cluster || one.cluster !== other.cluster || !there || !back) return []
+      if (there.has(other.id) && back.has(one.id)) return []
+      return [
+        {object: `${one.name} and ${other.name}`, evidence: `both are in cluster ${one.cluster}`},
+      ]
+    }),
+  )
+
+export const missingGateways = ({servers, gateways}: System): Violation[] =>
+  servers.flatMap(({id, name, gateways: configured}) => {
+    const connected = gateways.get(id)
+    const missing = connected ? configured.filter((cluster) => !connected.has(cluster)) : []
+    return missing.map((cluster) => ({
+      object: name,
+      evidence: `is not connected to cluster ${cluster}`,
+    }))
+  })
+
+export const unhealthyServers = ({unhealthy}: System): Violation[] =>
+  unhealthy.map(({server, status, reasons: [first = status, ...more]}) => ({
+    object: server,
+    evidence: more.length > 0 ? `${first}, and ${counted(more.length, 'other problem')}` : first,
+  }))
+
+/** Compares each clock with the median, and allows for the time that the answers took. */
+export function wrongClocks(system: System): Violation[] {
+  const {servers} = system
+  const center = ({ahead}: ServerFacts) => ahead.least + ahead.most
+  const middle = servers.toSorted((a, b) => center(a) - center(b))[
+    Math.floor((servers.length - 1) / 2)
+  ]!
+
+  return ofServers(system, ({ahead}) => {
+    const before = ahead.least - middle.ahead.most
+    const behind = middle.ahead.least - ahead.most
+    const skew = Math.max(before, behind)
+    return (
+      skew > MAX_SKEW_MS && `${duration(skew)} ${before > 0 ? 'ahead of' : 'behind'} ${middle.name}`
+    )
+  })
+}
+
+/** Compares each version with the most common one. */
+export function differentVersions(system: System): Violation[] {
+  const {servers} = system
+  const countSameVersion = ({version}: ServerFacts) =>
+    servers.filter((other) => other.version === version).length
+  const usual = servers.reduce((best, server) =>
+    countSameVersion(server) > countSameVersion(best) ? server : best,
+  )
+
+  return ofServers(
+    system,
+    ({version}) =>
+      version !== usual.version && `runs ${version}, ${usual.name} runs ${usual.version}`,
+  )
+}
+
+function countMembers({leader, members, size, peers}: RaftGroup) {
+  const online = leader ? 1 + peers.filter(({isOnline}) => isOnline).length : members.length
+  return {online, quorum: Math.floor(size / 2) + 1}
+}
+
+export function withoutQuorum(object: string, group: RaftGroup): Violation[] {
+  const {leader, members, size, isPartlySeen} = group
+  if (!leader && isPartlySeen) {
+    const names = members.map(({name}) => name).join(', ')
+    return [{object, evidence: `no leader, according to ${names}`}]
+  }
+
+  const {online, quorum} = countMembers(group)
+  if (leader && online >= quorum) return []
+  const count = `${online} of ${counted(size, 'member')} online, ${quorum} needed`
+  if (online < quorum) return [{object, evidence: leader ? count : `no leader, ${count}`}]
+
+  const evidence = `is electing a leader: ${online} of ${counted(size, 'member')} online, which is a quorum`
+  return [{object, evidence, severity: 'warning'}]
+}
+
+/** `offline, last seen 12s ago` */
+export const offline = ({silence}: Peer): string =>
+  silence > 0 && silence < Infinity ? `offline, last seen ${duration(silence)} ago` : 'offline'
+
+/** Describes the members of a group that are offline or behind. Only the leader knows them. */
+function laggingPeers({leader, peers}: RaftGroup): {name: string; lag: string}[] {
+  if (!leader) return []
+  return peers.flatMap((peer) => {
+    const behind = `${counted(peer.lag, 'operation')} behind`
+    if (peer.isOnline) return peer.lag < MAX_LAG ? [] : [{name: peer.name, lag: behind}]
+    return [{name: peer.name, lag: `${offline(peer)}${peer.lag > 0 ? `, ${behind}` : ''}`}]
+  })
+}
+
+export const laggingMembers = ({meta}: System): Violation[] =>
+  [...meta.values()].flatMap(laggingPeers).map(({name, lag}) => ({object: name, evidence: lag}))
+
+/**
+ * Reports replicas of streams that are offline or behind. Those of consumers, which are on the same
+ * servers, are only reported if the stream itself has no such replica.
+ */
+export const laggingReplicas = ({streams}: System): Violation[] =>
+  streams.flatMap((stream) => {
+    const lagging = laggingPeers(stream)
+    if (lagging.length === 0) {
+      return problemsOfStream(stream, 'lagging-replicas').filter(
+        ({object}) => object !== formatStreamTitle(stream),
+      )
+    }
+
+    return lagging.map(({name, lag}) => ({
+      object: formatStreamTitle(stream),
+      evidence: `${name} is ${lag}${describeRisk(stream, name)}`,
+    }))
+  })
+
+/** Says what stops with the next failure, if `server` is down and no other can be spared. */
+function describeRisk(stream: SystemStream, server: string): string {
+  const {online, quorum} = countMembers(stream)
+  const isDown = stream.peers.some(({name, isOnline}) => name === server && !isOnline)
+  if (!isDown || online !== quorum) return ''
+
+  const consumers = [...stream.consumers.values()]
+    .filter(({cluster}) => listPeers(cluster).some(({name}) => name === server))
+    .map(({name}) => name)
+  const others = consumers.length > 0 ? ` and its consumers ${formatNames(consumers.sort())}` : ''
+  return `; one more failure stops it${others}`
+}
+
+/** Reports moves that are not stuck. Consumers are left out while they move with their stream. */
+export const movingReplicas = ({streams}: System): Violation[] =>
+  streams.flatMap((stream) => {
+    const groups = stream.info?.cluster?.desired
+      ? [{object: formatStreamTitle(stream), info: stream.info}]
+      : [...stream.consumers].map(([name, info]) => ({object: consumerTitle(stream, name), info}))
+
+    return groups
+      .filter(({info}) => isMoveProgressing(info.cluster, serverClock(info)))
+      .map(({object, info}) => ({object, evidence: describeMove(info.cluster) ?? ''}))
+  })
+
+export const waitingRequests = (system: System): Violation[] =>
+  ofServers(system, ({jetstream: {pending} = {pending: 0}}) => {
+    return pending >= MAX_REQUESTS && counted(pending, 'waiting request')
+  })
+
+/**
+ * Finds directories that two servers use, and those of servers that were removed from JetStream.
+ */
+export function wrongFolders({servers, routes, meta}: System): Violation[] {
+  const remotes = [...routes.values()].flatMap((byId) => [...byId])
+  const addresses = new Map(remotes.map(([id, {address}]) => [id, address]))
+  return servers.flatMap(({name: object, id, jetstream}, i) => {
+    if (!jetstream) return []
+
+    const {folder, domain} = jetstream
+    const address = addresses.get(id)
+    const other = servers
+      .slice(0, i)
+      .find(
+        (earlier) =>
+          address && earlier.jetstream?.folder === folder && addresses.get(earlier.id) === address,
+      )
+
+    const group = jetstream.meta && meta.get(domain)
+    const isRemoved =
+      group?.leader && group.leader !== object && !group.peers.some((peer) => peer.name === object)
+    const evidence = [
+      ...(other ? [`${other.name} stores in ${folder} on ${address} too`] : []),
+      ...(isRemoved ? [`it was removed from JetStream, but still has its data in ${folder}`] : []),
+    ]
+    return evidence.map((text) => ({object, evidence: text}))
+  })
+}
+
+/** The problems that a check of `lint` finds in a stream and its consumers. */
+const problemsOfStream = (stream: SystemStream, check: StreamRule): Violation[] =>
+  stream.problems
+    .filter((problem) => problem.check === check)
+    .map(({consumer, evidence, severity, fix}) => ({
+      command: fix && `${formatFix(fix)} # as a user of account ${stream.account}`,
+      object: consumer ? consumerTitle(stream, consumer) : formatStreamTitle(stream),
+      evidence,
+      severity,
+    }))
+
+/** The problems that a check of `lint` finds in the streams and consumers of all accounts. */
+export const problemsOfStreams = ({streams}: System, check: StreamRule): Violation[] =>
+  streams.flatMap((stream) => problemsOfStream(stream, check))
+
+/** Finds accounts whose consumers give up on messages, but that have no stream for dead letters. */
+export function withoutDeadLetters({streams}: System): Violation[] {
+  // The stream may be on a server that was not asked.
+  if (streams.some(({isPartlySeen}) => isPartlySeen)) return []
+
+  const accounts = [...new Set(streams.map(({account}) => account))]
+  return accounts.flatMap((object) => {
+    const own = streams.filter(({account}) => account === object)
+    const reports = own.flatMap(({name, consumers}) => limitReports(name, [...consumers.values()]))
+    const evidence = unrecorded(
+      reports,
+      own.flatMap(({info}) => info?.config ?? []),
+    )
+    return evidence ? [{object: `account ${object}`, evidence}] : []
+  })
+}

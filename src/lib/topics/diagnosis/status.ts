@@ -1,0 +1,256 @@
+import {followsGoClient} from '../../core/base/compat.ts'
+import {UsageError} from '../../core/base/errors.ts'
+import {type Integer, readInteger} from '../../core/base/integers.ts'
+import {duration as durationFlag, limit, valueFlag} from '../../core/flags/flags.ts'
+import type {PeerInfo} from '../../core/jetstream/cluster-info.ts'
+import type {SourceState} from '../../core/jetstream/streams.ts'
+import {counted, duration, number, shortList} from '../../core/output/human.ts'
+
+export type Level = 'ok' | 'warning' | 'critical' | 'unknown'
+
+/** The level of one checked value or condition, and its description. */
+export type CheckStatus = {level: Level; text: string}
+
+/** Thresholds of a value. 0 and undefined mean none. */
+export type CheckLimits = {
+  warn?: Integer
+  critical?: Integer
+  /** Low values raise the alert. By default, they do if `warn` is above `critical`. */
+  isLow?: boolean
+}
+
+/** A measured value, for graphs. */
+export type Measure = Omit<CheckLimits, 'isLow'> & {
+  /** Whether both limits are lower bounds, or only `warn`. */
+  isLow?: boolean | 'warn'
+  /** In the format of Prometheus: `ack_pending`. */
+  name: string
+  value: Integer
+  unit?: 's' | 'B' | '%'
+  help: string
+}
+
+export type CheckVerdict = {statuses: CheckStatus[]; measures: Measure[]}
+
+/** Joins the results of several checks. */
+export const merged = (verdicts: readonly CheckVerdict[]): CheckVerdict => ({
+  statuses: verdicts.flatMap(({statuses}) => statuses),
+  measures: verdicts.flatMap(({measures}) => measures),
+})
+
+/** Whether a value has reached its limit, if it has one. */
+export const isOver = (value: Integer, limit: Integer | undefined): boolean =>
+  Boolean(limit) && value >= limit!
+
+/** Whether low values raise the alert. */
+export const isInverted = ({warn, critical, isLow}: CheckLimits): boolean =>
+  isLow ?? Boolean(warn && critical && warn > critical)
+
+/** Compares a value with its limits. Undefined without limits. */
+export function judge(value: Integer, limits: CheckLimits): Level | undefined {
+  const {warn, critical} = limits
+  if (!warn && !critical) return undefined
+  const isLow = isInverted(limits)
+  const isBad = (limit: Integer | undefined) =>
+    isLow ? Boolean(limit) && value <= limit! : isOver(value, limit)
+  if (isBad(critical)) return 'critical'
+  return isBad(warn) ? 'warning' : 'ok'
+}
+
+/** The status of a value; none without limits. */
+export function compare(value: Integer, limits: CheckLimits, text: string): CheckStatus[] {
+  const level = judge(value, limits)
+  return level ? [{level, text}] : []
+}
+
+export const demand = (isMet: boolean, text: string): CheckStatus => ({
+  level: isMet ? 'ok' : 'critical',
+  text,
+})
+
+/** The status of a number that should be within limits; 0 is no limit. */
+export function expectCount(
+  count: number,
+  noun: string,
+  min: Integer = 0,
+  max: Integer = 0,
+): CheckStatus {
+  const isMet = count >= min && (!max || count <= max)
+  const limits = [
+    ...(min ? [`at least ${number(min)}`] : []),
+    ...(max ? [`at most ${number(max)}`] : []),
+  ]
+  const wanted = min === max ? ` of expected ${number(min)}` : `, expected ${limits.join(' and ')}`
+  return demand(isMet, `${counted(count, noun)}${isMet ? '' : wanted}`)
+}
+
+const MAX_NAMES = 5
+
+/** The first five names, and the number of others. */
+export function formatNames(names: readonly string[]): string {
+  return shortList(names, MAX_NAMES).join(', ')
+}
+
+/** The state of a replica, mirror or source, compared with its leader or origin. */
+export type Follower = {
+  name: string
+  lag: Integer
+  /** Milliseconds since it was last seen; Infinity for never. */
+  silence: number
+  /**
+   * Whether a replica is not current. `lag` can be 0 nevertheless, because the lag of a lost
+   * replica is unknown.
+   */
+  isOutdated: boolean
+}
+
+/**
+ * Reads the state of a replica or source. Servers report the time since it was last seen in
+ * nanoseconds, and "never" as -1, as the maximum duration of Go, or as 0 for a replica that is not
+ * current.
+ */
+export function readFollower({name, lag, active, current}: PeerInfo | SourceState): Follower {
+  const silence = readInteger(active)
+  const isOutdated = current === false
+  const isUnheard = silence < 0 || silence > 1e17 || (isOutdated && silence === 0)
+  return {
+    name,
+    lag: readInteger(lag),
+    silence: isUnheard ? Infinity : Number(silence) / 1e6,
+    isOutdated,
+  }
+}
+
+/**
+ * Compares followers with limits.
+ *
+ * @param noun for the texts, such as `replica`
+ */
+export function checkFollowers(
+  noun: string,
+  followers: Follower[],
+  limits: {lag?: Integer; silence?: number},
+) {
+  const lagged = followers.filter(({lag}) => isOver(lag, limits.lag))
+  const inactive = followers.filter(({silence}) => isOver(silence, limits.silence))
+
+  const isAllWell = !followers.some(({isOutdated}) => isOutdated)
+  const describe = (
+    wrong: Follower[],
+    how: string,
+    good: string,
+    show: (follower: Follower) => string,
+  ): CheckStatus[] => {
+    if (wrong.length > 0) {
+      return [
+        demand(false, `${counted(wrong.length, noun)} ${how}: ${formatNames(wrong.map(show))}`),
+      ]
+    }
+    return isAllWell ? [demand(true, `${noun}s are ${good}`)] : []
+  }
+
+  const statuses = [
+    ...(limits.lag
+      ? describe(lagged, 'behind', 'current', ({name, lag}) => `${name} by ${number(lag)}`)
+      : []),
+    ...(limits.silence ? describe(inactive, 'not seen', 'active', showSilence) : []),
+  ]
+  return {statuses, lagged: lagged.length, inactive: inactive.length}
+}
+
+const showSilence = ({name, silence}: Follower) =>
+  silence === Infinity ? `${name} ever` : `${name} for ${duration(silence)}`
+
+/** A flag for the number that raises an alert; the Go client accepts -1 for none. */
+export const countLimit = (summary: string) => limit(0)({summary, meaning: 'none'})
+
+const NONE = '-1 for none'
+
+/** A flag for a share of a limit in percent. */
+export const percentLimit = (summary: string) =>
+  valueFlag(
+    'PERCENT',
+    `a percentage; give a number from 0 up, or ${NONE}`,
+    parsePercentLimit,
+  )({summary: `${summary} (${NONE})`})
+
+function parsePercentLimit(text: string): number | undefined {
+  if (text === '-1') return 0
+  return /^\d+(\.\d+)?%?$/.test(text) ? Number.parseFloat(text) : undefined
+}
+
+/**
+ * The flags `NAME-warn` and `NAME-critical`.
+ *
+ * @param when completes `Warn …` and `Critical …`
+ */
+export const alertFlags = <Name extends string, F>(
+  name: Name,
+  flag: (summary: string) => F,
+  when: string,
+) =>
+  ({[`${name}-warn`]: flag(`Warn ${when}`), [`${name}-critical`]: flag(`Critical ${when}`)}) as {
+    [flag in `${Name}-warn` | `${Name}-critical`]: F
+  }
+
+export const time = (summary: string) => durationFlag({summary})
+
+type Pair = Pick<CheckLimits, 'warn' | 'critical'>
+
+/**
+ * Reads the limits of a pair of flags. A default that contradicts the given flag is ignored.
+ *
+ * @param isLow whether low values raise the alert; if undefined, the order of the limits decides
+ * @throws UsageError when the alert would come before the warning
+ */
+export function readLimits<W extends string, C extends string>(
+  options: {[flag in W | C]?: Integer | undefined},
+  warnFlag: W,
+  criticalFlag: C,
+  {defaults = {}, isLow}: {defaults?: Pair; isLow?: boolean} = {isLow: false},
+): CheckLimits {
+  const given: Pair = {warn: options[warnFlag], critical: options[criticalFlag]}
+  const isWrong = ({warn, critical}: Pair) =>
+    isLow !== undefined && Boolean(warn && critical && (isLow ? warn < critical : warn > critical))
+
+  if (isWrong(given)) {
+    const order = isLow ? 'below' : 'above'
+    throw new UsageError(
+      `--${warnFlag} is ${order} --${criticalFlag}: the warning would come after the alert`,
+      undefined,
+      'thresholds',
+    )
+  }
+
+  const {warn = defaults.warn, critical = defaults.critical} = given
+  return {...(isWrong({warn, critical}) ? given : {warn, critical}), isLow}
+}
+
+/**
+ * Sets the direction of limits that work in both. In the Go client a missing critical limit is
+ * below the warning, so that a warning alone is about low values.
+ */
+export function orientLimits(limits: CheckLimits): CheckLimits {
+  const isLow = followsGoClient() && limits.warn && !limits.critical
+  return isLow ? {...limits, isLow: true} : limits
+}
+
+/** The status of a duration in milliseconds: `connected in 1.20s, more than 500ms`. */
+export function timed(text: string, milliseconds: number, limits: CheckLimits): CheckStatus {
+  const level = judge(milliseconds, limits) ?? 'ok'
+  if (level === 'ok') return {level, text}
+  const limit = Number(level === 'critical' ? limits.critical : limits.warn)
+  return {level, text: `${text}, ${limits.isLow ? 'less than' : 'more than'} ${duration(limit)}`}
+}
+
+/** Measures a duration, given in milliseconds, in seconds. */
+export function seconds(
+  name: string,
+  milliseconds: number,
+  {warn, critical, isLow}: CheckLimits,
+  help: string,
+): Measure {
+  const toSeconds = (limit: Integer | undefined) => (limit ? Number(limit) / 1000 : undefined)
+  const value = Number((milliseconds / 1000).toFixed(9))
+  return {name, value, unit: 's', warn: toSeconds(warn), critical: toSeconds(critical), isLow, help}
+}

@@ -1,0 +1,328 @@
+import {allInOrder} from '../../core/base/concurrent.ts'
+import {type Integer, readInteger} from '../../core/base/integers.ts'
+import {isObject} from '../../core/base/json.ts'
+import type {Json} from '../../core/jetstream/api.ts'
+import {isJoining, isMoveProgressing} from '../../core/jetstream/cluster-info.ts'
+import {type ConsumerInfo, readConsumer} from '../../core/jetstream/consumers.ts'
+import {effectOfLimits} from '../../core/jetstream/stream-health.ts'
+import {readStreamInfo, type StreamInfo} from '../../core/jetstream/streams.ts'
+import type {Violation} from '../../core/output/findings.ts'
+import {serverClock} from '../../core/output/human.ts'
+import type {Answer, Fault, ServerInfo} from '../../core/system-api/answer.ts'
+import {conform, conformEach} from '../../core/system-api/conform.ts'
+import type {Question} from '../../core/system-api/servers.ts'
+import {findProblems, type StreamProblem, URGENT} from './lint/rules.ts'
+import {createLintSetup} from './lint/setup.ts'
+import {monitorConsumer, monitorStream} from './monitor.ts'
+import {GROUP, readVariables, type ServerFacts, type Space, space} from './servers.ts'
+import {type CheckStatus, type Follower, readFollower} from './status.ts'
+
+/** After this time, a member counts as offline. Members contact their leader every second. */
+const SILENT_MS = 10_000
+
+/** A member of a Raft group, as its leader sees it. */
+export type Peer = Follower & {
+  isOnline: boolean
+  /** The cluster has noticed that it stopped. Unlike `isOnline`, this is known without a leader. */
+  isStopped: boolean
+}
+
+/** The servers that replicate a stream or the JetStream metadata. */
+export type RaftGroup = {
+  /** The number of members, including those that did not answer. */
+  size: number
+  /** Members that answered, and their leader; '' for none. */
+  members: {name: string; leader: string}[]
+  leader?: string
+  peers: Peer[]
+  /** Whether some members may be running, but were not asked. */
+  isPartlySeen?: boolean
+}
+
+export type SystemStream = RaftGroup & {
+  name: string
+  account: string
+  /**
+   * The last sequence of each replica, and the time of that report, in milliseconds since the
+   * epoch.
+   */
+  replicas: {server: string; last: number; at: number}[]
+  /** Undefined if the servers were not asked for it. */
+  usage?: {subjects: number; messages: Space; bytes: Space; consumers: Space; effect?: string}
+  /** The stream and its consumers, as their leaders report them. */
+  info?: StreamInfo
+  consumers: Map<string, ConsumerInfo>
+  /** The urgent problems that `lint` finds. */
+  problems: StreamProblem[]
+  /** Whether the problems come from comparing two samples. */
+  hasTwoSamples?: boolean
+  /** Reached thresholds in the metadata of the stream, and of its consumers. */
+  alerts: Violation[]
+  consumerAlerts: Violation[]
+}
+
+/** What a user of one account sees in addition, while a server is down. */
+export type OwnAccount = {
+  /** Undefined if the server does not report it (before 2.10). */
+  name?: string
+  /** Streams with the names of their `consumers`, and each `consumer` of other streams. */
+  offline: {stream: string; consumer?: string; consumers: string[]}[]
+  /** Why the streams could not be listed. */
+  failure?: string
+}
+
+/** The state of all servers, which `server doctor` and `audit analyze` check. */
+export type System = {
+  /** Sorted by name. */
+  servers: ServerFacts[]
+  /** Servers with missing answers. */
+  faults: Fault[]
+  /** For each server by its ID: the servers that it has a route to, by their IDs. */
+  routes: Map<string, Map<string, {name: string; address: string}>>
+  /**
+   * For each server by its ID: the clusters that it has a gateway connection to, and the ID of the
+   * server there.
+   */
+  gateways: Map<string, Map<string, string>>
+  /** Servers that report a problem: `503 - unavailable`, and the reasons. */
+  unhealthy: {server: string; status: string; reasons: string[]}[]
+  /** By JetStream domain. */
+  meta: Map<string, RaftGroup>
+  streams: SystemStream[]
+  accounts: {name: string; storage: Space; memory: Space}[]
+  own?: OwnAccount
+}
+
+/** Asks all servers a question. Returns the servers that did not answer. */
+export type AskServers = (question: Question, read: (answer: Answer) => void) => Promise<Fault[]>
+
+const ROUTES = {routes: [{remote_id: '', remote_name: '', ip: ''}]}
+const HEALTH = {
+  status: '',
+  status_code: 0,
+  error: '',
+  errors: [{account: '', stream: '', error: ''}],
+}
+type Health = typeof HEALTH & {server: string}
+const MEMBERSHIP = {name: '', leader: ''}
+const STREAM = {
+  name: '',
+  cluster: GROUP,
+  state: {last_seq: 0 as Integer},
+  consumer_detail: [{name: '', cluster: MEMBERSHIP}],
+}
+const USAGE = {storage: 0, memory: 0, reserved_storage: 0, reserved_memory: 0}
+const ACCOUNTS = [{id: '', name: '', ...USAGE, stream_detail: [STREAM]}]
+
+/** Asks all questions at the same time, and keeps only the facts that the rules need. */
+export async function readSystem(ask: AskServers): Promise<System> {
+  const servers: ServerFacts[] = []
+  const health: Health[] = []
+  const routes: System['routes'] = new Map()
+  const gateways: System['gateways'] = new Map()
+  const streams = new Map<string, SystemStream>()
+  const accounts = new Map<string, System['accounts'][number]>()
+
+  const [missing, ...others] = await allInOrder([
+    ask({kind: 'VARZ'}, (answer) => servers.push(readVariables(answer))),
+    ask({kind: 'ROUTEZ'}, ({server, data}) => {
+      const remotes = conform(data, ROUTES).routes
+      routes.set(
+        server.id,
+        new Map(remotes.map(({remote_id: id, remote_name: name, ip}) => [id, {name, address: ip}])),
+      )
+    }),
+    ask({kind: 'GATEWAYZ'}, ({server, data}) => {
+      const remotes = Object.entries(conformEach(data.outbound_gateways, {connection: {name: ''}}))
+      gateways.set(
+        server.id,
+        new Map(remotes.map(([cluster, {connection}]) => [cluster, connection.name])),
+      )
+    }),
+    ask({kind: 'HEALTHZ', options: {details: true}}, ({server, data}) => {
+      health.push({server: server.name, ...conform(data, HEALTH)})
+    }),
+    ask(
+      {kind: 'JSZ', options: {accounts: true, streams: true, consumer: true, config: true}},
+      ({server, data}) => {
+        for (const {id, stream_detail: details, ...own} of conform(
+          data.account_details,
+          ACCOUNTS,
+        )) {
+          const name = own.name || id
+          const storage = space(own.storage, own.reserved_storage)
+          const memory = space(own.memory, own.reserved_memory)
+          const account = entry(accounts, [server.domain, name], () => ({name, storage, memory}))
+
+          // Each server reports the usage on all servers together. Some may not have the latest
+          // figures.
+          account.storage.used = Math.max(account.storage.used, storage.used)
+          account.memory.used = Math.max(account.memory.used, memory.used)
+          for (const detail of details) {
+            const key = [server.domain, detail.cluster.name || server.id, name, detail.name]
+            const stream = entry(streams, key, () => emptyStream(detail.name, name))
+            addReplica(stream, server, detail)
+          }
+        }
+      },
+    ),
+  ])
+  servers.sort((a, b) => (a.name < b.name ? -1 : 1))
+
+  const meta = new Map<string, RaftGroup>()
+  for (const {name, jetstream} of servers) {
+    if (!jetstream?.meta) continue
+    const group = meta.get(jetstream.domain) ?? emptyGroup()
+    addMember(group, name, jetstream.meta)
+    meta.set(jetstream.domain, group)
+  }
+
+  // A leader notices later than we do that a server is unavailable.
+  const answered = new Set(servers.map(({name}) => name))
+  for (const {leader, peers} of [...meta.values(), ...streams.values()]) {
+    for (const peer of peers) {
+      peer.isOnline =
+        (peer.isOnline || !leader) && (missing.length === 0 || answered.has(peer.name))
+    }
+  }
+
+  for (const stream of streams.values()) stream.problems = findUrgentProblems(stream)
+  const faults = [missing, ...others].flat()
+  return {
+    servers,
+    faults,
+    routes,
+    gateways,
+    unhealthy: findUnhealthy(health, [...streams.values()]),
+    meta,
+    streams: [...streams.values()],
+    accounts: [...accounts.values()],
+  }
+}
+
+/** A server calls itself unhealthy while a move copies a stream to it, which is no fault. */
+function findUnhealthy(answers: Health[], streams: SystemStream[]): System['unhealthy'] {
+  const moving = streams.filter(({info, consumers}) =>
+    [info, ...consumers.values()].some(
+      (group) => group && isMoveProgressing(group.cluster, serverClock(group)),
+    ),
+  )
+  const isCatchingUp = ({account, stream, error}: Health['errors'][number]) =>
+    error.includes('is not current') &&
+    moving.some((other) => other.name === stream && other.account === account)
+
+  return answers.flatMap(({server, status, status_code: code, error, errors}) => {
+    const faults = errors.filter((item) => !isCatchingUp(item))
+    const reasons = [error, ...faults.map((item) => item.error)].filter(Boolean)
+    const isOnlyCatchingUp = !error && errors.length > 0 && faults.length === 0
+    if (status === 'ok' || isOnlyCatchingUp) return []
+    return [{server, status: `${code ? `${code} - ` : ''}${status}`, reasons}]
+  })
+}
+
+function entry<T>(map: Map<string, T>, names: string[], create: () => T): T {
+  const key = JSON.stringify(names)
+  const found = map.get(key) ?? create()
+  map.set(key, found)
+  return found
+}
+
+const emptyGroup = (): RaftGroup => ({size: 0, members: [], peers: []})
+
+/** Only the leader of a group knows the state of the other members. */
+function addMember(group: RaftGroup, name: string, cluster: typeof GROUP): void {
+  const {leader, cluster_size} = cluster
+  group.members.push({name, leader})
+  if (leader === name) group.leader = name
+  else if (group.leader) return
+
+  // Pending peers do not count for the quorum.
+  const replicas = cluster.replicas.filter(({pending}) => !pending)
+
+  // Without a leader, each member lists itself as well.
+  group.size = cluster_size || new Set([name, ...replicas.map((peer) => peer.name)]).size
+  group.peers = replicas.map((peer) => {
+    const follower = {...readFollower(peer), isStopped: peer.offline}
+    if (isJoining(peer, cluster)) return {...follower, lag: 0, isOnline: true}
+    return {
+      ...follower,
+      lag: peer.current ? 0 : follower.lag,
+      isOnline: !peer.offline && follower.silence < SILENT_MS,
+    }
+  })
+}
+
+const emptyStream = (name: string, account: string): SystemStream => ({
+  name,
+  account,
+  ...emptyGroup(),
+  replicas: [],
+  consumers: new Map(),
+  problems: [],
+  alerts: [],
+  consumerAlerts: [],
+})
+
+/** Outside a cluster, a server leads all its groups. */
+const leads = ({name}: ServerInfo, group: typeof MEMBERSHIP) =>
+  group.name === '' || group.leader === name
+
+function addReplica(stream: SystemStream, server: ServerInfo, detail: typeof STREAM): void {
+  const {cluster, state, consumer_detail: consumers} = detail
+  const isLeader = leads(server, cluster)
+  addMember(stream, server.name, isLeader ? {...cluster, leader: server.name} : cluster)
+  stream.replicas.push({
+    server: server.name,
+    last: Number(state.last_seq),
+    at: Date.parse(server.time),
+  })
+
+  if (isLeader && isObject((detail as Json).config)) {
+    const info = readStreamInfo({...detail, ts: server.time})
+    const {config, state} = info
+    stream.info = info
+    stream.usage = {
+      subjects: Number(readInteger(state.num_subjects)),
+      messages: space(state.messages, readInteger(config.max_msgs)),
+      bytes: space(state.bytes, readInteger(config.max_bytes)),
+      consumers: space(state.consumer_count, readInteger(config.max_consumers)),
+      effect: effectOfLimits(config),
+    }
+    stream.alerts = alertsIn(formatStreamTitle(stream), monitorStream(info).statuses)
+  }
+
+  for (const consumer of consumers) {
+    const {name, cluster} = consumer
+    const info = readConsumer({ts: server.time, ...consumer})
+    if (leads(server, cluster)) {
+      stream.consumers.set(name, info)
+      stream.consumerAlerts.push(
+        ...alertsIn(consumerTitle(stream, name), monitorConsumer(info).statuses),
+      )
+    } else if (!cluster.leader && !stream.consumers.has(name)) {
+      // Of a consumer without a leader, only the name and the cluster are certain.
+      stream.consumers.set(name, readConsumer({stream_name: stream.name, name, cluster}))
+    }
+  }
+}
+
+export const formatStreamTitle = ({name, account}: SystemStream): string =>
+  `${name} in account ${account}`
+
+export const consumerTitle = (stream: SystemStream, consumer: string): string =>
+  `${consumer} of ${formatStreamTitle(stream)}`
+
+/**
+ * Finds the urgent problems of a stream. Skips internal streams (`$…`), which the server manages.
+ */
+const findUrgentProblems = ({name, info, consumers}: SystemStream): StreamProblem[] =>
+  info && !name.startsWith('$')
+    ? findProblems(createLintSetup(info, [...consumers.values()]), URGENT)
+    : []
+
+const alertsIn = (object: string, statuses: CheckStatus[]): Violation[] =>
+  statuses.flatMap(({level, text}) =>
+    level === 'ok'
+      ? []
+      : [{object, evidence: text, severity: level === 'critical' ? level : 'warning'}],
+  )

@@ -1,0 +1,227 @@
+import {randomUUID} from 'node:crypto'
+import {isObject, toJson} from '../../core/base/json.ts'
+import {type Json, tryJson} from '../../core/jetstream/api.ts'
+import {clock, dateTime} from '../../core/output/human.ts'
+import {renderRecord, type Section} from '../../core/output/record.ts'
+import {type Styles, styled, styles, type Text} from '../../core/output/sanitize.ts'
+import {write} from '../../core/output/stdout.ts'
+import type {OutputStream} from '../../core/output/stream.ts'
+import {hasColor} from '../../core/output/terminal.ts'
+import {conform} from '../../core/system-api/conform.ts'
+import type {Delivered, Receiver} from '../../core/wire/receiver.ts'
+import type {Frame} from '../../core/wire/scanner.ts'
+import type {Numbered, Recipient} from '../subscribe/reception.ts'
+import {
+  CLIENT,
+  type Describe,
+  type EventDescription,
+  type EventFacts,
+  type EventSeverity,
+  getAccountName,
+  SEVERITIES,
+} from './describe.ts'
+import {JETSTREAM_KINDS} from './jetstream-kinds.ts'
+import {BY_SUBJECT, SERVER_KINDS} from './server-kinds.ts'
+
+/** How each kind of event is described, by its `type`. */
+export const KINDS: ReadonlyMap<string, Describe> = new Map(
+  Object.entries({...JETSTREAM_KINDS, ...SERVER_KINDS}),
+)
+
+const HEAD = {type: '', id: '', timestamp: '', time: ''}
+
+export type Event = {
+  subject: string
+  text: string
+  /** The content, if it is JSON. */
+  value: unknown
+  type: string
+  id: string
+  timestamp: string
+  time: Date
+  /** Undefined for an unknown event. */
+  readonly description: EventDescription | undefined
+}
+
+/**
+ * Reads a message about an event, which may have any content.
+ *
+ * @param received the time for an event without one, in milliseconds since the epoch
+ */
+export function readEvent(subject: string, text: string, received: number): Event {
+  const value = tryJson(text)
+  const {type, id, timestamp, time} = conform(value, HEAD)
+  const end =
+    subject.startsWith('$SYS.SERVER.') &&
+    Object.keys(BY_SUBJECT).find((end) => subject.endsWith(end))
+  const kind = end ? BY_SUBJECT[end] : KINDS.get(type)
+  const describe = isObject(value) ? kind : undefined
+
+  return {
+    subject,
+    text,
+    value,
+    type,
+    id,
+    timestamp,
+    time: new Date(Date.parse(timestamp || time) || received),
+    get description() {
+      return describe?.(value as Json)
+    },
+  }
+}
+
+/**
+ * Selects events by the flags of `nats events`. Events without an account or a known severity are
+ * included.
+ */
+type Selection = {account?: string; about?: string; severity?: EventSeverity; filter?: RegExp}
+
+function isWanted(event: Event, {account, about, severity, filter}: Selection): boolean {
+  if (filter && !filter.test(event.text)) return false
+  if (about !== undefined && !isAbout(event, about)) return false
+  if (account !== undefined) {
+    const accounts = accountsIn(event)
+    if (accounts.length > 0 && !accounts.includes(account)) return false
+  }
+
+  const own = severity && event.description?.severity
+  return !own || SEVERITIES.indexOf(own) >= SEVERITIES.indexOf(severity)
+}
+
+/**
+ * The names and keys of accounts in an event; none for an event about all accounts or the account
+ * of the user.
+ */
+function accountsIn({value}: Event): string[] {
+  const model = {
+    account: '',
+    acc: '',
+    name_tag: '',
+    client: CLIENT,
+    requestor: CLIENT,
+    responder: CLIENT,
+  }
+
+  const {account, client, requestor, responder, ...own} = conform(value, model)
+  const all = [own, client, requestor, responder].flatMap((one) => [one.acc, getAccountName(one)])
+  return [account, ...all].filter(Boolean)
+}
+
+/** Whether an event concerns a stream, one of its consumers, or an API request for it. */
+function isAbout({value}: Event, name: string): boolean {
+  const {stream, subject} = conform(value, {stream: '', subject: ''})
+  return stream === name || subject.split('.').includes(name)
+}
+
+export type EventWriter = Recipient & Receiver & {end(): Promise<void>}
+
+/** Creates a recipient that writes events from a subscription or a stream. */
+export async function eventWriter(
+  output: OutputStream,
+  view: Selection & Form,
+): Promise<EventWriter> {
+  const isColored = hasColor(1)
+  const render = chooseRenderer(view, isColored ? await styles() : undefined)
+  return {
+    message(frame: Frame, details: Numbered | Delivered) {
+      const event = readEvent(
+        frame.subject,
+        frame.body.toString(),
+        'time' in details ? details.time : Date.now(),
+      )
+      if (!isWanted(event, view)) return
+
+      const text = styled`${render(event)}\n`
+      if (isColored) write(text)
+      else output.writeText(text.toString())
+    },
+    chunk: () => output.commit(),
+    end: () => output.end(),
+    get busy() {
+      return output.busy
+    },
+  }
+}
+
+/** The format of events; the default is a block of lines. */
+type Form = {json?: boolean; cloudevent?: boolean; short?: boolean}
+
+/** @param styles undefined without colours */
+function chooseRenderer({json, cloudevent, short}: Form, styles?: Styles): (event: Event) => Text {
+  if (cloudevent) return (event) => toJson(toCloudEvent(event), json ? undefined : 2)
+  if (json) return renderJson
+  const emphasize = (text: string, severity: EventSeverity): Text => {
+    if (!styles || severity === 'info') return text
+    return severity === 'critical' ? styles.red(text) : styles.bold(text)
+  }
+  return (event) => (short ? renderLine : renderBlock)(event, emphasize)
+}
+
+/** Prints an event unchanged, in one line. Events without a type include their subject. */
+function renderJson({value, text, type, subject, description}: Event): string {
+  if (value === undefined) return toJson(text)
+  if (description && !type) return toJson({subject, server: value})
+  return /[\r\n]/.test(text) ? toJson(value) : text
+}
+
+type Emphasize = (text: string, severity: EventSeverity) => Text
+
+function renderLine(event: Event, emphasize: Emphasize): Text {
+  const {label, line, severity} = event.description ?? describeUnknown(event)
+  return styled`${formatTime(event.time)} ${emphasize(`[${label}]`, severity)} ${line}`
+}
+
+function renderBlock(event: Event, emphasize: Emphasize): Text {
+  const {title, severity, facts, parts = {}} = event.description ?? describeUnknown(event)
+  const sections = Object.entries(parts).map(([title, part]) => ({title, rows: toRows(part)}))
+  const headline = emphasize(
+    `[${formatTime(event.time)}] ${event.id && `[${event.id}] `}${title}`,
+    severity,
+  )
+  return styled`${headline}${renderRecord('', [{rows: toRows(facts)}, ...sections])}\n`
+}
+
+function describeUnknown({type, subject, text}: Event): EventDescription {
+  // `Stream Action`, for a type that ends in `stream_action`.
+  const words = type.slice(type.lastIndexOf('.') + 1).split('_')
+  const name = words.map((word) => word.charAt(0).toUpperCase() + word.slice(1)).join(' ')
+  const facts = {Subject: subject, Body: text}
+  return {
+    severity: 'info',
+    label: name || subject,
+    line: text,
+    title: name || 'Unknown Event',
+    facts,
+  }
+}
+
+const toRows = (facts: EventFacts): Section['rows'] =>
+  Object.entries(facts).map(([label, value]) => [label, value.length > 0 ? value : undefined])
+
+/** The time of day, and the date unless it is today. */
+const formatTime = (time: Date): string =>
+  time.toDateString() === new Date().toDateString() ? clock(time) : dateTime(time)
+
+const SCHEMAS = 'https://raw.githubusercontent.com/nats-io/jsm.go/master/schemas'
+
+/**
+ * Converts an event to CloudEvents 1.0 (https://github.com/cloudevents/spec), like the Go client.
+ */
+function toCloudEvent({type, id, timestamp, time, text, value}: Event) {
+  // io.nats.server.advisory.v1.client_connect
+  const [, , source = '', kind = ''] = type.split('.')
+  const isKnown = type.startsWith('io.nats.')
+  return {
+    type: type || 'io.nats.unknown_message',
+    time: timestamp || time.toISOString(),
+    id: id || randomUUID(),
+    source: isKnown ? `urn:nats:${source}` : 'urn:nats',
+    ...(isKnown
+      ? {dataschema: `${SCHEMAS}/${type.slice('io.nats.'.length).replaceAll('.', '/')}.json`}
+      : {}),
+    specversion: '1.0',
+    subject: kind || 'event',
+    data: value === undefined ? text : value,
+  }
+}

@@ -1,0 +1,65 @@
+import {greatest, type Integer, minus, plus} from '../../core/base/integers.ts'
+import type {Bucket} from '../../core/jetstream/bucket/keys.ts'
+import {KV, ofBucket, purgeSubjects} from '../../core/jetstream/bucket/kind.ts'
+import type {Announcement} from '../../core/jetstream/loss/announcement.ts'
+import {readSlice} from '../../core/jetstream/read/reader.ts'
+import {currentEnd} from '../../core/jetstream/read/start.ts'
+import {streamSubjects} from '../../core/jetstream/streams.ts'
+import type {Receiver} from '../../core/wire/receiver.ts'
+import {frameEntry} from './entry.ts'
+import {refuseMirror} from './write.ts'
+
+/**
+ * Removes the history of deleted keys, and their markers if these are older than `age`
+ * milliseconds. Younger markers are kept for clients that have not seen them yet (ADR-8). A key
+ * that is set meanwhile keeps its new value.
+ *
+ * @param announcement without one, it only counts what would be removed
+ * @returns the number of deleted keys with something to remove, and of removed messages
+ * @throws CliError for a mirror
+ */
+export async function compact(
+  bucket: Bucket,
+  {age, warn}: {age: number; warn: (text: string) => void},
+  announcement?: Announcement,
+) {
+  refuseMirror(bucket)
+  const {api, stream, name} = bucket
+  const {end} = await ofBucket(KV, name, currentEnd(api, stream, warn))
+
+  const oldest = Date.now() - age
+  const requests: {filter: string; seq: Integer}[] = []
+  const kept = new Set<string>()
+  const message: Receiver['message'] = (frame, delivered) => {
+    const entry = frameEntry(bucket, frame, delivered)
+    if (!entry || entry.operation === 'PUT') return
+    const {revision, created} = entry
+    if (created >= oldest) kept.add(frame.subject)
+    requests.push({filter: frame.subject, seq: created < oldest ? plus(revision, 1) : revision})
+  }
+
+  const slice = {
+    stream,
+    subjects: [bucket.subject('>')],
+    start: {lastPerSubject: true} as const,
+    end,
+  }
+  if (end !== 0) await readSlice(api, {...slice, headersOnly: true}, {message}, {warn})
+  const counts = announcement
+    ? await purgeSubjects(api, KV, name, requests, announcement)
+    : await countRevisions(bucket, requests, kept)
+  return {keys: counts.filter((count) => count > 0).length, purged: counts.reduce(plus, 0)}
+}
+
+/** The number of revisions of each deleted key, without the markers that are kept. */
+async function countRevisions(
+  bucket: Bucket,
+  deleted: {filter: string}[],
+  kept: Set<string>,
+): Promise<Integer[]> {
+  const subjects = await streamSubjects(bucket.api, bucket.stream, bucket.subject('>'))
+  const counts = new Map(subjects.map(({name, messages}) => [name, messages]))
+  return deleted.map(({filter}) =>
+    greatest(0, minus(counts.get(filter) ?? 0, kept.has(filter) ? 1 : 0)),
+  )
+}

@@ -1,0 +1,230 @@
+import {UsageError} from '../../core/base/errors.ts'
+import {parseCount} from '../../core/base/units.ts'
+import {
+  durationLimit,
+  Flags,
+  filterFlag,
+  type Given,
+  repeatable,
+  sizeLimit,
+  text,
+  valueFlag,
+  withFallbacks,
+} from '../../core/flags/flags.ts'
+import {ApiError} from '../../core/jetstream/api.ts'
+import {applyBucketOptions} from '../../core/jetstream/bucket/config.ts'
+import {bucketFlags, newBucketFlags} from '../../core/jetstream/bucket/flags.ts'
+import {checkBucket, KV, toBucketName, toStreamName} from '../../core/jetstream/bucket/kind.ts'
+import {clusterSection, headline} from '../../core/jetstream/bucket/render.ts'
+import {
+  ifPositive,
+  limit,
+  metadataRows,
+  placementRows,
+} from '../../core/jetstream/config/metadata.ts'
+import {defaultWindow, newStream} from '../../core/jetstream/config/stream-fields.ts'
+import {moveSection} from '../../core/jetstream/move-section.ts'
+import type {
+  SourceState,
+  StreamConfig,
+  StreamInfo,
+  StreamSource,
+} from '../../core/jetstream/streams.ts'
+import {bytes, number, span} from '../../core/output/human.ts'
+import {type Row, renderRecord} from '../../core/output/record.ts'
+
+/** As in other clients: a bucket is not meant for long histories. */
+export const MAX_HISTORY = 64
+/** The server stores the limit in 32 bits. */
+const MAX_VALUE_SIZE = 2 ** 31 - 1
+
+const history = valueFlag('REVISIONS', `from 1 to ${MAX_HISTORY}`, (text) => {
+  const value = Number(parseCount(text) ?? 0)
+  return value >= 1 && value <= MAX_HISTORY ? value : undefined
+})
+
+const kvFlags = {
+  history: history({summary: `Number of revisions to keep per key, at most ${MAX_HISTORY}`}),
+  'marker-ttl': durationLimit({
+    summary: 'Allow a TTL per key, and keep the markers of expired keys for this time',
+    meaning: 'no markers',
+  }),
+  'max-value-size': sizeLimit(-1)({summary: 'Maximum size of a value'}),
+  'republish-source': filterFlag('SUBJECT', 'Republish values of these keys'),
+  'republish-destination': filterFlag('SUBJECT', 'Subject to republish values to'),
+  'republish-headers': Flags.boolean({summary: 'Republish only headers'}),
+  source: repeatable('BUCKET', 'Also copy the keys of this bucket'),
+}
+
+export const editFlags = {
+  ...bucketFlags,
+  ...kvFlags,
+  'no-mirror': Flags.boolean({allowNo: true, summary: 'Stop mirroring and keep the keys'}),
+}
+
+export const addFlags = {
+  ...newBucketFlags,
+  ...withFallbacks(kvFlags, {history: '1'}),
+  mirror: text('BUCKET', 'Mirror this bucket'),
+  'mirror-domain': filterFlag('DOMAIN', 'JetStream domain of the mirrored bucket'),
+}
+
+type Options = Given<typeof addFlags & typeof editFlags>
+
+const toKeysSubject = (bucket: string) => `$KV.${bucket}.>`
+
+/** Accepts the name of the stream of a bucket, too. */
+const bucketName = (text: string) => checkBucket(toBucketName(KV, text) ?? text)
+
+/**
+ * The configuration of a new bucket (ADR-8).
+ *
+ * @throws UsageError for invalid names, and --mirror-domain without --mirror
+ */
+export function newKvConfig(bucket: string, options: Options): StreamConfig {
+  const {mirror, 'mirror-domain': domain} = options
+  if (domain !== undefined && mirror === undefined) {
+    throw new UsageError('--mirror-domain needs --mirror')
+  }
+
+  const base: StreamConfig = {
+    ...newStream(toStreamName(KV, bucket)),
+    max_msgs_per_subject: 1,
+    discard: 'new',
+    deny_delete: true,
+    allow_rollup_hdrs: true,
+    ...(mirror === undefined ? {subjects: [toKeysSubject(bucket)]} : {mirror_direct: true}),
+  }
+  return changeKvConfig(base, bucket, options)
+}
+
+/**
+ * Changes the settings that are given as flags, and no others.
+ *
+ * @throws as newKvConfig
+ */
+export function changeKvConfig(
+  before: StreamConfig,
+  bucket: string,
+  options: Options,
+): StreamConfig {
+  const {'max-value-size': size, 'mirror-domain': domain} = options
+  if (size !== undefined && size > MAX_VALUE_SIZE) {
+    throw new UsageError(
+      `--max-value-size: ${size} bytes are more than the server can limit`,
+      `at most ${MAX_VALUE_SIZE}`,
+    )
+  }
+
+  const isDetached = options['no-mirror'] && before.mirror
+  const base = isDetached
+    ? {...before, mirror: undefined, mirror_direct: false, subjects: [toKeysSubject(bucket)]}
+    : before
+
+  const config = applyBucketOptions(base, options, {
+    mirror: (name: string): StreamSource => ({
+      name: toStreamName(KV, bucketName(name)),
+      ...(domain === undefined ? {} : {external: {api: `$JS.${domain}.API`}}),
+    }),
+    sources: (names: string[]) => addSources(base, bucket, names),
+  })
+
+  // A mirror has no duplicate window, and the server sets no default for a stream with sources.
+  return isDetached && config.sources?.length
+    ? {...config, duplicate_window: defaultWindow(config)}
+    : config
+}
+
+/**
+ * Adds buckets as sources, unless they are sources already. Their keys are stored under the name of
+ * this bucket.
+ */
+function addSources(
+  {mirror, sources}: StreamConfig,
+  bucket: string,
+  names: string[],
+): StreamSource[] {
+  if (mirror) {
+    throw new UsageError(
+      `--source: ${bucket} is a mirror, which has no sources`,
+      '--no-mirror makes it an ordinary bucket',
+    )
+  }
+
+  const all = [...(sources ?? [])]
+  for (const source of names.map(bucketName)) {
+    const stream = toStreamName(KV, source)
+    if (all.some(({name, external}) => name === stream && !external)) continue
+    all.push({
+      name: stream,
+      subject_transforms: [{src: toKeysSubject(source), dest: toKeysSubject(bucket)}],
+    })
+  }
+
+  return all
+}
+
+export function renderKvInfo(info: StreamInfo): string {
+  const {config, mirror: state, sources: states} = info
+  const {mirror, sources} = config
+  return renderRecord(
+    headline(KV, info),
+    [
+      {title: 'Configuration', rows: configuration(info)},
+      {title: 'Metadata', rows: metadataRows(config)},
+      {title: 'Mirror Information', rows: mirror ? originRows('Origin Bucket', mirror, state) : []},
+      {
+        title: 'Sources Information',
+        rows: (sources ?? []).flatMap((source) =>
+          originRows(
+            'Source Bucket',
+            source,
+            states?.find(({name}) => name === source.name),
+          ),
+        ),
+      },
+      clusterSection(info),
+      moveSection(info, info.config),
+    ].filter(({rows}) => rows.length > 0),
+  )
+}
+
+function configuration({config, state}: StreamInfo): Row[] {
+  const {republish} = config
+  return [
+    ['Bucket Name', toBucketName(KV, config.name)],
+    ['History Kept', number(config.max_msgs_per_subject ?? 1)],
+    ['Values Stored', number(state.messages)],
+    ['Compressed', String((config.compression ?? 'none') !== 'none')],
+    ['Per-Key TTL Supported', String(config.allow_msg_ttl === true)],
+    ['Limit Marker TTL', ifPositive(config.subject_delete_marker_ttl, span)],
+    ['Backing Store Kind', 'JetStream'],
+    ['Description', config.description || undefined],
+    ['Bucket Size', bytes(state.bytes)],
+    ['Maximum Bucket Size', limit(config.max_bytes, bytes)],
+    ['Maximum Value Size', limit(config.max_msg_size, bytes)],
+    ['Maximum Age', limit(config.max_age, span)],
+    ['JetStream Stream', config.name],
+    ['Storage', config.storage === 'memory' ? 'Memory' : 'File'],
+    [
+      republish?.headers_only ? 'Republishing Headers' : 'Republishing',
+      republish ? `${republish.src} to ${republish.dest}` : undefined,
+    ],
+    ...placementRows(config),
+  ]
+}
+
+function originRows(
+  label: string,
+  {name, external}: StreamSource,
+  state: SourceState | null | undefined,
+): Row[] {
+  const {lag = 0, active, error} = state ?? {}
+  return [
+    [label, toBucketName(KV, name) ?? name],
+    ['External API', external?.api || undefined],
+    ['Last Seen', ifPositive(active, span) ?? 'never'],
+    ['Lag', number(lag)],
+    ['Error', error ? new ApiError(error).message : undefined],
+  ]
+}

@@ -1,0 +1,243 @@
+import {isUtf8} from 'node:buffer'
+import {UsageError} from '../../core/base/errors.ts'
+import type {Integer} from '../../core/base/integers.ts'
+import {parseJson, toJson} from '../../core/base/json.ts'
+import {quote} from '../../core/base/text.ts'
+import {isoTime} from '../../core/base/units.ts'
+import {Args, mayBeEmpty, nanoseconds} from '../../core/flags/flags.ts'
+import {type Bucket, type KeyOperation, readOperation} from '../../core/jetstream/bucket/keys.ts'
+import {decodeHeaders, type HeaderList, omittedSize} from '../../core/message/headers.ts'
+import {encodeHeaderMembers} from '../../core/message/record.ts'
+import {checkSubject, covers, overlap, refusePartialWildcards} from '../../core/message/subject.ts'
+import {dateTime} from '../../core/output/human.ts'
+import type {Delivered} from '../../core/wire/receiver.ts'
+import {type Frame, hasBytes} from '../../core/wire/scanner.ts'
+
+/**
+ * Checks a key to be written (ADR-8).
+ *
+ * @throws UsageError
+ */
+export function checkNewKey(key: string): string {
+  if (/^[-/=\w]+(\.[-/=\w]+)*$/.test(key)) return key
+  throw new UsageError(
+    `${quote(key)} is not a valid key`,
+    'a key has letters, digits and -/_=, and single dots between',
+  )
+}
+
+/**
+ * Checks a key to be read or deleted. Other clients may have stored keys that `checkNewKey` refuses
+ * (`a~b`).
+ *
+ * @throws UsageError
+ */
+export const checkKey = (key: string): string =>
+  checkSubject(refusePartialWildcards(key, 'key'), 'key')
+
+/** Like `checkKey`, but allows wildcards: `orders.*`. */
+export const checkPattern = (key: string) =>
+  checkSubject(refusePartialWildcards(key, 'key'), 'key', {wildcards: true})
+
+export const isPattern = (key: string): boolean => /(^|\.)[*>](\.|$)/.test(key)
+
+/** Empty keys are not checked here, because usage.ts refuses empty arguments of all commands. */
+const checked = (check: (key: string) => string, description: string) =>
+  Args.string({
+    required: true,
+    description,
+    parse: async (key) => (key.trim() === '' ? key : check(key)),
+  })
+
+export const newKeyArg = checked(checkNewKey, 'Key')
+export const keyArg = checked(checkKey, 'Key')
+export const patternArg = checked(checkPattern, 'Key, or a pattern with wildcards')
+export const patternsArg = Args.string({
+  multiple: true,
+  description: 'Only these keys (wildcards allowed)',
+})
+
+/** The value to write; '' if it is to be read from stdin. */
+export const valueArg = Args.string({
+  ...mayBeEmpty,
+  description: "Value; read from stdin if missing, - or ''",
+  parse: async (input) => (input === '-' ? '' : input),
+})
+
+export const ttl = (what: string) =>
+  nanoseconds({summary: `${what} after this time, in whole seconds`})
+
+/** Help text of the commands that write a new value of an existing key. */
+export const TTL_NOTE =
+  'A TTL applies to a single value. The new value has none, even if the key was created with --ttl.'
+
+/**
+ * Selects the subjects to read for some keys (wildcards allowed; all if empty). Consumers support
+ * several subjects since server 2.10, but no overlapping ones. Otherwise all keys are read, and
+ * `wanted` selects the right ones.
+ */
+export function keyFilter(
+  bucket: Bucket,
+  patterns: string[],
+): {subjects: string[]; wanted?: (key: string) => boolean} {
+  const unique = patterns.length > 0 ? [...new Set(patterns)] : ['>']
+  const needed = unique.filter(
+    (pattern) => !unique.some((other) => other !== pattern && covers(other, pattern)),
+  )
+
+  // Servers before 2.10 do not send the time with the information about a stream.
+  const areSupported = Boolean(bucket.info?.ts)
+  const isDisjoint = needed.every(
+    (one, i) => !needed.slice(i + 1).some((other) => overlap(one, other)),
+  )
+  if (needed.length === 1 || (areSupported && isDisjoint)) {
+    return {subjects: needed.map((pattern) => bucket.subject(pattern))}
+  }
+
+  return {
+    subjects: [bucket.subject('>')],
+    wanted: (key) => needed.some((pattern) => covers(pattern, key)),
+  }
+}
+
+export type Entry = {
+  bucket: string
+  key: string
+  revision: Integer
+  operation: KeyOperation
+  /** Why the server wrote a marker: `MaxAge` for an expired value, `Purge`, `Remove` (ADR-43). */
+  marker?: string
+  /** In milliseconds since the epoch, with fractions. */
+  created: number
+  value: Buffer
+  headers?: HeaderList
+  /** The JSON of the value, if it was decoded for `--json`. */
+  decoded?: string
+}
+
+/** Reads an entry from a received message. Its value is only valid as long as the frame. */
+export function frameEntry(
+  bucket: Bucket,
+  frame: Frame,
+  {sequence, time}: Delivered,
+): Entry | undefined {
+  const key = bucket.keyOf(frame.subject)
+  if (key === undefined) return undefined
+
+  const headers = frame.headersStart === frame.start ? undefined : decodeHeaders(frame.headers)
+  const value = frame.body
+  return {
+    bucket: bucket.name,
+    key,
+    revision: sequence,
+    ...readOperation(headers),
+    created: time,
+    value,
+    headers,
+  }
+}
+
+/** Whether a message is a value, and not the marker of a deleted or expired key. */
+export function isValue(frame: Frame): boolean {
+  const {chunk, headersStart, start} = frame
+  // Decoding all headers takes much longer.
+  for (let i = headersStart; i < start; i++) {
+    if (chunk[i] === LF && (hasBytes(chunk, i + 1, OPERATION) || hasBytes(chunk, i + 1, REASON))) {
+      return readOperation(decodeHeaders(frame.headers)).operation === 'PUT'
+    }
+  }
+  return true
+}
+
+const LF = 10
+const OPERATION = Buffer.from('KV-Operation')
+const REASON = Buffer.from('Nats-Marker-Reason')
+const SIZE = Buffer.from('NATS/1.0\r\nNats-Msg-Size: ')
+const END_OF_HEADERS = Buffer.from('\r\n\r\n').length
+
+/**
+ * The size of an omitted body, if `Nats-Msg-Size` is the only header. This is faster than decoding
+ * all headers.
+ */
+function onlySizeHeader({chunk, headersStart, start}: Frame): number | undefined {
+  const digits = headersStart + SIZE.length
+  if (start <= digits || !hasBytes(chunk, headersStart, SIZE)) return undefined
+
+  let size = 0
+  for (let i = digits; i < start - END_OF_HEADERS; i++) {
+    const digit = chunk[i]! - 48
+    if (digit < 0 || digit > 9) return undefined
+    size = 10 * size + digit
+  }
+
+  return size
+}
+
+/** The size of a value in bytes, also if the consumer omits bodies (`headers_only`). */
+export function valueSize(frame: Frame): number {
+  if (frame.end > frame.start || frame.headersStart === frame.start) return frame.end - frame.start
+  return onlySizeHeader(frame) ?? omittedSize(decodeHeaders(frame.headers)) ?? 0
+}
+
+/** The JSON of an entry (docs/reference/output.md). */
+export type EntryRecord = {
+  bucket: string
+  key: string
+  revision: Integer
+  operation: KeyOperation
+  marker?: string
+  created: string
+  /** The value: as text if it is valid UTF-8, otherwise as base64. */
+  value: string
+  encoding: string
+  /** With `--decode`: the value as JSON. */
+  decoded?: unknown
+  size: number
+  /** The TTL and custom headers of the value. */
+  headers?: {[name: string]: string[]}
+  /** The header block in base64, only if `headers` cannot represent it exactly. */
+  hdrs?: string
+}
+
+/** Creates the JSON of an entry, without headers that only applied to its message. */
+export function toRecord(entry: Entry): EntryRecord {
+  const {bucket, key, revision, operation, marker, created, value, headers, decoded} = entry
+  const encoding = isUtf8(value) ? 'utf8' : 'base64'
+  const own = headers?.filter(isKept)
+  return {
+    bucket,
+    key,
+    revision,
+    operation,
+    marker,
+    created: isoTime(Math.floor(created)),
+    value: value.toString(encoding),
+    encoding,
+    ...(decoded !== undefined && {decoded: parseJson(decoded)}),
+    size: value.length,
+    ...(own?.length ? JSON.parse(`{${encodeHeaderMembers(own)}}`) : {}),
+  }
+}
+
+/**
+ * Whether a header describes the value, such as Content-Type. It is written again when the value
+ * is. Other headers only apply to the message that was stored, such as an expected revision or a
+ * message ID.
+ */
+export const describesValue = ([name]: HeaderList[number]) => !/^(Nats-|KV-Operation$)/.test(name)
+
+/** Whether a header belongs to an entry: those that describe the value, and its TTL (ADR-48). */
+export const isKept = (header: HeaderList[number]) =>
+  header[0] === 'Nats-TTL' || describesValue(header)
+
+/** An entry as a line of JSON (docs/reference/output.md). */
+export const entryLine = (entry: Entry): string => `${toJson(toRecord(entry))}\n`
+
+/** Renders valid UTF-8 as text, and other values as base64. */
+export const shownValue = (value: Buffer): string =>
+  value.toString(isUtf8(value) ? 'utf8' : 'base64')
+
+export function renderEntry({bucket, key, revision, created, value}: Entry): string {
+  const head = `${bucket} > ${key} revision: ${revision} created @ ${dateTime(new Date(created))}\n`
+  return value.length > 0 ? `${head}\n${shownValue(value)}\n` : head
+}

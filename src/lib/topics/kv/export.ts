@@ -1,0 +1,91 @@
+import {closeSync, openSync, rmSync} from 'node:fs'
+import {dirname} from 'node:path'
+import {CliError} from '../../core/base/errors.ts'
+import type {Bucket} from '../../core/jetstream/bucket/keys.ts'
+import {writeMessages} from '../../core/jetstream/output.ts'
+import type {ReadContext} from '../../core/jetstream/read/slice.ts'
+import {followLink, streamAt, watchReplacement} from '../../core/os/files.ts'
+import {partialPath, removeAbandoned} from '../../core/os/partial-file.ts'
+import {renameFile} from '../../core/os/platform.ts'
+import {OutputStream} from '../../core/output/stream.ts'
+import type {Receiver} from '../../core/wire/receiver.ts'
+import {entryLine, frameEntry, keyFilter} from './entry.ts'
+import {readRevisions, scanKeys} from './scan.ts'
+
+type ExportOptions = ReadContext & {
+  keys: string[]
+  /** Export all revisions, including delete markers. */
+  history?: boolean
+  /** A file instead of stdout, which is created when the export is complete. */
+  file?: string
+}
+
+/**
+ * Writes the newest value of each key, or all revisions, as JSON lines, and returns their number.
+ *
+ * @throws as scanKeys
+ */
+export async function exportBucket(bucket: Bucket, options: ExportOptions): Promise<number> {
+  const {file} = options
+  if (file === undefined) return writeEntries(bucket, options, 1)
+  const reportReplaced = watchReplacement(file, options.warn)
+  const count = await writeFileAtomically(file, (fd) => writeEntries(bucket, options, fd))
+  reportReplaced()
+  return count
+}
+
+async function writeEntries(bucket: Bucket, options: ExportOptions, fd: number): Promise<number> {
+  const {keys, history, interrupt} = options
+  const output = new OutputStream(fd)
+  const {wanted} = keyFilter(bucket, keys)
+  let count = 0
+
+  const message: Receiver['message'] = (frame, delivered) => {
+    const entry = frameEntry(bucket, frame, delivered)
+    if (!entry || wanted?.(entry.key) === false) return
+    output.writeText(entryLine(entry))
+    count++
+  }
+
+  await writeMessages<unknown>(output, message, (receiver) =>
+    history ? readRevisions(bucket, keys, receiver, options) : scanKeys(bucket, receiver, options),
+  )
+  interrupt?.throwIfAborted()
+  return count
+}
+
+/**
+ * Writes to a temporary file and renames it when it is complete. Pipes and devices are written
+ * directly.
+ */
+async function writeFileAtomically<T>(path: string, work: (fd: number) => Promise<T>): Promise<T> {
+  const stream = streamAt(path)
+  if (typeof stream === 'number') return work(stream)
+
+  const target = stream ?? followLink(path)
+  if (!stream) removeAbandoned(target)
+
+  const written = stream ?? partialPath(target)
+  const fd = openOutput(written, stream ? 'w' : 'wx', path)
+  try {
+    const result = await work(fd).finally(() => closeSync(fd))
+    if (!stream) renameFile(written, target)
+    return result
+  } catch (error) {
+    if (!stream) rmSync(written, {force: true})
+    throw error
+  }
+}
+
+function openOutput(written: string, flags: string, path: string): number {
+  try {
+    return openSync(written, flags, 0o600)
+  } catch (error) {
+    const {code, message} = error as NodeJS.ErrnoException
+    const reason =
+      code === 'ENOENT'
+        ? `there is no folder ${dirname(path)}`
+        : message.replace(/, open '.*'$/, '')
+    throw new CliError(`cannot write ${path}: ${reason}`, {cause: error})
+  }
+}

@@ -1,0 +1,339 @@
+import {nuid} from '@nats-io/nats-core'
+import {CliError, ExitCode} from '../../core/base/errors.ts'
+import {type Integer, smallest} from '../../core/base/integers.ts'
+import {quote} from '../../core/base/text.ts'
+import {ApiError, ifPermitted} from '../../core/jetstream/api.ts'
+import {type Bucket, readOperation} from '../../core/jetstream/bucket/keys.ts'
+import {PublishCondition} from '../../core/jetstream/publish/in-flight.ts'
+import {UnknownOutcomeError} from '../../core/jetstream/publish/outcome.ts'
+import {StreamPublisher} from '../../core/jetstream/publish/stream-publisher.ts'
+import {getMessage, toMessage} from '../../core/jetstream/read/get.ts'
+import type {ReadContext} from '../../core/jetstream/read/slice.ts'
+import {encodeHeaders, type HeaderList} from '../../core/message/headers.ts'
+import type {Outgoing} from '../../core/message/outgoing.ts'
+import {counted, number} from '../../core/output/human.ts'
+import type {Receiver} from '../../core/wire/receiver.ts'
+import {
+  countedEntries,
+  createEntryHeaders,
+  isBlank,
+  type NewEntry,
+  readInput,
+  readLine,
+} from './record.ts'
+import {KeyIndex, scanKeys} from './scan.ts'
+import {revisionHeader} from './write.ts'
+
+/** The default of servers, for users who may not read the configuration of the bucket. */
+const DUPLICATE_WINDOW_NS = 120e9
+/** How long to wait for acknowledgements after an interruption. */
+const LAST_WAIT_MS = 800
+/** Maximum number of failed lines that are reported one by one. */
+const MAX_LISTED = 20
+/** Errors that concern a single entry: it is too large, or its TTL is invalid or not allowed. */
+const ENTRY_ERRORS = new Set([10054, 10165, 10166])
+
+/** Servers store messages with the same ID once. */
+const ID = 'Nats-Msg-Id'
+
+type ImportOptions = {
+  /** Skip the lines before this one. */
+  fromLine: number
+  skipExisting: boolean
+  signal: AbortSignal
+  warn(text: string): void
+}
+
+type ImportResult = {
+  bucket: string
+  stored: number
+  skipped: number
+  refused: number
+  next_line?: number
+}
+
+type Pending = Outgoing & {key: string; line: number; isRetry?: boolean}
+
+/**
+ * Stores entries, one JSON object per line, with many in flight.
+ *
+ * Messages have IDs: after a reconnect or a new leader they are sent again, but stored once. That
+ * may change their order, so only one entry of each key is in flight.
+ */
+export class BucketImport {
+  stored = 0
+  skipped = 0
+  refused = 0
+  private readonly bucket: Bucket
+  private readonly options: ImportOptions
+  private readonly publisher: StreamPublisher<Pending>
+  private readonly condition = new PublishCondition()
+  private readonly run = nuid.next()
+  /** The keys of entries in flight, by their lines in ascending order. */
+  private readonly pending = new Map<number, string>()
+  private readonly pendingKeys = new Set<string>()
+  private readonly stop = new AbortController()
+  private readonly existing: ReturnType<typeof existingKeys>
+  private line = 0
+  /** The last line that was sent or skipped. */
+  private lastDone = 0
+  /** The first line that has to be repeated, and the reason. */
+  private failure: {line: number; error: CliError} | undefined
+
+  constructor(bucket: Bucket, options: ImportOptions) {
+    this.bucket = bucket
+    this.options = options
+    this.existing = existingKeys(bucket, {warn: options.warn, interrupt: options.signal})
+    const window = bucket.info?.config.duplicate_window ?? DUPLICATE_WINDOW_NS
+
+    this.publisher = new StreamPublisher(bucket.api, {
+      signal: AbortSignal.any([options.signal, this.stop.signal]),
+      outOfOrder: true,
+      // Values for a mirror are stored in its origin, whose configuration is unknown.
+      stream: bucket.info?.config.mirror ? undefined : {duplicateWindow: Number(window) / 1e6},
+      onStored: (entry) => {
+        this.stored++
+        this.settle(entry)
+      },
+      onRefused: (entry, error) => {
+        if (options.skipExisting && error.exitCode === ExitCode.Conflict) {
+          void this.resolveConflict(entry, error)
+        } else {
+          this.refuse(entry, error)
+        }
+      },
+      onBatchEnd: () => this.condition.wake(),
+    })
+  }
+
+  /**
+   * @param openInput opens the input, which ends when the signal is aborted
+   * @throws CliError if not everything is stored, after a warning with the line to continue from
+   */
+  async importAll(
+    openInput: (signal: AbortSignal) => AsyncIterable<Uint8Array>,
+  ): Promise<ImportResult> {
+    const {signal} = this.options
+    const ended = AbortSignal.any([signal, this.stop.signal])
+    try {
+      await this.send(openInput(ended), ended)
+    } catch (error) {
+      // Aborting the input causes an error, too.
+      if (!ended.aborted) this.fail(this.lastDone + 1, error as CliError)
+    }
+
+    const isSettled = () => this.pending.size === 0
+    if (!signal.aborted) await this.condition.until(() => isSettled() || signal.aborted)
+    if (signal.aborted) await this.condition.until(isSettled, LAST_WAIT_MS)
+    this.publisher.close()
+    return this.result()
+  }
+
+  private async send(input: AsyncIterable<Uint8Array>, ended: AbortSignal): Promise<void> {
+    const {publisher, condition, pendingKeys} = this
+    for await (const lines of readInput(this.bucket, input, this.options.warn)) {
+      for (const bytes of lines) {
+        this.line++
+        if (this.line >= this.options.fromLine && !isBlank(bytes)) {
+          const entry = readLine(bytes)
+          const {key} = entry
+          if (this.existing.has(key)) {
+            this.skipped++
+          } else {
+            // Wait only if necessary, because messages that are sent without a pause leave in one
+            // write.
+            if (pendingKeys.has(key)) {
+              await condition.until(() => !pendingKeys.has(key) || ended.aborted)
+            }
+            if (publisher.full) await publisher.ready()
+            if (!ended.aborted) this.sendEntry(entry)
+          }
+        }
+
+        if (ended.aborted) return
+        this.lastDone = this.line
+      }
+    }
+  }
+
+  private sendEntry(entry: NewEntry): void {
+    const {bucket, line} = this
+    const {key, value: data} = entry
+    const headers = createEntryHeaders(entry)
+    if (this.options.skipExisting) headers.unshift(revisionHeader(0))
+    const withId: HeaderList = [...headers, [ID, `${this.run}.${line}`]]
+
+    // The size limit of a bucket includes headers. Without the ID, the import stops at this line if
+    // the connection is lost.
+    const limit = Number(bucket.info?.config.max_msg_size ?? -1)
+    const fits = limit < 0 || data.length + encodeHeaders(withId)!.length <= limit
+    this.pending.set(line, key)
+    this.pendingKeys.add(key)
+
+    this.publisher.send({
+      subject: bucket.targetSubject(key),
+      data,
+      headers: fits ? withId : headers,
+      key,
+      line,
+    })
+  }
+
+  private settle({line, key}: Pending): void {
+    this.pending.delete(line)
+    this.pendingKeys.delete(key)
+  }
+
+  private refuse(entry: Pending, error: CliError): void {
+    const {line, key} = entry
+    this.settle(entry)
+    this.refused++
+
+    if (this.refused <= MAX_LISTED) {
+      this.options.warn(`Not stored: line ${number(line)}, key ${quote(key)}: ${error.message}`)
+    }
+
+    const isEntryError =
+      error instanceof ApiError ? ENTRY_ERRORS.has(error.errCode) : isTooLarge(error)
+    if (!isEntryError) this.fail(line, error)
+  }
+
+  /** Stops sending after an error that concerns more than one entry. */
+  private fail(line: number, error: CliError): void {
+    if (!this.failure || line < this.failure.line) this.failure = {line, error}
+    this.stop.abort()
+  }
+
+  /** Skips an entry if its key has a value, and sends it again if the key was deleted. */
+  private async resolveConflict(entry: Pending, conflict: CliError): Promise<void> {
+    const {api, stream} = this.bucket
+    try {
+      const hasValue = entry.isRetry || (await this.existing.hasAfterConflict(entry.key))
+      const last = hasValue
+        ? undefined
+        : await getMessage(api, stream, {last_by_subj: this.bucket.subject(entry.key)})
+
+      if (last && readOperation(toMessage(last).headers).operation !== 'PUT') {
+        await this.sendAgain(entry, last.seq)
+      } else {
+        this.skipped++
+        this.settle(entry)
+      }
+    } catch (error) {
+      this.refuse(entry, error instanceof CliError ? error : conflict)
+    }
+    this.condition.wake()
+  }
+
+  private async sendAgain(entry: Pending, revision: Integer): Promise<void> {
+    const {publisher} = this
+    if (publisher.full) await publisher.ready()
+    if (this.options.signal.aborted) return
+
+    const [, ...others] = entry.headers!
+    const headers = others.map(([name, value]): HeaderList[0] => [
+      name,
+      name === ID ? `${value}.2` : value,
+    ])
+    publisher.send({...entry, isRetry: true, headers: [revisionHeader(revision), ...headers]})
+  }
+
+  /** The line to continue from; undefined if all are done. */
+  private get nextLine(): number | undefined {
+    const [pending] = this.pending.keys()
+    const unfinished = [pending, this.failure?.line].filter((line) => line !== undefined)
+    if (unfinished.length > 0) return smallest(unfinished)
+    return this.options.signal.aborted ? this.lastDone + 1 : undefined
+  }
+
+  private result(): ImportResult {
+    const {stored, skipped, refused, failure, nextLine} = this
+    const {signal, warn} = this.options
+    const result = {bucket: this.bucket.name, stored, skipped, refused, next_line: nextLine}
+    if (refused > MAX_LISTED) warn(`Not stored: ${counted(refused - MAX_LISTED, 'more line')}`)
+
+    if (nextLine !== undefined) {
+      const done = nextLine > 1 ? `All lines before ${nextLine} are done` : 'No line is done'
+      warn(`${done}, ${countedEntries(stored)} stored: --from-line ${nextLine} goes on there`)
+    }
+
+    if (signal.aborted) throw signal.reason
+    const isPartial = stored + skipped > 0
+    if (!failure && refused === 0) return result
+    if (!failure) {
+      throw new CliError(
+        `${number(refused)} of ${countedEntries(refused + stored + skipped)} not stored`,
+        {
+          exitCode: isPartial ? ExitCode.Partial : ExitCode.Failed,
+          result,
+        },
+      )
+    }
+
+    const {line, error} = failure
+    if (!(error instanceof CliError)) throw error
+
+    const isInvalidInput = error.exitCode === ExitCode.Failed && refused === 0
+    const exitCode = isInvalidInput ? ExitCode.Usage : error.exitCode
+    throw new CliError(`line ${number(line)}: ${error.message}`, {
+      exitCode: isPartial ? ExitCode.Partial : exitCode,
+      // The hint of an unknown outcome suggests message IDs, which are used here.
+      hint: error instanceof UnknownOutcomeError ? undefined : error.hint,
+      cause: error.cause,
+      result,
+    })
+  }
+}
+
+/** Whether the publisher refused a message that is larger than the server accepts. */
+const isTooLarge = ({exitCode, message}: CliError) =>
+  exitCode === ExitCode.Failed && / the server takes at most /.test(message)
+
+/** After this number of conflicts, all keys are read at once instead of one by one. */
+const MAX_LOOKUPS = 500
+/** How long (ms) the result is used: keys may be deleted meanwhile. */
+const VALIDITY_MS = 10_000
+
+/**
+ * Finds out which keys of a bucket have a value. After many conflicts, all of them are read at
+ * once.
+ */
+function existingKeys(bucket: Bucket, context: ReadContext) {
+  let keys = new KeyIndex()
+  let validUntil = 0
+  let conflicts = 0
+  let reading: Promise<void> | undefined
+
+  const read = async () => {
+    const found = new KeyIndex()
+    const message: Receiver['message'] = ({chunk, subjectStart, subjectEnd}) => {
+      found.add(chunk, subjectStart, subjectEnd)
+    }
+
+    // Without the permission to read all keys, they are looked up one by one.
+    await ifPermitted(scanKeys(bucket, {message}, {...context, keys: [], headersOnly: true}))
+    keys = found
+    validUntil = performance.now() + VALIDITY_MS
+    conflicts = 0
+    reading = undefined
+  }
+
+  /** Whether a key is known to have a value. */
+  const has = (key: string) =>
+    performance.now() < validUntil && keys.find(Buffer.from(bucket.subject(key))) >= 0
+
+  /**
+   * Like `has`, for a key that could not be created. After many conflicts, all keys are read first.
+   *
+   * @throws as scanKeys
+   */
+  const hasAfterConflict = async (key: string) => {
+    if (performance.now() >= validUntil && ++conflicts > MAX_LOOKUPS) {
+      reading ??= read()
+      await reading
+    }
+    return has(key)
+  }
+
+  return {has, hasAfterConflict}
+}

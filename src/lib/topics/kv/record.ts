@@ -1,0 +1,188 @@
+import {isUtf8} from 'node:buffer'
+import {toUtf8} from '../../core/base/decode-text.ts'
+import {CliError, ExitCode} from '../../core/base/errors.ts'
+import {parseJson} from '../../core/base/json.ts'
+import type {DecodedCheck} from '../../core/codecs/edited.ts'
+import {getServerInfo} from '../../core/connection/servers.ts'
+import {type Bucket, type KeyOperation, operationHeaders} from '../../core/jetstream/bucket/keys.ts'
+import {parseObject, readBody, readHeaders} from '../../core/message/decode-record.ts'
+import type {HeaderList} from '../../core/message/headers.ts'
+import {readLines, readObjects} from '../../core/message/stdin.ts'
+import {checkSubject} from '../../core/message/subject.ts'
+import {number} from '../../core/output/human.ts'
+import {isKept} from './entry.ts'
+
+export type NewEntry = {key: string; operation: KeyOperation; value: Buffer; headers: HeaderList}
+
+/**
+ * Reads a line of an export, or of another program: `key` and `value` are enough. Keys that only
+ * other clients can write are accepted, so that copies are complete.
+ *
+ * @throws CliError that describes the problem
+ */
+export function readEntry(line: string): NewEntry {
+  const {
+    key,
+    operation = 'PUT',
+    value,
+    encoding,
+    headers,
+    hdrs,
+  } = parseObject(line) as Record<string, unknown>
+  if (typeof key !== 'string') {
+    throw new CliError(key === undefined ? '"key" is missing' : '"key" is not a string')
+  }
+
+  checkSubject(key, 'key')
+  if (operation !== 'PUT' && operation !== 'DELETE' && operation !== 'PURGE') {
+    throw new CliError('"operation" is none of "PUT", "DELETE" and "PURGE"')
+  }
+
+  const kept = (readHeaders(headers, hdrs) ?? []).filter(isKept)
+  if (operation !== 'PUT') return {key, operation, value: Buffer.alloc(0), headers: kept}
+  if (value === undefined) throw new CliError('"value" is missing')
+  return {key, operation, value: readBody('value', value, encoding), headers: kept}
+}
+
+export const createEntryHeaders = ({operation, headers}: NewEntry): HeaderList => [
+  ...operationHeaders(operation),
+  ...headers,
+]
+
+/**
+ * The lines of an input in UTF-8. In a JSON array, each object counts as a line.
+ *
+ * @throws CliError for a line that is too long, or whose `decoded` was edited
+ */
+export async function* readInput(
+  bucket: Bucket,
+  input: AsyncIterable<Uint8Array>,
+  warn: Warn,
+): AsyncGenerator<Buffer[]> {
+  let check: DecodedCheck | undefined
+  for await (const lines of splitInput(bucket, input)) {
+    for (const line of lines.filter((one) => one.includes('"decoded"'))) {
+      check ??= await (await import('../../core/codecs/edited.ts')).openDecodedCheck(
+        {},
+        EDIT_HINT,
+        warn,
+      )
+      checkDecoded(bucket, line.toString(), check)
+    }
+    yield lines
+  }
+}
+
+type Warn = (text: string) => void
+
+const EDIT_HINT = 'to store "decoded", use nats kv put --encode FORMAT'
+
+/**
+ * Entries of `kv get --json --decode` have the value twice.
+ *
+ * @throws CliError if only `decoded` was edited
+ */
+function checkDecoded({name}: Bucket, line: string, check: DecodedCheck): void {
+  let entry: NewEntry
+  try {
+    entry = readEntry(line)
+  } catch {
+    // The import reports this line when it gets there.
+    return
+  }
+
+  const {decoded} = parseJson(line) as {decoded?: unknown}
+  try {
+    if (decoded !== undefined) {
+      check(
+        {subject: `$KV.${name}.${entry.key}`, headers: entry.headers, data: entry.value},
+        decoded,
+      )
+    }
+  } catch (error) {
+    if (error instanceof CliError) error.message = `key ${entry.key}: ${error.message}`
+    throw error
+  }
+}
+
+async function* splitInput(
+  bucket: Bucket,
+  input: AsyncIterable<Uint8Array>,
+): AsyncGenerator<Buffer[]> {
+  // JSON needs up to six characters for a byte, plus the names of the members.
+  const maxLength = 6 * getServerInfo(bucket.api.connection).max_payload + 64 * 1024
+  const chunks = toUtf8(input)
+  const start: Uint8Array[] = []
+  let first = ''
+
+  while (first === '') {
+    const {value, done} = await chunks.next()
+    if (done) break
+    start.push(value)
+    first = Buffer.from(value).toString('latin1').trimStart().slice(0, 1)
+  }
+
+  const whole = (async function* () {
+    yield* start
+    yield* chunks
+  })()
+
+  if (first !== '[') {
+    yield* readLines(whole, maxLength)
+  } else {
+    for await (const texts of readObjects(whole, maxLength)) {
+      yield texts.map((text) => Buffer.from(text))
+    }
+  }
+}
+
+/**
+ * Reads one line.
+ *
+ * @throws CliError that describes the problem
+ */
+export function readLine(line: Buffer): NewEntry {
+  if (!isUtf8(line)) throw new CliError('it is not valid UTF-8', {hint: 'save the file as UTF-8'})
+  return readEntry(line.toString())
+}
+
+/**
+ * Checks a whole input without storing anything, and returns the number of entries.
+ *
+ * @throws CliError (2) with the invalid line
+ */
+export async function checkEntries(
+  bucket: Bucket,
+  input: AsyncIterable<Uint8Array>,
+  fromLine: number,
+  warn: Warn,
+) {
+  let line = 0
+  let entries = 0
+  for await (const lines of readInput(bucket, input, warn)) {
+    for (const bytes of lines) {
+      if (++line < fromLine || isBlank(bytes)) continue
+
+      entries++
+      try {
+        readLine(bytes)
+      } catch (error) {
+        if (!(error instanceof CliError)) throw error
+        throw new CliError(`line ${number(line)}: ${error.message}`, {
+          exitCode: ExitCode.Usage,
+          hint: error.hint,
+        })
+      }
+    }
+  }
+
+  return entries
+}
+
+const SPACE = 0x20
+
+export const isBlank = (line: Buffer) =>
+  line.length === 0 || (line[0]! <= SPACE && line.toString().trim() === '')
+
+export const countedEntries = (count: number): string =>
+  count === 1 ? '1 entry' : `${number(count)} entries`

@@ -1,0 +1,184 @@
+import {NotFoundError} from '../../core/base/errors.ts'
+import type {Integer} from '../../core/base/integers.ts'
+import {toJson} from '../../core/base/json.ts'
+import {cut} from '../../core/base/text.ts'
+import type {Printing} from '../../core/codecs/printing.ts'
+import type {Bucket} from '../../core/jetstream/bucket/keys.ts'
+import {localSecond, writeMessages} from '../../core/jetstream/output.ts'
+import type {Start} from '../../core/jetstream/read/position.ts'
+import {readSlice} from '../../core/jetstream/read/reader.ts'
+import type {ReadContext} from '../../core/jetstream/read/slice.ts'
+import {toSequenceRange} from '../../core/jetstream/read/start.ts'
+import {dateTime, number} from '../../core/output/human.ts'
+import {type Span, styled} from '../../core/output/sanitize.ts'
+import {OutputStream} from '../../core/output/stream.ts'
+import {type Cell, renderTable} from '../../core/output/table.ts'
+import type {Receiver} from '../../core/wire/receiver.ts'
+import {
+  type Entry,
+  entryLine,
+  frameEntry,
+  keyFilter,
+  renderEntry,
+  shownValue,
+  toRecord,
+  valueSize,
+} from './entry.ts'
+import {decodeEntry, formatEntry} from './print.ts'
+import {ofReading, scanKeys} from './scan.ts'
+
+/** A row of `kv history`. Long values are shortened, so that they need little memory. */
+export type HistoryRow = string[]
+
+/** Characters that are shown of each end of a long value. */
+const SHOWN = 15
+
+const MAX_DECODED = 200
+
+/** Shortens a text without splitting characters that consist of two UTF-16 units. */
+function shorten(text: string): string {
+  if (text.length <= 40) return text
+  const start = [...text.slice(0, 2 * SHOWN)].slice(0, SHOWN)
+  const end = [...text.slice(-2 * SHOWN)].slice(-SHOWN)
+  return `${start.join('')}...${end.join('')}`
+}
+
+/** @param decoded the entry with its decoded value, which is shown as far as it fits */
+export function historyRow(
+  {key, revision, operation, marker, created, value}: Entry,
+  decoded?: Entry,
+): HistoryRow {
+  return [
+    key,
+    String(revision),
+    marker ? `${operation} (${marker})` : operation,
+    dateTime(new Date(created)),
+    number(value.length),
+    decoded ? cut(shownValue(decoded.value), MAX_DECODED) : shorten(shownValue(value)),
+  ]
+}
+
+export function renderHistory(bucket: string, key: string, rows: HistoryRow[]): Span {
+  const head = ['Key', 'Revision', 'Op', 'Created', 'Length', 'Value']
+  return styled`${renderTable(`History for ${bucket} > ${key}`, head, rows, {shorten: [5], drop: [4, 3]})}\n`
+}
+
+type Warn = (text: string) => void
+
+/**
+ * Writes the newest value of each matching key to stdout.
+ *
+ * @throws NotFoundError (3) if no key matches; as scanKeys
+ */
+export async function writeValues(bucket: Bucket, pattern: string, printing: Printing, warn: Warn) {
+  const {form, format, decoder} = printing
+  const output = new OutputStream()
+  const message: Receiver['message'] = (frame, delivered) => {
+    const entry = decodeEntry(frameEntry(bucket, frame, delivered)!, decoder)
+    if (format) output.write(formatEntry(format, entry))
+    else output.writeText(form === 'json' ? entryLine(entry) : `${renderEntry(entry)}\n`)
+  }
+
+  const options = {keys: [pattern], warn}
+  const count = await writeMessages(output, message, (receiver) =>
+    scanKeys(bucket, receiver, options),
+  )
+  if (count === 0) throw new NotFoundError(`no key of bucket ${bucket.name} matches ${pattern}`)
+  decoder?.finish()
+}
+
+type ListOptions = {keys: string[]; values: boolean; warn: Warn}
+
+/**
+ * Writes the names of keys to stdout, or JSON lines, and returns their number.
+ *
+ * @throws as scanKeys
+ */
+export function writeKeys(
+  bucket: Bucket,
+  {keys, json, values, warn}: ListOptions & {json: boolean},
+): Promise<number> {
+  const output = new OutputStream()
+  const prefix = Buffer.byteLength(bucket.prefix)
+  const message: Receiver['message'] = json
+    ? (frame, delivered) => {
+        const {value, encoding, headers, hdrs, ...record} = toRecord(
+          frameEntry(bucket, frame, delivered)!,
+        )
+        const body = values ? {value, encoding, headers, hdrs} : {}
+        output.writeText(`${toJson({...record, size: valueSize(frame), ...body})}\n`)
+      }
+    : // The key is copied from the socket to the output without decoding.
+      ({chunk, subjectStart, subjectEnd}) =>
+        output.write(chunk, subjectStart + prefix, subjectEnd, true)
+
+  const options = {keys, headersOnly: !(json && values), warn}
+  return writeMessages(output, message, (receiver) => scanKeys(bucket, receiver, options))
+}
+
+/**
+ * Renders a table of keys in the order in which they were set.
+ *
+ * @throws as scanKeys
+ */
+export async function renderKeys(bucket: Bucket, {keys, values, warn}: ListOptions) {
+  const rows: Cell[][] = []
+  const message: Receiver['message'] = (frame, delivered) => {
+    const {key, revision, created, value} = frameEntry(bucket, frame, delivered)!
+    // Only newest values are listed, so the delta to the newest one is always 0.
+    const row = [key, localSecond(created), 0, String(revision)]
+    rows.push(values ? [...row, shownValue(value)] : row)
+  }
+
+  const count = await scanKeys(bucket, {message}, {keys, headersOnly: !values, warn})
+  const head = ['Key', 'Created', 'Delta', 'Revision', ...(values ? ['Value'] : [])]
+  const table = renderTable(`Contents for bucket '${bucket.name}'`, head, rows, {
+    shorten: [4, 0],
+    drop: [2],
+  })
+  return {table, count}
+}
+
+const WATCH_STARTS = {
+  newest: {lastPerSubject: true},
+  history: {sequence: 1},
+  updates: {new: true},
+} satisfies Record<string, Start>
+
+type WatchOptions = ReadContext & {
+  keys: string[]
+  /** Begin with the newest value of each key, all revisions, new changes only, or a revision. */
+  from: 'newest' | 'history' | 'updates' | Integer
+}
+
+/**
+ * Writes existing values to `output` with `show`, and then every change until interrupted. Nothing
+ * is lost or repeated if the connection is lost.
+ *
+ * @throws as readSlice; NotFoundError (3) if the bucket is deleted
+ */
+export async function watchKeys(
+  bucket: Bucket,
+  output: OutputStream,
+  show: (entry: Entry) => void,
+  options: WatchOptions,
+): Promise<void> {
+  const {from, keys, warn} = options
+  const {api, stream, info} = bucket
+
+  const {subjects, wanted} = keyFilter(bucket, keys)
+  const message: Receiver['message'] = (frame, delivered) => {
+    const entry = frameEntry(bucket, frame, delivered)
+    if (entry && wanted?.(entry.key) !== false) show(entry)
+  }
+
+  const state = info && toSequenceRange(info)
+  const start = typeof from === 'string' ? WATCH_STARTS[from] : {sequence: from}
+  if (state && typeof from !== 'string' && from < state.firstSequence) {
+    warn(`Revision ${from} is not stored any more: the first one is ${state.firstSequence}`)
+  }
+
+  await writeMessages(output, message, (receiver) =>
+    ofReading(bucket, readSlice(api, {stream, subjects, start, state}, receiver, options)),
+  )
+}

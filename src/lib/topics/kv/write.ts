@@ -1,0 +1,224 @@
+import {CliError, ExitCode} from '../../core/base/errors.ts'
+import {type Integer, plus} from '../../core/base/integers.ts'
+import {getServerInfo} from '../../core/connection/servers.ts'
+import {ApiError, isWrongSequence} from '../../core/jetstream/api.ts'
+import {type Bucket, type KeyOperation, operationHeaders} from '../../core/jetstream/bucket/keys.ts'
+import {KV, purgeSubjects, toBucketName} from '../../core/jetstream/bucket/kind.ts'
+import type {Announcement} from '../../core/jetstream/loss/announcement.ts'
+import {compareAndSet, publishOne} from '../../core/jetstream/publish/one.ts'
+import {streamSubjects} from '../../core/jetstream/streams.ts'
+import type {BodyEncoder} from '../../core/message/encoding.ts'
+import type {HeaderList} from '../../core/message/headers.ts'
+import {openStdin, readBody} from '../../core/message/stdin.ts'
+import {isInputTerminal} from '../../core/output/terminal.ts'
+import type {Entry} from './entry.ts'
+import {newestEntry} from './read.ts'
+
+const TTL_DISABLED = 10166
+const EMPTY = Buffer.alloc(0)
+
+type WriteOptions = {
+  /** The revision that the key must have; 0 if it must not exist. */
+  expected?: Integer
+  /** In nanoseconds, rounded up to seconds (ADR-43). */
+  ttl?: Integer
+  headers?: HeaderList
+}
+
+/**
+ * The header with which the server refuses a value unless the key is at this revision; 0 for a new
+ * key.
+ */
+export const revisionHeader = (expected: Integer): HeaderList[number] => [
+  'Nats-Expected-Last-Subject-Sequence',
+  String(expected),
+]
+
+class ConflictError extends CliError {
+  /** The current entry of the key. */
+  readonly newest: Entry | undefined
+
+  constructor({name}: Bucket, key: string, newest: Entry | undefined, message: string) {
+    const revision = newest?.revision ?? 0
+    super(`${message}: wrong last sequence: ${revision} (10071)`, {
+      exitCode: ExitCode.Conflict,
+      result: {bucket: name, key, revision},
+    })
+    this.newest = newest
+  }
+}
+
+/**
+ * Sets a value and returns its revision.
+ *
+ * @throws ConflictError (8) for an unexpected revision; CliError if the bucket does not support
+ *   TTLs or is full, or the value is too large; as publishOne
+ */
+export const putValue = (
+  bucket: Bucket,
+  key: string,
+  value: Uint8Array,
+  options?: WriteOptions,
+): Promise<Integer> => write(bucket, key, 'PUT', value, options)
+
+/** Maximum number of attempts if the key is deleted again during each one. */
+const MAX_CREATE_RETRIES = 20
+
+/**
+ * Sets the value of a key that has none, such as a new, deleted or expired key.
+ *
+ * @throws ConflictError (8) if it has a value; as putValue
+ */
+export async function createValue(
+  bucket: Bucket,
+  key: string,
+  value: Uint8Array,
+  {ttl, headers}: Pick<WriteOptions, 'ttl' | 'headers'>,
+) {
+  let expected: Integer = 0
+  for (let attempt = 1; ; attempt++) {
+    try {
+      return await putValue(bucket, key, value, {ttl, headers, expected})
+    } catch (error) {
+      if (!(error instanceof ConflictError)) throw error
+
+      const {newest} = error
+      const found = newest?.revision ?? 0
+      if (newest?.operation === 'PUT' || attempt === MAX_CREATE_RETRIES) {
+        throw new ConflictError(
+          bucket,
+          key,
+          newest,
+          `key exists: ${bucket.name} > ${key} is at revision ${found}`,
+        )
+      }
+
+      expected = found
+    }
+  }
+}
+
+/** Writes a delete marker, which keeps the history, and returns its revision. */
+export const deleteKey = (bucket: Bucket, key: string): Promise<Integer> =>
+  write(bucket, key, 'DELETE')
+
+/**
+ * Writes a purge marker, which replaces the history, and returns its revision. The marker can have
+ * a TTL.
+ */
+export function purgeKey(
+  bucket: Bucket,
+  key: string,
+  {ttl}: Pick<WriteOptions, 'ttl'>,
+  announcement: Announcement,
+): Promise<Integer> {
+  announcement.check(bucket.stream)
+  return write(bucket, key, 'PURGE', EMPTY, {ttl})
+}
+
+async function write(
+  bucket: Bucket,
+  key: string,
+  operation: KeyOperation,
+  data: Uint8Array = EMPTY,
+  {expected, ttl, headers: given = []}: WriteOptions = {},
+): Promise<Integer> {
+  const {api, name, info} = bucket
+  const noTtl = () =>
+    new CliError(`bucket ${name} takes no TTL for single keys`, {
+      hint: `allow it: nats kv edit ${name} --marker-ttl 1h`,
+    })
+  if (ttl && info && !info.config.allow_msg_ttl) throw noTtl()
+
+  const headers = [...operationHeaders(operation), ...given]
+  if (expected !== undefined) headers.push(revisionHeader(expected))
+  if (ttl) headers.push(['Nats-TTL', `${(BigInt(ttl) + 999_999_999n) / 1_000_000_000n}s`])
+  const message = {subject: bucket.targetSubject(key), headers, data}
+  const publish = () => publishOne(api, message, `nats kv history ${name} ${key}`)
+
+  let newest: Entry | undefined
+  const revision = async () => {
+    newest = await newestEntry(bucket, key)
+    return newest?.revision ?? 0
+  }
+
+  try {
+    return (await compareAndSet(expected, publish, revision)).seq
+  } catch (error) {
+    if (error instanceof ApiError && error.errCode === TTL_DISABLED) throw noTtl()
+    if (!isWrongSequence(error)) throw error
+
+    // Usually, `compareAndSet` has just read the entry to find out whether the conflict is real.
+    const found = newest && newest.revision !== expected ? newest.revision : await revision()
+    const state = found === 0 ? 'does not exist' : `is at revision ${found}`
+    throw new ConflictError(
+      bucket,
+      key,
+      newest,
+      `wrong revision: ${name} > ${key} ${state}, not at ${expected}`,
+    )
+  }
+}
+
+/**
+ * Returns the value from the command line, or reads stdin if it is missing or empty, as the Go
+ * client does.
+ *
+ * @throws CliError if the input is larger than the server accepts
+ */
+export async function readValue(
+  bucket: Bucket,
+  given: string | undefined,
+  notice: (text: string) => void,
+) {
+  if (given) return Buffer.from(given)
+  if (isInputTerminal()) notice('Reading the value from stdin: Ctrl-D ends it')
+  return readBody(openStdin(), getServerInfo(bucket.api.connection).max_payload)
+}
+
+/** The number of revisions of the matching keys. */
+export async function countMatching(bucket: Bucket, pattern: string): Promise<Integer> {
+  const subjects = await streamSubjects(bucket.api, bucket.stream, bucket.subject(pattern))
+  return subjects.reduce<Integer>((sum, {messages}) => plus(sum, messages), 0)
+}
+
+/**
+ * Removes all revisions of the matching keys and returns their number.
+ *
+ * @throws CliError for a mirror
+ */
+export async function purgeMatching(
+  bucket: Bucket,
+  pattern: string,
+  announcement: Announcement,
+): Promise<Integer> {
+  refuseMirror(bucket)
+  const [purged] = await purgeSubjects(
+    bucket.api,
+    KV,
+    bucket.name,
+    [{filter: bucket.subject(pattern)}],
+    announcement,
+  )
+  return purged!
+}
+
+/** @throws CliError for a mirror, where nothing can be removed */
+export function refuseMirror({info, name}: Bucket): void {
+  const mirror = info?.config.mirror
+  if (!mirror) return
+  const origin = toBucketName(KV, mirror.name) ?? mirror.name
+  const where = mirror.external?.api ? ` (API ${mirror.external.api})` : ''
+  throw new CliError(
+    `bucket ${name} is a mirror: what it copies is removed at its origin, bucket ${origin}${where}`,
+  )
+}
+
+/**
+ * Converts a value for `--encode`.
+ *
+ * @throws UsageError if it does not fit the format
+ */
+export function encodeValue({name}: Bucket, key: string, value: Uint8Array, encoder?: BodyEncoder) {
+  return {value: encoder?.encode(value, `$KV.${name}.${key}`) ?? value, headers: encoder?.headers}
+}

@@ -1,0 +1,149 @@
+import {CliError, ExitCode} from '../../core/base/errors.ts'
+import {type Integer, plus} from '../../core/base/integers.ts'
+import {toJson} from '../../core/base/json.ts'
+import {ApiError, type JetStreamApi} from '../../core/jetstream/api.ts'
+import {OBJECT, purgeSubjects} from '../../core/jetstream/bucket/kind.ts'
+import type {Announcement} from '../../core/jetstream/loss/announcement.ts'
+import {compareAndSet, publishOne} from '../../core/jetstream/publish/one.ts'
+import {UnknownOutcomeError} from '../../core/jetstream/publish/outcome.ts'
+import type {HeaderList} from '../../core/message/headers.ts'
+import {
+  chunkSubject,
+  findStored,
+  getChunkSubject,
+  metaSubject,
+  type ObjectMeta,
+  removeChunks,
+  type StoredMeta,
+  type StoredObject,
+  storedAt,
+} from './meta.ts'
+
+/** It is unknown whether the metadata is stored, so the chunks must be kept. */
+export class UncommittedError extends CliError {}
+
+/**
+ * How often to send metadata without an acknowledgement. The expected revision prevents a second
+ * copy.
+ */
+const ATTEMPTS = 2
+
+/**
+ * Stores the metadata of an object whose chunks are stored, unless the name has changed in the
+ * meantime.
+ *
+ * @param before what was stored under the name; undefined for nothing
+ * @throws CliError (8) with the current revision if the name has changed; UncommittedError;
+ *   ApiError if the stream refuses it
+ */
+export async function commit(
+  api: JetStreamApi,
+  meta: ObjectMeta,
+  before: Pick<StoredObject, 'subject' | 'revision'> | undefined,
+): Promise<StoredMeta> {
+  const {bucket, name, nuid} = meta
+  const expected = before?.revision ?? 0
+  const subject = before?.subject ?? metaSubject(bucket, name)
+  const headers: HeaderList = [
+    ['Nats-Rollup', 'sub'],
+    ['Nats-Expected-Last-Subject-Sequence', String(expected)],
+  ]
+
+  const publish = () => publishOne(api, {subject, headers, data: Buffer.from(toJson(meta))})
+  const current = async () => (await storedAt(api, bucket, subject))?.revision ?? 0
+  for (let attempt = 1; ; attempt++) {
+    try {
+      const {seq} = await compareAndSet(expected, publish, current)
+      return {subject, meta, revision: seq, time: new Date().toISOString()}
+    } catch (error) {
+      const isUnknown = error instanceof UnknownOutcomeError
+      if (!isUnknown && (error as CliError).exitCode !== ExitCode.Conflict) throw error
+
+      const found = await findStored(api, bucket, name).catch(() => undefined)
+      // It was stored, but the acknowledgement was lost.
+      if (found?.meta?.nuid === nuid && !found.meta.deleted === !meta.deleted) {
+        return {...found, meta}
+      }
+
+      if (isUnknown && (found?.revision ?? 0) === expected) {
+        if (attempt < ATTEMPTS) continue
+        const chunks = chunkSubject(bucket, nuid)
+        throw new UncommittedError(`${bucket} > ${name} may or may not be stored: ${error.why}`, {
+          exitCode: error.exitCode,
+          hint: `its chunks are on ${chunks}: if \`nats object info\` does not show it, remove them with \`nats stream purge OBJ_${bucket} --subject '${chunks}'\``,
+        })
+      }
+
+      throw createConflictError(meta, expected, found)
+    }
+  }
+}
+
+function createConflictError(
+  {bucket, name, deleted}: ObjectMeta,
+  expected: Integer,
+  found: StoredObject | undefined,
+): CliError {
+  const state = found?.meta?.deleted ? ', deleted' : ''
+  const now = found ? `revision ${found.revision}${state}` : 'nothing'
+  return new CliError(
+    `${bucket} > ${name} has changed: expected revision ${expected}, found ${now}`,
+    {
+      exitCode: ExitCode.Conflict,
+      hint: `nothing was ${deleted ? 'deleted' : 'stored'}; check the object, then repeat the command`,
+      result: {bucket, name, revision: found?.revision ?? 0},
+    },
+  )
+}
+
+/** "maximum bytes exceeded" */
+const BUCKET_FULL = 10077
+
+/**
+ * Deletes an object unless it has changed: replaces its metadata with a marker, then removes its
+ * chunks (ADR-20). For an object that is deleted already, remaining chunks are removed.
+ *
+ * @throws CliError (8) if it has changed; as removeChunks
+ */
+export async function removeObject(
+  api: JetStreamApi,
+  bucket: string,
+  before: StoredMeta,
+  announcement: Announcement,
+): Promise<StoredMeta> {
+  const {meta} = before
+  const chunks = getChunkSubject(meta)
+  const purge = async () => {
+    if (chunks) await removeChunks(api, bucket, chunks, announcement)
+  }
+
+  const mark = () =>
+    commit(api, {...meta, deleted: true, size: 0, chunks: 0, digest: undefined}, before)
+  let marker = before
+
+  try {
+    if (!meta.deleted) marker = await mark()
+  } catch (error) {
+    if (!(error instanceof ApiError) || error.errCode !== BUCKET_FULL || !chunks) throw error
+    // A full bucket only accepts the marker after the chunks are removed.
+    await purge()
+    return mark()
+  }
+
+  await purge()
+  return marker
+}
+
+/**
+ * Removes the markers of deleted objects, unless the name is in use again, and returns their
+ * number.
+ */
+export async function removeMarkers(
+  api: JetStreamApi,
+  bucket: string,
+  markers: StoredMeta[],
+  announcement: Announcement,
+): Promise<Integer> {
+  const requests = markers.map(({subject, revision}) => ({filter: subject, seq: plus(revision, 1)}))
+  return (await purgeSubjects(api, OBJECT, bucket, requests, announcement)).reduce(plus, 0)
+}

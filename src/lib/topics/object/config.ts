@@ -1,0 +1,21 @@
+import {applyBucketOptions} from '../../core/jetstream/bucket/config.ts'
+import type {BucketOptions} from '../../core/jetstream/bucket/flags.ts'
+import {OBJECT, toStreamName} from '../../core/jetstream/bucket/kind.ts'
+import {newStream} from '../../core/jetstream/config/stream-fields.ts'
+import type {StreamConfig} from '../../core/jetstream/streams.ts'
+
+/**
+ * The configuration of a new object store (ADR-20).
+ *
+ * @throws UsageError for an invalid name
+ */
+export function newObjectConfig(bucket: string, options: BucketOptions): StreamConfig {
+  const subjects = [`$O.${bucket}.C.>`, `$O.${bucket}.M.>`]
+  const base = {
+    ...newStream(toStreamName(OBJECT, bucket)),
+    subjects,
+    discard: 'new',
+    allow_rollup_hdrs: true,
+  }
+  return applyBucketOptions(base, options)
+}

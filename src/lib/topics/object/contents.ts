@@ -1,0 +1,189 @@
+import type {JetStreamApi} from '../../core/jetstream/api.ts'
+import {OBJECT, ofBucket, toStreamName} from '../../core/jetstream/bucket/kind.ts'
+import type {Announcement} from '../../core/jetstream/loss/announcement.ts'
+import {readNewest} from '../../core/jetstream/newest.ts'
+import {writeMessages} from '../../core/jetstream/output.ts'
+import {readSlice} from '../../core/jetstream/read/reader.ts'
+import type {ReadContext, Slice} from '../../core/jetstream/read/slice.ts'
+import {currentEnd} from '../../core/jetstream/read/start.ts'
+import {streamSubjects} from '../../core/jetstream/streams.ts'
+import {decodeHeaders, omittedSize} from '../../core/message/headers.ts'
+import type {OutputStream} from '../../core/output/stream.ts'
+import type {Delivered, Receiver} from '../../core/wire/receiver.ts'
+import type {Frame} from '../../core/wire/scanner.ts'
+import {
+  brokenMetadata,
+  chunkSubject,
+  metaSubjects,
+  readMeta,
+  removeChunks,
+  type StoredMeta,
+  type StoredObject,
+} from './meta.ts'
+
+type Warn = (text: string) => void
+
+export type Contents = {
+  /** Objects and links, in the order in which they were stored. */
+  live: StoredMeta[]
+  deleted: StoredMeta[]
+  broken: StoredObject[]
+}
+
+/**
+ * Reads the newest metadata of all objects.
+ *
+ * @throws NotFoundError (3) if there is no such bucket; as readNewest
+ */
+export async function readContents(
+  api: JetStreamApi,
+  bucket: string,
+  warn: Warn,
+): Promise<Contents> {
+  const found = new Map<string, StoredObject>()
+  const message: Receiver['message'] = (frame, delivered) => {
+    const stored = readStored(bucket, frame, delivered)
+    found.delete(stored.subject)
+    found.set(stored.subject, stored)
+  }
+
+  const slice = {stream: toStreamName(OBJECT, bucket), subjects: [metaSubjects(bucket)]}
+  const isKnown = (subject: string) => found.has(subject)
+  await ofBucket(OBJECT, bucket, readNewest(api, slice, {message}, isKnown, {warn}))
+  const all = [...found.values()]
+  const read = all.filter(isRead)
+
+  return {
+    live: read.filter(({meta}) => !meta.deleted),
+    deleted: read.filter(({meta}) => meta.deleted),
+    broken: all.filter((stored) => !isRead(stored)),
+  }
+}
+
+function readStored(
+  bucket: string,
+  {subject, body}: Frame,
+  {sequence, time}: Delivered,
+): StoredObject {
+  const meta = readMeta(body)
+  return {
+    subject,
+    meta: meta && {...meta, bucket},
+    revision: sequence,
+    time: new Date(time).toISOString(),
+  }
+}
+
+export const isRead = (stored: StoredObject): stored is StoredMeta => stored.meta !== undefined
+
+/** @throws CliError (9) that names the broken metadata; `result` is the readable part */
+export function refuseBroken(bucket: string, {broken}: Contents, result: unknown): void {
+  const [first, ...others] = broken
+  if (first) throw brokenMetadata(bucket, [first, ...others], result)
+}
+
+/**
+ * Chunks without an object, from an upload that is in progress or was killed. They all have the
+ * same subject.
+ */
+export type Orphan = {
+  subject: string
+  chunks: number
+  size: number
+  /** When the newest chunk was stored (RFC 3339). */
+  newest: string
+}
+
+/**
+ * An upload without new chunks for this time (ms) counts as abandoned. Slow pipes can cause long
+ * pauses.
+ */
+export const ABANDONED = 24 * 3_600_000
+
+/**
+ * Finds orphaned chunks, and returns them with the contents of the bucket. If there is broken
+ * metadata, no orphans are returned, because they may belong to it.
+ *
+ * @throws as readContents
+ */
+export async function findOrphans(api: JetStreamApi, bucket: string, warn: Warn) {
+  const stream = toStreamName(OBJECT, bucket)
+  // Chunks are listed before the metadata. Otherwise, those of an upload that completes meanwhile
+  // would seem to have no object.
+  const subjects = await ofBucket(
+    OBJECT,
+    bucket,
+    streamSubjects(api, stream, chunkSubject(bucket, '*')),
+  )
+
+  const contents = await readContents(api, bucket, warn)
+  if (contents.broken.length > 0) return {contents, orphans: []}
+
+  const owned = new Set(contents.live.map(({meta}) => chunkSubject(bucket, meta.nuid)))
+  const orphans: Orphan[] = []
+  for (const {name: subject} of subjects.filter(({name}) => !owned.has(name))) {
+    const orphan: Orphan = {subject, chunks: 0, size: 0, newest: ''}
+    const message: Receiver['message'] = (frame, {time}) => {
+      orphan.chunks++
+      orphan.size += omittedSize(decodeHeaders(frame.headers)) ?? 0
+      orphan.newest = new Date(time).toISOString()
+    }
+
+    const {end} = await currentEnd(api, stream, warn)
+    if (end === 0) continue
+
+    const slice = {stream, subjects: [subject], start: {sequence: 1}, end, headersOnly: true}
+    await readSlice(api, slice, {message}, {warn})
+    if (orphan.chunks > 0) orphans.push(orphan)
+  }
+
+  return {contents, orphans}
+}
+
+/**
+ * Removes orphaned chunks, except those of uploads that have continued since they were found.
+ *
+ * @throws as removeChunks
+ */
+export async function removeOrphans(
+  api: JetStreamApi,
+  bucket: string,
+  found: Orphan[],
+  announcement: Announcement,
+  warn: Warn,
+): Promise<Orphan[]> {
+  const {orphans} = await findOrphans(api, bucket, warn)
+  const unchanged = orphans.filter(({subject, newest}) =>
+    found.some((before) => before.subject === subject && before.newest === newest),
+  )
+  for (const {subject} of unchanged) await removeChunks(api, bucket, subject, announcement)
+  return unchanged
+}
+
+/**
+ * Writes existing objects to `output` with `show`, and then every change until interrupted. Nothing
+ * is lost or repeated if the connection is lost.
+ *
+ * @throws as readSlice; NotFoundError (3) if there is no such bucket, or it is deleted
+ */
+export async function watchObjects(
+  api: JetStreamApi,
+  bucket: string,
+  output: OutputStream,
+  show: (stored: StoredObject) => void,
+  context: ReadContext,
+): Promise<void> {
+  const stream = toStreamName(OBJECT, bucket)
+  const {state} = await ofBucket(OBJECT, bucket, currentEnd(api, stream, context.warn))
+  const slice: Slice = {
+    stream,
+    subjects: [metaSubjects(bucket)],
+    start: {lastPerSubject: true},
+    state,
+  }
+  await writeMessages(
+    output,
+    (frame, delivered) => show(readStored(bucket, frame, delivered)),
+    (receiver) => readSlice(api, slice, receiver, context),
+  )
+}

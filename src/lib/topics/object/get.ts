@@ -1,0 +1,236 @@
+import {createHash} from 'node:crypto'
+import {constants, rmSync, type Stats} from 'node:fs'
+import {chmod, type FileHandle, open, readdir, realpath, rm, stat, utimes} from 'node:fs/promises'
+import {basename, dirname, join, posix, resolve} from 'node:path'
+import {CliError, describeError, UsageError} from '../../core/base/errors.ts'
+import {quote} from '../../core/base/text.ts'
+import {parseTime} from '../../core/base/units.ts'
+import type {JetStreamApi} from '../../core/jetstream/api.ts'
+import {statIfExists} from '../../core/os/files.ts'
+import {partialPath} from '../../core/os/partial-file.ts'
+import {findNullDevice, nameFault, renameFile} from '../../core/os/platform.ts'
+import {bytes} from '../../core/output/human.ts'
+import {OutputClosed, writeFully} from '../../core/output/stdout.ts'
+import {findObject, getChunkSubject, MODIFIED, type ObjectMeta, type StoredMeta} from './meta.ts'
+import {
+  type ChunkSink,
+  CorruptError,
+  completeChunks,
+  type ReadHooks,
+  ReplacedError,
+  readObject,
+  writeOutput,
+} from './read.ts'
+
+/** Maximum number of downloads if the object is replaced during each one. */
+const ATTEMPTS = 3
+const {O_APPEND, O_CREAT, O_RDWR} = constants
+const READ_BYTES = 1024 * 1024
+
+type GetOptions = {
+  ignoreDigest?: boolean
+  /**
+   * Resume an interrupted download, and keep the partial file if this download is interrupted, too.
+   */
+  resume?: boolean
+}
+
+/** Where to write an object: an absolute path, with the status of the existing file. */
+export type DownloadTarget = {path: string; stats: Stats | undefined}
+
+/**
+ * Finds the file for an object.
+ *
+ * @param output the path given by the user; by default, the last part of the object's name in the
+ *   working directory
+ * @throws UsageError for an invalid name, or a folder; CliError if the folder of the file does not
+ *   exist
+ */
+export function findTarget(name: string, output: string | undefined): DownloadTarget {
+  const base = output ?? posix.basename(name)
+  if (output === undefined) {
+    const fault = nameFault(base)
+    if (['', '.', '..', '/'].includes(base) || base.includes('\0') || fault) {
+      throw new UsageError(
+        `no file can be called ${quote(base)}${fault ? `: it ${fault}` : ''}`,
+        'name one with --output',
+      )
+    }
+  }
+
+  if (base.includes('\0')) throw new UsageError(`--output: no file can be called ${quote(base)}`)
+  const device = findNullDevice(base)
+  if (device) return {path: device, stats: undefined}
+
+  const path = resolve(base)
+  const stats = statIfExists(path)
+  if (stats?.isDirectory()) {
+    throw new UsageError(`${path} is a folder`, 'name the file with --output')
+  }
+  if (!stats && !statIfExists(dirname(path))?.isDirectory()) {
+    throw new CliError(`cannot write ${path}: there is no folder ${dirname(path)}`)
+  }
+
+  return {path, stats}
+}
+
+/**
+ * Downloads an object to a file. An existing file is replaced only when the object is complete and
+ * verified. If the object is replaced during the download, it starts over.
+ *
+ * @returns the object that was written
+ * @throws CliError with the path if it cannot be written; as findObject and readObject
+ */
+export async function getFile(
+  api: JetStreamApi,
+  found: StoredMeta,
+  target: DownloadTarget,
+  options: GetOptions,
+  hooks: ReadHooks,
+): Promise<StoredMeta> {
+  const {path, stats} = target
+  const {ignoreDigest} = options
+  const isReplaceable = stats ? stats.isFile() : path !== findNullDevice('NUL')
+  let stored = found
+
+  for (let attempt = 1; ; attempt++) {
+    try {
+      if (isReplaceable) {
+        await download(api, stored, target, options, hooks)
+      } else {
+        await withFile(path, 'w', ({fd}) =>
+          writeOutput((sink) => readObject(api, stored, sink, {ignoreDigest}, hooks), fd),
+        )
+      }
+      return stored
+    } catch (error) {
+      if (!(error instanceof ReplacedError) || attempt === ATTEMPTS || !isReplaceable) {
+        throw withPath(path, error)
+      }
+      hooks.warn(`Starting over: ${error.message}`)
+      stored = await findObject(api, stored.meta.bucket, stored.meta.name)
+    }
+  }
+}
+
+async function withFile(
+  path: string,
+  flags: string | number,
+  work: (file: FileHandle) => Promise<void>,
+) {
+  const file = await open(path, flags)
+  await work(file).finally(() => file.close())
+}
+
+/**
+ * Writes to a temporary file, or to the part of an interrupted download, and renames it when it is
+ * complete.
+ */
+async function download(
+  api: JetStreamApi,
+  stored: StoredMeta,
+  target: DownloadTarget,
+  options: GetOptions,
+  hooks: ReadHooks,
+) {
+  const {meta} = stored
+  const {resume = false, ignoreDigest} = options
+
+  // A symbolic link is kept, and its target replaced.
+  const path = await realpath(target.path).catch(() => target.path)
+  // Checks the nuid, which becomes part of a file name.
+  getChunkSubject(meta)
+  const partial = resume && meta.nuid ? `${path}.${meta.nuid}.part` : partialPath(path)
+  if (resume) await removeOldParts(path, partial, hooks)
+
+  // A signal can end the program without running `catch`.
+  const onExit = () => resume || rmSync(partial, {force: true})
+  process.once('exit', onExit)
+  try {
+    await withFile(partial, resume ? O_RDWR | O_CREAT | O_APPEND : 'wx', async (file) => {
+      const resumed = resume ? await resumePart(api, stored, file, hooks) : undefined
+      // Writing in another thread would need a copy, which takes longer.
+      const sink: ChunkSink = {write: (bytes) => writeFully(file.fd, bytes)}
+      await readObject(api, stored, sink, {resumed, ignoreDigest}, hooks)
+    })
+    if (target.stats) await chmod(partial, target.stats.mode & 0o7777).catch(() => {})
+    await restoreTime(partial, meta)
+    renameFile(partial, path)
+  } catch (error) {
+    const isUseless = !resume || error instanceof CorruptError || error instanceof ReplacedError
+    const kept = isUseless ? undefined : await stat(partial).catch(() => undefined)
+    if (isUseless || kept?.size === 0) await rm(partial, {force: true})
+    else if (kept) hooks.warn(`Kept ${bytes(kept.size)} in ${partial}: use --continue to resume`)
+    throw error
+  } finally {
+    process.removeListener('exit', onExit)
+  }
+}
+
+/** Truncates a partial download to complete chunks, and hashes them. */
+async function resumePart(
+  api: JetStreamApi,
+  stored: StoredMeta,
+  file: FileHandle,
+  hooks: ReadHooks,
+) {
+  const {size} = await file.stat()
+  if (size === 0) return undefined
+
+  const progress = await completeChunks(api, stored, size, hooks)
+  await file.truncate(progress.size)
+
+  const hash = createHash('sha256')
+  const buffer = Buffer.allocUnsafe(READ_BYTES)
+  for (let at = 0; at < progress.size; ) {
+    hooks.signal.throwIfAborted()
+    const {bytesRead} = await file.read(buffer, 0, buffer.length, at)
+    if (bytesRead === 0) throw new CliError('the part that was kept became shorter')
+    hash.update(buffer.subarray(0, bytesRead))
+    at += bytesRead
+  }
+
+  hooks.warn(`Resuming after ${bytes(progress.size)} of ${bytes(stored.meta.size)}`)
+  return {progress, hash}
+}
+
+/** Removes partial downloads of objects that were stored under the name before. */
+async function removeOldParts(path: string, partial: string, {warn}: ReadHooks): Promise<void> {
+  const folder = dirname(path)
+  const file = basename(path)
+  for (const name of await readdir(folder)) {
+    const isPart = name.startsWith(`${file}.`) && /^\.[\w-]+\.part$/.test(name.slice(file.length))
+    if (!isPart || join(folder, name) === partial) continue
+    warn('Starting over: the object was replaced since the last download')
+    await rm(join(folder, name), {force: true})
+  }
+}
+
+/** Sets the modification time of the uploaded file, if it is known. */
+async function restoreTime(path: string, {metadata}: ObjectMeta): Promise<void> {
+  const text = metadata?.[MODIFIED] ?? ''
+  const time = parseTime(text)
+  if (!time) return
+  // A Date only has milliseconds.
+  const seconds = Math.floor(time.getTime() / 1000) + Number(`0${/\.\d+/.exec(text)?.[0] ?? ''}`)
+  await utimes(path, new Date(), seconds).catch(() => {})
+}
+
+/**
+ * Replaces the path in a system error, which may be that of a temporary file, by the path that the
+ * user knows.
+ */
+function withPath(path: string, error: unknown): unknown {
+  if (error instanceof OutputClosed) {
+    return new CliError(`cannot write ${path}: its reader has exited`)
+  }
+
+  const {code} = error as NodeJS.ErrnoException
+  if (error instanceof CliError || !code || !/^E[A-Z]+$/.test(code)) return error
+
+  const {message, exitCode} = describeError(error)
+  return new CliError(`cannot write ${path}: ${message.replace(/, \w+( '.*')?( -> '.*')?$/, '')}`, {
+    exitCode,
+    cause: error,
+  })
+}

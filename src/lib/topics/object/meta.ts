@@ -1,0 +1,309 @@
+import {posix} from 'node:path'
+import {CliError, ExitCode, NotFoundError, UsageError} from '../../core/base/errors.ts'
+import {type Integer, isInteger} from '../../core/base/integers.ts'
+import {isObject} from '../../core/base/json.ts'
+import {quote} from '../../core/base/text.ts'
+import {ifPermitted, type JetStreamApi, type Json, tryJson} from '../../core/jetstream/api.ts'
+import {OBJECT, ofBucket, toStreamName} from '../../core/jetstream/bucket/kind.ts'
+import type {Announcement} from '../../core/jetstream/loss/announcement.ts'
+import {purgeStream} from '../../core/jetstream/loss/requests.ts'
+import {getMessage} from '../../core/jetstream/read/get.ts'
+import {streamSubjects} from '../../core/jetstream/streams.ts'
+import {withoutDrive, withSlashes} from '../../core/os/platform.ts'
+import {counted, number} from '../../core/output/human.ts'
+
+/** The stored metadata of an object (ADR-20). Fields of other clients are kept. */
+export type ObjectMeta = Json & {
+  name: string
+  description?: string
+  headers?: {[name: string]: string[]}
+  metadata?: {[key: string]: string}
+  options?: {max_chunk_size?: number; link?: {bucket: string; name?: string}}
+  bucket: string
+  nuid: string
+  /** Stored as Go's zero time, because clients use the time of the message instead. */
+  mtime?: string
+  size: Integer
+  chunks: Integer
+  /** `SHA-256=` and base64url. */
+  digest?: string
+  deleted?: boolean
+}
+
+/** Metadata key with the modification time of the uploaded file (RFC 3339). */
+export const MODIFIED = '_nats.mtime'
+
+/**
+ * Metadata with the subject, sequence and time (RFC 3339) of its message. Clients store it on
+ * different subjects.
+ */
+export type StoredMeta = {subject: string; meta: ObjectMeta; revision: Integer; time: string}
+
+/** The same, without `meta` if it cannot be read. */
+export type StoredObject = Omit<StoredMeta, 'meta'> & {meta?: ObjectMeta}
+
+const toBase64Url = (bytes: Uint8Array): string =>
+  Buffer.from(bytes).toString('base64').replaceAll('+', '-').replaceAll('/', '_')
+
+/**
+ * The subject of an object's metadata: its name in padded base64url (ADR-20). Only nats.js encodes
+ * it in Latin-1.
+ */
+export const metaSubject = (
+  bucket: string,
+  name: string,
+  encoding: 'utf8' | 'latin1' = 'utf8',
+): string => `$O.${bucket}.M.${toBase64Url(Buffer.from(name, encoding))}`
+
+export const metaSubjects = (bucket: string): string => `$O.${bucket}.M.>`
+
+export const chunkSubject = (bucket: string, nuid: string): string => `$O.${bucket}.C.${nuid}`
+
+const isText = (value: unknown) => typeof value === 'string'
+const isCount = (value: unknown) => isInteger(value) && value >= 0
+const isMap = (test: (value: unknown) => boolean) => (value: unknown) =>
+  isObject(value) && Object.values(value).every(test)
+const isMissing = (value: unknown) => value === undefined || value === null
+const isLink = (link: unknown) =>
+  isObject(link) && isText(link.bucket) && (isMissing(link.name) || isText(link.name))
+
+const CHECKS: {[field: string]: (value: unknown) => boolean} = {
+  description: isText,
+  bucket: isText,
+  nuid: isText,
+  digest: isText,
+  size: isCount,
+  chunks: isCount,
+  headers: isMap((values) => Array.isArray(values) && values.every(isText)),
+  metadata: isMap(isText),
+  options: (options) => isObject(options) && (isMissing(options.link) || isLink(options.link)),
+  deleted: (deleted) => typeof deleted === 'boolean',
+}
+
+/**
+ * Reads the metadata of any client; some write null for absent fields. Returns undefined if it is
+ * invalid.
+ */
+export function readMeta(body: Uint8Array): ObjectMeta | undefined {
+  const value = tryJson(Buffer.from(body).toString())
+  if (!isObject(value) || typeof value.name !== 'string') return undefined
+
+  const given = Object.fromEntries(Object.entries(value).filter(([, field]) => field !== null))
+  const meta: Json = {bucket: '', nuid: '', size: 0, chunks: 0, ...given}
+  const isValid = Object.entries(CHECKS).every(
+    ([field, test]) => meta[field] === undefined || test(meta[field]),
+  )
+  return isValid ? (meta as ObjectMeta) : undefined
+}
+
+/**
+ * The newest metadata of a name according to the leader; undefined if there is none.
+ *
+ * @throws NotFoundError (3) for a missing bucket
+ */
+export async function findStored(
+  api: JetStreamApi,
+  bucket: string,
+  name: string,
+): Promise<StoredObject | undefined> {
+  const stored = await storedAt(api, bucket, metaSubject(bucket, name))
+  // Only names with characters from Latin-1 outside ASCII have another subject in nats.js.
+  if ((stored && !stored.meta?.deleted) || !/^[\0-\xff]*[\x80-\xff][\0-\xff]*$/.test(name)) {
+    return stored
+  }
+  const other = await storedAt(api, bucket, metaSubject(bucket, name, 'latin1'))
+  return other && !other.meta?.deleted ? other : (stored ?? other)
+}
+
+/** The newest metadata on a subject according to the leader; undefined if there is none. */
+export async function storedAt(
+  api: JetStreamApi,
+  bucket: string,
+  subject: string,
+): Promise<StoredObject | undefined> {
+  const query = {last_by_subj: subject}
+  const stored = await ofBucket(
+    OBJECT,
+    bucket,
+    getMessage(api, toStreamName(OBJECT, bucket), query),
+  )
+  if (!stored) return undefined
+
+  const meta = readMeta(Buffer.from(stored.data ?? '', 'base64'))
+  return {subject, meta: meta && {...meta, bucket}, revision: stored.seq, time: stored.time}
+}
+
+/**
+ * The metadata of an object, also of a deleted one.
+ *
+ * @throws NotFoundError (3) if the bucket or object does not exist; CliError (9) for broken
+ *   metadata
+ */
+export async function findMeta(
+  api: JetStreamApi,
+  bucket: string,
+  name: string,
+): Promise<StoredMeta> {
+  const stored = await findStored(api, bucket, name)
+  if (!stored) {
+    throw new NotFoundError(
+      `object not found: ${bucket} > ${name}`,
+      `\`nats object ls ${bucket}\` lists them`,
+    )
+  }
+  if (!stored.meta) throw brokenMetadata(bucket, [stored])
+  return {...stored, meta: stored.meta}
+}
+
+/**
+ * The error (9) for metadata that cannot be read.
+ *
+ * @param result the readable part
+ */
+export function brokenMetadata(
+  bucket: string,
+  broken: [StoredObject, ...StoredObject[]],
+  result?: unknown,
+): CliError {
+  const names = broken.map(({subject}) =>
+    quote(Buffer.from(subject.slice(subject.lastIndexOf('.') + 1), 'base64url').toString()),
+  )
+  return new CliError(`the metadata of ${names.join(', ')} in bucket ${bucket} cannot be read`, {
+    exitCode: ExitCode.Partial,
+    hint: `look at it: nats stream get ${toStreamName(OBJECT, bucket)} --last-for '${broken[0].subject}'`,
+    result,
+  })
+}
+
+const DIGEST_BYTES = 32
+
+export const writeDigest = (digest: Uint8Array): string => `SHA-256=${toBase64Url(digest)}`
+
+/**
+ * Reads a SHA-256 as any client writes it: in base64, base64url or hexadecimal, with or without
+ * padding.
+ */
+export function readDigest(text: string | undefined): Buffer | undefined {
+  const [, value = ''] = /^sha-?256=(.*)$/i.exec(text?.trim() ?? '') ?? []
+  const isHex = /^[\da-f]{64}$/i.test(value)
+  if (!isHex && !/^[\w+/-]{43}=?$/.test(value)) return undefined
+  const digest = Buffer.from(value, isHex ? 'hex' : 'base64')
+  return digest.length === DIGEST_BYTES ? digest : undefined
+}
+
+/**
+ * The subject of an object's chunks; undefined if it has none, such as a link.
+ *
+ * @throws CliError (9) for a nuid that could refer to the chunks of other objects
+ */
+export function getChunkSubject({bucket, nuid, name}: ObjectMeta): string | undefined {
+  if (nuid === '') return undefined
+  if (/^[\w-]+$/.test(nuid)) return chunkSubject(bucket, nuid)
+  throw new CliError(`the metadata of ${quote(name)} is damaged: its nuid is ${quote(nuid)}`, {
+    exitCode: ExitCode.Partial,
+  })
+}
+
+/**
+ * Removes all chunks on a subject.
+ *
+ * @throws CliError with a command that removes the remaining ones
+ */
+export async function removeChunks(
+  api: JetStreamApi,
+  bucket: string,
+  subject: string,
+  announcement: Announcement,
+  timeout = api.timeout,
+) {
+  const stream = toStreamName(OBJECT, bucket)
+  try {
+    await purgeStream(api, stream, {filter: subject}, announcement, {timeout, canRepeat: true})
+  } catch (error) {
+    const {message, exitCode} = error as CliError
+    throw new CliError(`the chunks on ${subject} are left: ${message}`, {
+      exitCode,
+      hint: `check them with \`nats stream subjects ${stream} '${subject}'\`, then remove them: nats stream purge ${stream} --subject '${subject}'`,
+      cause: error,
+    })
+  }
+}
+
+/** Chunks were removed during the upload, by a user or by the TTL of the bucket. */
+export class ChunksRemovedError extends CliError {}
+
+/**
+ * @throws ChunksRemovedError unless the subject has this number of chunks, or the user is not
+ *   permitted to count them
+ */
+export async function checkChunks(
+  api: JetStreamApi,
+  bucket: string,
+  subject: string,
+  chunks: number,
+): Promise<void> {
+  const found = await ifPermitted(streamSubjects(api, toStreamName(OBJECT, bucket), subject))
+  const stored = found?.[0]?.messages ?? 0
+  if (found && stored !== chunks) {
+    throw new ChunksRemovedError(
+      `${number(stored)} of ${counted(chunks, 'chunk')} are left: others were removed during the upload`,
+    )
+  }
+}
+
+const MAX_LINKS = 8
+
+/**
+ * Finds an object to read it: follows links, and refuses deleted objects.
+ *
+ * @throws NotFoundError (3) if the bucket or object does not exist or is deleted; CliError for a
+ *   link to a bucket, or a cycle of links
+ */
+export async function findObject(
+  api: JetStreamApi,
+  bucket: string,
+  name: string,
+): Promise<StoredMeta> {
+  let at = {bucket, name}
+  let suffix = ''
+  for (let links = 0; links <= MAX_LINKS; links++) {
+    const here = `${at.bucket} > ${at.name}`
+    const stored = await findMeta(api, at.bucket, at.name).catch((error) => {
+      if (error instanceof NotFoundError) error.message += suffix
+      throw error
+    })
+    const {deleted, options} = stored.meta
+    if (deleted) throw new NotFoundError(`object not found: ${here} is deleted${suffix}`)
+
+    const link = options?.link
+    if (!link?.bucket) return stored
+    if (!link.name) {
+      throw new CliError(`${here} is a link to the bucket ${link.bucket}, and no object`, {
+        hint: `\`nats object ls ${link.bucket}\` lists what is in there`,
+      })
+    }
+
+    suffix = `, to which ${bucket} > ${name} is a link`
+    at = {bucket: link.bucket, name: link.name}
+  }
+
+  throw new CliError(`${bucket} > ${name} is a link to a link, and so on, without an end`, {
+    exitCode: ExitCode.Partial,
+  })
+}
+
+/** In bytes. In base64, the name must fit into a protocol line together with a reply subject. */
+const MAX_NAME_LENGTH = 2800
+
+/** The object name for a file: its normalized path. */
+export const nameOfFile = (path: string): string =>
+  posix.normalize(withoutDrive(withSlashes(path))).replace(/(?<=.)\/$/, '')
+
+/** @throws UsageError for a name that is empty or too long for a subject */
+export function checkObjectName(name: string): string {
+  if (name === '') throw new UsageError('the name of the object is empty')
+  if (Buffer.byteLength(name) <= MAX_NAME_LENGTH) return name
+  throw new UsageError(
+    `the name of the object is too long: ${quote(name)} has more than ${MAX_NAME_LENGTH} bytes`,
+  )
+}

@@ -1,0 +1,202 @@
+import {nuid as nuids} from '@nats-io/nats-core'
+import {CliError, ExitCode, isDenied, UsageError} from '../../core/base/errors.ts'
+import {getServerInfo} from '../../core/connection/servers.ts'
+import {ELECTION_MS, type JetStreamApi} from '../../core/jetstream/api.ts'
+import type {Announcement} from '../../core/jetstream/loss/announcement.ts'
+import {SupersededError, UnknownOutcomeError} from '../../core/jetstream/publish/outcome.ts'
+import {bytes, number} from '../../core/output/human.ts'
+import {commit, UncommittedError} from './commit.ts'
+import {
+  ChunksRemovedError,
+  checkChunks,
+  chunkSubject,
+  getChunkSubject,
+  MODIFIED,
+  type ObjectMeta,
+  removeChunks,
+  type StoredMeta,
+  type StoredObject,
+} from './meta.ts'
+import {chunkSender, OutOfOrderError, type Sent} from './send.ts'
+import type {UploadSource} from './source.ts'
+
+/** The default of all clients. */
+const CHUNK_BYTES = 128 * 1024
+/** Maximum number of attempts if chunks are lost. */
+const ATTEMPTS = 3
+/**
+ * After an upload that took longer than this (ms), its chunks are counted, because the first ones
+ * may have been removed.
+ */
+const LONG_MS = 1000
+/**
+ * After an interruption, how long to wait for acknowledgements, and again for the removal of the
+ * chunks.
+ */
+const INTERRUPTED_MS = 350
+
+type NewObject = Pick<ObjectMeta, 'bucket' | 'name' | 'description' | 'headers' | 'metadata'> & {
+  /** In bytes; undefined or 0 for the default. */
+  chunkSize?: number
+  /** What is stored under the name. It is replaced only if it has not changed. */
+  before?: Pick<StoredObject, 'subject' | 'revision' | 'meta'>
+}
+
+type PutHooks = {
+  /** For the chunks of the replaced object, and those of a failed upload. */
+  announcement: Announcement
+  signal: AbortSignal
+  /** @param stored bytes that are stored */
+  progress?(stored: number): void
+  warn(text: string): void
+}
+
+/** @throws UsageError for chunks that are larger than the server accepts */
+export function checkChunkSize(api: JetStreamApi, chunkSize: number | undefined): number {
+  const limit = getServerInfo(api.connection).max_payload
+  if (!chunkSize) return Math.min(CHUNK_BYTES, limit)
+  if (chunkSize <= limit) return chunkSize
+  throw new UsageError(
+    `--chunk-size: ${number(chunkSize)} bytes are more than the server takes in a message`,
+    `at most ${number(limit)} (${bytes(limit)})`,
+  )
+}
+
+/**
+ * Errors after which the chunks must be sent again from the beginning, because their order matters.
+ */
+const LOST_CHUNKS = [UnknownOutcomeError, SupersededError, OutOfOrderError, ChunksRemovedError]
+
+/**
+ * Stores an object (ADR-20): first its chunks on a new subject, then its metadata. Only then the
+ * chunks of the replaced object are removed. If two uploads use one name, the one that stores its
+ * metadata first wins. A failed upload removes its chunks.
+ *
+ * @throws UsageError as checkChunkSize; CliError if the bucket is full (1), the name has changed
+ *   (8), or chunks of the replaced object remain (9); as Source.read
+ */
+export async function putObject(
+  api: JetStreamApi,
+  source: UploadSource,
+  object: NewObject,
+  hooks: PutHooks,
+) {
+  const chunkSize = checkChunkSize(api, object.chunkSize)
+  /** Subjects of failed attempts whose chunks could not be removed yet. */
+  const remaining = new Set<string>()
+
+  for (let attempt = 1; ; attempt++) {
+    try {
+      const stored = await putOnce(api, source, {...object, chunkSize}, hooks, remaining)
+      for (const subject of remaining) {
+        await removeChunks(api, object.bucket, subject, hooks.announcement)
+      }
+      return stored
+    } catch (error) {
+      hooks.signal.throwIfAborted()
+      const isLost = LOST_CHUNKS.some((type) => error instanceof type)
+      if (!isLost || !source.isRepeatable || attempt === ATTEMPTS) throw error
+      hooks.warn(`Starting over with ${source.what}: ${(error as Error).message}`)
+    }
+  }
+}
+
+async function putOnce(
+  api: JetStreamApi,
+  source: UploadSource,
+  object: NewObject & {chunkSize: number},
+  {announcement, signal, progress = () => {}, warn}: PutHooks,
+  remaining: Set<string>,
+): Promise<StoredMeta> {
+  const {bucket, before, chunkSize} = object
+  const nuid = nuids.next()
+
+  const subject = chunkSubject(bucket, nuid)
+  const sender = chunkSender(api, {subject, nuid, chunkSize, signal})
+  let stored: StoredMeta
+  try {
+    const started = performance.now()
+    const sent = await sender.send(source, progress)
+    if (performance.now() - started > LONG_MS) await checkChunks(api, bucket, subject, sent.chunks)
+    stored = await commit(api, buildMeta(object, nuid, sent, source.modified), before)
+  } catch (error) {
+    if (error instanceof UncommittedError || !sender.mayHaveStored()) throw error
+
+    const limit = signal.aborted ? INTERRUPTED_MS : api.timeout
+    const isSettled = await sender.settle(limit)
+    try {
+      await removeChunks(api, bucket, subject, announcement, limit)
+      if (!isSettled) warn(`Chunks may be left on ${subject}: some were not acknowledged`)
+    } catch (failure) {
+      const {message, hint} = failure as CliError
+      remaining.add(subject)
+      warn(`${message}; ${hint}`)
+    }
+
+    throw error
+  } finally {
+    sender.close()
+  }
+
+  if (before?.meta && !before.meta.deleted) {
+    await removeReplaced(api, {...before.meta, bucket}, stored, announcement)
+  }
+
+  return stored
+}
+
+/** @throws CliError (4 or 9) if the new object is stored, but the chunks of the old one remain */
+async function removeReplaced(
+  api: JetStreamApi,
+  old: ObjectMeta,
+  stored: StoredMeta,
+  announcement: Announcement,
+): Promise<void> {
+  const {bucket, name} = stored.meta
+  let subject: string | undefined
+  try {
+    subject = getChunkSubject(old)
+  } catch {
+    // Damaged metadata could refer to the chunks of other objects.
+  }
+
+  if (!subject) return
+  try {
+    await removeChunks(api, bucket, subject, announcement, Math.max(api.timeout, ELECTION_MS))
+  } catch (error) {
+    const {message, hint} = error as CliError
+    throw new CliError(
+      `${bucket} > ${name} is stored, but of the object that it replaces ${message}`,
+      {
+        hint,
+        exitCode: isDenied(error) ? ExitCode.Auth : ExitCode.Partial,
+        cause: error,
+        result: {...stored.meta, revision: stored.revision},
+      },
+    )
+  }
+}
+
+/** The metadata of a new object, in the order of the Go client. */
+function buildMeta(
+  object: NewObject,
+  nuid: string,
+  {size, chunks, digest}: Sent,
+  modified?: string,
+): ObjectMeta {
+  const {bucket, name, description, headers, chunkSize} = object
+  const metadata = {...(modified ? {[MODIFIED]: modified} : {}), ...object.metadata}
+  return {
+    name,
+    description: description || undefined,
+    headers,
+    metadata: Object.keys(metadata).length > 0 ? metadata : undefined,
+    options: {max_chunk_size: chunkSize},
+    bucket,
+    nuid,
+    size,
+    mtime: '0001-01-01T00:00:00Z',
+    chunks,
+    digest,
+  }
+}

@@ -1,0 +1,173 @@
+import {createHash, type Hash} from 'node:crypto'
+import {CliError, ExitCode} from '../../core/base/errors.ts'
+import {type Integer, plus} from '../../core/base/integers.ts'
+import type {JetStreamApi} from '../../core/jetstream/api.ts'
+import {OBJECT, toStreamName} from '../../core/jetstream/bucket/kind.ts'
+import {readSlice} from '../../core/jetstream/read/reader.ts'
+import {decodeHeaders, omittedSize} from '../../core/message/headers.ts'
+import {counted} from '../../core/output/human.ts'
+import {OutputStream} from '../../core/output/stream.ts'
+import type {Receiver} from '../../core/wire/receiver.ts'
+import {findStored, getChunkSubject, type ObjectMeta, readDigest, type StoredMeta} from './meta.ts'
+
+/** Receives the bytes of an object, which are only valid during the call. */
+export interface ChunkSink {
+  write(bytes: Buffer): void
+  /** Pending while the sink accepts no more bytes. Rejects if writing fails. */
+  readonly busy?: Promise<void> | undefined
+}
+
+/** The part of an object that was read, up to the end of a chunk. */
+export type ReadProgress = {size: number; chunks: number; sequence: Integer}
+export type Resumed = {progress: ReadProgress; hash: Hash}
+
+export type ReadHooks = {
+  signal: AbortSignal
+  warn(text: string): void
+  /** @param size bytes read so far */
+  progress?(size: number): void
+}
+
+export class CorruptError extends CliError {
+  constructor(message: string, hint?: string) {
+    super(message, {exitCode: ExitCode.Partial, hint})
+  }
+}
+
+export class ReplacedError extends CliError {}
+
+/**
+ * Reads the chunks of an object in order, and verifies their number, their size and, unless
+ * `ignoreDigest` is set, their digest.
+ *
+ * @param resumed the part that was read before, with its hash
+ * @throws CorruptError (9); ReplacedError (9); the reason of the signal; as readSlice
+ */
+export async function readObject(
+  api: JetStreamApi,
+  stored: StoredMeta,
+  sink: ChunkSink,
+  {ignoreDigest, resumed}: {ignoreDigest?: boolean; resumed?: Resumed},
+  {signal, warn, progress = () => {}}: ReadHooks,
+): Promise<void> {
+  const {meta} = stored
+  const hash = resumed?.hash ?? createHash('sha256')
+  let {size, chunks, sequence} = resumed?.progress ?? {size: 0, chunks: 0, sequence: 0}
+  const receiver: Receiver = {
+    message: ({body}) => {
+      hash.update(body)
+      sink.write(body)
+      size += body.length
+      return ++chunks >= meta.chunks || size > meta.size
+    },
+    chunk: () => progress(size),
+    get busy() {
+      return sink.busy
+    },
+  }
+  if (chunks < meta.chunks) await readChunks(api, stored, sequence, receiver, {signal, warn})
+  signal.throwIfAborted()
+
+  const problem =
+    sizeProblem(meta, size, chunks) ?? (ignoreDigest ? undefined : digestProblem(meta, hash))
+  if (!problem) return
+
+  const now = await findStored(api, meta.bucket, meta.name)
+  if (now?.meta && now.meta.nuid !== meta.nuid && !now.meta.deleted) {
+    throw new ReplacedError(`${meta.bucket} > ${meta.name} was replaced while it was read`, {
+      exitCode: ExitCode.Partial,
+    })
+  }
+
+  throw problem
+}
+
+/**
+ * Finds the last complete chunk in the first `size` bytes of an object. Only the sizes of chunks
+ * are read.
+ */
+export async function completeChunks(
+  api: JetStreamApi,
+  stored: StoredMeta,
+  size: number,
+  hooks: ReadHooks,
+) {
+  const complete: ReadProgress = {size: 0, chunks: 0, sequence: 0}
+  const message: Receiver['message'] = (frame, {sequence}) => {
+    const next = complete.size + (omittedSize(decodeHeaders(frame.headers)) ?? Infinity)
+    if (next > size) return true
+    Object.assign(complete, {size: next, chunks: complete.chunks + 1, sequence})
+    return complete.chunks >= stored.meta.chunks
+  }
+
+  await readChunks(api, stored, 0, {message}, hooks, true)
+  hooks.signal.throwIfAborted()
+  return complete
+}
+
+async function readChunks(
+  api: JetStreamApi,
+  {meta, revision}: StoredMeta,
+  after: Integer,
+  receiver: Receiver,
+  {signal, warn}: ReadHooks,
+  headersOnly = false,
+): Promise<void> {
+  const subject = getChunkSubject(meta)
+  if (!subject) return
+
+  const stream = toStreamName(OBJECT, meta.bucket)
+  // The metadata is stored after the last chunk.
+  const range = {start: {sequence: plus(after, 1)}, end: revision}
+  await readSlice(api, {stream, subjects: [subject], ...range, headersOnly}, receiver, {
+    warn,
+    interrupt: signal,
+  })
+}
+
+function sizeProblem(
+  {bucket, name, ...meta}: ObjectMeta,
+  size: number,
+  chunks: number,
+): CorruptError | undefined {
+  const object = `${bucket} > ${name}`
+  if (chunks < meta.chunks) {
+    return new CorruptError(
+      `${object} has lost chunks: there are ${chunks} of ${counted(meta.chunks, 'chunk')}`,
+    )
+  }
+  if (size === meta.size) return undefined
+  return new CorruptError(
+    `${object} is damaged: its chunks have ${size} bytes, its metadata says ${meta.size}`,
+  )
+}
+
+function digestProblem({bucket, name, digest}: ObjectMeta, hash: Hash): CorruptError | undefined {
+  const expected = readDigest(digest)
+  const found = hash.digest()
+  if (expected?.equals(found)) return undefined
+
+  const unreadable = digest ? JSON.stringify(digest) : 'none'
+  const wanted = expected ? `SHA-256 ${expected.toString('hex')}` : unreadable
+  return new CorruptError(
+    `${bucket} > ${name} does not have its digest: expected ${wanted}, found SHA-256 ${found.toString('hex')}`,
+    'use --ignore-digest to accept it: old clients stored wrong digests',
+  )
+}
+
+/**
+ * Runs `read` with a sink that writes to stdout, or to another pipe or device. What was written
+ * before an error is kept.
+ */
+export async function writeOutput(read: (sink: ChunkSink) => Promise<void>, fd = 1): Promise<void> {
+  const output = new OutputStream(fd)
+  const sink: ChunkSink = {
+    write: (bytes) => output.write(bytes),
+    get busy() {
+      // Small objects are also written soon, not only when a block is full.
+      output.commit()
+      return output.busy
+    },
+  }
+  await Promise.race([read(sink), output.failed]).finally(() => output.end())
+}

@@ -1,0 +1,312 @@
+import {createHash} from 'node:crypto'
+import {createReadStream, lstatSync, type Stats} from 'node:fs'
+import {readdir, rm, rmdir} from 'node:fs/promises'
+import {dirname, join} from 'node:path'
+import {forEachConcurrently} from '../../core/base/concurrent.ts'
+import {CliError} from '../../core/base/errors.ts'
+import {quote} from '../../core/base/text.ts'
+import type {JetStreamApi} from '../../core/jetstream/api.ts'
+import type {Announcement} from '../../core/jetstream/loss/announcement.ts'
+import {makeFolder, statIfExists} from '../../core/os/files.ts'
+import {isPartial} from '../../core/os/partial-file.ts'
+import {fileKey, nameFault} from '../../core/os/platform.ts'
+import {bytes} from '../../core/output/human.ts'
+import {
+  checkObjectName,
+  findObject,
+  MODIFIED,
+  type ObjectMeta,
+  readDigest,
+  type StoredMeta,
+} from './meta.ts'
+
+export const isFolder = (path: string): boolean => statIfExists(path)?.isDirectory() ?? false
+
+type LocalFile = {
+  path: string
+  size: number
+  /** When it was last modified, in milliseconds since the epoch. */
+  modified: number
+}
+
+/**
+ * The files in a folder and its subfolders, by their relative paths with `/`. Everything else is
+ * skipped with a warning, including symbolic links, which could lead out of the folder or form a
+ * cycle.
+ */
+export async function listFiles(
+  folder: string,
+  warn: (text: string) => void,
+): Promise<Map<string, LocalFile>> {
+  const files = new Map<string, LocalFile>()
+  const visit = async (prefix: string) => {
+    const entries = await readdir(join(folder, prefix), {withFileTypes: true})
+    for (const entry of entries.sort((a, b) => (a.name < b.name ? -1 : 1))) {
+      const name = prefix + entry.name
+      const path = join(folder, name)
+      if (entry.isDirectory()) {
+        await visit(`${name}/`)
+      } else if (isPartial(entry.name)) {
+      } else if (entry.isFile()) {
+        const {size, mtimeMs: modified} = lstatSync(path)
+        files.set(name, {path, size, modified})
+      } else {
+        warn(`Left out: ${path} is neither a file nor a folder`)
+      }
+    }
+  }
+
+  await visit('')
+  return files
+}
+
+/**
+ * The path of an object in a folder.
+ *
+ * @throws CliError for a name that leads out of the folder, by itself or through a symbolic link
+ */
+function locate(folder: string, name: string): {path: string; stats: Stats | undefined} {
+  const parts = name.split('/')
+  const refuse = (why: string) => new CliError(`${quote(name)} is no place in the folder: ${why}`)
+  if (parts.some((part) => ['', '.', '..'].includes(part))) {
+    throw refuse('it has an empty part, . or ..')
+  }
+  if (name.includes('\0')) throw refuse('it has a NUL')
+
+  const fault = parts.map((part) => nameFault(part)).find(Boolean)
+  if (fault) throw refuse(`a part of it ${fault}`)
+
+  let path = folder
+  for (const part of parts.slice(0, -1)) {
+    path = join(path, part)
+    const stats = lstatSync(path, {throwIfNoEntry: false})
+    if (!stats) break
+    if (!stats.isDirectory()) throw refuse(`${path} is no folder`)
+  }
+
+  path = join(folder, name)
+  const stats = lstatSync(path, {throwIfNoEntry: false})
+  if (stats && !stats.isFile()) throw refuse(`${path} exists and is not a file`)
+  return {path, stats}
+}
+
+/**
+ * A planned transfer or deletion. `before` is the existing object, or the marker of a deleted one.
+ * `modified` is when the file to delete was last modified.
+ */
+type PossibleAction = {name: string; size: number} & (
+  | {action: 'put'; file: string; before?: StoredMeta}
+  | {action: 'get'; file: string; before: StoredMeta}
+  | {action: 'delete'; before: StoredMeta}
+  | {action: 'delete'; file: string; modified: number}
+)
+
+/** A transfer that cannot be carried out, and why. */
+type ImpossibleAction = {action: 'put' | 'get'; name: string; size: number; problem: unknown}
+
+export type SyncAction = PossibleAction | ImpossibleAction
+
+export type SyncPlan = {actions: SyncAction[]; unchanged: number}
+
+/** Plans how to make the bucket equal to the folder. */
+export async function planUpload(
+  files: Map<string, LocalFile>,
+  objects: Map<string, StoredMeta>,
+  {deleting}: {deleting: boolean},
+): Promise<SyncPlan> {
+  const plan: SyncPlan = {actions: [], unchanged: 0}
+  for (const [name, local] of files) {
+    const {path: file, size} = local
+    const before = objects.get(name)
+    try {
+      if (before && (await isSame(before, local))) plan.unchanged++
+      else plan.actions.push({action: 'put', name, size, file, before})
+    } catch (problem) {
+      plan.actions.push({action: 'put', name, size, problem})
+    }
+  }
+
+  if (!deleting) return plan
+  for (const [name, before] of objects) {
+    if (!before.meta.deleted && !files.has(name)) {
+      plan.actions.push({action: 'delete', name, size: Number(before.meta.size), before})
+    }
+  }
+
+  return plan
+}
+
+/** Plans how to make the folder equal to the bucket. */
+export async function planDownload(
+  api: JetStreamApi,
+  folder: string,
+  files: Map<string, LocalFile>,
+  objects: Map<string, StoredMeta>,
+  {deleting}: {deleting: boolean},
+): Promise<SyncPlan> {
+  const plan: SyncPlan = {actions: [], unchanged: 0}
+  const existing = new Map([...files].map(([name, file]) => [fileKey(name), file]))
+
+  /**
+   * The object for each file. On some systems, several names refer to one file; then the first
+   * object gets it.
+   */
+  const owners = new Map<string, string>()
+  for (const [name, stored] of objects) {
+    if (stored.meta.deleted) continue
+
+    const key = fileKey(name)
+    try {
+      const owner = owners.get(key)
+      if (owner !== undefined) {
+        throw new CliError(`${quote(name)} and ${quote(owner)} are one file on this system`)
+      }
+
+      owners.set(key, name)
+      const {path} = locate(folder, name)
+      const before = stored.meta.options?.link
+        ? await findObject(api, stored.meta.bucket, name)
+        : stored
+
+      const file = existing.get(key)
+      if (file && (await isSame(before, file))) {
+        plan.unchanged++
+      } else {
+        plan.actions.push({action: 'get', name, size: Number(before.meta.size), file: path, before})
+      }
+    } catch (problem) {
+      plan.actions.push({action: 'get', name, size: Number(stored.meta.size), problem})
+    }
+  }
+
+  if (!deleting) return plan
+  for (const [name, {path: file, size, modified}] of files) {
+    if (!owners.has(fileKey(name))) {
+      plan.actions.push({action: 'delete', name, size, file, modified})
+    }
+  }
+
+  return plan
+}
+
+async function isSame({meta}: StoredMeta, {path, size}: LocalFile): Promise<boolean> {
+  const digest = readDigest(meta.digest)
+  if (!digest || meta.deleted || meta.options?.link || meta.size !== size) return false
+  const hash = createHash('sha256')
+  for await (const block of createReadStream(path, {highWaterMark: 1024 * 1024})) hash.update(block)
+  return hash.digest().equals(digest)
+}
+
+/** Concurrent transfers. More would need more memory. */
+const CONCURRENCY = 4
+
+type SyncHooks = {
+  announcement: Announcement
+  signal: AbortSignal
+  warn(text: string): void
+  /** Reports each action, with the error if it failed. */
+  done(action: SyncAction, error?: unknown): void
+}
+type Sides = {folder: string; bucket: string}
+
+/** Performs the planned actions, several at a time. */
+export async function carryOut(
+  api: JetStreamApi,
+  sides: Sides,
+  actions: SyncAction[],
+  hooks: SyncHooks,
+): Promise<void> {
+  let failure: unknown
+  // The function never rejects, so that all transfers clean up before the connection is closed.
+  await forEachConcurrently(actions, CONCURRENCY, async (action) => {
+    if (hooks.signal.aborted || failure) return
+    try {
+      if ('problem' in action) throw action.problem
+      await perform(api, sides, action, hooks)
+      hooks.done(action)
+    } catch (error) {
+      if (hooks.signal.aborted || api.connection.isClosed()) failure ??= error
+      else hooks.done(action, error)
+    }
+  })
+  if (failure) throw failure
+  hooks.signal.throwIfAborted()
+}
+
+async function perform(
+  api: JetStreamApi,
+  {folder, bucket}: Sides,
+  planned: PossibleAction,
+  {announcement, signal, warn}: SyncHooks,
+) {
+  const {name} = planned
+  if (planned.action === 'put') {
+    const {file, before} = planned
+    const [{putObject}, {openSource}] = await Promise.all([
+      import('./put.ts'),
+      import('./source.ts'),
+    ])
+    const source = await openSource(file)
+
+    try {
+      const old: Partial<ObjectMeta> = before && !before.meta.deleted ? before.meta : {}
+      // The modification time is that of the new file.
+      const {[MODIFIED]: _, ...metadata} = old.metadata ?? {}
+      const object = {
+        bucket,
+        name: checkObjectName(name),
+        description: old.description,
+        headers: old.headers,
+        metadata,
+      }
+      await putObject(api, source, {...object, before}, {announcement, signal, warn})
+    } finally {
+      await source.close()
+    }
+  } else if (planned.action === 'get') {
+    const {getFile} = await import('./get.ts')
+    makeFolder(dirname(planned.file))
+    // Located again, because the file may have become a link.
+    await getFile(api, planned.before, locate(folder, name), {}, {signal, warn})
+  } else if ('file' in planned) {
+    const {file, modified} = planned
+    if (lstatSync(file).mtimeMs !== modified) {
+      throw new CliError('the file was changed in the meantime')
+    }
+    await removeFile(folder, file)
+  } else {
+    const {removeObject} = await import('./commit.ts')
+    await removeObject(api, bucket, planned.before, announcement)
+  }
+}
+
+/** Removes a file, and then all empty folders above it, up to `folder`. */
+async function removeFile(folder: string, path: string): Promise<void> {
+  await rm(path)
+  try {
+    for (let above = dirname(path); above !== folder; above = dirname(above)) await rmdir(above)
+  } catch {
+    // The folder is not empty.
+  }
+}
+
+/** `2 put (1.5 KiB), 1 deleted, 3 unchanged`, and the number of failures. */
+export function summarize(
+  done: SyncAction[],
+  {
+    failed,
+    unchanged,
+    isDry,
+    down,
+  }: {failed: number; unchanged: number; isDry: boolean; down: boolean},
+): string {
+  const transferred = done.filter(({action}) => action !== 'delete')
+  const size = transferred.reduce((sum, action) => sum + action.size, 0)
+  const parts = [
+    `${transferred.length} ${down ? 'got' : 'put'} (${bytes(size)})`,
+    `${done.length - transferred.length} deleted`,
+    `${unchanged} unchanged`,
+    ...(failed > 0 ? [`${failed} failed`] : []),
+  ]
+  return `${isDry ? 'Nothing was done; it would be ' : ''}${parts.join(', ')}`
+}

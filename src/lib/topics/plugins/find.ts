@@ -1,0 +1,137 @@
+import {accessSync, constants, readdirSync, readFileSync, statSync} from 'node:fs'
+import {basename, delimiter, isAbsolute, join, resolve} from 'node:path'
+import {quote} from '../../core/base/text.ts'
+import {configFolder, isWindows} from '../../core/os/platform.ts'
+import {mayHidePlugin} from './first-names.ts'
+
+export type Plugin = {
+  name: string
+  /** Its path, or the name of a program in PATH. */
+  command: string
+  summary: string
+  /** Whether it was registered; other plugins are programs in PATH with the name `nats-NAME`. */
+  registered: boolean
+  /** Whether a newer command of nats has its name. Then only `nats plugins run` runs it. */
+  hidden: boolean
+}
+
+type Found = Omit<Plugin, 'hidden'>
+
+/** The built-in commands and topics, and their aliases. Plugins cannot replace them. */
+type Commands = {children: object; names: object}
+
+const NONE: Commands = {children: {}, names: {}}
+
+const PREFIX = 'nats-'
+
+const isCommand = (name: string, {children, names}: Commands) =>
+  Object.hasOwn(children, name) || Object.hasOwn(names, name)
+
+const isName = (name: string) => /^[a-z\d][\w.-]*$/i.test(name)
+
+/** Returns the reason why a plugin cannot have this name, if any. */
+export function nameFault(name: string, commands = NONE): string | undefined {
+  if (!isName(name)) return `${quote(name)} is not a name: give letters, digits, dots and dashes`
+  return isCommand(name, commands) ? `${quote(name)} is a command of nats already` : undefined
+}
+
+export const registrationFile = (name: string): string =>
+  join(configFolder(), 'plugins', `${name}.json`)
+
+/** The plugins that are commands, sorted by name. */
+export const listPlugins = (commands = NONE): Plugin[] =>
+  allPlugins(commands).filter(({hidden}) => !hidden)
+
+/**
+ * All plugins, sorted by name, with those that a newer command hides. Registered ones take
+ * precedence over PATH, and earlier folders over later ones.
+ */
+export function allPlugins(commands = NONE): Plugin[] {
+  const plugins = new Map<string, Plugin>()
+  for (const found of [...registered(), ...searchPath().flatMap(inFolder)]) {
+    const {name} = found
+    const hidden = isCommand(name, commands)
+    if (plugins.has(name) || !isName(name) || (hidden && !mayHidePlugin(name))) continue
+    plugins.set(name, {...found, hidden})
+  }
+  return [...plugins.values()].sort((a, b) => (a.name < b.name ? -1 : 1))
+}
+
+/** Skips relative folders: commands must not depend on the working directory. */
+const searchPath = () => (process.env.PATH ?? '').split(delimiter).filter(isAbsolute)
+
+/**
+ * Returns the name of a program in PATH, or the full path of another program; undefined if it is
+ * not executable.
+ */
+export function locate(command: string): string | undefined {
+  const isCommandIn = (folder: string) =>
+    filesIn(folder).some(
+      (file) => [file, typedName(file)].includes(command) && isExecutable(join(folder, file)),
+    )
+  if (basename(command) === command && searchPath().some(isCommandIn)) return command
+  const path = resolve(command)
+  return isExecutable(path) ? path : undefined
+}
+
+/** Help and completion also work without a home folder, and with invalid registrations. */
+function registered(): Found[] {
+  try {
+    return filesIn(join(configFolder(), 'plugins')).flatMap(readRegistration)
+  } catch {
+    return []
+  }
+}
+
+function readRegistration(file: string): Found[] {
+  const name = basename(file, '.json')
+  try {
+    const {command, summary} = JSON.parse(readFileSync(registrationFile(name), 'utf8'))
+    return typeof command === 'string'
+      ? [{name, command, summary: String(summary ?? ''), registered: true}]
+      : []
+  } catch {
+    return []
+  }
+}
+
+const inFolder = (folder: string): Found[] =>
+  filesIn(folder)
+    .filter((file) => file.startsWith(PREFIX))
+    .flatMap((file) => {
+      const name = typedName(file)?.slice(PREFIX.length)
+      const command = join(folder, file)
+      return name && isExecutable(command) ? [{name, command, summary: '', registered: false}] : []
+    })
+
+/**
+ * The name that runs a file: on Windows, without an extension in PATHEXT. Undefined for other files
+ * there.
+ */
+export function typedName(
+  file: string,
+  windows = isWindows,
+  extensions = process.env.PATHEXT,
+): string | undefined {
+  if (!windows) return file
+  const known = (extensions || '.COM;.EXE;.BAT;.CMD').toLowerCase().split(';')
+  const extension = known.find((one) => one && file.toLowerCase().endsWith(one))
+  return extension && file.slice(0, -extension.length)
+}
+
+function filesIn(folder: string): string[] {
+  try {
+    return readdirSync(folder).sort()
+  } catch {
+    return []
+  }
+}
+
+function isExecutable(path: string): boolean {
+  try {
+    accessSync(path, constants.X_OK)
+    return statSync(path).isFile()
+  } catch {
+    return false
+  }
+}

@@ -1,0 +1,284 @@
+import {UsageError} from '../../core/base/errors.ts'
+import {toRfc3339} from '../../core/base/units.ts'
+import {
+  count,
+  duration,
+  emptyIsNone,
+  Flags,
+  type Given,
+  header,
+  positiveDuration,
+  text,
+  valueFlag,
+} from '../../core/flags/flags.ts'
+import type {Contradictions} from '../../core/flags/usage.ts'
+import type {Requirement} from '../../core/jetstream/requirements.ts'
+import type {NumberedOutgoing} from '../../core/message/composer.ts'
+import {encodeFlags} from '../../core/message/encoding.ts'
+import {type HeaderList, parseHeaders} from '../../core/message/headers.ts'
+import {readsStdin} from '../../core/message/stdin.ts'
+import {checkSubject} from '../../core/message/subject.ts'
+import {goDuration} from '../../core/output/human.ts'
+
+/**
+ * Flags for messages that a stream publishes later or repeatedly (ADR-51). Durations are in
+ * milliseconds.
+ */
+const scheduleFlags = {
+  'schedule-at': text('TIME', 'Have the stream publish the message at this time'),
+  'schedule-after': positiveDuration({
+    summary: 'Have the stream publish the message after this time',
+  }),
+  'schedule-every': positiveDuration({
+    summary: 'Have the stream publish the message at this interval (server 2.14 or newer)',
+  }),
+  'schedule-cron': text(
+    'CRON',
+    'Have the stream publish the message by this cron pattern of six fields, seconds first',
+  ),
+  'schedule-dest': text('SUBJECT', 'Subject that the scheduled message is published to'),
+  'schedule-source': text(
+    'SUBJECT',
+    'Publish the last message of this subject in place of the body',
+  ),
+  'schedule-ttl': positiveDuration({summary: 'Maximum age of the published message'}),
+}
+
+type ScheduleFlags = Given<typeof scheduleFlags>
+
+const NAMES = Object.keys(scheduleFlags) as (keyof ScheduleFlags)[]
+const WHEN = ['schedule-at', 'schedule-after', 'schedule-every', 'schedule-cron'] as const
+
+const isScheduled = (flags: ScheduleFlags): boolean =>
+  NAMES.some((name) => flags[name] !== undefined)
+
+/** @param given headers of -H, which can replace flags */
+function checkSchedule(flags: ScheduleFlags, given: HeaderList): void {
+  // The text of the Go client, which scripts may match.
+  if (
+    flags['schedule-every'] !== undefined &&
+    (flags['schedule-at'] ?? flags['schedule-after']) !== undefined
+  ) {
+    throw new UsageError('--schedule-every may not be used with --schedule-at or --schedule-after')
+  }
+
+  for (const name of ['schedule-dest', 'schedule-source'] as const) {
+    if (flags[name] !== undefined) checkSubject(flags[name], `--${name}`)
+  }
+
+  if (!isScheduled(flags)) return
+
+  const headers = withSchedule(given, flags, 0)
+  const has = (header: string) => headers.some(([name]) => name === header)
+  const first = NAMES.find((name) => flags[name] !== undefined)
+  if (!has('Nats-Schedule')) {
+    throw new UsageError(
+      `--${first} needs a time`,
+      `add one of ${WHEN.map((name) => `--${name}`).join(', ')}`,
+    )
+  }
+  if (!has('Nats-Schedule-Target')) {
+    throw new UsageError(`--${first} needs a subject to publish to`, 'add --schedule-dest SUBJECT')
+  }
+}
+
+/**
+ * Adds the headers for the flags, replacing those with the same name. Only the last scheduled
+ * message of a subject counts, hence the rollup.
+ *
+ * @param now milliseconds since the epoch
+ */
+export function withSchedule(
+  headers: HeaderList = [],
+  flags: ScheduleFlags,
+  now: number,
+): HeaderList {
+  if (!isScheduled(flags)) return headers
+
+  const {'schedule-dest': dest, 'schedule-source': source, 'schedule-ttl': ttl} = flags
+  const own = Object.entries({
+    'Nats-Schedule': pattern(flags, now),
+    'Nats-Schedule-Target': dest,
+    'Nats-Schedule-Source': source,
+    'Nats-Schedule-TTL': ttl === undefined ? undefined : goDuration(ttl),
+    'Nats-Rollup': headers.some(([name]) => name === 'Nats-Rollup') ? undefined : 'sub',
+  }).filter((header): header is [string, string] => header[1] !== undefined)
+  return [...headers.filter(([name]) => !own.some(([ownName]) => ownName === name)), ...own]
+}
+
+function pattern(flags: ScheduleFlags, now: number): string | undefined {
+  const {
+    'schedule-at': at,
+    'schedule-after': after,
+    'schedule-every': every,
+    'schedule-cron': cron,
+  } = flags
+  if (after !== undefined) return `@at ${new Date(now + after).toISOString().replace('.000', '')}`
+  if (every !== undefined) return `@every ${goDuration(every)}`
+  if (at === undefined) return cron
+
+  const time = toRfc3339(at)
+  if (!time) {
+    throw new UsageError(
+      `--schedule-at: ${JSON.stringify(at)} is not a time`,
+      'write it as 2030-01-31T15:04:05Z',
+    )
+  }
+
+  return `@at ${time}`
+}
+
+/** The server versions that these flags and headers require. Older servers silently ignore them. */
+export function publishNeeds(
+  flags: ScheduleFlags & {atomic?: boolean},
+  given: HeaderList,
+): Requirement[] {
+  const headers = new Map(withSchedule(given, flags, 0))
+  const schedule = headers.get('Nats-Schedule')
+  const needs: Requirement[] = []
+  if (flags.atomic) needs.push({what: '--atomic', version: '2.12.0'})
+
+  if (schedule?.startsWith('@at ')) needs.push({what: 'a scheduled message', version: '2.12.0'})
+  else if (schedule !== undefined) needs.push({what: 'a schedule that repeats', version: '2.14.0'})
+
+  if (headers.has('Nats-Schedule-Source')) {
+    needs.push({what: '--schedule-source', version: '2.14.0'})
+  }
+
+  if (headers.has('Nats-TTL')) needs.push({what: 'Nats-TTL', version: '2.11.0'})
+  return needs
+}
+
+const factor = valueFlag('FACTOR', 'a factor; give for example 1x, 2x or 0.5x', (text) => {
+  const value = /^\d+(\.\d+)?x?$/.test(text) ? Number.parseFloat(text) : 0
+  return value > 0 ? value : undefined
+})
+
+/** Maximum number of messages that are logged one by one. */
+export const MAX_LOGGED_MESSAGES = 20
+
+export const publishFlags = {
+  reply: Flags.string({
+    ...emptyIsNone,
+    helpValue: 'SUBJECT',
+    summary: 'Reply subject of the messages',
+  }),
+  header,
+  count: count({summary: 'Publish each message this many times', default: 1}),
+  sleep: duration({summary: 'Wait this long between messages'}),
+  jitter: duration({summary: 'Add a random time below this to each wait between messages'}),
+  pace: factor({
+    summary:
+      'With --ndjson: keep the timing of the records; 1x is the original pace, 2x twice as fast',
+  }),
+  'send-on': Flags.string({
+    options: ['newline', 'eof'],
+    default: 'eof',
+    summary: 'Send stdin as one message (eof), or one message per line (newline)',
+  }),
+  ndjson: Flags.boolean({
+    summary:
+      'Publish records from stdin, as printed with --json by subscribe, stream and kv commands',
+  }),
+  ...encodeFlags,
+  'force-stdin': Flags.boolean({summary: 'Read the body from stdin even if an argument is given'}),
+  templates: Flags.boolean({
+    allowNo: true,
+    summary: 'Render templates in stdin too; --no-templates disables them everywhere',
+  }),
+  quiet: Flags.boolean({char: 'q', summary: 'Print only errors'}),
+  jetstream: Flags.boolean({char: 'J', summary: 'Wait until a stream has stored each message'}),
+  'keep-going': Flags.boolean({
+    summary: 'With --jetstream: continue if a message is not stored, and list failures at the end',
+  }),
+  atomic: Flags.boolean({
+    summary: 'Store the messages of stdin as one atomic batch (server 2.12 or newer)',
+  }),
+  ...scheduleFlags,
+}
+
+export type PublishFlags = Given<typeof publishFlags> & {count: number}
+
+export const contradictions: Contradictions<PublishFlags> = {
+  // Other contradictions of --schedule-every are in checkSchedule, with the text of the Go client.
+  'schedule-at': ['schedule-after', 'schedule-cron'],
+  'schedule-after': ['schedule-cron'],
+  'schedule-every': ['schedule-cron'],
+  // The stream replies to the publisher.
+  reply: ['jetstream', 'atomic', ...(Object.keys(scheduleFlags) as (keyof typeof scheduleFlags)[])],
+  // A batch is sent at once, and stored as a whole or not at all.
+  atomic: ['keep-going', 'sleep', 'jitter', 'pace'],
+  sleep: ['pace'],
+  jitter: ['pace'],
+}
+
+/**
+ * Checks the command line before connecting.
+ *
+ * @returns whether messages are for streams, because of --jetstream, --atomic or a schedule
+ * @throws UsageError
+ */
+export function checkPublish(
+  args: {subject?: string; body?: string},
+  flags: PublishFlags,
+): boolean {
+  if (args.subject === undefined && !flags.ndjson) {
+    throw new UsageError("required argument 'subject' not provided")
+  }
+  if (args.body !== undefined && flags.ndjson) {
+    throw new UsageError(
+      'a body and --ndjson contradict each other',
+      'the bodies are those of the records on stdin',
+    )
+  }
+  if (flags.pace !== undefined && !flags.ndjson) {
+    throw new UsageError('--pace needs --ndjson', 'it uses the times in the records')
+  }
+
+  if (flags.reply !== undefined) checkSubject(flags.reply, '--reply')
+  checkSchedule(flags, parseHeaders(flags.header))
+
+  const storing = flags.jetstream || flags.atomic || isScheduled(flags)
+  const severalBodies =
+    flags.ndjson || (flags['send-on'] === 'newline' && readsStdin(args.body, flags['force-stdin']))
+  if (flags.atomic && !severalBodies) {
+    throw new UsageError(
+      'atomic batch publishing requires JetStream and STDIN with --send-on=newline',
+      'or with --ndjson',
+    )
+  }
+  if (flags['keep-going'] && !storing) {
+    throw new UsageError('--keep-going needs --jetstream: without it nothing is said to be refused')
+  }
+
+  return storing === true
+}
+
+export type Pacing = {sleep?: number; jitter?: number; pace?: number}
+
+/** Whether there is a pause between messages, so that each is confirmed before the next. */
+export const hasPauses = ({sleep, jitter}: Pacing): boolean =>
+  sleep !== undefined || jitter !== undefined
+
+/**
+ * Returns the milliseconds to wait before a message, for --sleep, --jitter and --pace. To be called
+ * once per message.
+ */
+export function waitBefore({
+  sleep = 0,
+  jitter = 0,
+  pace,
+}: Pacing): (message: NumberedOutgoing) => number {
+  if (!sleep && !jitter && !pace) return () => 0
+
+  let first: {recorded: number; sent: number} | undefined
+  return ({time = 0}) => {
+    const now = performance.now()
+    if (!first) {
+      first = {recorded: time, sent: now}
+      return 0
+    }
+    if (pace) return (time - first.recorded) / pace - (now - first.sent)
+    return sleep + Math.random() * jitter
+  }
+}

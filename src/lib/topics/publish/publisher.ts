@@ -1,0 +1,184 @@
+import type {NatsConnection} from '@nats-io/nats-core'
+import {CliError, ExitCode} from '../../core/base/errors.ts'
+import {delay} from '../../core/base/timer.ts'
+import {flushWithin} from '../../core/connection/flush.ts'
+import {getServerInfo} from '../../core/connection/servers.ts'
+import type {Composer, NumberedOutgoing} from '../../core/message/composer.ts'
+import {createHeaderBlock, type Outgoing} from '../../core/message/outgoing.ts'
+import {openStdin} from '../../core/message/stdin.ts'
+import {counted} from '../../core/output/human.ts'
+import {flood, frame} from '../../core/wire/flood.ts'
+import {encodedHeaders} from '../../core/wire/internals.ts'
+import {hasPauses, type Pacing, waitBefore} from './flags.ts'
+
+type PublisherOptions = {
+  reply?: string
+  /** Maximum time for a confirmation, in milliseconds. */
+  timeout: number
+  /** Called after a reconnect with the number of messages that may be lost. */
+  onLost: (messages: number) => void
+  onConfirmed?: (message: Outgoing) => void
+}
+
+/** Maximum size and number of messages that the server has not confirmed. */
+const MAX_BYTES = 1024 * 1024
+const MAX_MESSAGES = 8192
+
+type PublishAllOptions = Pacing & {
+  count: number
+  oneByOne: boolean
+  signal: AbortSignal
+  progress?: {update(done: number): void}
+}
+
+const RECONNECT_POLL_MS = 50
+
+/**
+ * Publishes messages, and counts those that the server confirmed by answering a PING after them.
+ */
+export class Publisher {
+  /** Confirmed messages, and the size of their bodies. */
+  messages = 0
+  bytes = 0
+  /** Messages that were in flight when the connection broke. */
+  lost = 0
+  private readonly nc: NatsConnection
+  private readonly options: PublisherOptions
+  private waiting: Outgoing[] = []
+  private waitingBytes = 0
+
+  constructor(nc: NatsConnection, options: PublisherOptions) {
+    this.nc = nc
+    this.options = options
+  }
+
+  /** Maximum size of a message with its headers. */
+  get limit(): number {
+    return getServerInfo(this.nc).max_payload
+  }
+
+  /** Publishes all messages, and waits until they are confirmed. */
+  async publishAll(composer: Composer, options: PublishAllOptions): Promise<void> {
+    const {count, sleep, jitter, signal, progress} = options
+    try {
+      if (composer.fixed && !sleep && !jitter && !options.oneByOne) {
+        await this.flood(composer.message(undefined, 1), count, signal, progress)
+      } else {
+        const oneByOne = hasPauses(options) || (options.oneByOne && !composer.fromStdin)
+        const getDelay = waitBefore(options)
+        for await (const bodies of composer.bodies(() => openStdin(signal), this.limit)) {
+          for (const message of composer.messages(bodies, count)) {
+            signal.throwIfAborted()
+            const wait = getDelay(message)
+            if (wait > 0) {
+              await this.settle()
+              await delay(wait, signal)
+            }
+
+            this.publish(message, composer)
+            // Without waiting, nats.js sends many messages in one write.
+            if (oneByOne || this.waitingBytes >= MAX_BYTES || this.waiting.length >= MAX_MESSAGES) {
+              await this.settle()
+            }
+
+            progress?.update(this.messages)
+          }
+          await this.settle()
+        }
+      }
+
+      signal.throwIfAborted()
+      if (this.lost > 0) {
+        const exitCode = this.messages > 0 ? ExitCode.Partial : ExitCode.Unreachable
+        throw new CliError(`${counted(this.lost, 'message')} may not have arrived`, {exitCode})
+      }
+    } catch (error) {
+      // Earlier messages are counted if they arrive.
+      await this.settle().catch(() => {})
+      signal.throwIfAborted()
+      throw error
+    }
+  }
+
+  private publish(message: NumberedOutgoing, composer: Composer): void {
+    let block: Buffer | undefined
+    try {
+      block = createHeaderBlock(message, this.limit)
+    } catch (error) {
+      throw composer.inPlace(error, message.number)
+    }
+
+    this.nc.publish(message.subject, message.data, {
+      headers: encodedHeaders(block),
+      reply: this.options.reply,
+    })
+    this.waiting.push(message)
+    this.waitingBytes += message.data.length
+  }
+
+  /**
+   * Waits until the server has confirmed everything.
+   *
+   * @throws PermissionViolationError; CliError without a response in time
+   */
+  private async settle(): Promise<void> {
+    if (this.waiting.length === 0) return
+
+    const sent = this.waiting
+    const sentBytes = this.waitingBytes
+    this.waiting = []
+    this.waitingBytes = 0
+
+    try {
+      await this.confirm()
+    } catch (error) {
+      if ((error as CliError).exitCode !== ExitCode.Unreachable) throw error
+      await this.reconnected(error as CliError)
+      this.lost += sent.length
+      return this.options.onLost(sent.length)
+    }
+
+    this.messages += sent.length
+    this.bytes += sentBytes
+    if (this.options.onConfirmed) for (const message of sent) this.options.onConfirmed(message)
+  }
+
+  /** Waits until the connection is back, because nats.js drops messages before that. */
+  private async reconnected(error: CliError): Promise<void> {
+    const end = performance.now() + this.options.timeout
+    for (;;) {
+      const left = end - performance.now()
+      if (left <= 0) throw error
+      try {
+        return await flushWithin(this.nc, left)
+      } catch {
+        await delay(Math.min(left, RECONNECT_POLL_MS))
+      }
+    }
+  }
+
+  /** Sends the same message `count` times, as fast as possible. */
+  private async flood(
+    message: Outgoing,
+    count: number,
+    signal: AbortSignal,
+    progress?: PublishAllOptions['progress'],
+  ) {
+    const {subject, data} = message
+    const headers = createHeaderBlock(message, this.limit)
+    const operation = frame({subject, reply: this.options.reply, headers, data})
+    await flood(this.nc, operation, count, {
+      signal,
+      confirm: () => this.confirm(),
+      progress: (confirmed) => {
+        this.messages = confirmed
+        this.bytes = confirmed * data.length
+        progress?.update(confirmed)
+      },
+    })
+  }
+
+  private confirm(): Promise<void> {
+    return flushWithin(this.nc, this.options.timeout)
+  }
+}

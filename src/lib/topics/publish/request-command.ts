@@ -1,0 +1,219 @@
+import {CliError, ExitCode} from '../../core/base/errors.ts'
+import type {Decoder} from '../../core/codecs/decoder.ts'
+import {decodeFlags} from '../../core/codecs/flags.ts'
+import {NatsCommand} from '../../core/command.ts'
+import {getServerInfo} from '../../core/connection/servers.ts'
+import {count, emptyIsNone, Flags, type Given, header, repeatable} from '../../core/flags/flags.ts'
+import type {Contradictions} from '../../core/flags/usage.ts'
+import {Composer} from '../../core/message/composer.ts'
+import {encodeFlags} from '../../core/message/encoding.ts'
+import type {Message} from '../../core/message/headers.ts'
+import {Translation} from '../../core/message/program.ts'
+import {
+  encodeRecord,
+  headerLines,
+  type MessageRecord,
+  renderBody,
+} from '../../core/message/record.ts'
+import {
+  IncompleteAnswer,
+  type Reply,
+  Requester,
+  type RequestOptions,
+} from '../../core/message/requester.ts'
+import {openStdin} from '../../core/message/stdin.ts'
+import {counted, goDuration, number} from '../../core/output/human.ts'
+import {write} from '../../core/output/stdout.ts'
+
+export const requestFlags = {
+  header,
+  count: count({summary: 'Send each request this many times', default: 1}),
+  raw: Flags.boolean({char: 'r', summary: 'Print the bodies of the replies and nothing else'}),
+  translate: Flags.string({
+    ...emptyIsNone,
+    helpValue: 'COMMAND',
+    summary:
+      'Put each body through a program, without a shell; {{Subject}} in its arguments is the subject',
+  }),
+  ...encodeFlags,
+  ...decodeFlags,
+  'reply-schema': repeatable(
+    'FILE[:MESSAGE]',
+    'Schema of the replies, if it is not that of the request',
+  ),
+  'send-on': Flags.string({
+    options: ['newline', 'eof'],
+    default: 'eof',
+    summary: 'Send all of stdin as one request (eof), or each line as a request (newline)',
+  }),
+  'force-stdin': Flags.boolean({summary: 'Read the body from stdin even if an argument is given'}),
+  templates: Flags.boolean({
+    allowNo: true,
+    summary: 'Render templates in stdin too; --no-templates disables them everywhere',
+  }),
+}
+
+type RequestFlags = Given<typeof requestFlags>
+
+type Requests = {
+  composer: Composer
+  translation?: Translation
+  decoder?: Decoder
+  count: number
+  raw?: boolean
+}
+
+export type ExchangeOptions = RequestOptions & {
+  /** Replaces the subject of the requests. */
+  subject?: string
+  /** Whether to wait for replies. */
+  wait?: boolean
+  /** Returns an error if a reply is wrong. */
+  fault?(reply: Message): IncompleteAnswer | undefined
+}
+
+/** Base class of commands that send requests and print the replies. */
+export abstract class RequestCommand extends NatsCommand<MessageRecord & {rtt: number}> {
+  static override contradictions: Contradictions<typeof requestFlags>[] = [
+    {translate: ['decode', 'reply-schema']},
+  ]
+
+  /**
+   * Reads the command line.
+   *
+   * @throws UsageError
+   */
+  protected async readRequests(
+    subject: string,
+    body: string | undefined,
+    flags: RequestFlags,
+  ): Promise<Requests> {
+    const {header, templates, translate, count = 1, raw} = flags
+    const composer = new Composer({
+      warn: this.warn,
+      subject,
+      body,
+      header,
+      forceStdin: flags['force-stdin'],
+      templates,
+      framing: flags['send-on'] as 'newline' | 'eof',
+      // Without --encode, the schema is for the replies.
+      encoder: flags.encode === undefined ? undefined : await this.codecs.encoder(flags),
+    })
+    if (translate !== undefined) {
+      return {composer, translation: new Translation(translate), count, raw}
+    }
+
+    const {decoder} = await this.codecs.printing(
+      {...flags, schema: await chooseReplySchemas(flags)},
+      'message',
+    )
+    return {composer, decoder, count, raw}
+  }
+
+  /**
+   * @throws IncompleteAnswer for a single request; CliError (9) if some of several requests failed
+   */
+  protected async exchange(requests: Requests, options: ExchangeOptions): Promise<void> {
+    const {composer, translation, decoder, count, raw} = requests
+    const {subject, wait = true, fault} = options
+    const nc = await this.connect()
+    const requester = new Requester(nc)
+    let sent = 0
+    let untranslated = 0
+    const incomplete: IncompleteAnswer[] = []
+
+    const showReplies = async (replies: AsyncIterable<Reply>) => {
+      let wrong: IncompleteAnswer | undefined
+      for await (const reply of replies) {
+        if (translation && !(await this.translated(reply, translation))) untranslated++
+        decoder?.apply(reply.message)
+        this.show(reply, raw)
+        wrong ??= fault?.(reply.message)
+      }
+      if (wrong) throw wrong
+    }
+
+    if (composer.fromStdin && !raw) this.notice('Reading payload from STDIN')
+    for await (const bodies of composer.bodies(openStdin, getServerInfo(nc).max_payload)) {
+      for (const composed of composer.messages(bodies, count)) {
+        const request = {...composed, subject: subject ?? composed.subject}
+        sent++
+        if (!raw) this.notice(`Sending request on "${request.subject}"`)
+
+        if (!wait) {
+          await requester.send(request)
+          continue
+        }
+
+        try {
+          await showReplies(requester.request(request, options))
+        } catch (error) {
+          const isOnly = composer.single && count === 1
+          if (isOnly || !(error instanceof IncompleteAnswer)) {
+            throw composer.inPlace(error, request.number)
+          }
+          incomplete.push(error)
+          this.warn(error.message)
+        }
+      }
+    }
+
+    refuseIncomplete(incomplete, sent, options)
+    decoder?.finish()
+    if (untranslated > 0) {
+      throw new CliError(`--translate failed for ${untranslated} of the replies`)
+    }
+  }
+
+  /** Replaces the body with the output of the program. Returns false if it fails. */
+  private async translated({message}: Reply, translation: Translation): Promise<boolean> {
+    const {stdout, failure} = await translation.run(message)
+    message.data = stdout
+    if (failure) this.warn(`--translate: ${translation.program}: ${failure}`)
+    return !failure
+  }
+
+  private show({message, rtt, time}: Reply, raw = false): void {
+    if (!raw) {
+      this.notice(`Received with rtt ${goDuration(rtt)}`)
+      for (const line of headerLines(message.headers ?? [])) this.notice(line)
+    }
+    if (this.jsonOutput) {
+      write(`${encodeRecord(message, time, `,"rtt":${Math.round(rtt * 1e6)}`)}\n`)
+    } else {
+      this.log(renderBody(message.data, {raw}))
+    }
+  }
+}
+
+/** @throws CliError (9) if some of the requests that were sent failed */
+function refuseIncomplete(
+  incomplete: IncompleteAnswer[],
+  sent: number,
+  {fault}: ExchangeOptions,
+): void {
+  const [first] = incomplete
+  if (!first) return
+
+  const how = fault ? 'with an error' : 'not in full'
+  const message = `${number(incomplete.length)} of ${counted(sent, 'request')} not answered, or ${how}`
+  throw new CliError(message, {exitCode: ExitCode.Partial, hint: first.hint, kind: first.kind})
+}
+
+/**
+ * Of two schemas that are for all messages, the first is for the request, and the second for the
+ * replies.
+ */
+async function chooseReplySchemas(flags: RequestFlags): Promise<string[] | undefined> {
+  const {encode, decode, schema, 'reply-schema': ofReplies} = flags
+  if (ofReplies || encode === undefined || !schema) return ofReplies ?? schema
+  // A schema for the requests alone needs no --decode.
+  if (decode === undefined) return undefined
+
+  const {isSpecific, parseSchemaFlag} = await import('../../core/codecs/schema-flag.ts')
+  const [first, second] = schema.filter((text) => !isSpecific(parseSchemaFlag(text)))
+  const isAvro = (text: string) => /\.(avsc|json)(:|$)/i.test(text)
+  const hasSecond = first !== undefined && second !== undefined && isAvro(first) === isAvro(second)
+  return hasSecond ? schema.toSpliced(schema.indexOf(first), 1) : schema
+}

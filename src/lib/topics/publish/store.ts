@@ -1,0 +1,297 @@
+import {CliError, ExitCode} from '../../core/base/errors.ts'
+import type {Integer} from '../../core/base/integers.ts'
+import {delay} from '../../core/base/timer.ts'
+import {getServerInfo} from '../../core/connection/servers.ts'
+import {ApiError, type JetStreamApi} from '../../core/jetstream/api.ts'
+import type {PubAck} from '../../core/jetstream/publish/outcome.ts'
+import {StreamPublisher} from '../../core/jetstream/publish/stream-publisher.ts'
+import {checkFeatures} from '../../core/jetstream/requirements.ts'
+import type {Composer, NumberedOutgoing} from '../../core/message/composer.ts'
+import {parseHeaders} from '../../core/message/headers.ts'
+import type {Outgoing} from '../../core/message/outgoing.ts'
+import {openStdin} from '../../core/message/stdin.ts'
+import {clock, counted, duration, number} from '../../core/output/human.ts'
+import {Progress} from '../../core/output/progress.ts'
+import {LAST_WAIT_MS, publishBatch} from './batch.ts'
+import {
+  hasPauses,
+  MAX_LOGGED_MESSAGES,
+  type PublishFlags,
+  publishNeeds,
+  waitBefore,
+  withSchedule,
+} from './flags.ts'
+import {Refusals, type Unit} from './refusals.ts'
+
+/** The JSON of a message: its acknowledgement, or why it is not stored. */
+export type PublishRecord = Partial<PubAck> & {
+  subject?: string
+  /** The number of the message, in the unit of the input. */
+  line?: number
+  record?: number
+  message?: number
+  error?: {code?: number; err_code?: number; description: string}
+}
+
+/** Methods of NatsCommand. */
+export type Reporter = {
+  notice(text: string): void
+  warn(text: string): void
+  /** Absent without --json. */
+  emit?(record: PublishRecord): void
+}
+
+/**
+ * Publishes to streams, and reports every acknowledgement, or a summary of many.
+ *
+ * @throws CliError if not everything is stored, after a warning with the number of stored messages
+ */
+export async function store(
+  api: JetStreamApi,
+  composer: Composer,
+  flags: PublishFlags,
+  {reporter, signal}: {reporter: Reporter; signal: AbortSignal},
+): Promise<void> {
+  await checkFeatures(api, publishNeeds(flags, parseHeaders(flags.header)))
+  if (composer.fromStdin && !flags.quiet) reporter.notice('Reading payload from STDIN')
+  if (!flags.atomic) return new StoreRun(api, composer, flags, reporter, signal).run()
+
+  let sent = 0
+  const {id, messages, ack} = await publishBatch(api, {
+    composer,
+    count: flags.count,
+    unit: chooseUnit(composer, flags),
+    signal,
+    complete: (headers) => withSchedule(headers, flags, Date.now()),
+    onSent({data, subject}: Outgoing) {
+      if (!flags.quiet && ++sent <= MAX_LOGGED_MESSAGES) {
+        reporter.notice(`Adding ${data.length} bytes to batch on subject "${subject}"`)
+      }
+    },
+  })
+  reporter.emit?.({...acknowledgement(ack), batch: id, count: messages})
+  if (!flags.quiet) {
+    reporter.notice(`Wrote batch ID: ${id} Messages: ${messages} Sequence: ${ack.seq}`)
+  }
+}
+
+const chooseUnit = (composer: Composer, {count}: PublishFlags): Unit =>
+  composer.unit ?? (count > 1 ? 'message' : undefined)
+
+/** Publishes all messages of a command line, with many in flight. */
+class StoreRun {
+  private readonly composer: Composer
+  private readonly flags: PublishFlags
+  private readonly reporter: Reporter
+  private readonly signal: AbortSignal
+  private readonly unit: Unit
+  private readonly isMany: boolean
+  private readonly progress: Progress | undefined
+  private readonly maxPayload: number
+  private readonly publisher: StreamPublisher<NumberedOutgoing>
+  private readonly refusals: Refusals
+  private readonly stop = new AbortController()
+  private acknowledged = 0
+  /** Acknowledged messages that the stream discarded because of their id. */
+  private duplicates = 0
+  /** Messages that were stored although an earlier one was refused. */
+  private storedAfter = 0
+  /** The last sequence in each stream. */
+  private readonly streams = new Map<string, Integer>()
+  /** Status lines that are printed together. */
+  private lines: string[] = []
+
+  constructor(
+    api: JetStreamApi,
+    composer: Composer,
+    flags: PublishFlags,
+    reporter: Reporter,
+    signal: AbortSignal,
+  ) {
+    this.composer = composer
+    this.flags = flags
+    this.reporter = reporter
+    this.signal = signal
+    this.unit = chooseUnit(composer, flags)
+    this.refusals = new Refusals(this.unit)
+    this.isMany = composer.single && flags.count > MAX_LOGGED_MESSAGES
+    this.progress = this.isMany && !flags.quiet ? new Progress(flags.count) : undefined
+    this.maxPayload = getServerInfo(api.connection).max_payload
+
+    this.publisher = new StreamPublisher(api, {
+      signal,
+      outOfOrder: flags['keep-going'] === true,
+      onStored: (item, ack, isDiscarded) => this.onStored(item, ack, isDiscarded),
+      onRefused: (item, error) => this.onRefused(item, error),
+      onBatchEnd: () => this.printLines(),
+    })
+  }
+
+  async run(): Promise<void> {
+    const {signal, publisher} = this
+    const started = performance.now()
+
+    let failure: unknown
+    try {
+      await this.send()
+    } catch (error) {
+      // After a refusal, the end of the input is not an error.
+      if (!this.stop.signal.aborted) failure = error
+    }
+
+    await publisher.answeredAll()
+    if (signal.aborted) await publisher.answeredAll(LAST_WAIT_MS)
+    this.printLines()
+    publisher.close()
+    this.progress?.finish()
+    this.warnOfDuplicates()
+    this.checkStored(failure)
+
+    if (this.acknowledged > MAX_LOGGED_MESSAGES && !this.flags.quiet) {
+      this.reporter.notice(this.summary(performance.now() - started))
+    }
+  }
+
+  private async send(): Promise<void> {
+    const {composer, flags, publisher, progress} = this
+    const ended = AbortSignal.any([this.signal, this.stop.signal])
+    const isOneByOne = hasPauses(flags) || (composer.single && !this.isMany)
+    const getDelay = waitBefore(flags)
+    const skip = (error: CliError, number: number) =>
+      this.onRefused({number, subject: '', data: new Uint8Array()}, error)
+
+    for await (const bodies of composer.bodies(() => openStdin(ended), this.maxPayload)) {
+      for (const message of composer.messages(bodies, flags.count, skip)) {
+        const wait = getDelay(message)
+        if (wait > 0) await delay(wait, ended)
+        if (publisher.full) await publisher.ready()
+        if (ended.aborted) return
+
+        message.headers = withSchedule(message.headers, flags, Date.now())
+        publisher.send(message)
+        if (isOneByOne) await publisher.answeredAll()
+        progress?.update(this.acknowledged)
+      }
+      if (ended.aborted) return
+    }
+  }
+
+  /**
+   * @param ack undefined for a message of a batch (by its headers), which is stored when the batch
+   *   is committed
+   */
+  private onStored(item: NumberedOutgoing, ack: PubAck | undefined, isDiscarded: boolean): void {
+    const {subject, data, headers} = item
+    this.acknowledged++
+    if (isDiscarded) this.duplicates++
+    else if (item.number > (this.refusals.first?.number ?? Infinity)) this.storedAfter++
+    if (ack) this.streams.set(ack.stream, ack.seq)
+    const batch = headers?.find(([name]) => name === 'Nats-Batch-Id')?.[1]
+    this.reporter.emit?.({...(ack ? acknowledgement(ack) : {batch}), subject})
+    if (this.flags.quiet || this.isMany || this.acknowledged > MAX_LOGGED_MESSAGES) return
+    this.lines.push(
+      `Published ${data.length} bytes to "${subject}"`,
+      ack ? describe(ack) : `Waiting for the commit of batch ${batch}`,
+    )
+  }
+
+  private onRefused({subject, number: at}: NumberedOutgoing, error: CliError): void {
+    const {refusals, unit, flags} = this
+    refusals.add(at, error)
+    const {cause = error} = error
+    const server = cause instanceof ApiError ? {code: cause.code, err_code: cause.errCode} : {}
+    const description = cause instanceof ApiError ? cause.description : error.message
+    this.reporter.emit?.({...(unit ? {[unit]: at} : {}), subject, error: {...server, description}})
+
+    if (!flags['keep-going']) this.stop.abort()
+    else if (refusals.count <= MAX_LOGGED_MESSAGES) this.lines.push(refusals.text(at, error))
+  }
+
+  private get stored(): number {
+    return this.acknowledged - this.duplicates
+  }
+
+  /** The status line of a single message says that it is a duplicate. */
+  private warnOfDuplicates(): void {
+    if (this.duplicates === 0 || !this.unit) return
+
+    const remove = this.flags.ndjson ? `: jq -c 'del(.headers["Nats-Msg-Id"])'` : ''
+    this.reporter.warn(
+      `WARNING: ${counted(this.duplicates, 'duplicate')} not stored: the Nats-Msg-Id is in the duplicate window of the stream. To store such messages anyway, remove that header${remove}`,
+    )
+  }
+
+  private printLines(): void {
+    if (this.lines.length === 0) return
+    const text = this.lines.join(`\n${clock()} `)
+    this.lines = []
+    this.reporter.notice(text)
+  }
+
+  /**
+   * Warns about everything that is not stored, or may not be.
+   *
+   * @throws CliError if there is any
+   */
+  private checkStored(failure: unknown): void {
+    const {refusals, stored, signal, flags, unit} = this
+    const {warn} = this.reporter
+    const {pending, reordered} = this.publisher
+    const isFailed = refusals.count > 0
+
+    if (reordered > 0) {
+      warn(
+        `Out of order: ${counted(reordered, 'message')}, sent again after later ones were stored`,
+      )
+    }
+
+    if (!isFailed && !failure && !signal.aborted) {
+      if (reordered === 0 || flags['keep-going']) return
+      throw new CliError('all messages are stored, but not in their order', {
+        exitCode: ExitCode.Partial,
+        hint: '--keep-going accepts this',
+      })
+    }
+    if (refusals.count > 1 || (isFailed && (flags['keep-going'] || failure))) {
+      for (const text of refusals.list()) warn(text)
+    }
+
+    const after =
+      flags['keep-going'] || !refusals.first || this.storedAfter === 0
+        ? ''
+        : `, ${number(this.storedAfter)} of them after ${unit} ${number(refusals.first.number)}`
+    if (stored > 0 || signal.aborted) warn(`Stored ${counted(stored, 'message')}${after}`)
+
+    if (pending > 0) {
+      warn(`Not acknowledged: ${counted(pending, 'message')} that may or may not be stored`)
+    }
+
+    signal.throwIfAborted()
+    if (isFailed && !flags['keep-going']) throw refusals.stopped(stored)
+    throw failure ?? refusals.partly(stored)
+  }
+
+  /** `Stored 30 messages in 2ms; 15,000/s. Stream: ORDERS Sequence: 30` */
+  private summary(elapsed: number): string {
+    const {stored, duplicates, streams} = this
+    const rate = number(Math.round((stored / elapsed) * 1000))
+    const where = [...streams]
+      .map(([stream, seq]) => ` Stream: ${stream} Sequence: ${seq}`)
+      .join('')
+    const known = duplicates > 0 ? ` Duplicates: ${number(duplicates)}` : ''
+    return `Stored ${counted(stored, 'message')} in ${duration(elapsed)}; ${rate}/s.${where}${known}`
+  }
+}
+
+const acknowledgement = ({stream, seq, domain, duplicate, val}: PubAck) => ({
+  stream,
+  seq,
+  ...(domain ? {domain} : {}),
+  ...(duplicate ? {duplicate} : {}),
+  ...(val === undefined ? {} : {val}),
+})
+
+function describe({stream, seq, domain, duplicate, val}: PubAck): string {
+  const more = `${domain ? ` Domain: ${domain}` : ''}${duplicate ? ' Duplicate: true' : ''}${val === undefined ? '' : ` Counter Value: ${val}`}`
+  return `Stored in Stream: ${stream} Sequence: ${seq}${more}`
+}

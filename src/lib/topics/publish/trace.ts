@@ -1,0 +1,359 @@
+import {createInbox, type NatsConnection} from '@nats-io/nats-core'
+import {CliError, ExitCode, failure} from '../../core/base/errors.ts'
+import type {Integer} from '../../core/base/integers.ts'
+import {after} from '../../core/base/timer.ts'
+import {compareVersions} from '../../core/base/versions.ts'
+import {tryJson} from '../../core/jetstream/api.ts'
+import {encodeHeaders, type HeaderList} from '../../core/message/headers.ts'
+import type {Outgoing} from '../../core/message/outgoing.ts'
+import {duration, goDuration} from '../../core/output/human.ts'
+import {type Row, renderRecord} from '../../core/output/record.ts'
+import {conform} from '../../core/system-api/conform.ts'
+import {encodedHeaders, inboxPrefix} from '../../core/wire/internals.ts'
+
+const FIRST_VERSION = '2.11.0'
+/**
+ * In a dry run, missing reports count as lost after this many times the time that the previous ones
+ * took.
+ */
+const SILENCE_FACTOR = 10
+const MIN_SILENCE_MS = 300
+
+/**
+ * Publishes a traced message (ADR-41), and returns the reports of the servers on its route in
+ * order. Late reports are missing.
+ *
+ * @throws CliError if the server is too old, because it would deliver the message, or does not
+ *   answer in time (6)
+ */
+export async function traceMessage(
+  nc: NatsConnection,
+  {subject, headers = [], data}: Outgoing,
+  {deliver, timeout}: {deliver: boolean; timeout: number},
+): Promise<[Hop, ...Hop[]]> {
+  const {version = ''} = nc.info ?? {}
+  if (compareVersions(version, FIRST_VERSION) < 0) {
+    throw new CliError(`the server, version ${version}, cannot trace messages: nothing was sent`, {
+      hint: `servers from ${FIRST_VERSION} on can: connect to one of those`,
+    })
+  }
+
+  const inbox = createInbox(inboxPrefix(nc))
+  const refused = failure()
+  let count = 0
+  let onHop: (hop: Hop) => void = () => {}
+
+  const subscription = nc.subscribe(`${inbox}.*`, {
+    callback: (error, report) => {
+      if (error) return refused.fail(error)
+      const hop = report.subject === `${inbox}.${count}` ? readHop(report.string()) : undefined
+      if (hop) onHop(hop)
+    },
+  })
+
+  /** A dry run delivers no message, and stops early if reports are missing. */
+  const send = async (isDryRun: boolean): Promise<Hop[]> => {
+    count++
+    const only: HeaderList = deliver && !isDryRun ? [] : [['Nats-Trace-Only', 'true']]
+    const block = encodeHeaders([...headers, ['Nats-Trace-Dest', `${inbox}.${count}`], ...only])
+    const started = performance.now()
+    const hops: Hop[] = []
+    let cancel = () => {}
+
+    const ended = new Promise<void>((end) => {
+      cancel = after(timeout, end)
+      onHop = (hop) => {
+        hops.push(hop)
+        cancel()
+        const elapsed = performance.now() - started
+        const silence = isDryRun ? Math.max(MIN_SILENCE_MS, SILENCE_FACTOR * elapsed) : timeout
+        if (isComplete(hops)) end()
+        else cancel = after(Math.max(1, Math.min(silence, timeout - elapsed)), end)
+      }
+    })
+    nc.publish(subject, data, {headers: encodedHeaders(block)})
+
+    // The trace reports missing permissions.
+    nc.flush().catch(() => {})
+    await Promise.race([ended, refused.failed]).finally(cancel)
+    return hops
+  }
+
+  try {
+    // The dry run comes first, because a server behind a gateway may not know our subscription yet,
+    // and its first report would be lost.
+    let hops = await send(true)
+    if (hops.length > 0 && (deliver || !isComplete(hops))) hops = await send(false)
+    const [first, ...others] = hops.sort((a, b) => (a.hop < b.hop ? -1 : 1))
+    if (first) return [first, ...others]
+  } finally {
+    if (!nc.isClosed()) subscription.unsubscribe()
+  }
+
+  throw new CliError(`the server did not report the message within ${goDuration(timeout)}`, {
+    exitCode: ExitCode.Timeout,
+    hint: 'raise --timeout to wait longer',
+  })
+}
+
+function isComplete(hops: Hop[]): boolean {
+  const reported = new Set(hops.map(({hop}) => hop))
+  const isReported = (step: Step) =>
+    step.type !== 'egress' || !step.hop || step.error !== undefined || reported.has(step.hop)
+  return reported.has('') && hops.every(({steps}) => steps.every(isReported))
+}
+
+/**
+ * Kinds of connections in the order of their numbers in the protocol: name, label of their IDs, and
+ * arrow.
+ */
+const KINDS = {
+  client: ['Client', 'cid', '--C'],
+  router: ['Router', 'rid', '-->'],
+  gateway: ['Gateway', 'gid', '==>'],
+  system: ['System', 'id', '--C'],
+  leafnode: ['Leafnode', 'lid', '~~>'],
+  jetstream: ['JetStream', 'id', '--J'],
+  account: ['Account', 'id', '--C'],
+} as const
+type Kind = keyof typeof KINDS
+
+type Connection = {kind: Kind; id: Integer; name?: string}
+
+/**
+ * A step of a server, or the error that prevented it. Times are RFC 3339, by the clock of the
+ * server.
+ */
+type Step = {time: string; error?: string} & (
+  | {type: 'mapping'; to: string}
+  /** The message goes to another account, which imports the subject. */
+  | {type: 'stream export'; account: string; to: string}
+  /** The message goes to the account of an imported service. */
+  | {type: 'service import'; account: string; from: string; to: string}
+  /** `hop` is that of the next server; absent for a client. */
+  | ({type: 'egress'; account: string; subject?: string; queue?: string; hop?: string} & Connection)
+  /** `stored` is false if no consumer of an interest stream wants the message. */
+  | {type: 'jetstream'; stream: string; subject: string; stored: boolean}
+)
+
+/** The report of one server about a traced message (ADR-41). */
+type Hop = {
+  /**
+   * '' for the first server, `1.2` for the second server to which the first of its neighbours sent
+   * the message.
+   */
+  hop: string
+  server: {name: string; id: string; cluster: string; version: string}
+  time: string
+  from: Connection & {account: string; subject: string}
+  /** Why the server rejected the message. */
+  error?: string
+  steps: Step[]
+}
+
+const EVENT = {
+  type: '',
+  ts: '',
+  kind: 0,
+  cid: 0 as Integer,
+  name: '',
+  acc: '',
+  error: '',
+  subj: '',
+  from: '',
+  to: '',
+  sub: '',
+  queue: '',
+  hop: '',
+  stream: '',
+  subject: '',
+  nointerest: false,
+}
+const TRACE = {
+  server: {name: '', id: '', cluster: '', ver: '', time: ''},
+  request: {header: {'Nats-Trace-Hop': ['']}},
+  events: [EVENT],
+}
+
+function readHop(text: string): Hop | undefined {
+  const {server, request, events} = conform(tryJson(text) as typeof TRACE, TRACE)
+  const {name, id, cluster, ver} = server
+  if (!id) return undefined
+
+  const {ts, acc, subj, error, ...connection} = events.find(({type}) => type === 'in') ?? EVENT
+  return {
+    hop: request.header['Nats-Trace-Hop'][0] ?? '',
+    server: {name, id, cluster, version: ver},
+    time: ts || server.time,
+    from: {...toConnection(connection), account: acc, subject: subj},
+    error: error || undefined,
+    steps: events.flatMap((event) => readStep(event, acc) ?? []),
+  }
+}
+
+/** @param own the account of the publisher */
+function readStep(event: typeof EVENT, own: string): Step | undefined {
+  const {type, acc: account, from, to, sub, queue, hop, stream, subject, nointerest, error} = event
+  const common = {time: event.ts, error: error || undefined}
+  if (type === 'sm') return {type: 'mapping', ...common, to}
+  if (type === 'se') return {type: 'stream export', ...common, account, to}
+  if (type === 'si') return {type: 'service import', ...common, account, from, to}
+  if (type === 'js') {
+    return {type: 'jetstream', ...common, stream, subject, stored: !nointerest && !error}
+  }
+  if (type !== 'eg') return undefined
+
+  const details = {subject: sub || undefined, queue: queue || undefined, hop: hop || undefined}
+  return {type: 'egress', ...common, ...toConnection(event), account: account || own, ...details}
+}
+
+const toConnection = ({
+  kind,
+  cid,
+  name,
+}: Pick<typeof EVENT, 'kind' | 'cid' | 'name'>): Connection => ({
+  kind: (Object.keys(KINDS) as Kind[])[kind] ?? 'client',
+  id: cid,
+  name: name || undefined,
+})
+
+type Route = ReturnType<typeof toRoute>
+
+export function toRoute(subject: string, delivered: boolean, hops: Hop[]) {
+  const steps = hops.flatMap((hop) => hop.steps)
+  const sent = steps.filter(
+    (step) => step.type === 'egress' || (step.type === 'jetstream' && step.stored),
+  )
+  const good = sent.filter((step) => !step.error)
+  const kinds = good.map((step) => (step.type === 'egress' ? step.kind : 'jetstream'))
+  const egress: {[kind in Kind]?: number} = {}
+  for (const kind of kinds) egress[kind] = (egress[kind] ?? 0) + 1
+
+  return {
+    subject,
+    /** Whether the message was delivered, and not only traced. */
+    delivered,
+    /** Number of clients and streams. */
+    recipients: good.filter((step) => step.type !== 'egress' || !step.hop).length,
+    /** Servers and accounts without a report. */
+    untraced: hops.flatMap((hop) => untraced(hop, hops)),
+    /** Number of sent messages by the kind of recipient. */
+    egress,
+    hops,
+  }
+}
+
+const untraced = (hop: Hop, hops: Hop[]): string[] =>
+  hop.steps.flatMap((step) => {
+    if (isBoundary(step, hop)) return [`account ${step.account}`]
+    if (step.type !== 'egress' || !step.hop) return []
+    const isTooOld = /does not support message tracing/.test(step.error ?? '')
+    const isLost = step.error ? isTooOld : !hops.some(({hop}) => hop === step.hop)
+    return isLost ? [`server ${step.name}`] : []
+  })
+
+/**
+ * Whether another account received the message and did not report it, without `allow_trace` or
+ * subscribers.
+ */
+function isBoundary(
+  step: Step,
+  {steps}: Hop,
+): step is Extract<Step, {type: 'stream export' | 'service import'}> {
+  if (step.type !== 'stream export' && step.type !== 'service import') return false
+  return !steps.some(
+    (other) =>
+      other.type === 'jetstream' || (other.type === 'egress' && other.account === step.account),
+  )
+}
+
+const FAILED = '--X'
+
+/** Formats a route as a tree: the steps of a server, and below them those of the next one. */
+export function renderRoute({subject, delivered, egress, hops}: Route, timestamps = false): string {
+  const lines = renderNext(hops[0]!.hop, hops, timestamps)
+  const counts = Object.entries(egress).map(([kind, count]): Row => [KINDS[kind as Kind][0], count])
+  return [
+    `Tracing message route to subject ${subject}${delivered ? ' with delivery to the final destination' : ''}\n`,
+    ...lines,
+    '\nLegend: Client: --C Router: --> Gateway: ==> Leafnode: ~~> JetStream: --J Error: --X\n',
+    ...(counts.length > 0 ? [renderRecord('Egress Count:', [{rows: counts}])] : []),
+  ].join('\n')
+}
+
+function renderHop(hop: Hop, hops: Hop[], timestamps: boolean, cluster = ''): string[] {
+  const {server, from, error, steps} = hop
+  const stamp = (time: string) => (timestamps ? `[${duration(between(hops[0]!.time, time))}] ` : '')
+  const where = server.cluster === cluster ? '' : ` cluster:${quote(server.cluster)}`
+  const head = `${stamp(hop.time)}${formatConnection(from)}${where} server:${quote(server.name)} version:${quote(server.version)}`
+  const goesOn = steps.some(
+    (step) => step.type === 'egress' || step.type === 'jetstream' || isBoundary(step, hop),
+  )
+  const failure = error || (goesOn ? undefined : 'No active interest')
+
+  return [
+    head,
+    ...steps.flatMap((step) => {
+      const [first = '', ...more] = renderStep(step, hop)
+      const next =
+        step.type === 'egress' && step.hop && !step.error
+          ? renderNext(step.hop, hops, timestamps, server.cluster)
+          : []
+      return [stamp(step.time) + first, ...more, ...next.map((line) => `    ${line}`)]
+    }),
+    ...(failure ? [`${FAILED} ${failure}`] : []),
+  ]
+}
+
+function renderNext(next: string, hops: Hop[], timestamps: boolean, cluster = ''): string[] {
+  const received = hops.filter(({hop}) => hop === next)
+  if (received.length === 0) return [`${FAILED} This server did not answer`]
+  return received.flatMap((hop) => renderHop(hop, hops, timestamps, cluster))
+}
+
+function renderStep(step: Step, hop: Hop): string[] {
+  const {error} = step
+  const end = error ? `: ${error}` : ''
+  if (step.type === 'mapping') return [`    Mapping subject:${quote(step.to)}${end}`]
+
+  if (step.type === 'egress') {
+    const queue = step.queue ? ` queue:${quote(step.queue)}` : ''
+    const subject = step.subject ? ` subject:${quote(step.subject)}` : ''
+    return [
+      `${error ? FAILED : KINDS[step.kind][2]} ${formatConnection(step)}${subject}${queue}${end}`,
+    ]
+  }
+
+  if (step.type === 'jetstream') {
+    const stream = `stream:${quote(step.stream)}`
+    if (step.stored) {
+      return [`--J JetStream action:"stored" ${stream} subject:${quote(step.subject)}`]
+    }
+    return [`${FAILED} JetStream ${stream}${end || ': not stored, as no consumer is interested'}`]
+  }
+
+  const {account, to} = step
+  const isExport = step.type === 'stream export'
+  const line = `    ${isExport ? 'Stream Export' : 'Service Import'} account:${quote(account)} subject:${quote(to)}${end}`
+  if (!isBoundary(step, hop)) return [line]
+
+  const why = isExport
+    ? 'its import has no allow_trace'
+    : 'it has no subscribers, or the export has no allow_trace'
+  return [line, `${FAILED} Not traced in account ${account}: ${why}`]
+}
+
+function formatConnection({kind, name, id}: Connection): string {
+  const [title, label] = KINDS[kind]
+  return `${title}${name ? ` ${quote(name)}` : ''} ${label}:${id}`
+}
+
+const quote = (text: string) => JSON.stringify(text)
+
+/**
+ * The difference of RFC 3339 times in milliseconds, to the nanosecond, which Date does not support.
+ */
+function between(start: string, end: string): number {
+  const rest = (time: string) => Number(/\.\d{3}(\d+)/.exec(time)?.[1]?.padEnd(6, '0') ?? 0) / 1e6
+  return Date.parse(end) - Date.parse(start) + rest(end) - rest(start) || 0
+}

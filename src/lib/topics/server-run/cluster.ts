@@ -1,0 +1,153 @@
+import {once} from 'node:events'
+import {type AddressInfo, createServer} from 'node:net'
+import {join} from 'node:path'
+import {CliError} from '../../core/base/errors.ts'
+import {poll} from '../../core/base/retry.ts'
+import {type LocalServer, type ServerOptions, startServer} from './start.ts'
+
+/**
+ * A leader of version 2.10 may never discover the last member until all restart, so each attempt
+ * gets this much more time.
+ */
+const FORMING_MS = 5000
+const MAX_ATTEMPTS = 5
+
+export type ClusterOptions = ServerOptions & {
+  /**
+   * Finds free ports. By default the system chooses them, and may give them away while a server is
+   * stopped.
+   */
+  findPorts?: (count: number) => Promise<number[]>
+}
+
+/** A member, with the options to restart it. */
+export type ClusterServer = LocalServer & {name: string; options: ServerOptions}
+
+/**
+ * Starts a cluster with JetStream and waits until streams with replicas can be created. The ports
+ * in the options are for the first server; the others use free ones. If it fails, all servers are
+ * stopped.
+ */
+export async function startCluster(
+  size: number,
+  options: ClusterOptions,
+): Promise<ClusterServer[]> {
+  for (let attempt = 1; ; attempt++) {
+    const failure = new AbortController()
+    const signal = AbortSignal.any([failure.signal, ...(options.signal ? [options.signal] : [])])
+    const starts = (await memberOptions(size, {...options, signal})).map((member) =>
+      startMember(member).catch((error) => {
+        // The others stop as well.
+        failure.abort(error)
+        throw error
+      }),
+    )
+
+    const outcomes = await Promise.allSettled(starts)
+    const started = outcomes.flatMap((outcome) =>
+      outcome.status === 'fulfilled' ? [outcome.value] : [],
+    )
+
+    try {
+      if (started.length < size) throw failure.signal.reason
+      await clusterFormed(started, attempt * FORMING_MS, options.signal)
+      return started
+    } catch (error) {
+      await Promise.all(started.map((server) => server.stop('SIGKILL')))
+      // Another program may use one of the route ports now.
+      const canRetry =
+        error instanceof CliError && /route.*already in use|formed no/.test(error.message)
+      if (!canRetry || attempt === MAX_ATTEMPTS) throw error
+    }
+  }
+}
+
+async function startMember(options: ServerOptions & {name: string}): Promise<ClusterServer> {
+  const server = await startServer(options)
+  return {...server, name: options.name, options: {...options, port: server.port}}
+}
+
+async function memberOptions(size: number, {findPorts, ...options}: ClusterOptions) {
+  const routes = (await (findPorts ?? freePorts)(size)).map((port) => `nats://127.0.0.1:${port}`)
+  const others = (await findPorts?.(2 * size)) ?? []
+  const base = options.name ?? 'local'
+  return routes.map((route, index) => {
+    const name = `${base}-${index + 1}`
+    return {
+      ...options,
+      name,
+      jetstream: true,
+      port: index === 0 ? options.port : (others.pop() ?? 0),
+      httpPort: (index === 0 ? options.httpPort : undefined) ?? others.pop() ?? 0,
+      storeDir: options.storeDir && join(options.storeDir, name),
+      args: [
+        '--cluster_name',
+        base,
+        '--cluster',
+        route,
+        '--routes',
+        routes.join(','),
+        ...(options.args ?? []),
+      ],
+    }
+  })
+}
+
+async function freePorts(count: number): Promise<number[]> {
+  const listeners = Array.from({length: count}, () => createServer().listen(0, '127.0.0.1'))
+  await Promise.all(listeners.map((listener) => once(listener, 'listening')))
+  const ports = listeners.map((listener) => (listener.address() as AddressInfo).port)
+  await Promise.all(listeners.map((listener) => once(listener.close(), 'close')))
+  return ports
+}
+
+type JetStreamState = {
+  meta_cluster?: {leader?: string; replicas?: {current?: boolean; offline?: boolean}[]}
+}
+type Routing = {routes?: number; cluster?: {pool_size?: number}}
+
+async function clusterFormed(
+  servers: ClusterServer[],
+  within: number,
+  signal?: AbortSignal,
+): Promise<void> {
+  const isFormed = async () => (await hasLeader(servers)) && (await isRouted(servers))
+  if (await poll(isFormed, {timeout: within, interval: 50, until: Boolean, signal})) return
+
+  throw new CliError(
+    `the ${servers.length} servers formed no JetStream cluster within ${within / 1000} seconds`,
+  )
+}
+
+async function hasLeader(servers: ClusterServer[]): Promise<boolean> {
+  const states = await ask<JetStreamState>(servers, 'jsz')
+  return states.some(({meta_cluster: group}, i) => {
+    const present = group?.replicas?.filter(({current, offline}) => current && !offline) ?? []
+    return group?.leader === servers[i]!.name && present.length === servers.length - 1
+  })
+}
+
+/**
+ * Whether all servers are connected. Servers that connect to each other at the same time may close
+ * both connections.
+ */
+async function isRouted(servers: ClusterServer[]): Promise<boolean> {
+  const states = await ask<Routing>(servers, 'varz')
+  return states.every(({routes = 0, cluster}) => {
+    // Since 2.10, servers have a pool of connections to each other, and another for the system
+    // account.
+    const pool = cluster?.pool_size ?? 0
+    return routes >= (servers.length - 1) * (pool > 0 ? pool + 1 : 1)
+  })
+}
+
+/**
+ * Requests a page for monitoring from all servers. That of a server that does not respond is empty.
+ */
+const ask = <Page>(servers: ClusterServer[], page: string): Promise<Page[]> =>
+  Promise.all(
+    servers.map(async ({httpUrl}) => {
+      const response = await fetch(`${httpUrl}/${page}`).catch(() => undefined)
+      return (response?.ok ? await response.json() : {}) as Page
+    }),
+  )

@@ -1,0 +1,98 @@
+import {rmSync} from 'node:fs'
+import {mkdir, mkdtemp, rm, writeFile} from 'node:fs/promises'
+import {tmpdir} from 'node:os'
+import {join} from 'node:path'
+import {EXEC_VARIABLE, type ExecSession} from '../../core/connection/context-store/exec.ts'
+import {KEPT} from '../../core/connection/context-store/store.ts'
+import {textSettings} from '../../core/connection/settings.ts'
+import {replaceFile} from '../../core/os/files.ts'
+import {configFolder} from '../../core/os/platform.ts'
+import {guard} from './processes.ts'
+import type {Supervisor} from './supervise.ts'
+
+const LOGIN = ['user', 'password', 'token', 'creds', 'nkey', 'jwt', 'seed'] as const
+const TLS = ['tlscert', 'tlskey', 'tlsca'] as const
+const PROXIES = ['socks-proxy', 'http-proxy'] as const
+
+type Started = {
+  /** Separated by commas. */
+  url: string
+  /** Whether the servers have a configuration file, which can require a login. */
+  isConfigured: boolean
+}
+
+/**
+ * The environment of this process without the connection settings that are meant for other servers
+ * than these.
+ */
+export function isolateEnvironment({url, isConfigured}: Started): NodeJS.ProcessEnv {
+  const unused = [
+    ...(isConfigured ? [] : LOGIN),
+    ...(url.startsWith('tls:') ? [] : TLS),
+    ...PROXIES,
+  ]
+  const variables = [
+    ...unused.map((name) => textSettings[name].env),
+    'NATS_CONTEXT',
+    KEPT,
+    'NATS_SYSTEM_URL',
+  ]
+
+  const env: NodeJS.ProcessEnv = {...process.env, NATS_URL: url}
+  for (const name of variables) delete env[name]
+  return env
+}
+
+/**
+ * Calls `run` with the environment for the command of `server exec`.
+ *
+ * @param password of the user `sys`, if the servers have one
+ */
+export async function withExecEnvironment<T>(
+  started: Started & {supervisors: Supervisor[]},
+  password: string | undefined,
+  run: (env: NodeJS.ProcessEnv) => Promise<T>,
+): Promise<T> {
+  const folder = await mkdtemp(join(tmpdir(), 'nats-exec-'))
+  const watch = guard({folder})
+  try {
+    const session: ExecSession = {
+      configFolder: configFolder(),
+      selectionFile: join(folder, 'context.txt'),
+    }
+    await writeFile(session.selectionFile, '')
+
+    const env = isolateEnvironment(started)
+    env.NATS_SERVER_PIDS = started.supervisors.flatMap(({pid}) => pid ?? []).join(' ')
+    env.NATS_SERVER_PID_DIR = join(folder, 'pids')
+    await mkdir(env.NATS_SERVER_PID_DIR)
+    for (const server of started.supervisors) keepPidFile(server, env.NATS_SERVER_PID_DIR)
+
+    if (password !== undefined) {
+      session.system = {
+        ports: started.url.split(',').map((url) => Number(new URL(url).port)),
+        password,
+      }
+      env.NATS_SYSTEM_URL = started.url.replaceAll('://', `://sys:${password}@`)
+    }
+    return await run({...env, [EXEC_VARIABLE]: JSON.stringify(session)})
+  } finally {
+    for (const server of started.supervisors) server.onChange = undefined
+    await rm(folder, {recursive: true, force: true})
+    watch.release()
+  }
+}
+
+/** Keeps the process ID in NAME.pid while a server runs, because a variable cannot follow restarts. */
+function keepPidFile(server: Supervisor, folder: string): void {
+  const file = join(folder, `${server.name.replace(/[/\\:]/g, '_')}.pid`)
+  server.onChange = () => {
+    try {
+      if (server.pid === undefined) rmSync(file, {force: true})
+      else replaceFile(file, `${server.pid}\n`, 0o600)
+    } catch {
+      // The command has removed the folder, which must not prevent a restart.
+    }
+  }
+  server.onChange()
+}

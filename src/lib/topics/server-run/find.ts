@@ -1,0 +1,90 @@
+import {execFile} from 'node:child_process'
+import {accessSync, constants, statSync} from 'node:fs'
+import {readdir} from 'node:fs/promises'
+import {delimiter, join} from 'node:path'
+import {UsageError} from '../../core/base/errors.ts'
+import {compareVersions, parseVersion} from '../../core/base/versions.ts'
+import {ownCache, programFile, unixPaths} from '../../core/os/platform.ts'
+
+type Environment = Record<string, string | undefined>
+
+export const BINARY = programFile('nats-server')
+
+/**
+ * The folder of installed servers (`<version>/nats-server`): NATS_SERVER_CACHE, or a folder in the
+ * cache of this program.
+ */
+export const cacheFolder = (env: Environment = process.env): string =>
+  env.NATS_SERVER_CACHE || ownCache('server', env)
+
+/**
+ * Finds a server: the given file, NATS_SERVER_BIN, in PATH and the usual folders, or the newest in
+ * the cache.
+ */
+export async function findServer(
+  binary?: string,
+  env: Environment = process.env,
+): Promise<string | undefined> {
+  if (binary !== undefined) return named(binary, '--binary')
+  if (env.NATS_SERVER_BIN) return named(env.NATS_SERVER_BIN, 'NATS_SERVER_BIN')
+
+  const folders = [
+    ...(env.PATH ?? '').split(delimiter).filter(Boolean),
+    ...unixPaths(['/usr/sbin', '/usr/local/sbin']),
+  ]
+  return folders.map((folder) => join(folder, BINARY)).find(isProgram) ?? findCached(undefined, env)
+}
+
+/** The newest server in the cache, optionally of a version or series (`2.10`). */
+export async function findCached(
+  wanted?: string,
+  env: Environment = process.env,
+): Promise<string | undefined> {
+  const folder = cacheFolder(env)
+  const entries = await readdir(folder).catch(() => [])
+  const installed = entries.filter(
+    (version) => /^\d/.test(version) && isProgram(join(folder, version, BINARY)),
+  )
+  const version = newestVersion(installed, wanted)
+  return version && join(folder, version, BINARY)
+}
+
+/** The version of a nats-server, without the `v`; undefined for other files. */
+export const serverVersion = async (path: string): Promise<string | undefined> =>
+  new Promise((resolve) => {
+    execFile(path, ['--version'], {timeout: 10_000}, (error, stdout) => {
+      resolve(error ? undefined : /^nats-server: v?(\S+)/.exec(stdout)?.[1])
+    })
+  })
+
+function named(path: string, source: string): string {
+  if (isProgram(path)) return path
+  throw new UsageError(
+    `${source}: ${path} is not an executable program`,
+    'give the path of a nats-server',
+  )
+}
+
+function isProgram(path: string): boolean {
+  try {
+    accessSync(path, constants.X_OK)
+    return statSync(path).isFile()
+  } catch {
+    return false
+  }
+}
+
+/**
+ * Whether a version matches a version or series: 2.10.27 matches `2.10`, 2.1.0 and 2.100.0 do not.
+ */
+export function matchesVersion(wanted: string, version: string): boolean {
+  const series = parseVersion(wanted)
+  const given = parseVersion(version)
+  return series.every((number, i) => number === given[i])
+}
+
+export const newestVersion = (versions: string[], wanted?: string): string | undefined =>
+  versions
+    .filter((version) => wanted === undefined || matchesVersion(wanted, version))
+    .sort(compareVersions)
+    .at(-1)

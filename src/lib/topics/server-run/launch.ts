@@ -1,0 +1,214 @@
+import {access, constants} from 'node:fs/promises'
+import type {Interfaces} from '@oclif/core'
+import {UsageError} from '../../core/base/errors.ts'
+import {NatsCommand} from '../../core/command.ts'
+import {resolveSettings, resolveTimeout} from '../../core/connection/settings.ts'
+import {
+  duration,
+  Flags,
+  port as portFlag,
+  repeatable,
+  text,
+  valueFlag,
+} from '../../core/flags/flags.ts'
+import {makeFolder} from '../../core/os/files.ts'
+import {isInputTerminal} from '../../core/output/terminal.ts'
+import {startCluster} from './cluster.ts'
+import {isolateEnvironment} from './environment.ts'
+import {cacheFolder, findServer} from './find.ts'
+import {type ServerOptions, startServer} from './start.ts'
+import {type RestartPolicy, Supervisor} from './supervise.ts'
+
+const RESTART_DELAY_MS = 2000
+
+type ServerFlags = Omit<Partial<Interfaces.InferredFlags<typeof serverFlags>>, 'json'>
+
+type LaunchOptions = Pick<
+  ServerOptions,
+  'signal' | 'onLog' | 'systemPassword' | 'calloutIssuer'
+> & {
+  /** Whether crashed servers are restarted without --restart-delay. */
+  restartsByDefault: boolean
+  /** Reports that a server has ended or was restarted. */
+  warn(text: string): void
+}
+
+/** @throws UsageError for an unusable folder; CliError when a server does not start */
+export async function launch(
+  binary: string,
+  flags: ServerFlags & {port?: number},
+  {restartsByDefault, warn, ...more}: LaunchOptions,
+) {
+  const {config, cluster, apply, 'store-dir': storeDir} = flags
+  // A configuration file has its own folder for the data.
+  const jetstream = flags.jetstream || (apply !== undefined && config === undefined)
+
+  // A configuration may contain a name.
+  const name = flags.name ?? (config === undefined ? 'local' : undefined)
+  if (storeDir !== undefined) await checkAccess('--store-dir', async () => makeFolder(storeDir))
+
+  const {port, 'http-port': httpPort} = flags
+  const options = {binary, port, httpPort, name, config, jetstream, storeDir, ...more}
+  const servers = cluster
+    ? await startCluster(cluster, options)
+    : [{...(await startServer(options)), name}]
+
+  const policy = chooseRestartPolicy(flags, restartsByDefault)
+  const supervisors = servers.map((server) => new Supervisor(server, policy, warn))
+
+  return {
+    /** Separated by commas. */
+    url: servers.map(({url}) => url).join(','),
+    isConfigured: config !== undefined,
+    /** As they were first started. */
+    servers,
+    supervisors,
+    stop: async () => void (await Promise.all(supervisors.map((server) => server.stop()))),
+  }
+}
+
+function chooseRestartPolicy(flags: ServerFlags, restartsByDefault: boolean): RestartPolicy {
+  const delay = flags['restart-delay']
+  if (delay !== undefined) return {when: 'always', delay}
+
+  const restarts = restartsByDefault && !flags['no-restart']
+  return {when: restarts ? 'crashed' : 'never', delay: RESTART_DELAY_MS}
+}
+
+/** `local-1: process ID 4711, nats://127.0.0.1:4222` */
+export const describeProcess = ({
+  name = 'nats-server',
+  pid,
+  url,
+}: {
+  name?: string
+  pid: number
+  url: string
+}): string => `${name}: process ID ${pid}, ${url}`
+
+/**
+ * Creates a receiver for the log that shows the wanted lines with the name of the server, without
+ * process id and time.
+ */
+export const showLog =
+  (show: (text: string) => void, isWanted: (line: string) => boolean): ServerOptions['onLog'] =>
+  (line, name = 'nats-server') => {
+    if (isWanted(line)) show(`${name} ${line.replace(/^\[\d+\] \S+ \S+ /, '')}`)
+  }
+
+async function checkAccess(flag: string, use: () => Promise<unknown>): Promise<void> {
+  await use().catch((error: Error) => {
+    const [, why, path] = /^E[A-Z]+: (.*), \w+ '(.*)'$/s.exec(error.message) ?? []
+    throw new UsageError(`${flag}: ${path ? `${path}: ${why}` : error.message}`)
+  })
+}
+
+export abstract class LaunchCommand<Line extends object = never> extends NatsCommand<Line> {
+  /**
+   * Finds nats-server, or installs it after asking.
+   *
+   * @returns its path
+   * @throws UsageError for an unreadable configuration, before anything is installed
+   */
+  protected async obtainServer(flags: {
+    binary?: string
+    config?: string
+    install?: boolean
+    timeout?: string
+  }): Promise<string> {
+    const {config} = flags
+    if (config !== undefined) await checkAccess('--config', () => access(config, constants.R_OK))
+    const found = await findServer(flags.binary)
+    if (found) return found
+
+    if (!flags.install && process.env.NATS_SERVER_INSTALL !== '1') {
+      if (!isInputTerminal()) {
+        throw new UsageError(
+          `no nats-server found in PATH or ${cacheFolder()}`,
+          'install it with --install, NATS_SERVER_INSTALL=1 or `nats server install`, ' +
+            'or give the path of a server with --binary or NATS_SERVER_BIN',
+        )
+      }
+      await this.confirm(`nats-server is not installed. Install it in ${cacheFolder()}?`, {})
+    }
+
+    const {installServer} = await import('./install.ts')
+    const timeout = resolveTimeout(flags, process.env).value
+    const {path, version} = await installServer({timeout, onStep: this.notice})
+    this.notice(`installed nats-server ${version} in ${path}`)
+    return path
+  }
+
+  /**
+   * Reads the files of --apply.
+   *
+   * @throws as FollowedFiles.read
+   */
+  protected async readFiles(flags: {
+    apply?: string[]
+    cluster?: number
+    config?: string
+    context?: string
+  }) {
+    const {apply, cluster = 1, config, context} = flags
+    if (!apply) return undefined
+    const {FollowedFiles} = await import('../apply/follow.ts')
+    const size = config === undefined ? cluster : undefined
+    const files = new FollowedFiles(apply, {context, size, notice: this.notice, warn: this.warn})
+    await files.read()
+    return files
+  }
+
+  /**
+   * How to connect to a server that this command started: with the flags and the variables that it
+   * may need, but not with a context.
+   */
+  protected targetOf(started: {url: string; isConfigured: boolean}, interrupt?: AbortSignal) {
+    const {url} = started
+    const settings = resolveSettings(
+      {...this.globals, server: url},
+      isolateEnvironment(started),
+      undefined,
+      this.config.version,
+    )
+    return {url, settings, interrupt}
+  }
+}
+
+/** Larger clusters could use up the memory of the machine. */
+const MAX_SERVERS = 16
+const clusterSize = valueFlag(
+  'N',
+  `the size of a cluster; give a number from 2 to ${MAX_SERVERS}`,
+  (text) =>
+    /^\d+$/.test(text) && Number(text) >= 2 && Number(text) <= MAX_SERVERS
+      ? Number(text)
+      : undefined,
+)
+
+export const serverFlags = {
+  jetstream: Flags.boolean({summary: 'Enable JetStream'}),
+  'store-dir': text(
+    'FOLDER',
+    'Folder for JetStream data (default: a temporary one, removed at the end)',
+  ),
+  config: text('FILE', 'Configuration file of nats-server'),
+  cluster: clusterSize({
+    summary: `Start a cluster of N servers (2 to ${MAX_SERVERS}), with JetStream`,
+  }),
+  'restart-delay': duration({
+    summary:
+      'Restart every server that ends after this time (default: 2s, only after a crash or kill -9)',
+  }),
+  'no-restart': Flags.boolean({summary: 'Do not restart a server that crashes or is killed'}),
+  apply: repeatable(
+    'PATH',
+    'Enable JetStream and apply this file or folder as `nats apply` does, again whenever it changes',
+  ),
+  'http-port': portFlag({summary: 'Port for HTTP monitoring, 0 for a free one'}),
+  name: text('NAME', 'Name of the server, or NAME-1, NAME-2, … in a cluster'),
+  binary: text('FILE', 'Path of nats-server [env: NATS_SERVER_BIN]'),
+  install: Flags.boolean({
+    summary: 'Install nats-server without asking if it is missing [env: NATS_SERVER_INSTALL=1]',
+  }),
+}

@@ -1,0 +1,259 @@
+import {type ChildProcess, spawn} from 'node:child_process'
+import {once} from 'node:events'
+import {mkdtemp, readdir, readFile, rm, writeFile} from 'node:fs/promises'
+import {tmpdir} from 'node:os'
+import {join} from 'node:path'
+import {CliError, isOutOfFiles} from '../../core/base/errors.ts'
+import {poll} from '../../core/base/retry.ts'
+import {background} from '../../core/os/platform.ts'
+import {guard} from './processes.ts'
+
+export type ServerOptions = {
+  binary: string
+  /** Port for clients, 0 for a free one (default: from the configuration, or 4222). */
+  port?: number
+  /** Port for HTTP monitoring, 0 for a free one (default: from the configuration, or none). */
+  httpPort?: number
+  name?: string
+  /** Path of a configuration file, which the other options override. */
+  config?: string
+  /**
+   * Password for a user `sys` of the system account, without a configuration file. Other clients
+   * need no login.
+   */
+  systemPassword?: string
+  /** With that: the public key of an auth callout for the clients that send a login. */
+  calloutIssuer?: string
+  jetstream?: boolean
+  /** Folder for JetStream data (default: a temporary folder, removed with the server). */
+  storeDir?: string
+  args?: string[]
+  /** Receives each line of the log, and the server's name. */
+  onLog?: (line: string, name?: string) => void
+  signal?: AbortSignal
+}
+
+export type LocalServer = {
+  url: string
+  port: number
+  httpUrl?: string
+  websocketUrl?: string
+  pid: number
+  /** The last megabytes of the log. */
+  log(): string
+  /** Resolves when the process ends, to the reason. */
+  ended: Promise<string>
+  /** How the process has ended. */
+  exit(): ServerExit
+  /** Contains the temporary files. */
+  folder: string
+  /**
+   * Starts a server that has ended again, with its ports and data. The result replaces this one.
+   *
+   * @throws as startServer, but keeps the temporary files
+   */
+  restart(signal?: AbortSignal): Promise<LocalServer>
+  /** Stops the server and removes its temporary files. */
+  stop(signal?: 'SIGTERM' | 'SIGKILL'): Promise<void>
+}
+
+export type ServerExit = {code: number | null; signal: NodeJS.Signals | null}
+
+/** The file that nats-server writes when it is ready. */
+type Ports = {nats?: string[]; monitoring?: string[]; websocket?: string[]}
+
+const MAX_START_MS = 60_000
+/** A server is killed if it takes longer to stop. */
+export const MAX_STOP_MS = 10_000
+const MAX_LOG = 4 << 20
+
+/**
+ * Starts nats-server and waits until clients can connect. Without a configuration it listens on the
+ * loopback address only. It ends with this program, even if that is killed.
+ *
+ * @throws CliError with the errors in the log when it does not start
+ */
+export async function startServer(options: ServerOptions): Promise<LocalServer> {
+  options.signal?.throwIfAborted()
+  const folder = await mkdtemp(join(tmpdir(), 'nats-server-'))
+  if (options.systemPassword !== undefined) {
+    await writeFile(systemConfig(folder), renderSystemConfig(options), {mode: 0o600})
+  }
+
+  try {
+    return await startProcess(options, folder)
+  } catch (error) {
+    await removeFolder(folder)
+    throw error
+  }
+}
+
+function renderSystemConfig({systemPassword, calloutIssuer}: ServerOptions): string {
+  const users = [{user: 'sys', password: systemPassword}]
+  const accounts = `accounts { $SYS { users: ${JSON.stringify(users)} } }\n`
+  if (calloutIssuer === undefined) return accounts
+
+  const anonymous = 'no-login'
+  const callout = {issuer: calloutIssuer, account: '$SYS', auth_users: ['sys', anonymous]}
+  const authorization = {users: [{user: anonymous}], auth_callout: callout}
+  return `${accounts}authorization ${JSON.stringify(authorization)}\nno_auth_user: "${anonymous}"\n`
+}
+
+const removeFolder = (folder: string) => rm(folder, {recursive: true, force: true, maxRetries: 3})
+
+async function startProcess(options: ServerOptions, folder: string): Promise<LocalServer> {
+  const child = spawn(options.binary, serverArguments(options, folder), {
+    stdio: ['ignore', 'pipe', 'pipe'],
+    // Ctrl+C must not reach the server, which stops after its clients.
+    ...background(),
+    // The default folder for JetStream data is in TMPDIR, where servers would share it.
+    env: {...process.env, TMPDIR: folder, TMP: folder},
+  })
+
+  if (child.pid === undefined) {
+    const [error] = (await once(child, 'error').catch((thrown) => [thrown])) as [
+      NodeJS.ErrnoException,
+    ]
+    throw isOutOfFiles(error) ? error : failure(options, `could not be run: ${error.message}`, '')
+  }
+
+  const watch = guard({child, folder})
+  const log = collectLog(child, (line) => options.onLog?.(line, options.name))
+  const ended = new Promise<string>((resolve) => {
+    child.on('error', () => {})
+    child.once('close', (code, signal) =>
+      resolve(signal ? `was killed by ${signal}` : `ended with exit code ${code}`),
+    )
+  })
+
+  let gone = false
+  ended.then(() => {
+    gone = true
+    watch.release()
+  })
+
+  const kill = async (signal: 'SIGTERM' | 'SIGKILL') => {
+    if (gone) return
+
+    child.kill(signal)
+    const force = setTimeout(() => child.kill('SIGKILL'), MAX_STOP_MS)
+    await ended
+    clearTimeout(force)
+  }
+
+  try {
+    const ports = await Promise.race([
+      readPorts(folder, () => gone, options.signal),
+      ended.then((how) => Promise.reject(failure(options, how, log()))),
+    ])
+    const url = ports.nats![0]!
+    const httpUrl = ports.monitoring?.[0]
+    const websocketUrl = ports.websocket?.[0]
+    const port = Number(new URL(url).port)
+    const httpPort = httpUrl?.startsWith('http:') ? Number(new URL(httpUrl).port) : options.httpPort
+
+    return {
+      url,
+      port,
+      httpUrl,
+      websocketUrl,
+      pid: child.pid!,
+      log,
+      ended,
+      exit: () => ({code: child.exitCode, signal: child.signalCode}),
+      folder,
+      async restart(signal) {
+        await removePortsFiles(folder)
+        return startProcess({...options, port, httpPort, signal}, folder)
+      },
+      async stop(signal = 'SIGTERM') {
+        await kill(signal)
+        await removeFolder(folder)
+      },
+    }
+  } catch (error) {
+    await kill('SIGKILL')
+    throw error
+  }
+}
+
+const systemConfig = (folder: string) => join(folder, 'system.conf')
+
+function serverArguments(options: ServerOptions, folder: string): string[] {
+  const args = ['--ports_file_dir', folder]
+  const port = (number: number) => String(number === 0 ? -1 : number)
+  if (options.config === undefined) args.push('--addr', '127.0.0.1')
+  else args.push('--config', options.config)
+
+  if (options.systemPassword !== undefined) args.push('--config', systemConfig(folder))
+  if (options.port !== undefined) args.push('--port', port(options.port))
+  if (options.httpPort !== undefined) args.push('--http_port', port(options.httpPort))
+  if (options.name !== undefined) args.push('--server_name', options.name)
+
+  if (options.jetstream || options.storeDir !== undefined) {
+    args.push('--jetstream', '--store_dir', options.storeDir ?? join(folder, 'store'))
+  }
+
+  return [...args, ...(options.args ?? [])]
+}
+
+/** A killed server leaves its file, which would make the next one look ready. */
+async function removePortsFiles(folder: string): Promise<void> {
+  const files = (await readdir(folder)).filter((name) => name.endsWith('.ports'))
+  await Promise.all(files.map((name) => rm(join(folder, name), {force: true})))
+}
+
+async function readPorts(
+  folder: string,
+  gone: () => boolean,
+  signal?: AbortSignal,
+): Promise<Ports> {
+  const read = async (): Promise<Ports | undefined> => {
+    const file = (await readdir(folder)).find((name) => name.endsWith('.ports'))
+    const text = file ? await readFile(join(folder, file), 'utf8').catch(() => '') : ''
+    // The file may be incomplete.
+    return text.trimEnd().endsWith('}') ? JSON.parse(text) : undefined
+  }
+
+  const until = (ports: Ports | undefined) => ports !== undefined || gone()
+  const ports = await poll(read, {timeout: MAX_START_MS, interval: 10, until, signal})
+  if (ports && !gone()) return ports
+  throw new CliError(`nats-server was not ready within ${MAX_START_MS / 1000} seconds`)
+}
+
+function collectLog(child: ChildProcess, onLog: (line: string) => void): () => string {
+  let kept = ''
+  for (const stream of [child.stdout!, child.stderr!]) {
+    let partial = ''
+    stream.setEncoding('utf8').on('data', (text: string) => {
+      kept = (kept + text).slice(-MAX_LOG)
+      const lines = (partial + text).split('\n')
+      partial = lines.pop()!
+      for (const line of lines) onLog(line)
+    })
+  }
+  return () => kept
+}
+
+function failure(
+  {binary, config, port, httpPort}: ServerOptions,
+  how: string,
+  log: string,
+): CliError {
+  const lines = log.trim().split('\n')
+  const reasons = lines.filter((line) => /\[(FTL|ERR)\]|^nats-server: /.test(line))
+  const said = reasons.length ? reasons : lines.slice(-3)
+  const why = said.map((line) => line.replace(/^.*?\[(FTL|ERR)\] |^nats-server: /, '')).join('; ')
+  const what = config === undefined ? binary : `${binary} with ${config}`
+  const taken = /address already in use/.test(log)
+  return new CliError(`${what} ${how}${why && `: ${why}`}`, {
+    hint: taken ? takenHint(port, httpPort) : undefined,
+  })
+}
+
+function takenHint(port?: number, httpPort?: number): string {
+  const named = [port !== undefined && '--port', httpPort !== undefined && '--http-port']
+    .filter(Boolean)
+    .join(' or ')
+  return `another program listens there; choose another port${named && ` with ${named}`}, 0 for a free one`
+}

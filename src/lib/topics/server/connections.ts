@@ -1,0 +1,254 @@
+import {UsageError} from '../../core/base/errors.ts'
+import {plus} from '../../core/base/integers.ts'
+import {Condition} from '../../core/expression/condition.ts'
+import {loadServerFields} from '../../core/expression/server-types.ts'
+import {objectType} from '../../core/expression/types.ts'
+import {Flags, filterFlag} from '../../core/flags/flags.ts'
+import type {Json} from '../../core/jetstream/api.ts'
+import {bytes, number, span} from '../../core/output/human.ts'
+import {join} from '../../core/output/sanitize.ts'
+import type {Answer, ServerInfo} from '../../core/system-api/answer.ts'
+import {conform, integers, pick, texts} from '../../core/system-api/conform.ts'
+import type {Connection} from './answers.ts'
+import {
+  type AskForReport,
+  address,
+  between,
+  type Columns,
+  type Order,
+  rank,
+  reportTable,
+  type ServerReport,
+  sortFlag,
+  TRAFFIC_SORTS,
+} from './report.ts'
+
+/** Maximum number of rows of a table without --top; JSON and CSV have all rows. */
+export const MAX_ROWS = 1000
+
+const SORTS = {
+  ...TRAFFIC_SORTS,
+  uptime: 'uptime',
+  cid: 'number',
+  subs: 'subscriptions',
+} as const
+
+const STATES = {open: 0, closed: 1, all: 2} as const
+type State = keyof typeof STATES
+
+export const connectionFlags = {
+  sort: sortFlag(SORTS, 'subs'),
+  subject: filterFlag('SUBJECT', 'Only connections with a subscription to this subject'),
+  username: filterFlag('USER', 'Only connections of this user'),
+  state: Flags.option({options: Object.keys(STATES) as State[]})({
+    summary: 'Open connections, closed ones, or both (default open)',
+  }),
+  'closed-reason': filterFlag(
+    'REASON',
+    'Only closed connections whose reason contains this text, ignoring case',
+  ),
+}
+
+type Criteria = {
+  subject?: string
+  username?: string
+  state?: State
+  'closed-reason'?: string
+  account?: string
+  filter?: string
+}
+
+type Options = Criteria & {
+  sort: keyof typeof SORTS
+  reverse?: boolean
+  top?: number
+  csv?: boolean
+  json?: boolean
+}
+
+/** The fields of a connection that reports use. */
+export const CONNECTION = {
+  ...integers('cid', 'in_msgs', 'out_msgs', 'in_bytes', 'out_bytes', 'subscriptions'),
+  // In operator mode, `account` is a public key, and `name_tag` the name.
+  ...texts('kind', 'ip', 'start', 'stop', 'reason', 'name', 'account', 'name_tag'),
+  port: 0,
+}
+
+/**
+ * Names in a --filter expression: the fields of a connection, its server, and `conns` for the whole
+ * connection.
+ */
+function compileCondition(source: string): Condition {
+  const fields = loadServerFields('connection')
+  const server = objectType(loadServerFields('server'), true)
+  return new Condition(
+    source,
+    objectType({...fields, server, conns: objectType(fields, true)}, true),
+    '--filter',
+  )
+}
+
+/** The request options for these criteria, and a filter for what servers cannot filter. */
+function selectConnections(options: Criteria) {
+  const {subject, username, account, filter} = options
+  const reason = options['closed-reason']?.toLowerCase() ?? ''
+  const state = options.state ?? (reason ? 'closed' : 'open')
+  if (reason && state === 'open') {
+    throw new UsageError('--closed-reason needs --state closed or all')
+  }
+
+  const condition = filter === undefined ? undefined : compileCondition(filter)
+
+  const matches = (connection: Json, server: ServerInfo): boolean => {
+    const hasReason = !reason || conform(connection.reason, '').toLowerCase().includes(reason)
+    if (!condition) return hasReason
+
+    const scope = {...connection, server, conns: connection}
+    condition.observer.observe(scope)
+    return hasReason && condition.holds(scope)
+  }
+
+  return {
+    state,
+    options: {
+      auth: true,
+      state: STATES[state],
+      subscriptions: condition !== undefined,
+      filter_subject: subject,
+      user: username,
+      acc: account,
+    },
+    matches,
+    condition,
+  }
+}
+
+type Row = ReturnType<typeof toConnectionRow>
+
+/** @param now time of the response by the server's clock */
+export function toConnectionRow(connection: Json, server: ServerInfo, now: unknown) {
+  const {cid, kind, ip, port, start, stop, ...others} = pick(connection, CONNECTION)
+  return {
+    ...others,
+    number: cid,
+    cid: `${kind === 'Leafnode' ? 'L' : ''}${cid}`,
+    server: server.name,
+    cluster: server.cluster,
+    address: address(ip, port),
+    uptime: between(start, stop || now),
+  }
+}
+
+export type ConnectionRecord = Connection & {server: ServerInfo}
+
+export const accountName = (account: string, {name_tag}: {name_tag?: string}): string =>
+  name_tag || account
+
+const COLUMNS: Columns<Row> = {
+  cid: 'CID',
+  name: 'Name',
+  server: 'Server',
+  cluster: 'Cluster',
+  address: 'IP',
+  account: ['Account', accountName],
+  uptime: ['Uptime', span],
+  in_msgs: 'In Msgs',
+  out_msgs: 'Out Msgs',
+  in_bytes: ['In Bytes', bytes],
+  out_bytes: ['Out Bytes', bytes],
+  subscriptions: 'Subs',
+  reason: 'Reason',
+}
+const SUMS = ['in_msgs', 'out_msgs', 'in_bytes', 'out_bytes', 'subscriptions'] as const
+
+/** Keeps the first rows of an order. Memory holds only about twice as many. */
+function topRows<R>(order: Order<R> & {top: number}) {
+  let rows: R[] = []
+  const ranked = () => rank(rows, order)
+  const add = (row: R) => {
+    rows.push(row)
+    if (rows.length > 2 * order.top + 100) rows = ranked()
+  }
+  return {add, ranked}
+}
+
+/**
+ * The totals include connections beyond --top.
+ *
+ * @throws UsageError for contradicting criteria or an invalid filter
+ */
+export function connectionReport(
+  options: Options,
+): (ask: AskForReport) => Promise<ServerReport<ConnectionRecord[]>> {
+  const {sort, reverse, csv, json} = options
+  const {matches, condition, state, options: criteria} = selectConnections(options)
+  const top = options.top ?? (csv || json ? Infinity : MAX_ROWS)
+  return async (ask) => {
+    const order: Order<Row> = {by: SORTS[sort], ties: ['server', 'number'], reverse}
+    const found = topRows<Row & {whole?: ConnectionRecord}>({...order, top})
+    const totals = {count: 0, ...integers(...SUMS)}
+    const servers = new Map<string, {server: string; cluster: string; connections: number}>()
+
+    await ask(
+      'CONNZ',
+      {...criteria, ...(json ? {subscriptions: true} : {})},
+      ({server, data}: Answer) => {
+        const own = servers.get(server.id) ?? {
+          server: server.name,
+          cluster: server.cluster,
+          connections: 0,
+        }
+
+        for (const given of conform(data.connections, [{}]) as Json[]) {
+          if (!matches(given, server)) continue
+          const row = toConnectionRow(given, server, data.now)
+          found.add(json ? {...row, whole: {...(given as Connection), server}} : row)
+          for (const field of SUMS) totals[field] = plus(totals[field], row[field])
+          totals.count++
+          own.connections++
+        }
+
+        if (own.connections > 0) servers.set(server.id, own)
+      },
+    )
+
+    const warnings: string[] = []
+    condition?.confirm('connection', totals.count > 0, (text) => warnings.push(text))
+
+    const rows = found.ranked()
+    const {count, ...sums} = totals
+    const table = reportTable(
+      `Top ${number(rows.length)} Connections out of ${number(count)} by ${sort}`,
+      COLUMNS,
+      rows,
+      {
+        hidden: state === 'open' ? ['reason'] : [],
+        totals: count > 1 ? {...sums, name: `Totals for ${number(count)} connections`} : undefined,
+        shorten: ['name'],
+        drop: [
+          'cluster',
+          'address',
+          'out_bytes',
+          'in_bytes',
+          'uptime',
+          'account',
+          'out_msgs',
+          'in_msgs',
+        ],
+      },
+    )
+
+    const perServer = reportTable(
+      'Connections per server',
+      {server: 'Server', cluster: 'Cluster', connections: 'Connections'},
+      rank([...servers.values()], {by: 'connections', ties: ['server']}),
+    )
+
+    return {
+      warnings,
+      csv: table.csv,
+      text: () => (count === 0 ? 'No connections' : join([table.text(), perServer.text()], '\n\n')),
+      result: rows.map(({whole}) => whole!),
+    }
+  }
+}

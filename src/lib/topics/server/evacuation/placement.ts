@@ -1,0 +1,96 @@
+import type {Integer} from '../../../core/base/integers.ts'
+import type {ClusterInfo} from '../../../core/jetstream/cluster-info.ts'
+import type {Answer} from '../../../core/system-api/answer.ts'
+import {conform, integers} from '../../../core/system-api/conform.ts'
+import {collectAnswers, type Servers} from '../../../core/system-api/servers.ts'
+
+const CONFIG = {
+  num_replicas: 0,
+  storage: '',
+  retention: '',
+  max_bytes: 0 as Integer,
+  placement: {tags: ['']},
+}
+const STREAM = {
+  name: '',
+  config: CONFIG,
+  state: integers('messages', 'consumer_count'),
+  cluster: {name: '', leader: ''},
+}
+const JSZ = {
+  ...integers('reserved_memory', 'reserved_storage'),
+  config: {unique_tag: '', ...integers('max_memory', 'max_storage')},
+  account_details: [{name: '', id: '', stream_detail: [STREAM]}],
+}
+
+/** A running server with JetStream. */
+export type Host = {
+  name: string
+  cluster: string
+  tags: string[]
+  /** Replicas of a stream must differ in the tag with this prefix; '' for no such rule. */
+  uniqueTag: string
+  /** Bytes that no stream has reserved. */
+  free: {memory: number; file: number}
+}
+
+export type PlacedStream = {
+  account: string
+  stream: string
+  config: typeof CONFIG
+  state: typeof STREAM.state
+  /** As the leader reports it. If no leader responds, as a replica does, without a leader. */
+  cluster: ClusterInfo
+  /** The running servers that have a replica. */
+  holders: string[]
+}
+
+/** Where the streams of all accounts are. Their keys identify them. */
+export type Placement = {hosts: Host[]; streams: Map<string, PlacedStream>}
+
+/**
+ * Consumers are not requested: they are only on servers of their stream, which waits for them when
+ * it moves.
+ *
+ * @param options.domain other domains can have streams with the same names
+ */
+export async function readPlacement(
+  servers: Servers,
+  {domain, maxSilence}: {domain: string; maxSilence?: number},
+): Promise<Placement> {
+  const options = {accounts: true, streams: true, config: true}
+  const {answers} = await collectAnswers(servers, {kind: 'JSZ', options, maxSilence})
+
+  const hosts = new Map<string, Host>()
+  const streams = new Map<string, PlacedStream>()
+  for (const answer of answers) {
+    if (answer.server.domain !== domain || !answer.data.meta_cluster) continue
+    hosts.set(answer.server.name, readHost(answer))
+    addStreams(streams, answer)
+  }
+  return {hosts: [...hosts.values()], streams}
+}
+
+function readHost({server: {name, cluster, tags}, data}: Answer): Host {
+  const {config, reserved_memory, reserved_storage} = conform(data, JSZ)
+  const free = {
+    memory: Number(config.max_memory) - Number(reserved_memory),
+    file: Number(config.max_storage) - Number(reserved_storage),
+  }
+  return {name, cluster, tags, uniqueTag: config.unique_tag.toLowerCase(), free}
+}
+
+function addStreams(streams: Map<string, PlacedStream>, {server, data}: Answer): void {
+  for (const account of conform(data, JSZ).account_details) {
+    for (const {name, config, state, cluster} of account.stream_detail) {
+      const key = JSON.stringify([account.id, name])
+      const known = streams.get(key)
+      const holders = [...(known?.holders ?? []), server.name]
+      const stream = {account: account.name, stream: name, config, state, holders}
+
+      if (cluster.leader === server.name) streams.set(key, {...stream, cluster})
+      else if (known) known.holders = holders
+      else streams.set(key, {...stream, cluster: {...cluster, leader: undefined}})
+    }
+  }
+}

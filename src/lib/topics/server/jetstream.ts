@@ -1,0 +1,336 @@
+import type {Integer} from '../../core/base/integers.ts'
+import {bytes, span} from '../../core/output/human.ts'
+import type {Text} from '../../core/output/sanitize.ts'
+import type {ServerInfo} from '../../core/system-api/answer.ts'
+import {conform, integers, texts} from '../../core/system-api/conform.ts'
+import {type AskForReport, type Columns, rank, reportTable, sum} from './report.ts'
+
+const FIGURES = {...integers('memory', 'storage'), api: integers('total', 'errors')}
+const GROUP = texts('name', 'leader')
+const STREAM = {
+  cluster: GROUP,
+  state: integers('messages', 'bytes', 'consumer_count'),
+  consumer_detail: [{cluster: GROUP}],
+}
+const META = {
+  ...texts('name', 'leader', 'peer'),
+  cluster_size: 0,
+  quorum_needed: 0,
+  rescue: false,
+  ...integers('pending'),
+  replicas: [
+    {...texts('name', 'peer'), current: false, offline: false, ...integers('active', 'lag')},
+  ],
+}
+const SERVER = {
+  ...FIGURES,
+  ...integers('streams', 'consumers', 'messages', 'bytes'),
+  disabled: false,
+  meta_cluster: META,
+  account_details: [{...FIGURES, name: '', stream_detail: [STREAM]}],
+}
+
+/** JetStream usage on one server, by all accounts or by one. */
+export type JetStreamUsage = {
+  server: string
+  cluster: string
+  domain: string
+  /** Whether it is the meta leader. */
+  leader: boolean
+  streams: Integer
+  consumers: Integer
+  messages: Integer
+  bytes: Integer
+  memory: Integer
+  storage: Integer
+  api_total: Integer
+  api_errors: Integer
+  /** Operations of the meta group that are not applied yet. */
+  pending: Integer
+  /** Servers that the meta group needs, according to this one; 0 outside a cluster. */
+  quorum: number
+  /** Whether a rescue has lowered the quorum. */
+  rescuing: boolean
+}
+
+/** Servers before 2.15 do not report the quorum, which is always the majority there. */
+const readQuorum = ({quorum_needed: needed, cluster_size: size}: typeof META): number =>
+  needed || (size > 0 ? Math.floor(size / 2) + 1 : 0)
+
+function readUsage(
+  {name, cluster, domain}: ServerInfo,
+  data: typeof SERVER,
+  account: string | undefined,
+): JetStreamUsage {
+  const {meta_cluster: meta, account_details: accounts, ...own} = data
+  const states = accounts.flatMap(({stream_detail}) => stream_detail.map(({state}) => state))
+  const {consumer_count: consumers, ...totals} = sum(states, [
+    'messages',
+    'bytes',
+    'consumer_count',
+  ])
+
+  const ofAccount = {
+    ...(accounts[0] ?? FIGURES),
+    streams: states.length as Integer,
+    consumers,
+    ...totals,
+  }
+
+  const usage = account === undefined ? own : ofAccount
+  const {streams, messages, bytes, memory, storage, api} = usage
+  return {
+    server: name,
+    cluster,
+    domain,
+    leader: meta.leader === name,
+    streams,
+    consumers: usage.consumers,
+    messages,
+    bytes,
+    memory,
+    storage,
+    api_total: api.total,
+    api_errors: api.errors,
+    pending: meta.pending,
+    quorum: readQuorum(meta),
+    rescuing: meta.rescue,
+  }
+}
+
+/**
+ * The state of a meta group. There are several with leaf nodes that have their own JetStream
+ * domain.
+ */
+export type MetaState = {
+  /** The leader's cluster; '' without a leader. */
+  cluster: string
+  leader: string
+  /** Number of servers. */
+  size: number
+  /** Number of servers that are needed. */
+  quorum: number
+  /** As the leader reports them. */
+  peers: MetaServer[]
+  /** Number of servers that have responded. */
+  answered: number
+}
+
+type MetaServer = {
+  name: string
+  id: string
+  leader: boolean
+  current: boolean
+  online: boolean
+  /** Nanoseconds since the leader heard from it. */
+  active: Integer
+  /** Operations that it has not applied yet. */
+  lag: Integer
+}
+
+/** The meta group according to one server; only the leader knows its cluster and peers. */
+function readMetaState(meta: typeof META, server: string): MetaState {
+  const {cluster_size: size, leader} = meta
+  const replicas = meta.replicas.map(({name, peer: id, current, offline, active, lag}) => ({
+    name,
+    id,
+    leader: false,
+    current,
+    online: !offline,
+    active,
+    lag,
+  }))
+
+  const self = {
+    name: server,
+    id: meta.peer,
+    leader: true,
+    current: true,
+    online: true,
+    active: 0,
+    lag: 0,
+  }
+
+  const peers = [self, ...replicas].sort((a, b) => (a.name < b.name ? -1 : 1))
+  const isLeader = leader === server
+  const quorum = readQuorum(meta)
+  return {
+    cluster: isLeader ? meta.name : '',
+    leader,
+    size,
+    quorum,
+    peers: isLeader ? peers : [],
+    answered: 1,
+  }
+}
+
+/** Number of streams and consumers that a server leads. */
+type LeaderCount = {server: string; cluster: string; streams: number; consumers: number}
+
+/**
+ * Asks servers for their usage, their meta groups, and the streams and consumers that they lead.
+ *
+ * @param options the options of the JSZ request
+ */
+export async function askJetStream(
+  ask: AskForReport,
+  options: object,
+  account: string | undefined,
+) {
+  const usage: JetStreamUsage[] = []
+  const byLeader = new Map<string, MetaState>()
+  const byId = new Map<string, LeaderCount>()
+
+  // A server with many accounts sends several responses.
+  await ask('JSZ', options, ({server, data: given}) => {
+    const data = conform(given, SERVER)
+    const {meta_cluster: meta, account_details: accounts, disabled} = data
+    const streams = accounts.flatMap(({stream_detail}) => stream_detail)
+    const {name, cluster} = server
+
+    // A server outside a cluster has no groups, and leads all its streams.
+    const isLed = (group: {cluster: typeof GROUP}) =>
+      group.cluster.name === '' || group.cluster.leader === name
+    const led = byId.get(server.id) ?? {server: name, cluster, streams: 0, consumers: 0}
+    led.streams += streams.filter(isLed).length
+    led.consumers += streams.flatMap(({consumer_detail}) => consumer_detail).filter(isLed).length
+    byId.set(server.id, led)
+    if (disabled || usage.some((known) => known.server === name && known.cluster === cluster)) {
+      return
+    }
+
+    usage.push(readUsage(server, data, account))
+    if (meta.cluster_size === 0) return
+
+    const own = readMetaState(meta, name)
+    const known = byLeader.get(own.leader)
+    const state = own.leader === name || !known ? own : known
+    byLeader.set(own.leader, {...state, answered: (known?.answered ?? 0) + 1})
+  })
+
+  const groups = [...byLeader.values()].sort((a, b) => (a.leader < b.leader ? -1 : 1))
+  return {usage, groups, leaders: [...byId.values()]}
+}
+
+/**
+ * The usage of some servers, with the totals of all.
+ *
+ * @param compact whether to omit the domain that all host names share
+ */
+export function usageTable(
+  all: JetStreamUsage[],
+  rows: JetStreamUsage[],
+  {account, compact}: {account?: string; compact: boolean},
+) {
+  const names = all.map(({server}) => server)
+  const short = compact ? withoutCommonDomain(names) : names
+  const shown = new Map(
+    all.map(({server, leader}, i) => [server, `${short[i]}${leader ? '*' : ''}`]),
+  )
+
+  const columns: Columns<JetStreamUsage> = {
+    server: ['Server', (name: string) => shown.get(name) ?? name],
+    cluster: 'Cluster',
+    domain: 'Domain',
+    streams: 'Streams',
+    consumers: 'Consumers',
+    messages: 'Messages',
+    bytes: ['Bytes', bytes],
+    memory: ['Memory', bytes],
+    storage: ['File', bytes],
+    api_total: 'API Req',
+    api_errors: 'API Err',
+    pending: 'Pending',
+    quorum: 'Quorum Sz',
+    rescuing: 'Rescuing',
+  }
+
+  const isRescuing = all.some(({rescuing}) => rescuing)
+  return reportTable(
+    `JetStream Summary${account === undefined ? '' : ` for Account ${account}`}`,
+    columns,
+    rows,
+    {
+      totals: sum(all, [
+        ...(['streams', 'consumers', 'messages', 'bytes', 'memory', 'storage'] as const),
+        ...(['api_total', 'api_errors', 'pending'] as const),
+      ]),
+      hidden: (['domain', 'api_errors'] as const).filter((field) =>
+        all.every((server) => !server[field]),
+      ),
+      shorten: ['server', 'cluster'],
+      drop: [
+        ...(isRescuing ? [] : (['rescuing', 'quorum'] as const)),
+        ...(['memory', 'api_errors', 'pending', 'cluster', 'bytes', 'api_total'] as const),
+      ],
+    },
+  )
+}
+
+/** `n1.example.net` and `n2.example.net` become `n1` and `n2`. */
+function withoutCommonDomain(names: string[]): string[] {
+  const parts = names.map((name) => name.split('.'))
+  const [first = []] = parts
+  let common = 0
+  const isShared = (i: number) =>
+    parts.every((labels) => labels.length > i + 1 && labels.at(-1 - i) === first.at(-1 - i))
+  while (first.length > common && isShared(common)) common++
+  return parts.map((labels) => labels.slice(0, labels.length - common).join('.'))
+}
+
+export const renderMeta = ({cluster, peers}: MetaState): Text =>
+  reportTable(
+    `RAFT Meta Group Information - Lead cluster: ${cluster}`,
+    {
+      name: 'Connection Name',
+      id: 'ID',
+      leader: ['Leader', (isLeader: boolean) => (isLeader ? 'yes' : '')],
+      current: 'Current',
+      online: 'Online',
+      active: ['Active', span],
+      lag: 'Lag',
+    },
+    peers,
+    {shorten: ['name'], drop: ['id', 'active']},
+  ).text()
+
+/** The number of leaders on each server, with ten stars distributed among them. */
+export function renderLeaders(leaders: LeaderCount[], of: 'streams' | 'consumers'): Text {
+  const total = leaders.reduce((sum, leader) => sum + leader[of], 0)
+  const stars = (count: number) => '*'.repeat(total > 0 ? Math.round((10 * count) / total) : 0)
+  const rows = leaders.map(({server, cluster, [of]: count}) => ({
+    server,
+    cluster,
+    count,
+    share: stars(count),
+  }))
+
+  return reportTable(
+    'RAFT Leader Report',
+    {
+      server: 'Server',
+      cluster: 'Cluster',
+      count: of === 'streams' ? 'Stream Leaders' : 'Consumer Leaders',
+      share: 'Distribution',
+    },
+    rank(rows, {by: 'count', ties: ['server']}),
+    {shorten: ['server'], drop: ['share', 'cluster']},
+  ).text()
+}
+
+/**
+ * A warning for a group that lacks servers or a leader.
+ *
+ * @param hasUnchecked whether some servers were not asked, and so may be running
+ */
+export function quorumWarning(
+  {leader, size, answered, quorum}: MetaState,
+  hasUnchecked = false,
+): string[] {
+  if (hasUnchecked) return leader ? [] : ['the JetStream meta group has no leader']
+  if (leader && answered >= size) return []
+  const state = leader ? '' : 'has no leader, and '
+  return [
+    `the JetStream meta group ${state}needs ${quorum} of its ${size} servers to work: ${answered} answered`,
+  ]
+}

@@ -1,0 +1,193 @@
+import {CliError, ExitCode} from '../../core/base/errors.ts'
+import type {Integer} from '../../core/base/integers.ts'
+import {NatsCommand} from '../../core/command.ts'
+import {count, Flags, filterFlag, type Given, valueFlag} from '../../core/flags/flags.ts'
+import {openStdin, readObjects} from '../../core/message/stdin.ts'
+import {renderCsv} from '../../core/output/csv.ts'
+import {number} from '../../core/output/human.ts'
+import {renderTable, type TableOptions} from '../../core/output/table.ts'
+import {type Answer, type Fault, isFault, readAnswer} from '../../core/system-api/answer.ts'
+import {parseSeconds, sourceFlags} from '../../core/system-api/flags.ts'
+import {complete, describeUnchecked, type Servers} from '../../core/system-api/servers.ts'
+import {
+  ALL_REPLICAS,
+  type Compared,
+  compareReplicas,
+  isInSync,
+  markUnchecked,
+  NOT_CHECKED,
+  type Replica,
+  readHealth,
+} from './replicas.ts'
+
+const seconds = valueFlag(
+  'DURATION',
+  'a duration; give seconds, or a number with a unit, for example 500ms',
+  parseSeconds,
+)
+
+export const checkFlags = {
+  'raft-group': filterFlag('NAME', 'Only this Raft group'),
+  health: Flags.boolean({summary: 'Check the health of the servers too'}),
+  expected: count({summary: 'Expected number of servers; fewer are an error'}),
+  unsynced: Flags.boolean({summary: 'Show only replicas that are out of sync'}),
+  stdin: Flags.boolean({
+    summary: 'Read the output of `nats server request jetstream --all --config` from stdin',
+  }),
+  'read-timeout': seconds({summary: 'Time to wait for the servers, instead of --timeout'}),
+  csv: Flags.boolean({summary: 'Print CSV'}),
+  ...sourceFlags,
+}
+
+type Cell = string | Integer
+/**
+ * Returns a figure of the replica; in a table, with its difference from the leader: `990 (-1%)`.
+ */
+export type ReplicaFigure = (name: string) => Cell
+
+/** The differences between checks of streams and of consumers. */
+type CheckKind<R extends Replica> = {
+  title: string
+  /** Returns the replicas in a JSZ response. */
+  read: (answer: Answer) => R[]
+  /** Figures that must be equal on all servers, with their labels. */
+  compared: {[figure: string]: string}
+  /** The cells are fields, figures or functions. */
+  columns: [head: string, cell: string | ((replica: R & Compared, figure: ReplicaFigure) => Cell)][]
+  table: TableOptions
+}
+
+/** The server of a replica; a star marks the leader. */
+export const formatNode = ({server, leader}: Replica) => (server === leader ? `${server}*` : server)
+
+/** `N1(current=true,offline=false) N2(…)` */
+export const formatPeers = ({peers}: Replica) =>
+  peers
+    .map(({name, current, offline}) => `${name}(current=${current},offline=${offline})`)
+    .join(' ')
+
+/** Base of the commands that compare replicas. */
+export abstract class ReplicaCheck extends NatsCommand {
+  static override contradictions = [{stdin: ['archive', 'monitor', 'health'], csv: ['json']}]
+
+  /** @param isWanted whether the flags select a replica */
+  protected async check<R extends Replica>(
+    kind: CheckKind<R>,
+    flags: Given<typeof checkFlags>,
+    isWanted: (replica: R) => boolean,
+  ): Promise<(R & Compared)[]> {
+    const {expected, 'read-timeout': timeout, 'raft-group': raftGroup, csv} = flags
+    if (timeout !== undefined) this.globals.timeout = `${timeout}ms`
+    const servers = flags.stdin ? recordedServers : await this.servers(flags)
+    const names = new Set<string>()
+    const replicas: R[] = []
+
+    const {faults, unchecked} = await servers.ask(
+      {kind: 'JSZ', options: ALL_REPLICAS, expect: expected},
+      (answer) => {
+        names.add(answer.server.name)
+        for (const replica of kind.read(answer)) {
+          if (isWanted(replica) && [undefined, replica.raft_group].includes(raftGroup)) {
+            replicas.push(replica)
+          }
+        }
+      },
+    )
+
+    const getHealth = flags.health ? await readHealth(servers) : () => undefined
+
+    const groups = compareReplicas(replicas, kind.compared)
+      .map((group) => (flags.monitor ? markUnchecked(group, names) : group))
+      .map((group) => group.map((replica) => ({...replica, health: getHealth(replica)})))
+    const differing = groups.filter((group) => !group.every(isInSync))
+    const shown = (flags.unsynced ? differing : groups).flat() as (R & Compared)[]
+
+    if (!csv) {
+      this.log(`Servers: ${number(names.size)}`)
+      if (expected && names.size < expected) {
+        this.log(`Warning: expected ${number(expected)} responses got ${number(names.size)}`)
+      }
+      this.log(`${kind.title}: ${number(groups.length)}`)
+    }
+
+    const isEmpty = flags.unsynced && !csv && shown.length === 0
+    if (!isEmpty) this.log(() => render(kind, shown, flags))
+
+    for (const warning of describeUnchecked(unchecked)) this.warn(warning)
+    complete(shown, faults, names.size)
+
+    const partial = groups.filter((group) => group.some(({status}) => status === NOT_CHECKED))
+    if (partial.length > 0) {
+      const message = `${number(partial.length)} of ${number(groups.length)} have replicas that were not checked`
+      throw new CliError(message, {exitCode: ExitCode.Partial, result: shown})
+    }
+    if (isEmpty) this.log(groups.length > 0 ? 'All replicas are in sync' : 'No replicas were found')
+    if (differing.length === 0) return shown
+
+    const message = `${number(differing.length)} of ${number(groups.length)} are out of sync`
+    throw new CliError(message, {exitCode: ExitCode.Different, result: shown})
+  }
+}
+
+function render<R extends Replica>(
+  {title, columns, table}: CheckKind<R>,
+  replicas: (R & Compared)[],
+  {csv, health}: {csv?: boolean; health?: boolean},
+) {
+  const all: typeof columns = health ? [...columns, ['Health', 'health']] : columns
+  const head = all.map(([name]) => name)
+  const rows = replicas.map((replica) => {
+    const figure: ReplicaFigure = (name) =>
+      csv ? (replica.state?.[name] ?? '') : withDifference(replica, name)
+    return all.map(([, cell]) => {
+      if (typeof cell === 'function') return cell(replica, figure)
+      return cell in replica ? String(replica[cell as keyof R]) : figure(cell)
+    })
+  })
+
+  return csv
+    ? renderCsv(head, rows).trimEnd()
+    : renderTable(
+        title,
+        head,
+        rows.map((row) => row.map(String)),
+        table,
+      )
+}
+
+/** Without thousands separators, as the Go client prints it: `9800 (-2%)`. */
+function withDifference({state, differences}: Compared, name: string): string {
+  const value = state?.[name]
+  if (value === undefined) return ''
+  const difference = differences?.[name]
+  return difference === undefined
+    ? String(value)
+    : `${value} (${difference > 0 ? '+' : ''}${difference}%)`
+}
+
+const MAX_RESPONSE = 2 ** 30
+
+/** Returns the responses on stdin, as `nats server request` prints them, for any request. */
+const recordedServers: Servers = {
+  async ask({expect = 0}, read) {
+    const faults: Fault[] = []
+    let active = 0
+    for await (const texts of readObjects(openStdin(), MAX_RESPONSE)) {
+      for (const text of texts) {
+        const answer = readAnswer(text)
+        if (isFault(answer)) faults.push(answer)
+        else read(answer)
+        active++
+      }
+    }
+
+    if (active === 0) {
+      throw new CliError('stdin has no responses', {
+        hint: 'nats server request jetstream --all --config | nats …',
+      })
+    }
+
+    const missing = Array<Fault>(Math.max(0, expect - active)).fill({problem: 'it did not answer'})
+    return {faults: [...faults, ...missing], active}
+  },
+}

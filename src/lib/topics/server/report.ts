@@ -1,0 +1,316 @@
+import {type Integer, isInteger, largest, plus} from '../../core/base/integers.ts'
+import {parseNanoseconds} from '../../core/base/units.ts'
+import {NatsCommand} from '../../core/command.ts'
+import {count, countArg, examples, Flags, type Given} from '../../core/flags/flags.ts'
+import {type Order, rank} from '../../core/flags/rank.ts'
+import {renderCsv} from '../../core/output/csv.ts'
+import {number} from '../../core/output/human.ts'
+import type {Text} from '../../core/output/sanitize.ts'
+import {type Cell, renderTable} from '../../core/output/table.ts'
+import {watchReport} from '../../core/output/watch.ts'
+import {pad, textWidth} from '../../core/output/width.ts'
+import type {Answer, Fault} from '../../core/system-api/answer.ts'
+import {conform} from '../../core/system-api/conform.ts'
+import {csvAndWatch, selected, selection, sourceFlags} from '../../core/system-api/flags.ts'
+import {
+  complete,
+  describeFaults,
+  describeUnchecked,
+  type EndpointKind,
+} from '../../core/system-api/servers.ts'
+
+export {type Order, rank, sortFlag} from '../../core/flags/rank.ts'
+
+export const viewFlags = {
+  reverse: Flags.boolean({char: 'R', summary: 'Reverse the order of the rows'}),
+  top: count({summary: 'Show only this many rows: the largest numbers, or the first names'}),
+  ...csvAndWatch,
+}
+
+export const reportFlags = {...viewFlags, ...selection, ...sourceFlags}
+
+export const reportArgs = {
+  limit: countArg({description: 'Stop after responses from this many servers (default: all)'}),
+}
+
+/** Values of --sort for the fields of many rows. */
+export const TRAFFIC_SORTS = {
+  'in-bytes': 'in_bytes',
+  'out-bytes': 'out_bytes',
+  'in-msgs': 'in_msgs',
+  'out-msgs': 'out_msgs',
+} as const
+
+type ReportFlags = Given<typeof reportFlags>
+
+/** Sends a request to all selected servers. Missing servers are reported at the end. */
+export type AskForReport = (
+  kind: EndpointKind,
+  options: object,
+  read: (answer: Answer) => void,
+) => Promise<void>
+
+export type ServerReport<T = unknown> = {
+  text: () => Text
+  csv: () => string
+  warnings?: string[]
+  /** The output of --json. */
+  result: T
+}
+
+/** Base of the commands that report on servers. */
+export abstract class ReportCommand extends NatsCommand {
+  static override contradictions = [{csv: ['json', 'watch'], archive: ['watch']}]
+
+  /**
+   * Prints a report: once, or repeatedly with --watch.
+   *
+   * @param create its `unchecked` has the servers that --monitor has left out of the requests so far
+   * @throws CliError if some servers (9) or all of them are missing
+   */
+  protected async report<T>(
+    flags: ReportFlags,
+    limit: number | undefined,
+    create: (ask: AskForReport, unchecked: ReadonlySet<string>) => Promise<ServerReport<T>>,
+  ) {
+    const servers = await this.servers(flags)
+    const round = async () => {
+      const faults: Fault[] = []
+      const unchecked = new Set<string>()
+      const ask: AskForReport = async (kind, options, read) => {
+        const outcome = await servers.ask(
+          {kind, options, select: selected(flags), expect: limit || undefined},
+          read,
+        )
+        const known = faults.map(({server}) => server)
+        faults.push(...outcome.faults.filter(({server}) => !known.includes(server)))
+        for (const name of outcome.unchecked ?? []) unchecked.add(name)
+      }
+
+      const report = await create(ask, unchecked)
+      const warnings = [
+        ...(report.warnings ?? []).map((warning) => `WARNING: ${warning}`),
+        ...describeUnchecked([...unchecked]),
+      ]
+      const missing = faults.length > 0 ? [`Not included: ${describeFaults(faults)}`] : []
+      return {...report, warnings, faults, notes: [...warnings, ...missing]}
+    }
+
+    if (flags.watch !== undefined) {
+      await watchReport(round, {
+        interval: flags.watch,
+        interrupt: this.interrupt,
+        json: this.jsonOutput,
+        warn: this.warn,
+      })
+      return undefined
+    }
+
+    const {text, csv, result, faults, warnings} = await round()
+    if (flags.csv) this.log(csv().slice(0, -1))
+    else this.log(text)
+
+    for (const warning of warnings) this.warn(warning)
+    return complete(result, faults)
+  }
+}
+
+type Value = Integer | string | boolean
+type Field<R> = keyof R & string
+
+/**
+ * The titles of columns by their fields, with a format unless they contain texts or counts. CSV has
+ * the names of fields and raw values.
+ */
+export type Columns<R> = {
+  [F in Field<R>]?:
+    | string
+    | [title: string, show: (value: Exclude<R[F], undefined>, row: R) => string]
+}
+
+type Format = (value: unknown, row: object) => string
+
+const plain: Format = (value) => (isInteger(value) ? number(value) : String(value))
+
+export type TableLayout<R> = {
+  /** The last row; a text is shown as it is. */
+  totals?: {[F in keyof R]?: R[F] | string}
+  /** The first columns, which are empty if they repeat the row above. */
+  grouped?: Field<R>[]
+  /** Columns that are only in CSV. */
+  hidden?: Field<R>[]
+  /** Shown for undefined values, except in the totals (default ''). */
+  unknown?: string
+  /** See TableOptions. */
+  shorten?: Field<R>[]
+  drop?: Field<R>[]
+}
+
+/**
+ * The rows in the responses to one request, as a table. `totals` gets all rows, also those beyond
+ * --top.
+ */
+type RowReport<R> = Omit<TableLayout<R>, 'totals'> & {
+  kind: EndpointKind
+  options?: object
+  rowsOf: (answer: Answer) => R[]
+  order: Order<R>
+  title: string
+  columns: Columns<R>
+  totals?: (rows: R[]) => TableLayout<R>['totals']
+  /** Rows for which this is false are only in the table. */
+  isData?: (row: R) => boolean
+}
+
+export const rowReport =
+  <R extends object>({
+    kind,
+    options = {},
+    rowsOf,
+    order,
+    title,
+    columns,
+    totals,
+    isData,
+    ...layout
+  }: RowReport<R>) =>
+  async (ask: AskForReport): Promise<ServerReport<R[]>> => {
+    const all: R[] = []
+    await ask(kind, options, (answer) => all.push(...rowsOf(answer)))
+    const {text} = reportTable(title, columns, rank(all, order), {...layout, totals: totals?.(all)})
+    const result = rank(isData ? all.filter(isData) : all, order)
+    return {text, csv: reportTable(title, columns, result).csv, result}
+  }
+
+/** Rows as a table and as CSV, which has no totals and repeats grouped columns. */
+export const reportTable = <R extends object>(
+  title: string,
+  columns: Columns<R>,
+  rows: R[],
+  options: TableLayout<R> = {},
+): Pick<ServerReport, 'text' | 'csv'> => ({
+  text: () => renderRows(title, columns, rows, options),
+  csv: () =>
+    renderCsv(
+      Object.keys(columns),
+      rows.map((row) => Object.keys(columns).map((field) => row[field as Field<R>] as Value)),
+    ),
+})
+
+function renderRows<R extends object>(
+  title: string,
+  all: Columns<R>,
+  rows: R[],
+  options: TableLayout<R>,
+): Text {
+  const {totals, grouped = [], hidden = [], unknown = '', shorten = [], drop = []} = options
+  const shown = (Object.entries(all) as [Field<R>, string | [string, Format]][]).filter(
+    ([field]) => !hidden.includes(field),
+  )
+  const columns = shown.map(([field, column]) => {
+    const [head, show] = typeof column === 'string' ? [column, plain] : column
+    return {head, field, show}
+  })
+
+  const cell = (row: object, field: string, show: Format, missing: string): Cell => {
+    const value = (row as {[field: string]: unknown})[field]
+    return value === undefined ? missing : show(value, row)
+  }
+
+  const cells = (row: R, above: R | undefined) => {
+    const first = above ? grouped.findIndex((field) => row[field] !== above[field]) : 0
+    const repeated = first < 0 ? grouped : grouped.slice(0, first)
+    return columns.map(({field, show}) =>
+      repeated.includes(field) ? '' : cell(row, field, show, unknown),
+    )
+  }
+
+  const positions = (fields: Field<R>[]) =>
+    fields
+      .map((field) => columns.findIndex((column) => column.field === field))
+      .filter((position) => position >= 0)
+
+  return renderTable(
+    title,
+    columns.map(({head}) => head),
+    rows.map((row, i) => cells(row, rows[i - 1])),
+    {
+      totals:
+        totals &&
+        columns.map(({field, show}) =>
+          cell(totals, field, typeof totals[field] === 'string' ? String : show, ''),
+        ),
+      shorten: positions(shorten),
+      drop: positions(drop),
+    },
+  )
+}
+
+export const sum = <R, F extends keyof R>(rows: (R & {[field in F]: Integer})[], fields: F[]) =>
+  Object.fromEntries(
+    fields.map((field) => [
+      field,
+      rows.reduce((total, row) => plus(total, row[field]), 0 as Integer),
+    ]),
+  ) as {[field in F]: Integer}
+
+/** `127.0.0.1:4222`, `[::1]:4222`, or '' without a host. */
+export const address = (host: string, port: number): string =>
+  host === '' ? '' : `${host.includes(':') ? `[${host}]` : host}:${port}`
+
+/** Nanoseconds between two RFC 3339 times; 0 if one is missing. */
+export function between(start: unknown, end: unknown): number {
+  const elapsed = Date.parse(String(end)) - Date.parse(String(start))
+  return elapsed > 0 ? elapsed * 1e6 : 0
+}
+
+/** Nanoseconds of a duration such as `45.5µs`; 0 for any other text. */
+export const toNanoseconds = (text: string): Integer => parseNanoseconds(text) ?? 0
+
+export const distinct = (names: string[]): string => String(new Set(names.filter(Boolean)).size)
+
+const MAX_BAR = 30
+
+/** Base of the commands that show one figure of each server as a bar. */
+export abstract class UsageReport extends ReportCommand {
+  static override examples = examples('', '--top 5 --json')
+  static override args = reportArgs
+  static override flags = reportFlags
+
+  /** @param field the field in STATSZ responses */
+  protected async reportUsage(
+    title: string,
+    field: 'cpu' | 'mem',
+    show: (value: number) => string,
+  ) {
+    const {args, flags} = await this.parse(UsageReport)
+    return this.report(flags, args.limit, async (ask) => {
+      const servers: {server: string; value: number}[] = []
+      await ask('STATSZ', {}, ({server, data}) => {
+        servers.push({server: server.name, value: conform(data[field], 0)})
+      })
+
+      const {reverse, top} = flags
+      const rows = rank(servers, {by: 'value', ties: ['server'], reverse, top})
+      const max = largest(rows.map(({value}) => value))
+      const width = largest(rows.map(({server}) => textWidth(server)))
+      const bars = rows.map(({server, value}) => {
+        const length = max > 0 ? Math.round((MAX_BAR * value) / max) : 0
+        return `  ${pad(server, width, true)}: ${'█'.repeat(length) || '▏'} (${show(value)})`
+      })
+      const csvRows = rows.map(({server, value}) => ({server, [field]: value}))
+
+      return {
+        text: () => [`${title}\n`, ...bars].join('\n'),
+        csv: reportTable<{[field: string]: string | number}>(
+          title,
+          {server: 'Server', [field]: ''},
+          csvRows,
+        ).csv,
+        result: Object.fromEntries(rows.map(({server, value}) => [server, value])) as {
+          [server: string]: number
+        },
+      }
+    })
+  }
+}

@@ -1,0 +1,98 @@
+import {parseJson, toJson} from '../../core/base/json.ts'
+import {NatsCommand} from '../../core/command.ts'
+import {count, countArg, filterFlag, type Given} from '../../core/flags/flags.ts'
+import {write} from '../../core/output/stdout.ts'
+import type {Answer} from '../../core/system-api/answer.ts'
+import {selection, sourceFlags} from '../../core/system-api/flags.ts'
+import {
+  complete,
+  describeUnchecked,
+  type EndpointKind,
+  KINDS,
+  type ServerSelection,
+} from '../../core/system-api/servers.ts'
+import type {ServerAnswer} from './answers.ts'
+
+export const wait = countArg({
+  description: 'Print the responses of the first N servers instead of all',
+})
+
+/** For responses with a paged list. */
+export const pagedFlags = {
+  // For other commands, --host selects a server by its name.
+  name: filterFlag('NAME', 'Only the server with this name'),
+  host: filterFlag('HOST', 'Only servers that listen on this host name or address'),
+  cluster: selection.cluster,
+  tags: selection.tags,
+  limit: count({summary: 'Print one page with this many entries instead of the whole list'}),
+  offset: count({summary: 'Print one page, starting at this entry (the first is 0)'}),
+  ...sourceFlags,
+}
+
+const unused = {
+  hidden: true,
+  summary: 'Accepted for compatibility, without effect: these responses have no pages',
+}
+/** For all other responses. */
+export const requestFlags = {...pagedFlags, limit: count(unused), offset: count(unused)}
+
+export type RequestFlags = Given<typeof pagedFlags>
+
+export const toServerSelection = ({name, host, cluster, tags}: RequestFlags): ServerSelection => ({
+  name,
+  host,
+  cluster,
+  tags,
+})
+
+export function warnOfPages({limit, offset}: RequestFlags, warn: (text: string) => void): void {
+  if ((limit ?? offset) !== undefined) {
+    warn('--limit and --offset have no effect: these responses have no pages')
+  }
+}
+
+type Request = {
+  options?: object
+  wait?: number
+  /** Selects the responses to print. */
+  wanted?: (answer: Answer) => boolean
+}
+
+/** Base of the commands of `server request`, which print the response of each server. */
+export abstract class ServerRequest<Data> extends NatsCommand<ServerAnswer<Data>> {
+  /** Prints each response unchanged, on one line, as it arrives. */
+  protected async request(
+    kind: EndpointKind,
+    flags: RequestFlags,
+    {options = {}, wait, wanted}: Request = {},
+  ): Promise<void> {
+    const {limit, offset} = flags
+    const isPaged = 'list' in KINDS[kind]
+    if (!isPaged) warnOfPages(flags, this.warn)
+    const given = Object.entries({...options, limit, offset}).filter(
+      ([, value]) => value !== undefined,
+    )
+
+    const question = {
+      kind,
+      options: Object.fromEntries(given),
+      select: toServerSelection(flags),
+      // With a filter, more servers may have to respond.
+      expect: wanted ? undefined : wait || undefined,
+      onePage: isPaged && (limit !== undefined || offset !== undefined),
+    }
+
+    const servers = await this.servers(flags)
+    const printed = new Set<string>()
+    const {faults, unchecked} = await servers.ask(question, (answer) => {
+      const {id} = answer.server
+      if (wanted?.(answer) === false || (wait && printed.size >= wait && !printed.has(id))) return
+      printed.add(id)
+      // Archives may have indented JSON.
+      const {text} = answer
+      write(`${text.includes('\n') ? toJson(parseJson(text)) : text}\n`)
+    })
+    for (const warning of describeUnchecked(unchecked)) this.warn(warning)
+    complete(undefined, faults, printed.size)
+  }
+}

@@ -1,0 +1,13 @@
+import {LineEditor} from '../../core/output/line-editor.ts'
+import {readHistory} from './saved-lines.ts'
+import type {Shell} from './shell.ts'
+
+export {remember, savedForm} from './saved-lines.ts'
+
+/** Reads lines for a shell, with the history of its context. */
+export const createLineEditor = (shell: Shell): LineEditor =>
+  new LineEditor({
+    prompt: `${shell.place}> `,
+    history: readHistory(shell.context),
+    complete: (line) => shell.complete(line),
+  })

@@ -1,0 +1,80 @@
+import type {EventEmitter} from 'node:events'
+import type {Readable} from 'node:stream'
+import {outputStreams} from '../../core/output/terminal.ts'
+import {isTerminalDevice, newInput} from '../../core/output/terminal-input.ts'
+
+type Handle = Partial<Pick<import('node:net').Socket, 'removeAllListeners' | 'on' | 'destroy'>>
+
+/** Open sockets, files and child processes. Node has no public function that returns them. */
+const openHandles = () =>
+  (process as unknown as {_getActiveHandles(): Handle[]})._getActiveHandles()
+
+type Options = {
+  /** Opens stdin if the command reads it (default: the file or terminal). */
+  input?: () => Readable
+  /** Returns the handles that stay open. */
+  kept?: () => unknown[]
+}
+
+/**
+ * Runs a command in this process as if it had its own. It gets a new stdin. Afterwards, this
+ * removes the listeners, sockets and files that would end with a process.
+ *
+ * @param run returns the exit code
+ */
+export async function isolate(
+  run: () => Promise<number>,
+  {input = newInput, kept}: Options = {},
+): Promise<number> {
+  const handles = new Set<unknown>(openHandles())
+  const removeListeners = trackListeners(process, ...outputStreams())
+  const previous = Object.getOwnPropertyDescriptor(process, 'stdin')!
+  let stdin: Readable | undefined
+  const get = () => {
+    stdin ??= input()
+    return stdin
+  }
+  Object.defineProperty(process, 'stdin', {configurable: true, get})
+
+  const code = await run()
+
+  removeListeners(code)
+  for (const handle of kept?.() ?? []) handles.add(handle)
+  for (const handle of openHandles()) {
+    if (handles.has(handle) || isTerminalDevice(handle)) continue
+    handle.removeAllListeners?.()
+    handle.on?.('error', () => {})
+    handle.destroy?.()
+  }
+  // A pending read would take the input of the next command.
+  if (stdin && !stdin.closed) await closed(stdin)
+  Object.defineProperty(process, 'stdin', previous)
+  return code
+}
+
+const closed = (stream: Readable) =>
+  new Promise<void>((resolve) => stream.destroy().once('close', resolve))
+
+/**
+ * @returns a function that removes listeners added since, and calls those for the exit of the
+ *   process
+ */
+function trackListeners(...emitters: EventEmitter[]): (code: number) => void {
+  const listeners = (emitter: EventEmitter) =>
+    emitter
+      .eventNames()
+      .flatMap((name) => emitter.rawListeners(name).map((listener) => ({name, listener})))
+  const known = new Set(
+    emitters.flatMap((emitter) => listeners(emitter).map(({listener}) => listener)),
+  )
+
+  return (code) => {
+    for (const emitter of emitters) {
+      for (const {name, listener} of listeners(emitter)) {
+        if (known.has(listener)) continue
+        emitter.removeListener(name, listener as () => void)
+        if (name === 'exit') listener.call(process, code)
+      }
+    }
+  }
+}

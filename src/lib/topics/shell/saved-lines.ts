@@ -1,0 +1,45 @@
+import {join} from 'node:path'
+import {readIfExists, writeOwnFile} from '../../core/os/files.ts'
+import {dataHome} from '../../core/os/platform.ts'
+import {mayHaveSecret} from './secret-lines.ts'
+
+const MAX_LINES = 1000
+
+/** The lines typed in a context, the newest last, in a file that only its owner can read. */
+const getHistoryFile = (context = ''): string =>
+  join(dataHome(), 'nats', 'history', context || '.default')
+
+/**
+ * The saved lines, the newest first. Earlier versions saved more secrets, which the next change
+ * removes.
+ */
+export const readHistory = (context: string | undefined): string[] =>
+  (readIfExists(getHistoryFile(context)) ?? '')
+    .split('\n')
+    .filter((line) => line && !mayHaveSecret(line))
+    .reverse()
+
+/**
+ * A line as it is saved; undefined if it has a secret, begins with a space like in bash, or cannot
+ * be written in one line.
+ */
+export function savedForm(line: string): string | undefined {
+  const joined = line.replaceAll('\\\n', '').trimEnd()
+  return joined === '' || /^\s|\n/.test(joined) || mayHaveSecret(joined) ? undefined : joined
+}
+
+/**
+ * Adds a line, unless it repeats the last one. A history that cannot be written is no reason to
+ * stop.
+ */
+export function remember(context: string | undefined, line: string): void {
+  const saved = savedForm(line)
+  const lines = readHistory(context)
+  if (saved === undefined || lines[0] === saved) return
+  try {
+    writeOwnFile(
+      getHistoryFile(context),
+      `${[saved, ...lines].slice(0, MAX_LINES).reverse().join('\n')}\n`,
+    )
+  } catch {}
+}

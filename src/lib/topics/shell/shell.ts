@@ -1,0 +1,408 @@
+import {readdirSync} from 'node:fs'
+import {dirname} from 'node:path'
+import type {Readable} from 'node:stream'
+import {chooseExitCode} from '../../core/base/compat.ts'
+import {describeError, UsageError} from '../../core/base/errors.ts'
+import {quote, quoteForShell} from '../../core/base/text.ts'
+import type {GlobalFlags, RunningProgram, Session} from '../../core/command.ts'
+import {ConnectionPool} from '../../core/connection/pool.ts'
+import {globalFlags} from '../../core/flags/flags.ts'
+import {isWindows} from '../../core/os/platform.ts'
+import {SIGNALS, toExitCode} from '../../core/os/signals.ts'
+import {runCommand, signalJob} from '../../core/output/programs.ts'
+import {clearScreen} from '../../core/output/sanitize.ts'
+import {flush, printError, write} from '../../core/output/stdout.ts'
+import {listPlugins, locate} from '../plugins/find.ts'
+import {refuseAmbiguous} from './ambiguity.ts'
+import {CmdScript} from './cmd.ts'
+import {isolate} from './isolation.ts'
+import {readHistory} from './saved-lines.ts'
+import {ShellSettings, withoutSecrets} from './settings.ts'
+import {hasSwitch, isSwitch} from './switches.ts'
+import {type PipelineStep, parseLine, withoutProgram, wordsBefore} from './syntax.ts'
+import {getWordText, unquote} from './words.ts'
+
+/** Commands of the shell itself, with their arguments and descriptions. */
+const OWN: {[name: string]: [string, string]} = {
+  use: ['NAME', 'use the settings of a context from now on, and no others'],
+  set: ['[FLAG…]', 'add flags to all commands: set --timeout 10s --json; without flags, show them'],
+  unset: ['FLAG…', 'remove such flags: unset --json'],
+  history: ['', 'show the lines typed in this context'],
+  clear: ['', 'clear the screen'],
+  exit: ['', 'leave the shell, like Ctrl+D'],
+}
+const OTHER_NAMES = ['nats', 'help', '?', 'quit']
+
+const HELP = [
+  '',
+  'Commands of this shell',
+  ...Object.entries(OWN).map(([name, [args, text]]) => `  ${`${name} ${args}`.padEnd(13)}${text}`),
+  '  !COMMAND     run a line in your shell: !ls',
+  '',
+  'Tab completes, Ctrl+R searches the history. Pipes work: kv get CONFIG theme --raw | wc -c',
+]
+
+/** Words that only a shell can run: keywords and assignments. */
+const OF_SHELL =
+  /^(cd|for|if|while|until|case|function|do|done|then|else|fi|esac|source|eval|alias|\.|\[|\{|\w+=.*)$/s
+
+/**
+ * The environment variable that passes a line to the user's shell, because all users can read the
+ * arguments of a process.
+ */
+const LINE = 'NATS_SHELL_LINE'
+
+type Options = {
+  program: RunningProgram
+  /** Global flags of `nats shell`, for all commands. */
+  flags: string[]
+  warn: (text: string) => void
+  /**
+   * Refuse `use`, `set` and `unset`, because the user sees data that belongs to the current
+   * settings.
+   */
+  isFixed?: boolean
+  /** The lines come from stdin, which commands must not read. Opens what they read instead. */
+  input?: () => Readable
+  /** Skip the rest of a line after a failure, as with `set -e`. */
+  stopsAtFailure?: boolean
+}
+
+/** Runs command lines with common settings over one connection. */
+export class Shell implements Session {
+  private readonly options: Options
+  private readonly pool: ConnectionPool
+  private readonly settings: ShellSettings
+  /** Forwards a signal to the running program. */
+  private pass: (signal: NodeJS.Signals) => void = () => {}
+  isRunning = false
+  /** The first signal that arrived during the last line. */
+  signal: NodeJS.Signals | undefined
+  /** The number after `exit`. */
+  exitCode = 0
+  /**
+   * Whether the last line failed to switch the server, so that further lines would act on the wrong
+   * one.
+   */
+  hasFailedSwitch = false
+
+  /** @throws any error of the context in use */
+  constructor(options: Options) {
+    this.options = options
+    this.pool = new ConnectionPool({warn: options.warn})
+    this.settings = new ShellSettings(options.flags)
+  }
+
+  /** The name of the context in use. */
+  get context(): string | undefined {
+    return this.settings.context?.name
+  }
+
+  /**
+   * What commands connect to: the name of the context, or the address of a server that was given
+   * otherwise.
+   */
+  get place(): string {
+    return this.settings.place
+  }
+
+  /** Describes changes of contexts since the last call. This shell ignores them. */
+  ignoredChanges(): string[] {
+    return this.settings.ignoredChanges()
+  }
+
+  /**
+   * Runs a line, and prints its errors.
+   *
+   * @returns its exit code, or `exit`
+   */
+  async run(line: string): Promise<number | 'exit'> {
+    this.signal = undefined
+    this.isRunning = true
+    const listen = (signal: NodeJS.Signals) => {
+      const isFirst = this.signal === undefined
+      this.signal ??= signal
+      if (isFirst || signal === 'SIGINT') this.pass(signal)
+    }
+
+    for (const signal of SIGNALS) process.on(signal, listen)
+    const result = await this.report(() => this.runLine(line))
+    for (const signal of SIGNALS) process.off(signal, listen)
+    this.isRunning = false
+    return result
+  }
+
+  /** Prints an error, and returns its exit code. */
+  private async report(work: () => Promise<number | 'exit'>): Promise<number | 'exit'> {
+    try {
+      return await work()
+    } catch (error) {
+      const described = describeError(error)
+      await printError(described, this.settings.words.includes('--trace'))
+      return chooseExitCode(described)
+    }
+  }
+
+  private async runLine(text: string): Promise<number | 'exit'> {
+    const {program} = this.options
+    // This holds if the line is refused as a whole.
+    this.hasFailedSwitch = hasSwitch(text, program)
+    const cmd = isWindows ? new CmdScript(this.programWithFlags) : undefined
+    const line = parseLine(text, this.isCommand, cmd)
+    refuseAmbiguous(text, program)
+    if (line.kind === 'steps') {
+      return this.runSteps(
+        line.steps.map(({after, words}) => ({after, words: withoutProgram(words)})),
+      )
+    }
+
+    const own = line.names.find((name) => Object.hasOwn(OWN, name) || name === 'quit')
+    if (own) {
+      throw new UsageError(
+        `${own} works only without pipes and redirections`,
+        'write it in a line of its own',
+      )
+    }
+
+    const code = await this.runScript(line.script, cmd)
+    this.hasFailedSwitch &&= code !== 0
+    return code
+  }
+
+  private async runSteps(steps: PipelineStep[]): Promise<number | 'exit'> {
+    // Run nothing if a part of the line cannot run.
+    const unknown = steps
+      .map(({words}) => words[0] ?? 'help')
+      .find((name) => !name.startsWith('-') && !this.isCommand(name))
+    if (unknown !== undefined) return this.refuse(unknown)
+
+    let failed = 0
+    let code = 0
+
+    /** The exit code of the last switch, or of the failure that skipped it. */
+    let switchCode = 0
+    for (const {after, words} of steps) {
+      if (after === ';') {
+        failed ||= code || switchCode
+        if (switchCode || (failed && this.options.stopsAtFailure)) break
+      }
+
+      const isSkipped = after !== ';' && (after === '&&') !== (code === 0)
+      if (!isSkipped) {
+        const result = await this.report(() => this.runStep(words))
+        if (result === 'exit') return result
+        code = result
+        if (this.signal) return toExitCode(this.signal)
+      }
+
+      if ((!isSkipped || code !== 0) && isSwitch(words, this.options.program)) switchCode = code
+    }
+
+    this.hasFailedSwitch = switchCode !== 0
+    return failed || code
+  }
+
+  private readonly isCommand = (name: string): boolean => {
+    const {commands} = this.options.program
+    const isOwn = Object.hasOwn(OWN, name) || OTHER_NAMES.includes(name)
+    if (isOwn || Object.hasOwn(commands.children, name) || Object.hasOwn(commands.names, name)) {
+      return true
+    }
+    return listPlugins(commands).some((plugin) => plugin.name === name)
+  }
+
+  /** Reports an unknown command. */
+  private refuse(name: string): Promise<number> {
+    if (OF_SHELL.test(name) || locate(name)) {
+      throw new UsageError(
+        `unknown command ${quote(name)}`,
+        'to run the line in your shell, begin it with !',
+      )
+    }
+    return this.options.program.run([name], this)
+  }
+
+  private async runStep(words: string[]): Promise<number | 'exit'> {
+    const {isFixed, program, input} = this.options
+    const [name = '', ...args] = words
+    if (isFixed && ['use', 'set', 'unset'].includes(name)) {
+      throw new UsageError(
+        `${name} does not work here`,
+        'press c in nats browse to switch to another context',
+      )
+    }
+
+    switch (name) {
+      case 'exit':
+      case 'quit':
+        this.exitCode = Number(args[0] ?? 0) & 255
+        return 'exit'
+      case 'use': {
+        const [context] = args
+        if (context === undefined || args.length > 1) {
+          throw new UsageError('use needs the name of a context', 'see: context ls')
+        }
+        this.settings.use(context)
+        return 0
+      }
+      case 'set':
+        if (args.length > 0) this.settings.set(args)
+        else print(this.shownFlags())
+        return 0
+      case 'unset':
+        this.settings.unset(args)
+        return 0
+      case 'history':
+        print(readHistory(this.context).reverse())
+        return 0
+      case 'clear':
+        write(clearScreen)
+        flush()
+        return 0
+    }
+
+    const argv = name === '?' ? ['help', ...args] : words
+    const kept = await this.pool.sockets()
+    const code = await isolate(() => program.run([...this.settings.words, ...argv], this), {
+      input,
+      kept: () => kept.concat(this.sockets),
+    })
+    if (argv.length === 1 && argv[0] === 'help') print(HELP)
+    return code
+  }
+
+  /** Sockets that were opened by the running command. */
+  private sockets: unknown[] = []
+
+  async connect(...[settings, events]: Parameters<Session['connect']>) {
+    const connection = await this.pool.connect(settings, events)
+    this.sockets = await this.pool.sockets()
+    return connection
+  }
+
+  async release(...[connection, isReusable]: Parameters<Session['release']>): Promise<void> {
+    await this.pool.release(connection, isReusable)
+    this.sockets = await this.pool.sockets()
+  }
+
+  runApart(argv: string[]): Promise<number> {
+    const {words, env} = withoutSecrets(argv)
+    return this.runProgram([...this.options.program.command, ...words], env)
+  }
+
+  /** Runs a script in the user's shell, in which `nats` is this program with the same settings. */
+  private runScript(script: string, cmd?: CmdScript): Promise<number> {
+    const {env} = this.settings.forPrograms()
+    if (cmd) return this.runProgram([cmd.finish(script)], {...env, ...cmd.env}, {shell: true})
+
+    const {SHELL = ''} = process.env
+    const shell = /(^|\/)(ba|da|k|z)?sh$/.test(SHELL) ? SHELL : '/bin/sh'
+    const program = this.programWithFlags.map(quoteForShell).join(' ')
+    const start = `nats() { ${program} "$@"; }\neval "unset ${LINE}\n$${LINE}"`
+    return this.runProgram([shell, '-c', start], {...env, [LINE]: script}, {signalAll: signalJob})
+  }
+
+  private get programWithFlags(): string[] {
+    return [...this.options.program.command, ...this.settings.forPrograms().words]
+  }
+
+  /**
+   * @param options.signalAll forwards a signal to all programs that the command has started; returns false
+   *   if that is not possible
+   */
+  private async runProgram(
+    argv: string[],
+    env: {[name: string]: string | undefined},
+    {signalAll, shell}: {signalAll?: (signal: NodeJS.Signals) => boolean; shell?: boolean} = {},
+  ): Promise<number> {
+    const listen = (pass: typeof this.pass) => {
+      this.pass = (signal) => {
+        if (signal === 'SIGINT' || !signalAll?.(signal)) pass(signal)
+      }
+    }
+
+    // The program must not outlive this process.
+    const end = () => this.pass('SIGTERM')
+    process.once('exit', end)
+    try {
+      const stdin = this.options.input ? 'ignore' : 'inherit'
+      return await runCommand(argv, {...process.env, ...env}, listen, {stdin, shell})
+    } finally {
+      process.off('exit', end)
+      this.pass = () => {}
+    }
+  }
+
+  /** The flags for all commands, without secrets. */
+  shownFlags(): string[] {
+    return this.settings.shown
+  }
+
+  /**
+   * Completes a line.
+   *
+   * @returns the candidates for its last word, and that word
+   */
+  async complete(line: string): Promise<[string[], string]> {
+    const before = wordsBefore(line)
+    if (!before) return [[], line]
+
+    const {last} = before
+    const words = withoutProgram(before.words)
+    const word = getWordText(unquote(last))
+    const found = await this.options.program.complete([...this.toNatsWords(words), word])
+    const own = words.length === 0 ? Object.keys(OWN).filter((name) => name.startsWith(word)) : []
+    const values = Array.isArray(found)
+      ? found.map(({value}) => quoteForShell(value))
+      : completePath(word)
+    const all = [...own, ...values]
+    const [first] = all
+    const isComplete = first !== undefined && all.length === 1 && !first.endsWith('/')
+    return [isComplete ? [`${first} `] : all, last]
+  }
+
+  /** The words of a `nats` command that takes the same names, for completion. */
+  private toNatsWords([name, ...others]: string[]): string[] {
+    if (name === 'use') return ['context', 'select', ...others]
+    if (name === 'set' || name === 'unset') return others
+    return [...this.settings.words, ...(name === undefined ? [] : [name]), ...others]
+  }
+
+  close(): Promise<void> {
+    return this.pool.close()
+  }
+}
+
+function print(lines: string[]): void {
+  if (lines.length > 0) write(`${lines.join('\n')}\n`)
+  flush()
+}
+
+/** The global flags of a command, as words. */
+export const globalWords = (flags: GlobalFlags): string[] =>
+  Object.entries(flags).flatMap(([name, value]) => {
+    if (!(name in globalFlags) || value === undefined) return []
+    return typeof value === 'boolean'
+      ? [value ? `--${name}` : `--no-${name}`]
+      : [`--${name}`, String(value)]
+  })
+
+/** The folder of a path with a slash at the end, or '' if the path names none. */
+function getFolderPrefix(path: string): string {
+  if (path.endsWith('/')) return path
+  return path.includes('/') ? `${dirname(path)}/` : ''
+}
+
+/** The files and folders that begin with a path. */
+function completePath(path: string): string[] {
+  const folder = getFolderPrefix(path)
+  try {
+    const entries = readdirSync(folder || '.', {withFileTypes: true})
+    return entries
+      .map((entry) => `${folder}${entry.name}${entry.isDirectory() ? '/' : ''}`)
+      .filter((name) => name.startsWith(path))
+      .sort()
+  } catch {
+    return []
+  }
+}

@@ -1,0 +1,143 @@
+import {UsageError} from '../../core/base/errors.ts'
+import {SYSTEM} from '../../core/os/platform.ts'
+import type {CmdScript} from './cmd.ts'
+import {type Separator, split, Unfinished} from './split.ts'
+import {getWordText, toShell, unquote} from './words.ts'
+
+/** Runs after the previous step: always, or only if that succeeded or failed. */
+export type PipelineStep = {after: Separator; words: string[]}
+
+/**
+ * What a line means: commands of this program, or a script for the user's shell. `names` are the
+ * commands of this program in the script.
+ */
+export type ShellLine =
+  | {kind: 'steps'; steps: PipelineStep[]}
+  | {kind: 'script'; script: string; names: string[]}
+
+/**
+ * Reads a line. If it has a pipe or redirection, all of it becomes a script for the user's shell.
+ * Commands of this program at the beginning of a part are quoted, so that their arguments mean the
+ * same as without a pipe.
+ *
+ * @param isCommand whether a word is a command of this program
+ * @param cmd builds the script for Windows
+ * @throws Unfinished if the line continues in the next one, UsageError if it cannot be run
+ */
+export function parseLine(
+  line: string,
+  isCommand: (name: string) => boolean,
+  cmd?: CmdScript,
+): ShellLine {
+  const platform = cmd ? 'win32' : SYSTEM
+  const read = (word: string) => unquote(word, platform)
+  const text = line.trimStart()
+  if (text.startsWith('!')) return {kind: 'script', script: text.slice(1), names: []}
+
+  const parts = split(text, platform)
+  if (parts.every(({operator}) => operator === undefined)) {
+    const steps = parts.map(({after, words}) => ({
+      after,
+      words: words.map((word) => getWordText(read(word))),
+    }))
+    return {kind: 'steps', steps}
+  }
+
+  if (cmd && parts.slice(1).some(({after}) => after === ';')) {
+    throw new UsageError('on Windows, a line with a pipe cannot have ;', 'use &&, or another line')
+  }
+
+  const names: string[] = []
+  let script = ''
+  let copied = 0
+
+  for (const {from, to, words, operator, problem} of parts) {
+    const name = words[0] ?? ''
+    if (!name.startsWith('-') && !isCommand(name)) continue
+    if (problem) throw problem
+
+    const own = name === 'nats' ? words.slice(1) : words
+    names.push(own[0] ?? '')
+    const before = text.slice(copied, from)
+    const command =
+      cmd?.addCommand(own.map(read).map(getWordText)) ??
+      ['nats', ...own.map(read).map(toShell)].join(' ')
+    script += `${before}${/\S$/.test(before) ? ' ' : ''}${command} `
+    copied = operator ?? to
+  }
+
+  return {kind: 'script', script: script + text.slice(copied), names}
+}
+
+/**
+ * The words of each command in a line as they are written, up to a pipe or redirection. Never
+ * throws.
+ */
+export function listWrittenCommands(line: string): string[][] {
+  try {
+    return split(line).map(({words}) => words)
+  } catch (error) {
+    if (!(error instanceof UsageError)) throw error
+    return line.split(/[;&|\n]/).map((part) => part.trim().split(/\s+/))
+  }
+}
+
+/** `nats` before a command is optional. */
+export const withoutProgram = (words: string[]): string[] =>
+  words[0] === 'nats' ? words.slice(1) : words
+
+/**
+ * The words of the last command up to the cursor, and the word at the cursor as it is written.
+ *
+ * @throws like parseLine
+ */
+export function wordsBefore(line: string): {words: string[]; last: string} | undefined {
+  // The letter stands for the rest of the last word, which may be empty.
+  const {words = [], operator} = split(`${line}x`).at(-1) ?? {}
+  const last = words.at(-1)
+  if (last === undefined || operator !== undefined) return undefined
+  return {
+    words: words.slice(0, -1).map((word) => getWordText(unquote(word))),
+    last: last.slice(0, -1),
+  }
+}
+
+/** Joins lines until they are a whole command. */
+export class CommandReader {
+  private text: string | undefined
+  private canEndWith: Unfinished['canEndWith'] = () => true
+
+  /** Whether a command has begun. */
+  get isOpen(): boolean {
+    return this.text !== undefined
+  }
+
+  /**
+   * Adds a line.
+   *
+   * @returns the command if it is complete
+   */
+  add(line: string): string | undefined {
+    this.text = this.text === undefined ? line : `${this.text}\n${line}`
+    if (!this.canEndWith(line)) return undefined
+
+    try {
+      split(this.text.replace(/^\s*!/, ''))
+    } catch (error) {
+      if (error instanceof Unfinished) {
+        this.canEndWith = error.canEndWith
+        return undefined
+      }
+    }
+
+    return this.take()
+  }
+
+  /** Returns what was added since the last command. */
+  take(): string | undefined {
+    const {text} = this
+    this.text = undefined
+    this.canEndWith = () => true
+    return text
+  }
+}

@@ -1,0 +1,106 @@
+import {CliError, describeError, Exit, ExitCode} from '../../../core/base/errors.ts'
+import {NatsCommand} from '../../../core/command.ts'
+import type {confirmation, Given} from '../../../core/flags/flags.ts'
+import {
+  type Announcement,
+  type Forecast,
+  type LossPlan,
+  reportForecasts,
+} from '../../../core/jetstream/loss/announcement.ts'
+import {shortList} from '../../../core/output/human.ts'
+import type {Text} from '../../../core/output/sanitize.ts'
+
+/** The change of one stream or consumer. */
+export type BulkStep<R extends object> = {
+  name: string
+  /** The output with --dry-run. */
+  expected: R
+  /** Makes the change, reports it, and returns the output. */
+  run: (announcement: Announcement) => Promise<R>
+}
+
+type Change = LossPlan & {
+  /** False if nothing would change. */
+  isChange?: boolean
+}
+
+/** The change of several streams or consumers. */
+type Plan<R extends object> = Change & {
+  /** Lists the streams or consumers. */
+  table: Text
+  steps: BulkStep<R>[]
+}
+
+type Flags = Given<typeof confirmation>
+
+/** Base of the commands that can change several streams or consumers at once. */
+export abstract class BulkCommand extends NatsCommand {
+  /**
+   * Asks for confirmation, and makes one change.
+   *
+   * @throws as preview
+   */
+  protected async changeOne<R extends object>(change: Change, step: BulkStep<R>, flags: Flags) {
+    if (!flags['dry-run']) return step.run(await this.confirmChange(change, flags))
+    this.reportLoss(change.forecasts ?? [])
+    return this.preview(change.effect, step.expected, change.isChange)
+  }
+
+  /**
+   * Shows what will be changed, asks once, and makes one change after the other.
+   *
+   * @throws Exit (10) if --dry-run finds something to change; as runSteps
+   */
+  protected async changeSeveral<R extends object>(plan: Plan<R>, flags: Flags) {
+    const {table, effect, forecasts = [], isChange = true, steps} = plan
+    this.announce(table, flags)
+    if (flags['dry-run']) {
+      this.reportLoss(forecasts)
+      this.log(`Would ${effect}`)
+      const planned = steps.map(({expected}) => ({...expected, dry_run: true as const}))
+      if (isChange) throw new Exit(ExitCode.Different, planned)
+      return planned
+    }
+
+    return this.runSteps(steps, await this.confirmChange(plan, flags))
+  }
+
+  private reportLoss(forecasts: Forecast[]): void {
+    reportForecasts(forecasts, {
+      warn: (text) => this.warn(this.withTarget(text)),
+      notice: this.notice,
+    })
+  }
+
+  /**
+   * @throws CliError after a failure or an interrupt, with the output of the steps before; 9 if a
+   *   step failed after others
+   */
+  private async runSteps<R extends object>(
+    steps: BulkStep<R>[],
+    announcement: Announcement,
+  ): Promise<R[]> {
+    const {interrupt} = this
+    const done: R[] = []
+    for (const {name, run} of steps) {
+      try {
+        interrupt.throwIfAborted()
+        done.push(await run(announcement))
+      } catch (error) {
+        const {message, hint, exitCode, stack} = describeError(error)
+        if (stack) throw error
+
+        const later = steps.slice(done.length + 1).map((step) => step.name)
+        if (later.length > 0) this.warn(`Unchanged: ${shortList(later).join(', ')}`)
+        const isPartial = done.length > 0 && !interrupt.aborted
+        throw new CliError(`stopped after ${done.length} of ${steps.length}: ${name}: ${message}`, {
+          exitCode: isPartial ? ExitCode.Partial : exitCode,
+          hint,
+          result: done,
+        })
+      }
+    }
+
+    return done
+  }
+}

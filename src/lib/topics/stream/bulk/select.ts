@@ -1,0 +1,198 @@
+import {existsSync} from 'node:fs'
+import {mapConcurrently} from '../../../core/base/concurrent.ts'
+import {NotFoundError, UsageError} from '../../../core/base/errors.ts'
+import {quote} from '../../../core/base/text.ts'
+import {Args} from '../../../core/flags/flags.ts'
+import {ifFound, type JetStreamApi} from '../../../core/jetstream/api.ts'
+import {type ConsumerInfo, consumerInfo} from '../../../core/jetstream/consumers.ts'
+import {checkName, isName, isSystemStream} from '../../../core/jetstream/name.ts'
+import {offerAll, streamArg} from '../../../core/jetstream/pick.ts'
+import {
+  checkExists,
+  type StreamInfo,
+  streamInfo,
+  streamNames,
+} from '../../../core/jetstream/streams.ts'
+import {counted} from '../../../core/output/human.ts'
+import {isPattern, matches} from './pattern.ts'
+
+/** Help text of the commands that take several names. */
+export const PATTERNS =
+  "Takes several names, and patterns with * and ? in quotes ('TEST_*'). Shows what they select before it asks."
+
+export const streamsArg = Args.string({
+  multiple: true,
+  description: "Stream names or patterns ('TEST_*'); prompts in a terminal if omitted",
+})
+
+/** The flag `--all` of commands that take patterns for streams. */
+export const matchAll = {
+  ...offerAll,
+  summary:
+    'Include the streams of buckets and object stores in patterns and in the list to choose from',
+}
+
+export const consumersArgs = {
+  stream: streamArg,
+  consumer: Args.string({
+    multiple: true,
+    description: "Consumer names or patterns ('TEST_*'); prompts in a terminal if omitted",
+  }),
+}
+
+/**
+ * Refuses `*` with --force: the pattern "$PREFIX*" in a script would select everything if the
+ * variable is not set.
+ *
+ * @throws UsageError
+ */
+export function refuseAll(words: string[], {force}: {force?: boolean}): void {
+  const word = words.find((word) => /^\*+$/.test(word))
+  if (force && word) {
+    throw new UsageError(
+      `--force does not accept the pattern '${word}'`,
+      "write '?*' to select everything, or leave out --force",
+    )
+  }
+}
+
+type Kind = 'stream' | 'consumer'
+
+const HINTS: {[kind in Kind]: string} = {
+  stream: '`nats stream ls` lists the streams; --all includes those of buckets and object stores',
+  consumer: '`nats consumer ls STREAM` lists them',
+}
+
+/** Concurrent requests for information. */
+const CONCURRENCY = 16
+
+/**
+ * Whether words can select several streams or consumers. A single word with a `?` can also be the
+ * name of an existing one.
+ *
+ * @param find returns undefined if the name does not exist
+ */
+async function areSeveral(
+  words: string[],
+  find: (name: string) => Promise<unknown>,
+): Promise<boolean> {
+  const [word = '', ...others] = words
+  if (others.length > 0 || !isPattern(word)) return others.length > 0
+  return word.includes('*') || !(await find(word))
+}
+
+export const selectsMultipleStreams = (api: JetStreamApi, words: string[]): Promise<boolean> =>
+  areSeveral(words, (name) => ifFound(streamInfo(api, name)))
+
+export const areConsumers = (
+  api: JetStreamApi,
+  stream = '',
+  words: string[] = [],
+): Promise<boolean> =>
+  areSeveral(words, (name) => {
+    checkName('stream', stream)
+    return ifFound(consumerInfo(api, stream, name))
+  })
+
+/**
+ * The streams that words select, sorted by name. Patterns select the streams of buckets and object
+ * stores only with `all`, or if they begin like these.
+ *
+ * @throws as select and findAll
+ */
+export async function selectStreams(
+  api: JetStreamApi,
+  words: string[],
+  {all, notice}: {all?: boolean; notice: (text: string) => void},
+): Promise<StreamInfo[]> {
+  const existing = words.some(isPattern) ? await streamNames(api) : []
+  const usual = existing.filter((name) => !isSystemStream(name))
+  const names = select('stream', words, (pattern) =>
+    all || isSystemStream(pattern) ? existing : usual,
+  )
+
+  const isOmitted = (name: string) =>
+    !names.includes(name) && words.some((word) => matches(word, name))
+  const omitted = existing.filter(isOmitted).length
+  if (omitted > 0) {
+    notice(
+      `Omitted ${counted(omitted, 'stream')} of buckets and object stores (--all includes them)`,
+    )
+  }
+  return findAll('stream', names, (name) => streamInfo(api, name))
+}
+
+/**
+ * The consumers of a stream that words select, sorted by name.
+ *
+ * @throws as select and findAll
+ */
+export async function selectConsumers(
+  api: JetStreamApi,
+  stream: string,
+  words: string[],
+): Promise<ConsumerInfo[]> {
+  checkName('stream', stream)
+  const listing = words.some(isPattern)
+    ? await api.list<string>(`CONSUMER.NAMES.${stream}`, 'consumers')
+    : undefined
+
+  // Clusters return an empty list for a stream that does not exist.
+  if (!listing?.items.length) await checkExists(api, stream)
+  const names = select('consumer', words, () => listing?.items ?? [])
+  return findAll('consumer', names, (name) => consumerInfo(api, stream, name))
+}
+
+/**
+ * The names that words select, sorted. A word that is an existing name is not used as a pattern.
+ *
+ * @param offered the existing names that a pattern can select
+ * @throws NotFoundError (3) for a pattern without a match; UsageError for an invalid name
+ */
+function select(kind: Kind, words: string[], offered: (pattern: string) => string[]): string[] {
+  const selected = words.flatMap((word) => {
+    const names = isPattern(word) ? offered(word) : []
+    if (!isPattern(word) || names.includes(word)) {
+      refuseFile(word)
+      checkName(kind, word)
+      return [word]
+    }
+
+    const found = names.filter((name) => matches(word, name))
+    if (found.length === 0) {
+      throw new NotFoundError(`no ${kind} matches ${quote(word)}`, HINTS[kind])
+    }
+
+    return found
+  })
+  return [...new Set(selected)].sort()
+}
+
+const UNQUOTED =
+  'write patterns in quotes; without them, the shell replaces them with the names of files'
+
+/** @throws UsageError for the name of an existing file that is not a valid name on the server */
+function refuseFile(word: string): void {
+  if (!isName(word) && existsSync(word)) throw new UsageError(`${quote(word)} is a file`, UNQUOTED)
+}
+
+/**
+ * Requests the information for all names.
+ *
+ * @throws NotFoundError (3) that lists all names that do not exist
+ */
+async function findAll<T>(
+  kind: Kind,
+  names: string[],
+  find: (name: string) => Promise<T>,
+): Promise<T[]> {
+  const found = await mapConcurrently(names, CONCURRENCY, (name) => ifFound(find(name)))
+  const missing = names.filter((_, i) => found[i] === undefined)
+  if (missing.length === 0) return found as T[]
+
+  const hint = missing.some((name) => existsSync(name)) ? UNQUOTED : HINTS[kind]
+  throw new NotFoundError(
+    `${kind}${missing.length === 1 ? '' : 's'} not found: ${missing.join(', ')}`,
+    hint,
+  )
+}

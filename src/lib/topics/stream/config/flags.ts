@@ -1,0 +1,255 @@
+import {ExitCode, UsageError} from '../../../core/base/errors.ts'
+import {isInteger} from '../../../core/base/integers.ts'
+import {isObject} from '../../../core/base/json.ts'
+import {quoteForShell} from '../../../core/base/text.ts'
+import {formatNanoseconds} from '../../../core/base/units.ts'
+import {parseDocument} from '../../../core/documents/json-file.ts'
+import {
+  aboutFlag,
+  count,
+  durationLimit,
+  emptyIsNone,
+  Flags,
+  filterFlag,
+  type Given,
+  limit,
+  mayBeEmpty,
+  repeatable,
+  sequence,
+  sizeLimit,
+  splitList,
+  text,
+  withFallbacks,
+} from '../../../core/flags/flags.ts'
+import type {Contradictions} from '../../../core/flags/usage.ts'
+import type {Json} from '../../../core/jetstream/api.ts'
+import {
+  type Conversions,
+  changesByFlags,
+  differences,
+  type Field,
+  type Fields,
+  normalise,
+} from '../../../core/jetstream/config/fields.ts'
+import {
+  changeStream,
+  checkTransforms,
+  defaultWindow,
+  SOURCE_FIELDS,
+  STREAM_FIELDS,
+} from '../../../core/jetstream/config/stream-fields.ts'
+import type {StreamConfig, StreamSource} from '../../../core/jetstream/streams.ts'
+
+const maximum = limit(-1)
+const size = sizeLimit(-1)
+
+const either = (summary: string) => Flags.boolean({allowNo: true, summary})
+
+/** Settings that can be changed later: flags of `stream edit`, `add` and `copy`. */
+export const streamFlags = {
+  subjects: repeatable('SUBJECTS', 'Subjects to store, separated by commas'),
+  description: Flags.string({
+    ...mayBeEmpty,
+    helpValue: 'TEXT',
+    summary: "Description; '' removes it",
+  }),
+  compression: Flags.string({options: ['none', 's2'], summary: 'Compression of stored messages'}),
+  replicas: count({summary: 'Number of replicas'}),
+  tag: repeatable('TAG', 'Place the stream on servers with this tag', {
+    aliases: ['tags'],
+    ...emptyIsNone,
+  }),
+  cluster: filterFlag('NAME', 'Place the stream in this cluster'),
+  ack: either('Acknowledge published messages'),
+  retention: Flags.string({
+    options: ['limits', 'interest', 'workq', 'work'],
+    summary:
+      'Retention policy: keep messages up to the limits, while consumers need them, or until acknowledged once (work queue)',
+  }),
+  discard: Flags.string({
+    options: ['new', 'old'],
+    summary: 'Discard policy at a limit: reject new messages or delete old ones',
+  }),
+  'discard-per-subject': either(
+    'With --discard new, also reject messages above --max-msgs-per-subject',
+  ),
+  'max-age': durationLimit({summary: 'Maximum age of a message'}),
+  'max-bytes': size({summary: 'Maximum size of the stream'}),
+  'max-consumers': maximum({summary: 'Maximum number of consumers'}),
+  'max-msg-size': size({summary: 'Maximum size of a message'}),
+  'max-msgs': maximum({summary: 'Maximum number of messages'}),
+  'max-msgs-per-subject': maximum({summary: 'Maximum number of messages on each subject'}),
+  'dupe-window': durationLimit({
+    summary: 'Duplicate window: how long message IDs are tracked',
+    meaning: 'the server default',
+  }),
+  mirror: text('STREAM', 'Stream to mirror: a name, or a JSON configuration'),
+  source: repeatable('STREAM', 'Stream to source messages from: a name, or a JSON configuration'),
+  'allow-batch': either('Allow atomic batch publishing'),
+  'allow-fast': either('Allow fast batch publishing'),
+  'allow-counter': Flags.boolean({summary: 'Use the subjects of the stream as counters'}),
+  'allow-rollup': either('Allow roll-ups: messages that replace all previous ones'),
+  'deny-delete': either('Deny deleting messages'),
+  'deny-purge': either('Deny purging the stream'),
+  'allow-direct': either('Allow direct gets from any replica'),
+  'allow-mirror-direct': either('Allow a mirror to serve direct gets for its origin stream'),
+  'allow-msg-ttl': Flags.boolean({summary: 'Allow per-message TTLs'}),
+  'allow-schedules': either('Allow scheduled messages'),
+  'subject-del-markers-ttl': durationLimit({
+    summary: 'TTL of the delete markers stored when the last message of a subject expires',
+    meaning: 'no markers',
+  }),
+  'transform-source': filterFlag('SUBJECT', 'Subject transform: subjects to transform'),
+  'transform-destination': filterFlag(
+    'SUBJECT',
+    'Subject transform: new subject, such as new.{{wildcard(1)}}',
+  ),
+  metadata: repeatable('KEY=VALUE', 'Metadata; replaces existing metadata'),
+  'republish-source': filterFlag('SUBJECT', 'Republishing: subjects to republish'),
+  'republish-destination': filterFlag('SUBJECT', 'Republishing: destination subject'),
+  'republish-headers': Flags.boolean({summary: 'Republishing: only headers, without bodies'}),
+  'limit-consumer-inactive': durationLimit({
+    helpValue: 'THRESHOLD',
+    summary: 'Maximum inactive threshold of consumers',
+  }),
+  'limit-consumer-max-pending': maximum({
+    helpValue: 'PENDING',
+    summary: 'Maximum pending acknowledgements of consumers',
+  }),
+}
+
+/** All settings of a new stream: flags of `stream copy` and `add`. */
+export const newStreamFlags = {
+  ...streamFlags,
+  storage: Flags.string({options: ['file', 'f', 'memory', 'm'], summary: 'Storage type'}),
+  'first-sequence': sequence({summary: 'Sequence of the first message'}),
+  'persist-mode': Flags.string({
+    options: ['default', 'async'],
+    summary: 'Persistence mode: async acknowledges messages before writing them to disk',
+  }),
+}
+
+/** Flags of `stream add`, with their defaults. */
+export const addFlags = withFallbacks(newStreamFlags, {
+  compression: 'none',
+  replicas: '1',
+  ack: 'true',
+  retention: 'limits',
+  discard: 'old',
+  'dupe-window': '2m, or less where --max-age or the server allows less',
+  'allow-direct': 'true',
+  storage: 'file',
+  'persist-mode': 'default',
+})
+
+/** Flags of `stream edit` that remove settings. */
+export const removalFlags = {
+  'no-mirror': Flags.boolean({summary: 'Stop mirroring and become a regular stream'}),
+  'no-transform': Flags.boolean({summary: 'Remove the subject transform'}),
+  'no-republish': Flags.boolean({summary: 'Stop republishing'}),
+}
+
+/** The values of the flags of `stream add`, `edit` and `copy`. Durations are in nanoseconds. */
+export type StreamOptions = Given<typeof newStreamFlags & typeof removalFlags>
+
+export const contradictions: Contradictions<StreamOptions> = {
+  mirror: ['source', 'subjects', 'no-mirror'],
+  'no-transform': ['transform-source', 'transform-destination'],
+  'no-republish': ['republish-source', 'republish-destination', 'republish-headers'],
+}
+
+/** Describes a configuration field with the text of its flag. */
+export const aboutField = ({flag}: Field) =>
+  flag && aboutFlag(newStreamFlags[flag as keyof typeof newStreamFlags])
+
+/** Conversions for flags whose value differs from that of the field. */
+const CONVERSIONS: Conversions = {
+  subjects: (values: string[]) => splitList('--subjects', values),
+  mirror: (value: string) => parseSource('--mirror', value),
+  sources: (values: string[]) => values.map((value) => parseSource('--source', value)),
+}
+
+/**
+ * Changes the settings that are given by flags, and no others.
+ *
+ * @param before the configuration of an existing stream or a file, or `newStream`
+ * @throws UsageError for options that contradict each other or the configuration
+ */
+export function buildStream(before: StreamConfig, options: StreamOptions): StreamConfig {
+  const changes = changesByFlags(before, options, STREAM_FIELDS, CONVERSIONS)
+  if (options.ack !== undefined) changes.no_ack = !options.ack
+
+  const {mirror, subjects, sources} = {...before, ...changes} as StreamConfig
+  if (mirror && !options['no-mirror']) {
+    if (subjects?.length) throw new UsageError('a mirror cannot have subjects')
+    if (sources?.length) throw new UsageError('a mirror cannot have sources')
+  }
+
+  const config = changeStream(before, changes)
+  if (options['no-mirror']) delete config.mirror
+  if (options['no-transform']) delete config.subject_transform
+  if (options['no-republish']) delete config.republish
+  checkTransforms(config, before)
+  return config
+}
+
+/**
+ * Adds the default duplicate window to a configuration for a file, because servers set none for
+ * streams with sources.
+ */
+export function createDraft(config: StreamConfig): StreamConfig {
+  if (!config.sources?.length || !config.subjects?.length) return config
+  return {...config, duplicate_window: config.duplicate_window ?? defaultWindow(config)}
+}
+
+/**
+ * Reads a mirror or source from its flag: the name of a stream, or JSON such as
+ * `{"name":"ORDERS","opt_start_seq":5,"external":{"api":"$JS.hub.API"}}`.
+ *
+ * @throws CliError (2) for invalid JSON, or JSON without a name
+ */
+export function parseSource(flag: string, text: string): StreamSource {
+  if (!text.trimStart().startsWith('{')) return {name: text}
+  const source = parseDocument(flag, text, undefined, ExitCode.Usage)
+  if (isObject(source) && typeof source.name === 'string' && source.name) {
+    return normalise(source, SOURCE_FIELDS) as StreamSource
+  }
+  throw new UsageError(`${flag}: the JSON has no stream "name"`)
+}
+
+/**
+ * The command that creates the same stream without prompts. Options that change nothing are
+ * omitted.
+ */
+export function commandLine(
+  name: string,
+  options: StreamOptions,
+  build: (options: StreamOptions) => Json,
+): string {
+  const config = build(options)
+  const isNeeded = (option: string) => {
+    try {
+      return differences(config, build({...options, [option]: undefined}), STREAM_FIELDS).length > 0
+    } catch {
+      // Without this option, the others are invalid.
+      return true
+    }
+  }
+
+  const durations = durationFlags(STREAM_FIELDS)
+  const flags = Object.entries(options)
+    .filter(([option]) => isNeeded(option))
+    .flatMap(([option, value]) => {
+      if (typeof value === 'boolean') return [value ? `--${option}` : `--no-${option}`]
+      const text = (item: unknown) =>
+        durations.includes(option) && isInteger(item) ? formatNanoseconds(item) : String(item)
+      return [value].flat().flatMap((item) => [`--${option}`, text(item)])
+    })
+  return ['nats', 'stream', 'add', name, ...flags, '--defaults'].map(quoteForShell).join(' ')
+}
+
+const durationFlags = (fields: Fields): (string | undefined)[] =>
+  Object.values(fields).flatMap(({kind, flag}) => {
+    if (typeof kind === 'object' && 'fields' in kind) return durationFlags(kind.fields)
+    return kind === 'duration' ? [flag] : []
+  })

@@ -1,0 +1,293 @@
+import type {UsageError} from '../../../core/base/errors.ts'
+import {type Integer, parseInteger} from '../../../core/base/integers.ts'
+import {toJson} from '../../../core/base/json.ts'
+import {toRfc3339} from '../../../core/base/units.ts'
+import {readDurationLimit, readLimit, readSizeLimit} from '../../../core/flags/flags.ts'
+import {defaultWindow} from '../../../core/jetstream/config/stream-fields.ts'
+import {checkName} from '../../../core/jetstream/name.ts'
+import type {StreamSource, Transform} from '../../../core/jetstream/streams.ts'
+import {
+  type AnswerCheck,
+  askChoice,
+  askText,
+  askYes,
+  needAnswers,
+} from '../../../core/output/ask.ts'
+import {goDuration} from '../../../core/output/human.ts'
+import {writeError} from '../../../core/output/stdout.ts'
+import {isInputTerminal} from '../../../core/output/terminal.ts'
+import {newStreamFlags, parseSource, type StreamOptions} from './flags.ts'
+
+type Option = keyof typeof newStreamFlags
+
+type Question = {
+  option: Option
+  /** When to ask; always if undefined. */
+  when?: (options: StreamOptions) => boolean
+  ask: (option: Option, options: StreamOptions) => Promise<unknown>
+}
+
+/** Shown for the answer `?`. */
+const helpOn = (option: Option) => `--${option}: ${newStreamFlags[option].summary}`
+
+const needed: AnswerCheck = (answer) => (answer ? undefined : 'a value is needed')
+const isNoMirror = ({mirror}: StreamOptions) => !mirror
+
+async function askLimit(
+  question: string,
+  option: Option,
+  initial: string,
+  read: (text: string) => Integer | undefined,
+  expected: string,
+): Promise<Integer> {
+  const check: AnswerCheck = (answer) =>
+    read(answer) === undefined ? `not ${expected}, or -1 for no limit` : undefined
+  return read(await askText(question, `--${option}`, initial, check, helpOn(option)))!
+}
+
+const askCount = (question: string) => (option: Option) =>
+  askLimit(`${question}, -1 for no limit`, option, '-1', readLimit(-1), 'a whole number')
+const askSize = (question: string, option: Option, initial = '-1') =>
+  askLimit(
+    `${question}, -1 for no limit`,
+    option,
+    initial,
+    readSizeLimit(-1),
+    'a size such as 512, 10k or 1GB',
+  )
+const askDuration = (question: string, option: Option, initial: string) =>
+  askLimit(question, option, initial, readDurationLimit, 'a duration such as 90s, 1h30m or 7d')
+const askOne = (
+  question: string,
+  initial: string,
+  choices: [value: string, name: string, description: string][],
+) => {
+  const shown = choices.map(([value, name, description]) => ({value, name, description}))
+  return (option: Option) => askChoice(question, `--${option}`, shown, initial)
+}
+/** Asks whether to allow what the option denies. */
+const askAllowed = (question: string) => async (option: Option) =>
+  !(await askYes(question, `--no-${option}`, true, helpOn(option)))
+
+/** All questions, in the order of the Go client. */
+const QUESTIONS = (isLimitRequired: () => Promise<boolean>): Question[] => [
+  {
+    option: 'subjects',
+    when: ({mirror, source}) => !mirror && !source,
+    ask: async (option) => {
+      const check: AnswerCheck = (answer) => needed(answer.replaceAll(/[\s,]/g, ''))
+      return [await askText('Subjects', '--subjects', '', check, helpOn(option))]
+    },
+  },
+  {
+    option: 'storage',
+    ask: askOne('Storage', 'file', [
+      ['file', 'file', 'On disk'],
+      ['memory', 'memory', 'In memory: lost when the servers restart'],
+    ]),
+  },
+  {
+    option: 'replicas',
+    ask: async (option) => {
+      const check: AnswerCheck = (answer) =>
+        /^[1-5]$/.test(answer) ? undefined : 'a number of servers from 1 to 5'
+      return Number(await askText('Replication', '--replicas', '1', check, helpOn(option)))
+    },
+  },
+  {
+    option: 'retention',
+    ask: askOne('Retention Policy', 'limits', [
+      ['limits', 'Limits', 'Keep messages until a limit is reached'],
+      ['interest', 'Interest', 'Keep messages until all consumers have acknowledged them'],
+      ['work', 'Work Queue', 'Keep messages until one consumer has acknowledged them'],
+    ]),
+  },
+  {
+    option: 'discard',
+    ask: askOne('Discard Policy', 'old', [
+      ['new', 'New', 'At a limit, reject new messages'],
+      ['old', 'Old', 'At a limit, delete the oldest messages'],
+    ]),
+  },
+  {option: 'max-msgs', ask: askCount('Stream Messages Limit')},
+  {option: 'max-msgs-per-subject', when: isNoMirror, ask: askCount('Per Subject Messages Limit')},
+  {
+    option: 'max-bytes',
+    ask: async (option) =>
+      askSize('Total Stream Size', option, (await isLimitRequired()) ? '256MB' : '-1'),
+  },
+  {option: 'max-age', ask: (option) => askDuration('Message TTL, -1 for no limit', option, '-1')},
+  {option: 'max-msg-size', ask: (option) => askSize('Max Message Size', option)},
+  {
+    option: 'dupe-window',
+    when: isNoMirror,
+    ask: async (option, {'max-age': age}) => {
+      const proposed = defaultWindow({max_age: age})
+      const window = await askDuration(
+        'Duplicate tracking time window',
+        option,
+        goDuration(Number(proposed) / 1e6),
+      )
+
+      // Undefined selects the default of the server, which may be shorter.
+      return window === proposed ? undefined : window
+    },
+  },
+  {
+    option: 'allow-rollup',
+    ask: (option) => askYes('Allow message Roll-ups', '--allow-rollup', false, helpOn(option)),
+  },
+  {option: 'deny-delete', ask: askAllowed('Allow message deletion')},
+  {option: 'deny-purge', ask: askAllowed('Allow purging subjects or the entire stream')},
+]
+
+const checkStreamName: AnswerCheck = (answer) => {
+  try {
+    checkName('stream', answer)
+  } catch (error) {
+    return (error as UsageError).hint
+  }
+}
+
+/**
+ * Prompts for the name of a new stream and all missing settings; with `defaults` only for those
+ * without a default.
+ *
+ * @param checkFree throws if the name is in use, before the other questions
+ * @param isLimitRequired whether the account requires a limit in bytes, which is then proposed
+ * @returns the name, the options with the answers, and whether anything was asked
+ * @throws UsageError without a terminal, with everything that is missing
+ */
+export async function askStream(
+  name: string | undefined,
+  {defaults, ...given}: StreamOptions & {defaults?: boolean},
+  {
+    checkFree,
+    isLimitRequired,
+  }: {checkFree: (name: string) => Promise<void>; isLimitRequired: () => Promise<boolean>},
+): Promise<{name: string; options: StreamOptions; asked: boolean}> {
+  const isOpen = ({option, when}: Question, options: StreamOptions) =>
+    options[option] === undefined && when?.(options) !== false
+  const questions = QUESTIONS(isLimitRequired).filter(
+    ({option}) => !defaults || option === 'subjects',
+  )
+  const open = questions
+    .filter((question) => isOpen(question, given))
+    .map(({option}) => `--${option}`)
+  const required = [
+    ...(name === undefined ? ['STREAM'] : []),
+    ...open.filter((flag) => flag === '--subjects'),
+  ]
+  needAnswers(
+    required,
+    open.filter((flag) => flag !== '--subjects'),
+  )
+
+  // Without a terminal, the name of a mirror or source is enough.
+  const asksOrigins = !defaults && isInputTerminal() && Boolean(given.mirror ?? given.source)
+  const asked = open.length > 0 || name === undefined || asksOrigins
+  if (asked) writeError('Press ENTER for the default, ? for help\n')
+
+  const stream =
+    name ??
+    (await askText(
+      'Stream Name',
+      'the argument STREAM',
+      '',
+      checkStreamName,
+      'STREAM: Name of the stream',
+    ))
+  if (open.length > 0) await checkFree(stream)
+
+  const options: StreamOptions = {...given}
+  for (const question of questions) {
+    const {option, ask} = question
+    if (isOpen(question, options)) Object.assign(options, {[option]: await ask(option, options)})
+  }
+
+  if (asksOrigins && options.mirror) options.mirror = await askOrigin(options.mirror, 'mirror')
+  if (asksOrigins && options.source) {
+    const sources: string[] = []
+    for (const source of options.source) sources.push(await askOrigin(source, 'source'))
+    options.source = sources
+  }
+
+  return {name: stream, options, asked}
+}
+
+/**
+ * Prompts for the settings of a mirror or source that was given by its name. JSON contains them
+ * already.
+ *
+ * @returns the value for the flag: the name or JSON
+ */
+async function askOrigin(given: string, kind: 'mirror' | 'source'): Promise<string> {
+  const flag = `--${kind}`
+  const source = parseSource(flag, given)
+  if (given.trimStart().startsWith('{')) return given
+
+  const isMirror = kind === 'mirror'
+  const name = isMirror ? kind : `"${source.name}"`
+  const title = isMirror ? kind : `${kind} ${name}`
+  const ask = (question: string, check?: AnswerCheck, initial?: string) =>
+    askText(question, flag, initial, check)
+
+  if (await askYes(`Configure a custom durable consumer${isMirror ? '' : ` for ${name}`}`, flag)) {
+    source.consumer = {
+      name: await ask('Durable consumer name', needed),
+      deliver_subject: await ask('Delivery subject', needed),
+    }
+  } else if (await askYes(`Adjust ${title} start`, flag)) {
+    Object.assign(source, await askStart(title, ask))
+  }
+
+  if (await askYes(`Adjust ${title} filter and transform`, flag)) {
+    Object.assign(source, await askFilters(title, ask))
+  }
+
+  if (await askYes(`Import ${name} from a different JetStream domain`, flag)) {
+    source.external = {
+      api: `$JS.${await ask('JetStream domain', needed)}.API`,
+      deliver: await ask('Delivery prefix'),
+    }
+  } else if (await askYes(`Import ${name} from a different account`, flag)) {
+    source.external = {
+      api: await ask('API prefix of the account', needed),
+      deliver: await ask('Delivery prefix', needed),
+    }
+  }
+
+  return Object.keys(source).length === 1 ? source.name : toJson(source)
+}
+
+type Ask = (question: string, check?: AnswerCheck, initial?: string) => Promise<string>
+
+async function askStart(title: string, ask: Ask): Promise<Partial<StreamSource>> {
+  const subject = title.charAt(0).toUpperCase() + title.slice(1)
+  const isCount: AnswerCheck = (answer) => (/^\d+$/.test(answer) ? undefined : 'not a sequence')
+  const sequence = parseInteger(await ask(`${subject} Start Sequence`, isCount, '0')) ?? 0
+  if (sequence > 0) return {opt_start_seq: sequence}
+
+  const isTime: AnswerCheck = (answer) =>
+    answer === '' || toRfc3339(answer)
+      ? undefined
+      : 'not a time such as 2026-01-31 23:59:59 (local) or 2026-01-31T23:59:59Z'
+  const time = await ask(`${subject} Start Time (YYYY-MM-DD HH:MM:SS)`, isTime)
+  return time ? {opt_start_time: toRfc3339(time)} : {}
+}
+
+async function askFilters(title: string, ask: Ask): Promise<Partial<StreamSource>> {
+  const transforms: Transform[] = []
+  for (;;) {
+    const src = await ask(`Filter ${title} by subject (hit enter to finish)`)
+    if (!src) break
+    transforms.push({src, dest: await ask('Subject transform destination')})
+  }
+
+  const [first] = transforms
+  if (!first) return {}
+
+  // All servers support a single filter, but only newer ones several.
+  if (transforms.length === 1 && !first.dest) return {filter_subject: first.src}
+  return {subject_transforms: transforms}
+}

@@ -1,0 +1,113 @@
+import {Condition} from '../../core/expression/condition.ts'
+import {loadServerFields} from '../../core/expression/server-types.ts'
+import {ANY, objectType} from '../../core/expression/types.ts'
+import {count, duration, Flags, type Given, readPattern, text} from '../../core/flags/flags.ts'
+import type {JetStreamApi} from '../../core/jetstream/api.ts'
+import {listPeers} from '../../core/jetstream/cluster-info.ts'
+import {describeMissing} from '../../core/jetstream/pages.ts'
+import {Criteria} from '../../core/jetstream/pick.ts'
+import {listReachableStreams, type StreamInfo, streamNames} from '../../core/jetstream/streams.ts'
+import {isTime} from '../../core/output/human.ts'
+
+/** Filter flags of `stream find` and `stream cluster balance`. */
+export const findFlags = {
+  'server-name': text(
+    'PATTERN',
+    'Only streams on servers whose name matches this regular expression',
+  ),
+  cluster: text('PATTERN', 'Only streams in clusters whose name matches this regular expression'),
+  empty: Flags.boolean({summary: 'Only streams without messages'}),
+  idle: duration({summary: 'Only streams without new messages for this long'}),
+  created: duration({summary: 'Only streams created at least this long ago'}),
+  consumers: count({
+    helpValue: 'THRESHOLD',
+    summary: 'Only streams with at most this many consumers (inverted: at least)',
+  }),
+  subject: text('SUBJECT', 'Only streams that store this subject'),
+  replicas: count({
+    summary: 'Only streams with at most this many replicas, 0 for any (inverted: at least)',
+  }),
+  sourced: Flags.boolean({summary: 'Only streams with sources'}),
+  mirrored: Flags.boolean({summary: 'Only mirrors'}),
+  leader: text('SERVER', 'Only streams whose leader is this server'),
+  invert: Flags.boolean({allowNo: true, summary: 'Invert each filter'}),
+  expression: text(
+    'EXPRESSION',
+    'Only streams for which this expression on config, state and info is true, for example: state.messages > 1000',
+  ),
+}
+
+export type FindStreamOptions = Given<typeof findFlags> & {'api-level'?: number}
+
+/**
+ * Lists the streams that match all filters, and describes those that cannot be checked (`missing`).
+ *
+ * @throws UsageError for an invalid pattern or expression
+ */
+export async function findStreams(
+  api: JetStreamApi,
+  options: FindStreamOptions,
+  warn: (text: string) => void,
+  isWanted = (_name: string) => true,
+) {
+  const criteria = buildCriteria(options, Date.now())
+  const condition =
+    options.expression === undefined ? undefined : compileCondition(options.expression)
+  if (condition) criteria.add(true, (info) => condition.holds(toScope(info)))
+  const storing =
+    options.subject === undefined ? undefined : new Set(await streamNames(api, options.subject))
+  criteria.add(storing, ({config}) => storing?.has(config.name) === true)
+
+  const listing = await listReachableStreams(api)
+  // Of the filters, only the subject can be checked for a stream that cannot be reached.
+  const mayMatch = (name: string) => !storing || storing.has(name) !== Boolean(options.invert)
+  const missing = describeMissing(listing, (name) =>
+    mayMatch(name) && isWanted(name) ? name : undefined,
+  )
+
+  const items = listing.items.filter((info) => isWanted(info.config.name) && criteria.hold(info))
+  for (const info of listing.items) condition?.observer.observe(toScope(info))
+  condition?.confirm('stream', items.length > 0, warn)
+  return {items, missing}
+}
+
+function compileCondition(source: string): Condition {
+  const fields = loadServerFields('stream')
+  const {config = ANY, state = ANY} = fields
+  return new Condition(source, objectType({config, state, info: objectType(fields, true)}))
+}
+
+const toScope = (info: StreamInfo) => ({config: info.config, state: info.state, info})
+
+function buildCriteria(options: FindStreamOptions, now: number): Criteria<StreamInfo> {
+  const {idle, created, leader, 'api-level': level} = options
+  const criteria = new Criteria<StreamInfo>(options.invert)
+  const server = readPattern('--server-name', options['server-name'])
+  const cluster = readPattern('--cluster', options.cluster)
+  criteria.add(server, ({cluster}, pattern) =>
+    serverNames(cluster).some((name) => pattern.test(name)),
+  )
+  criteria.add(
+    cluster,
+    ({cluster: info}, pattern) => pattern.test(info?.name ?? '') && Boolean(info?.name),
+  )
+  criteria.add(options.empty, ({state}) => state.messages === 0)
+  criteria.add(
+    idle,
+    ({state}, time) => !isTime(state.last_ts) || now - Date.parse(state.last_ts) > time,
+  )
+  criteria.add(created, (info, age) => isTime(info.created) && now - Date.parse(info.created) > age)
+  criteria.atMost(options.consumers, ({state}) => state.consumer_count)
+  criteria.atMost(options.replicas || undefined, ({config}) => config.num_replicas ?? 1)
+  criteria.add(options.sourced, ({config}) => (config.sources?.length ?? 0) > 0)
+  criteria.add(options.mirrored, ({config}) => Boolean(config.mirror))
+  criteria.add(leader, (info) => info.cluster?.leader === leader)
+  criteria.add(
+    level,
+    ({config}, least) => Number(config.metadata?.['_nats.req.level'] ?? 0) >= least,
+  )
+  return criteria
+}
+
+const serverNames = (cluster: StreamInfo['cluster']): string[] =>
+  [cluster?.leader ?? '', ...listPeers(cluster).map(({name}) => name)].filter(Boolean)

@@ -1,0 +1,220 @@
+import {compareValues, type Integer, largest} from '../../core/base/integers.ts'
+import {ApiError} from '../../core/jetstream/api.ts'
+import {clusterRows} from '../../core/jetstream/cluster-info.ts'
+import {
+  hostRows,
+  ifPositive,
+  limit,
+  metadataRows,
+  placementRows,
+} from '../../core/jetstream/config/metadata.ts'
+import {moveSection} from '../../core/jetstream/move-section.ts'
+import {
+  isNamed,
+  type SourceState,
+  type StreamConfig,
+  type StreamInfo,
+  type StreamSource,
+  type StreamState,
+  type Transform,
+} from '../../core/jetstream/streams.ts'
+import {
+  bytes,
+  isTime,
+  localTime,
+  number,
+  serverClock,
+  span,
+  utcTime,
+} from '../../core/output/human.ts'
+import {type Row, renderRecord} from '../../core/output/record.ts'
+
+const RETENTION: Record<string, string> = {
+  limits: 'Limits',
+  interest: 'Interest',
+  workqueue: 'WorkQueue',
+}
+
+export const byName = (a: {name: string}, b: {name: string}): number =>
+  compareValues(a.name, b.name)
+
+/** `src1.a to x.a`, `src1.b untransformed` */
+export const renderTransform = ({src, dest}: Transform) =>
+  `${src || '>'} ${dest ? `to ${dest}` : 'untransformed'}`
+
+/**
+ * Renders the time since the last contact with a mirror or source, in nanoseconds; -1 for never.
+ */
+export const lastSeen = (active: Integer | undefined, show = span): string =>
+  ifPositive(active, show) ?? 'never'
+
+export function renderStreamInfo(info: StreamInfo): string {
+  const {config, cluster, mirror, sources} = info
+  return renderRecord(
+    `Information for Stream ${config.name} created ${localTime(info.created)}`,
+    [
+      {rows: basics(config)},
+      {title: 'Options', rows: options(config)},
+      {title: 'Limits', rows: limits(config)},
+      {title: 'Metadata', rows: metadataRows(config)},
+      {title: 'Replication', rows: replication(config)},
+      {
+        title: 'Cluster Information',
+        rows: clusterRows(cluster, 'Cluster Group', serverClock(info)),
+      },
+      moveSection(info, config),
+      {title: 'Mirror Information', rows: mirror ? sourceState(mirror) : []},
+      {title: 'Source Information', rows: sourceStates(sources ?? [])},
+      {title: 'State', rows: state(info)},
+    ].filter(({rows}) => rows.length > 0),
+  )
+}
+
+export const renderStreamState = (info: StreamInfo): string =>
+  renderRecord(`State for Stream ${info.config.name} created ${localTime(info.created)}`, [
+    {title: 'State', rows: state(info)},
+  ])
+
+const yes = (value: unknown) => String(value === true)
+
+function basics(config: StreamConfig): Row[] {
+  return [
+    ['Description', config.description || undefined],
+    ['Subjects', config.subjects?.length ? config.subjects.join(', ') : undefined],
+    ['Replicas', config.num_replicas ?? 1],
+    ['Sealed', config.sealed || undefined],
+    ['Storage', config.storage === 'memory' ? 'Memory' : 'File'],
+    ['Persistence Mode', config.persist_mode === 'async' ? 'Async' : undefined],
+    ['Compression', config.compression === 's2' ? 'S2 Compression' : undefined],
+    ['First Sequence', ifPositive(config.first_seq)],
+    ...placementRows(config),
+  ]
+}
+
+function options(config: StreamConfig): Row[] {
+  const {subject_transform: transform, republish} = config
+  const perSubject = config.discard_new_per_subject ? 'New Per Subject' : 'New'
+  return [
+    ['Subject Transform', transform ? renderTransform(transform) : undefined],
+    [
+      republish?.headers_only ? 'Republishing Headers' : 'Republishing',
+      republish ? renderTransform(republish) : undefined,
+    ],
+    ['Retention', RETENTION[config.retention ?? 'limits'] ?? config.retention],
+    ['Acknowledgments', yes(!config.no_ack)],
+    ['Discard Policy', config.discard === 'new' ? perSubject : 'Old'],
+    ['Duplicate Window', span(config.duplicate_window ?? 0)],
+    ['Direct Get', yes(config.allow_direct)],
+    ['Mirror Direct Get', config.mirror_direct || undefined],
+    ['Allows Atomic Batch Publish', yes(config.allow_atomic)],
+    ['Allows Fast Batch Publish', yes(config.allow_batched)],
+    ['Allows Counters', yes(config.allow_msg_counter)],
+    ['Allows Msg Delete', yes(!config.deny_delete)],
+    ['Allows Per-Message TTL', yes(config.allow_msg_ttl)],
+    ['Allows Purge', yes(!config.deny_purge)],
+    ['Allows Schedules', yes(config.allow_msg_schedules)],
+    ['Subject Delete Markers TTL', ifPositive(config.subject_delete_marker_ttl, span)],
+    ['Allows Rollups', yes(config.allow_rollup_hdrs)],
+  ]
+}
+
+function limits(config: StreamConfig): Row[] {
+  const {consumer_limits: consumers} = config
+  return [
+    ['Maximum Messages', limit(config.max_msgs, number)],
+    ['Maximum Per Subject', limit(config.max_msgs_per_subject, number)],
+    ['Maximum Bytes', limit(config.max_bytes, bytes)],
+    ['Maximum Age', limit(config.max_age, span)],
+    ['Maximum Message Size', limit(config.max_msg_size, bytes)],
+    ['Maximum Consumers', limit(config.max_consumers, number)],
+    ['Consumer Inactive Threshold', ifPositive(consumers?.inactive_threshold, span)],
+    ['Consumer Max Ack Pending', ifPositive(consumers?.max_ack_pending)],
+  ]
+}
+
+function replication({mirror, sources}: StreamConfig): Row[] {
+  const named = sources?.filter(isNamed).toSorted(byName) ?? []
+  return [
+    ['Mirror', isNamed(mirror) ? sourceConfig(mirror) : undefined],
+    ['Sources', named.length > 0 ? named.map(sourceConfig) : undefined],
+  ]
+}
+
+const sourceConfig = ({
+  name,
+  opt_start_seq,
+  opt_start_time,
+  external,
+  consumer,
+}: StreamSource): string =>
+  [
+    name,
+    opt_start_seq && `Start Seq: ${number(opt_start_seq)}`,
+    isTime(opt_start_time) && `Start Time: ${utcTime(opt_start_time)}`,
+    external?.api && `API Prefix: ${external.api}`,
+    external?.deliver && `Delivery Prefix: ${external.deliver}`,
+    consumer?.name && `Consumer: ${consumer.name}`,
+  ]
+    .filter(Boolean)
+    .join(', ')
+
+const sourceStates = (states: SourceState[]): (Row | null)[] =>
+  states.toSorted(byName).flatMap((state, i) => [...(i > 0 ? [null] : []), ...sourceState(state)])
+
+function sourceState({
+  name,
+  lag,
+  active,
+  external,
+  error,
+  filter_subject,
+  subject_transforms,
+}: SourceState): Row[] {
+  const transforms = subject_transforms?.map(renderTransform) ?? []
+  return [
+    ['Stream Name', name],
+    ['Subject Filter', filter_subject || undefined],
+    ['Subject Filter and Transform', transforms.length === 1 ? transforms : undefined],
+    ['Subject Filters and Transforms', transforms.length > 1 ? transforms : undefined],
+    ['Lag', number(lag ?? 0)],
+    ['Last Seen', lastSeen(active)],
+    ['Ext. API Prefix', external?.api || undefined],
+    ['Ext. Delivery Prefix', external?.deliver || undefined],
+    ['Error', error ? new ApiError(error).message : undefined],
+  ]
+}
+
+function state({state, config, alternates}: StreamInfo): Row[] {
+  return [
+    ...hostRows(config),
+    ['Messages', number(state.messages)],
+    ['Bytes', bytes(state.bytes)],
+    ['Lost Messages', lostMessages(state)],
+    ['First Sequence', at(state.first_seq, state.first_ts)],
+    ['Last Sequence', at(state.last_seq, state.last_ts)],
+    ['Deleted Messages', ifPositive(state.num_deleted)],
+    ['Active Consumers', number(state.consumer_count)],
+    ['Number of Subjects', ifPositive(state.num_subjects)],
+    ['Alternates', alternateLines(alternates ?? [])],
+  ]
+}
+
+const at = (sequence: Integer, time?: string) =>
+  `${number(sequence)}${isTime(time) ? ` @ ${localTime(time)}` : ''}`
+
+function lostMessages({lost}: StreamState): string | undefined {
+  if (!lost?.msgs?.length && !lost?.bytes) return undefined
+  return `${number(lost.msgs?.length ?? 0)} (${bytes(lost.bytes ?? 0)})`
+}
+
+function alternateLines(alternates: NonNullable<StreamInfo['alternates']>): string[] | undefined {
+  if (alternates.length === 0) return undefined
+
+  const width = largest(alternates.map(({name}) => name.length))
+  return alternates.map(({name, cluster, domain}) => {
+    const where = [cluster ? `Cluster: ${cluster}` : '', domain ? `Domain: ${domain}` : '']
+      .filter(Boolean)
+      .join(' ')
+    return `${name.padStart(width)}: ${where}`
+  })
+}

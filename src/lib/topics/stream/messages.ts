@@ -1,0 +1,185 @@
+import {type Integer, least} from '../../core/base/integers.ts'
+import type {Printing} from '../../core/codecs/printing.ts'
+import {count, Flags, type Given, text} from '../../core/flags/flags.ts'
+import type {Contradictions} from '../../core/flags/usage.ts'
+import type {JetStreamApi} from '../../core/jetstream/api.ts'
+import type {StoredMessage} from '../../core/jetstream/read/get.ts'
+import {startOfLast} from '../../core/jetstream/read/last.ts'
+import {type Position, positionFlag} from '../../core/jetstream/read/position.ts'
+import type {Slice} from '../../core/jetstream/read/slice.ts'
+import {currentEnd, type SequenceRange, streamState} from '../../core/jetstream/read/start.ts'
+import {decodeHeaders, type HeaderList, type Message} from '../../core/message/headers.ts'
+import {
+  encodeRecord,
+  headerLines,
+  type MessageRecord,
+  renderBody,
+} from '../../core/message/record.ts'
+import {dateTime, duration} from '../../core/output/human.ts'
+import {OutputStream} from '../../core/output/stream.ts'
+import type {Delivered, Receiver} from '../../core/wire/receiver.ts'
+import type {Frame} from '../../core/wire/scanner.ts'
+import {findUnfinished} from './consumer-range.ts'
+
+/** A message of a stream. The time is in milliseconds since the epoch. */
+export type StreamMessage = {message: Message; sequence: Integer; time: number}
+
+/** The body is not copied. The reply subject belongs to the consumer, not to the message. */
+export function toStored(frame: Frame, {sequence, time}: Delivered): StreamMessage {
+  const message: Message = {subject: frame.subject, data: frame.body}
+  if (frame.start > frame.headersStart) message.headers = decodeHeaders(frame.headers)
+  return {message, sequence, time}
+}
+
+function renderStored({message, sequence, time}: StreamMessage): Uint8Array {
+  const headline = `[${sequence}] Subject: ${message.subject} Received: ${dateTime(new Date(time))}\n`
+  return render(headline + indent(message.headers, ''), message)
+}
+
+/** Renders a message for `stream get`, with its exact time in UTC and its age. */
+export function renderItem(
+  stream: string,
+  {seq, time, subject}: StoredMessage,
+  message: Message,
+): Uint8Array {
+  const age = duration(Math.max(0, Date.now() - Date.parse(time)))
+  const received = time.replace('T', ' ').replace('Z', ' +0000 UTC')
+  const headline = `Item: ${stream}#${seq} received ${received} (${age}) on Subject ${subject}\n\n`
+  return render(headline + indent(message.headers, 'Headers:\n'), message)
+}
+
+function indent(headers: HeaderList = [], title: string): string {
+  const lines = headerLines(headers).map((line) => `  ${line}\n`)
+  return lines.length > 0 ? `${title}${lines.join('')}\n` : ''
+}
+
+const render = (head: string, {data}: Message): Uint8Array =>
+  Buffer.concat([Buffer.from(head), renderBody(data, {raw: true}), Buffer.from('\n')])
+
+/** The JSON of a message of a stream. */
+export type StoredRecord = MessageRecord & {stream: string; sequence: Integer}
+
+/**
+ * Writes messages of a stream to stdout: as text, as bodies only, or as JSON lines for
+ * `publish --ndjson`.
+ */
+export class MessageWriter {
+  readonly output = new OutputStream()
+  private readonly stream: string
+  private readonly printing: Printing
+
+  constructor(stream: string, printing: Printing) {
+    this.stream = stream
+    this.printing = printing
+  }
+
+  writeFrame(frame: Frame, delivered: Delivered): void {
+    // Bodies are copied to the output without creating objects.
+    const {form, decoder} = this.printing
+    if (form === 'raw' && !decoder) this.output.write(frame.chunk, frame.start, frame.end, true)
+    else this.write(toStored(frame, delivered))
+  }
+
+  /**
+   * @param stored `stream` is needed if messages are from several streams
+   * @param extra more members for the JSON: `,"name":value`
+   */
+  write(stored: StreamMessage & {stream?: string}, extra = ''): void {
+    const {message, sequence, time} = stored
+    const {form, format, decoder} = this.printing
+    decoder?.apply(message)
+
+    if (format) {
+      this.output.write(format.render({stream: this.stream, ...stored}))
+    } else if (form === 'text') {
+      this.output.write(renderStored(stored))
+    } else if (form === 'raw') {
+      this.output.write(renderBody(message.data, {raw: true}))
+    } else {
+      const place = `,"stream":${JSON.stringify(this.stream)},"sequence":${sequence}${extra}`
+      this.output.writeText(`${encodeRecord(message, time, place)}\n`)
+    }
+  }
+}
+
+export const consumerFlag = text(
+  'CONSUMER',
+  'Only what this consumer has not finished, from its ack floor on, without consuming it',
+)
+
+export const rangeFlags = {
+  subject: Flags.string({
+    helpValue: 'SUBJECT',
+    multiple: true,
+    multipleNonGreedy: true,
+    summary: 'Only messages on this subject (wildcards allowed, repeatable)',
+  }),
+  from: positionFlag({
+    summary:
+      'Start at this sequence or time: 1042, 2026-11-21T21:16:59Z, "2026-11-21 21:16", 2h (ago)',
+  }),
+  to: positionFlag({summary: 'Stop at this sequence or time'}),
+  last: count({summary: 'Only this many of the newest messages'}),
+  consumer: consumerFlag,
+  follow: Flags.boolean({summary: 'Keep printing new messages'}),
+}
+
+export type Range = Given<typeof rangeFlags>
+
+/** The messages that a range selects from a stream, or from its backup. */
+export type MessageSource = {
+  stream: string
+  /** Absent if the range is known to be empty. */
+  read?(receiver: Receiver): Promise<void>
+}
+
+export const RANGE_CONTRADICTIONS: Contradictions<Range> = {
+  last: ['from', 'to'],
+  follow: ['to'],
+  consumer: ['subject', 'from', 'last'],
+}
+
+/**
+ * Resolves the flags to a part of the stream as it is now; undefined if it is empty.
+ *
+ * @param warn called if the user is not permitted to find out where the stream ends
+ * @throws ApiError if the stream does not exist; CliError if --last is not permitted
+ */
+export async function resolveSlice(
+  api: JetStreamApi,
+  stream: string,
+  range: Range,
+  warn: (text: string) => void,
+) {
+  const {consumer, to, last, follow} = range
+  const {subject: subjects = [], from = {sequence: 1}} =
+    consumer === undefined ? range : await findUnfinished(api, stream, consumer, warn)
+  const slice = {stream, subjects}
+  if (last !== undefined) {
+    const state = await streamState(api, stream)
+    const start = {sequence: await startOfLast(api, stream, subjects, last, state)}
+    return follow
+      ? {...slice, start, state}
+      : unlessEmpty({...slice, start, end: state.lastSequence}, state)
+  }
+
+  if (follow) return {...slice, start: from}
+  const {state, end: present} = await currentEnd(api, stream, warn)
+  if (!to) return unlessEmpty({...slice, start: from, end: present}, state)
+  if ('time' in to) return unlessEmpty({...slice, start: from, end: present, until: to.time}, state)
+  return unlessEmpty(
+    {...slice, start: from, end: least(to.sequence, state?.lastSequence ?? to.sequence)},
+    state,
+  )
+}
+
+function unlessEmpty(
+  slice: Slice & {start: Position},
+  state: SequenceRange | undefined,
+): Slice | undefined {
+  const {start, end} = slice
+  if (!state) return slice
+  const isBeyond =
+    'time' in start ? start.time > state.lastTime : typeof end !== 'string' && start.sequence > end!
+  return state.messages === 0 || isBeyond ? undefined : {...slice, state}
+}

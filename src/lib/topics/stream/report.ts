@@ -1,0 +1,205 @@
+import {compareValues} from '../../core/base/integers.ts'
+import {peerNames} from '../../core/jetstream/cluster-info.ts'
+import {apiLevel, emptyColumns} from '../../core/jetstream/config/metadata.ts'
+import type {SourceState, StreamInfo, Subject} from '../../core/jetstream/streams.ts'
+import {renderCsv} from '../../core/output/csv.ts'
+import {
+  age,
+  bytes,
+  goDuration,
+  localTime,
+  number,
+  serverClock,
+  span,
+} from '../../core/output/human.ts'
+import type {Span} from '../../core/output/sanitize.ts'
+import {renderTable} from '../../core/output/table.ts'
+import {textWidth} from '../../core/output/width.ts'
+import {byName, lastSeen, renderTransform} from './info.ts'
+
+/** Orders of `stream report`, all ascending. */
+export const ORDERS = {
+  bytes: (info: StreamInfo) => info.state.bytes,
+  consumers: (info: StreamInfo) => info.state.consumer_count,
+  messages: (info: StreamInfo) => info.state.messages,
+  name: (info: StreamInfo) => info.config.name,
+  storage: (info: StreamInfo) => info.config.storage ?? 'file',
+}
+
+export function sortStreams(streams: StreamInfo[], order: keyof typeof ORDERS): StreamInfo[] {
+  const key = ORDERS[order]
+  return streams.toSorted(
+    (a, b) => compareValues(key(a), key(b)) || compareValues(a.config.name, b.config.name),
+  )
+}
+
+/** @param raw render exact numbers without units */
+export function renderReport(streams: StreamInfo[], raw: boolean): Span {
+  const [count, size] = raw ? [String, String] : [number, bytes]
+  const rows = streams.map(({config, state, cluster, ts}) => [
+    config.name,
+    config.storage === 'memory' ? 'Memory' : 'File',
+    placement(config.placement),
+    count(state.consumer_count),
+    count(state.messages),
+    size(state.bytes),
+    count(state.lost?.msgs?.length ?? 0),
+    count(state.num_deleted ?? 0),
+    apiLevel(config),
+    peerNames(cluster, serverClock({ts})),
+  ])
+
+  const head =
+    'Stream,Storage,Placement,Consumers,Messages,Bytes,Lost,Deleted,API Level,Replicas'.split(',')
+  return renderTable('Stream Report', head, rows, {
+    shorten: [2],
+    drop: [...emptyColumns(rows, [6, 7, 9, 2]), 8, 2, 1, 3],
+  })
+}
+
+/** The columns of `renderReport`, with exact numbers. */
+export function renderReportCsv(streams: StreamInfo[]): string {
+  const rows = streams.map(({config, state, cluster, ts}) => [
+    config.name,
+    config.storage ?? 'file',
+    placement(config.placement),
+    state.consumer_count,
+    state.messages,
+    state.bytes,
+    state.lost?.msgs?.length ?? 0,
+    state.num_deleted ?? 0,
+    apiLevel(config),
+    peerNames(cluster, serverClock({ts})),
+  ])
+  return renderCsv(
+    'stream,storage,placement,consumers,messages,bytes,lost,deleted,api_level,replicas'.split(','),
+    rows,
+  )
+}
+
+function placement(value: StreamInfo['config']['placement']): string {
+  const tags = value?.tags?.length ? `tags: ${value.tags.join(', ')}` : ''
+  return [value?.cluster ? `cluster: ${value.cluster}` : '', tags].filter(Boolean).join(' ')
+}
+
+export type Replication = {stream: string; kind: 'Mirror' | 'Source'; state: SourceState}
+
+export function listReplications(streams: StreamInfo[]): Replication[] {
+  return streams.flatMap(({config, mirror, sources}): Replication[] => [
+    ...(mirror ? [{stream: config.name, kind: 'Mirror' as const, state: mirror}] : []),
+    ...(sources ?? [])
+      .toSorted(byName)
+      .map((state) => ({stream: config.name, kind: 'Source' as const, state})),
+  ])
+}
+
+export function renderReplication(list: Replication[], raw: boolean): Span {
+  const rows = list.map(({stream, kind, state}) => [
+    stream,
+    kind,
+    state.external?.api ?? '',
+    state.name,
+    filters(state).join(', '),
+    lastSeen(state.active, raw ? (active) => goDuration(Number(active) / 1e6) : span),
+    (raw ? String : number)(state.lag ?? 0),
+    state.error?.description ?? '',
+  ])
+
+  const head = [
+    'Stream',
+    'Kind',
+    'API Prefix',
+    'Source Stream',
+    'Filters and Transforms',
+    'Active',
+    'Lag',
+    'Error',
+  ]
+  return renderTable('Replication Report', head, rows, {
+    shorten: [4, 7],
+    drop: [...emptyColumns(rows, [2, 4, 7]), 1, 2, 4],
+  })
+}
+
+function filters({filter_subject: src, subject_transforms: transforms}: SourceState): string[] {
+  if (transforms?.length) return transforms.map(renderTransform)
+  return src ? [renderTransform({src})] : []
+}
+
+/** Renders mirrors and sources as a Graphviz graph. */
+export function toDot(list: Replication[]): string {
+  const names = [...new Set(list.flatMap(({stream, state}) => [stream, state.name]))].sort()
+  const ids = new Map(names.map((name, i) => [name, `n${i + 1}`]))
+  const nodes = names.map((name) => `\t${ids.get(name)}[label=${JSON.stringify(name)}];`)
+  const edges = list.map(({stream, kind, state}) => {
+    const label = [
+      kind === 'Mirror' ? kind : '',
+      state.filter_subject || filters(state).join(', '),
+    ].filter(Boolean)
+    const kindColor = kind === 'Mirror' ? 'blue' : 'green'
+    const color = state.error ? 'red' : kindColor
+    const attributes = `color="${color}"${label.length > 0 ? `,label=${JSON.stringify(label.join(' '))}` : ''}`
+    return `\t${ids.get(state.name)}->${ids.get(stream)}[${attributes}];`
+  })
+
+  return [
+    'digraph  {',
+    '\tlabel="Stream Replication Structure";',
+    ...nodes,
+    ...edges,
+    '}',
+    '',
+  ].join('\n')
+}
+
+/** Renders streams for `stream ls` and `stream find`, the smallest first. */
+export function renderStreams(title: string, streams: StreamInfo[]): Span {
+  const rows = streams
+    .toSorted(
+      (a, b) =>
+        compareValues(a.state.bytes, b.state.bytes) || (a.config.name < b.config.name ? -1 : 1),
+    )
+    .map((info) => {
+      const {config, created, state} = info
+      const size = bytes(state.bytes)
+      const last = age(state.last_ts, serverClock(info))
+      return [
+        config.name,
+        config.description ?? '',
+        localTime(created),
+        number(state.messages),
+        size,
+        last,
+      ]
+    })
+
+  const head = ['Name', 'Description', 'Created', 'Messages', 'Size', 'Last Message']
+  return renderTable(title, head, rows, {shorten: [1], drop: [2, 1, 5]})
+}
+
+type SubjectCells = [subject: string, count: string]
+
+/** A longer list of subjects has one column, which is easier to search. */
+const MAX_MULTI_COLUMN = 1000
+
+/** Renders subjects and their message counts in up to three columns. */
+export function renderSubjects(title: string, subjects: Subject[], width: number): Span {
+  const cells = subjects.map(({name, messages}): SubjectCells => [name, number(messages)])
+  const across =
+    cells.length > MAX_MULTI_COLUMN
+      ? 1
+      : Math.max(1, Math.min(3, Math.floor(width / widest(cells))))
+  const length = Math.ceil(cells.length / across)
+  const beside = (row: number) =>
+    Array.from({length: across}, (_, column) => cells[column * length + row] ?? ['', ''])
+  const rows = across === 1 ? cells : Array.from({length}, (_, row) => beside(row).flat())
+  const head = Array.from({length: across}, () => ['Subject', 'Count']).flat()
+  return renderTable(title, head, rows)
+}
+
+/** The width of the widest subject with its count and the frame. */
+const widest = (cells: SubjectCells[]): number =>
+  cells.reduce(
+    (most, [subject, count]) => Math.max(most, textWidth(subject) + Math.max(5, count.length) + 6),
+    1,
+  )

@@ -1,0 +1,190 @@
+import type {Integer} from '../../core/base/integers.ts'
+import {ifPermitted, type JetStreamApi} from '../../core/jetstream/api.ts'
+import type {Acknowledger} from '../../core/jetstream/consume/acknowledger.ts'
+import {type StreamConfig, streamInfo} from '../../core/jetstream/streams.ts'
+import {covers, overlap} from '../../core/message/subject.ts'
+import {bytes, counted} from '../../core/output/human.ts'
+import type {Delivered} from '../../core/wire/receiver.ts'
+import type {Frame} from '../../core/wire/scanner.ts'
+import {BackupWriter} from '../backup/archive/writer.ts'
+import type {Details, MessageSink} from './writers.ts'
+
+/** The name of the stream in a backup of Core NATS messages. */
+const CORE_STREAM = 'CAPTURE'
+/** Servers refuse ordinary streams on these subjects. */
+const RESERVED = ['$JS.>', '$JSC.>', '$NRG.>', '$SYS.>']
+
+/** The result of --backup. `dropped` counts messages that were redelivered out of order. */
+export type CaptureResult = {
+  stream: string
+  folder: string
+  messages: number
+  bytes: number
+  dropped: number
+}
+
+type CaptureOptions = {
+  folder: string
+  subjects: string[]
+  acknowledger?: Acknowledger
+  notice(text: string): void
+  warn(text: string): void
+}
+
+/**
+ * Stores messages as a stream backup. Those of a stream keep their sequences and times; others are
+ * numbered from 1 and get the time of their arrival.
+ */
+export class BackupSink implements MessageSink {
+  private readonly options: CaptureOptions
+  private readonly writer: BackupWriter
+  private readonly started = new Date().toISOString()
+  private config: StreamConfig
+  private stream: string | undefined
+  /** The reply subject of each stored message of a durable consumer, by sequence. */
+  private readonly replies = new Map<Integer, string>()
+  private readonly dropped = new Set<Integer>()
+  private isAcknowledging = false
+  private isOver = false
+  /** Messages of Core NATS cannot be received again, so they are kept however the command ends. */
+  private readonly onExit = () => this.stop()
+
+  /** @throws CliError (8) unless the folder is missing or empty */
+  constructor(options: CaptureOptions) {
+    this.options = options
+    this.config = createConfig(CORE_STREAM, options.subjects)
+    this.writer = new BackupWriter(options.folder, this.config)
+    process.prependOnceListener('exit', this.onExit)
+  }
+
+  /**
+   * Takes the configuration of the stream that is read, without what would change the messages
+   * after a restore.
+   */
+  async useStream(api: JetStreamApi, stream: string): Promise<void> {
+    const info = await ifPermitted(streamInfo(api, stream))
+    const {mirror: _, mirror_direct: __, sources: ___, ...config} = info?.config ?? this.config
+    this.stream = stream
+    this.config = {...config, name: stream, retention: 'limits', storage: 'file'}
+  }
+
+  message(frame: Frame, {number, from}: Details): void {
+    if (this.isOver) return
+
+    const sequence = from?.delivered.sequence ?? number
+    if (sequence <= (this.writer.totals.last?.sequence ?? 0)) {
+      if (!this.replies.has(sequence)) this.dropped.add(sequence)
+      return
+    }
+
+    const {subject, headers, body, chunk, subjectStart, subjectEnd} = frame
+    const rawSubject = chunk.subarray(subjectStart, subjectEnd)
+    const time = toNanoseconds(
+      from?.delivered ?? {time: performance.timeOrigin + performance.now()},
+    )
+    try {
+      this.writer.addMessage({subject, rawSubject, sequence, time, headers, body})
+    } catch (error) {
+      this.abandon()
+      throw error
+    }
+
+    if (from?.origin.consumer === undefined) return
+    this.replies.set(sequence, frame.reply)
+    this.isAcknowledging = from.origin.acknowledged ?? false
+  }
+
+  async end(): Promise<void> {
+    if (this.isOver) return
+    this.finish()
+    this.acknowledge()
+  }
+
+  /** Ends after a failure, and keeps the messages that were received before it. */
+  stop(): void {
+    if (this.isOver) return
+    if (this.writer.totals.messages === 0) {
+      this.abandon()
+      return
+    }
+
+    try {
+      this.finish()
+    } catch (error) {
+      this.options.warn(`Cannot write the backup: ${(error as Error).message}`)
+    }
+  }
+
+  get result(): CaptureResult {
+    const {messages, bytes} = this.writer.totals
+    const {folder} = this.options
+    return {stream: this.config.name, folder, messages, bytes, dropped: this.dropped.size}
+  }
+
+  private finish(): void {
+    const {folder, subjects, notice} = this.options
+    const {config, stream, started, writer} = this
+    const ended = new Date().toISOString()
+    this.close()
+    writer.finish({config, source: {subjects, stream, started, ended, dropped: this.dropped.size}})
+
+    const size = `${counted(writer.totals.messages, 'message')} (${bytes(writer.totals.bytes)})`
+    notice(`Wrote ${size} to ${folder} as a backup of Stream ${config.name}`)
+  }
+
+  /** Only now are the messages safe: a killed command leaves no backup. */
+  private acknowledge(): void {
+    const {acknowledger, warn} = this.options
+    if (this.dropped.size > 0) {
+      // With the ack policy `all`, any acknowledgement would include the dropped messages.
+      const dropped = counted(this.dropped.size, 'message')
+      warn(
+        `WARNING: The backup lacks ${dropped} redelivered out of order; nothing was acknowledged`,
+      )
+      return
+    }
+
+    if (!this.isAcknowledging) return
+    const replies = [...this.replies.values()]
+    acknowledger?.sendWhenRead({replies, taken: undefined, end: 0, pending: 0})
+  }
+
+  private abandon(): void {
+    this.close()
+    this.writer.abandon()
+  }
+
+  private close(): void {
+    this.isOver = true
+    process.removeListener('exit', this.onExit)
+  }
+}
+
+/** A stream without limits. Without subjects that a server accepts, its name is its subject. */
+function createConfig(name: string, subscribed: string[]): StreamConfig {
+  const subjects: string[] = []
+  for (const subject of subscribed) {
+    const isCovered = subscribed.some((other) => other !== subject && covers(other, subject))
+    const isRefused = [...RESERVED, ...subjects].some((other) => overlap(other, subject))
+    if (!isCovered && !isRefused) subjects.push(subject)
+  }
+
+  return {
+    name,
+    subjects: subjects.length > 0 ? subjects : undefined,
+    retention: 'limits',
+    storage: 'file',
+    discard: 'old',
+    num_replicas: 1,
+    max_consumers: -1,
+    max_msgs: -1,
+    max_msgs_per_subject: -1,
+    max_bytes: -1,
+    max_msg_size: -1,
+    max_age: 0,
+  }
+}
+
+function toNanoseconds({time, nanoseconds = 0}: Pick<Delivered, 'time' | 'nanoseconds'>): bigint {
+  return BigInt(Math.round(time * 1000)) * 1000n + BigInt(nanoseconds)
+}

@@ -1,0 +1,182 @@
+import type {Integer} from '../../core/base/integers.ts'
+import {delay} from '../../core/base/timer.ts'
+import type {Printing} from '../../core/codecs/printing.ts'
+import type {JetStreamApi} from '../../core/jetstream/api.ts'
+import {type Acknowledgement, Acknowledger} from '../../core/jetstream/consume/acknowledger.ts'
+import {Pull} from '../../core/jetstream/consume/pull.ts'
+import {Push} from '../../core/jetstream/consume/push.ts'
+import {type ConsumerInfo, isPush} from '../../core/jetstream/consumers.ts'
+import {headerLines, type MessageRecord, renderBody} from '../../core/message/record.ts'
+import {clock, goDuration} from '../../core/output/human.ts'
+import type {OutputStream} from '../../core/output/stream.ts'
+import type {Delivered, Receiver} from '../../core/wire/receiver.ts'
+import type {Frame} from '../../core/wire/scanner.ts'
+import {DecodingWriter, FormatWriter} from './decoding.ts'
+import {
+  JsonWriter,
+  type MessageOrigin,
+  RawWriter,
+  type Received,
+  StreamWriter,
+  type Writer,
+} from './writers.ts'
+
+export type DeliveredRecord = MessageRecord & {
+  stream: string
+  consumer: string
+  sequence: Integer
+  consumer_sequence: Integer
+  deliveries: number
+  pending: Integer
+}
+
+/** The text format of `consumer next`. */
+class DeliveryWriter extends StreamWriter {
+  write({message: {subject, headers, data}, place}: Received): void {
+    const {deliveries, consumerSequence, sequence, pending} = place!
+    const where = `tries: ${deliveries} / cons seq: ${consumerSequence} / str seq: ${sequence} / pending: ${pending}`
+    const lines = headers?.length
+      ? ['', 'Headers:', '', ...headerLines(headers).map((line) => `  ${line}`), '', 'Data:']
+      : []
+    this.output.writeText(
+      `${[`[${clock()}] subj: ${subject} / ${where}`, ...lines].join('\n')}\n\n`,
+    )
+    this.output.write(renderBody(data, {raw: true}))
+    this.output.writeText('\n')
+  }
+}
+
+const WRITERS = {text: DeliveryWriter, raw: RawWriter, json: JsonWriter}
+
+function openWriter({form, format, decoder}: Printing, output: OutputStream): Writer {
+  const writer = format ? new FormatWriter(output, format) : new WRITERS[form](output)
+  return decoder ? new DecodingWriter(decoder, writer) : writer
+}
+
+const OUTCOMES: Record<Acknowledgement, string> = {
+  '+ACK': 'Acknowledged message',
+  '-NAK': 'Negative Acknowledged message',
+  '+TERM': 'Terminated message',
+}
+
+type PrintOptions = {
+  printing: Printing
+  /** Undefined for no acknowledgement. */
+  acknowledge?: Acknowledgement
+  /** Do not print the acknowledgement of each message. */
+  quiet?: boolean
+  /** Maximum random time before each acknowledgement, in milliseconds. */
+  delay?: number
+  /** How long to wait for a message, and for confirmations, in milliseconds. */
+  timeout: number
+  /** Number of messages of a pull consumer. */
+  count: number
+  /** Queue group of a push consumer, instead of its own. */
+  group?: string
+  interrupt?: AbortSignal
+  warn: (text: string) => void
+}
+
+/** Prints messages, and acknowledges them when the reader of stdout has them. */
+class Printer implements Receiver {
+  private readonly writer: Writer
+  private readonly acknowledger: Acknowledger | undefined
+  private readonly origin: MessageOrigin
+  private readonly output: OutputStream
+  private readonly options: PrintOptions
+  /** Reply subjects of printed messages that are not acknowledged yet. */
+  private replies: string[] = []
+  private pending = 0
+  /** Printed after the current message. */
+  private outcome = ''
+  busy: Promise<void> | undefined
+
+  constructor(
+    {connection}: JetStreamApi,
+    info: ConsumerInfo,
+    output: OutputStream,
+    options: PrintOptions,
+  ) {
+    const {acknowledge, printing} = options
+    this.writer = openWriter(printing, output)
+    this.acknowledger =
+      acknowledge &&
+      new Acknowledger(connection, {kind: acknowledge, counted: !isPush(info.config)})
+    this.acknowledger?.prepare(output)
+    this.origin = {stream: info.stream_name, consumer: info.name}
+    this.output = output
+    this.options = options
+  }
+
+  message(frame: Frame, delivered: Delivered): void {
+    const {acknowledge, quiet, printing} = this.options
+    this.printOutcome()
+    this.writer.message(frame, {number: 0, isReply: false, from: {origin: this.origin, delivered}})
+    if (!acknowledge) return
+    this.replies.push(frame.reply)
+    this.pending = delivered.pending
+    if (!quiet && printing.form === 'text' && !printing.format) this.outcome = OUTCOMES[acknowledge]
+  }
+
+  chunk(): void {
+    const {output, acknowledger, options, replies, pending} = this
+    this.replies = []
+    const printed = output.taken()
+    const taken = options.delay ? this.waitRandomly(printed, options.delay) : printed
+    acknowledger?.sendWhenRead({replies, taken, end: output.position, pending})
+    this.busy = taken
+
+    const free = () => {
+      if (this.busy === taken) this.busy = undefined
+    }
+
+    taken?.then(free, () => {})
+  }
+
+  /** Waits for a random time after the messages were printed. */
+  private async waitRandomly(printed: Promise<void> | undefined, maximum: number): Promise<void> {
+    const time = Math.random() * maximum
+    if (this.outcome) this.outcome += ` after ${goDuration(time)} delay`
+    await printed
+    await delay(time)
+  }
+
+  private printOutcome(): void {
+    if (this.outcome) this.output.writeText(`${this.outcome}\n\n`)
+    this.outcome = ''
+  }
+
+  /**
+   * Resolves when `work` is done.
+   *
+   * @throws as Acknowledger.finish
+   */
+  async finish(work: Promise<void>): Promise<void> {
+    const {acknowledger, options} = this
+    const {timeout, warn} = options
+    await (acknowledger?.finish(work, {
+      timeout: () => timeout,
+      confirmed: () => this.printOutcome(),
+      warn,
+    }) ?? work)
+  }
+}
+
+/**
+ * Receives, prints and acknowledges messages of a consumer.
+ *
+ * @throws as Pull.run, Push.run and Printer.finish
+ */
+export async function printMessages(
+  api: JetStreamApi,
+  info: ConsumerInfo,
+  output: OutputStream,
+  options: PrintOptions,
+): Promise<void> {
+  const printer = new Printer(api, info, output, options)
+  const source = isPush(info.config)
+    ? new Push(api, info, printer, options)
+    : new Pull(api, info, printer, {...options, batch: options.delay ? 1 : undefined})
+  await printer.finish(source.run())
+  options.printing.decoder?.finish()
+}

@@ -1,0 +1,293 @@
+import {UsageError} from '../../core/base/errors.ts'
+import {expression, printFlags} from '../../core/codecs/flags.ts'
+import {
+  count,
+  duration,
+  emptyIsNone,
+  Flags,
+  type Given,
+  sequence,
+  text,
+  withFallbacks,
+} from '../../core/flags/flags.ts'
+import {atMostOne, type Contradictions} from '../../core/flags/usage.ts'
+import {splitCommand} from '../../core/message/program.ts'
+import {checkQueue, checkSubject} from '../../core/message/subject.ts'
+import {isOutputTerminal} from '../../core/output/terminal.ts'
+import {COMMAND_CONTRADICTIONS, commandFlags, readCommand} from './command-flags.ts'
+
+/** Flags that say where in a stream to begin. */
+const starts = {
+  all: Flags.boolean({summary: 'Start with the first message of the stream'}),
+  last: Flags.boolean({summary: 'Start with the last message'}),
+  'last-per-subject': Flags.boolean({summary: 'Start with the last message of each subject'}),
+  new: Flags.boolean({summary: 'Only new messages'}),
+  since: duration({summary: 'Start with messages stored this long ago'}),
+  'start-sequence': sequence({summary: 'Start at this sequence'}),
+}
+
+const flags = {
+  queue: Flags.string({
+    ...emptyIsNone,
+    helpValue: 'NAME',
+    summary: 'Queue group to share messages with',
+  }),
+  count: count({summary: 'Stop after this number of messages'}),
+  wait: duration({summary: 'Stop if no message arrives for this long'}),
+  expect: count({summary: 'Stop after this number of messages, and exit with 6 if fewer arrive'}),
+  trigger: text('COMMAND', 'Run this shell command once the server has the subscription'),
+  'ignore-subject': Flags.string({
+    char: 'I',
+    helpValue: 'SUBJECT',
+    multiple: true,
+    multipleNonGreedy: true,
+    summary: 'Ignore messages on this subject (wildcards allowed, repeatable)',
+  }),
+  expression,
+  inbox: Flags.boolean({char: 'i', summary: 'Subscribe to a new inbox subject'}),
+  'match-replies': Flags.boolean({summary: 'Also show replies to received requests'}),
+  raw: Flags.boolean({char: 'r', summary: 'Print only the bodies, each followed by a newline'}),
+  ...printFlags,
+  'headers-only': Flags.boolean({summary: 'Omit bodies'}),
+  'subjects-only': Flags.boolean({summary: 'Omit bodies and headers'}),
+  timestamp: Flags.boolean({
+    char: 't',
+    summary: 'Show when each message was received, or stored in its stream',
+  }),
+  'delta-time': Flags.boolean({
+    char: 'd',
+    summary: 'Show the time since the start, or the age of a message of a stream',
+  }),
+  translate: text(
+    'COMMAND',
+    'Pass each body through a program (no shell); {{Subject}} in its arguments is the subject',
+  ),
+  dump: text(
+    'DIRECTORY',
+    'Write each message to a JSON file in this folder; - writes to stdout, separated by NUL',
+  ),
+  backup: text(
+    'DIRECTORY',
+    'Store the messages as a stream backup in this folder, which is written when the command ends',
+  ),
+  'report-subjects': Flags.boolean({summary: 'Count messages and bytes by subject'}),
+  'report-subscriptions': Flags.boolean({summary: 'Count messages and bytes by subscription'}),
+  'report-top': count({summary: 'Number of subjects in a report'}),
+  graph: Flags.boolean({summary: 'Plot the message rate in the terminal'}),
+  stream: text('NAME', 'Read this stream'),
+  ...starts,
+  'terminate-at-end': Flags.boolean({
+    char: 'T',
+    summary: 'Stop at the message that is the last one now',
+  }),
+  direct: Flags.boolean({
+    summary: 'Read without a consumer, from any replica (the stream must allow direct gets)',
+  }),
+  durable: text(
+    'NAME',
+    'Receive from this durable consumer of --stream, which is created if it does not exist',
+  ),
+  ack: Flags.boolean({
+    allowNo: true,
+    summary: 'Acknowledge the messages of a consumer (the default with --durable)',
+  }),
+  ...commandFlags,
+}
+
+export const subscribeFlags = withFallbacks(flags, {'report-top': '10'})
+
+export type SubscribeFlags = Given<typeof flags> & {json?: boolean}
+
+/** Flags that say where in a stream to start. */
+export const STARTS = Object.keys(starts) as (keyof typeof starts)[]
+
+/** Flags that read a stream. */
+const STREAM = [...STARTS, 'stream', 'durable', 'direct'] as const
+
+/** Flags that count messages instead of showing them. */
+const SUMMARIES = ['report-subjects', 'report-subscriptions', 'graph'] as const
+
+const isAnyGiven = (flags: SubscribeFlags, names: readonly (keyof SubscribeFlags)[]): boolean =>
+  names.some((name) => flags[name] !== undefined && flags[name] !== false)
+
+export const readsStream = (flags: SubscribeFlags): boolean => isAnyGiven(flags, STREAM)
+
+export const isSummary = (flags: SubscribeFlags): boolean => isAnyGiven(flags, SUMMARIES)
+
+/** The kind of messages that --format prints. */
+export function printedKind(flags: SubscribeFlags) {
+  if (flags.durable !== undefined) return 'delivered'
+  return readsStream(flags) ? 'stored' : 'message'
+}
+
+/**
+ * Whether bodies are not printed, or changed by a program. Then the --decode of a context does not
+ * apply.
+ */
+export const hidesBodies = (flags: SubscribeFlags): boolean =>
+  isSummary(flags) ||
+  isAnyGiven(flags, ['dump', 'backup', 'headers-only', 'subjects-only', 'translate', 'command'])
+
+/**
+ * Whether messages may have to be acknowledged once they are written, which is the default for
+ * those of a durable consumer.
+ */
+export const mayAcknowledge = (flags: SubscribeFlags): boolean =>
+  flags.command === undefined && (flags.ack ?? (flags.durable !== undefined && !isSummary(flags)))
+
+const CONTRADICTIONS: Contradictions<SubscribeFlags> = {
+  // --json prints one object per message, or one for a report.
+  json: ['raw', 'dump', 'graph'],
+  // With --dump, --raw changes nothing, and is allowed as in the Go client.
+  raw: ['headers-only', 'subjects-only', ...SUMMARIES, 'timestamp', 'delta-time'],
+  timestamp: ['delta-time', 'dump', ...SUMMARIES],
+  'delta-time': ['dump', ...SUMMARIES],
+  translate: ['headers-only', 'subjects-only', ...SUMMARIES],
+  format: [
+    'json',
+    'raw',
+    'timestamp',
+    'delta-time',
+    'dump',
+    'headers-only',
+    'subjects-only',
+    ...SUMMARIES,
+  ],
+  decode: ['translate', 'dump', 'headers-only', 'subjects-only', ...SUMMARIES],
+  schema: ['translate', 'dump', 'headers-only', 'subjects-only', ...SUMMARIES],
+  // A backup has the messages as they were published.
+  backup: [
+    'raw',
+    'format',
+    'timestamp',
+    'delta-time',
+    'translate',
+    'decode',
+    'schema',
+    'match-replies',
+  ],
+  'match-replies': [...SUMMARIES, ...STREAM],
+  // Stored messages have no reply subject and are not shared with a queue group.
+  queue: STREAM,
+  inbox: STREAM,
+  // The end is set before the trigger runs.
+  'terminate-at-end': ['trigger'],
+  new: ['terminate-at-end'],
+  command: [
+    ...COMMAND_CONTRADICTIONS,
+    'translate',
+    'dump',
+    'backup',
+    'headers-only',
+    'subjects-only',
+    'timestamp',
+    'delta-time',
+    ...SUMMARIES,
+  ],
+  // Ignored messages would never be acknowledged.
+  durable: ['ignore-subject', 'expression'],
+  // A message that is only counted must not be acknowledged.
+  ack: [...SUMMARIES, 'direct', 'expression'],
+  // A filter on bodies needs them, and replies belong to their requests.
+  expression: ['headers-only', 'subjects-only', 'match-replies'],
+}
+
+export const contradictions = [
+  CONTRADICTIONS,
+  atMostOne(['dump', 'backup', 'headers-only', 'subjects-only', ...SUMMARIES]),
+  atMostOne(STARTS),
+]
+
+/**
+ * Checks the command line before connecting.
+ *
+ * @throws UsageError
+ */
+export function checkRequest(subjects: string[], flags: SubscribeFlags): void {
+  for (const subject of subjects) checkSubject(subject, 'subject', {wildcards: true})
+  for (const subject of flags['ignore-subject'] ?? []) {
+    checkSubject(subject, '--ignore-subject:', {wildcards: true})
+  }
+
+  if (flags.queue !== undefined) checkQueue(flags.queue)
+  if (flags.translate !== undefined) splitCommand(flags.translate, '--translate')
+  readCommand(flags)
+  checkExpect(flags)
+  checkStream(subjects, flags)
+  const [first] = subjects
+  if (first === undefined && !flags.inbox && flags.stream === undefined) {
+    throw new UsageError('no subject given', 'give one or more, or --inbox')
+  }
+  if (first !== undefined && flags.inbox) {
+    throw new UsageError(
+      `--inbox and the subject ${JSON.stringify(first)} contradict each other`,
+      'give one of them',
+    )
+  }
+  if (
+    flags['report-top'] !== undefined &&
+    !flags['report-subjects'] &&
+    !flags['report-subscriptions']
+  ) {
+    throw new UsageError(
+      '--report-top needs a report',
+      'add --report-subjects or --report-subscriptions',
+    )
+  }
+  if (flags['report-top'] === 0) {
+    throw new UsageError('--report-top: a report shows at least 1 subject')
+  }
+  if (flags.graph && !isOutputTerminal()) throw new UsageError('--graph needs a terminal')
+}
+
+function checkExpect({expect, count}: SubscribeFlags): void {
+  if (expect === 0) throw new UsageError('--expect must be at least 1')
+  if (expect && count && count < expect) {
+    throw new UsageError(
+      `--count ${count} stops before the ${expect} messages of --expect`,
+      'raise --count',
+    )
+  }
+}
+
+function checkStream(subjects: string[], flags: SubscribeFlags): void {
+  const isStream = readsStream(flags)
+  const {ack, durable, direct, stream} = flags
+  if (flags['terminate-at-end'] && !isStream) {
+    throw new UsageError(
+      '--terminate-at-end needs a stream',
+      'add --all, --stream or another starting point',
+    )
+  }
+  if (durable !== undefined && subjects.length > 0) {
+    throw new UsageError(
+      'cannot specify both subjects and --durable: the consumer has its own',
+      'leave out the subjects',
+    )
+  }
+  if (durable !== undefined && stream === undefined) {
+    throw new UsageError('--durable needs a stream', 'add --stream')
+  }
+  if (flags.command !== undefined && durable === undefined) {
+    throw new UsageError('--command needs a consumer', 'add --stream and --durable')
+  }
+  if (ack && isStream && durable === undefined) {
+    throw new UsageError('--ack needs a consumer', 'add --stream and --durable, or omit --ack')
+  }
+  if (ack && flags.backup !== undefined && durable === undefined) {
+    throw new UsageError(
+      '--ack with --backup needs --durable',
+      'name the consumer with --stream and --durable, or omit --ack',
+    )
+  }
+  if (direct && durable !== undefined) {
+    throw new UsageError(
+      'cannot use direct get when a durable name is supplied',
+      'omit --direct or --durable',
+    )
+  }
+  if (direct && subjects.length > 1) {
+    throw new UsageError('--direct reads one subject', 'leave out --direct, or use a wildcard')
+  }
+  if (flags['start-sequence'] === 0) throw new UsageError('--start-sequence must be at least 1')
+}

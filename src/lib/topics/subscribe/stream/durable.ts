@@ -1,0 +1,204 @@
+import {isDenied, UsageError} from '../../../core/base/errors.ts'
+import {isNotFound, type JetStreamApi} from '../../../core/jetstream/api.ts'
+import {warnIfDeliveryDeletes} from '../../../core/jetstream/consume/no-ack.ts'
+import {Pull} from '../../../core/jetstream/consume/pull.ts'
+import {Push} from '../../../core/jetstream/consume/push.ts'
+import {
+  type ConsumerInfo,
+  consumerInfo,
+  consumerInfoIfPermitted,
+  isPush,
+} from '../../../core/jetstream/consumers.ts'
+import {Announcement} from '../../../core/jetstream/loss/announcement.ts'
+import {sendConsumer} from '../../../core/jetstream/loss/requests.ts'
+import {deliverPolicy} from '../../../core/jetstream/read/ordered.ts'
+import {counted} from '../../../core/output/human.ts'
+import {isSummary, STARTS, type SubscribeFlags} from '../flags.ts'
+import type {Intake} from './intake.ts'
+import {describeStart, readStart} from './source.ts'
+
+/** How often to check whether a push consumer is empty. */
+const CHECK_MS = 500
+
+/**
+ * Finds the consumer of --durable, or creates a pull consumer that starts where the flags say.
+ *
+ * @returns also whether its messages are to be acknowledged
+ * @throws UsageError if --ack does not fit the consumer
+ */
+export async function openDurable(
+  api: JetStreamApi,
+  stream: string,
+  name: string,
+  flags: SubscribeFlags,
+  {notice, warn}: {notice(text: string): void; warn(text: string): void},
+): Promise<{info: ConsumerInfo; acknowledged: boolean}> {
+  const existing = await consumerInfoIfPermitted(api, stream, name).catch((error) => {
+    if (!isNotFound(error)) throw error
+    return undefined
+  })
+  const info = existing ?? (await createDurable(api, stream, name, flags))
+  const {ack_policy: policy = 'explicit'} = info.config
+  const wanted = policy === 'explicit' || policy === 'all'
+  if (flags.ack && !wanted) {
+    throw new UsageError(
+      `--ack and the consumer ${stream} > ${name} contradict each other: its ack policy is ${policy}`,
+      'leave out --ack',
+    )
+  }
+
+  if (flags.backup !== undefined && info.config.headers_only) {
+    throw new UsageError(
+      `--backup: the consumer ${stream} > ${name} delivers only headers, so the backup would lack the bodies`,
+      'use another consumer, or nats backup stream',
+    )
+  }
+  if (flags.ack === false) await warnIfDeliveryDeletes(api, info, warn)
+
+  const acknowledged = wanted && flags.ack !== false && !isSummary(flags)
+  const kind = isPush(info.config) ? 'push' : 'pull'
+  notice(
+    existing
+      ? `Subscribing to JetStream Stream "${stream}" using existing ${kind} consumer "${name}"`
+      : `Subscribing to JetStream Stream "${stream}" using new pull consumer "${name}" ${describeStart(flags)}`,
+  )
+
+  const ignored =
+    existing && STARTS.find((start) => flags[start] !== undefined && flags[start] !== false)
+  if (ignored) notice(`The consumer exists and continues where it is: --${ignored} is ignored`)
+  if (wanted && !acknowledged) notice('Messages are not acknowledged, and will be delivered again')
+  return {info, acknowledged}
+}
+
+async function createDurable(
+  api: JetStreamApi,
+  stream: string,
+  name: string,
+  flags: SubscribeFlags,
+) {
+  const start = readStart(flags)
+  const filter = 'lastPerSubject' in start ? {filter_subject: '>'} : {}
+  const config = {
+    name,
+    durable_name: name,
+    ack_policy: 'explicit',
+    ...deliverPolicy(start),
+    ...filter,
+  }
+  return sendConsumer(api, stream, config, Announcement.forOwnData(stream), 'create')
+}
+
+/**
+ * The number of messages that --backup can receive. It acknowledges them only at the end, so the
+ * consumer would stop delivering at its max ack pending.
+ *
+ * @param count 0 for no limit
+ */
+export function limitBackup(
+  {config}: ConsumerInfo,
+  count: number,
+  warn: (text: string) => void,
+): number {
+  const max = Number(config.max_ack_pending ?? 0)
+  const isWithinLimit = count > 0 && count <= max
+  if (max <= 0 || config.ack_policy === 'none' || isWithinLimit) return count
+
+  warn(
+    `The backup ends after at most ${counted(max, 'message')}, the max ack pending of the consumer`,
+  )
+  return max
+}
+
+/**
+ * A push consumer sends messages without a request. Those beyond a count use up one of their
+ * deliveries, even if the subscription has a limit.
+ *
+ * @throws UsageError if a program would never get some messages
+ */
+export function checkPushCount(
+  {stream_name: stream, name, config, num_pending: pending = 0}: ConsumerInfo,
+  {count, hasCommand}: {count: number; hasCommand: boolean},
+  warn: (text: string) => void,
+): void {
+  const max = Number(config.max_deliver)
+  if (!isPush(config) || count === 0 || !(max > 0)) return
+
+  const cause = `${stream} > ${name} is a push consumer, which also sends the messages beyond --count`
+  if (hasCommand && max === 1 && pending > count) {
+    throw new UsageError(
+      `${cause}, and never delivers them again`,
+      'use --terminate-at-end instead of --count, or a pull consumer',
+    )
+  }
+  warn(`WARNING: ${cause}: each uses up a delivery (max deliver is ${max})`)
+}
+
+export type DurableOptions = {
+  /** Stop after this number of messages; 0 for never. */
+  count: number
+  /** End when the consumer has no more messages. */
+  untilEmpty?: boolean
+  /** Request one message at a time, because processing takes long. */
+  oneByOne?: boolean
+  warn: (text: string) => void
+}
+
+/**
+ * Receives messages of a consumer until the intake is finished.
+ *
+ * @throws as Pull.run and Push.run
+ */
+export async function readDurable(
+  api: JetStreamApi,
+  info: ConsumerInfo,
+  intake: Intake,
+  {count, untilEmpty, oneByOne, warn}: DurableOptions,
+): Promise<void> {
+  const interrupt = intake.signal
+  if (!isPush(info.config)) {
+    const limits = {
+      count: count || Infinity,
+      timeout: Infinity,
+      untilEmpty,
+      batch: oneByOne ? 1 : undefined,
+    }
+    return new Pull(api, info, intake, {...limits, interrupt, warn}).run()
+  }
+
+  if (untilEmpty && !info.num_pending) return
+  const stopChecking = untilEmpty ? endWhenEmpty(api, info, intake) : undefined
+  try {
+    await new Push(api, info, intake, {untilEmpty, interrupt, warn}).run()
+  } finally {
+    stopChecking?.()
+  }
+}
+
+/**
+ * Finishes the intake when a push consumer is empty, which is checked until the returned function
+ * is called.
+ */
+function endWhenEmpty(
+  api: JetStreamApi,
+  {stream_name, name}: ConsumerInfo,
+  intake: Intake,
+): () => void {
+  let before = intake.received
+  let empty = 0
+  const checkEmpty = async () => {
+    const isEmpty = await consumerInfo(api, stream_name, name).then(
+      ({num_pending: pending}) => !pending,
+      // If the user is not permitted to read it, the consumer counts as empty when no more messages
+      // arrive. `Push` reports a deleted one.
+      isDenied,
+    )
+    empty = isEmpty && intake.received === before ? empty + 1 : 0
+    before = intake.received
+
+    // The first time, a message may still be in flight.
+    if (empty > 1) intake.finish()
+  }
+
+  const timer = setInterval(checkEmpty, CHECK_MS)
+  return () => clearInterval(timer)
+}

@@ -1,0 +1,89 @@
+import {isDenied} from '../../../core/base/errors.ts'
+import type {JetStreamApi} from '../../../core/jetstream/api.ts'
+import {checkName} from '../../../core/jetstream/name.ts'
+import {streamInfo} from '../../../core/jetstream/streams.ts'
+import type {SubscribeFlags} from '../flags.ts'
+import type {LimitOptions} from '../reception.ts'
+import type {MessageSink} from '../writers.ts'
+import {Intake} from './intake.ts'
+import {describeStart, describeStartFlags, findStream, planSlice} from './source.ts'
+
+/** Reads a stream into the sink until a limit is reached or it is interrupted. */
+export async function readStream(
+  api: JetStreamApi,
+  subjects: string[],
+  flags: SubscribeFlags,
+  sink: MessageSink,
+  interrupt: AbortSignal,
+  {notice, warn}: {notice(text: string): void; warn(text: string): void},
+  limits: LimitOptions,
+): Promise<void> {
+  const {durable, direct} = flags
+  const {ignore} = limits
+  const stream = await findStream(api, subjects, flags.stream)
+  await sink.useStream?.(api, stream)
+  let intake: Intake
+
+  if (durable !== undefined) {
+    const {checkPushCount, limitBackup, openDurable, readDurable} = await import('./durable.ts')
+    checkName('consumer', durable)
+    const {info, acknowledged} = await openDurable(api, stream, durable, flags, {notice, warn})
+    sink.useConsumer?.(api, info)
+    const origin = {stream, consumer: durable, acknowledged}
+    const count = flags.backup === undefined ? limits.count : limitBackup(info, limits.count, warn)
+    checkPushCount(info, {count, hasCommand: flags.command !== undefined}, warn)
+    intake = new Intake(
+      {...limits, count, subjects: [`${stream} > ${durable}`]},
+      origin,
+      sink,
+      interrupt,
+    )
+    intake.begin()
+    intake.ready()
+
+    const untilEmpty = flags['terminate-at-end']
+    const oneByOne = flags.translate !== undefined || flags.command !== undefined
+    await readDurable(api, info, intake, {count, untilEmpty, oneByOne, warn})
+  } else {
+    const slice = await planSlice(api, stream, subjects, flags, warn)
+    notice(await describe(api, stream, subjects, flags))
+    if (ignore.length > 0) notice(`Ignored subjects: ${ignore.join(', ')}`)
+    const names = subjects.length > 0 ? subjects : ['>']
+    intake = new Intake({...limits, subjects: names}, {stream, direct}, sink, interrupt)
+
+    const {readSlice} = await import('../../../core/jetstream/read/reader.ts')
+    const method = direct
+      ? (await import('../../../core/jetstream/read/direct.ts')).readDirect
+      : undefined
+    const needsOneStream = flags.backup !== undefined
+    intake.begin()
+    await readSlice(api, slice, intake, {method, needsOneStream, warn, interrupt: intake.signal})
+  }
+
+  await intake.end()
+}
+
+async function describe(
+  api: JetStreamApi,
+  stream: string,
+  subjects: string[],
+  flags: SubscribeFlags,
+): Promise<string> {
+  if (!flags.direct) {
+    const names = subjects.length > 0 ? subjects.join(', ') : '>'
+    return `Subscribing to ${subjects.length > 1 ? 'subjects' : 'subject'} ${names} ${describeStartFlags(flags)}`
+  }
+  const names = subjects.length > 0 ? subjects : await fetchSubjects(api, stream)
+  return `Subscribing to JetStream Stream (direct) holding messages with subject ${names.join(', ')} ${describeStart(flags)}`
+}
+
+/** The subjects of a stream, if this user may see them. */
+async function fetchSubjects(api: JetStreamApi, stream: string): Promise<string[]> {
+  try {
+    const {subjects} = (await streamInfo(api, stream)).config
+    return subjects?.length ? subjects : ['>']
+  } catch (error) {
+    if (isDenied(error)) return ['>']
+    throw error
+  }
+}

@@ -1,0 +1,93 @@
+import {NotFoundError, UsageError} from '../../../core/base/errors.ts'
+import type {JetStreamApi} from '../../../core/jetstream/api.ts'
+import {checkName} from '../../../core/jetstream/name.ts'
+import type {Start} from '../../../core/jetstream/read/position.ts'
+import type {Slice} from '../../../core/jetstream/read/slice.ts'
+import {currentEnd} from '../../../core/jetstream/read/start.ts'
+import {checkFeatures} from '../../../core/jetstream/requirements.ts'
+import {streamNames} from '../../../core/jetstream/streams.ts'
+import {duration, goDuration} from '../../../core/output/human.ts'
+import type {SubscribeFlags} from '../flags.ts'
+
+/**
+ * The stream to read: the given one, or the one that stores all the subjects.
+ *
+ * @throws NotFoundError if there is none; UsageError if there are several
+ */
+export async function findStream(
+  api: JetStreamApi,
+  subjects: string[],
+  name?: string,
+): Promise<string> {
+  if (name !== undefined) {
+    checkName('stream', name)
+    return name
+  }
+
+  const lists = await Promise.all(subjects.map((subject) => streamNames(api, subject)))
+  for (const [i, names] of lists.entries()) {
+    if (names.length === 0) throw new NotFoundError(`no stream found with subject: ${subjects[i]}`)
+  }
+
+  const common = lists.reduce((found, names) => found.filter((one) => names.includes(one)))
+  const [stream, other] = common
+  if (stream === undefined) {
+    throw new UsageError(`no stream stores all of ${subjects.join(', ')}`, 'read them one by one')
+  }
+  if (other !== undefined) {
+    throw new UsageError(
+      `${subjects.join(', ')} is stored by several streams: ${common.join(', ')}`,
+      'choose one: --stream NAME',
+    )
+  }
+
+  return stream
+}
+
+/** The part of the stream to read. Without subjects, all messages are read. */
+export async function planSlice(
+  api: JetStreamApi,
+  stream: string,
+  subjects: string[],
+  flags: SubscribeFlags,
+  warn: (text: string) => void,
+): Promise<Slice> {
+  await checkFeatures(api, [
+    ...(subjects.length > 1 ? [{what: 'several subjects', version: '2.10.0'}] : []),
+    ...(flags.direct ? [{what: '--direct', version: '2.11.0'}] : []),
+  ])
+
+  const headersOnly = flags['headers-only'] || flags['subjects-only']
+  const slice = {stream, subjects, start: readStart(flags), headersOnly}
+  return flags['terminate-at-end'] ? {...slice, ...(await currentEnd(api, stream, warn))} : slice
+}
+
+export function readStart(flags: SubscribeFlags): Start {
+  if (flags.last) return {last: true}
+  if (flags['last-per-subject']) return {lastPerSubject: true}
+  if (flags.new) return {new: true}
+  if (flags.since !== undefined) return {time: Date.now() - flags.since}
+  return {sequence: flags['start-sequence'] ?? 1}
+}
+
+/** The start in the words of the Go client, after `Subscribing to subject orders.>`. */
+export function describeStartFlags(flags: SubscribeFlags): string {
+  const {since, 'start-sequence': sequence} = flags
+  if (flags.last) return 'from last received message'
+  if (flags['last-per-subject']) return 'for last message per subject'
+  if (flags.new) return 'for new messages'
+  if (since !== undefined) return `since ${goDuration(since)}`
+  return sequence === undefined ? 'from first received message' : `starting at sequence ${sequence}`
+}
+
+/** The same, after `… holding messages with subject orders.>`. */
+export function describeStart(flags: SubscribeFlags): string {
+  const {since, 'start-sequence': sequence} = flags
+  if (flags.last) return 'starting with the last message received'
+  if (flags['last-per-subject']) return 'for the last messages for each subject in the Stream'
+  if (flags.new) return 'delivering any new messages received'
+  if (since !== undefined) return `starting with messages since ${duration(since)}`
+  return sequence === undefined
+    ? 'starting with the first message received'
+    : `starting with sequence ${sequence}`
+}

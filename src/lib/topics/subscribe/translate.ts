@@ -1,0 +1,106 @@
+import {CliError, ExitCode} from '../../core/base/errors.ts'
+import {Translation} from '../../core/message/program.ts'
+import {counted} from '../../core/output/human.ts'
+import type {Frame} from '../../core/wire/scanner.ts'
+import {type Details, type MessageSink, type Received, toReceived, type Writer} from './writers.ts'
+
+/** Receiving pauses when this many bytes wait for the program. */
+const QUEUE_BYTES = 4 * 1024 * 1024
+/** How long translation continues after an interruption. */
+const GRACE_MS = 300
+
+/** Passes every body through a program, one at a time, and writes its output. */
+export class TranslatingSink implements MessageSink {
+  private readonly translation: Translation
+  private readonly writer: Writer
+  private readonly warn: (text: string) => void
+  private readonly stop = new AbortController()
+  private queue: Received[] = []
+  private queued = 0
+  private failures = 0
+  private total = 0
+  working: Promise<void> | undefined
+  /** Resolves when there is room in the queue; undefined if there is. */
+  busy: Promise<void> | undefined
+  private release: () => void = () => {}
+
+  constructor(command: string, writer: Writer, warn: (text: string) => void) {
+    this.translation = new Translation(command)
+    this.writer = writer
+    this.warn = warn
+  }
+
+  message(frame: Frame, details: Details): void {
+    const received = toReceived(frame, details)
+    const {message} = received
+    message.data = Buffer.from(message.data)
+    this.queue.push(received)
+    this.queued += message.data.length
+    if (this.queued > QUEUE_BYTES) this.pause()
+    this.working ??= this.work()
+  }
+
+  private pause(): void {
+    this.busy ??= new Promise((resolve) => {
+      this.release = () => {
+        this.busy = undefined
+        resolve()
+      }
+    })
+  }
+
+  /** @throws CliError (9) if the program failed for some messages */
+  async end(interrupted: boolean): Promise<void> {
+    if (interrupted) setTimeout(() => this.stop.abort(), GRACE_MS)
+    await this.working
+    await this.writer.end()
+
+    const left = this.queue.length
+    if (left > 0) {
+      this.warn(
+        `${counted(left, 'message')} that came last ${left === 1 ? 'was' : 'were'} not translated`,
+      )
+    }
+
+    if (this.failures === 0) return
+    throw new CliError(
+      `--translate: ${this.translation.program} failed for ${this.failures} of ${this.total} messages`,
+      {exitCode: ExitCode.Partial},
+    )
+  }
+
+  private async work(): Promise<void> {
+    for (let received = this.queue.shift(); received; received = this.queue.shift()) {
+      const {message} = received
+      const size = message.data.length
+      const {stdout, failure} = await this.translation.run(message, this.stop.signal)
+
+      if (this.stop.signal.aborted) {
+        this.queue.unshift(received)
+        break
+      }
+
+      this.total++
+      if (failure) {
+        this.failures++
+        this.warn(
+          `Message #${received.number} on "${message.subject}" is not translated: ${this.translation.program}: ${failure}`,
+        )
+      }
+
+      // A message without an acknowledgement is delivered again.
+      const acknowledgeTo = failure ? undefined : received.acknowledgeTo
+      this.writer.write({...received, message: {...message, data: stdout}, acknowledgeTo})
+      this.writer.chunk()
+      await this.writer.busy
+      this.queued -= size
+
+      // Continue before the queue is empty: servers disconnect clients that do not read for a long
+      // time.
+      if (this.queued <= QUEUE_BYTES / 2) this.release()
+    }
+
+    this.release()
+    this.working = undefined
+  }
+}

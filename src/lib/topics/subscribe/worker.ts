@@ -1,0 +1,222 @@
+import {CliError, ExitCode} from '../../core/base/errors.ts'
+import type {Variables} from '../../core/connection/variables.ts'
+import type {JetStreamApi} from '../../core/jetstream/api.ts'
+import {Pull} from '../../core/jetstream/consume/pull.ts'
+import {Push} from '../../core/jetstream/consume/push.ts'
+import {
+  encodeNak,
+  reportProgress,
+  requireSingleAcks,
+  sendConfirmed,
+} from '../../core/jetstream/consume/replies.ts'
+import {type ConsumerInfo, isPush} from '../../core/jetstream/consumers.ts'
+import type {Message} from '../../core/message/headers.ts'
+import {describeFailure, fitVariable, toVariables} from '../../core/message/program.ts'
+import {headerLines} from '../../core/message/record.ts'
+import {counted, goDuration, number} from '../../core/output/human.ts'
+import {PipeReader} from '../../core/output/pipe-reader.ts'
+import {OutputStream} from '../../core/output/stream.ts'
+import type {Delivered} from '../../core/wire/receiver.ts'
+import type {Frame} from '../../core/wire/scanner.ts'
+import {type ChildExit, runChild} from './child.ts'
+import {type MessageCommand, TERMINATE_CODE} from './command-flags.ts'
+import {type Details, type MessageSink, toMessage} from './writers.ts'
+
+type WorkerOptions = MessageCommand & {
+  /** The connection settings, for the program. */
+  env: Variables
+  interrupt: AbortSignal
+  warn: (text: string) => void
+}
+
+/** The exit code of a shell whose command has died of SIGPIPE. */
+const SIGPIPE_CODE = 141
+/** Time for the system to report that the reader of a pipe has exited. */
+const READER_MS = 20
+
+type Job = Pick<Delivered, 'sequence' | 'deliveries'> & {message: Message; reply: string}
+
+/** `--command`: runs a program for one message at a time, and acknowledges by its exit code. */
+export class Worker implements MessageSink {
+  private readonly options: WorkerOptions
+  private readonly stopped = new AbortController()
+  private readonly signal: AbortSignal
+  private consumer!: {api: JetStreamApi; info: ConsumerInfo}
+  /** The message of the running program, and those that a push consumer has sent ahead. */
+  private readonly jobs: Job[] = []
+  /** The readers of stdout and stderr, which the program shares. */
+  private readonly readers = [new PipeReader(1), new PipeReader(2)] as const
+  /** Where the system does not report the exit of a reader, a write of our own has to show it. */
+  private readonly copy = this.readers[0].needsProbe ? new OutputStream() : undefined
+  private total = 0
+  private failures = 0
+  /** Stays rejected after an error, so that no further program starts. */
+  working: Promise<void> | undefined
+
+  constructor(options: WorkerOptions) {
+    this.options = options
+    this.signal = AbortSignal.any([options.interrupt, this.stopped.signal])
+  }
+
+  /** @throws as requireSingleAcks */
+  useConsumer(api: JetStreamApi, info: ConsumerInfo): void {
+    requireSingleAcks(info)
+    this.consumer = {api, info}
+  }
+
+  message(frame: Frame, {from}: Details): void {
+    if (from) this.add(frame, from.delivered)
+  }
+
+  add(frame: Frame, {sequence, deliveries}: Delivered): void {
+    const message = {...toMessage(frame), data: Buffer.from(frame.body)}
+    this.jobs.push({message, reply: frame.reply, sequence, deliveries})
+    this.working ??= this.work()
+
+    // The source or `end` reports the error.
+    this.working.catch(() => {})
+  }
+
+  /**
+   * Waits for the messages that have arrived.
+   *
+   * @throws CliError (9) if the program failed for some; the reason of an interruption that left
+   *   one unprocessed
+   */
+  async end(): Promise<void> {
+    await this.working
+    if (this.failures === 0) return
+
+    const share = `${number(this.failures)} of ${counted(this.total, 'message')}`
+    throw new CliError(`--command: ${this.options.argv[0]} failed for ${share}`, {
+      exitCode: ExitCode.Partial,
+    })
+  }
+
+  /** Ends a running program, and does not acknowledge its message. */
+  async stop(): Promise<void> {
+    this.stopped.abort()
+    await this.working?.catch(() => {})
+    for (const reader of this.readers) reader.close()
+  }
+
+  private async work(): Promise<void> {
+    const {jobs} = this
+    const {api, info} = this.consumer
+    const listReplies = () => jobs.map(({reply}) => reply)
+    const stopReporting = reportProgress(api.connection, info.config, listReplies)
+
+    try {
+      for (let job = jobs[0]; job; job = jobs[0]) {
+        const acknowledgement = await this.run(job)
+
+        // Another "in progress" would replace the delay of a negative acknowledgement.
+        jobs.shift()
+        if (await sendConfirmed(api.connection, job.reply, acknowledgement, this.signal)) continue
+        this.options.warn(
+          `The acknowledgement of message ${job.sequence} was not confirmed: it may be delivered again`,
+        )
+      }
+    } finally {
+      stopReporting()
+    }
+
+    this.working = undefined
+  }
+
+  /** Runs the program, and returns the acknowledgement for its exit code. */
+  private async run(job: Job): Promise<string> {
+    const {argv, env, nakDelay, warn} = this.options
+    const [program] = argv
+    const {message, sequence, deliveries} = job
+    const hint = `message ${sequence} was not acknowledged`
+    this.signal.throwIfAborted()
+
+    const variables = {
+      ...env,
+      ...toVariables(message),
+      NATS_REQUEST_HEADERS: fitVariable(headerLines(message.headers ?? []).join('\n')),
+      NATS_REQUEST_SEQUENCE: String(sequence),
+      NATS_REQUEST_DELIVERIES: String(deliveries),
+    }
+    const stdout = this.copy ?? 1
+    const options = {env: variables, input: message.data, stdout, stop: this.signal} as const
+    const {code, signal} = await runChild(argv, options).catch((error: Error) => {
+      throw new CliError(`--command: cannot start ${program}: ${error.message}`, {hint})
+    })
+
+    // A program may exit with 0 after SIGTERM.
+    this.signal.throwIfAborted()
+
+    // Each further message would fail in the same way, and use up its deliveries.
+    if (await this.hasLostReader({code, signal})) {
+      throw new CliError(`--command: the reader of the output of ${program} has exited`, {hint})
+    }
+
+    this.total++
+    const failure = describeFailure(code, signal)
+    if (!failure) return '+ACK'
+
+    this.failures++
+    const isFinal = code === TERMINATE_CODE
+    const outcome = isFinal ? 'terminated' : this.describeNak(job)
+    warn(`Message ${sequence} on "${message.subject}": ${program}: ${failure}; ${outcome}`)
+    return isFinal ? '+TERM' : encodeNak(nakDelay)
+  }
+
+  /** Programs report a closed pipe in many ways: Python with exit code 120, Node with 1. */
+  private async hasLostReader({code, signal}: ChildExit): Promise<boolean> {
+    const isSigpipe = signal === 'SIGPIPE' || code === SIGPIPE_CODE
+    if (isSigpipe && this.readers[1].needsProbe) return true
+
+    const watched = this.readers.filter(({isWatched}) => isWatched && code !== 0)
+    try {
+      await this.copy?.taken()
+      await Promise.all(watched.map((reader) => reader.stays(READER_MS)))
+      return false
+    } catch {
+      return true
+    }
+  }
+
+  private describeNak({deliveries = 1}: Job): string {
+    const max = Number(this.consumer.info.config.max_deliver)
+    if (max > 0 && deliveries >= max) return 'that was its last delivery'
+    return `redelivery in ${goDuration(this.options.nakDelay)}`
+  }
+}
+
+/**
+ * Runs a program for `count` messages of a pull consumer, or for those of a push consumer until it
+ * is interrupted.
+ *
+ * @throws as Pull.run, Push.run and Worker.end
+ */
+export async function processMessages(
+  api: JetStreamApi,
+  info: ConsumerInfo,
+  options: WorkerOptions & {count: number; group?: string},
+): Promise<void> {
+  const worker = new Worker(options)
+  worker.useConsumer(api, info)
+  const receiver = {
+    message: (frame: Frame, delivered: Delivered) => worker.add(frame, delivered),
+    get busy() {
+      return worker.working
+    },
+  }
+
+  try {
+    if (isPush(info.config)) {
+      await new Push(api, info, receiver, options).run()
+    } else {
+      const pull = new Pull(api, info, receiver, {...options, timeout: api.timeout, batch: 1})
+      await pull.run()
+      if (pull.received < options.count) options.interrupt.throwIfAborted()
+    }
+
+    await worker.end()
+  } finally {
+    await worker.stop()
+  }
+}

@@ -1,0 +1,297 @@
+import {followsGoClient} from '../../core/base/compat.ts'
+import type {Integer} from '../../core/base/integers.ts'
+import {toJson} from '../../core/base/json.ts'
+import type {JetStreamApi} from '../../core/jetstream/api.ts'
+import type {Acknowledger} from '../../core/jetstream/consume/acknowledger.ts'
+import type {ConsumerInfo} from '../../core/jetstream/consumers.ts'
+import {decodeHeaders, type Message, omittedSize} from '../../core/message/headers.ts'
+import {
+  encodeRecord,
+  type MessageRecord,
+  type PrintedParts,
+  renderMessage,
+  toRecord,
+} from '../../core/message/record.ts'
+import {dateTime, goDuration} from '../../core/output/human.ts'
+import type {OutputStream} from '../../core/output/stream.ts'
+import type {Delivered} from '../../core/wire/receiver.ts'
+import type {Frame} from '../../core/wire/scanner.ts'
+import type {Numbered, Recipient} from './reception.ts'
+
+/** The source of messages of a stream. */
+export type MessageOrigin = {
+  stream: string
+  /** Absent if the stream is read with a temporary consumer, or without one. */
+  consumer?: string
+  /** Whether messages are acknowledged after they were written. */
+  acknowledged?: boolean
+  /** Read without a consumer. */
+  direct?: boolean
+}
+
+export type Details = Numbered & {from?: {origin: MessageOrigin; delivered: Delivered}}
+
+export interface MessageSink extends Recipient {
+  message(frame: Frame, details: Details): void
+  /** Called before the first message if a stream is read. */
+  useStream?(api: JetStreamApi, stream: string): Promise<void>
+  /** Called before the first message of a durable consumer. */
+  useConsumer?(api: JetStreamApi, info: ConsumerInfo): void
+  /** Resolves when all messages so far are processed; undefined if they are. */
+  readonly working?: Promise<void> | undefined
+}
+
+export type Received = {
+  message: Message
+  /** Counted from 1; a reply has the number of its request. */
+  number: number
+  isReply: boolean
+  /**
+   * When it was received, or stored in its stream, in milliseconds since the epoch, with a
+   * fraction.
+   */
+  time: number
+  /** Absent for a message that does not come from a stream. */
+  place?: MessageOrigin & Delivered
+  /** The reply subject of the message, or of its delivery by a consumer. */
+  reply?: string
+  /** Where to send the acknowledgement; absent if none is to be sent. */
+  acknowledgeTo?: string
+}
+
+/** Writes received messages in one format. */
+export abstract class Writer implements MessageSink {
+  message(frame: Frame, details: Details): void {
+    this.write(toReceived(frame, details))
+  }
+
+  abstract write(received: Received): void
+
+  chunk(): void {}
+
+  get busy(): Promise<void> | undefined {
+    return undefined
+  }
+
+  async end(): Promise<void> {}
+}
+
+export type Parts = PrintedParts & {timestamp?: boolean; deltaTime?: boolean}
+
+/** Milliseconds since the epoch, to the microsecond. */
+const now = () => performance.timeOrigin + performance.now()
+
+/** The body is only valid as long as the frame. */
+export function toMessage(frame: Frame): Message {
+  const message: Message = {subject: frame.subject, data: frame.body}
+  if (frame.start > frame.headersStart) message.headers = decodeHeaders(frame.headers)
+  return message
+}
+
+/** The body is only valid as long as the frame. */
+export function toReceived(frame: Frame, {number, isReply, from}: Details): Received {
+  const message = toMessage(frame)
+  const reply = frame.replyEnd > frame.replyStart ? frame.reply : undefined
+  const isAcknowledged = from ? from.origin.acknowledged : reply?.startsWith('$JS.ACK.')
+
+  const acknowledgeTo = isAcknowledged ? reply : undefined
+  if (from) {
+    // Spreading the origin would take half of the time of `--json`.
+    const {stream, consumer, acknowledged, direct} = from.origin
+    const {sequence, pending, time, consumerSequence, deliveries} = from.delivered
+    const place = {
+      stream,
+      consumer,
+      acknowledged,
+      direct,
+      sequence,
+      pending,
+      time,
+      consumerSequence,
+      deliveries,
+    }
+    return {message, number, isReply, time, place, reply, acknowledgeTo}
+  }
+
+  if (reply) message.reply = reply
+  return {message, number, isReply, time: now(), reply, acknowledgeTo}
+}
+
+export abstract class StreamWriter extends Writer {
+  protected readonly output: OutputStream
+  protected readonly parts: Parts
+  private readonly start = now()
+
+  constructor(output: OutputStream, parts: Parts = {}) {
+    super()
+    this.output = output
+    this.parts = parts
+  }
+
+  /** Milliseconds since the start, or the age of a message of a stream. */
+  protected delta({time, place}: Received): number {
+    return Math.max(0, place ? now() - time : time - this.start)
+  }
+
+  override chunk(): void {
+    this.output.commit()
+  }
+
+  override get busy(): Promise<void> | undefined {
+    return this.output.busy
+  }
+
+  override end(): Promise<void> {
+    return this.output.end()
+  }
+}
+
+/** Writes only bodies, one per line. Creates no object per message, for speed. */
+export class RawWriter extends StreamWriter {
+  override message(frame: Frame): void {
+    if (frame.start === frame.end) this.writeEmpty()
+    else this.output.write(frame.chunk, frame.start, frame.end, true)
+  }
+
+  write({message}: Received): void {
+    if (message.data.length === 0) this.writeEmpty()
+    else this.output.write(message.data, 0, message.data.length, true)
+  }
+
+  private writeEmpty(): void {
+    this.output.writeText(followsGoClient() ? 'nil body\n' : '\n')
+  }
+}
+
+export class TextWriter extends StreamWriter {
+  write(received: Received): void {
+    const {message, number, isReply, place} = received
+    const {subject, reply} = message
+    const event = place
+      ? `Received ${formatOrigin(message, place)}`
+      : `${isReply ? 'Matched reply on' : 'Received on'} "${subject}"${reply ? ` with reply "${reply}"` : ''}`
+    this.output.write(
+      renderMessage(`[#${number}]${this.stamp(received)} ${event}`, message, this.parts),
+    )
+  }
+
+  private stamp(received: Received): string {
+    if (this.parts.timestamp) return ` @ ${stampMicro(received.time)}`
+    return this.parts.deltaTime ? ` @ ${goDuration(this.delta(received))}` : ''
+  }
+}
+
+function formatOrigin({subject}: Message, place: MessageOrigin & Delivered): string {
+  const {stream, direct, sequence, deliveries = 1, pending} = place
+  const time = dateTime(new Date(place.time))
+  if (direct) {
+    return `JetStream message (direct): stream: ${stream} seq ${sequence} / subject: ${subject} / time: ${time}`
+  }
+
+  const behind = `pending: ${pending} / subject: ${subject} / time: ${time}`
+  const again = deliveries > 1 ? ` / tries: ${deliveries}` : ''
+  return `JetStream message: stream: ${stream} seq: ${sequence} / ${behind}${again}`
+}
+
+/** The JSON of a message. */
+export type MessageLine = Partial<MessageRecord & PlaceMembers> & {delta?: number}
+
+export class JsonWriter extends StreamWriter {
+  write(received: Received): void {
+    const {message, time, place} = received
+    const {headersOnly, subjectsOnly, deltaTime} = this.parts
+    const delta = deltaTime ? Math.round(this.delta(received) * 1e6) : undefined
+
+    if (!headersOnly && !subjectsOnly) {
+      const extra = delta === undefined ? '' : `,"delta":${delta}`
+      const where = place ? `,${toJson(toMembers(place)).slice(1, -1)}` : ''
+      this.output.writeText(`${encodeRecord(message, time, where + extra)}\n`)
+      return
+    }
+
+    const {subject, reply, headers, time: stored} = toRecord(message, new Date(time))
+    const shown = headersOnly ? {subject, reply, headers} : {subject, reply}
+    const size = (place ? omittedSize(message.headers ?? []) : undefined) ?? message.data.length
+    this.output.writeText(
+      `${toJson({...shown, size, time: stored, ...(place && toMembers(place)), delta})}\n`,
+    )
+  }
+}
+
+/** The members of a message of a stream. */
+type PlaceMembers = {
+  stream: string
+  consumer?: string
+  sequence: Integer
+  consumer_sequence?: number
+  deliveries?: number
+  pending: number
+}
+
+function toMembers(place: MessageOrigin & Delivered): PlaceMembers {
+  const {stream, consumer, sequence, consumerSequence, deliveries, pending} = place
+  return {
+    stream,
+    consumer,
+    sequence,
+    consumer_sequence: consumer ? consumerSequence : undefined,
+    deliveries: consumer ? deliveries : undefined,
+    pending,
+  }
+}
+
+const MONTHS = ['Jan', 'Feb', 'Mar', 'Apr', 'May', 'Jun', 'Jul', 'Aug', 'Sep', 'Oct', 'Nov', 'Dec']
+const two = (value: number) => String(value).padStart(2, '0')
+
+/** Local time as `Nov 21 21:16:47.895375`. */
+function stampMicro(time: number): string {
+  const date = new Date(Math.round(time * 1000) / 1000)
+  const clock = [date.getHours(), date.getMinutes(), date.getSeconds()].map(two).join(':')
+  const micros = Math.round(time * 1000) % 1_000_000
+  const day = String(date.getDate()).padStart(2)
+  return `${MONTHS[date.getMonth()]} ${day} ${clock}.${String(micros).padStart(6, '0')}`
+}
+
+/** Acknowledges messages of streams after the reader of stdout has them. */
+export class AcknowledgingWriter extends Writer {
+  private readonly writer: Writer
+  private readonly output: OutputStream
+  private readonly acknowledger: Acknowledger
+  private replies: string[] = []
+  private pending = 0
+
+  constructor(writer: Writer, output: OutputStream, acknowledger: Acknowledger) {
+    super()
+    this.writer = writer
+    this.output = output
+    this.acknowledger = acknowledger
+    acknowledger.prepare(output)
+  }
+
+  write(received: Received): void {
+    this.writer.write(received)
+    if (!received.acknowledgeTo) return
+    this.replies.push(received.acknowledgeTo)
+    this.pending = received.place?.pending ?? 0
+  }
+
+  override chunk(): void {
+    this.writer.chunk()
+    this.acknowledge(this.output.taken())
+  }
+
+  override get busy(): Promise<void> | undefined {
+    return this.writer.busy
+  }
+
+  override async end(): Promise<void> {
+    await this.writer.end()
+    this.acknowledge(undefined)
+  }
+
+  private acknowledge(taken: Promise<void> | undefined): void {
+    const {replies, pending, output, acknowledger} = this
+    this.replies = []
+    acknowledger.sendWhenRead({replies, taken, end: output.position, pending})
+  }
+}

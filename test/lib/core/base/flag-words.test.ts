@@ -1,0 +1,17 @@
+import {expect, test} from 'vitest'
+import {nearest} from '../../../../src/lib/core/base/flag-words.ts'
+
+const words = ['stream', 'server', 'publish', 'pub', 'ls']
+
+test.each([
+  ['steam', 'stream'],
+  ['sevrer', 'server'],
+  ['pubs', 'pub'],
+  ['publ', 'pub'],
+  ['publi', 'publish'],
+  ['strea', 'stream'],
+])('the word nearest to %s is %s', (word, expected) => expect(nearest(word, words)).toBe(expected))
+
+test.each(['x', 'lx', 'kangaroo', ''])('no word is near %j', (word) =>
+  expect(nearest(word, ['stream', 'server'])).toBeUndefined(),
+)

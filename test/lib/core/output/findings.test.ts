@@ -1,0 +1,53 @@
+import {expect, test} from 'vitest'
+import {type Finding, renderFindings, worstFirst} from '../../../../src/lib/core/output/findings.ts'
+
+const finding = (check: string, n: number, command?: string): Finding => ({
+  check,
+  severity: check === 'bad' ? 'critical' : 'warning',
+  object: `N${n}`,
+  evidence: 'is wrong',
+  command,
+})
+
+test('shows five findings of each check, and a shared command once', async () => {
+  const findings = worstFirst([
+    ...Array.from({length: 7}, (_, i) => finding('same', i, 'nats one')),
+    ...Array.from({length: 6}, (_, i) => finding('own', i, `nats ${i}`)),
+    finding('bad', 1),
+  ])
+
+  const checks = {
+    same: {title: 'Same'},
+    own: {title: 'Own', why: 'It hurts.'},
+    bad: {title: 'Bad'},
+    well: {title: 'Well'},
+  }
+
+  expect(String(await renderFindings(findings, checks, '7 servers'))).toBe(`CRITICAL Bad
+  N1: is wrong
+
+WARNING Same
+  N0: is wrong
+  N1: is wrong
+  N2: is wrong
+  N3: is wrong
+  N4: is wrong
+  and 2 more
+  → nats one
+
+WARNING Own
+  It hurts.
+  N0: is wrong
+  → nats 0
+  N1: is wrong
+  → nats 1
+  N2: is wrong
+  → nats 2
+  N3: is wrong
+  → nats 3
+  N4: is wrong
+  → nats 4
+  and 1 more
+
+1 critical, 13 warnings in 7 servers`)
+})

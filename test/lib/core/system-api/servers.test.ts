@@ -1,0 +1,62 @@
+import {expect, test} from 'vitest'
+import type {Question, Servers} from '../../../../src/lib/core/system-api/servers.ts'
+import {accountId} from '../../../../src/lib/core/system-api/servers.ts'
+
+const key = (letter: string) => `A${letter.repeat(55)}`
+const SERVER = {
+  name: 'N1',
+  id: 'N1',
+  host: '',
+  cluster: '',
+  ver: '',
+  jetstream: false,
+  domain: '',
+  tags: [],
+  time: '',
+}
+
+/** Simulates a server with these accounts: their names by ID. */
+const serversWith = (system_account: string, accounts: {[id: string]: string}): Servers => ({
+  async ask({options}: Question, read) {
+    const {account} = (options ?? {}) as {account?: string}
+    const details = account && {
+      account_detail: {account_name: account, name_tag: accounts[account]},
+    }
+
+    read({
+      server: SERVER,
+      data: details || {system_account, accounts: Object.keys(accounts)},
+      text: '',
+      rtt: 0,
+    })
+    return {faults: [], active: 1}
+  },
+})
+
+test('resolves the names of accounts in operator mode to public keys', async () => {
+  const configured = serversWith('SYS', {SYS: 'SYS', APP: 'APP'})
+  expect(await accountId(configured, 'APP')).toBe('APP')
+  expect(await accountId(configured, 'GONE')).toBe('GONE')
+  const system = key('S')
+  const app = key('B')
+  const twin = key('C')
+
+  const operated = serversWith(system, {
+    [system]: 'SYS',
+    $G: '$G',
+    [app]: 'APP',
+    [twin]: 'TWIN',
+    [key('D')]: 'TWIN',
+  })
+  expect(await accountId(operated, 'APP')).toBe(app)
+  expect(await accountId(operated, app)).toBe(app)
+  expect(await accountId(operated, '$G')).toBe('$G')
+  await expect(accountId(operated, 'GONE')).rejects.toMatchObject({
+    exitCode: 3,
+    message: 'account GONE does not exist',
+  })
+  await expect(accountId(operated, 'TWIN')).rejects.toMatchObject({
+    exitCode: 2,
+    hint: expect.stringContaining(twin),
+  })
+})

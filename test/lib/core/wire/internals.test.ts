@@ -1,0 +1,84 @@
+import {type Msg, nuid} from '@nats-io/nats-core'
+import {ProtocolHandler} from '@nats-io/nats-core/internal'
+import {beforeAll, describe, expect, onTestFinished, test} from 'vitest'
+import {closeConnection, openConnection} from '../../../../src/lib/core/connection/connect.ts'
+import {resolveSettings} from '../../../../src/lib/core/connection/settings.ts'
+import type {Connection} from '../../../../src/lib/core/wire/connection.ts'
+import {getProtocolHandler} from '../../../../src/lib/core/wire/internals.ts'
+import {startServer, type TestServer} from '../../../support/servers/server.ts'
+
+let server: TestServer
+
+beforeAll(async () => {
+  server = await startServer()
+})
+
+async function connect() {
+  const nc = await openConnection(
+    resolveSettings({server: server.url, 'inbox-prefix': '_IN'}, {}),
+    {warn: () => {}},
+  )
+  onTestFinished(() => closeConnection(nc))
+  return nc
+}
+
+/** The private members of nats.js that src/lib/core/wire uses. */
+describe('nats.js has', () => {
+  test.each<[path: string, type: string]>([
+    ['protocol.parser.parse', 'function'],
+    ['protocol.flushPending', 'function'],
+    ['protocol.pongs.length', 'number'],
+    ['protocol.connected', 'boolean'],
+    ['protocol.subscriptions.handleError', 'function'],
+    ['protocol.muxSubscriptions.handleError', 'function'],
+    ['protocol.subscriptions.subs.size', 'number'],
+    ['protocol.subscriptions.getMux', 'function'],
+    ['protocol.dialLoop', 'function'],
+    ['protocol.servers.addServer', 'function'],
+    ['protocol.info.max_payload', 'number'],
+    ['options.inboxPrefix', 'string'],
+  ])('%s', async (path, type) => {
+    const nc = await connect()
+    const value = path
+      .split('.')
+      .reduce<unknown>((owner, key) => (owner as {[key: string]: unknown})?.[key], nc)
+    expect(typeof value).toBe(type)
+  })
+
+  test.each(['dial', 'publish', 'sendCommand', 'flush', 'processMsg', 'dispatchStatus', 'close'])(
+    '%s, which src/lib/core/wire replaces',
+    (method) => expect(ProtocolHandler.prototype).toHaveProperty(method, expect.any(Function)),
+  )
+
+  test('unchanged header blocks', async () => {
+    const nc = await connect()
+    const subject = nuid.next()
+    const received = new Promise<Msg>((resolve) =>
+      nc.subscribe(subject, {callback: (_, msg) => resolve(msg)}),
+    )
+    const {headers} = await import('@nats-io/nats-core')
+    const list = headers()
+    list.append('A', '1')
+    nc.publish(subject, 'x', {headers: list})
+
+    const msg = (await received) as unknown as {_msg: {hdr: number}; _rdata: Uint8Array}
+    expect(Buffer.from(msg._rdata.subarray(0, msg._msg.hdr)).toString()).toMatch(
+      /^NATS\/1\.0\r\nA: ?1\r\n\r\n$/,
+    )
+  })
+
+  test('a connectError for failed logins', async () => {
+    const handler = getProtocolHandler(await connect())
+    expect('connectError' in handler && 'lastError' in handler).toBe(true)
+  })
+})
+
+test('throws errors of message handlers, which nats.js 3.5 only prints', async () => {
+  const {protocol} = (await connect()) as Connection
+  const callback = () => {
+    throw new TypeError('of our own')
+  }
+  expect(() => protocol.guardedCallback({callback} as never, null, {} as never)).toThrow(
+    'of our own',
+  )
+})

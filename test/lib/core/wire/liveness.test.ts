@@ -1,0 +1,55 @@
+import {expect, onTestFinished, test, vi} from 'vitest'
+import {closeConnection, openConnection} from '../../../../src/lib/core/connection/connect.ts'
+import {resolveSettings} from '../../../../src/lib/core/connection/settings.ts'
+import {getProtocolHandler} from '../../../../src/lib/core/wire/internals.ts'
+import {pauseReading, resumeReading} from '../../../../src/lib/core/wire/tap.ts'
+import {until} from '../../../support/servers/client.ts'
+import {startServer} from '../../../support/servers/server.ts'
+
+test('disconnects from a stuck server although the system still accepts writes, and connects to another', async () => {
+  const stuck = await startServer()
+  const other = await startServer()
+  const warnings: string[] = []
+  const settings = resolveSettings({server: stuck.url, timeout: '1s'}, {})
+  const nc = await openConnection(settings, {warn: (text) => warnings.push(text)})
+  const {servers} = getProtocolHandler(nc)
+  servers.addServer(other.url.replace('nats://', ''))
+  await stuck.freeze()
+
+  const busy = setInterval(() => {
+    nc.publish('a', 'b')
+    nc.flush().catch(() => {})
+  }, 10)
+
+  onTestFinished(async () => {
+    clearInterval(busy)
+    stuck.thaw()
+    await closeConnection(nc)
+  })
+  await until(() => warnings.length >= 2)
+  expect(warnings).toEqual([
+    '>>> Disconnected due to: the server does not answer pings, will attempt reconnect',
+    expect.stringMatching(`^>>> Reconnected to ${other.url} after `),
+  ])
+
+  // The number of failed attempts to connect to each server.
+  expect(servers.getServers().map(({reconnects}) => reconnects)).toEqual([0, 0])
+})
+
+test('keeps the connection while this program does not read', async () => {
+  const server = await startServer()
+  const warnings: string[] = []
+  const nc = await openConnection(resolveSettings({server: server.url}, {}), {
+    warn: (text) => warnings.push(text),
+  })
+  onTestFinished(() => closeConnection(nc))
+  vi.useFakeTimers({toFake: ['performance', 'setInterval', 'clearInterval']})
+  onTestFinished(() => void vi.useRealTimers())
+  pauseReading(nc)
+
+  const answered = nc.flush()
+  vi.advanceTimersByTime(3_600_000)
+  resumeReading(nc)
+  await answered
+  expect(warnings).toEqual([])
+})

@@ -1,0 +1,111 @@
+import {writeFileSync} from 'node:fs'
+import {join} from 'node:path'
+import {beforeAll, describe, expect, test} from 'vitest'
+import {JetStreamApi} from '../../../../src/lib/core/jetstream/api.ts'
+import {CONSUMER_FIELDS} from '../../../../src/lib/core/jetstream/config/consumer-fields.ts'
+import {differences} from '../../../../src/lib/core/jetstream/config/fields.ts'
+import {STREAM_FIELDS} from '../../../../src/lib/core/jetstream/config/stream-fields.ts'
+import {listConsumers} from '../../../../src/lib/core/jetstream/consumers.ts'
+import {listStreams} from '../../../../src/lib/core/jetstream/streams.ts'
+import {formatAssetTitle} from '../../../../src/lib/topics/apply/config/defaults.ts'
+import {chooseExportFormat} from '../../../../src/lib/topics/apply/export/export-files.ts'
+import {readStored} from '../../../../src/lib/topics/apply/export/stored.ts'
+import type {Change} from '../../../../src/lib/topics/apply/plan/change.ts'
+import {planChanges} from '../../../../src/lib/topics/apply/plan/plan.ts'
+import {readManifests, type Wanted} from '../../../../src/lib/topics/apply/read/read.ts'
+import {temporaryFolder} from '../../../support/lifetime.ts'
+import {randomManifest, seeded} from '../../../support/random/manifests.ts'
+import {applyPlanned} from '../../../support/run/apply.ts'
+import {connectTo} from '../../../support/servers/client.ts'
+import {startServer} from '../../../support/servers/server.ts'
+
+/** The number of random files. Each has about 40 streams, buckets and consumers. */
+const FILES = 12
+const FORMATS = ['nats', 'kubernetes'] as const
+const MINOR = {'2.9': 9, '2.10': 10, newest: 15} as const
+
+const described = (seed: number, changes: Change[]) =>
+  changes.map(({stream, consumer, differences}) => ({seed, stream, consumer, differences}))
+
+describe.each(['2.9', '2.10', 'newest'] as const)('with nats-server %s', (version) => {
+  let api: JetStreamApi
+  beforeAll(async () => {
+    const {url} = await startServer({jetstream: true, version})
+    api = new JetStreamApi((await connectTo(url)).nc, {timeout: 5000})
+  })
+
+  const read = async (text: string) => {
+    const file = join(temporaryFolder(), 'all.yaml')
+    writeFileSync(file, text)
+    return readManifests([file], {env: {}, notice() {}})
+  }
+
+  const apply = async (wanted: Wanted) => {
+    const changes = await planChanges(api, wanted, {})
+    return applyPlanned(api, changes)
+  }
+
+  /** Exports everything. Adds a warning to `lost` for settings that the format cannot express. */
+  const exported = async (format: 'nats' | 'kubernetes', lost: string[] = []) => {
+    const {found, all} = await readStored(api, [])
+    return chooseExportFormat(format, all, (text) => lost.push(text))
+      .describe(found)
+      .toYaml()
+  }
+
+  test('a plan finds no differences after files were applied, or to an export', async () => {
+    const open: object[] = []
+    const refused: object[] = []
+    for (let seed = 1; seed <= FILES; seed++) {
+      const wanted = await read(JSON.stringify(randomManifest(seeded(seed), MINOR[version])))
+      for (const {change, status, error} of await apply(wanted)) {
+        if (status !== 'done') refused.push({seed, error, ...change})
+      }
+      open.push(...described(seed, await planChanges(api, wanted, {})))
+
+      for (const format of FORMATS) {
+        const lost: string[] = []
+        const changes = await planChanges(api, await read(await exported(format, lost)), {})
+        const isKept = (change: Change) =>
+          !lost.some((text) => text.includes(formatAssetTitle(change)))
+        open.push(...described(seed, changes.filter(isKept)))
+      }
+    }
+
+    expect(open).toEqual([])
+    expect(refused).toEqual([])
+  })
+
+  test.each(FORMATS)('an export as %s creates the same configurations again', async (format) => {
+    const listAll = async () => {
+      const streams = (await listStreams(api)).items.map(({config}) => ({
+        config,
+        fields: STREAM_FIELDS,
+      }))
+      const lists = await Promise.all(streams.map(({config}) => listConsumers(api, config.name)))
+      const consumers = lists.flatMap(({items}) =>
+        items.map(({config}) => ({config, fields: CONSUMER_FIELDS})),
+      )
+      return [...streams, ...consumers]
+    }
+
+    const text = await exported(format)
+    const before = await listAll()
+    for (const {config, fields} of before) {
+      if (fields === STREAM_FIELDS) await api.request(`STREAM.DELETE.${config.name}`)
+    }
+
+    const outcomes = await apply(await read(text))
+    expect(outcomes.filter(({status}) => status !== 'done')).toEqual([])
+
+    const after = await listAll()
+    expect(after.map(({config}) => config.name)).toEqual(before.map(({config}) => config.name))
+    const differing = before.flatMap(({config, fields}, i) =>
+      differences(config, after[i]!.config, fields),
+    )
+
+    // `export` warns about these.
+    const lost = format === 'kubernetes' ? ['republish.headers_only', 'description'] : []
+    expect(differing.filter(({field}) => !lost.includes(field))).toEqual([])
+  })
+})

@@ -1,0 +1,628 @@
+import {expect, test} from 'vitest'
+import type {StreamInfo} from '../../../../src/lib/core/jetstream/streams.ts'
+import {pick} from '../../../../src/lib/core/system-api/conform.ts'
+import {sameConnection} from '../../../../src/lib/topics/diagnosis/lint/lint.ts'
+import {
+  findProblems,
+  RULES,
+  type StreamRule,
+} from '../../../../src/lib/topics/diagnosis/lint/rules.ts'
+import {
+  CONSUMER,
+  createLintSetup,
+  type LintSetup,
+  type LintViolation,
+  STREAM,
+} from '../../../../src/lib/topics/diagnosis/lint/setup.ts'
+import {leadsWithDeletion} from '../../../support/program/advice.ts'
+
+const NOW = '2026-12-18T16:00:00.5Z'
+
+/** The STREAM.INFO answer of a server 2.15. */
+const STREAM_INFO = {
+  config: {
+    name: 'S',
+    subjects: ['s.>'],
+    retention: 'limits',
+    max_consumers: -1,
+    max_msgs: -1,
+    max_bytes: -1,
+    max_age: 86_400e9,
+    max_msgs_per_subject: -1,
+    max_msg_size: -1,
+    discard: 'old',
+    storage: 'file',
+    num_replicas: 3,
+    duplicate_window: 120e9,
+    compression: 'none',
+    allow_direct: false,
+    sealed: false,
+    consumer_limits: {},
+    metadata: {'_nats.level': '5'},
+  },
+  created: '2026-01-01T00:00:00Z',
+  state: {
+    messages: 100,
+    bytes: 5000,
+    first_seq: 901,
+    first_ts: '2026-12-18T15:00:00Z',
+    last_seq: 1000,
+    last_ts: '2026-12-18T15:59:00Z',
+    num_subjects: 10,
+    consumer_count: 1,
+  },
+  cluster: {name: 'C1', leader: 'N1', replicas: [{name: 'N2', current: true, active: 1e6}]},
+  ts: NOW,
+}
+
+/** The CONSUMER.INFO answer for an active consumer. */
+const CONSUMER_INFO = {
+  stream_name: 'S',
+  name: 'C',
+  created: '2026-01-01T00:00:00Z',
+  config: {
+    name: 'C',
+    durable_name: 'C',
+    deliver_policy: 'all',
+    ack_policy: 'explicit',
+    ack_wait: 30e9,
+    max_deliver: 5,
+    replay_policy: 'instant',
+    max_waiting: 512,
+    max_ack_pending: 1000,
+    num_replicas: 0,
+  },
+  delivered: {consumer_seq: 50, stream_seq: 950, last_active: '2026-12-18T15:59:50Z'},
+  ack_floor: {consumer_seq: 45, stream_seq: 945, last_active: '2026-12-18T15:59:50Z'},
+  num_ack_pending: 5,
+  num_redelivered: 0,
+  num_waiting: 1,
+  num_pending: 50,
+  ts: NOW,
+}
+
+/** The state of that consumer after it delivered some of its unacknowledged messages again. */
+const redelivering = (count: number, unacknowledged = 5) => ({
+  num_redelivered: count,
+  num_ack_pending: unacknowledged,
+  delivered: {
+    ...CONSUMER_INFO.delivered,
+    consumer_seq: 45 + unacknowledged + count,
+    stream_seq: 945 + unacknowledged,
+  },
+})
+
+type Change = {
+  config?: object
+  state?: object
+  cluster?: object
+  mirror?: object
+  /** Changes to the consumer above, for each consumer. */
+  consumers?: {config?: object; [field: string]: unknown}[]
+  twins?: LintSetup['twins']
+  orphans?: LintSetup['orphans']
+}
+
+function problems(
+  rule: StreamRule,
+  {config, state, cluster, mirror, consumers = [{}], twins = [], orphans = []}: Change,
+): LintViolation[] {
+  const stream = {
+    ...STREAM_INFO,
+    config: {...STREAM_INFO.config, ...config},
+    state: {...STREAM_INFO.state, ...state},
+    cluster: cluster ?? STREAM_INFO.cluster,
+    mirror,
+  }
+
+  const all = consumers.map(({config, ...more}) => ({
+    ...CONSUMER_INFO,
+    ...more,
+    config: {...CONSUMER_INFO.config, ...config},
+  }))
+
+  const setup = createLintSetup(stream as StreamInfo, all, {twins, orphans, domain: 'leaf'})
+  return RULES[rule].find(setup, {idle: 30 * 86_400_000})
+}
+
+/** Problems of each rule, with the evidence and the commands that fix them. */
+const FOUND: [StreamRule, Change, evidence: string, ...fix: string[]][] = [
+  [
+    'leader',
+    {cluster: {name: 'C1', replicas: []}},
+    'has no leader: nothing can be read or written',
+  ],
+  [
+    'leader',
+    {consumers: [{cluster: {name: 'C1', replicas: []}}]},
+    'has no leader: nothing can be read or written',
+  ],
+  [
+    'blocked',
+    {consumers: [{num_ack_pending: 1000}]},
+    'is blocked: max ack pending (1,000) reached',
+    'stream cat S --consumer C --limit 5',
+  ],
+  ['lost', {state: {lost: {msgs: [7, 8]}}}, 'has lost 2 messages from its storage'],
+  [
+    'full',
+    {config: {max_msgs: 100, discard: 'new'}},
+    'has 100% of its 100 messages; new messages are refused at the limit',
+  ],
+  ['mirrors', {mirror: {name: 'X', active: 300e9}}, 'has not heard from X for 5m0s'],
+  [
+    'lagging-replicas',
+    {
+      cluster: {
+        name: 'C1',
+        leader: 'N1',
+        replicas: [{name: 'N2', current: false, active: 1e6, lag: 1000}],
+      },
+    },
+    'has an outdated replica: N2, 1,000 operations behind',
+  ],
+  [
+    'stuck-moves',
+    {cluster: {name: 'C1', leader: 'N1', desired: {replicas: [{name: 'N2', offline: true}]}}},
+    'is stuck moving to N2: N2 is offline',
+  ],
+  [
+    'no-client',
+    {consumers: [{num_waiting: 0, num_ack_pending: 0, delivered: {}, ack_floor: {}}]},
+    'has 50 messages waiting, no active client',
+  ],
+  [
+    'behind',
+    {},
+    'is 55 messages behind, the oldest undelivered is at least 1m0s old; one sample does not show whether it grows, or reaches a limit of the stream',
+    'stream cat S --consumer C --limit 5',
+  ],
+  [
+    'skipped',
+    {consumers: [{delivered: {stream_seq: 800}}]},
+    'has missed 100 messages that the stream deleted before their delivery',
+  ],
+  [
+    'ahead',
+    {consumers: [{delivered: {stream_seq: 1200, last_active: '2026-12-18T15:00:00Z'}}]},
+    'is at sequence 1,200, but the stream ends at 1,000',
+    'consumer reset S C --from 2026-12-18T15:00:00Z --dry-run',
+  ],
+  [
+    'stuck-messages',
+    {config: {retention: 'workqueue'}},
+    'has 45 messages stuck in the work queue after the last delivery',
+    'stream subjects S',
+  ],
+  [
+    'redelivered',
+    {consumers: [redelivering(2)]},
+    'has 2 redeliveries',
+    'stream cat S --consumer C --limit 5',
+  ],
+  [
+    'paused',
+    {consumers: [{paused: true, config: {pause_until: 'x'}}]},
+    'is paused until unknown',
+    'consumer resume S C',
+  ],
+  ['thresholds', {config: {metadata: {'io.nats.monitor.msgs-warn': '100'}}}, '100 messages'],
+  [
+    'dead-letters',
+    {config: {subjects: ['$JS.EVENT.ADVISORY.CONSUMER.MAX_DELIVERIES.ORDERS.>']}},
+    'has 100 dead letters, the newest from 1m0s ago',
+    'dead-letters ls',
+  ],
+  [
+    'interest',
+    {config: {retention: 'interest'}, state: {consumer_count: 0}},
+    'has no consumer, so it drops every message; the last message came 1m0s ago',
+    'consumer add S WORKER --pull --defaults',
+  ],
+  [
+    'work-queue',
+    {
+      config: {retention: 'workqueue'},
+      consumers: [
+        {name: 'A', config: {filter_subject: 's.a.*'}},
+        {name: 'B', config: {filter_subjects: ['s.b', 's.a.new']}},
+      ],
+    },
+    'A and B both receive s.a.new',
+    'consumer edit S B --filter s.b',
+  ],
+  [
+    'work-queue',
+    {
+      config: {retention: 'workqueue'},
+      consumers: [{name: 'A', config: {filter_subject: 's.a'}}, {name: 'B'}],
+    },
+    'A and B both receive s.a',
+    'consumer info S A',
+    'consumer rm S A',
+  ],
+  [
+    'work-queue',
+    {
+      config: {retention: 'workqueue'},
+      consumers: [
+        {name: 'A', config: {filter_subject: 's.*.new'}},
+        {name: 'B', config: {filter_subject: 's.eu.*'}},
+      ],
+    },
+    // Neither receives all messages of the other, so there is no fix.
+    'A and B both receive s.eu.*',
+  ],
+  [
+    'copies',
+    {
+      config: {
+        sources: [
+          {name: 'X', filter_subject: 'a.*.c'},
+          {name: 'Y'},
+          {name: 'X', opt_start_seq: 5, filter_subject: 'a.b.*'},
+        ],
+      },
+    },
+    'has two sources that copy a.*.c from X',
+    'stream edit S --source {"name":"X","filter_subject":"a.*.*"} --source Y',
+  ],
+  [
+    'copies',
+    {config: {sources: [{name: 'X'}, {name: 'X', filter_subject: 'a.>'}]}},
+    'has two sources that copy a.> from X',
+    'stream edit S --source X',
+  ],
+  [
+    'copies',
+    {
+      config: {mirror: {name: 'S', external: {api: '$JS.hub.API'}}},
+      twins: [
+        {
+          subject: 's.>',
+          origin: 'S',
+          domain: 'hub',
+          store: {name: 'OWN', subjects: ['own', 's.new']},
+        },
+      ],
+    },
+    'copies s.> from S of domain hub, but OWN stores it here, too',
+    'stream edit OWN --subjects own,leaf.s.new',
+  ],
+  [
+    'filters',
+    {consumers: [{num_pending: 0, num_ack_pending: 0, config: {filter_subject: 'old.>'}}]},
+    'filters on old.>, but its stream stores s.>',
+    'stream edit S --subjects s.>,old.>',
+  ],
+  ['limits', {config: {max_age: 0}}, 'has 100 messages, 4.9 KiB', 'stream edit S --max-bytes 1GiB'],
+  [
+    'limits',
+    {config: {max_age: 0, retention: 'workqueue'}, state: {bytes: 3 * 2 ** 30}},
+    'has 100 messages, 3.0 GiB',
+    'stream edit S --max-bytes 8GiB --discard new',
+  ],
+  ['replicas', {config: {num_replicas: 1}}, 'is only on N1', 'stream edit S --replicas 3'],
+  ['even-replicas', {config: {num_replicas: 4}}, 'has 4 replicas', 'stream edit S --replicas 3'],
+  [
+    'max-deliver',
+    {
+      config: {retention: 'workqueue'},
+      consumers: [{config: {max_deliver: -1, backoff: Array(12).fill(1e9)}}],
+    },
+    'has no delivery limit',
+    'consumer edit S C --max-deliver 13',
+  ],
+  [
+    'ack-wait',
+    {consumers: [{...redelivering(2), config: {ack_wait: 10e9}}]},
+    'redelivered 2 of 5 unacknowledged messages after an ack wait of 10.00s',
+    'consumer edit S C --wait 40s',
+  ],
+  [
+    'ack-pending',
+    {consumers: [{config: {max_ack_pending: 100, max_batch: 5000}}]},
+    'allows pulls of 5,000 messages, but only 100 unacknowledged ones',
+    'consumer edit S C --max-pending 5000',
+  ],
+  [
+    'ack-pending',
+    {consumers: [{num_ack_pending: 1000, num_waiting: 3}]},
+    'reached its limit of 1,000 unacknowledged messages, with 3 requests waiting',
+    'consumer edit S C --max-pending 2000',
+  ],
+  [
+    'push',
+    {consumers: [{config: {deliver_subject: 'work', deliver_group: 'workers'}}]},
+    'pushes to work for the group workers',
+    'consumer copy S C C_PULL --pull --deliver 946',
+    'consumer rm S C',
+  ],
+  [
+    'unused',
+    {
+      consumers: [
+        {
+          num_waiting: 0,
+          delivered: {consumer_seq: 1, last_active: '2026-11-01T00:00:00Z'},
+          ack_floor: {last_active: '2026-11-03T16:00:00.5Z'},
+        },
+      ],
+    },
+    'had no activity for 45d0h0m0s and has 50 pending messages',
+    'consumer info S C',
+    'consumer rm S C',
+  ],
+  [
+    'ephemerals',
+    {consumers: Array(120).fill({num_waiting: 0, config: {durable_name: undefined}})},
+    'has 120 without a client',
+    'stream edit S --max-consumers 240',
+  ],
+  [
+    'duplicate-window',
+    {config: {duplicate_window: 7200e9, max_msgs: 100}},
+    'remembers IDs for 2h0m0s, and keeps messages for 1h0m0s',
+    'stream edit S --dupe-window 1h',
+  ],
+  [
+    'tokens',
+    {config: {subjects: ['s.1.2.3.4.5.6.7.8.9.10.11.12.13.14.15.*', 'short']}},
+    'has a subject with 17 tokens',
+    'stream edit S --subjects s.1.2.3.4.5.6.7.8.9.10.11.12.13.14.>,short',
+  ],
+  [
+    'history',
+    {config: {name: 'KV_B', max_msgs_per_subject: 64}, state: {messages: 6400, num_subjects: 100}},
+    'keeps 64 revisions of a key: 6,300 of its 6,400 values are old',
+    'stream edit KV_B --max-msgs-per-subject 5',
+  ],
+  [
+    'orphans',
+    {
+      config: {name: 'OBJ_FILES'},
+      orphans: [1, 2].map((chunks) => ({
+        subject: `$O.FILES.C.${chunks}`,
+        chunks,
+        size: 1000,
+        newest: NOW,
+      })),
+    },
+    'has 3 orphaned chunks (2.0 KiB)',
+    'object info FILES',
+    'object del FILES --orphans',
+  ],
+]
+
+test.each(FOUND)('%s finds case %#', (rule, change, evidence, ...fix) => {
+  const [flaw, ...more] = problems(rule, change)
+  expect(more).toEqual([])
+  expect(flaw?.evidence).toBe(evidence)
+  expect(flaw?.fix?.map((words) => words.join(' ')) ?? []).toEqual(fix)
+  expect(leadsWithDeletion(`nats ${fix[0]}`)).toBe(false)
+})
+
+/** Similar setups without a problem. */
+const HEALTHY: [StreamRule, Change][] = [
+  ['leader', {}],
+  ['leader', {cluster: {leader: 'N1'}}],
+  ['blocked', {consumers: [{num_ack_pending: 999}]}],
+  ['blocked', {consumers: [{num_ack_pending: 1000, config: {max_ack_pending: -1}}]}],
+  // Its clients are processing all messages of the stream.
+  ['blocked', {consumers: [{num_ack_pending: 1000, num_pending: 0}]}],
+  ['lost', {}],
+  ['skipped', {}],
+  ['ahead', {}],
+  ['full', {config: {max_msgs: 100}}],
+  ['full', {config: {max_msgs: 1000, discard: 'new'}}],
+  ['mirrors', {mirror: {name: 'X', active: 1e9, lag: 5}}],
+  [
+    'lagging-replicas',
+    {
+      cluster: {
+        name: 'C1',
+        leader: 'N1',
+        replicas: [{name: 'N2', current: false, active: 1e6, lag: 999}],
+      },
+    },
+  ],
+  ['stuck-moves', {cluster: {name: 'C1', leader: 'N1', desired: {replicas: [{name: 'N2'}]}}}],
+  ['no-client', {}],
+  ['no-client', {consumers: [{num_waiting: 0, num_ack_pending: 0}]}],
+  [
+    'no-client',
+    {consumers: [{num_waiting: 0, num_ack_pending: 0, paused: true, delivered: {}, ack_floor: {}}]},
+  ],
+  ['redelivered', {}],
+  ['paused', {}],
+  ['thresholds', {config: {metadata: {'io.nats.monitor.msgs-warn': '99'}}}],
+  ['dead-letters', {config: {subjects: ['$JS.EVENT.ADVISORY.CONSUMER.>']}}],
+  [
+    'dead-letters',
+    {config: {subjects: ['$JS.EVENT.ADVISORY.CONSUMER.MAX_DELIVERIES.>']}, state: {messages: 0}},
+  ],
+  ['interest', {config: {retention: 'interest'}}],
+  ['interest', {state: {consumer_count: 0}}],
+  ['work-queue', {consumers: [{}, {name: 'OTHER'}]}],
+  [
+    'work-queue',
+    {
+      config: {retention: 'workqueue'},
+      consumers: [{config: {filter_subject: 's.a'}}, {name: 'B', config: {filter_subject: 's.b'}}],
+    },
+  ],
+  [
+    'copies',
+    {
+      config: {
+        sources: [{name: 'X', filter_subject: 'a'}, {name: 'X', filter_subject: 'b'}, {name: 'Y'}],
+      },
+    },
+  ],
+  [
+    'copies',
+    {
+      config: {
+        sources: [{name: 'X'}, {name: 'X', subject_transforms: [{src: '>', dest: 'copy.>'}]}],
+      },
+    },
+  ],
+  ['copies', {config: {sources: [{name: 'X'}, {name: 'X', external: {api: '$JS.hub.API'}}]}}],
+  [
+    'filters',
+    {consumers: [{num_pending: 0, num_ack_pending: 0, config: {filter_subject: 's.new'}}]},
+  ],
+  ['filters', {consumers: [{num_pending: 5, config: {filter_subject: 'old.>'}}]}],
+  [
+    'filters',
+    {
+      config: {sources: [{name: 'OTHER'}]},
+      consumers: [{num_pending: 0, num_ack_pending: 0, config: {filter_subject: 'other.>'}}],
+    },
+  ],
+  ['limits', {}],
+  ['limits', {config: {max_age: 0, max_bytes: 1000}}],
+  ['limits', {config: {max_age: 0, name: 'OBJ_FILES'}}],
+  ['replicas', {config: {num_replicas: 1}, cluster: {leader: 'N1'}}],
+  ['replicas', {config: {num_replicas: 1, storage: 'memory'}}],
+  ['even-replicas', {config: {num_replicas: 5}}],
+  ['max-deliver', {config: {retention: 'workqueue'}}],
+  ['max-deliver', {consumers: [{config: {max_deliver: -1}}]}],
+  ['behind', {consumers: [{num_pending: 0}]}],
+  ['stuck-messages', {config: {retention: 'workqueue'}, state: {messages: 55, first_seq: 946}}],
+  // The server still counts a message that had its last delivery.
+  ['redelivered', {consumers: [{num_redelivered: 1, num_ack_pending: 0}]}],
+  ['redelivered', {consumers: [{num_redelivered: 1}]}],
+  ['ack-wait', {consumers: [{num_redelivered: 1}]}],
+  ['ack-wait', {}],
+  ['ack-wait', {consumers: [{...redelivering(2), config: {backoff: [1e9]}}]}],
+  // Without clients, a longer ack wait does not help.
+  [
+    'ack-wait',
+    {consumers: [{...redelivering(2), ack_floor: {last_active: '2026-12-18T14:00:00Z'}}]},
+  ],
+  ['ack-pending', {consumers: [{config: {max_ack_pending: -1}, num_ack_pending: 5000}]}],
+  // Clients fail to process their messages.
+  ['ack-pending', {consumers: [redelivering(1000, 1000)]}],
+  ['push', {consumers: [{config: {deliver_subject: 'monitor'}}]}],
+  ['unused', {}],
+  ['unused', {consumers: [{delivered: {consumer_seq: 9}, ack_floor: {}, num_waiting: 0}]}],
+  ['unused', {consumers: [{delivered: {}, ack_floor: {}, num_waiting: 1}]}],
+  ['ephemerals', {consumers: Array(120).fill({config: {durable_name: undefined}})}],
+  [
+    'ephemerals',
+    {
+      config: {max_consumers: 500},
+      consumers: Array(120).fill({num_waiting: 0, config: {durable_name: ''}}),
+    },
+  ],
+  ['duplicate-window', {config: {max_msgs: 100}}],
+  ['duplicate-window', {config: {duplicate_window: 7200e9}}],
+  ['tokens', {config: {subjects: ['1.2.3.4.5.6.7.8.9.10.11.12.13.14.15.>']}}],
+  [
+    'history',
+    {config: {name: 'KV_B', max_msgs_per_subject: 64}, state: {messages: 640, num_subjects: 10}},
+  ],
+  ['history', {state: {messages: 6400, num_subjects: 100}}],
+  ['orphans', {config: {name: 'OBJ_FILES'}}],
+]
+
+test.each(HEALTHY)('%s accepts case %#', (rule, change) => {
+  expect(problems(rule, change)).toEqual([])
+})
+
+test('a blocked consumer is critical unless its clients still acknowledge messages', () => {
+  const severity = (consumer: object) =>
+    problems('blocked', {consumers: [{num_ack_pending: 1000, ...consumer}]})[0]?.severity
+  expect(severity({})).toBe('warning')
+  expect(severity({ack_floor: {last_active: '2026-12-18T15:58:00Z'}})).toBe('critical')
+  expect(
+    severity({ack_floor: {last_active: '2026-12-18T15:58:00Z'}, config: {ack_wait: 600e9}}),
+  ).toBe('warning')
+  expect(severity({ack_floor: {}, num_pending: 0})).toBe('critical')
+})
+
+test('a general problem is left out if a more specific check explains it, but never a critical one', () => {
+  const found = (consumer: object) => {
+    const setup = createLintSetup(STREAM_INFO as StreamInfo, [{...CONSUMER_INFO, ...consumer}])
+    return findProblems(setup, ['blocked', 'ack-pending', 'redelivered', 'ack-wait']).map(
+      ({check}) => check,
+    )
+  }
+
+  expect(found(redelivering(1))).toEqual(['ack-wait'])
+  expect(found({num_ack_pending: 1000})).toEqual(['ack-pending'])
+  expect(found({num_ack_pending: 1000, ack_floor: {}})).toEqual(['blocked'])
+  const config = {...CONSUMER_INFO.config, max_batch: 5000}
+  expect(found({num_ack_pending: 1000, ack_floor: {}, config})).toEqual(['blocked', 'ack-pending'])
+})
+
+test('each rule is in both tables', () => {
+  const names = Object.keys(RULES).sort()
+  for (const table of [FOUND, HEALTHY]) {
+    expect([...new Set(table.map(([rule]) => rule))].sort()).toEqual(names)
+  }
+})
+
+test('supports numbers above 2^53, and empty answers', () => {
+  const huge = {messages: 2n ** 63n, bytes: 2n ** 63n, num_subjects: 2n ** 62n}
+  const config = {
+    ack_wait: 2n ** 62n,
+    max_ack_pending: 2n ** 62n,
+    max_batch: 2n ** 62n,
+    backoff: null,
+  }
+
+  const consumers = [
+    {
+      num_redelivered: 2n ** 60n,
+      num_ack_pending: 2n ** 61n,
+      ack_floor: {stream_seq: 2n ** 60n},
+      config,
+    },
+  ]
+
+  for (const rule of Object.keys(RULES) as StreamRule[]) {
+    const change = {
+      config: {max_age: 0, duplicate_window: 2n ** 62n, max_msgs: 2n ** 62n},
+      state: huge,
+      consumers,
+    }
+
+    for (const {evidence} of problems(rule, change)) {
+      expect(String(evidence), rule).not.toMatch(/NaN|Infinity|undefined/)
+    }
+
+    const empty = {
+      stream: pick({}, STREAM as object),
+      consumers: [pick({}, CONSUMER as object)],
+      twins: [],
+      orphans: [],
+      health: [],
+      domain: '',
+    }
+
+    for (const {evidence} of RULES[rule].find(empty as unknown as LintSetup, {idle: 0})) {
+      expect(String(evidence), rule).not.toMatch(/NaN|Infinity|undefined/)
+    }
+  }
+})
+
+test('suggested commands have the connection flags without secrets', () => {
+  const given = {
+    context: 'prod',
+    server: 'nats://app:secret@n1:4222,nats://n2',
+    'js-domain': 'hub',
+    'no-context': false,
+    creds: '/home/me/app.creds',
+    nkey: 'SUAIBDPBAUTWCWBKIO6XHQNINK5FWJW4OHLXC3HQ2KFE4PEJUA44CNHTC4',
+    tlsfirst: true,
+    password: 'secret',
+    token: 'secret',
+    json: true,
+    stream: 'ORDERS',
+  }
+  expect(sameConnection(given).join(' ')).toBe(
+    '--context prod --server nats://app:***@n1:4222,nats://n2 --creds /home/me/app.creds --nkey *** --tlsfirst --js-domain hub',
+  )
+})
