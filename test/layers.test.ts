@@ -16,6 +16,7 @@ const CORE = [
   'codecs',
   'jetstream',
   'system-api',
+  'changes',
   'command',
 ]
 
@@ -150,7 +151,7 @@ describe('requests that can remove something', () => {
 
   test('skip the announcement only for what this program created itself', () => {
     expect(containing(/Announcement\.(forOwnData|withoutLoss|make)\(/)).toEqual([
-      'lib/core/command.ts',
+      'lib/core/changes.ts',
       'lib/core/jetstream/read/ordered.ts',
       'lib/topics/apply/follow.ts',
       'lib/topics/apply/perform/rehearse.ts',

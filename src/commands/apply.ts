@@ -54,7 +54,7 @@ export default class Apply extends NatsCommand {
     const {flags, raw} = await this.parse(Apply)
     const paths = listPaths(raw)
     needSet(flags)
-    if (!flags['dry-run']) this.finishChanges()
+    if (!flags['dry-run']) this.changes.begin()
     const context = contextInUse(await this.settings())
 
     const wanted = await readManifests(paths, {
@@ -78,13 +78,13 @@ export default class Apply extends NatsCommand {
     const changes = counted(planned.length, 'change')
     const streams = planned.map(({stream}) => stream)
     const plan = {effect: `apply ${changes}`, question: `Apply ${changes}?`, streams, flag: '--yes'}
-    const announcement = await this.confirmChange(plan, {force: flags.yes})
+    const announcement = await this.changes.confirmLoss(plan, {force: flags.yes})
     const needsRecreate = (change: Change) =>
       change.action === 'recreate' && !change.forbidden && !flags.recreate
     const possible = planned.filter((change) => !needsRecreate(change))
     await this.confirmLosses(possible, flags['allow-delete'])
 
-    this.grace = GRACE_MS
+    this.interruption.grace = GRACE_MS
     const {interrupt} = this
     const outcomes = await applyChanges(api, possible, {
       announcement,
@@ -136,7 +136,7 @@ export default class Apply extends NatsCommand {
     // Name all missing flags at once, instead of one in each run.
     const missing = [...new Set(losses.map(({stream}) => `--allow-delete ${stream}`))].join(' ')
     for (const change of losses) {
-      await this.confirm(
+      await this.changes.confirm(
         `${formatAssetTitle(change)}: ${describeLoss(change, change)[0]}. Continue?`,
         {},
         missing,
@@ -147,7 +147,7 @@ export default class Apply extends NatsCommand {
   private report({change, status, error, deleted}: ApplyOutcome): void {
     const done = `${DONE[change.action]} ${formatAssetTitle(change)}`
     if (status === 'done' && (change.action === 'delete' || isLoss(change))) {
-      this.logDeletion(done)
+      this.changes.logDeletion(done)
     } else if (status === 'done') {
       this.log(done)
     } else if (error !== 'interrupted') {

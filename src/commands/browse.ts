@@ -87,7 +87,7 @@ export default class Browse extends NatsCommand {
     this.live = live
 
     // A running command gets signals from the shell.
-    this.passSignals((signal) => {
+    this.interruption.passTo((signal) => {
       if (!live.isLent) live.end()
       else if (!this.shell?.isRunning && signal !== 'SIGINT') process.exit(toExitCode(signal))
     })
@@ -101,15 +101,15 @@ export default class Browse extends NatsCommand {
 
   /** Connects to the context in use, or another one. */
   private async target(context?: string): Promise<BrowseTarget> {
-    const settings = await this.loadSettings(context)
+    const settings = await this.settings(context)
     const decoder = await this.decoderFor(settings.context)
 
     // The shell reads the context again, and keeps it. It must find the same servers as the screen
     // shows.
     if (context === undefined) this.shell = this.shellFor(settings)
-    const nc = context === undefined ? await this.connect() : await this.openOther(settings)
+    const nc = context === undefined ? await this.connect() : await this.connections.open(settings)
     if (context !== undefined) {
-      if (toJson(await this.loadSettings(context)) !== toJson(settings)) {
+      if (toJson(await this.settings(context)) !== toJson(settings)) {
         throw new CliError(`context "${context}" was changed while connecting`, {
           hint: 'select it again',
         })
@@ -174,10 +174,9 @@ export default class Browse extends NatsCommand {
     let system: Promise<Servers> | undefined
     const connect = async () => {
       const context = findSystemContext(settings)
-      const login =
-        context === undefined ? withSystemLogin(settings) : await this.loadSettings(context)
+      const login = context === undefined ? withSystemLogin(settings) : await this.settings(context)
       if (!login) return own
-      const nc = await this.openOther(login)
+      const nc = await this.connections.open(login)
       this.shown.push(nc)
       return new LiveServers(nc, settings.timeout.value)
     }

@@ -59,7 +59,7 @@ export default class Cheat extends NatsCommand {
       )
 
       if (changed.length > 0) {
-        await this.confirm(
+        await this.changes.confirm(
           `Replace ${counted(changed.length, 'file')} in ${quote(flags.save)}?`,
           flags,
         )

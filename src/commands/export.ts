@@ -76,12 +76,12 @@ export default class Export extends NatsCommand {
     const edited = replaced.filter(({text}) => !format.isExported(text)).map(({path}) => path)
 
     if (edited.length > 0) {
-      await this.confirm(
+      await this.changes.confirm(
         `Replace ${edited.join(', ')} with comments, variables or formatting of its own?`,
         flags,
       )
     } else if (incomplete.length > 0 && isInputTerminal()) {
-      await this.confirm(`Really replace ${incomplete.join(', ')}?`, flags)
+      await this.changes.confirm(`Really replace ${incomplete.join(', ')}?`, flags)
     }
 
     if (isFolder) makeFolder(output)

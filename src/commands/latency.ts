@@ -68,7 +68,7 @@ export default class Latency extends BenchCommand {
 
   protected override async host(): Promise<EngineEnvironment> {
     const host = await super.host()
-    const connection = await this.openOther(this.other)
+    const connection = await this.connections.open(this.other)
     return {
       ...host,
       settings: withConnected(host.settings, host.connection),

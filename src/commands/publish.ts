@@ -115,7 +115,7 @@ Without --jetstream nothing confirms that a stream has stored the messages: if a
   }
 
   private async store(composer: Composer, flags: PublishFlags): Promise<void> {
-    this.finishChanges()
+    this.changes.begin()
     const {store} = await import('../lib/topics/publish/store.ts')
     const api = await this.jetstream()
     const reporter = {

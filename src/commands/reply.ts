@@ -85,7 +85,7 @@ Members of the same queue group share the requests.`
       encoder.encode(Buffer.from(args.body), args.subject, parseHeaders(flags.header))
     }
 
-    const signal = this.untilClosed()
+    const signal = this.changes.untilClosed(this.interrupt)
     const nc = await this.connect()
     if (args.body === undefined && flags.command === undefined && !flags.echo) {
       this.notice('No body or command supplied, enabling echo mode')

@@ -51,7 +51,7 @@ export default class ShellCommand extends NatsCommand {
 
     // A running command handles signals. Afterwards the shell ends, except after Ctrl+C at a
     // prompt.
-    this.passSignals((signal) => {
+    this.interruption.passTo((signal) => {
       if (!shell.isRunning && !(isInteractive && signal === 'SIGINT')) {
         process.exit(toExitCode(signal))
       }

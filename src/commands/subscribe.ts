@@ -178,7 +178,7 @@ ${COMMAND_HELP}`
 
     const {BackupSink} = await import('../lib/topics/subscribe/backup.ts')
     const {notice, warn} = this
-    this.grace = BACKUP_GRACE_MS
+    this.interruption.grace = BACKUP_GRACE_MS
     return new BackupSink({folder: flags.backup, subjects, acknowledger, notice, warn})
   }
 

@@ -70,7 +70,7 @@ export default class AuditAnalyze extends NatsCommand {
       : await this.examine(file, flags)
 
     if (save) {
-      if (existsSync(save)) await this.confirm(`Replace ${save}?`, flags)
+      if (existsSync(save)) await this.changes.confirm(`Replace ${save}?`, flags)
       replaceFile(save, `${toJson(analysis, 2)}\n`)
     }
 

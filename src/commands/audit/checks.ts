@@ -23,7 +23,7 @@ export default class AuditChecks extends NatsCommand {
       check.description,
       formatSettings(check),
     ])
-    const options = {shorten: [3], drop: [0]}
+    const options = {shorten: ['Configuration'], drop: ['Suite']}
     this.log(() =>
       renderTable('Audit Checks', ['Suite', 'Code', 'Description', 'Configuration'], rows, options),
     )

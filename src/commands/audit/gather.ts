@@ -71,7 +71,7 @@ If a server does not answer, the archive lists what is missing, and the exit cod
     const {timeout} = await this.settings()
 
     const {interrupt} = this
-    this.grace = GRACE_MS
+    this.interruption.grace = GRACE_MS
     const archive = new ArchiveFile(output)
     const problems: ArchiveProblem[] = faults.map(({server = UNNAMED, ...fault}) => ({
       server,

@@ -35,7 +35,7 @@ A message must pass all kinds of filters. Repeated values of one flag are altern
     }
     const filter = createFilter(flags)
 
-    this.finishChanges()
+    this.changes.begin()
     const source = new StoredBackup(args.source, {
       progress: flags.progress,
       log: (text) => this.log(text),

@@ -38,7 +38,9 @@ export default class BenchAgent extends NatsCommand<AgentEvent> {
     for (const pattern of subjects ?? []) checkSubject(pattern, '--subjects', {wildcards: true})
     const {Agent} = await import('../../lib/topics/bench/agent/agent.ts')
     const settings = await this.settings()
-    const control = await (context === undefined ? this.connect() : this.connectTo(context))
+    const control = await (context === undefined
+      ? this.connect()
+      : this.connections.open(await this.settings(context)))
     const {version} = this.config
     const {interrupt} = this
 

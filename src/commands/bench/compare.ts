@@ -49,7 +49,7 @@ export default class BenchCompare extends NatsCommand {
    */
   async run() {
     const {args, flags} = await this.parse(BenchCompare)
-    this.finishChanges()
+    this.changes.begin()
     const assertions = (flags.assert ?? []).map(parseAssertion)
     const reports = openReports({html: flags.html}, this.warn)
     if (args.files.filter((file) => file === '-').length > 1) {

@@ -45,7 +45,7 @@ export default class BenchRun extends BenchCommand {
   /** `--dry-run` prints the plans. */
   async run() {
     const {args, flags} = await this.parse(BenchRun)
-    this.finishChanges()
+    this.changes.begin()
 
     const plan = await loadPlan(args.plan, this.interrupt)
     const stages = selectStages(plan.stages, flags.stage)

@@ -99,7 +99,7 @@ export default class ConsumerAdd extends NatsCommand {
     }
 
     const forecast = await forecastSavedConsumer(api, stream, config)
-    const announcement = await this.announceLoss(
+    const announcement = await this.changes.announceLoss(
       {effect: `save ${forecast.title}`, forecasts: [forecast]},
       flags,
     )

@@ -47,7 +47,7 @@ export default class ConsumerCopy extends NatsCommand {
     checkConfig(config, CONSUMER_FIELDS)
 
     const forecast = await forecastSavedConsumer(api, stream, config)
-    const announcement = await this.announceLoss(
+    const announcement = await this.changes.announceLoss(
       {effect: `save ${forecast.title}`, forecasts: [forecast]},
       flags,
     )

@@ -57,7 +57,10 @@ export default class ConsumerReset extends NatsCommand {
     } as const
     const forecasts = [await forecastLoss(api, title, reset)]
     if (next) await this.warnOfSkipped(api, title, stream, next)
-    const announcement = await this.confirmChange({effect: `reset the ${title}`, forecasts}, flags)
+    const announcement = await this.changes.confirmLoss(
+      {effect: `reset the ${title}`, forecasts},
+      flags,
+    )
 
     const info = await resetConsumer(api, reset, announcement)
 

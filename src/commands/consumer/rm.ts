@@ -85,7 +85,7 @@ export default class ConsumerRm extends BulkCommand {
       run: async (announcement) => {
         if (shown) checkSame(shown, await consumerInfo(api, stream, name))
         await deleteConsumer(api, stream, name, announcement)
-        this.reportDeletion(`Deleted Consumer ${stream} > ${name}`)
+        this.changes.reportDeletion(`Deleted Consumer ${stream} > ${name}`)
         return removed
       },
     }

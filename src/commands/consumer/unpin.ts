@@ -37,7 +37,7 @@ export default class ConsumerUnpin extends NatsCommand {
     const client = pinned.find((each) => each.group === group)?.pinned_client_id
     if (!client) throw new CliError(`priority group ${JSON.stringify(group)} has no pinned client`)
 
-    await this.confirm(
+    await this.changes.confirm(
       `Really unpin client ${client} from ${stream} > ${consumer} > ${group}?`,
       flags,
     )

@@ -51,8 +51,8 @@ export default class ContextLs extends NatsCommand {
       })
       this.log(
         renderTable('Known Contexts', ['Name', 'Description', 'Servers'], rows, {
-          shorten: [1, 2],
-          drop: [2],
+          shorten: ['Description', 'Servers'],
+          drop: ['Servers'],
         }),
       )
     }

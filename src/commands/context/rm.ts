@@ -26,13 +26,13 @@ export default class ContextRm extends NatsCommand {
     const exists = contextExists(name)
     if (!exists && !flags.force) throw notFound(name)
     if (flags['dry-run']) {
-      return this.preview(
+      return this.changes.preview(
         exists ? `remove the context "${name}"` : `remove nothing: there is no context "${name}"`,
         {name, removed: exists, unselected: exists && selectedContext() === name},
         exists,
       )
     }
-    await this.confirm(`Remove the context "${name}"?`, {force: flags.force || flags.yes})
+    await this.changes.confirm(`Remove the context "${name}"?`, {force: flags.force || flags.yes})
 
     if (!exists) return {name, removed: false, unselected: false}
     const {unselected} = await removeContext(name)

@@ -81,7 +81,7 @@ export default class DeadLettersDrop extends NatsCommand {
       )
     }
 
-    if (flags['dry-run']) return this.preview(`delete ${describe(items)}`, result)
+    if (flags['dry-run']) return this.changes.preview(`delete ${describe(items)}`, result)
     const streams = [...toMessageTargets(items), ...toLetterTargets(api, items)].map(
       ({stream}) => stream,
     )
@@ -91,11 +91,11 @@ export default class DeadLettersDrop extends NatsCommand {
       streams,
     }
 
-    const announcement = await this.confirmChange(change, flags)
+    const announcement = await this.changes.confirmLoss(change, flags)
     const exists = await checkAgain(api, origins, stores)
     const left = items.filter(({letter}) => exists(letter))
 
-    this.grace = GRACE_MS
+    this.interruption.grace = GRACE_MS
     const {interrupt} = this
 
     // Messages are deleted first: after a failure, the remaining dead letters show what is left to
@@ -115,7 +115,7 @@ export default class DeadLettersDrop extends NatsCommand {
     ]
     if (letters.error) throw stoppedAfter(steps, letters.error, result)
 
-    this.reportDeletion(`Deleted ${describe(left)}`)
+    this.changes.reportDeletion(`Deleted ${describe(left)}`)
     decoder?.finish(result)
     return result
   }

@@ -91,7 +91,11 @@ Nothing is published if a stream would drop a copy, or delete unprocessed messag
     this.announcePlan(plan, missing, hasStores)
     const isChange = plan.copies.length + plan.earlier.length > 0
     if (flags['dry-run']) {
-      return this.preview(`publish ${describePlan(plan, to)}`, toResult(plan, missing), isChange)
+      return this.changes.preview(
+        `publish ${describePlan(plan, to)}`,
+        toResult(plan, missing),
+        isChange,
+      )
     }
 
     const description = describePlan(plan, to)
@@ -100,13 +104,13 @@ Nothing is published if a stream would drop a copy, or delete unprocessed messag
     const streams = [...stores, ...origins, HELD_STREAM]
     const change = {effect: `publish ${description}`, question: `Publish ${description}?`, streams}
     const announcement = await (isChange
-      ? this.confirmChange(change, flags)
-      : this.announceLoss(change, flags))
+      ? this.changes.confirmLoss(change, flags)
+      : this.changes.announceLoss(change, flags))
 
     if (flags.force) this.announceEffects(plan, to)
     else if (isChange) plan = await this.planAgain(api, plan, originals, selected, to)
 
-    this.grace = GRACE_MS
+    this.interruption.grace = GRACE_MS
     const replayed = await performReplay(api, plan, {
       announcement,
       warn: this.warn,
@@ -148,7 +152,7 @@ Nothing is published if a stream would drop a copy, or delete unprocessed messag
       this.notice(`The copies are ${describeOthers(plan, to)}`)
     }
     for (const loss of plan.losses) {
-      this.warn(this.withTarget(`WARNING: publishing deletes ${describeLoss(loss)}`))
+      this.warn(this.changes.withTarget(`WARNING: publishing deletes ${describeLoss(loss)}`))
     }
   }
 
@@ -184,8 +188,8 @@ Nothing is published if a stream would drop a copy, or delete unprocessed messag
     warnOfLeftovers(replayed, this.warn)
 
     if (!stopped) this.notice(`Published ${counted(published, 'message')} again`)
-    if (deleted.size > 0) this.reportDeletion(`Deleted ${describeOriginals([...deleted])}`)
-    if (letters > 0) this.reportDeletion(`Deleted ${counted(letters, 'dead letter')}`)
+    if (deleted.size > 0) this.changes.reportDeletion(`Deleted ${describeOriginals([...deleted])}`)
+    if (letters > 0) this.changes.reportDeletion(`Deleted ${counted(letters, 'dead letter')}`)
     if (stopped) {
       throw stoppedAfter(
         [{done: published, planned: plan.copies.length, noun: 'message'}],

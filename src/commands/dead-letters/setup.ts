@@ -73,7 +73,7 @@ Any other stream with the same subjects works as well, for example one in a file
       return existing
     }
 
-    const announcement = await this.announceLoss(
+    const announcement = await this.changes.announceLoss(
       {effect: `create Stream ${DEFAULT_STORE}`, streams: [DEFAULT_STORE]},
       {},
     )

@@ -55,7 +55,10 @@ export default class ErrorsLs extends NatsCommand {
     this.log(() => {
       const head = ['NATS Code', 'HTTP Error Code', 'Description', 'Comment', 'Go Constant']
       const rows = found.map((error) => [error.error_code, error.code, ...texts(error)])
-      return renderTable('NATS Errors', head, rows, {shorten: [3, 2], drop: [3, 4, 1]})
+      return renderTable('NATS Errors', head, rows, {
+        shorten: ['Comment', 'Description'],
+        drop: ['Comment', 'Go Constant', 'HTTP Error Code'],
+      })
     })
     return found
   }

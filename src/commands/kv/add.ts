@@ -32,7 +32,7 @@ export default class KvAdd extends NatsCommand {
     const config = newKvConfig(args.bucket, flags)
     const api = await this.jetstream()
     const forecasts = [await forecastNewStream(api, config)]
-    const announcement = await this.announceLoss(
+    const announcement = await this.changes.announceLoss(
       {effect: `create bucket ${args.bucket}`, forecasts},
       {},
     )

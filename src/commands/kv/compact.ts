@@ -35,7 +35,7 @@ export default class KvCompact extends NatsCommand {
       `${counted(purged, 'message')} of ${counted(keys, 'deleted key')}`
     if (flags['dry-run']) {
       const found = await compact(bucket, options)
-      return this.preview(
+      return this.changes.preview(
         `remove ${describe(found)}`,
         {bucket: bucket.name, ...found},
         found.purged > 0,
@@ -43,14 +43,14 @@ export default class KvCompact extends NatsCommand {
     }
     const question = `Purge all historic values and audit trails for deleted keys in bucket ${bucket.name}?`
     const effect = `compact bucket ${bucket.name}`
-    const announcement = await this.confirmChange(
+    const announcement = await this.changes.confirmLoss(
       {effect, question, streams: [bucket.stream]},
       flags,
     )
 
     const removed = await compact(bucket, options, announcement)
 
-    this.reportDeletion(`Removed ${describe(removed)}`)
+    this.changes.reportDeletion(`Removed ${describe(removed)}`)
     return {bucket: bucket.name, ...removed}
   }
 }

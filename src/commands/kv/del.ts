@@ -39,9 +39,9 @@ export default class KvDel extends NatsCommand {
       const api = await this.jetstream()
       const shown = await bucketForRemoval(api, KV, name)
       const effect = `delete bucket ${name}${describeContent(shown)}`
-      if (flags['dry-run']) return this.preview(effect, removedBucket(name, shown))
+      if (flags['dry-run']) return this.changes.preview(effect, removedBucket(name, shown))
       const question = flags.force ? undefined : await this.composeQuestion(api, name)
-      const announcement = await this.confirmChange(
+      const announcement = await this.changes.confirmLoss(
         {effect, question, streams: [toStreamName(KV, name)]},
         flags,
       )
@@ -54,7 +54,7 @@ export default class KvDel extends NatsCommand {
         announcement,
       )
 
-      this.reportDeletion(`Deleted bucket ${name}${describeContent(removed)}`)
+      this.changes.reportDeletion(`Deleted bucket ${name}${describeContent(removed)}`)
       return removedBucket(name, removed)
     }
 
@@ -62,7 +62,7 @@ export default class KvDel extends NatsCommand {
     const bucket = await Bucket.open(await this.jetstream(), name)
     const hasValue = await checkHasValue(bucket, key, this.notice)
     if (flags['dry-run']) {
-      return this.preview(
+      return this.changes.preview(
         `${hasValue ? 'delete' : 'write a delete marker for'} key ${name} > ${key}`,
         {
           bucket: name,
@@ -71,11 +71,11 @@ export default class KvDel extends NatsCommand {
       )
     }
 
-    await this.confirm(`Delete key ${name} > ${key}?`, flags)
+    await this.changes.confirm(`Delete key ${name} > ${key}?`, flags)
 
     const revision = await deleteKey(bucket, key)
 
-    if (hasValue) this.reportDeletion(`Deleted key ${name} > ${key}`)
+    if (hasValue) this.changes.reportDeletion(`Deleted key ${name} > ${key}`)
     return {bucket: name, key, revision}
   }
 

@@ -54,7 +54,9 @@ Prints keys that are missing from one bucket and keys whose values differ. The e
   private async openBucket(name: string): Promise<Bucket> {
     const slash = name.lastIndexOf('/')
     const api =
-      slash < 0 ? await this.jetstream() : await this.connectJetStream(name.slice(0, slash))
+      slash < 0
+        ? await this.jetstream()
+        : await this.jetstream(await this.settings(name.slice(0, slash)))
     return Bucket.open(api, stripContext(name))
   }
 }

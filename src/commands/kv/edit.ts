@@ -48,7 +48,9 @@ export default class KvEdit extends BucketEditCommand {
     if (stored > 0) this.notice(`Stored ${countedEntries(stored)} again, as keys of ${bucket}`)
 
     if (removed > 0) {
-      this.reportDeletion(`Removed ${counted(removed, 'message')} under the name of the origin`)
+      this.changes.reportDeletion(
+        `Removed ${counted(removed, 'message')} under the name of the origin`,
+      )
     }
 
     const {lag = 0} = before.mirror!

@@ -75,7 +75,9 @@ If the import stops early, it reports the line to continue from (--from-line).`
     if (!before || before.state.messages === 0 || before.config.mirror) return
     const {state} = await streamInfo(api, stream)
     const replaced = minus(plus(before.state.messages, stored), state.messages)
-    if (replaced > 0) this.reportDeletion(`Replaced ${counted(replaced, 'earlier revision')}`)
+    if (replaced > 0) {
+      this.changes.reportDeletion(`Replaced ${counted(replaced, 'earlier revision')}`)
+    }
   }
 }
 

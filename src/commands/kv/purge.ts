@@ -39,16 +39,16 @@ export default class KvPurge extends NatsCommand {
     const count = revisions === undefined ? '' : ` (${counted(revisions, 'revision')})`
     const purged = `key ${bucket.name} > ${key} and its history${count}`
     const result = {bucket: bucket.name, key}
-    if (flags['dry-run']) return this.preview(`purge ${purged}`, result)
+    if (flags['dry-run']) return this.changes.preview(`purge ${purged}`, result)
     const question = `Purge key ${bucket.name} > ${key}?`
-    const announcement = await this.confirmChange(
+    const announcement = await this.changes.confirmLoss(
       {effect: `purge ${purged}`, question, streams: [bucket.stream]},
       flags,
     )
 
     const revision = await purgeKey(bucket, key, flags, announcement)
 
-    if (hasValue || revisions) this.reportDeletion(`Purged ${purged}`)
+    if (hasValue || revisions) this.changes.reportDeletion(`Purged ${purged}`)
     return {...result, revision}
   }
 
@@ -57,7 +57,7 @@ export default class KvPurge extends NatsCommand {
     const describe = (count: Integer) => `${counted(count, 'revision')} of keys that match ${key}`
     if (flags['dry-run']) {
       const purged = await countMatching(bucket, key)
-      return this.preview(
+      return this.changes.preview(
         `purge ${describe(purged)}`,
         {bucket: bucket.name, key, purged},
         purged > 0,
@@ -65,14 +65,14 @@ export default class KvPurge extends NatsCommand {
     }
     const effect = `purge all keys of bucket ${bucket.name} that match ${key}`
     const question = `Purge all keys of bucket ${bucket.name} that match ${key}?`
-    const announcement = await this.confirmChange(
+    const announcement = await this.changes.confirmLoss(
       {effect, question, streams: [bucket.stream]},
       flags,
     )
 
     const purged = await purgeMatching(bucket, key, announcement)
 
-    this.reportDeletion(`Purged ${describe(purged)}`)
+    this.changes.reportDeletion(`Purged ${describe(purged)}`)
     return {bucket: bucket.name, key, purged}
   }
 }

@@ -56,7 +56,7 @@ ${TTL_NOTE}`
       this.log(`Revision: ${args.revision}\n\n${shownValue(decodeEntry(old, decoder).value)}\n`)
     }
 
-    await this.confirm(`Really revert to revision ${args.revision}`, flags)
+    await this.changes.confirm(`Really revert to revision ${args.revision}`, flags)
 
     const revision = await putValue(bucket, key, value, {
       expected,

@@ -28,7 +28,7 @@ export default class ObjectAdd extends NatsCommand {
     const config = newObjectConfig(args.bucket, flags)
     const api = await this.jetstream()
     const forecasts = [await forecastNewStream(api, config)]
-    const announcement = await this.announceLoss(
+    const announcement = await this.changes.announceLoss(
       {effect: `create bucket ${args.bucket}`, forecasts},
       {},
     )

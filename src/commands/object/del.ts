@@ -95,7 +95,7 @@ A killed upload leaves orphaned chunks; \`object info\` shows how many. --orphan
       const api = await this.jetstream()
       const shown = await bucketForRemoval(api, OBJECT, bucket)
       const effect = `delete bucket ${bucket}${describeContent(shown)}`
-      if (flags['dry-run']) return this.preview(effect, removedBucket(bucket, shown))
+      if (flags['dry-run']) return this.changes.preview(effect, removedBucket(bucket, shown))
       const question = flags.force ? undefined : await this.composeQuestion(api, bucket)
       const announcement = await this.confirmIn(bucket, {effect, question}, flags)
 
@@ -107,7 +107,7 @@ A killed upload leaves orphaned chunks; \`object info\` shows how many. --orphan
         announcement,
       )
 
-      this.reportDeletion(`Deleted bucket ${bucket}${describeContent(removed)}`)
+      this.changes.reportDeletion(`Deleted bucket ${bucket}${describeContent(removed)}`)
       return removedBucket(bucket, removed)
     }
 
@@ -115,7 +115,7 @@ A killed upload leaves orphaned chunks; \`object info\` shows how many. --orphan
   }
 
   private confirmIn(bucket: string, plan: LossPlan, flags: LossFlags): Promise<Announcement> {
-    return this.confirmChange({...plan, streams: [toStreamName(OBJECT, bucket)]}, flags)
+    return this.changes.confirmLoss({...plan, streams: [toStreamName(OBJECT, bucket)]}, flags)
   }
 
   private async composeQuestion(api: JetStreamApi, bucket: string): Promise<string> {
@@ -128,13 +128,13 @@ A killed upload leaves orphaned chunks; \`object info\` shows how many. --orphan
     const api = await this.jetstream()
     const before = await findMeta(api, bucket, name)
     const effect = `remove ${bucket} > ${name}`
-    if (flags['dry-run']) return this.preview(effect, {bucket, name, deleted: true})
+    if (flags['dry-run']) return this.changes.preview(effect, {bucket, name, deleted: true})
     const question = `Delete ${bytes(before.meta.size)} byte file ${bucket} > ${name}?`
     const announcement = await this.confirmIn(bucket, {effect, question}, flags)
 
     const {revision} = await removeObject(api, bucket, before, announcement)
 
-    this.logDeletion(`Removed ${bucket} > ${name}`)
+    this.changes.logDeletion(`Removed ${bucket} > ${name}`)
     // A user who may delete objects is not always permitted to read the state of the bucket.
     const info = this.jsonOutput
       ? undefined
@@ -148,14 +148,14 @@ A killed upload leaves orphaned chunks; \`object info\` shows how many. --orphan
     const {deleted} = await readContents(api, bucket, this.warn)
     const effect = `remove ${counted(deleted.length, 'marker')} of bucket ${bucket}`
     if (flags['dry-run']) {
-      return this.preview(effect, {bucket, markers: deleted.length}, deleted.length > 0)
+      return this.changes.preview(effect, {bucket, markers: deleted.length}, deleted.length > 0)
     }
     const question = `Remove the markers of ${counted(deleted.length, 'deleted object')} of bucket ${bucket}?`
     const announcement = await this.confirmIn(bucket, {effect, question}, flags)
 
     const removed = await removeMarkers(api, bucket, deleted, announcement)
 
-    this.reportDeletion(`Removed ${counted(removed, 'marker')} of bucket ${bucket}`)
+    this.changes.reportDeletion(`Removed ${counted(removed, 'marker')} of bucket ${bucket}`)
     return {bucket, markers: removed}
   }
 
@@ -178,7 +178,9 @@ A killed upload leaves orphaned chunks; \`object info\` shows how many. --orphan
     }
 
     const chunks = `orphaned chunks of bucket ${bucket}: ${orphanedChunks(abandoned)}`
-    if (flags['dry-run']) return this.preview(`remove ${chunks}`, {bucket, orphans: abandoned})
+    if (flags['dry-run']) {
+      return this.changes.preview(`remove ${chunks}`, {bucket, orphans: abandoned})
+    }
 
     const announcement = await this.confirmIn(
       bucket,
@@ -188,7 +190,9 @@ A killed upload leaves orphaned chunks; \`object info\` shows how many. --orphan
 
     const removed = await removeOrphans(api, bucket, abandoned, announcement, this.warn)
 
-    this.reportDeletion(`Removed orphaned chunks of bucket ${bucket}: ${orphanedChunks(removed)}`)
+    this.changes.reportDeletion(
+      `Removed orphaned chunks of bucket ${bucket}: ${orphanedChunks(removed)}`,
+    )
     return {bucket, orphans: removed}
   }
 }

@@ -57,7 +57,7 @@ With --continue an interrupted download is kept in FILE.ID.part and resumed the 
     if (!target) return writeOutput((sink) => readObject(api, found, sink, options, {signal, warn}))
 
     if (target.stats?.isFile()) {
-      await this.confirm(`Replace existing target file ${target.path}?`, flags)
+      await this.changes.confirm(`Replace existing target file ${target.path}?`, flags)
     }
 
     removeAbandoned(target.path)

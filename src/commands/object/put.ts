@@ -76,7 +76,7 @@ An existing object is replaced atomically. If two uploads use one name at the sa
         streams: [toStreamName(OBJECT, bucket)],
         asks: old && 'always',
       }
-      const announcement = await this.announceLoss(plan, flags)
+      const announcement = await this.changes.announceLoss(plan, flags)
 
       const bar =
         flags.progress && source.size !== undefined ? new Progress(source.size, 'bytes') : undefined
@@ -85,7 +85,9 @@ An existing object is replaced atomically. If two uploads use one name at the sa
       const hooks = {announcement, signal, warn, progress: (stored: number) => bar?.update(stored)}
       const stored = await putObject(api, source, object, hooks).finally(() => bar?.finish())
 
-      if (old) this.reportDeletion(`Replaced ${bucket} > ${name} (${formatBytes(old.meta.size)})`)
+      if (old) {
+        this.changes.reportDeletion(`Replaced ${bucket} > ${name} (${formatBytes(old.meta.size)})`)
+      }
       this.log(`\n${renderObject(stored)}`)
       return {...stored.meta, revision: stored.revision}
     } finally {

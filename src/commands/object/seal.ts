@@ -21,7 +21,7 @@ export default class ObjectSeal extends NatsCommand {
     const before = await bucketInfo(api, OBJECT, bucket)
     const question = `Really seal Bucket ${bucket}, sealed buckets can not be unsealed or modified`
     const streams = [before.config.name]
-    const announcement = await this.confirmChange(
+    const announcement = await this.changes.confirmLoss(
       {effect: `seal Bucket ${bucket}`, question, streams},
       flags,
     )

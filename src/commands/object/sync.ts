@@ -46,7 +46,7 @@ Symbolic links are skipped. Objects whose names lead out of the folder are not d
   /** One line per object. */
   async run() {
     const {args, flags} = await this.parse(ObjectSync)
-    this.finishChanges()
+    this.changes.begin()
     const {down, delete: deleting, 'dry-run': isDry} = flags
     const bucket = args.bucket
     const folder = resolve(args.dir)
@@ -96,7 +96,7 @@ Symbolic links are skipped. Objects whose names lead out of the folder are not d
         ...question,
       }
 
-      const announcement = await this.announceLoss(change, flags)
+      const announcement = await this.changes.announceLoss(change, flags)
       await carryOut(api, {folder, bucket}, plan.actions, {
         announcement,
         signal,
@@ -105,7 +105,7 @@ Symbolic links are skipped. Objects whose names lead out of the folder are not d
       })
 
       const deleted = done.filter(({action}) => action === 'delete').length
-      if (deleted > 0) this.reportDeletion(`Deleted ${counted(deleted, noun)} in ${place}`)
+      if (deleted > 0) this.changes.reportDeletion(`Deleted ${counted(deleted, noun)} in ${place}`)
     }
 
     this.log(summarize(done, {failed, unchanged: plan.unchanged, isDry, down}))
@@ -130,7 +130,7 @@ Symbolic links are skipped. Objects whose names lead out of the folder are not d
 
     if (isInputTerminal()) {
       const lines = deletions.map(({name, size}) => `delete ${name} (${bytes(size)})`)
-      this.announce(shortList(lines).join('\n'), flags)
+      this.changes.show(shortList(lines).join('\n'), flags)
     }
 
     const isEverything = unchanged + actions.length === deletions.length

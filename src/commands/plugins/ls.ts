@@ -22,8 +22,8 @@ export default class PluginsLs extends NatsCommand {
     this.log(
       plugins.length > 0
         ? renderTable('Plugins', ['Name', 'Summary', 'Command'], rows, {
-            shorten: [1, 2, 0],
-            drop: [1],
+            shorten: ['Summary', 'Command', 'Name'],
+            drop: ['Summary'],
           })
         : 'No plugins',
     )

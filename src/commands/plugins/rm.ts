@@ -21,9 +21,9 @@ export default class PluginsRm extends NatsCommand {
       throw new NotFoundError(`no plugin ${quote(args.name)} is registered`, hint)
     }
     if (flags['dry-run']) {
-      return this.preview(`unregister the plugin ${plugin.name}`, {name: plugin.name})
+      return this.changes.preview(`unregister the plugin ${plugin.name}`, {name: plugin.name})
     }
-    await this.confirm(`Unregister the plugin ${plugin.name}?`, flags)
+    await this.changes.confirm(`Unregister the plugin ${plugin.name}?`, flags)
 
     rmSync(registrationFile(plugin.name))
 

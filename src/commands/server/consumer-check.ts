@@ -54,7 +54,19 @@ export default class ServerConsumerCheck extends ReplicaCheck {
     const {flags} = await this.parse(ServerConsumerCheck)
     const isWanted = ({stream, consumer}: Replica) =>
       [undefined, stream].includes(flags.stream) && [undefined, consumer].includes(flags.consumer)
-    const table = {shorten: [12, 0, 1], drop: [12, 4, 2, 11, 8, 10, 3, 7]}
+    const table = {
+      shorten: ['Peers', 'Consumer', 'Stream'],
+      drop: [
+        'Peers',
+        'Account ID',
+        'Raft',
+        'Stream Cluster Leader',
+        'Counters',
+        'Leader',
+        'Account',
+        'ACK Floor (S,C)',
+      ],
+    }
     const kind = {title: 'Consumers', read: consumerReplicas, compared: COMPARED, table}
 
     return this.check(

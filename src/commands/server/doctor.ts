@@ -130,14 +130,16 @@ export default class ServerDoctor extends NatsCommand {
 
   private async connectServers(context: string): Promise<LiveServers> {
     const {timeout} = await this.settings()
-    return new LiveServers(await this.connectTo(context), timeout.value)
+    return new LiveServers(await this.connections.open(await this.settings(context)), timeout.value)
   }
 
   /** Undefined if there is only a user of the system account. */
   private async readAccount(system: System, others: OtherContexts) {
-    const settings = await this.loadSettings(others.account)
+    const settings = await this.settings(others.account)
     if (!others.system && !others.account && !withSystemLogin(settings)) return undefined
-    return readOwnAccount(system, async () => createApi(await this.openOther(settings), settings))
+    return readOwnAccount(system, async () =>
+      createApi(await this.connections.open(settings), settings),
+    )
   }
 }
 

@@ -77,7 +77,7 @@ export default class ServerExec extends LaunchCommand {
       }
 
       const run = (env: NodeJS.ProcessEnv) =>
-        runCommand(args.command, env, (pass) => this.passSignals(pass))
+        runCommand(args.command, env, (pass) => this.interruption.passTo(pass))
       throw new PassedOnExit(await withExecEnvironment(servers, systemPassword, run))
     } finally {
       done = true

@@ -99,7 +99,7 @@ export default class ServerGenerate extends NatsCommand {
 
     const existing = Object.keys(files).filter((file) => existsSync(join(folder, file)))
     if (existing.length > 0) {
-      await this.confirm(`Overwrite ${existing.join(', ')} in ${folder}?`, flags)
+      await this.changes.confirm(`Overwrite ${existing.join(', ')} in ${folder}?`, flags)
     }
 
     for (const [file, text] of Object.entries(files)) writeOwnFile(join(folder, file), text)

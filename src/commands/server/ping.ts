@@ -149,7 +149,10 @@ function renderPinged(servers: Pinged[]): Span {
     return [name, cluster, sent, rtts.length, loss, ...[min, avg, p99, max].map(duration)]
   })
   const head = ['Server', 'Cluster', 'Sent', 'Received', 'Loss', 'Min', 'Avg', 'P99', 'Max']
-  return renderTable('', head, rows, {shorten: [0, 1], drop: [1, 2, 8, 5]})
+  return renderTable('', head, rows, {
+    shorten: ['Server', 'Cluster'],
+    drop: ['Cluster', 'Sent', 'Max', 'Min'],
+  })
 }
 
 /** Servers that stopped responding. */

@@ -69,7 +69,7 @@ export default class ServerRun extends LaunchCommand<
   async run() {
     const {flags} = await this.parse(ServerRun)
     const {context} = flags
-    this.grace = GRACE_MS
+    this.interruption.grace = GRACE_MS
 
     // Check everything before a server is installed or started.
     const operator = flags.operator === undefined ? undefined : await findOperator(flags.operator)
@@ -80,7 +80,7 @@ export default class ServerRun extends LaunchCommand<
     const isProblem = (line: string) =>
       /\[(WRN|ERR|FTL)\]/.test(line) && !(flags.cluster && line.includes(ROUTE_ERROR))
     const onLog = showLog(this.warn, (line) => flags.trace || (isRunning && isProblem(line)))
-    const interrupt = this.untilClosed()
+    const interrupt = this.changes.untilClosed(this.interrupt)
     const config = operator ? await createOperatorConfig(operator) : flags.config
 
     // Without a context for the system account, the server accepts any login.

@@ -68,7 +68,7 @@ Instances with the same name share the requests. Headers of the reply identify t
       encoder: await this.codecs.encoder(flags),
     })
 
-    const signal = this.untilClosed()
+    const signal = this.changes.untilClosed(this.interrupt)
     const nc = await this.connect()
     await serve(nc, {
       name,

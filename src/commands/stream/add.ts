@@ -84,7 +84,7 @@ export default class StreamAdd extends NatsCommand {
 
     const api = await this.jetstream()
     const forecasts = [await forecastNewStream(api, config)]
-    const announcement = await this.announceLoss(
+    const announcement = await this.changes.announceLoss(
       {effect: `create Stream ${config.name}`, forecasts},
       flags,
     )

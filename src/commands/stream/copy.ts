@@ -40,7 +40,7 @@ export default class StreamCopy extends NatsCommand {
     const config = buildStream({...base, name: args.destination}, flags)
     checkConfig(config, STREAM_FIELDS)
     const forecasts = [await forecastNewStream(api, config)]
-    const announcement = await this.announceLoss(
+    const announcement = await this.changes.announceLoss(
       {effect: `create Stream ${config.name}`, forecasts},
       flags,
     )

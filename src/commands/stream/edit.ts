@@ -78,10 +78,10 @@ export default class StreamEdit extends NatsCommand {
         'dry-run': flags['dry-run'],
       },
       {
-        announce: (text) => this.announce(text, flags),
-        warn: (text) => this.warn(this.withTarget(text)),
+        announce: (text) => this.changes.show(text, flags),
+        warn: (text) => this.warn(this.changes.withTarget(text)),
         notice: this.notice,
-        confirm: (plan) => this.confirmChange(plan, flags),
+        confirm: (plan) => this.changes.confirmLoss(plan, flags),
       },
     )
     if (!info) return flags['dry-run'] ? {differences: []} : present

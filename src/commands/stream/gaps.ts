@@ -40,7 +40,7 @@ export default class StreamGaps extends NatsCommand {
       this.notice(
         `WARNING: finding the gaps requires reading all ${number(info.state.messages)} messages of ${stream}`,
       )
-      await this.confirm(`Really read all of Stream ${stream}?`, flags)
+      await this.changes.confirm(`Really read all of Stream ${stream}?`, flags)
     }
 
     const gaps = needsReading

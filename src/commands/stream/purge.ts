@@ -119,7 +119,7 @@ export default class StreamPurge extends BulkCommand {
           'could not purge Stream',
           purgeStream(api, name, selection, announcement),
         )
-        this.logDeletion(`Purged ${counted(purged, 'message')} from ${name}`)
+        this.changes.logDeletion(`Purged ${counted(purged, 'message')} from ${name}`)
         return {...(await streamInfo(api, name)), purged}
       },
     }

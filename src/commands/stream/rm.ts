@@ -77,7 +77,7 @@ export default class StreamRm extends BulkCommand {
       expected: removed(name, info),
       run: async (announcement) => {
         const last = await removeStream(api, name, force ? undefined : info, announcement)
-        this.reportDeletion(`Deleted Stream ${name}${describeContent(last)}`)
+        this.changes.reportDeletion(`Deleted Stream ${name}${describeContent(last)}`)
         return removed(name, last)
       },
     }

@@ -34,10 +34,13 @@ export default class StreamRmm extends NatsCommand {
     if (flags['dry-run']) {
       checkDeletable([(await streamInfo(api, stream)).config])
       await api.request(`STREAM.MSG.GET.${stream}`, {seq})
-      return this.preview(effect, result)
+      return this.changes.preview(effect, result)
     }
     const question = `Really remove message ${seq} from Stream ${stream}?`
-    const announcement = await this.confirmChange({effect, question, streams: [stream]}, flags)
+    const announcement = await this.changes.confirmLoss(
+      {effect, question, streams: [stream]},
+      flags,
+    )
 
     await deleteMessage(api, stream, {seq}, announcement).catch((error) => {
       // The server returns the error EOF for a sequence above the last one.
@@ -45,7 +48,7 @@ export default class StreamRmm extends NatsCommand {
       throw isBeyond ? new NotFoundError(`sequence ${seq} not found (${error.errCode})`) : error
     })
 
-    this.reportDeletion(`Deleted message ${seq} of Stream ${stream}`)
+    this.changes.reportDeletion(`Deleted message ${seq} of Stream ${stream}`)
     return result
   }
 }

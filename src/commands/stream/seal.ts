@@ -17,7 +17,7 @@ export default class StreamSeal extends NatsCommand {
     const api = await this.jetstream()
     const stream = await pickStream(api, args.stream, pickOptions(flags))
     const question = `Really seal Stream ${stream}, sealed streams can not be unsealed or modified?`
-    const announcement = await this.confirmChange(
+    const announcement = await this.changes.confirmLoss(
       {effect: `seal Stream ${stream}`, question, streams: [stream]},
       flags,
     )

@@ -10,6 +10,7 @@ import {
 } from './base/compat.ts'
 import {CliError, type Described, describeError, Exit, ExitCode} from './base/errors.ts'
 import {toJson} from './base/json.ts'
+import {Changes} from './changes.ts'
 import {Codecs} from './codecs/codecs.ts'
 import {type ConnectionPool, Connections} from './connection/connections.ts'
 import {type Impact, type ImpactOfFlags, resolveImpact} from './connection/impact.ts'
@@ -20,21 +21,17 @@ import {config} from './flags/oclif-config.ts'
 import {acceptWords, assignWords} from './flags/repeated-argument.ts'
 import {type Contradictions, dropEmpty, refuseContradictions, refuseEmpty} from './flags/usage.ts'
 import type {JetStreamApi} from './jetstream/api.ts'
-import type {Announcement, LossFlags, LossPlan} from './jetstream/loss/announcement.ts'
 import {Interruption} from './os/signals.ts'
 import type {Text} from './output/sanitize.ts'
-import {styled, useColorScheme} from './output/sanitize.ts'
+import {useColorScheme} from './output/sanitize.ts'
 import {
   checkOutput,
-  continueWithoutOutput,
   finishOutput,
   flush,
   OutputClosed,
   watchOutput,
   write,
-  writeError,
 } from './output/stdout.ts'
-import {isInputTerminal, isOutputTerminal} from './output/terminal.ts'
 import {writeWarning} from './output/warning.ts'
 import type {ServerSource, Servers} from './system-api/servers.ts'
 
@@ -91,12 +88,21 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
 
   protected globals: GlobalFlags = {}
   /** Set once the flags are read. */
-  private connections!: Connections
-  private readonly interruption = new Interruption()
+  protected connections!: Connections
+  protected readonly interruption = new Interruption()
   private lost: (error: Error) => void = () => {}
   /** Rejects when the connection is lost for good. */
   private readonly disconnected = new Promise<never>((_, reject) => {
     this.lost = reject
+  })
+
+  /** Asks about changes, and reports them. */
+  protected readonly changes = new Changes({
+    log: (text) => this.log(text),
+    notice: (text) => this.notice(text),
+    warn: (text) => this.warn(text),
+    isJson: () => this.jsonOutput,
+    target: () => this.connections.target,
   })
 
   constructor(argv: string[], config: Config) {
@@ -232,9 +238,14 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
     this.useFlags({...this.globals, context: name, 'no-context': false})
   }
 
-  /** Connection settings from flags, variables, the context and defaults. */
-  protected settings(): Promise<Settings> {
-    return this.connections.settings()
+  /**
+   * Connection settings from flags, variables, the context and defaults.
+   *
+   * @param other the name of another context, to which only --timeout and --trace apply
+   * @throws NotFoundError (3) if that does not exist
+   */
+  protected settings(other?: string): Promise<Settings> {
+    return other === undefined ? this.connections.settings() : this.connections.loadSettings(other)
   }
 
   /** The variables with which a program that this command runs connects in the same way. */
@@ -248,8 +259,11 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
     return this.connections.connect()
   }
 
-  protected async jetstream(): Promise<JetStreamApi> {
-    return createApi(await this.connect(), await this.settings())
+  /** @param other the settings of another context, which gets its own connection */
+  protected async jetstream(other?: Settings): Promise<JetStreamApi> {
+    const connection = await (other ? this.connections.open(other) : this.connect())
+    const {createApi} = await import('./jetstream/api.ts')
+    return createApi(connection, other ?? (await this.settings()))
   }
 
   /** Prints, decodes and encodes bodies, by the flags and the defaults of the context. */
@@ -278,168 +292,15 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
       return MonitoredServers.open(monitor, await this.settings())
     }
 
-    if (archive !== undefined)
-      return (await import('./system-api/archive.ts')).Archive.open(archive)
+    if (archive !== undefined) {
+      const {Archive} = await import('./system-api/archive.ts')
+      return Archive.open(archive)
+    }
+
     const nc = await (this.isAboutOwnAccount ? this.connect() : this.connections.connectSystem())
     const {timeout} = await this.settings()
     const {LiveServers} = await import('./system-api/live.ts')
     return new LiveServers(nc, timeout.value)
-  }
-
-  /**
-   * The JetStream API of another context, through its own connection. The global flags and
-   * variables do not apply to it, except for the timeout and --trace.
-   *
-   * @throws NotFoundError (3) if the context does not exist
-   */
-  protected async connectJetStream(name: string): Promise<JetStreamApi> {
-    const settings = await this.loadSettings(name)
-    return createApi(await this.openOther(settings), settings)
-  }
-
-  /**
-   * A connection to another context.
-   *
-   * @throws NotFoundError (3) if the context does not exist
-   */
-  protected async connectTo(name: string): Promise<NatsConnection> {
-    return this.openOther(await this.loadSettings(name))
-  }
-
-  /** Opens another connection, which is closed at the end of the command. */
-  protected openOther(settings: Settings): Promise<NatsConnection> {
-    return this.connections.open(settings)
-  }
-
-  /**
-   * The settings of another context, or those of this command if `name` is undefined.
-   *
-   * @throws NotFoundError (3) if the context does not exist
-   */
-  protected loadSettings(name?: string): Promise<Settings> {
-    return name === undefined ? this.settings() : this.connections.loadSettings(name)
-  }
-
-  /**
-   * Call this before the first output of a command that changes something. If the reader of stdout
-   * exits (`| grep -q X`), the command then completes its work instead of ending half-way, and the
-   * exit code is that of the work. `confirm` does the same.
-   */
-  protected finishChanges(): void {
-    continueWithoutOutput()
-  }
-
-  /**
-   * Like `finishChanges`, for a command that changes something until it is interrupted.
-   *
-   * @returns a signal that is aborted like `interrupt`, and when the reader of stdout exits
-   */
-  protected untilClosed(): AbortSignal {
-    const closed = new AbortController()
-    continueWithoutOutput(() => closed.abort())
-    return AbortSignal.any([this.interrupt, closed.signal])
-  }
-
-  /**
-   * Prints what will change. If a question follows and the user does not see stdout, this goes to
-   * stderr, like the question.
-   */
-  protected announce(
-    text: Text,
-    {force, 'dry-run': isDry}: {force?: boolean; 'dry-run'?: boolean},
-  ): void {
-    if (!isDry) this.finishChanges()
-    const isAsking = !force && !isDry && isInputTerminal()
-    const isSeen = isOutputTerminal() && !this.jsonOutput
-    if (isAsking && !isSeen) writeError(styled`${text}\n`)
-    else this.log(text)
-  }
-
-  /** Asks for confirmation. Without a terminal, --force is required, or `flag` instead. */
-  protected async confirm(
-    question: string,
-    {force}: {force?: boolean},
-    flag = '--force',
-  ): Promise<void> {
-    this.finishChanges()
-    if (force) return
-    const {askYes} = await import('./output/ask.ts')
-    if (!(await askYes(this.withTarget(question), flag))) {
-      throw new CliError('aborted, nothing changed')
-    }
-  }
-
-  /**
-   * For a command that was asked to delete or edit something: reports what the server removes as a
-   * consequence, and asks. Without a terminal, --force is required.
-   *
-   * @throws as Announcement.make
-   */
-  protected confirmChange(plan: LossPlan, flags: LossFlags): Promise<Announcement> {
-    return this.announceLoss({...plan, asks: 'always'}, flags)
-  }
-
-  /**
-   * Reports what the server will remove because of a change. If there is something, a terminal
-   * asks, and a script gets a warning.
-   *
-   * @throws as Announcement.make
-   */
-  protected async announceLoss(plan: LossPlan, flags: LossFlags): Promise<Announcement> {
-    if (!flags['dry-run']) this.finishChanges()
-    const {Announcement} = await import('./jetstream/loss/announcement.ts')
-    return Announcement.make(plan, flags, {
-      log: (text) => this.log(text),
-      notice: this.notice,
-      warn: (text) => this.warn(this.withTarget(text)),
-      confirm: (question) => this.confirm(question, flags, plan.flag),
-    })
-  }
-
-  /** Reports on stderr what was deleted, and where. */
-  protected reportDeletion(text: string): void {
-    this.notice(this.withTarget(text))
-  }
-
-  /**
-   * Like `reportDeletion`, for a line of the result. Scripts read that without the target, which
-   * goes to stderr.
-   */
-  protected logDeletion(text: string): void {
-    if (isOutputTerminal()) {
-      this.log(this.withTarget(text))
-      return
-    }
-    this.log(text)
-    this.reportDeletion(text)
-  }
-
-  /**
-   * Puts the context, or else the server, in front of a text, if the command has connected:
-   * `[prod] Really …?`
-   */
-  protected withTarget(text: string): string {
-    const {target} = this.connections
-    return target === undefined ? text : `[${target}] ${text}`
-  }
-
-  /**
-   * Reports what the command would do without --dry-run.
-   *
-   * @param effect `delete Stream ORDERS with 2 messages (90 B)`
-   * @param result of the command without --dry-run
-   * @param isChange whether it would change anything
-   * @throws Exit (10) if it would
-   */
-  protected preview<T extends object>(
-    effect: string,
-    result: T,
-    isChange = true,
-  ): T & {dry_run: true} {
-    this.log(`Would ${effect}`)
-    const planned = {...result, dry_run: true as const}
-    if (isChange) throw new Exit(ExitCode.Different, planned)
-    return planned
   }
 
   protected get jsonOutput(): boolean {
@@ -452,16 +313,6 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
    */
   protected get interrupt(): AbortSignal {
     return this.interruption.signal
-  }
-
-  /** How long the command may take to end after a signal. A second signal ends it at once. */
-  protected set grace(milliseconds: number) {
-    this.interruption.grace = milliseconds
-  }
-
-  /** Passes all signals to `handOver`, for a program that this command runs. */
-  protected passSignals(handOver: (signal: NodeJS.Signals) => void): void {
-    this.interruption.passTo(handOver)
   }
 
   /**
@@ -492,8 +343,4 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
     writeWarning(text)
     return text
   }
-}
-
-async function createApi(connection: NatsConnection, settings: Settings): Promise<JetStreamApi> {
-  return (await import('./jetstream/api.ts')).createApi(connection, settings)
 }

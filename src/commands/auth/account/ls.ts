@@ -41,7 +41,7 @@ export default class AuthAccountLs extends NatsCommand {
       ])
 
       const head = ['Name', 'Subject', 'Users', 'JetStream', 'System']
-      this.log(renderTable('Accounts', head, rows, {shorten: [1]}))
+      this.log(renderTable('Accounts', head, rows, {shorten: ['Subject']}))
     }
 
     return result

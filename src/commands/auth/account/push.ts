@@ -37,7 +37,7 @@ export default class AuthAccountPush extends ResolverCommand {
     const accounts = flags.all
       ? listAccounts(await chooseOperator(flags.operator))
       : [await chooseAccount(args.account, flags.operator)]
-    this.finishChanges()
+    this.changes.begin()
     const audience = await this.findAudience()
     if (flags.all || flags['dry-run']) return this.pushDiffering(audience, accounts, flags)
 
@@ -45,7 +45,7 @@ export default class AuthAccountPush extends ResolverCommand {
     const before = await lookUp(audience, account.claims.sub)
     const kept = before !== 'memory'
     if (kept && before && Number(before.claims.iat) > Number(account.claims.iat)) {
-      await this.confirm(
+      await this.changes.confirm(
         `Replace a newer version of account ${account.name}, of ${shownTime(before.claims.iat)}?`,
         flags,
       )
@@ -66,14 +66,16 @@ export default class AuthAccountPush extends ResolverCommand {
 
       differences[account.name] = lines
       differing.push({account, kept: before !== 'memory'})
-      this.announce([`Account ${account.name}`, ...lines].join('\n  '), flags)
+      this.changes.show([`Account ${account.name}`, ...lines].join('\n  '), flags)
     }
 
     const result = {differences, accounts: [] as Pushed[]}
     const effect = `${differing.length} of ${counted(accounts.length, 'account')}`
-    if (flags['dry-run']) return this.preview(`push ${effect}`, result, differing.length > 0)
+    if (flags['dry-run']) {
+      return this.changes.preview(`push ${effect}`, result, differing.length > 0)
+    }
     if (differing.length === 0) this.log('The servers have all accounts as they are in the store')
-    else await this.confirm(`Push ${effect}?`, flags)
+    else await this.changes.confirm(`Push ${effect}?`, flags)
 
     for (const {account, kept} of differing) {
       result.accounts.push(await this.pushOne(audience, account, kept, flags))

@@ -46,14 +46,14 @@ export default class AuthAccountRm extends ResolverCommand {
       : 'the store'
     const effect = `account ${name} of operator ${operator.name} with ${counted(users.length, 'user')} from ${where}`
     const result = {name, public_key: claims.sub, users: users.map((user) => user.name)}
-    if (flags['dry-run']) return this.preview(`remove ${effect}`, result)
-    await this.confirm(`Remove ${effect}?`, flags)
+    if (flags['dry-run']) return this.changes.preview(`remove ${effect}`, result)
+    await this.changes.confirm(`Remove ${effect}?`, flags)
 
     // The store comes last, so that the command can be repeated.
     if (audience) await removeFromServers(audience, account)
     await removeFolder(account, users)
 
-    this.logDeletion(`Removed ${effect}; ${seeds}`)
+    this.changes.logDeletion(`Removed ${effect}; ${seeds}`)
     if (!audience) this.notice('servers that have the account keep accepting its users')
     return result
   }

@@ -43,7 +43,12 @@ export default class AuthOperatorList extends NatsCommand {
       ])
 
       const head = ['Name', 'Subject', 'Accounts', 'Account Server', 'Signing Keys']
-      this.log(renderTable('Operators', head, rows, {shorten: [3, 1], drop: [3]}))
+      this.log(
+        renderTable('Operators', head, rows, {
+          shorten: ['Account Server', 'Subject'],
+          drop: ['Account Server'],
+        }),
+      )
     }
 
     return result

@@ -26,8 +26,8 @@ export default class AuthOperatorRm extends NatsCommand {
 
     const effect = `operator ${name} with ${counted(accounts.length, 'account')} and ${counted(users.length, 'user')}`
     const result = {name, public_key: claims.sub, accounts: accounts.map((account) => account.name)}
-    if (flags['dry-run']) return this.preview(`remove ${effect}`, result)
-    await this.confirm(`Remove ${effect}?`, flags)
+    if (flags['dry-run']) return this.changes.preview(`remove ${effect}`, result)
+    await this.changes.confirm(`Remove ${effect}?`, flags)
 
     await removeFolder(operator, users)
     if (selectedOperator() === name) selectOperator('')

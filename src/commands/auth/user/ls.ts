@@ -52,9 +52,9 @@ export default class AuthUserLs extends AccountCommand {
       const head = ['Name', 'Subject', 'Scoped', 'Pub Perms', 'Sub Perms', 'Max Subscriptions']
       this.log(
         renderTable(`Users in account ${account.name}`, head, rows, {
-          right: [5],
-          shorten: [1],
-          drop: [5],
+          right: ['Max Subscriptions'],
+          shorten: ['Subject'],
+          drop: ['Max Subscriptions'],
         }),
       )
     }

@@ -40,9 +40,9 @@ export default class AuthUserRm extends AccountCommand {
     const effect = user
       ? `remove user ${name} of account ${account.name}${also}`
       : `revoke user ${name}`
-    if (flags['dry-run']) return this.preview(effect, result)
+    if (flags['dry-run']) return this.changes.preview(effect, result)
 
-    await this.confirm(
+    await this.changes.confirm(
       user ? `Remove the user ${name} of account ${account.name}?` : `Revoke the user ${name}?`,
       flags,
     )

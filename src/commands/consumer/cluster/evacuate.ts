@@ -47,7 +47,7 @@ export default class ConsumerClusterEvacuate extends NatsCommand {
 
     const effect = `evacuate "${peer}" from Consumer ${stream} > ${consumer}`
     const forecasts = [await forecastMove(api, stream, parent)]
-    const announcement = await this.confirmChange({effect, forecasts, result: begun}, flags)
+    const announcement = await this.changes.confirmLoss({effect, forecasts, result: begun}, flags)
 
     if (hasBegun) {
       this.notice(`Consumer ${stream} > ${consumer} is already leaving "${peer}"`)

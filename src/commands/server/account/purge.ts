@@ -42,10 +42,14 @@ export default class ServerAccountPurge extends NatsCommand {
     const content = `${counted(total('messages'), 'message')} (${bytes(total('bytes'))})`
     const data = `all data of account ${account}: ${counted(streams.size, 'stream')}, ${content}`
     if (flags['dry-run']) {
-      return this.preview(`delete ${data}`, {account, initiated: true, streams: streams.size})
+      return this.changes.preview(`delete ${data}`, {
+        account,
+        initiated: true,
+        streams: streams.size,
+      })
     }
 
-    const announcement = await this.confirmChange(
+    const announcement = await this.changes.confirmLoss(
       {effect: `delete ${data}`, streams: [ALL_STREAMS]},
       flags,
     )
@@ -68,7 +72,7 @@ export default class ServerAccountPurge extends NatsCommand {
     if (streams.size === 0) this.log('It had no streams')
     else this.log(`Deleted ${counted(streams.size, 'stream')} of account ${account}`)
 
-    this.reportDeletion(`Deleted ${data}`)
+    this.changes.reportDeletion(`Deleted ${data}`)
     return result
   }
 }

@@ -21,7 +21,7 @@ export default class ServerCheckAll extends CheckCommand {
   /** Each check has the fields of its own command. */
   async run() {
     const {flags} = await this.parse(ServerCheckAll)
-    const jobs = await readChecks(flags.config, (context) => this.loadSettings(context))
+    const jobs = await readChecks(flags.config, (context) => this.settings(context))
     for (const {name, check, zeros} of jobs) {
       for (const zero of zeros) {
         const warning = describeZeroThreshold(check, zero, Boolean(flags.wait))

@@ -68,7 +68,7 @@ export default class ServerCheckExporter extends NatsCommand<{url: string}> {
       format,
       namespace,
       tls: key === undefined || cert === undefined ? undefined : {key, cert},
-      load: () => readChecks(flags.config, (context) => this.loadSettings(context)),
+      load: () => readChecks(flags.config, (context) => this.settings(context)),
       log: this.warn,
     })
 
@@ -79,7 +79,9 @@ export default class ServerCheckExporter extends NatsCommand<{url: string}> {
     this.emit({url})
 
     await new Promise<void>((resolve) => {
-      this.passSignals((signal) => void (signal === 'SIGHUP' ? exporter.reload() : resolve()))
+      this.interruption.passTo(
+        (signal) => void (signal === 'SIGHUP' ? exporter.reload() : resolve()),
+      )
     })
     exporter.stop()
   }

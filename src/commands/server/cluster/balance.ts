@@ -67,7 +67,9 @@ export default class ServerClusterBalance extends NatsCommand {
       this.notice(`WARNING: Balancing ${plans.length} clusters, pass --cluster to balance one`)
     }
     const count = closings(plans).length
-    if (count > 0) await this.confirm(`Really close ${counted(count, 'connection')}?`, flags)
+    if (count > 0) {
+      await this.changes.confirm(`Really close ${counted(count, 'connection')}?`, flags)
+    }
 
     const time = args.duration ?? TWO_MINUTES
     if (count > 0) this.notice(`Closing ${counted(count, 'connection')} over ${goDuration(time)}`)

@@ -64,9 +64,9 @@ export default class ServerClusterEvacuate extends NatsCommand {
     const plan: Evacuation = {server, peer, running, evacuated: false, streams}
 
     const isAsking = flags['dry-run'] || !flags.force
-    if (isAsking && streams.length > 0) this.announce(renderPlan(plan), flags)
+    if (isAsking && streams.length > 0) this.changes.show(renderPlan(plan), flags)
     const effect = `evacuate server ${server} with ${counted(streams.length, 'stream')}`
-    const announcement = await this.confirmChange(
+    const announcement = await this.changes.confirmLoss(
       {effect, streams: [ALL_STREAMS], forecasts: forecastEvacuation(plan, moving), result: plan},
       flags,
     )

@@ -46,7 +46,7 @@ export default class ServerClusterPeerRemove extends NatsCommand {
 
     const result: Removed = {server: name, peer, running, removed: true}
     const effect = `remove server ${name} from the JetStream cluster`
-    const announcement = await this.confirmChange(
+    const announcement = await this.changes.confirmLoss(
       {effect, streams: [ALL_STREAMS], forecasts, result},
       flags,
     )
@@ -58,7 +58,7 @@ export default class ServerClusterPeerRemove extends NatsCommand {
 
     await removeServer(api, found, announcement)
 
-    this.logDeletion(`Removed server ${name} from the JetStream cluster`)
+    this.changes.logDeletion(`Removed server ${name} from the JetStream cluster`)
     return result
   }
 }

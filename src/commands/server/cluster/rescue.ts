@@ -63,12 +63,12 @@ export default class ServerClusterRescue extends NatsCommand {
       return {servers: views, needed: false, leader: current}
     }
 
-    this.announce(renderViews(views), flags)
+    this.changes.show(renderViews(views), flags)
     const capable = views.filter(canBeRescued)
     const quorum = await chooseQuorum(capable, flags)
     const plan = {servers: views, needed: true, quorum}
     const descriptions = describeRisks(views, quorum)
-    const announcement = await this.confirmChange(
+    const announcement = await this.changes.confirmLoss(
       {
         effect: `lower the quorum of the JetStream cluster to ${quorum}`,
         forecasts: [{title: 'Rescue', stream: ALL_STREAMS, loss: NO_LOSS, descriptions}],

@@ -31,7 +31,7 @@ export default class ServerClusterStepDown extends NatsCommand {
 
     const {name: cluster, leader: previous, running} = await readMetaGroup(servers)
     if (isInputTerminal()) {
-      await this.confirm(`Really make the meta leader ${previous} step down?`, flags)
+      await this.changes.confirm(`Really make the meta leader ${previous} step down?`, flags)
     }
 
     const leader = await stepDown(api, metaLeadership(servers, running.length), {

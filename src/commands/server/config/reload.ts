@@ -29,7 +29,7 @@ export default class ServerConfigReload extends NatsCommand {
     const servers = await this.servers()
     const before = await readConfiguration(servers, byNameOrId(args.id))
     const {id, server: name, version: ver} = before
-    await this.confirm(`Really reload the configuration of server ${name}?`, flags)
+    await this.changes.confirm(`Really reload the configuration of server ${name}?`, flags)
 
     const {timeout} = await this.settings()
     await commandServer(await this.connect(), {id, name, ver}, 'RELOAD', {}, timeout.value)

@@ -8,6 +8,7 @@ import {
   largestFirst,
   NO_TRAFFIC,
   Poller,
+  pollActivity,
   renderActivity,
   type Sample,
   showTraffic,
@@ -107,16 +108,11 @@ export default class ServerWatchAccounts extends WatchCommand<Round> {
       read,
     )
 
-    const next = async (): Promise<Round> => {
-      const {samples, missing} = await poller.next()
+    const next = pollActivity(poller, (samples) => {
       const ids = new Set(samples.flatMap(({now}) => [...now.keys()]))
       const accounts = [...ids].map((id) => toRow(id, samples))
-      return {
-        time: new Date().toISOString(),
-        accounts: largestFirst(accounts, ORDERS, flags),
-        missing,
-      }
-    }
+      return {accounts: largestFirst(accounts, ORDERS, flags)}
+    })
 
     const draw = ({accounts, missing}: Round) =>
       renderActivity('Account', ORDERS[flags.sort]!, COLUMNS, accounts, {

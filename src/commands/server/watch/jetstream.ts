@@ -7,6 +7,7 @@ import {
   activityFlags,
   largestFirst,
   Poller,
+  pollActivity,
   renderActivity,
   WatchCommand,
   type WatchOrders,
@@ -83,8 +84,7 @@ export default class ServerWatchJetstream extends WatchCommand<Round> {
     const {flags} = await this.parse(ServerWatchJetstream)
     const poller = new Poller(await this.servers(), {kind: 'STATSZ'}, read)
 
-    const next = async (): Promise<Round> => {
-      const {samples, missing} = await poller.next()
+    const next = pollActivity(poller, (samples) => {
       const all = samples.flatMap(({server, now}): Row[] => (now ? [{name: server, ...now}] : []))
       const totals = {
         servers: all.length,
@@ -95,13 +95,8 @@ export default class ServerWatchJetstream extends WatchCommand<Round> {
         ),
       }
 
-      return {
-        time: new Date().toISOString(),
-        servers: largestFirst(all, ORDERS, flags),
-        totals,
-        missing,
-      }
-    }
+      return {servers: largestFirst(all, ORDERS, flags), totals}
+    })
 
     const draw = ({servers, totals, missing}: Round) =>
       renderActivity('Server', ORDERS[flags.sort]!, COLUMNS, servers.map(withApiColumns), {

@@ -8,6 +8,7 @@ import {
   largestFirst,
   NO_TRAFFIC,
   Poller,
+  pollActivity,
   renderActivity,
   type Sample,
   showTraffic,
@@ -88,8 +89,7 @@ export default class ServerWatchServers extends WatchCommand<Round> {
     const {flags} = await this.parse(ServerWatchServers)
     const poller = new Poller(await this.servers(), {kind: 'STATSZ'}, read)
 
-    const next = async (): Promise<Round> => {
-      const {samples, missing} = await poller.next()
+    const next = pollActivity(poller, (samples) => {
       const all = samples.map(toRow)
       const totals = {
         ...sum(all, ['connections', 'subscriptions', 'slow_consumers', 'mem']),
@@ -97,13 +97,8 @@ export default class ServerWatchServers extends WatchCommand<Round> {
         received: totalTraffic(all.map((row) => row.received)),
       }
 
-      return {
-        time: new Date().toISOString(),
-        servers: largestFirst(all, ORDERS, flags),
-        totals,
-        missing,
-      }
-    }
+      return {servers: largestFirst(all, ORDERS, flags), totals}
+    })
 
     const draw = ({servers, totals, missing}: Round) =>
       renderActivity('Server', ORDERS[flags.sort]!, COLUMNS, servers, {

@@ -53,7 +53,7 @@ export default class StreamClusterCancelMove extends NatsCommand {
 
     const result = {stream, cancelled: true}
     const forecasts = info ? await forecastRetention(api, info) : []
-    const announcement = await this.confirmChange(
+    const announcement = await this.changes.confirmLoss(
       {effect: `cancel the move of Stream ${stream}`, streams: [stream], forecasts, result},
       flags,
     )

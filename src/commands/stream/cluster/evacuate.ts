@@ -37,7 +37,7 @@ export default class StreamClusterEvacuate extends NatsCommand {
     const replacement = describeReplacement(info)
     this.notice(`This needs ${replacement}`)
     const forecasts = [await forecastMove(api, stream, info)]
-    const announcement = await this.confirmChange(
+    const announcement = await this.changes.confirmLoss(
       {effect: `evacuate "${peer}" from Stream ${stream}`, forecasts, result: begun},
       flags,
     )

@@ -48,9 +48,12 @@ export default class StreamClusterPeerRemove extends NatsCommand {
     if (forecast.isOnlyCopy && !flags.force && !flags['dry-run']) {
       const loss =
         forecast.loss.messages > 0 ? `, with ${counted(forecast.loss.messages, 'message')}` : ''
-      throw new CliError(this.withTarget(`${peer} has the only copy of Stream ${stream}${loss}`), {
-        hint: `move it with nats stream cluster evacuate ${quoteForShell(stream)} ${quoteForShell(peer)} (nats-server 2.15), or add replicas first: nats stream edit ${quoteForShell(stream)} --replicas 3; --force removes it with its messages`,
-      })
+      throw new CliError(
+        this.changes.withTarget(`${peer} has the only copy of Stream ${stream}${loss}`),
+        {
+          hint: `move it with nats stream cluster evacuate ${quoteForShell(stream)} ${quoteForShell(peer)} (nats-server 2.15), or add replicas first: nats stream edit ${quoteForShell(stream)} --replicas 3; --force removes it with its messages`,
+        },
+      )
     }
 
     const plan: LossPlan = {
@@ -61,7 +64,7 @@ export default class StreamClusterPeerRemove extends NatsCommand {
       result,
     }
 
-    const announcement = await this.announceLoss(plan, confirming)
+    const announcement = await this.changes.announceLoss(plan, confirming)
 
     this.notice(`Removing peer "${peer}"`)
     await explainNoReplacement(
@@ -69,7 +72,7 @@ export default class StreamClusterPeerRemove extends NatsCommand {
       'no other server can take the replica; add one. With nats-server 2.15, nats stream cluster evacuate removes a replica only after it is copied',
     )
 
-    this.reportDeletion(`Requested removal of peer "${peer}"`)
+    this.changes.reportDeletion(`Requested removal of peer "${peer}"`)
     return result
   }
 

@@ -24,6 +24,6 @@ export function renderLeaders(leaders: Leader[], of: string): Span {
     return [server, cluster, number(led), share]
   })
   return renderTable('RAFT Leader Report', ['Server', 'Cluster', of, 'Distribution'], rows, {
-    drop: [3, 1],
+    drop: ['Distribution', 'Cluster'],
   })
 }

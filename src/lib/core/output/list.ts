@@ -1,27 +1,27 @@
 import type {Severity} from './findings.ts'
 import {type Styles, sanitize, type Text} from './sanitize.ts'
-import {type Cell, fitColumns, formatRow} from './table.ts'
+import {type Cell, findColumns, fitColumns, formatRow} from './table.ts'
 import {cut, pad, textWidth} from './width.ts'
 
 /** A row is red or yellow if it has a problem. */
 export type ListRow = {cells: Cell[]; severity?: Severity | undefined}
 
-/** Columns are given by their position. */
+/** Columns are given by their titles. */
 export type ListLayout = {
   /**
    * The most important column, such as the one that describes a problem. It gets more than half of
    * the line if necessary, and the room that the others leave.
    */
-  main?: number
+  main?: string
   /**
    * Columns with names and other texts of any length. They are shortened before any column is
    * omitted.
    */
-  shorten?: number[]
+  shorten?: string[]
   /** Columns that may be omitted if that is not enough, in this order. */
-  drop?: number[]
+  drop?: string[]
   /** Columns to right-align, in addition to those that contain only amounts. */
-  right?: number[]
+  right?: string[]
 }
 
 type ListOptions = ListLayout & {
@@ -44,16 +44,14 @@ const MAIN_SHARE = 0.55
  * columns are omitted. The selected row has a marker, which is also visible without colours.
  */
 export function renderList(head: string[], list: ListRow[], options: ListOptions): Text[] {
-  const {width, selected, styles} = options
+  const {width, selected, styles, right} = options
   const room = width - MARKER.length
   const rows = list.map(({cells}) =>
     cells.map((cell) => sanitize(String(cell)).replace(/[\t\n]/g, ' ')),
   )
   const widths = fitWidths(head, rows, options, room)
-  const kept = [...widths.keys()]
   const sized = [...widths]
   const shown = (row: string[]) => sized.map(([column, most]) => cut(row[column] ?? '', most))
-  const right = (options.right ?? []).map((column) => kept.indexOf(column))
   const texts = {head: shown(head), rows: rows.map(shown)}
   const {columns} = fitColumns(texts, {right}, Infinity, BETWEEN)!
   const line = (row: string[]) => cut(formatRow(columns, row), room)
@@ -74,9 +72,13 @@ export function renderList(head: string[], list: ListRow[], options: ListOptions
 function fitWidths(
   head: string[],
   rows: string[][],
-  {main = -1, shorten = [], drop = []}: ListLayout,
+  layout: ListLayout,
   room: number,
 ): Map<number, number> {
+  const main = layout.main === undefined ? -1 : head.indexOf(layout.main)
+  const shorten = findColumns(head, layout.shorten)
+  const drop = findColumns(head, layout.drop)
+
   const natural = new Map<number, number>()
   for (const [column, title] of head.entries()) {
     const widest = rows.reduce((most, row) => Math.max(most, textWidth(row[column] ?? '')), 0)

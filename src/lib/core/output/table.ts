@@ -7,15 +7,15 @@ import {wrap} from './wrap.ts'
 
 export type Cell = string | number
 
-/** Columns are given by their position. */
+/** Columns are given by their titles. Titles that the table lacks are ignored. */
 export type TableOptions = {
   totals?: Cell[]
   /** Columns to right-align, in addition to those that contain only amounts. */
-  right?: number[]
+  right?: string[]
   /** Columns that may be shortened to fit the terminal, in this order. */
-  shorten?: number[]
+  shorten?: string[]
   /** Columns that may be omitted if that is not enough, in this order. */
-  drop?: number[]
+  drop?: string[]
   /** Without a frame. */
   plain?: boolean
 }
@@ -92,12 +92,17 @@ export function fitColumns(
     const width = widths[i]
     return width === undefined ? [] : [{i, width}]
   })
+  const right = findColumns(head, options.right)
   const columns = kept.map(
-    ({i, width}): Column => ({width, right: options.right?.includes(i) || hasAmounts(rows, i)}),
+    ({i, width}): Column => ({width, right: right.includes(i) || hasAmounts(rows, i)}),
   )
   const shown = (row: string[]) => kept.map(({i, width}) => cut(row[i] ?? '', width))
   return {columns, head: shown(head), rows: rows.map(shown), totals: totals && shown(totals)}
 }
+
+/** The positions of the columns with these titles. */
+export const findColumns = (head: string[], titles: string[] = []): number[] =>
+  titles.map((title) => head.indexOf(title)).filter((position) => position >= 0)
 
 function measureColumns(rows: string[][]): number[] {
   const widths: number[] = []
@@ -122,10 +127,13 @@ function hasAmounts(rows: string[][], column: number): boolean {
 function fitWidths(
   natural: number[],
   head: string[],
-  {shorten = [], drop = []}: TableOptions,
+  options: TableOptions,
   available: number,
   between: number,
 ): (number | undefined)[] | undefined {
+  const shorten = findColumns(head, options.shorten)
+  const drop = findColumns(head, options.drop)
+
   for (let dropped = 0; dropped <= drop.length; dropped++) {
     const widths = natural.map((width, i) =>
       drop.slice(0, dropped).includes(i) ? undefined : width,

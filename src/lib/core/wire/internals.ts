@@ -10,8 +10,8 @@ import {formatAddress} from './server.ts'
 import type {ShownCertificate, Transport} from './transport.ts'
 
 /*
- * Access to private members of nats.js, which only this folder may use. test/lib/core/wire/internals.test.ts lists them, and
- * names the one that a new version lacks.
+ * Access to private members of nats.js, which only this folder may use.
+ * test/lib/core/wire/internals.test.ts lists them, and names the one that a new version lacks.
  */
 
 /** The protocol handler of a connection, which outlives reconnects. */

@@ -19,8 +19,8 @@ export abstract class AccountCommand extends NatsCommand {
   /** Saves a JWT from outside. Asks before it replaces another version. */
   protected async store(plan: PlannedImport, flags: {force?: boolean}, keys: KeyPair[] = []) {
     if (plan.differences.length > 0) {
-      this.announce(describeReplacement(plan), flags)
-      await this.confirm(`Replace the stored ${plan.title}?`, flags)
+      this.changes.show(describeReplacement(plan), flags)
+      await this.changes.confirm(`Replace the stored ${plan.title}?`, flags)
     }
 
     await saveImport(plan, keys)

@@ -42,7 +42,7 @@ export abstract class BenchCommand extends NatsCommand {
     options: Options,
     words: string[] = [],
   ): Promise<BenchmarkResult> {
-    this.finishChanges()
+    this.changes.begin()
     const payload = readPayload(options)
     const plan = createPlan(kind, options, payload?.length)
     const unused = unusedFlags(kind, options).map((flag) => `--${flag}`)
@@ -73,7 +73,7 @@ export abstract class BenchCommand extends NatsCommand {
   }
 
   protected async host(flags: AgentFlags = {}): Promise<EngineEnvironment> {
-    this.grace = GRACE_MS
+    this.interruption.grace = GRACE_MS
     const agents = await this.findAgents(flags)
     const [connection, settings, api] = await Promise.all([
       this.connect(),
@@ -106,7 +106,9 @@ export abstract class BenchCommand extends NatsCommand {
 
     const {Agents, parseAgents} = await import('./agent/agents.ts')
     const selection = parseAgents(agents)
-    const connection = await (context === undefined ? this.connect() : this.connectTo(context))
+    const connection = await (context === undefined
+      ? this.connect()
+      : this.connections.open(await this.settings(context)))
     const {timeout} = await this.settings()
 
     return new Agents(selection, {
@@ -139,8 +141,8 @@ export abstract class BenchCommand extends NatsCommand {
       plans,
       flags['dry-run'],
     )
-    const announcement = await this.announceLoss(plan, flags)
-    for (const purge of ownPurges) this.reportDeletion(`Purging ${purge}`)
+    const announcement = await this.changes.announceLoss(plan, flags)
+    for (const purge of ownPurges) this.changes.reportDeletion(`Purging ${purge}`)
     return announcement
   }
 }

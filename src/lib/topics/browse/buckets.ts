@@ -55,9 +55,9 @@ function bucketList(
   return streamSource(api, {
     head,
     layout: {
-      main: head.length - 1,
-      shorten: [0],
-      drop: [head.length - 2, ...(isKv ? [3, 4] : [2])],
+      main: 'Problem',
+      shorten: ['Bucket'],
+      drop: ['Leader', 'History', 'TTL'],
     },
     empty: isKv
       ? 'There are no key-value buckets yet. Press a to create one.'
@@ -161,7 +161,7 @@ async function readKeys(bucket: Bucket, filter: string): Promise<Key[]> {
 function keyPage(api: JetStreamApi, decoder: Decoder, name: string): BrowsePage {
   const source = completeList<Key>({
     head: ['Key', 'Value', 'Size', 'Revision', 'Created'],
-    layout: {main: 1, shorten: [0], drop: [3, 4, 2]},
+    layout: {main: 'Value', shorten: ['Key'], drop: ['Revision', 'Created', 'Size']},
     empty: 'This bucket has no keys. Press a to add one.',
     orders: {name: undefined, 'last change': ({revision}) => revision, size: ({size}) => size},
     name: ({key}) => key,
@@ -211,7 +211,7 @@ async function describeKey(
 function objectPage(api: JetStreamApi, bucket: string): BrowsePage {
   const source = completeList<StoredMeta>({
     head: ['Name', 'Size', 'Stored', 'Description'],
-    layout: {main: 3, shorten: [0], drop: [3, 2]},
+    layout: {main: 'Description', shorten: ['Name'], drop: ['Description', 'Stored']},
     empty: 'This object store is empty. Press a to upload a file.',
     orders: {name: undefined, size: ({meta}) => meta.size, 'last change': ({revision}) => revision},
     name: ({meta}) => meta.name,

@@ -19,7 +19,7 @@ export function contextList(place: string, use: (name: string) => void): BrowseP
     isReadOnly: boolean
   }>({
     head: ['Context', 'Servers', 'Description'],
-    layout: {main: 2, shorten: [1, 0]},
+    layout: {main: 'Description', shorten: ['Servers', 'Context']},
     empty: 'No context is saved. Press : and type: context add NAME --server URL',
     orders: {name: undefined},
     name: ({name}) => name,

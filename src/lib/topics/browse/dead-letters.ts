@@ -19,7 +19,7 @@ const warn = () => {}
 export const letterList = (api: JetStreamApi, decoder: Decoder, store: string): ListSource =>
   completeList<Letter & Partial<LetterSummary>>({
     head: ['ID', 'Given Up', 'Stream', 'Consumer', 'Subject', 'Deliveries', 'Reason'],
-    layout: {main: 4, shorten: [6, 3, 2], drop: [5]},
+    layout: {main: 'Subject', shorten: ['Reason', 'Consumer', 'Stream'], drop: ['Deliveries']},
     empty: 'There are no dead letters.',
     orders: {newest: ({id}) => id, stream: undefined},
     name: ({stream, consumer, id}) => `${stream} ${consumer} ${id}`,

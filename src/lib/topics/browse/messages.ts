@@ -236,10 +236,10 @@ export class MessageView implements View {
       width,
       styles,
       selected,
-      right: [0],
-      main: 4,
-      shorten: [2],
-      drop: [3, 1],
+      right: ['Sequence'],
+      main: 'Body',
+      shorten: ['Subject'],
+      drop: ['Size', 'Time'],
     })
   }
 

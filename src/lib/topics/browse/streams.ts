@@ -279,7 +279,12 @@ export function streamList(
       'Leader',
       'Problem',
     ],
-    layout: {main: 9, shorten: [1, 0], drop: [8, 3, 6, 1, 4, 5], right: [4, 5]},
+    layout: {
+      main: 'Problem',
+      shorten: ['Subjects', 'Name'],
+      drop: ['Leader', 'Size', 'Consumers', 'Subjects', 'In/s', 'Out/s'],
+      right: ['In/s', 'Out/s'],
+    },
     empty: `There are no streams yet. A stream stores messages, so that clients can read them later.
 
 Press a to create one, 2 for key-value buckets, : for any other command, or ? for all keys.`,
@@ -380,7 +385,11 @@ function consumerList(api: JetStreamApi, decoder: Decoder, stream: string): List
       'Leader',
       'Problem',
     ],
-    layout: {main: 8, shorten: [0], drop: [7, 4, 5, 6, 2, 3]},
+    layout: {
+      main: 'Problem',
+      shorten: ['Name'],
+      drop: ['Leader', 'Redelivered', 'Out/s', 'Waiting Pulls', 'Lag Over Time', 'Ack Pending'],
+    },
     empty: `This stream has no consumers. A consumer delivers its messages, and remembers which ones were processed.
 
 Press a to create one, or tab for the messages.`,

@@ -52,7 +52,7 @@ export function serviceList(nc: NatsConnection, timeout: number): BrowsePage {
       'Average Time',
       'Last Error',
     ],
-    layout: {main: 7, shorten: [0], drop: [1, 3, 2]},
+    layout: {main: 'Last Error', shorten: ['Name'], drop: ['Version', 'Endpoints', 'Instances']},
     orders: {
       name: undefined,
       requests: (service) => sum(service, 'num_requests'),
@@ -102,7 +102,7 @@ export function serverList(servers: Servers): BrowsePage {
 
   const source = completeList<ListedServer>({
     head: ['Name', 'Cluster', 'Version', 'Conns', 'Subs', 'Mem', 'CPU %', 'Slow', 'Uptime', 'RTT'],
-    layout: {shorten: [0, 1], drop: [9, 4, 2, 8, 6]},
+    layout: {shorten: ['Name', 'Cluster'], drop: ['RTT', 'Subs', 'Version', 'Uptime', 'CPU %']},
     orders: {
       name: undefined,
       connections: ({row}) => row?.connections ?? 0,
@@ -152,7 +152,10 @@ export function connectionList(servers: Servers): BrowsePage {
   type Row = ReturnType<typeof connectionRow> & {whole: Json}
   const source = completeList<Row>({
     head: ['CID', 'Name', 'Account', 'Address', 'Server', 'Uptime', 'In Msgs', 'Out Msgs', 'Subs'],
-    layout: {shorten: [1, 2, 3, 4], drop: [4, 3, 8, 5]},
+    layout: {
+      shorten: ['Name', 'Account', 'Address', 'Server'],
+      drop: ['Server', 'Address', 'Subs', 'Uptime'],
+    },
     orders: {
       'out msgs': ({out_msgs}) => out_msgs,
       'in msgs': ({in_msgs}) => in_msgs,

@@ -42,10 +42,8 @@ function renderColumns(
 ): Span {
   const head = Object.keys(columns)
   const rows = list.map((info) => Object.values(columns).map((show) => show(info)))
-  const at = (names: string[] = []) =>
-    names.map((name) => head.indexOf(name)).filter((position) => position >= 0)
-  const drop = [...emptyColumns(rows, at(options.empty)), ...at(options.drop)]
-  return renderTable(title, head, rows, {shorten: at(options.shorten), drop})
+  const drop = [...emptyColumns(head, rows, options.empty ?? []), ...options.drop]
+  return renderTable(title, head, rows, {shorten: options.shorten, drop})
 }
 
 export function renderConsumers(list: ConsumerInfo[], {streams, problems}: Extra = {}): Span {

@@ -35,5 +35,8 @@ export function renderLetters(letters: LetterSummary[]): Span {
     number(letter.deliveries),
     formatReason(letter),
   ])
-  return renderTable('Dead Letters', head, rows, {shorten: [2, 5, 7, 3], drop: [4, 6]})
+  return renderTable('Dead Letters', head, rows, {
+    shorten: ['Stream', 'Subject', 'Reason', 'Consumer'],
+    drop: ['Sequence', 'Deliveries'],
+  })
 }

@@ -60,7 +60,7 @@ export function historyRow(
 
 export function renderHistory(bucket: string, key: string, rows: HistoryRow[]): Span {
   const head = ['Key', 'Revision', 'Op', 'Created', 'Length', 'Value']
-  return styled`${renderTable(`History for ${bucket} > ${key}`, head, rows, {shorten: [5], drop: [4, 3]})}\n`
+  return styled`${renderTable(`History for ${bucket} > ${key}`, head, rows, {shorten: ['Value'], drop: ['Length', 'Created']})}\n`
 }
 
 type Warn = (text: string) => void
@@ -133,8 +133,8 @@ export async function renderKeys(bucket: Bucket, {keys, values, warn}: ListOptio
   const count = await scanKeys(bucket, {message}, {keys, headersOnly: !values, warn})
   const head = ['Key', 'Created', 'Delta', 'Revision', ...(values ? ['Value'] : [])]
   const table = renderTable(`Contents for bucket '${bucket.name}'`, head, rows, {
-    shorten: [4, 0],
-    drop: [2],
+    shorten: ['Value', 'Key'],
+    drop: ['Delta'],
   })
   return {table, count}
 }

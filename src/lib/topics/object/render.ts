@@ -98,8 +98,8 @@ export function renderContents(objects: StoredMeta[]): Span {
     ]
   })
   return renderTable('Bucket Contents', ['Name', 'Size', 'Time'], rows, {
-    right: [1],
-    shorten: [0],
-    drop: [2],
+    right: ['Size'],
+    shorten: ['Name'],
+    drop: ['Time'],
   })
 }

@@ -23,7 +23,7 @@ export abstract class RunsPlugin extends NatsCommand {
     const settings = await withSecrets(await this.settings())
     const context = this.globals.context ?? process.env.NATS_CONTEXT ?? settings.context
     const env = {...process.env, ...connectionVariables(settings), NATS_CONTEXT: context}
-    throw new PassedOnExit(await runCommand(command, env, (pass) => this.passSignals(pass)))
+    throw new PassedOnExit(await runCommand(command, env, (pass) => this.interruption.passTo(pass)))
   }
 }
 

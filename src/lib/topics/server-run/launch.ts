@@ -129,7 +129,10 @@ export abstract class LaunchCommand<Line extends object = never> extends NatsCom
             'or give the path of a server with --binary or NATS_SERVER_BIN',
         )
       }
-      await this.confirm(`nats-server is not installed. Install it in ${cacheFolder()}?`, {})
+      await this.changes.confirm(
+        `nats-server is not installed. Install it in ${cacheFolder()}?`,
+        {},
+      )
     }
 
     const {installServer} = await import('./install.ts')

@@ -225,10 +225,8 @@ function renderRows<R extends object>(
     )
   }
 
-  const positions = (fields: Field<R>[]) =>
-    fields
-      .map((field) => columns.findIndex((column) => column.field === field))
-      .filter((position) => position >= 0)
+  const titles = (fields: Field<R>[]) =>
+    fields.flatMap((field) => columns.find((column) => column.field === field)?.head ?? [])
 
   return renderTable(
     title,
@@ -240,8 +238,8 @@ function renderRows<R extends object>(
         columns.map(({field, show}) =>
           cell(totals, field, typeof totals[field] === 'string' ? String : show, ''),
         ),
-      shorten: positions(shorten),
-      drop: positions(drop),
+      shorten: titles(shorten),
+      drop: titles(drop),
     },
   )
 }

@@ -204,7 +204,6 @@ const HEAD = [
   'UPTIME',
   'LAST_ACTIVITY',
 ]
-const SUBSCRIPTIONS = HEAD.length
 const DROPPED_FIRST = [
   'LAST_ACTIVITY',
   'VERSION',
@@ -229,8 +228,8 @@ export function renderTop(
     `Msgs/Sec: ${rate?.msgs.toFixed(1) ?? '-'}  Bytes/Sec: ${rate ? size(Math.round(rate.bytes)) : '-'}`
   const rows = toRows(connections, view, count, size)
   const options = {
-    shorten: [SUBSCRIPTIONS, 2, 0],
-    drop: DROPPED_FIRST.map((title) => HEAD.indexOf(title)),
+    shorten: ['SUBSCRIPTIONS', 'NAME', 'HOST'],
+    drop: DROPPED_FIRST,
   }
 
   return styled`NATS server version ${server.version} (uptime: ${server.uptime})${problem ? `, ${problem}` : ''}

@@ -48,6 +48,14 @@ export abstract class WatchCommand<Round extends object> extends NatsCommand<Rou
   }
 }
 
+/** Each round of `server watch` has a summary of the responses, and the missing servers. */
+export const pollActivity =
+  <T, Summary>(poller: Poller<T>, summarize: (samples: Sample<T>[]) => Summary) =>
+  async (): Promise<{time: string; missing: Fault[]} & Summary> => {
+    const {samples, missing} = await poller.next()
+    return {time: new Date().toISOString(), ...summarize(samples), missing}
+  }
+
 /** Orders rows by the flags from `activityFlags`, and equal ones by name to keep them in place. */
 export function largestFirst<T extends {name: string}>(
   rows: T[],

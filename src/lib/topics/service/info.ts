@@ -150,8 +150,8 @@ export function renderInstances(instances: Info[], service?: string): Span {
 
   const title = service === undefined ? 'All Services' : `${service} Service Instances`
   return renderTable(title, ['Name', 'Version', 'ID', 'Description'], rows, {
-    shorten: [3, 0],
-    drop: [3, 1],
+    shorten: ['Description', 'Name'],
+    drop: ['Description', 'Version'],
   })
 }
 
@@ -198,8 +198,8 @@ export function renderStats(service: string, instances: Stats[]): Span {
     rows,
     {
       totals: withErrors ? [...totals, ''] : totals,
-      shorten: [7],
-      drop: [3, 5, 6],
+      shorten: ['Last Error'],
+      drop: ['Queue Group', 'Processing Time', 'Average Time'],
     },
   )
 }

@@ -52,8 +52,14 @@ export function renderReport(streams: StreamInfo[], raw: boolean): Span {
   const head =
     'Stream,Storage,Placement,Consumers,Messages,Bytes,Lost,Deleted,API Level,Replicas'.split(',')
   return renderTable('Stream Report', head, rows, {
-    shorten: [2],
-    drop: [...emptyColumns(rows, [6, 7, 9, 2]), 8, 2, 1, 3],
+    shorten: ['Placement'],
+    drop: [
+      ...emptyColumns(head, rows, ['Lost', 'Deleted', 'Replicas', 'Placement']),
+      'API Level',
+      'Placement',
+      'Storage',
+      'Consumers',
+    ],
   })
 }
 
@@ -116,8 +122,13 @@ export function renderReplication(list: Replication[], raw: boolean): Span {
     'Error',
   ]
   return renderTable('Replication Report', head, rows, {
-    shorten: [4, 7],
-    drop: [...emptyColumns(rows, [2, 4, 7]), 1, 2, 4],
+    shorten: ['Filters and Transforms', 'Error'],
+    drop: [
+      ...emptyColumns(head, rows, ['API Prefix', 'Filters and Transforms', 'Error']),
+      'Kind',
+      'API Prefix',
+      'Filters and Transforms',
+    ],
   })
 }
 
@@ -174,7 +185,10 @@ export function renderStreams(title: string, streams: StreamInfo[]): Span {
     })
 
   const head = ['Name', 'Description', 'Created', 'Messages', 'Size', 'Last Message']
-  return renderTable(title, head, rows, {shorten: [1], drop: [2, 1, 5]})
+  return renderTable(title, head, rows, {
+    shorten: ['Description'],
+    drop: ['Created', 'Description', 'Last Message'],
+  })
 }
 
 type SubjectCells = [subject: string, count: string]

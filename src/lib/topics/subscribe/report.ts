@@ -96,7 +96,10 @@ export class Report implements MessageSink {
       rows.push([`(${number(hidden)} more)`, messages, bytes(total.bytes - shown.bytes)])
     }
 
-    return renderTable(title, ['Subject', 'Message Count', 'Bytes'], rows, {totals, shorten: [0]})
+    return renderTable(title, ['Subject', 'Message Count', 'Bytes'], rows, {
+      totals,
+      shorten: ['Subject'],
+    })
   }
 
   /** Avoids creating a string if the subject is the same as before. */

@@ -4,7 +4,7 @@ import {renderList} from '../../../../src/lib/core/output/list.ts'
 const same = (text: unknown) => text as string
 const styles = {red: same, yellow: same, green: same, cyan: same, bold: same, inverse: same}
 const HEAD = ['Name', 'Subjects', 'Messages', 'Size', 'Problem']
-const LAYOUT = {main: 4, shorten: [1, 0], drop: [3, 1]}
+const LAYOUT = {main: 'Problem', shorten: ['Subjects', 'Name'], drop: ['Size', 'Subjects']}
 const PROBLEM = 'NEW has 5 unacknowledged messages, as many as it may: nothing more is delivered'
 const render = (width: number, rows: string[][]) =>
   renderList(

@@ -67,7 +67,7 @@ describe('a framed table', () => {
 
   test('centers its title', () => {
     const [, title] = String(
-      renderTable('Count', ['Number', 'Name'], [[1, 'a']], {right: [0]}),
+      renderTable('Count', ['Number', 'Name'], [[1, 'a']], {right: ['Number']}),
     ).split('\n')
     expect(title).toBe('│     Count     │')
   })
@@ -147,7 +147,10 @@ describe('on a narrow terminal', () => {
     ['ORDERS', 'what was ordered', '1,234', '2026-11-21 21:12:22'],
     ['RETURNS', 'e\u0301'.repeat(20), '5', ''],
   ]
-  const table = renderTable('A title of several words', head, rows, {shorten: [1], drop: [3, 1]})
+  const table = renderTable('A title of several words', head, rows, {
+    shorten: ['Description'],
+    drop: ['Created', 'Description'],
+  })
   const widest = (text: string) =>
     Math.max(...text.split('\n').map((line) => [...line.normalize()].length))
 
@@ -224,5 +227,7 @@ test.each([
 
 test('shortens cells in linear time', () => {
   const rows = Array.from({length: 10}, () => ['e\u0301'.repeat(100_000), '日'.repeat(100_000)])
-  expect(on(80, renderTable('T', ['A', 'B'], rows, {shorten: [0, 1]})).length).toBeLessThan(3000)
+  expect(on(80, renderTable('T', ['A', 'B'], rows, {shorten: ['A', 'B']})).length).toBeLessThan(
+    3000,
+  )
 })

@@ -42,7 +42,10 @@ export default class AuthAccountExportsLs extends AccountCommand {
       this.log('No Exports defined')
     } else {
       this.log(
-        renderTable(`Exports for account ${name}`, head, rows, {shorten: [2, 0], drop: [6, 5, 4]}),
+        renderTable(`Exports for account ${name}`, head, rows, {
+          shorten: ['Subject', 'Name'],
+          drop: ['Revocations', 'Token Position', 'Advertised'],
+        }),
       )
     }
 

@@ -20,8 +20,8 @@ export default class AuthAccountExportsRm extends AccountCommand {
     const {args, flags, account} = await this.parseAccount(AuthAccountExportsRm)
     const {subject, type, name} = findShared(account.claims.nats, 'exports', args.subject)
     const shared = `the export of ${type} "${subject}" from account ${account.name}`
-    if (flags['dry-run']) return this.preview(`remove ${shared}`, {name, subject, type})
-    await this.confirm(`Remove ${shared}?`, flags)
+    if (flags['dry-run']) return this.changes.preview(`remove ${shared}`, {name, subject, type})
+    await this.changes.confirm(`Remove ${shared}?`, flags)
 
     await removeShared(account, 'exports', args.subject)
 

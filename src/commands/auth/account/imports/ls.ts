@@ -42,8 +42,8 @@ export default class AuthAccountImportsLs extends NatsCommand {
     } else {
       this.log(
         renderTable(`Imports for account ${account.name}`, HEAD, rows, {
-          shorten: [2, 3, 4, 0],
-          drop: [6, 5],
+          shorten: ['Source', 'Local Subject', 'Remote Subject', 'Name'],
+          drop: ['Sharing Connection Info', 'Allows Tracing'],
         }),
       )
     }

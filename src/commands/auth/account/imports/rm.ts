@@ -23,8 +23,8 @@ export default class AuthAccountImportsRm extends AccountCommand {
     const {name, type} = imported
     const subject = localSubject(imported)
     const shared = `the import of ${type} "${subject}" from account ${account.name}`
-    if (flags['dry-run']) return this.preview(`remove ${shared}`, {name, subject, type})
-    await this.confirm(`Remove ${shared}?`, flags)
+    if (flags['dry-run']) return this.changes.preview(`remove ${shared}`, {name, subject, type})
+    await this.changes.confirm(`Remove ${shared}?`, flags)
 
     await removeShared(account, 'imports', args.subject)
 

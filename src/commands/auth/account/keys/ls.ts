@@ -32,9 +32,9 @@ export default class AuthAccountKeysLs extends AccountCommand {
     } else {
       this.log(
         renderTable('Scoped Signing Keys', head, rows, {
-          right: [3, 4, 5],
-          shorten: [2, 1],
-          drop: [3],
+          right: ['Max Subscriptions', 'Pub Perms', 'Sub Perms'],
+          shorten: ['Description', 'Key'],
+          drop: ['Max Subscriptions'],
         }),
       )
     }

@@ -25,8 +25,8 @@ export default class AuthAccountKeysRm extends AccountCommand {
     const also = users.length > 0 ? `, and lock out ${counted(users.length, 'user')}` : ''
     const effect = `${role ? `the role ${role}` : `the key ${key}`} of account ${account.name}${also}`
     const result = {public_key: key, role, users: users.map(({name}) => name)}
-    if (flags['dry-run']) return this.preview(`remove ${effect}`, result)
-    await this.confirm(`Remove ${effect}?`, flags)
+    if (flags['dry-run']) return this.changes.preview(`remove ${effect}`, result)
+    await this.changes.confirm(`Remove ${effect}?`, flags)
 
     await changeAccount(account, ({nats}) => {
       nats.signing_keys = nats.signing_keys?.filter(

@@ -23,7 +23,11 @@ export default class AuthAccountMappingsLs extends AccountCommand {
     if (rows.length === 0) {
       this.log('No mappings defined')
     } else {
-      this.log(renderTable(`Subject mappings for account ${name}`, head, rows, {shorten: [1, 0]}))
+      this.log(
+        renderTable(`Subject mappings for account ${name}`, head, rows, {
+          shorten: ['Target Subject', 'Source Subject'],
+        }),
+      )
     }
     return mappings
   }

@@ -16,7 +16,9 @@ export default class AuthAccountMappingsRm extends AccountCommand {
     const {args, flags, account} = await this.parseAccount(AuthAccountMappingsRm)
     const source = args.source ?? (await askSource())
     const removed = listTargets(account.claims.nats.mappings, source)
-    if (flags['dry-run']) return this.preview(`delete mapping {${source}}`, {[source]: removed})
+    if (flags['dry-run']) {
+      return this.changes.preview(`delete mapping {${source}}`, {[source]: removed})
+    }
 
     await changeAccount(account, ({nats}) => {
       delete nats.mappings?.[source]

@@ -38,7 +38,7 @@ export default class AuthOperatorKeysList extends NatsCommand {
     ])
     this.log(
       renderTable(`Keys of ${operator.name}`, ['Owner', 'Purpose', 'Seed', 'Key'], rows, {
-        shorten: [3],
+        shorten: ['Key'],
       }),
     )
     return keys

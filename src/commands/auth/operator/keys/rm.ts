@@ -30,8 +30,10 @@ export default class AuthOperatorKeysRm extends NatsCommand {
     const signed = listAccounts(operator).filter(({claims}) => claims.iss === key)
     const also = signed.length > 0 ? `, which has signed ${counted(signed.length, 'account')}` : ''
     const result = {public_key: key, accounts: signed.map(({name}) => name)}
-    if (flags['dry-run']) return this.preview(`remove the signing key ${key}${also}`, result)
-    await this.confirm(`Remove the signing key ${key}${also}?`, flags)
+    if (flags['dry-run']) {
+      return this.changes.preview(`remove the signing key ${key}${also}`, result)
+    }
+    await this.changes.confirm(`Remove the signing key ${key}${also}?`, flags)
 
     await changeOperator(operator, (nats) => {
       nats.signing_keys = nats.signing_keys?.filter((other) => other !== key)

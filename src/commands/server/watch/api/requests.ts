@@ -92,7 +92,9 @@ export default class ServerWatchApiRequests extends WatchCommand<Round> {
       if (requests.length === 0) return 'Waiting for requests...'
       const title = `Top ${requests.length} JetStream API requests in ${goDuration(rate)} at ${dateTime(new Date())}`
       const rows = requests.map((row) => [row.account, row.request, number(row.requests)])
-      return renderTable(title, ['Account', 'Request', 'Requests'], rows, {shorten: [1, 0]})
+      return renderTable(title, ['Account', 'Request', 'Requests'], rows, {
+        shorten: ['Request', 'Account'],
+      })
     }
 
     await this.watch(next, draw, flags.interval)

@@ -82,5 +82,8 @@ function renderBuckets(kind: BucketKind, buckets: (StreamInfo & {bucket: string}
     ...(hasValues ? ['Values'] : []),
     'Last Update',
   ]
-  return renderTable(`${kind.label} Buckets`, head, rows, {shorten: [1], drop: [2, 1]})
+  return renderTable(`${kind.label} Buckets`, head, rows, {
+    shorten: ['Description'],
+    drop: ['Created', 'Description'],
+  })
 }

@@ -68,5 +68,8 @@ export function hostRows(config: WithMetadata): Row[] {
 }
 
 /** Selects the columns without information, which a table omits first when it is too wide. */
-export const emptyColumns = (rows: string[][], columns: number[]): number[] =>
-  columns.filter((column) => rows.every((row) => row[column] === '' || row[column] === '0'))
+export const emptyColumns = (head: string[], rows: string[][], titles: string[]): string[] =>
+  titles.filter((title) => {
+    const column = head.indexOf(title)
+    return rows.every((row) => row[column] === '' || row[column] === '0')
+  })

@@ -31,7 +31,10 @@ export abstract class BucketEditCommand extends NatsCommand {
     const update = {kind: 'stream', stream: before.name, action: 'update', before, after} as const
     const forecast = await forecastLoss(api, formatAssetTitle(update), update)
     if (!flags['dry-run']) {
-      return this.announceLoss({effect: `edit ${forecast.title}`, forecasts: [forecast]}, flags)
+      return this.changes.announceLoss(
+        {effect: `edit ${forecast.title}`, forecasts: [forecast]},
+        flags,
+      )
     }
 
     const {loss} = forecast

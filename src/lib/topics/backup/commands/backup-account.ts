@@ -49,7 +49,7 @@ export abstract class BackupAccountCommand extends NatsCommand {
     if (items.length + failed.length === 0) throw new NotFoundError('no streams found')
 
     this.logTotals(target, items)
-    await this.confirm('Perform backup?', flags)
+    await this.changes.confirm('Perform backup?', flags)
 
     const warnings: BackupFailure[] = []
     const names = items.map(({config}) => config.name).sort()

@@ -29,7 +29,7 @@ export abstract class BackupStreamCommand extends NatsCommand {
 
   async run() {
     const {args, flags} = await this.parse(BackupStreamCommand)
-    this.finishChanges()
+    this.changes.begin()
     const {stream, target} = args
     checkName('stream', stream)
     const api = await this.jetstream()

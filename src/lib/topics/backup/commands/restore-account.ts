@@ -29,7 +29,7 @@ export abstract class RestoreAccountCommand extends RestoreCommand {
 
   async run() {
     const {args, flags} = await this.parse(RestoreAccountCommand)
-    this.finishChanges()
+    this.changes.begin()
     const {directory} = args
     const {cluster, tag: tags, replicas} = flags
     const selected = selectFolders(directory, flags.stream && splitList('--stream', flags.stream))

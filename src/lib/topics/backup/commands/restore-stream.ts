@@ -39,7 +39,7 @@ export abstract class RestoreStreamCommand extends RestoreCommand {
 
   async run() {
     const {args, flags} = await this.parse(RestoreStreamCommand)
-    this.finishChanges()
+    this.changes.begin()
     const {name, subjects, cluster, tag: tags, replicas, progress} = flags
     const folder = args.file
     const file =

@@ -35,6 +35,6 @@ export abstract class RestoreCommand extends NatsCommand {
       reportForecasts(forecasts, {notice, warn})
       throw refusal
     }
-    return this.announceLoss({effect, forecasts}, flags)
+    return this.changes.announceLoss({effect, forecasts}, flags)
   }
 }

@@ -275,7 +275,10 @@ export function renderPlan({name, stages}: PlanFile): Text {
       plan.duration === undefined ? '' : duration(plan.duration),
     ]),
   )
-  return renderTable(title, head, rows, {shorten: [0, 3], drop: [8, 7, 3]})
+  return renderTable(title, head, rows, {
+    shorten: ['Stage', 'On'],
+    drop: ['Duration', 'Rate', 'On'],
+  })
 }
 
 export function renderResults(results: BenchmarkResult[]): Text {
@@ -309,5 +312,8 @@ export function renderResults(results: BenchmarkResult[]): Text {
       isUnmeasured(result, 'lost') ? NOT_MEASURED : number(total('lost')),
     ]
   })
-  return renderTable('Results', head, rows, {shorten: [0], drop: [7, 6, 3, 1]})
+  return renderTable('Results', head, rows, {
+    shorten: ['Stage and job'],
+    drop: ['Lost', 'Errors', 'Bytes/s', 'Messages'],
+  })
 }

@@ -31,7 +31,10 @@ function measuresTable(measures: Measure[]): Text {
     return [name, inUnit(value, unit), show(warn), show(critical), help]
   })
   const head = ['Metric', 'Value', 'Warning', 'Critical', 'Description']
-  return renderTable('Check Metrics', head, rows, {right: [1, 2, 3], drop: [4]})
+  return renderTable('Check Metrics', head, rows, {
+    right: ['Value', 'Warning', 'Critical'],
+    drop: ['Description'],
+  })
 }
 
 function inUnit(value: Integer, unit: Measure['unit']): string {

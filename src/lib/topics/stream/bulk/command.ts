@@ -41,9 +41,9 @@ export abstract class BulkCommand extends NatsCommand {
    * @throws as preview
    */
   protected async changeOne<R extends object>(change: Change, step: BulkStep<R>, flags: Flags) {
-    if (!flags['dry-run']) return step.run(await this.confirmChange(change, flags))
+    if (!flags['dry-run']) return step.run(await this.changes.confirmLoss(change, flags))
     this.reportLoss(change.forecasts ?? [])
-    return this.preview(change.effect, step.expected, change.isChange)
+    return this.changes.preview(change.effect, step.expected, change.isChange)
   }
 
   /**
@@ -53,7 +53,7 @@ export abstract class BulkCommand extends NatsCommand {
    */
   protected async changeSeveral<R extends object>(plan: Plan<R>, flags: Flags) {
     const {table, effect, forecasts = [], isChange = true, steps} = plan
-    this.announce(table, flags)
+    this.changes.show(table, flags)
     if (flags['dry-run']) {
       this.reportLoss(forecasts)
       this.log(`Would ${effect}`)
@@ -62,12 +62,12 @@ export abstract class BulkCommand extends NatsCommand {
       return planned
     }
 
-    return this.runSteps(steps, await this.confirmChange(plan, flags))
+    return this.runSteps(steps, await this.changes.confirmLoss(plan, flags))
   }
 
   private reportLoss(forecasts: Forecast[]): void {
     reportForecasts(forecasts, {
-      warn: (text) => this.warn(this.withTarget(text)),
+      warn: (text) => this.warn(this.changes.withTarget(text)),
       notice: this.notice,
     })
   }

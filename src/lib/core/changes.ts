@@ -1,0 +1,141 @@
+import {CliError, Exit, ExitCode} from './base/errors.ts'
+import type {Announcement, LossFlags, LossPlan} from './jetstream/loss/announcement.ts'
+import {styled, type Text} from './output/sanitize.ts'
+import {continueWithoutOutput, writeError} from './output/stdout.ts'
+import {isInputTerminal, isOutputTerminal} from './output/terminal.ts'
+
+type CommandOutput = {
+  log(text: Text): void
+  notice(text: string): void
+  warn(text: string): void
+  isJson(): boolean
+  /** The context, or else the server, once the command has connected. */
+  target(): string | undefined
+}
+
+/**
+ * How a command tells the user about its changes.
+ *
+ * - Before: `show` what will change, or `preview` it for --dry-run.
+ * - Ask: `confirmLoss` to delete or edit on a server, `announceLoss` where a loss is only a side
+ *   effect, `confirm` for anything else. A command that does not ask calls `begin`.
+ * - After: `reportDeletion`, or `logDeletion` if the line is the result.
+ */
+export class Changes {
+  private readonly output: CommandOutput
+
+  constructor(output: CommandOutput) {
+    this.output = output
+  }
+
+  /**
+   * Call this before the first output of a command that changes something. If the reader of stdout
+   * exits (`| grep -q X`), the command then completes its work instead of ending half-way, and the
+   * exit code is that of the work. `confirm` does the same.
+   */
+  begin(): void {
+    continueWithoutOutput()
+  }
+
+  /**
+   * Like `begin`, for a command that changes something until it is interrupted.
+   *
+   * @returns a signal that is aborted like `interrupt`, and when the reader of stdout exits
+   */
+  untilClosed(interrupt: AbortSignal): AbortSignal {
+    const closed = new AbortController()
+    continueWithoutOutput(() => closed.abort())
+    return AbortSignal.any([interrupt, closed.signal])
+  }
+
+  /**
+   * Prints what will change. If a question follows and the user does not see stdout, this goes to
+   * stderr, like the question.
+   */
+  show(text: Text, {force, 'dry-run': isDry}: {force?: boolean; 'dry-run'?: boolean}): void {
+    if (!isDry) this.begin()
+    const isAsking = !force && !isDry && isInputTerminal()
+    const isSeen = isOutputTerminal() && !this.output.isJson()
+    if (isAsking && !isSeen) writeError(styled`${text}\n`)
+    else this.output.log(text)
+  }
+
+  /** Asks for confirmation. Without a terminal, --force is required, or `flag` instead. */
+  async confirm(question: string, {force}: {force?: boolean}, flag = '--force'): Promise<void> {
+    this.begin()
+    if (force) return
+    const {askYes} = await import('./output/ask.ts')
+    if (!(await askYes(this.withTarget(question), flag))) {
+      throw new CliError('aborted, nothing changed')
+    }
+  }
+
+  /**
+   * For a command that was asked to delete or edit something: reports what the server removes as a
+   * consequence, and asks. Without a terminal, --force is required.
+   *
+   * @throws as Announcement.make
+   */
+  confirmLoss(plan: LossPlan, flags: LossFlags): Promise<Announcement> {
+    return this.announceLoss({...plan, asks: 'always'}, flags)
+  }
+
+  /**
+   * Reports what the server will remove because of a change. If there is something, a terminal
+   * asks, and a script gets a warning.
+   *
+   * @throws as Announcement.make
+   */
+  async announceLoss(plan: LossPlan, flags: LossFlags): Promise<Announcement> {
+    if (!flags['dry-run']) this.begin()
+    const {Announcement} = await import('./jetstream/loss/announcement.ts')
+    return Announcement.make(plan, flags, {
+      log: (text) => this.output.log(text),
+      notice: this.output.notice,
+      warn: (text) => this.output.warn(this.withTarget(text)),
+      confirm: (question) => this.confirm(question, flags, plan.flag),
+    })
+  }
+
+  /** Reports on stderr what was deleted, and where. */
+  reportDeletion(text: string): void {
+    this.output.notice(this.withTarget(text))
+  }
+
+  /**
+   * Like `reportDeletion`, for a line of the result. Scripts read that without the target, which
+   * goes to stderr.
+   */
+  logDeletion(text: string): void {
+    if (isOutputTerminal()) {
+      this.output.log(this.withTarget(text))
+      return
+    }
+    this.output.log(text)
+    this.reportDeletion(text)
+  }
+
+  /**
+   * Puts the context, or else the server, in front of a text, if the command has connected:
+   * `[prod] Really …?`
+   */
+  withTarget(text: string): string {
+    const target = this.output.target()
+    return target === undefined ? text : `[${target}] ${text}`
+  }
+
+  /**
+   * Reports what the command would do without --dry-run.
+   *
+   * @param effect `delete Stream ORDERS with 2 messages (90 B)`
+   * @param result of the command without --dry-run
+   * @param isChange whether it would change anything
+   * @throws Exit (10) if it would
+   */
+  preview<T extends object>(effect: string, result: T, isChange = true): T & {dry_run: true} {
+    this.output.log(`Would ${effect}`)
+    const planned = {...result, dry_run: true as const}
+    if (isChange) throw new Exit(ExitCode.Different, planned)
+    return planned
+  }
+}
