@@ -7,7 +7,7 @@ import {startProgram} from './support/run/cli.ts'
 
 /** Stands for the owner of the repository until it has a public address. */
 const PLACEHOLDER = /\b_OWNER_\b/
-const INSTALL_PAGE = join(ROOT, 'docs', 'guides', 'install.md')
+const RELEASE_PAGE = join(ROOT, 'docs', 'contributing', 'install-from-release.md')
 
 const hasPlaceholder = (path: string) => PLACEHOLDER.test(readFileSync(path, 'utf8'))
 const isPublic = !hasPlaceholder(join(ROOT, 'package.json'))
@@ -23,16 +23,12 @@ test('help, messages, man pages and other pages do not contain the placeholder f
   const pages = readdirSync(ROOT).filter((name) => name.endsWith('.md') || name === 'action.yml')
   const folders = [BUILD, join(ROOT, 'docs'), join(ROOT, 'man')]
   const files = [...pages.map((name) => join(ROOT, name)), ...folders.flatMap(listFiles)]
-  const found = files.filter((path) => path !== INSTALL_PAGE && hasPlaceholder(path))
+  const found = files.filter((path) => path !== RELEASE_PAGE && hasPlaceholder(path))
   expect(found.map((path) => relative(ROOT, path))).toEqual([])
 })
 
-test('only the section about releases contains the placeholder', () => {
-  const sections = readFileSync(INSTALL_PAGE, 'utf8').split(/^(?=## )/m)
-  const headings = sections
-    .filter((section) => PLACEHOLDER.test(section))
-    .map((section) => section.split('\n')[0])
-  expect(headings).toEqual(isPublic ? [] : ['## From a release'])
+test('the page about published releases has the placeholder until the address is public', () => {
+  expect(hasPlaceholder(RELEASE_PAGE)).toBe(!isPublic)
 })
 
 test.skipIf(isPublic)(
