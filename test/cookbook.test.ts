@@ -18,8 +18,10 @@ test('the recipes of docs/guides/cookbook.md work in their order', async () => {
   await nats(['context', 'add', 'prod', '--server', prod.url], {home})
   await nats(['context', 'add', 'new', '--server', other.url], {home})
 
+  const addOrders = 'stream add ORDERS --subjects orders.> --max-age 7d --max-msgs 500 --defaults'
+  await other.nats(addOrders)
   await prod.nats.each([
-    'stream add ORDERS --subjects orders.> --max-age 7d --max-msgs 500 --defaults',
+    addOrders,
     'pub orders.new hello --count 3 --jetstream -q',
     'consumer add ORDERS BILLING --pull --defaults --max-deliver 1',
     'stream add TEST_1 --subjects test --defaults',
@@ -32,14 +34,10 @@ test('the recipes of docs/guides/cookbook.md work in their order', async () => {
   writeFileSync(join(home, 'settings.yaml'), settings!)
   const recipes = readCodeBlocks(page).flat()
 
-  // Reject the messages, as soon as the stream for dead letters exists.
-  const fail = `nats consumer next ORDERS BILLING --count 3 --nak --context prod
-    nats consumer next ORDERS BILLING --timeout 300ms --context prod; nats stream cat DEAD_LETTERS --follow --limit 3 --context prod`
-  const copied = `until nats stream info SALES --json --context prod | grep -q '"messages": 6'; do sleep 0.1; done`
-  const lines = recipes.flatMap((line) => {
-    if (line.includes('dead-letters setup')) return [line, fail]
-    return line.includes('stream copy ORDERS SALES') ? [line, copied] : [line]
-  })
+  const copied = `until nats stream info SALES --json --context prod | grep -q '"messages": 3'; do sleep 0.1; done`
+  const lines = recipes.flatMap((line) =>
+    line.includes('stream copy ORDERS SALES') ? [line, copied] : [line],
+  )
 
   const output = await typeInto(lines, {
     home,
@@ -53,19 +51,16 @@ test('the recipes of docs/guides/cookbook.md work in their order', async () => {
   const messages = async (server: typeof prod, stream: string) =>
     (await server.nats.json(`stream info ${stream}`)).state.messages
 
-  // Three copied, and three replayed twice.
-  expect(await messages(other, 'ORDERS')).toBe(9)
+  // Three messages, replayed twice.
+  expect(await messages(other, 'ORDERS')).toBe(6)
   expect(await messages(other, 'COPY')).toBe(3)
-  // Six copied, and three recovered from the backup.
-  expect(await messages(prod, 'SALES')).toBe(9)
   const configOf = async (server: typeof prod, stream: string) =>
     (await server.nats.json(`stream info ${stream}`)).config
-  // The restored and the renamed stream have the settings of the original.
+  // The renamed stream has the settings of the original.
   const original = await configOf(other, 'ORDERS')
   expect(original).toMatchObject({max_age: 7 * 86_400e9, max_msgs: 500})
   expect(await configOf(prod, 'SALES')).toEqual({...original, name: 'SALES'})
-  expect((await prod.nats('stream cat SALES --raw')).stdout).toBe('hello\n'.repeat(9))
-  expect(await messages(prod, 'SALES_COPY')).toBe(6)
+  expect((await prod.nats('stream cat SALES --raw')).stdout).toBe('hello\n'.repeat(3))
   expect((await other.nats('kv get CONFIG theme --raw')).stdout).toBe('dark')
   expect((await prod.nats('kv get SETTINGS password --raw')).stdout).toBe('secret')
   expect(output).toContain('tests use nats://')
@@ -73,4 +68,32 @@ test('the recipes of docs/guides/cookbook.md work in their order', async () => {
 
   const shown = readExamples(page).flatMap((example) => example.shown)
   expect(findMissingLines(shown, output)).toEqual([])
+})
+
+test('the commands of docs/guides/backups.md copy and recover messages', async () => {
+  const server = await startServer({jetstream: true})
+  await server.nats.each([
+    'stream add ORDERS --subjects orders.> --defaults',
+    'pub orders.eu.new 4711 --count 3 --jetstream -q',
+  ])
+
+  const page = readFileSync(join(ROOT, 'docs', 'guides', 'backups.md'), 'utf8')
+  const remove = 'nats stream rm ORDERS --force'
+  const lines = readCodeBlocks(page)
+    .flat()
+    // The hashes of the example belong to another secret.
+    .filter((line) => !line.includes('backup lookup'))
+    .flatMap((line) => {
+      if (line.endsWith('restore stream orders-backup')) return [remove, line]
+      if (line.endsWith('--dry-run')) return [remove, line, line.replace(' --dry-run', '')]
+      if (line.includes('restore account')) {
+        return ['nats backup account backups/2026-12-01 --force', remove, line]
+      }
+      return [line]
+    })
+  await typeInto(lines, {cwd: temporaryFolder()}, server.nats)
+
+  // Three restored, and three recovered.
+  expect((await server.nats.json('stream info ORDERS')).state.messages).toBe(6)
+  expect((await server.nats.json('stream info ORDERS_COPY')).state.messages).toBe(3)
 })
