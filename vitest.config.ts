@@ -36,7 +36,7 @@ const LARGE = [
   'test/{conservation,examples}/*.test.ts',
   'test/commands/{decode-limits,stream/large}.test.ts',
   'test/lib/topics/apply/{loss,roundtrip}.test.ts',
-  'test/sessions/{bodies,many}-cluster.md',
+  'test/sessions/{decode,many}-cluster.md',
 ]
 const hasFilter = process.argv.slice(3).some((word) => !word.startsWith('-'))
 const runsLarge = process.env.TESTS === 'all' || hasFilter

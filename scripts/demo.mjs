@@ -17,7 +17,7 @@ const QUIT_KEYS = ['q', '\u0003', '\u0004']
 
 const INVITATION = `The three servers are still running, and new orders keep arriving. Try:
 
-  browse                   show streams, consumers and messages
+  browse                   find the order that has just failed
   sub orders.> --count 3   print new orders
   exit                     stop the servers
 `

@@ -642,6 +642,7 @@ const COMMANDS: Record<string, [args: string[], more?: Case][]> = {
   'auth:account:mappings:rm': [[[ACCOUNT, EVIL]], [[ACCOUNT, SLY]]],
   'auth:account:push': [[['--show']]],
   'auth:account:rm': [[[ACCOUNT, '--dry-run']], [[SLY]]],
+  'auth:callout:watch': [[['--xkey', SLY]]],
   'auth:import': [[[SLY]]],
   'auth:operator:rm': [[[OPERATOR, '--dry-run']], [[SLY]]],
   'auth:check': [[[]], [[SLY]]],

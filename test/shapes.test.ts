@@ -321,6 +321,11 @@ const COMMANDS = [
   'nats auth nkey verify report.pdf report.sig my.nk --json',
   'nats auth nkey seal report.pdf me.xk you.pub --json',
   'nats auth nkey unseal report.sealed me.xk you.pub --json',
+  'nats auth account exports activation secret.get OTHER --target-account BUYER --output b.jwt --json',
+  'nats auth account keys edit SHOP service --description new --json',
+  'nats auth account rm OTHER --force --json',
+  'nats auth operator rm OLD --force --json',
+  'nats auth import alice.creds --json',
   'nats auth init FIRM --json',
   'nats auth explain alice.creds --json',
   'nats auth explain other.jwt --json',
@@ -346,8 +351,8 @@ const CLUSTERED = /nats (stream|consumer) cluster /
 const DISRUPTIVE = /nats (server config|(server|stream|consumer) cluster) /
 /** The number of command lines that run in parallel. Many of them only wait. */
 const AT_A_TIME = 8
-/** These need a server that is down. commands/server/evacuate.test.ts compares their JSON. */
-const CHECKED_ELSEWHERE = ['stream:cluster:cancel-move']
+/** These need a server that is down, or a callout. Their own tests compare the JSON. */
+const CHECKED_ELSEWHERE = ['stream:cluster:cancel-move', 'auth:callout:serve', 'auth:callout:watch']
 
 test('every command that prints JSON is run with --json, in a session or in this file', () => {
   const covered = new Set([...COMMANDS.map(idOf), ...listCoveredBySessions(), ...CHECKED_ELSEWHERE])

@@ -74,7 +74,7 @@ describe('an empty value', () => {
       "stream purge S --subject '' --force",
       "stream edit S --subjects '' --force",
     ]) {
-      await nats.fails(line, 2, ' is empty\nnats: hint: give it a value or omit it')
+      await nats.fails(line, 2, ' is empty\nnats: hint: give it a value;')
     }
 
     const cwd = temporaryFolder()
@@ -101,10 +101,12 @@ describe('an empty value', () => {
       'audit gather --cluster',
       'auth account add --tags',
       'auth account edit --tags',
+      'auth account edit --no-tags',
       'auth account imports add --local',
       'auth account imports edit --local',
       'auth account keys add --description',
       'auth account keys add --locale',
+      'auth account keys edit --locale',
       'auth operator add --service',
       'auth operator add --tags',
       'auth operator edit --service',
@@ -198,10 +200,13 @@ describe('an empty value', () => {
 
   test('is valid only for these arguments and flags', () => {
     expect(declaring('mayBeEmpty')).toEqual([
+      'auth account add --description',
+      'auth account edit --description',
       'auth account exports add --description',
       'auth account exports add --url',
       'auth account exports edit --description',
       'auth account exports edit --url',
+      'auth account keys edit --description',
       'auth account mappings add CLUSTER',
       'auth operator add --account-server',
       'auth operator edit --account-server',

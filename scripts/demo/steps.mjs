@@ -39,13 +39,18 @@ export const steps = [
   },
   {
     title: 'Benchmark the cluster',
-    text: 'How many messages per second do three replicas store, and how fast?',
-    commands: ['nats bench js pub async bench --create --replicas 3 --msgs 50k 2>/dev/null'],
+    text: 'How fast do three replicas store and deliver messages, and is any lost?',
+    commands: ['nats bench js pubsub bench --create --replicas 3 --msgs 20k 2>/dev/null'],
   },
 ]
 
-/** Runs before the shell opens, so that its commands decode orders. */
-export const shellSetup = "nats context add demo --schema 'orders.>=order.proto'"
+/**
+ * Runs before the shell opens, so that its commands decode orders, and `browse` has a dead letter to
+ * show.
+ */
+export const shellSetup = `nats context add demo --schema 'orders.>=order.proto' &&
+  nats pub orders.new '{"id": 99, "customer": "umbrella", "cents": 900, "currency": "JPY"}' --encode protobuf --jetstream &&
+  node billing.mjs`
 
 const order =
   '{"id": 1{{printf "%03d" Count}}, "customer": "acme", "cents": 1{{Count}}, "currency": "USD"}'

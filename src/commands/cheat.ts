@@ -1,10 +1,10 @@
 import {existsSync} from 'node:fs'
 import {join} from 'node:path'
 import {NotFoundError} from '../lib/core/base/errors.ts'
-import {examples} from '../lib/core/base/flag-words.ts'
+import {expandExamples} from '../lib/core/base/flag-words.ts'
 import {quote} from '../lib/core/base/text.ts'
 import {NatsCommand, type Topic} from '../lib/core/command.ts'
-import {Args, Flags, force, text} from '../lib/core/flags/flags.ts'
+import {Args, examples, Flags, force, text} from '../lib/core/flags/flags.ts'
 import {makeFolder, readIfExists, replaceFile} from '../lib/core/os/files.ts'
 import {counted} from '../lib/core/output/human.ts'
 
@@ -13,10 +13,7 @@ export default class Cheat extends NatsCommand {
   static override summary = 'Show example commands for a topic'
   static override description =
     'Lists the topics when none is given. --save writes a file for each topic, in the format of the `cheat` program.'
-  static override examples = [
-    '<%= config.bin %> <%= command.id %> kv',
-    '<%= config.bin %> <%= command.id %> --save ~/.config/cheat/cheatsheets/nats',
-  ]
+  static override examples = examples('kv', '--save ~/.config/cheat/cheatsheets/nats')
   static override args = {
     topic: Args.string({description: 'Topic or command to show examples for'}),
   }
@@ -38,7 +35,7 @@ export default class Cheat extends NatsCommand {
     const sheet = (ids: string[]) =>
       ids
         .map((id) => JSON.parse(readFile(`help/${id.replaceAll(':', '/')}.json`)))
-        .map((command) => `# ${command.summary}\n${examples(command).join('\n')}\n`)
+        .map((command) => `# ${command.summary}\n${expandExamples(command).join('\n')}\n`)
         .join('\n')
 
     const idsByTopic = new Map(

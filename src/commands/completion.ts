@@ -11,10 +11,7 @@ export default class Completion extends NatsCommand {
     `Tab then completes commands, flags, values and existing names: contexts, streams, consumers, buckets, keys, objects and subjects. Names come from the server in use and are cached for 10 seconds; lookups time out after 0.4 seconds.
 
 --install writes the script to the right place, which its first lines name. Shell aliases work too, in bash after \`complete -F _nats ALIAS\`.`
-  static override examples = [
-    '<%= config.bin %> <%= command.id %> bash --install',
-    'eval "$(<%= config.bin %> <%= command.id %> bash)"',
-  ]
+  static override examples = ['nats completion bash --install', 'eval "$(nats completion bash)"']
   static override args = {
     shell: Args.string({
       options: Object.keys(shells),

@@ -33,10 +33,10 @@ export default class Events extends NatsCommand<Json> {
     'Server events require the system account. JetStream events are sent to the account of the stream; the system account also receives leader elections and lost quorums. Unknown events are shown unformatted.'
   static override aliases = ['event', 'e']
   static override examples = [
-    '<%= config.bin %> <%= command.id %>',
-    '<%= config.bin %> <%= command.id %> --all --severity warning --short',
-    '<%= config.bin %> <%= command.id %> --js-advisory --about ORDERS',
-    "<%= config.bin %> stream add EVENTS --subjects '$JS.EVENT.ADVISORY.>' --defaults && <%= config.bin %> <%= command.id %> --stream EVENTS --since 8h",
+    'nats events',
+    'nats events --all --severity warning --short',
+    'nats events --js-advisory --about ORDERS',
+    "nats stream add EVENTS --subjects '$JS.EVENT.ADVISORY.>' --defaults && nats events --stream EVENTS --since 8h",
   ]
   static override flags = withFallbacks(
     {

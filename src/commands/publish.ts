@@ -26,11 +26,11 @@ Argument, subject and header values can contain Go templates: {{Count}}, {{Rando
 
 Without --jetstream nothing confirms that a stream has stored the messages: if a server fails, they can be lost although the exit code is 0.`
   static override examples = [
-    '<%= config.bin %> <%= command.id %> orders.new "order 17"',
-    '<%= config.bin %> <%= command.id %> "orders.{{Count}}" "at {{TimeStamp}}" --count 3 --sleep 100ms',
-    '<%= config.bin %> <%= command.id %> --jetstream orders.new "order 17" -H "Nats-Msg-Id:17"',
-    'tail -f app.log | <%= config.bin %> <%= command.id %> logs --send-on newline',
-    '<%= config.bin %> subscribe "orders.>" --json | <%= config.bin %> <%= command.id %> --context other --ndjson',
+    'nats publish orders.new "order 17"',
+    'nats publish "orders.{{Count}}" "at {{TimeStamp}}" --count 3 --sleep 100ms',
+    'nats publish --jetstream orders.new "order 17" -H "Nats-Msg-Id:17"',
+    'tail -f app.log | nats publish logs --send-on newline',
+    'nats subscribe "orders.>" --json | nats publish --context other --ndjson',
   ]
   static override args = {
     subject: Args.string({

@@ -13,10 +13,10 @@ export default class Request extends RequestCommand {
 
 The exit code is 7 without responders, 6 without a reply within --timeout, and 9 if there are fewer replies than --replies. With --count or --send-on newline the remaining requests are still sent, and the exit code is 9.`
   static override examples = [
-    '<%= config.bin %> <%= command.id %> weather.london now',
-    '<%= config.bin %> <%= command.id %> services.ping "" --replies 0 --timeout 1s',
-    'cat order.json | <%= config.bin %> <%= command.id %> orders.new --raw | jq .id',
-    '<%= config.bin %> <%= command.id %> orders.list "" --translate "jq -C ."',
+    'nats request weather.london now',
+    'nats request services.ping "" --replies 0 --timeout 1s',
+    'cat order.json | nats request orders.new --raw | jq .id',
+    'nats request orders.list "" --translate "jq -C ."',
   ]
   static override args = {
     subject: Args.string({description: 'Subject to send the request to', required: true}),

@@ -1,6 +1,6 @@
 import type {Index, Node} from '../argv.ts'
 import {ExitCode} from '../lib/core/base/errors.ts'
-import {examples, words} from '../lib/core/base/flag-words.ts'
+import {expandExamples, words} from '../lib/core/base/flag-words.ts'
 import type {Impact, ImpactOfFlags} from '../lib/core/connection/impact.ts'
 import {type Arg, type Command, type Flag, usage} from './help.ts'
 
@@ -152,7 +152,7 @@ function describeCommand(command: Command, output: Output[]): CommandHelp {
       }),
     ),
     flags: describeFlags(command.flags, command.impactOfFlags),
-    examples: examples(command),
+    examples: expandExamples(command),
     exit_codes:
       command.exitCodes &&
       Object.entries(command.exitCodes).map(([code, meaning]) => ({code: Number(code), meaning})),
@@ -163,7 +163,7 @@ function describeCommand(command: Command, output: Output[]): CommandHelp {
 /** The command in its first example, without other shell syntax. */
 function jsonExample(command: Command): string {
   const own = new RegExp(`nats ${words(command.id)}(?= |$)([^|&;<>\\n'"]|'[^']*'|"[^"]*")*`)
-  const [line] = examples(command).flatMap((text) => own.exec(text)?.[0].trim() ?? [])
+  const [line] = expandExamples(command).flatMap((text) => own.exec(text)?.[0].trim() ?? [])
   return line?.includes(' --json') ? line : `${line ?? `nats ${words(command.id)}`} --json`
 }
 

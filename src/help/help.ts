@@ -1,5 +1,5 @@
 import {CONNECTION_FLAGS, GUIDES, type Index, type Node} from '../argv.ts'
-import {examples, words} from '../lib/core/base/flag-words.ts'
+import {expandExamples, words} from '../lib/core/base/flag-words.ts'
 import {largest} from '../lib/core/base/integers.ts'
 import type {Impact, ImpactOfFlags} from '../lib/core/connection/impact.ts'
 import {join, styled, styles, type Text} from '../lib/core/output/sanitize.ts'
@@ -175,7 +175,7 @@ function commandHelp(command: Command): Promise<Text> {
       args.map(({name, description}): Row => [name.toUpperCase(), description ?? '']),
     ),
     listing('Flags', flagRows(command.flags)),
-    section('Examples', examples(command)),
+    section('Examples', expandExamples(command)),
     aliasLine(command.aliases.map((alias) => alias.slice(alias.lastIndexOf(':') + 1))),
     'Connection flags (--server, --context, --creds, …): nats help flags',
   )

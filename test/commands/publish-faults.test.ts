@@ -94,7 +94,7 @@ describe('publishing to a cluster', () => {
       stdin,
     })
     expect(code).toBe(0)
-    expect(stderr).toMatch(/^\S+ WARNING: 4 duplicates not stored: .*\n$/)
+    expect(stderr).toMatch(/^\S+ WARNING: 1,000 duplicates not stored: .*\n$/)
 
     const sequences = [...stdout.matchAll(/"seq":(\d+)/g)].map(([, seq]) => Number(seq))
     expect(sequences.sort((a, b) => a - b)).toEqual(records.map((_, i) => (i >> 1) + 1))

@@ -1,4 +1,5 @@
 import {NatsCommand} from '../../lib/core/command.ts'
+import {examples} from '../../lib/core/flags/flags.ts'
 import {number} from '../../lib/core/output/human.ts'
 import {renderTable} from '../../lib/core/output/table.ts'
 import {type CheckInfo, describeCheck} from '../../lib/topics/diagnosis/audit/analysis.ts'
@@ -8,10 +9,7 @@ export default class AuditChecks extends NatsCommand {
   readonly impact = 'reads'
   static override summary = 'List the available checks'
   static override aliases = ['audit:ls']
-  static override examples = [
-    '<%= config.bin %> <%= command.id %>',
-    '<%= config.bin %> <%= command.id %> --json',
-  ]
+  static override examples = examples('', '--json')
 
   async run() {
     await this.parse(AuditChecks)

@@ -13,7 +13,7 @@ export default class BenchAgent extends NatsCommand<AgentEvent> {
   static override description =
     'An agent is a service that `nats bench … --agents` finds. It runs the clients of benchmarks over its own connections, which --context, --server and so on select. It accepts one coordinator at a time, enforces its limits, and runs until interrupted.'
   static override examples = examples(
-    '& <%= config.bin %> bench pub bench.orders --msgs 10k --agents 1; kill -INT $!',
+    '& nats bench pub bench.orders --msgs 10k --agents 1; kill -INT $!',
     '--context prod --control-context local --max-clients 50 --max-rate 100k --subjects "bench.>"',
   )
   static override flags = {

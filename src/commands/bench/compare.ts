@@ -22,9 +22,9 @@ export default class BenchCompare extends NatsCommand {
 
 --assert takes NAME OPERATOR VALUE, where NAME is rate, byte_rate, messages, seconds, errors, lost, duplicates, redelivered, retries, reconnects, min, mean, p50, p90, p99, p999, p9999 or max. VALUE is a count, a size, a duration, or a multiple of the same figure in the first result, such as 0.95x. If an assertion fails, the exit code is 10.`
   static override examples = [
-    '<%= config.bin %> <%= command.id %> before.json after.json',
-    `<%= config.bin %> <%= command.id %> before.json after.json --assert 'rate >= 0.5x' --assert 'errors == 0'`,
-    `<%= config.bin %> bench pub bench.orders --json | <%= config.bin %> <%= command.id %> - --assert 'rate >= 10k' --html report.html`,
+    'nats bench compare before.json after.json',
+    `nats bench compare before.json after.json --assert 'rate >= 0.5x' --assert 'errors == 0'`,
+    `nats bench pub bench.orders --json | nats bench compare - --assert 'rate >= 10k' --html report.html`,
   ]
   static override args = {
     files: Args.string({

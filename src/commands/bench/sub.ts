@@ -8,7 +8,7 @@ export default class BenchSub extends KindCommand {
   static override description =
     'Each client expects all messages. A run starts with the first message: start the subscribers first, then `nats bench pub` on the same subject.'
   static override examples = examples(
-    'bench.orders --msgs 1k & <%= config.bin %> bench pub bench.orders --duration 3s --rate 1k; wait',
+    'bench.orders --msgs 1k & nats bench pub bench.orders --duration 3s --rate 1k; wait',
   )
   static override args = sub.args
   static override flags = sub.flags

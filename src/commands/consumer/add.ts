@@ -43,10 +43,10 @@ export default class ConsumerAdd extends NatsCommand {
     'In a terminal it prompts for missing settings; --defaults uses the defaults instead. --config reads a file; flags override it. An existing consumer is updated, as far as the server allows.'
   static override aliases = ['consumer:create', 'consumer:new']
   static override examples = [
-    '<%= config.bin %> <%= command.id %> ORDERS DISPATCH --pull --defaults',
-    '<%= config.bin %> <%= command.id %> ORDERS NEW --pull --filter orders.new --max-deliver 20 --backoff linear --defaults',
-    '<%= config.bin %> <%= command.id %> ORDERS MONITOR --target monitor.orders --deliver last --defaults',
-    '<%= config.bin %> consumer info ORDERS DISPATCH --json > c.json && <%= config.bin %> <%= command.id %> ORDERS COPY --config c.json',
+    'nats consumer add ORDERS DISPATCH --pull --defaults',
+    'nats consumer add ORDERS NEW --pull --filter orders.new --max-deliver 20 --backoff linear --defaults',
+    'nats consumer add ORDERS MONITOR --target monitor.orders --deliver last --defaults',
+    'nats consumer info ORDERS DISPATCH --json > c.json && nats consumer add ORDERS COPY --config c.json',
   ]
   static override args = {
     stream: streamArg,

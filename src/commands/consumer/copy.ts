@@ -1,6 +1,6 @@
 import {UsageError} from '../../lib/core/base/errors.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
-import {Args, lossFlags} from '../../lib/core/flags/flags.ts'
+import {Args, examples, lossFlags} from '../../lib/core/flags/flags.ts'
 import {explainFailure} from '../../lib/core/jetstream/api.ts'
 import {CONSUMER_FIELDS} from '../../lib/core/jetstream/config/consumer-fields.ts'
 import {checkConfig} from '../../lib/core/jetstream/config/fields.ts'
@@ -18,9 +18,7 @@ export default class ConsumerCopy extends NatsCommand {
   static override description =
     'The state is not copied: the new consumer starts where its deliver policy says.'
   static override aliases = ['consumer:cp']
-  static override examples = [
-    '<%= config.bin %> <%= command.id %> ORDERS DISPATCH DISPATCH-EU --filter orders.eu',
-  ]
+  static override examples = examples('ORDERS DISPATCH DISPATCH-EU --filter orders.eu')
   static override args = {
     stream: Args.string({required: true, description: 'Stream of both consumers'}),
     source: Args.string({required: true, description: 'Consumer whose configuration is copied'}),

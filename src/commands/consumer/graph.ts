@@ -1,5 +1,6 @@
 import {growth} from '../../lib/core/base/integers.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
+import {examples} from '../../lib/core/flags/flags.ts'
 import {consumerInfo, pickBoth} from '../../lib/core/jetstream/consumers.ts'
 import {all, consumerArgs} from '../../lib/core/jetstream/pick.ts'
 import {drawPlots, needTerminal} from '../../lib/core/output/live-screen.ts'
@@ -7,7 +8,7 @@ import {drawPlots, needTerminal} from '../../lib/core/output/live-screen.ts'
 export default class ConsumerGraph extends NatsCommand {
   readonly impact = 'reads'
   static override summary = "Plot a consumer's activity"
-  static override examples = ['<%= config.bin %> <%= command.id %> ORDERS DISPATCH']
+  static override examples = examples('ORDERS DISPATCH')
   static override args = consumerArgs
   static override flags = {all}
 

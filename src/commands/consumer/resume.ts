@@ -28,7 +28,7 @@ export default class ConsumerResume extends BulkCommand {
   static override description =
     `${PATTERNS} Of several consumers, those that are not paused are left out.`
   static override examples = [
-    '<%= config.bin %> consumer pause ORDERS DISPATCH 1h -f && <%= config.bin %> <%= command.id %> ORDERS DISPATCH -f',
+    'nats consumer pause ORDERS DISPATCH 1h -f && nats consumer resume ORDERS DISPATCH -f',
   ]
   static override args = consumersArgs
   static override flags = {all, ...confirmation}

@@ -1,6 +1,6 @@
 import {CliError, UsageError} from '../../lib/core/base/errors.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
-import {Args, force} from '../../lib/core/flags/flags.ts'
+import {Args, examples, force} from '../../lib/core/flags/flags.ts'
 import {pickConsumerInfo} from '../../lib/core/jetstream/consumers.ts'
 import {all, consumerArgs} from '../../lib/core/jetstream/pick.ts'
 import {askChoice} from '../../lib/core/output/ask.ts'
@@ -8,7 +8,7 @@ import {askChoice} from '../../lib/core/output/ask.ts'
 export default class ConsumerUnpin extends NatsCommand {
   readonly impact = 'writes'
   static override summary = 'Unpin the client of a priority group'
-  static override examples = ['<%= config.bin %> <%= command.id %> ORDERS PINNED primary --force']
+  static override examples = examples('ORDERS PINNED primary --force')
   static override args = {
     ...consumerArgs,
     group: Args.string({description: 'Priority group whose client is unpinned'}),

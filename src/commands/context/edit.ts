@@ -10,8 +10,8 @@ export default class ContextEdit extends ContextCommand {
     'Opens the settings as YAML, including secrets. Invalid text is not saved, and you can edit it again.'
   static override aliases = ['vi']
   static override examples = [
-    '<%= config.bin %> <%= command.id %> prod',
-    `EDITOR="sed -i.old 's/^url:.*/url: nats:\\/\\/b.example.net/'" <%= config.bin %> <%= command.id %> prod`,
+    'nats context edit prod',
+    `EDITOR="sed -i.old 's/^url:.*/url: nats:\\/\\/b.example.net/'" nats context edit prod`,
   ]
   static override args = {
     name: Args.string({description: 'Context to edit (default: choose from a list)'}),

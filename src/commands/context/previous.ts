@@ -6,7 +6,7 @@ export default class ContextPrevious extends ContextCommand {
   readonly impact = 'writes'
   static override summary = 'Switch back to the previous context'
   static override aliases = ['-']
-  static override examples = ['<%= config.bin %> <%= command.id %>', '<%= config.bin %> context -']
+  static override examples = ['nats context previous', 'nats context -']
 
   async run() {
     await this.parse(ContextPrevious)

@@ -1,5 +1,6 @@
 import {minus} from '../../lib/core/base/integers.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
+import {examples} from '../../lib/core/flags/flags.ts'
 import {
   addTo,
   counterStream,
@@ -13,7 +14,7 @@ export default class CounterDecrement extends NatsCommand {
   static override summary = 'Decrement a counter'
   static override description = 'Prints the new value. Like an increment, it is never sent twice.'
   static override aliases = ['counter:decr', 'counter:dec', 'counter:d']
-  static override examples = ['<%= config.bin %> <%= command.id %> hits.home 1']
+  static override examples = examples('hits.home 1')
   static override args = {subject: subjectArg, value: valueArg}
 
   /** Numbers are exact, of any size. */

@@ -1,11 +1,12 @@
 import {NatsCommand} from '../../lib/core/command.ts'
+import {examples} from '../../lib/core/flags/flags.ts'
 import {counterStream, readCounter, stream, subjectArg} from '../../lib/topics/stream/counter.ts'
 
 export default class CounterGet extends NatsCommand {
   readonly impact = 'reads'
   static override summary = "Print a counter's value"
   static override aliases = ['counter:g']
-  static override examples = ['<%= config.bin %> <%= command.id %> hits.home']
+  static override examples = examples('hits.home')
   static override args = {subject: subjectArg}
   static override flags = {stream}
 

@@ -1,4 +1,5 @@
 import {NatsCommand} from '../../lib/core/command.ts'
+import {examples} from '../../lib/core/flags/flags.ts'
 import {
   addTo,
   counterStream,
@@ -13,7 +14,7 @@ export default class CounterIncrement extends NatsCommand {
   static override description =
     'Prints the new value. An increment without an acknowledgement is not sent again, because it could count twice.'
   static override aliases = ['counter:incr', 'counter:inc', 'counter:i']
-  static override examples = ['<%= config.bin %> <%= command.id %> hits.home 1']
+  static override examples = examples('hits.home 1')
   static override args = {subject: subjectArg, value: valueArg}
 
   /** Numbers are exact, of any size. */

@@ -1,4 +1,5 @@
 import {NatsCommand} from '../../lib/core/command.ts'
+import {examples} from '../../lib/core/flags/flags.ts'
 import {
   counterStream,
   readCounter,
@@ -11,7 +12,7 @@ export default class CounterView extends NatsCommand {
   readonly impact = 'reads'
   static override summary = 'Show a counter with its sources'
   static override aliases = ['counter:v']
-  static override examples = ['<%= config.bin %> <%= command.id %> hits.home']
+  static override examples = examples('hits.home')
   static override args = {subject: subjectArg}
   static override flags = {stream}
 

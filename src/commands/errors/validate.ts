@@ -1,6 +1,6 @@
 import {CliError, UsageError} from '../../lib/core/base/errors.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
-import {Args} from '../../lib/core/flags/flags.ts'
+import {Args, examples} from '../../lib/core/flags/flags.ts'
 import {inputName, readInputText} from '../../lib/core/message/stdin.ts'
 import {counted} from '../../lib/core/output/human.ts'
 import {entryFaults, errorsFlag, parseErrorCodes} from '../../lib/topics/errors/table.ts'
@@ -9,7 +9,7 @@ export default class ErrorsValidate extends NatsCommand {
   readonly impact = 'reads'
   static override summary = 'Validate an error definition file'
   static override description = 'The exit code is 1 if the file has errors.'
-  static override examples = ['<%= config.bin %> <%= command.id %> errors.json']
+  static override examples = examples('errors.json')
   static override args = {file: Args.string({description: 'Error definition file; - for stdin'})}
   static override flags = {errors: errorsFlag}
 

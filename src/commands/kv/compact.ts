@@ -1,6 +1,6 @@
 import type {Integer} from '../../lib/core/base/integers.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
-import {confirmation, duration, withFallbacks} from '../../lib/core/flags/flags.ts'
+import {confirmation, duration, examples, withFallbacks} from '../../lib/core/flags/flags.ts'
 import {bucketArg} from '../../lib/core/jetstream/bucket/flags.ts'
 import {Bucket} from '../../lib/core/jetstream/bucket/keys.ts'
 import {counted} from '../../lib/core/output/human.ts'
@@ -13,7 +13,7 @@ export default class KvCompact extends NatsCommand {
   static override summary = 'Remove the history of deleted keys'
   static override description =
     'Delete markers younger than --older-than are kept, so that clients that reconnect still see the deletion.'
-  static override examples = ['<%= config.bin %> <%= command.id %> CONFIG --force']
+  static override examples = examples('CONFIG --force')
   static override args = {bucket: bucketArg}
   static override flags = {
     ...confirmation,

@@ -3,6 +3,7 @@ import {CliError} from '../../lib/core/base/errors.ts'
 import {readBodyKind} from '../../lib/core/codecs/kind.ts'
 import {loadCompressions} from '../../lib/core/codecs/load.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
+import {examples} from '../../lib/core/flags/flags.ts'
 import {bucketArg} from '../../lib/core/jetstream/bucket/flags.ts'
 import {Bucket} from '../../lib/core/jetstream/bucket/keys.ts'
 import {MAX_FILE_SIZE} from '../../lib/core/os/files.ts'
@@ -17,7 +18,7 @@ export default class KvEditValue extends NatsCommand {
     `Uses the editor in VISUAL or EDITOR. If the key has changed in the meantime, nothing is written, the exit code is 8, and the error names a file with your text. An unchanged text is not written. A compressed text is decompressed for the editor, and compressed again.
 
 ${TTL_NOTE}`
-  static override examples = ['<%= config.bin %> <%= command.id %> CONFIG app.theme']
+  static override examples = examples('CONFIG app.theme')
   static override args = {bucket: bucketArg, key: keyArg}
 
   async run() {

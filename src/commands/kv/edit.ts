@@ -1,4 +1,4 @@
-import {confirmation} from '../../lib/core/flags/flags.ts'
+import {confirmation, examples} from '../../lib/core/flags/flags.ts'
 import type {JetStreamApi} from '../../lib/core/jetstream/api.ts'
 import {updateBucket} from '../../lib/core/jetstream/bucket/config.ts'
 import {bucketArg} from '../../lib/core/jetstream/bucket/flags.ts'
@@ -16,7 +16,7 @@ export default class KvEdit extends BucketEditCommand {
   static override summary = "Edit a bucket's configuration"
   static override description =
     'Only the given settings change. If that deletes values, it reports how many, and asks on a terminal. --source adds to the existing sources. With --no-mirror the bucket keeps the mirrored keys, stored under new revisions.'
-  static override examples = ['<%= config.bin %> <%= command.id %> CONFIG --history 10 --ttl 30d']
+  static override examples = examples('CONFIG --history 10 --ttl 30d')
   static override args = {bucket: bucketArg}
   static override flags = {...editFlags, ...confirmation}
 

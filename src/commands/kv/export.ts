@@ -14,7 +14,7 @@ export default class KvExport extends NatsCommand<EntryRecord> {
   static override examples = examples(
     'CONFIG > config.ndjson',
     'CONFIG "app.*" --history --output config.ndjson',
-    'CONFIG | <%= config.bin %> --context other kv import CONFIG --dry-run',
+    'CONFIG | nats --context other kv import CONFIG --dry-run',
   )
   static override args = {bucket: bucketArg, key: patternsArg}
   static override flags = {

@@ -21,9 +21,9 @@ export default class KvImport extends NatsCommand {
 
 If the import stops early, it reports the line to continue from (--from-line).`
   static override examples = [
-    '<%= config.bin %> <%= command.id %> CONFIG config.ndjson',
-    'echo \'{"key":"app.theme","value":"dark"}\' | <%= config.bin %> <%= command.id %> CONFIG --skip-existing',
-    '<%= config.bin %> kv export CONFIG | <%= config.bin %> --context other <%= command.id %> CONFIG',
+    'nats kv import CONFIG config.ndjson',
+    'echo \'{"key":"app.theme","value":"dark"}\' | nats kv import CONFIG --skip-existing',
+    'nats kv export CONFIG | nats --context other kv import CONFIG',
   ]
   static override args = {
     bucket: bucketArg,

@@ -1,4 +1,5 @@
 import {NatsCommand} from '../../lib/core/command.ts'
+import {examples} from '../../lib/core/flags/flags.ts'
 import {chosenBucketArg} from '../../lib/core/jetstream/bucket/flags.ts'
 import {bucketInfo, KV, pickBucket} from '../../lib/core/jetstream/bucket/kind.ts'
 import {streamWarnings} from '../../lib/core/jetstream/stream-health.ts'
@@ -8,7 +9,7 @@ export default class KvInfo extends NatsCommand {
   readonly impact = 'reads'
   static override summary = "Show a bucket's configuration and state"
   static override aliases = ['kv:view', 'kv:status']
-  static override examples = ['<%= config.bin %> <%= command.id %> CONFIG']
+  static override examples = examples('CONFIG')
   static override args = {bucket: chosenBucketArg}
 
   async run() {

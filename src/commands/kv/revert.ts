@@ -1,7 +1,7 @@
 import {CliError, UsageError} from '../../lib/core/base/errors.ts'
 import {decodeFlags} from '../../lib/core/codecs/flags.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
-import {Flags, force, sequenceArg} from '../../lib/core/flags/flags.ts'
+import {examples, Flags, force, sequenceArg} from '../../lib/core/flags/flags.ts'
 import {bucketArg} from '../../lib/core/jetstream/bucket/flags.ts'
 import {Bucket} from '../../lib/core/jetstream/bucket/keys.ts'
 import {
@@ -24,7 +24,7 @@ export default class KvRevert extends NatsCommand {
     `If the key changes in the meantime, nothing is written and the exit code is 8.
 
 ${TTL_NOTE}`
-  static override examples = ['<%= config.bin %> <%= command.id %> CONFIG app.theme 1 --force']
+  static override examples = examples('CONFIG app.theme 1 --force')
   static override args = {
     bucket: bucketArg,
     key: keyArg,

@@ -1,5 +1,5 @@
 import {NatsCommand} from '../../lib/core/command.ts'
-import {sequenceArg} from '../../lib/core/flags/flags.ts'
+import {examples, sequenceArg} from '../../lib/core/flags/flags.ts'
 import {bucketArg} from '../../lib/core/jetstream/bucket/flags.ts'
 import {Bucket} from '../../lib/core/jetstream/bucket/keys.ts'
 import {encodeFlags} from '../../lib/core/message/encoding.ts'
@@ -13,7 +13,7 @@ export default class KvUpdate extends NatsCommand {
     `If the key has another revision, the exit code is 8 and the error shows the current one. Use revision 0 for a key that was never set.
 
 ${TTL_NOTE}`
-  static override examples = ['<%= config.bin %> <%= command.id %> CONFIG app.theme light 2']
+  static override examples = examples('CONFIG app.theme light 2')
   static override args = {
     bucket: bucketArg,
     key: newKeyArg,

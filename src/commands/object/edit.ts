@@ -1,4 +1,4 @@
-import {confirmation} from '../../lib/core/flags/flags.ts'
+import {confirmation, examples} from '../../lib/core/flags/flags.ts'
 import {applyBucketOptions, updateBucket} from '../../lib/core/jetstream/bucket/config.ts'
 import {bucketArg, bucketFlags} from '../../lib/core/jetstream/bucket/flags.ts'
 import {bucketInfo, OBJECT} from '../../lib/core/jetstream/bucket/kind.ts'
@@ -12,9 +12,7 @@ export default class ObjectEdit extends BucketEditCommand {
   static override summary = "Edit an object store's configuration"
   static override description =
     'Only the given settings change. If that deletes objects, it reports that, and asks on a terminal.'
-  static override examples = [
-    '<%= config.bin %> <%= command.id %> FILES --ttl 90d --description "Reports"',
-  ]
+  static override examples = examples('FILES --ttl 90d --description "Reports"')
   static override args = {bucket: bucketArg}
   static override flags = {...bucketFlags, ...confirmation}
 

@@ -31,8 +31,8 @@ export default class ObjectPut extends NatsCommand {
 
 An existing object is replaced atomically. If two uploads use one name at the same time, one of them fails with exit code 8. A failed or interrupted upload leaves nothing in the bucket.`
   static override examples = [
-    '<%= config.bin %> <%= command.id %> FILES report.pdf -f',
-    'tar -c site | <%= config.bin %> <%= command.id %> FILES --name site.tar --description "The site" -H "Owner: web"',
+    'nats object put FILES report.pdf -f',
+    'tar -c site | nats object put FILES --name site.tar --description "The site" -H "Owner: web"',
   ]
   static override args = {
     bucket: bucketArg,

@@ -1,5 +1,5 @@
 import {NatsCommand} from '../../lib/core/command.ts'
-import {force} from '../../lib/core/flags/flags.ts'
+import {examples, force} from '../../lib/core/flags/flags.ts'
 import {updateBucket} from '../../lib/core/jetstream/bucket/config.ts'
 import {bucketArg} from '../../lib/core/jetstream/bucket/flags.ts'
 import {bucketInfo, OBJECT} from '../../lib/core/jetstream/bucket/kind.ts'
@@ -10,7 +10,7 @@ export default class ObjectSeal extends NatsCommand {
   static override summary = 'Make an object store read-only'
   static override description =
     'Sealing cannot be undone. The server removes the TTL of the bucket.'
-  static override examples = ['<%= config.bin %> <%= command.id %> FILES --force']
+  static override examples = examples('FILES --force')
   static override args = {bucket: bucketArg}
   static override flags = {force}
 

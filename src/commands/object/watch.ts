@@ -1,6 +1,7 @@
 import type {Integer} from '../../lib/core/base/integers.ts'
 import {toJson} from '../../lib/core/base/json.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
+import {examples} from '../../lib/core/flags/flags.ts'
 import {bucketArg} from '../../lib/core/jetstream/bucket/flags.ts'
 import {ChangeWriter} from '../../lib/core/jetstream/output.ts'
 import {isRead, watchObjects} from '../../lib/topics/object/contents.ts'
@@ -14,7 +15,7 @@ export default class ObjectWatch extends NatsCommand<
   static override summary = 'Watch an object store for changes'
   static override description =
     'Shows existing objects first, then every change until interrupted, also across server restarts.'
-  static override examples = ['<%= config.bin %> <%= command.id %> FILES']
+  static override examples = examples('FILES')
   static override args = {bucket: bucketArg}
 
   async run() {

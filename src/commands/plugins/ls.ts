@@ -1,4 +1,5 @@
 import {NatsCommand} from '../../lib/core/command.ts'
+import {examples} from '../../lib/core/flags/flags.ts'
 import {renderTable} from '../../lib/core/output/table.ts'
 import {allPlugins} from '../../lib/topics/plugins/find.ts'
 
@@ -6,7 +7,7 @@ export default class PluginsLs extends NatsCommand {
   readonly impact = 'reads'
   static override summary = 'List plugins'
   static override aliases = ['plugins:list']
-  static override examples = ['<%= config.bin %> <%= command.id %>']
+  static override examples = examples('')
 
   async run() {
     await this.parse(PluginsLs)

@@ -15,7 +15,7 @@ export default class PluginsRegister extends NatsCommand {
 Arguments are passed through unchanged, and nats returns the program's exit code. The connection settings are in its environment: NATS_URL, NATS_USER, NATS_PASSWORD, NATS_TOKEN, NATS_CREDS and the other variables of \`nats help flags\`.`
   static override examples = examples(
     'hello ./hello.sh --summary "Say hello to everybody"',
-    'hello ./hello.sh --force && <%= config.bin %> hello world',
+    'hello ./hello.sh --force && nats hello world',
   )
   static override args = {
     name: Args.string({required: true, description: 'Name of the command'}),

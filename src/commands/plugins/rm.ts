@@ -2,14 +2,14 @@ import {rmSync} from 'node:fs'
 import {NotFoundError} from '../../lib/core/base/errors.ts'
 import {quote} from '../../lib/core/base/text.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
-import {Args, confirmation} from '../../lib/core/flags/flags.ts'
+import {Args, confirmation, examples} from '../../lib/core/flags/flags.ts'
 import {allPlugins, registrationFile} from '../../lib/topics/plugins/find.ts'
 
 export default class PluginsRm extends NatsCommand {
   readonly impact = 'deletes'
   static override summary = 'Unregister a plugin'
   static override description = 'The program itself is kept.'
-  static override examples = ['<%= config.bin %> <%= command.id %> old --force']
+  static override examples = examples('old --force')
   static override args = {name: Args.string({required: true, description: 'Name of the plugin'})}
   static override flags = confirmation
 

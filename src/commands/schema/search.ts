@@ -1,15 +1,12 @@
 import {NatsCommand} from '../../lib/core/command.ts'
-import {Args, readPattern} from '../../lib/core/flags/flags.ts'
+import {Args, examples, readPattern} from '../../lib/core/flags/flags.ts'
 import {messageTypes} from '../../lib/topics/schema/types.ts'
 
 export default class SchemaSearch extends NatsCommand {
   readonly impact = 'reads'
   static override summary = 'List the available JSON Schemas'
   static override aliases = ['schema:find', 'schema:list', 'schema:ls']
-  static override examples = [
-    '<%= config.bin %> <%= command.id %> advisory',
-    '<%= config.bin %> <%= command.id %>',
-  ]
+  static override examples = examples('advisory', '')
   static override args = {
     pattern: Args.string({default: '.', description: 'Regular expression to match types'}),
   }

@@ -12,8 +12,8 @@ export default class SchemaValidate extends NatsCommand {
     'Reports each error with its path; for documents larger than 1 MiB only the first. The exit code is 1 if there are any.'
   static override aliases = ['schema:check']
   static override examples = [
-    '<%= config.bin %> <%= command.id %> stream_configuration stream.json',
-    '<%= config.bin %> stream info ORDERS --json | jq .config | <%= config.bin %> <%= command.id %> stream_configuration -',
+    'nats schema validate stream_configuration stream.json',
+    'nats stream info ORDERS --json | jq .config | nats schema validate stream_configuration -',
   ]
   static override args = {
     schema: Args.string({required: true, description: 'Message type, or its last part'}),

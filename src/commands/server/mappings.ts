@@ -19,8 +19,8 @@ export default class ServerMappings extends NatsCommand<{subject: string; mapped
     'splitfromright, slicefromleft, slicefromright, left, right and random. Without SUBJECT it prompts for subjects, or reads ' +
     'one per line from stdin and prints one line for each, which is empty if the source does not match.'
   static override examples = [
-    '<%= config.bin %> <%= command.id %> "orders.*.*" "shop.{{partition(3,2)}}.{{wildcard(1)}}" orders.eu.17',
-    'printf "orders.eu\\norders.us\\n" | <%= config.bin %> <%= command.id %> "orders.*" "{{partition(5,1)}}"',
+    'nats server mappings "orders.*.*" "shop.{{partition(3,2)}}.{{wildcard(1)}}" orders.eu.17',
+    'printf "orders.eu\\norders.us\\n" | nats server mappings "orders.*" "{{partition(5,1)}}"',
   ]
   static override args = {
     source: Args.string({description: 'Source subject, with wildcards'}),

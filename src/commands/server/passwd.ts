@@ -23,8 +23,8 @@ export default class ServerPasswd extends NatsCommand {
     'Prints a bcrypt hash, which replaces the password of a user in the configuration file. Without --pass and PASSWORD it ' +
     'prompts for the password.'
   static override examples = [
-    '<%= config.bin %> <%= command.id %> --generate',
-    'echo "correct horse battery" | <%= config.bin %> <%= command.id %> --pass -',
+    'nats server passwd --generate',
+    'echo "correct horse battery" | nats server passwd --pass -',
   ]
   static override flags = withFallbacks(
     {

@@ -12,8 +12,8 @@ export default class ServiceRequest extends RequestCommand {
 
 If the service returns an error, it is printed with its code, and the exit code is 1. With --count or --send-on newline the remaining requests are still sent, and the exit code is 9.`
   static override examples = [
-    '<%= config.bin %> <%= command.id %> orders new \'{"id": 17}\'',
-    'cat order.json | <%= config.bin %> <%= command.id %> orders new --raw | jq .id',
+    'nats service request orders new \'{"id": 17}\'',
+    'cat order.json | nats service request orders new --raw | jq .id',
   ]
   static override args = {
     service: Args.string({required: true, description: 'Name of the service'}),

@@ -32,7 +32,7 @@ export default class StreamAdd extends NatsCommand {
   static override examples = examples(
     'ORDERS --subjects "orders.>" --defaults',
     'EVENTS --subjects "events.>" --max-age 7d --max-bytes 1GB --discard old --defaults',
-    'DRAFT --subjects draft --defaults --output draft.json && <%= config.bin %> <%= command.id %> --config draft.json',
+    'DRAFT --subjects draft --defaults --output draft.json && nats stream add --config draft.json',
   )
   static override args = {stream: Args.string({description: 'Name of the stream'})}
   static override flags = {

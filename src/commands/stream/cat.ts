@@ -27,7 +27,7 @@ A path, such as ./orders-backup, reads a backup from nats-server 2.15, without a
     'ORDERS --last 10 --follow',
     'ORDERS --consumer DISPATCH --limit 5',
     './orders-backup --from 2 --to 4 --json',
-    'ORDERS --json | <%= config.bin %> --context other publish --ndjson',
+    'ORDERS --json | nats --context other publish --ndjson',
   )
   static override args = {
     stream: Args.string({description: 'Stream to read, or the path of a backup folder'}),

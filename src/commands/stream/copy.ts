@@ -1,6 +1,6 @@
 import {UsageError} from '../../lib/core/base/errors.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
-import {Args, lossFlags} from '../../lib/core/flags/flags.ts'
+import {Args, examples, lossFlags} from '../../lib/core/flags/flags.ts'
 import {checkConfig} from '../../lib/core/jetstream/config/fields.ts'
 import {withoutServerMetadata} from '../../lib/core/jetstream/config/metadata.ts'
 import {STREAM_FIELDS} from '../../lib/core/jetstream/config/stream-fields.ts'
@@ -18,9 +18,7 @@ export default class StreamCopy extends NatsCommand {
   static override description =
     'Messages and consumers are not copied. Two streams cannot store the same subjects, so pass --subjects.'
   static override aliases = ['stream:cp']
-  static override examples = [
-    '<%= config.bin %> <%= command.id %> ORDERS ORDERS-TEST --subjects "test.orders.>"',
-  ]
+  static override examples = examples('ORDERS ORDERS-TEST --subjects "test.orders.>"')
   static override args = {
     source: Args.string({required: true, description: 'Stream to copy'}),
     destination: Args.string({required: true, description: 'Name of the new stream'}),

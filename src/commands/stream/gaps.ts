@@ -1,6 +1,6 @@
 import {compareValues, type Integer, minus, plus} from '../../lib/core/base/integers.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
-import {Flags, force} from '../../lib/core/flags/flags.ts'
+import {examples, Flags, force} from '../../lib/core/flags/flags.ts'
 import type {JetStreamApi} from '../../lib/core/jetstream/api.ts'
 import {all, streamArg} from '../../lib/core/jetstream/pick.ts'
 import {readSlice} from '../../lib/core/jetstream/read/reader.ts'
@@ -22,7 +22,7 @@ export default class StreamGaps extends NatsCommand {
   static override summary = 'Show deleted messages'
   static override description =
     'With more than 100,000 deleted messages the whole stream must be read, after asking for confirmation.'
-  static override examples = ['<%= config.bin %> <%= command.id %> ORDERS --force']
+  static override examples = examples('ORDERS --force')
   static override args = {stream: streamArg}
   static override flags = {
     all,

@@ -1,5 +1,6 @@
 import {growth, minus} from '../../lib/core/base/integers.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
+import {examples} from '../../lib/core/flags/flags.ts'
 import {all, pickStream, streamArg} from '../../lib/core/jetstream/pick.ts'
 import {streamInfo} from '../../lib/core/jetstream/streams.ts'
 import {drawPlots, needTerminal} from '../../lib/core/output/live-screen.ts'
@@ -7,7 +8,7 @@ import {drawPlots, needTerminal} from '../../lib/core/output/live-screen.ts'
 export default class StreamGraph extends NatsCommand {
   readonly impact = 'reads'
   static override summary = "Plot a stream's activity"
-  static override examples = ['<%= config.bin %> <%= command.id %> ORDERS']
+  static override examples = examples('ORDERS')
   static override args = {stream: streamArg}
   static override flags = {all}
 

@@ -1,6 +1,6 @@
 import {NotFoundError, UsageError} from '../../lib/core/base/errors.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
-import {confirmation, sequenceArg} from '../../lib/core/flags/flags.ts'
+import {confirmation, examples, sequenceArg} from '../../lib/core/flags/flags.ts'
 import {ApiError} from '../../lib/core/jetstream/api.ts'
 import {deleteMessage} from '../../lib/core/jetstream/loss/requests.ts'
 import {
@@ -16,7 +16,7 @@ import {streamInfo} from '../../lib/core/jetstream/streams.ts'
 export default class StreamRmm extends NatsCommand {
   readonly impact = 'deletes'
   static override summary = 'Delete a message'
-  static override examples = ['<%= config.bin %> <%= command.id %> ORDERS 12 --force']
+  static override examples = examples('ORDERS 12 --force')
   static override args = {
     stream: streamArg,
     id: sequenceArg({description: 'Sequence of the message'}),

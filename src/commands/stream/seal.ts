@@ -1,5 +1,5 @@
 import {NatsCommand} from '../../lib/core/command.ts'
-import {Args, force} from '../../lib/core/flags/flags.ts'
+import {Args, examples, force} from '../../lib/core/flags/flags.ts'
 import {updateStream} from '../../lib/core/jetstream/make-stream.ts'
 import {offerAll, pickOptions, pickStream} from '../../lib/core/jetstream/pick.ts'
 import {streamInfo} from '../../lib/core/jetstream/streams.ts'
@@ -8,7 +8,7 @@ import {renderStreamInfo} from '../../lib/topics/stream/info.ts'
 export default class StreamSeal extends NatsCommand {
   readonly impact = 'writes'
   static override summary = 'Make a stream read-only'
-  static override examples = ['<%= config.bin %> <%= command.id %> ORDERS --force']
+  static override examples = examples('ORDERS --force')
   static override args = {stream: Args.string({required: true, description: 'Name of the stream'})}
   static override flags = {all: offerAll, force}
 

@@ -1,4 +1,5 @@
 import {NatsCommand} from '../../lib/core/command.ts'
+import {examples} from '../../lib/core/flags/flags.ts'
 import {all, noSelect, streamArg} from '../../lib/core/jetstream/pick.ts'
 import {streamWarnings} from '../../lib/core/jetstream/stream-health.ts'
 import {pickStreamInfo} from '../../lib/core/jetstream/streams.ts'
@@ -7,7 +8,7 @@ import {renderStreamState} from '../../lib/topics/stream/info.ts'
 export default class StreamState extends NatsCommand {
   readonly impact = 'reads'
   static override summary = "Show a stream's state"
-  static override examples = ['<%= config.bin %> <%= command.id %> ORDERS']
+  static override examples = examples('ORDERS')
   static override args = {stream: streamArg}
   static override flags = {all, 'no-select': noSelect}
 

@@ -10,6 +10,7 @@ import {createAuthFixture} from '../../support/fixtures/auth-examples.ts'
 import {place} from '../../support/fixtures/auth-store.ts'
 import {readCodeBlocks, typeInto} from '../../support/pages/code-blocks.ts'
 import {ROOT} from '../../support/program/build.ts'
+import {findMismatches} from '../../support/program/shapes.ts'
 import {nats, type Options, type Running} from '../../support/run/cli.ts'
 import {connectTo} from '../../support/servers/client.ts'
 import {freePorts, startServer} from '../../support/servers/server.ts'
@@ -107,6 +108,7 @@ test('a program that cannot start refuses the client', async () => {
   const service = await start('serve --issuer issuer.nk --account APP --command ./missing --json')
   expect((await run('rtt --user kim --password p')).code).toBe(4)
   await service.waitFor('stdout', /"verdict":"refused".*no such program/)
+  expect(findMismatches('auth:callout:serve', service.stdout())).toEqual([])
 })
 
 describe('watch explains', async () => {
@@ -154,6 +156,7 @@ describe('watch explains', async () => {
     const watcher = await start('watch --json')
     expect((await run(`pub a x --user ${mistake} --password p`)).code).toBe(4)
     await watcher.waitFor('stdout', /\n/)
+    expect(findMismatches('auth:callout:watch', watcher.stdout())).toEqual([])
     expect(JSON.parse(watcher.stdout())).toMatchObject({
       user: mistake,
       verdict: 'refused',

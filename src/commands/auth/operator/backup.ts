@@ -18,7 +18,7 @@ export default class AuthOperatorBackup extends NatsCommand {
   static override description =
     'The private file contains all seeds. --key encrypts it for the owner of that curve key. An encrypted backup or one of the same operator is replaced, any other file only with --force.'
   static override examples = [
-    '<%= config.bin %> auth nkey gen curve --output backup.xk && <%= config.bin %> <%= command.id %> ACME acme.backup --key backup.xk',
+    'nats auth nkey gen curve --output backup.xk && nats auth operator backup ACME acme.backup --key backup.xk',
   ]
   static override args = {
     name: Args.string({required: true, description: 'Operator to back up'}),

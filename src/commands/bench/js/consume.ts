@@ -7,8 +7,8 @@ export default class BenchJsConsume extends KindCommand {
   static override description =
     'All clients share one durable consumer. Each keeps up to --batch messages requested, and requests more when half of them have arrived. Acknowledgements are sent in bulk.'
   static override examples = [
-    '<%= config.bin %> bench js pub async bench.orders --create --msgs 1000 && <%= config.bin %> <%= command.id %> --msgs 1000 --clients 2',
-    '<%= config.bin %> bench js pub async bench.orders --create --msgs 1000 && <%= config.bin %> <%= command.id %> --msgs 1000 --acks none --repeat 3',
+    'nats bench js pub async bench.orders --create --msgs 1000 && nats bench js consume --msgs 1000 --clients 2',
+    'nats bench js pub async bench.orders --create --msgs 1000 && nats bench js consume --msgs 1000 --acks none --repeat 3',
   ]
   static override args = jsConsume.args
   static override flags = jsConsume.flags

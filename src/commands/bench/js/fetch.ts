@@ -7,8 +7,8 @@ export default class BenchJsFetch extends KindCommand {
   static override description =
     'All clients share one durable consumer. Each fetches --batch messages, and the next batch when these have arrived. The latency is the time of one fetch.'
   static override examples = [
-    '<%= config.bin %> bench js pub async bench.orders --create --msgs 1000 && <%= config.bin %> <%= command.id %> --msgs 1000 --clients 2',
-    '<%= config.bin %> bench js pub async bench.orders --create --msgs 1000 && <%= config.bin %> <%= command.id %> --msgs 1000 --acks none --repeat 3',
+    'nats bench js pub async bench.orders --create --msgs 1000 && nats bench js fetch --msgs 1000 --clients 2',
+    'nats bench js pub async bench.orders --create --msgs 1000 && nats bench js fetch --msgs 1000 --acks none --repeat 3',
   ]
   static override args = jsFetch.args
   static override flags = jsFetch.flags

@@ -7,7 +7,7 @@ export default class BenchJsOrdered extends KindCommand {
   static override summary = 'Benchmark ordered consumers'
   static override description = 'Each client reads the whole stream with its own ordered consumer.'
   static override examples = [
-    '<%= config.bin %> bench js pub async bench.orders --create --msgs 1000 && <%= config.bin %> <%= command.id %> --msgs 1000 --clients 2',
+    'nats bench js pub async bench.orders --create --msgs 1000 && nats bench js ordered --msgs 1000 --clients 2',
   ]
   static override args = jsOrdered.args
   static override flags = jsOrdered.flags

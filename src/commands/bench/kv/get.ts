@@ -7,7 +7,7 @@ export default class BenchKvGet extends KindCommand {
   static override description =
     'Reads the keys 0, 1 and so on, which `nats bench kv put` writes. Each client reads one key at a time. A missing key counts as an error.'
   static override examples = [
-    '<%= config.bin %> bench kv put --msgs 1000 && <%= config.bin %> <%= command.id %> --msgs 1000 --clients 2',
+    'nats bench kv put --msgs 1000 && nats bench kv get --msgs 1000 --clients 2',
   ]
   static override args = kvGet.args
   static override flags = kvGet.flags

@@ -7,7 +7,7 @@ export default class BenchObjectGet extends KindCommand {
   static override description =
     'Downloads the objects 0, 1 and so on, which `nats bench object put` stores, and verifies their digests. Each client downloads one object at a time.'
   static override examples = [
-    '<%= config.bin %> bench object put --msgs 20 --size 256KiB && <%= config.bin %> <%= command.id %> --msgs 20',
+    'nats bench object put --msgs 20 --size 256KiB && nats bench object get --msgs 20',
   ]
   static override args = objectGet.args
   static override flags = objectGet.flags

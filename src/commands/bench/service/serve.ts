@@ -8,7 +8,7 @@ export default class BenchServiceServe extends KindCommand {
   static override description =
     'Runs until interrupted, or until it has answered --msgs requests. All clients share the requests in one queue group, like the instances of a service.'
   static override examples = examples(
-    'bench.service --size 1KiB & <%= config.bin %> bench service request bench.service --msgs 1k; kill $!',
+    'bench.service --size 1KiB & nats bench service request bench.service --msgs 1k; kill $!',
   )
   static override args = serviceServe.args
   static override flags = serviceServe.flags

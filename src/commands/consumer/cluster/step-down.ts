@@ -1,5 +1,5 @@
 import {NatsCommand} from '../../../lib/core/command.ts'
-import {force, text} from '../../../lib/core/flags/flags.ts'
+import {examples, force, text} from '../../../lib/core/flags/flags.ts'
 import {consumerGroup, consumerInfo, pickBoth} from '../../../lib/core/jetstream/consumers.ts'
 import {all, consumerArgs} from '../../../lib/core/jetstream/pick.ts'
 import {stepDown} from '../../../lib/core/jetstream/step-down.ts'
@@ -9,7 +9,7 @@ export default class ConsumerClusterStepDown extends NatsCommand {
   readonly impact = 'writes'
   static override summary = 'Elect a new consumer leader'
   static override aliases = ['elect', 'down', 'd'].map((name) => `consumer:cluster:${name}`)
-  static override examples = ['<%= config.bin %> <%= command.id %> ORDERS DISPATCH']
+  static override examples = examples('ORDERS DISPATCH')
   static override args = consumerArgs
   static override flags = {
     all,

@@ -1,3 +1,4 @@
+import {examples} from '../../../lib/core/flags/flags.ts'
 import {createCheckCommand} from '../../../lib/topics/diagnosis/check/command.ts'
 import {jetstream} from '../../../lib/topics/diagnosis/check/jetstream.ts'
 
@@ -5,7 +6,5 @@ export default class ServerCheckJetStream extends createCheckCommand(jetstream) 
   readonly impact = 'reads'
   static override summary = "Check an account's JetStream usage"
   static override aliases = ['server:check:js']
-  static override examples = [
-    '<%= config.bin %> <%= command.id %> --store-warn 60 --store-critical 80',
-  ]
+  static override examples = examples('--store-warn 60 --store-critical 80')
 }

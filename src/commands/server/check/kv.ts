@@ -1,8 +1,9 @@
+import {examples} from '../../../lib/core/flags/flags.ts'
 import {createCheckCommand} from '../../../lib/topics/diagnosis/check/command.ts'
 import {kv} from '../../../lib/topics/diagnosis/check/streams.ts'
 
 export default class ServerCheckKv extends createCheckCommand(kv) {
   readonly impact = 'reads'
   static override summary = 'Check a key-value bucket'
-  static override examples = ['<%= config.bin %> <%= command.id %> --bucket CONFIG --key app.theme']
+  static override examples = examples('--bucket CONFIG --key app.theme')
 }

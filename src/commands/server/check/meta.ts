@@ -1,3 +1,4 @@
+import {examples} from '../../../lib/core/flags/flags.ts'
 import {createCheckCommand} from '../../../lib/topics/diagnosis/check/command.ts'
 import {meta} from '../../../lib/topics/diagnosis/check/servers.ts'
 
@@ -7,7 +8,5 @@ export default class ServerCheckMeta extends createCheckCommand(meta) {
   static override aliases = ['server:check:raft']
   static override description =
     'Requires the system account. If several clusters share that account, such as a hub and its leaf nodes, choose one with `--js-domain`.'
-  static override examples = [
-    '<%= config.bin %> <%= command.id %> --expect 3 --lag-critical 100 --seen-critical 10s',
-  ]
+  static override examples = examples('--expect 3 --lag-critical 100 --seen-critical 10s')
 }

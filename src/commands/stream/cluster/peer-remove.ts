@@ -1,7 +1,7 @@
 import {CliError, NotFoundError, UsageError} from '../../../lib/core/base/errors.ts'
 import {quoteForShell} from '../../../lib/core/base/text.ts'
 import {NatsCommand} from '../../../lib/core/command.ts'
-import {Args, confirmation, override, yes} from '../../../lib/core/flags/flags.ts'
+import {Args, confirmation, examples, override, yes} from '../../../lib/core/flags/flags.ts'
 import {listPeers} from '../../../lib/core/jetstream/cluster-info.ts'
 import type {LossPlan} from '../../../lib/core/jetstream/loss/announcement.ts'
 import {forecastRemovedReplica} from '../../../lib/core/jetstream/loss/replicas.ts'
@@ -21,7 +21,7 @@ export default class StreamClusterPeerRemove extends NatsCommand {
   static override description =
     'The cluster moves the replica to another server if one is available. Asks for confirmation only in a terminal. The only copy of a stream is not moved but lost, so removing it needs --force. With nats-server 2.15, prefer `nats stream cluster evacuate`, which copies the replica before it removes it.'
   static override aliases = ['stream:cluster:pr']
-  static override examples = ['<%= config.bin %> <%= command.id %> ORDERS east-2 --force']
+  static override examples = examples('ORDERS east-2 --force')
   static override args = {
     stream: streamArg,
     peer: Args.string({description: 'Server that holds the replica'}),

@@ -1,5 +1,5 @@
 import {NatsCommand} from '../../../lib/core/command.ts'
-import {filterFlag, force} from '../../../lib/core/flags/flags.ts'
+import {examples, filterFlag, force} from '../../../lib/core/flags/flags.ts'
 import {all, pickStream, streamArg} from '../../../lib/core/jetstream/pick.ts'
 import {stepDown} from '../../../lib/core/jetstream/step-down.ts'
 import {streamGroup, streamInfo} from '../../../lib/core/jetstream/streams.ts'
@@ -11,7 +11,7 @@ export default class StreamClusterStepDown extends NatsCommand {
   static override aliases = ['stepdown', 'sd', 'elect', 'down', 'd'].map(
     (name) => `stream:cluster:${name}`,
   )
-  static override examples = ['<%= config.bin %> <%= command.id %> ORDERS']
+  static override examples = examples('ORDERS')
   static override args = {stream: streamArg}
   static override flags = {
     all,

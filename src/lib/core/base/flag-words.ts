@@ -88,7 +88,7 @@ function editDistance(a: string, b: string): number {
 export const words = (id: string): string => id.replaceAll(':', ' ')
 
 /** The examples of a command, whose declarations are oclif templates. */
-export const examples = ({id, examples}: {id: string; examples: string[]}): string[] =>
+export const expandExamples = ({id, examples}: {id: string; examples: string[]}): string[] =>
   examples.map((text) =>
     text.replaceAll('<%= config.bin %>', 'nats').replaceAll('<%= command.id %>', words(id)),
   )

@@ -150,7 +150,7 @@ export const header = string({
 
 /**
  * Spread into a flag `force` that overrides no refusal, so that it can be given as -y or --yes
- * (flag-aliases.ts).
+ * (aliases.ts).
  */
 const onlySkipsQuestion = {onlySkipsQuestion: true}
 

@@ -187,7 +187,7 @@ export class Shell implements Session {
         if (switchCode || (failed && this.options.stopsAtFailure)) break
       }
 
-      const isSkipped = after !== ';' && (after === '&&') !== (code === 0)
+      const isSkipped = code === 0 ? after === '||' : after === '&&'
       if (!isSkipped) {
         const result = await this.report(() => this.runStep(words))
         if (result === 'exit') return result

@@ -7,7 +7,7 @@ export default class BenchJsGetBatch extends KindCommand {
   static override description =
     'Each client reads a part of the stream with batched direct gets, which need server 2.11 and a stream that allows direct gets. The latency is the time of one batch.'
   static override examples = [
-    '<%= config.bin %> bench js pub async bench.orders --create --msgs 1000 && <%= config.bin %> <%= command.id %> --msgs 1000 --batch 200',
+    'nats bench js pub async bench.orders --create --msgs 1000 && nats bench js get batch --msgs 1000 --batch 200',
   ]
   static override args = jsGetBatch.args
   static override flags = jsGetBatch.flags

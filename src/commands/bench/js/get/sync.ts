@@ -7,7 +7,7 @@ export default class BenchJsGetSync extends KindCommand {
   static override description =
     'Each client reads a part of the stream by sequence, with direct gets if the stream allows them.'
   static override examples = [
-    '<%= config.bin %> bench js pub async bench.orders --create --msgs 1000 && <%= config.bin %> <%= command.id %> --msgs 1000 --clients 2',
+    'nats bench js pub async bench.orders --create --msgs 1000 && nats bench js get sync --msgs 1000 --clients 2',
   ]
   static override args = jsGetSync.args
   static override flags = jsGetSync.flags

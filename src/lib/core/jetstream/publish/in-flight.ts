@@ -24,6 +24,8 @@ export type PendingMessage<T> = {
   isBehind: boolean
   /** Set once it may have been stored without an acknowledgement. */
   unknown?: UnknownOutcomeError
+  /** An attempt had no answer, so the duplicate that the stream reports may be this message. */
+  mayBeStored?: boolean
   /** Why the server did not store it. */
   error?: CliError
   /** Held because the stream is about to store another message with the same id. */
@@ -147,6 +149,7 @@ export class InFlight<T extends Outgoing> {
     why: Pick<PendingMessage<T>, 'error' | 'unknown' | 'isKnown'>,
   ): void {
     const {error, unknown, isKnown} = why
+    if (unknown && !isKnown) message.mayBeStored = true
     if (!message.held) this.held++
     Object.assign(message, {held: true, error, unknown: unknown ?? message.unknown, isKnown})
   }

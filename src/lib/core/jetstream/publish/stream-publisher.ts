@@ -243,7 +243,7 @@ export class StreamPublisher<T extends Outgoing = Outgoing> {
 
   private stored(message: PendingMessage<T>, ack: PubAck | undefined): void {
     this.inFlight.stored(message, ack)
-    this.options.onStored(message.item, ack, ack?.duplicate === true && !message.unknown)
+    this.options.onStored(message.item, ack, ack?.duplicate === true && !message.mayBeStored)
   }
 
   private refuse(message: PendingMessage<T>, why?: CliError): void {

@@ -1,6 +1,6 @@
 import type {KeyPair} from '@nats-io/nkeys'
 import {UsageError} from '../../../core/base/errors.ts'
-import {Flags, type Given, mayBeEmpty, repeatable, text} from '../../../core/flags/flags.ts'
+import {Flags, type Given, repeatable, text} from '../../../core/flags/flags.ts'
 import {covers} from '../../../core/message/subject.ts'
 import type {Problem} from '../../../core/output/findings.ts'
 import type {AccountClaims, Callout} from '../claims.ts'
@@ -20,11 +20,7 @@ export const calloutFlags = {
     'ACCOUNT',
     "Account in which the callout may place clients, or '*'",
   ),
-  'callout-xkey': text(
-    'KEY',
-    'Public curve key to encrypt requests for, or "generate"; empty for none',
-    mayBeEmpty,
-  ),
+  'callout-xkey': text('KEY', 'Public curve key to encrypt requests for, "generate", or "none"'),
   callout: Flags.boolean({allowNo: true, summary: '--no-callout removes the auth callout'}),
 }
 
@@ -59,12 +55,12 @@ function readAccounts({operator}: Account, names: string[]): string[] {
 }
 
 function readXkey(given: string, keys: KeyPair[]): string | undefined {
-  if (given === '') return undefined
+  if (given === 'none') return undefined
   if (kindOfKey(given) === 'curve') return given
   if (given !== 'generate') {
     throw new UsageError(
       '--callout-xkey is not a public curve key',
-      'give one that begins with X, or "generate"',
+      'give one that begins with X, "generate", or "none"',
     )
   }
 
