@@ -14,7 +14,7 @@ type CommandOutput = {
 }
 
 /**
- * How a command tells the user about its changes.
+ * How a command asks about its changes, and reports them.
  *
  * - Before: `show` what will change, or `preview` it for --dry-run.
  * - Ask: `confirmLoss` to delete or edit on a server, `announceLoss` where a loss is only a side

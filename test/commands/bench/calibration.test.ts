@@ -17,7 +17,7 @@ const {nats} = server
 
 const DELAY_MS = 20
 /** The histogram has three significant digits. */
-const LEAST_LATENCY = 0.999 * DELAY_MS * 1000
+const MIN_LATENCY = 0.999 * DELAY_MS * 1000
 
 const delayed = await startDelayingProxy(server, (_, now) => now + DELAY_MS)
 
@@ -31,7 +31,7 @@ async function measure({url}: {url: string}, words: string) {
 async function expectDelay(words: string) {
   const {run, code, stderr, elapsed} = await measure(delayed, words)
   expect(code, stderr).toBe(0)
-  expect(run.latency?.min).toBeGreaterThanOrEqual(LEAST_LATENCY)
+  expect(run.latency?.min).toBeGreaterThanOrEqual(MIN_LATENCY)
   expect(run.latency?.max).toBeLessThan(elapsed * 1e6)
   expect(run.seconds).toBeGreaterThanOrEqual(DELAY_MS / 1000)
   expect(run.seconds).toBeLessThan(elapsed)
@@ -93,7 +93,7 @@ describe('a known delay', () => {
   ])('is in each latency of several threads: %s', async (words) => {
     const {seconds, clients} = await expectDelay(`${words} --msgs 200 --rate 1000`)
     expect(seconds).toBeGreaterThan(0.19)
-    for (const {latency} of clients) expect(latency?.min).toBeGreaterThanOrEqual(LEAST_LATENCY)
+    for (const {latency} of clients) expect(latency?.min).toBeGreaterThanOrEqual(MIN_LATENCY)
   })
 
   test('is in each latency of agents', async () => {

@@ -217,7 +217,7 @@ describe('names exactly the lost messages', () => {
     await own.restart()
 
     const {run, code, stderr} = await resultOf(running)
-    // Without a stream at the end, only the subscriber tells what is lost.
+    // Without a stream at the end, only the subscriber shows what is lost.
     const first = create ? 1 : delivered + 1
     expect({code, lost: run.lost}).toEqual({code: 9, lost: last - first + 1})
     expect(run.delivery?.lost_sequences).toEqual([[first, last]])
