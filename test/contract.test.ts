@@ -179,7 +179,9 @@ describe('what users guess from similar commands', () => {
 
   /** These ask nothing: --force replaces a file or a plugin. */
   const WITHOUT_QUESTION = [
+    'auth account exports activation',
     'auth account query',
+    'auth import',
     'auth init',
     'auth nkey gen',
     'auth nkey seal',

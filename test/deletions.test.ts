@@ -64,6 +64,8 @@ const DELETIONS: [line: string, report: string, preview?: string][] = [
   ['auth account mappings rm APP old', 'Deleted mapping {old}'],
   ['auth account keys rm APP --key reader', 'key "A', 'remove the role reader of account APP'],
   ['auth operator keys rm ACME', 'Signing key removed: O', 'remove the signing key O'],
+  ['auth account rm BUYER', 'Removed account BUYER of operator ACME with 0 users'],
+  ['auth operator rm ACME', 'Removed operator ACME with '],
 ]
 
 /** Other tests run these commands without --dry-run, on clusters that they may damage. */

@@ -27,7 +27,7 @@ test('each step of the demo fits on the screen, and it ends in a shell with traf
     /order 3: FAILED.*has 1 dead letter/s,
     /rate for CHF.*"currency": "CHF"/s,
     /order 3: billed.*All is well/s,
-    /msgs\/sec.*P99/s,
+    /msgs\/sec.*P99.*Lost: 0/s,
   ]
 
   for (const [i, result] of results.entries()) {

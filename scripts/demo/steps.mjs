@@ -39,8 +39,10 @@ export const steps = [
   },
   {
     title: 'Benchmark the cluster',
-    text: 'How fast do three replicas store and deliver messages, and is any lost?',
-    commands: ['nats bench js pubsub bench --create --replicas 3 --msgs 20k 2>/dev/null'],
+    text: 'How long do three replicas take to store a message, and is any lost?',
+    commands: [
+      "nats bench js pubsub bench --create --replicas 3 --msgs 3k 2>/dev/null \\\n    | grep -E 'stats|Acknowledged|Lost|Twice'",
+    ],
   },
 ]
 

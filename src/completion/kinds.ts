@@ -52,7 +52,7 @@ const PLACES = {
     plugins:run arguments, --schema, --reply-schema, file, archive, files, plan, command,
     FILE, PATH, LOCATION, object:put file, keyfile`,
   'auth account': 'auth account, auth:account ACCOUNT, auth:account:imports:kv source',
-  role: 'auth:account:keys key, auth ROLE',
+  role: 'auth:account:keys key, auth:account:keys:edit role, auth ROLE',
   user: 'auth:user name',
   service: 'service',
   instance: 'service id, service --id',

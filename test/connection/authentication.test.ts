@@ -226,15 +226,13 @@ describe('credentials', () => {
     expect(result).toMatchObject(accepted)
   })
 
-  test('take precedence over an nkey, but not over user and password', async () => {
+  test('take precedence over an nkey, and are sent together with user and password', async () => {
     expect(await probe('operator', ['--creds', files.creds, '--nkey', files.nkey])).toMatchObject(
       accepted,
     )
     const login = ['--user', 'user', '--password', 'pass']
     expect(await probe('password', ['--creds', files.creds, ...login])).toMatchObject(accepted)
-    expect(await probe('operator', ['--creds', files.creds, ...login])).toMatchObject(
-      refused('.*; not sent: --creds: user and password take precedence\n'),
-    )
+    expect(await probe('operator', ['--creds', files.creds, ...login])).toMatchObject(accepted)
   })
 
   test('must be an existing file with a JWT and a seed', async () => {

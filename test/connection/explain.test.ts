@@ -309,11 +309,11 @@ describe('context explain --connect', () => {
   test('works with an old server', async () => {
     const config = passwordAuth([{user: 'app', password: 'pw'}])
     const old = await startServer({version: '2.9', config, jetstream: true})
-    const creds = await secretFile('unused.creds', operatorAuth().user().creds)
+    const creds = await secretFile('sentinel.creds', operatorAuth().user().creds)
     const args = ['-s', old.url, '--user', 'app', '--password', 'pw', '--creds', creds, '--connect']
     const {code, explained} = await explain(args)
     expect(code).toBe(0)
     expect(steps(explained)).toEqual(['connect', 'info', 'login', 'jetstream'])
-    expect(explained.credentials[0]!.unused).toEqual(['--creds: user and password take precedence'])
+    expect(explained.credentials[0]!.unused).toEqual([])
   })
 })

@@ -150,7 +150,7 @@ describe('the store', () => {
       1,
       'signing this needs the seed of operator O',
     )
-    expect(stderr).toMatch(/hint: save it in \/.*keys\/O\/..\/O\w{55}\.nk\n$/)
+    expect(stderr).toMatch(/hint: save it in \/.*keys\/O\/..\/O\w{55}\.nk, or set NKEYS_PATH/)
     await fails('auth user credential x.creds u A', 3, 'the seed of user u is not in the store')
   })
 
@@ -223,7 +223,7 @@ describe('the store', () => {
     )
     expect(
       findings.map(({check, object}: {check: string; object: string}) => `${check} ${object}`),
-    ).toEqual(['keys operator N', 'keys account A', 'keys user u of A', 'permissions user v of A'])
+    ).toEqual(['keys operator N', 'keys account A', 'keys user u of A'])
   })
 
   test('reports unreadable files, and lists the rest', async () => {

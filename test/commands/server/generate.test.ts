@@ -138,7 +138,7 @@ test('prompts for the template and the folder', async () => {
 
 test('lists the templates', async () => {
   const names = (await nats.json('server generate --list')).map(({name}: {name: string}) => name)
-  expect(names).toEqual(['development', 'cluster', 'leafnode', 'operator', 'tls'])
+  expect(names).toEqual(['development', 'cluster', 'leafnode', 'operator', 'callout', 'tls'])
 })
 
 testRefusals('server generate', [

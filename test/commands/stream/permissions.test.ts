@@ -73,7 +73,7 @@ test('reading warns if a missing permission makes the end of the stream less cer
     `not permitted to publish to "$JS.API.STREAM.MSG.GET.S": Permissions Violation for Publish: the end is where the consumer has no more\n`,
   )
   expect((await as('nolook', 'stream cat S --raw')).stderr).toContain(
-    'STREAM.INFO.S": the end is where the consumer has no more\n',
+    'STREAM.INFO.S": Permissions Violation for Publish: the end is where the consumer has no more\n',
   )
 })
 

@@ -43,6 +43,7 @@ describe('runProgram', () => {
   test('returns the reason of a failure, and the output before it', async () => {
     expect(await runProgram(['sh', '-c', 'echo out; exit 3'], Buffer.alloc(0))).toEqual({
       stdout: Buffer.from('out\n'),
+      stderr: Buffer.alloc(0),
       failure: 'exit status 3',
     })
     expect((await runProgram(['sh', '-c', 'kill -9 $$'], Buffer.alloc(0))).failure).toBe(

@@ -36,7 +36,7 @@ export default class AuthAccountKeysAdd extends AccountCommand {
     ...userFlags,
   }
 
-  async run() {
+  async run(): Promise<Role | {key: string}> {
     const {args, flags, account} = await this.parseAccount(AuthAccountKeysAdd)
     if (flags.plain) {
       if (args.role === undefined && !isLimiting(flags)) return this.addPlainKey(account)

@@ -21,7 +21,10 @@ export const calloutFlags = {
     "Account in which the callout may place clients, or '*'",
   ),
   'callout-xkey': text('KEY', 'Public curve key to encrypt requests for, "generate", or "none"'),
-  callout: Flags.boolean({allowNo: true, summary: '--no-callout removes the auth callout'}),
+  callout: Flags.boolean({
+    allowNo: true,
+    summary: 'Keep the auth callout; --no-callout removes it',
+  }),
 }
 
 /** @param keys receives a new key, which has to be saved */
