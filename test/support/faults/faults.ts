@@ -14,14 +14,7 @@ export type Step = {side: Side; number: number; line: string}
  * - `recreate`: the stream is deleted, and created again with `ms` other messages
  */
 export type Kind =
-  | 'cut'
-  | 'stall'
-  | 'block'
-  | 'drop'
-  | 'late'
-  | 'no-leader'
-  | 'suspend'
-  | 'recreate'
+  'cut' | 'stall' | 'block' | 'drop' | 'late' | 'no-leader' | 'suspend' | 'recreate'
 
 export type Fault = {kind: Kind; ms: number; when: 'before' | 'after'; side: Side; number: number}
 

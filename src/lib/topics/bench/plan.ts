@@ -107,13 +107,7 @@ export type BucketPlan = {
 }
 
 export type ClientRole =
-  | 'publisher'
-  | 'subscriber'
-  | 'requester'
-  | 'responder'
-  | 'consumer'
-  | 'getter'
-  | 'putter'
+  'publisher' | 'subscriber' | 'requester' | 'responder' | 'consumer' | 'getter' | 'putter'
 
 /** A client's number, from 0, over all threads and agents. */
 export type GroupMember = {client: number; role: ClientRole}

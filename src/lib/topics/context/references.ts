@@ -27,8 +27,7 @@ const JWT = /^\s*eyJ[\w-]+\.[\w-]+\.[\w-]*\s*$/
  * variable.
  */
 export type ReferenceState =
-  | {state: 'embedded' | 'nsc' | 'op' | 'OK'}
-  | {state: 'ERROR'; reason: string}
+  {state: 'embedded' | 'nsc' | 'op' | 'OK'} | {state: 'ERROR'; reason: string}
 
 /** Checks whether a location exists, without reading it. */
 export function checkReference(key: ReferenceKey, value: string): ReferenceState {

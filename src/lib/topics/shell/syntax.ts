@@ -12,8 +12,7 @@ export type PipelineStep = {after: Separator; words: string[]}
  * commands of this program in the script.
  */
 export type ShellLine =
-  | {kind: 'steps'; steps: PipelineStep[]}
-  | {kind: 'script'; script: string; names: string[]}
+  {kind: 'steps'; steps: PipelineStep[]} | {kind: 'script'; script: string; names: string[]}
 
 /**
  * Reads a line. If it has a pipe or redirection, all of it becomes a script for the user's shell.
