@@ -48,3 +48,8 @@ test('files that use what only Linux has skip that elsewhere', () => {
   const found = files.filter(({text}) => LINUX_ONLY.test(text) && !isGuarded(text))
   expect(found.map(({file}) => file)).toEqual([])
 })
+
+test('no test or hook has a time limit of its own, which a slow machine would exceed', () => {
+  const found = files.filter(({text}) => /^ *}, [\d_]{4,}\)$/m.test(text))
+  expect(found.map(({file}) => file)).toEqual([])
+})

@@ -39,7 +39,7 @@ beforeAll(async () => {
   for (const subject of ['STREAM.INFO.SAFE', 'STREAM.INFO.COPY', 'STREAM.NAMES']) {
     await until(() => api(subject).then(Boolean, () => false))
   }
-}, 60_000)
+})
 
 /** The exit code of each command, and the name that must be in its output. */
 const COMMANDS: {[line: string]: [code: number, name: string]} = {

@@ -96,7 +96,7 @@ describe('reports no loss', () => {
     },
   )
 
-  test('with three replicas while leaders are killed', {timeout: 180_000}, async () => {
+  test('with three replicas while leaders are killed', async () => {
     const cluster = await startCluster(3)
     const watcher = await connectTo(cluster.url)
     const running = cluster.nats.start(

@@ -125,4 +125,4 @@ test('sync reports files that it cannot store while the leader restarts, and the
       sha256(readFileSync(join(folder, 'from', name))),
     )
   }
-}, 240_000)
+})

@@ -45,7 +45,7 @@ test('object commands work with a bucket of another domain', async () => {
   expect(readdirSync(join(cwd, 'copy'))).toEqual(['big'])
   expect(sha256((await nats('object cat OB big --js-api-prefix $JS.hub.API')).raw)).toBe(digest)
   await nats.fails('object cat OB big', 3, 'bucket not found: OB')
-}, 60_000)
+})
 
 test('object commands work with a bucket of another account', async () => {
   const {port} = await startServer({

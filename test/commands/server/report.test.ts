@@ -13,7 +13,7 @@ beforeAll(async () => {
   const placement = {tags: ['az:n1']}
   await client.createStream('PLAIN', {subjects: ['plain'], placement})
   await client.createStream('TTL', {subjects: ['ttl'], allow_msg_ttl: true, placement})
-  await client.nc.request('plain', 'hello', {timeout: 100_000})
+  await client.store([{subject: 'plain', body: 'hello'}])
 })
 
 /** Runs a report as a user of the system account. */

@@ -1,21 +1,21 @@
-import {connect} from '@nats-io/transport-node'
 import {describe, expect, test, vi} from 'vitest'
 import {JetStreamApi} from '../../../src/lib/core/jetstream/api.ts'
 import {countLeaders} from '../../../src/lib/core/jetstream/leaders.ts'
 import {stepDown} from '../../../src/lib/core/jetstream/step-down.ts'
 import {streamGroup, streamInfo} from '../../../src/lib/core/jetstream/streams.ts'
 import {temporaryFolder} from '../../support/lifetime.ts'
+import {connectTo} from '../../support/servers/client.ts'
 import {startCluster} from '../../support/servers/server.ts'
 
 const STREAMS = ['B1', 'B2', 'B3', 'B4', 'B5', 'B6']
+const WAIT = {timeout: 100_000}
 
 const servers = await startCluster(3)
-const connection = await connect({servers: servers.map(({url}) => url)})
+const {nc: connection, createStream} = await connectTo(servers.url)
 const api = new JetStreamApi(connection, {timeout: 10_000})
 for (const name of [...STREAMS, 'R2', 'R1']) {
   const replicas = {R1: 1, R2: 2}[name] ?? 3
-  await api.request(`STREAM.CREATE.${name}`, {
-    name,
+  await createStream(name, {
     subjects: [name],
     num_replicas: replicas,
     storage: 'memory',
@@ -30,7 +30,7 @@ const waitUntilHealthy = async (name: string) =>
     for (const {current, offline} of replicas ?? []) {
       expect({current, offline: offline ?? false}).toEqual({current: true, offline: false})
     }
-  }, 15_000)
+  }, WAIT)
 
 describe('in a cluster of three', () => {
   test('stream add and info show where the replicas are', async () => {
@@ -206,7 +206,7 @@ describe('in a cluster of three', () => {
     await vi.waitFor(async () => {
       const {leader, replicas} = await clusterOf('R2')
       expect([leader, ...replicas!.map(({name}) => name)]).toContain(free)
-    }, 10_000)
+    }, WAIT)
   })
 
   test('reports a missing server, and a missing quorum', async () => {
@@ -222,7 +222,7 @@ describe('in a cluster of three', () => {
       expect(stderr).toMatch(
         new RegExp(`WARNING: B1 has an (offline|outdated) replica: ${down.name}, `),
       )
-    }, 20_000)
+    }, WAIT)
 
     // The killed server may have been the meta leader. Streams are listed only after another one is
     // elected.
@@ -231,7 +231,7 @@ describe('in a cluster of three', () => {
       expect(stderr).toMatch(
         new RegExp(`WARNING: B1 has an (offline|outdated) replica: ${down.name}, `),
       )
-    }, 25_000)
+    }, WAIT)
 
     const second = servers.find((server) => server !== down && server.name !== leader)!
     await second.kill()
@@ -239,7 +239,7 @@ describe('in a cluster of three', () => {
       const result = await nats('stream add QQ --subjects qq --replicas 3 --defaults --timeout 2s')
       expect(result.code).not.toBe(0)
       return result
-    }, 20_000)
+    }, WAIT)
     expect([1, 6]).toContain(lost.code)
     expect(lost.stderr).toMatch(
       /temporarily unavailable \(10008\)|no answer to \$JS\.API\.STREAM\.CREATE\.QQ within 2s/,

@@ -143,7 +143,7 @@ export class Client {
 
     let unanswered = 0
     const finish = async () => {
-      if (unanswered > 0) await within(10_000, (resolve) => (acknowledged = resolve))
+      if (unanswered > 0) await within(100_000, (resolve) => (acknowledged = resolve))
       for (const repeat of notStored.values()) await repeat()
       notStored = new Map()
     }
@@ -154,7 +154,7 @@ export class Client {
       for (const [name, value] of Object.entries(list)) block!.append(name, value)
       const reply = `${inbox}.${count++}`
       notStored.set(reply, () =>
-        this.request(subject, body, {timeout: 10_000, ...(block && {headers: block})}),
+        this.request(subject, body, {timeout: 100_000, ...(block && {headers: block})}),
       )
       unanswered++
       this.nc.publish(subject, body, {reply, headers: block})
@@ -174,20 +174,20 @@ export class Client {
    * Stores a message. It retries, because other servers of a cluster may have no responders for a
    * new stream yet.
    */
-  private async request(
+  private request(
     subject: string,
     body: string | Uint8Array,
     options: RequestOptions,
   ): Promise<void> {
-    for (let left = 100; ; left--) {
+    return until(async () => {
       try {
         await this.nc.request(subject, body, options)
-        return
+        return true
       } catch (error) {
-        if (left === 0 || !(error as Error).message.startsWith('no responders')) throw error
-        await new Promise((resolve) => setTimeout(resolve, 50))
+        if (!(error as Error).message.startsWith('no responders')) throw error
+        return false
       }
-    }
+    })
   }
 }
 

@@ -205,4 +205,4 @@ test('apply never deletes messages that its plan does not announce, whichever re
 
   // Each result must occur, or the test would prove nothing.
   for (const count of Object.values(results)) expect(count).toBeGreaterThan(20)
-}, 180_000)
+})
