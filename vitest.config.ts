@@ -25,17 +25,22 @@ const WINDOWS = {
   ],
 }
 /** What Node loads, which other programs do not have. */
-const OF_NODE = ['test/{startup,loader}.test.ts']
+const NODE_ONLY = ['test/{startup,loader}.test.ts']
 
 /**
- * Tests that try all commands or large generated inputs, or build the package. They run with
- * TESTS=all, as in `.ci/run`, and when they are named.
+ * Tests that try all commands or large generated inputs, build the package, or make servers fail
+ * under load. They run with TESTS=all, as in `.ci/run`, and when they are named.
  */
 const LARGE = [
-  'test/{build,hostile,shapes,smoke,values}.test.ts',
-  'test/{conservation,examples}/*.test.ts',
-  'test/commands/{decode-limits,stream/large}.test.ts',
-  'test/lib/topics/apply/{loss,roundtrip}.test.ts',
+  'test/{build,shapes,smoke,values}.test.ts',
+  'test/{conservation,examples,hostile,scenarios}/*.test.ts',
+  'test/commands/{decode-limits,events-system,incomplete,publish-faults,publish-frozen}.test.ts',
+  'test/commands/bench/{agent,faults,js-pubsub,read-faults}.test.ts',
+  'test/commands/kv/{bulk,failover,leader}.test.ts',
+  'test/commands/object/cluster.test.ts',
+  'test/commands/server/{evacuate,install}.test.ts',
+  'test/commands/stream/{faults,large,restore-broken}.test.ts',
+  'test/lib/topics/apply/{loss,random,roundtrip}.test.ts',
   'test/sessions/{decode,many}-cluster.md',
 ]
 const hasFilter = process.argv.slice(3).some((word) => !word.startsWith('-'))
@@ -46,7 +51,7 @@ const {include, exclude} =
     ? WINDOWS
     : {
         include: ['test/**/*.test.ts', 'test/sessions/*.md'],
-        exclude: [...(process.env.NATS_PROGRAM ? OF_NODE : []), ...(runsLarge ? [] : LARGE)],
+        exclude: [...(process.env.NATS_PROGRAM ? NODE_ONLY : []), ...(runsLarge ? [] : LARGE)],
       }
 
 /**

@@ -43,7 +43,7 @@ test('long lists are not spread into arguments, whose number is limited', () => 
   expect(lines(/Math\.(max|min)\(\.\.\./)).toEqual([])
 })
 
-// All terminal output must pass the sanitizer in lib/core/output (test/hostile.test.ts). These functions
+// All terminal output must pass the sanitizer in lib/core/output (test/hostile). These functions
 // would bypass it.
 test.each([
   [
