@@ -7,10 +7,10 @@ import {describeLoss} from '../lib/core/jetstream/loss/operation.ts'
 import {counted, number} from '../lib/core/output/human.ts'
 import {formatAssetTitle} from '../lib/topics/apply/config/defaults.ts'
 import {
-  contextInUse,
   listPaths,
   manifestArgs,
   manifestFlags,
+  nameOfContext,
   needSet,
 } from '../lib/topics/apply/flags.ts'
 import {type ApplyOutcome, applyChanges} from '../lib/topics/apply/perform/apply.ts'
@@ -55,7 +55,7 @@ export default class Apply extends NatsCommand {
     const paths = listPaths(raw)
     needSet(flags)
     if (!flags['dry-run']) this.changes.begin()
-    const context = contextInUse(await this.settings())
+    const context = nameOfContext(await this.settings())
 
     const wanted = await readManifests(paths, {
       account: flags.account,

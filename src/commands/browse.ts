@@ -21,7 +21,7 @@ import type {Servers} from '../lib/core/system-api/servers.ts'
 import {Browser, type BrowseTarget} from '../lib/topics/browse/browser.ts'
 import {kvBuckets, objectBuckets} from '../lib/topics/browse/buckets.ts'
 import {forgetVariables} from '../lib/topics/browse/contexts.ts'
-import {Outage} from '../lib/topics/browse/outage.ts'
+import {OutageSummary} from '../lib/topics/browse/outage.ts'
 import {streamList} from '../lib/topics/browse/streams.ts'
 import {connectionList, serverList, serviceList} from '../lib/topics/browse/system.ts'
 import {interval} from '../lib/topics/server/watch.ts'
@@ -123,7 +123,7 @@ export default class Browse extends NatsCommand {
     const api = createApi(nc, settings)
     const servers = this.serversOf(settings, new LiveServers(nc, api.timeout))
     const hasSystemLogin = Boolean(findSystemContext(settings) ?? withSystemLogin(settings))
-    const outage = new Outage(hasSystemLogin ? servers : undefined)
+    const outage = new OutageSummary(hasSystemLogin ? servers : undefined)
     return {
       outage,
       sections: [

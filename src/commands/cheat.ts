@@ -4,7 +4,7 @@ import {NotFoundError} from '../lib/core/base/errors.ts'
 import {expandExamples} from '../lib/core/base/flag-words.ts'
 import {quote} from '../lib/core/base/text.ts'
 import {NatsCommand, type Topic} from '../lib/core/command.ts'
-import {Args, examples, Flags, force, text} from '../lib/core/flags/flags.ts'
+import {Args, examples, Flags, force, textFlag} from '../lib/core/flags/flags.ts'
 import {makeFolder, readIfExists, replaceFile} from '../lib/core/os/files.ts'
 import {counted} from '../lib/core/output/human.ts'
 
@@ -19,7 +19,7 @@ export default class Cheat extends NatsCommand {
   }
   static override flags = {
     list: Flags.boolean({summary: 'List the topics'}),
-    save: text('FOLDER', 'Write the examples of all topics to files in this folder'),
+    save: textFlag('FOLDER', 'Write the examples of all topics to files in this folder'),
     force,
   }
   static override contradictions = [{list: ['save'] as const}]

@@ -2,10 +2,10 @@ import {Exit, ExitCode} from '../lib/core/base/errors.ts'
 import {NatsCommand} from '../lib/core/command.ts'
 import {examples, Flags} from '../lib/core/flags/flags.ts'
 import {
-  contextInUse,
   listPaths,
   manifestArgs,
   manifestFlags,
+  nameOfContext,
   needSet,
 } from '../lib/topics/apply/flags.ts'
 import {planChanges} from '../lib/topics/apply/plan/plan.ts'
@@ -43,7 +43,7 @@ export default class Diff extends NatsCommand {
     needSet(flags)
     const wanted = await readManifests(paths, {
       account: flags.account,
-      context: contextInUse(await this.settings()),
+      context: nameOfContext(await this.settings()),
       env: process.env,
       notice: this.notice,
     })

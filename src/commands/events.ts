@@ -1,11 +1,11 @@
 import {UsageError} from '../lib/core/base/errors.ts'
 import {NatsCommand} from '../lib/core/command.ts'
 import {
-  duration,
+  durationFlag,
   Flags,
   filterFlag,
   readPattern,
-  text,
+  textFlag,
   withFallbacks,
 } from '../lib/core/flags/flags.ts'
 import type {Json} from '../lib/core/jetstream/api.ts'
@@ -14,7 +14,7 @@ import {checkSubject} from '../lib/core/message/subject.ts'
 import {OutputStream} from '../lib/core/output/stream.ts'
 import {SEVERITIES} from '../lib/topics/events/describe.ts'
 import {eventWriter} from '../lib/topics/events/event.ts'
-import {listen, readStored, selectSources} from '../lib/topics/events/follow.ts'
+import {listen, readStoredEvents, selectSources} from '../lib/topics/events/follow.ts'
 
 /** Flags that select events by subject, and so do not work with --stream. */
 const CHOICE = [
@@ -57,13 +57,13 @@ export default class Events extends NatsCommand<Json> {
         summary: 'Events on this subject, for example service latencies (repeatable)',
       }),
       stream: filterFlag('STREAM', 'Events in this stream: stored ones, then new ones'),
-      since: duration({summary: 'With --stream: start with events of this long ago'}),
+      since: durationFlag({summary: 'With --stream: start with events of this long ago'}),
       'terminate-at-end': Flags.boolean({
         char: 'T',
         summary: 'With --stream: stop after the last stored event',
       }),
-      account: text('ACCOUNT', 'Only events of this account, and those without an account'),
-      about: text('STREAM', 'Only events of this stream and its consumers'),
+      account: textFlag('ACCOUNT', 'Only events of this account, and those without an account'),
+      about: textFlag('STREAM', 'Only events of this stream and its consumers'),
       severity: Flags.option({options: SEVERITIES})({
         summary: 'Only events of this severity or higher',
       }),
@@ -108,7 +108,7 @@ export default class Events extends NatsCommand<Json> {
     const work =
       stream === undefined
         ? listen(await this.connect(), sources, writer, interrupt, log)
-        : readStored(await this.jetstream(), {stream, since, ends}, writer, interrupt, log)
+        : readStoredEvents(await this.jetstream(), {stream, since, ends}, writer, interrupt, log)
     await Promise.race([work, output.failed])
   }
 }

@@ -1,7 +1,7 @@
 import {existsSync, readdirSync, statSync} from 'node:fs'
 import {join} from 'node:path'
 import {NatsCommand} from '../lib/core/command.ts'
-import {Args, examples, Flags, force, text, withFallbacks} from '../lib/core/flags/flags.ts'
+import {Args, examples, Flags, force, textFlag, withFallbacks} from '../lib/core/flags/flags.ts'
 import {makeFolder, replaceFile} from '../lib/core/os/files.ts'
 import {isInputTerminal} from '../lib/core/output/terminal.ts'
 import {chooseExportFormat, splitIntoFiles} from '../lib/topics/apply/export/export-files.ts'
@@ -35,7 +35,7 @@ export default class Export extends NatsCommand {
   }
   static override flags = withFallbacks(
     {
-      output: text(
+      output: textFlag(
         'PATH',
         'Write to this file, or to a file for each stream if it is a folder or ends in /',
       ),

@@ -1,7 +1,7 @@
 import type {NatsConnection} from '@nats-io/nats-core'
 import {UsageError} from '../lib/core/base/errors.ts'
 import {type Settings, servers} from '../lib/core/connection/settings.ts'
-import {duration, examples, text, withFallbacks} from '../lib/core/flags/flags.ts'
+import {durationFlag, examples, textFlag, withFallbacks} from '../lib/core/flags/flags.ts'
 import {streamAt} from '../lib/core/os/files.ts'
 import {BenchCommand} from '../lib/topics/bench/command.ts'
 import type {EngineEnvironment} from '../lib/topics/bench/engine.ts'
@@ -19,11 +19,11 @@ export default class Latency extends BenchCommand {
   )
   static override flags = withFallbacks(
     {
-      'server-b': text('URL', 'Server to receive on (required)'),
+      'server-b': textFlag('URL', 'Server to receive on (required)'),
       size: size({summary: 'Message size, at least 8 bytes'}),
       rate: rateFlag({summary: 'Messages per second'}),
-      duration: duration({summary: 'How long to publish'}),
-      histogram: text(
+      duration: durationFlag({summary: 'How long to publish'}),
+      histogram: textFlag(
         'FILE',
         'Save the latency distribution to FILE.histogram (HdrHistogram, milliseconds)',
       ),

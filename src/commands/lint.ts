@@ -1,6 +1,6 @@
 import {Exit, ExitCode} from '../lib/core/base/errors.ts'
 import {NatsCommand} from '../lib/core/command.ts'
-import {Args, duration, examples, Flags, withFallbacks} from '../lib/core/flags/flags.ts'
+import {Args, durationFlag, examples, Flags, withFallbacks} from '../lib/core/flags/flags.ts'
 import {shortList} from '../lib/core/output/human.ts'
 import {lint, RULE_NAMES, renderReport, sameConnection} from '../lib/topics/diagnosis/lint/lint.ts'
 import type {RuleName} from '../lib/topics/diagnosis/lint/rules.ts'
@@ -41,7 +41,7 @@ export default class Lint extends NatsCommand {
       summary: 'Exit with 10 on problems of this severity or worse',
     }),
     ...withFallbacks(
-      {idle: duration({summary: 'Report durable consumers that had no clients for this long'})},
+      {idle: durationFlag({summary: 'Report durable consumers that had no clients for this long'})},
       {idle: '30d'},
     ),
   }

@@ -2,7 +2,7 @@ import {NatsCommand} from '../lib/core/command.ts'
 import {
   Args,
   count,
-  duration,
+  durationFlag,
   emptyIsNone,
   examples,
   Flags,
@@ -60,7 +60,7 @@ Members of the same queue group share the requests.`
       default: 'NATS-RPLY-22',
       summary: 'Queue group; "" for none',
     }),
-    sleep: duration({helpValue: 'MAX', summary: 'Maximum random delay before each reply'}),
+    sleep: durationFlag({helpValue: 'MAX', summary: 'Maximum random delay before each reply'}),
     header,
     ...encodeFlags,
     count: count({summary: 'Stop after this many replies; 0 for no limit', default: 0}),

@@ -1,4 +1,11 @@
-import {Args, count, duration, Flags, mayBeEmpty, withFallbacks} from '../lib/core/flags/flags.ts'
+import {
+  Args,
+  count,
+  durationFlag,
+  Flags,
+  mayBeEmpty,
+  withFallbacks,
+} from '../lib/core/flags/flags.ts'
 import {RequestCommand, requestFlags} from '../lib/topics/publish/request-command.ts'
 
 /** Default of --reply-timeout if several replies are expected. */
@@ -26,7 +33,7 @@ The exit code is 7 without responders, 6 without a reply within --timeout, and 9
     {
       ...requestFlags,
       replies: count({summary: 'Number of replies to wait for; 0 for all within --timeout'}),
-      'reply-timeout': duration({
+      'reply-timeout': durationFlag({
         summary: 'Maximum wait for another reply, if several are expected',
       }),
       'wait-for-empty': Flags.boolean({summary: 'Wait for replies until one is empty'}),

@@ -135,7 +135,11 @@ ${COMMAND_HELP}`
 
     if (flags.trigger !== undefined) {
       const {Trigger} = await import('../lib/topics/subscribe/trigger.ts')
-      limits.trigger = new Trigger(flags.trigger, await this.exportSettings(), this.interrupt)
+      limits.trigger = new Trigger(
+        flags.trigger,
+        await this.connections.exportSettings(),
+        this.interrupt,
+      )
     }
 
     return limits
@@ -187,7 +191,12 @@ ${COMMAND_HELP}`
     if (!command) return undefined
 
     const {Worker} = await import('../lib/topics/subscribe/worker.ts')
-    return new Worker({...command, env: await this.exportSettings(), interrupt, warn: this.warn})
+    return new Worker({
+      ...command,
+      env: await this.connections.exportSettings(),
+      interrupt,
+      warn: this.warn,
+    })
   }
 
   private async openAcknowledger({expect, count = expect}: SubscribeFlags) {

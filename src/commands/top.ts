@@ -7,7 +7,7 @@ import {
   examples,
   Flags,
   limit,
-  text,
+  textFlag,
   valueFlag,
   withFallbacks,
 } from '../lib/core/flags/flags.ts'
@@ -72,7 +72,7 @@ export default class Top extends NatsCommand {
       helpValue: 'FILE',
       summary: 'Write the result to a file, or - for stdout',
     }),
-    delimiter: text('TEXT', 'Write only the connections, with this column delimiter'),
+    delimiter: textFlag('TEXT', 'Write only the connections, with this column delimiter'),
     monitor,
   }
 

@@ -120,7 +120,7 @@ async function requestNames(
 /** Calls `add` with each name as it arrives, because a long list may not be complete in time. */
 type List = (api: JetStreamApi, place: Place, add: (name: string) => void) => Promise<void>
 
-const ofServers =
+const fromServers =
   (kind: Monitored, names: (answer: Answer) => string[]): List =>
   async (api, _, add) => {
     await new LiveServers(api.connection, api.timeout).ask({kind}, (answer) =>
@@ -128,7 +128,7 @@ const ofServers =
     )
   }
 
-const ofServices =
+const fromServices =
   (names: (info: Info) => string[]): List =>
   async (api, {service}, add) => {
     await new Services(api.connection, api.timeout).ask('INFO', {name: service}, (info) =>
@@ -167,12 +167,12 @@ const lists: Record<LiveKind, List> = {
     const {live} = await readContents(api, bucket, warn)
     for (const {meta} of live) add(meta.name)
   },
-  member: ofServers('STATSZ', ({server}) => [server.name]),
-  cluster: ofServers('STATSZ', ({server}) => [server.cluster]),
-  account: ofServers('ACCOUNTZ', ({data}) => conform(data.accounts, [''])),
-  service: ofServices(({name}) => [name]),
-  instance: ofServices(({id}) => [id]),
-  endpoint: ofServices(({endpoints}) => withLabels(endpoints).map(({label}) => label)),
+  member: fromServers('STATSZ', ({server}) => [server.name]),
+  cluster: fromServers('STATSZ', ({server}) => [server.cluster]),
+  account: fromServers('ACCOUNTZ', ({data}) => conform(data.accounts, [''])),
+  service: fromServices(({name}) => [name]),
+  instance: fromServices(({id}) => [id]),
+  endpoint: fromServices(({endpoints}) => withLabels(endpoints).map(({label}) => label)),
 }
 
 const cacheFolder = () => ownCache('names')

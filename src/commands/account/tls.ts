@@ -1,6 +1,6 @@
 import {CliError, UsageError} from '../../lib/core/base/errors.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
-import {duration, examples, Flags, withFallbacks} from '../../lib/core/flags/flags.ts'
+import {durationFlag, examples, Flags, withFallbacks} from '../../lib/core/flags/flags.ts'
 import {goDuration} from '../../lib/core/output/human.ts'
 import {getCertificate} from '../../lib/core/wire/internals.ts'
 import type {CertificateInfo} from '../../lib/topics/account/certificates.ts'
@@ -18,7 +18,7 @@ export default class AccountTls extends NatsCommand {
   )
   static override flags = withFallbacks(
     {
-      'expire-warn': duration({
+      'expire-warn': durationFlag({
         summary: 'Fail if a certificate expires within this time; 0 to disable',
       }),
       ocsp: Flags.boolean({

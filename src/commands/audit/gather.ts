@@ -1,19 +1,19 @@
 import {CliError, ExitCode} from '../../lib/core/base/errors.ts'
 import {toJson} from '../../lib/core/base/json.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
-import {emptyIsNone, examples, Flags, text} from '../../lib/core/flags/flags.ts'
+import {emptyIsNone, examples, Flags, textFlag} from '../../lib/core/flags/flags.ts'
 import {namesOfGiven} from '../../lib/core/flags/usage.ts'
 import {watchReplacement, writeNamedFile} from '../../lib/core/os/files.ts'
 import {bytes, counted, fileTime} from '../../lib/core/output/human.ts'
 import {Progress} from '../../lib/core/output/progress.ts'
 import {UNNAMED} from '../../lib/core/system-api/answer.ts'
-import {type ArchiveProblem, describeProblem} from '../../lib/core/system-api/archive-format.ts'
+import {type ArchiveFault, describeProblem} from '../../lib/core/system-api/archive-format.ts'
 import {collectAnswers} from '../../lib/core/system-api/servers.ts'
 import {ArchiveFile} from '../../lib/topics/diagnosis/audit/archive-file.ts'
 import {addMetadata, type Gathering, gather} from '../../lib/topics/diagnosis/audit/gather.ts'
 import {
   type GatherSettings,
-  resolveSettings,
+  resolveGatherSettings,
   settingsFlags,
   toConfigFile,
 } from '../../lib/topics/diagnosis/audit/gather-settings.ts'
@@ -46,7 +46,7 @@ If a server does not answer, the archive lists what is missing, and the exit cod
     }),
     progress: Flags.boolean({allowNo: true, default: true, summary: 'Show progress on a terminal'}),
     ...settingsFlags,
-    'write-config': text('FILE', 'Save the settings for --config, and do not connect'),
+    'write-config': textFlag('FILE', 'Save the settings for --config, and do not connect'),
   }
   static override contradictions = [
     {
@@ -59,7 +59,7 @@ If a server does not answer, the archive lists what is missing, and the exit cod
   /** Also printed with exit code 9. With `--write-config`, the file and its content. */
   async run() {
     const {flags, raw} = await this.parse(AuditGather)
-    const settings = resolveSettings(flags, namesOfGiven(raw))
+    const settings = resolveGatherSettings(flags, namesOfGiven(raw))
     if (flags['write-config'] !== undefined) return this.save(settings, flags['write-config'])
 
     const {output = `nats-audit-${fileTime(new Date())}.zip`, progress: isShown} = flags
@@ -73,7 +73,7 @@ If a server does not answer, the archive lists what is missing, and the exit cod
     const {interrupt} = this
     this.interruption.grace = GRACE_MS
     const archive = new ArchiveFile(output)
-    const problems: ArchiveProblem[] = faults.map(({server = UNNAMED, ...fault}) => ({
+    const problems: ArchiveFault[] = faults.map(({server = UNNAMED, ...fault}) => ({
       server,
       ...fault,
       silent: true,

@@ -1,6 +1,6 @@
 import {Exit, ExitCode} from '../../lib/core/base/errors.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
-import {Args, duration, examples, withFallbacks} from '../../lib/core/flags/flags.ts'
+import {Args, durationFlag, examples, withFallbacks} from '../../lib/core/flags/flags.ts'
 import {renderFindings, worstFirst} from '../../lib/core/output/findings.ts'
 import {counted} from '../../lib/core/output/human.ts'
 import {CHECKS, checkStore} from '../../lib/topics/auth/check-store.ts'
@@ -17,7 +17,7 @@ export default class AuthCheck extends NatsCommand {
   static override exitCodes = {10: 'critical problems found'}
   static override args = {operator: Args.string({description: 'Operator to check (default: all)'})}
   static override flags = withFallbacks(
-    {'expire-warn': duration({summary: 'Warn about JWTs that expire within this time'})},
+    {'expire-warn': durationFlag({summary: 'Warn about JWTs that expire within this time'})},
     {'expire-warn': '14d'},
   )
 

@@ -4,7 +4,7 @@ import {NatsCommand} from '../../lib/core/command.ts'
 import {contextNames} from '../../lib/core/connection/context-store/store.ts'
 import {opener} from '../../lib/core/connection/location.ts'
 import {Args, examples} from '../../lib/core/flags/flags.ts'
-import {explain} from '../../lib/topics/auth/explain.ts'
+import {explainClaims} from '../../lib/topics/auth/explain.ts'
 import {readText, shownFile} from '../../lib/topics/auth/files.ts'
 import {readJwt} from '../../lib/topics/auth/jwt.ts'
 
@@ -24,7 +24,7 @@ export default class AuthExplain extends NatsCommand {
     const {args} = await this.parse(AuthExplain)
     const {where, text} = await this.find(args.target)
 
-    const explained = explain(readJwt(text, where).claims)
+    const explained = explainClaims(readJwt(text, where).claims)
 
     this.log(explained.text)
     return explained.result

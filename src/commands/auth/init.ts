@@ -8,7 +8,14 @@ import {
   readContext,
   updateContext,
 } from '../../lib/core/connection/context-store/store.ts'
-import {Args, examples, Flags, override, text, withFallbacks} from '../../lib/core/flags/flags.ts'
+import {
+  Args,
+  examples,
+  Flags,
+  override,
+  textFlag,
+  withFallbacks,
+} from '../../lib/core/flags/flags.ts'
 import {type Row, renderRecord} from '../../lib/core/output/record.ts'
 import {applyAccountFlags, UNLIMITED} from '../../lib/topics/auth/account-limits.ts'
 import {
@@ -54,8 +61,8 @@ export default class AuthInit extends NatsCommand {
         default: 'APP',
         summary: 'Name of the account for applications',
       }),
-      url: text('URLS', 'URLs of the servers, for the operator and the contexts'),
-      output: text('FILE', 'Configuration file to write (default: NAME.conf)'),
+      url: textFlag('URLS', 'URLs of the servers, for the operator and the contexts'),
+      output: textFlag('FILE', 'Configuration file to write (default: NAME.conf)'),
       force: override('Replace an existing configuration file'),
     },
     {url: URL},

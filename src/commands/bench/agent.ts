@@ -2,7 +2,7 @@ import {hostname} from 'node:os'
 import {UsageError} from '../../lib/core/base/errors.ts'
 import {quote} from '../../lib/core/base/text.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
-import {examples, text} from '../../lib/core/flags/flags.ts'
+import {examples, textFlag} from '../../lib/core/flags/flags.ts'
 import {checkSubject} from '../../lib/core/message/subject.ts'
 import type {AgentEvent} from '../../lib/topics/bench/agent/agent.ts'
 import {limitFlags} from '../../lib/topics/bench/flags.ts'
@@ -17,8 +17,8 @@ export default class BenchAgent extends NatsCommand<AgentEvent> {
     '--context prod --control-context local --max-clients 50 --max-rate 100k --subjects "bench.>"',
   )
   static override flags = {
-    'control-context': text('NAME', 'Context for the control connection to the coordinator'),
-    name: text('HOST', 'Name for --agents (default the host name)'),
+    'control-context': textFlag('NAME', 'Context for the control connection to the coordinator'),
+    name: textFlag('HOST', 'Name for --agents (default the host name)'),
     ...limitFlags,
   }
 

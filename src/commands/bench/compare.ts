@@ -1,6 +1,6 @@
 import {CliError, ExitCode, UsageError} from '../../lib/core/base/errors.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
-import {Args, Flags, text} from '../../lib/core/flags/flags.ts'
+import {Args, Flags, textFlag} from '../../lib/core/flags/flags.ts'
 import {counted} from '../../lib/core/output/human.ts'
 import {join} from '../../lib/core/output/sanitize.ts'
 import {checkAll, parseAssertion} from '../../lib/topics/bench/compare/assertions.ts'
@@ -40,7 +40,7 @@ export default class BenchCompare extends NatsCommand {
       multipleNonGreedy: true,
       summary: 'Fail unless this is true for every result, for example "p99 <= 5ms" (repeatable)',
     }),
-    html: text('FILE', 'Save a report with charts as a single HTML page'),
+    html: textFlag('FILE', 'Save a report with charts as a single HTML page'),
   }
 
   /**

@@ -1,11 +1,11 @@
-import {Args, examples, Flags, force, text} from '../../lib/core/flags/flags.ts'
+import {Args, examples, Flags, force, textFlag} from '../../lib/core/flags/flags.ts'
 import {BenchCommand} from '../../lib/topics/bench/command.ts'
 import {forReport, groupResults} from '../../lib/topics/bench/compare/compare.ts'
 import {agentFlags} from '../../lib/topics/bench/flags.ts'
 import {checkStreams} from '../../lib/topics/bench/plan-file/check-streams.ts'
 import {
   loadPlan,
-  renderPlan,
+  renderPlanFile,
   renderResults,
   selectStages,
 } from '../../lib/topics/bench/plan-file/read.ts'
@@ -31,7 +31,7 @@ export default class BenchRun extends BenchCommand {
   }
   static override flags = {
     'dry-run': Flags.boolean({summary: 'Show the stages and jobs without running them'}),
-    html: text('FILE', 'Save a report with charts as a single HTML page'),
+    html: textFlag('FILE', 'Save a report with charts as a single HTML page'),
     force,
     ...agentFlags,
     stage: Flags.string({
@@ -52,7 +52,7 @@ export default class BenchRun extends BenchCommand {
     checkStreams(stages)
     const reports = openReports({html: flags.html}, this.warn)
     if (flags['dry-run']) {
-      this.log(() => renderPlan({...plan, stages}))
+      this.log(() => renderPlanFile({...plan, stages}))
       return {
         name: plan.name,
         stages: stages.map(({name, jobs}) => ({

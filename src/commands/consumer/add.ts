@@ -1,8 +1,8 @@
 import {toJson} from '../../lib/core/base/json.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
-import {Args, Flags, lossFlags, text} from '../../lib/core/flags/flags.ts'
+import {Args, Flags, lossFlags, textFlag} from '../../lib/core/flags/flags.ts'
 import {namesOfGiven} from '../../lib/core/flags/usage.ts'
-import {explainFailure} from '../../lib/core/jetstream/api.ts'
+import {withErrorPrefix} from '../../lib/core/jetstream/api.ts'
 import {
   type ConfigFile,
   checkKnownFields,
@@ -55,11 +55,14 @@ export default class ConsumerAdd extends NatsCommand {
   static override flags = {
     all,
     ...addFlags,
-    config: text('FILE', 'Read the configuration from JSON, as `consumer info --json` prints it'),
+    config: textFlag(
+      'FILE',
+      'Read the configuration from JSON, as `consumer info --json` prints it',
+    ),
     defaults: Flags.boolean({
       summary: 'Do not prompt; use the defaults for settings without a flag',
     }),
-    output: text('FILE', 'Write the configuration to a file instead of creating the consumer'),
+    output: textFlag('FILE', 'Write the configuration to a file instead of creating the consumer'),
     validate: Flags.boolean({
       summary: 'Validate and show the configuration without creating the consumer',
     }),
@@ -105,7 +108,7 @@ export default class ConsumerAdd extends NatsCommand {
     )
 
     const create = () =>
-      explainFailure('Consumer creation failed', putConsumer(api, stream, config, announcement))
+      withErrorPrefix('Consumer creation failed', putConsumer(api, stream, config, announcement))
     const info = await withFile(api, file, CONSUMER_FIELDS, create)
 
     this.log(renderConsumerInfo(info))

@@ -1,7 +1,7 @@
 import {UsageError} from '../../lib/core/base/errors.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
 import {Args, examples, lossFlags} from '../../lib/core/flags/flags.ts'
-import {explainFailure} from '../../lib/core/jetstream/api.ts'
+import {withErrorPrefix} from '../../lib/core/jetstream/api.ts'
 import {CONSUMER_FIELDS} from '../../lib/core/jetstream/config/consumer-fields.ts'
 import {checkConfig} from '../../lib/core/jetstream/config/fields.ts'
 import {withoutServerMetadata} from '../../lib/core/jetstream/config/metadata.ts'
@@ -34,7 +34,7 @@ export default class ConsumerCopy extends NatsCommand {
     }
 
     const api = await this.jetstream()
-    const {stream, info: source} = await explainFailure(
+    const {stream, info: source} = await withErrorPrefix(
       'could not load source Consumer',
       pickConsumerInfo(api, {stream: args.stream, consumer: args.source}, {all: flags.all}),
     )
@@ -50,7 +50,7 @@ export default class ConsumerCopy extends NatsCommand {
       flags,
     )
 
-    const info = await explainFailure(
+    const info = await withErrorPrefix(
       'Consumer creation failed',
       putConsumer(api, stream, config, announcement),
     )

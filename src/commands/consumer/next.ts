@@ -1,7 +1,7 @@
 import {CliError, UsageError} from '../../lib/core/base/errors.ts'
 import {PRINT_CONTRADICTIONS, printFlags} from '../../lib/core/codecs/flags.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
-import {Args, count, duration, examples, Flags} from '../../lib/core/flags/flags.ts'
+import {Args, count, durationFlag, examples, Flags} from '../../lib/core/flags/flags.ts'
 import type {Acknowledgement} from '../../lib/core/jetstream/consume/acknowledger.ts'
 import {warnIfDeliveryDeletes} from '../../lib/core/jetstream/consume/no-ack.ts'
 import {
@@ -43,7 +43,7 @@ ${COMMAND_HELP}`
     term: Flags.boolean({summary: 'Reject the messages permanently'}),
     raw: Flags.boolean({char: 'r', summary: 'Print only the bodies, each followed by a newline'}),
     ...printFlags,
-    wait: duration({summary: 'Wait a random time up to this before each acknowledgement'}),
+    wait: durationFlag({summary: 'Wait a random time up to this before each acknowledgement'}),
     count: count({default: 1, summary: 'Number of messages to fetch'}),
     ...commandFlags,
   }
@@ -83,7 +83,7 @@ ${COMMAND_HELP}`
     if (command) {
       const {processMessages} = await import('../../lib/topics/subscribe/worker.ts')
       const {interrupt, warn} = this
-      const env = await this.exportSettings()
+      const env = await this.connections.exportSettings()
       return processMessages(api, info, {...command, env, interrupt, warn, count: flags.count})
     }
 

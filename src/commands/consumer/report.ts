@@ -1,6 +1,6 @@
 import {allInOrder} from '../../lib/core/base/concurrent.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
-import {examples, Flags, type Given} from '../../lib/core/flags/flags.ts'
+import {examples, Flags, type FlagValues} from '../../lib/core/flags/flags.ts'
 import type {JetStreamApi} from '../../lib/core/jetstream/api.ts'
 import {consumerWarnings} from '../../lib/core/jetstream/consumer-health.ts'
 import {countLeaders, renderLeaders} from '../../lib/core/jetstream/leaders.ts'
@@ -77,7 +77,7 @@ export default class ConsumerReport extends NatsCommand {
 async function createReport(
   api: JetStreamApi,
   stream: string | undefined,
-  flags: Given<typeof ConsumerReport.flags>,
+  flags: FlagValues<typeof ConsumerReport.flags>,
 ) {
   const {all, raw, unhealthy} = flags
   const [found, one] = await allInOrder([

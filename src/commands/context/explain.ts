@@ -12,7 +12,7 @@ import type {Probe} from '../../lib/core/connection/probe.ts'
 import {Args, examples, Flags} from '../../lib/core/flags/flags.ts'
 import {renderRecord} from '../../lib/core/output/record.ts'
 
-type Explained = {
+type Explanation = {
   context: string | null
   read_only: boolean
   settings: ShownSetting[]
@@ -47,7 +47,7 @@ export default class ContextExplain extends NatsCommand {
       ? `Connection with context "${settings.context}"`
       : 'Connection without a context'
     this.log(`${renderRecord(headline, settingsSections(settings, logins))}\n`)
-    const explained: Explained = {
+    const explained: Explanation = {
       context: settings.context ?? null,
       read_only: settings.readOnly !== undefined,
       settings: showSettings(settings),

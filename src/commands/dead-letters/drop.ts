@@ -149,9 +149,9 @@ function toMessageTargets(items: Item[]): RemovalTarget[] {
 function describe(items: Item[]): string {
   const messages = toMessageTargets(items)
   const streams = [...new Set(messages.map(({stream}) => stream))]
-  const ofMessages =
+  const andMessages =
     messages.length > 0
       ? ` and ${counted(messages.length, 'message')} from ${streams.join(', ')}`
       : ''
-  return `${counted(items.length, 'dead letter')}${ofMessages}`
+  return `${counted(items.length, 'dead letter')}${andMessages}`
 }

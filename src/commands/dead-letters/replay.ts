@@ -1,5 +1,5 @@
 import {NatsCommand} from '../../lib/core/command.ts'
-import {examples, text} from '../../lib/core/flags/flags.ts'
+import {examples, textFlag} from '../../lib/core/flags/flags.ts'
 import type {JetStreamApi} from '../../lib/core/jetstream/api.ts'
 import {checkDeletable} from '../../lib/core/jetstream/remove.ts'
 import {checkSubject} from '../../lib/core/message/subject.ts'
@@ -20,8 +20,8 @@ import {
 } from '../../lib/topics/dead-letters/replay/plan.ts'
 import {performReplay, type Replayed} from '../../lib/topics/dead-letters/replay/publish.ts'
 import {
-  checkComplete,
-  describeLoss,
+  checkAllReplayed,
+  describeEffect,
   describeOriginals,
   describeOthers,
   describePlan,
@@ -62,7 +62,7 @@ Nothing is published if a stream would drop a copy, or delete unprocessed messag
   static override flags = {
     ...selectionFlags,
     ...changeFlags,
-    to: text('SUBJECT', 'Publish to this subject instead of the original ones'),
+    to: textFlag('SUBJECT', 'Publish to this subject instead of the original ones'),
   }
 
   async run(): Promise<ReturnType<typeof toResult> & {dry_run?: true}> {
@@ -119,7 +119,7 @@ Nothing is published if a stream would drop a copy, or delete unprocessed messag
 
     const result = toResult(plan, missing, replayed)
     this.report(plan, replayed, hasStores, result)
-    checkComplete(plan, replayed, missing, result)
+    checkAllReplayed(plan, replayed, missing, result)
     decoder?.finish(result)
     return result
   }
@@ -152,7 +152,7 @@ Nothing is published if a stream would drop a copy, or delete unprocessed messag
       this.notice(`The copies are ${describeOthers(plan, to)}`)
     }
     for (const loss of plan.losses) {
-      this.warn(this.changes.withTarget(`WARNING: publishing deletes ${describeLoss(loss)}`))
+      this.warn(this.changes.withTarget(`WARNING: publishing deletes ${describeEffect(loss)}`))
     }
   }
 

@@ -13,11 +13,11 @@ import {ApiError, ifPermitted} from '../../lib/core/jetstream/api.ts'
 import {newStream} from '../../lib/core/jetstream/config/stream-fields.ts'
 import {deadLetterStreams} from '../../lib/core/jetstream/dead-letter-streams.ts'
 import {
+  CONSUMER_ADVISORIES,
   DEAD_LETTER_SUBJECTS,
   DEFAULT_STORE,
   findMissingSubjects,
   findStoreDefect,
-  OF_CONSUMERS,
 } from '../../lib/core/jetstream/dead-letters.ts'
 import {createStream} from '../../lib/core/jetstream/make-stream.ts'
 import {accountInfo} from '../../lib/core/jetstream/requirements.ts'
@@ -121,7 +121,7 @@ function checkStore(store: StreamInfo): void {
       `stream ${name} has the subjects of dead letters, but does not keep them: ${defect}`,
       {
         exitCode,
-        hint: `change that, or free the subjects below ${OF_CONSUMERS} and run setup again: only one stream can have them`,
+        hint: `change that, or free the subjects below ${CONSUMER_ADVISORIES} and run setup again: only one stream can have them`,
       },
     )
   }

@@ -1,6 +1,6 @@
 import type {Integer} from '../../lib/core/base/integers.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
-import {confirmation, duration, examples, withFallbacks} from '../../lib/core/flags/flags.ts'
+import {confirmation, durationFlag, examples, withFallbacks} from '../../lib/core/flags/flags.ts'
 import {bucketArg} from '../../lib/core/jetstream/bucket/flags.ts'
 import {Bucket} from '../../lib/core/jetstream/bucket/keys.ts'
 import {counted} from '../../lib/core/output/human.ts'
@@ -19,7 +19,7 @@ export default class KvCompact extends NatsCommand {
     ...confirmation,
     ...withFallbacks(
       {
-        'older-than': duration({
+        'older-than': durationFlag({
           summary: 'Also remove delete markers older than this; 0s removes all',
         }),
       },

@@ -1,5 +1,5 @@
 import {NatsCommand} from '../../lib/core/command.ts'
-import {examples, Flags, text} from '../../lib/core/flags/flags.ts'
+import {examples, Flags, textFlag} from '../../lib/core/flags/flags.ts'
 import {bucketArg} from '../../lib/core/jetstream/bucket/flags.ts'
 import {Bucket} from '../../lib/core/jetstream/bucket/keys.ts'
 import {counted} from '../../lib/core/output/human.ts'
@@ -19,7 +19,7 @@ export default class KvExport extends NatsCommand<EntryRecord> {
   static override args = {bucket: bucketArg, key: patternsArg}
   static override flags = {
     history: Flags.boolean({summary: 'Export all stored revisions, including deleted keys'}),
-    output: text('FILE', 'Output file, created when the export is complete; - for stdout'),
+    output: textFlag('FILE', 'Output file, created when the export is complete; - for stdout'),
   }
 
   async run() {

@@ -7,7 +7,7 @@ import {bucketArg} from '../../lib/core/jetstream/bucket/flags.ts'
 import {Bucket} from '../../lib/core/jetstream/bucket/keys.ts'
 import {
   type EntryRecord,
-  isPattern,
+  hasWildcards,
   patternArg,
   renderEntry,
   toRecord,
@@ -40,7 +40,7 @@ For a key with wildcards the newest value of each matching key is shown; with --
     const {bucket, key} = args
     const {revision, raw} = flags
     const printing = await this.codecs.printing(flags, 'entry')
-    if (isPattern(key)) return this.getMany(bucket, key, flags, printing)
+    if (hasWildcards(key)) return this.getMany(bucket, key, flags, printing)
 
     const found = await readShownValue(await this.jetstream(), bucket, key, {
       revision,

@@ -7,7 +7,7 @@ import {bucketArg} from '../../lib/core/jetstream/bucket/flags.ts'
 import {Bucket} from '../../lib/core/jetstream/bucket/keys.ts'
 import type {LossFlags} from '../../lib/core/jetstream/loss/announcement.ts'
 import {counted} from '../../lib/core/output/human.ts'
-import {isPattern, patternArg, ttl} from '../../lib/topics/kv/entry.ts'
+import {hasWildcards, patternArg, ttl} from '../../lib/topics/kv/entry.ts'
 import {checkHasValue} from '../../lib/topics/kv/read.ts'
 import {countMatching, purgeKey, purgeMatching, refuseMirror} from '../../lib/topics/kv/write.ts'
 
@@ -24,7 +24,7 @@ export default class KvPurge extends NatsCommand {
   async run() {
     const {args, flags} = await this.parse(KvPurge)
     const {key} = args
-    const all = isPattern(key)
+    const all = hasWildcards(key)
     if (all && flags.ttl) {
       throw new UsageError('--ttl is for the marker of one key: a pattern leaves none')
     }

@@ -4,10 +4,10 @@ import {NatsCommand} from '../../lib/core/command.ts'
 import {
   Args,
   type confirmation,
-  duration,
+  durationFlag,
   examples,
   Flags,
-  type Given,
+  type FlagValues,
   withFallbacks,
 } from '../../lib/core/flags/flags.ts'
 import {ifPermitted, type JetStreamApi} from '../../lib/core/jetstream/api.ts'
@@ -60,7 +60,7 @@ A killed upload leaves orphaned chunks; \`object info\` shows how many. --orphan
     orphans: Flags.boolean({summary: 'Remove only the chunks of interrupted uploads'}),
     ...withFallbacks(
       {
-        'older-than': duration({
+        'older-than': durationFlag({
           summary: 'With --orphans: only uploads without a new chunk for this time',
         }),
       },
@@ -124,7 +124,7 @@ A killed upload leaves orphaned chunks; \`object info\` shows how many. --orphan
     return `Delete bucket ${bucket} and all its files${count}?`
   }
 
-  private async removeOne(bucket: string, name: string, flags: Given<typeof confirmation>) {
+  private async removeOne(bucket: string, name: string, flags: FlagValues<typeof confirmation>) {
     const api = await this.jetstream()
     const before = await findMeta(api, bucket, name)
     const effect = `remove ${bucket} > ${name}`
@@ -143,7 +143,7 @@ A killed upload leaves orphaned chunks; \`object info\` shows how many. --orphan
     return {bucket, name, revision, deleted: true}
   }
 
-  private async removeMarkers(bucket: string, flags: Given<typeof confirmation>) {
+  private async removeMarkers(bucket: string, flags: FlagValues<typeof confirmation>) {
     const api = await this.jetstream()
     const {deleted} = await readContents(api, bucket, this.warn)
     const effect = `remove ${counted(deleted.length, 'marker')} of bucket ${bucket}`
@@ -159,7 +159,7 @@ A killed upload leaves orphaned chunks; \`object info\` shows how many. --orphan
     return {bucket, markers: removed}
   }
 
-  private async removeOrphans(bucket: string, flags: Given<typeof confirmation>, age: number) {
+  private async removeOrphans(bucket: string, flags: FlagValues<typeof confirmation>, age: number) {
     const api = await this.jetstream()
     const {contents, orphans} = await findOrphans(api, bucket, this.warn)
     refuseBroken(bucket, contents, undefined)

@@ -1,6 +1,6 @@
 import {UsageError} from '../../lib/core/base/errors.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
-import {Args, examples, Flags, force, text} from '../../lib/core/flags/flags.ts'
+import {Args, examples, Flags, force, textFlag} from '../../lib/core/flags/flags.ts'
 import {bucketArg, ignoreDigest, progress} from '../../lib/core/jetstream/bucket/flags.ts'
 import {removeAbandoned} from '../../lib/core/os/partial-file.ts'
 import {bytes, duration} from '../../lib/core/output/human.ts'
@@ -25,9 +25,13 @@ With --continue an interrupted download is kept in FILE.ID.part and resumed the 
     file: Args.string({required: true, description: 'Name of the object'}),
   }
   static override flags = {
-    output: text('FILE', 'Output file; - for stdout (default: the last part of the object name)', {
-      char: 'O',
-    }),
+    output: textFlag(
+      'FILE',
+      'Output file; - for stdout (default: the last part of the object name)',
+      {
+        char: 'O',
+      },
+    ),
     continue: Flags.boolean({
       summary: 'Resume an interrupted download, and keep this one if it is interrupted',
     }),

@@ -2,13 +2,13 @@ import {UsageError} from '../../lib/core/base/errors.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
 import {
   Args,
-  bytes,
+  bytesFlag,
   filterFlag,
   force,
   header,
   metadataMap,
   repeatable,
-  text,
+  textFlag,
 } from '../../lib/core/flags/flags.ts'
 import {bucketArg, progress} from '../../lib/core/jetstream/bucket/flags.ts'
 import {OBJECT, toStreamName} from '../../lib/core/jetstream/bucket/kind.ts'
@@ -21,7 +21,7 @@ import {isInputTerminal} from '../../lib/core/output/terminal.ts'
 import {checkObjectName, findStored, nameOfFile} from '../../lib/topics/object/meta.ts'
 import {checkChunkSize, putObject} from '../../lib/topics/object/put.ts'
 import {renderObject} from '../../lib/topics/object/render.ts'
-import {openSource, pipeSource, type UploadSource} from '../../lib/topics/object/source.ts'
+import {openUploadSource, pipeSource, type UploadSource} from '../../lib/topics/object/source.ts'
 
 export default class ObjectPut extends NatsCommand {
   readonly impact = 'writes'
@@ -39,11 +39,11 @@ An existing object is replaced atomically. If two uploads use one name at the sa
     file: Args.string({description: 'File to read; stdin if omitted or -'}),
   }
   static override flags = {
-    name: text('NAME', 'Name of the object; required for stdin'),
+    name: textFlag('NAME', 'Name of the object; required for stdin'),
     description: filterFlag('TEXT', 'Description of the object'),
     header,
     metadata: repeatable('KEY=VALUE', 'Metadata of the object'),
-    'chunk-size': bytes({summary: 'Chunk size (default 128k)'}),
+    'chunk-size': bytesFlag({summary: 'Chunk size (default 128k)'}),
     progress,
     force: {...force, summary: 'Replace an existing object without asking'},
   }
@@ -62,7 +62,7 @@ An existing object is replaced atomically. If two uploads use one name at the sa
     const metadata = metadataMap(flags.metadata ?? [])
 
     const source: UploadSource =
-      file === undefined ? pipeSource('stdin', openStdin()) : await openSource(file)
+      file === undefined ? pipeSource('stdin', openStdin()) : await openUploadSource(file)
 
     try {
       const api = await this.jetstream()

@@ -4,7 +4,7 @@ import {quote} from '../../lib/core/base/text.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
 import {Args, examples, Flags, filterFlag} from '../../lib/core/flags/flags.ts'
 import {writeOwnFile} from '../../lib/core/os/files.ts'
-import {locate, nameFault, registrationFile} from '../../lib/topics/plugins/find.ts'
+import {findProgram, nameFault, registrationFile} from '../../lib/topics/plugins/find.ts'
 
 export default class PluginsRegister extends NatsCommand {
   readonly impact = 'writes'
@@ -34,7 +34,7 @@ Arguments are passed through unchanged, and nats returns the program's exit code
     const {name} = args
     const fault = nameFault(name, NatsCommand.program?.commands)
     if (fault) throw new UsageError(fault)
-    const command = locate(args.command)
+    const command = findProgram(args.command)
     if (command === undefined) {
       throw new NotFoundError(`${quote(args.command)} is not an executable program`)
     }

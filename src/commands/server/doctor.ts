@@ -6,7 +6,13 @@ import {
   hasOwnLogin,
 } from '../../lib/core/connection/context-store/partner.ts'
 import {withSystemLogin} from '../../lib/core/connection/exec-login.ts'
-import {duration, examples, Flags, valueFlag, withFallbacks} from '../../lib/core/flags/flags.ts'
+import {
+  durationFlag,
+  examples,
+  Flags,
+  valueFlag,
+  withFallbacks,
+} from '../../lib/core/flags/flags.ts'
 import {createApi} from '../../lib/core/jetstream/api.ts'
 import {sourceFlags} from '../../lib/core/system-api/flags.ts'
 import {LiveServers} from '../../lib/core/system-api/live.ts'
@@ -65,7 +71,11 @@ export default class ServerDoctor extends NatsCommand {
       summary: 'Warn when this much of a limit is used: storage, connections, accounts or CPU',
     }),
     ...withFallbacks(
-      {'expire-warn': duration({summary: 'Warn about certificates that expire within this time'})},
+      {
+        'expire-warn': durationFlag({
+          summary: 'Warn about certificates that expire within this time',
+        }),
+      },
       {'expire-warn': '14d'},
     ),
     ...sourceFlags,

@@ -9,7 +9,7 @@ import {
   examples,
   Flags,
   force,
-  text,
+  textFlag,
   valueFlag,
   withFallbacks,
 } from '../../lib/core/flags/flags.ts'
@@ -51,15 +51,18 @@ export default class ServerGenerate extends NatsCommand {
         summary: 'Template (see --list)',
       }),
       list: Flags.boolean({summary: 'List the templates'}),
-      name: text('NAME', 'Name of the server or cluster, and of the files'),
-      hosts: text('HOSTS', 'Host of all servers, or one for each, separated by commas'),
+      name: textFlag('NAME', 'Name of the server or cluster, and of the files'),
+      hosts: textFlag('HOSTS', 'Host of all servers, or one for each, separated by commas'),
       port: port({
         summary: 'Port for clients; further servers on the same host use the next ports',
       }),
-      cert: text('FILE', 'Server certificate, for the template tls'),
-      key: text('FILE', 'Key of the certificate'),
-      ca: text('FILE', 'CA certificate, for the contexts'),
-      operator: text('OPERATOR', 'Existing operator with its accounts, for the template operator'),
+      cert: textFlag('FILE', 'Server certificate, for the template tls'),
+      key: textFlag('FILE', 'Key of the certificate'),
+      ca: textFlag('FILE', 'CA certificate, for the contexts'),
+      operator: textFlag(
+        'OPERATOR',
+        'Existing operator with its accounts, for the template operator',
+      ),
       'mem-resolver': Flags.boolean({
         summary: 'With --operator: accounts are only in the configuration, and cannot be pushed',
       }),

@@ -8,7 +8,7 @@ import {sourceFlags} from '../../lib/core/system-api/flags.ts'
 import {
   byNameOrId,
   collectAnswers,
-  complete,
+  requireAllServers,
   type ServerSelection,
 } from '../../lib/core/system-api/servers.ts'
 import {renderServerInfo} from '../../lib/topics/server/info.ts'
@@ -37,7 +37,7 @@ export default class ServerInfo extends NatsCommand {
 
     const {server, data} = only(answers, flags.archive ? '--archive' : '--monitor')
     this.log(renderServerInfo(server, data))
-    return complete(data as Varz, flags.monitor ? faults : [])
+    return requireAllServers(data as Varz, flags.monitor ? faults : [])
   }
 
   private async selectServer(

@@ -2,7 +2,7 @@ import {UsageError} from '../../lib/core/base/errors.ts'
 import {quote} from '../../lib/core/base/text.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
 import {resolveTimeout} from '../../lib/core/connection/settings.ts'
-import {examples, Flags, text} from '../../lib/core/flags/flags.ts'
+import {examples, Flags, textFlag} from '../../lib/core/flags/flags.ts'
 import {SUITES, type Suite} from '../../lib/topics/server-run/apt.ts'
 import {installServer} from '../../lib/topics/server-run/install.ts'
 
@@ -15,7 +15,7 @@ export default class ServerInstall extends NatsCommand {
     '$XDG_CACHE_HOME/nats/server, or NATS_SERVER_CACHE. NATS_SERVER_RELEASES is the URL of a mirror of the releases.'
   static override examples = examples('', '--version 2.10.27', '--suite trixie')
   static override flags = {
-    version: text('VERSION', 'Version, for example 2.10.27; for a package also 2.10'),
+    version: textFlag('VERSION', 'Version, for example 2.10.27; for a package also 2.10'),
     suite: Flags.string({
       options: [...SUITES],
       summary: 'Install the package of this Debian suite instead of a release',

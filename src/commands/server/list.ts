@@ -4,7 +4,7 @@ import {number} from '../../lib/core/output/human.ts'
 import {styled} from '../../lib/core/output/sanitize.ts'
 import type {Answer, ServerInfo} from '../../lib/core/system-api/answer.ts'
 import {selected, selection, sourceFlags} from '../../lib/core/system-api/flags.ts'
-import {complete, describeUnchecked} from '../../lib/core/system-api/servers.ts'
+import {describeUnchecked, requireAllServers} from '../../lib/core/system-api/servers.ts'
 import type {Statsz} from '../../lib/topics/server/answers.ts'
 import {
   LIST_ORDERS,
@@ -76,7 +76,7 @@ export default class ServerList extends NatsCommand {
     }
 
     for (const warning of describeUnchecked(unchecked)) this.warn(warning)
-    return complete(
+    return requireAllServers(
       rows.map(({whole}) => whole),
       faults,
       found.length,

@@ -8,7 +8,7 @@ import type {Span} from '../../lib/core/output/sanitize.ts'
 import {renderTable} from '../../lib/core/output/table.ts'
 import {columns, rows} from '../../lib/core/output/terminal.ts'
 import type {Answer, Fault} from '../../lib/core/system-api/answer.ts'
-import {collectAnswers, complete} from '../../lib/core/system-api/servers.ts'
+import {collectAnswers, requireAllServers} from '../../lib/core/system-api/servers.ts'
 
 const ROUND_MS = 1000
 const NAME_WIDTH = 60
@@ -59,7 +59,7 @@ export default class ServerPing extends NatsCommand {
         ...(Object.fromEntries(times) as ReturnType<typeof summarize>),
       }
     })
-    return complete(result, [...faults, ...findMissedPings(pinged)])
+    return requireAllServers(result, [...faults, ...findMissedPings(pinged)])
   }
 
   /** Pings all servers until a signal, and prints each response. */

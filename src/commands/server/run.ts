@@ -5,7 +5,7 @@ import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 import {CliError, ExitCode} from '../../lib/core/base/errors.ts'
 import type {Context} from '../../lib/core/connection/context-store/context.ts'
-import {examples, port, text, withFallbacks} from '../../lib/core/flags/flags.ts'
+import {examples, port, textFlag, withFallbacks} from '../../lib/core/flags/flags.ts'
 import type {Operator} from '../../lib/topics/auth/store.ts'
 import {
   describeProcess,
@@ -53,7 +53,7 @@ export default class ServerRun extends LaunchCommand<
         summary: 'Port for clients, 0 for a free one; in a cluster, that of the first server',
       }),
       ...serverFlags,
-      operator: text(
+      operator: textFlag(
         'OPERATOR',
         'Accept users of this operator (accounts as of now, see `nats auth init`)',
       ),

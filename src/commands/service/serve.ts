@@ -1,7 +1,7 @@
 import {NatsCommand} from '../../lib/core/command.ts'
 import {
   Args,
-  duration,
+  durationFlag,
   examples,
   Flags,
   filterFlag,
@@ -45,7 +45,7 @@ Instances with the same name share the requests. Headers of the reply identify t
         'Reply with the body and headers of the request (default without a body and --command)',
     }),
     command: filterFlag('COMMAND', 'Reply with the output of this command'),
-    sleep: duration({helpValue: 'MAX', summary: 'Maximum random delay before each reply'}),
+    sleep: durationFlag({helpValue: 'MAX', summary: 'Maximum random delay before each reply'}),
     header,
     ...encodeFlags,
   }

@@ -1,7 +1,7 @@
 import {CliError, ExitCode} from '../../lib/core/base/errors.ts'
 import {toJson} from '../../lib/core/base/json.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
-import {Args, examples, Flags, ignoredAll, lossFlags, text} from '../../lib/core/flags/flags.ts'
+import {Args, examples, Flags, ignoredAll, lossFlags, textFlag} from '../../lib/core/flags/flags.ts'
 import {ifFound, ifPermitted} from '../../lib/core/jetstream/api.ts'
 import {checkKnownFields, readConfigFile, withFile} from '../../lib/core/jetstream/config/change.ts'
 import {checkConfig} from '../../lib/core/jetstream/config/fields.ts'
@@ -38,12 +38,12 @@ export default class StreamAdd extends NatsCommand {
   static override flags = {
     ...addFlags,
     all: ignoredAll,
-    config: text(
+    config: textFlag(
       'FILE',
       'Read the configuration from a JSON file, such as the output of `stream info --json`',
     ),
     defaults: Flags.boolean({summary: 'Use defaults for missing settings instead of prompting'}),
-    output: text('FILE', 'Write the configuration to a file instead of creating the stream'),
+    output: textFlag('FILE', 'Write the configuration to a file instead of creating the stream'),
     validate: Flags.boolean({
       summary: 'Validate and print the configuration instead of creating the stream',
     }),

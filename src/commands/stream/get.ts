@@ -1,7 +1,14 @@
 import {NotFoundError, UsageError} from '../../lib/core/base/errors.ts'
 import {decodeFlags} from '../../lib/core/codecs/flags.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
-import {Args, examples, Flags, filterFlag, sequenceArg, text} from '../../lib/core/flags/flags.ts'
+import {
+  Args,
+  examples,
+  Flags,
+  filterFlag,
+  sequenceArg,
+  textFlag,
+} from '../../lib/core/flags/flags.ts'
 import {all, askSequence, pickStream} from '../../lib/core/jetstream/pick.ts'
 import {getMessage, toMessage, withMessage} from '../../lib/core/jetstream/read/get.ts'
 import {Translation} from '../../lib/core/message/program.ts'
@@ -21,7 +28,7 @@ export default class StreamGet extends NatsCommand {
   }
   static override flags = {
     all,
-    'last-for': text('SUBJECT', 'Get the last message on this subject (wildcards allowed)', {
+    'last-for': textFlag('SUBJECT', 'Get the last message on this subject (wildcards allowed)', {
       char: 'S',
     }),
     raw: Flags.boolean({summary: 'Print only the body, without a newline'}),

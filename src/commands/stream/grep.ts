@@ -1,7 +1,7 @@
 import {CliError, UsageError} from '../../lib/core/base/errors.ts'
 import {expression, PRINT_CONTRADICTIONS, printFlags} from '../../lib/core/codecs/flags.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
-import {Args, count, examples, Flags, text} from '../../lib/core/flags/flags.ts'
+import {Args, count, examples, Flags, textFlag} from '../../lib/core/flags/flags.ts'
 import {writeMessages} from '../../lib/core/jetstream/output.ts'
 import type {Message} from '../../lib/core/message/headers.ts'
 import type {Receiver} from '../../lib/core/wire/receiver.ts'
@@ -57,7 +57,7 @@ The exit code is 1 if nothing matches.`
       multipleNonGreedy: true,
       summary: 'Parts of the message to search (repeatable)',
     }),
-    'json-path': text('PATH', 'Search the values at this path in JSON bodies'),
+    'json-path': textFlag('PATH', 'Search the values at this path in JSON bodies'),
     'fixed-strings': Flags.boolean({char: 'F', summary: 'Treat the pattern as plain text'}),
     'ignore-case': Flags.boolean({char: 'i', summary: 'Ignore case'}),
     'invert-match': Flags.boolean({char: 'v', summary: 'Select messages that do not match'}),

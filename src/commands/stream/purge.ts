@@ -1,7 +1,7 @@
 import {mapConcurrently} from '../../lib/core/base/concurrent.ts'
 import {type Integer, plus} from '../../lib/core/base/integers.ts'
-import {confirmation, examples, sequence, text} from '../../lib/core/flags/flags.ts'
-import {explainFailure, type JetStreamApi} from '../../lib/core/jetstream/api.ts'
+import {confirmation, examples, sequence, textFlag} from '../../lib/core/flags/flags.ts'
+import {type JetStreamApi, withErrorPrefix} from '../../lib/core/jetstream/api.ts'
 import type {Announcement} from '../../lib/core/jetstream/loss/announcement.ts'
 import {countPurged} from '../../lib/core/jetstream/loss/purge.ts'
 import {type PurgeSelection, purgeStream} from '../../lib/core/jetstream/loss/requests.ts'
@@ -45,7 +45,7 @@ export default class StreamPurge extends BulkCommand {
   static override flags = {
     all: matchAll,
     ...confirmation,
-    subject: text('SUBJECT', 'Delete only messages on this subject (wildcards allowed)'),
+    subject: textFlag('SUBJECT', 'Delete only messages on this subject (wildcards allowed)'),
     seq: sequence({summary: 'Delete messages below this sequence'}),
     before: positionFlag({
       summary: 'Delete messages before this sequence or time: 2026-11-21T21:16:59Z, 2h (ago)',
@@ -115,7 +115,7 @@ export default class StreamPurge extends BulkCommand {
       expected: {...info, purged: expected},
       run: async (announcement) => {
         if (!force) checkAsShown(info, await streamInfo(api, name))
-        const purged = await explainFailure(
+        const purged = await withErrorPrefix(
           'could not purge Stream',
           purgeStream(api, name, selection, announcement),
         )

@@ -1,5 +1,5 @@
 import {NatsCommand} from '../../lib/core/command.ts'
-import {examples, Flags, filterFlag, type Given, text} from '../../lib/core/flags/flags.ts'
+import {examples, Flags, type FlagValues, filterFlag, textFlag} from '../../lib/core/flags/flags.ts'
 import type {JetStreamApi} from '../../lib/core/jetstream/api.ts'
 import {warningsOfAll} from '../../lib/core/jetstream/consumer-health.ts'
 import {countLeaders, renderLeaders} from '../../lib/core/jetstream/leaders.ts'
@@ -38,7 +38,7 @@ export default class StreamReport extends NatsCommand {
     name: Flags.boolean({char: 'n', summary: 'Sort by name'}),
     storage: Flags.boolean({char: 't', summary: 'Sort by storage type'}),
     raw: Flags.boolean({char: 'r', summary: 'Print exact numbers without separators and units'}),
-    dot: text('FILE', 'Write a Graphviz file of mirrors and sources'),
+    dot: textFlag('FILE', 'Write a Graphviz file of mirrors and sources'),
     leaders: Flags.boolean({char: 'l', summary: 'Show the number of stream leaders per server'}),
     ...csvAndWatch,
   }
@@ -72,7 +72,7 @@ export default class StreamReport extends NatsCommand {
   }
 }
 
-async function createReport(api: JetStreamApi, flags: Given<typeof StreamReport.flags>) {
+async function createReport(api: JetStreamApi, flags: FlagValues<typeof StreamReport.flags>) {
   const listing = await listReachableStreams(api, flags.subject)
   const {items, missing, offline} = listing
   const order =

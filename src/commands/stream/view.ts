@@ -5,7 +5,7 @@ import {NatsCommand} from '../../lib/core/command.ts'
 import {
   Args,
   countArg,
-  duration,
+  durationFlag,
   examples,
   Flags,
   filterFlag,
@@ -41,7 +41,7 @@ export default class StreamView extends NatsCommand<StoredRecord> {
   static override flags = {
     all,
     id: sequence({summary: 'Start at this sequence'}),
-    since: duration({summary: 'Start with messages stored this long ago'}),
+    since: durationFlag({summary: 'Start with messages stored this long ago'}),
     raw: Flags.boolean({summary: 'Print only message bodies, one per line'}),
     translate: filterFlag('COMMAND', 'Command that converts each body, run without a shell'),
     subject: filterFlag('SUBJECT', 'Only messages on this subject (wildcards allowed)'),

@@ -8,14 +8,13 @@ import {
   type Ending,
   followsGoClient,
 } from './base/compat.ts'
-import {CliError, type Described, describeError, Exit, ExitCode} from './base/errors.ts'
+import {CliError, describeError, type ErrorDescription, Exit, ExitCode} from './base/errors.ts'
 import {toJson} from './base/json.ts'
 import {Changes} from './changes.ts'
 import {Codecs} from './codecs/codecs.ts'
 import {type ConnectionPool, Connections} from './connection/connections.ts'
 import {type Impact, type ImpactOfFlags, resolveImpact} from './connection/impact.ts'
 import type {Settings} from './connection/settings.ts'
-import type {Variables} from './connection/variables.ts'
 import {globalFlags} from './flags/flags.ts'
 import {config} from './flags/oclif-config.ts'
 import {acceptWords, assignWords} from './flags/repeated-argument.ts'
@@ -90,11 +89,6 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
   /** Set once the flags are read. */
   protected connections!: Connections
   protected readonly interruption = new Interruption()
-  private lost: (error: Error) => void = () => {}
-  /** Rejects when the connection is lost for good. */
-  private readonly disconnected = new Promise<never>((_, reject) => {
-    this.lost = reject
-  })
 
   /** Asks about changes, and reports them. */
   protected readonly changes = new Changes({
@@ -118,46 +112,45 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
     NatsCommand.id = id
     NatsCommand.program = program
     const Class = this as unknown as new (argv: string[], config: Config) => NatsCommand
-    return {...(await new Class(argv, config).finish()), command: id}
+    const command = new Class(argv, config)
+    const {interruption} = command
+    const forced = interruption.listen()
+    const closed = watchOutput()
+    try {
+      checkCompatVariable()
+      const running = command.run().finally(finishOutput)
+      printResult(await Promise.race([running, forced, closed]), command.jsonOutput)
+      checkOutput()
+      return {command: id, exitCode: ExitCode.Done, signalCode: interruption.exitCode}
+    } catch (error) {
+      const exitCode = await command.fail(error)
+      return {command: id, exitCode, kind: (error as CliError | undefined)?.kind}
+    } finally {
+      await command.connections?.close(interruption.closeTimeout, interruption.isInterrupted)
+    }
   }
 
   // Runs the command. With --json, stdout contains only the returned value. The comment on each
   // `run` is part of docs/commands/.
   abstract override run(): Promise<unknown>
 
-  private async finish(): Promise<Ending> {
-    const forced = this.interruption.listen()
-    const closed = watchOutput()
-    try {
-      checkCompatVariable()
-      const running = this.run().finally(finishOutput)
-      this.printResult(await Promise.race([running, forced, this.disconnected, closed]))
-      checkOutput()
-      return {exitCode: ExitCode.Done, signalCode: this.interruption.exitCode}
-    } catch (error) {
-      return {exitCode: await this.fail(error), kind: (error as CliError | undefined)?.kind}
-    } finally {
-      await this.connections?.close(this.interruption.closeTimeout, this.interruption.isInterrupted)
-    }
-  }
-
-  private printResult(result: unknown): void {
-    if (this.jsonOutput && result !== undefined) write(`${toJson(result, 2)}\n`)
-    flush()
-  }
-
+  /** Prints an error, and returns the exit code. */
   private async fail(error: unknown): Promise<number> {
     if (error instanceof OutputClosed) return ExitCode.Done
 
     try {
-      if (error instanceof CliError || error instanceof Exit) this.printResult(error.result)
+      if (error instanceof CliError || error instanceof Exit) {
+        printResult(error.result, this.jsonOutput)
+      }
     } catch (closed) {
       // The error still goes to stderr when stdout is closed.
       if (!(closed instanceof OutputClosed)) throw closed
     }
 
     if (error instanceof Exit) return error.exitCode
-    if (this.connections?.isUsed) await (await import('./jetstream/explain.ts')).explain(error)
+    if (this.connections?.isUsed) {
+      await (await import('./jetstream/explain.ts')).explainApiError(error)
+    }
     const described = describeError(error)
     const system = this.connections?.unusedSystemContext
     if (system && described.exitCode === ExitCode.Auth) {
@@ -172,7 +165,7 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
     return exitCode
   }
 
-  protected toExitCode({exitCode}: Described): number {
+  protected toExitCode({exitCode}: ErrorDescription): number {
     return exitCode
   }
 
@@ -224,7 +217,11 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
     this.globals = flags
     this.connections = new Connections(flags, {
       version: this.config.version,
-      events: {warn: this.warn, lost: this.lost, trace: flags.trace ? this.warn : undefined},
+      events: {
+        warn: this.warn,
+        lost: this.interruption.fail,
+        trace: flags.trace ? this.warn : undefined,
+      },
       pool: NatsCommand.program?.session,
       change:
         impact === 'reads'
@@ -246,12 +243,6 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
    */
   protected settings(other?: string): Promise<Settings> {
     return other === undefined ? this.connections.settings() : this.connections.loadSettings(other)
-  }
-
-  /** The variables with which a program that this command runs connects in the same way. */
-  protected async exportSettings(): Promise<Variables> {
-    const {exportSettings} = await import('./connection/variables.ts')
-    return exportSettings(await this.settings(), this.connections.context)
   }
 
   /** The connection: opened on first use, drained at the end of the command. */
@@ -276,16 +267,15 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
   }
 
   /**
-   * Whether `servers` are asked about the account of the user, even if the system account is
-   * available.
-   */
-  protected readonly isAboutOwnAccount: boolean = false
-
-  /**
    * All servers of the system, through a connection to the system account; or the servers in an
    * archive, or those at some monitoring ports.
+   *
+   * @param account `own` to ask as the user, even if the system account is available
    */
-  protected async servers({archive, monitor}: ServerSource = {}): Promise<Servers> {
+  protected async servers(
+    {archive, monitor}: ServerSource = {},
+    account: 'system' | 'own' = 'system',
+  ): Promise<Servers> {
     refuseContradictions({archive, monitor}, {archive: ['monitor']})
     if (monitor) {
       const {MonitoredServers} = await import('./system-api/monitoring/servers.ts')
@@ -297,7 +287,7 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
       return Archive.open(archive)
     }
 
-    const nc = await (this.isAboutOwnAccount ? this.connect() : this.connections.connectSystem())
+    const nc = await (account === 'own' ? this.connect() : this.connections.connectSystem())
     const {timeout} = await this.settings()
     const {LiveServers} = await import('./system-api/live.ts')
     return new LiveServers(nc, timeout.value)
@@ -343,4 +333,9 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
     writeWarning(text)
     return text
   }
+}
+
+function printResult(result: unknown, isJson: boolean): void {
+  if (isJson && result !== undefined) write(`${toJson(result, 2)}\n`)
+  flush()
 }

@@ -11,7 +11,7 @@ export default class AccountReportConnections extends ReportCommand {
   static override examples = examples('--sort in-msgs --top 10', '--subject orders.new --json')
   static override flags = {...connectionFlags, ...viewFlags}
 
-  protected override readonly isAboutOwnAccount = true
+  protected override readonly account = 'own'
 
   async run() {
     const {flags} = await this.parse(AccountReportConnections)

@@ -69,7 +69,7 @@ export default class AccountReportStatistics extends ReportCommand {
   static override examples = examples('', '--csv')
   static override flags = viewFlags
 
-  protected override readonly isAboutOwnAccount = true
+  protected override readonly account = 'own'
 
   async run() {
     const {flags} = await this.parse(AccountReportStatistics)

@@ -1,5 +1,5 @@
 import {NatsCommand} from '../../../lib/core/command.ts'
-import {Args, examples, Flags, text, withFallbacks} from '../../../lib/core/flags/flags.ts'
+import {Args, examples, Flags, textFlag, withFallbacks} from '../../../lib/core/flags/flags.ts'
 import {askText, askYes} from '../../../lib/core/output/ask.ts'
 import {
   accountContradictions,
@@ -24,7 +24,7 @@ export default class AuthAccountAdd extends NatsCommand {
   static override args = {account: Args.string({description: 'Name of the account'})}
   static override flags = {
     operator: operatorFlag,
-    key: text(
+    key: textFlag(
       'KEY',
       'Public key of the operator to sign with (default: the first one with a stored seed)',
     ),

@@ -1,5 +1,5 @@
 import type {KeyPair} from '@nats-io/nkeys'
-import {examples, type Given} from '../../../lib/core/flags/flags.ts'
+import {examples, type FlagValues} from '../../../lib/core/flags/flags.ts'
 import {
   accountContradictions,
   accountFlags,
@@ -80,7 +80,7 @@ Permissions are the defaults for users that have none of their own. With --callo
 
 function applyDefaultPermissions(
   nats: AccountClaims,
-  flags: Given<typeof defaultPermissionFlags>,
+  flags: FlagValues<typeof defaultPermissionFlags>,
 ): void {
   const permissions = flags['clear-permissions'] ? {} : {...nats.default_permissions}
   applyPermissionFlags(permissions, flags)

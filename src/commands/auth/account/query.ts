@@ -1,4 +1,4 @@
-import {Args, examples, Flags, override, text} from '../../../lib/core/flags/flags.ts'
+import {Args, examples, Flags, override, textFlag} from '../../../lib/core/flags/flags.ts'
 import {writeNew} from '../../../lib/topics/auth/files.ts'
 import {planAccountImport} from '../../../lib/topics/auth/import.ts'
 import {renderAccountClaims} from '../../../lib/topics/auth/render.ts'
@@ -21,7 +21,7 @@ export default class AuthAccountQuery extends ResolverCommand {
     output: Args.string({description: 'File to write its JWT to'}),
   }
   static override flags = {
-    operator: text('OPERATOR', 'Operator whose stored account has this name'),
+    operator: textFlag('OPERATOR', 'Operator whose stored account has this name'),
     save: Flags.boolean({summary: 'Save it in the store; asks before replacing another version'}),
     force: override('Replace an existing file, or the stored account'),
   }

@@ -4,7 +4,7 @@ import {
   examples,
   Flags,
   positiveDuration,
-  text,
+  textFlag,
   withFallbacks,
 } from '../../../lib/core/flags/flags.ts'
 import {splitCommand} from '../../../lib/core/message/program.ts'
@@ -42,12 +42,15 @@ export default class AuthCalloutServe extends CalloutCommand {
   static override flags = withFallbacks(
     {
       'allow-all': Flags.boolean({summary: 'Admit every client'}),
-      command: text('COMMAND', 'Program that decides about each client'),
+      command: textFlag('COMMAND', 'Program that decides about each client'),
       'command-timeout': positiveDuration({summary: 'Refuse a client if the program takes longer'}),
-      account: text('ACCOUNT', 'Account of the admitted clients, unless the program chooses one'),
-      issuer: text('FILE', "Seed of the issuer in the server's configuration"),
+      account: textFlag(
+        'ACCOUNT',
+        'Account of the admitted clients, unless the program chooses one',
+      ),
+      issuer: textFlag('FILE', "Seed of the issuer in the server's configuration"),
       xkey: xkeyFlag,
-      key: text('ROLE', 'Role of the admitted clients, in operator mode'),
+      key: textFlag('ROLE', 'Role of the admitted clients, in operator mode'),
       operator: operatorFlag,
     },
     {'command-timeout': '1.5s'},

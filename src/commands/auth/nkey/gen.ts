@@ -1,5 +1,5 @@
 import {NatsCommand} from '../../../lib/core/command.ts'
-import {Args, examples, Flags, override, text} from '../../../lib/core/flags/flags.ts'
+import {Args, examples, Flags, override, textFlag} from '../../../lib/core/flags/flags.ts'
 import {readInput, refuseExisting, writeNew} from '../../../lib/topics/auth/files.ts'
 import {
   getSeed,
@@ -25,9 +25,9 @@ export default class AuthNkeyGen extends NatsCommand {
   }
   static override flags = {
     public: Flags.boolean({summary: 'Print the public key as well'}),
-    output: text('FILE', 'Write the seed to this file instead of printing it'),
-    entropy: text('FILE', 'Create the key from the first 32 bytes of this file'),
-    vanity: text(
+    output: textFlag('FILE', 'Write the seed to this file instead of printing it'),
+    entropy: textFlag('FILE', 'Create the key from the first 32 bytes of this file'),
+    vanity: textFlag(
       'LETTERS',
       'Search for a public key with these letters from the third on (at most 4, which takes minutes)',
     ),

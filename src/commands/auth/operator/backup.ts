@@ -1,5 +1,5 @@
 import {NatsCommand} from '../../../lib/core/command.ts'
-import {Args, override, text} from '../../../lib/core/flags/flags.ts'
+import {Args, override, textFlag} from '../../../lib/core/flags/flags.ts'
 import {readWhole, statIfExists} from '../../../lib/core/os/files.ts'
 import {
   createBackup,
@@ -25,7 +25,7 @@ export default class AuthOperatorBackup extends NatsCommand {
     output: Args.string({required: true, description: 'File to write'}),
   }
   static override flags = {
-    key: text('FILE', 'Encrypt it for this curve key'),
+    key: textFlag('FILE', 'Encrypt it for this curve key'),
     force: override('Replace any existing file'),
   }
 

@@ -1,6 +1,6 @@
 import {UsageError} from '../../../lib/core/base/errors.ts'
 import {NatsCommand} from '../../../lib/core/command.ts'
-import {examples, Flags, text} from '../../../lib/core/flags/flags.ts'
+import {examples, Flags, textFlag} from '../../../lib/core/flags/flags.ts'
 import {hasJetStream} from '../../../lib/topics/auth/account-limits.ts'
 import {changeOperator} from '../../../lib/topics/auth/change.ts'
 import {applyOperatorFlags, operatorFlags, tagFlag} from '../../../lib/topics/auth/flags.ts'
@@ -29,7 +29,7 @@ export default class AuthOperatorEdit extends NatsCommand {
       allowNo: true,
       summary: 'Accept only accounts and users that a signing key has signed',
     }),
-    'system-account': text('ACCOUNT', 'System account: its name, or its public key'),
+    'system-account': textFlag('ACCOUNT', 'System account: its name, or its public key'),
   }
 
   async run() {

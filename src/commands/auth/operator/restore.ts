@@ -1,5 +1,5 @@
 import {NatsCommand} from '../../../lib/core/command.ts'
-import {Args, examples, text} from '../../../lib/core/flags/flags.ts'
+import {Args, examples, textFlag} from '../../../lib/core/flags/flags.ts'
 import {MAX_BACKUP_SIZE, readBackup} from '../../../lib/topics/auth/backup.ts'
 import {addOperator} from '../../../lib/topics/auth/change.ts'
 import {readInput, readKey, shownFile} from '../../../lib/topics/auth/files.ts'
@@ -18,7 +18,7 @@ export default class AuthOperatorRestore extends NatsCommand {
       description: 'File written by `nats auth operator backup`',
     }),
   }
-  static override flags = {key: text('FILE', 'Curve key to decrypt the backup with')}
+  static override flags = {key: textFlag('FILE', 'Curve key to decrypt the backup with')}
 
   async run() {
     const {args, flags} = await this.parse(AuthOperatorRestore)

@@ -4,7 +4,7 @@ import {
   examples,
   Flags,
   override,
-  text,
+  textFlag,
   withFallbacks,
 } from '../../../lib/core/flags/flags.ts'
 import {askText} from '../../../lib/core/output/ask.ts'
@@ -41,10 +41,10 @@ export default class AuthUserAdd extends AccountCommand {
   }
   static override flags = {
     operator: operatorFlag,
-    key: text('ROLE', 'Role of the user: its name, or its public key'),
+    key: textFlag('ROLE', 'Role of the user: its name, or its public key'),
     ...withFallbacks(userFlags, {payload: '1MB', data: '-1', subscriptions: '-1'}),
     tags: tagFlag('Tag of the user'),
-    credential: text('FILE', 'Write a credentials file'),
+    credential: textFlag('FILE', 'Write a credentials file'),
     force: override('Replace the file of --credential'),
     defaults: Flags.boolean({
       summary: 'Do not prompt; everything not restricted by a flag is allowed',

@@ -1,6 +1,6 @@
 import {CliError, UsageError} from '../../../lib/core/base/errors.ts'
 import {NatsCommand} from '../../../lib/core/command.ts'
-import {Args, duration, examples, override} from '../../../lib/core/flags/flags.ts'
+import {Args, durationFlag, examples, override} from '../../../lib/core/flags/flags.ts'
 import {changeUser, userJwtUntil} from '../../../lib/topics/auth/change-user.ts'
 import {writeCredentials} from '../../../lib/topics/auth/files.ts'
 import {shownTime} from '../../../lib/topics/auth/render.ts'
@@ -20,7 +20,7 @@ export default class AuthUserCredential extends NatsCommand {
   }
   static override flags = {
     operator: operatorFlag,
-    expire: duration({
+    expire: durationFlag({
       summary: 'How long these credentials are valid (default: as long as the user)',
     }),
     force: override('Replace an existing file'),

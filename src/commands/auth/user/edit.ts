@@ -1,6 +1,6 @@
 import {UsageError} from '../../../lib/core/base/errors.ts'
 import {NatsCommand} from '../../../lib/core/command.ts'
-import {examples, text} from '../../../lib/core/flags/flags.ts'
+import {examples, textFlag} from '../../../lib/core/flags/flags.ts'
 import {changeUser} from '../../../lib/topics/auth/change-user.ts'
 import {writeCredentials} from '../../../lib/topics/auth/files.ts'
 import {tagFlag, withTags} from '../../../lib/topics/auth/flags.ts'
@@ -29,7 +29,7 @@ export default class AuthUserEdit extends NatsCommand {
     'clear-permissions': clearPermissions,
     tags: tagFlag('Tag to add'),
     'no-tags': tagFlag('Tag to remove'),
-    credential: text('FILE', 'Write a credentials file, replacing an existing one'),
+    credential: textFlag('FILE', 'Write a credentials file, replacing an existing one'),
   }
 
   async run() {

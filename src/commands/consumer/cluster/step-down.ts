@@ -1,5 +1,5 @@
 import {NatsCommand} from '../../../lib/core/command.ts'
-import {examples, force, text} from '../../../lib/core/flags/flags.ts'
+import {examples, force, textFlag} from '../../../lib/core/flags/flags.ts'
 import {consumerGroup, consumerInfo, pickBoth} from '../../../lib/core/jetstream/consumers.ts'
 import {all, consumerArgs} from '../../../lib/core/jetstream/pick.ts'
 import {stepDown} from '../../../lib/core/jetstream/step-down.ts'
@@ -13,7 +13,7 @@ export default class ConsumerClusterStepDown extends NatsCommand {
   static override args = consumerArgs
   static override flags = {
     all,
-    preferred: text('SERVER', 'Server to elect as leader'),
+    preferred: textFlag('SERVER', 'Server to elect as leader'),
     force: {...force, summary: 'Do not prompt for a consumer'},
   }
 

@@ -7,7 +7,7 @@ import {conform, conformEach, integers, texts} from '../../../lib/core/system-ap
 import {selection, sourceFlags} from '../../../lib/core/system-api/flags.ts'
 import {
   collectAnswers,
-  complete,
+  requireAllServers,
   type ServerSelection,
   type Servers,
 } from '../../../lib/core/system-api/servers.ts'
@@ -32,7 +32,7 @@ export default class ServerAccountInfo extends NatsCommand {
     })
 
     this.log(() => renderAccount(found))
-    return complete(found.account as Account, flags.monitor ? found.faults : [])
+    return requireAllServers(found.account as Account, flags.monitor ? found.faults : [])
   }
 }
 

@@ -1,6 +1,6 @@
-import {type Described, ExitCode, UsageError} from '../../../lib/core/base/errors.ts'
+import {type ErrorDescription, ExitCode, UsageError} from '../../../lib/core/base/errors.ts'
 import {NatsCommand} from '../../../lib/core/command.ts'
-import {examples, Flags, port, text, withFallbacks} from '../../../lib/core/flags/flags.ts'
+import {examples, Flags, port, textFlag, withFallbacks} from '../../../lib/core/flags/flags.ts'
 import {outputFlags, writeOutfile} from '../../../lib/topics/diagnosis/check/command.ts'
 import {readChecks} from '../../../lib/topics/diagnosis/check/config-file.ts'
 import {startExporter} from '../../../lib/topics/diagnosis/check/exporter.ts'
@@ -26,9 +26,9 @@ export default class ServerCheckExporter extends NatsCommand<{url: string}> {
         summary: 'YAML file with the checks',
       }),
       port: port({summary: 'Port to listen on, 0 for a free one'}),
-      host: text('HOST', 'Address to listen on'),
-      'https-key': text('FILE', 'Private key for HTTPS (PEM)'),
-      'https-certificate': text('FILE', 'Certificate for HTTPS (PEM)'),
+      host: textFlag('HOST', 'Address to listen on'),
+      'https-key': textFlag('FILE', 'Private key for HTTPS (PEM)'),
+      'https-certificate': textFlag('FILE', 'Certificate for HTTPS (PEM)'),
       format: {...format, summary: 'Format of the page at /'},
       namespace,
       outfile: {...outfile, summary: 'Write the URL of the metrics to a file instead of stdout'},
@@ -40,7 +40,7 @@ export default class ServerCheckExporter extends NatsCommand<{url: string}> {
    * Returns the exit code for `unknown` if the command line or file is invalid, like all checks: in
    * monitoring, 2 means critical.
    */
-  protected override toExitCode({exitCode}: Described): number {
+  protected override toExitCode({exitCode}: ErrorDescription): number {
     return exitCode === ExitCode.Usage ? CODES.unknown : exitCode
   }
 

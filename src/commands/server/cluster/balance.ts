@@ -1,11 +1,18 @@
 import {CliError, UsageError} from '../../../lib/core/base/errors.ts'
 import {NatsCommand} from '../../../lib/core/command.ts'
-import {duration, durationArg, examples, Flags, force, text} from '../../../lib/core/flags/flags.ts'
+import {
+  durationArg,
+  durationFlag,
+  examples,
+  Flags,
+  force,
+  textFlag,
+} from '../../../lib/core/flags/flags.ts'
 import {counted, goDuration} from '../../../lib/core/output/human.ts'
-import {complete, noSuchServer} from '../../../lib/core/system-api/servers.ts'
+import {noSuchServer, requireAllServers} from '../../../lib/core/system-api/servers.ts'
 import {
   type BalancePlan,
-  balance,
+  balanceConnections,
   closings,
   describePlans,
   planBalancing,
@@ -23,12 +30,12 @@ export default class ServerClusterBalance extends NatsCommand {
     duration: durationArg({description: 'Time over which connections are closed (default 2m)'}),
   }
   static override flags = {
-    'server-name': text('NAME', 'Close only connections of this server'),
+    'server-name': textFlag('NAME', 'Close only connections of this server'),
     // Do not accept an empty name, which would select all clusters.
-    cluster: text('NAME', 'Only servers in this cluster'),
-    idle: duration({summary: 'Close only connections that were idle for this time'}),
-    account: text('NAME', 'Only connections of this account'),
-    subject: text(
+    cluster: textFlag('NAME', 'Only servers in this cluster'),
+    idle: durationFlag({summary: 'Close only connections that were idle for this time'}),
+    account: textFlag('NAME', 'Only connections of this account'),
+    subject: textFlag(
       'SUBJECT',
       'Only connections with a subscription to this subject; needs --account',
     ),
@@ -73,10 +80,10 @@ export default class ServerClusterBalance extends NatsCommand {
 
     const time = args.duration ?? TWO_MINUTES
     if (count > 0) this.notice(`Closing ${counted(count, 'connection')} over ${goDuration(time)}`)
-    const after = count > 0 ? await balance(balancing, plans, time) : plans
+    const after = count > 0 ? await balanceConnections(balancing, plans, time) : plans
 
     this.log(`Balanced ${counted(count, 'connection')}`)
-    return complete({balanced: count, clusters: after.map(toResult)}, faults)
+    return requireAllServers({balanced: count, clusters: after.map(toResult)}, faults)
   }
 }
 

@@ -18,8 +18,8 @@ import {
   describeProblems,
   type Evacuation,
   forecastEvacuation,
+  renderEvacuationPlan,
   renderOutcomes,
-  renderPlan,
   toIncompleteError,
 } from '../../../lib/topics/server/evacuation/report.ts'
 import {waitForEvacuation} from '../../../lib/topics/server/evacuation/wait.ts'
@@ -64,7 +64,7 @@ export default class ServerClusterEvacuate extends NatsCommand {
     const plan: Evacuation = {server, peer, running, evacuated: false, streams}
 
     const isAsking = flags['dry-run'] || !flags.force
-    if (isAsking && streams.length > 0) this.changes.show(renderPlan(plan), flags)
+    if (isAsking && streams.length > 0) this.changes.show(renderEvacuationPlan(plan), flags)
     const effect = `evacuate server ${server} with ${counted(streams.length, 'stream')}`
     const announcement = await this.changes.confirmLoss(
       {effect, streams: [ALL_STREAMS], forecasts: forecastEvacuation(plan, moving), result: plan},

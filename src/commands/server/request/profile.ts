@@ -6,7 +6,7 @@ import {makeFolder, writeWhole} from '../../../lib/core/os/files.ts'
 import {fileTime} from '../../../lib/core/output/human.ts'
 import type {Answer, Fault} from '../../../lib/core/system-api/answer.ts'
 import {conform} from '../../../lib/core/system-api/conform.ts'
-import {complete} from '../../../lib/core/system-api/servers.ts'
+import {requireAllServers} from '../../../lib/core/system-api/servers.ts'
 import {requestFlags, toServerSelection, warnOfPages} from '../../../lib/topics/server/request.ts'
 
 const SECOND = 1e9
@@ -58,7 +58,7 @@ export default class ServerRequestProfile extends NatsCommand<Written> {
         this.emit(written)
       },
     )
-    complete(undefined, [...faults, ...broken])
+    requireAllServers(undefined, [...faults, ...broken])
   }
 }
 

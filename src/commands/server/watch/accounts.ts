@@ -10,7 +10,7 @@ import {
   Poller,
   pollActivity,
   renderActivity,
-  type Sample,
+  type ServerSample,
   showTraffic,
   total,
   totalTraffic,
@@ -35,7 +35,7 @@ const read = ({data}: Answer) => {
 }
 
 /** The activity of an account on all servers. */
-function toRow(id: string, samples: Sample<Map<string, Account>>[]) {
+function toRow(id: string, samples: ServerSample<Map<string, Account>>[]) {
   const own = samples.flatMap(({now, before, elapsed}) => {
     const account = now.get(id)
     return account ? [{now: account, before: before?.get(id), elapsed}] : []

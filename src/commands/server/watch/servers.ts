@@ -10,7 +10,7 @@ import {
   Poller,
   pollActivity,
   renderActivity,
-  type Sample,
+  type ServerSample,
   showTraffic,
   totalTraffic,
   trafficRate,
@@ -29,7 +29,7 @@ const read = ({data}: Answer) => {
   return {...pick(data, FIGURES), routes: routes.length, gateways: gateways.length}
 }
 
-const toRow = ({server, now, before, elapsed}: Sample<ReturnType<typeof read>>) => ({
+const toRow = ({server, now, before, elapsed}: ServerSample<ReturnType<typeof read>>) => ({
   name: server,
   ...now,
   sent_per_second: trafficRate(now.sent, before?.sent, elapsed),

@@ -1,5 +1,5 @@
 import {maskSecrets} from './secrets.ts'
-import {cut, quote} from './text.ts'
+import {quote, truncate} from './text.ts'
 
 /** Exit codes, as listed in docs/reference/output.md. */
 export const ExitCode = {
@@ -115,7 +115,7 @@ export function isOutOfFiles({code}: NodeJS.ErrnoException): boolean {
 }
 
 /** An error as printed. Only unexpected errors have a `stack`. */
-export type Described = {message: string; hint?: string; exitCode: number; stack?: string}
+export type ErrorDescription = {message: string; hint?: string; exitCode: number; stack?: string}
 
 type Thrown = Error & {
   code?: string
@@ -142,7 +142,7 @@ const FILE_PROBLEMS: Record<string, string> = {
  * Describes expected errors. Those of nats.js are identified by name, so that the client library
  * need not be loaded.
  */
-function describeExpected(error: Thrown): Described | undefined {
+function describeExpected(error: Thrown): ErrorDescription | undefined {
   const {name, message, cause, code, path, syscall, subject = ''} = error
   const {Auth, Failed, NoResponders, Timeout, Unreachable, Usage} = ExitCode
 
@@ -228,10 +228,10 @@ function describeExpected(error: Thrown): Described | undefined {
  * Converts anything thrown into an error to print. An unexpected error is a bug: exit code 1 with a
  * stack trace. Secrets are masked.
  */
-export function describeError(thrown: unknown): Described {
+export function describeError(thrown: unknown): ErrorDescription {
   const error = (thrown instanceof Error ? thrown : new Error(String(thrown))) as Thrown
   const unexpected = {message: error.message, exitCode: ExitCode.Failed, stack: error.stack}
-  const {message, hint, exitCode, stack}: Described = describeExpected(error) ?? unexpected
+  const {message, hint, exitCode, stack}: ErrorDescription = describeExpected(error) ?? unexpected
   return {
     message: forDisplay(message),
     hint: hint && forDisplay(hint),
@@ -243,7 +243,7 @@ export function describeError(thrown: unknown): Described {
 /** Masks secrets and shortens long lines. */
 function forDisplay(text: string): string {
   const lines = maskSecrets(text).split('\n')
-  return lines.map((line) => cut(line, MAX_LINE_LENGTH)).join('\n')
+  return lines.map((line) => truncate(line, MAX_LINE_LENGTH)).join('\n')
 }
 
 /** Returns a promise that only `fail` rejects. An early rejection is not reported as unhandled. */

@@ -1,5 +1,5 @@
 import {isSecretName} from './secrets.ts'
-import {cut} from './text.ts'
+import {truncate} from './text.ts'
 
 /** The parts of a flag's declaration that are needed to skip it. */
 export type FlagShape = {
@@ -55,7 +55,7 @@ export function shownFlag(written: string): string {
   const glued = [...SECRET_FLAGS].find(
     (name) => written.startsWith(`--${name}`) && written !== `--${name}`,
   )
-  return glued ? `--${glued}…` : cut(written, 50)
+  return glued ? `--${glued}…` : truncate(written, 50)
 }
 
 /**

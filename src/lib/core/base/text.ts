@@ -6,13 +6,13 @@ const SHOWN = 100
 
 /** Quotes a value of the user for an error: on one line, shortened and without secrets. */
 export function quote(value: string): string {
-  const shown = cut(maskSecrets(value), SHOWN)
+  const shown = truncate(maskSecrets(value), SHOWN)
   const quoted = JSON.stringify(shown)
   // Paths of Windows keep their backslashes, if nothing else needs one.
   return quoted.replaceAll('\\\\', '\\') === `"${shown}"` ? `"${shown}"` : quoted
 }
 
-export function cut(text: string, length: number): string {
+export function truncate(text: string, length: number): string {
   return text.length > length ? `${text.slice(0, length)}…` : text
 }
 

@@ -1,10 +1,10 @@
-import {Flags, filterFlag, type Given, text} from '../flags/flags.ts'
+import {Flags, type FlagValues, filterFlag, textFlag} from '../flags/flags.ts'
 import type {Contradictions} from '../flags/usage.ts'
 import {schemaFlags} from '../message/encoding.ts'
 
 /** Flags of commands that print a body. */
 export const decodeFlags = {
-  decode: text(
+  decode: textFlag(
     'FORMAT',
     'Show bodies as JSON: auto (as their headers say), json, msgpack, cbor, protobuf or avro; compressed with gzip, zstd or s2: json,gzip; hex shows bytes',
   ),
@@ -14,11 +14,11 @@ export const decodeFlags = {
   }),
 }
 
-export type DecodeFlags = Given<typeof decodeFlags>
+export type DecodeFlags = FlagValues<typeof decodeFlags>
 
 /** Flags of commands that print received messages. */
 export const printFlags = {
-  format: text(
+  format: textFlag(
     'TEMPLATE',
     `Print each message like this: '{{TimeStamp}} {{Subject}} {{Header "Customer"}} {{Body}}'`,
   ),
@@ -37,4 +37,4 @@ export const expression = filterFlag(
   `Only messages for which this is true: 'subject contains "eu"', and with --decode 'decoded.total > 100'; see \`nats help expressions\``,
 )
 
-export type PrintFlags = Given<typeof printFlags> & {raw?: boolean; expression?: string}
+export type PrintFlags = FlagValues<typeof printFlags> & {raw?: boolean; expression?: string}

@@ -39,7 +39,7 @@ export function chooseLogin(settings: Settings, server: Server): Login {
       : {sent: [], unused: []}
   }
 
-  const {pair, key, unused} = chooseMethod(settings)
+  const {pair, key, unused} = chooseLoginMethod(settings)
   const login: Login = {key, sent: [], unused}
 
   if (server.user !== undefined && !overridesUrl(settings, pair)) {
@@ -55,7 +55,7 @@ export function chooseLogin(settings: Settings, server: Server): Login {
 type Key = NonNullable<Login['key']>
 
 /** Chooses between user and password and the keys, which does not depend on the server. */
-export function chooseMethod(settings: Settings): {
+export function chooseLoginMethod(settings: Settings): {
   pair?: UserAndPassword
   key?: Key
   unused: string[]

@@ -94,7 +94,7 @@ export async function openConnection(
       await follow(client, prepared, events)
       return connection
     } catch (error) {
-      failures.push(explain(client, prepared, error as Error))
+      failures.push(explainLastAttempt(client, prepared, error as Error))
     }
   }
 
@@ -102,7 +102,7 @@ export async function openConnection(
 }
 
 /** Explains why the server of the current or last attempt cannot be used. */
-export function explain(
+export function explainLastAttempt(
   {server, transport}: Client,
   {settings, logins}: Prepared,
   error: Error,
@@ -127,7 +127,7 @@ async function follow(client: Client, prepared: Prepared, events: ConnectionEven
       const cause = client.fault ?? (error instanceof CliError ? error : (refusal() ?? error))
       if (cause === client.fault && !isFromServer(cause)) return events.lost?.(cause)
 
-      const {server, problem, hint, exitCode} = explain(client, prepared, cause)
+      const {server, problem, hint, exitCode} = explainLastAttempt(client, prepared, cause)
       events.lost?.(
         new CliError(`lost the connection to ${server}: ${problem}`, {hint, exitCode, cause}),
       )

@@ -7,6 +7,7 @@ import {
   type SavedContext,
 } from './context-store/store.ts'
 import type {GivenFlags, Settings} from './settings.ts'
+import type {Variables} from './variables.ts'
 
 /** Opens and keeps the connections of the commands in a shell. */
 export type ConnectionPool = {
@@ -118,6 +119,12 @@ export class Connections {
   ): Promise<Settings> {
     const {resolveSettings, withServersOfNsc} = await import('./settings.ts')
     return withServersOfNsc(resolveSettings(flags, env, context(), this.options.version))
+  }
+
+  /** The variables with which a program that the command runs connects in the same way. */
+  async exportSettings(): Promise<Variables> {
+    const {exportSettings} = await import('./variables.ts')
+    return exportSettings(await this.settings(), this.context)
   }
 
   /** The connection with the settings of the command. */

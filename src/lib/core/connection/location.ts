@@ -1,7 +1,7 @@
 import {decodeText} from '../base/decode-text.ts'
 import {CliError, UsageError} from '../base/errors.ts'
 import {MASK, mayBeSecret} from '../base/secrets.ts'
-import {cut} from '../base/text.ts'
+import {truncate} from '../base/text.ts'
 import {readWhole} from '../os/files.ts'
 import {homeFolder} from '../os/platform.ts'
 import {describeSource, type Setting, type SettingName, type Settings} from './settings.ts'
@@ -32,7 +32,7 @@ export function shownLocation(location: string, orSecret = false): string {
   if (location.startsWith('data:')) return 'embedded data'
   return mayBeSecret(location) || (orSecret && !/[/\\~.]/.test(location))
     ? MASK
-    : cut(location, 200)
+    : truncate(location, 200)
 }
 
 /**
@@ -50,11 +50,13 @@ export async function opener(setting: Setting, name: SettingName): Promise<() =>
     case 'env': {
       const variable = value.slice('env://'.length)
       const text = process.env[variable]
-      if (!text) throw new UsageError(`${where}: the variable ${cut(variable, 100)} is not set`)
+      if (!text) {
+        throw new UsageError(`${where}: the variable ${truncate(variable, 100)} is not set`)
+      }
       return () => text
     }
     case 'op': {
-      const {runProgram} = await import('./programs.ts')
+      const {runCredentialProgram: runProgram} = await import('./programs.ts')
       const secret = await runProgram(
         where,
         'op',

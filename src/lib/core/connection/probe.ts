@@ -4,7 +4,7 @@ import {bytes} from '../output/human.ts'
 import {Client} from '../wire/client.ts'
 
 import {type ConnectStage, formatUrl, type Server, type StageResult} from '../wire/server.ts'
-import {closeConnection, explain, type Prepared, prepare} from './connect.ts'
+import {closeConnection, explainLastAttempt, type Prepared, prepare} from './connect.ts'
 import {type ConnectionFailure, connectionError} from './failure.ts'
 import type {Settings} from './settings.ts'
 
@@ -65,7 +65,7 @@ async function probeServer(prepared: Prepared, server: Server): Promise<Probe> {
     connection = await client.connect()
   } catch (error) {
     note(client.transport?.stage ?? 'resolve', 'failed')
-    return failed(explain(client, prepared, error as Error))
+    return failed(explainLastAttempt(client, prepared, error as Error))
   }
 
   try {

@@ -6,7 +6,7 @@ import {CliError, ExitCode} from '../base/errors.ts'
  *
  * @param where the setting in errors
  */
-export function runProgram(
+export function runCredentialProgram(
   where: string,
   program: string,
   args: string[],
@@ -49,7 +49,7 @@ function loadProfileOnce(where: string, setting: Setting): Promise<Profile> {
 }
 
 async function loadProfile(where: string, url: string): Promise<Profile> {
-  const text = await runProgram(
+  const text = await runCredentialProgram(
     where,
     'nsc',
     ['generate', 'profile', url],

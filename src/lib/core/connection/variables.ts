@@ -1,6 +1,6 @@
 import {goDuration} from '../output/human.ts'
 import {requestUrl, type Server} from '../wire/server.ts'
-import {chooseLogin, chooseMethod} from './auth.ts'
+import {chooseLogin, chooseLoginMethod} from './auth.ts'
 import {keepContext, type SavedContext} from './context-store/store.ts'
 import {withSecrets} from './location.ts'
 import {type Settings, textSettings} from './settings.ts'
@@ -47,7 +47,7 @@ export function connectionVariables(settings: Settings): Variables {
 
   // As variables, the logins that lost would have the same precedence as the one that is used. A user
   // without a password would be read as a token.
-  const {pair, key} = chooseMethod(settings)
+  const {pair, key} = chooseLoginMethod(settings)
   if (!pair) variables.NATS_USER = undefined
   if (!pair && settings.user) variables.NATS_PASSWORD = undefined
   for (const kind of ['creds', 'nkey', 'jwt'] as const) {

@@ -13,7 +13,7 @@ import {
 const MAX_REPEATED = 1_000_000
 
 /** Receives an error with its offset. */
-type Fault = (at: number, problem: string) => void
+type Fail = (at: number, problem: string) => void
 
 type Anchor = {
   node: Node
@@ -26,7 +26,7 @@ type Anchor = {
  * one pass over the document: the library searches the whole document for each alias, and the whole
  * mapping for each key.
  */
-export function replaceAliases(document: Document.Parsed, fault: Fault): void {
+export function replaceAliases(document: Document.Parsed, fail: Fail): void {
   const anchors = new Map<string, Anchor>()
   let repeated = 0
 
@@ -38,7 +38,7 @@ export function replaceAliases(document: Document.Parsed, fault: Fault): void {
     const problem = anchor
       ? 'this alias contains itself'
       : '* begins an alias, but no anchor has its name; if it is a text, put it in quotes'
-    fault(alias.range?.[0] ?? 0, problem)
+    fail(alias.range?.[0] ?? 0, problem)
     return undefined
   }
 
@@ -69,7 +69,7 @@ export function replaceAliases(document: Document.Parsed, fault: Fault): void {
         pair.key = replace(pair.key)
         pair.value = replace(pair.value)
       }
-      checkUnique(node.items, fault)
+      checkUnique(node.items, fail)
     } else if (isSeq(node)) {
       node.items = node.items.map(replace)
     }
@@ -79,14 +79,14 @@ export function replaceAliases(document: Document.Parsed, fault: Fault): void {
   }
 
   visit(document.contents)
-  if (repeated > MAX_REPEATED) fault(0, `aliases repeat more than ${MAX_REPEATED} values`)
+  if (repeated > MAX_REPEATED) fail(0, `aliases repeat more than ${MAX_REPEATED} values`)
 }
 
-function checkUnique(pairs: Pair[], fault: Fault): void {
+function checkUnique(pairs: Pair[], fail: Fail): void {
   const seen = new Set<unknown>()
   for (const {key} of pairs) {
     if (!isScalar(key)) continue
-    if (seen.has(key.value)) fault(key.range?.[0] ?? 0, 'Map keys must be unique')
+    if (seen.has(key.value)) fail(key.range?.[0] ?? 0, 'Map keys must be unique')
     seen.add(key.value)
   }
 }

@@ -10,7 +10,7 @@ export * as Args from '@oclif/core/args'
 export * as Flags from '@oclif/core/flags'
 
 /** The parsed values of a set of flags. Any of them may be missing. */
-export type Given<F extends Interfaces.FlagInput> = Partial<Interfaces.InferredFlags<F>>
+export type FlagValues<F extends Interfaces.FlagInput> = Partial<Interfaces.InferredFlags<F>>
 
 /*
  * Empty text is most often an unset shell variable. test/values.test.ts checks this rule for every flag and argument:
@@ -78,7 +78,7 @@ const parseSequence = upTo(MAX_UINT64, parseCount)
 export const readNanoseconds = upTo(MAX_INT64, parseNanoseconds)
 
 /** A duration in milliseconds. */
-export const duration = valueFlag('DURATION', A_DURATION, upTo(Infinity, parseDuration))
+export const durationFlag = valueFlag('DURATION', A_DURATION, upTo(Infinity, parseDuration))
 
 /** Refuses 0 and less with the words of the Go client. */
 export const positiveDuration = custom<number>({
@@ -92,7 +92,7 @@ export const positiveDuration = custom<number>({
 })
 
 /** A size in bytes; `10k`, `1MB` and `2GiB` are powers of 1024. */
-export const bytes = valueFlag(
+export const bytesFlag = valueFlag(
   'BYTES',
   A_SIZE,
   upTo(Number.MAX_SAFE_INTEGER, parseBytes) as typeof parseNumber,
@@ -371,7 +371,7 @@ type TextOptions = {
   mayBeEmpty?: boolean
 }
 
-export const text = (helpValue: string, summary: string, options: TextOptions = {}) =>
+export const textFlag = (helpValue: string, summary: string, options: TextOptions = {}) =>
   string({helpValue, summary, ...options})
 
 /** A text flag that can be repeated. */

@@ -8,7 +8,7 @@ import {
   shownFlag,
 } from '../base/flag-words.ts'
 import {hasSecret, MASK, maskSecrets} from '../base/secrets.ts'
-import {cut, quote} from '../base/text.ts'
+import {quote, truncate} from '../base/text.ts'
 
 type ParseError = Error & {oclif?: unknown; args?: (string | {name: string})[]; flags?: string[]}
 
@@ -90,7 +90,7 @@ function explained(error: ParseError, help: string): {detail: string; hint?: str
   const [flag] = error.flags ?? []
   if (flag) return {detail: `unknown flag '${flagWord(flag).written}'`, hint: help}
   return {
-    detail: cut(maskSecrets(error.message.replace(/\nSee more help with --help$/, '')), 300),
+    detail: truncate(maskSecrets(error.message.replace(/\nSee more help with --help$/, '')), 300),
     hint: help,
   }
 }

@@ -364,7 +364,7 @@ export const isWrongSequence = (error: unknown) =>
   error instanceof ApiError && [10071, 10164].includes(error.errCode)
 
 /** Adds a prefix to error messages: `could not create Stream: …`. */
-export function explainFailure<T>(what: string, work: Promise<T>): Promise<T> {
+export function withErrorPrefix<T>(what: string, work: Promise<T>): Promise<T> {
   return work.catch((error) => {
     if (error instanceof CliError) error.message = `${what}: ${error.message}`
     throw error

@@ -4,9 +4,9 @@ import type {ConsumerConfig} from './consumers.ts'
 import type {StreamConfig, StreamInfo} from './streams.ts'
 
 /** The start of the subjects of all advisories about consumers. */
-export const OF_CONSUMERS = '$JS.EVENT.ADVISORY.CONSUMER'
-export const LIMIT_REACHED = `${OF_CONSUMERS}.MAX_DELIVERIES`
-const TERMINATED = `${OF_CONSUMERS}.MSG_TERMINATED`
+export const CONSUMER_ADVISORIES = '$JS.EVENT.ADVISORY.CONSUMER'
+export const LIMIT_REACHED = `${CONSUMER_ADVISORIES}.MAX_DELIVERIES`
+const TERMINATED = `${CONSUMER_ADVISORIES}.MSG_TERMINATED`
 
 /**
  * The subjects on which servers report that a consumer gave up on a message: it reached
@@ -72,7 +72,7 @@ export function unrecorded(
   const stored = streams
     .filter(({retention}) => retention !== 'interest')
     .flatMap(({subjects = []}) => subjects)
-    .filter((subject) => overlap(subject, `${OF_CONSUMERS}.>`))
+    .filter((subject) => overlap(subject, `${CONSUMER_ADVISORIES}.>`))
   const lost = reports.filter((report) => !stored.some((subject) => covers(subject, report)))
   return lost.length > 0
     ? `${counted(lost.length, 'consumer')} with a delivery limit, and no stream for dead letters`

@@ -29,7 +29,7 @@ const TIMEOUT_MS = 1000
  * stream that already stores the subject. The server's description and error code stay unchanged,
  * because scripts search for them.
  */
-export async function explain(error: unknown): Promise<void> {
+export async function explainApiError(error: unknown): Promise<void> {
   if (!(error instanceof ApiError)) return
 
   const request = findRefusedRequest(error)
@@ -101,14 +101,14 @@ const ANY_CONSUMER_LIMIT =
 async function findConsumerLimit(api: JetStreamApi, stream: string): Promise<string> {
   const [{config, state}, account] = await allInOrder([streamInfo(api, stream), accountInfo(api)])
   const tier = new Map(listTiers(account)).get(`R${config.num_replicas}`) ?? account
-  const ofAccount = tier.limits?.max_consumers ?? 0
-  const ofStream = config.max_consumers ?? 0
+  const accountLimit = tier.limits?.max_consumers ?? 0
+  const streamLimit = config.max_consumers ?? 0
 
-  if (ofAccount > 0 && (ofStream <= 0 || ofAccount < ofStream)) {
-    return `the account allows ${counted(ofAccount, 'consumer')} per stream: see nats account info`
+  if (accountLimit > 0 && (streamLimit <= 0 || accountLimit < streamLimit)) {
+    return `the account allows ${counted(accountLimit, 'consumer')} per stream: see nats account info`
   }
-  if (ofStream > 0) {
-    return `stream ${stream} allows ${counted(ofStream, 'consumer')} (max_consumers)`
+  if (streamLimit > 0) {
+    return `stream ${stream} allows ${counted(streamLimit, 'consumer')} (max_consumers)`
   }
 
   return `stream ${stream} has ${counted(state.consumer_count, 'consumer')} and no limit of its own, so the server's applies (1,000 by default): raise it with nats stream edit ${stream} --max-consumers N, or with default_max_consumers in the server's JetStream limits`

@@ -6,7 +6,7 @@ import {type ClusterInfo, leaderWarning, replicaWarnings, stuckMoveWarning} from
  * Problems in the state of streams and consumers, by the names of their checks in `lint` and
  * `server doctor`. All commands that show problems use these.
  */
-export type HealthCheck =
+type HealthCheck =
   | 'leader'
   | 'interest'
   | 'blocked'
@@ -22,9 +22,14 @@ export type HealthCheck =
   | 'stuck-messages'
   | 'redelivered'
   | 'paused'
+  | 'thresholds'
 
-/** Critical problems lose or stop messages. */
-export type HealthProblem = {check: HealthCheck} & Problem
+/** A problem of a stream or consumer. Critical problems lose or stop messages. */
+export type HealthProblem = Problem & {
+  check: HealthCheck
+  /** Among the problems of a stream: the consumer that has it. */
+  consumer?: string
+}
 
 export const critical = (check: HealthCheck, evidence: string): HealthProblem => ({
   check,

@@ -2,7 +2,7 @@ import {CliError, ExitCode, UsageError} from '../base/errors.ts'
 import type {Integer} from '../base/integers.ts'
 import {parseNanoseconds} from '../base/units.ts'
 import {DEFAULT_MAX_BYTES, fitMaxBytes} from './account-limits.ts'
-import {ApiError, explainFailure, ifPermitted, type JetStreamApi, type Json} from './api.ts'
+import {ApiError, ifPermitted, type JetStreamApi, type Json, withErrorPrefix} from './api.ts'
 import {configNeeds, differences, type Fields} from './config/fields.ts'
 import {withoutServerMetadata} from './config/metadata.ts'
 import {defaultWindow, STREAM_FIELDS} from './config/stream-fields.ts'
@@ -77,7 +77,7 @@ export async function createStream(
     })
 
   const creating = create(needsWindow ? {...config, duplicate_window: usual} : config)
-  const created = await explainFailure('could not create Stream', creating)
+  const created = await withErrorPrefix('could not create Stream', creating)
   const info = readStreamInfo(created)
   const missing = ignored(needs, configNeeds(info.config, fields))
   if (missing.length === 0) return info
@@ -128,7 +128,9 @@ export async function updateStream(
   const needs = configNeeds(config, fields, before)
   await checkFeatures(api, needs)
   const request = sendStreamUpdate(api, withoutServerMetadata(config), announcement)
-  const info = readStreamInfo(await explainFailure(`could not edit Stream ${config.name}`, request))
+  const info = readStreamInfo(
+    await withErrorPrefix(`could not edit Stream ${config.name}`, request),
+  )
   const missing = ignored(needs, configNeeds(info.config, fields))
   if (missing.length === 0) return info
 

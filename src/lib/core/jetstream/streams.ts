@@ -1,7 +1,7 @@
 import {CliError} from '../base/errors.ts'
 import {type Integer, readInteger} from '../base/integers.ts'
 import {isObject} from '../base/json.ts'
-import {explainFailure, ifPermitted, type JetStreamApi, type Json} from './api.ts'
+import {ifPermitted, type JetStreamApi, type Json, withErrorPrefix} from './api.ts'
 import type {ClusterInfo} from './cluster-info.ts'
 import {checkName} from './name.ts'
 import {checkComplete, collectPages, describeMissing, type Listing} from './pages.ts'
@@ -184,7 +184,7 @@ export const streamGroup = (api: JetStreamApi, name: string): RaftGroup => ({
 
 /** The names of all streams, or of those that store a subject, sorted. */
 export async function streamNames(api: JetStreamApi, subject?: string): Promise<string[]> {
-  const {items} = await explainFailure(
+  const {items} = await withErrorPrefix(
     'could not list streams',
     api.list<string>('STREAM.NAMES', 'streams', {subject}),
   )
@@ -210,7 +210,7 @@ export async function listReachableStreams(
   api: JetStreamApi,
   subject?: string,
 ): Promise<Listing<StreamInfo>> {
-  const listing = await explainFailure(
+  const listing = await withErrorPrefix(
     'could not list streams',
     api.list<Json>('STREAM.LIST', 'streams', {subject}),
   )

@@ -143,12 +143,12 @@ function decodeBase64(text: unknown, name: string): Buffer {
  * Headers that servers and consumers add, or that only apply to the first write. With them, a
  * server would reject or drop the message, or delete a schedule. docs/reference/output.md lists them.
  */
-const OF_FIRST_WRITE =
+const FIRST_WRITE_HEADER =
   /^Nats-(Stream-Source|Scheduler|Schedule-Next|Counter-Sources|Pin-Id|(Expected|Batch|Trace)-.*)$/i
 
 /** The headers for another copy of a stored message. */
 export const withoutFirstWrite = (list: HeaderList | undefined) =>
-  list?.filter(([name]) => !OF_FIRST_WRITE.test(name))
+  list?.filter(([name]) => !FIRST_WRITE_HEADER.test(name))
 
 export function parseObject(json: string): object {
   let value: unknown

@@ -1,4 +1,4 @@
-import {type Given, repeatable, text} from '../flags/flags.ts'
+import {type FlagValues, repeatable, textFlag} from '../flags/flags.ts'
 import type {HeaderList} from './headers.ts'
 
 /** Converts bodies for `--encode`. `headers` describe them to the receiver. */
@@ -25,15 +25,15 @@ export const schemaFlags = {
 }
 
 export const encodeFlags = {
-  encode: text(
+  encode: textFlag(
     'FORMAT',
     'Convert the body from JSON to msgpack, cbor, protobuf or avro, or compress it with gzip, zstd or s2: json,gzip',
   ),
   ...schemaFlags,
 }
 
-export type SchemaFlags = Given<typeof schemaFlags>
-export type EncodeFlags = Given<typeof encodeFlags>
+export type SchemaFlags = FlagValues<typeof schemaFlags>
+export type EncodeFlags = FlagValues<typeof encodeFlags>
 
 /** Adds the headers of an encoder, unless they are given. */
 export function addMissingHeaders(given: HeaderList, defaults: HeaderList = []): HeaderList {

@@ -4,27 +4,27 @@ import {type Message, toBytes, toText} from './headers.ts'
 import {
   type Builtin,
   kitchenTime,
-  number,
+  numberFunction,
   type Printed,
-  text,
+  textFunction,
   timestamp,
   type Vocabulary,
 } from './template-functions.ts'
 import {compileTemplate, type Template} from './templates.ts'
 
-const ofText = (get: (printed: Printed) => string | undefined) =>
-  text(({printed}) => get(printed!) ?? '')
-const ofNumber = (get: (printed: Printed) => Integer | undefined) =>
-  number(({printed}) => get(printed!) ?? 0)
-const ofDate = (write: (date: Date) => string) => ofText(({time}) => write(new Date(time)))
+const textField = (get: (printed: Printed) => string | undefined) =>
+  textFunction(({printed}) => get(printed!) ?? '')
+const numberField = (get: (printed: Printed) => Integer | undefined) =>
+  numberFunction(({printed}) => get(printed!) ?? 0)
+const dateField = (write: (date: Date) => string) => textField(({time}) => write(new Date(time)))
 
-const body = ofText(({message: {data}}) =>
+const body = textField(({message: {data}}) =>
   toText(Buffer.from(data.buffer, data.byteOffset, data.byteLength)),
 )
 
 /** All values of a header, because one can occur more than once. */
 const header = (wanted: string): Builtin =>
-  ofText(({message: {headers = []}}) =>
+  textField(({message: {headers = []}}) =>
     headers
       .filter(([name]) => name.toLowerCase() === wanted.toLowerCase())
       .map(([, value]) => value)
@@ -36,43 +36,43 @@ type CompileField = (path: string) => (message: Message) => unknown[]
 
 /** Several values, as of `items[*].sku`, are joined. */
 const field = (findValues: (message: Message) => unknown[]): Builtin =>
-  ofText(({message}) =>
+  textField(({message}) =>
     findValues(message)
       .map((value) => (typeof value === 'string' ? value : toJson(value)))
       .join(','),
   )
 
 const common = {
-  Count: number(({count}) => count),
+  Count: numberFunction(({count}) => count),
   Header: header,
-  Time: ofDate(kitchenTime),
-  TimeStamp: ofDate(timestamp),
-  Unix: ofNumber(({time}) => Math.floor(time / 1000)),
-  UnixNano: ofNumber(({time}) => BigInt(Math.round(time * 1000)) * 1000n),
+  Time: dateField(kitchenTime),
+  TimeStamp: dateField(timestamp),
+  Unix: numberField(({time}) => Math.floor(time / 1000)),
+  UnixNano: numberField(({time}) => BigInt(Math.round(time * 1000)) * 1000n),
 }
-const message = {Subject: ofText(({message}) => message.subject), Body: body, ...common}
+const message = {Subject: textField(({message}) => message.subject), Body: body, ...common}
 const stored = {
   ...message,
-  Stream: ofText(({stream}) => stream),
-  Sequence: ofNumber(({sequence}) => sequence),
+  Stream: textField(({stream}) => stream),
+  Sequence: numberField(({sequence}) => sequence),
 }
 
 /** The functions of `--format` for each kind of output. */
 const VOCABULARIES = {
-  message: {...message, Reply: ofText(({message}) => message.reply)},
+  message: {...message, Reply: textField(({message}) => message.reply)},
   stored,
   delivered: {
     ...stored,
-    Consumer: ofText(({consumer}) => consumer),
-    Deliveries: ofNumber(({deliveries}) => deliveries),
-    Pending: ofNumber(({pending}) => pending),
+    Consumer: textField(({consumer}) => consumer),
+    Deliveries: numberField(({deliveries}) => deliveries),
+    Pending: numberField(({pending}) => pending),
   },
   entry: {
-    Bucket: ofText(({bucket}) => bucket),
-    Key: ofText(({key}) => key),
+    Bucket: textField(({bucket}) => bucket),
+    Key: textField(({key}) => key),
     Value: body,
-    Revision: ofNumber(({sequence}) => sequence),
-    Operation: ofText(({operation}) => operation),
+    Revision: numberField(({sequence}) => sequence),
+    Operation: textField(({operation}) => operation),
     ...common,
   },
 } satisfies {[kind: string]: Vocabulary}

@@ -32,28 +32,28 @@ export type Builtin = {kind: ValueKind; of: (values: TemplateValues) => Template
  */
 export type Vocabulary = Record<string, Builtin | ((argument: string) => Builtin)>
 
-export const text = (of: Builtin['of']): Builtin => ({kind: 'text', of})
-export const number = (of: Builtin['of']): Builtin => ({kind: 'number', of})
+export const textFunction = (of: Builtin['of']): Builtin => ({kind: 'text', of})
+export const numberFunction = (of: Builtin['of']): Builtin => ({kind: 'number', of})
 
-const count = number((values) => values.count)
+const count = numberFunction((values) => values.count)
 
 export const builtins: Record<string, Builtin> = {
   Count: count,
   Cnt: count,
-  Time: text(() => kitchenTime(new Date())),
-  TimeStamp: text(() => timestamp(new Date())),
-  Unix: number(() => Math.floor(Date.now() / 1000)),
-  UnixNano: number(unixNano),
-  ID: text(() => nuid.next()),
+  Time: textFunction(() => kitchenTime(new Date())),
+  TimeStamp: textFunction(() => timestamp(new Date())),
+  Unix: numberFunction(() => Math.floor(Date.now() / 1000)),
+  UnixNano: numberFunction(unixNano),
+  ID: textFunction(() => nuid.next()),
 }
 
 export const replyBuiltins: Record<string, Builtin> = {
-  Request: text(({request}) => (request ? Buffer.from(request.data).toString() : '')),
+  Request: textFunction(({request}) => (request ? Buffer.from(request.data).toString() : '')),
 }
 
 /** A token of the request's subject; empty after the last one. */
 export const subjectToken = (index: number): Builtin =>
-  text(({request}) => request?.subject.split('.')[index] ?? '')
+  textFunction(({request}) => request?.subject.split('.')[index] ?? '')
 
 /**
  * Nanoseconds from the epoch to the start of the steady clock. Set at first use, because the

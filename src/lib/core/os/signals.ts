@@ -33,6 +33,7 @@ export class Interruption {
   /** When the first signal arrived. */
   private at = 0
   private handOver?: (signal: NodeJS.Signals) => void
+  private reject?: (error: Error) => void
   /** How long (ms) draining may take. */
   grace = GRACE_MS
 
@@ -40,12 +41,13 @@ export class Interruption {
    * Installs the signal handlers.
    *
    * @returns a promise that rejects when the command must end at once: it does not handle signals,
-   *   did not drain in time, or received a second signal
+   *   did not drain in time or received a second signal, or `fail` was called
    */
   listen(): Promise<never> {
     // Each concurrent transfer listens to it. Node warns about more than ten listeners.
     setMaxListeners(0, this.controller.signal)
     const forced = new Promise<never>((_, reject) => {
+      this.reject = reject
       for (const signal of SIGNALS) {
         process.on(signal, () => {
           if (this.handOver) return this.handOver(signal)
@@ -92,6 +94,9 @@ export class Interruption {
   get closeTimeout(): number {
     return this.at === 0 ? 1000 : Math.max(100, 1000 - (performance.now() - this.at))
   }
+
+  /** Ends the command at once, as when its connection is lost for good. */
+  readonly fail = (error: Error): void => this.reject?.(error)
 
   /** Passes all signals to a program that the command runs. */
   passTo(handOver: (signal: NodeJS.Signals) => void): void {

@@ -1,5 +1,5 @@
 import {writeSync} from 'node:fs'
-import {type Described, failure} from '../base/errors.ts'
+import {type ErrorDescription, failure} from '../base/errors.ts'
 import {isWindows} from '../os/platform.ts'
 import {clearLine, gate, styled, styles, type Text} from './sanitize.ts'
 import {screen} from './terminal.ts'
@@ -170,7 +170,7 @@ export function writeFully(fd: number, bytes: Uint8Array): void {
  * @param trace whether to show the stack of an unexpected error
  */
 export async function printError(
-  {message, hint, stack}: Described,
+  {message, hint, stack}: ErrorDescription,
   trace = false,
   label = 'error:',
 ): Promise<void> {

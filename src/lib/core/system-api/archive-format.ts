@@ -6,7 +6,7 @@ import {conform} from './conform.ts'
 export const METADATA_FILE = 'audit_gather_metadata.json'
 
 /** Data that is missing from an archive. */
-export type ArchiveProblem = Fault & {
+export type ArchiveFault = Fault & {
   /** The missing data, by the name of its files: `jetstream_info`. */
   artifact?: string
   /** Whether the server did not answer at all. */
@@ -26,7 +26,7 @@ export const METADATA = {
   version: '',
   /** Whether all requested data was collected. */
   complete: true,
-  problems: [{server: '', problem: '', code: 0, artifact: '', silent: false}] as ArchiveProblem[],
+  problems: [{server: '', problem: '', code: 0, artifact: '', silent: false}] as ArchiveFault[],
   /** Data excluded by flags, by their names: `streams`. */
   left_out: [''],
 }
@@ -43,7 +43,7 @@ export function parseMetadata(text: string | undefined): Metadata {
 }
 
 /** `N3: it did not answer (jetstream_info)` */
-export const describeProblem = ({server, problem, artifact}: ArchiveProblem): string =>
+export const describeProblem = ({server, problem, artifact}: ArchiveFault): string =>
   `${server ? `${server}: ` : ''}${problem}${artifact ? ` (${artifact})` : ''}`
 
 /** The folder for servers outside a cluster. */

@@ -20,9 +20,9 @@ import {
 } from './servers.ts'
 
 /** `capture/clusters/C1/N1/variables/0001.json`. */
-const OF_SERVER = /^(capture\/clusters\/)([^/]+)\/([^/]+)\/([a-z_]+)\/\d+\.json$/
+const SERVER_FILE = /^(capture\/clusters\/)([^/]+)\/([^/]+)\/([a-z_]+)\/\d+\.json$/
 /** `capture/accounts/APP/servers/C1__N1/account_info/0001.json`. */
-const OF_ACCOUNT = /^(capture\/accounts\/[^/]+\/servers\/)[^/]+\/([a-z_]+)\/\d+\.json$/
+const ACCOUNT_FILE = /^(capture\/accounts\/[^/]+\/servers\/)[^/]+\/([a-z_]+)\/\d+\.json$/
 /** `capture/profiles/C1/N1__goroutine_1.prof`. */
 const PROFILE = /^capture\/profiles\/([^/]+)\/([^/]+)__([a-z]+)(?:_(\d))?\.prof$/
 
@@ -82,8 +82,8 @@ export class Archive implements Servers {
 
   private add(entry: Entry): void {
     this.entries.push(entry)
-    const [, clusters, cluster = '', server = '', file] = OF_SERVER.exec(entry.fileName) ?? []
-    const [, folder = clusters, kind = file] = OF_ACCOUNT.exec(entry.fileName) ?? []
+    const [, clusters, cluster = '', server = '', file] = SERVER_FILE.exec(entry.fileName) ?? []
+    const [, folder = clusters, kind = file] = ACCOUNT_FILE.exec(entry.fileName) ?? []
     if (folder === undefined) return
 
     const same = this.answers.get(`${folder}${kind}`)

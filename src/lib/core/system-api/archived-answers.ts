@@ -46,7 +46,7 @@ export function answersOfAccount(kind: EndpointKind, account: string): Place {
       return {
         folder: 'capture/clusters/',
         file: KINDS.JSZ.file,
-        read: changing((data) => ofAccount(data, account)),
+        read: changing((data) => selectAccount(data, account)),
       }
     case 'CONNZ':
       // In archives of the Go client, connections do not name their account.
@@ -60,7 +60,7 @@ export function answersOfAccount(kind: EndpointKind, account: string): Place {
   }
 }
 
-function ofAccount(data: Json, account: string): Json | undefined {
+function selectAccount(data: Json, account: string): Json | undefined {
   const details = conform(data.account_details, [{name: '', id: ''}])
   const own = details.filter(({name, id}) => name === account || id === account)
   return own.length > 0 ? {...data, account_details: own} : undefined

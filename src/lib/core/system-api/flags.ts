@@ -1,5 +1,5 @@
 import {parseDuration} from '../base/units.ts'
-import {emptyIsNone, Flags, filterFlag, text, valueFlag} from '../flags/flags.ts'
+import {emptyIsNone, Flags, filterFlag, textFlag, valueFlag} from '../flags/flags.ts'
 import type {ServerSelection} from './servers.ts'
 
 export const tagsFlag = (summary: string) =>
@@ -25,7 +25,10 @@ export const selected = ({
   tags,
 })
 
-const archive = text('FILE', 'Read from an archive of `nats audit gather` instead of live servers')
+const archive = textFlag(
+  'FILE',
+  'Read from an archive of `nats audit gather` instead of live servers',
+)
 
 export const monitor = Flags.string({
   helpValue: 'URL',

@@ -144,7 +144,7 @@ function describeMissing(faults: Fault[], answered: number | undefined): string 
  *
  * @param answered number of servers in the result, if known
  */
-export function complete<T>(result: T, faults: Fault[], answered?: number): T {
+export function requireAllServers<T>(result: T, faults: Fault[], answered?: number): T {
   if (faults.length === 0) return result
   throw new CliError(describeMissing(faults, answered), {exitCode: ExitCode.Partial, result})
 }

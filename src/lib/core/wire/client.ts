@@ -5,7 +5,7 @@ import {
   setTransportFactory,
 } from '@nats-io/nats-core/internal'
 import {Connection, type Handler} from './connection.ts'
-import {isTemporary} from './fault.ts'
+import {isRecoverable} from './fault.ts'
 import {formatAddress, type Route, type Server} from './server.ts'
 import {Transport, type TransportOwner} from './transport.ts'
 
@@ -148,6 +148,6 @@ export class Client implements TransportOwner {
   private reject(error: Error): void {
     const {connectError} = this.handler
     if (connectError) connectError(error)
-    else if (!isTemporary(error)) this.broken(error)
+    else if (!isRecoverable(error)) this.broken(error)
   }
 }

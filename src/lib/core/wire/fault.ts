@@ -16,7 +16,7 @@ export const isFromServer = (error: Error): boolean =>
  * Whether this connection, or the next one, works after an error (-ERR) from the server. Other
  * errors are caused by what was sent.
  */
-export const isTemporary = ({message}: Error): boolean =>
+export const isRecoverable = ({message}: Error): boolean =>
   /stale connection|slow consumer|maximum .*(connections|subscriptions)|timeout|shutdown|authenticat|authoriz|account|credential/i.test(
     message,
   )

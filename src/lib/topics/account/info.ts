@@ -34,7 +34,7 @@ export function accountSections(info: AccountInfo, maxPayload: number): Section[
 
 const formatLimit = (value: Integer | undefined, show: (value: Integer) => string) =>
   value !== undefined && value > 0 ? show(value) : 'Unlimited'
-const ofLimit = (
+const formatUsage = (
   used: Integer | undefined,
   value: Integer | undefined,
   show: (value: Integer) => string,
@@ -50,14 +50,17 @@ function tierSections(name: string, usage: Usage): Section[] {
   ]
 
   const resources: Row[] = [
-    ['Memory', `${ofLimit(usage.memory, limits.max_memory, bytes)}${reserved(reserved_memory)}`],
+    [
+      'Memory',
+      `${formatUsage(usage.memory, limits.max_memory, bytes)}${reserved(reserved_memory)}`,
+    ],
     ['Memory Per Stream', formatLimit(limits.memory_max_stream_bytes, bytes)],
     [
       'Storage',
-      `${ofLimit(usage.storage, limits.max_storage, bytes)}${reserved(reserved_storage)}`,
+      `${formatUsage(usage.storage, limits.max_storage, bytes)}${reserved(reserved_storage)}`,
     ],
     ['Storage Per Stream', formatLimit(limits.storage_max_stream_bytes, bytes)],
-    ['Streams', ofLimit(usage.streams, limits.max_streams, number)],
+    ['Streams', formatUsage(usage.streams, limits.max_streams, number)],
     [
       'Consumers',
       formatLimit(limits.max_consumers, (value) => `Maximum ${number(value)} per stream`),

@@ -1,6 +1,6 @@
 import {UsageError} from '../../core/base/errors.ts'
 import type {Settings} from '../../core/connection/settings.ts'
-import {Args, Flags, text} from '../../core/flags/flags.ts'
+import {Args, Flags, textFlag} from '../../core/flags/flags.ts'
 
 /** Flags of `apply` and `diff`. */
 export const manifestFlags = {
@@ -11,8 +11,8 @@ export const manifestFlags = {
     helpValue: 'PATH',
     summary: 'File or folder to read, - for stdin (repeatable; later files override earlier ones)',
   }),
-  account: text('NAME', 'Read only manifests for Kubernetes of this account'),
-  set: text('NAME', 'Mark what is created as part of this set'),
+  account: textFlag('NAME', 'Read only manifests for Kubernetes of this account'),
+  set: textFlag('NAME', 'Mark what is created as part of this set'),
   prune: Flags.boolean({
     summary: 'Delete what is marked as part of the set and no longer in the files',
   }),
@@ -52,7 +52,7 @@ export function needSet({prune, set}: {prune?: boolean; set?: string}): void {
 /**
  * The context whose server is used; undefined if a flag or variable names another server or domain.
  */
-export function contextInUse(settings: Settings): string | undefined {
+export function nameOfContext(settings: Settings): string | undefined {
   const places = [settings.server, settings['js-domain'], settings['js-api-prefix']]
   const isOther = places.some(
     (setting) => setting?.source.from === 'flag' || setting?.source.from === 'environment',

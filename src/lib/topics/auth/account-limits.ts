@@ -3,13 +3,13 @@ import {UsageError} from '../../core/base/errors.ts'
 import type {Integer} from '../../core/base/integers.ts'
 import {quote} from '../../core/base/text.ts'
 import {
-  duration,
+  durationFlag,
   Flags,
-  type Given,
+  type FlagValues,
   limit,
   mayBeEmpty,
   sizeLimit,
-  text,
+  textFlag,
   valueFlag,
 } from '../../core/flags/flags.ts'
 import {bytes, number} from '../../core/output/human.ts'
@@ -47,8 +47,8 @@ export const accountFlags = {
   leafnodes: count({summary: 'Maximum leafnode connections'}),
   imports: count({summary: 'Maximum imports'}),
   exports: count({summary: 'Maximum exports'}),
-  expiry: duration({summary: 'Account lifetime; 0 never expires'}),
-  description: text('TEXT', 'Description of the account', mayBeEmpty),
+  expiry: durationFlag({summary: 'Account lifetime; 0 never expires'}),
+  description: textFlag('TEXT', 'Description of the account', mayBeEmpty),
   tags: tagFlag('Tag of the account'),
   jetstream: Flags.boolean({
     allowNo: true,
@@ -101,7 +101,7 @@ const JETSTREAM_UNLIMITED = {
 /** Changes the settings whose flags are given. */
 export function applyAccountFlags(
   claims: Claims<AccountClaims>,
-  flags: Given<typeof accountFlags>,
+  flags: FlagValues<typeof accountFlags>,
 ): void {
   const {connections: conn, subscriptions: subs, payload, leafnodes: leaf, imports, exports} = flags
   const {bearer, description, expiry, tags, jetstream, 'js-cluster-traffic': traffic} = flags

@@ -1,5 +1,5 @@
 import {isObject, toJson} from '../../core/base/json.ts'
-import {cut} from '../../core/base/text.ts'
+import {truncate} from '../../core/base/text.ts'
 import type {Claims} from './claims.ts'
 
 const MAX_VALUE_LENGTH = 60
@@ -22,7 +22,7 @@ const toValues = ({jti: _, iat: __, nats, ...claims}: Claims) => flatten({...cla
 export function describeDifferences(before: Claims, after: Claims): string[] {
   const old = toValues(before)
   const current = toValues(after)
-  const show = (value = 'none') => cut(value, MAX_VALUE_LENGTH)
+  const show = (value = 'none') => truncate(value, MAX_VALUE_LENGTH)
   return [...new Set([...old.keys(), ...current.keys()])]
     .filter((path) => old.get(path) !== current.get(path))
     .map((path) => `${path}: ${show(old.get(path))} → ${show(current.get(path))}`)

@@ -60,7 +60,7 @@ function validity({nbf, exp}: Claims): string {
     : `no longer: it expired ${duration(-left)} ago, at ${shownTime(exp)}`
 }
 
-type Explained = {
+type Explanation = {
   type: string
   name: string
   public_key: string
@@ -126,7 +126,7 @@ export function renderHeadline({name, sub, nats}: Claims): string {
 }
 
 /** Explains the permissions, validity and signer of a JWT, as text and as JSON. */
-export function explain(claims: Claims): {text: string; result: Explained} {
+export function explainClaims(claims: Claims): {text: string; result: Explanation} {
   const {signer, role, signedBy, isRemoved, revoked} = findOrigin(claims)
   const {sub, iss, name = '', iat, nats} = claims
   const about: Row[] = [

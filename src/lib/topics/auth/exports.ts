@@ -1,6 +1,6 @@
 import {CliError, ExitCode, UsageError} from '../../core/base/errors.ts'
 import {quote} from '../../core/base/text.ts'
-import {Args, count, Flags, type Given, mayBeEmpty} from '../../core/flags/flags.ts'
+import {Args, count, Flags, type FlagValues, mayBeEmpty} from '../../core/flags/flags.ts'
 import {checkSubject, overlap} from '../../core/message/subject.ts'
 import {type Row, renderRecord} from '../../core/output/record.ts'
 import {changeAccount} from './change.ts'
@@ -30,7 +30,7 @@ export const exportFlags = {
 }
 
 /** Changes the settings whose flags are given. Empty text clears a setting. */
-export function applyExportFlags(exported: Export, flags: Given<typeof exportFlags>): void {
+export function applyExportFlags(exported: Export, flags: FlagValues<typeof exportFlags>): void {
   const {description, url, 'token-position': position, advertise, activation} = flags
   if (url) checkWebUrl('--url', url)
   for (const [flag, text = ''] of Object.entries({description, url})) {

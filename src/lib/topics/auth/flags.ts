@@ -1,12 +1,19 @@
 import {UsageError} from '../../core/base/errors.ts'
 import {maskUrls} from '../../core/base/secrets.ts'
-import {Flags, type Given, mayBeEmpty, override, repeatable, text} from '../../core/flags/flags.ts'
+import {
+  Flags,
+  type FlagValues,
+  mayBeEmpty,
+  override,
+  repeatable,
+  textFlag,
+} from '../../core/flags/flags.ts'
 import type {OperatorClaims} from './claims.ts'
 
 export const secretsFlag = Flags.boolean({summary: 'Show seeds in JSON instead of ***'})
 
 export const sealFlags = {
-  output: text('FILE', 'Write to this file instead of stdout'),
+  output: textFlag('FILE', 'Write to this file instead of stdout'),
   b64: Flags.boolean({
     allowNo: true,
     default: true,
@@ -44,7 +51,7 @@ export const operatorFlags = {
 
 export function applyOperatorFlags(
   nats: OperatorClaims & {tags?: string[]},
-  flags: Given<typeof operatorFlags>,
+  flags: FlagValues<typeof operatorFlags>,
   removedTags?: string[],
 ): void {
   const {service, 'account-server': server, tags} = flags

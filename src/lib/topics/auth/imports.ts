@@ -1,6 +1,6 @@
 import {CliError, ExitCode, UsageError} from '../../core/base/errors.ts'
 import {quote} from '../../core/base/text.ts'
-import {Flags, filterFlag, type Given} from '../../core/flags/flags.ts'
+import {Flags, type FlagValues, filterFlag} from '../../core/flags/flags.ts'
 import {checkSubject, covers, overlap} from '../../core/message/subject.ts'
 import {type Row, renderRecord} from '../../core/output/record.ts'
 import type {ActivationClaims, Claims, Export, Import} from './claims.ts'
@@ -21,7 +21,7 @@ export const importFlags = {
 /** Changes the settings whose flags are given. */
 export function applyImportFlags(
   imported: Import,
-  {local, share, traceable}: Given<typeof importFlags>,
+  {local, share, traceable}: FlagValues<typeof importFlags>,
 ): void {
   if (share !== undefined && imported.type === 'stream') {
     throw new UsageError('--share applies only to services')

@@ -1,7 +1,7 @@
 import {UsageError} from '../../core/base/errors.ts'
 import {quote} from '../../core/base/text.ts'
 import {parseDuration, parseTime} from '../../core/base/units.ts'
-import {type Given, repeatable, valueFlag} from '../../core/flags/flags.ts'
+import {type FlagValues, repeatable, valueFlag} from '../../core/flags/flags.ts'
 import type {AccountClaims} from './claims.ts'
 import {findUserKey} from './select.ts'
 import {type Account, ignoreBroken, listUsers} from './store.ts'
@@ -24,7 +24,7 @@ export const revocationFlags = {
 export function applyRevocationFlags(
   nats: AccountClaims,
   account: Account,
-  {revoke, at, 'rm-revocation': undone}: Given<typeof revocationFlags>,
+  {revoke, at, 'rm-revocation': undone}: FlagValues<typeof revocationFlags>,
 ): void {
   if (at !== undefined && !revoke) throw new UsageError('--at needs --revoke')
   if (!revoke && !undone) return

@@ -2,7 +2,7 @@ import {join} from 'node:path'
 import {NotFoundError, UsageError} from '../../core/base/errors.ts'
 import {isObject, parseJson, toJson} from '../../core/base/json.ts'
 import {quote} from '../../core/base/text.ts'
-import {Args, text} from '../../core/flags/flags.ts'
+import {Args, textFlag} from '../../core/flags/flags.ts'
 import {readIfExists, writeOwnFile} from '../../core/os/files.ts'
 import {configFolder} from '../../core/os/platform.ts'
 import {pickName} from '../../core/output/ask.ts'
@@ -18,7 +18,7 @@ import {
   type User,
 } from './store.ts'
 
-export const operatorFlag = text(
+export const operatorFlag = textFlag(
   'OPERATOR',
   'Operator of the account (default: the selected one, or the only one)',
 )

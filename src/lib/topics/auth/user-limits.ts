@@ -4,8 +4,8 @@ import {quote} from '../../core/base/text.ts'
 import {
   count,
   Flags,
+  type FlagValues,
   filterFlag,
-  type Given,
   limit,
   nanoseconds,
   repeatable,
@@ -74,7 +74,7 @@ export const userFlags = {
   })(),
   locale: filterFlag('ZONE', 'Time zone of --hours, such as Europe/Berlin'),
 }
-export type UserFlags = Given<typeof userFlags>
+export type UserFlags = FlagValues<typeof userFlags>
 
 function parseHours(text: string): {start: string; end: string} {
   const time = '((?:[01]\\d|2[0-3]):[0-5]\\d(?::[0-5]\\d)?)'
@@ -111,7 +111,7 @@ export function applyUserFlags(limits: UserLimits, flags: UserFlags, isRole = fa
 
 export function applyPermissionFlags(
   permissions: Permissions,
-  flags: Given<typeof permissionFlags>,
+  flags: FlagValues<typeof permissionFlags>,
   isRole = false,
 ): void {
   const pub = {allow: flags['pub-allow'], deny: flags['pub-deny']}

@@ -1,10 +1,14 @@
 import {CliError, describeError, ExitCode} from '../../core/base/errors.ts'
 import type {JetStreamApi} from '../../core/jetstream/api.ts'
 
-export type BackupProblem = {stream: string; reason: string}
-/** `error` is not enumerable, so that it is not part of the JSON. */
-export type BackupFailure = BackupProblem & {readonly error?: unknown}
-export type BackupOutcome<T> = {done: T[]; failed: BackupFailure[]}
+export type FailedStream = {stream: string; reason: string}
+
+export type BackupOutcome<T> = {
+  done: T[]
+  failed: FailedStream[]
+  /** Whether something was done, if only a part of one stream. */
+  hasEffect: boolean
+}
 
 /**
  * Processes streams one by one. If one fails, the others are processed nevertheless.
@@ -16,21 +20,21 @@ export async function eachStream<T>(
   api: JetStreamApi,
   streams: string[],
   work: (stream: string) => Promise<T>,
-  onFailure: (failure: BackupFailure) => void,
+  onFailure: (failure: FailedStream, error: unknown) => void,
   signal?: AbortSignal,
 ): Promise<BackupOutcome<T>> {
-  const outcome: BackupOutcome<T> = {done: [], failed: []}
+  const outcome: BackupOutcome<T> = {done: [], failed: [], hasEffect: false}
   for (const stream of streams) {
     try {
       outcome.done.push(await work(stream))
+      outcome.hasEffect = true
     } catch (error) {
-      const {message, stack} = describeError(error)
+      const {message, stack, exitCode} = describeError(error)
       if (stack || api.connection.isClosed() || signal?.aborted) throw error
-      const failure: BackupFailure = Object.defineProperty({stream, reason: message}, 'error', {
-        value: error,
-      })
+      const failure = {stream, reason: message}
       outcome.failed.push(failure)
-      onFailure(failure)
+      outcome.hasEffect ||= exitCode === ExitCode.Partial
+      onFailure(failure, error)
     }
   }
   return outcome
@@ -39,19 +43,15 @@ export async function eachStream<T>(
 /** The error after failures (9, or 1 if nothing was done). */
 export function asError(
   what: string,
-  done: number,
-  failed: BackupFailure[],
-  result: object,
+  {done, hasEffect}: BackupOutcome<unknown>,
+  result: {failed: FailedStream[]},
 ): CliError {
-  const isPartial =
-    done > 0 ||
-    failed.some(({error}) => (error as CliError | undefined)?.exitCode === ExitCode.Partial)
-  const exitCode = isPartial ? ExitCode.Partial : ExitCode.Failed
-  return new CliError(`${what} failed for ${failed.length} of ${done + failed.length} streams`, {
-    exitCode,
+  const {length} = result.failed
+  return new CliError(`${what} failed for ${length} of ${done.length + length} streams`, {
+    exitCode: hasEffect ? ExitCode.Partial : ExitCode.Failed,
     result,
   })
 }
 
-export const listFailures = (title: string, failures: BackupFailure[]): string =>
+export const listFailures = (title: string, failures: FailedStream[]): string =>
   [`${title}:`, ...failures.map(({stream, reason}) => `  ${stream}: ${reason}`)].join('\n')

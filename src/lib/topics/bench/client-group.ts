@@ -1,6 +1,6 @@
 import {monitorEventLoopDelay, performance} from 'node:perf_hooks'
 import {deferred} from '@nats-io/nats-core'
-import {CliError, type Described, describeError} from '../../core/base/errors.ts'
+import {CliError, describeError, type ErrorDescription} from '../../core/base/errors.ts'
 import {largest} from '../../core/base/integers.ts'
 import type {Settings} from '../../core/connection/settings.ts'
 import {BenchClient, ClientRun} from './client.ts'
@@ -30,7 +30,7 @@ export type GroupReport = {clients: ClientReport[]; load: ClientLoad}
 
 export type GroupEvents = {
   warn(text: string): void
-  failed(client: number, why: Described): void
+  failed(client: number, why: ErrorDescription): void
   published(client: number, messages: number): void
 }
 
@@ -182,7 +182,7 @@ export class LocalGroup implements ClientGroup {
     const run = client.currentRun
     const {tally, cancelled} = run
     const before = client.reconnects
-    let failure: Described | undefined
+    let failure: ErrorDescription | undefined
     run.begin(time)
 
     try {
@@ -218,7 +218,7 @@ export class LocalGroup implements ClientGroup {
 /** The events that a group in another thread or on another machine sends. */
 export type EventMessage =
   | {say: 'warn'; text: string}
-  | {say: 'failed'; client: number; why: Described}
+  | {say: 'failed'; client: number; why: ErrorDescription}
   | {say: 'published'; client: number; messages: number}
 
 export const sendEvents = (send: (message: EventMessage) => void): GroupEvents => ({
@@ -233,7 +233,7 @@ export const sendEvents = (send: (message: EventMessage) => void): GroupEvents =
  */
 export type GroupMessage =
   | EventMessage
-  | {say: 'broken'; why: Described}
+  | {say: 'broken'; why: ErrorDescription}
   | {say: 'ready' | 'armed' | 'closed'}
   | {say: 'clock'; clock: number}
   | {say: 'report'; report: GroupReport}

@@ -4,16 +4,16 @@ import {quote} from '../../core/base/text.ts'
 import {parseBytes, parseCount, parseDecimal} from '../../core/base/units.ts'
 import {
   Args,
-  bytes,
+  bytesFlag,
   count,
-  duration,
+  durationFlag,
   Flags,
-  type Given,
+  type FlagValues,
   header,
   lossFlags,
   nanoseconds,
   repeatable,
-  text,
+  textFlag,
   valueFlag,
   withFallbacks,
 } from '../../core/flags/flags.ts'
@@ -36,7 +36,7 @@ const numberFrom1 = (text: string, read: typeof parseCount, max: number): number
  *
  * @param what such as `a number of clients`
  */
-export const number = (
+export const positiveCount = (
   what: string,
   summary: string,
   max = Number.MAX_SAFE_INTEGER,
@@ -67,17 +67,20 @@ export const rateFlag = valueFlag(
 const choice = (options: string[], summary: string) => Flags.string({options, summary})
 
 export const agentFlags = {
-  agents: text('N|HOST,…', 'Run the clients on this many agents, or on agents with these names'),
-  'control-context': text('NAME', 'Context for the control connection to the agents'),
+  agents: textFlag(
+    'N|HOST,…',
+    'Run the clients on this many agents, or on agents with these names',
+  ),
+  'control-context': textFlag('NAME', 'Context for the control connection to the agents'),
 }
 
 export const limitFlags = {
-  'max-clients': number(
+  'max-clients': positiveCount(
     'a number of clients',
     'Maximum number of clients on this agent',
     MAX_CLIENTS,
   ),
-  'max-rate': number(
+  'max-rate': positiveCount(
     'a rate',
     'Maximum messages per second from this agent; refuses benchmarks without --rate',
     Number.MAX_SAFE_INTEGER,
@@ -87,20 +90,20 @@ export const limitFlags = {
 }
 
 const run = {
-  clients: number(
+  clients: positiveCount(
     'a number of clients',
     'Number of clients, each with its own connection',
     MAX_CLIENTS,
   ),
-  msgs: number('a number of messages', 'Number of messages, over all clients'),
-  duration: duration({summary: 'Stop after this time; --msgs then has no default'}),
-  warmup: duration({summary: 'Run for this long before measuring'}),
-  repeat: number('a number of runs', 'Number of runs; shows each run and the median', 1000),
-  'idle-timeout': duration({summary: 'Stop when nothing happens for this long'}),
+  msgs: positiveCount('a number of messages', 'Number of messages, over all clients'),
+  duration: durationFlag({summary: 'Stop after this time; --msgs then has no default'}),
+  warmup: durationFlag({summary: 'Run for this long before measuring'}),
+  repeat: positiveCount('a number of runs', 'Number of runs; shows each run and the median', 1000),
+  'idle-timeout': durationFlag({summary: 'Stop when nothing happens for this long'}),
   progress: Flags.boolean({allowNo: true, summary: 'Show progress in a terminal'}),
-  csv: text('FILE', 'Save the figures of each client as CSV'),
-  hgrm: text('FILE', 'Save the latency distribution (HdrHistogram)'),
-  html: text('FILE', 'Save a report with charts as a single HTML page'),
+  csv: textFlag('FILE', 'Save the figures of each client as CSV'),
+  hgrm: textFlag('FILE', 'Save the latency distribution (HdrHistogram)'),
+  html: textFlag('FILE', 'Save a report with charts as a single HTML page'),
   ...agentFlags,
 }
 export const messageSize = {size: size({summary: 'Message size'})}
@@ -109,7 +112,7 @@ export const expectedSize = {
 }
 export const payload = {
   ...messageSize,
-  payload: text('FILE', 'Use this file as the body of each message'),
+  payload: textFlag('FILE', 'Use this file as the body of each message'),
   header,
   ...lossFlags,
 }
@@ -118,7 +121,7 @@ export const multisubject = Flags.boolean({
 })
 export const subjects = {
   multisubject,
-  multisubjectmax: number('a number of subjects', 'Number of subjects', MAX_SUBJECTS),
+  multisubjectmax: positiveCount('a number of subjects', 'Number of subjects', MAX_SUBJECTS),
   multisubjectrandomize: Flags.boolean({summary: 'Use the subjects in random order'}),
 }
 export const throughput = {
@@ -127,38 +130,42 @@ export const throughput = {
     summary: 'Messages per second over all clients, sent on schedule; 0 for no limit (also --rate)',
   }),
 }
-export const sleep = {sleep: duration({summary: 'Time between two messages of a client'})}
+export const sleep = {sleep: durationFlag({summary: 'Time between two messages of a client'})}
 export const publish = {...payload, ...subjects, ...throughput, ...sleep}
 
 const purge = (what: string) => ({
   purge: Flags.boolean({summary: `Purge the ${what} first; asks unless a benchmark created it`}),
   ...lossFlags,
 })
-export const stream = {stream: text('STREAM', 'Stream to use')}
+export const stream = {stream: textFlag('STREAM', 'Stream to use')}
 const storage = choice(
   ['memory', 'file'],
   'Storage; the stream or bucket of an earlier benchmark is replaced if it differs',
 )
-const replicas = (what: string) => number('a number of replicas', `Replicas of a new ${what}`, 5)
+const replicas = (what: string) =>
+  positiveCount('a number of replicas', `Replicas of a new ${what}`, 5)
 const newStream = {
   create: Flags.boolean({summary: 'Create the stream, or update one that a benchmark created'}),
   storage,
   replicas: replicas('stream'),
-  maxbytes: bytes({summary: 'Maximum size of a new stream'}),
+  maxbytes: bytesFlag({summary: 'Maximum size of a new stream'}),
   dedup: Flags.boolean({summary: 'Add a unique message ID for deduplication'}),
   dedupwindow: nanoseconds({summary: 'Duplicate window of a new stream'}),
   persistasync: Flags.boolean({summary: 'Let a new stream acknowledge before writing to disk'}),
 }
 export const publishToStream = {...publish, ...stream, ...purge('stream'), ...newStream}
 export const readStream = {...stream, ...purge('stream')}
-export const batch = (summary: string) => ({batch: number('a batch', summary, 100_000)})
+export const batch = (summary: string) => ({batch: positiveCount('a batch', summary, 100_000)})
 
 export const filter = {
   filter: repeatable('SUBJECT', 'Only messages on this subject (wildcards allowed)'),
 }
 export const consumer = {
   ...filter,
-  consumer: text('CONSUMER', 'Existing consumer to use; the default one is created and deleted'),
+  consumer: textFlag(
+    'CONSUMER',
+    'Existing consumer to use; the default one is created and deleted',
+  ),
   acks: choice(['explicit', 'none', 'all'], 'Acknowledgement policy'),
   doubleack: Flags.boolean({
     allowNo: true,
@@ -166,11 +173,11 @@ export const consumer = {
   }),
 }
 
-const bucket = {bucket: text('BUCKET', 'Bucket to use')}
+const bucket = {bucket: textFlag('BUCKET', 'Bucket to use')}
 const newBucket = {
   storage,
   replicas: replicas('bucket'),
-  maxbytes: bytes({summary: 'Maximum size of a new bucket'}),
+  maxbytes: bytesFlag({summary: 'Maximum size of a new bucket'}),
 }
 export const keys = {
   ...bucket,
@@ -178,11 +185,15 @@ export const keys = {
 }
 export const newKeys = {
   ...newBucket,
-  history: number('a number of revisions', 'Revisions that a new bucket keeps of each key', 64),
+  history: positiveCount(
+    'a number of revisions',
+    'Revisions that a new bucket keeps of each key',
+    64,
+  ),
   ...purge('bucket'),
 }
 export const objects = {
-  msgs: number('a number of objects', 'Number of objects, over all clients'),
+  msgs: positiveCount('a number of objects', 'Number of objects, over all clients'),
   ...bucket,
 }
 export const newObjects = {
@@ -250,7 +261,7 @@ export function createBenchFlags(
 }
 
 /** The flags of a benchmark, or the fields of a job in a plan file. */
-export type BenchOptions = Given<
+export type BenchOptions = FlagValues<
   typeof run &
     typeof publishToStream &
     Omit<typeof consumer, 'filter'> &

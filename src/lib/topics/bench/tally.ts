@@ -4,7 +4,7 @@ import {
   encodeIntoCompressedBase64,
   type Histogram,
 } from 'hdr-histogram-js'
-import {type Described, describeError} from '../../core/base/errors.ts'
+import {describeError, type ErrorDescription} from '../../core/base/errors.ts'
 import {largest, smallest} from '../../core/base/integers.ts'
 import type {ClientRecord} from './delivery/records.ts'
 import type {GroupMember} from './plan.ts'
@@ -66,7 +66,7 @@ export type ClientReport = GroupMember &
     started: number
     ended: number
     errorMessages: [message: string, count: number][]
-    failure?: Described
+    failure?: ErrorDescription
     record?: ClientRecord
   }
 

@@ -1,4 +1,4 @@
-import {CliError, type Described, describeError, ExitCode} from '../../core/base/errors.ts'
+import {CliError, describeError, type ErrorDescription, ExitCode} from '../../core/base/errors.ts'
 import {largest, smallest} from '../../core/base/integers.ts'
 import {counted, duration, number} from '../../core/output/human.ts'
 import {type GroupReport, worstLoad} from './client-group.ts'
@@ -97,7 +97,7 @@ const TARGET_SHARE = 0.99
 /** Share of a latency that may be a clock error. */
 const MAX_CLOCK_ERROR = 0.1
 
-export type EarlyEnd = {interrupted?: unknown; idle?: string; failed?: Described}
+export type EarlyEnd = {interrupted?: unknown; idle?: string; failed?: ErrorDescription}
 
 export function spread(values: number[]): Spread {
   const sorted = values.toSorted((a, b) => a - b)
@@ -191,7 +191,7 @@ function describeLoss(runs: Run[]): string | undefined {
 function explainFailure(
   {runs, plan, agents = []}: BenchmarkResult,
   ending: EarlyEnd | undefined,
-): Described | undefined {
+): ErrorDescription | undefined {
   const done = sum(runs.map((run) => run.messages))
   if (ending?.interrupted) {
     return isIncomplete(plan, ending) ? describeError(ending.interrupted) : undefined

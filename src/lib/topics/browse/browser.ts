@@ -5,7 +5,7 @@ import {columns, rows} from '../../core/output/terminal.ts'
 import {cut, pad, textWidth} from '../../core/output/width.ts'
 import {wrap} from '../../core/output/wrap.ts'
 import {contextList} from './contexts.ts'
-import type {Outage} from './outage.ts'
+import type {OutageSummary} from './outage.ts'
 import {TextView} from './text.ts'
 import {
   type BrowsePage,
@@ -24,7 +24,7 @@ export type BrowseTarget = {
   sections: BrowsePage[]
   /** The context or server, shown on the right. */
   place: string
-  outage?: Outage
+  outage?: OutageSummary
 }
 
 type Options = {

@@ -16,14 +16,15 @@ import type {StreamInfo} from '../../core/jetstream/streams.ts'
 import {age, bytes, dateTime, number, serverClock, span} from '../../core/output/human.ts'
 import {join, type Text} from '../../core/output/sanitize.ts'
 import type {Receiver} from '../../core/wire/receiver.ts'
-import {type Entry, frameEntry, isPattern, valueSize} from '../kv/entry.ts'
+import {type Entry, frameEntry, hasWildcards, valueSize} from '../kv/entry.ts'
 import {type HistoryRow, historyRow, renderHistory} from '../kv/render.ts'
 import {readHistory, scanKeys} from '../kv/scan.ts'
 import {readContents} from '../object/contents.ts'
 import type {StoredMeta} from '../object/meta.ts'
 import {renderObject} from '../object/render.ts'
 import {byProblem, completeList, type ListSource, ListView} from './list.ts'
-import {describeState, findWorstProblem, getLeader, streamSource} from './streams.ts'
+import {describeState, getLeader} from './rows.ts'
+import {findWorstProblem, streamSource} from './stream-source.ts'
 import {readable, TextView} from './text.ts'
 import {type BrowsePage, createPage, formatCommandLine, type KeyAction} from './view.ts'
 
@@ -149,7 +150,7 @@ async function readKeys(bucket: Bucket, filter: string): Promise<Key[]> {
     else enough.abort()
   }
 
-  const patterns = isPattern(filter) ? [filter] : []
+  const patterns = hasWildcards(filter) ? [filter] : []
   await scanKeys(
     bucket,
     {message},

@@ -5,7 +5,7 @@ import {number} from '../../core/output/human.ts'
 import {type ListLayout, renderList} from '../../core/output/list.ts'
 import type {Styles, Text} from '../../core/output/sanitize.ts'
 import type {Cell} from '../../core/output/table.ts'
-import {isPattern} from '../kv/entry.ts'
+import {hasWildcards} from '../kv/entry.ts'
 import {
   type BrowsePage,
   getScrollDistance,
@@ -211,8 +211,8 @@ export const byProblem = (problem: Problem | undefined, size: Integer = 0): [Int
  * Whether a name matches a pattern with wildcards (`orders.*`), or contains another text, ignoring
  * case.
  */
-export const matches = (name: string, filter: string): boolean =>
-  isPattern(filter) ? covers(filter, name) : name.toLowerCase().includes(filter.toLowerCase())
+export const matchesFilter = (name: string, filter: string): boolean =>
+  hasWildcards(filter) ? covers(filter, name) : name.toLowerCase().includes(filter.toLowerCase())
 
 type Complete<T> = Pick<ListSource, 'head' | 'layout' | 'empty' | 'actions'> & {
   /** The first one is the default. */
@@ -236,7 +236,7 @@ export const completeList = <T>({
   ...source,
   orders: Object.keys(orders),
   async read({first, count, filter, order = Object.keys(orders)[0]!}) {
-    const found = (await read(filter)).filter((value) => matches(name(value), filter))
+    const found = (await read(filter)).filter((value) => matchesFilter(name(value), filter))
     const visible = sortBy(found, orders[order], name).slice(first, first + count)
     const shown = (await complete?.(visible)) ?? visible
     return {

@@ -27,7 +27,7 @@ export async function readStatistics(servers: Servers) {
 }
 
 /** Sums up which servers are down, from the streams that are read and from the system account. */
-export class Outage {
+export class OutageSummary {
   private readonly servers: Servers | undefined
   private readonly streams = new Map<string, SeenStream & {at: number}>()
   private down: string[] = []

@@ -1,7 +1,7 @@
 import {Condition} from '../../core/expression/condition.ts'
 import {loadServerFields} from '../../core/expression/server-types.ts'
 import {ANY, objectType} from '../../core/expression/types.ts'
-import {count, duration, Flags, type Given, text} from '../../core/flags/flags.ts'
+import {count, durationFlag, Flags, type FlagValues, textFlag} from '../../core/flags/flags.ts'
 import {listPeers} from '../../core/jetstream/cluster-info.ts'
 import {type ConsumerInfo, isPush} from '../../core/jetstream/consumers.ts'
 import {Criteria} from '../../core/jetstream/pick.ts'
@@ -22,21 +22,21 @@ export const findFlags = {
   pending: count({
     summary: 'Only consumers with unprocessed messages, but fewer than this; inverted: more',
   }),
-  idle: duration({summary: 'Only consumers that delivered nothing for this long'}),
-  created: duration({summary: 'Only consumers that were created at least this long ago'}),
+  idle: durationFlag({summary: 'Only consumers that delivered nothing for this long'}),
+  created: durationFlag({summary: 'Only consumers that were created at least this long ago'}),
   replicas: count({
     summary: 'Only consumers with at most this many replicas, 0 for any; inverted: at least',
   }),
-  leader: text('SERVER', 'Only consumers that this server leads'),
+  leader: textFlag('SERVER', 'Only consumers that this server leads'),
   pinned: Flags.boolean({summary: 'Only consumers with a pinned client'}),
   invert: Flags.boolean({allowNo: true, summary: 'Invert all criteria'}),
-  expression: text(
+  expression: textFlag(
     'EXPRESSION',
     'Only consumers that match this expression on config, state and info: state.num_pending > 10',
   ),
 }
 
-export type FindConsumerOptions = Given<typeof findFlags> & {'api-level'?: number}
+export type FindConsumerOptions = FlagValues<typeof findFlags> & {'api-level'?: number}
 
 /**
  * Returns a function that selects the consumers that meet all criteria.

@@ -1,6 +1,6 @@
 import {describeError, UsageError} from '../../core/base/errors.ts'
 import {plus} from '../../core/base/integers.ts'
-import {count, Flags, type Given} from '../../core/flags/flags.ts'
+import {count, Flags, type FlagValues} from '../../core/flags/flags.ts'
 import {rank, sortFlag} from '../../core/flags/rank.ts'
 import type {JetStreamApi} from '../../core/jetstream/api.ts'
 import {
@@ -37,7 +37,7 @@ export const listFlags = {
   top: count({summary: 'Show only this many rows: the largest numbers, or the first names'}),
 }
 
-type ListOptions = Given<typeof listFlags>
+type ListOptions = FlagValues<typeof listFlags>
 
 /** Whether selecting and sorting the consumers needs more than their names. */
 export const needsState = ({unhealthy, sort, reverse, top}: ListOptions): boolean =>
@@ -115,7 +115,7 @@ async function fetchConsumers(
 
 export type ListedConsumer = ConsumerInfo & {
   /** Only with --unhealthy. */
-  problems?: HealthProblem[]
+  problems?: Omit<HealthProblem, 'consumer'>[]
 }
 
 /** The consumers that the flags select, in their order. */

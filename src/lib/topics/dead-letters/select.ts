@@ -4,12 +4,12 @@ import type {Decoder} from '../../core/codecs/decoder.ts'
 import {decodeFlags} from '../../core/codecs/flags.ts'
 import {
   confirmation,
-  duration,
+  durationFlag,
   Flags,
-  type Given,
+  type FlagValues,
   repeatable,
   sequenceArg,
-  text,
+  textFlag,
 } from '../../core/flags/flags.ts'
 import type {JetStreamApi} from '../../core/jetstream/api.ts'
 import {checkName} from '../../core/jetstream/name.ts'
@@ -24,22 +24,22 @@ import {countEach} from './problems.ts'
 /** Filters of all commands that select dead letters. */
 const filterFlags = {
   subject: repeatable('SUBJECT', 'Only messages on this subject (wildcards allowed)'),
-  expression: text(
+  expression: textFlag(
     'EXPRESSION',
     'Only dead letters for which this expression is true, for example: cause == "terminated" and data contains "acme"',
   ),
-  since: duration({summary: 'Only messages that a consumer gave up on in this time: 2h'}),
+  since: durationFlag({summary: 'Only messages that a consumer gave up on in this time: 2h'}),
   ...decodeFlags,
-  decode: text(
+  decode: textFlag(
     'FORMAT',
     'Format of the bodies, for --expression "decoded.total > 100": json, msgpack, …',
   ),
-  store: text('STREAM', 'Stream that keeps the dead letters, if there are several'),
+  store: textFlag('STREAM', 'Stream that keeps the dead letters, if there are several'),
 }
 
 export const selectionFlags = {
-  stream: text('STREAM', 'Only messages of this stream'),
-  consumer: text('CONSUMER', 'Only messages that this consumer gave up on'),
+  stream: textFlag('STREAM', 'Only messages of this stream'),
+  consumer: textFlag('CONSUMER', 'Only messages that this consumer gave up on'),
   ...filterFlags,
 }
 
@@ -54,7 +54,7 @@ export const idArg = sequenceArg({
   description: 'IDs of dead letters, as `nats dead-letters ls` shows them',
 })
 
-export type LetterSelection = Given<typeof selectionFlags> & {id?: Integer[]}
+export type LetterSelection = FlagValues<typeof selectionFlags> & {id?: Integer[]}
 
 /**
  * An unset shell variable instead of an ID must not select everything.

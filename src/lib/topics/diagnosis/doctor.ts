@@ -44,7 +44,7 @@ const critical = check('critical')
 const warning = check('warning')
 
 /** A check of `lint`, for the streams of all accounts. */
-function ofStreams(check: StreamRule): Check {
+function fromLintRule(check: StreamRule): Check {
   const {severity, title, why, action} = RULES[check]
   return {
     severity,
@@ -89,15 +89,15 @@ export const CHECKS = {
     more: 'nats lint --check leader',
     find: offlineStreams,
   } satisfies Check,
-  leader: ofStreams('leader'),
-  blocked: ofStreams('blocked'),
-  lost: ofStreams('lost'),
-  skipped: ofStreams('skipped'),
-  ahead: ofStreams('ahead'),
-  interest: ofStreams('interest'),
-  'work-queue': ofStreams('work-queue'),
-  copies: ofStreams('copies'),
-  filters: ofStreams('filters'),
+  leader: fromLintRule('leader'),
+  blocked: fromLintRule('blocked'),
+  lost: fromLintRule('lost'),
+  skipped: fromLintRule('skipped'),
+  ahead: fromLintRule('ahead'),
+  interest: fromLintRule('interest'),
+  'work-queue': fromLintRule('work-queue'),
+  copies: fromLintRule('copies'),
+  filters: fromLintRule('filters'),
   health: critical('Servers that report a problem', 'report health', rules.unhealthyServers),
   members: warning(
     'JetStream servers that are offline or behind',
@@ -109,22 +109,22 @@ export const CHECKS = {
     'stream-check --unsynced',
     rules.laggingReplicas,
   ),
-  'stuck-moves': ofStreams('stuck-moves'),
+  'stuck-moves': fromLintRule('stuck-moves'),
   moves: {
     severity: 'warning',
     title: 'Replicas that are moving',
     more: 'nats stream report',
     find: rules.movingReplicas,
   } satisfies Check,
-  full: ofStreams('full'),
-  mirrors: ofStreams('mirrors'),
-  'no-client': ofStreams('no-client'),
-  behind: ofStreams('behind'),
-  'stuck-messages': ofStreams('stuck-messages'),
-  redelivered: ofStreams('redelivered'),
-  paused: ofStreams('paused'),
-  thresholds: ofStreams('thresholds'),
-  'dead-letters': {...ofStreams('dead-letters'), more: 'nats dead-letters ls'},
+  full: fromLintRule('full'),
+  mirrors: fromLintRule('mirrors'),
+  'no-client': fromLintRule('no-client'),
+  behind: fromLintRule('behind'),
+  'stuck-messages': fromLintRule('stuck-messages'),
+  redelivered: fromLintRule('redelivered'),
+  paused: fromLintRule('paused'),
+  thresholds: fromLintRule('thresholds'),
+  'dead-letters': {...fromLintRule('dead-letters'), more: 'nats dead-letters ls'},
   'no-dead-letters': {
     ...ACCOUNT_RULES['no-dead-letters'],
     more: 'nats dead-letters setup',
@@ -137,14 +137,14 @@ export const CHECKS = {
     'Accounts near their JetStream limits',
     'report accounts',
     ({accounts}, {usage}) =>
-      accounts.flatMap(({name, ...spaces}) => rules.nearLimits(name, spaces, usage)),
+      accounts.flatMap(({name, ...spaces}) => rules.findNearLimits(name, spaces, usage)),
   ),
   connections: warning(
     'Servers near their connection limit',
     'report connections',
     ({servers}, {usage}) =>
       servers.flatMap(({name, connections}) =>
-        rules.nearLimits(name, {connections}, usage, number),
+        rules.findNearLimits(name, {connections}, usage, number),
       ),
   ),
   certificates: warning('Certificates that expire soon', 'request variables', (system, {expiry}) =>

@@ -11,9 +11,9 @@ import {checkPeers} from './replicas.ts'
 import type {CheckLimits, CheckStatus, CheckVerdict, Follower, Measure} from './status.ts'
 import {
   checkFollowers,
-  compare,
+  compareWithLimits,
   countLimit,
-  demand,
+  criticalUnless,
   expectCount,
   formatNames,
   merged,
@@ -124,28 +124,28 @@ export function monitorStream(info: StreamInfo, given: StreamThresholds = {}): C
 function checkContent({state}: StreamInfo, thresholds: StreamThresholds): CheckVerdict {
   const {messages} = state
   const subjects = readInteger(state.num_subjects)
-  const ofMessages = {
+  const messageLimits = {
     warn: thresholds['msgs-warn'],
     critical: thresholds['msgs-critical'],
     isLow: true,
   }
 
-  const ofSubjects = orientLimits({
+  const subjectLimits = orientLimits({
     warn: thresholds['subjects-warn'],
     critical: thresholds['subjects-critical'],
   })
   return {
     statuses: [
-      ...checkOrder(ofMessages),
-      ...compare(messages, ofMessages, counted(messages, 'message')),
-      ...compare(subjects, ofSubjects, counted(subjects, 'subject')),
+      ...checkOrder(messageLimits),
+      ...compareWithLimits(messages, messageLimits, counted(messages, 'message')),
+      ...compareWithLimits(subjects, subjectLimits, counted(subjects, 'subject')),
     ],
     measures: [
-      {name: 'messages', value: messages, ...ofMessages, help: 'Messages stored in the stream'},
+      {name: 'messages', value: messages, ...messageLimits, help: 'Messages stored in the stream'},
       {
         name: 'subjects',
         value: subjects,
-        ...ofSubjects,
+        ...subjectLimits,
         help: 'Subjects of the messages in the stream',
       },
     ],
@@ -180,7 +180,7 @@ function checkSources({mirror, sources}: StreamInfo, thresholds: StreamThreshold
   const statuses = found.filter(({level}) => level !== 'ok' || unheard.length === 0)
   if (lag && !silence && unheard.length > 0) {
     statuses.push(
-      demand(
+      criticalUnless(
         false,
         `${counted(unheard.length, 'source')} never connected: ${formatNames(unheard)}`,
       ),
@@ -192,7 +192,7 @@ function checkSources({mirror, sources}: StreamInfo, thresholds: StreamThreshold
     statuses: [
       ...(least || most ? [expectCount(own.length, 'source', least, most)] : []),
       ...(isWatched && copied.length === 0
-        ? [demand(false, 'the stream has neither a mirror nor sources')]
+        ? [criticalUnless(false, 'the stream has neither a mirror nor sources')]
         : statuses),
     ],
     measures: [
@@ -277,7 +277,7 @@ export function monitorConsumer(info: ConsumerInfo, given: ConsumerThresholds = 
     statuses: [
       ...problems,
       ...counts.flatMap(({title, value, critical}) =>
-        compare(value, {critical}, `${title}: ${number(value)}`),
+        compareWithLimits(value, {critical}, `${title}: ${number(value)}`),
       ),
       ...checkAge(
         'delivery',
@@ -333,20 +333,20 @@ function checkAge(
   critical: number | undefined,
 ): CheckStatus[] {
   if (!critical) return []
-  if (!isTime(last)) return [demand(false, `No ${what} yet`)]
+  if (!isTime(last)) return [criticalUnless(false, `No ${what} yet`)]
   const age = Math.max(0, now - Date.parse(last))
-  return compare(age, {critical}, `Last ${what} ${duration(age)} ago`)
+  return compareWithLimits(age, {critical}, `Last ${what} ${duration(age)} ago`)
 }
 
 function checkPinned({config, priority_groups}: ConsumerInfo): CheckStatus[] {
   if (config.priority_policy !== 'pinned_client') {
-    return [demand(false, 'the consumer does not pin clients')]
+    return [criticalUnless(false, 'the consumer does not pin clients')]
   }
 
   const groups = Array.isArray(priority_groups) ? priority_groups : []
-  if (groups.length === 0) return [demand(false, 'no client is pinned')]
+  if (groups.length === 0) return [criticalUnless(false, 'no client is pinned')]
   return groups.map(({group, pinned_client_id: id}) =>
-    demand(
+    criticalUnless(
       Boolean(id),
       id ? `group ${group} has a pinned client` : `group ${group} has no pinned client`,
     ),

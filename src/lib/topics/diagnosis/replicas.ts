@@ -12,7 +12,7 @@ import {
   type CheckStatus,
   type CheckVerdict,
   checkFollowers,
-  demand,
+  criticalUnless,
   expectCount,
   formatNames,
   readFollower,
@@ -40,20 +40,20 @@ export function checkPeers(
   } = thresholds
   if (!expected && !lag && !silence) return {statuses: [], measures: []}
   if (!cluster?.name) {
-    return {statuses: [demand(false, `the ${kind} is not clustered`)], measures: []}
+    return {statuses: [criticalUnless(false, `the ${kind} is not clustered`)], measures: []}
   }
 
   const members = listPeers(cluster).filter(({pending}) => !pending)
   const size = members.length + (cluster.leader ? 1 : 0)
-  const ofLag = checkLag(cluster, lag)
-  const ofSilence = checkFollowers('replica', members.map(readFollower), {silence})
+  const lagStatuses = checkLag(cluster, lag)
+  const silenceStatuses = checkFollowers('replica', members.map(readFollower), {silence})
 
   return {
     statuses: [
-      ...(cluster.leader ? [] : [demand(false, 'there is no leader')]),
+      ...(cluster.leader ? [] : [criticalUnless(false, 'there is no leader')]),
       ...(expected ? [expectCount(size, 'peer', expected, expected)] : []),
-      ...ofLag.statuses,
-      ...ofSilence.statuses,
+      ...lagStatuses.statuses,
+      ...silenceStatuses.statuses,
     ],
     measures: [
       {
@@ -65,12 +65,12 @@ export function checkPeers(
       },
       {
         name: 'peer_lagged',
-        value: ofLag.lagged,
+        value: lagStatuses.lagged,
         help: 'Replicas that are too many operations behind',
       },
       {
         name: 'peer_inactive',
-        value: ofSilence.inactive,
+        value: silenceStatuses.inactive,
         help: 'Replicas that were not seen for too long',
       },
     ],
@@ -97,7 +97,7 @@ function checkLag(cluster: ClusterInfo, limit: Integer | undefined) {
 
   if (cluster.leader && unknown.length > 0) {
     const text = `${counted(unknown.length, 'replica')} with an unknown lag: ${formatNames(unknown)}`
-    return {statuses: [...problems, demand(false, text)], lagged: lagged + unknown.length}
+    return {statuses: [...problems, criticalUnless(false, text)], lagged: lagged + unknown.length}
   }
 
   // A new replica is reported as current between joining the group and asking for the messages.
@@ -115,5 +115,5 @@ export function checkMove(info: Replicated): CheckVerdict {
   if (stuck) return {statuses: [{level: 'warning', text: stuck}], measures: []}
 
   const move = describeMove(info.cluster)
-  return {statuses: move ? [demand(true, move)] : [], measures: []}
+  return {statuses: move ? [criticalUnless(true, move)] : [], measures: []}
 }

@@ -39,7 +39,7 @@ const FULL = 0.98
 type Servers = Pick<System, 'servers'>
 
 /** Reports each server for which `find` returns evidence. */
-export const ofServers = (
+export const checkEachServer = (
   {servers}: Servers,
   find: (server: ServerFacts) => string | false | undefined,
 ): Violation[] =>
@@ -53,7 +53,7 @@ export const ofServers = (
  *
  * @param usage the share of a limit from which on to report it, from 0 to 1
  */
-export const nearLimits = (
+export const findNearLimits = (
   object: string,
   spaces: {[name: string]: Space},
   usage: number,
@@ -73,8 +73,8 @@ export const nearStorageLimits = (
     if (!jetstream) return []
     const {memory, storage} = jetstream
     return [
-      ...nearLimits(name, {memory}, usage.memory),
-      ...nearLimits(name, {storage}, usage.storage),
+      ...findNearLimits(name, {memory}, usage.memory),
+      ...findNearLimits(name, {storage}, usage.storage),
     ]
   })
 
@@ -96,21 +96,21 @@ export const expiringCertificates = (
 
 /** @param share of all cores, from 0 to 1 */
 export const busyServers = (system: Servers, share: number): Violation[] =>
-  ofServers(
+  checkEachServer(
     system,
     ({load, cores}) =>
       load >= share && `uses ${Math.round(load * 100)}% of ${counted(cores, 'core')}`,
   )
 
 export const slowConsumers = (system: Servers): Violation[] =>
-  ofServers(
+  checkEachServer(
     system,
     ({slowConsumers: count, uptime}) =>
       count > 0 && `${counted(count, 'slow consumer')} since it started ${duration(uptime)} ago`,
   )
 
 export const openMonitoring = (system: Servers): Violation[] =>
-  ofServers(system, ({openMonitoring: address}) => address && `serves them on ${address}`)
+  checkEachServer(system, ({openMonitoring: address}) => address && `serves them on ${address}`)
 
 /**
  * Reports servers that did not answer. If a fault has no server name, it gets the name of a server
@@ -196,7 +196,7 @@ export function wrongClocks(system: System): Violation[] {
     Math.floor((servers.length - 1) / 2)
   ]!
 
-  return ofServers(system, ({ahead}) => {
+  return checkEachServer(system, ({ahead}) => {
     const before = ahead.least - middle.ahead.most
     const behind = middle.ahead.least - ahead.most
     const skew = Math.max(before, behind)
@@ -215,7 +215,7 @@ export function differentVersions(system: System): Violation[] {
     countSameVersion(server) > countSameVersion(best) ? server : best,
   )
 
-  return ofServers(
+  return checkEachServer(
     system,
     ({version}) =>
       version !== usual.version && `runs ${version}, ${usual.name} runs ${usual.version}`,
@@ -305,7 +305,7 @@ export const movingReplicas = ({streams}: System): Violation[] =>
   })
 
 export const waitingRequests = (system: System): Violation[] =>
-  ofServers(system, ({jetstream: {pending} = {pending: 0}}) => {
+  checkEachServer(system, ({jetstream: {pending} = {pending: 0}}) => {
     return pending >= MAX_REQUESTS && counted(pending, 'waiting request')
   })
 

@@ -1,7 +1,7 @@
 import {followsGoClient} from '../../core/base/compat.ts'
 import {UsageError} from '../../core/base/errors.ts'
 import {type Integer, readInteger} from '../../core/base/integers.ts'
-import {duration as durationFlag, limit, valueFlag} from '../../core/flags/flags.ts'
+import {durationFlag, limit, valueFlag} from '../../core/flags/flags.ts'
 import type {PeerInfo} from '../../core/jetstream/cluster-info.ts'
 import type {SourceState} from '../../core/jetstream/streams.ts'
 import {counted, duration, number, shortList} from '../../core/output/human.ts'
@@ -58,12 +58,16 @@ export function judge(value: Integer, limits: CheckLimits): Level | undefined {
 }
 
 /** The status of a value; none without limits. */
-export function compare(value: Integer, limits: CheckLimits, text: string): CheckStatus[] {
+export function compareWithLimits(
+  value: Integer,
+  limits: CheckLimits,
+  text: string,
+): CheckStatus[] {
   const level = judge(value, limits)
   return level ? [{level, text}] : []
 }
 
-export const demand = (isMet: boolean, text: string): CheckStatus => ({
+export const criticalUnless = (isMet: boolean, text: string): CheckStatus => ({
   level: isMet ? 'ok' : 'critical',
   text,
 })
@@ -81,7 +85,7 @@ export function expectCount(
     ...(max ? [`at most ${number(max)}`] : []),
   ]
   const wanted = min === max ? ` of expected ${number(min)}` : `, expected ${limits.join(' and ')}`
-  return demand(isMet, `${counted(count, noun)}${isMet ? '' : wanted}`)
+  return criticalUnless(isMet, `${counted(count, noun)}${isMet ? '' : wanted}`)
 }
 
 const MAX_NAMES = 5
@@ -143,10 +147,13 @@ export function checkFollowers(
   ): CheckStatus[] => {
     if (wrong.length > 0) {
       return [
-        demand(false, `${counted(wrong.length, noun)} ${how}: ${formatNames(wrong.map(show))}`),
+        criticalUnless(
+          false,
+          `${counted(wrong.length, noun)} ${how}: ${formatNames(wrong.map(show))}`,
+        ),
       ]
     }
-    return isAllWell ? [demand(true, `${noun}s are ${good}`)] : []
+    return isAllWell ? [criticalUnless(true, `${noun}s are ${good}`)] : []
   }
 
   const statuses = [

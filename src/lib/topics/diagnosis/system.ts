@@ -11,7 +11,7 @@ import {serverClock} from '../../core/output/human.ts'
 import type {Answer, Fault, ServerInfo} from '../../core/system-api/answer.ts'
 import {conform, conformEach} from '../../core/system-api/conform.ts'
 import type {Question} from '../../core/system-api/servers.ts'
-import {findProblems, type StreamProblem, URGENT} from './lint/rules.ts'
+import {findProblems, type LintFinding, URGENT} from './lint/rules.ts'
 import {createLintSetup} from './lint/setup.ts'
 import {monitorConsumer, monitorStream} from './monitor.ts'
 import {GROUP, readVariables, type ServerFacts, type Space, space} from './servers.ts'
@@ -53,7 +53,7 @@ export type SystemStream = RaftGroup & {
   info?: StreamInfo
   consumers: Map<string, ConsumerInfo>
   /** The urgent problems that `lint` finds. */
-  problems: StreamProblem[]
+  problems: LintFinding[]
   /** Whether the problems come from comparing two samples. */
   hasTwoSamples?: boolean
   /** Reached thresholds in the metadata of the stream, and of its consumers. */
@@ -315,7 +315,7 @@ export const consumerTitle = (stream: SystemStream, consumer: string): string =>
 /**
  * Finds the urgent problems of a stream. Skips internal streams (`$…`), which the server manages.
  */
-const findUrgentProblems = ({name, info, consumers}: SystemStream): StreamProblem[] =>
+const findUrgentProblems = ({name, info, consumers}: SystemStream): LintFinding[] =>
   info && !name.startsWith('$')
     ? findProblems(createLintSetup(info, [...consumers.values()]), URGENT)
     : []

@@ -63,7 +63,7 @@ type Stored = {
  *
  * @throws NotFoundError when it does not exist
  */
-export async function readStored(
+export async function readStoredEvents(
   api: JetStreamApi,
   {stream, since, ends}: Stored,
   writer: EventWriter,

@@ -67,7 +67,7 @@ const disconnection = (label: string, title: string) =>
     },
   }))
 
-const ofCertificate = (label: string, title: string) =>
+const certificateEvent = (label: string, title: string) =>
   described(EVENT, ({server, kind, reason, peer, link}) => ({
     severity: 'warning',
     label,
@@ -116,7 +116,7 @@ const INSTANCE = {
 }
 
 /** @param listEndpoints returns a text for each endpoint */
-const ofService = (
+const serviceEvent = (
   label: string,
   listEndpoints?: (endpoint: (typeof INSTANCE.endpoints)[number]) => string,
   separator = ', ',
@@ -157,11 +157,11 @@ export const SERVER_KINDS: {[type: string]: Describe} = {
       },
     }
   }),
-  'io.nats.server.advisory.v1.ocsp_peer_reject': ofCertificate(
+  'io.nats.server.advisory.v1.ocsp_peer_reject': certificateEvent(
     'OCSP Reject',
     'Certificate Rejected by OCSP',
   ),
-  'io.nats.server.advisory.v1.ocsp_peer_link_invalid': ofCertificate(
+  'io.nats.server.advisory.v1.ocsp_peer_link_invalid': certificateEvent(
     'OCSP Invalid',
     'Certificate Invalid by OCSP',
   ),
@@ -184,9 +184,9 @@ export const SERVER_KINDS: {[type: string]: Describe} = {
       parts: {Requestor: clientFacts(requestor), Responder: clientFacts(responder)},
     }
   }),
-  'io.nats.micro.v1.ping_response': ofService('Service Ping'),
-  'io.nats.micro.v1.info_response': ofService('Service Info', ({subject}) => subject),
-  'io.nats.micro.v1.stats_response': ofService(
+  'io.nats.micro.v1.ping_response': serviceEvent('Service Ping'),
+  'io.nats.micro.v1.info_response': serviceEvent('Service Info', ({subject}) => subject),
+  'io.nats.micro.v1.stats_response': serviceEvent(
     'Service Stats',
     ({name, num_requests, num_errors}) =>
       `${name} ${counted(num_requests, 'request')}, ${number(num_errors)} failed`,

@@ -1,6 +1,6 @@
 import {greatest, type Integer, minus, plus} from '../../core/base/integers.ts'
 import type {Bucket} from '../../core/jetstream/bucket/keys.ts'
-import {KV, ofBucket, purgeSubjects} from '../../core/jetstream/bucket/kind.ts'
+import {KV, purgeSubjects, withBucketNotFound} from '../../core/jetstream/bucket/kind.ts'
 import type {Announcement} from '../../core/jetstream/loss/announcement.ts'
 import {readSlice} from '../../core/jetstream/read/reader.ts'
 import {currentEnd} from '../../core/jetstream/read/start.ts'
@@ -25,7 +25,7 @@ export async function compact(
 ) {
   refuseMirror(bucket)
   const {api, stream, name} = bucket
-  const {end} = await ofBucket(KV, name, currentEnd(api, stream, warn))
+  const {end} = await withBucketNotFound(KV, name, currentEnd(api, stream, warn))
 
   const oldest = Date.now() - age
   const requests: {filter: string; seq: Integer}[] = []

@@ -3,11 +3,11 @@ import {parseCount} from '../../core/base/units.ts'
 import {
   durationLimit,
   Flags,
+  type FlagValues,
   filterFlag,
-  type Given,
   repeatable,
   sizeLimit,
-  text,
+  textFlag,
   valueFlag,
   withFallbacks,
 } from '../../core/flags/flags.ts'
@@ -65,11 +65,11 @@ export const editFlags = {
 export const addFlags = {
   ...newBucketFlags,
   ...withFallbacks(kvFlags, {history: '1'}),
-  mirror: text('BUCKET', 'Mirror this bucket'),
+  mirror: textFlag('BUCKET', 'Mirror this bucket'),
   'mirror-domain': filterFlag('DOMAIN', 'JetStream domain of the mirrored bucket'),
 }
 
-type Options = Given<typeof addFlags & typeof editFlags>
+type Options = FlagValues<typeof addFlags & typeof editFlags>
 
 const toKeysSubject = (bucket: string) => `$KV.${bucket}.>`
 

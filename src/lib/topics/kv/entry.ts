@@ -39,7 +39,7 @@ export const checkKey = (key: string): string =>
 export const checkPattern = (key: string) =>
   checkSubject(refusePartialWildcards(key, 'key'), 'key', {wildcards: true})
 
-export const isPattern = (key: string): boolean => /(^|\.)[*>](\.|$)/.test(key)
+export const hasWildcards = (key: string): boolean => /(^|\.)[*>](\.|$)/.test(key)
 
 /** Empty keys are not checked here, because usage.ts refuses empty arguments of all commands. */
 const checked = (check: (key: string) => string, description: string) =>

@@ -2,7 +2,7 @@ import {CliError, ExitCode, isDenied, NotFoundError} from '../../core/base/error
 import type {Integer} from '../../core/base/integers.ts'
 import type {JetStreamApi} from '../../core/jetstream/api.ts'
 import {Bucket} from '../../core/jetstream/bucket/keys.ts'
-import {KV, ofBucket} from '../../core/jetstream/bucket/kind.ts'
+import {KV, withBucketNotFound} from '../../core/jetstream/bucket/kind.ts'
 import {getDirect, toReceived} from '../../core/jetstream/read/direct-message.ts'
 import {getMessage, type MessageQuery} from '../../core/jetstream/read/get.ts'
 import {type Entry, frameEntry} from './entry.ts'
@@ -102,7 +102,7 @@ function checkValue(
 async function find(bucket: Bucket, query: MessageQuery): Promise<Entry | undefined> {
   const {api, stream, name} = bucket
   try {
-    const stored = await ofBucket(KV, name, getMessage(api, stream, query))
+    const stored = await withBucketNotFound(KV, name, getMessage(api, stream, query))
     return stored && frameEntry(bucket, ...toReceived(stored))
   } catch (error) {
     if (!isDenied(error)) throw error

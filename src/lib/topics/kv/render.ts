@@ -1,7 +1,7 @@
 import {NotFoundError} from '../../core/base/errors.ts'
 import type {Integer} from '../../core/base/integers.ts'
 import {toJson} from '../../core/base/json.ts'
-import {cut} from '../../core/base/text.ts'
+import {truncate} from '../../core/base/text.ts'
 import type {Printing} from '../../core/codecs/printing.ts'
 import type {Bucket} from '../../core/jetstream/bucket/keys.ts'
 import {localSecond, writeMessages} from '../../core/jetstream/output.ts'
@@ -25,7 +25,7 @@ import {
   valueSize,
 } from './entry.ts'
 import {decodeEntry, formatEntry} from './print.ts'
-import {ofReading, scanKeys} from './scan.ts'
+import {scanKeys, withBucketErrors} from './scan.ts'
 
 /** A row of `kv history`. Long values are shortened, so that they need little memory. */
 export type HistoryRow = string[]
@@ -54,7 +54,7 @@ export function historyRow(
     marker ? `${operation} (${marker})` : operation,
     dateTime(new Date(created)),
     number(value.length),
-    decoded ? cut(shownValue(decoded.value), MAX_DECODED) : shorten(shownValue(value)),
+    decoded ? truncate(shownValue(decoded.value), MAX_DECODED) : shorten(shownValue(value)),
   ]
 }
 
@@ -179,6 +179,6 @@ export async function watchKeys(
   }
 
   await writeMessages(output, message, (receiver) =>
-    ofReading(bucket, readSlice(api, {stream, subjects, start, state}, receiver, options)),
+    withBucketErrors(bucket, readSlice(api, {stream, subjects, start, state}, receiver, options)),
   )
 }

@@ -42,12 +42,12 @@ export async function scanKeys(
 
   const isKnown = (subject: string) => seen.find(Buffer.from(subject)) >= 0
   const source = {stream, subjects, headersOnly, state: info && toSequenceRange(info)}
-  await ofReading(bucket, readNewest(api, source, inner, isKnown, context))
+  await withBucketErrors(bucket, readNewest(api, source, inner, isKnown, context))
   return count
 }
 
 /** Replaces errors about a missing stream with errors about the bucket. */
-export function ofReading<T>(bucket: Bucket, reading: Promise<T>): Promise<T> {
+export function withBucketErrors<T>(bucket: Bucket, reading: Promise<T>): Promise<T> {
   return reading.catch((error) => {
     if (isNotFound(error)) throw noBucket(KV, bucket.name)
     if (!(error instanceof NotFoundError)) throw error
@@ -84,10 +84,11 @@ export async function readRevisions(
   const {api, stream, info} = bucket
   const {subjects} = keyFilter(bucket, keys)
   const end =
-    info?.state.last_seq ?? (await ofReading(bucket, currentEnd(api, stream, context.warn))).end
+    info?.state.last_seq ??
+    (await withBucketErrors(bucket, currentEnd(api, stream, context.warn))).end
   if (end === 0) return
   const slice = {stream, subjects, start: {sequence: 1}, end, state: info && toSequenceRange(info)}
-  await ofReading(bucket, readSlice(api, slice, receiver, context))
+  await withBucketErrors(bucket, readSlice(api, slice, receiver, context))
 }
 
 /**

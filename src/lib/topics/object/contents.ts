@@ -1,5 +1,5 @@
 import type {JetStreamApi} from '../../core/jetstream/api.ts'
-import {OBJECT, ofBucket, toStreamName} from '../../core/jetstream/bucket/kind.ts'
+import {OBJECT, toStreamName, withBucketNotFound} from '../../core/jetstream/bucket/kind.ts'
 import type {Announcement} from '../../core/jetstream/loss/announcement.ts'
 import {readNewest} from '../../core/jetstream/newest.ts'
 import {writeMessages} from '../../core/jetstream/output.ts'
@@ -49,7 +49,7 @@ export async function readContents(
 
   const slice = {stream: toStreamName(OBJECT, bucket), subjects: [metaSubjects(bucket)]}
   const isKnown = (subject: string) => found.has(subject)
-  await ofBucket(OBJECT, bucket, readNewest(api, slice, {message}, isKnown, {warn}))
+  await withBucketNotFound(OBJECT, bucket, readNewest(api, slice, {message}, isKnown, {warn}))
   const all = [...found.values()]
   const read = all.filter(isRead)
 
@@ -110,7 +110,7 @@ export async function findOrphans(api: JetStreamApi, bucket: string, warn: Warn)
   const stream = toStreamName(OBJECT, bucket)
   // Chunks are listed before the metadata. Otherwise, those of an upload that completes meanwhile
   // would seem to have no object.
-  const subjects = await ofBucket(
+  const subjects = await withBucketNotFound(
     OBJECT,
     bucket,
     streamSubjects(api, stream, chunkSubject(bucket, '*')),
@@ -174,7 +174,7 @@ export async function watchObjects(
   context: ReadContext,
 ): Promise<void> {
   const stream = toStreamName(OBJECT, bucket)
-  const {state} = await ofBucket(OBJECT, bucket, currentEnd(api, stream, context.warn))
+  const {state} = await withBucketNotFound(OBJECT, bucket, currentEnd(api, stream, context.warn))
   const slice: Slice = {
     stream,
     subjects: [metaSubjects(bucket)],

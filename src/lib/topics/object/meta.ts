@@ -4,7 +4,7 @@ import {type Integer, isInteger} from '../../core/base/integers.ts'
 import {isObject} from '../../core/base/json.ts'
 import {quote} from '../../core/base/text.ts'
 import {ifPermitted, type JetStreamApi, type Json, tryJson} from '../../core/jetstream/api.ts'
-import {OBJECT, ofBucket, toStreamName} from '../../core/jetstream/bucket/kind.ts'
+import {OBJECT, toStreamName, withBucketNotFound} from '../../core/jetstream/bucket/kind.ts'
 import type {Announcement} from '../../core/jetstream/loss/announcement.ts'
 import {purgeStream} from '../../core/jetstream/loss/requests.ts'
 import {getMessage} from '../../core/jetstream/read/get.ts'
@@ -122,7 +122,7 @@ export async function storedAt(
   subject: string,
 ): Promise<StoredObject | undefined> {
   const query = {last_by_subj: subject}
-  const stored = await ofBucket(
+  const stored = await withBucketNotFound(
     OBJECT,
     bucket,
     getMessage(api, toStreamName(OBJECT, bucket), query),

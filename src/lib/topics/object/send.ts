@@ -8,7 +8,7 @@ import {StreamPublisher} from '../../core/jetstream/publish/stream-publisher.ts'
 import type {HeaderList} from '../../core/message/headers.ts'
 import type {Outgoing} from '../../core/message/outgoing.ts'
 import {writeDigest} from './meta.ts'
-import {Blocks, type UploadBlock, type UploadSource} from './source.ts'
+import {BlockPool, type UploadBlock, type UploadSource} from './source.ts'
 
 /** Maximum size of the header with the ID of a chunk. */
 const ID_BYTES = 128
@@ -33,7 +33,7 @@ export function chunkSender(
     signal,
   }: {subject: string; nuid: string; chunkSize: number; signal: AbortSignal},
 ) {
-  const blocks = new Blocks(chunkSize)
+  const blocks = new BlockPool(chunkSize)
   // With IDs, the stream recognizes chunks that are sent again because their acknowledgement was
   // lost.
   const hasIds = chunkSize + ID_BYTES <= getServerInfo(api.connection).max_payload

@@ -19,7 +19,7 @@ export interface UploadSource {
    * Reads everything. All blocks but the last one are full. The caller returns them with
    * `giveBack`.
    */
-  read(blocks: Blocks, signal: AbortSignal): AsyncGenerator<UploadBlock>
+  read(blocks: BlockPool, signal: AbortSignal): AsyncGenerator<UploadBlock>
   close(): Promise<void>
 }
 
@@ -40,7 +40,7 @@ export type UploadBlock = {
 /**
  * Blocks that are reused, so that memory does not grow with the object. Each holds complete chunks.
  */
-export class Blocks {
+export class BlockPool {
   private readonly unused: UploadBlock[] = []
   private readonly bytes: number
   private open: UploadBlock | undefined
@@ -88,7 +88,7 @@ export class Blocks {
 }
 
 /** @throws UsageError if the file does not exist; CliError if it cannot be read */
-export async function openSource(path: string): Promise<UploadSource> {
+export async function openUploadSource(path: string): Promise<UploadSource> {
   const file = await open(path, 'r').catch((error) => {
     throw isMissing(error) ? new UsageError(`the file ${path} does not exist`) : error
   })
@@ -129,7 +129,7 @@ function fileSource(what: string, file: FileHandle, opened: BigIntStats): Upload
   }
 
   /** @throws CliError if the file was changed meanwhile */
-  async function* read(blocks: Blocks): AsyncGenerator<UploadBlock> {
+  async function* read(blocks: BlockPool): AsyncGenerator<UploadBlock> {
     let at = 0
     // The next block is read while this one is digested and sent.
     let next = readBlock(blocks.take(), at)

@@ -242,7 +242,7 @@ async function perform(
   const {name} = planned
   if (planned.action === 'put') {
     const {file, before} = planned
-    const [{putObject}, {openSource}] = await Promise.all([
+    const [{putObject}, {openUploadSource: openSource}] = await Promise.all([
       import('./put.ts'),
       import('./source.ts'),
     ])

@@ -64,7 +64,7 @@ const searchPath = () => (process.env.PATH ?? '').split(delimiter).filter(isAbso
  * Returns the name of a program in PATH, or the full path of another program; undefined if it is
  * not executable.
  */
-export function locate(command: string): string | undefined {
+export function findProgram(command: string): string | undefined {
   const isCommandIn = (folder: string) =>
     filesIn(folder).some(
       (file) => [file, typedName(file)].includes(command) && isExecutable(join(folder, file)),

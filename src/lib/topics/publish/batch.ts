@@ -19,7 +19,7 @@ const MAX_BYTES_AHEAD = 64 * 2 ** 20
 
 const COMMIT: HeaderList = [['Nats-Batch-Commit', '1']]
 /** A recorded message may have these headers of an earlier batch. */
-const OF_BATCH = /^Nats-Batch-(Id|Sequence|Commit)$/i
+const BATCH_HEADER = /^Nats-Batch-(Id|Sequence|Commit)$/i
 /** Only the first message of a batch may have this header. */
 const ONLY_FIRST = /^Nats-Expected-Last-Sequence$/i
 
@@ -67,7 +67,7 @@ export async function publishBatch(api: JetStreamApi, options: BatchOptions) {
     if (ended.aborted) return
 
     const own = (complete(item.headers) ?? []).filter(
-      ([name]) => !OF_BATCH.test(name) && (sent === 0 || !ONLY_FIRST.test(name)),
+      ([name]) => !BATCH_HEADER.test(name) && (sent === 0 || !ONLY_FIRST.test(name)),
     )
     const place: HeaderList = [
       ['Nats-Batch-Id', id],

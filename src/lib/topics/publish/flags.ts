@@ -2,13 +2,13 @@ import {UsageError} from '../../core/base/errors.ts'
 import {toRfc3339} from '../../core/base/units.ts'
 import {
   count,
-  duration,
+  durationFlag,
   emptyIsNone,
   Flags,
-  type Given,
+  type FlagValues,
   header,
   positiveDuration,
-  text,
+  textFlag,
   valueFlag,
 } from '../../core/flags/flags.ts'
 import type {Contradictions} from '../../core/flags/usage.ts'
@@ -25,26 +25,26 @@ import {goDuration} from '../../core/output/human.ts'
  * milliseconds.
  */
 const scheduleFlags = {
-  'schedule-at': text('TIME', 'Have the stream publish the message at this time'),
+  'schedule-at': textFlag('TIME', 'Have the stream publish the message at this time'),
   'schedule-after': positiveDuration({
     summary: 'Have the stream publish the message after this time',
   }),
   'schedule-every': positiveDuration({
     summary: 'Have the stream publish the message at this interval (server 2.14 or newer)',
   }),
-  'schedule-cron': text(
+  'schedule-cron': textFlag(
     'CRON',
     'Have the stream publish the message by this cron pattern of six fields, seconds first',
   ),
-  'schedule-dest': text('SUBJECT', 'Subject that the scheduled message is published to'),
-  'schedule-source': text(
+  'schedule-dest': textFlag('SUBJECT', 'Subject that the scheduled message is published to'),
+  'schedule-source': textFlag(
     'SUBJECT',
     'Publish the last message of this subject in place of the body',
   ),
   'schedule-ttl': positiveDuration({summary: 'Maximum age of the published message'}),
 }
 
-type ScheduleFlags = Given<typeof scheduleFlags>
+type ScheduleFlags = FlagValues<typeof scheduleFlags>
 
 const NAMES = Object.keys(scheduleFlags) as (keyof ScheduleFlags)[]
 const WHEN = ['schedule-at', 'schedule-after', 'schedule-every', 'schedule-cron'] as const
@@ -165,8 +165,8 @@ export const publishFlags = {
   }),
   header,
   count: count({summary: 'Publish each message this many times', default: 1}),
-  sleep: duration({summary: 'Wait this long between messages'}),
-  jitter: duration({summary: 'Add a random time below this to each wait between messages'}),
+  sleep: durationFlag({summary: 'Wait this long between messages'}),
+  jitter: durationFlag({summary: 'Add a random time below this to each wait between messages'}),
   pace: factor({
     summary:
       'With --ndjson: keep the timing of the records; 1x is the original pace, 2x twice as fast',
@@ -197,7 +197,7 @@ export const publishFlags = {
   ...scheduleFlags,
 }
 
-export type PublishFlags = Given<typeof publishFlags> & {count: number}
+export type PublishFlags = FlagValues<typeof publishFlags> & {count: number}
 
 export const contradictions: Contradictions<PublishFlags> = {
   // Other contradictions of --schedule-every are in checkSchedule, with the text of the Go client.

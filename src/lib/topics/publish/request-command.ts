@@ -3,7 +3,14 @@ import type {Decoder} from '../../core/codecs/decoder.ts'
 import {decodeFlags} from '../../core/codecs/flags.ts'
 import {NatsCommand} from '../../core/command.ts'
 import {getServerInfo} from '../../core/connection/servers.ts'
-import {count, emptyIsNone, Flags, type Given, header, repeatable} from '../../core/flags/flags.ts'
+import {
+  count,
+  emptyIsNone,
+  Flags,
+  type FlagValues,
+  header,
+  repeatable,
+} from '../../core/flags/flags.ts'
 import type {Contradictions} from '../../core/flags/usage.ts'
 import {Composer} from '../../core/message/composer.ts'
 import {encodeFlags} from '../../core/message/encoding.ts'
@@ -53,7 +60,7 @@ export const requestFlags = {
   }),
 }
 
-type RequestFlags = Given<typeof requestFlags>
+type RequestFlags = FlagValues<typeof requestFlags>
 
 type Requests = {
   composer: Composer

@@ -3,7 +3,7 @@ import addFormats from 'ajv-formats'
 import {CliError} from '../../core/base/errors.ts'
 import {nearest} from '../../core/base/flag-words.ts'
 import {toJson} from '../../core/base/json.ts'
-import {cut} from '../../core/base/text.ts'
+import {truncate} from '../../core/base/text.ts'
 import {counted} from '../../core/output/human.ts'
 import {findType, loadSchema, suggestType} from './types.ts'
 
@@ -53,7 +53,7 @@ function describe({
   parentSchema,
   data,
 }: ErrorObject): string {
-  const but = `but is ${cut(JSON.stringify(data), 60)}`
+  const but = `but is ${truncate(JSON.stringify(data), 60)}`
   switch (keyword) {
     case 'required':
       return `${path}/${params.missingProperty}: is missing`

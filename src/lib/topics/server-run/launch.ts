@@ -4,11 +4,11 @@ import {UsageError} from '../../core/base/errors.ts'
 import {NatsCommand} from '../../core/command.ts'
 import {resolveSettings, resolveTimeout} from '../../core/connection/settings.ts'
 import {
-  duration,
+  durationFlag,
   Flags,
   port as portFlag,
   repeatable,
-  text,
+  textFlag,
   valueFlag,
 } from '../../core/flags/flags.ts'
 import {makeFolder} from '../../core/os/files.ts'
@@ -191,15 +191,15 @@ const clusterSize = valueFlag(
 
 export const serverFlags = {
   jetstream: Flags.boolean({summary: 'Enable JetStream'}),
-  'store-dir': text(
+  'store-dir': textFlag(
     'FOLDER',
     'Folder for JetStream data (default: a temporary one, removed at the end)',
   ),
-  config: text('FILE', 'Configuration file of nats-server'),
+  config: textFlag('FILE', 'Configuration file of nats-server'),
   cluster: clusterSize({
     summary: `Start a cluster of N servers (2 to ${MAX_SERVERS}), with JetStream`,
   }),
-  'restart-delay': duration({
+  'restart-delay': durationFlag({
     summary:
       'Restart every server that ends after this time (default: 2s, only after a crash or kill -9)',
   }),
@@ -209,8 +209,8 @@ export const serverFlags = {
     'Enable JetStream and apply this file or folder as `nats apply` does, again whenever it changes',
   ),
   'http-port': portFlag({summary: 'Port for HTTP monitoring, 0 for a free one'}),
-  name: text('NAME', 'Name of the server, or NAME-1, NAME-2, … in a cluster'),
-  binary: text('FILE', 'Path of nats-server [env: NATS_SERVER_BIN]'),
+  name: textFlag('NAME', 'Name of the server, or NAME-1, NAME-2, … in a cluster'),
+  binary: textFlag('FILE', 'Path of nats-server [env: NATS_SERVER_BIN]'),
   install: Flags.boolean({
     summary: 'Install nats-server without asking if it is missing [env: NATS_SERVER_INSTALL=1]',
   }),

@@ -57,14 +57,14 @@ export async function planBalancing({servers, nc, choice}: Balancing, elapsed = 
       if (isClosable && (!only || only === server.name)) load.closable.push(connection)
     }
   })
-  return {plans: planBalance([...loads.values()], elapsed), faults}
+  return {plans: planConnectionBalance([...loads.values()], elapsed), faults}
 }
 
 /**
  * Closes the planned connections over a time (ms). Clients may reconnect to the same server: this
  * closes surplus connections a second time, and returns the new distribution.
  */
-export async function balance(
+export async function balanceConnections(
   balancing: Balancing,
   plans: BalancePlan[],
   time: number,
@@ -111,7 +111,7 @@ export const closings = (plans: BalancePlan[]): {server: ServerInfo; cid: Intege
   )
 
 /** Clusters are balanced separately, because clients only discover the servers of their own. */
-export const planBalance = (loads: ServerLoad[], elapsed = 0): BalancePlan[] =>
+export const planConnectionBalance = (loads: ServerLoad[], elapsed = 0): BalancePlan[] =>
   [...new Set(loads.map(({server}) => server.cluster))]
     .filter(Boolean)
     .sort()

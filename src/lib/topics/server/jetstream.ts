@@ -70,14 +70,14 @@ function readUsage(
     'consumer_count',
   ])
 
-  const ofAccount = {
+  const accountFigures = {
     ...(accounts[0] ?? FIGURES),
     streams: states.length as Integer,
     consumers,
     ...totals,
   }
 
-  const usage = account === undefined ? own : ofAccount
+  const usage = account === undefined ? own : accountFigures
   const {streams, messages, bytes, memory, storage, api} = usage
   return {
     server: name,

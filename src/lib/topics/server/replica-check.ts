@@ -1,14 +1,14 @@
 import {CliError, ExitCode} from '../../core/base/errors.ts'
 import type {Integer} from '../../core/base/integers.ts'
 import {NatsCommand} from '../../core/command.ts'
-import {count, Flags, filterFlag, type Given, valueFlag} from '../../core/flags/flags.ts'
+import {count, Flags, type FlagValues, filterFlag, valueFlag} from '../../core/flags/flags.ts'
 import {openStdin, readObjects} from '../../core/message/stdin.ts'
 import {renderCsv} from '../../core/output/csv.ts'
 import {number} from '../../core/output/human.ts'
 import {renderTable, type TableOptions} from '../../core/output/table.ts'
 import {type Answer, type Fault, isFault, readAnswer} from '../../core/system-api/answer.ts'
 import {parseSeconds, sourceFlags} from '../../core/system-api/flags.ts'
-import {complete, describeUnchecked, type Servers} from '../../core/system-api/servers.ts'
+import {describeUnchecked, requireAllServers, type Servers} from '../../core/system-api/servers.ts'
 import {
   ALL_REPLICAS,
   type Compared,
@@ -73,7 +73,7 @@ export abstract class ReplicaCheck extends NatsCommand {
   /** @param isWanted whether the flags select a replica */
   protected async check<R extends Replica>(
     kind: CheckKind<R>,
-    flags: Given<typeof checkFlags>,
+    flags: FlagValues<typeof checkFlags>,
     isWanted: (replica: R) => boolean,
   ): Promise<(R & Compared)[]> {
     const {expected, 'read-timeout': timeout, 'raft-group': raftGroup, csv} = flags
@@ -114,7 +114,7 @@ export abstract class ReplicaCheck extends NatsCommand {
     if (!isEmpty) this.log(() => render(kind, shown, flags))
 
     for (const warning of describeUnchecked(unchecked)) this.warn(warning)
-    complete(shown, faults, names.size)
+    requireAllServers(shown, faults, names.size)
 
     const partial = groups.filter((group) => group.some(({status}) => status === NOT_CHECKED))
     if (partial.length > 0) {

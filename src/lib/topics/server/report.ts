@@ -1,7 +1,7 @@
 import {type Integer, isInteger, largest, plus} from '../../core/base/integers.ts'
 import {parseNanoseconds} from '../../core/base/units.ts'
 import {NatsCommand} from '../../core/command.ts'
-import {count, countArg, examples, Flags, type Given} from '../../core/flags/flags.ts'
+import {count, countArg, examples, Flags, type FlagValues} from '../../core/flags/flags.ts'
 import {type Order, rank} from '../../core/flags/rank.ts'
 import {renderCsv} from '../../core/output/csv.ts'
 import {number} from '../../core/output/human.ts'
@@ -13,10 +13,10 @@ import type {Answer, Fault} from '../../core/system-api/answer.ts'
 import {conform} from '../../core/system-api/conform.ts'
 import {csvAndWatch, selected, selection, sourceFlags} from '../../core/system-api/flags.ts'
 import {
-  complete,
   describeFaults,
   describeUnchecked,
   type EndpointKind,
+  requireAllServers,
 } from '../../core/system-api/servers.ts'
 
 export {type Order, rank, sortFlag} from '../../core/flags/rank.ts'
@@ -41,7 +41,7 @@ export const TRAFFIC_SORTS = {
   'out-msgs': 'out_msgs',
 } as const
 
-type ReportFlags = Given<typeof reportFlags>
+type ReportFlags = FlagValues<typeof reportFlags>
 
 /** Sends a request to all selected servers. Missing servers are reported at the end. */
 export type AskForReport = (
@@ -60,6 +60,9 @@ export type ServerReport<T = unknown> = {
 
 /** Base of the commands that report on servers. */
 export abstract class ReportCommand extends NatsCommand {
+  /** The account as which the servers are asked. */
+  protected readonly account: 'system' | 'own' = 'system'
+
   static override contradictions = [{csv: ['json', 'watch'], archive: ['watch']}]
 
   /**
@@ -73,7 +76,7 @@ export abstract class ReportCommand extends NatsCommand {
     limit: number | undefined,
     create: (ask: AskForReport, unchecked: ReadonlySet<string>) => Promise<ServerReport<T>>,
   ) {
-    const servers = await this.servers(flags)
+    const servers = await this.servers(flags, this.account)
     const round = async () => {
       const faults: Fault[] = []
       const unchecked = new Set<string>()
@@ -111,7 +114,7 @@ export abstract class ReportCommand extends NatsCommand {
     else this.log(text)
 
     for (const warning of warnings) this.warn(warning)
-    return complete(result, faults)
+    return requireAllServers(result, faults)
   }
 }
 

@@ -1,14 +1,14 @@
 import {parseJson, toJson} from '../../core/base/json.ts'
 import {NatsCommand} from '../../core/command.ts'
-import {count, countArg, filterFlag, type Given} from '../../core/flags/flags.ts'
+import {count, countArg, type FlagValues, filterFlag} from '../../core/flags/flags.ts'
 import {write} from '../../core/output/stdout.ts'
 import type {Answer} from '../../core/system-api/answer.ts'
 import {selection, sourceFlags} from '../../core/system-api/flags.ts'
 import {
-  complete,
   describeUnchecked,
   type EndpointKind,
   KINDS,
+  requireAllServers,
   type ServerSelection,
 } from '../../core/system-api/servers.ts'
 import type {ServerAnswer} from './answers.ts'
@@ -36,7 +36,7 @@ const unused = {
 /** For all other responses. */
 export const requestFlags = {...pagedFlags, limit: count(unused), offset: count(unused)}
 
-export type RequestFlags = Given<typeof pagedFlags>
+export type RequestFlags = FlagValues<typeof pagedFlags>
 
 export const toServerSelection = ({name, host, cluster, tags}: RequestFlags): ServerSelection => ({
   name,
@@ -93,6 +93,6 @@ export abstract class ServerRequest<Data> extends NatsCommand<ServerAnswer<Data>
       write(`${text.includes('\n') ? toJson(parseJson(text)) : text}\n`)
     })
     for (const warning of describeUnchecked(unchecked)) this.warn(warning)
-    complete(undefined, faults, printed.size)
+    requireAllServers(undefined, faults, printed.size)
   }
 }

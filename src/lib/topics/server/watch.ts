@@ -1,7 +1,7 @@
 import {CliError} from '../../core/base/errors.ts'
 import {compareValues, type Integer, perSecond, plus} from '../../core/base/integers.ts'
 import {NatsCommand} from '../../core/command.ts'
-import {count, duration, Flags, withFallbacks} from '../../core/flags/flags.ts'
+import {count, durationFlag, Flags, withFallbacks} from '../../core/flags/flags.ts'
 import {bytes, counted, dateTime, goDuration, number} from '../../core/output/human.ts'
 import {showLive} from '../../core/output/live-screen.ts'
 import {styled, type Text} from '../../core/output/sanitize.ts'
@@ -18,7 +18,7 @@ const FRAME_LINES = 10
 export type WatchOrders<T> = {[key: string]: [title: string, value: (row: T) => Integer]}
 
 export const {interval} = withFallbacks(
-  {interval: duration({summary: 'Time between updates'})},
+  {interval: durationFlag({summary: 'Time between updates'})},
   {interval: '2s'},
 )
 
@@ -50,7 +50,7 @@ export abstract class WatchCommand<Round extends object> extends NatsCommand<Rou
 
 /** Each round of `server watch` has a summary of the responses, and the missing servers. */
 export const pollActivity =
-  <T, Summary>(poller: Poller<T>, summarize: (samples: Sample<T>[]) => Summary) =>
+  <T, Summary>(poller: Poller<T>, summarize: (samples: ServerSample<T>[]) => Summary) =>
   async (): Promise<{time: string; missing: Fault[]} & Summary> => {
     const {samples, missing} = await poller.next()
     return {time: new Date().toISOString(), ...summarize(samples), missing}
@@ -129,7 +129,7 @@ export const describeSilence = (respondedAt: number): string =>
   `no answer for ${goDuration(Math.round((performance.now() - respondedAt) / 1000) * 1000)}`
 
 /** The last two responses of a server. */
-export type Sample<T> = {
+export type ServerSample<T> = {
   server: string
   now: T
   before: T | undefined
@@ -144,7 +144,7 @@ export class Poller<T> {
   private readonly read: (answer: Answer) => T
   private readonly known = new Map<
     string,
-    Sample<T> & {id: string; time: number; respondedAt: number}
+    ServerSample<T> & {id: string; time: number; respondedAt: number}
   >()
   private restarts = 0
 
@@ -160,7 +160,7 @@ export class Poller<T> {
    *
    * @throws CliError if no server responds the first time
    */
-  async next(): Promise<{samples: Sample<T>[]; missing: Fault[]}> {
+  async next(): Promise<{samples: ServerSample<T>[]; missing: Fault[]}> {
     const started = performance.now()
     const faults = await this.ask()
     const now = performance.now()

@@ -10,10 +10,13 @@ import {renderTable} from '../../core/output/table.ts'
 import {type Info, type Stats, type Whose, withLabels} from './services.ts'
 
 /** `stats` is missing if the instance did not report them. */
-type Known = {info: Info; stats?: Stats}
+type InstanceReport = {info: Info; stats?: Stats}
 
 /** Adds the statistics to each instance, and reports those that sent only one of both. */
-export function matchStats(infos: Info[], stats: Stats[]): {instances: Known[]; faults: string[]} {
+export function matchStats(
+  infos: Info[],
+  stats: Stats[],
+): {instances: InstanceReport[]; faults: string[]} {
   const byId = new Map(stats.map((one) => [one.id, one]))
   const instances = infos.map((info) => ({info, stats: byId.get(info.id)}))
   const withoutStats = instances
@@ -31,7 +34,7 @@ export function matchStats(infos: Info[], stats: Stats[]): {instances: Known[]; 
  *
  * @throws NotFoundError that lists the endpoints if none matches
  */
-export function withEndpoints(instances: Known[], pattern: RegExp): Known[] {
+export function withEndpoints(instances: InstanceReport[], pattern: RegExp): InstanceReport[] {
   const only = <T extends {endpoints: {name: string}[]}>(of: T): T => ({
     ...of,
     endpoints: of.endpoints.filter(({name}) => pattern.test(name)),
@@ -47,8 +50,8 @@ export function withEndpoints(instances: Known[], pattern: RegExp): Known[] {
  * Shows the instances of a service. Those with the same configuration share a block, with a table
  * of their statistics.
  */
-export function renderInfo(instances: Known[]): Text {
-  const alike = new Map<string, [Known, ...Known[]]>()
+export function renderInfo(instances: InstanceReport[]): Text {
+  const alike = new Map<string, [InstanceReport, ...InstanceReport[]]>()
   for (const instance of instances) {
     const {version, description, metadata, endpoints} = instance.info
     const setup = toJson([version, description, metadata, endpoints])
@@ -59,7 +62,7 @@ export function renderInfo(instances: Known[]): Text {
   return join([...alike.values()].map(renderAlike), '\n\n')
 }
 
-function renderAlike(instances: [Known, ...Known[]]): Text {
+function renderAlike(instances: [InstanceReport, ...InstanceReport[]]): Text {
   const {info, stats} = instances[0]
   const isOne = instances.length === 1
   const sections: Section[] = [

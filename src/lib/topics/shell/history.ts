@@ -1,5 +1,5 @@
 import {LineEditor} from '../../core/output/line-editor.ts'
-import {readHistory} from './saved-lines.ts'
+import {readSavedLines} from './saved-lines.ts'
 import type {Shell} from './shell.ts'
 
 export {remember, savedForm} from './saved-lines.ts'
@@ -8,6 +8,6 @@ export {remember, savedForm} from './saved-lines.ts'
 export const createLineEditor = (shell: Shell): LineEditor =>
   new LineEditor({
     prompt: `${shell.place}> `,
-    history: readHistory(shell.context),
+    history: readSavedLines(shell.context),
     complete: (line) => shell.complete(line),
   })

@@ -13,7 +13,7 @@ const getHistoryFile = (context = ''): string =>
  * The saved lines, the newest first. Earlier versions saved more secrets, which the next change
  * removes.
  */
-export const readHistory = (context: string | undefined): string[] =>
+export const readSavedLines = (context: string | undefined): string[] =>
   (readIfExists(getHistoryFile(context)) ?? '')
     .split('\n')
     .filter((line) => line && !mayHaveSecret(line))
@@ -34,7 +34,7 @@ export function savedForm(line: string): string | undefined {
  */
 export function remember(context: string | undefined, line: string): void {
   const saved = savedForm(line)
-  const lines = readHistory(context)
+  const lines = readSavedLines(context)
   if (saved === undefined || lines[0] === saved) return
   try {
     writeOwnFile(

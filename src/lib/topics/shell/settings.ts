@@ -26,7 +26,7 @@ const findSettingNames = (flag: string): {env?: string; key?: string} =>
     : ((textSettings as {[flag: string]: object})[flag] ?? {})
 
 /** Settings that belong to a context, and must not be mixed with those of another one. */
-const ofContext = Object.keys(globalFlags).filter(
+const contextFlags = Object.keys(globalFlags).filter(
   (flag) => findSettingNames(flag).key && flag !== 'colors',
 )
 
@@ -111,7 +111,7 @@ export class ShellSettings {
     const saved = findContext(name)
     this.change(() => {
       setVariables(keepContext(saved))
-      for (const flag of [...ofContext, 'no-context']) {
+      for (const flag of [...contextFlags, 'no-context']) {
         this.flags.delete(flag)
         delete process.env[findSettingNames(flag).env ?? '']
       }

@@ -12,11 +12,11 @@ import {SIGNALS, toExitCode} from '../../core/os/signals.ts'
 import {runCommand, signalJob} from '../../core/output/programs.ts'
 import {clearScreen} from '../../core/output/sanitize.ts'
 import {flush, printError, write} from '../../core/output/stdout.ts'
-import {listPlugins, locate} from '../plugins/find.ts'
+import {findProgram, listPlugins} from '../plugins/find.ts'
 import {refuseAmbiguous} from './ambiguity.ts'
 import {CmdScript} from './cmd.ts'
 import {isolate} from './isolation.ts'
-import {readHistory} from './saved-lines.ts'
+import {readSavedLines} from './saved-lines.ts'
 import {ShellSettings, withoutSecrets} from './settings.ts'
 import {hasSwitch, isSwitch} from './switches.ts'
 import {type PipelineStep, parseLine, withoutProgram, wordsBefore} from './syntax.ts'
@@ -43,7 +43,7 @@ const HELP = [
 ]
 
 /** Words that only a shell can run: keywords and assignments. */
-const OF_SHELL =
+const SHELL_SYNTAX =
   /^(cd|for|if|while|until|case|function|do|done|then|else|fi|esac|source|eval|alias|\.|\[|\{|\w+=.*)$/s
 
 /**
@@ -213,7 +213,7 @@ export class Shell implements Session {
 
   /** Reports an unknown command. */
   private refuse(name: string): Promise<number> {
-    if (OF_SHELL.test(name) || locate(name)) {
+    if (SHELL_SYNTAX.test(name) || findProgram(name)) {
       throw new UsageError(
         `unknown command ${quote(name)}`,
         'to run the line in your shell, begin it with !',
@@ -253,7 +253,7 @@ export class Shell implements Session {
         this.settings.unset(args)
         return 0
       case 'history':
-        print(readHistory(this.context).reverse())
+        print(readSavedLines(this.context).reverse())
         return 0
       case 'clear':
         write(clearScreen)

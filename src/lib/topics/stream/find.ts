@@ -1,7 +1,14 @@
 import {Condition} from '../../core/expression/condition.ts'
 import {loadServerFields} from '../../core/expression/server-types.ts'
 import {ANY, objectType} from '../../core/expression/types.ts'
-import {count, duration, Flags, type Given, readPattern, text} from '../../core/flags/flags.ts'
+import {
+  count,
+  durationFlag,
+  Flags,
+  type FlagValues,
+  readPattern,
+  textFlag,
+} from '../../core/flags/flags.ts'
 import type {JetStreamApi} from '../../core/jetstream/api.ts'
 import {listPeers} from '../../core/jetstream/cluster-info.ts'
 import {describeMissing} from '../../core/jetstream/pages.ts'
@@ -11,33 +18,36 @@ import {isTime} from '../../core/output/human.ts'
 
 /** Filter flags of `stream find` and `stream cluster balance`. */
 export const findFlags = {
-  'server-name': text(
+  'server-name': textFlag(
     'PATTERN',
     'Only streams on servers whose name matches this regular expression',
   ),
-  cluster: text('PATTERN', 'Only streams in clusters whose name matches this regular expression'),
+  cluster: textFlag(
+    'PATTERN',
+    'Only streams in clusters whose name matches this regular expression',
+  ),
   empty: Flags.boolean({summary: 'Only streams without messages'}),
-  idle: duration({summary: 'Only streams without new messages for this long'}),
-  created: duration({summary: 'Only streams created at least this long ago'}),
+  idle: durationFlag({summary: 'Only streams without new messages for this long'}),
+  created: durationFlag({summary: 'Only streams created at least this long ago'}),
   consumers: count({
     helpValue: 'THRESHOLD',
     summary: 'Only streams with at most this many consumers (inverted: at least)',
   }),
-  subject: text('SUBJECT', 'Only streams that store this subject'),
+  subject: textFlag('SUBJECT', 'Only streams that store this subject'),
   replicas: count({
     summary: 'Only streams with at most this many replicas, 0 for any (inverted: at least)',
   }),
   sourced: Flags.boolean({summary: 'Only streams with sources'}),
   mirrored: Flags.boolean({summary: 'Only mirrors'}),
-  leader: text('SERVER', 'Only streams whose leader is this server'),
+  leader: textFlag('SERVER', 'Only streams whose leader is this server'),
   invert: Flags.boolean({allowNo: true, summary: 'Invert each filter'}),
-  expression: text(
+  expression: textFlag(
     'EXPRESSION',
     'Only streams for which this expression on config, state and info is true, for example: state.messages > 1000',
   ),
 }
 
-export type FindStreamOptions = Given<typeof findFlags> & {'api-level'?: number}
+export type FindStreamOptions = FlagValues<typeof findFlags> & {'api-level'?: number}
 
 /**
  * Lists the streams that match all filters, and describes those that cannot be checked (`missing`).

@@ -1,6 +1,6 @@
 import {type Integer, least} from '../../core/base/integers.ts'
 import type {Printing} from '../../core/codecs/printing.ts'
-import {count, Flags, type Given, text} from '../../core/flags/flags.ts'
+import {count, Flags, type FlagValues, textFlag} from '../../core/flags/flags.ts'
 import type {Contradictions} from '../../core/flags/usage.ts'
 import type {JetStreamApi} from '../../core/jetstream/api.ts'
 import type {StoredMessage} from '../../core/jetstream/read/get.ts'
@@ -102,7 +102,7 @@ export class MessageWriter {
   }
 }
 
-export const consumerFlag = text(
+export const consumerFlag = textFlag(
   'CONSUMER',
   'Only what this consumer has not finished, from its ack floor on, without consuming it',
 )
@@ -124,7 +124,7 @@ export const rangeFlags = {
   follow: Flags.boolean({summary: 'Keep printing new messages'}),
 }
 
-export type Range = Given<typeof rangeFlags>
+export type Range = FlagValues<typeof rangeFlags>
 
 /** The messages that a range selects from a stream, or from its backup. */
 export type MessageSource = {

@@ -1,5 +1,5 @@
 import {UsageError} from '../../core/base/errors.ts'
-import {duration, type Given, text, withFallbacks} from '../../core/flags/flags.ts'
+import {durationFlag, type FlagValues, textFlag, withFallbacks} from '../../core/flags/flags.ts'
 import {splitCommand} from '../../core/message/program.ts'
 
 /** The exit code that terminates a message: EX_DATAERR of sysexits.h. */
@@ -10,8 +10,11 @@ const TEMPLATE = /\{\{\s*[A-Z\d].*?\}\}/
 
 export const commandFlags = withFallbacks(
   {
-    command: text('COMMAND', 'Run this program for each message, and acknowledge it on success'),
-    'nak-delay': duration({summary: 'Time until a message is redelivered if --command fails'}),
+    command: textFlag(
+      'COMMAND',
+      'Run this program for each message, and acknowledge it on success',
+    ),
+    'nak-delay': durationFlag({summary: 'Time until a message is redelivered if --command fails'}),
   },
   {'nak-delay': '5s'},
 )
@@ -39,7 +42,7 @@ export type MessageCommand = {
  *
  * @throws UsageError
  */
-export function readCommand(flags: Given<typeof commandFlags>): MessageCommand | undefined {
+export function readCommand(flags: FlagValues<typeof commandFlags>): MessageCommand | undefined {
   const {command, 'nak-delay': nakDelay} = flags
   if (command === undefined) {
     if (nakDelay === undefined) return undefined

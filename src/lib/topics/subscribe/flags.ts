@@ -2,12 +2,12 @@ import {UsageError} from '../../core/base/errors.ts'
 import {expression, printFlags} from '../../core/codecs/flags.ts'
 import {
   count,
-  duration,
+  durationFlag,
   emptyIsNone,
   Flags,
-  type Given,
+  type FlagValues,
   sequence,
-  text,
+  textFlag,
   withFallbacks,
 } from '../../core/flags/flags.ts'
 import {atMostOne, type Contradictions} from '../../core/flags/usage.ts'
@@ -22,7 +22,7 @@ const starts = {
   last: Flags.boolean({summary: 'Start with the last message'}),
   'last-per-subject': Flags.boolean({summary: 'Start with the last message of each subject'}),
   new: Flags.boolean({summary: 'Only new messages'}),
-  since: duration({summary: 'Start with messages stored this long ago'}),
+  since: durationFlag({summary: 'Start with messages stored this long ago'}),
   'start-sequence': sequence({summary: 'Start at this sequence'}),
 }
 
@@ -33,9 +33,9 @@ const flags = {
     summary: 'Queue group to share messages with',
   }),
   count: count({summary: 'Stop after this number of messages'}),
-  wait: duration({summary: 'Stop if no message arrives for this long'}),
+  wait: durationFlag({summary: 'Stop if no message arrives for this long'}),
   expect: count({summary: 'Stop after this number of messages, and exit with 6 if fewer arrive'}),
-  trigger: text('COMMAND', 'Run this shell command once the server has the subscription'),
+  trigger: textFlag('COMMAND', 'Run this shell command once the server has the subscription'),
   'ignore-subject': Flags.string({
     char: 'I',
     helpValue: 'SUBJECT',
@@ -58,15 +58,15 @@ const flags = {
     char: 'd',
     summary: 'Show the time since the start, or the age of a message of a stream',
   }),
-  translate: text(
+  translate: textFlag(
     'COMMAND',
     'Pass each body through a program (no shell); {{Subject}} in its arguments is the subject',
   ),
-  dump: text(
+  dump: textFlag(
     'DIRECTORY',
     'Write each message to a JSON file in this folder; - writes to stdout, separated by NUL',
   ),
-  backup: text(
+  backup: textFlag(
     'DIRECTORY',
     'Store the messages as a stream backup in this folder, which is written when the command ends',
   ),
@@ -74,7 +74,7 @@ const flags = {
   'report-subscriptions': Flags.boolean({summary: 'Count messages and bytes by subscription'}),
   'report-top': count({summary: 'Number of subjects in a report'}),
   graph: Flags.boolean({summary: 'Plot the message rate in the terminal'}),
-  stream: text('NAME', 'Read this stream'),
+  stream: textFlag('NAME', 'Read this stream'),
   ...starts,
   'terminate-at-end': Flags.boolean({
     char: 'T',
@@ -83,7 +83,7 @@ const flags = {
   direct: Flags.boolean({
     summary: 'Read without a consumer, from any replica (the stream must allow direct gets)',
   }),
-  durable: text(
+  durable: textFlag(
     'NAME',
     'Receive from this durable consumer of --stream, which is created if it does not exist',
   ),
@@ -96,7 +96,7 @@ const flags = {
 
 export const subscribeFlags = withFallbacks(flags, {'report-top': '10'})
 
-export type SubscribeFlags = Given<typeof flags> & {json?: boolean}
+export type SubscribeFlags = FlagValues<typeof flags> & {json?: boolean}
 
 /** Flags that say where in a stream to start. */
 export const STARTS = Object.keys(starts) as (keyof typeof starts)[]

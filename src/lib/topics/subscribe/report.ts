@@ -55,7 +55,7 @@ export class Report implements MessageSink {
   message(frame: Frame): void {
     const count = this.options.bySubscription
       ? this.bySubscription.get(frame.sid)!
-      : this.ofSubject(frame)
+      : this.findCount(frame)
     count.messages++
     count.bytes += frame.end - frame.start
   }
@@ -103,7 +103,7 @@ export class Report implements MessageSink {
   }
 
   /** Avoids creating a string if the subject is the same as before. */
-  private ofSubject({chunk, subjectStart, subjectEnd}: Frame): Count {
+  private findCount({chunk, subjectStart, subjectEnd}: Frame): Count {
     if (
       this.last &&
       chunk.compare(this.lastKey, 0, this.lastKey.length, subjectStart, subjectEnd) === 0

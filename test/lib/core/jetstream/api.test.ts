@@ -2,7 +2,7 @@ import {headers, type Msg, type NatsConnection} from '@nats-io/nats-core'
 import {connect} from '@nats-io/transport-node'
 import {afterAll, beforeAll, describe, expect, test} from 'vitest'
 import {JetStreamApi} from '../../../../src/lib/core/jetstream/api.ts'
-import {explain} from '../../../../src/lib/core/jetstream/explain.ts'
+import {explainApiError} from '../../../../src/lib/core/jetstream/explain.ts'
 import {publishOne} from '../../../../src/lib/core/jetstream/publish/one.ts'
 import {startServer} from '../../../support/servers/server.ts'
 
@@ -212,7 +212,7 @@ describe('explain', () => {
     const error = await api()
       .request(subject, payload)
       .catch((error: Error) => error as Error)
-    await explain(error)
+    await explainApiError(error)
     expect(error).toMatchObject({message, hint})
   })
 })

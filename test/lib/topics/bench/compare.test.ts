@@ -1,7 +1,7 @@
 import {describe, expect, test} from 'vitest'
 import {
   check,
-  explain,
+  describeAssertion,
   parseAssertion,
 } from '../../../../src/lib/topics/bench/compare/assertions.ts'
 import {
@@ -199,13 +199,13 @@ describe('assertions', () => {
   test('fail if the figure was not measured', () => {
     const finding = holds('p99 <= 1h', rated(1))
     expect(finding).toMatchObject({held: false, found: undefined})
-    expect(explain(finding, 'p99')).toBe('p99 <= 1h: p99 was not measured')
+    expect(describeAssertion(finding, 'p99')).toBe('p99 <= 1h: p99 was not measured')
     expect(holds('p99 <= 2x', delayed(1), rated(1)).held).toBe(false)
   })
 
   test('report the found value', () => {
-    expect(explain(holds('p99 <= 1ms', delayed(5)), 'p99')).toBe('p99 <= 1ms: 5.00ms')
-    expect(explain(holds('rate >= 0.9x', rated(800), rated(1000)), 'rate')).toBe(
+    expect(describeAssertion(holds('p99 <= 1ms', delayed(5)), 'p99')).toBe('p99 <= 1ms: 5.00ms')
+    expect(describeAssertion(holds('rate >= 0.9x', rated(800), rated(1000)), 'rate')).toBe(
       'rate >= 0.9x: 800 msgs/sec (0.800x)',
     )
   })

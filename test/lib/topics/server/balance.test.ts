@@ -1,6 +1,6 @@
 import {expect, test} from 'vitest'
 import {type Answer, readAnswer} from '../../../../src/lib/core/system-api/answer.ts'
-import {planBalance, type ServerLoad} from '../../../../src/lib/topics/server/balance.ts'
+import {planConnectionBalance, type ServerLoad} from '../../../../src/lib/topics/server/balance.ts'
 
 /** A server with connections 0, 1, …; the first is idle longest. */
 function load(name: string, cluster: string, count: number): ServerLoad {
@@ -13,7 +13,9 @@ function load(name: string, cluster: string, count: number): ServerLoad {
 }
 
 const closed = (loads: ServerLoad[], elapsed?: number) =>
-  planBalance(loads, elapsed).flatMap(({servers}) => servers.map(({close}) => close.length))
+  planConnectionBalance(loads, elapsed).flatMap(({servers}) =>
+    servers.map(({close}) => close.length),
+  )
 
 test.each([
   ['100 and none become 50 each', [load('a', 'C', 100), load('b', 'C', 0)], [50, 0]],
@@ -26,6 +28,6 @@ test.each([
 
 test('closes reconnected clients first, then those idle longest', () => {
   const loads = [load('a', 'C', 4), load('b', 'C', 0)]
-  expect(planBalance(loads)[0]!.servers[0]!.close).toEqual([0, 1])
-  expect(planBalance(loads, 998)[0]!.servers[0]!.close).toEqual([3, 0])
+  expect(planConnectionBalance(loads)[0]!.servers[0]!.close).toEqual([0, 1])
+  expect(planConnectionBalance(loads, 998)[0]!.servers[0]!.close).toEqual([3, 0])
 })

@@ -4,7 +4,7 @@ import {
   Flags,
   override,
   positiveDuration,
-  text,
+  textFlag,
 } from '../../../../lib/core/flags/flags.ts'
 import {AccountCommand} from '../../../../lib/topics/auth/command.ts'
 import {findShared, sharedArgs} from '../../../../lib/topics/auth/exports.ts'
@@ -27,7 +27,7 @@ export default class AuthAccountExportsActivation extends AccountCommand {
       summary: 'Account that may import: its public key, or its name in the store',
     }),
     expiry: positiveDuration({summary: 'How long the token is valid (default: always)'}),
-    output: text('FILE', 'Write to this file instead of stdout'),
+    output: textFlag('FILE', 'Write to this file instead of stdout'),
     force: override('Replace an existing --output file'),
   }
 

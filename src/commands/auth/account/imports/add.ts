@@ -1,4 +1,4 @@
-import {Args, examples, Flags, text} from '../../../../lib/core/flags/flags.ts'
+import {Args, examples, Flags, textFlag} from '../../../../lib/core/flags/flags.ts'
 import {checkSubject} from '../../../../lib/core/message/subject.ts'
 import {askText} from '../../../../lib/core/output/ask.ts'
 import {changeAccount} from '../../../../lib/topics/auth/change.ts'
@@ -32,10 +32,10 @@ export default class AuthAccountImportsAdd extends AccountCommand {
   }
   static override flags = {
     operator: operatorFlag,
-    source: text('ACCOUNT', 'Exporting account: its name, or its public key'),
+    source: textFlag('ACCOUNT', 'Exporting account: its name, or its public key'),
     service: Flags.boolean({summary: 'Import a service instead of a stream of messages'}),
     ...importFlags,
-    activation: text('FILE', 'File with the activation token of the exporting account'),
+    activation: textFlag('FILE', 'File with the activation token of the exporting account'),
   }
 
   async run() {

@@ -1,5 +1,5 @@
 import {UsageError} from '../../../../lib/core/base/errors.ts'
-import {Args, examples, mayBeEmpty, text} from '../../../../lib/core/flags/flags.ts'
+import {Args, examples, mayBeEmpty, textFlag} from '../../../../lib/core/flags/flags.ts'
 import {changeAccount} from '../../../../lib/topics/auth/change.ts'
 import {bearerRefused} from '../../../../lib/topics/auth/change-user.ts'
 import type {Role} from '../../../../lib/topics/auth/claims.ts'
@@ -28,7 +28,7 @@ export default class AuthAccountKeysEdit extends AccountCommand {
   }
   static override flags = {
     operator: operatorFlag,
-    description: text('TEXT', 'Description of the role', mayBeEmpty),
+    description: textFlag('TEXT', 'Description of the role', mayBeEmpty),
     ...userFlags,
     'clear-permissions': clearPermissions,
   }

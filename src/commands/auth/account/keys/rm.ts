@@ -1,4 +1,4 @@
-import {confirmation, examples, text} from '../../../../lib/core/flags/flags.ts'
+import {confirmation, examples, textFlag} from '../../../../lib/core/flags/flags.ts'
 import {counted} from '../../../../lib/core/output/human.ts'
 import {changeAccount} from '../../../../lib/topics/auth/change.ts'
 import {AccountCommand} from '../../../../lib/topics/auth/command.ts'
@@ -14,7 +14,7 @@ export default class AuthAccountKeysRm extends AccountCommand {
   static override args = {account: accountArg}
   static override flags = {
     operator: operatorFlag,
-    key: text('ROLE', 'Role: its name, or its public key (default: the only one)'),
+    key: textFlag('ROLE', 'Role: its name, or its public key (default: the only one)'),
     ...confirmation,
   }
 

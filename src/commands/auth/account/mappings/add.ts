@@ -1,6 +1,6 @@
 import {UsageError} from '../../../../lib/core/base/errors.ts'
 import {quote} from '../../../../lib/core/base/text.ts'
-import {Args, examples, mayBeEmpty, text} from '../../../../lib/core/flags/flags.ts'
+import {Args, examples, mayBeEmpty, textFlag} from '../../../../lib/core/flags/flags.ts'
 import {askText} from '../../../../lib/core/output/ask.ts'
 import {changeAccount} from '../../../../lib/topics/auth/change.ts'
 import type {Mappings} from '../../../../lib/topics/auth/claims.ts'
@@ -35,7 +35,7 @@ export default class AuthAccountMappingsAdd extends AccountCommand {
   }
   static override flags = {
     operator: operatorFlag,
-    config: text('FILE', 'Read the mappings from this YAML or JSON file'),
+    config: textFlag('FILE', 'Read the mappings from this YAML or JSON file'),
   }
 
   async run() {

@@ -2,7 +2,7 @@ import type {Msg} from '@nats-io/nats-core'
 import {UsageError} from '../../../../lib/core/base/errors.ts'
 import {
   count,
-  duration,
+  durationFlag,
   examples,
   Flags,
   filterFlag,
@@ -36,7 +36,7 @@ export default class ServerWatchApiRequests extends WatchCommand<Round> {
     account: filterFlag('NAME', 'Only requests of this account'),
     top: count({char: 'n', default: 10, summary: 'Maximum number of rows; 0 for all'}),
     ...withFallbacks(
-      {rate: duration({summary: 'Count the requests of this last period'})},
+      {rate: durationFlag({summary: 'Count the requests of this last period'})},
       {rate: '1m'},
     ),
     'record-consumer': Flags.boolean({

@@ -1,4 +1,4 @@
-import {cut} from '../../base/text.ts'
+import {truncate} from '../../base/text.ts'
 import {Decimal} from './decimal.ts'
 
 /** A double keeps every number of 15 digits. */
@@ -42,5 +42,5 @@ export function parseExactNumber(text: string): number | bigint {
   const whole = decimal && toWhole(decimal)
   if (whole !== undefined) return Number.isSafeInteger(double) ? double : whole
   if (decimal?.describes(double)) return double
-  throw new Error(`${cut(text, SHOWN)} does not fit a double, which would be ${double}`)
+  throw new Error(`${truncate(text, SHOWN)} does not fit a double, which would be ${double}`)
 }

@@ -4,8 +4,8 @@ import {
   durationLimit,
   emptyIsNone,
   Flags,
+  type FlagValues,
   filterFlag,
-  type Given,
   mayBeEmpty,
   repeatable,
   sizeLimit,
@@ -53,7 +53,7 @@ export const newBucketFlags = withFallbacks(
 )
 
 /** Durations are in nanoseconds. */
-export type BucketOptions = Given<typeof newBucketFlags>
+export type BucketOptions = FlagValues<typeof newBucketFlags>
 
 export const progress = Flags.boolean({
   allowNo: true,

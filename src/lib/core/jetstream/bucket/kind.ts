@@ -67,12 +67,17 @@ export const bucketInfo = async (
   api: JetStreamApi,
   kind: BucketKind,
   bucket: string,
-): Promise<StreamInfo> => ofBucket(kind, bucket, streamInfo(api, toStreamName(kind, bucket)))
+): Promise<StreamInfo> =>
+  withBucketNotFound(kind, bucket, streamInfo(api, toStreamName(kind, bucket)))
 
 const NO_STREAM = 10059
 
 /** Replaces the error "stream not found" with "bucket not found". */
-export function ofBucket<T>(kind: BucketKind, bucket: string, work: Promise<T>): Promise<T> {
+export function withBucketNotFound<T>(
+  kind: BucketKind,
+  bucket: string,
+  work: Promise<T>,
+): Promise<T> {
   return work.catch((error) => {
     throw isNotFound(error) && error.errCode === NO_STREAM ? noBucket(kind, bucket) : error
   })
@@ -132,7 +137,7 @@ export function isWhole(name: string | undefined, {whole}: {whole?: boolean}): n
  * @throws NotFoundError (3) if there is no such bucket
  */
 export const bucketForRemoval = (api: JetStreamApi, kind: BucketKind, bucket: string) =>
-  ofBucket(kind, bucket, infoForRemoval(api, toStreamName(kind, bucket)))
+  withBucketNotFound(kind, bucket, infoForRemoval(api, toStreamName(kind, bucket)))
 
 /**
  * As removeStream.
@@ -145,7 +150,12 @@ export const removeBucket = (
   bucket: string,
   shown: StreamInfo | undefined,
   announcement: Announcement,
-) => ofBucket(kind, bucket, removeStream(api, toStreamName(kind, bucket), shown, announcement))
+) =>
+  withBucketNotFound(
+    kind,
+    bucket,
+    removeStream(api, toStreamName(kind, bucket), shown, announcement),
+  )
 
 /** The JSON output of commands that delete a bucket. */
 export const removedBucket = (bucket: string, info: StreamInfo | undefined) => ({
@@ -170,7 +180,7 @@ export async function purgeSubjects(
 ): Promise<Integer[]> {
   const counts = requests.map((): Integer => 0)
   await forEachConcurrently(requests.entries(), CONCURRENCY, async ([i, request]) => {
-    counts[i] = await ofBucket(
+    counts[i] = await withBucketNotFound(
       kind,
       bucket,
       purgeStream(api, toStreamName(kind, bucket), request, announcement),

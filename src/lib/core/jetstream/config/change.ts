@@ -2,7 +2,7 @@ import {CliError, ExitCode, UsageError} from '../../base/errors.ts'
 import {isObject} from '../../base/json.ts'
 import {compareVersions} from '../../base/versions.ts'
 import {parseDocument} from '../../documents/json-file.ts'
-import {Flags, force, globalFlags, text} from '../../flags/flags.ts'
+import {Flags, force, globalFlags, textFlag} from '../../flags/flags.ts'
 import {readNamedFile} from '../../os/files.ts'
 import type {Text} from '../../output/sanitize.ts'
 import {isInputTerminal, isOutputTerminal} from '../../output/terminal.ts'
@@ -38,7 +38,7 @@ import type {About} from './yaml.ts'
 
 /** Flags that `stream edit` and `consumer edit` share. */
 export const changeFlags = (kind: 'stream' | 'consumer') => ({
-  config: text(
+  config: textFlag(
     'FILE',
     `Read all or part of the configuration from a JSON file, such as the output of \`${kind} info --json\``,
   ),

@@ -1,4 +1,4 @@
-import {Args, confirmation, duration} from '../../flags/flags.ts'
+import {Args, confirmation, durationFlag} from '../../flags/flags.ts'
 
 /** The version that can evacuate servers, cancel moves and rescue a cluster. */
 export const MOVE_VERSION = '2.15'
@@ -8,7 +8,7 @@ export const peerArg = Args.string({
 })
 
 export const moveFlags = {
-  wait: duration({
+  wait: durationFlag({
     summary: 'How long to wait for the end of the move; 0 does not wait',
     default: 300_000,
     defaultHelp: async () => '5m',

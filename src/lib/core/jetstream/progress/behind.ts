@@ -1,11 +1,12 @@
 import {counted, duration, isTime, number} from '../../output/human.ts'
 import type {ConsumerInfo} from '../consumers.ts'
+import type {HealthProblem} from '../health.ts'
 import {critical, warning} from '../health.ts'
 import {isNearLimit} from '../stream-health.ts'
 import type {StreamInfo} from '../streams.ts'
 import {type Backlog, measureBacklog} from './backlog.ts'
 import {type Deletion, findCapacity, predictDeletion} from './deletion.ts'
-import {measureAge, type Observation, type ProgressProblem} from './sample.ts'
+import {measureAge, type Observation} from './sample.ts'
 
 // A number of messages says nothing about health: a fast consumer finishes a million in seconds.
 // These rules compare times.
@@ -32,7 +33,7 @@ export function mayBeBehind(observation: Observation, consumer: ConsumerInfo): b
 }
 
 /** Finds the consumers whose messages wait too long, or are deleted before their delivery. */
-export function findBehind(observation: Observation): ProgressProblem[] {
+export function findBehind(observation: Observation): HealthProblem[] {
   const {info, consumers} = observation
   return consumers.flatMap((consumer) => {
     if (!mayBeBehind(observation, consumer)) return []

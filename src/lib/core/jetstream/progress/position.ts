@@ -1,15 +1,10 @@
 import {counted, isTime, number} from '../../output/human.ts'
 import type {ConsumerInfo} from '../consumers.ts'
+import type {HealthProblem} from '../health.ts'
 import {critical, warning} from '../health.ts'
 import type {StreamInfo} from '../streams.ts'
 import {receivesAll} from './backlog.ts'
-import {
-  INTERVAL_MS,
-  measureAge,
-  type Observation,
-  type ProgressProblem,
-  subtract,
-} from './sample.ts'
+import {INTERVAL_MS, measureAge, type Observation, subtract} from './sample.ts'
 
 // Consumers whose position is outside of the messages of their stream.
 
@@ -21,7 +16,7 @@ const isKnown = ({created, delivered, config}: ConsumerInfo): boolean =>
   isTime(created) && delivered !== undefined && !config.sourcing
 
 /** Finds the consumers whose next messages a limit has deleted. A purge moves consumers on. */
-export function findSkipped({info, consumers}: Observation): ProgressProblem[] {
+export function findSkipped({info, consumers}: Observation): HealthProblem[] {
   if (!canDelete(info)) return []
 
   return consumers.filter(isKnown).flatMap((consumer) => {
@@ -51,7 +46,7 @@ export const mayBeAhead = ({info, consumers}: Observation): boolean =>
   consumers.some((consumer) => isKnown(consumer) && measureLead(info, consumer) > 0)
 
 /** Finds the consumers that wait for a sequence beyond the end of their stream. */
-export function findAhead({info, consumers, earlier}: Observation): ProgressProblem[] {
+export function findAhead({info, consumers, earlier}: Observation): HealthProblem[] {
   const isCertain = ({name, delivered}: ConsumerInfo) => {
     const before = earlier?.consumers.find((other) => other.name === name)
     if (before) return measureLead(info, before) > 0

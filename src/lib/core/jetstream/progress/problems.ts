@@ -1,10 +1,11 @@
+import type {HealthProblem} from '../health.ts'
 import {findBehind, mayBeBehind} from './behind.ts'
 import {findAhead, findSkipped, mayBeAhead} from './position.ts'
-import type {Observation, ProgressProblem} from './sample.ts'
+import type {Observation} from './sample.ts'
 import {findStuck, isQuiet, mayBeStuck} from './stuck.ts'
 
 /** Finds the problems that only a stream and its consumers together show. */
-export const findProgressProblems = (observation: Observation): ProgressProblem[] => [
+export const findProgressProblems = (observation: Observation): HealthProblem[] => [
   ...findSkipped(observation),
   ...findAhead(observation),
   ...findBehind(observation),

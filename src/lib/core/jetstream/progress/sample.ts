@@ -1,7 +1,6 @@
 import {type Integer, minus, plus} from '../../base/integers.ts'
 import {serverClock} from '../../output/human.ts'
 import type {ConsumerInfo} from '../consumers.ts'
-import type {HealthProblem} from '../health.ts'
 import type {StreamInfo, Subject} from '../streams.ts'
 
 /** The time between two samples. */
@@ -25,9 +24,6 @@ export type Observation = Sample & {
   next?: Map<string, NextMessage>
   subjects?: Subject[]
 }
-
-/** A problem of a stream, or of one of its consumers. */
-export type ProgressProblem = HealthProblem & {consumer?: string}
 
 /** Adds the present time where it is missing: servers before 2.10 do not report theirs. */
 export function createSample(info: StreamInfo, consumers: ConsumerInfo[]): Sample {

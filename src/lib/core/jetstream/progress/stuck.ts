@@ -3,6 +3,7 @@ import {counted, isTime, shortList} from '../../output/human.ts'
 import {countRedeliveries, SILENCE_MS} from '../consumer-health.ts'
 import type {ConsumerInfo} from '../consumers.ts'
 import {hasOnlyDeadLetters} from '../dead-letters.ts'
+import type {HealthProblem} from '../health.ts'
 import {warning} from '../health.ts'
 import {listStoredSubjects} from '../streams.ts'
 import {receivesAll} from './backlog.ts'
@@ -12,7 +13,6 @@ import {
   INTERVAL_MS,
   measureAge,
   type Observation,
-  type ProgressProblem,
   type Sample,
   subtract,
 } from './sample.ts'
@@ -76,7 +76,7 @@ export function countStuck(observation: Observation): number {
 }
 
 /** Finds messages of a work queue that had their last delivery, or that no filter matches. */
-export function findStuck(observation: Observation): ProgressProblem[] {
+export function findStuck(observation: Observation): HealthProblem[] {
   const {info, consumers} = observation
   const stuck = countStuck(observation)
   if (stuck === 0) return []
@@ -94,7 +94,7 @@ export function findStuck(observation: Observation): ProgressProblem[] {
     return isIntended ? [] : [warning('stuck-messages', `has ${format(stuck)} stuck ${causes}`)]
   }
 
-  const problems: ProgressProblem[] = []
+  const problems: HealthProblem[] = []
   if (stuck > unmatched.count) {
     problems.push(describeExhausted(consumers, format(stuck - unmatched.count)))
   }
@@ -132,7 +132,7 @@ const mayHaveGivenUp = ({config, delivered}: ConsumerInfo): boolean =>
 const countExhausted = (consumer: ConsumerInfo): number =>
   Number(consumer.num_redelivered ?? 0) - countRedeliveries(consumer)
 
-function describeExhausted(consumers: ConsumerInfo[], messages: string): ProgressProblem {
+function describeExhausted(consumers: ConsumerInfo[], messages: string): HealthProblem {
   const limited = consumers.filter(mayHaveGivenUp)
   if (limited.length === 0) {
     return warning('stuck-messages', `has ${messages} that no consumer will deliver again`)

@@ -18,7 +18,7 @@ export class StreamReplacedError extends CliError {
 }
 
 /** A message that the stream has had. Its time is in milliseconds since the epoch. */
-type Known = {sequence: Integer; time: number}
+type SeenMessage = {sequence: Integer; time: number}
 
 /**
  * Notices if a stream was created again, or went back to an earlier sequence: after a restore, a
@@ -29,7 +29,7 @@ export class StreamIdentity {
   state: SequenceRange
   private readonly stream: string
   /** The newest message, if it was read after that check. */
-  private newest: Known
+  private newest: SeenMessage
   private canGet = true
 
   constructor(stream: string, state: SequenceRange) {
@@ -67,7 +67,7 @@ export class StreamIdentity {
     if (state.lastSequence > this.newest.sequence) this.newest = toLastMessage(state)
   }
 
-  private async isReplaced(api: JetStreamApi, known: Known, state: SequenceRange) {
+  private async isReplaced(api: JetStreamApi, known: SeenMessage, state: SequenceRange) {
     const {sequence, time} = known
     if (state.lastSequence < sequence) return true
 
@@ -90,7 +90,7 @@ export class StreamIdentity {
   }
 }
 
-const toLastMessage = (state: SequenceRange): Known => ({
+const toLastMessage = (state: SequenceRange): SeenMessage => ({
   sequence: state.lastSequence,
   time: state.lastTime,
 })

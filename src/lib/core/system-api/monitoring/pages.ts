@@ -1,6 +1,6 @@
 import {UsageError} from '../../base/errors.ts'
 import {isObject} from '../../base/json.ts'
-import {cut} from '../../base/text.ts'
+import {truncate} from '../../base/text.ts'
 import {type Json, tryJson} from '../../jetstream/api.ts'
 import type {EndpointKind} from '../servers.ts'
 import {AddressError, getPage, type HttpOptions} from './http.ts'
@@ -101,7 +101,7 @@ export async function readPage(
   }
 
   if (status !== 200) {
-    const reason = /^\s*[<{]|^\s*$/.test(text) ? '' : `: ${cut(text.trim(), MAX_ERROR_LENGTH)}`
+    const reason = /^\s*[<{]|^\s*$/.test(text) ? '' : `: ${truncate(text.trim(), MAX_ERROR_LENGTH)}`
     throw new AddressError(`${page} answered with HTTP ${status}${reason.replace(/\s+/g, ' ')}`)
   }
   if (!isObject(data) || !isFromServer(kind, data)) {

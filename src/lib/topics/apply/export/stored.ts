@@ -8,7 +8,7 @@ import {listAtLeast} from '../../../core/jetstream/named-streams.ts'
 import {unreachable} from '../../../core/jetstream/pages.ts'
 import type {StreamConfig} from '../../../core/jetstream/streams.ts'
 import {counted} from '../../../core/output/human.ts'
-import {isTemporary} from '../perform/rehearse.ts'
+import {isTemporaryStream} from '../perform/rehearse.ts'
 
 const REQUESTS = 64
 
@@ -71,7 +71,7 @@ export async function readStored(
   }
 
   const found = listing.items
-    .filter(({config}) => isChosen(config.name) && !isTemporary(config))
+    .filter(({config}) => isChosen(config.name) && !isTemporaryStream(config))
     .sort((a, b) => (a.config.name < b.config.name ? -1 : 1))
     .map(({config, state}) => ({
       config,

@@ -17,7 +17,7 @@ const NO_ROOM = [10002, 10023, 10028, 10047]
 export const TEMPORARY = 'nats-apply-'
 const DESCRIPTION = 'temporary: `nats apply --recreate` checks a configuration with it'
 
-export const isTemporary = ({name, description}: StreamConfig): boolean =>
+export const isTemporaryStream = ({name, description}: StreamConfig): boolean =>
   name.startsWith(TEMPORARY) && description === DESCRIPTION
 
 /**

@@ -2,7 +2,7 @@ import {forEachConcurrently} from '../../../core/base/concurrent.ts'
 import {ifFound, ifPermitted, type JetStreamApi} from '../../../core/jetstream/api.ts'
 import {estimateLoss} from '../../../core/jetstream/loss/estimate.ts'
 import {streamInfo, streamNames} from '../../../core/jetstream/streams.ts'
-import {isTemporary, TEMPORARY} from '../perform/rehearse.ts'
+import {isTemporaryStream, TEMPORARY} from '../perform/rehearse.ts'
 import type {Wanted} from '../read/read.ts'
 import type {Change} from './change.ts'
 
@@ -19,7 +19,7 @@ export async function findLeftovers(api: JetStreamApi, wanted: Wanted): Promise<
     REQUESTS,
     async (stream) => {
       const info = await ifFound(streamInfo(api, stream))
-      if (!info || !isTemporary(info.config)) return
+      if (!info || !isTemporaryStream(info.config)) return
 
       const age = (Date.parse(info.ts ?? '') || Date.now()) - Date.parse(info.created ?? '')
       if (age < MIN_AGE_MS) return

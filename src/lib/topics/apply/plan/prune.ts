@@ -10,7 +10,7 @@ import {type Listing, unreachable} from '../../../core/jetstream/pages.ts'
 import {listReachableStreams, type StreamInfo} from '../../../core/jetstream/streams.ts'
 import {SET} from '../config/configure.ts'
 import {formatAssetTitle} from '../config/defaults.ts'
-import {isTemporary} from '../perform/rehearse.ts'
+import {isTemporaryStream} from '../perform/rehearse.ts'
 import type {Wanted} from '../read/read.ts'
 import type {Protection} from '../read/values.ts'
 import type {Change} from './change.ts'
@@ -34,7 +34,7 @@ export async function findObsolete(
 ): Promise<Change[]> {
   const isOwn = (config: Json) => isObject(config.metadata) && config.metadata[SET] === set
   const streams = complete(await listReachableStreams(api), 'streams').filter(
-    ({config}) => !isTemporary(config),
+    ({config}) => !isTemporaryStream(config),
   )
   const found: Change[] = []
   let kept = changes.filter(({action}) => action === 'create').length

@@ -83,13 +83,13 @@ function checkTopLevel(
 ): void {
   const sections = Object.keys(SECTIONS)
   const known = [...sections, 'context']
-  const ofStreams = [...dialect(STREAM_FIELDS).keys(), 'consumers']
+  const streamKeys = [...dialect(STREAM_FIELDS).keys(), 'consumers']
 
   // Keys with x- are for anchors, as in Docker Compose.
   const own = new Map([...entries].filter(([key]) => !key.startsWith('x-')))
   if (
     own.size > 0 &&
-    ![...own.keys()].some((key) => ofStreams.includes(key) || nearest(key, known))
+    ![...own.keys()].some((key) => streamKeys.includes(key) || nearest(key, known))
   ) {
     document.fault(
       root.at,
@@ -99,7 +99,7 @@ function checkTopLevel(
   }
 
   for (const [key, {keyAt}] of own) {
-    if (!ofStreams.includes(key)) continue
+    if (!streamKeys.includes(key)) continue
     document.fault(keyAt, `${key} belongs to a stream: indent it below "- name"`)
     own.delete(key)
   }

@@ -1,4 +1,4 @@
-import {cut} from '../../../core/base/text.ts'
+import {truncate} from '../../../core/base/text.ts'
 import {isLoss} from '../../../core/jetstream/loss/loss.ts'
 import {sanitize} from '../../../core/output/sanitize.ts'
 import type {Change} from '../plan/change.ts'
@@ -31,7 +31,7 @@ export function renderMarkdown(changes: Change[]): string {
 function block(changes: Change[], most: number): string {
   const lines = changes
     .slice(0, most)
-    .map((change) => cut(sanitize(renderChange(change)), MAX_LINE_LENGTH))
+    .map((change) => truncate(sanitize(renderChange(change)), MAX_LINE_LENGTH))
   const more = changes.length - lines.length
   const text = [...lines, ...(more > 0 ? [`and ${more} more`] : [])].join('\n')
   const longest = Math.max(2, ...[...text.matchAll(/`+/g)].map(([run]) => run.length))

@@ -1,5 +1,5 @@
 import {toJson} from '../../../core/base/json.ts'
-import {cut, joinWithAnd} from '../../../core/base/text.ts'
+import {joinWithAnd, truncate} from '../../../core/base/text.ts'
 import type {Json} from '../../../core/jetstream/api.ts'
 import {
   type Difference,
@@ -15,7 +15,7 @@ import {paragraph} from '../../../core/output/paragraph.ts'
 import {join, type Span, styles, type Text} from '../../../core/output/sanitize.ts'
 import {SET} from '../config/configure.ts'
 import {formatAssetTitle, getAssetFields, newConfig} from '../config/defaults.ts'
-import {isTemporary} from '../perform/rehearse.ts'
+import {isTemporaryStream} from '../perform/rehearse.ts'
 import type {Change, ChangeAction, ConsumerChange, KeyChange, StreamChange} from '../plan/change.ts'
 import {PREVENT_DELETE} from '../plan/protection.ts'
 import {BUCKET_NAMES} from '../read/format.ts'
@@ -98,7 +98,7 @@ function renderDetails(change: Change): string {
   const {fixed, forbidden, problem, unchecked} = change
   const previousOwners = change.kind === 'stream' && change.previousOwners
   const isLeftover =
-    change.kind === 'stream' && change.action === 'delete' && isTemporary(change.before)
+    change.kind === 'stream' && change.action === 'delete' && isTemporaryStream(change.before)
   const names = fixed.map((field) => writtenName(field, change))
 
   const parts = [
@@ -123,7 +123,7 @@ const valueChange = ({action, value}: KeyChange) => {
 }
 
 const movedFrom = (streams: string[]): string =>
-  `takes subjects from ${cut(joinWithAnd(streams), MAX_VALUE)}: messages published at that moment are not stored`
+  `takes subjects from ${truncate(joinWithAnd(streams), MAX_VALUE)}: messages published at that moment are not stored`
 
 type ConfigChange = StreamChange | ConsumerChange
 
@@ -169,7 +169,7 @@ function renderValue(field: string, value: unknown, config: Json, fields: Fields
     value ?? (path.length === 1 && fields[field] ? unsetValue(fields[field], config) : undefined)
   const kind = findFieldKind(path, fields)
   if (effective === undefined) return kind === 'flag' ? 'false' : 'none'
-  return cut(formatValue(kind, effective), MAX_VALUE)
+  return truncate(formatValue(kind, effective), MAX_VALUE)
 }
 
 function formatValue(kind: FieldKind | undefined, value: unknown): string {

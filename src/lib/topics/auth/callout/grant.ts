@@ -1,7 +1,7 @@
 import {CliError} from '../../../core/base/errors.ts'
 import {isObject} from '../../../core/base/json.ts'
 import {MASK} from '../../../core/base/secrets.ts'
-import {cut} from '../../../core/base/text.ts'
+import {truncate} from '../../../core/base/text.ts'
 import {parseDuration, parseTime} from '../../../core/base/units.ts'
 import {tryJson} from '../../../core/jetstream/api.ts'
 import {runProgram} from '../../../core/message/program.ts'
@@ -35,7 +35,7 @@ export async function askProgram(
   const secrets = [pass, token].filter(Boolean).map(String)
   const [line = ''] = stderr.toString().trim().split('\n')
   const reason = secrets.reduce((text, secret) => text.replaceAll(secret, MASK), line.trim())
-  throw new CliError(cut(reason, MAX_REASON_LENGTH) || failure)
+  throw new CliError(truncate(reason, MAX_REASON_LENGTH) || failure)
 }
 
 const invalid = (problem: string) =>

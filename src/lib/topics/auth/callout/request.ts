@@ -1,14 +1,14 @@
 import type {Msg} from '@nats-io/nats-core'
 import type {KeyPair} from '@nats-io/nkeys'
 import {CliError, UsageError} from '../../../core/base/errors.ts'
-import {text} from '../../../core/flags/flags.ts'
+import {textFlag} from '../../../core/flags/flags.ts'
 import {readKey} from '../files.ts'
 import {readJwt} from '../jwt.ts'
 import {kindOfKey, requireSeed} from '../nkeys.ts'
 import {findKey, ignoreBroken, listAccounts, operators} from '../store.ts'
 import type {CalloutRequest} from './response.ts'
 
-export const xkeyFlag = text(
+export const xkeyFlag = textFlag(
   'FILE',
   'Seed of the curve key, if requests are encrypted (default: those in the store)',
 )

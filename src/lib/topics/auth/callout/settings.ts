@@ -1,6 +1,6 @@
 import type {KeyPair} from '@nats-io/nkeys'
 import {UsageError} from '../../../core/base/errors.ts'
-import {Flags, type Given, repeatable, text} from '../../../core/flags/flags.ts'
+import {Flags, type FlagValues, repeatable, textFlag} from '../../../core/flags/flags.ts'
 import {covers} from '../../../core/message/subject.ts'
 import type {Problem} from '../../../core/output/findings.ts'
 import type {AccountClaims, Callout} from '../claims.ts'
@@ -20,7 +20,10 @@ export const calloutFlags = {
     'ACCOUNT',
     "Account in which the callout may place clients, or '*'",
   ),
-  'callout-xkey': text('KEY', 'Public curve key to encrypt requests for, "generate", or "none"'),
+  'callout-xkey': textFlag(
+    'KEY',
+    'Public curve key to encrypt requests for, "generate", or "none"',
+  ),
   callout: Flags.boolean({
     allowNo: true,
     summary: 'Keep the auth callout; --no-callout removes it',
@@ -31,7 +34,7 @@ export const calloutFlags = {
 export function applyCalloutFlags(
   nats: AccountClaims,
   account: Account,
-  flags: Given<typeof calloutFlags>,
+  flags: FlagValues<typeof calloutFlags>,
   keys: KeyPair[],
 ): void {
   const {'callout-user': users, 'callout-account': accounts, 'callout-xkey': xkey} = flags

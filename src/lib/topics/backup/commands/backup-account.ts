@@ -8,7 +8,7 @@ import {unreachable} from '../../../core/jetstream/pages.ts'
 import {listReachableStreams, type StreamInfo} from '../../../core/jetstream/streams.ts'
 import {fileKey} from '../../../core/os/platform.ts'
 import {bytes, number} from '../../../core/output/human.ts'
-import {asError, type BackupFailure, type BackupProblem, eachStream, listFailures} from '../each.ts'
+import {asError, eachStream, type FailedStream, listFailures} from '../each.ts'
 import {refuseDash} from '../folder.ts'
 import {type ArchiveNaming, renderSaved, saveStream, UnsupportedError} from '../save.ts'
 
@@ -42,7 +42,7 @@ export abstract class BackupAccountCommand extends NatsCommand {
     const lost = unreachable(listing)
     // Servers list an offline stream twice: also with its configuration.
     const items = listing.items.filter(({config}) => !lost.some(([name]) => name === config.name))
-    const failed: BackupFailure[] = lost.map(([stream, reason]) => ({
+    const failed: FailedStream[] = lost.map(([stream, reason]) => ({
       stream,
       reason: `it ${reason}`,
     }))
@@ -51,7 +51,7 @@ export abstract class BackupAccountCommand extends NatsCommand {
     this.logTotals(target, items)
     await this.changes.confirm('Perform backup?', flags)
 
-    const warnings: BackupFailure[] = []
+    const warnings: FailedStream[] = []
     const names = items.map(({config}) => config.name).sort()
     const save = async (stream: string) => {
       const owner = names.find((name) => fileKey(name) === fileKey(stream))
@@ -69,17 +69,13 @@ export abstract class BackupAccountCommand extends NatsCommand {
       return saved
     }
 
-    const outcome = await eachStream(api, names, save, ({stream, reason}) =>
-      this.log(`Backup of ${stream} failed: ${reason}\n`),
-    )
+    const outcome = await eachStream(api, names, save, (failure, error) => {
+      this.log(`Backup of ${failure.stream} failed: ${failure.reason}\n`)
+      if (error instanceof UnsupportedError && !critical) warnings.push(failure)
+      else failed.push(failure)
+    })
 
-    for (const failure of outcome.failed) {
-      const isUnsupported = failure.error instanceof UnsupportedError && !critical
-      ;(isUnsupported ? warnings : failed).push(failure)
-    }
-
-    const problems: {warnings: BackupProblem[]; failed: BackupProblem[]} = {warnings, failed}
-    const result = {target, streams: outcome.done, ...problems}
+    const result = {target, streams: outcome.done, warnings, failed}
     if (warnings.length > 0) this.log(listFailures('Backup Warnings', warnings))
 
     // Without any backup, there may be no folder.
@@ -92,7 +88,7 @@ export abstract class BackupAccountCommand extends NatsCommand {
 
     if (failed.length === 0) return result
     this.log(listFailures('Backup Failures', failed))
-    throw asError('the backup', outcome.done.length, failed, result)
+    throw asError('the backup', outcome, result)
   }
 
   private logTotals(target: string, items: StreamInfo[]): void {

@@ -1,5 +1,5 @@
 import {NatsCommand} from '../../../core/command.ts'
-import {Args, bytes, Flags, ignoredAll} from '../../../core/flags/flags.ts'
+import {Args, bytesFlag, Flags, ignoredAll} from '../../../core/flags/flags.ts'
 import {checkName} from '../../../core/jetstream/name.ts'
 import {checkExists} from '../../../core/jetstream/streams.ts'
 import {bytes as humanBytes} from '../../../core/output/human.ts'
@@ -23,8 +23,8 @@ export abstract class BackupStreamCommand extends NatsCommand {
     }),
     check: Flags.boolean({summary: 'Check all messages for corruption first'}),
     consumers: Flags.boolean({allowNo: true, default: true, summary: 'Include the consumers'}),
-    'chunk-size': bytes({summary: 'Chunk size, from 1k to 1M (default 512k)'}),
-    'window-size': bytes({summary: 'Maximum unacknowledged data in flight (default 8M)'}),
+    'chunk-size': bytesFlag({summary: 'Chunk size, from 1k to 1M (default 512k)'}),
+    'window-size': bytesFlag({summary: 'Maximum unacknowledged data in flight (default 8M)'}),
   }
 
   async run() {

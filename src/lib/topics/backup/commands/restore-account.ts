@@ -6,7 +6,7 @@ import {streamNames} from '../../../core/jetstream/streams.ts'
 import {counted} from '../../../core/output/human.ts'
 import type {Text} from '../../../core/output/sanitize.ts'
 import {tagsFlag} from '../../../core/system-api/flags.ts'
-import {asError, type BackupFailure, type BackupProblem, eachStream, listFailures} from '../each.ts'
+import {asError, eachStream, type FailedStream, listFailures} from '../each.ts'
 import {type BackupDescription, backupFolders, readDescription} from '../folder.ts'
 import {overrideConfig} from '../override.ts'
 import {findExisting} from '../plan/existing.ts'
@@ -42,7 +42,7 @@ export abstract class RestoreAccountCommand extends RestoreCommand {
 
     const {notice, warn, interrupt: signal} = this
     const log = (text: Text) => this.log(text)
-    const report = ({stream, reason, error}: BackupFailure) => {
+    const report = ({stream, reason}: FailedStream, error: unknown) => {
       const {hint} = error as {hint?: string}
       log(`Restore of ${stream} failed: ${reason}${hint ? `; ${hint}` : ''}\n`)
     }
@@ -70,12 +70,12 @@ export abstract class RestoreAccountCommand extends RestoreCommand {
       restoreWithProgress(api, plans.get(name)!, {log, notice, warn, signal, announcement})
     const restored = await eachStream(api, [...plans.keys()], restore, report, signal)
 
-    const failed: BackupProblem[] = [...planned.failed, ...restored.failed]
+    const failed = [...planned.failed, ...restored.failed]
     const result = {directory, streams: restored.done, failed, skipped}
     if (failed.length === 0) return result
 
     this.log(`\n${listFailures('Restore Failures', failed)}`)
-    throw asError('the restore', restored.done.length, failed, result)
+    throw asError('the restore', restored, result)
   }
 
   /** @throws CliError (8) for a stream that exists and is not to be skipped, or is incomplete */

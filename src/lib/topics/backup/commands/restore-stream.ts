@@ -5,7 +5,7 @@ import {
   filterFlag,
   ignoredAll,
   repeatable,
-  text,
+  textFlag,
 } from '../../../core/flags/flags.ts'
 import {readConfigFile} from '../../../core/jetstream/config/change.ts'
 import {STREAM_FIELDS} from '../../../core/jetstream/config/stream-fields.ts'
@@ -29,9 +29,9 @@ export abstract class RestoreStreamCommand extends RestoreCommand {
       default: true,
       summary: 'Show the size and rate at the end, and progress on a terminal',
     }),
-    name: text('NAME', 'Restore under this name (needs a backup from nats-server 2.15)'),
+    name: textFlag('NAME', 'Restore under this name (needs a backup from nats-server 2.15)'),
     subjects: repeatable('SUBJECTS', 'Subjects of the restored stream, separated by commas'),
-    config: text('FILE', 'Use the configuration in this JSON file, not that of the backup'),
+    config: textFlag('FILE', 'Use the configuration in this JSON file, not that of the backup'),
     cluster: filterFlag('CLUSTER', 'Place the stream in this cluster'),
     tag: repeatable('TAG', 'Place the stream on servers with this tag', emptyIsNone),
     ...restoreFlags,

@@ -5,7 +5,7 @@ import {
   type LossFlags,
   reportForecasts,
 } from '../../../core/jetstream/loss/announcement.ts'
-import {type RestorePlan, renderPlan} from '../plan/plan.ts'
+import {type RestorePlan, renderRestorePlan} from '../plan/plan.ts'
 
 export const restoreFlags = {
   replicas: count({summary: 'Number of replicas, instead of that in the backup'}),
@@ -28,7 +28,7 @@ export abstract class RestoreCommand extends NatsCommand {
   ): Promise<Announcement> {
     const {notice, warn} = this
     const forecasts = plans.flatMap((plan) => plan.forecasts)
-    if (flags['dry-run']) for (const plan of plans) this.log(renderPlan(plan))
+    if (flags['dry-run']) for (const plan of plans) this.log(renderRestorePlan(plan))
 
     const refusal = plans.find((plan) => plan.refusal)?.refusal
     if (refusal && !flags.force) {

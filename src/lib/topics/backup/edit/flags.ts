@@ -1,12 +1,19 @@
-import {count, Flags, type Given, repeatable, sequence, text} from '../../../core/flags/flags.ts'
+import {
+  count,
+  Flags,
+  type FlagValues,
+  repeatable,
+  sequence,
+  textFlag,
+} from '../../../core/flags/flags.ts'
 
 const A_TIME = 'an RFC 3339 time, or a duration back from now'
 
 export const editFlags = {
   'first-seq': sequence({summary: 'Keep messages from this sequence on'}),
   'last-seq': sequence({summary: 'Keep messages up to and including this sequence'}),
-  after: text('TIME', `Keep messages from this time on: ${A_TIME}`),
-  before: text('TIME', `Keep messages before this time: ${A_TIME}`),
+  after: textFlag('TIME', `Keep messages from this time on: ${A_TIME}`),
+  before: textFlag('TIME', `Keep messages before this time: ${A_TIME}`),
   subject: repeatable('SUBJECT', 'Keep messages on this subject, which may have wildcards'),
   'exclude-subject': repeatable('SUBJECT', 'Drop messages on this subject'),
   header: repeatable('NAME[:VALUE]', 'Keep messages with this header'),
@@ -21,11 +28,11 @@ export const editFlags = {
   obfuscate: Flags.boolean({
     summary: 'Replace names, subjects and header values with hashes, and bodies with zeros',
   }),
-  'obfuscation-key': text('FILE', 'Obfuscate with the secret of an earlier key file'),
+  'obfuscation-key': textFlag('FILE', 'Obfuscate with the secret of an earlier key file'),
   'dry-run': Flags.boolean({summary: 'Show the report, and write nothing'}),
 }
 
-export type EditFlags = Given<typeof editFlags>
+export type EditFlags = FlagValues<typeof editFlags>
 
 export const isObfuscating = (flags: EditFlags): boolean =>
   flags.obfuscate === true || flags['obfuscation-key'] !== undefined

@@ -1,10 +1,10 @@
 import {join} from 'node:path'
 import {CliError} from '../../../core/base/errors.ts'
 import {Interrupted} from '../../../core/os/signals.ts'
-import type {BackupProblem} from '../each.ts'
+import type {FailedStream} from '../each.ts'
 
 /** The result for the backup of an account. */
-export type AccountContents<T> = {directory: string; streams: T[]; failed: BackupProblem[]}
+export type AccountContents<T> = {directory: string; streams: T[]; failed: FailedStream[]}
 
 /**
  * Reads the backup of each stream of an account, also after a damaged one.

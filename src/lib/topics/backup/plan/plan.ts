@@ -148,7 +148,11 @@ async function readContents(
 }
 
 /** `Stream ORDERS: 12 messages, 2 consumers, 3 replicas` */
-export function renderPlan({backup: {config, state}, messages, redeliveries}: RestorePlan): string {
+export function renderRestorePlan({
+  backup: {config, state},
+  messages,
+  redeliveries,
+}: RestorePlan): string {
   const parts = [
     counted(messages, 'message'),
     counted(state.consumer_count, 'consumer'),

@@ -1,5 +1,5 @@
 import type {Msg, NatsConnection} from '@nats-io/nats-core'
-import {type Described, describeError, ExitCode} from '../../../core/base/errors.ts'
+import {describeError, type ErrorDescription, ExitCode} from '../../../core/base/errors.ts'
 import {parseJson, toJson} from '../../../core/base/json.ts'
 import {goDuration} from '../../../core/output/human.ts'
 import type {EventMessage, GroupReport} from '../client-group.ts'
@@ -211,7 +211,7 @@ export type ToAgent =
 export type FromAgent =
   | EventMessage
   | {say: 'ready'; threads: number}
-  | {say: 'broken'; why: Described}
+  | {say: 'broken'; why: ErrorDescription}
   /** The agent's clock (clock.ts) and its time of day, in milliseconds. */
   | {say: 'clock'; clock: number; time: number}
   | {say: 'armed'}

@@ -90,7 +90,13 @@ export function parseAssertion(text: string): Assertion {
   }
 }
 
-type Finding = {assertion: string; held: boolean; found?: number; wanted?: number; ratio?: number}
+type AssertionResult = {
+  assertion: string
+  held: boolean
+  found?: number
+  wanted?: number
+  ratio?: number
+}
 
 /** Undefined if it was not measured. Results have 0 duplicates even if no client counted them. */
 function readFigure(result: BenchmarkResult, name: FigureName): number | undefined {
@@ -107,7 +113,7 @@ export function check(
   {text, name, operator, value, relative}: Assertion,
   result: BenchmarkResult,
   first: BenchmarkResult,
-): Finding {
+): AssertionResult {
   const found = readFigure(result, name)
   const base = relative ? readFigure(first, name) : undefined
   if (found === undefined || (relative && base === undefined)) {
@@ -120,7 +126,10 @@ export function check(
 }
 
 /** Describes a finding: `rate >= 0.95x: 920,000 msgs/sec (0.920x)` */
-export function explain({assertion, found, wanted, ratio}: Finding, name: FigureName): string {
+export function describeAssertion(
+  {assertion, found, wanted, ratio}: AssertionResult,
+  name: FigureName,
+): string {
   if (found === undefined) return `${assertion}: ${name} was not measured`
   if (wanted === undefined) return `${assertion}: ${name} was not measured in the first result`
   return `${assertion}: ${formatAmount(name, found)}${ratio === undefined ? '' : ` (${ratio.toFixed(3)}x)`}`
@@ -130,13 +139,13 @@ export function explain({assertion, found, wanted, ratio}: Finding, name: Figure
 export const checkAll = (
   groups: ResultGroup[],
   assertions: Assertion[],
-): (Finding & {label: string; text: string})[] =>
+): (AssertionResult & {label: string; text: string})[] =>
   groups.flatMap(({title, entries}) =>
     assertions.flatMap((assertion) =>
       (assertion.relative ? entries.slice(1) : entries).map(({label, result}) => {
         const finding = check(assertion, result, entries[0].result)
         const where = groups.length > 1 ? `${title} of ${label}` : label
-        return {label, ...finding, text: `${where}: ${explain(finding, assertion.name)}`}
+        return {label, ...finding, text: `${where}: ${describeAssertion(finding, assertion.name)}`}
       }),
     ),
   )

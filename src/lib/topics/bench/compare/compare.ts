@@ -160,10 +160,10 @@ function collectSettings({plan, stream}: BenchmarkResult): Facts {
   const facts = Object.entries(planFacts(plan))
     .filter(([name]) => !IGNORED_FIELDS.has(name))
     .filter(([name]) => !(stream && STREAM_SETTINGS.has(name)))
-  const ofStream = stream
+  const streamSettings = stream
     ? STREAM_FIELDS.map((name) => [`stream's ${name}`, (stream as Facts)[name]])
     : []
-  return Object.fromEntries([...facts, ...ofStream])
+  return Object.fromEntries([...facts, ...streamSettings])
 }
 
 function collectEnvironment({server, environment, agents}: BenchmarkResult): Facts {

@@ -1,4 +1,4 @@
-import {duration, text} from '../../../core/flags/flags.ts'
+import {durationFlag, textFlag} from '../../../core/flags/flags.ts'
 import {batch, createBenchFlags, expectedSize, stream} from '../flags.ts'
 import {type BenchmarkKind, FROM_START} from './kind.ts'
 import {getBatchSize, planFilter, planStream} from './settings.ts'
@@ -11,9 +11,9 @@ export const jsGetBatch: BenchmarkKind<'stream' | 'batch'> = {
   flags: createBenchFlags(
     {
       ...stream,
-      filter: text('SUBJECT', 'Only messages on this subject (wildcards allowed)'),
+      filter: textFlag('SUBJECT', 'Only messages on this subject (wildcards allowed)'),
       ...batch('Messages per batch'),
-      sleep: duration({summary: 'Time between two batches of a client'}),
+      sleep: durationFlag({summary: 'Time between two batches of a client'}),
       ...expectedSize,
     },
     {size: undefined, filter: '>'},

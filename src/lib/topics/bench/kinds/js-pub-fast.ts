@@ -1,4 +1,4 @@
-import {batch, createBenchFlags, number, publishToStream, subjectArg} from '../flags.ts'
+import {batch, createBenchFlags, positiveCount, publishToStream, subjectArg} from '../flags.ts'
 import {type BenchmarkKind, FROM_START} from './kind.ts'
 import {getBatchSize, planStream} from './settings.ts'
 
@@ -10,7 +10,7 @@ export const jsPubFast: BenchmarkKind<'subject' | 'stream'> = {
   flags: createBenchFlags({
     ...publishToStream,
     ...batch('Maximum messages between two acknowledgements'),
-    'max-outstanding-acks': number(
+    'max-outstanding-acks': positiveCount(
       'a number',
       'Maximum outstanding acknowledgements; a higher value is faster',
       1000,

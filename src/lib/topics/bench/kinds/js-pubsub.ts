@@ -2,7 +2,7 @@ import {
   batch,
   createBenchFlags,
   MAX_CLIENTS,
-  number,
+  positiveCount,
   publishToStream,
   subjectArg,
 } from '../flags.ts'
@@ -29,7 +29,7 @@ export const jsPubsub: BenchmarkKind<'subject' | 'stream' | 'batch'> = {
       ...batch(
         'Maximum unacknowledged messages of a publisher, and requested ones of a subscriber',
       ),
-      subscribers: number(
+      subscribers: positiveCount(
         'a number of subscribers',
         'Number of subscribers; each has its own consumer and expects all messages',
         MAX_CLIENTS,

@@ -1,4 +1,4 @@
-import {createBenchFlags, MAX_CLIENTS, number, publish, subjectArg} from '../flags.ts'
+import {createBenchFlags, MAX_CLIENTS, positiveCount, publish, subjectArg} from '../flags.ts'
 import {STAMP_BYTES} from '../plan.ts'
 import {type BenchmarkKind, FROM_START} from './kind.ts'
 
@@ -10,7 +10,7 @@ export const pubsub: BenchmarkKind<'subject'> = {
   args: subjectArg('Subject to publish and subscribe to'),
   flags: createBenchFlags({
     ...publish,
-    subscribers: number(
+    subscribers: positiveCount(
       'a number of subscribers',
       'Number of subscribers; each expects all messages',
       MAX_CLIENTS,

@@ -1,4 +1,4 @@
-import {createBenchFlags, number, size, sleep, subjectArg} from '../flags.ts'
+import {createBenchFlags, positiveCount, size, sleep, subjectArg} from '../flags.ts'
 import type {BenchmarkKind} from './kind.ts'
 
 export const serviceServe: BenchmarkKind<'subject'> = {
@@ -9,7 +9,7 @@ export const serviceServe: BenchmarkKind<'subject'> = {
   hasWildcards: true,
   flags: createBenchFlags(
     {
-      msgs: number(
+      msgs: positiveCount(
         'a number of requests',
         'Stop after this many requests (default when interrupted)',
       ),

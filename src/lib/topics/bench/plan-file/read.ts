@@ -258,7 +258,7 @@ export function selectStages(stages: PlanStage[], names: string[] | undefined): 
   return stages.filter((stage) => names.some((name) => hasName(name)(stage)))
 }
 
-export function renderPlan({name, stages}: PlanFile): Text {
+export function renderPlanFile({name, stages}: PlanFile): Text {
   const jobs = sum(stages.map((stage) => stage.jobs.length))
   const title = `${name ?? 'Plan'}: ${counted(stages.length, 'stage')}, ${counted(jobs, 'job')}`
   const head = ['Stage', 'Job', 'Kind', 'On', 'Clients', 'Messages', 'Size', 'Rate', 'Duration']

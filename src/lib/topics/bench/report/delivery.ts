@@ -2,11 +2,11 @@ import {number} from '../../../core/output/human.ts'
 import {describeLostSequences} from '../delivery/describe.ts'
 import {findLongestPause, type Pause} from '../delivery/pauses.ts'
 import type {Run} from '../result.ts'
-import {latency, NOT_MEASURED} from './figures.ts'
+import {formatLatency, NOT_MEASURED} from './figures.ts'
 
 /** `4.21s, from 12.3s` */
 export const describePause = ({start, duration}: Pause): string =>
-  `${latency(duration * 1000)}, from ${(start / 1000).toFixed(1)}s`
+  `${formatLatency(duration * 1000)}, from ${(start / 1000).toFixed(1)}s`
 
 function describeLongest(pauses: Pause[]): string {
   const longest = findLongestPause(pauses)

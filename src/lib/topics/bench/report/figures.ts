@@ -27,7 +27,7 @@ const UNITS: Unit[] = [[1e6, 's'], [1e3, 'ms'], [1, 'µs'], NANOSECOND]
  * Microseconds with three significant digits, the precision of latencies: `20.2µs`, `1.85ms`,
  * `12.3s`.
  */
-export function latency(microseconds: number): string {
+export function formatLatency(microseconds: number): string {
   if (microseconds === 0) return '0s'
   const rounded = Number(microseconds.toPrecision(3))
   const [size, unit] = UNITS.find(([least]) => rounded >= least) ?? NANOSECOND
@@ -39,7 +39,7 @@ export function latency(microseconds: number): string {
 
 /** A latency on a scale, without zeros at the end: `10µs`. */
 export const tick = (microseconds: number): string =>
-  latency(microseconds).replace(/\.0+(?=\D)/, '')
+  formatLatency(microseconds).replace(/\.0+(?=\D)/, '')
 
 export type FigureUnit = 'rate' | 'byte_rate' | 'count' | 'seconds' | 'latency'
 
@@ -152,7 +152,7 @@ const WRITERS: Record<FigureUnit, (value: number) => string> = {
   rate,
   byte_rate: bytes,
   count: number,
-  latency,
+  latency: formatLatency,
   seconds: (value) => String(Number(value.toPrecision(4))),
 }
 const SUFFIXES: {[unit in FigureUnit]?: string} = {

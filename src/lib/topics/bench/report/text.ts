@@ -15,7 +15,7 @@ import {
   figure,
   formatCell,
   isUnmeasured,
-  latency as latencyText,
+  formatLatency as latencyText,
   medianRun,
   micros,
   NOT_MEASURED,

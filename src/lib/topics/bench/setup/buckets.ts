@@ -12,7 +12,7 @@ import {newObjectConfig} from '../../object/config.ts'
 import {metaSubject, metaSubjects} from '../../object/meta.ts'
 import type {BucketPlan} from '../plan.ts'
 import type {SetupContext, WorkloadSetup} from '../workload/workload.ts'
-import {ifFound} from './publish.ts'
+import {ifExists} from './publish.ts'
 import {BUCKET_DESCRIPTION, isCreatedByBenchmark, reconfigure} from './reconfigure.ts'
 
 const toBucketOptions = ({storage, replicas, maxBytes}: BucketPlan) => ({
@@ -40,7 +40,7 @@ async function setUpPutting(
 ): Promise<WorkloadSetup> {
   const {plan, api, announcement} = context
   const {name, purge} = plan.bucket
-  const found = await ifFound(bucketInfo(api, kind, name))
+  const found = await ifExists(bucketInfo(api, kind, name))
   const info = found
     ? await adapt(found, config, context)
     : await createBucket(api, kind, config, announcement)

@@ -13,7 +13,7 @@ import {counted} from '../../../core/output/human.ts'
 import {metaSubjects} from '../../object/meta.ts'
 import type {BenchmarkPlan} from '../kinds/index.ts'
 import {OWN_CONSUMER} from '../plan.ts'
-import {ifFound, isOwnStream} from './publish.ts'
+import {ifExists, isOwnStream} from './publish.ts'
 
 /** Bytes of the headers that a benchmark adds, such as the ID of a message or batch. */
 const OWN_HEADER_BYTES = 128
@@ -87,7 +87,7 @@ export async function forecastConsuming(
   name: string,
 ): Promise<Forecast> {
   const {config, state} = info
-  const existing = await ifFound(consumerInfo(api, config.name, name))
+  const existing = await ifExists(consumerInfo(api, config.name, name))
   const consumed = least(state.messages, Math.min(countMessages(plan), Number.MAX_SAFE_INTEGER))
 
   if (existing && name !== OWN_CONSUMER) {

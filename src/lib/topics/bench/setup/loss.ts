@@ -9,7 +9,7 @@ import {exactly, isLoss} from '../../../core/jetstream/loss/loss.ts'
 import {type StreamInfo, streamInfo} from '../../../core/jetstream/streams.ts'
 import {counted} from '../../../core/output/human.ts'
 import {type BenchmarkPlan, kinds} from '../kinds/index.ts'
-import {findStoringStreams, ifFound, isOwnStream} from './publish.ts'
+import {findStoringStreams, ifExists, isOwnStream} from './publish.ts'
 import {findFixedSetting, isCreatedByBenchmark} from './reconfigure.ts'
 
 /** Most benchmarks do not need this. */
@@ -31,7 +31,7 @@ export async function forecastBenchmarks(
   const purged = new Map<string, StreamInfo>()
   for (const plan of plans) {
     const name = findStreamName(plan)
-    const info = name === undefined ? undefined : await ifPermitted(ifFound(streamInfo(api, name)))
+    const info = name === undefined ? undefined : await ifPermitted(ifExists(streamInfo(api, name)))
     if (info && (plan.stream?.purge || plan.bucket?.purge)) purged.set(describeStream(plan), info)
     if (
       isDryRun &&

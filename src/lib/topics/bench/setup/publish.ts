@@ -34,7 +34,7 @@ export const isOwnStream = (config: StreamConfig): boolean =>
   OWN_STREAMS.includes(config.name) || isCreatedByBenchmark(config)
 
 /** Resolves to undefined if the requested stream, consumer or bucket does not exist. */
-export async function ifFound<T>(request: Promise<T>): Promise<T | undefined> {
+export async function ifExists<T>(request: Promise<T>): Promise<T | undefined> {
   try {
     return await request
   } catch (error) {
@@ -88,7 +88,7 @@ async function findOrCreate(
 ): Promise<StreamInfo> {
   const {plan, api, announcement} = context
   const {name, create, persistAsync} = plan.stream
-  const found = await ifFound(streamInfo(api, name))
+  const found = await ifExists(streamInfo(api, name))
   const staysAsync = found?.config.persist_mode === 'async' && !findFixedSetting(plan, found.config)
   const isAsync = persistAsync || staysAsync
   if (found) {

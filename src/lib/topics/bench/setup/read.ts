@@ -8,7 +8,7 @@ import {headerBlock} from '../../../core/wire/internals.ts'
 import {OWN_CONSUMER} from '../plan.ts'
 import type {SetupContext, WorkloadSetup} from '../workload/workload.ts'
 import {setUpOwnConsumer} from './own-consumer.ts'
-import {ifFound} from './publish.ts'
+import {ifExists} from './publish.ts'
 
 /**
  * Finds the stream, and purges it with --purge.
@@ -17,7 +17,7 @@ import {ifFound} from './publish.ts'
  */
 async function findStream({plan, api, announcement}: SetupContext<'stream'>): Promise<StreamInfo> {
   const {name, purge} = plan.stream
-  const found = await ifFound(streamInfo(api, name))
+  const found = await ifExists(streamInfo(api, name))
   if (!found) {
     throw new NotFoundError(
       `stream ${name} does not exist`,
@@ -144,7 +144,7 @@ async function findConsumer({
   const stream = plan.stream.name
   const name = plan.consumer.name!
   const {acks} = plan.consumer
-  const found = await ifFound(consumerInfo(api, stream, name))
+  const found = await ifExists(consumerInfo(api, stream, name))
   if (!found) {
     throw new NotFoundError(
       `consumer ${name} does not exist in stream ${stream}`,

@@ -7,12 +7,12 @@ import type {Frame} from '../../../core/wire/scanner.ts'
 import {findMeta, findStored} from '../../object/meta.ts'
 import {putObject} from '../../object/put.ts'
 import {readObject} from '../../object/read.ts'
-import type {Blocks, UploadBlock, UploadSource} from '../../object/source.ts'
+import type {BlockPool, UploadBlock, UploadSource} from '../../object/source.ts'
 import type {ClientRun} from '../client.ts'
 import {clock} from '../clock.ts'
 import {randomBelow} from '../subjects.ts'
 import {type Dialogue, Exchange} from './exchange.ts'
-import {type Got, readDirect, readStored} from './get.ts'
+import {type Got, readDirectReply, readGetReply} from './get.ts'
 import {judgeAck} from './js-publish.ts'
 import {isNoResponders, type Layout} from './messages.ts'
 import {getBody, type Workload, type WorkloadOptions} from './workload.ts'
@@ -111,7 +111,7 @@ export function getKeys(options: WorkloadOptions<'bucket'>): Workload {
     judge(frame) {
       if (isNoResponders(frame)) return 'again'
 
-      const got = direct ? readDirect(frame) : readStored(frame)
+      const got = direct ? readDirectReply(frame) : readGetReply(frame)
       if ('bytes' in got) return isDeleted(frame, got) ? new Error('key is deleted') : got.bytes
 
       const {status, description} = got
@@ -227,7 +227,7 @@ const zeros = (size: number): UploadSource => ({
   what: 'an object',
   isRepeatable: true,
   size,
-  async *read(blocks: Blocks): AsyncGenerator<UploadBlock> {
+  async *read(blocks: BlockPool): AsyncGenerator<UploadBlock> {
     for (let left = size; left > 0; ) {
       const block = blocks.take()
       block.size = Math.min(left, block.buffer.length)

@@ -51,7 +51,7 @@ export function getOneByOne({plan, client, facts}: WorkloadOptions<'stream'>): W
   function judge(frame: Frame): ReplyVerdict {
     if (isNoResponders(frame)) return 'again'
 
-    const got = direct ? readDirect(frame) : readStored(frame)
+    const got = direct ? readDirectReply(frame) : readGetReply(frame)
     const isEndless = client.currentRun.share.count === Infinity
     if ('bytes' in got) {
       const sequence = hasGaps ? Number(got.message?.seq ?? readSequence(frame)) : 0
@@ -117,7 +117,7 @@ export function getInBatches({plan, client, facts}: WorkloadOptions<'stream' | '
       const {chunk, subjectStart, subjectEnd} = frame
       if (readDigits(chunk, subjectStart + inbox.length + 1, subjectEnd) !== request) return
 
-      const got = readDirect(frame)
+      const got = readDirectReply(frame)
       if ('bytes' in got) {
         messages++
         bytes += got.bytes
@@ -223,7 +223,7 @@ export type Got = {bytes: number; message?: StoredMessage} | {status: number; de
  * Reads a response to a direct get (ADR-31) as far as necessary. `bytes` excludes headers that the
  * server added.
  */
-export function readDirect({chunk, headersStart, start, end}: Frame): Got {
+export function readDirectReply({chunk, headersStart, start, end}: Frame): Got {
   const version = headersStart + VERSION.length
   if (chunk[version] === SPACE) {
     const [line = ''] = chunk.toString('latin1', version + 1, start).split('\r\n')
@@ -243,7 +243,7 @@ export function readDirect({chunk, headersStart, start, end}: Frame): Got {
  *
  * @throws ApiError unless the message does not exist
  */
-export function readStored(frame: Frame): Got {
+export function readGetReply(frame: Frame): Got {
   const answer = parseJson(frame.body.toString())
   if (isObject(answer) && isObject(answer.error)) {
     const error = new ApiError(answer.error)

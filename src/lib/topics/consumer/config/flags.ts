@@ -5,13 +5,13 @@ import {
   durationLimit,
   emptyIsNone,
   Flags,
-  type Given,
+  type FlagValues,
   limit,
   mayBeEmpty,
   nanoseconds,
   repeatable,
   sizeLimit,
-  text,
+  textFlag,
   withFallbacks,
 } from '../../../core/flags/flags.ts'
 import {atMostOne, type Contradictions} from '../../../core/flags/usage.ts'
@@ -59,7 +59,7 @@ export const editableFlags = {
   'max-pull-expire': nanoseconds({summary: 'Maximum wait of one pull request'}),
   'max-pull-bytes': sizeLimit(0)({summary: 'Maximum size of the messages of one pull request'}),
   sample: percent({summary: 'Percentage of acknowledgements to publish metrics for'}),
-  target: text('SUBJECT', 'Deliver subject, which makes it a push consumer'),
+  target: textFlag('SUBJECT', 'Deliver subject, which makes it a push consumer'),
   wait: durationLimit({
     summary: 'Ack wait: redeliver messages not acknowledged within this time',
     meaning: 'the server default',
@@ -84,7 +84,7 @@ export const consumerFlags = {
     summary:
       'Deliver policy: start with all, new, last or the last of each subject (subject), or at a sequence, a time, or a duration ago',
   }),
-  'deliver-group': text('GROUP', 'Deliver group: queue group of a push consumer'),
+  'deliver-group': textFlag('GROUP', 'Deliver group: queue group of a push consumer'),
   ephemeral: Flags.boolean({summary: 'Create an ephemeral consumer, deleted when inactive'}),
   'flow-control': Flags.boolean({summary: 'Flow control of a push consumer; needs --heartbeat'}),
   heartbeat: durationLimit({summary: 'Idle heartbeat of a push consumer', meaning: 'none'}),
@@ -99,7 +99,7 @@ export const consumerFlags = {
       'Replay policy: deliver as fast as possible, or at the rate at which messages were stored',
   }),
   memory: Flags.boolean({summary: 'Store the consumer state in memory'}),
-  pause: text('UNTIL', 'Pause the consumer for a duration, or until a time'),
+  pause: textFlag('UNTIL', 'Pause the consumer for a duration, or until a time'),
   'pinned-groups': repeatable(
     'GROUPS',
     'Priority groups with the policy pinned_client: one client at a time is served',
@@ -139,7 +139,7 @@ export const addFlags = withFallbacks(newFlags, {
 })
 
 /** Values of the flags. Durations are in nanoseconds. */
-export type ConsumerOptions = Given<typeof consumerFlags>
+export type ConsumerOptions = FlagValues<typeof consumerFlags>
 
 const GROUPS = ['pinned-groups', 'overflow-groups', 'prioritized-groups'] as const
 export const PULL_ONLY = [

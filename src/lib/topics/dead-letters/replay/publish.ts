@@ -1,6 +1,6 @@
 import {forEachConcurrently} from '../../../core/base/concurrent.ts'
 import {CliError, describeError, ExitCode} from '../../../core/base/errors.ts'
-import {ApiError, explainFailure, type JetStreamApi} from '../../../core/jetstream/api.ts'
+import {ApiError, type JetStreamApi, withErrorPrefix} from '../../../core/jetstream/api.ts'
 import type {Announcement} from '../../../core/jetstream/loss/announcement.ts'
 import {type PubAck, UnknownOutcomeError} from '../../../core/jetstream/publish/outcome.ts'
 import {StreamPublisher} from '../../../core/jetstream/publish/stream-publisher.ts'
@@ -86,7 +86,7 @@ async function checkPermissions(
     ...[...origins].map((origin) => checkMayRemove(origin.api, origin.config.name, announcement)),
     ...[...stores].map((store) => checkMayRemove(api, store, announcement)),
   ]
-  await explainFailure('nothing was published', Promise.all(checks))
+  await withErrorPrefix('nothing was published', Promise.all(checks))
 }
 
 const isTraceable = ({places}: Copy) => places[0].stream.config.retention === 'limits'

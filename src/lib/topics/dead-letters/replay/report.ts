@@ -82,7 +82,7 @@ export function describePlan(plan: Plan, to: string | undefined): string {
   const others = plan.others.length > 0 ? ` (${describeOthers(plan, to)})` : ''
 
   const originals = listDeleted(plan)
-  const deletions = plan.losses.map(describeLoss)
+  const deletions = plan.losses.map(describeEffect)
   if (originals.length > 0) deletions.unshift(describeOriginals(originals))
   if (plan.earlier.length > 0) {
     deletions.push(`the dead letters of ${counted(plan.earlier.length, 'published message')}`)
@@ -104,7 +104,7 @@ export function describeOriginals(originals: Original[]): string {
 }
 
 /** `3 older messages from ORDERS (max_msgs)` */
-export function describeLoss({stream, loss, limits}: Effect): string {
+export function describeEffect({stream, loss, limits}: Effect): string {
   const messages = `${loss.estimated ? 'at most ' : ''}${counted(loss.messages, 'older message')}`
   return `${messages} from ${stream.config.name} (${limits.join(', ')})`
 }
@@ -170,7 +170,7 @@ const DROP_MISSING =
 const TRY_AGAIN = 'their dead letters remain: run the command again when the cause is fixed'
 
 /** @throws CliError (9) if something is left to do */
-export function checkComplete(
+export function checkAllReplayed(
   {refused}: Plan,
   {unresolved, left}: Replayed,
   missing: Missing[],

@@ -3,10 +3,10 @@ import type {Violation} from '../../../core/output/findings.ts'
 import {bytes, counted, number} from '../../../core/output/human.ts'
 import {
   busyServers,
+  checkEachServer,
   expiringCertificates,
   nearStorageLimits,
   offline,
-  ofServers,
   slowConsumers,
 } from '../rules.ts'
 import {describeSpace, isNear, type ServerFacts} from '../servers.ts'
@@ -44,7 +44,7 @@ const percentage = (description: string, value = 90): AuditSetting => ({
   unit: '%',
 })
 
-const ofLimit = (what: string) =>
+const limitSetting = (what: string) =>
   percentage(`Alerting threshold as a fraction of configured ${what} limit`)
 
 const DAY_MS = 86_400_000
@@ -70,7 +70,10 @@ function byCluster(servers: ServerFacts[]): [cluster: string, servers: ServerFac
 
 const accounts = [
   check('ACCOUNTS_001', 'Account Limits', 'Account usage is below the configured limits', {
-    configuration: {connections: ofLimit('connections'), subscriptions: ofLimit('subscriptions')},
+    configuration: {
+      connections: limitSetting('connections'),
+      subscriptions: limitSetting('subscriptions'),
+    },
     reads: 'accounts',
     outcome: 'WARN',
     find: ({limits}, shares) =>
@@ -98,7 +101,7 @@ const cluster = [
       find: ({servers}, {memory: factor}) =>
         byCluster(servers).flatMap(([cluster, members]) => {
           const average = members.reduce((sum, {memory}) => sum + memory, 0) / members.length
-          return ofServers({servers: members}, ({memory}) => {
+          return checkEachServer({servers: members}, ({memory}) => {
             return (
               memory > average * factor &&
               `${bytes(memory)}, the average of cluster ${cluster} is ${bytes(average)}`
@@ -118,7 +121,7 @@ const cluster = [
           const formatGateways = ({gateways}: ServerFacts) =>
             gateways.toSorted().join(', ') || 'none'
           const isUniform = new Set(members.map(formatGateways)).size === 1
-          return isUniform ? [] : ofServers({servers: members}, formatGateways)
+          return isUniform ? [] : checkEachServer({servers: members}, formatGateways)
         }),
     },
   ),
@@ -126,7 +129,7 @@ const cluster = [
     configuration: {assets: {description: 'Number of HA assets per server', default: 1000}},
     outcome: 'WARN',
     find: (facts, {assets: max}) =>
-      ofServers(
+      checkEachServer(
         facts,
         ({jetstream: {assets} = {assets: 0}}) => assets > max && `${number(assets)} HA assets`,
       ),
@@ -185,9 +188,9 @@ const jetstream = [
   ),
   check('JETSTREAM_003', 'Stream Limits', 'Stream usage is below the configured limits', {
     configuration: {
-      bytes: ofLimit('bytes'),
-      consumers: ofLimit('consumers'),
-      messages: ofLimit('messages'),
+      bytes: limitSetting('bytes'),
+      consumers: limitSetting('consumers'),
+      messages: limitSetting('messages'),
     },
     reads: 'streams',
     outcome: 'WARN',
@@ -324,7 +327,7 @@ const server = [
     {
       outcome: 'FAIL',
       find: (facts) =>
-        ofServers(
+        checkEachServer(
           facts,
           ({jetstream: {domain} = {domain: ''}}) => hasSpace(domain) && `domain "${domain}"`,
         ),

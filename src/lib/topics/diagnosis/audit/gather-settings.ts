@@ -3,7 +3,13 @@ import {UsageError} from '../../../core/base/errors.ts'
 import {isObject, parseJson, toJson} from '../../../core/base/json.ts'
 import {quote} from '../../../core/base/text.ts'
 import {parseCount, parseDuration} from '../../../core/base/units.ts'
-import {Flags, type Given, text, valueFlag, withFallbacks} from '../../../core/flags/flags.ts'
+import {
+  Flags,
+  type FlagValues,
+  textFlag,
+  valueFlag,
+  withFallbacks,
+} from '../../../core/flags/flags.ts'
 import {readNamedFile} from '../../../core/os/files.ts'
 import {goDuration} from '../../../core/output/human.ts'
 import {writeWarning} from '../../../core/output/warning.ts'
@@ -106,7 +112,7 @@ export const settingsFlags = withFallbacks(
     )({
       summary: 'Subscriptions to request from a server at once',
     }),
-    config: text(
+    config: textFlag(
       'FILE',
       `Read settings from a JSON file; flags override it [env: ${CONFIG_VARIABLE}]`,
     ),
@@ -121,8 +127,8 @@ export const settingsFlags = withFallbacks(
  * @param given the names of the flags on the command line: an empty --cluster overrides the file
  * @throws UsageError if the file is invalid, or the flags ask for a profile that cannot be collected
  */
-export function resolveSettings(
-  flags: Given<typeof settingsFlags>,
+export function resolveGatherSettings(
+  flags: FlagValues<typeof settingsFlags>,
   given: Set<string>,
 ): GatherSettings {
   const file = flags.config ?? process.env[CONFIG_VARIABLE]

@@ -10,7 +10,7 @@ import {
   STOPPED,
 } from '../../../core/system-api/answer.ts'
 import {
-  type ArchiveProblem,
+  type ArchiveFault,
   describeProblem,
   METADATA_FILE,
   type Metadata,
@@ -31,7 +31,7 @@ export type Gathering = {
   settings: GatherSettings
   /** Milliseconds to wait for each answer. */
   timeout: number
-  problems: ArchiveProblem[]
+  problems: ArchiveFault[]
   /** Other lines for the log. */
   notes: Set<string>
   warn: (text: string) => void

@@ -1,11 +1,11 @@
 import type {Interfaces} from '@oclif/core'
-import {CliError, type Described, Exit, UsageError} from '../../../core/base/errors.ts'
+import {CliError, type ErrorDescription, Exit, UsageError} from '../../../core/base/errors.ts'
 import {toJson} from '../../../core/base/json.ts'
 import {quote} from '../../../core/base/text.ts'
 import {delay} from '../../../core/base/timer.ts'
 import {NatsCommand} from '../../../core/command.ts'
 import {describeReadError} from '../../../core/connection/location.ts'
-import {duration, Flags, filterFlag, withFallbacks} from '../../../core/flags/flags.ts'
+import {durationFlag, Flags, filterFlag, withFallbacks} from '../../../core/flags/flags.ts'
 import {replaceFile} from '../../../core/os/files.ts'
 import type {Text} from '../../../core/output/sanitize.ts'
 import {type CheckFormat, FORMATS, NAMESPACE, renderNagios, toRecord} from './render.ts'
@@ -36,7 +36,7 @@ export const outputFlags = (format: CheckFormat) =>
     {format, namespace: NAMESPACE},
   )
 
-export const wait = duration({summary: 'Repeat the check until it is OK, for this long'})
+export const wait = durationFlag({summary: 'Repeat the check until it is OK, for this long'})
 
 export const commonFlags = {...outputFlags('nagios'), wait}
 
@@ -70,7 +70,7 @@ export abstract class CheckCommand extends NatsCommand {
   static override contradictions = [{format: ['json' as const]}]
 
   /** An error in this program must not raise an alert about the checked object. */
-  protected override toExitCode({exitCode}: Described): number {
+  protected override toExitCode({exitCode}: ErrorDescription): number {
     return exitCode > 128 ? exitCode : CODES.unknown
   }
 

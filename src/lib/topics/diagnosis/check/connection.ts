@@ -3,14 +3,14 @@ import {CliError, describeError, failure, UsageError} from '../../../core/base/e
 import {smallest} from '../../../core/base/integers.ts'
 import {credentialClaims} from '../../../core/connection/credentials.ts'
 import {flushWithin} from '../../../core/connection/flush.ts'
-import {Flags, mayBeEmpty, readPattern, text, withFallbacks} from '../../../core/flags/flags.ts'
+import {Flags, mayBeEmpty, readPattern, textFlag, withFallbacks} from '../../../core/flags/flags.ts'
 import {parseHeaders} from '../../../core/message/headers.ts'
 import type {Outgoing} from '../../../core/message/outgoing.ts'
 import {type Reply, Requester} from '../../../core/message/requester.ts'
 import {checkSubject} from '../../../core/message/subject.ts'
 import {dateTime, duration} from '../../../core/output/human.ts'
 import {inboxPrefix} from '../../../core/wire/internals.ts'
-import {alertFlags, demand, readLimits, seconds, time, timed} from '../status.ts'
+import {alertFlags, criticalUnless, readLimits, seconds, time, timed} from '../status.ts'
 import {defineCheck, ready} from './run.ts'
 
 const DEFAULTS = {defaults: {warn: 500, critical: 1000}, isLow: false}
@@ -33,9 +33,9 @@ export const connection = defineCheck({
     },
   ),
   prepare(options) {
-    const ofConnect = readLimits(options, 'connect-warn', 'connect-critical', DEFAULTS)
-    const ofPing = readLimits(options, 'rtt-warn', 'rtt-critical', DEFAULTS)
-    const ofRequest = readLimits(options, 'req-warn', 'req-critical', DEFAULTS)
+    const connectLimits = readLimits(options, 'connect-warn', 'connect-critical', DEFAULTS)
+    const rttLimits = readLimits(options, 'rtt-warn', 'rtt-critical', DEFAULTS)
+    const requestLimits = readLimits(options, 'req-warn', 'req-critical', DEFAULTS)
     return ready('Connection', async (target) => {
       const started = performance.now()
       const nc = await target.connect()
@@ -45,14 +45,14 @@ export const connection = defineCheck({
 
       return {
         statuses: [
-          timed(`connected to ${nc.getServer()} in ${duration(connect)}`, connect, ofConnect),
-          timed(`rtt time ${duration(ping)}`, ping, ofPing),
-          timed(`round trip took ${duration(request)}`, request, ofRequest),
+          timed(`connected to ${nc.getServer()} in ${duration(connect)}`, connect, connectLimits),
+          timed(`rtt time ${duration(ping)}`, ping, rttLimits),
+          timed(`round trip took ${duration(request)}`, request, requestLimits),
         ],
         measures: [
-          seconds('connect_time', connect, ofConnect, 'Time taken to connect to NATS'),
-          seconds('rtt', ping, ofPing, 'Time that the server took to answer a ping'),
-          seconds('request_time', request, ofRequest, 'Time taken for a request and its reply'),
+          seconds('connect_time', connect, connectLimits, 'Time taken to connect to NATS'),
+          seconds('rtt', ping, rttLimits, 'Time that the server took to answer a ping'),
+          seconds('request_time', request, requestLimits, 'Time taken for a request and its reply'),
         ],
       }
     })
@@ -98,7 +98,10 @@ export const request = defineCheck({
     }),
     payload: Flags.string({...mayBeEmpty, helpValue: 'TEXT', summary: 'Body of the request'}),
     headers: headerFlag('Header of the request (repeatable)'),
-    'match-payload': text('PATTERN', 'Critical unless the reply matches this regular expression'),
+    'match-payload': textFlag(
+      'PATTERN',
+      'Critical unless the reply matches this regular expression',
+    ),
     'match-headers': headerFlag(
       'Critical unless a header of the reply matches this regular expression (repeatable)',
     ),
@@ -116,7 +119,7 @@ export const request = defineCheck({
     const patterns = parseHeaders(options['match-headers']).map(
       ([name, value]) => [name, readPattern('--match-headers', value)] as const,
     )
-    const ofTime = readLimits(options, 'response-warn', 'response-critical')
+    const responseLimits = readLimits(options, 'response-warn', 'response-critical')
 
     return ready(subject, async (target) => {
       if (target.settings.readOnly) {
@@ -140,14 +143,14 @@ export const request = defineCheck({
         ...patterns
           .filter(([name, value]) => !values(name).some((text) => value.test(text)))
           .map(([name, value]) => `no header ${name} of the reply matches ${value.source}`),
-      ].map((text) => demand(false, text))
+      ].map((text) => criticalUnless(false, text))
 
       return {
         statuses: [
-          ...(statuses.length > 0 ? statuses : [demand(true, 'Valid response')]),
-          timed(`reply took ${duration(rtt)}`, rtt, ofTime),
+          ...(statuses.length > 0 ? statuses : [criticalUnless(true, 'Valid response')]),
+          timed(`reply took ${duration(rtt)}`, rtt, responseLimits),
         ],
-        measures: [seconds('time', rtt, ofTime, 'Time until the reply came')],
+        measures: [seconds('time', rtt, responseLimits, 'Time until the reply came')],
       }
     })
   },
@@ -176,18 +179,21 @@ export const credential = defineCheck({
   },
   prepare(options) {
     const {credential: value} = options
-    const ofValidity = readLimits(options, 'validity-warn', 'validity-critical', {isLow: true})
+    const validityLimits = readLimits(options, 'validity-warn', 'validity-critical', {isLow: true})
     return ready('Credential', async () => {
       const setting = {value, source: {from: 'flag' as const, name: '--credential'}}
       let expires: number | undefined
       try {
         expires = (await credentialClaims(setting)).exp
       } catch (error) {
-        return {statuses: [demand(false, describeError(error).message)], measures: []}
+        return {statuses: [criticalUnless(false, describeError(error).message)], measures: []}
       }
 
       if (!expires) {
-        return {statuses: [demand(!options['require-expiry'], 'never expires')], measures: []}
+        return {
+          statuses: [criticalUnless(!options['require-expiry'], 'never expires')],
+          measures: [],
+        }
       }
 
       const left = expires * 1000 - Date.now()
@@ -196,8 +202,8 @@ export const credential = defineCheck({
           ? `expires in ${duration(left)}, at ${dateTime(new Date(expires * 1000))}`
           : `expired at ${dateTime(new Date(expires * 1000))}`
       return {
-        statuses: [left > 0 ? timed(text, left, ofValidity) : demand(false, text)],
-        measures: [seconds('expiry', left, ofValidity, 'Time until the credential expires')],
+        statuses: [left > 0 ? timed(text, left, validityLimits) : criticalUnless(false, text)],
+        measures: [seconds('expiry', left, validityLimits, 'Time until the credential expires')],
       }
     })
   },

@@ -1,26 +1,26 @@
 import {type Integer, plus} from '../../../core/base/integers.ts'
-import {text} from '../../../core/flags/flags.ts'
+import {textFlag} from '../../../core/flags/flags.ts'
 import {deadLetterStreams} from '../../../core/jetstream/dead-letter-streams.ts'
 import {DEAD_LETTER_SUBJECTS, findStoreDefect} from '../../../core/jetstream/dead-letters.ts'
 import {checkName} from '../../../core/jetstream/name.ts'
 import {type StreamInfo, streamSubjects} from '../../../core/jetstream/streams.ts'
 import {overlap} from '../../../core/message/subject.ts'
 import {counted} from '../../../core/output/human.ts'
-import {alertFlags, compare, countLimit, demand, readLimits} from '../status.ts'
+import {alertFlags, compareWithLimits, countLimit, criticalUnless, readLimits} from '../status.ts'
 import {defineCheck, ready} from './run.ts'
 
 export const deadLetters = defineCheck({
   suite: 'dead_letters',
   flags: {
-    stream: text('STREAM', 'Only dead letters of this stream'),
-    consumer: text('CONSUMER', 'Only dead letters of this consumer'),
+    stream: textFlag('STREAM', 'Only dead letters of this stream'),
+    consumer: textFlag('CONSUMER', 'Only dead letters of this consumer'),
     ...alertFlags('letters', countLimit, 'at this many dead letters or more'),
   },
   prepare(options) {
     const {stream, consumer} = options
     if (stream !== undefined) checkName('stream', stream)
     if (consumer !== undefined) checkName('consumer', consumer)
-    const ofLetters = readLimits(options, 'letters-warn', 'letters-critical')
+    const letterLimits = readLimits(options, 'letters-warn', 'letters-critical')
     const item = [stream, consumer].filter(Boolean).join('_') || 'Dead Letters'
 
     return ready(item, async (target) => {
@@ -30,7 +30,7 @@ export const deadLetters = defineCheck({
         all.replace('>', `${stream ?? '*'}.${consumer ?? '*'}`),
       )
       const problem = findProblem(stores, filters)
-      if (problem) return {statuses: [demand(false, problem)], measures: []}
+      if (problem) return {statuses: [criticalUnless(false, problem)], measures: []}
 
       let count: Integer = 0
       for (const {config} of stores) {
@@ -43,11 +43,16 @@ export const deadLetters = defineCheck({
       }
 
       const text = counted(count, 'dead letter')
-      const statuses = compare(count, ofLetters, text)
+      const statuses = compareWithLimits(count, letterLimits, text)
       return {
-        statuses: statuses.length > 0 ? statuses : [demand(true, text)],
+        statuses: statuses.length > 0 ? statuses : [criticalUnless(true, text)],
         measures: [
-          {name: 'letters', value: count, ...ofLetters, help: 'Messages that consumers gave up on'},
+          {
+            name: 'letters',
+            value: count,
+            ...letterLimits,
+            help: 'Messages that consumers gave up on',
+          },
         ],
       }
     })

@@ -1,5 +1,5 @@
 import {type Integer, readInteger} from '../../../core/base/integers.ts'
-import {count, duration, Flags, withFallbacks} from '../../../core/flags/flags.ts'
+import {count, durationFlag, Flags, withFallbacks} from '../../../core/flags/flags.ts'
 import {
   isJoining,
   isMoveProgressing,
@@ -22,8 +22,8 @@ import {bytes, counted, number, serverClock} from '../../../core/output/human.ts
 import type {CheckLimits, CheckVerdict} from '../status.ts'
 import {
   alertFlags,
-  compare,
-  demand,
+  compareWithLimits,
+  criticalUnless,
   formatNames,
   isOver,
   merged,
@@ -52,7 +52,7 @@ export const jetstream = defineCheck({
         default: true,
         summary: 'Check the replicas of all streams',
       }),
-      'replica-seen-critical': duration({
+      'replica-seen-critical': durationFlag({
         summary: 'Critical when a replica was last seen this long ago',
       }),
       'replica-lag-critical': count({summary: 'Critical when a replica is this far behind'}),
@@ -164,7 +164,11 @@ function used(
   const unit = show === bytes ? {unit: 'B' as const} : {}
   return {
     statuses: share
-      ? compare(value, limits, `${name}: ${show(share.value)} of ${show(share.limit)} (${value}%)`)
+      ? compareWithLimits(
+          value,
+          limits,
+          `${name}: ${show(share.value)} of ${show(share.limit)} (${value}%)`,
+        )
       : [],
     measures: [
       {name, value: readInteger(total), ...unit, help: `JetStream ${name} in use`},
@@ -227,7 +231,7 @@ export function checkReplicas(
 
   const describe = (isMet: boolean, how: string, names: string[]) =>
     names.length > 0
-      ? [demand(isMet, `${counted(names.length, 'stream')} ${how}: ${formatNames(names)}`)]
+      ? [criticalUnless(isMet, `${counted(names.length, 'stream')} ${how}: ${formatNames(names)}`)]
       : []
 
   return {

@@ -52,13 +52,13 @@ function toSamples({
   duration,
 }: CheckResult): MetricSample[] {
   const labels: Labels = {item, ...(name === undefined ? {} : {check: name})}
-  const ofMany = [
+  const exporterMetrics = [
     {name: 'up', help: 'Whether the check could look', value: isReached ? 1 : 0, labels},
     {name: 'duration_seconds', help: 'Time that the check took', value: duration / 1000, labels},
   ]
 
   return [
-    ...(name === undefined ? [] : ofMany),
+    ...(name === undefined ? [] : exporterMetrics),
     ...measures.map((measure) => ({
       name: `${suite}_${measure.name}`,
       help: measure.help,

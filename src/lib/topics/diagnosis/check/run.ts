@@ -184,8 +184,8 @@ function createTarget(settings: Settings, trace: CheckTarget['trace']): CheckTar
     jetstream: async () => createApi(await connection(), settings),
     async servers() {
       const {LiveServers} = await import('../../../core/system-api/live.ts')
-      const ofSystem = withSystemLogin(settings) ?? resolveSystemContext(settings)
-      system ??= ofSystem ? open(ofSystem) : connection()
+      const systemSettings = withSystemLogin(settings) ?? resolveSystemContext(settings)
+      system ??= systemSettings ? open(systemSettings) : connection()
       return new LiveServers(await system, settings.timeout.value)
     },
     async close() {

@@ -1,10 +1,5 @@
 import {CliError, ExitCode} from '../../../core/base/errors.ts'
-import {
-  bytes as bytesFlag,
-  count,
-  duration as durationFlag,
-  Flags,
-} from '../../../core/flags/flags.ts'
+import {bytesFlag, count, durationFlag, Flags} from '../../../core/flags/flags.ts'
 import {bytes, counted, duration} from '../../../core/output/human.ts'
 import {readMetaGroup} from '../../../core/system-api/meta.ts'
 import {collectAnswers} from '../../../core/system-api/servers.ts'
@@ -15,8 +10,8 @@ import {
   type CheckStatus,
   type CheckVerdict,
   checkFollowers,
-  compare,
-  demand,
+  compareWithLimits,
+  criticalUnless,
   expectCount,
   percentLimit,
   readFollower,
@@ -85,10 +80,14 @@ export function checkServer(
       ...demanded(options['auth-required'], authRequired, 'Authentication'),
       ...demanded(options['tls-required'], tlsRequired, 'TLS'),
       ...(hasLimit(limits.uptime) ? [timed(`up ${duration(uptime)}`, uptime, limits.uptime)] : []),
-      ...compare(cpu, limits.cpu, `CPU ${cpu}%`),
-      ...compare(memory, limits.mem, `memory ${bytes(memory)}`),
-      ...compare(connections, limits.connections, counted(connections, 'connection')),
-      ...compare(subscriptions, limits.subscriptions, counted(subscriptions, 'subscription')),
+      ...compareWithLimits(cpu, limits.cpu, `CPU ${cpu}%`),
+      ...compareWithLimits(memory, limits.mem, `memory ${bytes(memory)}`),
+      ...compareWithLimits(connections, limits.connections, counted(connections, 'connection')),
+      ...compareWithLimits(
+        subscriptions,
+        limits.subscriptions,
+        counted(subscriptions, 'subscription'),
+      ),
       ...(hasLimit(limits.certificates) ? checkCertificates(server, limits.certificates) : []),
     ],
     measures: [
@@ -120,19 +119,21 @@ const demanded = (
   what: string,
   how = 'required',
 ): CheckStatus[] =>
-  isWanted ? [demand(isThere, isThere ? `${what} ${how}` : `${what} not ${how}`)] : []
+  isWanted ? [criticalUnless(isThere, isThere ? `${what} ${how}` : `${what} not ${how}`)] : []
 
 function checkCertificates(
   {certificates, version, time}: ServerFacts,
   limits: CheckLimits,
 ): CheckStatus[] {
   if (certificates.length === 0) {
-    return [demand(false, `the server does not report its certificates (version ${version})`)]
+    return [
+      criticalUnless(false, `the server does not report its certificates (version ${version})`),
+    ]
   }
   return certificates.map((certificate) => {
     const left = certificate.expires - time
     const text = describeCertificate(certificate, time)
-    return left > 0 ? timed(text, left, limits) : demand(false, text)
+    return left > 0 ? timed(text, left, limits) : criticalUnless(false, text)
   })
 }
 
@@ -168,10 +169,10 @@ export const meta = defineCheck({
       return {
         statuses: [
           {...count, text: `${count.text} led by ${leader}`},
-          ...offline.map(({name}) => demand(false, `${name} is offline`)),
+          ...offline.map(({name}) => criticalUnless(false, `${name} is offline`)),
           ...outdated
             .filter((peer) => !peer.offline)
-            .map(({name}) => demand(false, `${name} is not current`)),
+            .map(({name}) => criticalUnless(false, `${name} is not current`)),
           ...statuses,
         ],
         measures: [

@@ -1,7 +1,7 @@
 import {allInOrder} from '../../../core/base/concurrent.ts'
 import {isDenied} from '../../../core/base/errors.ts'
-import {Flags, readPattern, text, withFallbacks} from '../../../core/flags/flags.ts'
-import {explainFailure} from '../../../core/jetstream/api.ts'
+import {Flags, readPattern, textFlag, withFallbacks} from '../../../core/flags/flags.ts'
+import {withErrorPrefix} from '../../../core/jetstream/api.ts'
 import {Bucket, readOperation} from '../../../core/jetstream/bucket/keys.ts'
 import {bucketInfo, checkBucket, KV} from '../../../core/jetstream/bucket/kind.ts'
 import {consumerInfo} from '../../../core/jetstream/consumers.ts'
@@ -15,9 +15,9 @@ import {checkMove} from '../replicas.ts'
 import {
   alertFlags,
   type CheckStatus,
-  compare,
+  compareWithLimits,
   countLimit,
-  demand,
+  criticalUnless,
   merged,
   orientLimits,
   readLimits,
@@ -37,7 +37,7 @@ export const stream = defineCheck({
     const {stream: name} = options
     checkName('stream', name)
     return ready(name, async (target) => {
-      const info = await explainFailure(
+      const info = await withErrorPrefix(
         'could not load info',
         streamInfo(await target.jetstream(), name),
       )
@@ -62,7 +62,7 @@ export const consumer = defineCheck({
     checkName('stream', stream)
     checkName('consumer', name)
     return ready(`${stream}_${name}`, async (target) => {
-      const info = await explainFailure(
+      const info = await withErrorPrefix(
         'could not load info',
         consumerInfo(await target.jetstream(), stream, name),
       )
@@ -80,13 +80,13 @@ export const kv = defineCheck({
       summary: 'Key-value bucket to check',
     }),
     ...alertFlags('values', countLimit, 'at this many values or more'),
-    key: text('KEY', 'Critical unless this key has a value'),
+    key: textFlag('KEY', 'Critical unless this key has a value'),
   },
   prepare(options) {
     const {bucket: name, key} = options
     checkBucket(name)
     if (key !== undefined) checkSubject(key, '--key')
-    const ofValues = orientLimits(readLimits(options, 'values-warn', 'values-critical', {}))
+    const valueLimits = orientLimits(readLimits(options, 'values-warn', 'values-critical', {}))
 
     return ready(name, async (target) => {
       const api = await target.jetstream()
@@ -102,17 +102,17 @@ export const kv = defineCheck({
 
       return {
         statuses: [
-          demand(true, `bucket ${name}`),
-          ...compare(messages, ofValues, counted(messages, 'value')),
+          criticalUnless(true, `bucket ${name}`),
+          ...compareWithLimits(messages, valueLimits, counted(messages, 'value')),
           ...(key === undefined
             ? []
-            : [demand(isFound, `key ${key} ${isFound ? 'found' : 'not found'}`)]),
+            : [criticalUnless(isFound, `key ${key} ${isFound ? 'found' : 'not found'}`)]),
         ],
         measures: [
           {
             name: 'values',
             value: messages,
-            ...ofValues,
+            ...valueLimits,
             help: 'Values that the bucket has, history included',
           },
           {name: 'bytes', value: bytes, unit: 'B', help: 'Bytes that the bucket takes'},
@@ -132,9 +132,9 @@ export const message = defineCheck({
   flags: withFallbacks(
     {
       stream: Flags.string({required: true, helpValue: 'STREAM', summary: 'Stream of the message'}),
-      subject: text('SUBJECT', 'Check the last message on this subject'),
+      subject: textFlag('SUBJECT', 'Check the last message on this subject'),
       ...alertFlags('age', time, 'when the message is this old'),
-      content: text('PATTERN', 'Critical unless the body matches this regular expression'),
+      content: textFlag('PATTERN', 'Critical unless the body matches this regular expression'),
       'body-timestamp': Flags.boolean({
         summary: 'Read the time of the message from its body, in seconds since 1970',
       }),
@@ -146,7 +146,7 @@ export const message = defineCheck({
     checkName('stream', stream)
     checkSubject(subject, '--subject', {wildcards: true})
     const pattern = readPattern('--content', content)
-    const ofAge = readLimits(options, 'age-warn', 'age-critical')
+    const ageLimits = readLimits(options, 'age-warn', 'age-critical')
 
     return ready('Stream Message', async (target) => {
       const api = await target.jetstream()
@@ -155,7 +155,10 @@ export const message = defineCheck({
         getMessage(api, stream, {last_by_subj: subject}),
       ])
       if (!stored) {
-        return {statuses: [demand(false, `no message on ${stream} > ${subject}`)], measures: []}
+        return {
+          statuses: [criticalUnless(false, `no message on ${stream} > ${subject}`)],
+          measures: [],
+        }
       }
 
       const {data} = toMessage(stored)
@@ -164,27 +167,27 @@ export const message = defineCheck({
       const time = options['body-timestamp'] ? timeIn(body) : Date.parse(stored.time)
       if (time === undefined) {
         return {
-          statuses: [demand(false, 'the body is not a time in seconds since 1970')],
+          statuses: [criticalUnless(false, 'the body is not a time in seconds since 1970')],
           measures: [size],
         }
       }
 
       const age = now - time
       const statuses: CheckStatus[] = [
-        ...(ofAge.warn || ofAge.critical
-          ? [timed(`${duration(Math.max(0, age))} old`, age, ofAge)]
+        ...(ageLimits.warn || ageLimits.critical
+          ? [timed(`${duration(Math.max(0, age))} old`, age, ageLimits)]
           : []),
         ...(pattern && !pattern.test(body)
-          ? [demand(false, `the body does not match ${pattern.source}`)]
+          ? [criticalUnless(false, `the body does not match ${pattern.source}`)]
           : []),
       ]
 
       const isGood = statuses.every(({level}) => level === 'ok')
       return {
         statuses: isGood
-          ? [demand(true, `Valid message on ${stream} > ${stored.subject}`), ...statuses]
+          ? [criticalUnless(true, `Valid message on ${stream} > ${stored.subject}`), ...statuses]
           : statuses,
-        measures: [seconds('age', age, ofAge, 'Age of the message'), size],
+        measures: [seconds('age', age, ageLimits, 'Age of the message'), size],
       }
     })
   },

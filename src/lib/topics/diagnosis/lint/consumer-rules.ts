@@ -23,7 +23,7 @@ const MINUTE_MS = 60_000
 /** The evidence, and the flags that fix the consumer; or a problem with another solution. */
 type Found = [evidence: string, ...flags: string[]] | LintViolation | undefined
 
-const ofConsumers = (
+const checkConsumers = (
   severity: Rule['severity'],
   title: string,
   why: string,
@@ -64,7 +64,7 @@ export const CONSUMER_RULES = {
    * Streams with mirrors, sources or subject transforms store other subjects than those of their
    * configuration.
    */
-  filters: ofConsumers(
+  filters: checkConsumers(
     'critical',
     'Consumers with subjects that their stream does not store',
     'They never receive a message.',
@@ -86,7 +86,7 @@ export const CONSUMER_RULES = {
       }
     },
   ),
-  'max-deliver': ofConsumers(
+  'max-deliver': checkConsumers(
     'warning',
     'Work queue consumers without a delivery limit',
     'A message that no client can process is redelivered forever, and delays others.',
@@ -104,7 +104,7 @@ export const CONSUMER_RULES = {
    * Finds consumers whose clients do acknowledge messages, but too late. With a backoff, this is
    * intended.
    */
-  'ack-wait': ofConsumers(
+  'ack-wait': checkConsumers(
     'warning',
     'Consumers that redeliver messages too early',
     'With an ack wait shorter than the processing time, messages are processed twice.',
@@ -122,7 +122,7 @@ export const CONSUMER_RULES = {
       return [`redelivered ${messages} after an ack wait of ${span(wait)}`, '--wait', longer]
     },
   ),
-  'ack-pending': ofConsumers(
+  'ack-pending': checkConsumers(
     'warning',
     'Consumers that deliver fewer messages than clients request',
     'Clients wait for acknowledgements although messages are pending.',
@@ -150,7 +150,7 @@ export const CONSUMER_RULES = {
       return [`${evidence}, with ${counted(waiting, 'request')} waiting`, ...flags]
     },
   ),
-  push: ofConsumers(
+  push: checkConsumers(
     'warning',
     'Push consumers that distribute work',
     'They deliver to busy clients as well. With a pull consumer, clients request what they can process.',
@@ -193,7 +193,7 @@ export const CONSUMER_RULES = {
       }
     },
   ),
-  unused: ofConsumers(
+  unused: checkConsumers(
     'warning',
     'Unused durable consumers',
     'Servers keep their state, and interest streams and work queues keep their messages.',

@@ -31,8 +31,8 @@ import {
 import {command, formatFix, type LintViolation} from './setup.ts'
 import {inspectStreams} from './streams.ts'
 
-const OF_ACCOUNT = {...RULES, ...ACCOUNT_RULES}
-const ALL = {...OF_ACCOUNT, ...SERVER_RULES}
+const ALL_RULES = {...RULES, ...ACCOUNT_RULES}
+const ALL = {...ALL_RULES, ...SERVER_RULES}
 export const RULE_NAMES = Object.keys(ALL) as RuleName[]
 
 /** The result of `lint --json`. */
@@ -70,7 +70,7 @@ export async function lint(
   servers: () => Promise<Servers>,
   options: Options,
 ): Promise<Result> {
-  const checks = options.checks.filter((check): check is AccountRule => check in OF_ACCOUNT)
+  const checks = options.checks.filter((check): check is AccountRule => check in ALL_RULES)
   if (checks.length === 0) return lintServers(await servers(), options)
   try {
     return await lintStreams(api, {...options, checks})

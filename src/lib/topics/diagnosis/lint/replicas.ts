@@ -1,8 +1,8 @@
 import {type ClusterInfo, isOneFailureAway} from '../../../core/jetstream/cluster-info.ts'
 import {formatNames} from '../status.ts'
-import type {StreamProblem} from './rules.ts'
+import type {LintFinding} from './rules.ts'
 
-const isOfReplicas = ({check}: StreamProblem) => check === 'leader' || check === 'lagging-replicas'
+const isOfReplicas = ({check}: LintFinding) => check === 'leader' || check === 'lagging-replicas'
 
 /**
  * A server that is down affects a stream and all its consumers in the same way. This makes one
@@ -11,9 +11,9 @@ const isOfReplicas = ({check}: StreamProblem) => check === 'leader' || check ===
  * @param cluster of the stream
  */
 export function mergeReplicaProblems(
-  problems: StreamProblem[],
+  problems: LintFinding[],
   cluster: ClusterInfo | null | undefined,
-): StreamProblem[] {
+): LintFinding[] {
   const own = problems.filter((problem) => isOfReplicas(problem) && !problem.consumer)
   const [first] = own
   if (!first) return problems

@@ -54,7 +54,7 @@ const SPECIFIC: {[general in StreamRule]?: StreamRule} = {
   'no-client': 'unused',
 }
 
-export type StreamProblem = LintViolation & {check: StreamRule; severity: Severity}
+export type LintFinding = LintViolation & {check: StreamRule; severity: Severity}
 
 /**
  * Finds the problems of a stream and its consumers.
@@ -65,7 +65,7 @@ export function findProblems(
   setup: LintSetup,
   checks: StreamRule[],
   {idle = Infinity} = {},
-): StreamProblem[] {
+): LintFinding[] {
   // The configuration of a sealed stream is final.
   const useful = setup.stream.config.sealed
     ? checks.filter((check) => check in STATE_RULES)
@@ -74,7 +74,7 @@ export function findProblems(
     const {find, severity} = RULES[check]
     return find(setup, {idle}).map((problem) => ({check, severity, ...problem}))
   })
-  const isExplained = ({check, consumer}: StreamProblem) =>
+  const isExplained = ({check, consumer}: LintFinding) =>
     found.some((other) => other.check === SPECIFIC[check] && other.consumer === consumer)
   return found.filter((problem) => problem.severity === 'critical' || !isExplained(problem))
 }

@@ -1,12 +1,12 @@
 import {quoteForShell} from '../../../core/base/text.ts'
 import {consumerProblems} from '../../../core/jetstream/consumer-health.ts'
 import type {ConsumerInfo} from '../../../core/jetstream/consumers.ts'
-import type {HealthCheck} from '../../../core/jetstream/health.ts'
+import type {HealthProblem} from '../../../core/jetstream/health.ts'
 import {findProgressProblems} from '../../../core/jetstream/progress/problems.ts'
 import type {Observation} from '../../../core/jetstream/progress/sample.ts'
 import {streamProblems} from '../../../core/jetstream/stream-health.ts'
 import type {StreamInfo} from '../../../core/jetstream/streams.ts'
-import type {CheckText, Problem, Severity, Violation} from '../../../core/output/findings.ts'
+import type {CheckText, Severity, Violation} from '../../../core/output/findings.ts'
 import {pick} from '../../../core/system-api/conform.ts'
 import type {Orphan} from '../../object/contents.ts'
 import {monitorConsumer, monitorStream} from '../monitor.ts'
@@ -102,21 +102,12 @@ export type Twin = {
   store: {name: string; subjects: string[]}
 }
 
-/**
- * A problem that `stream info` or `consumer info` reports as well, or a reached threshold in the
- * metadata.
- */
-export type StateProblem = Problem & {
-  check: HealthCheck | 'thresholds'
-  consumer?: string
-}
-
 /** A stream with everything that the rules need. */
 export type LintSetup = {
   stream: LintedStream
   consumers: Consumer[]
   /** Problems in the present state of the stream and its consumers. */
-  health: StateProblem[]
+  health: HealthProblem[]
   twins: Twin[]
   /** Chunks of interrupted uploads in an object store. */
   orphans: Orphan[]
@@ -124,7 +115,7 @@ export type LintSetup = {
   domain: string
 }
 
-const alertsIn = ({statuses}: CheckVerdict): StateProblem[] =>
+const alertsIn = ({statuses}: CheckVerdict): HealthProblem[] =>
   statuses.flatMap(({level, text: evidence}) =>
     level === 'ok'
       ? []
@@ -139,7 +130,7 @@ export function createLintSetup(
 ): LintSetup {
   const {observation = {info, consumers}, ...facts} = more
   const own = consumers.filter(({config}) => !config.sourcing)
-  const ofConsumers = own.flatMap((consumer) =>
+  const consumerHealth = own.flatMap((consumer) =>
     [...consumerProblems(consumer), ...alertsIn(monitorConsumer(consumer))].map((problem) => ({
       ...problem,
       consumer: consumer.name,
@@ -152,7 +143,7 @@ export function createLintSetup(
     health: [
       ...streamProblems(info),
       ...alertsIn(monitorStream(info)),
-      ...ofConsumers,
+      ...consumerHealth,
       ...findProgressProblems(observation),
     ],
     twins: [],

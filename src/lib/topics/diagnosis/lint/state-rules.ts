@@ -1,13 +1,14 @@
 import {hasOnlyDeadLetters} from '../../../core/jetstream/dead-letters.ts'
+import type {HealthProblem} from '../../../core/jetstream/health.ts'
 import {counted, duration, serverClock} from '../../../core/output/human.ts'
-import {command, type LintSetup, type Rule, rule, type StateProblem} from './setup.ts'
+import {command, type LintSetup, type Rule, rule} from './setup.ts'
 
 /** The command that solves a problem of a consumer, or shows its cause; or what to check outside. */
 type Remedy = string | ((setup: LintSetup, consumer: string) => string[])
 
 /** Finds problems in the present state. */
-const ofState = (
-  check: StateProblem['check'],
+const stateRule = (
+  check: HealthProblem['check'],
   severity: Rule['severity'],
   title: string,
   why: string,
@@ -40,77 +41,77 @@ const rewind: Remedy = ({stream, consumers}, name) => {
 
 /** The problems that `stream info` and `consumer info` report. */
 export const STATE_RULES = {
-  leader: ofState(
+  leader: stateRule(
     'leader',
     'critical',
     'Streams and consumers without a leader',
     'Nothing can be read or written until most of their servers are online.',
     'start the servers that are down; `nats server doctor` names them',
   ),
-  blocked: ofState(
+  blocked: stateRule(
     'blocked',
     'critical',
     'Consumers that are blocked by unacknowledged messages',
     'They deliver nothing more. Their clients have stopped, fail, or do not acknowledge messages.',
     showWaiting,
   ),
-  lost: ofState(
+  lost: stateRule(
     'lost',
     'critical',
     'Streams that lost messages',
     'The server could not read them from its disk.',
     'check the disk of the server; then restore a backup, or publish them again',
   ),
-  skipped: ofState(
+  skipped: stateRule(
     'skipped',
     'critical',
     'Consumers that missed messages',
     'A limit or a TTL deleted them unread. This finding ends with the next delivery.',
     'start or add clients, and raise the limit with `nats stream edit`; publish the messages again',
   ),
-  ahead: ofState(
+  ahead: stateRule(
     'ahead',
     'critical',
     'Consumers that are ahead of their stream',
     'They skip new messages, as after a power cut or a restore. Reset them; before nats-server 2.14, create them again.',
     rewind,
   ),
-  full: ofState(
+  full: stateRule(
     'full',
     'warning',
     'Streams near a limit that stops new messages or consumers, or drops unprocessed messages',
     'At the limit, messages are refused or lost.',
     'process or purge messages, or raise the limit with `nats stream edit`',
   ),
-  mirrors: ofState(
+  mirrors: stateRule(
     'mirrors',
     'warning',
     'Mirrors and sources that do not receive messages',
     'The copies are incomplete until the stream that they copy can be reached.',
     'check the name, domain and API prefix of the origin, and the leaf node or import that leads to it',
   ),
-  'lagging-replicas': ofState(
+  'lagging-replicas': stateRule(
     'lagging-replicas',
     'warning',
     'Replicas that are offline or behind',
     'If more servers fail, the stream or consumer stops.',
     'start the server if it is down; otherwise check its disk, CPU and network',
   ),
-  'stuck-moves': ofState(
+  'stuck-moves': stateRule(
     'stuck-moves',
     'warning',
     'Moves of replicas that are stuck',
     'They wait for a server that does not answer, or have failed.',
     'start the server, or cancel the move with `nats stream cluster cancel-move`',
   ),
-  'no-client': ofState(
+  'no-client': stateRule(
     'no-client',
     'warning',
     'Consumers with messages that no client fetches',
     'Their clients have stopped, or use another consumer.',
     'start the clients, and check in their logs which consumer they use',
   ),
-  behind: ofState(
+  behind: stateRule(
     'behind',
     'warning',
     'Consumers that are behind',
@@ -129,21 +130,21 @@ export const STATE_RULES = {
           fix: [command('stream', 'subjects', [stream.config.name])],
         })),
   ),
-  redelivered: ofState(
+  redelivered: stateRule(
     'redelivered',
     'warning',
     'Consumers that deliver messages again',
     'Clients fail to process these messages, or take longer than the ack wait.',
     showWaiting,
   ),
-  paused: ofState(
+  paused: stateRule(
     'paused',
     'warning',
     'Paused consumers',
     'They deliver nothing until then.',
     resume,
   ),
-  thresholds: ofState(
+  thresholds: stateRule(
     'thresholds',
     'warning',
     'Streams and consumers that reached a threshold in their metadata',
@@ -163,4 +164,4 @@ export const STATE_RULES = {
       return [{evidence, fix: [['dead-letters', 'ls']]}]
     },
   ),
-} satisfies Partial<Record<StateProblem['check'] | 'dead-letters', Rule>>
+} satisfies Partial<Record<HealthProblem['check'] | 'dead-letters', Rule>>

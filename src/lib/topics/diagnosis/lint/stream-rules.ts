@@ -21,7 +21,7 @@ const GIB = 2 ** 30
  * Creates a warning about a stream. Its function returns the evidence, and the flags that fix the
  * stream.
  */
-const ofStream = (
+const checkStream = (
   title: string,
   why: string,
   find: (
@@ -167,7 +167,7 @@ export const STREAM_RULES = {
     (setup) => [...doubled(setup.stream), ...twice(setup)],
   ),
   /** Buckets are meant to keep the last value of each key. */
-  limits: ofStream(
+  limits: checkStream(
     'Streams without a limit on age, size or number of messages',
     'They grow until the storage is full and no stream can store messages.',
     ({config, state}) => {
@@ -188,7 +188,7 @@ export const STREAM_RULES = {
     },
   ),
   /** A cluster with JetStream has at least three servers. */
-  replicas: ofStream(
+  replicas: checkStream(
     'Streams with a single replica in a cluster',
     'They are unavailable while the server is down, and its disk has the only copy.',
     ({config, cluster}) => {
@@ -196,13 +196,13 @@ export const STREAM_RULES = {
       return [`is only on ${cluster.leader || 'one server'}`, '--replicas', '3']
     },
   ),
-  'even-replicas': ofStream(
+  'even-replicas': checkStream(
     'Streams with an even number of replicas',
     'They tolerate no more failures than with one replica less, and cost more.',
     ({config: {num_replicas: count}}) =>
       count > 0 && count % 2 === 0 ? [`has ${count} replicas`, '--replicas', '3'] : undefined,
   ),
-  ephemerals: ofStream(
+  ephemerals: checkStream(
     'Streams with many abandoned ephemeral consumers',
     'Clients create new ones instead of reusing one. A limit protects the servers.',
     ({config}, {consumers}) => {
@@ -220,7 +220,7 @@ export const STREAM_RULES = {
     },
   ),
   /** Finds streams whose limits removed messages that are younger than the window. */
-  'duplicate-window': ofStream(
+  'duplicate-window': checkStream(
     'Duplicate windows that are longer than the age of messages',
     'After a restart, servers only know the IDs of stored messages.',
     (stream) => {
@@ -239,7 +239,7 @@ export const STREAM_RULES = {
       return [evidence, '--dupe-window', formatNanoseconds(enough)]
     },
   ),
-  tokens: ofStream(
+  tokens: checkStream(
     'Streams with subjects of more than 16 tokens',
     'Each token slows down every message. Use shorter subjects.',
     ({config: {subjects}}) => {
@@ -255,7 +255,7 @@ export const STREAM_RULES = {
       return [`has a subject with ${longest} tokens`, '--subjects', [...new Set(shorter)].join(',')]
     },
   ),
-  history: ofStream(
+  history: checkStream(
     'Buckets with mostly old revisions',
     'They use storage on each replica and slow down reading the history.',
     ({config, state}) => {

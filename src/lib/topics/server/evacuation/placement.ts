@@ -24,7 +24,7 @@ const JSZ = {
 }
 
 /** A running server with JetStream. */
-export type Host = {
+export type JetStreamServer = {
   name: string
   cluster: string
   tags: string[]
@@ -46,7 +46,7 @@ export type PlacedStream = {
 }
 
 /** Where the streams of all accounts are. Their keys identify them. */
-export type Placement = {hosts: Host[]; streams: Map<string, PlacedStream>}
+export type ClusterPlacement = {hosts: JetStreamServer[]; streams: Map<string, PlacedStream>}
 
 /**
  * Consumers are not requested: they are only on servers of their stream, which waits for them when
@@ -57,11 +57,11 @@ export type Placement = {hosts: Host[]; streams: Map<string, PlacedStream>}
 export async function readPlacement(
   servers: Servers,
   {domain, maxSilence}: {domain: string; maxSilence?: number},
-): Promise<Placement> {
+): Promise<ClusterPlacement> {
   const options = {accounts: true, streams: true, config: true}
   const {answers} = await collectAnswers(servers, {kind: 'JSZ', options, maxSilence})
 
-  const hosts = new Map<string, Host>()
+  const hosts = new Map<string, JetStreamServer>()
   const streams = new Map<string, PlacedStream>()
   for (const answer of answers) {
     if (answer.server.domain !== domain || !answer.data.meta_cluster) continue
@@ -71,7 +71,7 @@ export async function readPlacement(
   return {hosts: [...hosts.values()], streams}
 }
 
-function readHost({server: {name, cluster, tags}, data}: Answer): Host {
+function readHost({server: {name, cluster, tags}, data}: Answer): JetStreamServer {
   const {config, reserved_memory, reserved_storage} = conform(data, JSZ)
   const free = {
     memory: Number(config.max_memory) - Number(reserved_memory),

@@ -1,6 +1,6 @@
 import {listServers} from '../../../core/jetstream/move/peers.ts'
 import {bytes} from '../../../core/output/human.ts'
-import type {Host, PlacedStream, Placement} from './placement.ts'
+import type {ClusterPlacement, JetStreamServer, PlacedStream} from './placement.ts'
 
 /** What becomes of a stream when a server is evacuated. */
 export type StreamOutcome = {
@@ -20,7 +20,10 @@ export type StreamOutcome = {
 export const listAllServers = ({cluster, holders}: PlacedStream): string[] =>
   [...new Set([...listServers(cluster), ...holders])].sort()
 
-export const findStreamsOn = ({streams}: Placement, server: string): [string, PlacedStream][] =>
+export const findStreamsOn = (
+  {streams}: ClusterPlacement,
+  server: string,
+): [string, PlacedStream][] =>
   [...streams].filter(([, stream]) => listAllServers(stream).includes(server))
 
 export function toOutcome(
@@ -34,7 +37,11 @@ export function toOutcome(
 }
 
 /** Without a replacement, the servers keep an only replica where it is, and drop any other. */
-export function predictOutcome(placed: PlacedStream, hosts: Host[], server: string): StreamOutcome {
+export function predictOutcome(
+  placed: PlacedStream,
+  hosts: JetStreamServer[],
+  server: string,
+): StreamOutcome {
   const obstacle = findObstacle(placed, hosts, server)
   if (!obstacle) return toOutcome(placed, 'moved')
 
@@ -47,7 +54,7 @@ export function predictOutcome(placed: PlacedStream, hosts: Host[], server: stri
 /** Why no server can take over the replica on `server`; undefined if one seems to be able to. */
 export function findObstacle(
   placed: PlacedStream,
-  hosts: Host[],
+  hosts: JetStreamServer[],
   server: string,
 ): string | undefined {
   const {config, cluster} = placed
@@ -58,7 +65,7 @@ export function findObstacle(
   const storage = config.storage === 'memory' ? 'memory' : 'file'
   const neighbours = others.filter(({name}) => staying.includes(name))
 
-  const rules: [isSuitable: (host: Host) => boolean, obstacle: string][] = [
+  const rules: [isSuitable: (host: JetStreamServer) => boolean, obstacle: string][] = [
     [
       ({name}) => !staying.includes(name),
       `cluster ${cluster.name} has no other running server without a replica`,
@@ -87,14 +94,18 @@ export function findObstacle(
 }
 
 /** `!ssd` matches servers without the tag `ssd`. */
-function matchesTag(host: Host, tag: string): boolean {
+function matchesTag(host: JetStreamServer, tag: string): boolean {
   const isExcluded = tag.startsWith('!')
   const wanted = tag.replace(/^!/, '').toLowerCase()
   return host.tags.some((own) => own.toLowerCase() === wanted) !== isExcluded
 }
 
 /** The rule does not apply to a stream whose placement names such a tag. */
-function sharesUniqueTag({uniqueTag, tags}: Host, neighbours: Host[], wanted: string[]): boolean {
+function sharesUniqueTag(
+  {uniqueTag, tags}: JetStreamServer,
+  neighbours: JetStreamServer[],
+  wanted: string[],
+): boolean {
   const isUnique = (tag: string) => tag.toLowerCase().startsWith(uniqueTag)
   if (uniqueTag === '' || wanted.some(isUnique)) return false
 

@@ -67,7 +67,7 @@ export function forecastEvacuation(
   return forecasts
 }
 
-export function renderPlan({server, streams}: Evacuation): Span {
+export function renderEvacuationPlan({server, streams}: Evacuation): Span {
   const plans = {...LABELS, moved: 'move', stayed: 'stay'}
   const rows = streams.map(({account, stream, peers, outcome}) => [
     account,

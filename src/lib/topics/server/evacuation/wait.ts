@@ -10,7 +10,7 @@ import {
 } from '../../../core/jetstream/move/wait.ts'
 import {counted} from '../../../core/output/human.ts'
 import {withStatusLine} from '../../../core/output/status-line.ts'
-import type {PlacedStream, Placement} from './placement.ts'
+import type {ClusterPlacement, PlacedStream} from './placement.ts'
 import {
   findObstacle,
   findStreamsOn,
@@ -33,8 +33,8 @@ const UNKNOWN_OBSTACLE =
  * @param before the placement before the request
  */
 export async function waitForEvacuation(
-  read: () => Promise<Placement>,
-  {server, before, timeout, signal}: WaitOptions & {server: string; before: Placement},
+  read: () => Promise<ClusterPlacement>,
+  {server, before, timeout, signal}: WaitOptions & {server: string; before: ClusterPlacement},
 ): Promise<StreamOutcome[]> {
   explainInterrupt(signal)
   const followed = new Map(findStreamsOn(before, server))
@@ -79,19 +79,19 @@ export async function waitForEvacuation(
 }
 
 /** No server responds while the connection moves to another one. */
-function ignoreTimeout(error: unknown): Placement {
+function ignoreTimeout(error: unknown): ClusterPlacement {
   if (!(error instanceof CliError) || error.exitCode !== ExitCode.Timeout) throw error
   return {hosts: [], streams: new Map()}
 }
 
 /** A stream that none of its servers reports was deleted, if they all responded. */
-function judgeMissing(last: PlacedStream, {hosts}: Placement): StreamOutcome[] {
+function judgeMissing(last: PlacedStream, {hosts}: ClusterPlacement): StreamOutcome[] {
   const silent = listAllServers(last).filter((name) => !hosts.some((host) => host.name === name))
   if (silent.length === 0) return []
   return [toOutcome(last, 'moving', `waiting for ${silent.join(', ')} to respond`)]
 }
 
-function judge(placed: PlacedStream, {hosts}: Placement, server: string): StreamOutcome {
+function judge(placed: PlacedStream, {hosts}: ClusterPlacement, server: string): StreamOutcome {
   const {cluster, config, holders} = placed
   const unfinished = describeUnfinished(cluster)
   if (unfinished) return toOutcome(placed, 'moving', unfinished)

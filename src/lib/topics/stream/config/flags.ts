@@ -10,15 +10,15 @@ import {
   durationLimit,
   emptyIsNone,
   Flags,
+  type FlagValues,
   filterFlag,
-  type Given,
   limit,
   mayBeEmpty,
   repeatable,
   sequence,
   sizeLimit,
   splitList,
-  text,
+  textFlag,
   withFallbacks,
 } from '../../../core/flags/flags.ts'
 import type {Contradictions} from '../../../core/flags/usage.ts'
@@ -83,7 +83,7 @@ export const streamFlags = {
     summary: 'Duplicate window: how long message IDs are tracked',
     meaning: 'the server default',
   }),
-  mirror: text('STREAM', 'Stream to mirror: a name, or a JSON configuration'),
+  mirror: textFlag('STREAM', 'Stream to mirror: a name, or a JSON configuration'),
   source: repeatable('STREAM', 'Stream to source messages from: a name, or a JSON configuration'),
   'allow-batch': either('Allow atomic batch publishing'),
   'allow-fast': either('Allow fast batch publishing'),
@@ -150,7 +150,7 @@ export const removalFlags = {
 }
 
 /** The values of the flags of `stream add`, `edit` and `copy`. Durations are in nanoseconds. */
-export type StreamOptions = Given<typeof newStreamFlags & typeof removalFlags>
+export type StreamOptions = FlagValues<typeof newStreamFlags & typeof removalFlags>
 
 export const contradictions: Contradictions<StreamOptions> = {
   mirror: ['source', 'subjects', 'no-mirror'],

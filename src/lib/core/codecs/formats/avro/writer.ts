@@ -1,4 +1,4 @@
-import {cut} from '../../../base/text.ts'
+import {truncate} from '../../../base/text.ts'
 import {shortList} from '../../../output/human.ts'
 import {MAX_DEPTH, tooDeep} from '../../limits.ts'
 import {isMap} from './definitions.ts'
@@ -30,7 +30,7 @@ export function writeAvro(type: AvroType, value: unknown): Buffer {
   const result = new Writer(false).write(type, value, 0)
   if (result instanceof Mismatch) {
     throw new Error(
-      `${result.path.map((key) => cut(key, SHOWN_KEY)).join('.') || 'it'} ${result.problem}`,
+      `${result.path.map((key) => truncate(key, SHOWN_KEY)).join('.') || 'it'} ${result.problem}`,
     )
   }
   return Buffer.concat(([result] as unknown[]).flat(Infinity) as Buffer[])

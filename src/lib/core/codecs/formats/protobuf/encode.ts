@@ -24,7 +24,7 @@ import {
   suggestName,
   writeScalar,
 } from './scalars.ts'
-import {parseDuration, parseFieldMask, parseTimestamp} from './text-forms.ts'
+import {parseFieldMask, parseProtoDuration, parseTimestamp} from './text-forms.ts'
 
 /** Where a value is in the body: its path for errors, and the number of messages around it. */
 type Place = {path: string; depth: number}
@@ -34,7 +34,7 @@ type Member = {field: ProtoField; key: string; value: unknown}
 
 const TEXT_FORMS = {
   timestamp: {parse: parseTimestamp, expected: 'a time such as "2026-01-31T12:00:00.5Z"'},
-  duration: {parse: parseDuration, expected: 'a duration such as "1.5s"'},
+  duration: {parse: parseProtoDuration, expected: 'a duration such as "1.5s"'},
   fieldMask: {parse: parseFieldMask, expected: 'a field mask such as "id,customer.firstName"'},
 }
 

@@ -5,7 +5,7 @@ import {quote} from '../../../base/text.ts'
 import {readNamedBytes, readNamedFile} from '../../../os/files.ts'
 import {isBuiltIn} from './built-in.ts'
 import {createFile, type ProtoFile} from './declarations.ts'
-import {parseSource} from './source.ts'
+import {parseProtoFile} from './source.ts'
 
 /**
  * Reads a .proto file, a folder with such files, or a descriptor set, and all imports that can be
@@ -70,7 +70,7 @@ function readSources(paths: string[], importPaths: string[]): ProtoFile[] {
 /** Sets the content or the problem of a file, and returns its imports. */
 function parseFile(file: ProtoFile): string[] {
   try {
-    const {content, imports} = parseSource(readNamedFile(file.name), file.name)
+    const {content, imports} = parseProtoFile(readNamedFile(file.name), file.name)
     file.content = content
     return imports
   } catch (error) {

@@ -1,7 +1,7 @@
 import type protobuf from 'protobufjs'
 import {nearest} from '../../../base/flag-words.ts'
 import {toJson} from '../../../base/json.ts'
-import {cut, quote} from '../../../base/text.ts'
+import {quote, truncate} from '../../../base/text.ts'
 import {listFirst} from './list.ts'
 import {NULL_VALUE, type ProtoEnum, type ScalarName} from './model.ts'
 import {parseFloatingPoint, parseWholeNumber} from './numbers.ts'
@@ -20,7 +20,7 @@ export function createValueError(path: string, value: unknown, problem: string):
   const text = typeof value === 'number' ? String(value) : toJson(value)
   return createError(
     path,
-    `${typeof value === 'string' ? quote(value) : cut(String(text), MAX_SHOWN)} ${problem}`,
+    `${typeof value === 'string' ? quote(value) : truncate(String(text), MAX_SHOWN)} ${problem}`,
   )
 }
 

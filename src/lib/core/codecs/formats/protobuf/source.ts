@@ -18,7 +18,7 @@ const GROUP_OR_ITS_BLOCK = new RegExp(`${GROUP.source}|\\b(?:oneof|extend)\\s+[\
  * options, and groups that are in a oneof or have one. These parts are rewritten first, with the
  * same number of lines.
  */
-export function parseSource(
+export function parseProtoFile(
   text: string,
   fileName: string,
 ): {content: protobuf.INamespace; imports: string[]} {

@@ -39,7 +39,7 @@ export function printDuration({seconds, nanos}: ProtoTime): string {
   return `${sign}${Math.abs(seconds)}${printFraction(Math.abs(nanos))}s`
 }
 
-export function parseDuration(text: string): ProtoTime | undefined {
+export function parseProtoDuration(text: string): ProtoTime | undefined {
   const [, minus, seconds, fraction] = DURATION.exec(text) ?? []
   if (seconds === undefined || Number(seconds) > MAX_DURATION) return undefined
 

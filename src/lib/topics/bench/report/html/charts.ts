@@ -3,8 +3,8 @@ import type {Run} from '../../result.ts'
 import type {LatencyStats} from '../../tally.ts'
 import {
   createPercentileReader,
+  formatLatency,
   type LabelledResult,
-  latency,
   medianRun,
   rate,
   tick,
@@ -156,7 +156,7 @@ export function latencyChart(shown: Shown[]): Markup | undefined {
     const measured = medianRun(result)?.run.latency
     if (!measured) return []
     const {p50, p99, max} = measured
-    return `${label}: P50 ${latency(p50)}, P99 ${latency(p99)}, max ${latency(max)}`
+    return `${label}: P50 ${formatLatency(p50)}, P99 ${formatLatency(p99)}, max ${formatLatency(max)}`
   })
 
   return drawBoth({
@@ -168,7 +168,7 @@ export function latencyChart(shown: Shown[]): Markup | undefined {
     edges: Array.from({length: PLACES + 1}, (_, i) => Math.max(10, end) ** (i / PLACES)),
     middle: (from, to) => Math.sqrt(from * to),
     titleAt: (x) => `P${percentage(x)}`,
-    format: latency,
+    format: formatLatency,
   })
 }
 

@@ -8,8 +8,8 @@ import {
   type FigureName,
   figure,
   formatCell,
+  formatLatency,
   isUnmeasured,
-  latency,
   medianRun,
   NOT_MEASURED,
   rate,
@@ -75,9 +75,9 @@ export function percentileTable(shown: Shown[]): Markup {
     const at = createPercentileReader(measured)
     const hasSamples = (percentile: number) => count >= 100 / (100 - percentile) - 1e-6
     const values = PERCENTILES.map((percentile) =>
-      hasSamples(percentile) ? latency(at(percentile)) : '',
+      hasSamples(percentile) ? formatLatency(at(percentile)) : '',
     )
-    return [[label, number(count), latency(min), ...values, latency(max)]]
+    return [[label, number(count), formatLatency(min), ...values, formatLatency(max)]]
   })
 
   const head = [
@@ -137,7 +137,7 @@ export function surroundings({
     Name: server.name,
     Cluster: server.cluster,
     URL: server.url,
-    'Round trip': latency(server.rtt * 1000),
+    'Round trip': formatLatency(server.rtt * 1000),
     JetStream: server.jetstream ? 'yes' : 'no',
     TLS: server.tls ? 'yes' : 'no',
     'Maximum payload': bytes(server.max_payload),
@@ -183,7 +183,7 @@ export function headline(result: BenchmarkResult): Markup {
     const measured = summarizeFigure(result, name)
     if (!measured) return undefined
 
-    const [, amount = '', unit = ''] = /^([\d.,]+)(.*)$/.exec(latency(measured.value)) ?? []
+    const [, amount = '', unit = ''] = /^([\d.,]+)(.*)$/.exec(formatLatency(measured.value)) ?? []
     return tile(
       title,
       amount,

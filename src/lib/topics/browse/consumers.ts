@@ -1,0 +1,144 @@
+import {allInOrder} from '../../core/base/concurrent.ts'
+import {plus} from '../../core/base/integers.ts'
+import type {Decoder} from '../../core/codecs/decoder.ts'
+import type {JetStreamApi} from '../../core/jetstream/api.ts'
+import {consumerProblems} from '../../core/jetstream/consumer-health.ts'
+import {type ConsumerInfo, consumerInfo, isPush} from '../../core/jetstream/consumers.ts'
+import type {HealthProblem} from '../../core/jetstream/health.ts'
+import {createObserver} from '../../core/jetstream/progress/observe.ts'
+import {findProgressProblems} from '../../core/jetstream/progress/problems.ts'
+import {createSample} from '../../core/jetstream/progress/sample.ts'
+import type {Problem} from '../../core/output/findings.ts'
+import {worstFirst} from '../../core/output/findings.ts'
+import {number} from '../../core/output/human.ts'
+import {sparkline} from '../../core/output/progress.ts'
+import {renderConsumerInfo} from '../consumer/info.ts'
+import {byProblem, completeList, type ListSource} from './list.ts'
+import {MessageView} from './messages.ts'
+import {describeState, getLag, getLeader, newLeader, perSecond, rates} from './rows.ts'
+import {readConsumers, readInfo} from './stream-source.ts'
+import {TextView} from './text.ts'
+import {type BrowsePage, formatCommandLine, type KeyAction} from './view.ts'
+
+/** Number of values in the plot of a lag. */
+const PLOTTED = 15
+
+export function consumerList(api: JetStreamApi, decoder: Decoder, stream: string): ListSource {
+  const delivered = rates()
+  const lags = new Map<string, number[]>()
+  const observe = createObserver(api)
+  let progressProblems: HealthProblem[] = []
+  return completeList<ConsumerInfo>({
+    head: [
+      'Name',
+      'Lag',
+      'Lag Over Time',
+      'Ack Pending',
+      'Redelivered',
+      'Out/s',
+      'Waiting Pulls',
+      'Leader',
+      'Problem',
+    ],
+    layout: {
+      main: 'Problem',
+      shorten: ['Name'],
+      drop: ['Leader', 'Redelivered', 'Out/s', 'Waiting Pulls', 'Lag Over Time', 'Ack Pending'],
+    },
+    empty: `This stream has no consumers. A consumer delivers its messages, and remembers which ones were processed.
+
+Press a to create one, or tab for the messages.`,
+    actions: [{key: 'a', line: `${formatCommandLine('consumer add', stream)} `}],
+    orders: {
+      problem: (info) => byProblem(findConsumerProblem(info, progressProblems), getLag(info)),
+      lag: getLag,
+      name: undefined,
+      'ack pending': ({num_ack_pending: pending = 0}) => pending,
+      redelivered: ({num_redelivered: redelivered = 0}) => redelivered,
+    },
+    name: ({name}) => name,
+    async read() {
+      const [info, consumers] = await allInOrder([
+        readInfo(api, stream),
+        readConsumers(api, stream),
+      ])
+      progressProblems = info
+        ? findProgressProblems(await observe(createSample(info, consumers)))
+        : []
+
+      for (const consumer of consumers.filter(({created}) => created)) {
+        lags.set(
+          consumer.name,
+          [...(lags.get(consumer.name) ?? []), Number(getLag(consumer))].slice(-PLOTTED),
+        )
+      }
+      return consumers
+    },
+    item: (info) => {
+      const {name, config, cluster} = info
+      const problem = findConsumerProblem(info, progressProblems)
+      const cells = [
+        name,
+        number(getLag(info)),
+        sparkline(lags.get(name) ?? []),
+        number(info.num_ack_pending ?? 0),
+        number(info.num_redelivered ?? 0),
+        perSecond(delivered(name, info.delivered?.consumer_seq ?? 0)),
+        isPush(config) ? '' : number(info.num_waiting ?? 0),
+        getLeader(cluster),
+        describeState(problem, cluster),
+      ]
+
+      const actions = consumerActions(info)
+      return {cells, problem, actions, open: () => consumerPage(api, decoder, info, actions)}
+    },
+  })
+}
+
+function findConsumerProblem(
+  info: ConsumerInfo,
+  streamProblems: HealthProblem[],
+): Problem | undefined {
+  if (!info.created) {
+    return {severity: 'critical', evidence: 'cannot be reached: it has no leader, or is too slow'}
+  }
+  const own = streamProblems.filter(({consumer}) => consumer === info.name)
+  return worstFirst([...consumerProblems(info), ...own])[0]
+}
+
+/**
+ * The messages of a consumer are read from its stream, so that showing them does not consume them.
+ */
+function consumerPage(
+  api: JetStreamApi,
+  decoder: Decoder,
+  {stream_name: stream, name, config}: ConsumerInfo,
+  actions: KeyAction[],
+): BrowsePage {
+  const {filter_subject: one, filter_subjects: several} = config
+  const subjects = one ? [one] : (several ?? [])
+  const next = async () =>
+    plus((await consumerInfo(api, stream, name)).ack_floor?.stream_seq ?? 0, 1)
+
+  return {
+    title: name,
+    tabs: {
+      Information: () =>
+        new TextView(
+          async () => renderConsumerInfo(await consumerInfo(api, stream, name)),
+          actions,
+        ),
+      'Next Messages': () => new MessageView(api, decoder, stream, {subjects, next}),
+    },
+  }
+}
+
+function consumerActions({stream_name: stream, name, paused, cluster}: ConsumerInfo): KeyAction[] {
+  const line = (command: string) => formatCommandLine(`consumer ${command}`, stream, name)
+  return [
+    paused ? {key: 'u', line: line('resume')} : {key: 'p', line: line('pause')},
+    {key: 'e', line: line('edit --interactive')},
+    {key: 'd', line: line('rm')},
+    ...newLeader('consumer', cluster, stream, name),
+  ]
+}

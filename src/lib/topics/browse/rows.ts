@@ -1,0 +1,48 @@
+import {growth, type Integer, plus} from '../../core/base/integers.ts'
+import {type ClusterInfo, describeMove} from '../../core/jetstream/cluster-info.ts'
+import type {ConsumerInfo} from '../../core/jetstream/consumers.ts'
+import type {Problem} from '../../core/output/findings.ts'
+import {number} from '../../core/output/human.ts'
+import {formatCommandLine, type KeyAction, problemCell} from './view.ts'
+
+// Cells and keys that the lists of streams, buckets and consumers share.
+
+/**
+ * The number of messages that a consumer has not processed: not delivered yet, or not acknowledged
+ * yet.
+ */
+export const getLag = ({num_pending = 0, num_ack_pending = 0}: ConsumerInfo): Integer =>
+  plus(num_pending, num_ack_pending)
+
+export const perSecond = (rate: number | undefined): string =>
+  rate === undefined ? '-' : number(Math.round(rate))
+
+/** Computes the rates at which several counters grow, each with its own name. */
+export function rates(): (name: string, count: Integer) => number | undefined {
+  const known = new Map<string, ReturnType<typeof growth>>()
+  return (name, count) => {
+    const grown = known.get(name) ?? growth()
+    known.set(name, grown)
+    return grown(count)
+  }
+}
+
+/** Empty without a cluster. */
+export const getLeader = (cluster: ClusterInfo | null | undefined): string =>
+  cluster?.name ? (cluster.leader ?? 'none') : ''
+
+/** The text of the column Problem. Without a problem, it shows a move of replicas. */
+export const describeState = (
+  problem: Problem | undefined,
+  cluster: ClusterInfo | null | undefined,
+): string => problemCell(problem) || (describeMove(cluster) ?? '')
+
+/** The command does not ask for confirmation, so the user confirms the command line. */
+export const newLeader = (
+  topic: string,
+  cluster: ClusterInfo | null | undefined,
+  ...names: string[]
+): KeyAction[] =>
+  cluster?.name
+    ? [{key: 'l', line: `${formatCommandLine(`${topic} cluster step-down`, ...names)} `}]
+    : []

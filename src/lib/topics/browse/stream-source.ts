@@ -1,0 +1,187 @@
+import {forEachConcurrently} from '../../core/base/concurrent.ts'
+import {CliError, describeError} from '../../core/base/errors.ts'
+import {plus} from '../../core/base/integers.ts'
+import {ifFound, type JetStreamApi} from '../../core/jetstream/api.ts'
+import {type ConsumerInfo, listReachableConsumers} from '../../core/jetstream/consumers.ts'
+import {isUnreachable} from '../../core/jetstream/explain.ts'
+import {unreachable} from '../../core/jetstream/pages.ts'
+import {createObserver} from '../../core/jetstream/progress/observe.ts'
+import {createSample, type Observation} from '../../core/jetstream/progress/sample.ts'
+import {type StreamInfo, streamInfo, streamNames} from '../../core/jetstream/streams.ts'
+import type {Problem} from '../../core/output/findings.ts'
+import {worstFirst} from '../../core/output/findings.ts'
+import {findProblems, URGENT} from '../diagnosis/lint/rules.ts'
+import {createLintSetup} from '../diagnosis/lint/setup.ts'
+import {type Item, type ListSource, matchesFilter, type SortOrders, sortBy} from './list.ts'
+import {rates} from './rows.ts'
+
+/**
+ * How long (ms) information about a stream is reused, so that scrolling only reads the streams that
+ * become visible.
+ */
+const RECENT_MS = 1000
+/** How long (ms) to wait for a stream, which may have no leader. */
+const MAX_WAIT_MS = 2000
+const CONCURRENCY = 32
+/**
+ * Sorted names are reused for this many times the time that sorting took, so that long lists are
+ * rarely read completely.
+ */
+const RANKING_FACTOR = 20
+/** Longer lists are first shown by name, because any other order needs all streams. */
+const MAX_RANKED = 1000
+
+/** A stream with its consumers. */
+export type StreamSnapshot = {
+  name: string
+  info?: StreamInfo
+  consumers: ConsumerInfo[]
+  observation?: Observation
+  /** Messages per second. */
+  rates?: {stored: number | undefined; delivered: number | undefined}
+  /** Why there is no information. */
+  problem?: string
+  isOffline?: boolean
+}
+
+export type StreamListOptions = Pick<ListSource, 'head' | 'layout' | 'empty' | 'actions'> & {
+  /** The first one is the default for short lists, `name` for long ones. */
+  orders: SortOrders<StreamSnapshot>
+  isShown: (stream: string) => boolean
+  /** The name to show. */
+  label?: (stream: string) => string
+  item: (stream: StreamSnapshot) => Omit<Item, 'name'>
+  onRead?: (name: string, stream: StreamSnapshot | undefined) => void
+}
+
+/**
+ * A list of streams, or of the buckets in them. It only reads what is visible, except to order the
+ * streams by anything but their name.
+ */
+export function streamSource(api: JetStreamApi, options: StreamListOptions): ListSource {
+  const {orders, isShown, label = String, item, onRead, ...source} = options
+  const stored = rates()
+  const delivered = rates()
+  const observe = createObserver(api)
+  const read = cacheBriefly(async (name: string) => {
+    const stream = await readStream(api, name)
+    onRead?.(name, stream)
+    if (!stream?.info) return stream
+
+    const count = stream.consumers
+      .map((consumer) => consumer.delivered?.consumer_seq ?? 0)
+      .reduce(plus, 0)
+    return {
+      ...stream,
+      rates: {stored: stored(name, stream.info.state.last_seq), delivered: delivered(name, count)},
+      observation: await observe(createSample(stream.info, stream.consumers)),
+    }
+  })
+
+  let ranking = {key: '', names: [] as string[], validUntil: 0}
+
+  const readAll = async (names: string[]) => {
+    const found = new Map<string, StreamSnapshot>()
+    await forEachConcurrently(names, CONCURRENCY, async (name) => {
+      const stream = await read(name)
+      if (stream) found.set(name, stream)
+    })
+    return names.flatMap((name) => found.get(name) ?? [])
+  }
+
+  const rank = async (names: string[], order: string, key: string) => {
+    const started = performance.now()
+    if (ranking.key !== key || ranking.validUntil < started) {
+      const ranked = sortBy(await readAll(names), orders[order], ({name}) => name).map(
+        ({name}) => name,
+      )
+      const now = performance.now()
+      ranking = {key, names: ranked, validUntil: now + RANKING_FACTOR * (now - started)}
+    }
+    return ranking.names
+  }
+
+  return {
+    ...source,
+    orders: Object.keys(orders),
+    async read({first, count, filter, order: wanted}) {
+      const names = (await streamNames(api)).filter(
+        (name) => isShown(name) && matchesFilter(label(name), filter),
+      )
+      const order = wanted ?? (names.length > MAX_RANKED ? 'name' : Object.keys(orders)[0]!)
+      const ordered = orders[order] ? await rank(names, order, `${order} ${filter}`) : names
+      const shown = await readAll(ordered.slice(first, first + count))
+
+      return {
+        items: shown.map((stream) => ({name: stream.name, ...item(stream)})),
+        total: ordered.length,
+        order,
+      }
+    },
+  }
+}
+
+/** Keeps what `read` returns for a short time. */
+function cacheBriefly<T>(read: (name: string) => Promise<T>): (name: string) => Promise<T> {
+  const known = new Map<string, {result: Promise<T>; at: number}>()
+  return (name) => {
+    const last = known.get(name)
+    if (last && performance.now() - last.at < RECENT_MS) return last.result
+    const result = read(name)
+    known.set(name, {result, at: performance.now()})
+    return result
+  }
+}
+
+/** Undefined if the stream was deleted. */
+async function readStream(api: JetStreamApi, name: string): Promise<StreamSnapshot | undefined> {
+  try {
+    const info = await ifFound(streamInfo(api, name, Math.min(api.timeout, MAX_WAIT_MS)))
+    if (!info) return undefined
+    const hasConsumers = info.state.consumer_count > 0
+    const consumers = hasConsumers ? await ifFound(readConsumers(api, name)) : []
+    return {name, info, consumers: consumers ?? []}
+  } catch (error) {
+    if (!(error instanceof CliError)) throw error
+    return {
+      name,
+      consumers: [],
+      problem: describeError(error).message,
+      isOffline: isUnreachable(error),
+    }
+  }
+}
+
+/** The consumers of a stream. Those that cannot be reached have only their names. */
+export async function readConsumers(api: JetStreamApi, stream: string): Promise<ConsumerInfo[]> {
+  const listing = await listReachableConsumers(api, stream)
+  const silent = unreachable(listing).map(([name]) => ({
+    stream_name: stream,
+    name,
+    config: {},
+    created: '',
+  }))
+  return [...listing.items, ...silent]
+}
+
+/** The worst problem of a stream and its consumers: `NEW has 5 unacknowledged messages …`. */
+export function findWorstProblem(stream: StreamSnapshot): Problem | undefined {
+  const {info, consumers, observation, problem} = stream
+  if (!info) return {severity: 'critical', evidence: problem ?? ''}
+  const silent = consumers.find(({created}) => !created)
+  if (silent) return {severity: 'critical', evidence: `${silent.name} cannot be reached`}
+  const [worst] = worstFirst(findProblems(createLintSetup(info, consumers, {observation}), URGENT))
+  if (!worst) return undefined
+  const {severity, consumer, evidence} = worst
+  return {severity, evidence: consumer ? `${consumer} ${evidence}` : evidence}
+}
+
+/** Undefined if it fails: consumers can be listed without a leader of their stream. */
+export async function readInfo(api: JetStreamApi, name: string): Promise<StreamInfo | undefined> {
+  try {
+    return await streamInfo(api, name, Math.min(api.timeout, MAX_WAIT_MS))
+  } catch (error) {
+    if (!(error instanceof CliError)) throw error
+    return undefined
+  }
+}
