@@ -186,7 +186,7 @@ export const cases = [
   alone(
     'kv put',
     ['kv', 'put', '--bucket', BUCKET, ...of(keys, SIZE)],
-    ['request', 'publish', `$KV.${BUCKET}.0`, keys, SIZE],
+    ['request', 'publish', `$KV.${BUCKET}.*`, keys, SIZE],
     {
       before: () => makeStream(KV, `$KV.${BUCKET}.>`, 'file'),
       ratio: 0.9,
@@ -195,7 +195,7 @@ export const cases = [
   alone(
     'kv get',
     ['kv', 'get', '--bucket', BUCKET, ...of(keys)],
-    ['request', 'get', KV, keys, SIZE, `$KV.${BUCKET}.0`],
+    ['request', 'get', KV, keys, SIZE, `$KV.${BUCKET}.*`],
     {
       prepare: fillBucket,
       ratio: 0.9,

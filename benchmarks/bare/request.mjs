@@ -1,5 +1,6 @@
 // Sends one request at a time: `request` to a responder, `publish` to a stream (which
-// acknowledges), or `get` to a stream (which returns a message).
+// acknowledges), or `get` to a stream (which returns a message). A `*` at the end of SUBJECT stands for
+// the number of the message.
 //
 //   node benchmarks/bare/request.mjs URL request|publish SUBJECT MESSAGES SIZE
 //   node benchmarks/bare/request.mjs URL get STREAM MESSAGES SIZE [SUBJECT]
@@ -14,6 +15,11 @@ const bySequence = kind === 'get' && only === undefined
 const subject =
   kind === 'get' ? `$JS.API.DIRECT.GET.${bySequence ? target : `${target}.${only}`}` : target
 const bytes = Buffer.from(frame(subject, createBody(), {reply}))
+const numbered = subject.endsWith('*')
+  ? Array.from({length: messages}, (_, i) =>
+      Buffer.from(frame(subject.replace('*', i), createBody(), {reply})),
+    )
+  : undefined
 const sequenceEnd = bytes.length - 3
 const wanted = kind === 'get' ? Number(size) : 0
 let done = 0
@@ -48,7 +54,7 @@ function isFailure(chunk, headers, start, end) {
 
 function next() {
   if (bySequence) digits(bytes, sequenceEnd, String(done + 1).length, done + 1)
-  socket.write(bytes)
+  socket.write(numbered ? numbered[done] : bytes)
 }
 
 socket.write(`SUB ${reply} 1\r\n`)

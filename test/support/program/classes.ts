@@ -45,7 +45,7 @@ type Command = {
 
 /** Creates a command without its constructor, which would add signal handlers hundreds of times. */
 export const commandWith = (Class: CommandClass, argv: string[]): Command =>
-  Object.assign(Object.create(Class.prototype), {argv, config, globals: {}})
+  Object.assign(Object.create(Class.prototype), {argv, config, globals: {}, interruption: {}})
 
 /** Parses a command line without running the command. */
 export const parseWith = (Class: CommandClass, argv: string[]): Promise<Parsed> =>

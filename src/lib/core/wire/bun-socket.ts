@@ -14,6 +14,7 @@ export class BunSocket extends EventEmitter {
   bytesWritten = 0
   /** Bytes that the operating system has not accepted yet. */
   writableLength = 0
+  private onData: (chunk: Buffer) => void
   private handle?: BunHandle
   private queue: Uint8Array[] = []
   private corks = 0
@@ -21,14 +22,16 @@ export class BunSocket extends EventEmitter {
   private paused = false
   private isDestroyed = false
 
-  constructor(address: string, port: number) {
+  /** @param onData receives the data, which is faster than an event */
+  constructor(address: string, port: number, onData: (chunk: Buffer) => void) {
     super()
+    this.onData = onData
     this.remoteAddress = address
     this.remotePort = port
 
     const socket = {
       open: (handle: BunHandle) => this.open(handle),
-      data: (_: BunHandle, chunk: Buffer) => this.emit('data', chunk),
+      data: (_: BunHandle, chunk: Buffer) => this.onData(chunk),
       drain: () => this.drain(),
       error: (_: BunHandle, error: Error) => this.destroy(error),
       close: (_: BunHandle, error?: Error) => this.destroy(error),
@@ -38,9 +41,13 @@ export class BunSocket extends EventEmitter {
 
   write(bytes: Uint8Array): void {
     this.bytesWritten += bytes.length
-    this.writableLength += bytes.length
-    this.queue.push(bytes)
-    this.send()
+    const isIdle = this.handle && this.corks === 0 && this.queue.length === 0
+    const accepted = isIdle ? Math.max(0, this.handle!.write(bytes)) : 0
+    if (accepted === bytes.length) return
+
+    if (isIdle) this.isFull = true
+    this.writableLength += bytes.length - accepted
+    this.queue.push(bytes.subarray(accepted))
   }
 
   cork(): void {
@@ -98,8 +105,7 @@ export class BunSocket extends EventEmitter {
       },
     })
 
-    this.removeAllListeners('data')
-    this.on('data', (chunk) => duplex.push(chunk) || this.pause())
+    this.onData = (chunk) => duplex.push(chunk) || this.pause()
     this.on('error', (error) => duplex.destroy(error))
     this.on('close', () => duplex.push(null))
     return duplex

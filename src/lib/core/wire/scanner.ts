@@ -169,9 +169,10 @@ export class Scanner {
    */
   private message(chunk: Buffer, at: number, from: number, headers: 0 | 1): number {
     const {tokens} = this
-    const {length} = chunk
+    // `| 0` tells the compiler of the executable that these are integers.
+    const length = chunk.length | 0
     let count = 0
-    let i = from
+    let i = from | 0
 
     while (i < length && chunk[i] !== LF) {
       if (isSeparator(chunk[i]!)) {
@@ -183,7 +184,7 @@ export class Scanner {
       tokens[2 * count] = i
 
       // Most bytes need only the first comparison.
-      while (i < length && (chunk[i]! > SPACE || !isSeparator(chunk[i]!))) i++
+      while (i < length && ((chunk[i]! | 0) > SPACE || !isSeparator(chunk[i]!))) i++
       tokens[2 * count++ + 1] = i
     }
 
@@ -228,8 +229,8 @@ export class Scanner {
   }
 
   private integer(chunk: Buffer, token: number): number {
-    const from = this.tokens[2 * token]!
-    const to = this.tokens[2 * token + 1]!
+    const from = this.tokens[2 * token]! | 0
+    const to = this.tokens[2 * token + 1]! | 0
     if (to - from > 15) return -1
 
     let value = 0

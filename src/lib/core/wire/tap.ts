@@ -28,14 +28,14 @@ export const pauseReading = (nc: NatsConnection): void => void getTransport(nc)?
 
 export const resumeReading = (nc: NatsConnection): void => void getTransport(nc)?.stream?.resume()
 
+const IGNORE: Listener = {message() {}, error() {}}
+
 const taps = new WeakMap<ProtocolHandler, Tap>()
 
 /** Passes messages of tapped subscriptions to their listeners, and everything else to nats.js. */
 export class Tap {
   private readonly handler: ProtocolHandler
   private readonly listeners = new Map<number, Listener>()
-  /** Listeners that threw an error. */
-  private readonly failed = new Set<Listener>()
   private scanner!: Scanner
 
   constructor(handler: ProtocolHandler) {
@@ -49,7 +49,11 @@ export class Tap {
     const others = {parse: (operation: Buffer) => this.forward(Buffer.from(operation))}
     this.scanner = new Scanner(others, this.listeners, (frame) => {
       const listener = this.listeners.get(frame.sid)!
-      this.attempt(listener, () => listener.message(frame))
+      try {
+        listener.message(frame)
+      } catch (thrown) {
+        this.fail(listener, thrown)
+      }
     })
   }
 
@@ -58,9 +62,7 @@ export class Tap {
     try {
       this.scanner.parse(chunk)
     } finally {
-      for (const listener of this.listeners.values()) {
-        this.attempt(listener, () => listener.chunk?.())
-      }
+      this.listeners.forEach(this.endChunk)
     }
   }
 
@@ -86,13 +88,19 @@ export class Tap {
     }
   }
 
-  private attempt(listener: Listener, action: () => void): void {
-    if (this.failed.has(listener)) return
+  private readonly endChunk = (listener: Listener): void => {
     try {
-      action()
+      listener.chunk?.()
     } catch (thrown) {
-      this.failed.add(listener)
-      listener.error(thrown)
+      this.fail(listener, thrown)
     }
+  }
+
+  /** A listener that threw an error gets no more messages. */
+  private fail(failed: Listener, thrown: unknown): void {
+    for (const [id, listener] of this.listeners) {
+      if (listener === failed) this.listeners.set(id, IGNORE)
+    }
+    failed.error(thrown)
   }
 }

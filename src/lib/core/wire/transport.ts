@@ -163,7 +163,9 @@ export class Transport implements NatsTransport {
     if (this.stage === 'resolve' && isAddress) this.stage = 'connect'
 
     const socket =
-      isAddress && this.prefersBun() ? new BunSocket(host, port) : this.connectWithNode(host, port)
+      isAddress && this.prefersBun()
+        ? new BunSocket(host, port, (chunk) => this.take(chunk))
+        : this.connectWithNode(host, port)
     await this.use(socket, 'connect')
     if (this.stage === 'connect') {
       passed?.('connect', {address: formatAddress({host: socket.remoteAddress!, port})})

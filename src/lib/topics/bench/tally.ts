@@ -176,7 +176,8 @@ export class Latencies {
     this.times++
   }
 
-  private flush(): void {
+  /** Adds the latest value to the histogram. `record` and `summary` do that if necessary. */
+  flush(): void {
     if (this.times === 0) return
     const nanoseconds = Math.min(Math.round(this.latest * 1e6), MAX_LATENCY)
     if (nanoseconds >= 0) {

@@ -54,27 +54,34 @@ function forKeys(
   messages: KeyMessages,
 ): Workload {
   const {create, isInBody, judge} = messages
-  const exchange = new Exchange(client, plan, {window: 1})
-  const makers = new Map<number, Dialogue['make']>()
+  const exchange = new Exchange(client, plan, {window: 1, isAnsweredOnce: true})
+  /** By the number of digits. */
+  const makers: Dialogue['make'][] = []
+  let key = 0
 
   const newMaker = (digits: number) => {
     const message = create('0'.repeat(digits))
     const vary = ({body, subjectEnd}: Layout) => {
       const end = isInBody ? body + message.data.length - '"}'.length : subjectEnd
-      return (block: Buffer, at: number, index: number) =>
-        writeDigits(block, at + end, digits, keyOf(index))
+      return (block: Buffer, at: number) => writeDigits(block, at + end, digits, key)
     }
     return exchange.frame({message, vary: [vary]}).make
   }
 
   const make: Dialogue['make'] = (index, count) => {
-    const digits = String(keyOf(index)).length
-    const maker = makers.get(digits) ?? newMaker(digits)
-    makers.set(digits, maker)
-    return maker(index, count)
+    key = keyOf(index)
+    const digits = countDigits(key)
+    makers[digits] ??= newMaker(digits)
+    return makers[digits](index, count)
   }
 
   return {work: (run) => exchange.run(run, {make, judge, bytes: plan.size})}
+}
+
+function countDigits(value: number): number {
+  let digits = 1
+  for (let limit = 10; limit <= value; limit *= 10) digits++
+  return digits
 }
 
 export function putKeys(options: WorkloadOptions<'bucket'>): Workload {

@@ -231,8 +231,10 @@ export class Exchange implements Receiver<void> {
   chunk(): void {
     if (this.answers === 0) return
     this.answers = 0
-    this.inFlight.advance()
-    if (!this.isPaced) this.send()
+    this.refill()
+
+    // Update the histogram while the server works on the next messages.
+    this.client.run?.tally.latencies.flush()
     if (this.isPaced || this.inFlight.waiting === 0 || this.client.run?.isOver) this.wake()
   }
 
@@ -265,9 +267,14 @@ export class Exchange implements Receiver<void> {
       }
     }
 
-    inFlight.advance()
-    if (!this.isPaced) this.send()
+    this.refill()
     this.wake()
+  }
+
+  /** Sends new messages in place of those that are answered. */
+  private refill(): void {
+    this.inFlight.advance()
+    if (!this.isPaced) this.send()
   }
 }
 

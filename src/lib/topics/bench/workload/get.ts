@@ -4,7 +4,7 @@ import {ApiError} from '../../../core/jetstream/api.ts'
 import type {StoredMessage} from '../../../core/jetstream/read/get.ts'
 import {readDigits, writePadded} from '../../../core/wire/frames.ts'
 import {checkLiveness} from '../../../core/wire/liveness.ts'
-import type {Frame} from '../../../core/wire/scanner.ts'
+import {type Frame, hasBytes} from '../../../core/wire/scanner.ts'
 import type {ClientRun} from '../client.ts'
 import {clock, sleep} from '../clock.ts'
 import type {GetFacts} from '../setup/read.ts'
@@ -21,7 +21,7 @@ const DIGITS = 16
  */
 export function getOneByOne({plan, client, facts}: WorkloadOptions<'stream'>): Workload {
   const {first, last, messages, direct, gaps} = facts as GetFacts
-  const exchange = new Exchange(client, plan, {window: 1})
+  const exchange = new Exchange(client, plan, {window: 1, isAnsweredOnce: true})
   const subject = `${client.api.prefix}.${direct ? 'DIRECT.GET' : 'STREAM.MSG.GET'}.${plan.stream.name}`
   let hasGaps = gaps
 
@@ -230,8 +230,7 @@ export function readDirectReply({chunk, headersStart, start, end}: Frame): Got {
     return {status: Number(line.slice(0, 3)), description: line.slice(4)}
   }
 
-  const hasOwnHeaders =
-    chunk.compare(ORIGIN, 0, ORIGIN.length, version, version + ORIGIN.length) !== 0
+  const hasOwnHeaders = !hasBytes(chunk, version, ORIGIN)
   if (!hasOwnHeaders) return {bytes: end - start}
 
   const cut = chunk.subarray(headersStart, start).lastIndexOf(ORIGIN)

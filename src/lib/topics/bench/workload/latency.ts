@@ -1,6 +1,7 @@
 import {CliError, ExitCode} from '../../../core/base/errors.ts'
 import {delay} from '../../../core/base/timer.ts'
 import {goDuration} from '../../../core/output/human.ts'
+import {sendNow} from '../../../core/wire/connection.ts'
 import type {Frame} from '../../../core/wire/scanner.ts'
 import {BenchClient, type ClientRun} from '../client.ts'
 import {clock, pause, sleep, whenAborted} from '../clock.ts'
@@ -20,7 +21,6 @@ import {getBody, type Workload, type WorkloadOptions, withPeriodicCheck} from '.
 const NEVER = new AbortController().signal
 /** The queue group of services (ADR-32). */
 const QUEUE = 'q'
-const PUB = Buffer.from('PUB ')
 
 /**
  * `bench service serve`: replies to each request with a body of the planned size. Requests before
@@ -30,8 +30,10 @@ export function serve(options: WorkloadOptions<'subject'>): Workload {
   const {plan, client, pool} = options
   const body = getBody(options)
   checkSize(client, body.length)
-  const tail = Buffer.concat([Buffer.from(` ${body.length}\r\n`), body, Buffer.from('\r\n')])
-  let replies: Buffer[] = []
+  const tail = ` ${body.length}\r\n${Buffer.from(body).toString('latin1')}\r\n`
+  /** The operations for the requests of the current chunk, one character for each byte. */
+  let replies = ''
+  let replyCount = 0
 
   /** Requests that do not count yet, and the times of the first and last reply. */
   let answered = 0
@@ -54,12 +56,11 @@ export function serve(options: WorkloadOptions<'subject'>): Workload {
     if (pool.isEmpty) run.completed.resolve()
   }
 
-  const send = (operations: Buffer[]) => {
-    if (operations.length === 0) return
-    client.send(Buffer.concat(operations))
+  const send = (operations: string, messages: number) => {
+    sendNow(client.connection, Buffer.from(operations, 'latin1'))
     last = clock()
     first ||= last
-    answered += operations.length / 3
+    answered += messages
     count()
   }
 
@@ -67,22 +68,23 @@ export function serve(options: WorkloadOptions<'subject'>): Workload {
     message({chunk, replyStart, replyEnd}: Frame) {
       if (replyEnd === replyStart) return
 
-      const operation = [PUB, Buffer.from(chunk.subarray(replyStart, replyEnd)), tail]
+      const operation = `PUB ${chunk.toString('latin1', replyStart, replyEnd)}${tail}`
       const {sleep} = plan
       if (!sleep) {
-        replies.push(...operation)
+        replies += operation
+        replyCount++
         return
       }
 
       delayed = delayed.then(async () => {
         await pause(sleep, client.run?.signal ?? NEVER)
-        send(operation)
+        send(operation, 1)
       })
     },
     chunk() {
-      const all = replies
-      replies = []
-      send(all)
+      if (replyCount > 0) send(replies, replyCount)
+      replies = ''
+      replyCount = 0
     },
   }
   client.receive(plan.subject, receiver, {queue: QUEUE})

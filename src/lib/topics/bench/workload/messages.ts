@@ -8,7 +8,7 @@ import {
   type Vary,
   writeDigits,
 } from '../../../core/wire/frames.ts'
-import type {Frame} from '../../../core/wire/scanner.ts'
+import {type Frame, hasBytes} from '../../../core/wire/scanner.ts'
 import type {BenchClient} from '../client.ts'
 import {type BenchmarkSettings, MARK_BYTES, STAMP_BYTES} from '../plan.ts'
 import {subjectDigits, subjectOrder} from '../subjects.ts'
@@ -127,10 +127,10 @@ export const findDigitsEnd = (headers: Uint8Array, text: string, digits: number)
  * Whether an answer means that there were no responders (ADR-4), for example while a stream has no
  * leader.
  */
-export const isNoResponders = ({headers, start, end}: Frame): boolean =>
-  start === end && headers.toString('latin1', 0, NO_RESPONDERS.length) === NO_RESPONDERS
+export const isNoResponders = ({chunk, headersStart, start, end}: Frame): boolean =>
+  start === end && start > headersStart && hasBytes(chunk, headersStart, NO_RESPONDERS)
 
-const NO_RESPONDERS = 'NATS/1.0 503'
+const NO_RESPONDERS = Buffer.from('NATS/1.0 503')
 
 export function writeMark(block: Buffer, at: number, run: number, index: number): void {
   block.writeUInt32LE(run, at)
