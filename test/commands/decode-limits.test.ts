@@ -40,6 +40,7 @@ test.each(Object.entries(REFUSED))('%s: is refused', async (_, {error, create}) 
 test.each([
   'JSON, wide and deep',
   'JSON, one text',
+  'JSON, numbers as keys',
   'MessagePack, numbers as keys',
   'Avro, records',
 ] as const)('%s: is decoded', async (name) => {

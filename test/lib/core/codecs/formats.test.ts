@@ -208,3 +208,12 @@ describe('schemas', () => {
     expect(codec.decode(Buffer.from([8, 7]))).toEqual({b: '7'})
   })
 })
+
+test('JSON with thousands of numbers as keys has the same values and errors', () => {
+  const value = Array.from({length: 2000}, (_, i) => ({[i]: `"${i}": text`}))
+  const text = JSON.stringify(value)
+  expect(json.decode(Buffer.from(text))).toEqual(value)
+  expect(() => json.decode(Buffer.from(text.replace('{"1999":', '{"1999"')))).toThrow(
+    'line 1, column 49763',
+  )
+})

@@ -9,14 +9,21 @@ import {Decimal} from './decimal.ts'
 import {isPlainNumber, toWhole} from './json-numbers.ts'
 import {findEndOfNumber, findEndOfText, JsonParser} from './json-parser.ts'
 
+/** In the executable, JSON.parse allocates up to 8 KB for a key such as "999". See `setKey`. */
+const MAX_NUMERIC_KEYS = 1000
+
 export const json: Codec = {
   name: 'json',
   decode(body, note) {
     const text = readText(body)
-    const {keys, hasPlainNumbers} = scan(text)
-    // JSON.parse is several times as fast, and checks the syntax.
-    const value = parse(text)
-    if (hasPlainNumbers && countKeys(value) === keys) return value
+    const {keys, numericKeys, hasPlainNumbers} = scan(text)
+    if (numericKeys > MAX_NUMERIC_KEYS) {
+      checkSyntax(text)
+    } else {
+      // JSON.parse is several times as fast, and checks the syntax.
+      const value = parse(text)
+      if (hasPlainNumbers && countKeys(value) === keys) return value
+    }
 
     const parser = new JsonParser(text, {
       parseNumber: (number) => parseNumber(number, note),
@@ -42,25 +49,36 @@ function parse(text: string): unknown {
   }
 }
 
+/** Parses a text with letters in its numeric keys. The positions in errors stay the same. */
+function checkSyntax(text: string): void {
+  parse(text.replace(/"\d(?=\d*"\s*:)/g, '"k'))
+}
+
+const isDigit = (code: number) => code >= 0x30 && code <= 0x39
+
 /**
  * Looks at a text before any value is created.
  *
  * @throws Error if it is above a limit
  */
-function scan(text: string): {keys: number; hasPlainNumbers: boolean} {
+function scan(text: string): {keys: number; numericKeys: number; hasPlainNumbers: boolean} {
   let depth = 0
   let keys = 0
+  let numericKeys = 0
   let values = 0
   let hasPlainNumbers = true
+  let textStart = 0
 
   for (let at = 0; at < text.length; at++) {
     const code = text.charCodeAt(at)
     if (code === 0x22) {
+      textStart = at + 1
       at = findEndOfText(text, at)
       values++
     } else if (code === 0x3a) {
       keys++
-    } else if (code >= 0x30 && code <= 0x39) {
+      if (isDigit(text.charCodeAt(textStart))) numericKeys++
+    } else if (isDigit(code)) {
       const end = findEndOfNumber(text, at)
       hasPlainNumbers &&= isPlainNumber(text, at, end)
       at = end - 1
@@ -77,7 +95,7 @@ function scan(text: string): {keys: number; hasPlainNumbers: boolean} {
   }
 
   if (values > MAX_VALUES) throw tooManyValues()
-  return {keys, hasPlainNumbers}
+  return {keys, numericKeys, hasPlainNumbers}
 }
 
 /**
