@@ -21,7 +21,7 @@ for (const i of numbers) {
 const last = `S${numbers.at(-1)}`
 
 const program = `stty cols 200 rows 60; echo "PID $$"; exec '${commandFor(BIN, folder).join("' '")}' browse --server ${url}`
-const figures = {'first picture': [], 'last streams': [], 'sorted by problem': [], 'stream ls': []}
+const figures = {'first picture': [], 'last streams': [], 'sorted by lag': [], 'stream ls': []}
 let idle = {}
 for (let round = 1; round <= ROUNDS; round++) {
   const started = performance.now()
@@ -48,7 +48,7 @@ for (let round = 1; round <= ROUNDS; round++) {
   figures['first picture'].push(await until(/❯ S00000/, started))
   const pid = /PID (\d+)/.exec(output)[1]
   figures['last streams'].push(await press('\u001b[F', new RegExp(`❯ ${last}`)))
-  figures['sorted by problem'].push(await press('s', /by problem[\s\S]*❯ S00000/))
+  figures['sorted by lag'].push(await press('s', /by lag[\s\S]*❯ S00000/))
   if (round === ROUNDS) idle = await measureIdle(pid)
   child.stdin.write('q')
   await once(child, 'exit')

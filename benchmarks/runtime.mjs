@@ -1,13 +1,15 @@
 // Chooses how the measured programs run: compiled like the executable, or on Node with RUNTIME=node.
 import {execFileSync} from 'node:child_process'
-import {basename, join} from 'node:path'
+import {basename, join, resolve} from 'node:path'
 import {fetchBun} from '../scripts/bun.mjs'
 import {compileOptimized} from '../scripts/compile.mjs'
 
 export const BIN = join(import.meta.dirname, '..', 'bin', 'nats.js')
 export const IS_COMPILED = process.env.RUNTIME !== 'node'
 
-const compiled = new Map()
+/** NATS_PROGRAM names an executable that is compiled already. */
+const {NATS_PROGRAM} = process.env
+const compiled = new Map(NATS_PROGRAM ? [[BIN, resolve(NATS_PROGRAM)]] : [])
 
 /** Compiles this program or a plain loop into a folder, once. */
 export function compileOnce(script, folder) {

@@ -21,6 +21,8 @@ import {getBody, type Workload, type WorkloadOptions, withPeriodicCheck} from '.
 const NEVER = new AbortController().signal
 /** The queue group of services (ADR-32). */
 const QUEUE = 'q'
+/** Replies are collected for one write up to this size. */
+const MAX_REPLY_BYTES = 1024 * 1024
 
 /**
  * `bench service serve`: replies to each request with a body of the planned size. Requests before
@@ -64,6 +66,12 @@ export function serve(options: WorkloadOptions<'subject'>): Workload {
     count()
   }
 
+  const sendReplies = () => {
+    if (replyCount > 0) send(replies, replyCount)
+    replies = ''
+    replyCount = 0
+  }
+
   const receiver = {
     message({chunk, replyStart, replyEnd}: Frame) {
       if (replyEnd === replyStart) return
@@ -73,6 +81,7 @@ export function serve(options: WorkloadOptions<'subject'>): Workload {
       if (!sleep) {
         replies += operation
         replyCount++
+        if (replies.length >= MAX_REPLY_BYTES) sendReplies()
         return
       }
 
@@ -81,11 +90,7 @@ export function serve(options: WorkloadOptions<'subject'>): Workload {
         send(operation, 1)
       })
     },
-    chunk() {
-      if (replyCount > 0) send(replies, replyCount)
-      replies = ''
-      replyCount = 0
-    },
+    chunk: sendReplies,
   }
   client.receive(plan.subject, receiver, {queue: QUEUE})
 
