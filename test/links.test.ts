@@ -30,3 +30,21 @@ test('links between the pages have existing targets', () => {
   )
   expect(broken).toEqual([])
 })
+
+test('the pages for contributors name only source files that exist', () => {
+  const files = ['src', 'test', 'scripts']
+    .flatMap((folder) =>
+      readdirSync(join(ROOT, folder), {recursive: true, encoding: 'utf8'}).map(
+        (name) => `/${folder}/${name}`,
+      ),
+    )
+    .concat('/vitest.config.ts', '/src/commands/welcome.ts')
+  const names = pages
+    .filter((page) => /contributing/i.test(page))
+    .flatMap(
+      (page) => readFileSync(join(ROOT, page), 'utf8').match(/\w[\w./-]*\.(ts|mjs)\b/g) ?? [],
+    )
+
+  expect(names).not.toEqual([])
+  expect(names.filter((name) => !files.some((file) => file.endsWith(`/${name}`)))).toEqual([])
+})

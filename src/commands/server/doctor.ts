@@ -46,8 +46,8 @@ export default class ServerDoctor extends NatsCommand {
   readonly impact = 'reads'
   static override summary = 'Diagnose problems on all servers'
   static override description =
-    'Shows each problem with the affected servers, streams, consumers or accounts, and a command that shows details. Critical ' +
-    'problems come first. For problems of streams, that command needs a user of their account. Requires the system account, or --monitor. With the contexts NAME and NAME-sys it uses both, and also finds the streams of NAME whose servers are all down. The exit code is 0 without problems, 1 with warnings, and 2 with critical problems. Notes do not change it, unless --check names their check.'
+    'Shows each problem with the affected servers, streams, consumers or accounts, and what to do. Critical ' +
+    'problems come first. Commands for problems of streams need a user of their account. Requires the system account, or --monitor. With the contexts NAME and NAME-sys it uses both, and also finds the streams of NAME whose servers are all down. The exit code is 0 without problems, 1 with warnings, and 2 with critical problems. Notes do not change it, unless --check names their check.'
   static override examples = examples(
     '',
     '--skip monitoring --skip versions',
