@@ -15,10 +15,11 @@ const isRecorder = options[0] === '--record'
 const {version} = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
 
 /**
- * Parts of Bun that no code here uses. `websocket` is used, because Bun replaces the package ws.
+ * Parts of Bun that no code here uses. `websocket` is used, because Bun replaces the package ws, and
+ * `intl-segmenter` by the prompts.
  */
 const UNUSED = `
-  archive bun-jsc bundler cli color cookie cron csrf dialogs fs-router glob html-rewriter http2 http3 image inspector intl-segmenter
+  archive bun-jsc bundler cli color cookie cron csrf dialogs fs-router glob html-rewriter http2 http3 image inspector
   json5 jsonc jsonl markdown native-code node-vm password plugin process-report profiler redis s3 secrets semver shell source-maps sql
   sqlite temporal terminal test toml udp url-pattern webassembly webview xml yaml`
 
