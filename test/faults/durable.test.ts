@@ -9,14 +9,24 @@ import {type Scenario, sweep} from '../support/faults/sweep.ts'
 import type {Context} from '../support/faults/trial.ts'
 
 const MESSAGES = 3
-/** The server redelivers in real time, which is a second of the clock. */
-const ACK_WAIT_MS = 10
+/**
+ * The server redelivers in real time, where 10 ms are a second of the clock. Later redeliveries are
+ * rarer: on a busy machine they would leave no pause in which a blocked connection is noticed.
+ */
+const BACKOFF_MS = [10, 10, 10, 10, 10, 100]
 const SPEED = 100
+/** Redeliveries count, too, and must not end a fetch. */
+const MAX_DELIVERIES = 10_000
 
 type Source = (context: Context, info: ConsumerInfo, receiver: Receiver) => Promise<void>
 
 const fetchSome: Source = ({api, warn, interrupt}, info, receiver) =>
-  new Pull(api, info, receiver, {count: 100, timeout: api.timeout, warn, interrupt}).run()
+  new Pull(api, info, receiver, {
+    count: MAX_DELIVERIES,
+    timeout: api.timeout,
+    warn,
+    interrupt,
+  }).run()
 
 const pull: Source = ({api, warn, interrupt}, info, receiver) =>
   new Pull(api, info, receiver, {count: Infinity, timeout: Infinity, warn, interrupt}).run()
@@ -75,7 +85,8 @@ const consume = (name: string, source: Source, acknowledging: Acknowledging): Sc
     const config = {
       durable_name: 'C',
       ack_policy: 'explicit',
-      ack_wait: ACK_WAIT_MS * 1e6,
+      backoff: BACKOFF_MS.map((ms) => ms * 1e6),
+      max_deliver: MAX_DELIVERIES,
       max_ack_pending: 1,
       deliver_subject: source === push ? `push.${stream.name}` : undefined,
     }
