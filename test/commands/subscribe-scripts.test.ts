@@ -151,7 +151,7 @@ describe.each([
     async (trap) => {
       const {words, info} = await prepareCommand(1)
       const running = nats.start(words(`trap "${trap}" TERM; echo started; sleep 60 & wait`))
-      await running.waitForOutput()
+      await running.waitFor('stdout', /started/)
       running.kill()
       expect((await running.done).code).toBe(130)
       expect(await info()).toMatchObject({num_ack_pending: 1})
