@@ -169,7 +169,7 @@ export class Scanner {
    */
   private message(chunk: Buffer, at: number, from: number, headers: 0 | 1): number {
     const {tokens} = this
-    // `| 0` tells the compiler of the executable that these are integers.
+    // With `| 0`, the executable is compiled for integers.
     const length = chunk.length | 0
     let count = 0
     let i = from | 0
