@@ -9,6 +9,7 @@ import {atEnd} from '../../support/lifetime.ts'
 import {nats} from '../../support/run/cli.ts'
 import {finds} from '../../support/run/doctor.ts'
 import {type Client, connectTo, until} from '../../support/servers/client.ts'
+import {connectAsCommand} from '../../support/servers/connection.ts'
 import {NOWHERE} from '../../support/servers/nowhere.ts'
 import {startServer} from '../../support/servers/server.ts'
 import {type System, startSystem} from '../../support/servers/system.ts'
@@ -80,7 +81,7 @@ test('finds slow consumers and busy cores', async () => {
 })
 
 test('finds rare problems in modified answers', async () => {
-  const live = new LiveServers((await connectTo(system.url)).nc, 60_000)
+  const live = new LiveServers(await connectAsCommand(system.url), 60_000)
   // biome-ignore lint/suspicious/noExplicitAny: answers have different types
   const change = ({server, data}: {server: ServerInfo; data: any}) => {
     if (server.name === 'N1' && data.jetstream) data.jetstream.meta.pending = 5000

@@ -6,6 +6,7 @@ import {Poller} from '../../../src/lib/topics/server/watch.ts'
 import {temporaryFolder} from '../../support/lifetime.ts'
 import type {Running} from '../../support/run/cli.ts'
 import {connectTo} from '../../support/servers/client.ts'
+import {connectAsCommand} from '../../support/servers/connection.ts'
 import {type System, startSystem} from '../../support/servers/system.ts'
 
 let system: System
@@ -231,7 +232,7 @@ test('reports servers that hang or stop, and continues with the others', async (
   const [first, , third] = system.servers
   const url = first!.url.replace('://', '://sys:p@')
   const poller = new Poller(
-    new LiveServers((await connectTo(url)).nc, 5000),
+    new LiveServers(await connectAsCommand(url), 5000),
     {kind: 'STATSZ'},
     () => 0,
   )

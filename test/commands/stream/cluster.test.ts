@@ -5,6 +5,7 @@ import {stepDown} from '../../../src/lib/core/jetstream/step-down.ts'
 import {streamGroup, streamInfo} from '../../../src/lib/core/jetstream/streams.ts'
 import {temporaryFolder} from '../../support/lifetime.ts'
 import {connectTo} from '../../support/servers/client.ts'
+import {connectAsCommand} from '../../support/servers/connection.ts'
 import {startCluster} from '../../support/servers/server.ts'
 
 const STREAMS = ['B1', 'B2', 'B3', 'B4', 'B5', 'B6']
@@ -12,7 +13,7 @@ const WAIT = {timeout: 100_000}
 
 const servers = await startCluster(3)
 const {nc: connection, createStream} = await connectTo(servers.url)
-const api = new JetStreamApi(connection, {timeout: 10_000})
+const api = new JetStreamApi(await connectAsCommand(servers.url), {timeout: 10_000})
 for (const name of [...STREAMS, 'R2', 'R1']) {
   const replicas = {R1: 1, R2: 2}[name] ?? 3
   await createStream(name, {

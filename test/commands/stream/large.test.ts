@@ -2,11 +2,12 @@ import {connect} from '@nats-io/transport-node'
 import {expect, test} from 'vitest'
 import {JetStreamApi} from '../../../src/lib/core/jetstream/api.ts'
 import {streamInfo} from '../../../src/lib/core/jetstream/streams.ts'
+import {connectAsCommand} from '../../support/servers/connection.ts'
 import {startServer} from '../../support/servers/server.ts'
 
 const {url, nats} = await startServer({jetstream: true})
 const connection = await connect({servers: url})
-const api = new JetStreamApi(connection, {timeout: 20_000})
+const api = new JetStreamApi(await connectAsCommand(url), {timeout: 20_000})
 
 /**
  * Stores an empty message on each subject. It waits for the acknowledgment of every 2000th message,

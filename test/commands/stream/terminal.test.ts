@@ -5,17 +5,16 @@ import {describe, expect, test} from 'vitest'
 import {JetStreamApi} from '../../../src/lib/core/jetstream/api.ts'
 import {temporaryFolder} from '../../support/lifetime.ts'
 import type {Running} from '../../support/run/cli.ts'
+import {connectAsCommand} from '../../support/servers/connection.ts'
 import {NOWHERE} from '../../support/servers/nowhere.ts'
 import {startServer} from '../../support/servers/server.ts'
 
 const {url, nats} = await startServer({jetstream: true})
-const connection = await connect({servers: url})
-const api = new JetStreamApi(connection, {timeout: 5000})
+const api = new JetStreamApi(await connectAsCommand(url), {timeout: 5000})
 const description = 'a long description of what this stream is for, and for whom'
 for (const name of ['ORIGIN', 'OTHER', 'KV_HIDDEN']) {
   await api.request(`STREAM.CREATE.${name}`, {name, subjects: [name], description})
 }
-await connection.close()
 
 const terminal = (line: string, options: {cols?: number; rows?: number} = {}) =>
   nats.inTerminal(line.split(' '), {...options, env: {NATS_URL: url}})

@@ -6,6 +6,7 @@ import {delay} from '../base/timer.ts'
 import type {Settings} from '../connection/settings.ts'
 import {MAX_SUBJECT_LENGTH} from '../message/subject.ts'
 import {goDuration} from '../output/human.ts'
+import {Wait} from '../wire/wait.ts'
 import {collectPages, type Listing} from './pages.ts'
 
 /**
@@ -144,7 +145,7 @@ export class JetStreamApi {
       return this.connection.request(full, body, options).finally(() => this.throwIfAborted())
     }
     try {
-      return await (canRepeat ? sendRepeatedly(send, timeout) : send(timeout))
+      return await (canRepeat ? sendRepeatedly(this.connection, send, timeout) : send(timeout))
     } catch (error) {
       throw this.explain(error as Error, full, timeout)
     }
@@ -193,22 +194,26 @@ export class JetStreamApi {
 
 /** Repeats a request and returns the first response. */
 async function sendRepeatedly(
+  connection: NatsConnection,
   send: (timeout: number) => Promise<Msg>,
   timeout: number,
 ): Promise<Msg> {
   const end = performance.now() + timeout
-  let timer: NodeJS.Timeout | undefined
+  let cancel = () => {}
   try {
     return await new Promise((resolve, reject) => {
+      const attempt = (limit: number) => {
+        send(limit).then(resolve, reject)
+        cancel = new Wait(connection).after(REPEAT_MS, () => {
+          const left = end - performance.now()
+          if (left > 0) attempt(left)
+        })
+      }
       // The first request is sent even without time left, because only its timeout ends the wait.
-      send(timeout).then(resolve, reject)
-      timer = setInterval(() => {
-        const left = end - performance.now()
-        if (left > 0) send(left).then(resolve, reject)
-      }, REPEAT_MS)
+      attempt(timeout)
     })
   } finally {
-    clearInterval(timer)
+    cancel()
   }
 }
 

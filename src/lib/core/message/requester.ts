@@ -1,10 +1,10 @@
 import {createInbox, type NatsConnection, type Subscription} from '@nats-io/nats-core'
 import {CliError, ExitCode} from '../base/errors.ts'
-import {after} from '../base/timer.ts'
 import {isRefusal} from '../connection/flush.ts'
 import {goDuration, number} from '../output/human.ts'
 import {encodedHeaders, inboxPrefix} from '../wire/internals.ts'
 import {checkLiveness} from '../wire/liveness.ts'
+import {Wait} from '../wire/wait.ts'
 import {fromMsg, type Message} from './headers.ts'
 import {createHeaderBlock, type Outgoing} from './outgoing.ts'
 
@@ -79,6 +79,7 @@ export class Requester {
     }
 
     let isAnswered = false
+    let cancel = () => {}
     const started = performance.now()
     this.unsubscribe()
     const subscription = this.nc.subscribe(inbox, {
@@ -99,42 +100,50 @@ export class Requester {
 
       this.lastSubject = request.subject
 
-      const end = started + timeout
-      let deadline = end
+      let lastRtt = 0
+      let isLate = false
+      const end = () => {
+        isLate = true
+        wake()
+      }
+      const cancelTimeout = new Wait(this.nc).after(timeout, end)
+      let cancelGap = () => {}
+      cancel = () => {
+        cancelTimeout()
+        cancelGap()
+      }
+
       for (let received = 0; ; ) {
         const reply = replies.shift()
         if (reply) {
           if (isNoResponders(reply.message)) throw noResponders(request)
 
           received++
+          lastRtt = reply.rtt
           yield reply
           isAnswered = received === wanted || (untilEmpty && reply.message.data.length === 0)
           if (isAnswered) return
-
-          if (gap !== undefined) {
-            deadline = Math.min(end, started + reply.rtt + Math.max(gap, silenceFactor * reply.rtt))
-          }
 
           continue
         }
 
         if (failure) throw failure
-        const left = deadline - performance.now()
-        if (left <= 0) {
+        if (isLate) {
           if (received > 0 && wanted === 0 && !untilEmpty) return
           if (received === 0) checkLiveness(this.nc)
           throw incomplete(request, options, received)
         }
 
+        if (gap !== undefined && received > 0) {
+          cancelGap = new Wait(this.nc).after(Math.max(gap, silenceFactor * lastRtt), end)
+        }
         await new Promise<void>((resolve) => {
-          const cancel = after(left, resolve)
-          wake = () => {
-            cancel()
-            resolve()
-          }
+          wake = resolve
         })
+        cancelGap()
       }
     } finally {
+      cancel()
       this.subscription = subscription
       // Unsubscribe together with the next request, to save a packet.
       if (isAnswered) setImmediate(() => this.subscription === subscription && this.unsubscribe())

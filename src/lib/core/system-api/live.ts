@@ -1,12 +1,12 @@
 import {createInbox, type Msg, type NatsConnection} from '@nats-io/nats-core'
 import {CliError, ExitCode} from '../base/errors.ts'
 import {toJson} from '../base/json.ts'
-import {after} from '../base/timer.ts'
 import {isRefusal} from '../connection/flush.ts'
 import {MIN_SILENCE_MS, SILENCE_FACTOR} from '../message/requester.ts'
 import {goDuration} from '../output/human.ts'
 import {inboxPrefix} from '../wire/internals.ts'
 import {checkLiveness} from '../wire/liveness.ts'
+import {Wait} from '../wire/wait.ts'
 import {type Answer, type Fault, isFault, NO_ANSWER, readAnswer, type ServerInfo} from './answer.ts'
 import {Census} from './census.ts'
 import {isFirstPage, type PageOptions, planNextPage} from './paging.ts'
@@ -128,7 +128,7 @@ class Broadcast {
     })
 
     // Outside the system account a subscriber to `>` may receive the PING without answering.
-    const cancelAsking = after(MIN_SILENCE_MS, () => {
+    const cancelAsking = new Wait(this.nc).after(MIN_SILENCE_MS, () => {
       if (this.known.size === 0 && !this.requests.has('0')) this.askAll()
     })
     const subscription = this.nc.subscribe(`${this.inbox}.*`, {
@@ -276,7 +276,8 @@ class Broadcast {
     const {timeout, last, question} = this
     const unknown = Math.max(MIN_SILENCE_MS, SILENCE_FACTOR * last)
     const silence = question.maxSilence ?? (this.active > 0 ? timeout / 2 : unknown)
-    this.cancel = after(last === 0 ? timeout : Math.min(timeout, silence), () => this.end())
+    const limit = last === 0 ? timeout : Math.min(timeout, silence)
+    this.cancel = new Wait(this.nc).after(limit, () => this.end())
   }
 
   private outcome(): RequestOutcome {

@@ -11,14 +11,19 @@ import {
   ProtocolHandler,
   type Publisher,
   type PublishOptions,
+  type Request,
+  type RequestOne,
   type RequestOptions,
   type Server,
   type Status,
   type SubscriptionImpl,
+  TimeoutError,
 } from '@nats-io/nats-core/internal'
+import {Link} from './link.ts'
 import {watchPongs} from './liveness.ts'
 import {Tap} from './tap.ts'
 import type {Transport, TransportOwner} from './transport.ts'
+import {Wait} from './wait.ts'
 
 /*
  * Everything that we change in nats.js. Each method is changed once, and its lines are in the order in which things
@@ -45,6 +50,8 @@ export type Traffic = {
 
 /** From this size on, copying costs more than a separate write. */
 const LARGE_BYTES = 16 * 1024
+/** The default timeout of nats.js. */
+const REQUEST_MS = 1000
 
 /** In the types of nats.js the constructor is private. */
 const BaseConnection = NatsConnectionImpl as unknown as new (
@@ -72,8 +79,19 @@ export class Connection extends BaseConnection {
     this.protocol = new Handler(this, react)
   }
 
+  /** Its timeout is that of a `Wait`, and not the timer of nats.js. */
   override request(subject: string, payload?: Payload, options?: RequestOptions): Promise<Msg> {
-    return this.protocol.confirmedBy(super.request(subject, payload, options))
+    const {protocol} = this
+    const answer = super.request(subject, payload, options)
+    const request = protocol.newRequest as RequestOne | undefined
+    protocol.newRequest = undefined
+    if (!request) return answer
+
+    request.timer.cancel()
+    const timeout = options?.timeout ?? REQUEST_MS
+    const cancel = new Wait(this).after(timeout, () => request.cancel(new TimeoutError()))
+    answer.then(cancel, cancel)
+    return protocol.confirmedBy(answer)
   }
 
   /** Also rejects if the server refused a publication that was sent before it. */
@@ -101,6 +119,9 @@ export class Handler extends BaseHandler {
    * subscription.
    */
   readonly tap = new Tap(this)
+  readonly link: Link
+  /** The request that nats.js has just created. */
+  newRequest: Request | undefined
   /** The number of flushes that have not returned. */
   flushing = 0
   /** A refused publication that the next flush reports. */
@@ -116,7 +137,14 @@ export class Handler extends BaseHandler {
   constructor(connection: Connection, react: (status: Status) => void) {
     super(connection.options, connection)
     this.react = react
-    this.expectPong = watchPongs(this, connection.options.timeout!)
+    const peer = {
+      isConnected: () => this.connected,
+      isPaused: () => (this.transport as Transport).stream?.isPaused() === true,
+      isReceiving: () => this.tap.isReceiving,
+      ping: () => this.ping(),
+    }
+    this.link = new Link(peer, connection.options.timeout!)
+    this.expectPong = watchPongs(this.link, () => this.disconnect())
 
     for (const owner of [this.subscriptions, this.muxSubscriptions]) {
       const handle = owner.handleError.bind(owner) as (...args: unknown[]) => boolean
@@ -130,11 +158,17 @@ export class Handler extends BaseHandler {
 
   override dial(server: Server): Promise<void> {
     this.tap.restart()
+    this.link.restart()
     const {info} = this
     const dialed = super.dial(server)
     // nats.js forgets the limits of the server, which publishing needs while disconnected.
     this.info = info
     return dialed
+  }
+
+  override request(request: Request): Request {
+    this.newRequest = request
+    return super.request(request)
   }
 
   override publish(subject: string, payload?: Payload, options?: PublishOptions): void {
@@ -144,7 +178,11 @@ export class Handler extends BaseHandler {
 
   override sendCommand(command: string | Uint8Array, ...payloads: Uint8Array[]): void {
     // Other commands, such as SUB, are strings without a payload.
-    if (payloads.length > 0 || typeof command !== 'string') this.sent++
+    if (payloads.length > 0 || typeof command !== 'string') {
+      let bytes = command.length
+      for (const {length} of payloads) bytes += length
+      this.count(bytes)
+    }
     if (!this.connected || !payloads.some(({length}) => length >= LARGE_BYTES)) {
       super.sendCommand(command, ...payloads)
       return
@@ -156,18 +194,38 @@ export class Handler extends BaseHandler {
     transport.sendParts([Buffer.from(command as string), ...payloads])
   }
 
+  /** To be called before a publication is sent. It may send a PING. */
+  count(bytes: number): void {
+    if (this.link.isPingDue) this.ping()
+    this.link.sent += bytes
+    this.sent++
+  }
+
+  private ping(): void {
+    if (this.connected && !this.isClosed()) this.flush().catch(() => {})
+  }
+
   /** Sends a PING. */
   override flush(pong?: Deferred<void>): Promise<void> {
+    this.link.notePing()
     const answered = super.flush(pong)
     this.expectPong()
     return this.confirmedBy(answered)
   }
 
+  override processPong(): void {
+    if (this.connected) this.link.notePong()
+    else this.link.noteLogin()
+    super.processPong()
+  }
+
   /** Servers process operations in order, so each answer confirms everything sent before it. */
   confirmedBy<T>(answer: Promise<T>): Promise<T> {
-    const {sent} = this
+    const {sent, link} = this
+    const bytes = link.sent
     const confirm = () => {
       this.confirmed = Math.max(this.confirmed, sent)
+      link.noteConfirmed(bytes)
     }
     answer.then(confirm, () => {})
     return answer
@@ -256,12 +314,12 @@ export function sendOperations(connection: NatsConnection, bytes: Uint8Array): v
 /** Like `sendOperations`, without waiting for further operations to write with these. */
 export function sendNow(connection: NatsConnection, bytes: Uint8Array): void {
   const {protocol} = connection as Connection
-  if (!protocol.connected || protocol.outbound.size() > 0) {
+  if (!protocol.connected || protocol.outbound.size() > 0 || protocol.link.isPingDue) {
     sendOperations(connection, bytes)
     return
   }
 
-  protocol.sent++
+  protocol.count(bytes.length)
   protocol.transport.send(bytes)
 }
 

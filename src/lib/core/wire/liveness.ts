@@ -1,56 +1,60 @@
-import type {NatsConnection, ProtocolHandler} from '@nats-io/nats-core/internal'
-import {getProtocolHandler} from './internals.ts'
-import type {Transport} from './transport.ts'
+import type {NatsConnection} from '@nats-io/nats-core'
+import {isConnected} from './internals.ts'
+import {type Link, MIN_RATE, type Ping} from './link.ts'
 
 const INTERVAL_MS = 250
-/** The pauses between data that add up to a lost PING, in timeouts. */
-const MAX_PAUSES = 6
+/** The time in which the link was idle that adds up to a lost PING, in timeouts. */
+const MAX_IDLE_TIMEOUTS = 6
+/** After this time, a server disconnects a client whose PONGs are as late. */
+const MAX_DELAY_MS = 240_000
 
 /**
  * Disconnects from a server that does not answer a PING, so that nats.js reconnects. Every flush
- * sends a PING. A server is stuck if, for `timeout` milliseconds, it sent nothing and accepted none
- * of the bytes that were written before the PING. Later bytes do not count, because the operating
- * system accepts them even if the server is stuck. Nor does the time while this program does not
- * read. If only our direction is blocked, heartbeats still arrive, so the pauses between them count.
+ * sends a PING. It is lost if the server is silent. If only our direction is blocked, messages
+ * still arrive: then it is lost if they are too few to have delayed the PONG for so long. The time
+ * while this program does not read does not count.
  *
  * @returns a function to call after each PING
  */
-export function watchPongs(handler: ProtocolHandler, timeout: number): () => void {
-  let timer: NodeJS.Timeout | undefined
-  /** The oldest unanswered PING, and the number of bytes written when it was found. */
-  let ping: unknown
-  let written = 0
-  let progress = 0
-  let progressAt = 0
-  /** Milliseconds without progress since that PING. */
-  let pauses = 0
+export function watchPongs(link: Link, disconnect: () => void): () => void {
+  const {timeout, peer} = link
   const interval = Math.min(INTERVAL_MS, Math.ceil(timeout / 4))
+  let timer: NodeJS.Timeout | undefined
+  /** The oldest unanswered PING, and the milliseconds since it is that. */
+  let ping: Ping | undefined
+  let waited = 0
+  let idle = 0
+  /** The milliseconds for which the received data may still keep the slowest link busy. */
+  let busy = 0
+  let received = 0
+  let wasSilent = false
 
   const look = () => {
-    const transport = handler.transport as Transport
-    const {stream, socket, received} = transport
-    if (handler.pongs.length === 0 || !handler.connected) return stop()
+    const {oldestPing} = link
+    if (!oldestPing || !peer.isConnected()) return stop()
 
-    const sent = (socket?.bytesWritten ?? 0) - (socket?.writableLength ?? 0)
-    if (handler.pongs[0] !== ping) {
-      ping = handler.pongs[0]
-      written = socket?.bytesWritten ?? 0
-      pauses = 0
+    // Two looks in a row: data may be waiting to be read, and requests report their timeouts first.
+    const isSilent = link.isSilent(oldestPing.sentAt)
+    const isStuck = isSilent && wasSilent
+    wasSilent = isSilent
+
+    if (oldestPing !== ping) {
+      ping = oldestPing
+      waited = 0
+      idle = 0
     }
+    busy = Math.min(timeout, busy + (link.received - received) / MIN_RATE)
+    received = link.received
+    if (peer.isPaused()) return
 
-    const now = performance.now()
-    const current = received + Math.min(sent, written)
-    if (current !== progress || stream?.isPaused()) {
-      progress = current
-      progressAt = now
-      return
-    }
+    waited += interval
+    idle += Math.max(0, interval - busy)
+    busy = Math.max(0, busy - interval)
 
-    pauses += interval
-    if (now - progressAt >= timeout || pauses >= MAX_PAUSES * timeout) {
+    const maxIdle = MAX_IDLE_TIMEOUTS * timeout + link.uploadTime
+    if (isStuck || idle >= maxIdle || waited >= Math.max(maxIdle, MAX_DELAY_MS)) {
       stop()
-      handler.dispatchStatus({type: 'staleConnection'})
-      transport.disconnect()
+      disconnect()
     }
   }
 
@@ -60,9 +64,9 @@ export function watchPongs(handler: ProtocolHandler, timeout: number): () => voi
   }
 
   return () => {
-    if (timer || !handler.connected) return
-    progress = 0
-    progressAt = performance.now()
+    if (timer || !peer.isConnected()) return
+    received = link.received
+    wasSilent = false
     timer = setInterval(look, interval).unref()
   }
 }
@@ -72,5 +76,5 @@ export function watchPongs(handler: ProtocolHandler, timeout: number): () => voi
  * stuck.
  */
 export function checkLiveness(nc: NatsConnection): void {
-  if (getProtocolHandler(nc).connected) nc.flush().catch(() => {})
+  if (isConnected(nc)) nc.flush().catch(() => {})
 }

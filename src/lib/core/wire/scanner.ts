@@ -94,6 +94,10 @@ export class Scanner {
     this.onMessage = onMessage
   }
 
+  get isIncomplete(): boolean {
+    return this.carry !== undefined
+  }
+
   parse(chunk: Buffer): void {
     let at = 0
     while (this.carry && at < chunk.length) at = this.complete(chunk, at)

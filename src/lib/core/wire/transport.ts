@@ -60,8 +60,6 @@ export class Transport implements NatsTransport {
   encrypted = false
   /** OCSP response of the server. */
   staple?: Buffer
-  /** Bytes from the server. */
-  received = 0
   private owner!: TransportOwner
   /** Received before nats.js starts reading. */
   private early: Buffer[] | undefined = []
@@ -327,7 +325,6 @@ export class Transport implements NatsTransport {
   private read(chunk: Buffer): void {
     if (this.isClosed || this.isBroken) return
 
-    this.received += chunk.length
     try {
       this.owner.read(chunk)
     } catch (error) {

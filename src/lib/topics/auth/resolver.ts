@@ -1,8 +1,9 @@
-import type {NatsConnection, RequestStrategy} from '@nats-io/nats-core'
+import type {NatsConnection} from '@nats-io/nats-core'
 import {CliError, ExitCode, NotFoundError} from '../../core/base/errors.ts'
 import {isObject} from '../../core/base/json.ts'
 import {quote} from '../../core/base/text.ts'
 import {tryJson} from '../../core/jetstream/api.ts'
+import {IncompleteAnswer, MIN_SILENCE_MS, Requester} from '../../core/message/requester.ts'
 import {conform} from '../../core/system-api/conform.ts'
 import {collectAnswers, noSystemAccount, type Servers} from '../../core/system-api/servers.ts'
 import type {AccountClaims, Claims} from './claims.ts'
@@ -30,28 +31,22 @@ export type Update = {server: string; ok: boolean; message: string}
  *   response, because some servers may not respond
  */
 async function ask({nc, names, timeout}: Audience, subject: string, body = '', first = false) {
-  const strategy = (first ? 'stall' : 'count') as RequestStrategy
+  const gap = first ? MIN_SILENCE_MS : undefined
+  const options = {replies: names.length, untilEmpty: false, timeout, gap}
   const responses: string[] = []
   try {
-    const messages = await nc.requestMany(subject, body, {
-      strategy,
-      maxMessages: names.length,
-      maxWait: timeout,
-    })
-    for await (const message of messages) {
-      responses.push(message.string())
-      if (first && (responses.at(-1) || responses.length === names.length)) break
+    const replies = new Requester(nc).request({subject, data: Buffer.from(body)}, options)
+    for await (const {message} of replies) {
+      responses.push(Buffer.from(message.data).toString())
+      if (first && message.data.length > 0) break
     }
   } catch (error) {
-    if (isNoResponders(error)) return undefined
-    throw error
+    if (!(error instanceof IncompleteAnswer)) throw error
+    if (error.exitCode === ExitCode.NoResponders) return undefined
   }
 
   return responses
 }
-
-const isNoResponders = (error: unknown): boolean =>
-  error instanceof Error && (error.name === 'NoResponders' || isNoResponders(error.cause))
 
 export async function serverNames(servers: Servers): Promise<string[]> {
   const {answers, faults} = await collectAnswers(servers, {kind: 'STATSZ'})

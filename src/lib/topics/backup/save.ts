@@ -9,7 +9,9 @@ import {ApiError, isNotFound, type JetStreamApi} from '../../core/jetstream/api.
 import {readStreamInfo, streamInfo} from '../../core/jetstream/streams.ts'
 import {bytes, duration, goDuration} from '../../core/output/human.ts'
 import {inboxPrefix} from '../../core/wire/internals.ts'
+import {getLink} from '../../core/wire/link.ts'
 import {checkLiveness} from '../../core/wire/liveness.ts'
+import {Wait} from '../../core/wire/wait.ts'
 import {isNewFormat} from './archive/reader.ts'
 import {
   ARCHIVE,
@@ -25,8 +27,8 @@ const ATTEMPTS = 3
 /** How long a stream may be without a leader or unreachable, in milliseconds. */
 const GIVE_UP_MS = 60_000
 const PAUSE_MS = 250
-/** The largest chunks that servers send; their default is smaller. */
-const CHUNK_BYTES = 512 * 1024
+/** A server aborts a backup if no chunk is acknowledged for 5 s. This one takes 2 s at 256 kbit/s. */
+const CHUNK_BYTES = 64 * 1024
 /** Maximum unacknowledged data in flight. */
 const WINDOW_BYTES = 8 * 1024 * 1024
 /** Checking all messages can take very long. */
@@ -158,7 +160,7 @@ async function takeSnapshot(
   options: SaveOptions,
   hooks: SaveHooks,
 ) {
-  const {consumers, check, chunkSize = CHUNK_BYTES, windowSize = WINDOW_BYTES} = options
+  const {consumers, check, chunkSize = CHUNK_BYTES, windowSize = chooseWindow(api)} = options
   const request = {
     deliver_subject: createInbox(inboxPrefix(api.connection)),
     no_consumers: consumers ? undefined : true,
@@ -209,6 +211,15 @@ async function takeSnapshot(
 }
 
 /**
+ * The window of a snapshot cannot change later. So it is small only if the link has proved slow,
+ * at the latest when the server has disconnected the first attempt.
+ */
+function chooseWindow({connection}: JetStreamApi): number {
+  const {isSlow, receiveWindow} = getLink(connection)
+  return isSlow ? Math.min(WINDOW_BYTES, receiveWindow) : WINDOW_BYTES
+}
+
+/**
  * Fails if the stream gets another leader while the server checks the messages. A check can take
  * hours, and stops when the leader changes.
  *
@@ -246,7 +257,10 @@ function startDownload({connection, timeout}: JetStreamApi, file: FileHandle, ho
   let unwritten = 0
   let isComplete = false
   let isStopped = false
-  let timer: NodeJS.Timeout | undefined
+  const wait = new Wait(connection)
+  let cancelTimeout = () => {}
+  /** Chunks that wait for the current write. */
+  let queue: Msg['data'][] = []
 
   const fail = (error: unknown) => {
     isStopped = true
@@ -272,18 +286,27 @@ function startDownload({connection, timeout}: JetStreamApi, file: FileHandle, ho
     const isDiskSlow = unwritten > WINDOW_BYTES
     if (!isDiskSlow) acknowledge()
     unwritten += data.length
+    queue.push(data)
     writing = writing.then(async () => {
-      await file.appendFile(data)
-      unwritten -= data.length
+      await writeQueue()
       if (isDiskSlow) acknowledge()
     })
     writing.catch(fail)
   }
 
+  /** Writing many chunks at once is faster. */
+  const writeQueue = async () => {
+    if (queue.length === 0) return
+    const block = Buffer.concat(queue)
+    queue = []
+    await file.appendFile(block)
+    unwritten -= block.length
+  }
+
   const receive = (error: Error | null, msg: Msg) => {
     if (isStopped || isComplete) return
 
-    timer?.refresh()
+    wait.restart()
     try {
       if (error) throw error
       if (msg.data.length > 0) return receiveChunk(msg)
@@ -308,15 +331,16 @@ function startDownload({connection, timeout}: JetStreamApi, file: FileHandle, ho
     done: Promise.race([complete.then(() => chunks), failed]),
     /** From now on, fails if nothing arrives within `--timeout`. */
     expectData() {
-      timer = setTimeout(() => {
+      wait.restart()
+      cancelTimeout = wait.after(timeout, () => {
         checkLiveness(connection)
         fail(new TransferError(`no data received for ${goDuration(timeout)}`))
-      }, timeout)
+      })
     },
     /** Resolves when the file is no longer used. */
     async stop() {
       isStopped = true
-      clearTimeout(timer)
+      cancelTimeout()
       await writing.catch(() => {})
     },
   }

@@ -1,12 +1,13 @@
 import {isDeepStrictEqual} from 'node:util'
 import {CliError, isDenied} from '../../core/base/errors.ts'
 import {retry} from '../../core/base/retry.ts'
-import {delay, within} from '../../core/base/timer.ts'
+import {delay} from '../../core/base/timer.ts'
 import {ApiError, ifFound, type JetStreamApi} from '../../core/jetstream/api.ts'
 import {Announcement} from '../../core/jetstream/loss/announcement.ts'
 import {deleteStream} from '../../core/jetstream/loss/requests.ts'
 import {type StreamInfo, streamInfo} from '../../core/jetstream/streams.ts'
 import {checkLiveness} from '../../core/wire/liveness.ts'
+import {Wait} from '../../core/wire/wait.ts'
 import type {BackupDescription} from './folder.ts'
 import type {Upload} from './upload.ts'
 
@@ -105,7 +106,7 @@ async function removeStream(
       upload.end()
     }
 
-    await within(timeout, upload.concluded)
+    await new Wait(api.connection).within(timeout, upload.concluded)
     // A server may be about to create the stream.
     if (!exists) await delay(PAUSE_MS)
   }

@@ -5,12 +5,15 @@ import {watchLife} from '../../core/connection/watch.ts'
 import {ApiError, type JetStreamApi, type Json, tryJson} from '../../core/jetstream/api.ts'
 import {goDuration} from '../../core/output/human.ts'
 import {inboxPrefix} from '../../core/wire/internals.ts'
+import {getLink} from '../../core/wire/link.ts'
 import {checkLiveness} from '../../core/wire/liveness.ts'
+import {Wait} from '../../core/wire/wait.ts'
 import type {ArchiveSource} from './archive/source.ts'
 
-const CHUNK_BYTES = 512 * 1024
-/** Maximum number of unacknowledged chunks. */
-const WINDOW = 16
+/** A server aborts a restore if no chunk arrives for 5 s. This one takes 2 s at 256 kbit/s. */
+const CHUNK_BYTES = 64 * 1024
+/** Chunks that are read from the file at once. */
+const BLOCK_CHUNKS = 8
 const NO_RESPONDERS = 503
 
 /** The result of a restore: the new stream or an error; `gone` if the server no longer listens. */
@@ -54,6 +57,8 @@ export type Upload = {
  */
 export function startUpload({connection, timeout}: JetStreamApi, subject: string): Upload {
   const chunkSize = Math.min(CHUNK_BYTES, connection.info?.max_payload ?? CHUNK_BYTES)
+  const blockSize = BLOCK_CHUNKS * chunkSize
+  const link = getLink(connection)
   const inbox = createInbox(inboxPrefix(connection))
   const {failed, fail} = failure()
   let resolveConcluded = () => {}
@@ -63,10 +68,12 @@ export function startUpload({connection, timeout}: JetStreamApi, subject: string
   let verdict: UploadVerdict | undefined
   let isEnded = false
   let isStopped = false
-  let timer: NodeJS.Timeout | undefined
+  const wait = new Wait(connection)
+  let cancelTimeout = () => {}
   let onAck = () => {}
   const unused: Buffer[] = []
-  const unacknowledged: Buffer[] = []
+  /** For each chunk, the block that is free again with its acknowledgement, if it is the last. */
+  const unacknowledged: (Buffer | undefined)[] = []
 
   const conclude = (result: UploadVerdict) => {
     verdict ??= result
@@ -77,15 +84,13 @@ export function startUpload({connection, timeout}: JetStreamApi, subject: string
 
   /** Acknowledgements are empty and arrive in order. Everything else is the verdict. */
   const receive = (error: Error | null, msg: Msg) => {
-    timer?.refresh()
+    wait.restart()
     if (error) return fail(error)
     if (msg.headers?.code === NO_RESPONDERS) return conclude('gone')
     if (msg.data.length > 0) return conclude(readVerdict(msg))
 
     const buffer = unacknowledged.shift()
-    if (!buffer) return
-
-    unused.push(buffer)
+    if (buffer) unused.push(buffer)
     onAck()
   }
 
@@ -101,8 +106,7 @@ export function startUpload({connection, timeout}: JetStreamApi, subject: string
 
   const stop = () => {
     isStopped = true
-    clearTimeout(timer)
-    timer = undefined
+    cancelTimeout()
   }
 
   const subscription = connection.subscribe(inbox, {callback: receive})
@@ -119,24 +123,31 @@ export function startUpload({connection, timeout}: JetStreamApi, subject: string
   })
 
   async function send(source: ArchiveSource, progress?: (sent: number) => void) {
-    timer = setTimeout(() => {
+    wait.restart()
+    cancelTimeout = wait.after(timeout, () => {
       checkLiveness(connection)
       const message = `the server accepted no data for ${goDuration(timeout)}`
       fail(
         new CliError(message, {exitCode: ExitCode.Timeout, hint: 'raise --timeout to wait longer'}),
       )
-    }, timeout)
+    })
 
     let sent = 0
     while (sent < source.size && !isStopped) {
-      if (unacknowledged.length === WINDOW) await nextAck()
-      const buffer = unused.pop() ?? Buffer.allocUnsafeSlow(chunkSize)
-      const chunk = await source.read(buffer, sent)
-      if (chunk.length === 0 || isStopped) break
+      const buffer = unused.pop() ?? Buffer.allocUnsafeSlow(blockSize)
+      const block = await source.read(buffer, sent)
+      if (block.length === 0) break
 
-      sent += chunk.length
-      unacknowledged.push(buffer)
-      connection.publish(subject, chunk, {reply: inbox})
+      for (let at = 0; at < block.length; at += chunkSize) {
+        while (unacknowledged.length * chunkSize >= link.sendWindow) await nextAck()
+        if (isStopped) break
+
+        const chunk = block.subarray(at, at + chunkSize)
+        connection.publish(subject, chunk, {reply: inbox})
+        if (unacknowledged.length === 0) wait.restart()
+        unacknowledged.push(at + chunkSize >= block.length ? buffer : undefined)
+        sent += chunk.length
+      }
       progress?.(sent)
     }
 

@@ -1,5 +1,6 @@
 import {nuid as nuids} from '@nats-io/nats-core'
 import {CliError, ExitCode, isDenied, UsageError} from '../../core/base/errors.ts'
+import {within} from '../../core/base/timer.ts'
 import {getServerInfo} from '../../core/connection/servers.ts'
 import {ELECTION_MS, type JetStreamApi} from '../../core/jetstream/api.ts'
 import type {Announcement} from '../../core/jetstream/loss/announcement.ts'
@@ -34,6 +35,8 @@ const LONG_MS = 1000
  * chunks.
  */
 const INTERRUPTED_MS = 350
+/** Lets the removal report its own timeout first. */
+const LATE_MS = 100
 
 type NewObject = Pick<ObjectMeta, 'bucket' | 'name' | 'description' | 'headers' | 'metadata'> & {
   /** In bytes; undefined or 0 for the default. */
@@ -125,8 +128,12 @@ async function putOnce(
     const limit = signal.aborted ? INTERRUPTED_MS : api.timeout
     const isSettled = await sender.settle(limit)
     try {
-      await removeChunks(api, bucket, subject, announcement, limit)
-      if (!isSettled) warn(`Chunks may be left on ${subject}: some were not acknowledged`)
+      const removed = removeChunks(api, bucket, subject, announcement, limit).then(() => true)
+      // On a slow link, the request waits behind the chunks for longer than a signal allows.
+      const isRemoved = await (signal.aborted ? within(limit + LATE_MS, removed) : removed)
+      if (!isSettled || !isRemoved) {
+        warn(`Chunks may be left on ${subject}: some were not acknowledged`)
+      }
     } catch (failure) {
       const {message, hint} = failure as CliError
       remaining.add(subject)

@@ -1,7 +1,6 @@
 import {createInbox, type NatsConnection} from '@nats-io/nats-core'
 import {CliError, ExitCode, failure} from '../../core/base/errors.ts'
 import type {Integer} from '../../core/base/integers.ts'
-import {after} from '../../core/base/timer.ts'
 import {compareVersions} from '../../core/base/versions.ts'
 import {tryJson} from '../../core/jetstream/api.ts'
 import {encodeHeaders, type HeaderList} from '../../core/message/headers.ts'
@@ -10,6 +9,7 @@ import {duration, goDuration} from '../../core/output/human.ts'
 import {type Row, renderRecord} from '../../core/output/record.ts'
 import {conform} from '../../core/system-api/conform.ts'
 import {encodedHeaders, inboxPrefix} from '../../core/wire/internals.ts'
+import {Wait} from '../../core/wire/wait.ts'
 
 const FIRST_VERSION = '2.11.0'
 /**
@@ -60,18 +60,18 @@ export async function traceMessage(
     const hops: Hop[] = []
     let cancel = () => {}
 
+    nc.publish(subject, data, {headers: encodedHeaders(block)})
     const ended = new Promise<void>((end) => {
-      cancel = after(timeout, end)
+      cancel = new Wait(nc).after(timeout, end)
       onHop = (hop) => {
         hops.push(hop)
         cancel()
         const elapsed = performance.now() - started
         const silence = isDryRun ? Math.max(MIN_SILENCE_MS, SILENCE_FACTOR * elapsed) : timeout
         if (isComplete(hops)) end()
-        else cancel = after(Math.max(1, Math.min(silence, timeout - elapsed)), end)
+        else cancel = new Wait(nc).after(Math.max(1, Math.min(silence, timeout - elapsed)), end)
       }
     })
-    nc.publish(subject, data, {headers: encodedHeaders(block)})
 
     // The trace reports missing permissions.
     nc.flush().catch(() => {})

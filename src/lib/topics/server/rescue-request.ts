@@ -1,11 +1,11 @@
 import {createInbox} from '@nats-io/nats-core'
 import {toJson} from '../../core/base/json.ts'
-import {within} from '../../core/base/timer.ts'
 import {type JetStreamApi, tryJson} from '../../core/jetstream/api.ts'
 import {ALL_STREAMS, type Announcement} from '../../core/jetstream/loss/announcement.ts'
 import {NO_ANSWER} from '../../core/system-api/answer.ts'
 import {conform} from '../../core/system-api/conform.ts'
 import {inboxPrefix} from '../../core/wire/internals.ts'
+import {Wait} from '../../core/wire/wait.ts'
 
 const RESPONSE = {server: '', prev_quorum: 0, new_quorum: 0, error: {description: '', err_code: 0}}
 
@@ -45,7 +45,7 @@ export async function requestRescue(
     connection.publish(`${api.prefix}.META.RESCUE`, toJson({quorum_needed: quorum}), {reply})
     // A missing permission is reported before the flush ends.
     await connection.flush()
-    await within(api.timeout, collect())
+    await new Wait(connection).within(api.timeout, collect())
   } finally {
     subscription.unsubscribe()
   }

@@ -1,9 +1,9 @@
-import {headers, type Msg, type NatsConnection} from '@nats-io/nats-core'
-import {connect} from '@nats-io/transport-node'
-import {afterAll, beforeAll, describe, expect, test} from 'vitest'
+import {headers, type Msg} from '@nats-io/nats-core'
+import {beforeAll, describe, expect, test} from 'vitest'
 import {JetStreamApi} from '../../../../src/lib/core/jetstream/api.ts'
 import {explainApiError} from '../../../../src/lib/core/jetstream/explain.ts'
 import {publishOne} from '../../../../src/lib/core/jetstream/publish/one.ts'
+import {connectAsCommand} from '../../../support/servers/connection.ts'
 import {startServer} from '../../../support/servers/server.ts'
 
 const config = `
@@ -15,16 +15,12 @@ const config = `
     }]}
     NONE: {users: [{user: none, password: p}]}
   }`
-const connections: NatsConnection[] = []
 
 const {url} = await startServer({config, jetstream: true})
 const connection = await as('js')
-afterAll(() => Promise.all(connections.map((each) => each.close())))
 
-async function as(user: string) {
-  const opened = await connect({servers: url, user, pass: 'p', noAsyncTraces: true})
-  connections.push(opened)
-  return opened
+function as(user: string) {
+  return connectAsCommand(url.replace('://', `://${user}:p@`))
 }
 const api = (options: object = {}, over = connection) =>
   new JetStreamApi(over, {timeout: 2000, ...options})

@@ -8,6 +8,8 @@ import {
 import {Frame} from '../../../../src/lib/core/wire/scanner.ts'
 import {publishNeeds, withSchedule} from '../../../../src/lib/topics/publish/flags.ts'
 import {Refusals} from '../../../../src/lib/topics/publish/refusals.ts'
+import {connectAsCommand} from '../../../support/servers/connection.ts'
+import {startServer} from '../../../support/servers/server.ts'
 
 function frame(headers: string, body: string): Frame {
   const result = new Frame()
@@ -156,8 +158,10 @@ describe('Refusals', () => {
   })
 })
 
+const connection = await connectAsCommand((await startServer()).url)
+
 describe('InFlight', () => {
-  const flights = new InFlight()
+  const flights = new InFlight(connection)
   const [first, second, third] = [1, 2, 3].map((i) => {
     return flights.add({subject: `s.${i}`, data: Buffer.alloc(10)}, undefined)
   })
@@ -169,9 +173,9 @@ describe('InFlight', () => {
     // The wait of a message counts from the moment when it became the oldest one, which was just
     // now.
     expect([...flights.late(1000)]).toEqual([])
-    expect([...flights.late(-1)]).toEqual([first, second, third])
+    expect([...flights.late(-1000)]).toEqual([first, second, third])
     flights.lastStored = 2
-    expect([...flights.late(-1)]).toEqual([first, second])
+    expect([...flights.late(-1000)]).toEqual([first, second])
   })
 
   test('is full with many messages, or with large ones', () => {

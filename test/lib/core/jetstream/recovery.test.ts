@@ -7,12 +7,13 @@ import {
 } from '../../../../src/lib/core/jetstream/publish/in-flight.ts'
 import {createRecovery} from '../../../../src/lib/core/jetstream/publish/recovery.ts'
 import type {Outgoing} from '../../../../src/lib/core/message/outgoing.ts'
-import {connectTo} from '../../../support/servers/client.ts'
+import {connectAsCommand} from '../../../support/servers/connection.ts'
 import {startServer} from '../../../support/servers/server.ts'
 
 test('a message is not sent again if the connection is lost during the search for its stream', async () => {
   const {url} = await startServer()
-  const inFlight = new InFlight<Outgoing>()
+  const connection = await connectAsCommand(url)
+  const inFlight = new InFlight<Outgoing>(connection)
   const condition = new PublishCondition()
   const sent: boolean[] = []
   let isConnected = true
@@ -27,7 +28,7 @@ test('a message is not sent again if the connection is lost during the search fo
 
   const stored = (message: PendingMessage<Outgoing>) => inFlight.stored(message, undefined)
   const recovery = createRecovery({
-    api: new JetStreamApi((await connectTo(url)).nc, {timeout: 5000}),
+    api: new JetStreamApi(connection, {timeout: 5000}),
     inFlight,
     condition,
     streams: {

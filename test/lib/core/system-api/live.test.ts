@@ -2,6 +2,7 @@ import {afterAll, beforeAll, describe, expect, test} from 'vitest'
 import {LiveServers} from '../../../../src/lib/core/system-api/live.ts'
 import {collectAnswers, type Question} from '../../../../src/lib/core/system-api/servers.ts'
 import {type Client, connectTo} from '../../../support/servers/client.ts'
+import {connectAsCommand} from '../../../support/servers/connection.ts'
 import {type System, startSystem} from '../../../support/servers/system.ts'
 
 let system: System
@@ -17,7 +18,7 @@ const ask = async (
   question: Question,
   {timeout = 20_000, url}: {timeout?: number; url?: string} = {},
 ) => {
-  const {nc} = url ? await connectTo(url) : client
+  const nc = await connectAsCommand(url ?? system.url)
   const {answers, ...outcome} = await collectAnswers(new LiveServers(nc, timeout), question)
   return {...outcome, answers, names: answers.map(({server}) => server.name).toSorted()}
 }

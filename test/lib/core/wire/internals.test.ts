@@ -45,9 +45,18 @@ describe('nats.js has', () => {
     expect(typeof value).toBe(type)
   })
 
-  test.each(['dial', 'publish', 'sendCommand', 'flush', 'processMsg', 'dispatchStatus', 'close'])(
-    '%s, which src/lib/core/wire replaces',
-    (method) => expect(ProtocolHandler.prototype).toHaveProperty(method, expect.any(Function)),
+  test.each([
+    'dial',
+    'request',
+    'publish',
+    'sendCommand',
+    'flush',
+    'processMsg',
+    'processPong',
+    'dispatchStatus',
+    'close',
+  ])('%s, which src/lib/core/wire replaces', (method) =>
+    expect(ProtocolHandler.prototype).toHaveProperty(method, expect.any(Function)),
   )
 
   test('unchanged header blocks', async () => {

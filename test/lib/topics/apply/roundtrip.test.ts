@@ -16,7 +16,7 @@ import {readManifests, type Wanted} from '../../../../src/lib/topics/apply/read/
 import {temporaryFolder} from '../../../support/lifetime.ts'
 import {randomManifest, seeded} from '../../../support/random/manifests.ts'
 import {applyPlanned} from '../../../support/run/apply.ts'
-import {connectTo} from '../../../support/servers/client.ts'
+import {connectAsCommand} from '../../../support/servers/connection.ts'
 import {startServer} from '../../../support/servers/server.ts'
 
 /** The number of random files. Each has about 40 streams, buckets and consumers. */
@@ -31,7 +31,7 @@ describe.each(['2.9', '2.10', 'newest'] as const)('with nats-server %s', (versio
   let api: JetStreamApi
   beforeAll(async () => {
     const {url} = await startServer({jetstream: true, version})
-    api = new JetStreamApi((await connectTo(url)).nc, {timeout: 5000})
+    api = new JetStreamApi(await connectAsCommand(url), {timeout: 5000})
   })
 
   const read = async (text: string) => {

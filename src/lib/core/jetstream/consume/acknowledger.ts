@@ -9,6 +9,7 @@ import type {OutputStream} from '../../output/stream.ts'
 import {noteAnswer, sendOperations} from '../../wire/connection.ts'
 import {inboxPrefix} from '../../wire/internals.ts'
 import {checkLiveness} from '../../wire/liveness.ts'
+import {Wait} from '../../wire/wait.ts'
 
 /** The body of an acknowledgement (ADR-15). */
 export type Acknowledgement = '+ACK' | '-NAK' | '+TERM'
@@ -23,11 +24,8 @@ const PIPE_BYTES = 64 * 1024
 /** Replaces EXIT_MS while the consumer has more messages, which may wait for these acknowledgements. */
 const SHORT_EXIT_MS = 5
 
-/**
- * Acknowledgements that were sent together, at a time of `performance.now()`. The server confirms
- * the last one.
- */
-type Batch = {replies: string[]; confirmation: string; sent: number}
+/** Acknowledgements that were sent together. The server confirms the last one. */
+type Batch = {replies: string[]; confirmation: string; wait: Wait}
 
 /** Messages that were written together to stdout. */
 export type AckBlock = {
@@ -147,7 +145,8 @@ export class Acknowledger {
 
   private send(replies: string[]): void {
     if (replies.length === 0) return
-    const batch = {replies, confirmation: `${this.inbox}.${++this.batches}`, sent: 0}
+    const confirmation = `${this.inbox}.${++this.batches}`
+    const batch = {replies, confirmation, wait: new Wait(this.connection)}
     this.unconfirmed.push(batch)
     this.transmit(batch)
   }
@@ -158,7 +157,7 @@ export class Acknowledger {
   }
 
   private resendLate(): void {
-    const late = this.unconfirmed.filter(({sent}) => performance.now() - sent >= LATE_MS)
+    const late = this.unconfirmed.filter(({wait}) => wait.exceeds(LATE_MS))
     if (late.length > 0) checkLiveness(this.connection)
     for (const batch of late) {
       this.transmit(batch)
@@ -198,14 +197,16 @@ export class Acknowledger {
 
   private async settled(timeout: number): Promise<void> {
     // There is no time to wait for the regular retry.
-    if (timeout < LATE_MS) this.resend()
+    const isUrgent = timeout < LATE_MS
+    if (isUrgent) this.resend()
     await Promise.all(this.waiting)
     while (this.unconfirmed.length > 0) {
       const before = this.unconfirmed.length
       const progress = new Promise<void>((resolve) => {
         this.onConfirmed = resolve
       })
-      await within(timeout, Promise.race([progress, this.refused]))
+      const answer = Promise.race([progress, this.refused])
+      await (isUrgent ? within(timeout, answer) : new Wait(this.connection).within(timeout, answer))
       if (this.unconfirmed.length === before) throw this.unsettled()
     }
 
@@ -222,13 +223,13 @@ export class Acknowledger {
   private transmit(batch: Batch): void {
     const {replies, confirmation} = batch
     const {kind} = this
-    batch.sent = performance.now()
     const size = kind.length
     const last = replies.length - 1
     let operations = ''
     for (let i = 0; i < last; i++) operations += `PUB ${replies[i]} ${size}\r\n${kind}\r\n`
     operations += `PUB ${replies[last]} ${confirmation} ${size}\r\n${kind}\r\n`
     sendOperations(this.connection, Buffer.from(operations))
+    batch.wait.restart()
   }
 
   private confirm(subject: string): void {

@@ -1,6 +1,7 @@
 import {createInbox, type Subscription} from '@nats-io/nats-core'
 import {CliError, ExitCode, failure, type NotFoundError} from '../../base/errors.ts'
 import {delay} from '../../base/timer.ts'
+import {compareVersions} from '../../base/versions.ts'
 import {whileConnected} from '../../connection/watch.ts'
 import {bytes, number} from '../../output/human.ts'
 import {inboxPrefix, isConnected} from '../../wire/internals.ts'
@@ -8,6 +9,7 @@ import {checkLiveness} from '../../wire/liveness.ts'
 import type {Listener, Receiver} from '../../wire/receiver.ts'
 import type {Frame} from '../../wire/scanner.ts'
 import {tapSubscription} from '../../wire/tap.ts'
+import {Wait} from '../../wire/wait.ts'
 import type {JetStreamApi} from '../api.ts'
 import type {ConsumerInfo} from '../consumers.ts'
 import {createDisconnectedError, Outage} from '../outage.ts'
@@ -58,12 +60,11 @@ export class Pull implements Listener {
   private sid = -1
   /** What the current chunk of the socket contained for this subscription. */
   private news: 'nothing' | 'status' | 'message' = 'nothing'
-  /**
-   * The requests count as lost after this many milliseconds without a response, at the time
-   * `silentAt`.
-   */
-  private maxSilence = 0
-  private silentAt = Infinity
+  private readonly silence: Wait
+  /** The requests count as lost after this many milliseconds without a response. */
+  private maxSilence = Infinity
+  /** Whether the next request can have more bytes, if no message fits into this one. */
+  private canGrow = false
   /** `received` when the consumer last had no more messages. */
   private receivedWhenEmpty = -1
   private over = false
@@ -75,6 +76,7 @@ export class Pull implements Listener {
     this.info = info
     this.receiver = receiver
     this.options = options
+    this.silence = new Wait(api.connection)
     this.waitLimit = new WaitLimit(options.timeout)
     this.lookUp = createConsumerLookup(api, info)
     this.outage = new Outage({
@@ -116,7 +118,7 @@ export class Pull implements Listener {
       const error = createDisconnectedError()
       this.outage.report(error)
       if (this.waitLimit.left <= 0 && !this.receiver.busy) throw error
-    } else if (performance.now() > this.silentAt) {
+    } else if (this.silence.exceeds(this.maxSilence)) {
       checkLiveness(connection)
       this.end('lost')
     }
@@ -149,22 +151,27 @@ export class Pull implements Listener {
 
   private request(): Promise<Outcome> {
     const {api, info, options} = this
+    const {max_payload: maxPayload, version} = api.connection.info!
+    // If a redelivery does not fit into a request, server 2.9 repeats another message instead.
+    const window = compareVersions(version, '2.10.0') >= 0 ? this.requests!.window : undefined
     const {body, times, maxSilence} = planRequest(info.config, {
       wanted: Math.min(options.count - this.received, options.batch ?? Infinity),
       left: this.waitLimit.left,
-      maxPayload: api.connection.info!.max_payload,
+      maxPayload,
+      window,
       noWait: options.untilEmpty,
       single: api.isForeign,
     })
-    this.silentAt = performance.now() + maxSilence
     this.maxSilence = maxSilence
+    this.canGrow = window !== undefined && body.max_bytes === window
 
     return new Promise((resolve) => {
       this.end = (how) => {
-        this.silentAt = Infinity
+        this.maxSilence = Infinity
         resolve(how)
       }
       this.requests!.send(body, times)
+      this.silence.restart()
     })
   }
 
@@ -185,7 +192,7 @@ export class Pull implements Listener {
     }
 
     if (this.news === 'nothing') this.news = 'status'
-    const status = readStatus(frame, requests.batch)
+    const status = readStatus(frame, this.canGrow ? undefined : requests.batch)
     if (status?.meaning !== 'retry') this.outage.end()
     if (!status || status.meaning === 'alive') return
 
@@ -198,7 +205,7 @@ export class Pull implements Listener {
     if (news === 'nothing') return
 
     this.news = 'nothing'
-    if (this.silentAt < Infinity) this.silentAt = performance.now() + this.maxSilence
+    this.silence.restart()
     if (news === 'status') return
 
     this.outage.end()

@@ -7,6 +7,7 @@ import {checkLiveness} from '../../wire/liveness.ts'
 import type {Listener, Receiver} from '../../wire/receiver.ts'
 import type {Frame} from '../../wire/scanner.ts'
 import {tapSubscription} from '../../wire/tap.ts'
+import {Wait} from '../../wire/wait.ts'
 import type {JetStreamApi} from '../api.ts'
 import type {ConsumerInfo} from '../consumers.ts'
 import {createDisconnectedError, Outage} from '../outage.ts'
@@ -39,7 +40,7 @@ export class Push implements Listener {
   private readonly outage: Outage
   private readonly subscription: Subscription
   private readonly sid: number
-  private lastNews = performance.now()
+  private readonly silence: Wait
   private hasNews = false
   private hasWarned = false
   /** Answers to flow control that wait until the messages are processed. */
@@ -59,6 +60,7 @@ export class Push implements Listener {
     this.api = api
     this.lookUp = createConsumerLookup(api, info)
     this.receiver = receiver
+    this.silence = new Wait(api.connection)
     this.options = options
     this.outage = new Outage({
       source: `consumer ${this.lookUp.name}`,
@@ -103,7 +105,6 @@ export class Push implements Listener {
   message(frame: Frame): void {
     if (frame.sid !== this.sid) return
 
-    this.lastNews = performance.now()
     this.hasNews = true
     if (this.over) return
 
@@ -144,6 +145,7 @@ export class Push implements Listener {
     if (!this.hasNews) return
 
     this.hasNews = false
+    this.silence.restart()
     this.outage.end()
     const {flow, receiver} = this
     this.flow = []
@@ -175,9 +177,9 @@ export class Push implements Listener {
 
   private async check(): Promise<void> {
     if (!isConnected(this.api.connection)) return this.outage.report(createDisconnectedError())
-    if (performance.now() - this.lastNews < SILENCE_MS) return
+    if (!this.silence.exceeds(SILENCE_MS)) return
 
-    this.lastNews = performance.now()
+    this.silence.restart()
     checkLiveness(this.api.connection)
     const info = await this.lookUp.look()
     if (info === 'gone') throw this.lookUp.gone()

@@ -1,5 +1,6 @@
 import type {Integer} from '../../base/integers.ts'
 import {toJson} from '../../base/json.ts'
+import {getLink} from '../../wire/link.ts'
 import type {Frame} from '../../wire/scanner.ts'
 import type {JetStreamApi} from '../api.ts'
 import type {ConsumerConfig} from '../consumers.ts'
@@ -14,6 +15,8 @@ const BATCH = 5000
 const SINGLES = 100
 /** Maximum bytes of a request, because its messages may wait in memory. */
 const BYTES = 16 * 1024 * 1024
+/** More than any request has. */
+const MAX_WINDOW = 2 ** 30
 const HEARTBEAT_MS = 500
 const MAX_REQUEST_MS = 30_000
 /**
@@ -44,6 +47,8 @@ export type Wish = {
   left: number
   /** The server's maximum message size, in bytes. */
   maxPayload: number
+  /** Maximum bytes that suit the link. */
+  window?: number
   /** Return only messages that are available now. */
   noWait?: boolean
   /** A request can only have one response, see `PullRequests`. */
@@ -57,7 +62,7 @@ export type Wish = {
  * @param most maximum messages of a request
  */
 export function planRequest(config: ConsumerConfig, wish: Wish, most = BATCH) {
-  const {wanted, left, maxPayload, noWait, single} = wish
+  const {wanted, left, maxPayload, window, noWait, single} = wish
   // Request more often than the pin expires, because requests show the consumer that its pinned
   // client is alive.
   const pinned =
@@ -71,10 +76,11 @@ export function planRequest(config: ConsumerConfig, wish: Wish, most = BATCH) {
     !single && !noWait && milliseconds >= HEARTBEAT_MS * MIN_HEARTBEATS ? HEARTBEAT_MS : undefined
   const [group] = config.priority_groups ?? []
   const batch = single ? 1 : atMost(Math.min(wanted, most), config.max_batch)
+  const bytes = atMost(BYTES + 2 * maxPayload, window)
 
   const body: PullBody = {
     batch,
-    ...(batch > 1 ? {max_bytes: atMost(BYTES + 2 * maxPayload, config.max_bytes)} : {}),
+    ...(batch > 1 ? {max_bytes: atMost(bytes, config.max_bytes)} : {}),
     ...(noWait ? {no_wait: true} : {expires: milliseconds * 1e6}),
     ...(heartbeat ? {idle_heartbeat: heartbeat * 1e6} : {}),
     ...(group ? {group} : {}),
@@ -114,6 +120,10 @@ export class PullRequests {
   private readonly api: JetStreamApi
   private readonly inbox: string
   private sent = 0
+  /** The window is at least this large, because a message did not fit into a smaller one. */
+  private minWindow = 0
+  /** Whether a message has arrived since the last request or status. */
+  private hasTaken = false
   /** Messages of each request. */
   batch = 0
   /** The pin of this client (ADR-42), which later requests have to contain. */
@@ -127,7 +137,13 @@ export class PullRequests {
     this.subject = `${api.prefix}.CONSUMER.MSG.NEXT.${stream}.${consumer}`
   }
 
+  /** The bytes of a request that suit the link. */
+  get window(): number {
+    return Math.max(this.minWindow, getLink(this.api.connection).receiveWindow)
+  }
+
   send(body: PullBody, times = 1): void {
+    this.hasTaken = false
     this.batch = body.batch
     this.expected += body.batch * times
     const payload = toJson({...body, id: this.pin})
@@ -136,13 +152,30 @@ export class PullRequests {
     }
   }
 
+  /**
+   * Keeps a temporary consumer from expiring while its messages are on their way, with a request
+   * that no message fits into.
+   */
+  keepAlive(): void {
+    const body: PullBody = {batch: 1, max_bytes: 1, no_wait: true}
+    this.api.connection.publish(this.subject, toJson(body), {reply: this.keepAliveReply})
+  }
+
+  /** The status on this subject ends no request. */
+  get keepAliveReply(): string {
+    return `${this.inbox}.0`
+  }
+
   /** To be called for each message. */
   took(): void {
     this.expected--
+    this.hasTaken = true
   }
 
   /** To be called when a request ends with a status. */
-  ended({code, missing}: PullStatus): void {
+  ended({code, missing, isTooLarge}: PullStatus): void {
+    if (isTooLarge && !this.hasTaken) this.minWindow = Math.min(2 * this.window, MAX_WINDOW)
+    this.hasTaken = false
     this.expected = Math.max(0, this.expected - (missing ?? this.batch))
     if (code === OTHER_PINNED) this.pin = undefined
   }

@@ -16,6 +16,8 @@ export type PullStatus = {
   description: string
   /** Number of requested messages that will not be delivered, if the server reports it. */
   missing?: number
+  /** Whether the next message did not fit into the rest of the request. */
+  isTooLarge: boolean
   /** Consumer sequence of the last message before this status. */
   delivered?: number
   /** Where to answer flow control. */
@@ -53,13 +55,15 @@ export function readStatus(frame: Frame, requested?: number): PullStatus | undef
   const code = Number(match[1])
   const description = match[2]!.trim()
   const missing = count('Nats-Pending-Messages')
-  const isStuck = TOO_LARGE.test(description) && missing === requested
+  const isTooLarge = TOO_LARGE.test(description)
+  const isStuck = isTooLarge && missing === requested
 
   return {
     code,
     description,
     meaning: isStuck ? 'refused' : classifyStatus(code, description),
     missing,
+    isTooLarge,
     delivered: count('Nats-Last-Consumer'),
     answerTo: frame.reply || fields.get('Nats-Consumer-Stalled'),
   }

@@ -1,7 +1,10 @@
+import type {NatsConnection} from '@nats-io/nats-core'
 import type {CliError} from '../../base/errors.ts'
 import type {Integer} from '../../base/integers.ts'
 import type {HeaderList} from '../../message/headers.ts'
 import type {Outgoing} from '../../message/outgoing.ts'
+import {getLink, type Link} from '../../wire/link.ts'
+import {Wait} from '../../wire/wait.ts'
 import type {PubAck, UnknownOutcomeError} from './outcome.ts'
 
 /** The message id, by which a stream recognizes duplicates. Servers ignore an empty one. */
@@ -37,7 +40,6 @@ export type PendingMessage<T> = {
  * publishers.
  */
 const MAX_MESSAGES = 4096
-const MAX_BYTES = 4 * 1024 * 1024
 
 /** The messages without an acknowledgement, in the order in which they were first sent. */
 export class InFlight<T extends Outgoing> {
@@ -57,20 +59,35 @@ export class InFlight<T extends Outgoing> {
   private readonly messages = new Map<number, PendingMessage<T>>()
   private bytes = 0
   private last = 0
-  private head = 0
-  private headSince = 0
+  private readonly link: Link
+  /** The window of the link, as it was at the last `resize`. */
+  private maxBytes: number
+  /** The oldest message that waits for an answer, and when it was last sent. */
+  private head = {number: 0, sent: 0}
+  private readonly headWait: Wait
+
+  constructor(connection: NatsConnection) {
+    this.link = getLink(connection)
+    this.maxBytes = this.link.sendWindow
+    this.headWait = new Wait(connection)
+  }
+
+  /** Adapts the limit to the link, which would take too long for each message. */
+  resize(): void {
+    this.maxBytes = this.link.sendWindow
+  }
 
   get size(): number {
     return this.messages.size
   }
 
   get full(): boolean {
-    return this.messages.size >= MAX_MESSAGES || this.bytes >= MAX_BYTES
+    return this.messages.size >= MAX_MESSAGES || this.bytes >= this.maxBytes
   }
 
   /** Whether there is room for many messages, which are then sent in one write. */
   get roomy(): boolean {
-    return this.messages.size <= MAX_MESSAGES / 2 && this.bytes <= MAX_BYTES / 2
+    return this.messages.size <= MAX_MESSAGES / 2 && this.bytes <= this.maxBytes / 2
   }
 
   [Symbol.iterator](): IterableIterator<PendingMessage<T>> {
@@ -174,9 +191,9 @@ export class InFlight<T extends Outgoing> {
       if (message.held) continue
 
       if (first) {
-        if (message.number !== this.head) this.headSince = now
-        this.head = message.number
-        if (now - Math.max(message.sent, this.headSince) < timeout) return
+        const {number, sent} = message
+        if (number !== this.head.number || sent > this.head.sent) this.restartHead(message)
+        if (!this.headWait.exceeds(timeout)) return
         stalled = message.number > lastStored
       }
 
@@ -184,6 +201,11 @@ export class InFlight<T extends Outgoing> {
       if (stalled ? now - message.sent < timeout : message.number > lastStored) return
       yield message
     }
+  }
+
+  private restartHead({number, sent}: PendingMessage<T>): void {
+    this.head = {number, sent}
+    this.headWait.restart()
   }
 }
 

@@ -63,7 +63,7 @@ export class StreamPublisher<T extends Outgoing = Outgoing> {
   private readonly api: JetStreamApi
   private readonly options: StreamPublisherOptions<T>
   private readonly inbox: string
-  private readonly inFlight = new InFlight<T>()
+  private readonly inFlight: InFlight<T>
   private readonly streams: StreamLookup
   private readonly condition = new PublishCondition()
   private readonly recovery: ReturnType<typeof createRecovery>
@@ -83,6 +83,7 @@ export class StreamPublisher<T extends Outgoing = Outgoing> {
     const {connection} = api
     this.api = api
     this.options = options
+    this.inFlight = new InFlight(connection)
     this.streams = streamLookup(api, options.stream)
 
     const {retry = () => true, outOfOrder = false} = options
@@ -315,6 +316,7 @@ export class StreamPublisher<T extends Outgoing = Outgoing> {
    */
   private wake(): void {
     const {inFlight, recovery} = this
+    inFlight.resize()
     try {
       this.options.onBatchEnd?.()
     } catch (thrown) {

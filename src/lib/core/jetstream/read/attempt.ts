@@ -1,10 +1,13 @@
 import {CliError, describeError, ExitCode, isDenied} from '../../base/errors.ts'
 import {plus} from '../../base/integers.ts'
+import {within} from '../../base/timer.ts'
 import {watchLife} from '../../connection/watch.ts'
+import {getLink} from '../../wire/link.ts'
 import type {Receiver} from '../../wire/receiver.ts'
 import type {Frame} from '../../wire/scanner.ts'
 import {isTemporary, type JetStreamApi} from '../api.ts'
 import type {Delivery} from '../consume/delivery.ts'
+import {startOfLast} from './last.ts'
 import {HEARTBEAT_MS, type Mode, OrderedConsumer, type OrderedReader} from './ordered.ts'
 import type {Start} from './position.ts'
 import type {ReadSession} from './session.ts'
@@ -18,6 +21,8 @@ const MISSED_HEARTBEATS = 2
 const MAX_MISSED_HEARTBEATS = 60
 /** How often the leader may have messages that an idle consumer lacks. */
 const MAX_DISAGREEMENTS = 10
+/** How long the first messages wait for the check of the stream, whose response is behind them. */
+const FIRST_CHECK_MS = 1000
 
 /** What one attempt passes on to the next. */
 type Plan = {
@@ -30,11 +35,14 @@ type Plan = {
   lostEarly: number
   /** Whether the consumer decides where the end is, because this user may not ask the leader. */
   trustsConsumer: boolean
+  /** Whether a pull consumer may replace a push consumer on a slow link, and whether it has. */
+  slowLink: 'push' | 'may pull' | 'pulls'
 }
 
 type Outcome =
   | {kind: 'done'}
-  | {kind: 'unreachable inbox'}
+  /** The plan has changed. */
+  | {kind: 'again'}
   /** Another consumer may succeed. */
   | {kind: 'lost'; error: unknown}
   | {kind: 'failed'; error: unknown}
@@ -42,7 +50,7 @@ type Outcome =
 /**
  * Reads with a temporary consumer. If that is lost, a new one continues after the last message. It
  * uses the faster push consumers, unless the deliver subject does not reach us (the API of another
- * account or domain) or a push consumer fell silent.
+ * account or domain), a push consumer fell silent, or the link is too slow for what it pushes.
  */
 export async function readWithConsumers(session: ReadSession, slice: Slice, receiver: Receiver) {
   const plan: Plan = {
@@ -51,6 +59,8 @@ export async function readWithConsumers(session: ReadSession, slice: Slice, rece
     left: Infinity,
     lostEarly: 0,
     trustsConsumer: slice.end === 'pending',
+    // An interest stream deletes messages between two consumers.
+    slowLink: session.state?.retention === 'interest' ? 'push' : 'may pull',
   }
 
   for (;;) {
@@ -58,11 +68,21 @@ export async function readWithConsumers(session: ReadSession, slice: Slice, rece
     await session.removeConsumers()
     session.signal.throwIfAborted()
 
+    const isSlow = getLink(session.api.connection).isSlow
+    if (isSlow && plan.mode === 'push' && plan.slowLink === 'may pull') {
+      plan.mode = 'pull'
+      plan.slowLink = 'pulls'
+    }
+
     const outcome = await new Attempt(session, slice, receiver, plan).run()
     if (outcome.kind === 'done') return session.noteProgress()
-    if (outcome.kind === 'failed') throw outcome.error
     if (outcome.kind === 'lost') await session.recover(outcome.error)
-    else plan.mode = 'pull'
+    if (outcome.kind !== 'failed') continue
+    if (plan.slowLink !== 'pulls' || !isDenied(outcome.error)) throw outcome.error
+
+    // This user may not send pull requests.
+    plan.mode = 'push'
+    plan.slowLink = 'push'
   }
 }
 
@@ -129,9 +149,17 @@ class Attempt implements OrderedReader {
     const {pending, after, isUnused, bound} = await consumer.create()
 
     // The consumer must exist first: if the stream is replaced later, the consumer ends with it.
-    if (session.hasBegun || session.isFollowing) await session.checkStream(api)
+    if (session.hasBegun) await session.checkStream(api)
+    else if (session.isFollowing) await this.checkFirst()
     this.ended.signal.throwIfAborted()
-    if (plan.mode === 'push' && !bound) return this.end({kind: 'unreachable inbox'})
+
+    if (plan.mode === 'push' && !bound) {
+      plan.mode = 'pull'
+      return this.end({kind: 'again'})
+    }
+    if ('last' in plan.start && isUnused && pending === 0 && (await this.findLastMessage())) {
+      return this.end({kind: 'again'})
+    }
 
     // These starts would mean another message the next time.
     if ('new' in plan.start || ('last' in plan.start && isUnused)) {
@@ -144,6 +172,28 @@ class Attempt implements OrderedReader {
     this.receiver.ready?.()
     consumer.start()
     if (consumer.pending() === 0) this.idle()
+  }
+
+  /** No message of another stream was read before, so a late result is early enough. */
+  private async checkFirst(): Promise<void> {
+    const checked = this.session.checkStream(this.api)
+    await within(FIRST_CHECK_MS + getLink(this.api.connection).roundTrip, checked)
+    checked.catch((error) => this.end({kind: 'lost', error}))
+  }
+
+  /**
+   * Without a filter, a consumer for the last message starts at the last sequence, even if that
+   * message is deleted. Returns whether it has changed the start to the newest existing message.
+   */
+  private async findLastMessage(): Promise<boolean> {
+    const {api, session, slice, plan} = this
+    const {state} = session
+    if (!state || state.messages === 0 || slice.subjects.length > 0) return false
+
+    const sequence = await startOfLast(api, slice.stream, [], 1, state)
+    this.ended.signal.throwIfAborted()
+    plan.start = {sequence}
+    return true
   }
 
   private end(outcome: Outcome): void {
@@ -185,6 +235,14 @@ class Attempt implements OrderedReader {
     this.end({kind: 'lost', error: new CliError(reason, {exitCode})})
   }
 
+  get canPull(): boolean {
+    return this.plan.slowLink === 'may pull'
+  }
+
+  slowed(): void {
+    this.end({kind: 'again'})
+  }
+
   error = (error: unknown): void => this.end({kind: 'failed', error})
 
   /**
@@ -202,7 +260,7 @@ class Attempt implements OrderedReader {
     const {position} = session
     this.isCheckingEnd = true
     try {
-      const isEnd = await reachedEnd(api, slice, position)
+      const isEnd = await reachedEnd(api, {...slice, start: plan.start}, position)
       if (position !== session.position) this.disagreements = 0
       else if (isEnd) this.end({kind: 'done'})
       else if (++this.disagreements > MAX_DISAGREEMENTS) this.lost('the consumer lacks messages')
@@ -227,7 +285,7 @@ class Attempt implements OrderedReader {
     }
 
     const allowed = Math.min(MISSED_HEARTBEATS * 2 ** plan.lostEarly, MAX_MISSED_HEARTBEATS)
-    if (consumer.beat() <= allowed) return
+    if (!consumer.beat(allowed)) return
 
     plan.lostEarly++
     if (plan.mode === 'push') plan.mode = 'pull'

@@ -5,9 +5,11 @@ import {toJson} from '../../base/json.ts'
 import {delay} from '../../base/timer.ts'
 import {whileConnected} from '../../connection/watch.ts'
 import {inboxPrefix} from '../../wire/internals.ts'
+import {getLink} from '../../wire/link.ts'
 import type {Listener, Receiver} from '../../wire/receiver.ts'
 import type {Frame} from '../../wire/scanner.ts'
 import {tapSubscription} from '../../wire/tap.ts'
+import {Wait} from '../../wire/wait.ts'
 import {readStatus} from '../consume/status.ts'
 import {readDirectMessage} from './direct-message.ts'
 import type {ReadSession} from './session.ts'
@@ -116,13 +118,15 @@ class Batch implements Listener {
   /** Sequence of the last message. */
   private previous: Integer = 0
   private responses = 0
-  private lastResponse = performance.now()
+  private readonly silence: Wait
+  private hasNews = false
 
   constructor(session: ReadSession, slice: Slice, receiver: Receiver, isSingle: boolean) {
     this.session = session
     this.slice = slice
     this.receiver = receiver
     this.isSingle = isSingle
+    this.silence = new Wait(session.api.connection)
   }
 
   async run(): Promise<Outcome> {
@@ -136,7 +140,9 @@ class Batch implements Listener {
     })
 
     const isSingle = this.isSingle && !('lastPerSubject' in this.slice.start)
-    const size = isSingle ? {} : {batch: BATCH, max_bytes: BYTES + connection.info!.max_payload}
+    // The server sends the message that reaches the limit, however large it is.
+    const bytes = Math.min(BYTES, getLink(connection).receiveWindow)
+    const size = isSingle ? {} : {batch: BATCH, max_bytes: bytes}
     connection.publish(subject, toJson({...queryAfter(position, this.slice), ...size}), {reply})
 
     try {
@@ -157,7 +163,7 @@ class Batch implements Listener {
     const {session, slice, receiver} = this
     if (this.outcome) return
 
-    this.lastResponse = performance.now()
+    this.hasNews = true
     this.responses++
     const answer = readDirectMessage(frame)
     if (!answer) {
@@ -177,6 +183,8 @@ class Batch implements Listener {
   }
 
   chunk(): void {
+    if (this.hasNews) this.silence.restart()
+    this.hasNews = false
     this.receiver.chunk?.()
   }
 
@@ -185,7 +193,7 @@ class Batch implements Listener {
   }
 
   private checkSilence(): void {
-    if (performance.now() - this.lastResponse <= SILENCE_MS) return
+    if (!this.silence.exceeds(SILENCE_MS)) return
     this.isCutShort = this.responses === 1
     this.lost('the stream does not answer')
   }

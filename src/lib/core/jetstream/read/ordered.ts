@@ -4,9 +4,11 @@ import {type Integer, readInteger} from '../../base/integers.ts'
 import {within} from '../../base/timer.ts'
 import {watchLife} from '../../connection/watch.ts'
 import {inboxPrefix, isConnected} from '../../wire/internals.ts'
+import {getLink, type Link} from '../../wire/link.ts'
 import type {Receiver} from '../../wire/receiver.ts'
 import type {Frame} from '../../wire/scanner.ts'
 import {tapSubscription} from '../../wire/tap.ts'
+import {Wait} from '../../wire/wait.ts'
 import {ApiError, type JetStreamApi, type Json} from '../api.ts'
 import {Delivery} from '../consume/delivery.ts'
 import {type PullBody, PullRequests} from '../consume/request.ts'
@@ -41,6 +43,8 @@ const SINGLES = 100
 const KEEP_BEATS = 2
 /** How long to wait for the creation of a consumer before removing it. */
 const RELEASE_MS = 300
+/** How long to wait for the removal of a consumer. */
+const REMOVE_MS = 500
 
 /** Receives messages in the order of the stream. */
 export interface OrderedReader extends Receiver<Delivery> {
@@ -48,6 +52,10 @@ export interface OrderedReader extends Receiver<Delivery> {
   idle(): void
   /** Messages are missing: another consumer has to continue. */
   lost(reason: string): void
+  /** Whether a pull consumer can continue, if the link is too slow for a push consumer. */
+  readonly canPull: boolean
+  /** All pushed messages have arrived, and no more will: a pull consumer has to continue. */
+  slowed(): void
   error(thrown: unknown): void
 }
 
@@ -60,6 +68,7 @@ export class OrderedConsumer {
   private readonly options: ReadOptions
   private readonly mode: Mode
   private readonly reader: OrderedReader
+  private readonly link: Link
 
   private readonly name = nuid.next()
   private readonly inbox: string
@@ -83,11 +92,14 @@ export class OrderedConsumer {
 
   /** Number of heartbeat intervals since the last response. */
   private silent = 0
+  private readonly silence: Wait
   /** Number of heartbeats since the last message, while the consumer has more. */
   private stalled = 0
 
   /** Flow control to answer when the reader has caught up. */
   private readonly unanswered: string[] = []
+  /** Flow control that is never answered, because each answer doubles what the server pushes. */
+  private withheld: string | undefined
   private isPaused = false
   private isStopped = false
 
@@ -98,6 +110,8 @@ export class OrderedConsumer {
     this.reader = reader
 
     const {connection} = api
+    this.link = getLink(connection)
+    this.silence = new Wait(connection)
     this.inbox = createInbox(inboxPrefix(connection))
 
     // Each request has its own reply subject.
@@ -140,6 +154,7 @@ export class OrderedConsumer {
   start(): void {
     const {early = []} = this
     this.early = undefined
+    this.silence.restart()
     try {
       for (const frame of early) this.message(frame)
       this.chunk()
@@ -169,19 +184,28 @@ export class OrderedConsumer {
       (error) => !isAnswer(error),
     )
     if ((await within(RELEASE_MS, mayExist)) === false) return true
-    return removeConsumer(api, options.stream, name)
+    // Its messages that are still on their way are no reason to wait.
+    const limit = REMOVE_MS + this.link.roundTrip
+    return (await within(limit, removeConsumer(api, options.stream, name))) === true
   }
 
   /**
-   * To be called once per heartbeat interval. Returns the number of intervals without the expected
-   * response.
+   * To be called once per heartbeat interval. Returns whether the expected response is missing for
+   * more than `allowed` intervals.
    */
-  beat(): number {
+  beat(allowed: number): boolean {
+    const {link, requests} = this
     this.silent++
-    if (this.requests?.expected !== 0) return Math.max(this.silent, this.stalled)
-    // No messages are wanted, but without requests the server deletes the consumer.
-    if (this.silent % KEEP_BEATS === 0) this.request({batch: 1})
-    return 0
+    if (requests?.expected === 0) {
+      // No messages are wanted, but without requests the server deletes the consumer.
+      if (this.silent % KEEP_BEATS === 0) this.request({batch: 1})
+      return false
+    }
+
+    if (this.mode === 'pull' && this.remaining > 0 && link.isSlow) requests?.keepAlive()
+
+    const isSilent = this.silent > allowed && this.silence.exceeds(allowed * HEARTBEAT_MS)
+    return isSilent || this.stalled > allowed
   }
 
   private message(frame: Frame) {
@@ -208,12 +232,13 @@ export class OrderedConsumer {
 
   private handleStatus(frame: Frame): void {
     const status = readStatus(frame)
-    if (!status) return
+    if (!status || frame.subject === this.requests?.keepAliveReply) return
 
     const {meaning, code, description, answerTo, delivered: newest = 0} = status
-    if (answerTo) this.unanswered.push(answerTo)
     if (newest > this.delivered) {
       this.reader.lost('messages were lost on the way')
+    } else if (answerTo) {
+      this.handleFlowControl(answerTo, frame.reply !== '')
     } else if (meaning === 'expired' || meaning === 'complete') {
       this.requests?.ended(status)
     } else if (meaning === 'refused') {
@@ -222,16 +247,24 @@ export class OrderedConsumer {
       )
     } else if (meaning !== 'alive') {
       this.reader.lost(description.toLowerCase() || 'the consumer is out of reach')
-    } else if (!answerTo) {
+    } else {
       if (this.remaining > 0 && !this.isPaused) this.stalled++
       this.reader.idle()
     }
+  }
+
+  /** @param isNew false for a heartbeat, which says that the server has stopped for the answer */
+  private handleFlowControl(answerTo: string, isNew: boolean): void {
+    if (answerTo === this.withheld) this.reader.slowed()
+    else if (isNew && this.link.isSlow && this.reader.canPull) this.withheld = answerTo
+    else this.unanswered.push(answerTo)
   }
 
   private chunk(): void {
     if (!this.hasNews) return
 
     this.hasNews = false
+    this.silence.restart()
     this.reader.chunk?.()
     if (this.isStopped) return
 
@@ -263,11 +296,12 @@ export class OrderedConsumer {
   }
 
   private request(body: PullBody, times = 1): void {
-    const {max_payload} = this.api.connection.info!
-    this.requests?.send(
-      {expires: EXPIRES_MS * 1e6, max_bytes: BYTES + 2 * max_payload, ...body},
-      times,
-    )
+    const {requests, mode} = this
+    if (!requests) return
+
+    const most = BYTES + 2 * this.api.connection.info!.max_payload
+    const bytes = mode === 'pull' ? Math.min(most, requests.window) : most
+    requests.send({expires: EXPIRES_MS * 1e6, max_bytes: bytes, ...body}, times)
   }
 }
 
@@ -367,7 +401,7 @@ export async function removeConsumer(
     stream,
     name,
     Announcement.forOwnData(stream),
-    Math.min(api.timeout, 500),
+    Math.min(api.timeout, REMOVE_MS),
   )
   return request.then(() => true, isAnswer)
 }

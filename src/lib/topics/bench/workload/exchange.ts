@@ -5,6 +5,7 @@ import {readDigits, writeDigits} from '../../../core/wire/frames.ts'
 import {checkLiveness} from '../../../core/wire/liveness.ts'
 import type {Receiver} from '../../../core/wire/receiver.ts'
 import type {Frame} from '../../../core/wire/scanner.ts'
+import {isOverdue} from '../../../core/wire/wait.ts'
 import type {BenchClient, ClientRun} from '../client.ts'
 import {clock, pause} from '../clock.ts'
 import type {BenchmarkSettings} from '../plan.ts'
@@ -255,8 +256,8 @@ export class Exchange implements Receiver<void> {
     for (let i = inFlight.oldest; i < inFlight.next; i++) {
       if (!inFlight.has(i)) continue
 
-      const isLate = now - inFlight.lastSent(i) > api.timeout
-      if (now - inFlight.firstSent(i) > maxWait) {
+      const isLate = isOverdue(connection, now - inFlight.lastSent(i), api.timeout)
+      if (isOverdue(connection, now - inFlight.firstSent(i), maxWait)) {
         run.tally.failed(1, new Error(`no answer within ${goDuration(maxWait)}`))
         inFlight.remove(i, false)
       } else if (isNew || isLate) {

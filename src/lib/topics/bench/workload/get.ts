@@ -5,6 +5,7 @@ import type {StoredMessage} from '../../../core/jetstream/read/get.ts'
 import {readDigits, writePadded} from '../../../core/wire/frames.ts'
 import {checkLiveness} from '../../../core/wire/liveness.ts'
 import {type Frame, hasBytes} from '../../../core/wire/scanner.ts'
+import {isOverdue} from '../../../core/wire/wait.ts'
 import type {ClientRun} from '../client.ts'
 import {clock, sleep} from '../clock.ts'
 import type {GetFacts} from '../setup/read.ts'
@@ -198,7 +199,7 @@ export function getInBatches({plan, client, facts}: WorkloadOptions<'stream' | '
       const check = () => {
         if (!client.isConnected) return
         const isNew = client.reconnects !== reconnects
-        const isLate = clock() - answeredAt > api.timeout
+        const isLate = isOverdue(connection, clock() - answeredAt, api.timeout)
         if (isLate && !isNew) checkLiveness(connection)
         if (isLate || isNew) end('again')
         reconnects = client.reconnects

@@ -5,6 +5,7 @@ import {goDuration} from '../../../core/output/human.ts'
 import {type Frames, writeDigits} from '../../../core/wire/frames.ts'
 import {checkLiveness} from '../../../core/wire/liveness.ts'
 import type {Frame} from '../../../core/wire/scanner.ts'
+import {isOverdue} from '../../../core/wire/wait.ts'
 import type {ClientRun} from '../client.ts'
 import {clock, pause, sleep} from '../clock.ts'
 import {Exchange, getMaxWait, type ReplyVerdict} from './exchange.ts'
@@ -148,7 +149,8 @@ export function publishAtomic(options: WorkloadOptions<'batch'>): Workload {
 
     check = () => {
       const isLost = !client.isConnected || client.reconnects !== reconnects || run.isExpired
-      const isLate = !isLost && sent === count && clock() - sentAt > api.timeout
+      const isLate =
+        !isLost && sent === count && isOverdue(connection, clock() - sentAt, api.timeout)
       if (isLate) checkLiveness(connection)
       if (isLost || isLate) decide('again')
     }

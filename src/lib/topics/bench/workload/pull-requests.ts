@@ -6,6 +6,7 @@ import {inboxPrefix} from '../../../core/wire/internals.ts'
 import {checkLiveness} from '../../../core/wire/liveness.ts'
 import type {Receiver} from '../../../core/wire/receiver.ts'
 import type {Frame} from '../../../core/wire/scanner.ts'
+import {isOverdue} from '../../../core/wire/wait.ts'
 import type {BenchClient} from '../client.ts'
 import {clock} from '../clock.ts'
 import type {WorkloadOptions} from './workload.ts'
@@ -28,7 +29,7 @@ export class PullInbox {
   private isSingle = false
   /** Without a response for this time, the requests count as lost. */
   private maxSilence = 0
-  private lostAt = Infinity
+  private heardAt = Infinity
 
   constructor(options: WorkloadOptions<'stream'>, receiver: Receiver<void>) {
     this.options = options
@@ -59,7 +60,7 @@ export class PullInbox {
     this.subscription = client.receive(`${inbox}.*`, this.receiver)
     this.sid = this.subscription.getID()
     this.asked = this.answered = 0
-    this.lostAt = Infinity
+    this.heardAt = Infinity
   }
 
   get batch(): number | undefined {
@@ -78,7 +79,7 @@ export class PullInbox {
   /** Resolves when no more messages arrive. */
   async close(): Promise<void> {
     this.sid = -1
-    this.lostAt = Infinity
+    this.heardAt = Infinity
     if (this.expected > 0) await this.subscription?.drain()
     else this.subscription?.unsubscribe()
   }
@@ -95,7 +96,7 @@ export class PullInbox {
 
     const {body, times, maxSilence} = planRequest(this.consumer, wish, plan.batch)
     this.maxSilence = maxSilence
-    this.lostAt = clock() + maxSilence
+    this.heardAt = clock()
     this.asked += times
     this.openRequests.send(body, times)
     return body.batch * times
@@ -121,13 +122,14 @@ export class PullInbox {
 
   /** Called for each chunk with a response. */
   renew(): void {
-    if (this.lostAt < Infinity) this.lostAt = clock() + this.maxSilence
+    if (this.heardAt < Infinity) this.heardAt = clock()
   }
 
   /** Whether the requests are lost, because not even heartbeats arrive. */
   isLost(): boolean {
     const {client} = this.options
-    if (this.expected === 0 || clock() <= this.lostAt) return false
+    const silence = clock() - this.heardAt
+    if (this.expected === 0 || !isOverdue(client.connection, silence, this.maxSilence)) return false
     checkLiveness(client.connection)
     this.isSingle ||= client.api.isForeign && this.answered > 0 && this.answered <= this.asked
     return true

@@ -1,0 +1,14 @@
+import {closeConnection, openConnection} from '../../../src/lib/core/connection/connect.ts'
+import {resolveSettings} from '../../../src/lib/core/connection/settings.ts'
+import {atEnd} from '../lifetime.ts'
+
+/**
+ * Connects as commands do, for tests that call the library. Closed at the end of the test, or of
+ * the file.
+ */
+export async function connectAsCommand(url: string, timeout = '60s') {
+  const settings = resolveSettings({server: url, timeout}, {})
+  const connection = await openConnection(settings, {warn: () => {}})
+  atEnd(() => closeConnection(connection))
+  return connection
+}
