@@ -1,13 +1,13 @@
 import {CliError, describeError, ExitCode, isDenied} from '../../base/errors.ts'
 import {plus} from '../../base/integers.ts'
 import {within} from '../../base/timer.ts'
+import {isRefusal} from '../../connection/flush.ts'
 import {watchLife} from '../../connection/watch.ts'
 import {getLink} from '../../wire/link.ts'
 import type {Receiver} from '../../wire/receiver.ts'
 import type {Frame} from '../../wire/scanner.ts'
 import {isTemporary, type JetStreamApi} from '../api.ts'
 import type {Delivery} from '../consume/delivery.ts'
-import {startOfLast} from './last.ts'
 import {HEARTBEAT_MS, type Mode, OrderedConsumer, type OrderedReader} from './ordered.ts'
 import type {Start} from './position.ts'
 import type {ReadSession} from './session.ts'
@@ -78,7 +78,7 @@ export async function readWithConsumers(session: ReadSession, slice: Slice, rece
     if (outcome.kind === 'done') return session.noteProgress()
     if (outcome.kind === 'lost') await session.recover(outcome.error)
     if (outcome.kind !== 'failed') continue
-    if (plan.slowLink !== 'pulls' || !isDenied(outcome.error)) throw outcome.error
+    if (plan.slowLink !== 'pulls' || !isRefusal(outcome.error)) throw outcome.error
 
     // This user may not send pull requests.
     plan.mode = 'push'
@@ -157,9 +157,6 @@ class Attempt implements OrderedReader {
       plan.mode = 'pull'
       return this.end({kind: 'again'})
     }
-    if ('last' in plan.start && isUnused && pending === 0 && (await this.findLastMessage())) {
-      return this.end({kind: 'again'})
-    }
 
     // These starts would mean another message the next time.
     if ('new' in plan.start || ('last' in plan.start && isUnused)) {
@@ -179,21 +176,6 @@ class Attempt implements OrderedReader {
     const checked = this.session.checkStream(this.api)
     await within(FIRST_CHECK_MS + getLink(this.api.connection).roundTrip, checked)
     checked.catch((error) => this.end({kind: 'lost', error}))
-  }
-
-  /**
-   * Without a filter, a consumer for the last message starts at the last sequence, even if that
-   * message is deleted. Returns whether it has changed the start to the newest existing message.
-   */
-  private async findLastMessage(): Promise<boolean> {
-    const {api, session, slice, plan} = this
-    const {state} = session
-    if (!state || state.messages === 0 || slice.subjects.length > 0) return false
-
-    const sequence = await startOfLast(api, slice.stream, [], 1, state)
-    this.ended.signal.throwIfAborted()
-    plan.start = {sequence}
-    return true
   }
 
   private end(outcome: Outcome): void {

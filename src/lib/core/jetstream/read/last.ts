@@ -1,9 +1,11 @@
 import {greatest, half, type Integer, minus, plus, times} from '../../base/integers.ts'
 import type {JetStreamApi} from '../api.ts'
 import {getBatches} from './batches.ts'
-import type {Getter} from './getter.ts'
+import {getMessage} from './get.ts'
+import {type Getter, isForbidden} from './getter.ts'
 import {chooseGetter, replaceConsumer} from './method.ts'
 import {createConsumer, removeConsumer} from './ordered.ts'
+import type {Start} from './position.ts'
 import type {SequenceRange} from './start.ts'
 
 /**
@@ -17,8 +19,7 @@ export async function startOfLast(
   last: number,
   state: SequenceRange,
 ): Promise<Integer> {
-  const isWhole = state.messages === minus(plus(state.lastSequence, 1), state.firstSequence)
-  if (last === 0 || (isWhole && subjects.length === 0)) return before(state, last)
+  if (last === 0 || (isWhole(state) && subjects.length === 0)) return before(state, last)
 
   // Reading the messages afterwards prints the same warnings.
   const getter = await chooseGetter(api, stream, state.retention, () => {})
@@ -29,6 +30,27 @@ export async function startOfLast(
     return walkBack(await replaceConsumer(api, stream, error), subjects, last, state)
   }
 }
+
+/**
+ * The start for the newest message on the subjects. Servers look for it only at the last sequence,
+ * even if that message is deleted.
+ */
+export async function startOfNewest(
+  api: JetStreamApi,
+  {stream, subjects}: Source,
+  state: SequenceRange,
+): Promise<Start> {
+  if (state.messages === 0 || isWhole(state)) return {last: true}
+
+  const last = await getMessage(api, stream, {seq: state.lastSequence}).catch((error) => {
+    if (!isForbidden(api, error)) throw error
+  })
+  return last ? {last: true} : {sequence: await startOfLast(api, stream, subjects, 1, state)}
+}
+
+/** Whether no message between the first and the last sequence is deleted. */
+const isWhole = ({messages, firstSequence, lastSequence}: SequenceRange): boolean =>
+  messages === minus(plus(lastSequence, 1), firstSequence)
 
 type Source = {stream: string; subjects: string[]}
 

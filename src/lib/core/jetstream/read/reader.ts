@@ -3,6 +3,7 @@ import type {Receiver} from '../../wire/receiver.ts'
 import type {JetStreamApi} from '../api.ts'
 import {readWithConsumers} from './attempt.ts'
 import {StreamReplacedError} from './identity.ts'
+import {startOfNewest} from './last.ts'
 import {chooseMethod, replaceConsumer} from './method.ts'
 import type {Start} from './position.ts'
 import {ReadSession} from './session.ts'
@@ -62,13 +63,20 @@ export async function readInSession(
   receiver: Receiver,
   method: ReadMethod = readWithBestMethod,
 ): Promise<void> {
+  const {api, state} = session
   const {start} = slice
-  const last = session.state?.lastSequence
+  const last = state?.lastSequence
   const skipTo = (sequence: Integer) => {
     session.position = greatest(session.position, sequence)
   }
 
   if ('sequence' in start) skipTo(minus(start.sequence, 1))
+  if ('last' in start && state) {
+    const newest = await session.begin(() => startOfNewest(api, slice, state))
+    if ('sequence' in newest) {
+      return readInSession(session, {...slice, start: newest}, receiver, method)
+    }
+  }
   if ('new' in start && last !== undefined) {
     return readInSession(session, {...slice, start: {sequence: plus(last, 1)}}, receiver, method)
   }
