@@ -189,7 +189,8 @@ export class Link {
   isSilent(start: number): boolean {
     const now = performance.now()
     if (this.peer.isPaused()) this.activeAt = now
-    return now - Math.max(start, this.activeAt) >= Math.max(this.timeout, this.uploadTime)
+    const waitsSince = Math.min(start, this.oldestPing?.sentAt ?? start)
+    return now - Math.max(waitsSince, this.activeAt) >= Math.max(this.timeout, this.uploadTime)
   }
 
   private checkSpeed(): void {

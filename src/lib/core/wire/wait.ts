@@ -13,7 +13,8 @@ const FIRST_CHECK_MS = 250
  *
  * 1. The time begins when the data that was sent before has reached the server.
  * 2. If other data has arrived meanwhile, the response may be behind more of it. Then the time is
- *    only over when a PING that was sent at its end is answered.
+ *    only over when a PING that was sent at its end is answered. So is a time below `--timeout`,
+ *    which a distant link can use up by itself.
  * 3. Neither helps a server that sends nothing for `--timeout`, or a lost connection.
  */
 export class Wait {
@@ -47,7 +48,7 @@ export class Wait {
 
     const hasReceived = link.received - this.receivedBefore >= SMALL_BYTES
     const isBusy = hasReceived || link.peer.isReceiving() || link.peer.isPaused()
-    return !isBusy || link.hasCaughtUp(this.findEnd(ms))
+    return (ms >= link.timeout && !isBusy) || link.hasCaughtUp(this.findEnd(ms))
   }
 
   /**
@@ -76,17 +77,15 @@ export class Wait {
     })
   }
 
-  /** The earliest end. Limits below the timeout are meant for the server, and not for its distance. */
+  /** The earliest time at which it can be over. */
   private findEnd(ms: number): number {
-    const {roundTrip, timeout} = this.link
-    const start = Math.max(this.start, this.confirmation?.answeredAt ?? 0)
-    return start + Math.max(ms, Math.min(ms + roundTrip, timeout))
+    return Math.max(this.start, this.confirmation?.answeredAt ?? 0) + ms
   }
 }
 
 /**
  * Whether the response to a message is overdue, for benchmarks, which only keep the time of each
- * message. Unlike `Wait`, it always asks the server first.
+ * message. Unlike `Wait`, it always sends a PING first.
  *
  * @param age milliseconds since the message was sent
  */

@@ -166,16 +166,16 @@ describe('InFlight', () => {
     return flights.add({subject: `s.${i}`, data: Buffer.alloc(10)}, undefined)
   })
 
-  test('finds messages that wait too long for their acknowledgement', () => {
+  test('finds messages that wait too long for their acknowledgement', async () => {
     expect([...flights.late(1000)]).toEqual([])
     for (const flight of flights) flight.sent -= 2000
 
     // The wait of a message counts from the moment when it became the oldest one, which was just
     // now.
     expect([...flights.late(1000)]).toEqual([])
-    expect([...flights.late(-1000)]).toEqual([first, second, third])
+    await expect.poll(() => [...flights.late(1)]).toEqual([first, second, third])
     flights.lastStored = 2
-    expect([...flights.late(-1000)]).toEqual([first, second])
+    expect([...flights.late(1)]).toEqual([first, second])
   })
 
   test('is full with many messages, or with large ones', () => {
