@@ -1,5 +1,6 @@
 import {mapConcurrently} from '../../lib/core/base/concurrent.ts'
 import {type Integer, plus} from '../../lib/core/base/integers.ts'
+import {CONCURRENCY} from '../../lib/core/base/limits.ts'
 import {confirmation, examples, sequence, textFlag} from '../../lib/core/flags/flags.ts'
 import {type JetStreamApi, withErrorPrefix} from '../../lib/core/jetstream/api.ts'
 import type {Announcement} from '../../lib/core/jetstream/loss/announcement.ts'
@@ -23,9 +24,6 @@ import {
 } from '../../lib/topics/stream/bulk/select.ts'
 import {renderStreamState} from '../../lib/topics/stream/info.ts'
 import {renderSelected} from '../../lib/topics/stream/selected.ts'
-
-/** Number of streams whose messages are counted at the same time. */
-const CONCURRENCY = 4
 
 type Options = PurgeSelection & {force?: boolean}
 type Purged = StreamInfo & {purged: Integer; dry_run?: boolean}
@@ -73,7 +71,7 @@ export default class StreamPurge extends BulkCommand {
 
     if (await selectsMultipleStreams(api, words)) {
       const streams = await selectStreams(api, words, {all: flags.all, notice: this.notice})
-      const plans = await mapConcurrently(streams, CONCURRENCY, (info) => plan(info))
+      const plans = await mapConcurrently(streams, CONCURRENCY.scans, (info) => plan(info))
       const counts = plans.map(({count}) => count)
       const total = counts.reduce(plus, 0)
       const effect = `purge ${counted(total, 'message')} from ${counted(streams.length, 'stream')}`

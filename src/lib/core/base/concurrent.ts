@@ -36,6 +36,43 @@ export async function mapConcurrently<T, R>(
   return results
 }
 
+/** Runs some work when it is its turn. `size` is in the unit of the limiter's `maxSize`. */
+export type Limiter = <T>(work: () => Promise<T>, size?: number) => Promise<T>
+
+/**
+ * Starts work in the order of the calls: at most `limit` at a time, with sizes that add up to at
+ * most `maxSize`. Larger work runs alone. Work must not wait for other work of the same limiter.
+ */
+export function createLimiter(limit: number, maxSize = Infinity): Limiter {
+  const waiting = new Set<{size: number; start(): void}>()
+  let running = 0
+  let used = 0
+
+  const startWaiting = () => {
+    for (const next of waiting) {
+      if (running > 0 && (running >= limit || used + next.size > maxSize)) return
+      waiting.delete(next)
+      running++
+      used += next.size
+      next.start()
+    }
+  }
+
+  return async (work, size = 0) => {
+    await new Promise<void>((start) => {
+      waiting.add({size, start})
+      startWaiting()
+    })
+    try {
+      return await work()
+    } finally {
+      running--
+      used -= size
+      startWaiting()
+    }
+  }
+}
+
 /**
  * Like Promise.all, but if several values fail, it throws the error of the first one in the list,
  * not the earliest. Otherwise the message would vary from run to run.

@@ -1,7 +1,8 @@
-import {mapConcurrently} from '../base/concurrent.ts'
+import {createLimiter, type Limiter} from '../base/concurrent.ts'
 import {isDenied} from '../base/errors.ts'
 import type {Integer} from '../base/integers.ts'
 import {isObject} from '../base/json.ts'
+import {CONCURRENCY, MAX_LISTED_CONSUMERS} from '../base/limits.ts'
 import {isNotFound, type JetStreamApi, type Json} from './api.ts'
 import type {ClusterInfo} from './cluster-info.ts'
 import {checkName} from './name.ts'
@@ -110,8 +111,9 @@ export async function listReachableConsumers(
   return {...listing, items: items.sort((a, b) => (a.name < b.name ? -1 : 1))}
 }
 
-/** Streams whose consumers are listed at the same time. */
-const CONCURRENCY = 16
+/** For listing the consumers of many streams. The size of a listing is its number of consumers. */
+export const createListingLimiter = (): Limiter =>
+  createLimiter(CONCURRENCY.requests, MAX_LISTED_CONSUMERS)
 
 /**
  * The consumers of several streams, in their order. Streams that are deleted meanwhile are omitted.
@@ -123,7 +125,7 @@ export async function listConsumersOfStreams(api: JetStreamApi, streams: StreamI
   const denied: string[] = []
   let failure: Error | undefined
   const used = streams.filter(({state}) => state.consumer_count > 0)
-  const found = await mapConcurrently(used, CONCURRENCY, async ({config: {name: stream}}) => {
+  const list = async (stream: string) => {
     if (failure) return undefined
     try {
       return {stream, ...(await listReachableConsumers(api, stream))}
@@ -132,7 +134,12 @@ export async function listConsumersOfStreams(api: JetStreamApi, streams: StreamI
       else if (!isNotFound(error)) failure ??= error as Error
       return undefined
     }
-  })
+  }
+
+  const limit = createListingLimiter()
+  const found = await Promise.all(
+    used.map(({config, state}) => limit(() => list(config.name), state.consumer_count)),
+  )
   return {listings: found.filter((listing) => listing !== undefined), denied, failure}
 }
 

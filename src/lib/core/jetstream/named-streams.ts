@@ -1,11 +1,10 @@
 import {mapConcurrently} from '../base/concurrent.ts'
 import {isDenied} from '../base/errors.ts'
+import {CONCURRENCY} from '../base/limits.ts'
 import {ifFound, type JetStreamApi} from './api.ts'
 import {KV, OBJECT} from './bucket/kind.ts'
 import type {Listing} from './pages.ts'
 import {listReachableStreams, type StreamInfo, streamInfo} from './streams.ts'
-
-const CONCURRENCY = 16
 
 /**
  * Like `listReachableStreams`. For a user who may not list all streams, it has only the streams and
@@ -21,7 +20,7 @@ export async function listAtLeast(
     if (!isDenied(error) || names.length === 0) throw error
   }
 
-  const found = await mapConcurrently(names, CONCURRENCY, (name) => findNamed(api, name))
+  const found = await mapConcurrently(names, CONCURRENCY.requests, (name) => findNamed(api, name))
   const byName = new Map(found.flat().map((info) => [info.config.name, info]))
   return {items: [...byName.values()], missing: [], offline: {}}
 }

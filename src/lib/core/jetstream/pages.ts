@@ -1,6 +1,7 @@
 import {forEachConcurrently} from '../base/concurrent.ts'
 import {CliError, ExitCode} from '../base/errors.ts'
 import {toJson} from '../base/json.ts'
+import {CONCURRENCY} from '../base/limits.ts'
 import {shortList} from '../output/human.ts'
 
 /** All pages of a listing of streams or consumers. */
@@ -64,8 +65,6 @@ export function checkComplete(missing: string[], result?: unknown): void {
 
 type Page = {[field: string]: unknown}
 
-/** Concurrent requests. More would block the only queue that servers have for API requests. */
-const CONCURRENCY = 4
 /** Maximum number of attempts if the listing changes while it is read. */
 const ATTEMPTS = 3
 
@@ -122,7 +121,7 @@ async function readPages(
     for (let offset = step; !isEnd && offset < total; offset += step) yield offset
   }
 
-  await forEachConcurrently(offsets(), CONCURRENCY, async (offset) => {
+  await forEachConcurrently(offsets(), CONCURRENCY.scans, async (offset) => {
     const page = await fetch(offset)
     pages.push(page)
     isEnd ||= !hasNewEntries(page)

@@ -1,6 +1,7 @@
 import {createInbox, type Msg, type NatsConnection} from '@nats-io/nats-core'
 import {CliError, ExitCode} from '../base/errors.ts'
 import {toJson} from '../base/json.ts'
+import {CONCURRENCY} from '../base/limits.ts'
 import {after} from '../base/timer.ts'
 import {isRefusal} from '../connection/flush.ts'
 import {MIN_SILENCE_MS, SILENCE_FACTOR} from '../message/requester.ts'
@@ -29,11 +30,6 @@ import {
 const PING = '$SYS.REQ.SERVER.PING'
 /** Last token of the reply subject of a PING. */
 const PING_REPLY = 'ping'
-/**
- * More responses at once could exceed 64 MiB of pending data, at which a server disconnects a
- * client.
- */
-const MAX_CONCURRENT = 50
 
 /** Sends requests to running servers. */
 export class LiveServers implements Servers {
@@ -185,7 +181,7 @@ class Broadcast {
 
   private askNext(): void {
     const {options = {}, kind} = this.question
-    while (this.asked - this.done.size - this.faults.length < MAX_CONCURRENT) {
+    while (this.asked - this.done.size - this.faults.length < CONCURRENCY.servers) {
       const next = this.queue[this.asked]
       if (!next) return
 
@@ -221,7 +217,7 @@ class Broadcast {
     this.known.set(answer.server.id, answer.server)
     this.census.add(answer)
     if (this.requests.has('0')) return
-    if (this.active <= MAX_CONCURRENT) this.askAll()
+    if (this.active <= CONCURRENCY.servers) this.askAll()
     else if (isSelected(answer.server, this.question.select ?? {})) this.queue.push(answer.server)
   }
 

@@ -1,5 +1,6 @@
 import {forEachConcurrently} from '../base/concurrent.ts'
 import {CliError, ExitCode, NotFoundError, UsageError} from '../base/errors.ts'
+import {CONCURRENCY} from '../base/limits.ts'
 import {counted} from '../output/human.ts'
 import {type Answer, type Fault, NO_ANSWER, type ServerInfo, UNNAMED} from './answer.ts'
 import {conform} from './conform.ts'
@@ -237,7 +238,6 @@ export const describeSelection = ({tags = [], ...select}: ServerSelection): stri
 const PUBLIC_KEY = /^A[A-Z2-7]{55}$/
 /** The request options that name an account. */
 const OPTIONS = ['account', 'acc', 'account_name'] as const
-const MAX_CONCURRENT = 50
 
 const LIST = {system_account: '', accounts: ['']}
 
@@ -265,7 +265,7 @@ export async function accountId(servers: Servers, name: string): Promise<string>
 
   const found = new Set<string>()
   const ids = [...owners].filter(([id]) => PUBLIC_KEY.test(id))
-  await forEachConcurrently(ids, MAX_CONCURRENT, async ([account, server]) => {
+  await forEachConcurrently(ids, CONCURRENCY.servers, async ([account, server]) => {
     const question: Question = {kind: 'ACCOUNTZ', options: {account}, server}
     for (const {data} of (await collectAnswers(servers, question).catch(nothing)).answers) {
       if (conform(data, {account_detail: {name_tag: ''}}).account_detail.name_tag === name) {

@@ -1,8 +1,13 @@
-import {forEachConcurrently} from '../../core/base/concurrent.ts'
+import {forEachConcurrently, type Limiter} from '../../core/base/concurrent.ts'
 import {CliError, describeError} from '../../core/base/errors.ts'
 import {plus} from '../../core/base/integers.ts'
+import {CONCURRENCY} from '../../core/base/limits.ts'
 import {ifFound, type JetStreamApi} from '../../core/jetstream/api.ts'
-import {type ConsumerInfo, listReachableConsumers} from '../../core/jetstream/consumers.ts'
+import {
+  type ConsumerInfo,
+  createListingLimiter,
+  listReachableConsumers,
+} from '../../core/jetstream/consumers.ts'
 import {isUnreachable} from '../../core/jetstream/explain.ts'
 import {unreachable} from '../../core/jetstream/pages.ts'
 import {createObserver} from '../../core/jetstream/progress/observe.ts'
@@ -22,7 +27,6 @@ import {rates} from './rows.ts'
 const RECENT_MS = 1000
 /** How long (ms) to wait for a stream, which may have no leader. */
 const MAX_WAIT_MS = 2000
-const CONCURRENCY = 32
 /**
  * Sorted names are reused for this many times the time that sorting took, so that long lists are
  * rarely read completely.
@@ -63,8 +67,9 @@ export function streamSource(api: JetStreamApi, options: StreamListOptions): Lis
   const stored = rates()
   const delivered = rates()
   const observe = createObserver(api)
+  const limitListing = createListingLimiter()
   const read = cacheBriefly(async (name: string) => {
-    const stream = await readStream(api, name)
+    const stream = await readStream(api, name, limitListing)
     onRead?.(name, stream)
     if (!stream?.info) return stream
 
@@ -82,7 +87,7 @@ export function streamSource(api: JetStreamApi, options: StreamListOptions): Lis
 
   const readAll = async (names: string[]) => {
     const found = new Map<string, StreamSnapshot>()
-    await forEachConcurrently(names, CONCURRENCY, async (name) => {
+    await forEachConcurrently(names, CONCURRENCY.requests, async (name) => {
       const stream = await read(name)
       if (stream) found.set(name, stream)
     })
@@ -134,12 +139,17 @@ function cacheBriefly<T>(read: (name: string) => Promise<T>): (name: string) => 
 }
 
 /** Undefined if the stream was deleted. */
-async function readStream(api: JetStreamApi, name: string): Promise<StreamSnapshot | undefined> {
+async function readStream(
+  api: JetStreamApi,
+  name: string,
+  limitListing: Limiter,
+): Promise<StreamSnapshot | undefined> {
   try {
     const info = await ifFound(streamInfo(api, name, Math.min(api.timeout, MAX_WAIT_MS)))
     if (!info) return undefined
-    const hasConsumers = info.state.consumer_count > 0
-    const consumers = hasConsumers ? await ifFound(readConsumers(api, name)) : []
+    const count = info.state.consumer_count
+    const consumers =
+      count > 0 ? await ifFound(limitListing(() => readConsumers(api, name), count)) : []
     return {name, info, consumers: consumers ?? []}
   } catch (error) {
     if (!(error instanceof CliError)) throw error

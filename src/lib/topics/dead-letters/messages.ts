@@ -1,6 +1,7 @@
 import {mapConcurrently} from '../../core/base/concurrent.ts'
 import {CliError} from '../../core/base/errors.ts'
 import {compareValues, type Integer, minus} from '../../core/base/integers.ts'
+import {CONCURRENCY} from '../../core/base/limits.ts'
 import {isNotFound, type JetStreamApi} from '../../core/jetstream/api.ts'
 import {toReceived} from '../../core/jetstream/read/direct-message.ts'
 import {getMessage} from '../../core/jetstream/read/get.ts'
@@ -13,11 +14,6 @@ import type {Letter, Warn} from './letters.ts'
 import {findDomain, findOrigin, type LetterOrigin} from './origin.ts'
 import type {RemovalTarget} from './remove.ts'
 
-/**
- * Maximum number of concurrent requests for information about streams. A request for a stream
- * without a leader lasts until the timeout.
- */
-const STREAMS = 16
 /** Bytes of messages that are in memory at the same time. */
 const MAX_BYTES = 32 * 1024 * 1024
 /**
@@ -25,8 +21,6 @@ const MAX_BYTES = 32 * 1024 * 1024
  * message.
  */
 const DENSITY = 10
-/** How many separate requests are sent at the same time. */
-const REQUESTS = 100
 /** By how much (ms) the clocks of servers may differ. */
 export const CLOCK_MS = 1000
 
@@ -60,10 +54,14 @@ export async function* readMessages(
   const ours = await findDomain(api)
   const held = new HeldMessages(api, ours)
   const groups = groupBy(letters, ({domain, stream}) => `${domain} ${stream}`)
-  const streams = await mapConcurrently([...groups.values()], STREAMS, async (group) => ({
-    group: group.sort((a, b) => compareValues(a.sequence, b.sequence)),
-    origin: await orProblem(() => findOrigin(api, ours, group[0])),
-  }))
+  const streams = await mapConcurrently(
+    [...groups.values()],
+    CONCURRENCY.requests,
+    async (group) => ({
+      group: group.sort((a, b) => compareValues(a.sequence, b.sequence)),
+      origin: await orProblem(() => findOrigin(api, ours, group[0])),
+    }),
+  )
 
   for (const {group, origin} of streams) {
     if (typeof origin === 'string') yield* group.map((letter) => ({letter, problem: origin}))
@@ -108,7 +106,7 @@ async function* readStream(
     if (typeof read === 'string') {
       yield* part.map((letter) => ({letter, problem: read}))
     } else {
-      yield* await mapConcurrently(part, REQUESTS, (letter) =>
+      yield* await mapConcurrently(part, CONCURRENCY.requests, (letter) =>
         findMessage(letter, origin, read, held),
       )
     }
@@ -163,7 +161,7 @@ function readNext(
   // interest stream.
   return isDense && origin.config.retention === 'limits'
     ? readInOneGo(origin, sequences, start, range, warn)
-    : readEach(origin, sequences.slice(start, start + REQUESTS))
+    : readEach(origin, sequences.slice(start, start + CONCURRENCY.requests))
 }
 
 async function readInOneGo(

@@ -1,6 +1,7 @@
 import {forEachConcurrently} from '../../core/base/concurrent.ts'
 import {CliError, ExitCode, isDenied} from '../../core/base/errors.ts'
 import type {Integer} from '../../core/base/integers.ts'
+import {CONCURRENCY} from '../../core/base/limits.ts'
 import {ApiError, type JetStreamApi} from '../../core/jetstream/api.ts'
 import type {Announcement} from '../../core/jetstream/loss/announcement.ts'
 import {deleteMessage} from '../../core/jetstream/loss/requests.ts'
@@ -9,7 +10,6 @@ import {type StreamInfo, streamInfo} from '../../core/jetstream/streams.ts'
 import {type Letter, readLetters} from './letters.ts'
 import type {LetterOrigin} from './origin.ts'
 
-const CONCURRENCY = 500
 /**
  * How long (ms) requests may take to complete after an interrupt, so that the command can report
  * what it did.
@@ -98,7 +98,7 @@ export async function removeMessages(
   error?: unknown,
 ): Promise<Removed> {
   const removed: Removed = {done: 0, planned: targets.length, error}
-  await forEachConcurrently(targets, CONCURRENCY, async (target) => {
+  await forEachConcurrently(targets, CONCURRENCY.messages, async (target) => {
     removed.error ??= interrupt.reason
     if (removed.error) return
     try {

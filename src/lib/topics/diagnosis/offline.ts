@@ -1,5 +1,6 @@
 import {forEachConcurrently} from '../../core/base/concurrent.ts'
 import {CliError} from '../../core/base/errors.ts'
+import {CONCURRENCY} from '../../core/base/limits.ts'
 import {ifFound, type JetStreamApi} from '../../core/jetstream/api.ts'
 import {type ClusterInfo, describeDown} from '../../core/jetstream/cluster-info.ts'
 import {isUnreachable} from '../../core/jetstream/explain.ts'
@@ -15,9 +16,6 @@ import type {OwnAccount, System} from './system.ts'
 
 /** How long a stream or consumer that no server has reported gets to answer, in milliseconds. */
 const MAX_WAIT_MS = 1000
-const MAX_LISTINGS = 16
-/** Most of these requests get no answer, so they cause little load. */
-const MAX_REQUESTS = 200
 
 /** The servers that are down and may have streams. */
 function listDownServers(system: System): string[] {
@@ -55,7 +53,7 @@ export async function readOwnAccount(
 async function findOffline(api: JetStreamApi, reported: System['streams']) {
   const byName = new Map(reported.map((stream) => [stream.name, stream]))
   const unreported: OwnAccount['offline'] = []
-  await forEachConcurrently(await streamNames(api), MAX_LISTINGS, async (stream) => {
+  await forEachConcurrently(await streamNames(api), CONCURRENCY.requests, async (stream) => {
     const listing = await ifFound(api.list<string>(`CONSUMER.NAMES.${stream}`, 'consumers'))
     const names = listing?.items ?? []
     const known = byName.get(stream)
@@ -71,7 +69,8 @@ async function findOffline(api: JetStreamApi, reported: System['streams']) {
 
   // They may have been created since the servers answered.
   const offline: OwnAccount['offline'] = []
-  await forEachConcurrently(unreported, MAX_REQUESTS, async (item) => {
+  // Most of these requests get no answer, so they cause little load.
+  await forEachConcurrently(unreported, CONCURRENCY.messages, async (item) => {
     const {stream, consumer} = item
     const subject = consumer ? `CONSUMER.INFO.${stream}.${consumer}` : `STREAM.INFO.${stream}`
     if (await isOffline(api, subject)) offline.push(item)

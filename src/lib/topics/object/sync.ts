@@ -4,6 +4,7 @@ import {readdir, rm, rmdir} from 'node:fs/promises'
 import {dirname, join} from 'node:path'
 import {forEachConcurrently} from '../../core/base/concurrent.ts'
 import {CliError} from '../../core/base/errors.ts'
+import {CONCURRENCY} from '../../core/base/limits.ts'
 import {quote} from '../../core/base/text.ts'
 import type {JetStreamApi} from '../../core/jetstream/api.ts'
 import type {Announcement} from '../../core/jetstream/loss/announcement.ts'
@@ -197,9 +198,6 @@ async function isSame({meta}: StoredMeta, {path, size}: LocalFile): Promise<bool
   return hash.digest().equals(digest)
 }
 
-/** Concurrent transfers. More would need more memory. */
-const CONCURRENCY = 4
-
 type SyncHooks = {
   announcement: Announcement
   signal: AbortSignal
@@ -218,7 +216,7 @@ export async function carryOut(
 ): Promise<void> {
   let failure: unknown
   // The function never rejects, so that all transfers clean up before the connection is closed.
-  await forEachConcurrently(actions, CONCURRENCY, async (action) => {
+  await forEachConcurrently(actions, CONCURRENCY.scans, async (action) => {
     if (hooks.signal.aborted || failure) return
     try {
       if ('problem' in action) throw action.problem

@@ -1,5 +1,9 @@
 import {expect, test} from 'vitest'
-import {allInOrder, forEachConcurrently} from '../../../../src/lib/core/base/concurrent.ts'
+import {
+  allInOrder,
+  createLimiter,
+  forEachConcurrently,
+} from '../../../../src/lib/core/base/concurrent.ts'
 
 const failing = (message: string, wait: Promise<unknown>) =>
   wait.then(() => Promise.reject(new Error(message)))
@@ -24,4 +28,26 @@ test('no further item is started after a failure', async () => {
   await expect(running).rejects.toThrow('first')
   await new Promise((resolve) => setImmediate(resolve))
   expect(started).toEqual([1, 2])
+})
+
+test('a limiter starts work in order, within its number and size, and large work alone', async () => {
+  const limit = createLimiter(3, 10)
+  const running = new Set<number>()
+  const together: number[][] = []
+  const work = async (i: number) => {
+    together.push([...running.add(i)])
+    await new Promise(setImmediate)
+    running.delete(i)
+  }
+
+  await Promise.all([1, 1, 1, 1, 50, 6, 6].map((size, i) => limit(() => work(i), size)))
+  expect(together).toEqual([[0], [0, 1], [0, 1, 2], [1, 2, 3], [4], [5], [6]])
+})
+
+test('a limiter continues after work that fails', async () => {
+  const limit = createLimiter(1)
+  const failing = limit(() => Promise.reject(new Error('failed')))
+  const next = limit(async () => 'done')
+  await expect(failing).rejects.toThrow('failed')
+  expect(await next).toBe('done')
 })

@@ -1,6 +1,7 @@
 import {forEachConcurrently} from '../../base/concurrent.ts'
 import {NotFoundError, UsageError} from '../../base/errors.ts'
 import type {Integer} from '../../base/integers.ts'
+import {CONCURRENCY} from '../../base/limits.ts'
 import {quote} from '../../base/text.ts'
 import {confirmation, Flags} from '../../flags/flags.ts'
 import {pickName} from '../../output/ask.ts'
@@ -164,8 +165,6 @@ export const removedBucket = (bucket: string, info: StreamInfo | undefined) => (
   messages: info?.state.messages,
 })
 
-const CONCURRENCY = 64
-
 /**
  * Removes the messages of some subjects: all, or those below a sequence.
  *
@@ -179,7 +178,7 @@ export async function purgeSubjects(
   announcement: Announcement,
 ): Promise<Integer[]> {
   const counts = requests.map((): Integer => 0)
-  await forEachConcurrently(requests.entries(), CONCURRENCY, async ([i, request]) => {
+  await forEachConcurrently(requests.entries(), CONCURRENCY.requests, async ([i, request]) => {
     counts[i] = await withBucketNotFound(
       kind,
       bucket,

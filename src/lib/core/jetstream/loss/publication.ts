@@ -1,5 +1,6 @@
 import {mapConcurrently} from '../../base/concurrent.ts'
 import type {Integer} from '../../base/integers.ts'
+import {CONCURRENCY} from '../../base/limits.ts'
 import {commonPattern, hasWildcard, matcher} from '../../message/subject.ts'
 import type {Receiver} from '../../wire/receiver.ts'
 import {ifPermitted, type JetStreamApi} from '../api.ts'
@@ -78,7 +79,7 @@ export function estimatePublication(
     }
   }
 
-  return mapConcurrently([...arrivals], 4, ([stream, arrival]) =>
+  return mapConcurrently([...arrivals], CONCURRENCY.scans, ([stream, arrival]) =>
     estimateEffect(routes.api, stream, arrival, removed.get(stream.config.name) ?? []),
   )
 }
@@ -278,7 +279,7 @@ async function countReplaceable(
 async function countMessages(api: JetStreamApi, {config, state}: StreamInfo, patterns: string[]) {
   if (state.messages === 0) return new Map<string, number>()
   const filters = patterns.length > MAX_REQUESTS ? [commonPattern(patterns)] : patterns
-  const lists = await mapConcurrently(filters, 8, (filter) =>
+  const lists = await mapConcurrently(filters, CONCURRENCY.scans, (filter) =>
     streamSubjects(api, config.name, filter),
   )
   return new Map(lists.flat().map(({name, messages}) => [name, Number(messages)]))

@@ -1,6 +1,7 @@
 import {setMaxListeners} from 'node:events'
 import {forEachConcurrently} from '../../base/concurrent.ts'
 import {CliError, ExitCode, NotFoundError} from '../../base/errors.ts'
+import {CONCURRENCY} from '../../base/limits.ts'
 import type {Settings} from '../../connection/settings.ts'
 import {loadTls} from '../../connection/tls.ts'
 import type {Answer, Fault, ServerInfo} from '../answer.ts'
@@ -18,8 +19,6 @@ import {AddressError, type HttpOptions} from './http.ts'
 import {toPath} from './pages.ts'
 import {type Links, MonitoringPort} from './port.ts'
 import {findUnchecked} from './unchecked.ts'
-
-const MAX_CONCURRENT = 50
 
 /** Answers requests from the HTTP monitoring ports that the user gave, and contacts no others. */
 export class MonitoredServers implements Servers {
@@ -90,7 +89,9 @@ class Round {
 
   async run(addresses: URL[]): Promise<void> {
     try {
-      await forEachConcurrently(addresses, MAX_CONCURRENT, (address) => this.askAddress(address))
+      await forEachConcurrently(addresses, CONCURRENCY.servers, (address) =>
+        this.askAddress(address),
+      )
     } finally {
       this.over.abort()
     }

@@ -1,16 +1,19 @@
 import {forEachConcurrently} from '../../../core/base/concurrent.ts'
 import {CliError, ExitCode, NotFoundError} from '../../../core/base/errors.ts'
+import {CONCURRENCY} from '../../../core/base/limits.ts'
 import {joinWithAnd} from '../../../core/base/text.ts'
 import type {JetStreamApi, Json} from '../../../core/jetstream/api.ts'
 import {KV, OBJECT, toBucketName} from '../../../core/jetstream/bucket/kind.ts'
-import {type ConsumerInfo, listReachableConsumers} from '../../../core/jetstream/consumers.ts'
+import {
+  type ConsumerInfo,
+  createListingLimiter,
+  listReachableConsumers,
+} from '../../../core/jetstream/consumers.ts'
 import {listAtLeast} from '../../../core/jetstream/named-streams.ts'
 import {unreachable} from '../../../core/jetstream/pages.ts'
 import type {StreamConfig} from '../../../core/jetstream/streams.ts'
 import {counted} from '../../../core/output/human.ts'
 import {isTemporaryStream} from '../perform/rehearse.ts'
-
-const REQUESTS = 64
 
 /** Consumers that servers create for mirrors and sources. */
 const isInternal = ({name, config}: ConsumerInfo) =>
@@ -79,10 +82,11 @@ export async function readStored(
       consumers: [] as StoredAsset['consumers'],
     }))
 
-  await forEachConcurrently(found, REQUESTS, async (stored) => {
+  const limit = createListingLimiter()
+  await forEachConcurrently(found, CONCURRENCY.requests, async (stored) => {
     const {name: stream} = stored.config
     if (stored.count === 0) return
-    const inner = await listReachableConsumers(api, stream)
+    const inner = await limit(() => listReachableConsumers(api, stream), stored.count)
     for (const [name, reason] of unreachable(inner)) lost.push([`${stream} > ${name}`, reason])
     stored.consumers = inner.items.filter((info) => info.config.durable_name && !isInternal(info))
   })

@@ -1,5 +1,6 @@
 import {forEachConcurrently} from '../../../core/base/concurrent.ts'
 import {describeError, ExitCode} from '../../../core/base/errors.ts'
+import {CONCURRENCY} from '../../../core/base/limits.ts'
 import {joinWithAnd} from '../../../core/base/text.ts'
 import {ApiError, type JetStreamApi} from '../../../core/jetstream/api.ts'
 import type {Announcement} from '../../../core/jetstream/loss/announcement.ts'
@@ -8,10 +9,6 @@ import type {Change, ConsumerChange} from '../plan/change.ts'
 import {inOrder, type Ordered} from './order.ts'
 import {isReconfiguring, perform} from './perform.ts'
 import {DeletedError} from './recreate.ts'
-
-/** The numbers of changes that are applied, and of values that are written, at the same time. */
-const CHANGES = 16
-const VALUES = 100
 
 /**
  * `skipped`: protected, impossible, after an interrupt, or because another change that it needs
@@ -73,10 +70,10 @@ export async function applyChanges(
   const isValue = ({change}: Ordered) => change.kind === 'key'
   await forEachConcurrently(
     ordered.filter((one) => !isValue(one)),
-    CHANGES,
+    CONCURRENCY.tasks,
     run,
   )
-  await forEachConcurrently(ordered.filter(isValue), VALUES, run)
+  await forEachConcurrently(ordered.filter(isValue), CONCURRENCY.requests, run)
   return Promise.all(ordered.map(({change}) => running.get(change)!))
 }
 

@@ -1,4 +1,5 @@
 import {forEachConcurrently} from '../../../core/base/concurrent.ts'
+import {CONCURRENCY} from '../../../core/base/limits.ts'
 import {ifFound, ifPermitted, type JetStreamApi} from '../../../core/jetstream/api.ts'
 import {estimateLoss} from '../../../core/jetstream/loss/estimate.ts'
 import {streamInfo, streamNames} from '../../../core/jetstream/streams.ts'
@@ -6,7 +7,6 @@ import {isTemporaryStream, TEMPORARY} from '../perform/rehearse.ts'
 import type {Wanted} from '../read/read.ts'
 import type {Change} from './change.ts'
 
-const REQUESTS = 16
 /** A younger stream may still be in use. */
 const MIN_AGE_MS = 60_000
 
@@ -16,7 +16,7 @@ export async function findLeftovers(api: JetStreamApi, wanted: Wanted): Promise<
   const found: Change[] = []
   await forEachConcurrently(
     names.filter((name) => name.startsWith(TEMPORARY) && !wanted.has(name)),
-    REQUESTS,
+    CONCURRENCY.requests,
     async (stream) => {
       const info = await ifFound(streamInfo(api, stream))
       if (!info || !isTemporaryStream(info.config)) return

@@ -1,4 +1,5 @@
 import {forEachConcurrently} from '../../../core/base/concurrent.ts'
+import {CONCURRENCY} from '../../../core/base/limits.ts'
 import {joinWithAnd, quoteForShell} from '../../../core/base/text.ts'
 import {ifPermitted, type JetStreamApi} from '../../../core/jetstream/api.ts'
 import {listStoredSubjects, streamNames} from '../../../core/jetstream/streams.ts'
@@ -6,8 +7,6 @@ import {overlap} from '../../../core/message/subject.ts'
 import {SubjectIndex} from '../../../core/message/subject-index.ts'
 import {type Change, inNameOrder, isStreamChange, type StreamChange} from './change.ts'
 import {createReleaseFinder, gainedSubjects, releasedSubjects} from './relations.ts'
-
-const REQUESTS = 32
 
 /**
  * Adds a problem to changes with a subject that another stream stores: the server would refuse
@@ -25,7 +24,7 @@ export async function findOverlaps(api: JetStreamApi, changes: Change[]): Promis
     if (change.action === 'create') created.add(subject, change)
   }
 
-  await forEachConcurrently(gained, REQUESTS, async ({change, subject}) => {
+  await forEachConcurrently(gained, CONCURRENCY.requests, async ({change, subject}) => {
     const existing = (await ifPermitted(streamNames(api, subject))) ?? []
     const owner = existing.find((name) => {
       const other = byName.get(name)

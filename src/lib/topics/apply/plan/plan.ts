@@ -1,5 +1,6 @@
 import {forEachConcurrently} from '../../../core/base/concurrent.ts'
 import {CliError, UsageError} from '../../../core/base/errors.ts'
+import {CONCURRENCY} from '../../../core/base/limits.ts'
 import {ifFound, type JetStreamApi, type Json} from '../../../core/jetstream/api.ts'
 import {differences} from '../../../core/jetstream/config/fields.ts'
 import {consumerInfo} from '../../../core/jetstream/consumers.ts'
@@ -19,9 +20,6 @@ import {planKeys} from './plan-keys.ts'
 import {forbiddenBy, protectAffected, withMarks} from './protection.ts'
 import {findObsolete} from './prune.ts'
 import {withRequiredLimits} from './required-limit.ts'
-
-/** Concurrent requests. */
-const REQUESTS = 64
 
 /** An asset in the files. */
 type Given = {
@@ -61,7 +59,7 @@ export async function planChanges(
   const version = await jetstreamVersion(api)
   if (set !== undefined) checkVersion(version, [{what: '--set', version: '2.10.0'}])
   const streams = new Map<string, StreamInfo>()
-  await forEachConcurrently(wanted.keys(), REQUESTS, async (name) => {
+  await forEachConcurrently(wanted.keys(), CONCURRENCY.requests, async (name) => {
     const info = await ifFound(streamInfo(api, name))
     if (info) streams.set(name, info)
   })
@@ -70,7 +68,7 @@ export async function planChanges(
   const changes = await findLeftovers(api, wanted)
   await forEachConcurrently(
     listAssets(limited, streams),
-    REQUESTS,
+    CONCURRENCY.requests,
     async ({asset, config, own, parent}) => {
       const {stream, consumer} = asset
       const info = streams.get(stream)

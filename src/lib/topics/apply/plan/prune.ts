@@ -1,9 +1,10 @@
 import {forEachConcurrently} from '../../../core/base/concurrent.ts'
 import {CliError, UsageError} from '../../../core/base/errors.ts'
 import {isObject} from '../../../core/base/json.ts'
+import {CONCURRENCY} from '../../../core/base/limits.ts'
 import {joinWithAnd} from '../../../core/base/text.ts'
 import type {JetStreamApi, Json} from '../../../core/jetstream/api.ts'
-import {listReachableConsumers} from '../../../core/jetstream/consumers.ts'
+import {createListingLimiter, listReachableConsumers} from '../../../core/jetstream/consumers.ts'
 import {estimateLoss} from '../../../core/jetstream/loss/estimate.ts'
 import type {ConsumerOperation, StreamOperation} from '../../../core/jetstream/loss/operation.ts'
 import {type Listing, unreachable} from '../../../core/jetstream/pages.ts'
@@ -15,8 +16,6 @@ import type {Wanted} from '../read/read.ts'
 import type {Protection} from '../read/values.ts'
 import type {Change} from './change.ts'
 import {forbiddenBy, isMarked} from './protection.ts'
-
-const REQUESTS = 64
 
 /**
  * Finds streams and consumers that an earlier run with this set created and that are no longer in
@@ -53,12 +52,14 @@ export async function findObsolete(
     found.push({...change, forbidden: forbiddenBy(change, own)})
   }
 
-  await forEachConcurrently(streams, REQUESTS, async (info) => {
+  const limit = createListingLimiter()
+  await forEachConcurrently(streams, CONCURRENCY.requests, async (info) => {
     const {name: stream} = info.config
     const isObsolete = isOwn(info.config) && !wanted.get(stream)?.config
     if (isOwn(info.config) && !isObsolete) kept++
+    const count = info.state.consumer_count
     const listing =
-      info.state.consumer_count > 0 ? await listReachableConsumers(api, stream) : undefined
+      count > 0 ? await limit(() => listReachableConsumers(api, stream), count) : undefined
 
     const consumers = listing ? complete(listing, `consumers of ${stream}`) : []
     if (isObsolete) {

@@ -1,5 +1,6 @@
 import {mapConcurrently} from '../../../core/base/concurrent.ts'
 import {CliError, ExitCode, isDenied} from '../../../core/base/errors.ts'
+import {CONCURRENCY} from '../../../core/base/limits.ts'
 import type {JetStreamApi} from '../../../core/jetstream/api.ts'
 import {accountInfo} from '../../../core/jetstream/requirements.ts'
 import {
@@ -12,8 +13,6 @@ import {
 
 /** The API level of nats-server 2.15, which introduced the new archive. */
 const NEW_ARCHIVE_LEVEL = 5
-/** Number of subjects that are looked up at the same time. */
-const CONCURRENCY = 32
 
 export const REPLICAS_HINT =
   'nothing was restored; restore with fewer replicas, such as --replicas 1'
@@ -58,7 +57,7 @@ export async function checkServer(api: JetStreamApi, folder: string): Promise<vo
 export async function checkSubjects(api: JetStreamApi, config: StreamConfig): Promise<void> {
   const conflicts = await mapConcurrently(
     listStoredSubjects(config),
-    CONCURRENCY,
+    CONCURRENCY.requests,
     async (subject) => {
       const names = await ifAnswered(streamNames(api, subject))
       const owner = names?.find((name) => name !== config.name)

@@ -1,4 +1,5 @@
-import {mapConcurrently} from '../../../core/base/concurrent.ts'
+import {createLimiter, mapConcurrently} from '../../../core/base/concurrent.ts'
+import {CONCURRENCY} from '../../../core/base/limits.ts'
 import {ifFound, ifPermitted} from '../../../core/jetstream/api.ts'
 import {
   type ConsumerInfo,
@@ -11,19 +12,18 @@ import {groupBy} from '../group.ts'
 import {type Copy, listLetters, originKey} from './copies.ts'
 import type {CopyPlace} from './places.ts'
 
-const CONCURRENCY = 16
-
 /** The consumers of the streams that store some copies. */
 export class Consumers {
   /** Why consumers may be missing, by the key of their stream. */
   readonly gaps = new Map<string, string>()
   private readonly byStream = new Map<string, SubjectIndex<ConsumerInfo>>()
+  private readonly limit = createLimiter(CONCURRENCY.requests)
 
   static async read(copies: Copy[]): Promise<Consumers> {
     const consumers = new Consumers()
     const places = new Map(copies.flatMap((copy) => copy.places).map((place) => [place.key, place]))
     const byStream = groupBy(copies.flatMap(listLetters), ({stream}) => stream)
-    await mapConcurrently([...places.values()], CONCURRENCY, (place) => {
+    await mapConcurrently([...places.values()], CONCURRENCY.tasks, (place) => {
       const letters = byStream.get(place.stream.config.name) ?? []
       return consumers.readStream(place, new Set(letters.map(({consumer}) => consumer)))
     })
@@ -39,10 +39,10 @@ export class Consumers {
     if (!listing) this.gaps.set(key, `not permitted to list the consumers of ${name}`)
     if (silent) this.gaps.set(key, `consumer ${name} > ${silent.join(' ')}`)
 
-    const readOne = (consumer: string) => ifPermitted(ifFound(consumerInfo(api, name, consumer)))
+    const readOne = (consumer: string) =>
+      this.limit(() => ifPermitted(ifFound(consumerInfo(api, name, consumer))))
     const index = new SubjectIndex<ConsumerInfo>()
-    for (const consumer of listing?.items ??
-      (await mapConcurrently([...names], CONCURRENCY, readOne))) {
+    for (const consumer of listing?.items ?? (await Promise.all([...names].map(readOne)))) {
       if (!consumer) continue
       const {filter_subject: one, filter_subjects: several} = consumer.config
       for (const filter of several?.length ? several : [one || '>']) index.add(filter, consumer)

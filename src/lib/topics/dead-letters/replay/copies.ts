@@ -1,4 +1,5 @@
 import {mapConcurrently} from '../../../core/base/concurrent.ts'
+import {CONCURRENCY} from '../../../core/base/limits.ts'
 import {quote} from '../../../core/base/text.ts'
 import {isoTime} from '../../../core/base/units.ts'
 import type {JetStreamApi} from '../../../core/jetstream/api.ts'
@@ -15,8 +16,6 @@ import {
 } from './originals.ts'
 import type {CopyPlace, Places} from './places.ts'
 import {findPublishSubject} from './subjects.ts'
-
-const CONCURRENCY = 100
 
 /** A message to publish again. */
 export type Copy = {
@@ -112,7 +111,7 @@ function refuseSubject(subject: string, gaps: string[]): Error {
 }
 
 function traceAll(places: Places, originals: Original[], to: string | undefined) {
-  return mapConcurrently(originals, CONCURRENCY, async (original) => {
+  return mapConcurrently(originals, CONCURRENCY.requests, async (original) => {
     const {first, steps} = await findFirstPosition(places.routes(original.origin), original)
     const id = createId(first, to)
     return {original, first, steps, id, key: `${id} ${original.digest}`}

@@ -1,5 +1,6 @@
 import {forEachConcurrently} from '../../../core/base/concurrent.ts'
 import {CliError, describeError, ExitCode} from '../../../core/base/errors.ts'
+import {CONCURRENCY} from '../../../core/base/limits.ts'
 import {ApiError, type JetStreamApi, withErrorPrefix} from '../../../core/jetstream/api.ts'
 import type {Announcement} from '../../../core/jetstream/loss/announcement.ts'
 import {type PubAck, UnknownOutcomeError} from '../../../core/jetstream/publish/outcome.ts'
@@ -267,7 +268,7 @@ class Replay {
   }
 
   private async removeAll(copies: Copy[]): Promise<void> {
-    await forEachConcurrently(copies, CHUNK, async (copy) => {
+    await forEachConcurrently(copies, CONCURRENCY.messages, async (copy) => {
       try {
         await this.remove(copy)
       } catch (error) {

@@ -1,5 +1,6 @@
 import {forEachConcurrently} from '../../../core/base/concurrent.ts'
 import {type Integer, plus} from '../../../core/base/integers.ts'
+import {CONCURRENCY} from '../../../core/base/limits.ts'
 import {delay} from '../../../core/base/timer.ts'
 import type {PubAck} from '../../../core/jetstream/publish/outcome.ts'
 import {getMessage} from '../../../core/jetstream/read/get.ts'
@@ -11,7 +12,6 @@ import {type Copy, originKey} from './copies.ts'
 import type {CopyPlace} from './places.ts'
 import {isCopy, searchStream} from './search.ts'
 
-const CONCURRENCY = 100
 const PAUSE_MS = 50
 
 /** The last sequence of each stream, by its key. */
@@ -21,7 +21,7 @@ export type Ends = Map<string, Integer>
 export async function readEnds(copies: Copy[]): Promise<Ends> {
   const places = new Map(copies.flatMap(listSearched).map((place) => [place.key, place]))
   const ends: Ends = new Map()
-  await forEachConcurrently(places.values(), CONCURRENCY, async ({api, key, stream}) => {
+  await forEachConcurrently(places.values(), CONCURRENCY.requests, async ({api, key, stream}) => {
     ends.set(key, (await streamState(api, stream.config.name)).lastSequence)
   })
   return ends
@@ -53,7 +53,7 @@ export async function readBack(
 ) {
   const arrived = new Set<Copy>()
   const open = new Map<Copy, Absent>()
-  await forEachConcurrently(acks, CONCURRENCY, async ([copy, ack]) => {
+  await forEachConcurrently(acks, CONCURRENCY.requests, async ([copy, ack]) => {
     const [place] = copy.places
     const stored = await getMessage(place.api, place.stream.config.name, {seq: ack.seq})
     const isNew = !ack.duplicate || ack.seq > (before.get(place.key) ?? 0)

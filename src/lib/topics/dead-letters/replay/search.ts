@@ -1,5 +1,6 @@
 import {forEachConcurrently} from '../../../core/base/concurrent.ts'
 import {greatest, type Integer, least, minus, plus} from '../../../core/base/integers.ts'
+import {CONCURRENCY} from '../../../core/base/limits.ts'
 import {getMessageId} from '../../../core/jetstream/publish/in-flight.ts'
 import {getMessage, type StoredMessage, toMessage} from '../../../core/jetstream/read/get.ts'
 import {readSlice} from '../../../core/jetstream/read/reader.ts'
@@ -20,7 +21,6 @@ import type {CopyPlace} from './places.ts'
  */
 const MAX_READ = 1_000_000
 const MAX_REQUESTED = 100_000
-const REQUESTS = 100
 
 /** A copy, and where to look for it. */
 export type WantedCopy = {copy: Copy; place: CopyPlace}
@@ -118,7 +118,7 @@ export async function searchStream(
     headersOnly: true,
   }
   await readSlice(place.api, slice, {message}, {warn})
-  await forEachConcurrently(sequences, REQUESTS, async (seq) =>
+  await forEachConcurrently(sequences, CONCURRENCY.requests, async (seq) =>
     check(await getMessage(place.api, name, {seq})),
   )
   return found
@@ -148,6 +148,6 @@ async function requestEach(
     const last = answers.at(-1)
     if (!last) return
     next = plus(last.seq, 1)
-    count = Math.min(REQUESTS, 2 * messages.size)
+    count = Math.min(CONCURRENCY.requests, 2 * messages.size)
   }
 }

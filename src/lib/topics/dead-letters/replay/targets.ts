@@ -1,5 +1,6 @@
 import {forEachConcurrently} from '../../../core/base/concurrent.ts'
 import {CliError} from '../../../core/base/errors.ts'
+import {CONCURRENCY} from '../../../core/base/limits.ts'
 import {quote} from '../../../core/base/text.ts'
 import {hasOnlyDeadLetters} from '../../../core/jetstream/dead-letters.ts'
 import {isSystemStream} from '../../../core/jetstream/name.ts'
@@ -99,15 +100,19 @@ function checkKeeps(copy: Copy, place: CopyPlace, consumers: Consumers): void {
 /** A message without a schedule ends the schedule of its subject (ADR-51). */
 function checkNoSchedules(places: Set<CopyPlace>): Promise<void> {
   const scheduling = [...places].filter(({stream}) => stream.config.allow_msg_schedules)
-  return forEachConcurrently(scheduling, 100, async ({api, stream: {config}, subject}) => {
-    const last = await getMessage(api, config.name, {last_by_subj: subject})
-    if (last && toMessage(last).headers?.some(([name]) => name === 'Nats-Schedule')) {
-      throw refuse(
-        `a message on ${quote(subject)} would end the schedule in stream ${config.name}`,
-        OTHER_SUBJECT,
-      )
-    }
-  })
+  return forEachConcurrently(
+    scheduling,
+    CONCURRENCY.requests,
+    async ({api, stream: {config}, subject}) => {
+      const last = await getMessage(api, config.name, {last_by_subj: subject})
+      if (last && toMessage(last).headers?.some(([name]) => name === 'Nats-Schedule')) {
+        throw refuse(
+          `a message on ${quote(subject)} would end the schedule in stream ${config.name}`,
+          OTHER_SUBJECT,
+        )
+      }
+    },
+  )
 }
 
 /** Why a server would refuse a copy, whatever else is published. */

@@ -1,6 +1,7 @@
 import type {NatsConnection} from '@nats-io/nats-core'
 import {forEachConcurrently} from '../../../core/base/concurrent.ts'
 import {toJson} from '../../../core/base/json.ts'
+import {CONCURRENCY} from '../../../core/base/limits.ts'
 import {
   type Answer,
   type Fault,
@@ -22,7 +23,6 @@ import {type ArchiveFile, withoutNames} from './archive-file.ts'
 import {type GatherSettings, type Scope, selectProfiles} from './gather-settings.ts'
 import {SubscriptionPages} from './subscription-pages.ts'
 
-const AT_ONCE = 10
 const MAX_UNANSWERED = 2
 
 export type Gathering = {
@@ -55,7 +55,7 @@ export async function gather(
   let done = 0
   const unfinished = new Set(servers)
 
-  const finished = forEachConcurrently(requests, AT_ONCE, async ({server, steps}) => {
+  const finished = forEachConcurrently(requests, CONCURRENCY.tasks, async ({server, steps}) => {
     if (signal.aborted) return
     for (const step of steps) {
       await step()

@@ -2,6 +2,7 @@ import type {NatsConnection} from '@nats-io/nats-core'
 import type {Interfaces} from '@oclif/core'
 import {forEachConcurrently} from '../../../core/base/concurrent.ts'
 import {describeError} from '../../../core/base/errors.ts'
+import {CONCURRENCY} from '../../../core/base/limits.ts'
 import {after} from '../../../core/base/timer.ts'
 import {closeConnection, openConnection} from '../../../core/connection/connect.ts'
 import {resolveSystemContext} from '../../../core/connection/context-store/partner.ts'
@@ -100,8 +101,6 @@ export const defineCheck = <F extends Interfaces.FlagInput>(check: Check<F>): Ch
 /** A check to run, with the settings of its connection. Checks in a configuration have names. */
 export type Task = {name?: string; check: Check; ready: Ready; settings: Settings}
 
-const MAX_CONCURRENT = 10
-
 /**
  * Runs checks in parallel, with one connection for equal settings. Returns the results in the order
  * of the checks.
@@ -121,7 +120,7 @@ export async function runAll(
   try {
     await forEachConcurrently(
       tasks.entries(),
-      MAX_CONCURRENT,
+      CONCURRENCY.tasks,
       async ([i, {name, check, ready, settings}]) => {
         results[i] = {name, ...(await runCheck(check, ready, ensureTarget(settings)))}
       },

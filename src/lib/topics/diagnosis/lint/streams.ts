@@ -1,5 +1,6 @@
-import {forEachConcurrently} from '../../../core/base/concurrent.ts'
+import {createLimiter, forEachConcurrently} from '../../../core/base/concurrent.ts'
 import {CliError} from '../../../core/base/errors.ts'
+import {CONCURRENCY} from '../../../core/base/limits.ts'
 import {JetStreamApi, readDomain} from '../../../core/jetstream/api.ts'
 import {OBJECT, toBucketName} from '../../../core/jetstream/bucket/kind.ts'
 import {
@@ -7,7 +8,11 @@ import {
   describeDown,
   listOfflinePeers,
 } from '../../../core/jetstream/cluster-info.ts'
-import {type ConsumerInfo, listReachableConsumers} from '../../../core/jetstream/consumers.ts'
+import {
+  type ConsumerInfo,
+  createListingLimiter,
+  listReachableConsumers,
+} from '../../../core/jetstream/consumers.ts'
 import {type Listing, unreachable} from '../../../core/jetstream/pages.ts'
 import {observeStreams} from '../../../core/jetstream/progress/observe.ts'
 import {createSample, type Sample} from '../../../core/jetstream/progress/sample.ts'
@@ -22,9 +27,6 @@ import {conform} from '../../../core/system-api/conform.ts'
 import {ABANDONED, findOrphans, type Orphan} from '../../object/contents.ts'
 import {PROGRESS_RULES} from './rules.ts'
 import {createLintSetup, type LintSetup, ORIGIN, type Twin} from './setup.ts'
-
-/** The number of streams whose consumers are listed at the same time. */
-const MAX_CONCURRENT = 16
 
 type Seen = {
   /** The number of checked objects. */
@@ -87,14 +89,18 @@ export async function inspectStreams(
 
   const domain = getDomain(api)
   const found: {sample: Sample; twins: Twin[]; orphans: Orphan[]}[] = []
-  await forEachConcurrently(streams, MAX_CONCURRENT, async (info) => {
+  const limitListing = createListingLimiter()
+  const limitTask = createLimiter(CONCURRENCY.tasks)
+  await forEachConcurrently(streams, CONCURRENCY.requests, async (info) => {
+    const {name: stream} = info.config
+    const count = info.state.consumer_count
     const consumers =
-      info.state.consumer_count > 0 ? await fetchConsumers(api, info.config.name, seen) : []
+      count > 0 ? await limitListing(() => fetchConsumers(api, stream, seen), count) : []
     const sample = createSample(info, consumers)
     seen.consumers += consumers.filter(({config}) => !config.sourcing).length
-    const twins = await findTwins(api, info, domain)
+    const twins = await limitTask(() => findTwins(api, info, domain))
     const orphans = checks.includes('orphans')
-      ? await abandonedChunks(api, info, seen.unchecked)
+      ? await limitTask(() => abandonedChunks(api, info, seen.unchecked))
       : []
     found.push({sample, twins, orphans})
   })

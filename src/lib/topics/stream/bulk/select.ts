@@ -1,6 +1,7 @@
 import {existsSync} from 'node:fs'
 import {mapConcurrently} from '../../../core/base/concurrent.ts'
 import {NotFoundError, UsageError} from '../../../core/base/errors.ts'
+import {CONCURRENCY} from '../../../core/base/limits.ts'
 import {quote} from '../../../core/base/text.ts'
 import {Args} from '../../../core/flags/flags.ts'
 import {ifFound, type JetStreamApi} from '../../../core/jetstream/api.ts'
@@ -62,9 +63,6 @@ const HINTS: {[kind in Kind]: string} = {
   stream: '`nats stream ls` lists the streams; --all includes those of buckets and object stores',
   consumer: '`nats consumer ls STREAM` lists them',
 }
-
-/** Concurrent requests for information. */
-const CONCURRENCY = 16
 
 /**
  * Whether words can select several streams or consumers. A single word with a `?` can also be the
@@ -186,7 +184,7 @@ async function findAll<T>(
   names: string[],
   find: (name: string) => Promise<T>,
 ): Promise<T[]> {
-  const found = await mapConcurrently(names, CONCURRENCY, (name) => ifFound(find(name)))
+  const found = await mapConcurrently(names, CONCURRENCY.requests, (name) => ifFound(find(name)))
   const missing = names.filter((_, i) => found[i] === undefined)
   if (missing.length === 0) return found as T[]
 
