@@ -13,22 +13,36 @@ const stored = (sequence: number, subject = 'a.1', body = NOTHING): Fetched => (
 })
 
 /** Reads from a list of messages, and counts the requests. */
-async function read(messages: Fetched[], subjects: string[], first: number, last: number) {
-  const counts = {requests: 0, concurrent: 0, mostConcurrent: 0}
+async function read(
+  messages: Fetched[],
+  subjects: string[],
+  first: number,
+  last: number,
+  knowsSize = true,
+) {
+  const counts = {requests: 0, concurrent: 0, mostConcurrent: 0, bytes: 0, mostBytes: 0}
   const get: Getter['get'] = async (query) => {
-    counts.requests++
-    counts.mostConcurrent = Math.max(counts.mostConcurrent, ++counts.concurrent)
-    await Promise.resolve()
-    counts.concurrent--
-
     const {seq, next_by_subj: filter} = query as {seq: number; next_by_subj: string}
-    return messages.find(
+    const found = messages.find(
       ({frame, delivered}) => delivered.sequence >= seq && covers(filter, frame.subject),
     )
+    const size = found?.frame.body.length ?? 0
+
+    counts.requests++
+    counts.concurrent++
+    counts.bytes += size
+    counts.mostConcurrent = Math.max(counts.mostConcurrent, counts.concurrent)
+    counts.mostBytes = Math.max(counts.mostBytes, counts.bytes)
+    await Promise.resolve()
+    counts.concurrent--
+    counts.bytes -= size
+    return found
   }
 
+  const bytes = messages.reduce((sum, {frame}) => sum + frame.chunk.length + 30, 0)
+  const stream = knowsSize ? {messages: messages.length, bytes} : undefined
   const sequences = []
-  for await (const batch of getBatches({get, isDirect: false}, {subjects, first, last})) {
+  for await (const batch of getBatches({get, isDirect: false}, {subjects, first, last, stream})) {
     sequences.push(...batch.map(({delivered}) => delivered.sequence))
   }
 
@@ -49,7 +63,7 @@ test('reads each message of a range once and in order, with a few requests for e
     const first = 1 + below(2) * below(sequence + 2)
     const last = sequence - below(2) * below(sequence + 1)
 
-    const {sequences, requests} = await read(messages, subjects, first, last)
+    const {sequences, requests} = await read(messages, subjects, first, last, round % 4 > 0)
 
     const expected = messages
       .filter(
@@ -65,7 +79,32 @@ test('reads each message of a range once and in order, with a few requests for e
 
 test('sends many requests at a time, one for each message', async () => {
   const messages = Array.from({length: 1000}, (_, i) => stored(i + 1))
-  expect(await read(messages, [], 1, 1000)).toMatchObject({requests: 1000, mostConcurrent: 64})
+  expect(await read(messages, [], 1, 1000)).toMatchObject({requests: 1000, mostConcurrent: 500})
+})
+
+test('sends fewer at a time if the size of the stream is unknown', async () => {
+  const messages = Array.from({length: 1000}, (_, i) => stored(i + 1))
+  expect(await read(messages, [], 1, 1000, false)).toMatchObject({
+    requests: 1000,
+    mostConcurrent: 100,
+  })
+})
+
+test('several subjects share the limit', async () => {
+  const messages = Array.from({length: 4000}, (_, i) => stored(i + 1, `a.${i % 4}`))
+  const {sequences, mostConcurrent} = await read(messages, ['a.0', 'a.1', 'a.2', 'a.3'], 1, 4000)
+  expect(sequences).toHaveLength(4000)
+  expect(mostConcurrent).toBeLessThanOrEqual(500)
+})
+
+test('does not request many large messages at once after many small ones', async () => {
+  const {frame} = stored(0, 'a.1', Buffer.alloc(2 ** 20))
+  const messages = Array.from({length: 3000}, (_, i) =>
+    i < 2500 ? stored(i + 1) : {...stored(i + 1), frame},
+  )
+  const {sequences, mostBytes} = await read(messages, [], 1, 3000)
+  expect(sequences).toHaveLength(3000)
+  expect(mostBytes).toBeLessThan(32 * 2 ** 20)
 })
 
 test('sends few requests at a time for large messages', async () => {

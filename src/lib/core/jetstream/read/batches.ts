@@ -1,17 +1,27 @@
+import {forEachConcurrently} from '../../base/concurrent.ts'
 import {compareValues, type Integer, least, minus, plus} from '../../base/integers.ts'
+import {CONCURRENCY, MAX_REQUESTED_BYTES} from '../../base/limits.ts'
 import type {Fetched, Getter} from './getter.ts'
 
-/** Concurrent requests for each subject. */
-export const MAX_CONCURRENCY = 64
+/** Each batch has this many times the sections of the one before, because many readers stop early. */
+const GROWTH = 4
 /** A section is as long as this many messages need, going by the batch before. */
 const SECTION_MESSAGES = 4
 /** A section with more messages ends its batch, because the other sections would wait for it. */
 const MAX_SECTION_MESSAGES = 16
-/** Bytes of a batch, which waits in memory. */
-const MAX_BYTES = 16 * 1024 * 1024
+/** Up to this average distance between messages, few requests are wasted if each sequence gets one. */
+const DENSE = 1.25
+/** The most bytes that a stream counts for a message besides its subject, headers and body. */
+const STORAGE_OVERHEAD = 34
 
 /** Sequences from `first` to `last`, on some subjects (wildcards allowed; all if empty). */
-export type Range = {subjects: string[]; first: Integer; last: Integer}
+export type Range = {
+  subjects: string[]
+  first: Integer
+  last: Integer
+  /** The size of the whole stream, if the user may ask for it. */
+  stream?: {messages: Integer; bytes: Integer}
+}
 
 /**
  * Reads a range in order with concurrent gets, and yields batches that are not empty. The number of
@@ -21,15 +31,19 @@ export type Range = {subjects: string[]; first: Integer; last: Integer}
  */
 export async function* getBatches(
   getter: Getter,
-  {subjects, first, last}: Range,
+  range: Range,
   retry: (work: () => Promise<void>) => Promise<void> = (work) => work(),
 ): AsyncGenerator<Fetched[]> {
+  const {subjects, first, last} = range
   // A get has only one subject.
   const cursors = (subjects.length > 0 ? subjects : ['>']).map(
-    (subject) => new Cursor(getter, subject, first, last),
+    (subject) => new Cursor(getter, subject, range),
   )
   for (let next = first; next <= last; ) {
-    await Promise.all(cursors.map((cursor) => retry(() => cursor.fill())))
+    const unfinished = cursors.filter((cursor) => cursor.next <= last)
+    await forEachConcurrently(unfinished, CONCURRENCY.requests, (cursor) =>
+      retry(() => cursor.fill(1 / unfinished.length)),
+    )
     next = cursors.map((cursor) => cursor.next).reduce(least)
 
     // Subjects can overlap.
@@ -56,16 +70,21 @@ class Cursor {
   private readonly getter: Getter
   private readonly subject: string
   private readonly last: Integer
+  private readonly stream: Range['stream']
   private messages: Fetched[] = []
-  private concurrency = 1
-  /** Sequences of a section. */
-  private length = SECTION_MESSAGES
+  /** Sections of the next batch, if the limits allow that. */
+  private concurrency = GROWTH
+  /** Average distance between the sequences of the last batch. */
+  private distance = 1
+  /** Average bytes of the responses for the last batch. */
+  private size = 0
 
-  constructor(getter: Getter, subject: string, first: Integer, last: Integer) {
+  constructor(getter: Getter, subject: string, {first, last, stream}: Range) {
     this.getter = getter
     this.subject = subject
     this.next = first
     this.last = last
+    this.stream = stream
   }
 
   takeBefore(sequence: Integer): Fetched[] {
@@ -73,15 +92,23 @@ class Cursor {
     return this.messages.splice(0, index < 0 ? this.messages.length : index)
   }
 
-  /** Reads the next batch, unless messages of the last one are left. */
-  async fill(): Promise<void> {
-    const {next: first, last, concurrency, length} = this
-    if (this.messages.length > 0 || first > last) return
+  /**
+   * Reads the next batch, unless messages of the last one are left.
+   *
+   * @param share the part of the limits that this subject may use
+   */
+  async fill(share: number): Promise<void> {
+    const {next: first, last} = this
+    if (this.messages.length > 0) return
+
+    // A batch waits in memory.
+    const maxBytes = share * MAX_REQUESTED_BYTES
+    const {concurrency, length} = this.planBatch(share, maxBytes)
 
     // If this attempt fails, the next one asks for less.
     this.concurrency = 1
 
-    const cost = {requests: 0, bytes: 0}
+    const cost = {requests: 0, bytes: 0, maxBytes}
     const starts = Array.from({length: concurrency}, (_, i) => plus(first, i * length)).filter(
       (start) => start <= last,
     )
@@ -96,27 +123,53 @@ class Cursor {
     }
 
     const found = this.messages.length
-    if (found === 0) return
+    const newest = this.messages.at(-1)
+    if (!newest) {
+      // Only a section of several sequences shows how far the next messages are apart.
+      this.distance = Math.max(this.distance, 2)
+      return
+    }
 
-    const distance = Number(minus(this.next, first)) / found
-    this.length = Math.min(Math.ceil(SECTION_MESSAGES * distance), 2 ** 32)
-
+    // One gap after many messages says little about those behind it.
+    const end = found > MAX_SECTION_MESSAGES ? plus(newest.delivered.sequence, 1) : this.next
+    this.distance = Number(minus(end, first)) / found
+    this.size = cost.bytes / cost.requests
     // Requests are wasted where the distances between messages vary a lot.
-    const wanted = cost.requests > 2 * found ? concurrency / 2 : concurrency * 4
-    const fitting = MAX_BYTES / (SECTION_MESSAGES * (cost.bytes / cost.requests))
-    this.concurrency = Math.ceil(Math.min(wanted, fitting, MAX_CONCURRENCY))
+    this.concurrency =
+      cost.requests > 2 * found ? Math.min(concurrency / 2, found) : concurrency * GROWTH
+  }
+
+  /** The number of sections, and the sequences of each. */
+  private planBatch(share: number, maxBytes: number): {concurrency: number; length: number} {
+    const messages = Number(this.stream?.messages ?? 0)
+    const bytes = Number(this.stream?.bytes ?? 0)
+
+    // A get cannot limit the size of its response, and a server disconnects a client that has
+    // requested too much. If the stream is about as large as the last batch suggests, it cannot
+    // have many large messages.
+    const unexplained = bytes - messages * (this.size + STORAGE_OVERHEAD)
+    const isPredictable = messages > 0 && unexplained <= MAX_REQUESTED_BYTES
+    const limit = share * (isPredictable ? CONCURRENCY.messages : CONCURRENCY.requests)
+    const size = Math.max(this.size, messages > 0 ? bytes / messages : 0)
+    const fitting = maxBytes / (SECTION_MESSAGES * size)
+    const concurrency = Math.ceil(Math.min(this.concurrency, fitting, limit))
+
+    // Sections of one sequence need only one round trip, but request a run of large messages at once.
+    const isSafe = isPredictable || concurrency <= CONCURRENCY.tasks
+    if (this.distance <= DENSE && isSafe) return {concurrency, length: 1}
+    return {concurrency, length: Math.min(Math.ceil(SECTION_MESSAGES * this.distance), 2 ** 32)}
   }
 
   /** Reads the messages from `start` on and before `end`. */
   private async readSection(
     start: Integer,
     end: Integer,
-    cost: {requests: number; bytes: number},
+    cost: {requests: number; bytes: number; maxBytes: number},
   ): Promise<Section> {
     const messages: Fetched[] = []
     let next = start
     while (next < end && next <= this.last) {
-      if (messages.length === MAX_SECTION_MESSAGES || cost.bytes > MAX_BYTES) {
+      if (messages.length === MAX_SECTION_MESSAGES || cost.bytes > cost.maxBytes) {
         return {messages, next, isComplete: false}
       }
       const message = await this.getter.get({seq: next, next_by_subj: this.subject})

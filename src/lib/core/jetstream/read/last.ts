@@ -91,8 +91,9 @@ async function walkBack(
   let last = state.lastSequence
   for (let distance: Integer = count; ; distance = times(distance, 2)) {
     const first = before(state, distance)
+    const range = {subjects, first: greatest(1, first), last, stream: state}
     const sequences: Integer[] = []
-    for await (const batch of getBatches(getter, {subjects, first: greatest(1, first), last})) {
+    for await (const batch of getBatches(getter, range)) {
       sequences.push(...batch.map(({delivered}) => delivered.sequence))
     }
     if (sequences.length >= missing || first === state.firstSequence) {

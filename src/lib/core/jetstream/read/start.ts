@@ -11,6 +11,7 @@ import type {Start} from './position.ts'
  */
 export type SequenceRange = {
   messages: Integer
+  bytes: Integer
   firstSequence: Integer
   firstTime: number
   lastSequence: Integer
@@ -30,11 +31,12 @@ export const streamState = async (api: JetStreamApi, stream: string): Promise<Se
   toSequenceRange(await api.request(`STREAM.INFO.${stream}`))
 
 export function toSequenceRange({config, state, cluster, created, ts}: Json): SequenceRange {
-  const {messages, first_seq, first_ts, last_seq, last_ts} = isObject(state) ? state : {}
+  const {messages, bytes, first_seq, first_ts, last_seq, last_ts} = isObject(state) ? state : {}
   const {retention = 'limits', num_replicas = 1, allow_direct} = isObject(config) ? config : {}
   const readTime = (text: unknown) => Date.parse(String(text)) || 0
   return {
     messages: readInteger(messages),
+    bytes: readInteger(bytes),
     firstSequence: readInteger(first_seq),
     firstTime: readTime(first_ts),
     lastSequence: readInteger(last_seq),

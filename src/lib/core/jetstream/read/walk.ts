@@ -1,9 +1,10 @@
 import {mapConcurrently} from '../../base/concurrent.ts'
 import {greatest, half, type Integer, least, minus, plus} from '../../base/integers.ts'
+import {CONCURRENCY} from '../../base/limits.ts'
 import {delay} from '../../base/timer.ts'
 import type {Receiver} from '../../wire/receiver.ts'
 import type {Frame} from '../../wire/scanner.ts'
-import {getBatches, MAX_CONCURRENCY} from './batches.ts'
+import {getBatches} from './batches.ts'
 import {createFrame} from './direct-message.ts'
 import type {Fetched, Getter} from './getter.ts'
 import type {ReadSession} from './session.ts'
@@ -95,9 +96,8 @@ class Walker {
   /** Passes on the messages from `first` to `last`. */
   private async read(first: Integer, last: Integer): Promise<void> {
     const {session, getter, slice} = this
-    const batches = getBatches(getter, {subjects: slice.subjects, first, last}, (work) =>
-      session.retry(work),
-    )
+    const range = {subjects: slice.subjects, first, last, stream: session.state}
+    const batches = getBatches(getter, range, (work) => session.retry(work))
     let left = Number(session.state?.messages ?? Infinity)
 
     // A batch waits for the next one, so that the last message is known when it is passed on.
@@ -153,7 +153,7 @@ class Walker {
   private findNewest(subjects: string[]): Promise<Integer[]> {
     return mapConcurrently(
       subjects.length > 0 ? subjects : ['>'],
-      MAX_CONCURRENCY,
+      CONCURRENCY.requests,
       async (subject) => {
         const message = await this.getter.get({last_by_subj: subject})
         return message?.delivered.sequence ?? 0
