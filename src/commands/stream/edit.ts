@@ -48,6 +48,9 @@ export default class StreamEdit extends NatsCommand {
     const present = await pickStreamInfo(api, named, {all: flags.all})
     const {config: before} = present
     const title = `Stream ${before.name}`
+    const interactive = wantsEditor(namesOfGiven(raw), flags.interactive)
+    // The stream can receive messages while the editor is open.
+    const current = interactive ? undefined : present
 
     const info = await changeConfig(
       api,
@@ -58,13 +61,12 @@ export default class StreamEdit extends NatsCommand {
         identity: STREAM,
         about: aboutField,
         forecast: (after) =>
-          forecastLoss(api, title, {
-            kind: 'stream',
-            stream: before.name,
-            action: 'update',
-            before,
-            after,
-          }),
+          forecastLoss(
+            api,
+            title,
+            {kind: 'stream', stream: before.name, action: 'update', before, after},
+            current,
+          ),
         build: (config) => buildStream(config, flags),
         update: async (config, announcement) => {
           await updateStream(api, before, config, announcement)
@@ -72,11 +74,7 @@ export default class StreamEdit extends NatsCommand {
           return streamInfo(api, before.name)
         },
       },
-      {
-        file,
-        interactive: wantsEditor(namesOfGiven(raw), flags.interactive),
-        'dry-run': flags['dry-run'],
-      },
+      {file, interactive, 'dry-run': flags['dry-run']},
       {
         announce: (text) => this.changes.show(text, flags),
         warn: (text) => this.warn(this.changes.withTarget(text)),

@@ -1,9 +1,11 @@
 import {mapConcurrently} from '../../lib/core/base/concurrent.ts'
 import {UsageError} from '../../lib/core/base/errors.ts'
 import type {Integer} from '../../lib/core/base/integers.ts'
+import {CONCURRENCY} from '../../lib/core/base/limits.ts'
 import {confirmation, examples} from '../../lib/core/flags/flags.ts'
-import type {JetStreamApi} from '../../lib/core/jetstream/api.ts'
+import type {Announcement} from '../../lib/core/jetstream/loss/announcement.ts'
 import {forecastDeletedStream} from '../../lib/core/jetstream/loss/forecast.ts'
+import {deleteStream} from '../../lib/core/jetstream/loss/requests.ts'
 import {pickOptions, pickStream} from '../../lib/core/jetstream/pick.ts'
 import {describeContent, infoForRemoval, removeStream} from '../../lib/core/jetstream/remove.ts'
 import type {StreamInfo} from '../../lib/core/jetstream/streams.ts'
@@ -18,10 +20,9 @@ import {
 } from '../../lib/topics/stream/bulk/select.ts'
 import {describeStreams, renderSelected} from '../../lib/topics/stream/selected.ts'
 
-/** Number of streams whose origins are examined at the same time. */
-const CONCURRENCY = 4
-
 type Removed = {stream: string; deleted: boolean; messages?: Integer; dry_run?: boolean}
+/** Deletes a stream, and returns its last state if that is known. */
+type Remove = (announcement: Announcement) => Promise<StreamInfo | undefined>
 
 export default class StreamRm extends BulkCommand {
   readonly impact = 'deletes'
@@ -45,9 +46,14 @@ export default class StreamRm extends BulkCommand {
 
     if (await selectsMultipleStreams(api, words)) {
       const streams = await selectStreams(api, words, {all: flags.all, notice: this.notice})
-      const steps = streams.map((info) => this.removal(api, info.config.name, info, flags))
+      const steps = streams.map((info) => {
+        const {name} = info.config
+        return this.removal(name, info, (announcement) =>
+          removeStream(api, name, flags.force ? undefined : info, announcement),
+        )
+      })
       const effect = `delete ${describeStreams(streams)}`
-      const forecasts = await mapConcurrently(streams, CONCURRENCY, (info) =>
+      const forecasts = await mapConcurrently(streams, CONCURRENCY.scans, (info) =>
         forecastDeletedStream(api, info),
       )
       return this.changeSeveral({table: renderSelected(streams), effect, forecasts, steps}, flags)
@@ -57,26 +63,27 @@ export default class StreamRm extends BulkCommand {
     const info = await infoForRemoval(api, stream)
     const effect = `delete Stream ${stream}${describeContent(info)}`
     const forecasts = info ? [await forecastDeletedStream(api, info)] : []
+    const remove: Remove = async (announcement) => {
+      if (!flags.force) return removeStream(api, stream, info, announcement)
+      // Without a question, the information is still current.
+      await deleteStream(api, stream, announcement)
+      return info
+    }
 
     return this.changeOne(
       {effect, streams: [stream], forecasts},
-      this.removal(api, stream, info, flags),
+      this.removal(stream, info, remove),
       flags,
     )
   }
 
   /** @param info undefined if it is not known */
-  private removal(
-    api: JetStreamApi,
-    name: string,
-    info: StreamInfo | undefined,
-    {force}: {force?: boolean},
-  ): BulkStep<Removed> {
+  private removal(name: string, info: StreamInfo | undefined, remove: Remove): BulkStep<Removed> {
     return {
       name,
       expected: removed(name, info),
       run: async (announcement) => {
-        const last = await removeStream(api, name, force ? undefined : info, announcement)
+        const last = await remove(announcement)
         this.changes.reportDeletion(`Deleted Stream ${name}${describeContent(last)}`)
         return removed(name, last)
       },

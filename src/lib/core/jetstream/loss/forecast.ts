@@ -19,15 +19,17 @@ const DENIED: Loss = {
  * Finds out what the server will remove because of an operation, for a command to announce.
  *
  * @param title what is changed: `Stream ORDERS`
+ * @param current the stream, if it was requested just now; the check after a question asks again
  */
 export async function forecastLoss(
   api: JetStreamApi,
   title: string,
   operation: Operation,
+  current?: StreamInfo,
 ): Promise<Forecast> {
-  const estimate = async () =>
-    estimateLoss(api, operation, await ifFound(streamInfo(api, operation.stream)))
-  const loss = await ifPermitted(estimate())
+  const estimate = async (info?: StreamInfo) =>
+    estimateLoss(api, operation, info ?? (await ifFound(streamInfo(api, operation.stream))))
+  const loss = await ifPermitted(estimate(current))
   if (!loss) return toForecast(title, operation, DENIED)
 
   const recheck = async () => {
