@@ -8,6 +8,7 @@ import {unreachable} from '../../../core/jetstream/pages.ts'
 import {listReachableStreams, type StreamInfo} from '../../../core/jetstream/streams.ts'
 import {fileKey} from '../../../core/os/platform.ts'
 import {bytes, number} from '../../../core/output/human.ts'
+import {type Print, startBackups} from '../concurrent.ts'
 import {asError, eachStream, type FailedStream, listFailures} from '../each.ts'
 import {refuseDash} from '../folder.ts'
 import {type ArchiveNaming, renderSaved, saveStream, UnsupportedError} from '../save.ts'
@@ -53,27 +54,30 @@ export abstract class BackupAccountCommand extends NatsCommand {
 
     const warnings: FailedStream[] = []
     const names = items.map(({config}) => config.name).sort()
-    const save = async (stream: string) => {
+    const save = async (stream: string, print: Print) => {
       const owner = names.find((name) => fileKey(name) === fileKey(stream))
       if (owner !== stream) throw new CliError(`${owner} uses the same folder on this system`)
 
       const hooks = {
-        warn: this.warn,
+        warn: (text: string) => print(() => this.warn(text)),
         begun: ({state}: {state: {bytes: Integer}}) =>
-          this.log(`Starting backup of Stream "${stream}" with ${bytes(state.bytes)}\n`),
+          print(() =>
+            this.log(`Starting backup of Stream "${stream}" with ${bytes(state.bytes)}\n`),
+          ),
       }
 
       const options = {check, consumers, naming: this.naming}
       const saved = await saveStream(api, stream, join(target, stream), options, hooks)
-      this.log(`${renderSaved(saved)}\n`)
+      print(() => this.log(`${renderSaved(saved)}\n`))
       return saved
     }
 
-    const outcome = await eachStream(api, names, save, (failure, error) => {
+    const backups = startBackups(items, save)
+    const outcome = await eachStream(api, names, backups.finish, (failure, error) => {
       this.log(`Backup of ${failure.stream} failed: ${failure.reason}\n`)
       if (error instanceof UnsupportedError && !critical) warnings.push(failure)
       else failed.push(failure)
-    })
+    }).finally(backups.stop)
 
     const result = {target, streams: outcome.done, warnings, failed}
     if (warnings.length > 0) this.log(listFailures('Backup Warnings', warnings))
