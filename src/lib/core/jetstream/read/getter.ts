@@ -1,4 +1,5 @@
 import {type CliError, ExitCode, isDenied} from '../../base/errors.ts'
+import {getLink} from '../../wire/link.ts'
 import type {Delivered} from '../../wire/receiver.ts'
 import type {Frame} from '../../wire/scanner.ts'
 import {type JetStreamApi, readDomain} from '../api.ts'
@@ -14,6 +15,8 @@ export type Getter = {
   get(query: MessageQuery): Promise<Fetched | undefined>
   /** Whether any replica may respond, which can lack the newest messages. */
   isDirect: boolean
+  /** How many bytes of responses suit the link now. */
+  window(): number
 }
 
 /**
@@ -30,18 +33,19 @@ export async function openGetter(api: JetStreamApi, stream: string): Promise<Get
     return {frame, delivered}
   }
   const fromReplica = (query: MessageQuery) => getDirect(api, stream, query)
+  const window = () => getLink(api.connection).receiveWindow
   const first = {seq: 1, next_by_subj: '>'}
 
   try {
     await fromLeader(first)
-    return {get: fromLeader, isDirect: false}
+    return {get: fromLeader, isDirect: false, window}
   } catch (error) {
     if (!isForbidden(api, error)) throw error
   }
 
   try {
     await fromReplica(first)
-    return {get: fromReplica, isDirect: true}
+    return {get: fromReplica, isDirect: true, window}
   } catch (error) {
     // Nothing responds if the stream does not allow direct gets.
     if (isDenied(error) || hasNoResponders(error)) return undefined
