@@ -7,31 +7,6 @@ import {
   type TestServer,
 } from '../support/servers/server.ts'
 
-/**
- * Stores numbers one by one. Repeats each until it is acknowledged, because the stream may have
- * lost its leader.
- */
-async function storeSlowly(
-  client: Client,
-  subject: string,
-  count: number,
-  from: number,
-  pause = 0,
-): Promise<void> {
-  for (let i = from; i < from + count; i++) {
-    const id = {'Nats-Msg-Id': String(i)}
-    for (;;) {
-      try {
-        await client.store([{subject, body: String(i), headers: id}])
-        break
-      } catch {
-        await new Promise((resolve) => setTimeout(resolve, 50))
-      }
-    }
-    if (pause > 0) await new Promise((resolve) => setTimeout(resolve, pause))
-  }
-}
-
 describe('a server that restarts', () => {
   test('causes no gaps or duplicates', async () => {
     const own = await startServer({jetstream: true})
@@ -132,9 +107,10 @@ describe('a cluster', () => {
     const direct = servers.nats.start(`${args} --direct`, {timeout: 100_000})
     await Promise.all([ordered, direct].map((running) => running.waitFor('stdout', /\n999\n/)))
 
-    const storing = storeSlowly(client, 'ha.a', 300, 1000, 5)
     const {cluster} = await client.api('STREAM.INFO.HA')
     const leader = servers.find(({name}) => name === cluster.leader)!
+    await client.storeDuringFailover('ha.a', 10, 1000)
+    const storing = client.storeDuringFailover('ha.a', 290, 1010)
     await leader.kill()
     await storing
 

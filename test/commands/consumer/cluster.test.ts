@@ -127,7 +127,7 @@ test('consumer next continues when the leader changes, and when it is killed', a
     const {cluster} = await client.api('STREAM.INFO.FAULT').catch(() => ({}))
     return cluster?.leader && cluster.leader !== leader
   })
-  await client.storeNumbers('fault.x', 700, 1000)
+  await client.storeDuringFailover('fault.x', 700, 1000)
   const {stdout, code} = await running.done
   expect(code).toBe(0)
   // It printed exactly 1500 of the 1700 messages, and none of them twice.

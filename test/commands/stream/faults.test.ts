@@ -27,25 +27,6 @@ describe('reading and backing up a stream while servers of its cluster fail', ()
 
   const create = (client: Client, stream: string) => client.createStream(stream, {num_replicas: 3})
 
-  /**
-   * Stores the numbers below `upTo` that are still missing in the stream, and retries until all are
-   * acknowledged.
-   */
-  async function storeAll(
-    {api, storeNumbers}: Client,
-    subject: string,
-    stream: string,
-    upTo: number,
-  ): Promise<void> {
-    await until(async () => {
-      const {last_seq} = (await api(`STREAM.INFO.${stream}`)).state
-      return storeNumbers(subject, upTo - last_seq, last_seq).then(
-        () => true,
-        () => false,
-      )
-    })
-  }
-
   test('cat continues without missing or repeating a message', async () => {
     const client = await newClient()
     await create(client, 'READ')
@@ -57,13 +38,13 @@ describe('reading and backing up a stream while servers of its cluster fail', ()
     await running.waitFor('stdout', /\n1000\n/)
     await client.api('STREAM.LEADER.STEPDOWN.READ')
     await leaderOf(client, 'READ')
-    await storeAll(client, 'read.a', 'READ', 21_000)
+    await client.storeDuringFailover('read.a', 1000, 20_000)
     await running.waitFor('stdout', /\n20999\n/)
 
     const victim = await consumerServer(client, 'READ')
     await victim.kill()
     await leaderOf(client, 'READ')
-    await storeAll(client, 'read.a', 'READ', 22_000)
+    await client.storeDuringFailover('read.a', 1000, 21_000)
 
     const {stdout, stderr, code} = await running.done
     await victim.restart()

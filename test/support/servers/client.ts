@@ -125,6 +125,7 @@ export class Client {
 
   /**
    * Stores messages in order, `window` at a time. A request for each would take ten times as long.
+   * The stream must keep its leader: otherwise use `storeDuringFailover`.
    */
   readonly store = async (messages: Iterable<ToStore>, window = 500): Promise<void> => {
     const inbox = createInbox()
@@ -168,6 +169,27 @@ export class Client {
   /** Stores the messages `0`, `1`, … on `subject`. */
   readonly storeNumbers = (subject: string, count: number, from = 0): Promise<void> => {
     return this.store(Array.from({length: count}, (_, i) => ({subject, body: String(from + i)})))
+  }
+
+  /**
+   * Like `storeNumbers`, for a stream that may lose its leader. A message or its acknowledgement
+   * can die with the leader, so each is sent until it is acknowledged; its ID prevents a copy.
+   */
+  readonly storeDuringFailover = async (
+    subject: string,
+    count: number,
+    from = 0,
+  ): Promise<void> => {
+    for (let number = from; number < from + count; number++) {
+      const block = headers()
+      block.set('Nats-Msg-Id', `${subject}-${number}`)
+      await until(async () => {
+        const answer = await this.nc
+          .request(subject, String(number), {headers: block, timeout: 2000})
+          .catch(() => undefined)
+        return answer !== undefined && !answer.json<{error?: object}>().error
+      })
+    }
   }
 
   /**
