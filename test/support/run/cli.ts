@@ -1,8 +1,9 @@
 import {readdirSync, writeFileSync} from 'node:fs'
 import {tmpdir} from 'node:os'
-import {join, resolve} from 'node:path'
+import {basename, join, resolve} from 'node:path'
 import {expect} from 'vitest'
 import {temporaryFolder, workerFolder} from '../lifetime.ts'
+import {showOnFailure} from './failures.ts'
 import {runInPool} from './process-pool.ts'
 import {inProcess, type Result, Running} from './running.ts'
 import {splitWords} from './shell-words.ts'
@@ -203,13 +204,13 @@ export const startProgram = (
   options: Options,
   group?: boolean,
 ): Running =>
-  atHome(options, (env) => {
+  atHome([basename(command), ...args], options, (env) => {
     const {cwd, stdin = null} = options
     return inProcess(command, args, {env, cwd, stdin, group})
   })
 
 const startPooled = (words: Words, options: Options, terminal?: Size): Running =>
-  atHome(options, (env) => {
+  atHome(['nats', ...toWords(words)], options, (env) => {
     const {cwd = process.cwd(), stdin} = options
     return runInPool({words: toWords(words), env, cwd, stdin: fileOf(stdin)}, terminal)
   })
@@ -238,11 +239,13 @@ const takeHome = () => homes.pop() ?? workerFolder('nats-home-')
 const giveBack = (home: string) => void (readdirSync(home).length === 0 && homes.push(home))
 
 function atHome(
+  words: readonly string[],
   options: Options,
   launch: (env: NodeJS.ProcessEnv) => ConstructorParameters<typeof Running>[0],
 ): Running {
   const home = options.home ?? takeHome()
   const running = new Running(launch(environment({...options, home})), options.timeout)
+  showOnFailure(words, running)
   if (!options.home) running.done.then(() => giveBack(home)).catch(() => {})
   return running
 }
