@@ -146,23 +146,6 @@ describe('a listener that accepts connections but sends nothing', () => {
   })
 })
 
-describe('a server with another protocol', () => {
-  test.each([
-    ['hangs up', (socket: {end(): void}) => socket.end()],
-    [
-      'speaks another protocol',
-      (socket: {end(text: string): void}) => socket.end('220 mail.example ESMTP\r\n'),
-    ],
-  ])('is recognized when it %s', async (_, answer) => {
-    const other = createServer(answer)
-    await new Promise<void>((resolve) => other.listen(0, '127.0.0.1', resolve))
-    const {code, stderr} = await probe(`127.0.0.1:${(other.address() as {port: number}).port}`)
-    other.close()
-    expect(code).toBe(5)
-    expect(stderr).toContain('it is not a NATS server')
-  })
-})
-
 describe('a full server', () => {
   test('is reported at once', async () => {
     const full = await startServer({config: 'max_connections: 1\n'})

@@ -75,7 +75,7 @@ const HTTP_NOTICE_MS = 300
 
 /**
  * Connects to the first server that accepts, in random order. Afterwards it reconnects to any of
- * them forever, unless a server refuses the credentials.
+ * them forever, unless the credentials are refused twice without a successful login in between.
  */
 export async function openConnection(
   settings: Settings,
@@ -107,24 +107,24 @@ export function explainLastAttempt(
   {settings, logins}: Prepared,
   error: Error,
 ): ConnectionFailure {
-  const {stage = 'resolve', encrypted = false} = transport ?? {}
-  return explainFailure({error, stage, encrypted, server, settings, login: logins.get(server)!})
+  const {stage = 'resolve', verifiesClients} = transport ?? {}
+  const login = logins.get(server)!
+  return explainFailure({error, stage, verifiesClients, server, settings, login})
 }
 
 async function follow(client: Client, prepared: Prepared, events: ConnectionEvents): Promise<void> {
   const {handler, connection} = client
   const shown = (address: string) =>
     formatUrl({...client.serverAt(address), ...hostAndPort(address)})
-  const {report, refusal} = reporter(client, shown, events)
 
   handler.watcher = {
-    status: report,
+    status: reporter(client, shown, events),
     // Reported before the subscriptions end, which a command could mistake for the end of its work.
     closed(error) {
       if (!error) return
 
       // If nats.js stops because the credentials were refused, it may report another error.
-      const cause = client.fault ?? (error instanceof CliError ? error : (refusal() ?? error))
+      const cause = client.fault ?? (error instanceof CliError ? error : (client.refusal ?? error))
       if (cause === client.fault && !isFromServer(cause)) return events.lost?.(cause)
 
       const {server, problem, hint, exitCode} = explainLastAttempt(client, prepared, cause)
@@ -143,17 +143,13 @@ async function follow(client: Client, prepared: Prepared, events: ConnectionEven
 /** An error from the server is the reason for a disconnect that follows within this time. */
 const REASON_MS = 1000
 
-/**
- * Returns a function that reports a status to the user, and one for the last refusal of the
- * credentials.
- */
+/** Returns a function that reports a status to the user. */
 function reporter(
   {handler, connection}: Client,
   shown: (address: string) => string,
   {warn, refused}: ConnectionEvents,
 ) {
   let lostAt: number | undefined
-  let refusal: Error | undefined
   let last = {reason: '', at: 0}
 
   const failed = (error: Error) => {
@@ -164,8 +160,7 @@ function reporter(
     }
 
     last = {reason: error.message, at: Date.now()}
-    if (refusesLogin(error)) refusal = error
-    else warn(`>>> The server reports: ${error.message}`)
+    if (!refusesLogin(error)) warn(`>>> The server reports: ${error.message}`)
   }
 
   const disconnected = () => {
@@ -181,7 +176,7 @@ function reporter(
     lostAt = undefined
   }
 
-  const report = (status: Status) => {
+  return (status: Status) => {
     if (status.type === 'error') {
       failed(status.error)
     } else if (status.type === 'disconnect') {
@@ -201,8 +196,6 @@ function reporter(
       last = {reason: 'the server does not answer pings', at: Date.now()}
     }
   }
-
-  return {report, refusal: () => refusal}
 }
 
 function shuffled<T>(items: T[]): T[] {

@@ -1,7 +1,7 @@
 import {CliError, ExitCode} from '../base/errors.ts'
 import {quote} from '../base/text.ts'
 import {goDuration} from '../output/human.ts'
-import {ServerFault} from '../wire/fault.ts'
+import {ClosedByPeer, isLateLogin, rejectsCredentials, ServerFault} from '../wire/fault.ts'
 import {ProxyRefusal} from '../wire/http-proxy.ts'
 import {type ConnectStage, formatUrl, isWebSocket, type Server} from '../wire/server.ts'
 import {NoTlsOffered} from '../wire/transport.ts'
@@ -14,7 +14,8 @@ export type ConnectionFailure = {server: string; problem: string; hint: string; 
 export type Attempt = {
   error: Error & {code?: string}
   stage: ConnectStage
-  encrypted: boolean
+  /** Whether the server has announced that it requires a client certificate, if that is known. */
+  verifiesClients?: boolean
   server: Server
   settings: Settings
   login: Login
@@ -28,6 +29,7 @@ const PROXY_LOGIN_REQUIRED = 407
 export const HTTP_HINT =
   'an http:// address is usually a monitoring port: `nats top` and `nats server list`, `info`, `report` and `doctor` read it with --monitor URL'
 const CHECK_LOG = 'check the log of the server'
+const CHECK_PATH = 'check the server, and any proxy or load balancer in front of it'
 const CHECK_NETWORK = 'check the address, and the network of this machine'
 
 export function explainFailure(attempt: Attempt): ConnectionFailure {
@@ -49,9 +51,16 @@ function suggestProxy({stage, settings}: Attempt): string {
 }
 
 function explain(attempt: Attempt): Explanation {
-  const {error, stage, server, settings} = attempt
+  const {error, stage, server} = attempt
   if (error instanceof CliError) return [error.message, error.hint ?? '', error.exitCode]
   if (error.name === 'TimeoutError') return explainTimeout(attempt)
+  if (isLateLogin(error)) {
+    return [
+      'Authentication Timeout: the login did not reach the server in time',
+      'try again; on a slow link, raise `timeout` in the `authorization` block of the server',
+      Timeout,
+    ]
+  }
   if (refusesLogin(error)) return explainRefusal(attempt)
   if (stage === 'proxy') return explainProxy(attempt)
   if (error instanceof ServerFault) {
@@ -63,6 +72,8 @@ function explain(attempt: Attempt): Explanation {
   if (error.name === 'ProtocolError') {
     return [`the server reports: ${quote(error.message)}`, CHECK_LOG]
   }
+
+  if (isClosed(error)) return explainClose(attempt)
 
   const tls = explainTls(attempt)
   if (tls) return tls
@@ -83,25 +94,56 @@ function explain(attempt: Attempt): Explanation {
   if (code === 'EHOSTUNREACH' || code === 'ENETUNREACH') {
     return ['no route to the host', CHECK_NETWORK]
   }
-  if (stage === 'websocket') {
+  if (stage === 'websocket') return explainUpgrade(error)
+  if (stage === 'info' && !code) {
+    return ['it is not a NATS server', `check the port${suggestOtherStart(attempt)}`]
+  }
+
+  return [message, CHECK_LOG]
+}
+
+function explainUpgrade({message}: Error): Explanation {
+  // A reverse proxy answers like this while the server behind it is down.
+  const [, status] = /Unexpected server response: (5\d\d)/.exec(message) ?? []
+  return status
+    ? [`it answered the websocket request with the HTTP status ${status}`, CHECK_PATH]
+    : ['it is not a websocket server', `use nats:// unless this is a websocket port (${message})`]
+}
+
+/** Servers that wait for the client to speak first send no INFO. */
+function suggestOtherStart({server, settings}: Attempt): string {
+  if (isWebSocket(server)) return ''
+  const tlsFirst = settings.tlsfirst.value ? '' : '; a server that starts with TLS needs --tlsfirst'
+  return `; a websocket port needs ws://${tlsFirst}`
+}
+
+/** Whether the other side has closed or reset the connection without giving a reason. */
+function isClosed(error: Error): boolean {
+  const {code = '', message} = rootCause(error)
+  // The package `socks` passes on only the message of an error.
+  return (
+    error instanceof ClosedByPeer ||
+    /\b(ECONNRESET|ECONNABORTED|EPIPE)\b|Socket closed/.test(`${code} ${message}`)
+  )
+}
+
+/** It is not known who has closed the connection, or why: only the hint names possible causes. */
+function explainClose(attempt: Attempt): Explanation {
+  const {stage, verifiesClients, settings} = attempt
+  const closed = 'the connection was closed'
+  if (stage === 'login' && verifiesClients) {
+    // The alert of TLS may be lost in a reset, but without a certificate no login can succeed.
+    if (!settings.tlscert) return explainCertificate(attempt)
     return [
-      'it is not a websocket server',
-      `use nats:// unless this is a websocket port (${error.message})`,
+      `${closed} during the login`,
+      `${CHECK_PATH}; its log shows if it rejected the client certificate`,
     ]
   }
 
-  if (stage === 'info') {
-    const websocket = isWebSocket(server) ? '' : '; a websocket port needs ws://'
-    const tlsFirst = settings.tlsfirst.value
-      ? ''
-      : '; a server that starts with TLS needs --tlsfirst'
-    return ['it is not a NATS server', `check the port${websocket}${tlsFirst}`]
-  }
-
-  return [
-    code === 'ECONNRESET' || code === 'EPIPE' ? 'the server closed the connection' : message,
-    CHECK_LOG,
-  ]
+  if (stage === 'login') return [`${closed} during the login`, CHECK_PATH]
+  if (stage === 'tls') return [`${closed} during the TLS handshake`, CHECK_PATH]
+  if (stage === 'websocket') return [`${closed} during the websocket handshake`, CHECK_PATH]
+  return [`${closed} before the server sent its INFO`, CHECK_PATH + suggestOtherStart(attempt)]
 }
 
 function explainTimeout({stage, server, settings}: Attempt): Explanation {
@@ -129,10 +171,11 @@ function explainTimeout({stage, server, settings}: Attempt): Explanation {
   return [`${problem} ${limit}`, hint, Timeout]
 }
 
-export function refusesLogin({name, message}: Error): boolean {
-  const named = name === 'AuthorizationError' || name === 'UserAuthenticationExpiredError'
+export function refusesLogin(error: Error): boolean {
+  const {name, message} = error
   return (
-    named || (name === 'ProtocolError' && /authenticat|authoriz|account|credential/i.test(message))
+    rejectsCredentials(error) ||
+    (name === 'ProtocolError' && /authenticat|authoriz|account|credential/i.test(message))
   )
 }
 
@@ -165,6 +208,10 @@ function explainProxy({error, settings, server}: Attempt): Explanation {
     ]
   }
 
+  if (!status && isClosed(error)) {
+    return [`the ${kind} proxy closed the connection`, `check the proxy (${from})`]
+  }
+
   const reason = status ? message : /rejected connection - (\w+)/.exec(message)?.[1]
   if (reason) {
     return [
@@ -186,9 +233,10 @@ const UNKNOWN_CA =
 const NOT_TLS =
   /WRONG_VERSION_NUMBER|PACKET_LENGTH_TOO_LONG|UNEXPECTED_MESSAGE|HTTP_REQUEST|RECORD_LAYER/
 const CERTIFICATE_REFUSED =
-  /CERTIFICATE_REQUIRED|BAD_CERTIFICATE|UNKNOWN_CA|CERTIFICATE_UNKNOWN|HANDSHAKE_FAILURE|ALERT_CERTIFICATE/
+  /CERTIFICATE_REQUIRED|BAD_CERTIFICATE|UNKNOWN_CA|CERTIFICATE_UNKNOWN|ALERT_CERTIFICATE/
 
-function explainTls({error, stage, encrypted, server, settings}: Attempt): Explanation | undefined {
+function explainTls(attempt: Attempt): Explanation | undefined {
+  const {error, verifiesClients, server, settings} = attempt
   const {code = '', message} = error
   const {tlscert, tlsca} = settings
   const ca = tlsca && describeSource(tlsca, 'tlsca')
@@ -224,25 +272,27 @@ function explainTls({error, stage, encrypted, server, settings}: Attempt): Expla
       ca ? `${ca} is another authority` : 'give the authority: --tlsca FILE',
     ]
   }
-  if (NOT_TLS.test(code)) {
+  if (NOT_TLS.test(code) && (server.scheme === 'wss' || settings.tlsfirst.value)) {
     return [
       'the server does not start with TLS',
       server.scheme === 'wss' ? 'use ws://' : 'omit --tlsfirst',
     ]
   }
 
-  // A refused certificate is reported after the handshake, and the connection may end before that.
-  const isCut = stage === 'login' && encrypted && (code === 'ECONNRESET' || code === 'EPIPE')
-  if (CERTIFICATE_REFUSED.test(code) || isCut) {
-    return tlscert
-      ? [
-          'the server rejected the client certificate',
-          `check ${describeSource(tlscert, 'tlscert')}: the server must trust its authority`,
-          Auth,
-        ]
-      : ['the server requires a client certificate', 'give --tlscert and --tlskey', Auth]
-  }
+  // TLS 1.2 has the same alert for a missing certificate as for having no cipher in common.
+  const mayBeCertificate = /HANDSHAKE_FAILURE/.test(code) && verifiesClients !== false
+  if (CERTIFICATE_REFUSED.test(code) || mayBeCertificate) return explainCertificate(attempt)
   if (/^ERR_(SSL|TLS)/.test(code)) return [`TLS failed: ${message}`, CHECK_LOG]
+}
+
+function explainCertificate({settings: {tlscert}}: Attempt): Explanation {
+  return tlscert
+    ? [
+        'the server rejected the client certificate',
+        `check ${describeSource(tlscert, 'tlscert')}: the server must trust its authority`,
+        Auth,
+      ]
+    : ['the server requires a client certificate', 'give --tlscert and --tlskey', Auth]
 }
 
 /** The error inside the wrappers of nats.js and Node; the first one if several addresses failed. */

@@ -5,7 +5,7 @@ import {
   setTransportFactory,
 } from '@nats-io/nats-core/internal'
 import {Connection, type Handler} from './connection.ts'
-import {isRecoverable} from './fault.ts'
+import {ClosedByPeer, isRecoverable, rejectsCredentials} from './fault.ts'
 import {formatAddress, type Route, type Server} from './server.ts'
 import {Transport, type TransportOwner} from './transport.ts'
 
@@ -22,12 +22,16 @@ export class Client implements TransportOwner {
   readonly handler: Handler
   /** The protocol violation, or the error in a message handler, that ended the connection. */
   fault: Error | undefined
+  /** The refusal of the credentials that ended the attempts to reconnect. */
+  refusal: Error | undefined
   /** The transport of the current or last attempt to connect. */
   transport: Transport | undefined
   private readonly options: ClientOptions
   private readonly first: Server
   /** The server whose connection was lost last. */
   private lost: string | undefined
+  /** Whether the credentials were refused since the last successful login. */
+  private wasRefused = false
 
   constructor(options: ClientOptions, first: Server) {
     this.options = options
@@ -44,6 +48,8 @@ export class Client implements TransportOwner {
       authenticator: (nonce) => authenticators.get(this.server)!(nonce),
       tls: tls.required ? {} : undefined,
       maxReconnectAttempts: -1,
+      // nats.js would count timeouts as refusals, and remember them after a successful login.
+      ignoreAuthErrorAbort: true,
       reconnectTimeWait: 1000,
       reconnectJitter: 500,
       // By default nats.js first tries the lost server again, and waits for it if it is stuck.
@@ -133,15 +139,31 @@ export class Client implements TransportOwner {
 
   /** Fails a login at once if the server hangs up, without waiting for the timeout. */
   closed(error?: Error): void {
-    const {handler} = this
-    handler.connectError?.(
-      handler.lastError || error || new Error('the server closed the connection'),
-    )
+    this.handler.connectError?.(error ?? new ClosedByPeer())
   }
 
   private react(status: Status): void {
     if (status.type === 'disconnect') this.lost = status.server
-    if (status.type === 'error' && status.error.name === 'ProtocolError') this.reject(status.error)
+    if (status.type === 'reconnect') this.loggedIn()
+    if (status.type !== 'error') return
+
+    if (rejectsCredentials(status.error)) this.refused(status.error)
+    else if (status.error.name === 'ProtocolError') this.reject(status.error)
+  }
+
+  private loggedIn(): void {
+    this.wasRefused = false
+    this.refusal = undefined
+    this.handler.abortReconnect = false
+  }
+
+  /** Gives up at the second refusal: one may come from a server that is not ready yet. */
+  private refused(error: Error): void {
+    if (this.wasRefused) {
+      this.refusal = error
+      this.handler.abortReconnect = true
+    }
+    this.wasRefused = true
   }
 
   /** Handles an error from the server that is neither a refused login nor a refused permission. */

@@ -5,12 +5,34 @@ export class ServerFault extends Error {
   override name = 'ServerFault'
 }
 
+/** The other side has closed the connection without a reason. It may be the server or a proxy. */
+export class ClosedByPeer extends Error {
+  constructor() {
+    super('the connection was closed')
+  }
+}
+
 export const notTheProtocol = (cause?: unknown) =>
   new ServerFault('what it sends is not the NATS protocol', {cause})
 
 /** Whether an error was caused or sent by the server, and is not a fault of this program. */
 export const isFromServer = (error: Error): boolean =>
   error instanceof ServerFault || error.name === 'ProtocolError'
+
+/**
+ * Whether the login reached the server too late (`authorization.timeout`). The server has not seen
+ * the credentials, although nats.js has the same class for this error as for a refusal.
+ */
+export const isLateLogin = ({name, message}: Error): boolean =>
+  name === 'AuthorizationError' && /authentication timeout/i.test(message)
+
+/**
+ * Whether the server has rejected the credentials, or they have expired. It reports an auth callout
+ * that does not answer in the same words as a wrong password.
+ */
+export const rejectsCredentials = (error: Error): boolean =>
+  error.name === 'UserAuthenticationExpiredError' ||
+  (error.name === 'AuthorizationError' && !isLateLogin(error))
 
 /**
  * Whether this connection, or the next one, works after an error (-ERR) from the server. Other

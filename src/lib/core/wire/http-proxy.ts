@@ -1,4 +1,5 @@
 import type {Socket} from 'node:net'
+import {ClosedByPeer} from './fault.ts'
 import {formatAddress, type ProxyServer} from './server.ts'
 
 const MAX_HEAD_BYTES = 64 * 1024
@@ -42,7 +43,7 @@ export async function openTunnel(
 function readHead(socket: Socket): Promise<string> {
   return new Promise((resolve, reject) => {
     let received = Buffer.alloc(0)
-    const closed = () => reject(new Error('it closed the connection'))
+    const closed = () => reject(new ClosedByPeer())
     const read = () => {
       received = Buffer.concat([received, socket.read() ?? Buffer.alloc(0)])
       const end = received.indexOf(END_OF_HEAD)

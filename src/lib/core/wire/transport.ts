@@ -4,7 +4,7 @@ import type {DetailedPeerCertificate} from 'node:tls'
 import type {ConnectionOptions, Transport as NatsTransport} from '@nats-io/nats-core/internal'
 import {version} from '@nats-io/transport-node/package.json'
 import {BunSocket} from './bun-socket.ts'
-import {checkInfo, ServerFault} from './fault.ts'
+import {ClosedByPeer, checkInfo, ServerFault} from './fault.ts'
 import {openTunnel} from './http-proxy.ts'
 import {
   type ConnectStage,
@@ -58,6 +58,8 @@ export class Transport implements NatsTransport {
   /** The TCP or TLS socket. */
   socket?: Socket | BunSocket
   encrypted = false
+  /** Whether the server requires a client certificate. Known only if its INFO comes before TLS. */
+  verifiesClients?: boolean
   /** OCSP response of the server. */
   staple?: Buffer
   /** Bytes from the server. */
@@ -96,6 +98,7 @@ export class Transport implements NatsTransport {
       if (!this.encrypted && !isWebSocket(server)) {
         if (tls.required && !info.tls_required && !info.tls_available) throw new NoTlsOffered()
         if (tls.required || info.tls_required) {
+          this.verifiesClients = info.tls_verify === true
           await this.encrypt()
           this.listen()
         }
@@ -109,7 +112,7 @@ export class Transport implements NatsTransport {
       setImmediate(() => stream.uncork())
     } catch (error) {
       this.discard()
-      throw error ?? new Error('the connection was closed')
+      throw error ?? new ClosedByPeer()
     }
   }
 
@@ -255,6 +258,7 @@ export class Transport implements NatsTransport {
     socket.once('OCSPResponse', (staple: Buffer | null) => {
       this.staple = staple ?? undefined
     })
+    delayWriteErrors(socket)
     this.encrypted = true
     await this.use(socket, 'secureConnect')
     passed?.('tls', {
@@ -289,9 +293,11 @@ export class Transport implements NatsTransport {
       this.fail = reject
       this.onEarly = (early) => {
         const end = early.indexOf('\r\n')
-        if (end < 0 && early.length <= MAX_INFO_BYTES) return
+        const mayBeInfo = 'INFO'.startsWith(early.toString('latin1', 0, 4).toUpperCase())
+        if (end < 0 && mayBeInfo && early.length <= MAX_INFO_BYTES) return
 
         this.onEarly = undefined
+        if (!mayBeInfo) return reject(new Error('it does not start with INFO'))
         if (end < 0) return reject(new ServerFault('its INFO does not end'))
 
         const [, json = ''] = early.toString('utf8', 0, end).match(/^INFO\s+(.*)$/is) ?? []
@@ -310,7 +316,7 @@ export class Transport implements NatsTransport {
     let failure: Error | undefined
     stream.on('data', (chunk: Buffer) => this.take(chunk))
     stream.on('error', (error) => {
-      failure = error
+      failure ??= error
     })
     stream.once('end', () => stream === this.stream && this.disconnect())
 
@@ -350,13 +356,32 @@ export class Transport implements NatsTransport {
   }
 }
 
+/**
+ * Lets the socket read what has arrived before a failed write ends it. With TLS 1.3, a server
+ * rejects a client certificate after the handshake. If a reset follows its alert, sending the login
+ * fails while the alert, which has the reason, is still unread.
+ */
+function delayWriteErrors(socket: Socket): void {
+  type Done = (error?: Error | null) => void
+  // The event loop polls for data between two immediates.
+  const delayed =
+    (done: Done): Done =>
+    (error) =>
+      error ? setImmediate(() => setImmediate(done, error)) : done()
+
+  const write = socket._write.bind(socket)
+  socket._write = (chunk, encoding, done) => write(chunk, encoding, delayed(done))
+  const writev = socket._writev?.bind(socket)
+  if (writev) socket._writev = (chunks, done) => writev(chunks, delayed(done))
+}
+
 /** Waits for an event. Rejects if the socket closes first, with its error if any. */
 function opened(socket: NodeJS.EventEmitter, event: string): Promise<void> {
   return new Promise((resolve, reject) => {
     let failure: Error | undefined
     socket.once(event, resolve)
     socket.on('error', (error) => {
-      failure = error
+      failure ??= error
     })
     socket.once('close', () => reject(failure))
   })

@@ -29,6 +29,7 @@ describe('nats.js has', () => {
     ['protocol.flushPending', 'function'],
     ['protocol.pongs.length', 'number'],
     ['protocol.connected', 'boolean'],
+    ['protocol.abortReconnect', 'boolean'],
     ['protocol.subscriptions.handleError', 'function'],
     ['protocol.muxSubscriptions.handleError', 'function'],
     ['protocol.subscriptions.subs.size', 'number'],
@@ -69,7 +70,7 @@ describe('nats.js has', () => {
 
   test('a connectError for failed logins', async () => {
     const handler = getProtocolHandler(await connect())
-    expect('connectError' in handler && 'lastError' in handler).toBe(true)
+    expect('connectError' in handler).toBe(true)
   })
 })
 
