@@ -42,7 +42,10 @@ async function read(
   const bytes = messages.reduce((sum, {frame}) => sum + frame.chunk.length + 30, 0)
   const stream = knowsSize ? {messages: messages.length, bytes} : undefined
   const sequences = []
-  for await (const batch of getBatches({get, isDirect: false, window: () => Infinity}, {subjects, first, last, stream})) {
+  for await (const batch of getBatches(
+    {get, isDirect: false, window: () => Infinity},
+    {subjects, first, last, stream},
+  )) {
     sequences.push(...batch.map(({delivered}) => delivered.sequence))
   }
 
