@@ -1,5 +1,6 @@
 import FakeTimers from '@sinonjs/fake-timers'
 import {failure} from '../../../src/lib/core/base/errors.ts'
+import {RealWork} from './real-work.ts'
 
 const {setTimeout: setRealTimeout, clearTimeout: clearRealTimeout} = globalThis
 const realNow = performance.now.bind(performance)
@@ -16,7 +17,7 @@ export function failAfter(ms: number): {failed: Promise<never>; cancel(): void} 
 }
 
 /** Lets sockets and promises make progress. */
-export const yieldToSockets = (): Promise<void> => new Promise((resolve) => setImmediate(resolve))
+const yieldToSockets = (): Promise<void> => new Promise((resolve) => setImmediate(resolve))
 
 export {realNow}
 
@@ -27,6 +28,7 @@ export class Clock {
     toFake: ['setTimeout', 'clearTimeout', 'setInterval', 'clearInterval', 'Date', 'performance'],
   })
   private readonly start = this.fake.now
+  private readonly realWork = new RealWork()
   private suspension = 0
 
   /** Milliseconds since the start. */
@@ -37,6 +39,21 @@ export class Clock {
   /** Makes the next timers fire late, as in a process that is not scheduled. */
   suspend(ms: number): void {
     this.suspension = ms
+  }
+
+  /**
+   * Resolves when no module is loading and no file is in use, and what the program has then written
+   * to a socket has been read. Time must not pass before that.
+   */
+  async waitForProgram(): Promise<void> {
+    for (let quietTurns = 0; quietTurns < 2; quietTurns++) {
+      while (this.realWork.isPending) {
+        await this.realWork.finish()
+        quietTurns = 0
+      }
+      await yieldToSockets()
+      if (this.realWork.isPending) quietTurns = -1
+    }
   }
 
   /**
@@ -56,5 +73,6 @@ export class Clock {
 
   uninstall(): void {
     this.fake.uninstall()
+    this.realWork.uninstall()
   }
 }

@@ -1,7 +1,8 @@
 import {type AddressInfo, connect, createServer, type Socket} from 'node:net'
 import {splitOperations} from '../proxies/operations.ts'
-import {type Clock, realNow, sleep, yieldToSockets} from './clock.ts'
+import {type Clock, realNow, sleep} from './clock.ts'
 import {type Fault, formatFault, isPossible, type Side, type Step} from './faults.ts'
+import {Responses} from './responses.ts'
 
 /** Real time for a response that is due, on a busy machine. */
 const RESPONSE_MS = 10_000
@@ -13,8 +14,6 @@ const NO_RESPONDERS = 'NATS/1.0 503\r\n\r\n'
 
 /** Requests that get a response in JSON. */
 const API = /^\$JS\.API\.(?!DIRECT\.|CONSUMER\.MSG\.NEXT\.)/
-/** Requests that a server may leave without a response. */
-const UNANSWERED = /^\$JS\.(API\.CONSUMER\.MSG\.NEXT|ACK)\./
 
 type Options = {
   port: number
@@ -59,15 +58,15 @@ export class FaultProxy {
 
   /** Resolves when nothing is in flight, so that only a timer can make something happen. */
   async settle(): Promise<void> {
-    await yieldToSockets()
-    await yieldToSockets()
+    const {clock} = this.options
+    await clock.waitForProgram()
 
     const end = realNow() + RESPONSE_MS
     const isWaiting = () => [...this.links].some((link) => link.isWaiting) && realNow() < end
     while (this.events !== this.settledEvents || isWaiting()) {
       this.settledEvents = this.events
       await sleep(1)
-      await yieldToSockets()
+      await clock.waitForProgram()
     }
   }
 
@@ -159,12 +158,9 @@ export class FaultProxy {
 /** The connections of one client to the proxy, and of the proxy to the server. */
 class Link {
   readonly sockets: Record<Side, Socket>
-  /** The ID of each subscription, by its subject. */
-  private readonly subscriptions = new Map<string, string>()
+  private readonly responses = new Responses()
   /** The reply subjects of API requests. */
   private readonly apiReplies = new Set<string>()
-  /** What the server has yet to send: INFO, PONG or a message on a reply subject. */
-  private readonly due = ['INFO']
   private readonly blocked = new Set<Side>()
   private stalled: (() => void)[] | undefined
   private queue = Promise.resolve()
@@ -180,17 +176,13 @@ class Link {
   }
 
   get isWaiting(): boolean {
-    return this.queued > 0 || (!this.isCut && this.due.length > 0)
+    return this.queued > 0 || (!this.isCut && this.responses.areDue)
   }
 
   /** Handles operations one after the other. */
   receive(side: Side, line: string, handle: () => Promise<void>): void {
-    const [name = '', subject] = line.split(' ')
-    const index = this.due.indexOf(name.endsWith('MSG') ? subject! : name)
-    if (side === 'server' && index >= 0) this.due.splice(index, 1)
-    if (side === 'client' && name === 'SUB') {
-      this.subscriptions.set(subject!, line.split(' ').at(-1)!)
-    }
+    if (side === 'server') this.responses.noteReceived(line)
+    else this.responses.noteSent(line)
 
     this.queued++
     this.queue = this.queue.then(async () => {
@@ -211,39 +203,14 @@ class Link {
   }
 
   private expectResponse(line: string): void {
-    if (line === 'PING') this.due.push('PONG')
-    if (line.startsWith('UNSUB ')) this.unsubscribe(line.split(' ')[1]!)
-
-    const request = this.readRequest(line)
-    if (!request || UNANSWERED.test(request.subject)) return
-    this.due.push(request.reply)
-    if (API.test(request.subject)) this.apiReplies.add(request.reply)
-  }
-
-  private unsubscribe(id: string): void {
-    for (const reply of this.due.splice(0)) {
-      if (this.findSubscription(reply) !== id) this.due.push(reply)
-    }
-    for (const [subject, other] of this.subscriptions) {
-      if (other === id) this.subscriptions.delete(subject)
-    }
-  }
-
-  /** Undefined unless the client listens on the reply subject. */
-  private readRequest(line: string) {
-    const [name, subject = '', reply = '', ...sizes] = line.split(' ')
-    const hasReply = sizes.length === {PUB: 1, HPUB: 2}[name as 'PUB']
-    const id = hasReply ? this.findSubscription(reply) : undefined
-    return id === undefined ? undefined : {subject, reply, id}
-  }
-
-  private findSubscription(subject: string): string | undefined {
-    return this.subscriptions.get(subject.replace(/[^.]+$/, '*'))
+    this.responses.noteForwarded(line)
+    const request = this.responses.readRequest(line)
+    if (request && API.test(request.subject)) this.apiReplies.add(request.reply)
   }
 
   /** Responds like a cluster without a leader. Returns false if this is not a request. */
   refuse(line: string): boolean {
-    const request = this.readRequest(line)
+    const request = this.responses.readRequest(line)
     if (!request) return false
 
     const {subject, reply, id} = request

@@ -64,6 +64,7 @@ class Sweep {
   private readonly failures: string[] = []
   private runs = 0
   private errors = 0
+  private misses = 0
 
   constructor(title: string, scenario: Scenario, createTrial: (faults: Fault[]) => Trial) {
     this.title = title
@@ -73,11 +74,25 @@ class Sweep {
   }
 
   async run(): Promise<void> {
-    if (FAULTS && !IS_ALL) await this.play(FAULTS.split(',').map(parseFault))
+    if (FAULTS && !IS_ALL) await this.repeat(FAULTS.split(',').map(parseFault))
     else await this.playAll()
 
-    if (IS_ALL) console.log(`${this.title}: ${this.runs} runs, ${this.errors} ended with an error`)
+    if (IS_ALL) console.log(this.summarize())
     if (this.failures.length > 0) throw new Error(this.failures.join('\n\n'))
+  }
+
+  private summarize(): string {
+    const {title, runs, errors, misses} = this
+    return `${title}: ${runs} runs, ${errors} ended with an error, ${misses} missed a fault`
+  }
+
+  /** A run without the faults that were asked for says nothing about them. */
+  private async repeat(faults: Fault[]): Promise<void> {
+    const trial = await this.play(faults)
+    if (trial.missed.length === 0) return
+
+    const missed = trial.missed.map(formatFault).join(', ')
+    this.failures.push(this.describeFailure(trial, new Error(`${missed} never happened`)))
   }
 
   private async playAll(): Promise<void> {
@@ -116,6 +131,7 @@ class Sweep {
 
     this.runs++
     if (trial.error) this.errors++
+    if (trial.missed.length > 0) this.misses++
     await trial.stream.remove()
     return trial
   }

@@ -60,6 +60,11 @@ export class Trial {
     return [...this.proxy.happened.keys()].some(isPermanent)
   }
 
+  /** The faults whose step never came, or was of another kind. */
+  get missed(): Fault[] {
+    return this.faults.filter((fault) => !this.proxy.happened.has(fault))
+  }
+
   /**
    * Runs work behind the proxy, and expects it to end in time, with a result or an error for the
    * user.
