@@ -81,7 +81,7 @@ const consume = (name: string, source: Source, acknowledging: Acknowledging): Sc
   async play(trial) {
     const {stream, client} = trial
     const follows = source !== fetchSome
-    await stream.create(MESSAGES)
+    await stream.createWithGaps(MESSAGES)
     const config = {
       durable_name: 'C',
       ack_policy: 'explicit',
@@ -114,17 +114,18 @@ const consume = (name: string, source: Source, acknowledging: Acknowledging): Sc
     await trial.run(work, {follows, speed: SPEED})
     other.unsubscribe()
 
-    const {ack_floor: floor} = await client.api(`CONSUMER.INFO.${stream.name}.C`)
+    const read = () => client.api(`CONSUMER.INFO.${stream.name}.C`)
+    const {num_pending: waiting, num_ack_pending: unacknowledged} = await read()
     expect([...shown]).toEqual(stream.bodies.slice(0, shown.size))
-    expect(floor.stream_seq, 'acknowledged messages').toBeLessThanOrEqual(shown.size)
+    const acknowledged = MESSAGES - waiting - unacknowledged
+    expect(acknowledged, 'acknowledged messages').toBeLessThanOrEqual(shown.size)
     if (trial.error) return
 
     if (trial.isDown && shown.size < MESSAGES) {
       const reasons = trial.warnings.filter(({text}) => /^Cannot read .*: /.test(text))
       expect(reasons.length, 'warnings that say why nothing is read').toBeGreaterThan(1)
     } else if (!trial.isDown) {
-      const read = () => client.api(`CONSUMER.INFO.${stream.name}.C`)
-      await expect.poll(read).toMatchObject({ack_floor: {stream_seq: MESSAGES}})
+      await expect.poll(read).toMatchObject({num_pending: 0, num_ack_pending: 0})
     }
   },
 })

@@ -20,7 +20,7 @@ await sweep([
   {
     name: 'a stream is looked up',
     async play(trial) {
-      await trial.stream.create(3)
+      await trial.stream.createWithGaps(3)
       const info = await trial.run(({api}) => streamInfo(api, trial.stream.name))
       if (!trial.error) expect(info?.state.messages).toBe(3)
     },
@@ -46,7 +46,7 @@ await sweep([
     name: 'a stream is purged',
     async play(trial) {
       const {stream} = trial
-      await stream.create(3)
+      await stream.createWithGaps(3)
       await trial.run(({api}) => purgeStream(api, stream.name, {keep: 1}, announce(trial)))
       if (!trial.error) expect(await stream.read()).toEqual(['m3'])
     },

@@ -1,48 +1,61 @@
 import {expect} from 'vitest'
-import type {SubscribeFlags} from '../../../src/lib/topics/subscribe/flags.ts'
-import {readStream} from '../../../src/lib/topics/subscribe/stream/read.ts'
+import type {Read} from './readers.ts'
+import {GAPS} from './stream.ts'
 import type {Scenario} from './sweep.ts'
 import type {Context, Trial} from './trial.ts'
 
 const MESSAGES = 4
 
-/** Reads a stream, and passes each body to `show`. `ready` says that new messages will be read. */
-export type Read = (
-  context: Context & {stream: Trial['stream']; show(body: Buffer): void; ready(): void},
-) => Promise<unknown>
-
-/** Reads like `nats subscribe --stream` with these flags. */
-export const subscribe =
-  (flags: Partial<SubscribeFlags>): Read =>
-  ({api, stream, show, ready, warn, interrupt}) => {
-    const sink = {message: ({body}: {body: Buffer}) => show(body), async end() {}}
-    const trigger = {start: async () => ready()} as never
-    const log = {notice() {}, warn}
-    const all = {...flags, stream: stream.name} as SubscribeFlags
-    return readStream(api, [], all, sink, interrupt, log, {ignore: [], count: 0, trigger})
-  }
-
 type Options = {config?: object; isNew?: boolean}
 
+async function collect(trial: Trial, read: Read): Promise<string[]> {
+  const shown: string[] = []
+  const show = (body: Buffer) => void shown.push(String(body))
+  await trial.run((context) => read({...context, stream: trial.stream, show, ready() {}}))
+  return shown
+}
+
 /** A reader that ends by itself gets exactly the messages of the stream, or fails. */
-export const readToEnd = (name: string, read: Read, {config, isNew}: Options = {}): Scenario => ({
+export const readToEnd = (
+  name: string,
+  read: Read,
+  {config, isNew, hasGaps = true}: Options & {hasGaps?: boolean} = {},
+): Scenario => ({
   name,
   isNew,
   canRecreate: true,
   async play(trial) {
     const {stream} = trial
-    await stream.create(MESSAGES, config)
-    const shown: string[] = []
-    const show = (body: Buffer) => void shown.push(String(body))
-    await trial.run((context) => read({...context, stream, show, ready() {}}))
+    if (hasGaps) await stream.createWithGaps(MESSAGES, config)
+    else await stream.create(MESSAGES, config)
+    const shown = await collect(trial, read)
 
     const {bodies, oldBodies} = stream
     if (!trial.error) {
       // The new stream may have been read up to the end of the old one.
-      expect([oldBodies, bodies, bodies.slice(0, MESSAGES)]).toContainEqual(shown)
+      const oldEnd = hasGaps ? MESSAGES + GAPS : MESSAGES
+      expect([oldBodies, bodies, bodies.slice(0, oldEnd)]).toContainEqual(shown)
     } else if (!oldBodies) {
       expect(shown).toEqual(bodies.slice(0, shown.length))
     }
+  },
+})
+
+/** A reader gets the newest message that was not deleted and ends, or fails. */
+export const readLast = (name: string, read: Read, {config, isNew}: Options = {}): Scenario => ({
+  name,
+  isNew,
+  canRecreate: true,
+  async play(trial) {
+    const {stream} = trial
+    await stream.createWithGaps(MESSAGES, config)
+    const shown = await collect(trial, read)
+
+    const {bodies, oldBodies = bodies} = stream
+    // The new stream may have been read up to the end of the old one.
+    const lasts = [oldBodies, bodies, bodies.slice(0, MESSAGES + GAPS)].map((all) => all.slice(-1))
+    if (!trial.error) expect(lasts).toContainEqual(shown)
+    else if (!stream.oldBodies) expect([[], bodies.slice(-1)]).toContainEqual(shown)
   },
 })
 
@@ -60,7 +73,7 @@ export const follow = (
   canRecreate: true,
   async play(trial) {
     const {stream} = trial
-    await stream.create(MESSAGES / 2, config)
+    await stream.createWithGaps(MESSAGES / 2, config)
     let shown: string[] = []
     let storing: Promise<void> | undefined
     /** The messages that need not be shown. */

@@ -1,4 +1,7 @@
-import type {Client} from '../servers/client.ts'
+import type {Client, ToStore} from '../servers/client.ts'
+
+/** The number of deleted messages after `createWithGaps`. */
+export const GAPS = 3
 
 let count = 0
 
@@ -33,11 +36,23 @@ export class TestStream {
     await this.append(messages)
   }
 
+  /** Creates it with a deleted message at the start, one after `m1`, and one at the end. */
+  async createWithGaps(messages: number, config: object = {}): Promise<void> {
+    const {client, name, prefix} = this
+    await this.create(0, config)
+
+    const gap = (place: string) => ({subject: `${prefix}.gap.${place}`, body: 'deleted'})
+    const [first, ...others] = this.addBodies(messages)
+    await client.store([gap('start'), first!, gap('middle'), ...others, gap('end')])
+    await client.api(`STREAM.PURGE.${name}`, {filter: `${prefix}.gap.*`})
+  }
+
   /** Stores more messages, each on its own subject. */
   store(messages: number): Promise<void> {
     return this.change(() => this.append(messages))
   }
 
+  /** The new stream has no gaps, because a reader could see their messages before they are deleted. */
   recreate(messages: number): Promise<void> {
     return this.change(async () => {
       await this.client.api(`STREAM.DELETE.${this.name}`)
@@ -51,23 +66,29 @@ export class TestStream {
   async read(): Promise<string[]> {
     const {client, name} = this
     const {state} = await client.api(`STREAM.INFO.${name}`)
-    const get = async (seq: number) => {
-      const {message} = await client.api(`STREAM.MSG.GET.${name}`, {seq})
-      return atob(message.data ?? '')
+    const bodies: string[] = []
+    for (let seq = 1; bodies.length < state.messages; ) {
+      const {message} = await client.api(`STREAM.MSG.GET.${name}`, {seq, next_by_subj: '>'})
+      bodies.push(atob(message.data ?? ''))
+      seq = message.seq + 1
     }
-    return Promise.all(Array.from({length: state.messages}, (_, i) => get(state.first_seq + i)))
+    return bodies
   }
 
   async remove(): Promise<void> {
     await this.client.nc.request(`$JS.API.STREAM.DELETE.${this.name}`, '', {timeout: 60_000})
   }
 
-  private async append(messages: number): Promise<void> {
+  private append(messages: number): Promise<void> {
+    return this.client.store(this.addBodies(messages))
+  }
+
+  private addBodies(messages: number): ToStore[] {
     const letter = this.oldBodies ? 'n' : 'm'
     const first = this.bodies.length + 1
     const bodies = Array.from({length: messages}, (_, i) => `${letter}${first + i}`)
     this.bodies.push(...bodies)
-    await this.client.store(bodies.map((body) => ({subject: `${this.prefix}.${body}`, body})))
+    return bodies.map((body) => ({subject: `${this.prefix}.${body}`, body}))
   }
 
   private change(work: () => Promise<void>): Promise<void> {

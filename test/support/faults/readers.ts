@@ -1,0 +1,52 @@
+import {Bucket} from '../../../src/lib/core/jetstream/bucket/keys.ts'
+import {readSlice} from '../../../src/lib/core/jetstream/read/reader.ts'
+import {OutputStream} from '../../../src/lib/core/output/stream.ts'
+import {watchKeys} from '../../../src/lib/topics/kv/render.ts'
+import {readRevisions, scanKeys} from '../../../src/lib/topics/kv/scan.ts'
+import {resolveSlice} from '../../../src/lib/topics/stream/messages.ts'
+import type {SubscribeFlags} from '../../../src/lib/topics/subscribe/flags.ts'
+import {readStream} from '../../../src/lib/topics/subscribe/stream/read.ts'
+import type {Context, Trial} from './trial.ts'
+
+/** Reads a stream, and passes each body to `show`. `ready` says that new messages will be read. */
+export type Read = (
+  context: Context & {stream: Trial['stream']; show(body: Buffer): void; ready(): void},
+) => Promise<unknown>
+
+/** Reads like `nats subscribe --stream` with these flags. */
+export const subscribe =
+  (flags: Partial<SubscribeFlags>): Read =>
+  ({api, stream, show, ready, warn, interrupt}) => {
+    const sink = {message: ({body}: {body: Buffer}) => show(body), async end() {}}
+    const trigger = {start: async () => ready()} as never
+    const log = {notice() {}, warn}
+    const all = {...flags, stream: stream.name} as SubscribeFlags
+    return readStream(api, [], all, sink, interrupt, log, {ignore: [], count: 0, trigger})
+  }
+
+/** Reads like `nats stream cat`. With `batch`, it uses a pull consumer. */
+export const cat =
+  (range: {follow?: boolean}, batch?: number): Read =>
+  async ({api, stream, show, warn, interrupt}) => {
+    const slice = await resolveSlice(api, stream.name, range, warn)
+    await readSlice(api, {...slice!, batch}, {message: ({body}) => show(body)}, {warn, interrupt})
+  }
+
+/** Nothing is written to it. */
+const output = new OutputStream()
+
+export const listValues: Read = async ({api, stream, show, warn}) => {
+  const bucket = await Bucket.open(api, stream.bucket)
+  await scanKeys(bucket, {message: ({body}) => show(body)}, {keys: [], warn})
+}
+
+export const listRevisions: Read = async ({api, stream, show, warn}) => {
+  const bucket = await Bucket.open(api, stream.bucket)
+  await readRevisions(bucket, [], {message: ({body}) => show(body)}, {warn})
+}
+
+export const watch: Read = async ({api, stream, show, warn, interrupt}) => {
+  const bucket = await Bucket.open(api, stream.bucket)
+  const options = {keys: [], from: 'newest' as const, warn, interrupt}
+  await watchKeys(bucket, output, ({value}) => show(Buffer.from(value)), options)
+}
