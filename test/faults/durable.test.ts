@@ -1,10 +1,16 @@
 import {expect} from 'vitest'
-import {Acknowledger} from '../../src/lib/core/jetstream/consume/acknowledger.ts'
-import {Pull} from '../../src/lib/core/jetstream/consume/pull.ts'
-import {Push} from '../../src/lib/core/jetstream/consume/push.ts'
-import {sendConfirmed} from '../../src/lib/core/jetstream/consume/replies.ts'
-import {type ConsumerInfo, consumerInfo} from '../../src/lib/core/jetstream/consumers.ts'
-import type {Receiver} from '../../src/lib/core/wire/receiver.ts'
+import {
+  type Acknowledging,
+  consumeWith,
+  fetchSome,
+  inBatches,
+  MAX_DELIVERIES,
+  oneByOne,
+  pull,
+  pullOne,
+  push,
+  type Source,
+} from '../support/faults/consumers.ts'
 import {type Scenario, sweep} from '../support/faults/sweep.ts'
 import type {Context} from '../support/faults/trial.ts'
 
@@ -15,62 +21,6 @@ const MESSAGES = 3
  */
 const BACKOFF_MS = [10, 10, 10, 10, 10, 100]
 const SPEED = 100
-/** Redeliveries count, too, and must not end a fetch. */
-const MAX_DELIVERIES = 10_000
-
-type Source = (context: Context, info: ConsumerInfo, receiver: Receiver) => Promise<void>
-
-const fetchSome: Source = ({api, warn, interrupt}, info, receiver) =>
-  new Pull(api, info, receiver, {
-    count: MAX_DELIVERIES,
-    timeout: api.timeout,
-    warn,
-    interrupt,
-  }).run()
-
-const pull: Source = ({api, warn, interrupt}, info, receiver) =>
-  new Pull(api, info, receiver, {count: Infinity, timeout: Infinity, warn, interrupt}).run()
-
-const pullOne: Source = ({api, warn, interrupt}, info, receiver) =>
-  new Pull(api, info, receiver, {
-    count: Infinity,
-    timeout: Infinity,
-    batch: 1,
-    warn,
-    interrupt,
-  }).run()
-
-const push: Source = ({api, warn, interrupt}, info, receiver) =>
-  new Push(api, info, receiver, {warn, interrupt}).run()
-
-/** Acknowledges messages, and waits for the work and all confirmations. */
-type Acknowledging = (context: Context) => {
-  send(reply: string): void
-  busy?: Promise<void>
-  finish(work: Promise<void>): Promise<unknown>
-}
-
-const inBatches: Acknowledging = ({api, warn}) => {
-  const acknowledger = new Acknowledger(api.connection, {kind: '+ACK', counted: true})
-  return {
-    send: (reply) =>
-      acknowledger.sendWhenRead({replies: [reply], taken: undefined, end: 0, pending: 0}),
-    finish: (work) => acknowledger.finish(work, {timeout: () => api.timeout, warn}),
-  }
-}
-
-/** As for `--command`. */
-const oneByOne: Acknowledging = ({api}) => {
-  const {signal} = new AbortController()
-  return {
-    send(reply) {
-      this.busy = sendConfirmed(api.connection, reply, '+ACK', signal).then(() => {})
-    },
-    finish(work) {
-      return work.then(() => this.busy)
-    },
-  }
-}
 
 /**
  * An existing consumer delivers each message at least once. With one unacknowledged message at a
@@ -96,21 +46,11 @@ const consume = (name: string, source: Source, acknowledging: Acknowledging): Sc
     const other = client.nc.subscribe(`push.${stream.name}`, {callback() {}})
 
     const shown = new Set<string>()
-    const work = async (context: Context) => {
-      const info = await consumerInfo(context.api, stream.name, 'C')
-      const acknowledger = acknowledging(context)
-      const receiver: Receiver = {
-        message({body, reply}) {
-          shown.add(String(body))
-          acknowledger.send(reply)
-          if (shown.size === MESSAGES) context.stop()
-        },
-        get busy() {
-          return acknowledger.busy
-        },
-      }
-      await acknowledger.finish(source(context, info, receiver))
-    }
+    const work = (context: Context) =>
+      consumeWith(context, stream.name, source, acknowledging, ({body}) => {
+        shown.add(String(body))
+        if (shown.size === MESSAGES) context.stop()
+      })
     await trial.run(work, {follows, speed: SPEED})
     other.unsubscribe()
 

@@ -41,6 +41,12 @@ export class Clock {
     this.suspension = ms
   }
 
+  /** Stops the time for work of the test itself. */
+  holdFor<T>(work: Promise<T>): Promise<T> {
+    this.realWork.add(work)
+    return work
+  }
+
   /**
    * Resolves when no module is loading and no file is in use, and what the program has then written
    * to a socket has been read. Time must not pass before that.
@@ -69,6 +75,10 @@ export class Clock {
     else if (fake.countTimers() > 0) fake.next()
     else fake.tick(1000)
     return fake.now - before
+  }
+
+  advanceBy(ms: number): void {
+    this.fake.tick(ms)
   }
 
   uninstall(): void {

@@ -56,6 +56,12 @@ export class RealWork {
     if (isImporting()) await vi.dynamicImportSettled()
   }
 
+  add(work: Promise<unknown>): void {
+    const forget = () => this.calls.delete(work)
+    this.calls.add(work)
+    work.then(forget, forget)
+  }
+
   uninstall(): void {
     Object.assign(files, this.original)
     syncBuiltinESMExports()
@@ -71,11 +77,7 @@ export class RealWork {
   }
 
   private note(result: unknown): unknown {
-    if (result instanceof Promise) {
-      const forget = () => this.calls.delete(result)
-      this.calls.add(result)
-      result.then(forget, forget)
-    }
+    if (result instanceof Promise) this.add(result)
     return result
   }
 }

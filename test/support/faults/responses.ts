@@ -1,5 +1,5 @@
-/** Requests that a server may leave without a response. */
-const UNANSWERED = /^\$JS\.(API\.CONSUMER\.MSG\.NEXT|ACK)\./
+/** Requests that a server may leave without a response, and one that tests send to get none. */
+const UNANSWERED = /^\$JS\.(API\.CONSUMER\.MSG\.NEXT\.|ACK\.|API\.UNANSWERED$)/
 
 /** `id` is that of the subscription for `reply`. */
 export type Request = {subject: string; reply: string; id: string}
@@ -33,11 +33,12 @@ export class Responses {
     if (request && !UNANSWERED.test(request.subject)) this.due.push(request.reply)
   }
 
-  /** Notes an operation of the server. */
-  noteReceived(line: string): void {
+  /** Notes an operation of the server, and returns whether it was due. */
+  noteReceived(line: string): boolean {
     const [name = '', subject = ''] = line.split(' ')
     const index = this.due.indexOf(name.endsWith('MSG') ? subject : name)
     if (index >= 0) this.due.splice(index, 1)
+    return index >= 0
   }
 
   /** Undefined unless the client listens on the reply subject. */

@@ -16,7 +16,7 @@ export async function objectsOn(url: string): Promise<Objects> {
   return new Objects(await connectTo(url))
 }
 
-class Objects {
+export class Objects {
   readonly client: Client
   private readonly objm: Objm
 

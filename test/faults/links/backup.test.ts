@@ -1,0 +1,107 @@
+import {expect} from 'vitest'
+import {ExitCode} from '../../../src/lib/core/base/errors.ts'
+import {closeConnection, openConnection} from '../../../src/lib/core/connection/connect.ts'
+import {resolveSettings} from '../../../src/lib/core/connection/settings.ts'
+import {createApi} from '../../../src/lib/core/jetstream/api.ts'
+import {Announcement} from '../../../src/lib/core/jetstream/loss/announcement.ts'
+import {readDescription} from '../../../src/lib/topics/backup/folder.ts'
+import {listNeighbours, planRestore} from '../../../src/lib/topics/backup/plan/plan.ts'
+import {restoreWithProgress} from '../../../src/lib/topics/backup/restore.ts'
+import {saveStream} from '../../../src/lib/topics/backup/save.ts'
+import {expectBodies} from '../../support/faults/links/bodies.ts'
+import {type LinkScenario, overLinks} from '../../support/faults/links/matrix.ts'
+import type {LinkTrial} from '../../support/faults/links/trial.ts'
+import type {Context} from '../../support/faults/trial.ts'
+import {temporaryFolder} from '../../support/lifetime.ts'
+
+/** A server gives up a restore after this time without a chunk (`activityInterval`). */
+const RESTORE_PATIENCE_MS = 5000
+
+type Work = (context: Pick<Context, 'api' | 'warn' | 'interrupt'>) => Promise<unknown>
+
+const save =
+  ({stream}: LinkTrial, folder: string): Work =>
+  ({api, warn}) =>
+    saveStream(
+      api,
+      stream.name,
+      folder,
+      {naming: 'by-format', consumers: true, check: false},
+      {warn},
+    )
+
+const restore =
+  ({stream}: LinkTrial, folder: string): Work =>
+  async ({api, warn, interrupt: signal}) => {
+    const request = {folder, backup: readDescription(folder), savedName: stream.name}
+    const streams = await listNeighbours(api)
+    const plan = await planRestore(api, request, {withConsumers: true, streams})
+    const announcement = Announcement.forOwnData(stream.name)
+    await restoreWithProgress(api, plan, {log() {}, notice() {}, warn, signal, announcement})
+  }
+
+async function withoutLink({client}: LinkTrial, work: Work): Promise<void> {
+  const settings = resolveSettings({server: client.nc.getServer(), timeout: '100s'}, {})
+  const connection = await openConnection(settings, {warn() {}})
+  const {signal: interrupt} = new AbortController()
+  await work({api: createApi(connection, settings), warn() {}, interrupt}).finally(() =>
+    closeConnection(connection),
+  )
+}
+
+async function expectStream({stream}: LinkTrial, bodies: Buffer[]): Promise<void> {
+  const stored = await stream.read()
+  expectBodies(
+    stored.map((body) => Buffer.from(body, 'latin1')),
+    bodies,
+  )
+}
+
+/** The timers of the server run in real time, so the test has to keep this one for it. */
+function expectSteadyChunks({proxy}: LinkTrial): void {
+  const times = proxy.passages
+    .filter(({line}) => /^PUB \$JS\.(API\.STREAM|SNAPSHOT)\.RESTORE\./.test(line))
+    .map(({arrived}) => arrived)
+  const pauses = times.slice(1).map((time, i) => time - times[i]!)
+  expect(Math.max(...pauses), 'the longest time between chunks').toBeLessThan(RESTORE_PATIENCE_MS)
+}
+
+/** An archive has no messages, only bytes. */
+const fits: LinkScenario['fits'] = ({load}) => load === 'a backlog'
+
+const saving: LinkScenario = {
+  name: 'a stream is backed up',
+  direction: 'down',
+  fits,
+  async play(trial) {
+    const folder = temporaryFolder()
+    const bodies = await trial.fillStream({storage: 'file'})
+    await trial.run(save(trial, folder))
+
+    await trial.stream.remove()
+    await withoutLink(trial, restore(trial, folder))
+    await expectStream(trial, bodies)
+  },
+}
+
+const restoring: LinkScenario = {
+  name: 'a stream is restored',
+  direction: 'up',
+  fits,
+  async play(trial) {
+    const {stream, client, isCut} = trial
+    const folder = temporaryFolder()
+    const bodies = await trial.fillStream({storage: 'file'})
+    await withoutLink(trial, save(trial, folder))
+    await stream.remove()
+    await trial.run(restore(trial, folder), {mayFail: isCut})
+
+    if (!isCut) expectSteadyChunks(trial)
+    if (!trial.error) return expectStream(trial, bodies)
+    expect(trial.error).toMatchObject({exitCode: ExitCode.Unreachable})
+    const {streams} = await client.api('STREAM.NAMES')
+    expect(streams ?? [], 'a partial stream').not.toContain(stream.name)
+  },
+}
+
+await overLinks([saving, restoring])

@@ -1,0 +1,87 @@
+import {Acknowledger} from '../../../src/lib/core/jetstream/consume/acknowledger.ts'
+import {Pull} from '../../../src/lib/core/jetstream/consume/pull.ts'
+import {Push} from '../../../src/lib/core/jetstream/consume/push.ts'
+import {sendConfirmed} from '../../../src/lib/core/jetstream/consume/replies.ts'
+import {type ConsumerInfo, consumerInfo} from '../../../src/lib/core/jetstream/consumers.ts'
+import type {Receiver} from '../../../src/lib/core/wire/receiver.ts'
+import type {Frame} from '../../../src/lib/core/wire/scanner.ts'
+import type {Context} from './trial.ts'
+
+/** Redeliveries count, too, and must not end a fetch. */
+export const MAX_DELIVERIES = 10_000
+
+export type Source = (context: Context, info: ConsumerInfo, receiver: Receiver) => Promise<void>
+
+export const fetchSome: Source = ({api, warn, interrupt}, info, receiver) =>
+  new Pull(api, info, receiver, {
+    count: MAX_DELIVERIES,
+    timeout: api.timeout,
+    warn,
+    interrupt,
+  }).run()
+
+export const pull: Source = ({api, warn, interrupt}, info, receiver) =>
+  new Pull(api, info, receiver, {count: Infinity, timeout: Infinity, warn, interrupt}).run()
+
+export const pullOne: Source = ({api, warn, interrupt}, info, receiver) =>
+  new Pull(api, info, receiver, {
+    count: Infinity,
+    timeout: Infinity,
+    batch: 1,
+    warn,
+    interrupt,
+  }).run()
+
+export const push: Source = ({api, warn, interrupt}, info, receiver) =>
+  new Push(api, info, receiver, {warn, interrupt}).run()
+
+/** Acknowledges messages, and waits for the work and all confirmations. */
+export type Acknowledging = (context: Context) => {
+  send(reply: string): void
+  busy?: Promise<void>
+  finish(work: Promise<void>): Promise<unknown>
+}
+
+export const inBatches: Acknowledging = ({api, warn}) => {
+  const acknowledger = new Acknowledger(api.connection, {kind: '+ACK', counted: true})
+  return {
+    send: (reply) =>
+      acknowledger.sendWhenRead({replies: [reply], taken: undefined, end: 0, pending: 0}),
+    finish: (work) => acknowledger.finish(work, {timeout: () => api.timeout, warn}),
+  }
+}
+
+/** As for `--command`. */
+export const oneByOne: Acknowledging = ({api}) => {
+  const {signal} = new AbortController()
+  return {
+    send(reply) {
+      this.busy = sendConfirmed(api.connection, reply, '+ACK', signal).then(() => {})
+    },
+    finish(work) {
+      return work.then(() => this.busy)
+    },
+  }
+}
+
+/** Reads and acknowledges the messages of the consumer C, until the context is stopped. */
+export async function consumeWith(
+  context: Context,
+  stream: string,
+  source: Source,
+  acknowledging: Acknowledging,
+  show: (frame: Frame) => void,
+): Promise<void> {
+  const info = await consumerInfo(context.api, stream, 'C')
+  const acknowledger = acknowledging(context)
+  const receiver: Receiver = {
+    message(frame) {
+      acknowledger.send(frame.reply)
+      show(frame)
+    },
+    get busy() {
+      return acknowledger.busy
+    },
+  }
+  await acknowledger.finish(source(context, info, receiver))
+}
