@@ -11,14 +11,19 @@ const DUE_MS = 10_000
 /** Operations after which a server may send many messages. */
 const STARTS_FLOW = /^H?PUB \$JS\.(API\.(CONSUMER|DIRECT|STREAM\.SNAPSHOT)|FC|SNAPSHOT\.ACK)\./
 
+/**
+ * The bytes that the client has read from all connections, and written to the present one. Until it
+ * has logged in, the latter are unknown.
+ */
+export type ClientBytes = {read: number; written?: number; isPaused?: boolean}
+
 type Options = {
   port: number
   link: Link
   clock: Clock
   /** The connection is lost when this many bytes have arrived in one direction. */
   cutAfter: number
-  /** The number of bytes that the client has written to its present connection, and read from it. */
-  countClientBytes(): {written: number; read: number} | undefined
+  countClientBytes(): ClientBytes
 }
 
 /** An operation of the protocol, with the times of the clock at which it was sent and arrived. */
@@ -84,7 +89,7 @@ export class LinkProxy {
   }
 
   private accept(client: Socket): void {
-    const {port, link, clock, cutAfter} = this.options
+    const {port, link, clock, cutAfter, countClientBytes} = this.options
     const connection = new Connection(client, connect(port, '127.0.0.1'), link, {
       sent: (side, line) => {
         const sent = clock.elapsed
@@ -98,6 +103,7 @@ export class LinkProxy {
       },
     })
 
+    connection.clientBytes.read = countClientBytes().read
     this.connections++
     this.current = connection
     if (this.isSilent) connection.silence()
@@ -115,11 +121,12 @@ class Connection {
   isOpen = true
   /** Whether the server has just sent something, or was asked for many messages. */
   isFlowing = false
+  /** What the client should count when it has caught up. */
+  readonly clientBytes = {written: 0, read: 0}
   private readonly sockets: Socket[]
   private readonly up: Lane
   private readonly down: Lane
   private readonly responses = new Responses()
-  private readonly clientBytes = {written: 0, read: 0}
   private isSilent = false
 
   constructor(client: Socket, server: Socket, link: Link, watcher: Watcher) {
@@ -164,9 +171,10 @@ class Connection {
   }
 
   /** Whether bytes are on their way between real sockets, or the server has yet to respond. */
-  isWaiting(client: {written: number; read: number} | undefined): boolean {
-    const {written, read} = this.clientBytes
-    if (client && (client.written > written || client.read < read)) return true
+  isWaiting({read, written, isPaused}: ClientBytes): boolean {
+    const {clientBytes} = this
+    const isUnread = !isPaused && read < clientBytes.read
+    if (written !== undefined && (isUnread || written > clientBytes.written)) return true
     return !this.isSilent && this.responses.areDue
   }
 

@@ -6,12 +6,13 @@ import {closeConnection, openConnection} from '../../../../src/lib/core/connecti
 import {resolveSettings} from '../../../../src/lib/core/connection/settings.ts'
 import {createApi} from '../../../../src/lib/core/jetstream/api.ts'
 import {getTransport, isConnected} from '../../../../src/lib/core/wire/internals.ts'
+import {getLink} from '../../../../src/lib/core/wire/link.ts'
 import type {Client} from '../../servers/client.ts'
 import {Clock, realNow, sleep} from '../clock.ts'
 import {TestStream} from '../stream.ts'
 import type {Context} from '../trial.ts'
 import {type Case, type Direction, type Link, type Load, resolveCase} from './cases.ts'
-import {LinkProxy} from './proxy.ts'
+import {type ClientBytes, LinkProxy} from './proxy.ts'
 
 /** Milliseconds of the clock within which everything must end. */
 const LIMIT_MS = 600_000
@@ -126,11 +127,14 @@ export class LinkTrial {
     }
   }
 
-  private countClientBytes() {
+  private countClientBytes(): ClientBytes {
     const {connection} = this
-    if (!connection || !isConnected(connection)) return undefined
-    const {socket, received} = getTransport(connection) ?? {}
-    return {written: socket?.bytesWritten ?? 0, read: received ?? 0}
+    if (!connection) return {read: 0}
+
+    const {received: read} = getLink(connection)
+    const {socket, stream} = getTransport(connection) ?? {}
+    const written = isConnected(connection) ? socket?.bytesWritten : undefined
+    return {read, written, isPaused: stream?.isPaused()}
   }
 
   /**
