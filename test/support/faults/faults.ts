@@ -37,8 +37,11 @@ const isRequest = ({line}: Step) => /^PUB \S+ \S+ \d+$|^HPUB \S+ \S+ \d+ \d+$/.t
 /** The messages that a stream has after `recreate`: fewer and more than before. */
 const NEW_MESSAGES = [2, 9]
 
-/** Clients repeat a request every 1.5 s, so these times are spread over that interval. */
-const RECONNECT_MS = [0, 1300, 1550, 1800, 2050, 2300, 2550]
+/**
+ * Clients repeat a request every 1.5 s, so these times are spread over that interval. Steps take
+ * turns with them: an operation has many numbers in the recoveries from different first faults.
+ */
+const RECONNECT_MS = [1300, 1550, 1800, 2050, 2300, 2550]
 
 function at({side, number}: Step) {
   return (kind: Kind, when: Fault['when'], times = [0]): Fault[] =>
@@ -79,7 +82,7 @@ export function listSecondFaults(step: Step): Fault[] {
   if (!isMessage(step)) return fault('cut', 'after')
 
   return [
-    ...fault('cut', 'before', RECONNECT_MS),
+    ...fault('cut', 'before', [0, RECONNECT_MS[step.number % RECONNECT_MS.length]!]),
     ...fault('drop', 'before'),
     ...fault('late', 'before', [1600]),
     ...fault('no-leader', 'before'),

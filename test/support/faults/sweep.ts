@@ -43,7 +43,7 @@ export type Scenario = {
 export async function sweep(scenarios: Scenario[]): Promise<void> {
   for (const version of ['2.10', 'newest'] satisfies ServerVersion[]) {
     const server = await startServer({jetstream: true, version})
-    const client = await connectTo(server.url, {pingInterval: DAY_MS})
+    const client = await connectTo(server.url, {pingInterval: DAY_MS, noAsyncTraces: true})
 
     describe(`server ${version}`, () => {
       for (const scenario of scenarios.filter(({isNew}) => !isNew || version === 'newest')) {

@@ -28,7 +28,7 @@ export type LinkScenario = {
 export async function overLinks(scenarios: LinkScenario[]): Promise<void> {
   for (const version of VERSIONS) {
     const server = await startServer({jetstream: true, version})
-    const client = await connectTo(server.url, {pingInterval: DAY_MS})
+    const client = await connectTo(server.url, {pingInterval: DAY_MS, noAsyncTraces: true})
 
     describe(`server ${version}`, () => {
       for (const {name, direction, play, fits = () => true, isNew} of scenarios) {
