@@ -6,8 +6,8 @@ import {delay} from '../base/timer.ts'
 import type {Settings} from '../connection/settings.ts'
 import {MAX_SUBJECT_LENGTH} from '../message/subject.ts'
 import {goDuration} from '../output/human.ts'
-import {Wait} from '../wire/wait.ts'
 import {collectPages, type Listing} from './pages.ts'
+import {sendRepeatedly} from './repeat.ts'
 
 /**
  * Requests that are sent again if no response arrives: a stream without a leader never responds,
@@ -16,7 +16,6 @@ import {collectPages, type Listing} from './pages.ts'
  */
 const IDEMPOTENT =
   /^(INFO|STREAM\.(INFO|NAMES|CREATE|MSG\.GET)|CONSUMER\.(INFO|NAMES|CREATE)|DIRECT\.GET)(\.|$)/
-const REPEAT_MS = 1500
 /**
  * Other requests that have the same result when they are repeated. They are repeated only after a
  * temporary error.
@@ -189,31 +188,6 @@ export class JetStreamApi {
     }
 
     return error
-  }
-}
-
-/** Repeats a request and returns the first response. */
-async function sendRepeatedly(
-  connection: NatsConnection,
-  send: (timeout: number) => Promise<Msg>,
-  timeout: number,
-): Promise<Msg> {
-  const end = performance.now() + timeout
-  let cancel = () => {}
-  try {
-    return await new Promise((resolve, reject) => {
-      const attempt = (limit: number) => {
-        send(limit).then(resolve, reject)
-        cancel = new Wait(connection).after(REPEAT_MS, () => {
-          const left = end - performance.now()
-          if (left > 0) attempt(left)
-        })
-      }
-      // The first request is sent even without time left, because only its timeout ends the wait.
-      attempt(timeout)
-    })
-  } finally {
-    cancel()
   }
 }
 
