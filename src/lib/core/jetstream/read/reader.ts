@@ -74,6 +74,8 @@ export async function readInSession(
   if ('last' in start && state) {
     const newest = await session.begin(() => startOfNewest(api, slice, state))
     if ('sequence' in newest) {
+      // The sequence means nothing in a stream that replaces this one, so that must be checked.
+      session.hasBegun = true
       return readInSession(session, {...slice, start: newest}, receiver, method)
     }
   }
