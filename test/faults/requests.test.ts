@@ -1,5 +1,6 @@
 import {expect} from 'vitest'
 import {Announcement} from '../../src/lib/core/jetstream/loss/announcement.ts'
+import {correctKeep} from '../../src/lib/core/jetstream/loss/purge.ts'
 import {
   deleteStream,
   purgeStream,
@@ -47,8 +48,12 @@ await sweep([
     async play(trial) {
       const {stream} = trial
       await stream.createWithGaps(3)
-      await trial.run(({api}) => purgeStream(api, stream.name, {keep: 1}, announce(trial)))
-      if (!trial.error) expect(await stream.read()).toEqual(['m3'])
+      await trial.run(async ({api}) => {
+        const selection = await correctKeep(api, await streamInfo(api, stream.name), {keep: 1})
+        await purgeStream(api, stream.name, selection, announce(trial))
+      })
+      const stored = await stream.read()
+      expect(stored).toEqual(trial.error && stored.length > 1 ? stream.bodies : ['m3'])
     },
   },
   {

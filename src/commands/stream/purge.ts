@@ -3,7 +3,7 @@ import {type Integer, plus} from '../../lib/core/base/integers.ts'
 import {confirmation, examples, sequence, textFlag} from '../../lib/core/flags/flags.ts'
 import {type JetStreamApi, withErrorPrefix} from '../../lib/core/jetstream/api.ts'
 import type {Announcement} from '../../lib/core/jetstream/loss/announcement.ts'
-import {countPurged} from '../../lib/core/jetstream/loss/purge.ts'
+import {correctKeep, countPurged} from '../../lib/core/jetstream/loss/purge.ts'
 import {type PurgeSelection, purgeStream} from '../../lib/core/jetstream/loss/requests.ts'
 import {pickOptions, pickStream} from '../../lib/core/jetstream/pick.ts'
 import {findSequence} from '../../lib/core/jetstream/read/find-sequence.ts'
@@ -68,7 +68,8 @@ export default class StreamPurge extends BulkCommand {
       const seq = before ? await findSequence(api, info.config.name, before, this.warn) : flags.seq
       const selection = {filter, seq, keep}
       const count = isCounted ? await countPurged(api, info, selection, this.warn) : 0
-      return {count, step: this.purge(api, info, count, {...selection, force})}
+      const corrected = await correctKeep(api, info, selection)
+      return {count, step: this.purge(api, info, count, {...corrected, force})}
     }
 
     if (await selectsMultipleStreams(api, words)) {

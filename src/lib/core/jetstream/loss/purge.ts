@@ -1,8 +1,29 @@
 import {greatest, type Integer, least, minus, plus} from '../../base/integers.ts'
 import type {JetStreamApi} from '../api.ts'
+import {startOfLast} from '../read/last.ts'
 import {readSlice} from '../read/reader.ts'
+import {streamState} from '../read/start.ts'
+import {isServerAtLeast} from '../requirements.ts'
 import {type StreamInfo, streamSubjects} from '../streams.ts'
 import type {PurgeSelection} from './requests.ts'
+
+/**
+ * Replaces `keep` with a sequence where a server would keep too few messages. Without a filter,
+ * older servers keep the last sequences instead, although some of their messages are deleted.
+ */
+export async function correctKeep(
+  api: JetStreamApi,
+  {config, state}: StreamInfo,
+  selection: PurgeSelection,
+): Promise<PurgeSelection> {
+  const {filter = '>', keep} = selection
+  const hasGaps = state.messages < plus(minus(state.last_seq, state.first_seq), 1)
+  if (!keep || filter !== '>' || keep >= state.messages || !hasGaps) return selection
+  if (await isServerAtLeast(api, '2.15.0')) return selection
+
+  const range = await streamState(api, config.name)
+  return {seq: await startOfLast(api, config.name, [], Number(keep), range)}
+}
 
 /** The number of messages that a purge deletes. */
 export async function countPurged(
