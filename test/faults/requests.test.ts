@@ -1,5 +1,6 @@
 import {expect} from 'vitest'
 import {Announcement} from '../../src/lib/core/jetstream/loss/announcement.ts'
+import {correctKeep} from '../../src/lib/core/jetstream/loss/purge.ts'
 import {
   deleteStream,
   purgeStream,
@@ -20,7 +21,7 @@ await sweep([
   {
     name: 'a stream is looked up',
     async play(trial) {
-      await trial.stream.create(3)
+      await trial.stream.createWithGaps(3)
       const info = await trial.run(({api}) => streamInfo(api, trial.stream.name))
       if (!trial.error) expect(info?.state.messages).toBe(3)
     },
@@ -46,9 +47,13 @@ await sweep([
     name: 'a stream is purged',
     async play(trial) {
       const {stream} = trial
-      await stream.create(3)
-      await trial.run(({api}) => purgeStream(api, stream.name, {keep: 1}, announce(trial)))
-      if (!trial.error) expect(await stream.read()).toEqual(['m3'])
+      await stream.createWithGaps(3)
+      await trial.run(async ({api}) => {
+        const selection = await correctKeep(api, await streamInfo(api, stream.name), {keep: 1})
+        await purgeStream(api, stream.name, selection, announce(trial))
+      })
+      const stored = await stream.read()
+      expect(stored).toEqual(trial.error && stored.length > 1 ? stream.bodies : ['m3'])
     },
   },
   {
