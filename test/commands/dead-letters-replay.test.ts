@@ -1,4 +1,5 @@
 import {beforeAll, beforeEach, describe, expect, test} from 'vitest'
+import {startDroppingProxy} from '../support/proxies/drop.ts'
 import type {Nats} from '../support/run/cli.ts'
 import {type Client, connectTo, type ToStore, until} from '../support/servers/client.ts'
 import {freePorts, startCluster, startServer, waitForLeafNode} from '../support/servers/server.ts'
@@ -114,6 +115,7 @@ describe.each([
   ...CLUSTERS.map((version) => [version, 3] as const),
 ])('server %s with %i replicas', (version, replicas) => {
   let nats: Nats
+  let port: number
   let client: Client
   let fixture: ReturnType<typeof createFixture>
   const hasTransforms = version !== '2.9'
@@ -123,6 +125,7 @@ describe.each([
       ? startCluster(3, {version, config})
       : startServer({version, config, jetstream: true}))
     nats = servers.nats
+    port = Number(new URL(servers.url.split(',')[0]!).port)
     client = await connectTo(servers.url)
     fixture = createFixture(client, replicas)
     await fixture.addStream('DEAD_LETTERS', {
@@ -362,6 +365,50 @@ describe.each([
     expect(await nats.json(REPLAY)).toMatchObject({already_published: 1, originals_deleted: 2})
     expect(await read('W')).toEqual(['w.a 1', 'w.a 2'])
   })
+
+  test('a message is not called unpublished if an earlier run has deleted its original', async () => {
+    const {addDead, read, countLetters} = fixture
+    await addDead({retention: 'workqueue'})
+
+    // A run has published both copies and deleted the originals. The second copy is processed.
+    const letters: {sequence: number; time: string}[] = await nats.json('dead-letters ls')
+    const {time} = letters.find(({sequence}) => sequence === 1)!
+    await client.store([
+      {subject: 'w.a', body: '1', headers: {'Nats-Msg-Id': `dead-letter:1:${time}:w.a`}},
+      // The copy of a later message with this sequence.
+      {
+        subject: 'w.a',
+        body: 'x',
+        headers: {'Nats-Msg-Id': 'dead-letter:2:2100-01-01T00:00:00.000Z:w.a'},
+      },
+    ])
+    for (const seq of [1, 2]) await client.api('STREAM.MSG.DELETE.W', {seq})
+
+    const {stdout, stderr, code} = await nats(`${REPLAY} --json`)
+    expect(code).toBe(9)
+    expect(stderr).toContain('1 message no longer stored, and possibly published by an earlier run')
+    expect(JSON.parse(stdout)).toMatchObject({
+      already_published: 1,
+      originals_deleted: 0,
+      remaining: [{published: 'unknown'}],
+    })
+    expect([await read('W'), await countLetters()]).toEqual([['w.a 1', 'w.a x'], 1])
+  })
+
+  test.each(['W', 'DEAD_LETTERS'])(
+    'a lost request to delete from %s is repeated',
+    async (stream) => {
+      const {addDead, read, countLetters} = fixture
+      await addDead({retention: 'workqueue'})
+      // The first request checks the permission.
+      const proxy = await startDroppingProxy({port}, new RegExp(`MSG.DELETE.${stream} `), 2)
+
+      expect(await nats.json(`${REPLAY} -s ${proxy.url} --timeout 3s`)).toMatchObject({
+        published: 2,
+      })
+      expect([await read('W'), await countLetters()]).toEqual([['w.a 1', 'w.a 2'], 0])
+    },
+  )
 
   test('a copy that a worker has processed is not published again within the duplicate window', async () => {
     const {addDead, read, countLetters} = fixture

@@ -13,6 +13,7 @@ import {
   GRACE_MS,
   type RemovalTarget,
   removeMessages,
+  toLetterTarget,
 } from '../../lib/topics/dead-letters/remove.ts'
 import {
   changeFlags,
@@ -130,7 +131,7 @@ function checkReachable({letter: {stream, sequence}, problem}: LetterWithMessage
 }
 
 const toLetterTargets = (api: JetStreamApi, items: Item[]): RemovalTarget[] =>
-  items.map(({letter: {store, id}}) => ({api, stream: store, sequence: id}))
+  items.map(({letter}) => toLetterTarget(api, letter))
 
 /**
  * The messages to delete. Each is returned once, although several consumers may have given up on

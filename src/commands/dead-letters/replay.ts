@@ -19,6 +19,7 @@ import {
   planReplay,
 } from '../../lib/topics/dead-letters/replay/plan.ts'
 import {performReplay, type Replayed} from '../../lib/topics/dead-letters/replay/publish.ts'
+import {addPublished} from '../../lib/topics/dead-letters/replay/published.ts'
 import {
   checkAllReplayed,
   describeEffect,
@@ -79,7 +80,8 @@ Nothing is published if a stream would drop a copy, or delete unprocessed messag
     const hasStores = selected.stores.length > 1
     checkDeletable(selected.stores.map(({config}) => config))
 
-    const {originals, missing} = await readOriginals(selected.read())
+    const read = await readOriginals(selected.read())
+    const {originals, missing} = await addPublished(api, read, this.warn)
     let plan = await planReplay(api, originals, {all: selected.all, to, warn: this.warn})
     if (originals.length + missing.length === 0) {
       const result = toResult(plan, missing)

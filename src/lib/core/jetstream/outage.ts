@@ -1,5 +1,6 @@
 import {CliError, describeError, ExitCode} from '../base/errors.ts'
 import {goDuration} from '../output/human.ts'
+import {isTemporary} from './api.ts'
 
 /** How long a reader that has an end waits for its stream or consumer. */
 const GIVE_UP_MS = 60_000
@@ -8,6 +9,12 @@ const REPORT_MS = 30_000
 
 export const createDisconnectedError = (): CliError =>
   new CliError('no connection to a server', {exitCode: ExitCode.Unreachable})
+
+/** Whether a request failed for lack of a connection or a leader. */
+export function isOutage(error: unknown): boolean {
+  const {exitCode} = describeError(error)
+  return exitCode === ExitCode.Unreachable || exitCode === ExitCode.Timeout || isTemporary(error)
+}
 
 type OutageOptions = {
   /** `stream ORDERS` */

@@ -1,16 +1,19 @@
 import {type FileHandle, open} from 'node:fs/promises'
-import {createInbox, type Msg} from '@nats-io/nats-core'
+import {createInbox} from '@nats-io/nats-core'
 import {CliError, ExitCode, failure} from '../../core/base/errors.ts'
 import type {Integer} from '../../core/base/integers.ts'
 import {isObject} from '../../core/base/json.ts'
 import {retry} from '../../core/base/retry.ts'
 import {watchLife} from '../../core/connection/watch.ts'
 import {ApiError, isNotFound, type JetStreamApi} from '../../core/jetstream/api.ts'
+import {readStatus} from '../../core/jetstream/consume/status.ts'
 import {readStreamInfo, streamInfo} from '../../core/jetstream/streams.ts'
 import {bytes, duration, goDuration} from '../../core/output/human.ts'
 import {inboxPrefix} from '../../core/wire/internals.ts'
 import {getLink} from '../../core/wire/link.ts'
 import {checkLiveness} from '../../core/wire/liveness.ts'
+import type {Frame} from '../../core/wire/scanner.ts'
+import {tapSubscription} from '../../core/wire/tap.ts'
 import {Wait} from '../../core/wire/wait.ts'
 import {isNewFormat} from './archive/reader.ts'
 import {
@@ -174,8 +177,9 @@ async function takeSnapshot(
   const unwatch = watchLife(api.connection, {
     lost: () => download.fail(new TransferError('the connection was lost')),
   })
-  const subscription = api.connection.subscribe(request.deliver_subject, {
-    callback: download.receive,
+  const subscription = tapSubscription(api.connection, request.deliver_subject, {
+    message: download.receive,
+    error: download.fail,
   })
 
   try {
@@ -260,7 +264,7 @@ function startDownload({connection, timeout}: JetStreamApi, file: FileHandle, ho
   const wait = new Wait(connection)
   let cancelTimeout = () => {}
   /** Chunks that wait for the current write. */
-  let queue: Msg['data'][] = []
+  let queue: Buffer[] = []
 
   const fail = (error: unknown) => {
     isStopped = true
@@ -271,7 +275,8 @@ function startDownload({connection, timeout}: JetStreamApi, file: FileHandle, ho
    * The subject for the acknowledgement ends with the size and number of the chunk. The last chunk
    * may have none.
    */
-  const receiveChunk = ({data, reply}: Msg) => {
+  const receiveChunk = ({body, reply}: Frame) => {
+    const data = Buffer.from(body)
     chunks++
     if (reply && !reply.endsWith(`.${data.length}.${chunks}`)) {
       throw new TransferError('chunks were lost')
@@ -296,22 +301,25 @@ function startDownload({connection, timeout}: JetStreamApi, file: FileHandle, ho
 
   /** Writing many chunks at once is faster. */
   const writeQueue = async () => {
-    if (queue.length === 0) return
-    const block = Buffer.concat(queue)
+    const buffers = queue
+    const size = buffers.reduce((sum, {length}) => sum + length, 0)
+    if (size === 0) return
+
     queue = []
-    await file.appendFile(block)
-    unwritten -= block.length
+    const {bytesWritten} = await file.writev(buffers)
+    // This reports why the write was short, such as a full disk.
+    if (bytesWritten < size) await file.appendFile(Buffer.concat(buffers).subarray(bytesWritten))
+    unwritten -= size
   }
 
-  const receive = (error: Error | null, msg: Msg) => {
+  const receive = (frame: Frame) => {
     if (isStopped || isComplete) return
 
     wait.restart()
     try {
-      if (error) throw error
-      if (msg.data.length > 0) return receiveChunk(msg)
+      if (frame.end > frame.start) return receiveChunk(frame)
 
-      const {code = 0, description} = msg.headers ?? {}
+      const {code = 0, description} = readStatus(frame) ?? {}
       if (code >= 300) {
         throw new TransferError(`the server aborted the backup: ${description || code}`)
       }

@@ -24,7 +24,7 @@ const DENSITY = 10
 /** By how much (ms) the clocks of servers may differ. */
 export const CLOCK_MS = 1000
 
-const GONE = 'no longer stored'
+export const GONE = 'no longer stored'
 const DELETED = 'stream deleted'
 const REPLACED = 'stream restored or created again'
 

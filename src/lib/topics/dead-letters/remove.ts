@@ -2,12 +2,16 @@ import {forEachConcurrently} from '../../core/base/concurrent.ts'
 import {CliError, ExitCode, isDenied} from '../../core/base/errors.ts'
 import type {Integer} from '../../core/base/integers.ts'
 import {CONCURRENCY} from '../../core/base/limits.ts'
-import {ApiError, type JetStreamApi} from '../../core/jetstream/api.ts'
+import {retry} from '../../core/base/retry.ts'
+import {ApiError, ELECTION_MS, type JetStreamApi} from '../../core/jetstream/api.ts'
 import type {Announcement} from '../../core/jetstream/loss/announcement.ts'
 import {deleteMessage} from '../../core/jetstream/loss/requests.ts'
+import {isOutage} from '../../core/jetstream/outage.ts'
 import {getMessage} from '../../core/jetstream/read/get.ts'
 import {type StreamInfo, streamInfo} from '../../core/jetstream/streams.ts'
+import {checkLiveness} from '../../core/wire/liveness.ts'
 import {type Letter, readLetters} from './letters.ts'
+import {CLOCK_MS} from './messages.ts'
 import type {LetterOrigin} from './origin.ts'
 
 /**
@@ -15,6 +19,9 @@ import type {LetterOrigin} from './origin.ts'
  * what it did.
  */
 export const GRACE_MS = 10_000
+/** A deletion is repeated for this many timeouts, and the time of an election. */
+const RETRY_TIMEOUTS = 4
+const RETRY_MS = 250
 
 /**
  * Checks what other commands have changed while the user was asked for confirmation.
@@ -52,10 +59,51 @@ async function currentInfo(
 }
 
 /** A message to delete. */
-export type RemovalTarget = {api: JetStreamApi; stream: string; sequence: Integer}
+export type RemovalTarget = {
+  api: JetStreamApi
+  stream: string
+  sequence: Integer
+  /** In milliseconds since the epoch. A later message with this sequence is another one. */
+  storedBefore?: number
+}
 
-/** Deletes a message. Another command may have deleted it already. */
+export const toLetterTarget = (api: JetStreamApi, letter: Letter): RemovalTarget => ({
+  api,
+  stream: letter.store,
+  sequence: letter.id,
+  storedBefore: Date.parse(letter.given_up) + CLOCK_MS,
+})
+
+/**
+ * Deletes a message. Another command may have deleted it already. A request without a response is
+ * repeated if it is still the same message: a stream in memory starts again with its server.
+ */
 export async function removeMessage(
+  target: RemovalTarget,
+  announcement: Announcement,
+): Promise<void> {
+  const {api, stream, sequence: seq, storedBefore} = target
+  const attempt = async (number: number) => {
+    if (number > 1) {
+      checkLiveness(api.connection)
+      const stored = await getMessage(api, stream, {seq})
+      if (!stored) return
+      if (Date.parse(stored.time) >= storedBefore!) {
+        throw new CliError(`${stream} may have another message with this sequence now`)
+      }
+    }
+    await removeOnce(target, announcement)
+  }
+
+  return retry(attempt, {
+    timeout: ELECTION_MS + RETRY_TIMEOUTS * api.timeout,
+    interval: RETRY_MS,
+    shouldRetry: (error) =>
+      storedBefore !== undefined && isOutage(error) && !api.connection.isClosed(),
+  })
+}
+
+async function removeOnce(
   {api, stream, sequence: seq}: RemovalTarget,
   announcement: Announcement,
 ): Promise<void> {

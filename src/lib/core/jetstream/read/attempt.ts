@@ -1,4 +1,4 @@
-import {CliError, describeError, ExitCode, isDenied} from '../../base/errors.ts'
+import {CliError, ExitCode, isDenied} from '../../base/errors.ts'
 import {plus} from '../../base/integers.ts'
 import {within} from '../../base/timer.ts'
 import {isRefusal} from '../../connection/flush.ts'
@@ -6,8 +6,9 @@ import {watchLife} from '../../connection/watch.ts'
 import {getLink} from '../../wire/link.ts'
 import type {Receiver} from '../../wire/receiver.ts'
 import type {Frame} from '../../wire/scanner.ts'
-import {isTemporary, type JetStreamApi} from '../api.ts'
+import type {JetStreamApi} from '../api.ts'
 import type {Delivery} from '../consume/delivery.ts'
+import {isOutage} from '../outage.ts'
 import {HEARTBEAT_MS, type Mode, OrderedConsumer, type OrderedReader} from './ordered.ts'
 import type {Start} from './position.ts'
 import type {ReadSession} from './session.ts'
@@ -274,10 +275,4 @@ class Attempt implements OrderedReader {
     else if (consumer.isCutShort()) plan.mode = 'single'
     this.lost('the consumer has fallen silent')
   }
-}
-
-/** Whether a request failed for lack of a connection or a leader. */
-function isOutage(error: unknown): boolean {
-  const {exitCode} = describeError(error)
-  return exitCode === ExitCode.Unreachable || exitCode === ExitCode.Timeout || isTemporary(error)
 }

@@ -51,7 +51,7 @@ const reaches = (copy: Copy, original: Original) =>
 export function listStuck(copy: Copy): Original[] {
   return copy.originals.filter((original) => {
     const {retention, deny_delete} = original.config
-    if (deny_delete || original.held) return false
+    if (deny_delete || original.held || original.isPublished) return false
     return (
       retention === 'workqueue' ||
       (retention === 'interest' && !copy.isRedirected && reaches(copy, original))
@@ -120,6 +120,12 @@ function traceAll(places: Places, originals: Original[], to: string | undefined)
 
 function createId({sequence, time, subject}: OriginalPosition, to: string | undefined): string {
   return `dead-letter:${sequence}:${isoTime(Math.floor(time))}:${subject}${to === undefined ? '' : `:${to}`}`
+}
+
+/** The position in an ID of `createId`; undefined for another ID. */
+export function parseId(id: string): {sequence: string; time: number; subject: string} | undefined {
+  const [, sequence, time, subject] = /^dead-letter:(\d+):([^Z]+Z):(.+)$/.exec(id) ?? []
+  return sequence && time && subject ? {sequence, time: Date.parse(time), subject} : undefined
 }
 
 /**

@@ -37,10 +37,17 @@ export type Original = OriginalPosition & {
   instructions: string[]
   /** Set if an earlier run has taken it out of its stream. */
   held?: RemovalTarget
+  /** Set if an earlier run has published its copy, and deleted it. */
+  isPublished?: boolean
 }
 
 /** A letter whose message cannot be read. */
-export type Missing = {letter: Letter; problem: string}
+export type Missing = {
+  letter: Letter
+  problem: string
+  /** An earlier run may have deleted it, and a consumer may have processed its copy since. */
+  mayBePublished?: boolean
+}
 
 export const digestBody = (data: Uint8Array): string =>
   createHash('sha256').update(data).digest('base64')
@@ -71,7 +78,7 @@ export async function readOriginals(all: AsyncIterable<LetterWithMessage>) {
   return {originals: [...originals.values()], missing}
 }
 
-function describeMessage(config: StreamConfig, stored: StreamMessage) {
+export function describeMessage(config: StreamConfig, stored: StreamMessage) {
   const {headers = [], data} = stored.message
   // The space after the name of a header is optional.
   const headerBytes = (encodeHeaders(headers)?.length ?? 0) - headers.length

@@ -10,7 +10,7 @@ import {HELD_STREAM, HeldMessages} from '../held.ts'
 import type {Letter, Warn} from '../letters.ts'
 import {type LetterWithMessage, readMessages} from '../messages.ts'
 import {findDomain} from '../origin.ts'
-import {checkMayRemove, type RemovalTarget, removeMessage} from '../remove.ts'
+import {checkMayRemove, type RemovalTarget, removeMessage, toLetterTarget} from '../remove.ts'
 import {type Copy, listLetters, listStuck} from './copies.ts'
 import {copyHeaders} from './headers.ts'
 import {digestBody, type Original} from './originals.ts'
@@ -297,15 +297,16 @@ class Replay {
       if (held) await removeMessage(held, this.context.announcement)
     }
 
-    for (const {store, id} of listLetters(copy)) {
-      await removeMessage({api: this.api, stream: store, sequence: id}, this.context.announcement)
+    for (const letter of listLetters(copy)) {
+      await removeMessage(toLetterTarget(this.api, letter), this.context.announcement)
       this.result.letters++
     }
   }
 
   private async removeOriginal(original: Original): Promise<void> {
-    const {origin, config, sequence} = original
-    await removeMessage({api: origin.api, stream: config.name, sequence}, this.context.announcement)
+    const {origin, config, sequence, time} = original
+    const target = {api: origin.api, stream: config.name, sequence, storedBefore: time + 1}
+    await removeMessage(target, this.context.announcement)
     this.result.deleted.add(original)
   }
 }

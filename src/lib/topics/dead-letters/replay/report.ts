@@ -4,7 +4,7 @@ import {counted, shortList} from '../../../core/output/human.ts'
 import {groupBy} from '../group.ts'
 import {HELD_STREAM} from '../held.ts'
 import {type Letter, messageKey, type Warn} from '../letters.ts'
-import {isStored} from '../messages.ts'
+import {GONE, isStored} from '../messages.ts'
 import {listNumbers} from '../problems.ts'
 import type {OtherConsumer} from './consumers.ts'
 import {type Copy, listLetters} from './copies.ts'
@@ -46,10 +46,10 @@ export type ReplayResult = {
 /** @param replayed absent if nothing was done */
 export function toResult(plan: Plan, missing: Missing[], replayed?: Replayed): ReplayResult {
   const {copies, earlier, refused, others, losses} = plan
-  const unread = missing.map(({letter: {id, store}, problem}) => ({
+  const unread = missing.map(({letter: {id, store}, problem, mayBePublished}) => ({
     id,
     store,
-    published: 'no' as const,
+    published: mayBePublished ? ('unknown' as const) : ('no' as const),
     problem,
   }))
 
@@ -167,6 +167,7 @@ const DELETE_ORIGINALS =
   'their copies were published: check them with `nats stream get`, then delete them with `nats stream rmm`'
 const DROP_MISSING =
   "check them with `nats dead-letters ls`, then delete dead letters without a message: nats dead-letters drop --expression 'not stored'"
+const MAYBE_REPLAYED = 'possibly published by an earlier run'
 const TRY_AGAIN = 'their dead letters remain: run the command again when the cause is fixed'
 
 /** @throws CliError (9) if something is left to do */
@@ -186,8 +187,14 @@ export function checkAllReplayed(
   if (count('unknown') > 0) throw fail(OUTCOMES.unknown(count('unknown')), CHECK_UNKNOWN)
   if (count('yes') > 0) throw fail('some dead letters remain', DROP_PUBLISHED)
   if (left.length > 0) throw fail('some originals remain', DELETE_ORIGINALS)
-  const unpublished = count('no') + refused.size + problems.length
-  if (unpublished > 0) {
-    throw fail(OUTCOMES.no(unpublished), problems.every(isStored) ? TRY_AGAIN : DROP_MISSING)
+
+  const deleted = listProblems(missing.filter(({mayBePublished}) => mayBePublished)).length
+  const unpublished = count('no') + refused.size + problems.length - deleted
+  const parts = [
+    ...(unpublished > 0 ? [OUTCOMES.no(unpublished)] : []),
+    ...(deleted > 0 ? [`${counted(deleted, 'message')} ${GONE}, and ${MAYBE_REPLAYED}`] : []),
+  ]
+  if (parts.length > 0) {
+    throw fail(parts.join('; '), problems.every(isStored) ? TRY_AGAIN : DROP_MISSING)
   }
 }

@@ -20,7 +20,7 @@ import type {CopyPlace} from './places.ts'
  * take seconds.
  */
 const MAX_READ = 1_000_000
-const MAX_REQUESTED = 100_000
+export const MAX_REQUESTED = 100_000
 
 /** A copy, and where to look for it. */
 export type WantedCopy = {copy: Copy; place: CopyPlace}
@@ -37,14 +37,15 @@ export function isCopy(stored: StoredMessage, {copy, place}: WantedCopy): boolea
  * recognize a message ID only within their duplicate window.
  */
 export async function findEarlierCopies(copies: Copy[], warn: Warn): Promise<Set<Copy>> {
-  const all = copies.flatMap((copy) => {
+  const found = new Set(copies.filter(({originals}) => originals.some((one) => one.isPublished)))
+  const open = copies.filter((copy) => !found.has(copy))
+  const all = open.flatMap((copy) => {
     const [entry] = copy.places
     // Other streams can take the copy out of a work queue or interest stream.
     const places = entry.stream.config.retention === 'limits' ? [entry] : copy.places
     return places.map((place) => ({copy, place}))
   })
 
-  const found = new Set<Copy>()
   for (const wanted of groupBy(all, ({place}) => place.key).values()) {
     const {config, state} = wanted[0].place.stream
     if (state.messages === 0 || Date.parse(state.last_ts ?? '') < findEarliestTime(wanted)) continue

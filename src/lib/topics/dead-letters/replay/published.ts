@@ -1,0 +1,76 @@
+import {greatest, least, minus, plus} from '../../../core/base/integers.ts'
+import type {JetStreamApi} from '../../../core/jetstream/api.ts'
+import {getMessageId} from '../../../core/jetstream/publish/in-flight.ts'
+import {readSlice} from '../../../core/jetstream/read/reader.ts'
+import {streamState} from '../../../core/jetstream/read/start.ts'
+import type {Receiver} from '../../../core/wire/receiver.ts'
+import {toStored} from '../../stream/messages.ts'
+import {groupBy} from '../group.ts'
+import type {Letter, Warn} from '../letters.ts'
+import {CLOCK_MS, GONE} from '../messages.ts'
+import {findDomain, findOrigin, type LetterOrigin} from '../origin.ts'
+import {parseId} from './copies.ts'
+import {describeMessage, type Missing, type Original} from './originals.ts'
+import {MAX_REQUESTED} from './search.ts'
+
+type Found = {originals: Original[]; missing: Missing[]}
+
+/**
+ * A replay deletes the original from a work queue or interest stream, and then its letters. If it
+ * failed in between, the copy shows that the message was published: it then stands for the original.
+ */
+export async function addPublished(api: JetStreamApi, found: Found, warn: Warn): Promise<Found> {
+  const originals = [...found.originals]
+  const missing = found.missing.filter(({problem}) => problem !== GONE)
+  const gone = found.missing.filter(({problem}) => problem === GONE).map(({letter}) => letter)
+
+  for (const letters of groupBy(gone, ({domain, stream}) => `${domain} ${stream}`).values()) {
+    const origin = await findOrigin(api, await findDomain(api), letters[0])
+    const mayBePublished = origin.config.retention !== 'limits'
+    const published = mayBePublished ? await findCopies(origin, letters, warn) : []
+    originals.push(...published)
+
+    const resolved = new Set(published.flatMap((original) => original.letters))
+    for (const letter of letters.filter((one) => !resolved.has(one))) {
+      missing.push({letter, problem: GONE, mayBePublished})
+    }
+  }
+
+  return {originals, missing}
+}
+
+async function findCopies(origin: LetterOrigin, letters: Letter[], warn: Warn) {
+  const {api, config} = origin
+  const wanted = groupBy(letters, ({sequence}) => String(sequence))
+  const originals: Original[] = []
+
+  const message: Receiver['message'] = (frame, delivered) => {
+    const stored = toStored(frame, delivered)
+    const position = parseId(getMessageId(stored.message) ?? '')
+    if (position?.subject !== frame.subject) return
+
+    const [first, ...others] = wanted.get(position.sequence) ?? []
+    const copy = describeMessage(config, stored)
+    // The ID of a copy that comes from another stream has the sequence in that stream.
+    if (!first || copy.source || position.time > Date.parse(first.given_up) + CLOCK_MS) return
+
+    wanted.delete(position.sequence)
+    const {sequence} = first
+    const {time} = position
+    originals.push({
+      ...copy,
+      sequence,
+      time,
+      origin,
+      letters: [first, ...others],
+      isPublished: true,
+    })
+  }
+
+  const state = await streamState(api, config.name)
+  const oldest = letters.map(({sequence}) => sequence).reduce(least)
+  const sequence = greatest(plus(oldest, 1), minus(state.lastSequence, MAX_REQUESTED - 1))
+  const slice = {stream: config.name, subjects: [], start: {sequence}, end: state.lastSequence}
+  if (state.messages > 0) await readSlice(api, {...slice, state}, {message}, {warn})
+  return originals
+}
