@@ -10,12 +10,10 @@ import {restoreWithProgress} from '../../../src/lib/topics/backup/restore.ts'
 import {saveStream} from '../../../src/lib/topics/backup/save.ts'
 import {expectBodies} from '../../support/faults/links/bodies.ts'
 import {type LinkScenario, overLinks} from '../../support/faults/links/matrix.ts'
+import {expectSteadyTransfer} from '../../support/faults/links/patience.ts'
 import type {LinkTrial} from '../../support/faults/links/trial.ts'
 import type {Context} from '../../support/faults/trial.ts'
 import {temporaryFolder} from '../../support/lifetime.ts'
-
-/** A server gives up a restore after this time without a chunk (`activityInterval`). */
-const RESTORE_PATIENCE_MS = 5000
 
 type Work = (context: Pick<Context, 'api' | 'warn' | 'interrupt'>) => Promise<unknown>
 
@@ -57,15 +55,6 @@ async function expectStream({stream}: LinkTrial, bodies: Buffer[]): Promise<void
   )
 }
 
-/** The timers of the server run in real time, so the test has to keep this one for it. */
-function expectSteadyChunks({proxy}: LinkTrial): void {
-  const times = proxy.passages
-    .filter(({line}) => /^PUB \$JS\.(API\.STREAM|SNAPSHOT)\.RESTORE\./.test(line))
-    .map(({arrived}) => arrived)
-  const pauses = times.slice(1).map((time, i) => time - times[i]!)
-  expect(Math.max(...pauses), 'the longest time between chunks').toBeLessThan(RESTORE_PATIENCE_MS)
-}
-
 /** An archive has no messages, only bytes. */
 const fits: LinkScenario['fits'] = ({load}) => load === 'a backlog'
 
@@ -77,6 +66,7 @@ const saving: LinkScenario = {
     const folder = temporaryFolder()
     const bodies = await trial.fillStream({storage: 'file'})
     await trial.run(save(trial, folder))
+    if (!trial.isCut) expectSteadyTransfer(trial.proxy.passages)
 
     await trial.stream.remove()
     await withoutLink(trial, restore(trial, folder))
@@ -96,7 +86,7 @@ const restoring: LinkScenario = {
     await stream.remove()
     await trial.run(restore(trial, folder), {mayFail: isCut})
 
-    if (!isCut) expectSteadyChunks(trial)
+    if (!isCut) expectSteadyTransfer(trial.proxy.passages)
     if (!trial.error) return expectStream(trial, bodies)
     expect(trial.error).toMatchObject({exitCode: ExitCode.Unreachable})
     const {streams} = await client.api('STREAM.NAMES')

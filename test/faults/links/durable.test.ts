@@ -12,6 +12,7 @@ import {
 } from '../../support/faults/consumers.ts'
 import {expectBodies} from '../../support/faults/links/bodies.ts'
 import {type LinkScenario, overLinks} from '../../support/faults/links/matrix.ts'
+import {expectTimelyAcknowledgements} from '../../support/faults/links/patience.ts'
 
 /** In real time. Only what is lost with a connection has to be delivered again. */
 const ACK_WAIT_MS = {cut: 1000, healthy: 3_600_000}
@@ -45,6 +46,8 @@ const consuming = (name: string, source: Source, acknowledging: Acknowledging): 
 
     const inOrder = bodies.flatMap((_, i) => bySubject.get(`${stream.prefix}.m${i}`) ?? [])
     expectBodies(isCut ? inOrder : shown, bodies)
+    // A client cannot limit what a push consumer sends.
+    if (!isCut && source !== push) expectTimelyAcknowledgements(trial.proxy.passages)
     const read = () => client.api(`CONSUMER.INFO.${stream.name}.C`)
     await expect.poll(read).toMatchObject({num_pending: 0, num_ack_pending: 0})
   },

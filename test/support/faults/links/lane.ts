@@ -2,6 +2,8 @@
 const PIECE_BYTES = 1460
 /** Pieces that arrive within this time are passed on together, which keeps fast links cheap. */
 const TICK_MS = 10
+/** A long queue is passed on in fewer steps, which is as good and keeps backlogs cheap. */
+const LONG_QUEUE = {ms: 1000, tickMs: 50}
 
 type Piece = {bytes: Buffer; at: number; arrived?: () => void}
 
@@ -52,7 +54,8 @@ export class Lane {
     const [first] = this.pieces
     if (this.timer || !first) return
 
-    const due = Math.ceil(first.at / TICK_MS) * TICK_MS
+    const tick = this.freeAt - performance.now() > LONG_QUEUE.ms ? LONG_QUEUE.tickMs : TICK_MS
+    const due = Math.ceil(first.at / tick) * tick
     this.timer = setTimeout(() => this.arrive(), Math.ceil(due - performance.now()))
   }
 
