@@ -1,6 +1,7 @@
 import {CliError, describeError, ExitCode} from '../../base/errors.ts'
 import {type Integer, isInteger} from '../../base/integers.ts'
 import {isObject} from '../../base/json.ts'
+import {covers} from '../../message/subject.ts'
 import type {Frame} from '../../wire/scanner.ts'
 import {ApiError, isTemporary, type JetStreamApi, tryJson} from '../api.ts'
 import type {StreamConfig} from '../streams.ts'
@@ -108,7 +109,7 @@ export function createNoStreamError(subject: string, exists: boolean): CliError 
 }
 
 /** The stream that stores a subject, with the milliseconds for which it remembers message ids. */
-export type SubjectStream = {duplicateWindow: number}
+export type SubjectStream = {duplicateWindow: number; subjects?: string[]}
 
 /** Short, because callers ask again: another server may lead the cluster by then. */
 const MAX_WAIT_MS = 1000
@@ -130,7 +131,7 @@ export async function findStreamBySubject(api: JetStreamApi, subject: string, ex
 
     const config = streams?.[0]?.config
     return config
-      ? {duplicateWindow: Number(config.duplicate_window ?? 0) / 1e6}
+      ? {duplicateWindow: Number(config.duplicate_window ?? 0) / 1e6, subjects: config.subjects}
       : createNoStreamError(subject, false)
   } catch (error) {
     const {exitCode} = error as CliError
@@ -159,16 +160,29 @@ export type StreamLookup = {
  */
 export function streamLookup(api: JetStreamApi, only?: SubjectStream): StreamLookup {
   const known = new Map<string, SubjectStream | CliError | undefined>()
+  let found: SubjectStream[] = []
   const get = (subject: string) => only ?? known.get(subject)
+
+  /** A search for each of many subjects would take a round trip each. */
+  const findAmongKnown = (subject: string) =>
+    found.find(({subjects = []}) => subjects.some((pattern) => covers(pattern, subject)))
+
+  const search = async (subject: string, exists: boolean) => {
+    const stream = await findStreamBySubject(api, subject, exists)
+    if (stream && !(stream instanceof CliError)) found.push(stream)
+    return stream
+  }
+
   return {
     get,
     isCertain: only !== undefined,
     async find(subject, exists) {
-      const stream = get(subject) ?? (await findStreamBySubject(api, subject, exists))
+      const stream = get(subject) ?? findAmongKnown(subject) ?? (await search(subject, exists))
       known.set(subject, stream)
       return stream
     },
     refresh() {
+      found = []
       for (const [subject, stream] of known) {
         if (!(stream instanceof CliError)) known.delete(subject)
       }

@@ -1,6 +1,7 @@
 import {CliError} from '../../base/errors.ts'
 import {type Integer, plus} from '../../base/integers.ts'
 import type {Outgoing} from '../../message/outgoing.ts'
+import {getLink} from '../../wire/link.ts'
 import {ELECTION_MS, type JetStreamApi} from '../api.ts'
 import {getMessage, toMessage} from '../read/get.ts'
 import {
@@ -19,6 +20,8 @@ import {
 
 const MIN_PAUSE_MS = 50
 const MAX_PAUSE_MS = 500
+/** How long sending messages again one by one may take: a quarter of the usual duplicate window. */
+const ONE_BY_ONE_MS = 30_000
 /** Messages that are fetched at a time to look for ids. */
 const FETCH_COUNT = 64
 
@@ -91,7 +94,7 @@ export function createRecovery<T extends Outgoing>(options: RecoveryOptions<T>) 
 
         // Send the messages one by one: if a new leader loses acknowledgements again, no later
         // message is stored before them.
-        if (next?.unknown && !outOfOrder) continue
+        if (next?.unknown && !outOfOrder && hasTimeForEach()) continue
         for (const message of inFlight) if (!(await resendOne(message))) break
         return
       }
@@ -99,6 +102,9 @@ export function createRecovery<T extends Outgoing>(options: RecoveryOptions<T>) 
       await condition.until(() => false, pause)
     }
   }
+
+  /** From far away, a round trip for each message would outlast the duplicate window. */
+  const hasTimeForEach = () => inFlight.size * getLink(api.connection).roundTrip <= ONE_BY_ONE_MS
 
   const isInTime = () => isConnected() && performance.now() < end
 
