@@ -4,6 +4,7 @@ import {type Clock, realNow, sleep} from '../clock.ts'
 import type {Side} from '../faults.ts'
 import {Responses} from '../responses.ts'
 import type {Link} from './cases.ts'
+import {StalledHeartbeats} from './heartbeats.ts'
 import {Lane} from './lane.ts'
 
 /** Real time for what is due, on a busy machine. */
@@ -127,6 +128,7 @@ class Connection {
   private readonly up: Lane
   private readonly down: Lane
   private readonly responses = new Responses()
+  private readonly heartbeats: StalledHeartbeats
   private isSilent = false
 
   constructor(client: Socket, server: Socket, link: Link, watcher: Watcher) {
@@ -144,6 +146,10 @@ class Connection {
       watcher.carried('server', bytes.length)
     })
 
+    const sendDown = (line: string, bytes: Buffer) =>
+      this.down.send(bytes, watcher.sent('server', line))
+    this.heartbeats = new StalledHeartbeats(sendDown)
+
     splitOperations(client, (line, bytes) => {
       if (!this.isOpen) return
       const arrived = watcher.sent('client', line)
@@ -154,6 +160,7 @@ class Connection {
         if (this.isSilent) return
         responses.noteSent(line)
         responses.noteForwarded(line)
+        this.heartbeats.noteForwarded(line)
         if (STARTS_FLOW.test(line)) this.isFlowing = true
         server.write(bytes)
       })
@@ -162,7 +169,8 @@ class Connection {
     splitOperations(server, (line, bytes) => {
       if (!this.isOpen || this.isSilent) return
       if (!responses.noteReceived(line)) this.isFlowing = true
-      this.down.send(bytes, watcher.sent('server', line))
+      this.heartbeats.noteReceived(line)
+      sendDown(line, bytes)
     })
   }
 
@@ -180,11 +188,14 @@ class Connection {
 
   silence(): void {
     this.isSilent = true
+    this.heartbeats.stopAll()
   }
 
   /** What is on the link is lost. */
   cut(): void {
+    if (!this.isOpen) return
     this.isOpen = false
+    this.heartbeats.stopAll()
     this.up.clear()
     this.down.clear()
     for (const socket of this.sockets) socket.destroySoon()
