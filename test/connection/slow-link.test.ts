@@ -1,9 +1,10 @@
 import {randomBytes} from 'node:crypto'
 import {join} from 'node:path'
-import {describe, expect, test} from 'vitest'
+import {describe, expect, onTestFinished, test} from 'vitest'
 import {temporaryFolder} from '../support/lifetime.ts'
 import {startSlowProxy} from '../support/proxies/slow.ts'
 import {connectTo} from '../support/servers/client.ts'
+import {connectAsCommand} from '../support/servers/connection.ts'
 import {startServer} from '../support/servers/server.ts'
 
 // What depends on the timers and buffers of a real server. test/faults has many more links.
@@ -47,6 +48,57 @@ describe('a large backlog', async () => {
     )
     expect(pulls).toBe(0)
   })
+})
+
+describe('the last message of each subject is not skipped at the end of a window', async () => {
+  const keys = Array.from({length: 600}, (_, i) => `k${i}`)
+  const body = 'x'.repeat(10_000)
+  await server.nats('kv add HISTORY --history 5')
+  await client.store(keys.map((key) => ({subject: `$KV.HISTORY.${key}`, body})))
+  const readLines = (text: string) =>
+    text
+      .trim()
+      .split('\n')
+      .map((line) => JSON.parse(line))
+
+  test('by a reader on a slow link', async () => {
+    const {url} = await startSlowProxy(server, 700_000)
+    const {stdout} = await server.nats(`kv export HISTORY -s ${url}`)
+    expect(readLines(stdout).map(({key}) => key)).toEqual(keys)
+  })
+
+  test('by a durable consumer', async () => {
+    await server.nats(
+      "consumer add KV_HISTORY C --pull --deliver subject --filter '$KV.HISTORY.>' --defaults",
+    )
+    const {stdout} = await server.nats('consumer next KV_HISTORY C --count 600 --json')
+    expect(readLines(stdout).map(({subject}) => subject.split('.').at(-1))).toEqual(keys)
+  })
+})
+
+test('a websocket frame may take longer than the timeout', async () => {
+  const web = await startServer({
+    jetstream: true,
+    config: 'websocket {listen: "127.0.0.1:-1", no_tls: true}',
+  })
+  const all = await fill('WEB', 1, 800_000, await connectTo(web.url))
+  const {url} = await startSlowProxy({port: Number(new URL(web.websocketUrl!).port)}, 100_000)
+
+  const flags = `-s ${url.replace('nats', 'ws')} --timeout 4s`
+  const {stdout, stderr, code} = await web.nats(`stream cat WEB --raw ${flags}`)
+  expect({code, stderr}).toEqual({code: 0, stderr: ''})
+  expect(stdout === all).toBe(true)
+})
+
+test('a stuck server does not get the time that a large message may need', async () => {
+  const stuck = await startServer({config: 'max_payload: 8MB'})
+  const connection = await connectAsCommand(stuck.url, '4s')
+  await stuck.freeze()
+  onTestFinished(stuck.thaw)
+
+  // Over the slowest link, this would take longer than a test may.
+  const answer = connection.request('a', Buffer.alloc(8_000_000), {timeout: 4000})
+  await expect(answer).rejects.toThrow('timeout')
 })
 
 test('a pull consumer delivers messages that are larger than the first window', async () => {

@@ -29,7 +29,7 @@ export default class ObjectPut extends NatsCommand {
   static override description =
     `The object is named after the path as typed. Without FILE, or with -, stdin is stored.
 
-An existing object is replaced atomically. If two uploads use one name at the same time, one of them fails with exit code 8. A failed or interrupted upload leaves nothing in the bucket.`
+An existing object is replaced atomically. If two uploads use one name at the same time, one of them fails with exit code 8. A failed or interrupted upload removes its chunks, or says how to.`
   static override examples = [
     'nats object put FILES report.pdf -f',
     'tar -c site | nats object put FILES --name site.tar --description "The site" -H "Owner: web"',

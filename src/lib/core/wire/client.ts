@@ -120,6 +120,10 @@ export class Client implements TransportOwner {
     }
   }
 
+  noteReceived(bytes: number): void {
+    this.handler.link.noteReceived(bytes)
+  }
+
   read(chunk: Buffer): void {
     this.handler.tap.read(chunk)
   }

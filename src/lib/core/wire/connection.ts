@@ -21,6 +21,7 @@ import {
 } from '@nats-io/nats-core/internal'
 import {Link} from './link.ts'
 import {watchPongs} from './liveness.ts'
+import {Probe} from './probe.ts'
 import {Tap} from './tap.ts'
 import type {Transport, TransportOwner} from './transport.ts'
 import {Wait} from './wait.ts'
@@ -142,6 +143,7 @@ export class Handler extends BaseHandler {
       isPaused: () => (this.transport as Transport).stream?.isPaused() === true,
       isReceiving: () => this.tap.isReceiving,
       ping: () => this.ping(),
+      probe: () => new Probe((this.transport as Transport).route),
     }
     this.link = new Link(peer, connection.options.timeout!)
     this.expectPong = watchPongs(this.link, () => this.disconnect())
@@ -273,6 +275,7 @@ export class Handler extends BaseHandler {
 
   override close(error?: Error): Promise<void> {
     this.watcher?.closed(error)
+    this.link.endProbe()
     const closed = super.close(error)
     // nats.js never settles a flush when the connection ends for good.
     const {pongs} = this

@@ -1,4 +1,5 @@
 import type {NatsConnection} from '@nats-io/nats-core'
+import type {Probe} from './probe.ts'
 import {Window} from './window.ts'
 
 /** Less data than this delays nothing noticeably, even on a slow link. */
@@ -8,8 +9,8 @@ export const MIN_RATE = 16
 /** A PING follows this much data, so that its PONG shows progress of a long upload. */
 const PING_BYTES = 64 * 1024
 /** During a download, PINGs show whether the link is slow. */
-const PROBE_MS = 500
-const PROBE_BYTES = 32 * 1024
+const SAMPLE_MS = 500
+const SAMPLE_BYTES = 32 * 1024
 /** A link is slow if a PONG waits this long behind other data. */
 const SLOW_MS = 1000
 /** 50 Mbit/s: from here on, the 32 MiB that a consumer pushes arrive within the write deadline. */
@@ -34,6 +35,7 @@ type Peer = {
   /** Whether only a part of a message has arrived. */
   isReceiving(): boolean
   ping(): void
+  probe(): Probe
 }
 
 /**
@@ -64,6 +66,8 @@ export class Link {
   private caughtUpAt = 0
   private loginAt: number | undefined
   private wasSlow = false
+  /** Checks the server during the present silence. */
+  private probe: Probe | undefined
 
   constructor(peer: Peer, timeout: number) {
     this.peer = peer
@@ -102,6 +106,7 @@ export class Link {
   /** To be called for each attempt to connect. What was in flight is lost. */
   restart(): void {
     this.checkSpeed()
+    this.endProbe()
     for (const ping of [...this.pings, this.nextPing]) ping.answeredAt = 0
     this.pings = []
     this.nextPing = createPing()
@@ -119,9 +124,10 @@ export class Link {
     this.activeAt = now
     this.loginAt ??= now
     this.download.add(bytes, now)
+    this.endProbe()
 
     const {sentAt, received} = this.lastPing
-    const isDue = now - sentAt >= PROBE_MS && this.received - received >= PROBE_BYTES
+    const isDue = now - sentAt >= SAMPLE_MS && this.received - received >= SAMPLE_BYTES
     if (isDue && this.pings.length === 0) this.peer.ping()
   }
 
@@ -187,10 +193,21 @@ export class Link {
 
   /** Whether the server has sent nothing for the timeout, although something waits since `start`. */
   isSilent(start: number): boolean {
+    const {timeout, uploadTime} = this
     const now = performance.now()
     if (this.peer.isPaused()) this.activeAt = now
     const waitsSince = Math.min(start, this.oldestPing?.sentAt ?? start)
-    return now - Math.max(waitsSince, this.activeAt) >= Math.max(this.timeout, this.uploadTime)
+    const silence = now - Math.max(waitsSince, this.activeAt)
+
+    // A stuck server must not get all the time that a large message may need.
+    if (uploadTime > 2 * timeout && silence >= timeout / 4) this.probe ??= this.peer.probe()
+    if (silence < timeout) return false
+    return silence >= uploadTime || this.probe?.isUnanswered(timeout / 2) === true
+  }
+
+  endProbe(): void {
+    this.probe?.close()
+    this.probe = undefined
   }
 
   private checkSpeed(): void {

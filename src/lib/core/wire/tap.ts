@@ -1,7 +1,6 @@
 import type {NatsConnection, ProtocolHandler, Subscription} from '@nats-io/nats-core/internal'
 import {checkedInfo, notTheProtocol} from './fault.ts'
 import {getProtocolHandler, getTransport} from './internals.ts'
-import type {Link} from './link.ts'
 import type {Listener} from './receiver.ts'
 import {Scanner} from './scanner.ts'
 
@@ -29,19 +28,17 @@ export const pauseReading = (nc: NatsConnection): void => void getTransport(nc)?
 
 export const resumeReading = (nc: NatsConnection): void => void getTransport(nc)?.stream?.resume()
 
-type Handler = ProtocolHandler & {link: Link}
-
 const IGNORE: Listener = {message() {}, error() {}}
 
 const taps = new WeakMap<ProtocolHandler, Tap>()
 
 /** Passes messages of tapped subscriptions to their listeners, and everything else to nats.js. */
 export class Tap {
-  private readonly handler: Handler
+  private readonly handler: ProtocolHandler
   private readonly listeners = new Map<number, Listener>()
   private scanner!: Scanner
 
-  constructor(handler: Handler) {
+  constructor(handler: ProtocolHandler) {
     this.handler = handler
     taps.set(handler, this)
   }
@@ -67,7 +64,6 @@ export class Tap {
 
   /** @throws ServerFault for protocol violations, and errors of message handlers */
   read(chunk: Buffer): void {
-    this.handler.link.noteReceived(chunk.length)
     try {
       this.scanner.parse(chunk)
     } finally {

@@ -34,6 +34,8 @@ export type ShownCertificate = {
 export type TransportOwner = {
   /** Returns the route to an address that nats.js connects to. */
   dial(transport: Transport, address: {hostname: string; port: number; tlsName: string}): Route
+  /** Data has arrived. With a websocket, `read` only follows when a frame is complete. */
+  noteReceived(bytes: number): void
   read(chunk: Buffer): void
   /** `read` threw an error; it is not called again. */
   broken(error: Error): void
@@ -274,6 +276,8 @@ export class Transport implements NatsTransport {
     // Create the stream within the event, so that no message is lost.
     web.once('open', () => {
       this.stream = createWebSocketStream(web)
+      const socket = this.socket as Socket
+      socket.prependListener('data', ({length}) => this.early || this.owner.noteReceived(length))
     })
     await opened(web, 'open')
     this.route.passed?.('websocket', {})
@@ -331,6 +335,7 @@ export class Transport implements NatsTransport {
   private read(chunk: Buffer): void {
     if (this.isClosed || this.isBroken) return
 
+    this.owner.noteReceived(this.stream === this.socket ? chunk.length : 0)
     try {
       this.owner.read(chunk)
     } catch (error) {

@@ -36,6 +36,8 @@ const CHUNK_BYTES = 64 * 1024
 const WINDOW_BYTES = 8 * 1024 * 1024
 /** Checking all messages can take very long. */
 const CHECK_MS = 7 * 24 * 3600 * 1000
+const SLOW_HINT =
+  'the link may be too slow for the 8 MiB that older servers send at once: raise `write_deadline` of the server, or run the backup closer to it'
 
 /**
  * `tar` is stream.tar.s2 for both formats, which the scripts around the older commands expect.
@@ -109,7 +111,9 @@ export async function saveStream(
           elapsed,
         }
       } catch (error) {
-        if (!(error instanceof TransferError) || attempt === ATTEMPTS) throw error
+        if (!(error instanceof TransferError)) throw error
+        if (getLink(api.connection).isSlow) error.hint = SLOW_HINT
+        if (attempt === ATTEMPTS) throw error
         hooks.warn(`Restarting the backup of ${stream}: ${error.message}`)
         await untilReachable(api, stream)
       }

@@ -223,10 +223,16 @@ export async function removeChunks(
     const {message, exitCode} = error as CliError
     throw new CliError(`the chunks on ${subject} are left: ${message}`, {
       exitCode,
-      hint: `check them with \`nats stream subjects ${stream} '${subject}'\`, then remove them: nats stream purge ${stream} --subject '${subject}'`,
+      hint: suggestRemoval(bucket, subject),
       cause: error,
     })
   }
+}
+
+/** The hint for chunks that a command could not remove. */
+export function suggestRemoval(bucket: string, subject: string): string {
+  const stream = toStreamName(OBJECT, bucket)
+  return `check them with \`nats stream subjects ${stream} '${subject}'\`, then remove them: nats stream purge ${stream} --subject '${subject}'`
 }
 
 /** Chunks were removed during the upload, by a user or by the TTL of the bucket. */

@@ -17,6 +17,7 @@ import {
   removeChunks,
   type StoredMeta,
   type StoredObject,
+  suggestRemoval,
 } from './meta.ts'
 import {chunkSender, OutOfOrderError, type Sent} from './send.ts'
 import type {UploadSource} from './source.ts'
@@ -132,7 +133,8 @@ async function putOnce(
       // On a slow link, the request waits behind the chunks for longer than a signal allows.
       const isRemoved = await (signal.aborted ? within(limit + LATE_MS, removed) : removed)
       if (!isSettled || !isRemoved) {
-        warn(`Chunks may be left on ${subject}: some were not acknowledged`)
+        const hint = suggestRemoval(bucket, subject)
+        warn(`Chunks may be left on ${subject}: some were not acknowledged; ${hint}`)
       }
     } catch (failure) {
       const {message, hint} = failure as CliError

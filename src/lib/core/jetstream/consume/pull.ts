@@ -15,7 +15,7 @@ import type {ConsumerInfo} from '../consumers.ts'
 import {createDisconnectedError, Outage} from '../outage.ts'
 import {Delivery} from './delivery.ts'
 import {createConsumerLookup, type LookUp, lateError} from './look-up.ts'
-import {PullRequests, planRequest, readPin} from './request.ts'
+import {allowsByteLimit, PullRequests, planRequest, readPin} from './request.ts'
 import {type PullStatus, readStatus} from './status.ts'
 
 const RETRY_MS = 250
@@ -153,9 +153,11 @@ export class Pull implements Listener {
     const {api, info, options} = this
     const {max_payload: maxPayload, version} = api.connection.info!
     // If a redelivery does not fit into a request, server 2.9 repeats another message instead.
-    const window = compareVersions(version, '2.10.0') >= 0 ? this.requests!.window : undefined
+    const limitsBytes = allowsByteLimit(info.config) && compareVersions(version, '2.10.0') >= 0
+    const window = limitsBytes ? this.requests!.window : undefined
+    const fitting = limitsBytes ? Infinity : this.requests!.fitting
     const {body, times, maxSilence} = planRequest(info.config, {
-      wanted: Math.min(options.count - this.received, options.batch ?? Infinity),
+      wanted: Math.min(options.count - this.received, options.batch ?? Infinity, fitting),
       left: this.waitLimit.left,
       maxPayload,
       window,
@@ -185,7 +187,7 @@ export class Pull implements Listener {
     if (this.delivery.read(frame)) {
       this.news = 'message'
       this.received++
-      requests.took()
+      requests.took(frame)
       if (this.info.config.priority_policy === 'pinned_client') requests.pin ??= readPin(frame)
       if (this.receiver.message(frame, this.delivery)) this.over = true
       return

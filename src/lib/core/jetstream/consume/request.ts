@@ -17,6 +17,10 @@ const SINGLES = 100
 const BYTES = 16 * 1024 * 1024
 /** More than any request has. */
 const MAX_WINDOW = 2 ** 30
+/** The size of messages until the first one has arrived. */
+const ASSUMED_BYTES = 16 * 1024
+/** The part that each message has in the average size. */
+const SIZE_WEIGHT = 1 / 16
 const HEARTBEAT_MS = 500
 const MAX_REQUEST_MS = 30_000
 /**
@@ -47,7 +51,7 @@ export type Wish = {
   left: number
   /** The server's maximum message size, in bytes. */
   maxPayload: number
-  /** Maximum bytes that suit the link. */
+  /** Maximum bytes that suit the link, if a request may end at any message. */
   window?: number
   /** Return only messages that are available now. */
   noWait?: boolean
@@ -80,7 +84,7 @@ export function planRequest(config: ConsumerConfig, wish: Wish, most = BATCH) {
 
   const body: PullBody = {
     batch,
-    ...(batch > 1 ? {max_bytes: atMost(bytes, config.max_bytes)} : {}),
+    ...(batch > 1 && allowsByteLimit(config) ? {max_bytes: atMost(bytes, config.max_bytes)} : {}),
     ...(noWait ? {no_wait: true} : {expires: milliseconds * 1e6}),
     ...(heartbeat ? {idle_heartbeat: heartbeat * 1e6} : {}),
     ...(group ? {group} : {}),
@@ -103,6 +107,13 @@ export function planRequest(config: ConsumerConfig, wish: Wish, most = BATCH) {
 export const readPin = ({headers}: Frame) =>
   /.*^Nats-Pin-Id: *(\S+)/ms.exec(headers.toString('latin1'))?.[1]
 
+/**
+ * A consumer for the last message of each subject skips a message for good if it does not fit into
+ * the `max_bytes` of a request (servers 2.9 to 2.15).
+ */
+export const allowsByteLimit = ({deliver_policy: policy}: {deliver_policy?: unknown}): boolean =>
+  policy !== 'last_per_subject'
+
 /** 0 means no limit. */
 const atMost = (value: number, limit: Integer = 0) =>
   limit > 0 ? Math.min(value, Number(limit)) : value
@@ -124,6 +135,8 @@ export class PullRequests {
   private minWindow = 0
   /** Whether a message has arrived since the last request or status. */
   private hasTaken = false
+  /** Average bytes of the recent messages. */
+  private size: number | undefined
   /** Messages of each request. */
   batch = 0
   /** The pin of this client (ADR-42), which later requests have to contain. */
@@ -142,6 +155,11 @@ export class PullRequests {
     return Math.max(this.minWindow, getLink(this.api.connection).receiveWindow)
   }
 
+  /** The messages of a request that suit the link, for requests without a limit of bytes. */
+  get fitting(): number {
+    return Math.ceil(Math.min(this.window, BYTES) / (this.size ?? ASSUMED_BYTES))
+  }
+
   send(body: PullBody, times = 1): void {
     this.hasTaken = false
     this.batch = body.batch
@@ -152,22 +170,10 @@ export class PullRequests {
     }
   }
 
-  /**
-   * Keeps a temporary consumer from expiring while its messages are on their way, with a request
-   * that no message fits into.
-   */
-  keepAlive(): void {
-    const body: PullBody = {batch: 1, max_bytes: 1, no_wait: true}
-    this.api.connection.publish(this.subject, toJson(body), {reply: this.keepAliveReply})
-  }
-
-  /** The status on this subject ends no request. */
-  get keepAliveReply(): string {
-    return `${this.inbox}.0`
-  }
-
   /** To be called for each message. */
-  took(): void {
+  took({subjectStart, end}: Frame): void {
+    const size = end - subjectStart
+    this.size = this.size === undefined ? size : this.size + SIZE_WEIGHT * (size - this.size)
     this.expected--
     this.hasTaken = true
   }

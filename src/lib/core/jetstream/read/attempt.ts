@@ -9,7 +9,7 @@ import type {Frame} from '../../wire/scanner.ts'
 import type {JetStreamApi} from '../api.ts'
 import type {Delivery} from '../consume/delivery.ts'
 import {isOutage} from '../outage.ts'
-import {HEARTBEAT_MS, type Mode, OrderedConsumer, type OrderedReader} from './ordered.ts'
+import {BATCH, HEARTBEAT_MS, type Mode, OrderedConsumer, type OrderedReader} from './ordered.ts'
 import type {Start} from './position.ts'
 import type {ReadSession} from './session.ts'
 import {isBehind, reachedEnd, type Slice} from './slice.ts'
@@ -24,10 +24,15 @@ const MAX_MISSED_HEARTBEATS = 60
 const MAX_DISAGREEMENTS = 10
 /** How long the first messages wait for the check of the stream, whose response is behind them. */
 const FIRST_CHECK_MS = 1000
+/** On a slow link, the messages of a pull request can take longer than the usual 5 s. */
+const SLOW_INACTIVE_MS = 120_000
+const MIN_BATCH = 8
 
 /** What one attempt passes on to the next. */
 type Plan = {
   mode: Mode
+  /** Maximum messages of a pull request. */
+  batch: number
   /** Where to start, unless a message was read. */
   start: Start
   /** Number of messages until the end, if that is `pending`. */
@@ -56,6 +61,7 @@ type Outcome =
 export async function readWithConsumers(session: ReadSession, slice: Slice, receiver: Receiver) {
   const plan: Plan = {
     mode: session.api.isForeign || slice.batch ? 'pull' : 'push',
+    batch: slice.batch ?? BATCH,
     start: slice.start,
     left: Infinity,
     lostEarly: 0,
@@ -77,7 +83,12 @@ export async function readWithConsumers(session: ReadSession, slice: Slice, rece
 
     const outcome = await new Attempt(session, slice, receiver, plan).run()
     if (outcome.kind === 'done') return session.noteProgress()
-    if (outcome.kind === 'lost') await session.recover(outcome.error)
+    if (outcome.kind === 'lost') {
+      // Without a limit of bytes, a run of large messages may have been too much for the server.
+      const isUnlimited = 'lastPerSubject' in plan.start && plan.mode === 'pull'
+      if (isUnlimited) plan.batch = Math.min(plan.batch, Math.max(MIN_BATCH, plan.batch >> 2))
+      await session.recover(outcome.error)
+    }
     if (outcome.kind !== 'failed') continue
     if (plan.slowLink !== 'pulls' || !isRefusal(outcome.error)) throw outcome.error
 
@@ -115,7 +126,11 @@ class Attempt implements OrderedReader {
     // that were read already are skipped.
     const continues = session.position > 0 && !('lastPerSubject' in plan.start)
     const start = continues ? {sequence: plus(session.position, 1)} : plan.start
-    this.consumer = new OrderedConsumer(this.api, {...slice, start}, plan.mode, this)
+    const mayStay = plan.mode !== 'push' && session.state?.limitsInactivity === false
+    const isSlow = getLink(this.api.connection).isSlow
+    const inactiveThreshold = mayStay && isSlow ? SLOW_INACTIVE_MS : undefined
+    const options = {...slice, start, batch: plan.batch, inactiveThreshold}
+    this.consumer = new OrderedConsumer(this.api, options, plan.mode, this)
     session.consumers.add(this.consumer)
   }
 

@@ -11,7 +11,7 @@ import {tapSubscription} from '../../wire/tap.ts'
 import {Wait} from '../../wire/wait.ts'
 import {ApiError, type JetStreamApi, type Json} from '../api.ts'
 import {Delivery} from '../consume/delivery.ts'
-import {type PullBody, PullRequests} from '../consume/request.ts'
+import {allowsByteLimit, type PullBody, PullRequests} from '../consume/request.ts'
 import {readStatus} from '../consume/status.ts'
 import {Announcement} from '../loss/announcement.ts'
 import {deleteConsumer, sendConsumer} from '../loss/requests.ts'
@@ -30,7 +30,7 @@ export type Mode = 'push' | 'pull' | 'single'
  * Messages of a pull request. The next one is sent after half of them, so that the consumer always
  * has a request.
  */
-const BATCH = 4000
+export const BATCH = 4000
 /** Maximum bytes of a pull request, because its messages may wait in memory for a slow reader. */
 const BYTES = 8 * 1024 * 1024
 const EXPIRES_MS = 30_000
@@ -69,6 +69,7 @@ export class OrderedConsumer {
   private readonly mode: Mode
   private readonly reader: OrderedReader
   private readonly link: Link
+  private readonly limitsBytes: boolean
 
   private readonly name = nuid.next()
   private readonly inbox: string
@@ -81,7 +82,7 @@ export class OrderedConsumer {
   private requests: PullRequests | undefined
 
   /** Messages of a pull request. */
-  private batch = BATCH
+  private batch = 0
   /** Messages after the newest one. */
   private remaining = 0
   private delivered = 0
@@ -111,6 +112,7 @@ export class OrderedConsumer {
 
     const {connection} = api
     this.link = getLink(connection)
+    this.limitsBytes = allowsByteLimit(deliverPolicy(options.start))
     this.silence = new Wait(connection)
     this.inbox = createInbox(inboxPrefix(connection))
 
@@ -146,7 +148,7 @@ export class OrderedConsumer {
 
     // Messages that it has delivered already are not pending.
     this.remaining = consumer.isUnused ? consumer.pending : Math.max(1, consumer.pending)
-    this.batch = Math.min(options.batch ?? BATCH, consumer.maxBatch)
+    this.batch = Math.min(options.batch, consumer.maxBatch)
     if (mode !== 'push') this.requests = new PullRequests(api, options.stream, consumer.name, inbox)
     return consumer
   }
@@ -194,15 +196,12 @@ export class OrderedConsumer {
    * more than `allowed` intervals.
    */
   beat(allowed: number): boolean {
-    const {link, requests} = this
     this.silent++
-    if (requests?.expected === 0) {
+    if (this.requests?.expected === 0) {
       // No messages are wanted, but without requests the server deletes the consumer.
       if (this.silent % KEEP_BEATS === 0) this.request({batch: 1})
       return false
     }
-
-    if (this.mode === 'pull' && this.remaining > 0 && link.isSlow) requests?.keepAlive()
 
     const isSilent = this.silent > allowed && this.silence.exceeds(allowed * HEARTBEAT_MS)
     return isSilent || this.stalled > allowed
@@ -226,13 +225,13 @@ export class OrderedConsumer {
     this.delivered++
     this.stalled = 0
     this.remaining = this.delivery.pending
-    this.requests?.took()
+    this.requests?.took(frame)
     this.reader.message(frame, this.delivery)
   }
 
   private handleStatus(frame: Frame): void {
     const status = readStatus(frame)
-    if (!status || frame.subject === this.requests?.keepAliveReply) return
+    if (!status) return
 
     const {meaning, code, description, answerTo, delivered: newest = 0} = status
     if (newest > this.delivered) {
@@ -287,11 +286,12 @@ export class OrderedConsumer {
     for (const subject of this.unanswered.splice(0)) this.api.connection.publish(subject)
     if (!this.requests) return
 
+    const batch = this.limitsBytes ? this.batch : Math.min(this.batch, this.requests.fitting)
     const singles = Math.max(1, Math.min(SINGLES, this.remaining)) - this.requests.expected
     if (this.mode === 'single') {
       this.request({batch: 1, expires: HEARTBEAT_MS * 1e6}, singles)
-    } else if (this.requests.expected <= this.batch / 2) {
-      this.request({batch: this.batch - this.requests.expected, idle_heartbeat: HEARTBEAT_MS * 1e6})
+    } else if (this.requests.expected <= batch / 2) {
+      this.request({batch: batch - this.requests.expected, idle_heartbeat: HEARTBEAT_MS * 1e6})
     }
   }
 
@@ -301,7 +301,8 @@ export class OrderedConsumer {
 
     const most = BYTES + 2 * this.api.connection.info!.max_payload
     const bytes = mode === 'pull' ? Math.min(most, requests.window) : most
-    requests.send({expires: EXPIRES_MS * 1e6, max_bytes: bytes, ...body}, times)
+    const limit = this.limitsBytes ? {max_bytes: bytes} : {}
+    requests.send({expires: EXPIRES_MS * 1e6, ...limit, ...body}, times)
   }
 }
 
@@ -311,7 +312,10 @@ type ReadOptions = {
   subjects: string[]
   start: Start
   headersOnly?: boolean
-  batch?: number
+  /** Maximum messages of a pull request. */
+  batch: number
+  /** Milliseconds without a request after which the server deletes the consumer. */
+  inactiveThreshold?: number
 }
 
 /**
@@ -341,7 +345,7 @@ export async function createConsumer(
   api: JetStreamApi,
   options: ConsumerOptions,
 ): Promise<CreatedConsumer> {
-  const {stream, start, headersOnly, deliver, name = nuid.next()} = options
+  const {stream, start, headersOnly, deliver, inactiveThreshold, name = nuid.next()} = options
   // The server requires subjects for last_per_subject.
   const subjects =
     options.subjects.length === 0 && 'lastPerSubject' in start ? ['>'] : options.subjects
@@ -357,11 +361,12 @@ export async function createConsumer(
     ...(deliver
       ? {deliver_subject: deliver, flow_control: true, idle_heartbeat: HEARTBEAT_MS * 1e6}
       : {}),
+    ...(inactiveThreshold ? {inactive_threshold: inactiveThreshold * 1e6} : {}),
     ack_policy: 'none',
     mem_storage: true,
     // Without this, a stream with a limit for pending acknowledgements would apply it to the
-    // consumer, and then reject the consumer because of its ack policy. Replicas and inactive
-    // threshold are omitted because the stream can prescribe or limit them.
+    // consumer, and then reject the consumer because of its ack policy. Replicas are omitted
+    // because the stream can prescribe them.
     max_ack_pending: -1,
   }
 

@@ -24,6 +24,8 @@ export type SequenceRange = {
   replicas: number
   isClustered: boolean
   allowsDirect: boolean
+  /** Whether it limits the inactive threshold of its consumers. */
+  limitsInactivity: boolean
 }
 
 /** @throws ApiError when there is no such stream */
@@ -33,6 +35,7 @@ export const streamState = async (api: JetStreamApi, stream: string): Promise<Se
 export function toSequenceRange({config, state, cluster, created, ts}: Json): SequenceRange {
   const {messages, bytes, first_seq, first_ts, last_seq, last_ts} = isObject(state) ? state : {}
   const {retention = 'limits', num_replicas = 1, allow_direct} = isObject(config) ? config : {}
+  const limits = isObject(config) ? config.consumer_limits : undefined
   const readTime = (text: unknown) => Date.parse(String(text)) || 0
   return {
     messages: readInteger(messages),
@@ -48,6 +51,7 @@ export function toSequenceRange({config, state, cluster, created, ts}: Json): Se
     replicas: Number(num_replicas),
     isClustered: isObject(cluster) && Boolean(cluster.name),
     allowsDirect: allow_direct === true,
+    limitsInactivity: isObject(limits) && Boolean(limits.inactive_threshold),
   }
 }
 

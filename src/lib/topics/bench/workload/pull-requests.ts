@@ -105,7 +105,7 @@ export class PullInbox {
   tookMessage(frame: Frame): void {
     this.answered++
     const requests = this.openRequests
-    requests.took()
+    requests.took(frame)
     if (this.consumer.priority_policy === 'pinned_client') requests.pin ??= readPin(frame)
   }
 

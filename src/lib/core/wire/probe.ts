@@ -1,0 +1,51 @@
+import type {ConnectionOptions} from '@nats-io/nats-core/internal'
+import type {ConnectStage, Route} from './server.ts'
+import {Transport, type TransportOwner} from './transport.ts'
+
+/** Proxies, TLS and websockets need up to this many round trips after the first one. */
+const ROUND_TRIPS = 4
+
+/**
+ * A second connection, without a login. It distinguishes a server that is stuck from one that is
+ * still receiving a large message: only the latter sends its INFO.
+ */
+export class Probe {
+  private readonly transport = new Transport()
+  private readonly start = performance.now()
+  private connectedAt: number | undefined
+  private isOver = false
+
+  constructor(route: Route) {
+    const passed = (stage: ConnectStage) => {
+      if (stage === 'connect' || stage === 'proxy') this.connectedAt = performance.now()
+    }
+    const owner: TransportOwner = {
+      dial: () => ({...route, passed}),
+      noteReceived() {},
+      read() {},
+      broken() {},
+      closed() {},
+    }
+
+    const {host: hostname, port} = route.server
+    const close = () => this.close()
+    this.transport
+      .connect({hostname, port, tlsName: ''}, {owner} as ConnectionOptions)
+      .then(close, close)
+  }
+
+  /**
+   * Whether the server has accepted the connection, and then sent nothing for `ms` milliseconds. A
+   * connection that is slow to open proves nothing, because it may wait behind our own data.
+   */
+  isUnanswered(ms: number): boolean {
+    const {start, connectedAt, isOver} = this
+    if (isOver || connectedAt === undefined) return false
+    return performance.now() - connectedAt >= ms + ROUND_TRIPS * (connectedAt - start)
+  }
+
+  close(): void {
+    this.isOver = true
+    this.transport.discard()
+  }
+}
