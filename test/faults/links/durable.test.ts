@@ -13,9 +13,28 @@ import {
 import {expectBodies} from '../../support/faults/links/bodies.ts'
 import {type LinkScenario, overLinks} from '../../support/faults/links/matrix.ts'
 import {expectTimelyAcknowledgements} from '../../support/faults/links/patience.ts'
+import type {LinkTrial} from '../../support/faults/links/trial.ts'
 
-/** In real time. Only what is lost with a connection has to be delivered again. */
-const ACK_WAIT_MS = {cut: 1000, healthy: 3_600_000}
+/** The server would count it in real time, and flood the link on a busy machine. */
+const ACK_WAIT_MS = 3_600_000
+const EXPIRE_MS = 250
+
+/**
+ * Stands in for the end of the ack wait: when the link is empty after a reconnect, the server
+ * delivers the missing messages again.
+ */
+function expireMissing(
+  {stream, client, proxy, clock, load}: LinkTrial,
+  shown: Map<string, Buffer>,
+) {
+  if (proxy.connections < 2 || !proxy.isIdle) return
+
+  for (let seq = 1; seq <= load.count; seq++) {
+    const isMissing = !shown.has(`${stream.prefix}.m${seq - 1}`)
+    if (isMissing) client.nc.publish(`$JS.ACK.${stream.name}.C.1.${seq}.${seq}.0.0`, '-NAK')
+  }
+  void clock.holdFor(client.nc.flush())
+}
 
 const consuming = (name: string, source: Source, acknowledging: Acknowledging): LinkScenario => ({
   name,
@@ -26,23 +45,23 @@ const consuming = (name: string, source: Source, acknowledging: Acknowledging): 
     const config = {
       durable_name: 'C',
       ack_policy: 'explicit',
-      ack_wait: ACK_WAIT_MS[isCut ? 'cut' : 'healthy'] * 1e6,
+      ack_wait: ACK_WAIT_MS * 1e6,
       deliver_subject: source === push ? `push.${stream.name}` : undefined,
     }
     await client.api(`CONSUMER.CREATE.${stream.name}.C`, {stream_name: stream.name, config})
 
-    // Server 2.10 can drop a message for good if the subscriber leaves while it is sent.
-    const keepsInterest = isCut && source === push
     const shown: Buffer[] = []
     const bySubject = new Map<string, Buffer>()
-    await trial.run((context) =>
-      consumeWith(context, stream.name, source, acknowledging, ({subject, body}) => {
-        if (keepsInterest && shown.length === 0) void client.listen(`push.${stream.name}`)
+    await trial.run((context) => {
+      const timer = setInterval(expireMissing, EXPIRE_MS, trial, bySubject)
+      return consumeWith(context, stream.name, source, acknowledging, ({subject, body}) => {
+        // Server 2.10 can drop a message for good if the subscriber leaves while it is sent.
+        if (isCut && shown.length === 0) void client.listen(`push.${stream.name}`)
         shown.push(Buffer.from(body))
         bySubject.set(subject, shown.at(-1)!)
         if (bySubject.size === bodies.length) context.stop()
-      }),
-    )
+      }).finally(() => clearInterval(timer))
+    })
 
     const inOrder = bodies.flatMap((_, i) => bySubject.get(`${stream.prefix}.m${i}`) ?? [])
     expectBodies(isCut ? inOrder : shown, bodies)
