@@ -45,6 +45,7 @@ await sweep([
   },
   {
     name: 'a stream is purged',
+    isRepetitive: true,
     async play(trial) {
       const {stream} = trial
       await stream.createWithGaps(3)

@@ -46,6 +46,8 @@ export const readLast = (name: string, read: Read, {config, isNew}: Options = {}
   name,
   isNew,
   canRecreate: true,
+  // It searches for the message.
+  isRepetitive: true,
   async play(trial) {
     const {stream} = trial
     await stream.createWithGaps(MESSAGES, config)

@@ -32,6 +32,8 @@ export type Scenario = {
   play(trial: Trial): Promise<void>
   /** Whether creating the stream again is one of the faults. */
   canRecreate?: boolean
+  /** It repeats the same requests many times, so even the full sweep tries only a sample of pairs. */
+  isRepetitive?: boolean
   /** Whether it needs a feature of the newest server. */
   isNew?: boolean
 }
@@ -98,15 +100,20 @@ class Sweep {
   private async playAll(): Promise<void> {
     const clean = await this.play([])
     const faults = clean.proxy.steps.flatMap(listFaults)
-    for (const fault of this.choose(faults, SAMPLE.singles)) await this.play([fault])
+    const singles = IS_ALL ? Infinity : SAMPLE.singles
+    for (const fault of this.choose(faults, singles)) await this.play([fault])
 
-    for (const first of this.choose(faults.filter(beginsPair), SAMPLE.firsts)) {
+    const firsts = IS_ALL && !this.scenario.isRepetitive ? Infinity : SAMPLE.firsts
+    for (const first of this.choose(faults.filter(beginsPair), firsts)) {
       const {steps, happened} = (await this.play([first])).proxy
       const index = happened.get(first) ?? steps.length
       const seconds = steps.slice(index, index + RECOVERY_STEPS + 1).flatMap(listSecondFaults)
       const isLater = ({side, number, when}: Fault) =>
         side !== first.side || number !== first.number || when === 'after'
-      for (const second of this.choose(seconds.filter(isLater), SAMPLE.seconds)) {
+      for (const second of this.choose(
+        seconds.filter(isLater),
+        IS_ALL ? Infinity : SAMPLE.seconds,
+      )) {
         await this.play([first, second])
       }
     }
@@ -114,9 +121,9 @@ class Sweep {
 
   private *choose(all: Fault[], count: number): Generator<Fault> {
     const faults = all.filter(({kind}) => kind !== 'recreate' || this.scenario.canRecreate)
-    for (let i = 0; faults.length > 0 && (IS_ALL || i < count); i++) {
+    for (let i = 0; faults.length > 0 && i < count; i++) {
       if (this.failures.length >= MAX_FAILURES) return
-      yield* faults.splice(IS_ALL ? 0 : this.random.below(faults.length), 1)
+      yield* faults.splice(count === Infinity ? 0 : this.random.below(faults.length), 1)
     }
   }
 
