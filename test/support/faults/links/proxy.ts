@@ -39,7 +39,9 @@ export class LinkProxy {
   connections = 0
   wasCut = false
   private readonly options: Options
-  private readonly listener = createServer((socket) => this.accept(socket))
+  private readonly listener = createServer((socket) =>
+    this.current?.isOpen ? this.acceptProbe(socket) : this.accept(socket),
+  )
   private current: Connection | undefined
   private isSilent = false
 
@@ -87,6 +89,18 @@ export class LinkProxy {
   close(): void {
     this.current?.cut()
     this.listener.close()
+  }
+
+  /** A second connection only looks whether the server sends its INFO. */
+  private acceptProbe(client: Socket): void {
+    const {port, clock} = this.options
+    client.on('error', () => {})
+    if (this.isSilent) return
+
+    const server = connect(port, '127.0.0.1').on('error', () => {})
+    server.pipe(client)
+    const closed = new Promise((resolve) => client.resume().once('close', resolve))
+    void clock.holdFor(closed).then(() => server.destroy())
   }
 
   private accept(client: Socket): void {
