@@ -68,7 +68,7 @@ describe.each(Object.keys(SERVERS) as ServerVersion[])('on server %s', (version)
       /^Starting restore of Stream "ORDERS" from file .*\n\n done! \[\d+ KiB in .*s; .*\/s\]\n\nRestored stream "ORDERS" in \d+(\.00)?s\n\nInformation for Stream ORDERS created /,
     )
     expect(restored.stderr).toMatch(
-      /^\d\d:\d\d:\d\d Starting restore of "ORDERS" from .*stream\.tar\.s2 using (\d+) chunks\n\S+ Sent \1 chunks, server will now/,
+      /^\d\d:\d\d:\d\d Starting restore of "ORDERS" from .*stream\.tar\.s2 using 1 chunks\n\S+ Sent 1 chunks, server will now/,
     )
     expect(await all()).toBe(messages)
 

@@ -6,8 +6,9 @@ import {Window} from './window.ts'
 export const SMALL_BYTES = 4 * 1024
 /** In bytes per millisecond: 128 kbit/s. Slower links need a longer timeout for large messages. */
 export const MIN_RATE = 16
-/** A PING follows this much data, so that its PONG shows progress of a long upload. */
-const PING_BYTES = 64 * 1024
+/** During an upload, PINGs show progress: one follows the data of this time, or these bytes. */
+const PING_MS = 10
+const MIN_PING_BYTES = 64 * 1024
 /** During a download, PINGs show whether the link is slow. */
 const SAMPLE_MS = 500
 const SAMPLE_BYTES = 32 * 1024
@@ -65,7 +66,10 @@ export class Link {
   /** When the last answered PING was sent. */
   private caughtUpAt = 0
   private loginAt: number | undefined
+  private pingBytes = MIN_PING_BYTES
   private wasSlow = false
+  /** The number of downloads that need to know whether the link is slow. */
+  private watchers = 0
   /** Checks the server during the present silence. */
   private probe: Probe | undefined
 
@@ -95,12 +99,18 @@ export class Link {
   }
 
   get isPingDue(): boolean {
-    return this.bytesAfterPing >= PING_BYTES
+    return this.bytesAfterPing >= this.pingBytes
   }
 
   /** Bytes that no answer and no PING follows. */
   private get bytesAfterPing(): number {
     return this.sent - Math.max(this.confirmed, this.pings.at(-1)?.sent ?? 0)
+  }
+
+  /** Keeps `isSlow` up to date until the returned function is called. */
+  watchSpeed(): () => void {
+    this.watchers++
+    return () => void this.watchers--
   }
 
   /** To be called for each attempt to connect. What was in flight is lost. */
@@ -128,7 +138,7 @@ export class Link {
 
     const {sentAt, received} = this.lastPing
     const isDue = now - sentAt >= SAMPLE_MS && this.received - received >= SAMPLE_BYTES
-    if (isDue && this.pings.length === 0) this.peer.ping()
+    if (isDue && this.watchers > 0 && this.pings.length === 0) this.peer.ping()
   }
 
   /** The server has answered something that was sent when `sent` had this value. */
@@ -157,6 +167,7 @@ export class Link {
     this.caughtUpAt = ping.sentAt
     this.roundTrip = Math.max(0, Math.min(this.roundTrip, this.activeAt - ping.sentAt))
     this.noteConfirmed(ping.sent, ping.sentAt)
+    this.pingBytes = Math.max(MIN_PING_BYTES, PING_MS * this.upload.rate)
   }
 
   /**

@@ -181,6 +181,7 @@ async function takeSnapshot(
   const unwatch = watchLife(api.connection, {
     lost: () => download.fail(new TransferError('the connection was lost')),
   })
+  const stopMeasuring = getLink(api.connection).watchSpeed()
   const subscription = tapSubscription(api.connection, request.deliver_subject, {
     message: download.receive,
     error: download.fail,
@@ -212,6 +213,7 @@ async function takeSnapshot(
     throw error
   } finally {
     unwatch()
+    stopMeasuring()
     subscription.unsubscribe()
     await download.stop()
     await file.close()

@@ -10,10 +10,12 @@ import {checkLiveness} from '../../core/wire/liveness.ts'
 import {Wait} from '../../core/wire/wait.ts'
 import type {ArchiveSource} from './archive/source.ts'
 
-/** A server aborts a restore if no chunk arrives for 5 s. This one takes 2 s at 256 kbit/s. */
-const CHUNK_BYTES = 64 * 1024
-/** Chunks that are read from the file at once. */
-const BLOCK_CHUNKS = 8
+const CHUNK_BYTES = 512 * 1024
+/**
+ * A server aborts a restore if no message arrives for 5 s. So on a slow link, a chunk is sent in
+ * parts: this many make a window.
+ */
+const WINDOW_PARTS = 4
 const NO_RESPONDERS = 503
 
 /** The result of a restore: the new stream or an error; `gone` if the server no longer listens. */
@@ -57,7 +59,6 @@ export type Upload = {
  */
 export function startUpload({connection, timeout}: JetStreamApi, subject: string): Upload {
   const chunkSize = Math.min(CHUNK_BYTES, connection.info?.max_payload ?? CHUNK_BYTES)
-  const blockSize = BLOCK_CHUNKS * chunkSize
   const link = getLink(connection)
   const inbox = createInbox(inboxPrefix(connection))
   const {failed, fail} = failure()
@@ -72,8 +73,9 @@ export function startUpload({connection, timeout}: JetStreamApi, subject: string
   let cancelTimeout = () => {}
   let onAck = () => {}
   const unused: Buffer[] = []
-  /** For each chunk, the block that is free again with its acknowledgement, if it is the last. */
-  const unacknowledged: (Buffer | undefined)[] = []
+  /** The last part of a chunk has its buffer, which can be used again with the acknowledgement. */
+  const unacknowledged: {size: number; buffer?: Buffer}[] = []
+  let inFlight = 0
 
   const conclude = (result: UploadVerdict) => {
     verdict ??= result
@@ -89,7 +91,8 @@ export function startUpload({connection, timeout}: JetStreamApi, subject: string
     if (msg.headers?.code === NO_RESPONDERS) return conclude('gone')
     if (msg.data.length > 0) return conclude(readVerdict(msg))
 
-    const buffer = unacknowledged.shift()
+    const {size = 0, buffer} = unacknowledged.shift() ?? {}
+    inFlight -= size
     if (buffer) unused.push(buffer)
     onAck()
   }
@@ -122,6 +125,20 @@ export function startUpload({connection, timeout}: JetStreamApi, subject: string
     closed: lost,
   })
 
+  async function sendChunk(chunk: Buffer, buffer: Buffer) {
+    for (let at = 0; at < chunk.length; ) {
+      while (inFlight >= link.sendWindow) await nextAck()
+      if (isStopped) return
+
+      const part = chunk.subarray(at, at + Math.floor(link.sendWindow / WINDOW_PARTS))
+      at += part.length
+      connection.publish(subject, part, {reply: inbox})
+      if (inFlight === 0) wait.restart()
+      inFlight += part.length
+      unacknowledged.push({size: part.length, buffer: at === chunk.length ? buffer : undefined})
+    }
+  }
+
   async function send(source: ArchiveSource, progress?: (sent: number) => void) {
     wait.restart()
     cancelTimeout = wait.after(timeout, () => {
@@ -134,20 +151,12 @@ export function startUpload({connection, timeout}: JetStreamApi, subject: string
 
     let sent = 0
     while (sent < source.size && !isStopped) {
-      const buffer = unused.pop() ?? Buffer.allocUnsafeSlow(blockSize)
-      const block = await source.read(buffer, sent)
-      if (block.length === 0) break
+      const buffer = unused.pop() ?? Buffer.allocUnsafeSlow(chunkSize)
+      const chunk = await source.read(buffer, sent)
+      if (chunk.length === 0) break
 
-      for (let at = 0; at < block.length; at += chunkSize) {
-        while (unacknowledged.length * chunkSize >= link.sendWindow) await nextAck()
-        if (isStopped) break
-
-        const chunk = block.subarray(at, at + chunkSize)
-        connection.publish(subject, chunk, {reply: inbox})
-        if (unacknowledged.length === 0) wait.restart()
-        unacknowledged.push(at + chunkSize >= block.length ? buffer : undefined)
-        sent += chunk.length
-      }
+      await sendChunk(chunk, buffer)
+      sent += chunk.length
       progress?.(sent)
     }
 

@@ -142,6 +142,7 @@ class Attempt implements OrderedReader {
 
     const disconnected = () => this.lost('the connection was lost', ExitCode.Unreachable)
     const stopWatching = watchLife(api.connection, {lost: disconnected, renewed: disconnected})
+    const stopMeasuring = getLink(api.connection).watchSpeed()
     const timer = setInterval(() => this.beat(), HEARTBEAT_MS)
     const abort = () => this.error(session.signal.reason)
     session.signal.addEventListener('abort', abort)
@@ -157,6 +158,7 @@ class Attempt implements OrderedReader {
       session.signal.removeEventListener('abort', abort)
       clearInterval(timer)
       stopWatching()
+      stopMeasuring()
     }
   }
 
