@@ -260,11 +260,9 @@ describe('credentials', () => {
     }
   })
 
-  test('of nsc and op need these programs', async () => {
+  test('of op need that program, and those of nsc a user in the store', async () => {
     expect(await probe('operator', ['--creds', 'nsc://OP/APP/bob'])).toMatchObject(
-      misused(
-        '--creds: nsc is not installed or not in PATH\nnats: hint: install nsc, or give a credentials file\n',
-      ),
+      misused('--creds: the store has no user nsc://OP/APP/bob\n'),
     )
     expect(await probe('operator', ['--creds', 'op://a/b/c'])).toMatchObject(
       misused('--creds: op is not installed or not in PATH\n'),

@@ -3,7 +3,7 @@ import {toJson} from '../../lib/core/base/json.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
 import {emptyIsNone, examples, Flags, textFlag} from '../../lib/core/flags/flags.ts'
 import {namesOfGiven} from '../../lib/core/flags/usage.ts'
-import {watchReplacement, writeNamedFile} from '../../lib/core/os/files.ts'
+import {refuseStdout, watchReplacement, writeNamedFile} from '../../lib/core/os/files.ts'
 import {bytes, counted, fileTime} from '../../lib/core/output/human.ts'
 import {Progress} from '../../lib/core/output/progress.ts'
 import {UNNAMED} from '../../lib/core/system-api/answer.ts'
@@ -63,6 +63,7 @@ If a server does not answer, the archive lists what is missing, and the exit cod
     if (flags['write-config'] !== undefined) return this.save(settings, flags['write-config'])
 
     const {output = `nats-audit-${fileTime(new Date())}.zip`, progress: isShown} = flags
+    refuseStdout(output, 'an archive')
     const {answers, faults} = await collectAnswers(await this.servers(), {
       kind: 'STATSZ',
       select: {cluster: settings.cluster},

@@ -5,7 +5,7 @@ export default class ContextAdd extends ContextCommand {
   readonly impact = 'writes'
   static override summary = 'Create or update a context'
   static override description =
-    'Saves the given connection flags and the NATS_… variables in the environment. Other settings of an existing context are kept; an empty value ("") clears a setting. --timeout, --connection-name and --trace are not saved.'
+    'Saves the given connection flags and the NATS_… variables in the environment. Paths of files become absolute. Other settings of an existing context are kept; an empty value ("") clears a setting. --timeout, --connection-name and --trace are not saved.'
   static override aliases = ['create', 'save']
   static override examples = examples(
     'local --server nats://127.0.0.1:4222 --description "my machine" --select',

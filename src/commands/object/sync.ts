@@ -5,6 +5,7 @@ import {Args, examples, Flags, force} from '../../lib/core/flags/flags.ts'
 import {bucketArg} from '../../lib/core/jetstream/bucket/flags.ts'
 import {OBJECT, toStreamName} from '../../lib/core/jetstream/bucket/kind.ts'
 import type {LossFlags, LossPlan} from '../../lib/core/jetstream/loss/announcement.ts'
+import {refuseStdout} from '../../lib/core/os/files.ts'
 import {bytes, counted, shortList} from '../../lib/core/output/human.ts'
 import {isInputTerminal} from '../../lib/core/output/terminal.ts'
 import {readContents, refuseBroken} from '../../lib/topics/object/contents.ts'
@@ -49,6 +50,7 @@ Symbolic links are skipped. Objects whose names lead out of the folder are not d
     this.changes.begin()
     const {down, delete: deleting, 'dry-run': isDry} = flags
     const bucket = args.bucket
+    if (down) refuseStdout(args.dir, 'a folder')
     const folder = resolve(args.dir)
     if (!down && !isFolder(folder)) throw new UsageError(`there is no folder ${args.dir}`)
 

@@ -15,6 +15,7 @@ import {
 } from '../../lib/core/flags/flags.ts'
 import {writeOwnFile} from '../../lib/core/os/files.ts'
 import {askChoice, askText} from '../../lib/core/output/ask.ts'
+import {isErrorTerminal, isInputTerminal} from '../../lib/core/output/terminal.ts'
 import {
   basics,
   type TemplateName,
@@ -95,10 +96,11 @@ export default class ServerGenerate extends NatsCommand {
       throw new UsageError('--mem-resolver needs --operator')
     }
 
+    const operator = template === 'operator' ? await this.findOperator(flags) : undefined
     const files =
-      flags.operator === undefined
+      operator === undefined
         ? await templates[template].create(servers, choices)
-        : await this.configurationFor(flags.operator, servers[0], flags['mem-resolver'])
+        : await this.configurationFor(operator, servers[0], flags['mem-resolver'])
 
     const existing = Object.keys(files).filter((file) => existsSync(join(folder, file)))
     if (existing.length > 0) {
@@ -122,6 +124,30 @@ export default class ServerGenerate extends NatsCommand {
     }
 
     return {template, folder, files: Object.keys(files)}
+  }
+
+  /** Returns undefined for a new operator, whose server would reject the users in the store. */
+  private async findOperator(flags: {operator?: string; force?: boolean}) {
+    if (flags.operator !== undefined) return flags.operator
+
+    const {ignoreBroken, operators} = await import('../../lib/topics/auth/store.ts')
+    const {selectedOperator} = await import('../../lib/topics/auth/select.ts')
+    const names = operators(ignoreBroken).map(({name}) => name)
+    const usual = names.find((name) => name === selectedOperator()) ?? names[0]
+    if (usual === undefined) return undefined
+
+    if (flags.force || !isInputTerminal() || !isErrorTerminal()) {
+      this.notice(
+        `Creating a new operator; to use the one in the store, give --operator ${quoteForShell(usual)}`,
+      )
+      return undefined
+    }
+
+    const choices = [
+      ...names.map((name) => ({name: `${name}, from the store`, value: name})),
+      {name: 'A new one, which does not accept the users in the store', value: ''},
+    ]
+    return (await askChoice('Operator', '--operator', choices, usual)) || undefined
   }
 
   private async configurationFor(

@@ -3,6 +3,7 @@ import {readdirSync, readFileSync, writeFileSync} from 'node:fs'
 import {createServer} from 'node:net'
 import {join} from 'node:path'
 import {expect, test} from 'vitest'
+import {place} from '../../support/fixtures/auth-store.ts'
 import {certificateAuthority} from '../../support/fixtures/certs.ts'
 import {temporaryFolder} from '../../support/lifetime.ts'
 import {nats} from '../../support/run/cli.ts'
@@ -163,3 +164,22 @@ testRefusals('server generate', [
   ],
   ['x --template tls --cert /none --key /none', '--cert: cannot read the file "/none"'],
 ])
+
+test('the template operator offers the operator in the store', async () => {
+  const {options, run, json, home} = place()
+  await run('auth operator add ACME')
+  const {token} = await json('auth operator info ACME')
+  const trustsStore = (folder: string) =>
+    readFileSync(join(home, folder, 'local.conf'), 'utf8').includes(token)
+
+  for (const [folder, keys] of Object.entries({stored: '\r', other: '\u001b[B\r'})) {
+    const terminal = nats.inTerminal(`server generate ${folder} --template operator`, options)
+    await terminal.waitFor('stdout', /ACME, from the store/)
+    terminal.write(keys)
+    expect((await terminal.done).code).toBe(0)
+  }
+  const {stderr} = await nats('server generate script --template operator', options)
+
+  expect(stderr).toContain('give --operator ACME')
+  expect(['stored', 'other', 'script'].map(trustsStore)).toEqual([true, false, false])
+})

@@ -38,7 +38,7 @@ export default class AuthAccountQuery extends ResolverCommand {
     const {jwt, claims} = await query(audience, wanted)
     if (args.output !== undefined) writeNew(args.output, jwt, flags.force)
 
-    this.log(renderAccountClaims(claims.name ?? claims.sub, claims))
+    if (args.output !== '-') this.log(renderAccountClaims(claims.name ?? claims.sub, claims))
     if (flags.save) {
       const plan = planAccountImport(await chooseOperator(operator), {jwt, claims})
       await this.store(plan, flags)

@@ -37,9 +37,10 @@ export default class AuthOperatorBackup extends NatsCommand {
     const canReplace = flags.force || isReplaceable(args.output, operator)
     writeNew(args.output, createBackup(operator, key), canReplace)
 
-    this.log(`Wrote backup for ${operator.name} to ${args.output}`)
+    const report = (text: string) => (args.output === '-' ? this.notice(text) : this.log(text))
+    report(`Wrote backup for ${operator.name} to ${args.output}`)
     if (!key) {
-      this.log(
+      report(
         "\nWARNING: The output file is unencrypted and contains secrets,\nconsider encrypting it with --key, or 'nats auth nkey seal'",
       )
     }

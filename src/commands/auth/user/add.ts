@@ -73,7 +73,7 @@ export default class AuthUserAdd extends AccountCommand {
     )
     if (flags.credential !== undefined) writeCredentials(flags.credential, user, flags)
 
-    this.log(renderUser(user))
+    if (flags.credential !== '-') this.log(renderUser(user))
     return storedUser(user)
   }
 }

@@ -54,7 +54,7 @@ export default class AuthUserCredential extends NatsCommand {
     })
 
     const valid = until === undefined ? '' : `, valid until ${shownTime(until)}`
-    this.log(`Wrote credential for ${user.name} to ${args.file}${valid}`)
+    if (args.file !== '-') this.log(`Wrote credential for ${user.name} to ${args.file}${valid}`)
     return {name: user.name, file: args.file, expires: until ?? user.claims.exp}
   }
 }

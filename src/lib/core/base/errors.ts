@@ -101,9 +101,12 @@ export class PassedOnExit extends Exit {
   readonly kind = 'passed on'
 }
 
+/** A server reports only the lowest of these limits. */
+export const PAYLOAD_LIMITS =
+  'the payload limit of the user or the account (`nats auth explain FILE.creds`), or max_payload of the server'
+
 /** The hint for messages that are too large. */
-export const PAYLOAD_HINT =
-  'maximum payload exceeded: the limit is max_payload in the configuration of the server'
+export const PAYLOAD_HINT = `maximum payload exceeded: raise ${PAYLOAD_LIMITS}`
 
 /** A reply subject: `_INBOX` or another prefix, a nuid, and possibly a token for each request. */
 const INBOX = /^_INBOX\.|\.[\dA-Z]{22}(\.|$)/i

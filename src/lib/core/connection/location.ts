@@ -67,7 +67,8 @@ export async function opener(setting: Setting, name: SettingName): Promise<() =>
     }
     case 'nsc': {
       const {credsOfNsc} = await import('./programs.ts')
-      return fileReader(await credsOfNsc(where, setting), where)
+      const found = await credsOfNsc(where, setting)
+      return typeof found === 'string' ? fileReader(found, where) : found
     }
     default:
       return fileReader(value, where, name === 'jwt' || name === 'seed')

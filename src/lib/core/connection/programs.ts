@@ -1,5 +1,8 @@
 import {execFile} from 'node:child_process'
 import {CliError, ExitCode} from '../base/errors.ts'
+import {findStoredUser} from './nsc-store.ts'
+
+class NotInstalledError extends CliError {}
 
 /**
  * Runs a program that stores credentials.
@@ -10,14 +13,14 @@ export function runCredentialProgram(
   where: string,
   program: string,
   args: string[],
-  hint: string,
+  hint?: string,
 ): Promise<string> {
   return new Promise((resolve, reject) => {
     execFile(program, args, {timeout: 30_000}, (error, stdout, stderr) => {
       if (!error) return resolve(stdout)
       if (error.code === ('ENOENT' as unknown)) {
         return reject(
-          new CliError(`${where}: ${program} is not installed or not in PATH`, {
+          new NotInstalledError(`${where}: ${program} is not installed or not in PATH`, {
             exitCode: ExitCode.Usage,
             hint,
           }),
@@ -30,9 +33,13 @@ export function runCredentialProgram(
 
 /**
  * The output of `nsc generate profile`: the credentials file of a user, and the servers of the
- * operator.
+ * operator. Without nsc, `readCredentials` replaces the file.
  */
-type Profile = {user_creds?: unknown; operator?: {service?: unknown} | null}
+type Profile = {
+  user_creds?: unknown
+  operator?: {service?: unknown} | null
+  readCredentials?: () => string
+}
 
 type Setting = {value: string}
 
@@ -49,21 +56,27 @@ function loadProfileOnce(where: string, setting: Setting): Promise<Profile> {
 }
 
 async function loadProfile(where: string, url: string): Promise<Profile> {
-  const text = await runCredentialProgram(
-    where,
-    'nsc',
-    ['generate', 'profile', url],
-    'install nsc, or give a credentials file',
-  )
+  let text: string
   try {
-    return (JSON.parse(text) as Profile | null) ?? {}
+    text = await runCredentialProgram(where, 'nsc', ['generate', 'profile', url])
+  } catch (error) {
+    if (!(error instanceof NotInstalledError)) throw error
+    const {readCredentials, servers} = findStoredUser(where, url)
+    return {readCredentials, operator: {service: servers}}
+  }
+
+  try {
+    const {user_creds, operator} = JSON.parse(text) as Profile
+    return {user_creds, operator}
   } catch {
     return {}
   }
 }
 
-export async function credsOfNsc(where: string, setting: Setting): Promise<string> {
-  const {user_creds: path} = await loadProfileOnce(where, setting)
+/** The path of the credentials file, or a function that reads the credentials. */
+export async function credsOfNsc(where: string, setting: Setting) {
+  const {user_creds: path, readCredentials} = await loadProfileOnce(where, setting)
+  if (readCredentials) return readCredentials
   if (typeof path === 'string' && path !== '') return path
   throw new CliError(`${where}: nsc has no credentials for ${setting.value}`, {
     hint: 'see `nsc describe user`',

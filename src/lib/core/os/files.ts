@@ -15,7 +15,7 @@ import {
 } from 'node:fs'
 import {dirname, join, resolve} from 'node:path'
 import {decodeText} from '../base/decode-text.ts'
-import {CliError, ExitCode} from '../base/errors.ts'
+import {CliError, ExitCode, UsageError} from '../base/errors.ts'
 import {quote} from '../base/text.ts'
 import {findNullDevice, renameFile, retryWhileLocked} from './platform.ts'
 
@@ -75,7 +75,7 @@ export function replaceFile(path: string, text: string | Uint8Array, mode = 0o60
 
 /**
  * The path or descriptor to write to if a path is a pipe, a device or an open file of this process
- * (`/dev/stdout`, `>(…)` in a shell). Undefined for files that can be replaced.
+ * (`-`, `/dev/stdout`, `>(…)` in a shell). Undefined for files that can be replaced.
  */
 export function streamAt(path: string): string | number | undefined {
   const descriptor = /^\/(?:dev|proc\/self)\/fd\/(\d+)$/.exec(path)?.[1] ?? STANDARD[path]
@@ -83,7 +83,7 @@ export function streamAt(path: string): string | number | undefined {
   return findNullDevice(path) ?? (statIfExists(path)?.isFile() === false ? path : undefined)
 }
 
-const STANDARD: {[path: string]: number} = {'/dev/stdout': 1, '/dev/stderr': 2}
+const STANDARD: {[path: string]: number} = {'-': 1, '/dev/stdout': 1, '/dev/stderr': 2}
 
 /** Writes a file that only the owner may read (0600), and creates missing folders (0700). */
 export function writeOwnFile(path: string, text: string | Uint8Array): void {
@@ -300,12 +300,22 @@ export function tooLarge(name: string, maxSize: number): CliError {
 }
 
 /**
+ * @param what cannot be written to stdout: `a folder`
+ * @throws UsageError for `-`, which is never the name of a file to write
+ */
+export function refuseStdout(path: string, what: string): void {
+  if (path !== '-') return
+  throw new UsageError(`${what} cannot be written to stdout (-)`, 'give another name')
+}
+
+/**
  * Creates a folder and its missing parents. Node's `recursive` option loops forever below folders
  * such as `/proc`.
  *
  * @returns the topmost folder created, or undefined if all existed
  */
 export function makeFolder(path: string, mode?: number): string | undefined {
+  refuseStdout(path, 'a folder')
   if (statIfExists(path)?.isDirectory()) return undefined
 
   const parent = dirname(path)

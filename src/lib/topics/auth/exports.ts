@@ -1,7 +1,7 @@
 import {CliError, ExitCode, UsageError} from '../../core/base/errors.ts'
-import {quote} from '../../core/base/text.ts'
+import {quote, quoteForShell} from '../../core/base/text.ts'
 import {Args, count, Flags, type FlagValues, mayBeEmpty} from '../../core/flags/flags.ts'
-import {checkSubject, overlap} from '../../core/message/subject.ts'
+import {checkSubject, covers, overlap} from '../../core/message/subject.ts'
 import {type Row, renderRecord} from '../../core/output/record.ts'
 import {changeAccount} from './change.ts'
 import type {Export, Import} from './claims.ts'
@@ -91,6 +91,22 @@ export const findShared = <K extends keyof Shared>(
     names: (item) => [localSubject(item), item.name],
     label: (item) => `${item.name} (${localSubject(item)})`,
   })
+
+/** Like `findShared`. For a part of an export with wildcards, it returns only that part. */
+export function findExported(nats: {exports?: Export[]}, wanted: string): Export {
+  const {exports = []} = nats
+  const isNamed = exports.some(({name, subject}) => wanted === name || wanted === subject)
+  const wider = isNamed ? [] : exports.filter(({subject}) => covers(subject, wanted))
+  const [exported] = wider
+  if (!exported) return findShared(nats, 'exports', wanted)
+
+  checkSubject(wanted, 'SUBJECT', {wildcards: true})
+  if (wider.length === 1) return {...exported, subject: wanted}
+  throw new UsageError(
+    `${quote(wanted)} is exported as a stream and as a service`,
+    `give the name of one export, and --subject ${quoteForShell(wanted)}`,
+  )
+}
 
 export const removeShared = (
   account: Account,

@@ -134,6 +134,17 @@ export function signActivation(
   )
 }
 
+/** What an activation token allows: the import, and the public key of the importing account. */
+export function readActivation(text: string): {allowed: Import; importer: string} {
+  const {name, iss, sub, nats} = readJwt<ActivationClaims>(
+    text,
+    '--activation',
+    'activation',
+  ).claims
+  const {subject, kind: type, issuer_account: account = iss} = nats
+  return {allowed: {name: name || subject, subject, account, type}, importer: sub}
+}
+
 function checkActivation(text: string, imported: Import, own: string): string {
   const {jwt, claims} = readJwt<ActivationClaims>(text, '--activation', 'activation')
   const problem = findActivationProblem(claims, imported, own)
@@ -210,20 +221,28 @@ export function checkRenaming(subject: string, local: string): void {
 const localPattern = (imported: Import) =>
   localSubject(imported).replace(/(?<=^|\.)\$\d+(?=\.|$)/g, '*')
 
+const overlapsLocally = (a: Import, b: Import) => overlap(localPattern(a), localPattern(b))
+
+/** The warning if the requests for a service also go to a service of another account. */
+export function describeSharedService(imports: Import[] = [], added: Import): string | undefined {
+  const other = imports.find(
+    (one) => one.type === 'service' && one.account !== added.account && overlapsLocally(one, added),
+  )
+  if (added.type !== 'service' || !other) return undefined
+  return `WARNING: requests on ${quote(localSubject(added))} also go to the account of the import ${quote(other.name ?? '')}. Servers 2.9 and 2.10 reject this; --local gives the import another subject`
+}
+
 export function withImport(imports: Import[] = [], added: Import): Import[] {
   checkSubject(added.subject, 'SUBJECT', {wildcards: true})
   checkRenaming(added.subject, localSubject(added))
   const same = (other: Import) =>
     other.type === added.type &&
     (other.name === added.name ||
-      // A subject can receive messages from several streams, but a request goes to only one
-      // service.
-      (added.type === 'service'
-        ? overlap(localPattern(other), localPattern(added))
-        : other.account === added.account &&
-          (other.subject === added.subject ||
-            (overlap(localPattern(other), localPattern(added)) &&
-              overlap(other.subject, added.subject)))))
+      (other.account === added.account &&
+        (added.type === 'service'
+          ? overlapsLocally(other, added)
+          : other.subject === added.subject ||
+            (overlapsLocally(other, added) && overlap(other.subject, added.subject)))))
 
   const other = imports.find(same)
   if (!other) return [...imports, added]

@@ -3,9 +3,14 @@ import {join} from 'node:path'
 import type {KeyPair} from '@nats-io/nkeys'
 import {CliError} from '../../core/base/errors.ts'
 import {largest} from '../../core/base/integers.ts'
+import {
+  listKeyFolders,
+  listStoreFolders,
+  locate,
+  locateSeed,
+} from '../../core/connection/nsc-folders.ts'
 import {isMissing, readIfExists, replaceFile, writeOwnFile} from '../../core/os/files.ts'
 import type {AccountClaims, Claims, OperatorClaims, Role, Type, UserLimits} from './claims.ts'
-import {listKeyFolders, listStoreFolders, locate} from './folders.ts'
 import {readJwt} from './jwt.ts'
 import {extractKey, getSeed} from './nkeys.ts'
 
@@ -33,8 +38,7 @@ export const accountFile = ({name: operator}: Operator, name: string) =>
   join(accountFolder(operator, name), `${name}.jwt`)
 export const userFile = ({name: account, operator}: Account, name: string) =>
   join(accountFolder(operator.name, account), 'users', `${name}.jwt`)
-export const keyFile = (publicKey: string): string =>
-  locate(listKeyFolders(), 'keys', publicKey.charAt(0), publicKey.slice(1, 3), `${publicKey}.nk`)
+export const keyFile = locateSeed
 export const credsFile = (operator: string, account: string, user: string): string =>
   locate(listKeyFolders(), 'creds', operator, account, `${user}.creds`)
 

@@ -22,7 +22,7 @@ import {pickName} from '../../core/output/ask.ts'
 import {isErrorTerminal, isInputTerminal} from '../../core/output/terminal.ts'
 import {tryConnection} from './check.ts'
 import {removeOverruled} from './logins.ts'
-import {embedFiles} from './references.ts'
+import {embedFiles, withAbsolutePaths} from './references.ts'
 import {type ConnectionResult, type MaskedContext, maskedContext, renderContext} from './render.ts'
 
 const paths = (helpValue: string, summary: string) =>
@@ -40,6 +40,11 @@ export const saveFlags = {
     ...mayBeEmpty,
     helpValue: 'TEXT',
     summary: 'Description of the context',
+  }),
+  nsc: Flags.string({
+    ...mayBeEmpty,
+    helpValue: 'URL',
+    summary: 'User in the store of nsc and `nats auth`: nsc://OPERATOR/ACCOUNT/USER',
   }),
   decode: Flags.custom<string>({
     ...mayBeEmpty,
@@ -94,6 +99,7 @@ export abstract class ContextCommand extends NatsCommand {
     source?: string,
   ): Promise<MaskedContext> {
     const given = givenSettings({...flags, ...(await resolveSchemas(flags))}, process.env)
+    given.settings = withAbsolutePaths(given.settings)
     const {url} = given.settings
     if (url) parseServers(url, given.variables.includes('NATS_URL') ? 'NATS_URL' : '--server')
     const copied = source === undefined ? undefined : readContext(source)
@@ -147,6 +153,7 @@ async function resolveSchemas(flags: SchemaFlags): Promise<SchemaFlags> {
 const savedSettings: Record<string, {key?: string; env?: string}> = {
   ...textSettings,
   tlsfirst: {key: 'tls_first'},
+  nsc: {key: 'nsc'},
   description: {key: 'description'},
   decode: {key: 'decode'},
   schema: {key: 'schema'},

@@ -1,6 +1,7 @@
 import {accessSync, constants, statSync} from 'node:fs'
+import {isAbsolute, resolve} from 'node:path'
 import {UsageError} from '../../core/base/errors.ts'
-import {MASK} from '../../core/base/secrets.ts'
+import {MASK, mayBeSecret} from '../../core/base/secrets.ts'
 import type {Context} from '../../core/connection/context-store/context.ts'
 import {
   describeReadError,
@@ -49,6 +50,19 @@ export function checkReference(key: ReferenceKey, value: string): ReferenceState
 
   const shown = shownLocation(value, mayHoldSecret(key))
   return {state: 'ERROR', reason: shown === MASK ? NOT_A_FILE : `${shown}: ${reason}`}
+}
+
+/** Makes relative paths absolute, so that the context works in every folder. */
+export function withAbsolutePaths(settings: Partial<Context>): Partial<Context> {
+  const resolved = {...settings}
+  for (const key of referenceKeys) {
+    const value = settings[key]
+    if (!value || /^(\w+:\/\/|data:)/.test(value) || /^[~$]/.test(value)) continue
+
+    const mayBeItself = mayHoldSecret(key) || mayBeSecret(value)
+    if (!isAbsolute(value) && (!mayBeItself || !unreadable(value))) resolved[key] = resolve(value)
+  }
+  return resolved
 }
 
 export function missingReferences(context: Context): string[] {

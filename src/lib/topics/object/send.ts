@@ -40,6 +40,7 @@ export function chunkSender(
   let failure: CliError | undefined
   let isOutcomeUnknown = false
   let chunks = 0
+  let showProgress = () => {}
 
   /** The number of stored chunks before the first one without an acknowledgement. */
   let stored = 0
@@ -59,6 +60,7 @@ export function chunkSender(
         early.delete(stored++)
       }
     },
+    onBatchEnd: () => showProgress(),
     onRefused(_, error) {
       if (error instanceof UnknownOutcomeError) isOutcomeUnknown = true
       failure ??= error
@@ -79,6 +81,7 @@ export function chunkSender(
   async function send(source: UploadSource, progress: (stored: number) => void): Promise<Sent> {
     const hash = createHash('sha256')
     let size = 0
+    showProgress = () => progress(Math.min(size, stored * chunkSize))
     for await (const block of source.read(blocks, signal)) {
       hash.update(block.buffer.subarray(0, block.size))
       size += block.size
@@ -94,8 +97,6 @@ export function chunkSender(
           : undefined
         publisher.send({subject, headers, data, number, block})
       }
-
-      progress(Math.min(size, stored * chunkSize))
     }
 
     await publisher.answeredAll()

@@ -1,4 +1,5 @@
 import {UsageError} from '../../../../lib/core/base/errors.ts'
+import {quote} from '../../../../lib/core/base/text.ts'
 import {
   examples,
   Flags,
@@ -6,8 +7,9 @@ import {
   positiveDuration,
   textFlag,
 } from '../../../../lib/core/flags/flags.ts'
+import {checkSubject, covers} from '../../../../lib/core/message/subject.ts'
 import {AccountCommand} from '../../../../lib/topics/auth/command.ts'
-import {findShared, sharedArgs} from '../../../../lib/topics/auth/exports.ts'
+import {findExported, sharedArgs} from '../../../../lib/topics/auth/exports.ts'
 import {writeNew} from '../../../../lib/topics/auth/files.ts'
 import {signActivation} from '../../../../lib/topics/auth/imports.ts'
 import {findAccountKey, operatorFlag} from '../../../../lib/topics/auth/select.ts'
@@ -26,6 +28,7 @@ export default class AuthAccountExportsActivation extends AccountCommand {
       helpValue: 'ACCOUNT',
       summary: 'Account that may import: its public key, or its name in the store',
     }),
+    subject: textFlag('SUBJECT', 'Limit the token to this part of an export with wildcards'),
     expiry: positiveDuration({summary: 'How long the token is valid (default: always)'}),
     output: textFlag('FILE', 'Write to this file instead of stdout'),
     force: override('Replace an existing --output file'),
@@ -33,7 +36,14 @@ export default class AuthAccountExportsActivation extends AccountCommand {
 
   async run() {
     const {args, flags, account} = await this.parseAccount(AuthAccountExportsActivation)
-    const exported = findShared(account.claims.nats, 'exports', args.subject)
+    const exported = findExported(account.claims.nats, args.subject)
+    const {subject = exported.subject} = flags
+    checkSubject(subject, '--subject', {wildcards: true})
+    if (!covers(exported.subject, subject)) {
+      throw new UsageError(
+        `--subject: ${quote(subject)} is not a part of ${quote(exported.subject)}`,
+      )
+    }
     if (!exported.token_req) {
       const hint = 'to require a token, use nats auth account exports edit --activation'
       throw new UsageError(`every account may import ${exported.subject} without a token`, hint)
@@ -41,10 +51,10 @@ export default class AuthAccountExportsActivation extends AccountCommand {
 
     const target = findAccountKey(account.operator, flags['target-account'])
     const expires = flags.expiry && Math.ceil((Date.now() + flags.expiry) / 1000)
-    const token = signActivation(account, exported, target, expires)
+    const token = signActivation(account, {...exported, subject}, target, expires)
 
     if (flags.output === undefined) this.log(token)
     else writeNew(flags.output, `${token}\n`, flags.force)
-    return {subject: exported.subject, account: target, expires, token}
+    return {subject, account: target, expires, token}
   }
 }

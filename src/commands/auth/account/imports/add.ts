@@ -1,3 +1,4 @@
+import {UsageError} from '../../../../lib/core/base/errors.ts'
 import {Args, examples, Flags, textFlag} from '../../../../lib/core/flags/flags.ts'
 import {checkSubject} from '../../../../lib/core/message/subject.ts'
 import {askText} from '../../../../lib/core/output/ask.ts'
@@ -8,26 +9,28 @@ import {readText} from '../../../../lib/topics/auth/files.ts'
 import {
   applyImportFlags,
   completeImport,
+  describeSharedService,
   findSourceAccount,
   importFlags,
+  readActivation,
   renderImport,
   withImport,
 } from '../../../../lib/topics/auth/imports.ts'
-import {accountArg, operatorFlag} from '../../../../lib/topics/auth/select.ts'
+import {accountArg, chooseAccount, operatorFlag} from '../../../../lib/topics/auth/select.ts'
 
 export default class AuthAccountImportsAdd extends AccountCommand {
   readonly impact = 'writes'
   static override summary = 'Import a subject from another account'
   static override description =
-    'If the other account is stored here, its export is checked, and a required activation token is created.'
+    'If the other account is stored here, its export is checked, and a required activation token is created. With --activation, all arguments, --source and --service default to those of the token.'
   static override aliases = ['new', 'a', 'n']
   static override examples = examples(
     'events "ev.>" OTHER --source SHOP --local "shop.ev.>"',
     'stock stock.get OTHER --source SHOP --service',
   )
   static override args = {
-    name: Args.string({required: true, description: 'Name of the import'}),
-    subject: Args.string({required: true, description: 'Subject as the other account exports it'}),
+    name: Args.string({description: 'Name of the import'}),
+    subject: Args.string({description: 'Subject as the other account exports it'}),
     account: accountArg,
   }
   static override flags = {
@@ -39,26 +42,39 @@ export default class AuthAccountImportsAdd extends AccountCommand {
   }
 
   async run() {
-    const {args, flags, account} = await this.parseAccount(AuthAccountImportsAdd)
+    const {args, flags} = await this.parse(AuthAccountImportsAdd)
+    const token = flags.activation === undefined ? undefined : await readText(flags.activation)
+    const {allowed, importer} = token === undefined ? {} : readActivation(token)
+    const {name = allowed?.name, subject = allowed?.subject} = args
+    if (name === undefined || subject === undefined) {
+      const missing = name === undefined ? 'name' : 'subject'
+      throw new UsageError(
+        `required argument '${missing}' not provided`,
+        'give NAME and SUBJECT, or --activation',
+      )
+    }
+
+    const account = await chooseAccount(args.account ?? importer, flags.operator)
     const {key, source} = findSourceAccount(
       account,
-      flags.source ?? (await askText('Account to import from', '--source')),
+      flags.source ?? allowed?.account ?? (await askText('Account to import from', '--source')),
     )
-    const token = flags.activation === undefined ? undefined : await readText(flags.activation)
     const wanted: Import = {
-      name: args.name,
-      subject: args.subject,
+      name,
+      subject,
       account: key,
-      type: flags.service ? 'service' : 'stream',
+      type: flags.service ? 'service' : (allowed?.type ?? 'stream'),
     }
     applyImportFlags(wanted, flags)
-    checkSubject(args.subject, 'SUBJECT', {wildcards: true})
+    checkSubject(subject, 'SUBJECT', {wildcards: true})
     const imported = completeImport(account, wanted, source, token)
 
-    await changeAccount(account, ({nats}) => {
+    const changed = await changeAccount(account, ({nats}) => {
       nats.imports = withImport(nats.imports, imported)
     })
 
+    const shared = describeSharedService(changed.claims.nats.imports, imported)
+    if (shared) this.warn(shared)
     this.log(renderImport(imported, source?.name))
     return imported
   }

@@ -5,6 +5,7 @@ import {findShared, sharedArgs} from '../../../../lib/topics/auth/exports.ts'
 import {
   applyImportFlags,
   checkCycle,
+  describeSharedService,
   importFlags,
   renderImport,
   sourceName,
@@ -25,7 +26,7 @@ export default class AuthAccountImportsEdit extends AccountCommand {
     const {args, flags, account} = await this.parseAccount(AuthAccountImportsEdit)
     let imported = findShared(account.claims.nats, 'imports', args.subject)
 
-    await changeAccount(account, ({nats}) => {
+    const changed = await changeAccount(account, ({nats}) => {
       const found = findShared(nats, 'imports', args.subject)
       imported = {...found}
       applyImportFlags(imported, flags)
@@ -37,6 +38,8 @@ export default class AuthAccountImportsEdit extends AccountCommand {
       nats.imports = nats.imports?.map((other) => (other === found ? imported : other))
     })
 
+    const shared = flags.local && describeSharedService(changed.claims.nats.imports, imported)
+    if (shared) this.warn(shared)
     this.log(renderImport(imported, sourceName(account, imported)))
     return imported
   }

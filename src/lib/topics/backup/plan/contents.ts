@@ -1,4 +1,4 @@
-import {CliError} from '../../../core/base/errors.ts'
+import {CliError, PAYLOAD_LIMITS} from '../../../core/base/errors.ts'
 import type {StreamConfig, StreamState} from '../../../core/jetstream/streams.ts'
 import type {ArchivedConsumer, ArchivedMessage, ArchiveEntry} from '../archive/format.ts'
 import {checkMessageSize} from '../archive/validate.ts'
@@ -50,7 +50,7 @@ export class RestoredContents {
 
     throw new CliError(
       `message ${sequence} has ${size} bytes, and exceeds the max_payload of the server, ${this.maxPayload}`,
-      {hint: 'nothing was restored; raise max_payload in the configuration of the server'},
+      {hint: `nothing was restored; raise ${PAYLOAD_LIMITS}`},
     )
   }
 

@@ -1,5 +1,5 @@
 import {nuid} from '@nats-io/nats-core'
-import {CliError} from '../../../core/base/errors.ts'
+import {CliError, PAYLOAD_LIMITS} from '../../../core/base/errors.ts'
 import {encodeHeaders, parseHeaders} from '../../../core/message/headers.ts'
 import {
   type FrameMessage,
@@ -87,7 +87,7 @@ export function checkSize({connection}: BenchClient, size: number): void {
     throw new CliError(
       `a message of ${size} bytes, headers included, exceeds the limit of the server (${limit})`,
       {
-        hint: 'reduce --size, or increase max_payload on the server',
+        hint: `reduce --size, or raise ${PAYLOAD_LIMITS}`,
       },
     )
   }

@@ -1,9 +1,9 @@
 import {existsSync} from 'node:fs'
 import {join, resolve} from 'node:path'
-import {isObject} from '../../core/base/json.ts'
-import {parseDocument} from '../../core/documents/json-file.ts'
-import {readIfExists} from '../../core/os/files.ts'
-import {configFolder, dataHome, homeFolder} from '../../core/os/platform.ts'
+import {isObject} from '../base/json.ts'
+import {parseDocument} from '../documents/json-file.ts'
+import {readIfExists} from '../os/files.ts'
+import {configFolder, dataHome, homeFolder} from '../os/platform.ts'
 
 // Where the store is. Files are searched in all of these folders; new ones go to the first.
 
@@ -39,3 +39,6 @@ export function locate(folders: string[], ...names: string[]): string {
   const paths = folders.map((folder) => join(folder, ...names))
   return paths.find(existsSync) ?? paths[0]!
 }
+
+export const locateSeed = (publicKey: string): string =>
+  locate(listKeyFolders(), 'keys', publicKey.charAt(0), publicKey.slice(1, 3), `${publicKey}.nk`)
