@@ -166,8 +166,10 @@ class Attempt implements OrderedReader {
     const {api, session, slice, plan, consumer} = this
     const {pending, after, isUnused, bound} = await consumer.create()
 
+    // The last message of another stream could be behind the end, and nothing would be read.
+    const needsSameStream = session.hasBegun || ('last' in plan.start && !session.isFollowing)
     // The consumer must exist first: if the stream is replaced later, the consumer ends with it.
-    if (session.hasBegun) await session.checkStream(api)
+    if (needsSameStream) await session.checkStream(api)
     else if (session.isFollowing) await this.checkFirst()
     this.ended.signal.throwIfAborted()
 
