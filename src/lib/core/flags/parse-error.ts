@@ -12,6 +12,16 @@ import {quote, truncate} from '../base/text.ts'
 
 type ParseError = Error & {oclif?: unknown; args?: (string | {name: string})[]; flags?: string[]}
 
+/** Flags of nsc and ours for the same purpose. The nearest spelling would be another flag. */
+const NSC_FLAGS = new Map([
+  ['allow-pub', ['pub-allow']],
+  ['allow-sub', ['sub-allow']],
+  ['allow-pubsub', ['pub-allow', 'sub-allow']],
+  ['deny-pub', ['pub-deny']],
+  ['deny-sub', ['sub-deny']],
+  ['deny-pubsub', ['pub-deny', 'sub-deny']],
+])
+
 /** Finds the first unknown flag, and words after a secret, which errors must not print. */
 function scan(
   argv: string[],
@@ -56,7 +66,9 @@ export function toUsageError(
   const help = `see: nats ${command.replaceAll(':', ' ')} --help`
   const {unknown, behindSecret} = scan(argv, flags)
   if (unknown !== undefined) {
-    const near = nearest(unknown.replace(/^-+/, ''), Object.keys(flags))
+    const name = unknown.replace(/^-+/, '')
+    const ours = NSC_FLAGS.get(name)?.filter((flag) => flag in flags)
+    const near = ours?.join(' and --') || nearest(name, Object.keys(flags))
     return new UsageError(
       `unknown flag '${shownFlag(unknown)}'`,
       near ? `did you mean --${near}?` : help,
