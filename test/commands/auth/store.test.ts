@@ -328,6 +328,24 @@ test('seeds are shown only with --secrets', async () => {
   )
 })
 
+test('auth check finds lists that were stored as one subject', async () => {
+  const {options, run, json, file} = place()
+  await run('auth init O', 'auth account keys add APP r --pub-deny a,b.{{tag(x,y)}}')
+  expect((await run('auth check'))[0]).not.toContain('comma')
+
+  const {readJwt, signJwt} = await import('../../../src/lib/topics/auth/jwt.ts')
+  const {extractKey} = await import('../../../src/lib/topics/auth/nkeys.ts')
+  const {key, users} = await json('auth account info APP --secrets')
+  const {claims} = readJwt<object>(users[0].token, 'the user')
+  const listed = {...claims, nats: {...claims.nats, pub: {deny: ['admin.>,billing.>']}}}
+  const jwt = signJwt(listed, extractKey(key.key, 'the account'))
+  writeFileSync(file('stores/O/accounts/APP/users/app.jwt'), jwt)
+
+  const {stdout, code} = await nats('auth check', options)
+  expect(code).toBe(10)
+  expect(stdout).toContain('user app of APP: deny "admin.>,billing.>"')
+})
+
 test('auth check finds JWTs and imports that servers would reject', async () => {
   const {home, run, file} = place()
   await run(

@@ -20,6 +20,7 @@ import {
   clearPermissions,
   hasPermissions,
   permissionFlags,
+  splitPermissionFlags,
 } from '../../../lib/topics/auth/user-limits.ts'
 
 const defaultPermissionFlags = {...permissionFlags, 'clear-permissions': clearPermissions}
@@ -68,6 +69,7 @@ Permissions are the defaults for users that have none of their own. With --callo
         applyCalloutFlags(nats, account, flags, keys)
       },
       keys,
+      flags['clear-permissions'] ? account.claims.sub : undefined,
     )
 
     this.log(renderAccount(changed))
@@ -83,7 +85,7 @@ function applyDefaultPermissions(
   flags: FlagValues<typeof defaultPermissionFlags>,
 ): void {
   const permissions = flags['clear-permissions'] ? {} : {...nats.default_permissions}
-  applyPermissionFlags(permissions, flags)
+  applyPermissionFlags(permissions, splitPermissionFlags(flags))
   if (hasPermissions(permissions) || hasPermissions(nats.default_permissions)) {
     nats.default_permissions = permissions
   }

@@ -3,6 +3,7 @@ import {examples, Flags} from '../../../lib/core/flags/flags.ts'
 import {renderTable} from '../../../lib/core/output/table.ts'
 import {selectedOperator} from '../../../lib/topics/auth/select.ts'
 import {listAccounts, operators} from '../../../lib/topics/auth/store.ts'
+import {warnAboutCopies} from '../../../lib/topics/auth/two-stores.ts'
 
 export default class AuthOperatorList extends NatsCommand {
   readonly impact = 'reads'
@@ -29,6 +30,7 @@ export default class AuthOperatorList extends NatsCommand {
       }
     })
 
+    for (const {name} of result) warnAboutCopies(name)
     if (flags.names) {
       for (const {name} of result) this.log(name)
     } else if (result.length === 0) {

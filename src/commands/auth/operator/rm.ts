@@ -33,6 +33,7 @@ export default class AuthOperatorRm extends NatsCommand {
     if (selectedOperator() === name) selectOperator('')
 
     this.log(`Removed ${effect}; ${seeds}`)
+    this.warn('servers that trust the operator keep accepting its users')
     return result
   }
 }

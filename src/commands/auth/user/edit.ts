@@ -19,7 +19,7 @@ export default class AuthUserEdit extends NatsCommand {
   readonly impact = 'writes'
   static override summary = 'Edit a user'
   static override description =
-    'Settings without a flag are kept. A list of subjects replaces the existing one; --clear-permissions removes all of them first. New permissions need new credentials, which --credential writes. Old credentials keep their permissions until they are revoked.'
+    'Settings without a flag are kept. A list of subjects replaces the existing one, with a warning if that allows more; --clear-permissions removes all of them first. New permissions need new credentials, which --credential writes. Old credentials keep their permissions until they are revoked.'
   static override aliases = ['update']
   static override examples = examples('alice SHOP --pub-allow "orders.>" --credential alice.creds')
   static override args = userArgs
@@ -43,13 +43,17 @@ export default class AuthUserEdit extends NatsCommand {
       )
     }
 
-    const changed = await changeUser(user, (nats) => {
-      if (flags['clear-permissions']) Object.assign(nats, NO_PERMISSIONS)
-      if (!role) applyUserFlags(nats, flags)
-      if (flags.tags || flags['no-tags']) {
-        Object.assign(nats, withTags(nats.tags, flags.tags, flags['no-tags']))
-      }
-    })
+    const changed = await changeUser(
+      user,
+      (nats) => {
+        if (flags['clear-permissions']) Object.assign(nats, NO_PERMISSIONS)
+        if (!role) applyUserFlags(nats, flags)
+        if (flags.tags || flags['no-tags']) {
+          Object.assign(nats, withTags(nats.tags, flags.tags, flags['no-tags']))
+        }
+      },
+      {isCleared: flags['clear-permissions']},
+    )
     if (flags.credential !== undefined) writeCredentials(flags.credential, changed, {force: true})
 
     this.log(renderUser(changed))

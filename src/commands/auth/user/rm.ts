@@ -1,8 +1,11 @@
 import {confirmation, examples, Flags} from '../../../lib/core/flags/flags.ts'
+import {compareAccess} from '../../../lib/topics/auth/access/compare.ts'
+import {announceEdit} from '../../../lib/topics/auth/access/effect.ts'
 import {changeAccount} from '../../../lib/topics/auth/change.ts'
 import {removeUser} from '../../../lib/topics/auth/change-user.ts'
 import {AccountCommand} from '../../../lib/topics/auth/command.ts'
 import {kindOfKey} from '../../../lib/topics/auth/nkeys.ts'
+import {addRevocation} from '../../../lib/topics/auth/revocations.ts'
 import {chooseUser, operatorFlag, userArgs} from '../../../lib/topics/auth/select.ts'
 import {listUsers, type User} from '../../../lib/topics/auth/store.ts'
 
@@ -42,17 +45,19 @@ export default class AuthUserRm extends AccountCommand {
       : `revoke user ${name}`
     if (flags['dry-run']) return this.changes.preview(effect, result)
 
+    // Before the question, so that the answer can be to start again with --revoke.
+    if (user) {
+      const claims = structuredClone(account.claims)
+      if (flags.revoke) addRevocation(claims.nats, account, key)
+      announceEdit(compareAccess({before: {...user, account: {...account, claims}}}))
+    }
+
     await this.changes.confirm(
       user ? `Remove the user ${name} of account ${account.name}?` : `Revoke the user ${name}?`,
       flags,
     )
 
-    if (flags.revoke) {
-      await changeAccount(account, ({nats}) => {
-        nats.revocations = {...nats.revocations, [key]: Math.floor(Date.now() / 1000)}
-      })
-    }
-
+    if (flags.revoke) await changeAccount(account, ({nats}) => addRevocation(nats, account, key))
     if (user) await removeUser(user)
 
     this.log(user ? `Removed user ${name} of account ${account.name}` : `Revoked user ${name}`)

@@ -1,9 +1,12 @@
 import {rmSync} from 'node:fs'
 import type {KeyPair} from '@nats-io/nkeys'
-import {CliError, UsageError} from '../../core/base/errors.ts'
+import {CliError} from '../../core/base/errors.ts'
 import {quote} from '../../core/base/text.ts'
 import {checkName} from '../../core/connection/context-store/context.ts'
 import {readIfExists, writeOwnFile} from '../../core/os/files.ts'
+import {writeWarning} from '../../core/output/warning.ts'
+import {compareAccess} from './access/compare.ts'
+import {announceEdit} from './access/effect.ts'
 import {changing, refuseTaken, resigned} from './change.ts'
 import type {UserLimits} from './claims.ts'
 import {credentials} from './files.ts'
@@ -30,10 +33,9 @@ import {
 } from './store.ts'
 import {checkRoleTags} from './user-limits.ts'
 
-export const bearerRefused = ({name}: Account) =>
-  new UsageError(
-    `account ${name} does not allow bearer users`,
-    `leave out --bearer, or allow them: nats auth account edit ${name} --bearer`,
+export const warnAboutBearer = ({name}: Account): void =>
+  writeWarning(
+    `WARNING: servers reject bearer users until account ${name} allows them: nats auth account edit ${name} --bearer`,
   )
 
 export async function createUser(
@@ -44,7 +46,7 @@ export async function createUser(
 ) {
   checkName(name, 'user')
   const key = newKey('user')
-  return changing(() => {
+  return changing(known.operator.name, () => {
     const account = readAccount(known.operator, known.name) ?? known
     const file = userFile(account, name)
     refuseTaken(file, 'user', name)
@@ -64,17 +66,20 @@ export async function createUser(
     )
     saveKey(key)
     writeOwnFile(file, jwt)
-    return {name, file, ...readJwt<UserLimits>(jwt, file), account}
+
+    const user = {name, file, ...readJwt<UserLimits>(jwt, file), account}
+    announceEdit(compareAccess({after: user}))
+    if (isBearerRefused(user)) warnAboutBearer(account)
+    return user
   })
 }
 
-/** Signs a user, unless servers would reject it. */
+/** Signs a user, unless it lacks a tag that its role needs. */
 function signUser(claims: User['claims'], account: Account, signer: KeyPair): string {
   const {issuer_account: _, ...nats} = claims.nats
   const {sub} = account.claims
   const iss = signer.getPublicKey()
   const user = {claims: {...claims, iss}, account}
-  if (isBearerRefused(user)) throw bearerRefused(account)
 
   const role = findUserRole(user)
   if (role) checkRoleTags(role, nats.tags, account.claims.nats.tags)
@@ -83,32 +88,34 @@ function signUser(claims: User['claims'], account: Account, signer: KeyPair): st
 }
 
 /**
- * Changes a user, and its stored credentials. A user that servers reject is signed again even
- * without changes.
+ * Changes a user and its stored credentials, and warns about access that this grants as a side
+ * effect. A user that is revoked, or whose signing key is gone, is signed again even without changes.
+ *
+ * @param options.isCleared whether the user got --clear-permissions
  */
 export async function changeUser(
   user: User,
   change: (nats: User['claims']['nats']) => void,
+  {isCleared = false} = {},
 ): Promise<User> {
-  return changing(() => {
+  return changing(user.account.operator.name, () => {
     const account = readAccount(user.account.operator, user.account.name) ?? user.account
     const saved = {...(readUser(account, user.name) ?? user), account}
     const changed = resigned(
       saved,
       (claims) => change(claims.nats),
       (claims) => signUser(claims, account, userSigner(saved)),
-      {
-        isAccepted:
-          listUserSigners(account).includes(saved.claims.iss) &&
-          !isRevoked(saved) &&
-          !isBearerRefused(saved),
-      },
+      {isAccepted: listUserSigners(account).includes(saved.claims.iss) && !isRevoked(saved)},
     )
 
     const creds = credsFile(account.operator.name, account.name, user.name)
     const key = readIfExists(creds) === undefined ? undefined : findKey(changed.claims.sub)
     if (key) writeOwnFile(creds, credentials(changed.jwt, key))
-    return {...changed, account}
+
+    const after = {...changed, account}
+    announceEdit(compareAccess({before: saved, after}), isCleared ? saved.claims.sub : undefined)
+    if (isBearerRefused(after)) warnAboutBearer(account)
+    return after
   })
 }
 
@@ -136,7 +143,7 @@ export const userJwtUntil = (user: User, exp: number) =>
 
 /** Removes a user. Its key is kept, to identify the user later. */
 export const removeUser = (user: User): Promise<void> =>
-  changing(() => {
+  changing(user.account.operator.name, () => {
     rmSync(user.file, {force: true})
     rmSync(credsFile(user.account.operator.name, user.account.name, user.name), {force: true})
   })

@@ -5,11 +5,14 @@ import {CliError, ExitCode, UsageError} from '../../core/base/errors.ts'
 import {quote} from '../../core/base/text.ts'
 import {checkName} from '../../core/connection/context-store/context.ts'
 import {readIfExists, withLock, writeOwnFile} from '../../core/os/files.ts'
+import {compareAccess} from './access/compare.ts'
+import {announceEdit} from './access/effect.ts'
 import {checkNumbers, UNLIMITED} from './account-limits.ts'
 import type {AccountClaims, Claims, OperatorClaims, Type} from './claims.ts'
 import {withTags} from './flags.ts'
 import {nscFolder} from './folders.ts'
 import {readJwt, signJwt} from './jwt.ts'
+import {recordEdit} from './lineage.ts'
 import {newKey} from './nkeys.ts'
 import {
   type Account,
@@ -26,15 +29,17 @@ import {
   saveKey,
   signerAmong,
 } from './store.ts'
+import {refuseCopies, warnAboutNewOperator} from './two-stores.ts'
 
 /** The name of the system account of new operators. */
 export const SYSTEM = 'SYSTEM'
 
 /**
- * Changes the store under a lock. `work` must be synchronous, and read the files that it changes,
+ * Changes an operator's part of the store under a lock. `work` must be synchronous, and read the files that it changes,
  * because another process may have changed them before.
  */
-export async function changing<T>(work: () => T): Promise<T> {
+export async function changing<T>(operator: string, work: () => T): Promise<T> {
+  refuseCopies(operator)
   try {
     return await withLock(join(nscFolder(), 'store.lock'), work)
   } catch (cause) {
@@ -97,7 +102,7 @@ export async function addOperator({name, jwt, accounts, keys}: WholeOperator): P
   }
 
   const file = operatorFile(name)
-  return changing(() => {
+  return changing(name, () => {
     refuseTaken(file, 'operator', name)
     for (const key of keys) saveKey(key)
     for (const account of accounts) {
@@ -111,6 +116,7 @@ export async function addOperator({name, jwt, accounts, keys}: WholeOperator): P
     const about = {managed: false, name, kind: 'operator', version: '1'}
     writeOwnFile(join(operatorFolder(name), '.nsc'), JSON.stringify(about))
     writeOwnFile(file, jwt)
+    warnAboutNewOperator(name)
     return {name, file, ...readJwt<OperatorClaims>(jwt, file, 'operator')}
   })
 }
@@ -171,7 +177,7 @@ export async function changeOperator(
   change: (nats: Operator['claims']['nats']) => void,
   keys: KeyPair[] = [],
 ): Promise<Operator> {
-  return changing(() => {
+  return changing(operator.name, () => {
     const saved = readOperator(operator.name) ?? operator
     return resigned(
       saved,
@@ -204,7 +210,7 @@ export async function createAccount(
 
   const file = accountFile(operator, name)
   const key = newKey('account')
-  return changing(() => {
+  return changing(operator.name, () => {
     refuseTaken(file, 'account', name)
     const signing = signerAmong(
       signer === undefined ? signers : [signer],
@@ -220,18 +226,20 @@ export async function createAccount(
 }
 
 /**
- * Changes an account. It is signed again even without changes if its operator no longer has the key
- * that signed it.
+ * Changes an account, and warns about access that this grants as a side effect. It is signed again
+ * even without changes if its operator no longer has the key that signed it.
  *
  * @param keys new keys to save; `change` can add some
+ * @param cleared the public key of the account or role that got --clear-permissions
  */
 export async function changeAccount(
   account: Account,
   change: (claims: Account['claims']) => void,
   keys: KeyPair[] = [],
+  cleared?: string,
 ): Promise<Account> {
   const {operator} = account
-  return changing(() => {
+  return changing(operator.name, () => {
     const saved = readAccount(operator, account.name) ?? account
     const {iss} = saved.claims
 
@@ -250,7 +258,11 @@ export async function changeAccount(
       (claims) => signJwt(claims, signerAmong(signers, `operator ${operator.name}`)),
       {isAccepted: isTrusted(saved), keys},
     )
-    return {...changed, operator}
+
+    const after = {...changed, operator}
+    announceEdit(compareAccess({before: saved, after}), cleared)
+    recordEdit(saved, after)
+    return after
   })
 }
 

@@ -1,3 +1,4 @@
+import {quote} from '../../core/base/text.ts'
 import {covers} from '../../core/message/subject.ts'
 import {statIfExists} from '../../core/os/files.ts'
 import {isWindows} from '../../core/os/platform.ts'
@@ -5,7 +6,7 @@ import type {Finding, Severity} from '../../core/output/findings.ts'
 import {duration} from '../../core/output/human.ts'
 import {checkNumbers} from './account-limits.ts'
 import {checkCallout} from './callout/settings.ts'
-import type {Claims} from './claims.ts'
+import type {Claims, Permissions} from './claims.ts'
 import {localSubject} from './exports.ts'
 import {cleanTag} from './flags.ts'
 import {checkRenaming} from './imports.ts'
@@ -20,17 +21,24 @@ import {
   isTrusted,
   keyFile,
   listAccounts,
+  listRoles,
   listUserSigners,
   listUsers,
   operators,
 } from './store.ts'
-import {hasPermissions} from './user-limits.ts'
+import {describeCopies} from './two-stores.ts'
+import {hasPermissions, splitSubjects} from './user-limits.ts'
 
 export const CHECKS = {
   damaged: {title: 'Unreadable JWTs'},
   expired: {title: 'Expired JWTs, and JWTs that expire soon', why: 'Servers reject them.'},
   signers: {title: 'JWTs signed with a wrong key', why: 'Servers reject them.'},
   rejected: {title: 'Settings that servers reject'},
+  commas: {
+    title: 'Permissions with a comma',
+    why: 'Servers read a list as one subject, so it allows or denies none of its entries.',
+  },
+  copies: {title: 'Operators in two stores', why: 'Only the first copy is checked.'},
   tags: {title: 'Tags with upper case letters', why: 'Roles and servers do not match them.'},
   imports: {title: 'Imports without an export', why: 'They receive no messages.'},
   callout: {
@@ -81,14 +89,36 @@ export function checkStore(only: string | undefined, expiry: number) {
     else find('keys', 'warning', object, keyFile(sub))
   }
 
+  const checkCommas = (object: string, {pub, sub}: Permissions = {}) => {
+    for (const kind of ['allow', 'deny'] as const) {
+      for (const subject of new Set([...(pub?.[kind] ?? []), ...(sub?.[kind] ?? [])])) {
+        if (splitSubjects(subject).length === 1) continue
+        find(
+          'commas',
+          kind === 'deny' ? 'critical' : 'warning',
+          object,
+          `${kind} ${quote(subject)}`,
+        )
+      }
+    }
+  }
+
   const all = operators(onBroken).filter(({name}) => only === undefined || name === only)
   const accounts = all.flatMap((operator) => listAccounts(operator, onBroken))
   const users = accounts.flatMap((account) => listUsers(account, onBroken))
-  for (const operator of all) checkCommon(`operator ${operator.name}`, operator.claims)
+  for (const {name, claims} of all) {
+    checkCommon(`operator ${name}`, claims)
+    const copies = describeCopies(name)
+    if (copies) find('copies', 'warning', `operator ${name}`, copies)
+  }
 
   for (const account of accounts) {
     const object = `account ${account.name}`
     checkCommon(object, account.claims)
+    checkCommas(object, account.claims.nats.default_permissions)
+    for (const {role, template} of listRoles(account)) {
+      checkCommas(`role ${role} of ${account.name}`, template)
+    }
     if (!isTrusted(account)) find('signers', 'critical', object, `signed by ${account.claims.iss}`)
     for (const evidence of rejectedSettings(account)) find('rejected', 'critical', object, evidence)
     for (const evidence of lostImports(account, accounts)) {
@@ -102,6 +132,7 @@ export function checkStore(only: string | undefined, expiry: number) {
   for (const user of users) {
     const object = `user ${user.name} of ${user.account.name}`
     checkCommon(object, user.claims)
+    checkCommas(object, user.claims.nats)
     if (!listUserSigners(user.account).includes(user.claims.iss)) {
       find('signers', 'critical', object, `signed by ${user.claims.iss}`)
     }

@@ -20,6 +20,7 @@ export abstract class AccountCommand extends NatsCommand {
   protected async store(plan: PlannedImport, flags: {force?: boolean}, keys: KeyPair[] = []) {
     if (plan.differences.length > 0) {
       this.changes.show(describeReplacement(plan), flags)
+      for (const gain of plan.gains) this.warn(gain)
       await this.changes.confirm(`Replace the stored ${plan.title}?`, flags)
     }
 

@@ -106,7 +106,7 @@ function typeSections(claims: Claims, role?: Role): Section[] {
       const {bearer_token: isBearer = false} = role?.template ?? user.nats
       return [
         configuration(['Role', role?.role], ['Bearer Token', isBearer]),
-        ...userSections(user, role),
+        ...userSections(user),
       ]
     }
     case 'operator': {

@@ -1,5 +1,6 @@
 import {duration} from '../../core/output/human.ts'
 import {type Row, renderRecord, type Section} from '../../core/output/record.ts'
+import {applyToUser} from './access/applied.ts'
 import type {
   AccountClaims,
   AuthorizationResponseClaims,
@@ -9,7 +10,7 @@ import type {
   UserLimits,
 } from './claims.ts'
 import {isCurrent, readJwt} from './jwt.ts'
-import {renderAccountClaims, shownTime} from './render.ts'
+import {appliedSections, calloutRow, renderAccountClaims, shownTime} from './render.ts'
 import {hideSecrets} from './secrets.ts'
 import {
   type Account,
@@ -21,7 +22,8 @@ import {
   listUserSigners,
   operators,
 } from './store.ts'
-import {permissionSections} from './user-limits.ts'
+import {warnAboutCopies} from './two-stores.ts'
+import {hasPermissions, permissionSections} from './user-limits.ts'
 
 type Signer = {operator?: string; account?: string; role?: string}
 
@@ -91,12 +93,19 @@ export function findOrigin(claims: Claims) {
     nats.type === 'user' &&
     account !== undefined &&
     isRevoked({claims: claims as Claims<UserLimits>, account})
-  return {signer, role, signedBy, isRemoved, revoked}
+  return {signer, account, role, signedBy, isRemoved, revoked}
 }
 
-/** The limits and permissions of a user, which are those of its role if it has one. */
-export function userSections(user: Claims<UserLimits>, role?: Role): Section[] {
-  if (role || !isScoped(user)) return permissionSections(role?.template ?? user.nats)
+/** The limits and permissions that apply to a user: its own, its role's, or the defaults. */
+export function userSections(user: Claims<UserLimits>): Section[] {
+  const {account, role} = findSigner(user)
+  if (account && (role || !isScoped(user))) {
+    return appliedSections(applyToUser({claims: user, account}))
+  }
+  if (!isScoped(user)) {
+    const unknown = 'default permissions of the account would apply, but it is not stored here'
+    return permissionSections(user.nats, hasPermissions(user.nats) ? undefined : unknown)
+  }
   return [
     {
       title: 'Permissions',
@@ -110,13 +119,13 @@ export function responseSections({error, jwt}: AuthorizationResponseClaims): Sec
   if (error || !jwt) return [{title: 'Refused', rows: [['Error', error || 'no reason']]}]
 
   const {claims} = readJwt<UserLimits>(jwt, 'the user in the response', 'user')
-  const {role, signer} = findOrigin(claims)
+  const {signer} = findOrigin(claims)
   const rows: Row[] = [
     ['User', claims.name || claims.sub],
     ['Account', claims.aud ?? signer.account ?? claims.nats.issuer_account ?? claims.iss],
     ['Valid', validity(claims)],
   ]
-  return [{title: 'Admitted', rows}, ...userSections(claims, role)]
+  return [{title: 'Admitted', rows}, ...userSections(claims)]
 }
 
 /** `User alice (UA…)` */
@@ -127,7 +136,8 @@ export function renderHeadline({name, sub, nats}: Claims): string {
 
 /** Explains the permissions, validity and signer of a JWT, as text and as JSON. */
 export function explainClaims(claims: Claims): {text: string; result: Explanation} {
-  const {signer, role, signedBy, isRemoved, revoked} = findOrigin(claims)
+  const {signer, account, signedBy, isRemoved, revoked} = findOrigin(claims)
+  if (signer.operator) warnAboutCopies(signer.operator)
   const {sub, iss, name = '', iat, nats} = claims
   const about: Row[] = [
     ['Signed by', [iss, signedBy]],
@@ -160,16 +170,17 @@ export function explainClaims(claims: Claims): {text: string; result: Explanatio
   }
 
   const user = claims as Claims<UserLimits>
-  const permissions = role?.template ?? user.nats
+  const permissions = account ? applyToUser({claims: user, account}).limits : user.nats
   const rows: Row[] = [
     ...about,
     ['Revoked', revoked || undefined],
+    ...(account ? [calloutRow({claims: user, account})] : []),
     ['Tags', nats.tags],
     ['Bearer Token', permissions.bearer_token ?? false],
   ]
 
   return {
-    text: renderRecord(headline, [{rows}, ...userSections(user, role)]),
+    text: renderRecord(headline, [{rows}, ...userSections(user)]),
     result: {...result, valid: valid && !revoked && !isRemoved, revoked, permissions},
   }
 }

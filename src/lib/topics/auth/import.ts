@@ -3,6 +3,8 @@ import {CliError, ExitCode, NotFoundError} from '../../core/base/errors.ts'
 import {quote} from '../../core/base/text.ts'
 import {checkName} from '../../core/connection/context-store/context.ts'
 import {writeOwnFile} from '../../core/os/files.ts'
+import {compareAccess} from './access/compare.ts'
+import {describeGains} from './access/effect.ts'
 import {changing} from './change.ts'
 import type {Claims} from './claims.ts'
 import {describeDifferences} from './differences.ts'
@@ -21,24 +23,31 @@ import {
 export type PlannedImport = {
   /** `account SHOP` */
   title: string
+  operator: string
   file: string
   jwt: string
   /** From the stored version; empty if there is none. */
   differences: string[]
+  /** Warnings about what it allows beyond the stored version. */
+  gains: string[]
   warning?: string
 }
 
-type Imported = {jwt: string; claims: Claims}
+type Imported = {jwt: string; claims: Claims<object>}
 
 export function planAccountImport(operator: Operator, imported: Imported): PlannedImport {
-  const {name, differences} = compare(listAccounts(operator), imported, 'account')
+  const {name, differences, stored} = compare(listAccounts(operator), imported, 'account')
   const isTrusted = listAccountSigners(operator).includes(imported.claims.iss)
   const warning = `operator ${operator.name} has not signed account ${name}, so servers reject it; check it, and sign it with: nats auth account edit ${name}`
   return {
     title: `account ${name}`,
     file: accountFile(operator, name),
     jwt: imported.jwt,
+    operator: operator.name,
     differences,
+    gains: stored
+      ? describeGains(compareAccess({before: stored, after: {...stored, ...imported}}))
+      : [],
     warning: isTrusted ? undefined : warning,
   }
 }
@@ -55,15 +64,31 @@ export function planUserImport(operator: Operator, imported: Imported): PlannedI
     )
   }
 
-  const {name, differences} = compare(listUsers(account), imported, 'user')
+  const {name, differences, stored} = compare(listUsers(account), imported, 'user')
   const title = `user ${name} of account ${account.name}`
-  return {title, file: userFile(account, name), jwt: imported.jwt, differences}
+  const gains = stored
+    ? describeGains(compareAccess({before: stored, after: {...stored, ...imported}}))
+    : []
+  return {
+    title,
+    operator: operator.name,
+    file: userFile(account, name),
+    jwt: imported.jwt,
+    differences,
+    gains,
+  }
 }
 
 /** @throws CliError (8) if another one has the name */
-function compare(stored: Entity<unknown>[], {claims}: Imported, type: 'account' | 'user') {
+function compare<T extends Entity<unknown>>(
+  stored: T[],
+  {claims}: Imported,
+  type: 'account' | 'user',
+) {
   const same = stored.find((one) => one.claims.sub === claims.sub)
-  if (same) return {name: same.name, differences: describeDifferences(same.claims, claims)}
+  if (same) {
+    return {name: same.name, stored: same, differences: describeDifferences(same.claims, claims)}
+  }
 
   const name = claims.name || claims.sub
   checkName(name, type)
@@ -79,8 +104,11 @@ function compare(stored: Entity<unknown>[], {claims}: Imported, type: 'account' 
 export const describeReplacement = ({title, differences}: PlannedImport): string =>
   [`The store has another version of ${title}, which this changes:`, ...differences].join('\n  ')
 
-export const saveImport = ({file, jwt}: PlannedImport, keys: KeyPair[] = []): Promise<void> =>
-  changing(() => {
+export const saveImport = (
+  {operator, file, jwt}: PlannedImport,
+  keys: KeyPair[] = [],
+): Promise<void> =>
+  changing(operator, () => {
     for (const key of keys) saveKey(key)
     writeOwnFile(file, jwt)
   })

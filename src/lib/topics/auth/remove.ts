@@ -3,14 +3,14 @@ import {dirname} from 'node:path'
 import {counted} from '../../core/output/human.ts'
 import {changing} from './change.ts'
 import type {KeyUse} from './keys.ts'
-import {type Account, credsFile, type Entity, hasKey, keysFolder, type User} from './store.ts'
+import {type Account, credsFile, hasKey, keysFolder, type Operator, type User} from './store.ts'
 
 /**
  * Removes the folder of an account or operator. Seeds stay, and so does a credentials file that has
  * the only copy of one.
  */
-export const removeFolder = (owner: Entity<unknown>, users: User[]): Promise<void> =>
-  changing(() => {
+export const removeFolder = (owner: Operator | Account, users: User[]): Promise<void> =>
+  changing('operator' in owner ? owner.operator.name : owner.name, () => {
     // Without its JWT, other processes no longer see the rest.
     rmSync(owner.file, {force: true})
     rmSync(dirname(owner.file), {recursive: true, force: true})

@@ -1,6 +1,7 @@
 import {MASK} from '../../core/base/secrets.ts'
 import {dateTime} from '../../core/output/human.ts'
 import {type Row, renderRecord, type Section} from '../../core/output/record.ts'
+import {type Applied, applyToRole, applyToUser} from './access/applied.ts'
 import {hasJetStream, limitSections} from './account-limits.ts'
 import type {AccountClaims, Claims, Export, Import, Role, Seconds} from './claims.ts'
 import {getSeed} from './nkeys.ts'
@@ -137,7 +138,8 @@ export function renderUser(user: User): string {
   const {sub, iss, exp, nats} = user.claims
   const role = findUserRole(user)
   const {account} = user
-  const limits = role?.template ?? nats
+  const applied = applyToUser(user)
+  const {limits} = applied
 
   const rows: Row[] = [
     ['Account', `${account.name} (${account.claims.sub})`],
@@ -147,13 +149,24 @@ export function renderUser(user: User): string {
     ['Tags', nats.tags],
     ['Expiry', shownTime(exp)],
     ['Revoked', isRevoked(user) || undefined],
+    calloutRow(user),
     ['Locale', limits.times_location || undefined],
     ['Bearer Token', limits.bearer_token ?? false],
   ]
-  return configuration(`User ${user.name} (${sub})`, rows, permissionSections(limits))
+  return configuration(`User ${user.name} (${sub})`, rows, appliedSections(applied))
 }
 
-export function renderRole({key, role, description, template}: Role): string {
+export const appliedSections = ({limits, usesDefaults}: Applied): Section[] =>
+  permissionSections(limits, usesDefaults ? 'the default permissions of the account' : undefined)
+
+/** Says so if the permissions of a user do not count, because a callout replaces them. */
+export function calloutRow({claims, account}: Pick<User, 'claims' | 'account'>): Row {
+  const {auth_users: services = []} = account.claims.nats.authorization ?? {}
+  const isAsked = services.length > 0 && !services.includes(claims.sub)
+  return ['Auth Callout', isAsked ? 'decides about each login, and its permissions' : undefined]
+}
+
+export function renderRole({key, role, description, template}: Role, account: Account): string {
   const rows: Row[] = [
     ['Description', description || undefined],
     ['Key', key],
@@ -163,7 +176,9 @@ export function renderRole({key, role, description, template}: Role): string {
   ]
   return renderRecord(`Scoped Signing Key ${key}`, [
     {title: 'Config', rows},
-    ...permissionSections(template),
+    ...(hasPermissions(template)
+      ? permissionSections(template)
+      : appliedSections(applyToRole(template, account.claims))),
   ])
 }
 

@@ -1,4 +1,5 @@
 import {UsageError} from '../../core/base/errors.ts'
+import {largest} from '../../core/base/integers.ts'
 import {quote} from '../../core/base/text.ts'
 import {parseDuration, parseTime} from '../../core/base/units.ts'
 import {type FlagValues, repeatable, valueFlag} from '../../core/flags/flags.ts'
@@ -39,11 +40,25 @@ export function applyRevocationFlags(
     delete revocations[toKey(user)]
   }
 
-  // An earlier time would make revoked credentials valid again.
-  for (const key of revoke?.map(toKey) ?? []) {
-    revocations[key] = Math.max(Number(revocations[key] ?? 0), at ?? Math.floor(Date.now() / 1000))
-  }
   nats.revocations = Object.keys(revocations).length > 0 ? revocations : undefined
+  for (const key of revoke?.map(toKey) ?? []) addRevocation(nats, account, key, at)
+}
+
+/**
+ * Revokes the credentials of a user, or of all for `*`.
+ *
+ * @param at seconds since 1970 (default: all that exist)
+ */
+export function addRevocation(nats: AccountClaims, account: Account, key: string, at?: number) {
+  // A JWT can be dated ahead: by another clock, or to follow a revocation in the same second.
+  const issued = listUsers(account, ignoreBroken)
+    .filter(({claims}) => key === '*' || claims.sub === key)
+    .map(({claims}) => Number(claims.iat ?? 0))
+  const until = at ?? largest([...issued, Math.floor(Date.now() / 1000)], 0)
+
+  // An earlier time would make revoked credentials valid again.
+  const earlier = Number(nats.revocations?.[key] ?? 0)
+  nats.revocations = {...nats.revocations, [key]: Math.max(earlier, until)}
 }
 
 /** `user` is the name in the store; `until` is in seconds since 1970. */

@@ -17,6 +17,7 @@ import {
   operators,
   type User,
 } from './store.ts'
+import {warnAboutCopies} from './two-stores.ts'
 
 export const operatorFlag = textFlag(
   'OPERATOR',
@@ -108,6 +109,12 @@ async function pick<T extends Named>(items: T[], type: string, hint = 'give its 
  * picks.
  */
 export async function chooseOperator(name?: string): Promise<Operator> {
+  const operator = await findOperator(name)
+  warnAboutCopies(operator.name)
+  return operator
+}
+
+async function findOperator(name?: string): Promise<Operator> {
   const all = operators()
   const hint = 'create one: nats auth init NAME, or nats auth operator add NAME'
   const wanted = name ?? selectedOperator()

@@ -30,19 +30,30 @@ const CONNECTIONS: Record<string, string> = {
 const several = {multiple: true, multipleNonGreedy: true} as const
 
 export const permissionFlags = {
-  'pub-allow': repeatable('SUBJECT', 'Subject the user may publish to'),
-  'pub-deny': repeatable('SUBJECT', 'Subject the user may not publish to'),
+  'pub-allow': repeatable('SUBJECT', 'Subjects the user may publish to, separated by commas'),
+  'pub-deny': repeatable('SUBJECT', 'Subjects the user may not publish to'),
   'sub-allow': repeatable(
     'SUBJECT',
-    'Subject the user may subscribe to, optionally with a queue group',
+    'Subjects the user may subscribe to, each optionally with a queue group',
   ),
-  'sub-deny': repeatable('SUBJECT', 'Subject the user may not subscribe to'),
+  'sub-deny': repeatable('SUBJECT', 'Subjects the user may not subscribe to'),
   'allow-pub-response': Flags.boolean({
     allowNo: true,
     summary: 'Allow replies to received requests; other subjects then need --pub-allow',
   }),
   'max-responses': count({summary: 'Allow this many replies to each request (default 1)'}),
   'response-ttl': nanoseconds({summary: 'Allow replies for this long (default 2m)'}),
+}
+
+/** Splits a list of subjects at the commas outside of functions such as `{{tag(a,b)}}`. */
+export const splitSubjects = (list: string): string[] =>
+  list.split(/,(?![^{]*\}\})/).map((subject) => subject.trim())
+
+/** Only flags are split: elsewhere a comma may come from a client, who could add subjects. */
+export function splitPermissionFlags<F extends FlagValues<typeof permissionFlags>>(flags: F): F {
+  const lists = ['pub-allow', 'pub-deny', 'sub-allow', 'sub-deny'] as const
+  const split = lists.map((name) => [name, flags[name]?.flatMap(splitSubjects)])
+  return {...flags, ...Object.fromEntries(split)}
 }
 
 export const clearPermissions = Flags.boolean({
@@ -98,7 +109,7 @@ export const isLimiting = (flags: UserFlags): boolean =>
  */
 export function applyUserFlags(limits: UserLimits, flags: UserFlags, isRole = false): void {
   const {subscriptions, payload, data, bearer, connection, address, hours, locale} = flags
-  applyPermissionFlags(limits, flags, isRole)
+  applyPermissionFlags(limits, splitPermissionFlags(flags), isRole)
   if (subscriptions !== undefined) limits.subs = subscriptions
   if (payload !== undefined) limits.payload = payload
   if (data !== undefined) limits.data = data
@@ -251,7 +262,8 @@ function timeZone(name: string): string {
   )
 }
 
-export function permissionSections(limits: UserLimits): Section[] {
+/** @param source says where the permissions come from, unless they are the user's own */
+export function permissionSections(limits: UserLimits, source?: string): Section[] {
   const {times = [], times_location: zone, src, allowed_connection_types: types} = limits
 
   const hours = times.map(({start, end}) => `${start} to ${end}${zone ? ` (${zone})` : ''}`)
@@ -267,11 +279,15 @@ export function permissionSections(limits: UserLimits): Section[] {
         ['Hours', hours.length > 0 ? hours : undefined],
       ],
     },
-    ...subjectSections('Permissions', limits),
+    ...subjectSections('Permissions', limits, source),
   ]
 }
 
-export function subjectSections(title: string, {pub = {}, sub = {}, resp}: Permissions): Section[] {
+export function subjectSections(
+  title: string,
+  {pub = {}, sub = {}, resp}: Permissions,
+  source?: string,
+): Section[] {
   const rows = ({allow = [], deny = []}: Rules, otherwise = 'all subjects'): Row[] => [
     ['Allow', allow.length > 0 ? allow : otherwise],
     ['Deny', deny.length > 0 ? deny : undefined],
@@ -282,7 +298,7 @@ export function subjectSections(title: string, {pub = {}, sub = {}, resp}: Permi
   ]
 
   return [
-    {title, rows: []},
+    {title, rows: source ? [['Source', source]] : []},
     {title: 'Publish', indent: 2, rows: rows(pub, resp && 'only replies')},
     {title: 'Subscribe', indent: 2, rows: rows(sub)},
     ...(resp ? [{title: 'Responses', indent: 2, rows: replies}] : []),

@@ -2,7 +2,7 @@ import {CliError, ExitCode, UsageError} from '../../../../lib/core/base/errors.t
 import {Args, examples, Flags, filterFlag} from '../../../../lib/core/flags/flags.ts'
 import {askText} from '../../../../lib/core/output/ask.ts'
 import {changeAccount} from '../../../../lib/topics/auth/change.ts'
-import {bearerRefused} from '../../../../lib/topics/auth/change-user.ts'
+import {warnAboutBearer} from '../../../../lib/topics/auth/change-user.ts'
 import type {Role} from '../../../../lib/topics/auth/claims.ts'
 import {AccountCommand} from '../../../../lib/topics/auth/command.ts'
 import {newKey} from '../../../../lib/topics/auth/nkeys.ts'
@@ -59,7 +59,6 @@ export default class AuthAccountKeysAdd extends AccountCommand {
       ...(flags.description === undefined ? {} : {description: flags.description}),
     }
     applyUserFlags(role.template, flags, true)
-    if (flags.bearer && account.claims.nats.limits?.disallow_bearer) throw bearerRefused(account)
 
     await changeAccount(
       account,
@@ -69,7 +68,8 @@ export default class AuthAccountKeysAdd extends AccountCommand {
       [key],
     )
 
-    this.log(renderRole(role))
+    if (flags.bearer && account.claims.nats.limits?.disallow_bearer) warnAboutBearer(account)
+    this.log(renderRole(role, account))
     return role
   }
 

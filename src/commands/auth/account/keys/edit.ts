@@ -1,7 +1,7 @@
 import {UsageError} from '../../../../lib/core/base/errors.ts'
 import {Args, examples, mayBeEmpty, textFlag} from '../../../../lib/core/flags/flags.ts'
 import {changeAccount} from '../../../../lib/topics/auth/change.ts'
-import {bearerRefused} from '../../../../lib/topics/auth/change-user.ts'
+import {warnAboutBearer} from '../../../../lib/topics/auth/change-user.ts'
 import type {Role} from '../../../../lib/topics/auth/claims.ts'
 import {AccountCommand} from '../../../../lib/topics/auth/command.ts'
 import {renderRole} from '../../../../lib/topics/auth/render.ts'
@@ -37,20 +37,25 @@ export default class AuthAccountKeysEdit extends AccountCommand {
     const {args, flags, account} = await this.parseAccount(AuthAccountKeysEdit)
     const {key} = findRole(account, args.role)
     const users = listUsers(account).filter(({claims}) => claims.iss === key)
-    if (flags.bearer && account.claims.nats.limits?.disallow_bearer) throw bearerRefused(account)
 
-    const changed = await changeAccount(account, (claims) => {
-      const role = listRoles({...account, claims}).find((one) => one.key === key)
-      if (!role) throw new UsageError(`the key ${key} is no role: its users have own permissions`)
+    const changed = await changeAccount(
+      account,
+      (claims) => {
+        const role = listRoles({...account, claims}).find((one) => one.key === key)
+        if (!role) throw new UsageError(`the key ${key} is no role: its users have own permissions`)
 
-      if (flags.description !== undefined) role.description = flags.description || undefined
-      if (flags['clear-permissions']) Object.assign(role.template, NO_PERMISSIONS)
-      applyUserFlags(role.template, flags, true)
-      for (const user of users) checkRoleTags(role, user.claims.nats.tags, claims.nats.tags)
-    })
+        if (flags.description !== undefined) role.description = flags.description || undefined
+        if (flags['clear-permissions']) Object.assign(role.template, NO_PERMISSIONS)
+        applyUserFlags(role.template, flags, true)
+        for (const user of users) checkRoleTags(role, user.claims.nats.tags, claims.nats.tags)
+      },
+      [],
+      flags['clear-permissions'] ? key : undefined,
+    )
 
     const role = listRoles(changed).find((one) => one.key === key)!
-    this.log(renderRole(role))
+    if (flags.bearer && account.claims.nats.limits?.disallow_bearer) warnAboutBearer(account)
+    this.log(renderRole(role, changed))
     return role
   }
 }

@@ -18,7 +18,7 @@ export default class AuthAccountKeysInfo extends AccountCommand {
     const {args, account} = await this.parseAccount(AuthAccountKeysInfo)
     const role = findRole(account, args.key)
 
-    if (role.template) this.log(renderRole(role as Role))
+    if (role.template) this.log(renderRole(role as Role, account))
     else this.log(`Signing Key ${role.key}: it signs users without a role`)
     return role
   }

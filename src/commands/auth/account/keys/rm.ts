@@ -35,6 +35,7 @@ export default class AuthAccountKeysRm extends AccountCommand {
     })
 
     this.log(`key "${key}" removed`)
+    this.notice(`its users can log in until the push: nats auth account push ${account.name}`)
     return result
   }
 }

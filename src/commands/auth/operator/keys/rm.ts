@@ -40,6 +40,9 @@ export default class AuthOperatorKeysRm extends NatsCommand {
     })
 
     this.log(`Signing key removed: ${key}`)
+    this.notice(
+      `servers trust the key until they restart with a new configuration: nats server generate --operator ${operator.name}`,
+    )
     for (const {name} of signed) {
       this.notice(
         `account ${name} needs another signature: nats auth account edit ${name}, then nats auth account push ${name}`,

@@ -1,0 +1,84 @@
+import {shownLimit} from '../account-limits.ts'
+import type {AccountLimits, Claims, JetStreamLimits, UserLimits} from '../claims.ts'
+import {dropped, type Effect, named, ownedBy, without} from './effect.ts'
+
+// Compares the limits of users, roles and accounts. Each has a flag, so none is lifted by the way.
+
+type Numbers<K extends string> = {[field in K]?: number | bigint}
+
+/** @param zero what a missing limit means */
+function compareNumbers<K extends string>(
+  before: Numbers<NoInfer<K>>,
+  after: Numbers<NoInfer<K>>,
+  fields: K[],
+  zero: 0 | -1 = 0,
+): Effect[] {
+  return fields.flatMap((field) => {
+    const old = before[field] || zero
+    const current = after[field] || zero
+    if (old < 0 || (current >= 0 && current <= old)) return []
+    return named(`the limit ${field} rises from ${shownLimit(old)} to ${shownLimit(current)}`)
+  })
+}
+
+export function compareValidity(before: Claims, after: Claims): Effect[] {
+  const isLonger =
+    (after.exp || Infinity) > (before.exp || Infinity) || (after.nbf ?? 0) < (before.nbf ?? 0)
+  return isLonger ? [named(after.exp ? 'it is valid for longer' : 'it does not expire')] : []
+}
+
+/** For lists in which no entry means no restriction. */
+function compareList(list: string, before: string[] = [], after: string[] = []): Effect[] {
+  if (before.length === 0) return []
+  if (after.length === 0) return [named(`its ${list} are no longer restricted`)]
+  return [
+    ...without(after, before).map((entry) => named(`its ${list} now include ${entry}`)),
+    ...dropped(`its ${list}`, without(before, after)),
+  ]
+}
+
+export function compareUserLimits(before: UserLimits, after: UserLimits): Effect[] {
+  const hours = ({times = [], times_location: zone}: UserLimits) =>
+    times.map(({start, end}) => `${start}-${end}${zone ? ` (${zone})` : ''}`)
+  const isBearer = after.bearer_token && !before.bearer_token
+  return [
+    ...compareNumbers(before, after, ['subs', 'data', 'payload']),
+    ...compareList('networks', before.src, after.src),
+    ...compareList('hours', hours(before), hours(after)),
+    ...compareList(
+      'connection types',
+      before.allowed_connection_types,
+      after.allowed_connection_types,
+    ),
+    ...(isBearer ? [named('the JWT alone is now enough to log in')] : []),
+  ]
+}
+
+export function compareAccountLimits(
+  before: AccountLimits = {},
+  after: AccountLimits = {},
+): Effect[] {
+  const allowsBearer = before.disallow_bearer && !after.disallow_bearer
+  const allowsWildcards = after.wildcards && !before.wildcards
+  return [
+    ...compareNumbers(before, after, ['subs', 'data', 'payload', 'conn', 'leaf']),
+    ...compareNumbers(before, after, ['imports', 'exports']),
+    ...(allowsBearer ? [named('bearer users are now allowed')] : []),
+    ...(allowsWildcards ? [named('exports with wildcards are now allowed')] : []),
+    ...compareJetStream(before, after),
+    ...Object.entries(after.tiered_limits ?? {}).flatMap(([tier, limits]) =>
+      ownedBy(tier, compareJetStream(before.tiered_limits?.[tier] ?? before, limits)),
+    ),
+  ]
+}
+
+function compareJetStream(before: JetStreamLimits, after: JetStreamLimits): Effect[] {
+  if (!after.mem_storage && !after.disk_storage) return []
+  const isOptional = before.max_bytes_required && !after.max_bytes_required
+  return [
+    ...compareNumbers(before, after, ['mem_storage', 'disk_storage']),
+    ...compareNumbers(before, after, ['streams', 'consumer', 'max_ack_pending'], -1),
+    ...compareNumbers(before, after, ['mem_max_stream_bytes', 'disk_max_stream_bytes'], -1),
+    ...(isOptional ? [named('streams no longer need a size limit')] : []),
+  ]
+}
