@@ -1,9 +1,24 @@
 import {CliError, ExitCode, UsageError} from '../../../lib/core/base/errors.ts'
 import {confirmation, examples, Flags} from '../../../lib/core/flags/flags.ts'
 import {counted} from '../../../lib/core/output/human.ts'
+import {isInputTerminal} from '../../../lib/core/output/terminal.ts'
 import {describeDifferences} from '../../../lib/topics/auth/differences.ts'
+import {
+  checkSigner,
+  describeTakenBack,
+  findTrustedKeys,
+  listDistrusting,
+  type TrustedKeys,
+} from '../../../lib/topics/auth/push-review.ts'
 import {shownTime} from '../../../lib/topics/auth/render.ts'
-import {type Audience, lookUp, push, type Update} from '../../../lib/topics/auth/resolver.ts'
+import {
+  type Audience,
+  listOthers,
+  lookUp,
+  push,
+  type ResolvedAccount,
+  type Update,
+} from '../../../lib/topics/auth/resolver.ts'
 import {ResolverCommand} from '../../../lib/topics/auth/resolver-command.ts'
 import {
   accountArg,
@@ -12,15 +27,17 @@ import {
   operatorFlag,
 } from '../../../lib/topics/auth/select.ts'
 import {type Account, listAccounts} from '../../../lib/topics/auth/store.ts'
+import {refuseCopies} from '../../../lib/topics/auth/two-stores.ts'
 
 type Pushed = {name: string; public_key: string; kept: boolean; servers: Update[]}
-type Options = {show?: boolean; force?: boolean; 'dry-run'?: boolean}
+type Target = Audience & {trusted?: TrustedKeys}
+type Options = {all?: boolean; show?: boolean; force?: boolean; 'dry-run'?: boolean}
 
 export default class AuthAccountPush extends ResolverCommand {
   readonly impact = 'writes'
   static override summary = 'Push an account to the servers'
   static override description =
-    'Needs a user of the system account, and servers with the NATS resolver (`resolver: {type: full}`). Asks before overwriting a newer version. The exit code is 9 if some servers rejected it, and 1 if all did.'
+    'Needs a user of the system account, and servers with the NATS resolver (`resolver: {type: full}`). Asks before overwriting a newer version. If the servers have changes from another store, it warns about what it takes back, and asks in a terminal. The exit code is 9 if some servers rejected it or do not trust its signing key, and 1 if all did.'
   static override examples = examples('SHOP --context ACME-sys', '--all --force --context ACME-sys')
   static override args = {account: accountArg}
   static override flags = {
@@ -30,46 +47,89 @@ export default class AuthAccountPush extends ResolverCommand {
     ...confirmation,
   }
 
-  /** With `--all` or `--dry-run`, `differences` and a list of `accounts`. */
+  /** With `--all` or `--dry-run`, `differences` and a list of `accounts`; with `--all` also `only_on_servers`. */
   async run() {
     const {args, flags} = await this.parse(AuthAccountPush)
     if (flags.all && args.account !== undefined) throw new UsageError('give an account or --all')
-    const accounts = flags.all
-      ? listAccounts(await chooseOperator(flags.operator))
-      : [await chooseAccount(args.account, flags.operator)]
+    const chosen = flags.all ? undefined : await chooseAccount(args.account, flags.operator)
+    const operator = chosen?.operator ?? (await chooseOperator(flags.operator))
+    const accounts = chosen ? [chosen] : listAccounts(operator)
+    refuseCopies(operator.name)
+
     this.changes.begin()
-    const audience = await this.findAudience()
+    const audience: Target = await this.findAudience(operator)
+    audience.trusted = await findTrustedKeys(await this.servers())
+    if (!audience.trusted) this.warn('not checked: whether the servers trust the signing key')
     if (flags.all || flags['dry-run']) return this.pushDiffering(audience, accounts, flags)
 
     const account = accounts[0]!
     const before = await lookUp(audience, account.claims.sub)
     const kept = before !== 'memory'
-    if (kept && before && Number(before.claims.iat) > Number(account.claims.iat)) {
-      await this.changes.confirm(
-        `Replace a newer version of account ${account.name}, of ${shownTime(before.claims.iat)}?`,
-        flags,
-      )
-    }
+    if (kept && before) await this.confirmReplacement(account, before, flags)
 
     const result = await this.pushOne(audience, account, kept, flags)
     checkAccepted([result], result)
     return result
   }
 
-  private async pushDiffering(audience: Audience, accounts: Account[], flags: Options) {
+  private async confirmReplacement(account: Account, before: ResolvedAccount, flags: Options) {
+    const warnings = describeTakenBack(account, before)
+    for (const warning of warnings) this.warn(warning)
+    if (warnings.length > 0) {
+      const lines = describeDifferences(before.claims, account.claims)
+      for (const line of lines) this.warn(`the push changes ${line}`)
+    }
+
+    if (Number(before.claims.iat) > Number(account.claims.iat)) {
+      await this.changes.confirm(
+        `Replace a newer version of account ${account.name}, of ${shownTime(before.claims.iat)}?`,
+        flags,
+      )
+    } else if (warnings.length > 0 && isInputTerminal()) {
+      // A script is only warned: its own changes look the same if nsc or git brought them.
+      await this.changes.confirm(`Replace the servers' version of account ${account.name}?`, flags)
+    }
+  }
+
+  private async findOthers(audience: Audience, accounts: Account[]) {
+    const others = await listOthers(
+      audience,
+      accounts.map(({claims}) => claims.sub),
+    )
+    if (!others) this.warn('not checked: whether the servers have other accounts')
+    for (const {name = 'without a name', public_key: key} of others ?? []) {
+      this.warn(
+        `WARNING: only the servers have the account ${name} (${key}), and its users can log in`,
+      )
+    }
+    return others
+  }
+
+  private async pushDiffering(audience: Target, accounts: Account[], flags: Options) {
     const differences: {[account: string]: string[]} = {}
     const differing: {account: Account; kept: boolean}[] = []
     for (const account of accounts) {
       const before = await lookUp(audience, account.claims.sub)
+      const distrusting = listDistrusting(account, audience.trusted).join(', ')
+      if (distrusting) {
+        this.warn(
+          `WARNING: the signing key of account ${account.name} is unknown to ${distrusting}`,
+        )
+      }
+
       const lines = compare(account, before)
       if (lines.length === 0) continue
 
       differences[account.name] = lines
       differing.push({account, kept: before !== 'memory'})
       this.changes.show([`Account ${account.name}`, ...lines].join('\n  '), flags)
+      if (before && before !== 'memory') {
+        for (const warning of describeTakenBack(account, before)) this.warn(warning)
+      }
     }
 
-    const result = {differences, accounts: [] as Pushed[]}
+    const others = flags.all ? await this.findOthers(audience, accounts) : undefined
+    const result = {differences, accounts: [] as Pushed[], only_on_servers: others}
     const effect = `${differing.length} of ${counted(accounts.length, 'account')}`
     if (flags['dry-run']) {
       return this.changes.preview(`push ${effect}`, result, differing.length > 0)
@@ -85,16 +145,18 @@ export default class AuthAccountPush extends ResolverCommand {
   }
 
   private async pushOne(
-    audience: Audience,
-    {name, jwt, claims}: Account,
+    audience: Target,
+    account: Account,
     kept: boolean,
     flags: Options,
   ): Promise<Pushed> {
-    const {names} = audience
+    const {name, jwt, claims} = account
+    const {names, trusted} = audience
     if (flags.show) this.log(`Account JWT for ${name}\n\n${jwt}\n`)
     this.log(`Updating account ${name} (${claims.sub}) on ${names.length} server(s)\n`)
 
-    const updates = await push(audience, jwt, claims.sub)
+    const responses = await push(audience, jwt, claims.sub)
+    const updates = responses.map((update) => checkSigner(update, account, trusted))
 
     const failed = updates.filter(({ok}) => !ok)
     for (const {server, ok, message} of updates) {

@@ -8,6 +8,7 @@ import {removeFromServers} from '../../../lib/topics/auth/resolver.ts'
 import {ResolverCommand} from '../../../lib/topics/auth/resolver-command.ts'
 import {isSystem, operatorFlag} from '../../../lib/topics/auth/select.ts'
 import {listAccounts, listUsers} from '../../../lib/topics/auth/store.ts'
+import {refuseCopies} from '../../../lib/topics/auth/two-stores.ts'
 
 export default class AuthAccountRm extends ResolverCommand {
   readonly impact = 'deletes'
@@ -33,6 +34,7 @@ export default class AuthAccountRm extends ResolverCommand {
       throw new UsageError(`${name} is the system account of operator ${operator.name}`, hint)
     }
 
+    refuseCopies(operator.name)
     const users = listUsers(account)
     const seeds = describeKeptSeeds(listAccountKeys(account))
     const importers = listImporters(account, listAccounts(operator))
@@ -40,7 +42,7 @@ export default class AuthAccountRm extends ResolverCommand {
       this.warn(`WARNING: ${name} has exports that ${joinWithAnd(importers)} imports`)
     }
 
-    const audience = flags.push ? await this.findAudience() : undefined
+    const audience = flags.push ? await this.findAudience(operator) : undefined
     const where = audience
       ? `the store and ${counted(audience.names.length, 'server')}`
       : 'the store'
@@ -54,7 +56,7 @@ export default class AuthAccountRm extends ResolverCommand {
     await removeFolder(account, users)
 
     this.changes.logDeletion(`Removed ${effect}; ${seeds}`)
-    if (!audience) this.notice('servers that have the account keep accepting its users')
+    if (!audience) this.warn('servers that have the account keep accepting its users')
     return result
   }
 }

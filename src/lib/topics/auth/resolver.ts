@@ -1,5 +1,5 @@
 import type {NatsConnection} from '@nats-io/nats-core'
-import {CliError, ExitCode, NotFoundError} from '../../core/base/errors.ts'
+import {CliError, describeError, ExitCode, NotFoundError} from '../../core/base/errors.ts'
 import {isObject} from '../../core/base/json.ts'
 import {quote} from '../../core/base/text.ts'
 import {tryJson} from '../../core/jetstream/api.ts'
@@ -131,6 +131,7 @@ export async function lookUp(
 export async function query(audience: Audience, wanted: string): Promise<ResolvedAccount> {
   const isKey = kindOfKey(wanted) === 'account'
   const keys = isKey ? [wanted] : await listKeys(audience)
+  if (!keys) throw notStored()
   const names = []
 
   for (const key of keys) {
@@ -144,9 +145,31 @@ export async function query(audience: Audience, wanted: string): Promise<Resolve
   throw new NotFoundError(`the servers have no account ${quote(wanted)}`, hint)
 }
 
-async function listKeys(audience: Audience): Promise<string[]> {
+/**
+ * The accounts that the servers store, apart from those with these public keys.
+ *
+ * @returns undefined if the user may not list them
+ */
+export async function listOthers(audience: Audience, known: string[]) {
+  const keys = await listKeys(audience).catch((error) => {
+    if (describeError(error).exitCode !== ExitCode.Auth) throw error
+    return null
+  })
+  if (keys === null) return undefined
+
+  const others: {name?: string; public_key: string}[] = []
+  for (const key of keys ?? []) {
+    if (known.includes(key)) continue
+    const found = await lookUp(audience, key)
+    others.push({name: found === 'memory' ? undefined : found?.claims.name, public_key: key})
+  }
+  return others
+}
+
+/** @returns undefined if no server stores accounts */
+async function listKeys(audience: Audience): Promise<string[] | undefined> {
   const responses = await ask(audience, '$SYS.REQ.CLAIMS.LIST')
-  if (!responses) throw notStored()
+  if (!responses) return undefined
 
   const keys = responses
     .map(tryJson)

@@ -1,0 +1,59 @@
+import {describeError, ExitCode} from '../../core/base/errors.ts'
+import {conform} from '../../core/system-api/conform.ts'
+import {collectAnswers, type Servers} from '../../core/system-api/servers.ts'
+import {compareAccess} from './access/compare.ts'
+import {describeGains} from './access/effect.ts'
+import {describeDifferences} from './differences.ts'
+import {descendsFrom} from './lineage.ts'
+import type {ResolvedAccount, Update} from './resolver.ts'
+import type {Account} from './store.ts'
+
+// What servers do not say about a push: they store any version, signed by any key.
+
+/**
+ * The warnings about what a push takes back from the version on the servers. There are none if the
+ * store's version was edited from that one, because each edit has shown its effects.
+ */
+export function describeTakenBack(account: Account, pushed: ResolvedAccount): string[] {
+  const isOwn = descendsFrom(account, pushed.jwt)
+  if (isOwn || describeDifferences(pushed.claims, account.claims).length === 0) return []
+
+  const gains = describeGains(compareAccess({before: {...account, ...pushed}, after: account}))
+  if (isOwn === undefined && gains.length === 0) return []
+  const pull = `nats auth account pull ${account.name} --save`
+  return [
+    `WARNING: the version of account ${account.name} on the servers may have changes from another store, which this push takes back; to start from that version: ${pull}`,
+    ...gains,
+  ]
+}
+
+/** The keys that may sign accounts, by the name of each server that reports its operators. */
+export type TrustedKeys = Map<string, string[]>
+
+/** @returns undefined if the user may push, but not ask for this */
+export async function findTrustedKeys(servers: Servers): Promise<TrustedKeys | undefined> {
+  const outcome = await collectAnswers(servers, {kind: 'VARZ'}).catch((error) => {
+    if (describeError(error).exitCode !== ExitCode.Auth) throw error
+  })
+  if (!outcome) return undefined
+
+  const trusted: TrustedKeys = new Map()
+  for (const {server, data} of outcome.answers) {
+    const operators = conform(data.trusted_operators_claim, [{sub: '', nats: {signing_keys: ['']}}])
+    const keys = operators.flatMap(({sub, nats}) => [sub, ...nats.signing_keys])
+    if (keys.length > 0) trusted.set(server.name, keys)
+  }
+  return trusted
+}
+
+/** The servers that do not know the key that signed an account. */
+export const listDistrusting = ({claims}: Account, trusted: TrustedKeys = new Map()): string[] =>
+  [...trusted].filter(([, keys]) => !keys.includes(claims.iss)).map(([server]) => server)
+
+/** A server that does not know the signer stores the JWT and reports success, but ignores it. */
+export function checkSigner(update: Update, account: Account, trusted?: TrustedKeys): Update {
+  if (!update.ok || !listDistrusting(account, trusted).includes(update.server)) return update
+
+  const message = `it does not trust the signing key ${account.claims.iss}, so this version has no effect; restart it with the current operator: nats server generate --operator ${account.operator.name}`
+  return {...update, ok: false, message}
+}

@@ -1,0 +1,97 @@
+import {cpSync, rmSync} from 'node:fs'
+import {expect, test} from 'vitest'
+import {startOperator} from '../../support/fixtures/auth-operator.ts'
+import {place} from '../../support/fixtures/auth-store.ts'
+import {nats} from '../../support/run/cli.ts'
+
+const QUIET = {code: 0, stderr: ''}
+
+test("warns that it undoes a colleague's revocation, and asks in a terminal", async () => {
+  const {home, run, codes, server, push} = await startOperator()
+  await run('auth user add leaver APP --defaults --credential leaver.creds')
+  const old = place()
+  cpSync(home, old.home, {recursive: true})
+  await run('auth account edit APP --revoke leaver', push('APP'))
+  await old.run('auth account edit APP --connections 50')
+  const undone = 'WARNING: account APP: the revocation of user leaver is undone'
+
+  await old.fails(push('--all --dry-run'), 10, undone)
+  const asking = nats.inTerminal(push('APP'), old.options)
+  await asking.waitFor('stdout', /Replace the servers' version of account APP\?/)
+  asking.write('n\r')
+  expect(await asking.done).toMatchObject({code: 1})
+  expect(await codes(`rtt --no-context --server ${server.url} --creds leaver.creds`)).toEqual([4])
+
+  const {code, stderr} = await nats(push('APP'), old.options)
+  expect({code, stderr}).toEqual({code: 0, stderr: expect.stringContaining(undone)})
+  expect(stderr).toContain('the push changes limits.conn: -1 → 50')
+})
+
+test('neither warns nor asks about changes of its own store', async () => {
+  const {options, file, run, push} = await startOperator()
+  await run('auth account edit APP --revoke app --connections 5', push('APP'))
+  await run('auth account edit APP --rm-revocation app', 'auth account edit APP --connections 9')
+  const {code, stdout} = await nats.shownInTerminal(push('APP'), options)
+  expect({code, stdout}).toEqual({code: 0, stdout: expect.not.stringMatching(/WARNING|Replace/)})
+
+  // As if nsc had made the edit.
+  await run('auth account edit APP --connections 3')
+  rmSync(file('lineage'), {recursive: true})
+  expect(await nats(push('APP'), options)).toMatchObject(QUIET)
+})
+
+test('warns after the files of the store went back to an earlier version', async () => {
+  const {home, options, file, run, push} = await startOperator()
+  cpSync(file('stores'), `${home}/earlier`, {recursive: true})
+  await run('auth account edit APP --revoke app', push('APP'), 'auth account edit APP --tags a')
+  cpSync(`${home}/earlier`, file('stores'), {recursive: true})
+  await run('auth account edit APP --tags b')
+  expect((await nats(push('APP'), options)).stderr).toContain('revocation of user app is undone')
+})
+
+test('fails for a signing key that the servers do not trust', async () => {
+  const {options, run, push} = await startOperator()
+  const [added] = await run('auth operator keys add O')
+  const [key] = /O[A-Z2-7]{55}/.exec(added!)!
+  await run(`auth account add LATE --defaults --key ${key}`, 'auth account add FINE --defaults')
+
+  expect(await nats(push('LATE'), options)).toMatchObject({
+    code: 1,
+    stdout: expect.stringContaining(`it does not trust the signing key ${key}`),
+  })
+  expect(await nats(push('FINE'), options)).toMatchObject(QUIET)
+  await nats.fails(push('--all'), 0, 'the signing key of account LATE is unknown to', options)
+})
+
+test('--all names accounts that only the servers have', async () => {
+  const {options, run, push} = await startOperator()
+  await run('auth account add GONE --defaults', push('GONE'))
+  expect(await nats(push('--all'), options)).toMatchObject(QUIET)
+
+  await run('auth account rm GONE --force')
+  const {code, stdout, stderr} = await nats(push('--all --json'), options)
+  expect(code).toBe(0)
+  expect(JSON.parse(stdout).only_on_servers).toMatchObject([{name: 'GONE'}])
+  expect(stderr).toContain('WARNING: only the servers have the account GONE')
+})
+
+test('a user who may only push is told what was not checked', async () => {
+  const {options, run, push} = await startOperator()
+  await run(
+    'auth user edit sys SYSTEM --pub-deny $SYS.REQ.SERVER.PING.VARZ,$SYS.REQ.CLAIMS.LIST --credential sys.creds',
+    'auth account edit APP --tags a',
+  )
+  const {code, stdout, stderr} = await nats(push('--all --force'), options)
+  expect({code, stdout}).toEqual({code: 0, stdout: expect.stringContaining('Success 1')})
+  expect(stderr.match(/not checked/g)).toHaveLength(2)
+})
+
+test('says how to get a user of the system account', async () => {
+  const {run, fails, server} = await startOperator()
+  const push = `auth account push APP --no-context --server ${server.url}`
+  await run('auth user credential app.creds app APP')
+  await fails(`${push} --creds app.creds`, 4, 'nats auth user credential sys.creds sys SYSTEM')
+
+  await run('auth user rm sys SYSTEM --force')
+  await fails(push, 4, 'nats auth user add sys SYSTEM --defaults --credential sys.creds')
+})
