@@ -1,7 +1,7 @@
 import {createHash} from 'node:crypto'
 import {join} from 'node:path'
+import {nscFolder} from '../../core/connection/nsc-folders.ts'
 import {readIfExists, writeOwnFile} from '../../core/os/files.ts'
-import {nscFolder} from './folders.ts'
 import type {Account} from './store.ts'
 
 /*

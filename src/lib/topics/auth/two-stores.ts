@@ -1,8 +1,8 @@
 import {existsSync, realpathSync} from 'node:fs'
 import {join} from 'node:path'
 import {CliError, ExitCode} from '../../core/base/errors.ts'
+import {listStoreFolders} from '../../core/connection/nsc-folders.ts'
 import {writeWarning} from '../../core/output/warning.ts'
-import {listStoreFolders} from './folders.ts'
 
 // There are two stores if nsc.json names one and the usual folder exists too.
 

@@ -33,6 +33,9 @@ export type Letter = {
   domain?: string
 }
 
+/** By how much (ms) the clocks of servers may differ. */
+export const CLOCK_MS = 1000
+
 export type Warn = (text: string) => void
 
 /**

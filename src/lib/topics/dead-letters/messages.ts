@@ -10,7 +10,7 @@ import type {Receiver} from '../../core/wire/receiver.ts'
 import {type StreamMessage, toStored} from '../stream/messages.ts'
 import {groupBy} from './group.ts'
 import {HeldMessages} from './held.ts'
-import type {Letter, Warn} from './letters.ts'
+import {CLOCK_MS, type Letter, type Warn} from './letters.ts'
 import {findDomain, findOrigin, type LetterOrigin} from './origin.ts'
 import type {RemovalTarget} from './remove.ts'
 
@@ -21,8 +21,6 @@ const MAX_BYTES = 32 * 1024 * 1024
  * message.
  */
 const DENSITY = 10
-/** By how much (ms) the clocks of servers may differ. */
-export const CLOCK_MS = 1000
 
 export const GONE = 'no longer stored'
 const DELETED = 'stream deleted'

@@ -10,8 +10,7 @@ import {isOutage} from '../../core/jetstream/outage.ts'
 import {getMessage} from '../../core/jetstream/read/get.ts'
 import {type StreamInfo, streamInfo} from '../../core/jetstream/streams.ts'
 import {checkLiveness} from '../../core/wire/liveness.ts'
-import {type Letter, readLetters} from './letters.ts'
-import {CLOCK_MS} from './messages.ts'
+import {CLOCK_MS, type Letter, readLetters} from './letters.ts'
 import type {LetterOrigin} from './origin.ts'
 
 /**

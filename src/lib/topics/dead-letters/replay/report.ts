@@ -128,6 +128,9 @@ const OUTCOMES = {
     `${counted(count, 'published message')} not removed from the dead letters`,
 }
 
+const describeDeleted = (count: number) =>
+  `${counted(count, 'message')} ${GONE}, and possibly published by an earlier run`
+
 /** A line for each problem, with the IDs of its letters. */
 export function describeUnresolved(
   unresolved: Iterable<[Copy, Unresolved]>,
@@ -167,7 +170,6 @@ const DELETE_ORIGINALS =
   'their copies were published: check them with `nats stream get`, then delete them with `nats stream rmm`'
 const DROP_MISSING =
   "check them with `nats dead-letters ls`, then delete dead letters without a message: nats dead-letters drop --expression 'not stored'"
-const MAYBE_REPLAYED = 'possibly published by an earlier run'
 const TRY_AGAIN = 'their dead letters remain: run the command again when the cause is fixed'
 
 /** @throws CliError (9) if something is left to do */
@@ -190,10 +192,9 @@ export function checkAllReplayed(
 
   const deleted = listProblems(missing.filter(({mayBePublished}) => mayBePublished)).length
   const unpublished = count('no') + refused.size + problems.length - deleted
-  const parts = [
-    ...(unpublished > 0 ? [OUTCOMES.no(unpublished)] : []),
-    ...(deleted > 0 ? [`${counted(deleted, 'message')} ${GONE}, and ${MAYBE_REPLAYED}`] : []),
-  ]
+  const parts: string[] = []
+  if (unpublished > 0) parts.push(OUTCOMES.no(unpublished))
+  if (deleted > 0) parts.push(describeDeleted(deleted))
   if (parts.length > 0) {
     throw fail(parts.join('; '), problems.every(isStored) ? TRY_AGAIN : DROP_MISSING)
   }
