@@ -1,3 +1,4 @@
+import {randomBytes} from 'node:crypto'
 import {createPair, fromSeed} from '@nats-io/nkeys'
 import {describe, expect, test} from 'vitest'
 import nacl from '../../../../scripts/slim/nacl.cjs'
@@ -51,6 +52,18 @@ describe('an nkey', () => {
     expect(() => extractKey(broken, 'f')).toThrow('f has a damaged nkey: a letter is wrong')
     expect(() => extractKey('nothing', 'f')).toThrow('f has no nkey')
   })
+})
+
+test('seals and opens in node:crypto as in the library', () => {
+  const [mine, yours] = [randomBytes(32), randomBytes(32)]
+  const [me, you] = [createKeyFromBytes('curve', mine), createKeyFromBytes('curve', yours)]
+  const [data, nonce] = [randomBytes(100), randomBytes(24)]
+  const sealed = nacl.box(data, nonce, nacl.scalarMult.base(yours), mine)
+  const open = (seed: Uint8Array) => nacl.box.open(sealed, nonce, nacl.scalarMult.base(mine), seed)
+
+  expect(sealed).toEqual(me.seal(data, you.getPublicKey(), nonce).subarray(-sealed.length))
+  expect(open(yours)).toEqual(new Uint8Array(data))
+  expect(open(randomBytes(32))).toBeNull()
 })
 
 test('signs and verifies in node:crypto as in the library', () => {
