@@ -58,7 +58,13 @@ type ProgramResult = {
   failure?: string
 }
 
-/** Runs a program without a shell, with `input` as its stdin. Never throws. */
+/** The failure of a program that had exited when it was aborted. */
+export const OUTPUT_LEFT_OPEN = 'a background process keeps its output open'
+
+/**
+ * Runs a program without a shell, with `input` as its stdin. It ends when the output is closed, or
+ * with the signal. Never throws.
+ */
 export async function runProgram(
   [file, ...args]: string[],
   input: Uint8Array,
@@ -81,7 +87,17 @@ export async function runProgram(
       child.on('error', (error: NodeJS.ErrnoException) =>
         end(error.code === 'ENOENT' ? 'no such program' : error.message),
       )
-      child.on('close', (code, signal) => end(describeFailure(code, signal)))
+
+      // A process that the program has started inherits the pipes, and can hold them for ever.
+      const abandon = () => {
+        for (const pipe of child.stdio) pipe?.destroy()
+        if (child.exitCode !== null || child.signalCode !== null) end(OUTPUT_LEFT_OPEN)
+      }
+      options.signal?.addEventListener('abort', abandon, {once: true})
+      child.on('close', (code, signal) => {
+        options.signal?.removeEventListener('abort', abandon)
+        end(describeFailure(code, signal))
+      })
 
       // The program may exit without reading its input.
       child.stdin!.on('error', () => {})

@@ -1,6 +1,10 @@
 import {describe, expect, test} from 'vitest'
 import {UsageError} from '../../../../src/lib/core/base/errors.ts'
-import {runProgram, splitCommand} from '../../../../src/lib/core/message/program.ts'
+import {
+  OUTPUT_LEFT_OPEN,
+  runProgram,
+  splitCommand,
+} from '../../../../src/lib/core/message/program.ts'
 
 describe('splitCommand', () => {
   test.each([
@@ -64,5 +68,14 @@ describe('runProgram', () => {
       signal: AbortSignal.timeout(50),
     })
     expect(failure).toMatch(/abort/i)
+  })
+
+  test('is ended by a signal while a background process has its output', async () => {
+    // The loop ends when the pipe is closed.
+    const script = 'while echo x; do sleep 0.1; done &'
+    const {failure} = await runProgram(['sh', '-c', script], Buffer.alloc(0), {
+      signal: AbortSignal.timeout(1000),
+    })
+    expect(failure).toBe(OUTPUT_LEFT_OPEN)
   })
 })
