@@ -1,10 +1,10 @@
+import {parse} from 'lossless-json'
 import {CliError} from '../../../core/base/errors.ts'
 import {isObject} from '../../../core/base/json.ts'
 import {MASK} from '../../../core/base/secrets.ts'
-import {truncate} from '../../../core/base/text.ts'
+import {quote, truncate} from '../../../core/base/text.ts'
 import {parseDuration, parseTime} from '../../../core/base/units.ts'
-import {tryJson} from '../../../core/jetstream/api.ts'
-import {runProgram} from '../../../core/message/program.ts'
+import {OUTPUT_LEFT_OPEN, runProgram} from '../../../core/message/program.ts'
 import {goDuration} from '../../../core/output/human.ts'
 import type {Permissions} from '../claims.ts'
 import {applyPermissionFlags} from '../user-limits.ts'
@@ -28,6 +28,9 @@ export async function askProgram(
   const signal = AbortSignal.timeout(timeout)
   const input = Buffer.from(`${JSON.stringify(request)}\n`)
   const {stdout, stderr, failure} = await runProgram(argv, input, {signal, keepsStderr: true})
+  if (failure === OUTPUT_LEFT_OPEN) {
+    throw new CliError(`the command took more than ${goDuration(timeout)}: ${failure}`)
+  }
   if (signal.aborted) throw new CliError(`the command took more than ${goDuration(timeout)}`)
   if (!failure) return readGrant(stdout.toString())
 
@@ -42,13 +45,15 @@ const invalid = (problem: string) =>
   new CliError(`the output of the command is invalid: ${problem}`)
 
 /**
- * Output without an object chooses nothing. Anything unclear is refused, because a client would
- * otherwise get more permissions than it was meant to.
+ * No output and `true` choose nothing. Anything else but one object is refused: jq, for example,
+ * prints `null` or `false` for an unknown user, and exits with 0.
  */
 export function readGrant(output: string): Grant {
-  if (!output.includes('{')) return {}
+  const text = output.trim()
+  if (text === '' || text === 'true') return {}
+  if (text === 'false' || text === 'null') throw new CliError(`the command printed ${text}`)
 
-  const json = tryJson(output.trim())
+  const json = readJson(text)
   const {account, name, permissions, expiry} = readFields(json, 'it', [
     'account',
     'name',
@@ -61,6 +66,23 @@ export function readGrant(output: string): Grant {
     permissions: permissions === undefined ? undefined : readPermissions(permissions),
     expires: readExpiry(readText(expiry, 'expiry')),
   }
+}
+
+/** Errors do not quote the text, which may contain the password. */
+function readJson(text: string): unknown {
+  let isAmbiguous = false
+  const onDuplicateKey = () => {
+    isAmbiguous = true
+  }
+
+  try {
+    // JSON.parse alone takes the last of two values; lossless-json alone hides a field __proto__.
+    parse(text, undefined, {onDuplicateKey})
+    if (!isAmbiguous) return JSON.parse(text)
+  } catch {
+    throw invalid('it is neither true nor one JSON object')
+  }
+  throw invalid('a field has two values')
 }
 
 function readFields(value: unknown, what: string, known: string[]) {
@@ -105,7 +127,11 @@ function readRules(value: unknown = {}, field = ''): {allow?: string[]; deny?: s
     Array.isArray(list) && list.every((subject) => typeof subject === 'string')
   if (!Object.values(rules).every(isList)) throw invalid(`${field} needs lists of subjects`)
 
-  // For a server, an empty list allows everything.
   const {allow, deny} = rules as {allow?: string[]; deny?: string[]}
+  // A server reads "a,b" as one subject, and would deny neither a nor b.
+  const unclear = [...(allow ?? []), ...(deny ?? [])].find((one) => one === '' || one.includes(','))
+  if (unclear !== undefined) throw invalid(`${quote(unclear)} in ${field} is not one subject`)
+
+  // For a server, an empty list allows everything.
   return allow?.length === 0 ? {deny: ['>']} : {allow, deny}
 }

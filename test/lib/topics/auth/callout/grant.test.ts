@@ -1,0 +1,59 @@
+import {expect, test} from 'vitest'
+import {readGrant} from '../../../../../src/lib/topics/auth/callout/grant.ts'
+
+test.each(['', '\n', 'true\r\n', '{}', '\uFEFF{}\n'])(
+  'the output %j admits the client',
+  (output) => {
+    expect(readGrant(output)).toEqual({})
+  },
+)
+
+test.each([
+  'null',
+  'false\n',
+  '0',
+  '1',
+  '[]',
+  '""',
+  '"true"',
+  'denied',
+  'true\nfalse',
+  'true\ntrue',
+  '{}\n{}',
+  '[{}]',
+  'debug\n{"name": "kim"}',
+  '{"account": 5}',
+  '{"account": null}',
+  '{"name": ""}',
+  '{"expiry": "soon"}',
+  '{"expiry": null}',
+  '{"__proto__": {}}',
+  '{"account": "A", "account": "B"}',
+  '{"permissions": null}',
+  '{"permissions": false}',
+  '{"permissions": {"pub": null}}',
+  '{"permissions": {"pub": ["a"]}}',
+  '{"permissions": {"pub": {"allow": null}}}',
+  '{"permissions": {"pub": {"allow": "a"}}}',
+  '{"permissions": {"pub": {"allow": [""]}}}',
+  '{"permissions": {"pub": {"allow": ["a b c"]}}}',
+  '{"permissions": {"pub": {"deny": ["a,b"]}}}',
+  '{"permissions": {"pub": {"deny": ["a"], "d\\u0065ny": []}}}',
+])('the output %j refuses the client', (output) => {
+  expect(() => readGrant(output)).toThrow()
+})
+
+test('the reason does not quote other text, which may be a password', () => {
+  expect(() => readGrant('sesame')).toThrow(/^(?!.*sesame)/)
+})
+
+test('a field may occur in several objects, and a subject may have a queue group', () => {
+  const permissions = {pub: {allow: ['a', 'b']}, sub: {allow: ['c workers'], deny: []}}
+  expect(readGrant(JSON.stringify({permissions}, undefined, 2))).toMatchObject({permissions})
+})
+
+test('an empty list allows nothing', () => {
+  expect(readGrant('{"permissions": {"sub": {"allow": []}}}').permissions?.sub).toEqual({
+    deny: ['>'],
+  })
+})
