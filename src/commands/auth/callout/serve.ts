@@ -8,6 +8,7 @@ import {
   withFallbacks,
 } from '../../../lib/core/flags/flags.ts'
 import {splitCommand} from '../../../lib/core/message/program.ts'
+import {Backlog} from '../../../lib/topics/auth/callout/backlog.ts'
 import {CalloutCommand} from '../../../lib/topics/auth/callout/command.ts'
 import {askProgram} from '../../../lib/topics/auth/callout/grant.ts'
 import {createConfigIssuer, createOperatorIssuer} from '../../../lib/topics/auth/callout/issuer.ts'
@@ -34,7 +35,7 @@ export default class AuthCalloutServe extends CalloutCommand {
   static override description =
     `Connect as a user that bypasses the callout. A server with auth_callout in its configuration needs --issuer; in operator mode, the keys come from the store.
 
---command runs a program for each login, without a shell. It gets the request as JSON on stdin, with the password or token in connect_opts. Exit code 0 admits the client, and a JSON object on stdout may choose "account", "name", "permissions" and "expiry". Anything else refuses it, with the first line of stderr as the reason. See \`nats help accounts\`.`
+--command runs a program for each login, without a shell. It gets the request as JSON on stdin, with the password or token in connect_opts. Exit code 0 admits the client if stdout is empty, true, or a JSON object, which may choose "account", "name", "permissions" and "expiry". Any other output refuses it. So does another exit code, with the first line of stderr as the reason. See \`nats help accounts\`.`
   static override examples = examples(
     '--account SHOP --allow-all --context ACME',
     '--account APP --issuer issuer.nk --command ./dispatch.sh --context ACME',
@@ -70,6 +71,7 @@ export default class AuthCalloutServe extends CalloutCommand {
     const service: Service = {
       issuer: await openIssuer(flags),
       xkeys: await loadXkeys(flags.xkey),
+      backlog: new Backlog(),
       account,
       decide: async (request) => (argv ? askProgram(argv, request, timeout) : {}),
     }
@@ -83,6 +85,7 @@ export default class AuthCalloutServe extends CalloutCommand {
     await this.listen(
       [{subject: CALLOUT_SUBJECT, queue: 'callout', receive}],
       `Listening on ${CALLOUT_SUBJECT}${who}`,
+      (connection) => service.backlog.follow(connection),
     )
   }
 }

@@ -1,5 +1,5 @@
 import {once} from 'node:events'
-import type {Msg} from '@nats-io/nats-core'
+import type {Msg, NatsConnection} from '@nats-io/nats-core'
 import {failure} from '../../../core/base/errors.ts'
 import {NatsCommand} from '../../../core/command.ts'
 import {flush} from '../../../core/output/stdout.ts'
@@ -12,10 +12,15 @@ export abstract class CalloutCommand extends NatsCommand<LoginRecord> {
   private readonly failure = failure()
 
   /** Subscribes until the command is interrupted. */
-  protected async listen(listeners: Listener[], notice: string): Promise<void> {
+  protected async listen(
+    listeners: Listener[],
+    notice: string,
+    onConnected?: (connection: NatsConnection) => void,
+  ): Promise<void> {
     const {interrupt} = this
     const {failed, fail} = this.failure
     const connection = await this.connect()
+    onConnected?.(connection)
     for (const {subject, queue, receive} of listeners) {
       connection.subscribe(subject, {
         queue,

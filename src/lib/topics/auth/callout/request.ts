@@ -33,6 +33,10 @@ export type OpenedRequest = {
   request: CalloutRequest
   /** The public key of the configured issuer, or of the account with the callout. */
   issuer: string
+  /** When the server stops waiting: seconds since 1970 on its clock, rounded down. */
+  expires: number
+  /** How many seconds the server waits, give or take one. */
+  lifetime: number
   seal(response: string): Uint8Array
   unseal(response: Uint8Array): string
 }
@@ -52,9 +56,14 @@ export function openRequest({data, headers}: Msg, xkeys: KeyPair[]): OpenedReque
   const {claims} = readJwt<CalloutRequest>(unseal(data), 'the request', 'authorization_request')
   if (claims.iss !== claims.nats.server_id?.id) throw new CliError('its server has not signed it')
 
+  const iat = Number(claims.iat ?? 0)
+  const exp = Number(claims.exp ?? Infinity)
   return {
     request: claims.nats,
     issuer: claims.sub,
+    expires: exp,
+    // Both are rounded down, so they can be equal if the server waits less than a second.
+    lifetime: exp === iat ? 1 : exp - iat,
     seal: (response) => key?.seal(Buffer.from(response), server) ?? Buffer.from(response),
     unseal,
   }
@@ -68,9 +77,15 @@ function tryOpen(key: KeyPair, data: Uint8Array, sender: string): Uint8Array | u
   }
 }
 
+const TOKEN = '(token)'
+const NO_USER = '(no user)'
+
+/** Whether `nameClient` gives this name to many clients. */
+export const isPlaceholder = (name: string): boolean => name === TOKEN || name === NO_USER
+
 /** Names a client without its secrets: `client_info.user` can be a token. */
 export function nameClient({connect_opts: login = {}}: CalloutRequest): string {
   if (typeof login.user === 'string' && login.user !== '') return login.user
-  if (login.auth_token) return '(token)'
-  return typeof login.nkey === 'string' && !login.jwt ? login.nkey : '(no user)'
+  if (login.auth_token) return TOKEN
+  return typeof login.nkey === 'string' && !login.jwt ? login.nkey : NO_USER
 }

@@ -1,0 +1,29 @@
+import {CliError} from '../../../core/base/errors.ts'
+import {quote} from '../../../core/base/text.ts'
+import type {Permissions} from '../claims.ts'
+import {isPlaceholder} from './request.ts'
+
+/** Servers ignore the case of a function, and newer ones the space around it. */
+const NAME_FUNCTION = /\{\{\s*name\(\)\s*\}\}/i
+/** Separators, wildcards, and the braces of a function, which a server would replace in turn. */
+const SPECIAL = /[.*>{}\s\p{Cc}]/u
+
+/**
+ * Servers put a name into the subjects of a role as it is. With `user.{{name()}}.>`, the client `*`
+ * would get the subjects of all users, and `kim.a` some of those of `kim`.
+ *
+ * @throws CliError if the role uses the name, and that is not one literal token
+ */
+export function checkNameForRole(name: string, {pub, sub}: Permissions): void {
+  const subjects = [pub?.allow, pub?.deny, sub?.allow, sub?.deny].flatMap((list) => list ?? [])
+  if (!subjects.some((subject) => NAME_FUNCTION.test(subject))) return
+
+  const refuse = (problem: string) =>
+    new CliError(
+      `the role has {{name()}} in a subject, and ${problem}; let --command print a "name"`,
+    )
+  if (isPlaceholder(name)) throw refuse('the client has no name')
+
+  const [special] = SPECIAL.exec(name) ?? []
+  if (special) throw refuse(`the name contains ${quote(special)}`)
+}
