@@ -4,6 +4,7 @@ import {loadXkeys, xkeyFlag} from '../../../lib/topics/auth/callout/request.ts'
 import {CALLOUT_SUBJECT} from '../../../lib/topics/auth/callout/response.ts'
 import {
   LoginWatcher,
+  MAX_CLOSE_MS,
   REFUSAL_SUBJECT,
   RESPONSE_SUBJECT,
 } from '../../../lib/topics/auth/callout/watch.ts'
@@ -23,6 +24,7 @@ export default class AuthCalloutWatch extends CalloutCommand {
       warn: this.warn,
     })
 
+    this.interruption.grace += MAX_CLOSE_MS
     await this.listen(
       [
         {subject: CALLOUT_SUBJECT, receive: (message) => watcher.onRequest(message)},
@@ -30,6 +32,8 @@ export default class AuthCalloutWatch extends CalloutCommand {
         {subject: REFUSAL_SUBJECT, receive: (message) => watcher.onRefusal(message)},
       ],
       'Listening for logins; they only appear in the account of the callout',
-    ).finally(() => watcher.close())
+    )
+      .then(() => watcher.settle())
+      .finally(() => watcher.close())
   }
 }

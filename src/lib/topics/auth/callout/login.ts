@@ -9,7 +9,7 @@ export type LoginRecord = {
   /** `(token)` for a login with a token. */
   user: string
   host: string
-  /** `unknown` if neither a response nor a refusal was seen. */
+  /** `unknown` if the end of the login was not seen. */
   verdict: 'admitted' | 'refused' | 'unknown'
   account?: string
   /** Nanoseconds from the request to the verdict. */

@@ -1,6 +1,7 @@
 import type {Msg} from '@nats-io/nats-core'
 import type {KeyPair} from '@nats-io/nkeys'
 import {describeError} from '../../../core/base/errors.ts'
+import {delay} from '../../../core/base/timer.ts'
 import {tryJson} from '../../../core/jetstream/api.ts'
 import {conform} from '../../../core/system-api/conform.ts'
 import type {AuthorizationResponseClaims} from '../claims.ts'
@@ -13,17 +14,25 @@ import {type OpenedRequest, openRequest} from './request.ts'
 export const REFUSAL_SUBJECT = '$SYS.ACCOUNT.CLIENT.AUTH.ERR'
 export const RESPONSE_SUBJECT = '$SYS._INBOX.>'
 
-/** A server that rejects a response says so within this time. */
+/** A server that rejects a response says so within this time, unless it looks for the account. */
 const SETTLE_MS = 500
 /** Longer than servers wait for a service. */
 const MAX_WAIT_MS = 30_000
+/** Enough for the verdicts of a server with the default timeout. */
+export const MAX_CLOSE_MS = 3500
+const POLL_MS = 50
 
 const NO_ANSWER = 'no answer in time'
+const NOT_ACCEPTED = 'the service answered, but the server did not accept that in time'
+const PUSH = 'the servers may not have the account or its key: nats auth account push'
 const WRONG_KEY = 'sign with the key of `issuer`, or of the account of the callout'
+/** Only operator mode names an account by its key. */
+const UNKNOWN_KEY = /No valid account "A[A-Z2-7]{55}"/i
 
 /** By a part of the reason. */
 const HINTS: [reason: string, hint: string][] = [
   [NO_ANSWER, 'start the service, or make it faster; it needs a user that bypasses the callout'],
+  [NOT_ACCEPTED, PUSH],
   ['service returned an error', 'the service refused the client; see its log'],
   ['no reason supplied', 'the reply of the service is empty; it has to be a signed response'],
   ['Not an authorization request claim', 'wrap the user JWT in an authorization response'],
@@ -31,12 +40,15 @@ const HINTS: [reason: string, hint: string][] = [
   ['signing key is unknown', WRONG_KEY],
   ['Expected authorized user of', '`sub` of the user JWT has to be user_nkey of the request'],
   ['Audience must be a server public key', '`aud` of the response has to be server_id.id'],
+  ['user JWT issuer', PUSH],
   ['No valid account', '`aud` of the user JWT has to be the name of an account of the server'],
   ['not permitted as valid account', 'allow it with `nats auth account edit --callout-account`'],
 ]
 
 export function explainReason(given: string): {reason: string; hint?: string} {
   const reason = given || NO_ANSWER
+  if (UNKNOWN_KEY.test(reason)) return {reason, hint: PUSH}
+
   const [, hint] = HINTS.find(([part]) => reason.toLowerCase().includes(part.toLowerCase())) ?? []
   return {reason, hint}
 }
@@ -91,14 +103,15 @@ export class LoginWatcher {
     Object.assign(one.login, readResponse(one.opened.unseal(data)))
     one.login.elapsed = elapsedSince(one.started)
     clearTimeout(one.timer)
-    one.timer = setTimeout(() => this.finish(key), SETTLE_MS)
+    one.timer = setTimeout(() => this.finish(key), timeForRefusal(one))
   }
 
   onRefusal(message: Msg): void {
     const {server, client, reason} = conform(tryJson(message.string()), REFUSAL)
-    const refusal = {verdict: 'refused' as const, ...explainReason(reason)}
     const key = `${server.id} ${client.id}`
     const one = this.pending.get(key)
+    const given = reason === '' && one?.login.verdict === 'admitted' ? NOT_ACCEPTED : reason
+    const refusal = {verdict: 'refused' as const, ...explainReason(given)}
     if (!one) {
       // The user in the event can be a token.
       const time = new Date().toISOString()
@@ -111,9 +124,24 @@ export class LoginWatcher {
     this.finish(key)
   }
 
+  /** Waits a little for the verdicts on the clients that the service has admitted so far. */
+  async settle(): Promise<void> {
+    const end = performance.now() + MAX_CLOSE_MS
+    const keys = [...this.pending].flatMap(([key, {login}]) =>
+      login.verdict === 'admitted' ? key : [],
+    )
+    while (keys.some((key) => this.pending.has(key)) && performance.now() < end) {
+      await delay(POLL_MS)
+    }
+  }
+
   /** Reports the logins that are not finished. */
   close(): void {
-    for (const key of this.pending.keys()) this.finish(key)
+    for (const [key, {login}] of this.pending) {
+      // The server may still refuse it.
+      if (login.verdict === 'admitted') login.verdict = 'unknown'
+      this.finish(key)
+    }
   }
 
   private finish(key: string): void {
@@ -122,6 +150,16 @@ export class LoginWatcher {
     this.pending.delete(key)
     this.reporter.report(login)
   }
+}
+
+/**
+ * Servers only announce refusals, so a client is admitted when none can come any more. In operator
+ * mode, where clients send a JWT, a server may look for an unknown account until the request expires.
+ */
+function timeForRefusal({opened, login, started}: Pending): number {
+  if (login.verdict !== 'admitted' || !opened.request.connect_opts?.jwt) return SETTLE_MS
+  const left = started + (opened.lifetime + 1) * 1000 - performance.now()
+  return Math.min(Math.max(left, SETTLE_MS), MAX_WAIT_MS)
 }
 
 function readResponse(text: string): Partial<LoginRecord> {
