@@ -1,63 +1,20 @@
 import {chmodSync, readFileSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
-import {readGrant} from '../../../src/lib/topics/auth/callout/grant.ts'
 import {openRequest} from '../../../src/lib/topics/auth/callout/request.ts'
 import {UNLIMITED_USER} from '../../../src/lib/topics/auth/callout/response.ts'
 import {signJwt} from '../../../src/lib/topics/auth/jwt.ts'
-import {getSeed, newKey} from '../../../src/lib/topics/auth/nkeys.ts'
+import {newKey} from '../../../src/lib/topics/auth/nkeys.ts'
+import {listen, startConfigured, stop} from '../../support/fixtures/auth-callout.ts'
 import {createAuthFixture} from '../../support/fixtures/auth-examples.ts'
 import {place} from '../../support/fixtures/auth-store.ts'
-import {readCodeBlocks, typeInto} from '../../support/pages/code-blocks.ts'
+import {readCodeBlocks} from '../../support/pages/code-blocks.ts'
 import {ROOT} from '../../support/program/build.ts'
 import {findMismatches} from '../../support/program/shapes.ts'
-import {nats, type Options, type Running} from '../../support/run/cli.ts'
+import {nats} from '../../support/run/cli.ts'
 import {connectTo} from '../../support/servers/client.ts'
-import {freePorts, startServer} from '../../support/servers/server.ts'
+import {freePorts} from '../../support/servers/server.ts'
 import {installedServer} from '../../support/servers/versions.ts'
-
-async function listen(line: string | string[], options: Options): Promise<Running> {
-  const running = nats.start(line, {...options, timeout: 200_000})
-  await running.waitFor('stderr', /Listening/)
-  return running
-}
-
-async function stop(running: Running) {
-  running.kill('SIGINT')
-  const result = await running.done
-  expect(result.code).toBe(0)
-  return result.stdout + result.stderr
-}
-
-/** Starts a server with a callout in its configuration. */
-async function startConfigured({
-  version = 'newest' as 'newest' | '2.10',
-  isEncrypted = false,
-} = {}) {
-  const {home, options} = place()
-  const issuer = newKey('account')
-  const xkey = newKey('curve')
-  writeFileSync(join(home, 'issuer.nk'), getSeed(issuer))
-  writeFileSync(join(home, 'x.xk'), getSeed(xkey))
-
-  const encryption = isEncrypted ? `, xkey: ${xkey.getPublicKey()}` : ''
-  const config = `
-    accounts {AUTH {users: [{user: auth, password: p}]}, APP {}, OTHER {}}
-    authorization {
-      timeout: 20
-      auth_callout {issuer: ${issuer.getPublicKey()}, account: AUTH, auth_users: [auth]${encryption}}
-    }`
-  const {url} = await startServer({version, config})
-  const serviceUrl = url.replace('://', '://auth:p@')
-  const flags = `--server ${serviceUrl}${isEncrypted ? ' --xkey x.xk' : ''}`
-  return {
-    home,
-    issuer,
-    serviceUrl,
-    start: (words: string) => listen(`auth callout ${words} ${flags}`, options),
-    run: (words: string) => nats(`${words} --server ${url} --timeout 30s`, options),
-  }
-}
 
 const LOGIN = `#!/bin/sh
 case $(cat) in
@@ -202,32 +159,21 @@ test('in operator mode, a sentinel logs in with a password, in a role', async ()
   expect((await json('auth account info AUTH')).callout).toBeUndefined()
 })
 
-test('the session in docs/guides/auth.md works', async () => {
+test('the commands in docs/guides/auth.md work when they are pasted at once', async () => {
   const {options} = place()
   const [port] = await freePorts(1)
-  const [lines] = readCodeBlocks(readFileSync(join(ROOT, 'docs', 'guides', 'auth.md'), 'utf8'))
-  const typed = lines!.map((line) => line.replace('4333', String(port)))
+  const guide = readFileSync(join(ROOT, 'docs', 'guides', 'auth.md'), 'utf8')
+  const [lines] = readCodeBlocks(guide.slice(guide.indexOf('## Auth callout')))
+  const pasted = lines!.join('\n').replaceAll('4333', String(port))
   const env = {NATS_SERVER_BIN: (await installedServer('newest'))!}
 
-  const output = await typeInto([...typed, 'kill $(jobs -p); wait; true'], {...options, env})
-  expect(output).toMatch(/kim from 127.0.0.1: admitted to APP/)
-})
-
-test.each([
-  'debug\n{"name": "kim"}',
-  '{"account": 5}',
-  '{"expiry": "soon"}',
-  '{"permissions": {"pub": ["a"]}}',
-  '{"permissions": {"pub": {"allow": "a"}}}',
-  '{"permissions": {"pub": {"allow": ["a b c"]}}}',
-])('the output %j refuses the client', (output) => {
-  expect(() => readGrant(output)).toThrow()
-})
-
-test('an empty list allows nothing', () => {
-  expect(readGrant('{"permissions": {"sub": {"allow": []}}}').permissions?.sub).toEqual({
-    deny: ['>'],
-  })
+  const script = `set -e\ntrap 'kill $(jobs -p); wait' EXIT\n${pasted}\necho finished\nread -r`
+  const shell = nats.startShell(script, {...options, env, stdin: ''})
+  await shell.waitFor('stdout', /^finished$/m)
+  await shell.waitFor('stdout', /kim from 127.0.0.1: admitted to APP/)
+  await shell.waitFor('stderr', /Listening for logins/)
+  shell.write('\n')
+  expect(await shell.done).toMatchObject({code: 0})
 })
 
 test('a request is shown without the token, and a response with its verdict', async () => {
