@@ -191,8 +191,12 @@ describe('in operator mode', async () => {
     answer({name: 'u17'})
     expect(await subjects(as('kim@example.com'))).toContain('user.u17.>')
     expect(await subjects(logIn({token: 't'}))).toContain('user.u17.>')
-    answer({name: '*'})
-    await expect(as('kim')).rejects.toThrow(REFUSED)
+    answer({name: 'kim@example.com'})
+    expect(await subjects(as('kim@example.com'))).toContain('user.kim@example.com.>')
+    for (const name of ['*', 'kim.*', 'kim.', 'kim..a']) {
+      answer({name})
+      await expect(as('kim'), name).rejects.toThrow(REFUSED)
+    }
   })
 
   test('a role that does not use the name takes any', async () => {

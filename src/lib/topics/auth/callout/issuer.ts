@@ -8,11 +8,13 @@ import {type Account, findPlainSigner, listAccounts, type Operator, signerAmong}
 import type {Grant} from './grant.ts'
 import type {OpenedRequest} from './request.ts'
 import {signResponse, UNLIMITED_USER} from './response.ts'
-import {checkNameForRole} from './role-name.ts'
+import {type ClientName, checkNameForRole} from './role-name.ts'
+
+type NamedGrant = Grant & ClientName & {account: string}
 
 /** Signs for a callout, in one of the two modes of a server. Both throw a CliError if they cannot. */
 export type Issuer = {
-  signUser(opened: OpenedRequest, grant: Grant & {account: string; name: string}): string
+  signUser(opened: OpenedRequest, grant: NamedGrant): string
   signResponse(opened: OpenedRequest, verdict: Parameters<typeof signResponse>[1]): string
 }
 
@@ -63,7 +65,7 @@ export function createOperatorIssuer(operator: Operator, role: string | undefine
       if (chosen?.template && grant.permissions) {
         throw new CliError(`the role ${role} sets the permissions, so the command may not`)
       }
-      if (chosen?.template) checkNameForRole(grant.name, chosen.template)
+      if (chosen?.template) checkNameForRole(grant, chosen.template)
 
       const key = chosen
         ? signerAmong([chosen.key], `account ${account.name}`)

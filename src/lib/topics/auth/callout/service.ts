@@ -46,7 +46,9 @@ export async function answer(message: Msg, service: Service): Promise<LoginRecor
 }
 
 async function admit(opened: OpenedRequest, user: string, service: Service) {
-  const {account = service.account, name = user, ...grant} = await service.decide(opened.request)
+  const {account = service.account, name, ...grant} = await service.decide(opened.request)
   if (!account) throw new CliError('neither --account nor the command names an account')
-  return {verdict: {jwt: service.issuer.signUser(opened, {...grant, account, name})}, account}
+
+  const named = {...grant, account, name: name ?? user, isNamedByProgram: name !== undefined}
+  return {verdict: {jwt: service.issuer.signUser(opened, named)}, account}
 }
