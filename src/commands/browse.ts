@@ -6,7 +6,7 @@ import {Decoder} from '../lib/core/codecs/decoder.ts'
 import {type DecodeFlags, decodeFlags} from '../lib/core/codecs/flags.ts'
 import {NatsCommand} from '../lib/core/command.ts'
 import {closeConnection} from '../lib/core/connection/connect.ts'
-import {findSystemContext} from '../lib/core/connection/context-store/partner.ts'
+import {findSystemContext, withLoginOf} from '../lib/core/connection/context-store/partner.ts'
 import {findContext} from '../lib/core/connection/context-store/store.ts'
 import {withSystemLogin} from '../lib/core/connection/exec-login.ts'
 import type {Settings} from '../lib/core/connection/settings.ts'
@@ -174,7 +174,8 @@ export default class Browse extends NatsCommand {
     let system: Promise<Servers> | undefined
     const connect = async () => {
       const context = findSystemContext(settings)
-      const login = context === undefined ? withSystemLogin(settings) : await this.settings(context)
+      const login =
+        context === undefined ? withSystemLogin(settings) : withLoginOf(context, settings)
       if (!login) return own
       const nc = await this.connections.open(login)
       this.shown.push(nc)

@@ -122,6 +122,26 @@ describe('an HTTP proxy', () => {
     expect(await through(address, server.url)).toMatchObject(SUCCESS)
   })
 
+  test('may send interim responses before it accepts or refuses', async () => {
+    const interim = ['100 Continue', '103 Early Hints\r\nLink: </a>']
+    const {address} = await startHttpProxy({interim, isEager: true})
+    expect(await through(address, server.url)).toMatchObject(SUCCESS)
+    expect((await through(address, NOWHERE)).stderr).toContain('502 Bad Gateway')
+
+    const switching = await startHttpProxy({interim: ['101 Switching Protocols']})
+    expect((await through(switching.address, server.url)).code).toBe(5)
+  })
+
+  test('may refuse a login with the status 401', async () => {
+    const login = `me:${randomUUID()}`
+    const {address} = await startHttpProxy({login, refusal: '401 Unauthorized'})
+    expect(await through(`${login}@${address}`, server.url)).toMatchObject(SUCCESS)
+    expect(await through(address, server.url)).toMatchObject({
+      code: 4,
+      stderr: expect.stringContaining('the HTTP proxy rejected the user'),
+    })
+  })
+
   test('gets its login, from a flag, a variable or a context, and never prints it', async () => {
     const password = randomUUID()
     const {address, asked} = await startHttpProxy({login: `me:${password}`})

@@ -246,6 +246,24 @@ describe('a websocket with TLS', () => {
     )
   })
 
+  test('is used for ws:// if a setting requires TLS', async () => {
+    const line = `pub a b -q -s ${wss.replace('wss', 'ws')} --tlsca ${authority.ca}`
+    expect(await nats(line)).toMatchObject(accepted)
+
+    const plain = await startServer({
+      config: `websocket { port: ${(await freePorts(1))[0]}, no_tls: true }\n`,
+    })
+    const publish = (flags = '') => nats(`pub a b -q -s ${plain.websocketUrl} ${flags}`.trim())
+    const problem = 'the server does not start with TLS'
+    expect(await publish()).toMatchObject(accepted)
+    expect(await publish(`--tlsca ${authority.ca}`)).toMatchObject(
+      refused(5, problem, '--tlsca requires TLS; .*'),
+    )
+    expect(await publish(`--tlscert ${client.cert} --tlskey ${client.key}`)).toMatchObject(
+      refused(5, problem, '--tlscert requires TLS; .*'),
+    )
+  })
+
   test('needs a port with the same protocol', async () => {
     expect(await nats(['pub', 'probe', '', '-q', '-s', wss.replace('wss', 'ws')])).toMatchObject({
       code: 5,

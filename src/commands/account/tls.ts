@@ -50,10 +50,11 @@ export default class AccountTls extends NatsCommand {
       })
     }
 
-    const {listCertificateChain, describeCertificate, readStaple} = await import(
+    const {listCertificateChain} = await import('../../lib/core/connection/chain.ts')
+    const {describeCertificate, readStaple} = await import(
       '../../lib/topics/account/certificates.ts'
     )
-    const chain = listCertificateChain(shown)
+    const chain = listCertificateChain(shown.peer)
     const certificates = chain.map(describeCertificate)
     const expiring = certificates.filter(
       ({expires}) => warning > 0 && Date.parse(expires) < Date.now() + warning,

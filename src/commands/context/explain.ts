@@ -56,7 +56,7 @@ export default class ContextExplain extends NatsCommand {
     if (!flags.connect) return explained
 
     const {probe, probeError} = await import('../../lib/core/connection/probe.ts')
-    const servers = await probe(settings).catch((error) => {
+    const servers = await probe(settings, this.warn).catch((error) => {
       throw withResult(error, explained)
     })
     this.log(`${renderRecord('Connecting', probeSections(servers))}\n`)

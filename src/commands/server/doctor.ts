@@ -4,6 +4,7 @@ import {
   findAccountContext,
   findSystemContext,
   hasOwnLogin,
+  withLoginOf,
 } from '../../lib/core/connection/context-store/partner.ts'
 import {withSystemLogin} from '../../lib/core/connection/exec-login.ts'
 import {
@@ -139,13 +140,14 @@ export default class ServerDoctor extends NatsCommand {
   }
 
   private async connectServers(context: string): Promise<LiveServers> {
-    const {timeout} = await this.settings()
-    return new LiveServers(await this.connections.open(await this.settings(context)), timeout.value)
+    const settings = withLoginOf(context, await this.settings())
+    return new LiveServers(await this.connections.open(settings), settings.timeout.value)
   }
 
   /** Undefined if there is only a user of the system account. */
   private async readAccount(system: System, others: OtherContexts) {
-    const settings = await this.settings(others.account)
+    const own = await this.settings()
+    const settings = others.account ? withLoginOf(others.account, own) : own
     if (!others.system && !others.account && !withSystemLogin(settings)) return undefined
     return readOwnAccount(system, async () =>
       createApi(await this.connections.open(settings), settings),

@@ -32,7 +32,7 @@ import {
   write,
 } from './output/stdout.ts'
 import {writeWarning} from './output/warning.ts'
-import type {ServerSource, Servers} from './system-api/servers.ts'
+import type {AskedAs, ServerSource, Servers} from './system-api/servers.ts'
 
 // biome-ignore lint/suspicious/noExplicitAny: oclif's own signatures use it
 type Loose = any
@@ -274,12 +274,12 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
    */
   protected async servers(
     {archive, monitor}: ServerSource = {},
-    account: 'system' | 'own' = 'system',
+    account: AskedAs = 'system',
   ): Promise<Servers> {
     refuseContradictions({archive, monitor}, {archive: ['monitor']})
     if (monitor) {
       const {MonitoredServers} = await import('./system-api/monitoring/servers.ts')
-      return MonitoredServers.open(monitor, await this.settings())
+      return MonitoredServers.open(monitor, await this.settings(), this.warn)
     }
 
     if (archive !== undefined) {
@@ -287,8 +287,14 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
       return Archive.open(archive)
     }
 
-    const nc = await (account === 'own' ? this.connect() : this.connections.connectSystem())
     const {timeout} = await this.settings()
+    if (account !== 'own' && (await this.connections.findSystemContext())) {
+      if (account === 'system') await this.connections.connectSystem()
+      const {OwnFirstServers} = await import('./system-api/own-first.ts')
+      return new OwnFirstServers(this.connections, timeout.value)
+    }
+
+    const nc = await (account === 'own' ? this.connect() : this.connections.connectSystem())
     const {LiveServers} = await import('./system-api/live.ts')
     return new LiveServers(nc, timeout.value)
   }

@@ -102,6 +102,10 @@ async function reportAccounts(ask: AskForReport, {all, sort, reverse, top, csv, 
     return row
   }
 
+  // This comes first because it needs the system account, which then also lists the connections.
+  const names: string[][] = []
+  if (all) await ask('ACCOUNTZ', {}, ({data}) => names.push(conform(data.accounts, [''])))
+
   await ask('CONNZ', {auth: true, subscriptions: json}, ({server, data}: Answer) => {
     for (const given of conform(data.connections, [{}]) as Json[]) {
       const connection = conform(given, CONNECTION)
@@ -114,11 +118,7 @@ async function reportAccounts(ask: AskForReport, {all, sort, reverse, top, csv, 
     }
   })
 
-  if (all) {
-    await ask('ACCOUNTZ', {}, ({data}) => {
-      for (const account of conform(data.accounts, [''])) ensureRow(account)
-    })
-  }
+  for (const name of names.flat()) ensureRow(name)
 
   const max = top ?? (csv || json ? Infinity : MAX_ROWS)
   const rows = rank([...accounts.values()], {by: SORTS[sort], ties: ['account'], reverse, top: max})

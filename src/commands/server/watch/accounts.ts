@@ -103,7 +103,7 @@ export default class ServerWatchAccounts extends WatchCommand<Round> {
     const {flags} = await this.parse(ServerWatchAccounts)
     // A server without active accounts would not respond otherwise.
     const poller = new Poller(
-      await this.servers(),
+      await this.servers({}, 'either'),
       {kind: 'STATZ', options: {include_unused: true}},
       read,
     )

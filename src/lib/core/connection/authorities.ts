@@ -1,11 +1,10 @@
 import {existsSync, readdirSync, readFileSync, statSync} from 'node:fs'
 import {delimiter, join} from 'node:path'
-import type {SecureContextOptions} from 'node:tls'
 import {authorityFiles, hasCertificateStore} from '../os/platform.ts'
 
 const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g
 
-type Trust = Pick<SecureContextOptions, 'ca' | 'allowPartialTrustChain'>
+type Trust = {ca?: string[]; allowPartialTrustChain?: boolean}
 
 /** As in Go, each certificate of these files is trusted, also that of an intermediate authority. */
 export const trustFiles = (ca: string[]): Trust => ({ca, allowPartialTrustChain: true})

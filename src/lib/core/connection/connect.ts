@@ -35,7 +35,10 @@ export type ConnectionEvents = {
 /** Everything needed to connect, checked before the first attempt. */
 export type Prepared = ClientOptions & {settings: Settings; logins: Map<Server, Login>}
 
-export async function prepare(given: Settings): Promise<Prepared> {
+export async function prepare(
+  given: Settings,
+  warn: ConnectionEvents['warn'] = () => {},
+): Promise<Prepared> {
   const settings = await withSecrets(given)
   const servers = settings.server.value
 
@@ -50,7 +53,7 @@ export async function prepare(given: Settings): Promise<Prepared> {
     servers,
     logins,
     authenticators,
-    tls: await loadTls(settings),
+    tls: await loadTls(settings, warn),
     proxy: parseProxy(settings),
     name: settings['connection-name'].value,
     timeout: settings.timeout.value,
@@ -81,7 +84,7 @@ export async function openConnection(
   settings: Settings,
   events: ConnectionEvents,
 ): Promise<NatsConnection> {
-  const prepared = await prepare(settings)
+  const prepared = await prepare(settings, events.warn)
   const failures: ConnectionFailure[] = []
   for (const server of shuffled(prepared.servers)) {
     const client = new Client(prepared, server)

@@ -58,6 +58,9 @@ export class Connections {
   private readonly opened: Promise<NatsConnection>[] = []
   private resolved?: Promise<Settings>
   private connection?: Promise<NatsConnection>
+  private system?: Promise<NatsConnection>
+  /** The connection with the login of NAME-sys. */
+  private switched?: Promise<NatsConnection>
   /** What the command acts on, once it has connected: the context, or else the server. */
   target?: string
   /** The context that has the system account, if the command needs that and did not use it. */
@@ -134,32 +137,65 @@ export class Connections {
   }
 
   /**
-   * The connection for requests to all servers. Inside of `server exec`, or with a context NAME-sys,
-   * it is one to the system account, which `connect` then returns too, unless it was called before.
+   * The connection for requests to all servers. Inside of `server exec`, or with a context NAME-sys
+   * and a user that servers do not answer, it has the login of the system account. `connect` then
+   * returns it too, unless it was called before.
    */
-  async connectSystem(): Promise<NatsConnection> {
-    const {withSystemLogin} = await import('./exec-login.ts')
-    const settings = withSystemLogin(await this.settings()) ?? (await this.loadSystemContext())
-    if (!settings) return this.connect()
-
-    const connection = this.open(settings)
-    this.connection ??= connection
-    return connection
+  connectSystem(): Promise<NatsConnection> {
+    this.system ??= this.chooseSystem()
+    return this.switched ?? this.system
   }
 
-  /** A change is only made as the user that was asked for. */
-  private async loadSystemContext(): Promise<Settings | undefined> {
-    const {findSystemContext, hasOwnLogin} = await import('./context-store/partner.ts')
-    const own = await this.settings()
-    const name = hasOwnLogin(own) ? undefined : findSystemContext(own)
-    if (name === undefined) return undefined
-    if (this.options.change) {
-      this.unusedSystemContext = name
-      return undefined
-    }
+  get hasSystemConnection(): boolean {
+    return Boolean(this.system ?? this.switched)
+  }
 
+  private async chooseSystem(): Promise<NatsConnection> {
+    const {withSystemLogin} = await import('./exec-login.ts')
+    const settings = await this.settings()
+    const inExec = withSystemLogin(settings)
+    if (inExec) return this.keep(this.open(inExec))
+    if (!(await this.findSystemContext())) return this.connect()
+
+    const {isSystemUser} = await import('./system-user.ts')
+    const own = this.connection ?? this.open(settings)
+    if (await isSystemUser(own, settings.timeout.value)) return this.keep(own)
+
+    // It would be counted among the clients of the server.
+    if (own !== this.connection) await this.release(own, settings.timeout.value, true)
+    return this.switchToSystemContext()
+  }
+
+  /** The context NAME-sys, if the command may use its login. */
+  async findSystemContext(): Promise<string | undefined> {
+    const {findSystemContext, hasOwnLogin} = await import('./context-store/partner.ts')
+    const {withSystemLogin} = await import('./exec-login.ts')
+    const own = await this.settings()
+    const name = hasOwnLogin(own) || withSystemLogin(own) ? undefined : findSystemContext(own)
+    if (!this.options.change) return name
+
+    // A change is only made as the user that was asked for.
+    this.unusedSystemContext = name
+    return undefined
+  }
+
+  /** Connects with the login of `findSystemContext`, after the own user was refused. */
+  switchToSystemContext(): Promise<NatsConnection> {
+    this.switched ??= this.keep(this.open(this.loadSystemLogin()))
+    return this.switched
+  }
+
+  private async loadSystemLogin(): Promise<Settings> {
+    const {withLoginOf} = await import('./context-store/partner.ts')
+    const name = (await this.findSystemContext())!
     this.options.events.warn(`Using the context ${name}, which has the system account`)
-    return this.loadSettings(name)
+    return withLoginOf(name, await this.settings())
+  }
+
+  /** Makes a connection that of `connect`, unless it has one. */
+  private keep(connection: Promise<NatsConnection>): Promise<NatsConnection> {
+    this.connection ??= connection
+    return connection
   }
 
   /** Opens another connection. */
@@ -187,17 +223,15 @@ export class Connections {
    * @param timeout how long to wait for the server, in milliseconds
    */
   async close(timeout: number, isInterrupted: boolean): Promise<void> {
-    if (!this.isUsed) return
+    await Promise.all(this.opened.map((opened) => this.release(opened, timeout, !isInterrupted)))
+  }
+
+  private async release(opened: Promise<NatsConnection>, timeout: number, isReusable: boolean) {
+    const connection = await opened.catch(() => undefined)
+    if (!connection) return
 
     const {closeConnection} = await import('./connect.ts')
-    const {pool} = this.options
-    const close = async (opened: Promise<NatsConnection>) => {
-      const connection = await opened.catch(() => undefined)
-      if (connection) {
-        await (pool?.release(connection, !isInterrupted) ?? closeConnection(connection, timeout))
-      }
-    }
-
-    await Promise.all(this.opened.map(close))
+    await (this.options.pool?.release(connection, isReusable) ??
+      closeConnection(connection, timeout))
   }
 }

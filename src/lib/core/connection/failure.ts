@@ -25,7 +25,8 @@ type Explanation = [problem: string, hint: string, exitCode?: number]
 
 const {Auth, Timeout, Unreachable} = ExitCode
 const FORBIDDEN = 403
-const PROXY_LOGIN_REQUIRED = 407
+/** Some proxies answer with 401, which is meant for servers. */
+const LOGIN_REQUIRED = [401, 407]
 export const HTTP_HINT =
   'an http:// address is usually a monitoring port: `nats top` and `nats server list`, `info`, `report` and `doctor` read it with --monitor URL'
 const CHECK_LOG = 'check the log of the server'
@@ -200,7 +201,7 @@ function explainProxy({error, settings, server}: Attempt): Explanation {
   const {flag, setting, kind, scheme} = findProxy(settings)!
   const from = describeSource(setting, flag)
   const status = error instanceof ProxyRefusal ? error.status : undefined
-  if (status === PROXY_LOGIN_REQUIRED || (!status && /authentication/i.test(message))) {
+  if (status ? LOGIN_REQUIRED.includes(status) : /authentication/i.test(message)) {
     return [
       `the ${kind} proxy rejected the user`,
       `use ${scheme}://USER:PASSWORD@HOST:PORT (${from})`,
@@ -238,26 +239,11 @@ const CERTIFICATE_REFUSED =
 function explainTls(attempt: Attempt): Explanation | undefined {
   const {error, verifiesClients, server, settings} = attempt
   const {code = '', message} = error
-  const {tlscert, tlsca} = settings
+  const {tlsca} = settings
   const ca = tlsca && describeSource(tlsca, 'tlsca')
 
   if (error instanceof NoTlsOffered) {
-    const requiredBy =
-      ca ??
-      (server.scheme !== 'tls' && tlscert ? describeSource(tlscert, 'tlscert') : 'the tls:// URL')
-    return [
-      'the server does not support TLS',
-      `${requiredBy} requires TLS; omit it only if an unencrypted connection is safe`,
-    ]
-  }
-
-  if (code === 'ERR_TLS_CERT_ALTNAME_INVALID') {
-    const {cert} = error as {cert?: {subjectaltname?: string; subject?: {CN?: string}}}
-    const names = cert?.subjectaltname?.replace(/(DNS|IP Address):/g, '') ?? cert?.subject?.CN
-    return [
-      `the server certificate is not for ${server.host}, but for ${names ?? 'another name'}`,
-      'use one of its names',
-    ]
+    return ['the server does not support TLS', explainTlsRequired(attempt)]
   }
 
   if (code === 'CERT_HAS_EXPIRED') {
@@ -266,23 +252,36 @@ function explainTls(attempt: Attempt): Explanation | undefined {
   if (code === 'CERT_NOT_YET_VALID') {
     return ['the server certificate is not valid yet', 'check the clocks of both machines']
   }
+  // Node refuses some of these before verify.ts sees them, with an error that has no code of its own.
+  if (/too weak$/.test(message)) {
+    return [`the server certificate is refused: ${message}`, 'replace it on the server']
+  }
   if (UNKNOWN_CA.test(code)) {
     return [
       'the server certificate is signed by an unknown authority',
       ca ? `${ca} is another authority` : 'give the authority: --tlsca FILE',
     ]
   }
-  if (NOT_TLS.test(code) && (server.scheme === 'wss' || settings.tlsfirst.value)) {
-    return [
-      'the server does not start with TLS',
-      server.scheme === 'wss' ? 'use ws://' : 'omit --tlsfirst',
-    ]
+  if (NOT_TLS.test(code) && (isWebSocket(server) || settings.tlsfirst.value)) {
+    return ['the server does not start with TLS', suggestPlainStart(attempt)]
   }
 
   // TLS 1.2 has the same alert for a missing certificate as for having no cipher in common.
   const mayBeCertificate = /HANDSHAKE_FAILURE/.test(code) && verifiesClients !== false
   if (CERTIFICATE_REFUSED.test(code) || mayBeCertificate) return explainCertificate(attempt)
   if (/^ERR_(SSL|TLS)/.test(code)) return [`TLS failed: ${message}`, CHECK_LOG]
+}
+
+function explainTlsRequired({server, settings: {tlsca, tlscert}}: Attempt): string {
+  const ca = tlsca && describeSource(tlsca, 'tlsca')
+  const cert = tlscert && server.scheme !== 'tls' ? describeSource(tlscert, 'tlscert') : undefined
+  return `${ca ?? cert ?? 'the tls:// URL'} requires TLS; omit it only if an unencrypted connection is safe`
+}
+
+function suggestPlainStart(attempt: Attempt): string {
+  const {server, settings} = attempt
+  if (server.scheme === 'wss') return 'use ws://'
+  return settings.tlsfirst.value ? 'omit --tlsfirst' : explainTlsRequired(attempt)
 }
 
 function explainCertificate({settings: {tlscert}}: Attempt): Explanation {

@@ -20,8 +20,8 @@ export type ProbeStep = {
 /** The steps of connecting to a server. Only the last one can fail. */
 export type Probe = {server: string; ok: boolean; steps: ProbeStep[]; failure?: ConnectionFailure}
 
-export async function probe(settings: Settings): Promise<Probe[]> {
-  const prepared = await prepare(settings)
+export async function probe(settings: Settings, warn: (text: string) => void): Promise<Probe[]> {
+  const prepared = await prepare(settings, warn)
   const probes: Probe[] = []
   for (const server of settings.server.value) probes.push(await probeServer(prepared, server))
   return probes

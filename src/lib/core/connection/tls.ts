@@ -1,13 +1,13 @@
 import type {SecureContextOptions} from 'node:tls'
 import {UsageError} from '../base/errors.ts'
-import type {Tls} from '../wire/server.ts'
-import {readSystemAuthorities, trustFiles} from './authorities.ts'
+import type {Tls, TlsOptions} from '../wire/server.ts'
 import {embedded, readLocation, shownLocation} from './location.ts'
 import {describeSource, type Setting, type Settings} from './settings.ts'
 
 type File = 'tlsca' | 'tlscert' | 'tlskey'
 
-export async function loadTls(settings: Settings): Promise<Tls> {
+/** @param warn gets a line about a certificate that is accepted, but should be replaced */
+export async function loadTls(settings: Settings, warn: (text: string) => void): Promise<Tls> {
   const {tlsca, tlscert, tlskey, tlsfirst, server} = settings
   const required =
     Boolean(tlsca || tlscert || tlsfirst.value) || server.value.some(({scheme}) => scheme === 'tls')
@@ -30,13 +30,22 @@ export async function loadTls(settings: Settings): Promise<Tls> {
     key: read(tlskey, 'tlskey'),
   }
   if (given.ca || given.cert) await check(given, settings)
-  let options: SecureContextOptions | undefined
+
+  const loadOptions = async (): Promise<TlsOptions> => {
+    const {readSystemAuthorities, trustFiles} = await import('./authorities.ts')
+    const {createCertificateCheck} = await import('./verify.ts')
+    const trust = given.ca ? trustFiles([given.ca]) : readSystemAuthorities()
+    const checkServerIdentity = createCertificateCheck(trust.ca, warn)
+    return {...given, ...trust, rejectUnauthorized: true, checkServerIdentity}
+  }
+  // Once connected, a server waits only two seconds for the handshake.
+  let options = required ? Promise.resolve(await loadOptions()) : undefined
 
   return {
     required,
     first: tlsfirst.value,
     options: () => {
-      options ??= {...given, ...(given.ca ? trustFiles([given.ca]) : readSystemAuthorities())}
+      options ??= loadOptions()
       return options
     },
   }

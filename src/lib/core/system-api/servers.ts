@@ -76,6 +76,12 @@ export type RequestOutcome = {
   unchecked?: string[]
 }
 
+/**
+ * The account whose view a command shows. `either` is like `system`, but the view of the own
+ * account is preferred to the login of a context NAME-sys.
+ */
+export type AskedAs = 'system' | 'own' | 'either'
+
 /** The values of `sourceFlags`. */
 export type ServerSource = {archive?: string; monitor?: string[]}
 
@@ -238,6 +244,9 @@ export const describeSelection = ({tags = [], ...select}: ServerSelection): stri
 const PUBLIC_KEY = /^A[A-Z2-7]{55}$/
 /** The request options that name an account. */
 const OPTIONS = ['account', 'acc', 'account_name'] as const
+
+export const namesAccount = ({options = {}}: Question): boolean =>
+  OPTIONS.some((name) => (options as {[name: string]: unknown})[name])
 
 const LIST = {system_account: '', accounts: ['']}
 

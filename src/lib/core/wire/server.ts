@@ -1,4 +1,4 @@
-import type {PeerCertificate, SecureContextOptions} from 'node:tls'
+import type {ConnectionOptions, PeerCertificate} from 'node:tls'
 import type {ServerInfo} from '@nats-io/nats-core/internal'
 
 /** A server to connect to. `user` without `password` is a token. */
@@ -35,12 +35,16 @@ export type StageResult = {
   info?: ServerInfo
 }
 
+export type TlsOptions = ConnectionOptions &
+  Required<Pick<ConnectionOptions, 'checkServerIdentity'>>
+
 export type Tls = {
+  /** Send nothing without TLS, whatever the scheme of a server is. */
   required: boolean
   /** Start TLS before the server sends INFO. */
   first: boolean
-  /** Loads the certificates and keys. */
-  options: () => SecureContextOptions
+  /** Loads the certificates and keys, and the check of the server's certificate. */
+  options: () => Promise<TlsOptions>
 }
 
 export type Route = {

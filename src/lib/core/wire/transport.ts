@@ -14,6 +14,7 @@ import {
   type ProxyServer,
   type Route,
   requestUrl,
+  type TlsOptions,
 } from './server.ts'
 
 /** Larger than the usual chunk of an object, so that most arrive whole. */
@@ -88,7 +89,9 @@ export class Transport implements NatsTransport {
       if (proxy) await this.openProxy(proxy)
       else await this.open(server.address ?? server.host, server.port)
 
-      if (server.scheme === 'wss' || tls.first) await this.encrypt()
+      // The request for a websocket may have a token, so TLS cannot wait for the INFO.
+      const startsWithTls = server.scheme === 'wss' || (server.scheme === 'ws' && tls.required)
+      if (startsWithTls || tls.first) await this.encrypt()
       if (isWebSocket(server)) await this.upgrade()
 
       this.stage = 'info'
@@ -248,13 +251,23 @@ export class Transport implements NatsTransport {
   private async encrypt(): Promise<void> {
     const {certified, tls, passed} = this.route
     this.stage = 'tls'
-    const servername = isIpAddress(certified) ? undefined : certified
+    // Servers refuse a name with a trailing dot (RFC 6066, section 3).
+    const servername = isIpAddress(certified) ? undefined : certified.replace(/\.$/, '')
 
     // Load this only if necessary: it takes a tenth of the start of `nats pub`.
     const {connect: connectTls} = await import('node:tls')
-    const options = {...tls.options(), requestOCSP: true}
+    const {withoutInsecureVariable} = await import('./insecure-variable.ts')
+    const given = await tls.options()
+    const options: TlsOptions & {requestOCSP: boolean} = {
+      ...given,
+      requestOCSP: true,
+      // The runtime would pass `servername`, which may lack the dot.
+      checkServerIdentity: (_, peer) => given.checkServerIdentity(certified, peer),
+    }
     const plain = this.socket instanceof BunSocket ? this.socket.toDuplex() : this.socket
-    const socket = connectTls({socket: plain, host: certified, servername, ...options})
+    const socket = withoutInsecureVariable(() =>
+      connectTls({socket: plain, host: certified, servername, ...options}),
+    )
     socket.once('OCSPResponse', (staple: Buffer | null) => {
       this.staple = staple ?? undefined
     })

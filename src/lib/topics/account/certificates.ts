@@ -19,20 +19,6 @@ const SIGNATURES: {[oid: string]: string} = {
   '1.3.101.112': 'Ed25519',
 }
 
-/** The certificate of a server, followed by those of its CAs, as DER. */
-export function listCertificateChain({peer}: ShownCertificate): Buffer[] {
-  const chain: Buffer[] = []
-  // A root certificate is its own issuer.
-  for (
-    let at = peer;
-    at?.raw && !chain.some((raw) => raw.equals(at.raw));
-    at = at.issuerCertificate
-  ) {
-    chain.push(at.raw)
-  }
-  return chain
-}
-
 export type CertificateInfo = {
   /** In the order of RFC 4514. */
   subject: string

@@ -5,6 +5,7 @@ import {join} from 'node:path'
 import {text} from 'node:stream/consumers'
 import {pipeline} from 'node:stream/promises'
 import {CliError, ExitCode, NotFoundError} from '../../core/base/errors.ts'
+import {fetchVerified} from '../../core/connection/fetch.ts'
 import {archiver, renameFile, SYSTEM} from '../../core/os/platform.ts'
 import {fetchPackage, type Suite} from './apt.ts'
 import {BINARY, cacheFolder, findCached, matchesVersion, serverVersion} from './find.ts'
@@ -137,7 +138,7 @@ async function releaseVersion(
   }
 
   const url = `${base}/latest`
-  const response = await fetch(url, {
+  const response = await fetchVerified(url, {
     redirect: 'manual',
     signal: AbortSignal.timeout(timeout),
   }).catch((error) => {
@@ -225,7 +226,7 @@ async function* body(url: string, timeout: number): AsyncGenerator<Uint8Array> {
   const stall = new AbortController()
   const timer = setTimeout(() => stall.abort(), timeout)
   try {
-    const response = await fetch(url, {signal: stall.signal})
+    const response = await fetchVerified(url, {signal: stall.signal})
     if (response.status === 404) throw new NotFoundError(`${url} does not exist`)
     if (!response.ok) {
       throw new CliError(`${url} answers ${response.status}`, {exitCode: ExitCode.Unreachable})

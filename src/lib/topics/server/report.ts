@@ -13,6 +13,7 @@ import type {Answer, Fault} from '../../core/system-api/answer.ts'
 import {conform} from '../../core/system-api/conform.ts'
 import {csvAndWatch, selected, selection, sourceFlags} from '../../core/system-api/flags.ts'
 import {
+  type AskedAs,
   describeFaults,
   describeUnchecked,
   type EndpointKind,
@@ -61,7 +62,7 @@ export type ServerReport<T = unknown> = {
 /** Base of the commands that report on servers. */
 export abstract class ReportCommand extends NatsCommand {
   /** The account as which the servers are asked. */
-  protected readonly account: 'system' | 'own' = 'system'
+  protected readonly account: AskedAs = 'either'
 
   static override contradictions = [{csv: ['json', 'watch'], archive: ['watch']}]
 

@@ -82,7 +82,7 @@ export abstract class ServerRequest<Data> extends NatsCommand<ServerAnswer<Data>
       onePage: isPaged && (limit !== undefined || offset !== undefined),
     }
 
-    const servers = await this.servers(flags)
+    const servers = await this.servers(flags, 'either')
     const printed = new Set<string>()
     const {faults, unchecked} = await servers.ask(question, (answer) => {
       const {id} = answer.server

@@ -1,4 +1,4 @@
-import {formatAddress} from '../../wire/server.ts'
+import {formatAddress, type Server} from '../../wire/server.ts'
 import {resolveSettings, type Settings} from '../settings.ts'
 import {contextNames, findContext} from './store.ts'
 
@@ -11,11 +11,10 @@ const SUFFIX = '-sys'
 export const findSystemContext = (settings: Settings): string | undefined =>
   findPartner(settings, `${settings.context}${SUFFIX}`)
 
-/** The settings of NAME-sys, unless a login is given for this command. */
+/** The settings with the login of NAME-sys, unless a login is given for this command. */
 export function resolveSystemContext(settings: Settings): Settings | undefined {
   const name = hasOwnLogin(settings) ? undefined : findSystemContext(settings)
-  if (name === undefined) return undefined
-  return {...resolveSettings({}, {}, findContext(name)), timeout: settings.timeout}
+  return name === undefined ? undefined : withLoginOf(name, settings)
 }
 
 /** The context NAME, if NAME-sys is in use. */
@@ -34,6 +33,41 @@ function findPartner({context, server}: Settings, name: string): string | undefi
 
 const formatAddresses = ({server}: Pick<Settings, 'server'>): string =>
   server.value.map(formatAddress).sort().join(' ')
+
+const ENCRYPTED = {nats: 'tls', tls: 'tls', ws: 'wss', wss: 'wss'} as const
+
+/**
+ * Replaces the login with that of a partner context. The proxy and the authorities stay, because
+ * they decide which server is behind an address.
+ */
+export function withLoginOf(name: string, own: Settings): Settings {
+  const partner = resolveSettings({}, {}, findContext(name))
+  const {user, password, token, creds, nkey, jwt, seed, nsc} = partner
+  // A certificate may be the login, or only what the server requires of every client.
+  const {tlscert, tlskey} = partner.tlscert ? partner : own
+
+  const hasTlsSetting = Boolean(partner.tlsca || partner.tlscert || partner.tlsfirst.value)
+  const withLogin = (server: Server): Server => {
+    const saved = partner.server.value.find((one) => formatAddress(one) === formatAddress(server))
+    // A login that is saved for TLS is never sent without it.
+    const needsTls = hasTlsSetting || saved?.scheme === 'tls' || saved?.scheme === 'wss'
+    const scheme = needsTls ? ENCRYPTED[server.scheme] : server.scheme
+    return {...server, scheme, user: saved?.user, password: saved?.password}
+  }
+  // These depend on the permissions and the account of a user.
+  const choose = (key: 'inbox-prefix' | 'js-domain' | 'js-api-prefix') =>
+    own[key]?.source.from === 'flag' ? own[key] : partner[key]
+
+  return {
+    ...own,
+    ...{user, password, token, creds, nkey, jwt, seed, nsc, tlscert, tlskey},
+    context: name,
+    server: {source: partner.server.source, value: own.server.value.map(withLogin)},
+    'inbox-prefix': choose('inbox-prefix'),
+    'js-domain': choose('js-domain'),
+    'js-api-prefix': choose('js-api-prefix'),
+  }
+}
 
 const LOGINS = ['user', 'password', 'token', 'creds', 'nkey', 'jwt', 'seed', 'tlscert'] as const
 

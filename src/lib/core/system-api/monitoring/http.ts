@@ -1,9 +1,10 @@
 import {get as getPlain, type IncomingMessage} from 'node:http'
 import {get as getSecure} from 'node:https'
-import type {SecureContextOptions} from 'node:tls'
+import type {ConnectionOptions} from 'node:tls'
 import {CliError, ExitCode} from '../../base/errors.ts'
 import {after} from '../../base/timer.ts'
 import {bytes, goDuration} from '../../output/human.ts'
+import {withoutInsecureVariable} from '../../wire/insecure-variable.ts'
 
 /** Enough for the details of 100,000 consumers, and less than the longest string of Node. */
 const MAX_BYTES = 256 * 2 ** 20
@@ -11,7 +12,7 @@ const MAX_BYTES = 256 * 2 ** 20
 export type HttpOptions = {
   /** For the whole response, in milliseconds. */
   timeout: number
-  tls?: SecureContextOptions
+  tls?: ConnectionOptions
   signal: AbortSignal
 }
 
@@ -36,7 +37,8 @@ export async function getPage(
     signal.throwIfAborted()
     const get = url.protocol === 'https:' ? getSecure : getPlain
     const response = await new Promise<IncomingMessage>((resolve, reject) => {
-      get(url, {...tls, agent: false, signal: late.signal}, resolve).on('error', reject)
+      const options = {...tls, agent: false, signal: late.signal}
+      withoutInsecureVariable(() => get(url, options, resolve)).on('error', reject)
     })
     return {status: response.statusCode ?? 0, text: await readBody(response)}
   } catch (error) {

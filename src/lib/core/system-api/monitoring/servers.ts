@@ -34,10 +34,14 @@ export class MonitoredServers implements Servers {
   }
 
   /** @param given the values of --monitor */
-  static async open(given: string[], settings: Settings): Promise<MonitoredServers> {
+  static async open(
+    given: string[],
+    settings: Settings,
+    warn: (text: string) => void,
+  ): Promise<MonitoredServers> {
     const addresses = parseAddresses(given)
     const isSecure = addresses.some(({protocol}) => protocol === 'https:')
-    const tls = isSecure ? (await loadTls(settings)).options() : undefined
+    const tls = isSecure ? await (await loadTls(settings, warn)).options() : undefined
     return new MonitoredServers(addresses, {timeout: settings.timeout.value, tls})
   }
 

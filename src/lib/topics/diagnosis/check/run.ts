@@ -8,6 +8,7 @@ import {closeConnection, openConnection} from '../../../core/connection/connect.
 import {resolveSystemContext} from '../../../core/connection/context-store/partner.ts'
 import {withSystemLogin} from '../../../core/connection/exec-login.ts'
 import type {Settings} from '../../../core/connection/settings.ts'
+import {isSystemUser} from '../../../core/connection/system-user.ts'
 import {createApi, type JetStreamApi} from '../../../core/jetstream/api.ts'
 import {goDuration} from '../../../core/output/human.ts'
 import type {Servers} from '../../../core/system-api/servers.ts'
@@ -174,6 +175,14 @@ function createTarget(settings: Settings, trace: CheckTarget['trace']): CheckTar
     return shared
   }
 
+  const connectSystem = async () => {
+    const inExec = withSystemLogin(settings)
+    if (inExec) return open(inExec)
+    const partner = resolveSystemContext(settings)
+    const isRefused = partner && !(await isSystemUser(connection(), settings.timeout.value / 4))
+    return isRefused ? open(partner) : connection()
+  }
+
   return {
     settings,
     trace,
@@ -183,8 +192,7 @@ function createTarget(settings: Settings, trace: CheckTarget['trace']): CheckTar
     jetstream: async () => createApi(await connection(), settings),
     async servers() {
       const {LiveServers} = await import('../../../core/system-api/live.ts')
-      const systemSettings = withSystemLogin(settings) ?? resolveSystemContext(settings)
-      system ??= systemSettings ? open(systemSettings) : connection()
+      system ??= connectSystem()
       return new LiveServers(await system, settings.timeout.value)
     },
     async close() {

@@ -1,0 +1,48 @@
+import type {NatsConnection} from '@nats-io/nats-core'
+import {describeError, ExitCode} from '../base/errors.ts'
+import type {Connections} from '../connection/connections.ts'
+import type {Answer} from './answer.ts'
+import {LiveServers} from './live.ts'
+import {namesAccount, type Question, type RequestOutcome, type Servers} from './servers.ts'
+
+/** Servers answer these requests to any user, with the data of its own account. */
+const isForAnyUser = (question: Question): boolean =>
+  ['CONNZ', 'STATZ'].includes(question.kind) && !namesAccount(question)
+
+/** Asks as the user of the context NAME, and as that of NAME-sys once the first is refused. */
+export class OwnFirstServers implements Servers {
+  private readonly connections: Connections
+  private readonly timeout: number
+  private readonly live = new Map<NatsConnection, LiveServers>()
+
+  /** @param timeout for the first response, in milliseconds */
+  constructor(connections: Connections, timeout: number) {
+    this.connections = connections
+    this.timeout = timeout
+  }
+
+  async ask(question: Question, read: (answer: Answer) => void): Promise<RequestOutcome> {
+    const {connections} = this
+    const isOwn = isForAnyUser(question) && !connections.hasSystemConnection
+    const connecting = isOwn ? connections.connect() : connections.connectSystem()
+    let isAnswered = false
+
+    try {
+      return await this.over(await connecting).ask(question, (answer) => {
+        isAnswered = true
+        read(answer)
+      })
+    } catch (error) {
+      if (isAnswered || describeError(error).exitCode !== ExitCode.Auth) throw error
+      const system = await connections.switchToSystemContext()
+      if (system === (await connecting.catch(() => undefined))) throw error
+      return this.over(system).ask(question, read)
+    }
+  }
+
+  private over(connection: NatsConnection): LiveServers {
+    const servers = this.live.get(connection) ?? new LiveServers(connection, this.timeout)
+    this.live.set(connection, servers)
+    return servers
+  }
+}
