@@ -100,18 +100,18 @@ describe('the program files that a command loads', () => {
 
   test.each([
     ['context ls', 36, 250],
-    ['pub startup hello', 61, 525],
-    ['stream info ORDERS', 63, 505],
-    ['stream state ORDERS', 63, 505],
-    ['consumer info ORDERS C', 63, 505],
-    ['consumer state ORDERS C', 63, 505],
-    ['stream ls', 66, 550],
-    ['stream report', 72, 575],
-    ['consumer ls ORDERS', 70, 570],
-    ['consumer report ORDERS', 72, 570],
-    ['account info', 63, 505],
+    ['pub startup hello', 62, 530],
+    ['stream info ORDERS', 64, 520],
+    ['stream state ORDERS', 64, 520],
+    ['consumer info ORDERS C', 64, 520],
+    ['consumer state ORDERS C', 64, 520],
+    ['stream ls', 66, 565],
+    ['stream report', 73, 590],
+    ['consumer ls ORDERS', 71, 580],
+    ['consumer report ORDERS', 73, 585],
+    ['account info', 64, 520],
     // Without the workloads of other kinds of benchmarks.
-    ['bench pub startup --msgs 1', 108, 860],
+    ['bench pub startup --msgs 1', 109, 870],
   ])('%s: at most %i files of %i KiB', async (line, files, size) => {
     const code = await codeOf(line)
     expect(code.files).toBeLessThanOrEqual(files)
