@@ -15,6 +15,8 @@ const listDashes = () => readdirSync(home).filter((name) => name.startsWith('-')
 test.each<[line: string, stdout: RegExp]>([
   ['auth user credential - app APP', /^-----BEGIN NATS USER JWT-----\n.*\*\n$/s],
   ['auth user add new APP --defaults --credential -', /^-----BEGIN NATS USER JWT-----\n.*\*\n$/s],
+  ['auth user edit app APP --tags a --credential -', /^-----BEGIN NATS USER JWT-----\n.*\*\n$/s],
+  ['auth init OTHER --output -', /^server_name: .*\}\n$/s],
   ['auth nkey gen user --output -', /^SU\w+\n$/],
   ['auth operator backup ACME -', /^\{.*\}\n?$/s],
   ['stream add T --subjects t --defaults --output -', /^\{.*\}\n$/s],
@@ -30,6 +32,9 @@ test.each<[line: string, stdout: RegExp]>([
 })
 
 test.each([
+  'auth user edit app APP --tags b --credential - --json',
+  'auth operator backup ACME - --json',
+  'stream add T --subjects t --defaults --output - --json',
   'audit gather --output -',
   'backup stream S -',
   'backup account - --force',

@@ -70,6 +70,7 @@ export default class AuthInit extends NatsCommand {
 
   async run() {
     const {args, flags} = await this.parse(AuthInit)
+    this.checkOutputFile(flags.output)
     const {name} = args
     const {output = `${name}.conf`} = flags
     checkName(name, 'operator')
@@ -153,14 +154,17 @@ export default class AuthInit extends NatsCommand {
     }
 
     for (const problem of untrustedAccounts(accounts)) this.warn(problem)
-    await add('Configuration', output, existsSync(output) && !flags.force, () =>
+    const keepsConfig = output !== '-' && existsSync(output) && !flags.force
+    await add('Configuration', output, keepsConfig, () =>
       writeNew(output, `server_name: ${name}-1\njetstream: enabled\n\n${config}`, true),
     )
 
     const sections = Object.entries({Created: toRows(created), Unchanged: toRows(unchanged)})
       .filter(([, rows]) => rows.length > 0)
       .map(([title, rows]) => ({title, rows}))
-    this.log(renderRecord(`Operator ${name} is ready`, sections))
+    const summary = renderRecord(`Operator ${name} is ready`, sections)
+    if (output === '-') this.notice(summary)
+    else this.log(summary)
 
     if (existing && created.some(({kind}) => kind === 'Accounts')) {
       this.notice(
@@ -169,7 +173,7 @@ export default class AuthInit extends NatsCommand {
     }
 
     this.notice(
-      `start a server with it: nats-server -c ${quoteForShell(output)}, or to try it: nats server run --operator ${quoteForShell(name)}`,
+      `start a server with it: nats-server -c ${output === '-' ? 'FILE' : quoteForShell(output)}, or to try it: nats server run --operator ${quoteForShell(name)}`,
     )
     this.notice(`then log in: nats rtt --context ${quoteForShell(name)}`)
 

@@ -72,6 +72,7 @@ export default class ConsumerAdd extends NatsCommand {
 
   async run(): Promise<ConsumerConfig | ConsumerInfo | (LossRecord & {dry_run: true})> {
     const {args, flags, raw} = await this.parse(ConsumerAdd)
+    this.checkOutputFile(flags.output)
     // An empty deliver subject is how the Go client asks for a pull consumer.
     const given = namesOfGiven(raw)
     if (!flags.target && given.has('target')) flags.pull = true

@@ -53,6 +53,7 @@ export default class StreamAdd extends NatsCommand {
 
   async run() {
     const {args, flags} = await this.parse(StreamAdd)
+    this.checkOutputFile(flags.output)
     if (args.stream !== undefined) checkName('stream', args.stream)
     const file = flags.config ? readConfigFile(flags.config, STREAM_FIELDS) : undefined
 

@@ -46,6 +46,7 @@ export default class StreamReport extends NatsCommand {
 
   async run() {
     const {flags} = await this.parse(StreamReport)
+    this.checkOutputFile(flags.dot)
     if (flags.watch === undefined) this.notice('Obtaining Stream stats')
     const api = await this.jetstream()
 

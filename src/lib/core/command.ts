@@ -8,7 +8,14 @@ import {
   type Ending,
   followsGoClient,
 } from './base/compat.ts'
-import {CliError, describeError, type ErrorDescription, Exit, ExitCode} from './base/errors.ts'
+import {
+  CliError,
+  describeError,
+  type ErrorDescription,
+  Exit,
+  ExitCode,
+  UsageError,
+} from './base/errors.ts'
 import {toJson} from './base/json.ts'
 import {Changes} from './changes.ts'
 import {Codecs} from './codecs/codecs.ts'
@@ -228,6 +235,12 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
           ? undefined
           : `\`${name}\` can ${impact === 'writes' ? 'change' : 'delete'} data`,
     })
+  }
+
+  /** @throws UsageError if the file is `-`, and stdout is needed for JSON */
+  protected checkOutputFile(file: string | undefined): void {
+    if (file !== '-' || !this.jsonOutput) return
+    throw new UsageError('--json and the file - would both write to stdout', 'give a file name')
   }
 
   /** Uses a context named by an argument, like --context. */

@@ -76,3 +76,17 @@ test('the same service can be imported from two accounts, with a warning', async
   await (await as('BUYER')).publish({subject: 'flow.a'})
   for (const inbox of inboxes) expect(await inbox.until(1)).toHaveLength(1)
 })
+
+test('tokens for two subjects of one export get different names', async () => {
+  const activation = 'auth account exports activation'
+  await run(
+    'auth account exports add parts parts.* SHOP --activation',
+    `${activation} parts.a SHOP --target-account BUYER --output first.jwt`,
+    `${activation} parts.b SHOP --target-account BUYER --output second.jwt`,
+  )
+
+  const add = 'auth account imports add --activation'
+  expect(await json(`${add} first.jwt`)).toMatchObject({name: 'parts', subject: 'parts.a'})
+  expect(await json(`${add} second.jwt`)).toMatchObject({name: 'parts.b', subject: 'parts.b'})
+  await fails(`${add} first.jwt`, 8, '"parts.a" is imported already')
+})

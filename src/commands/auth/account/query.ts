@@ -28,6 +28,7 @@ export default class AuthAccountQuery extends ResolverCommand {
 
   async run() {
     const {args, flags} = await this.parse(AuthAccountQuery)
+    this.checkOutputFile(args.output)
     const audience = await this.findAudience()
     const {operator} = flags
     const wanted =

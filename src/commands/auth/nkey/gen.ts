@@ -37,6 +37,7 @@ export default class AuthNkeyGen extends NatsCommand {
 
   async run() {
     const {args, flags} = await this.parse(AuthNkeyGen)
+    this.checkOutputFile(flags.output)
     const {output, force} = flags
     const type = args.type as KeyKind
     if (output !== undefined) refuseExisting(output, force)

@@ -21,6 +21,7 @@ export default class AuthNkeySeal extends NatsCommand {
 
   async run() {
     const {args, flags} = await this.parse(AuthNkeySeal)
+    this.checkOutputFile(flags.output)
     const key = await readKey(args.key)
     const recipient = await readPublicKey(args.recipient)
 

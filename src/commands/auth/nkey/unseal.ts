@@ -21,6 +21,7 @@ export default class AuthNkeyUnseal extends NatsCommand {
 
   async run() {
     const {args, flags} = await this.parse(AuthNkeyUnseal)
+    this.checkOutputFile(flags.output)
     const key = await readKey(args.key)
     const sender = await readPublicKey(args.sender)
     const sealed = await readInput(args.file, this.interrupt)

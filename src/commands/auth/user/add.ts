@@ -53,6 +53,7 @@ export default class AuthUserAdd extends AccountCommand {
 
   async run() {
     const {args, flags, account} = await this.parseAccount(AuthUserAdd)
+    this.checkOutputFile(flags.credential)
     const role = flags.key === undefined ? undefined : findRole(account, flags.key)
     if (role?.template && isLimiting(flags)) {
       throw new UsageError(

@@ -28,6 +28,7 @@ export default class AuthUserCredential extends NatsCommand {
 
   async run() {
     const {args, flags} = await this.parse(AuthUserCredential)
+    this.checkOutputFile(args.file)
     const {expire} = flags
     if (expire === 0) throw new UsageError('--expire: these credentials would expire at once')
 

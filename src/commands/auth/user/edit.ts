@@ -34,6 +34,7 @@ export default class AuthUserEdit extends NatsCommand {
 
   async run() {
     const {args, flags} = await this.parse(AuthUserEdit)
+    this.checkOutputFile(flags.credential)
     const user = await chooseUser(args, flags.operator)
     const role = findUserRole(user)
     if (role && (isLimiting(flags) || flags['clear-permissions'])) {
@@ -56,7 +57,7 @@ export default class AuthUserEdit extends NatsCommand {
     )
     if (flags.credential !== undefined) writeCredentials(flags.credential, changed, {force: true})
 
-    this.log(renderUser(changed))
+    if (flags.credential !== '-') this.log(renderUser(changed))
     return storedUser(changed)
   }
 }

@@ -36,6 +36,7 @@ export default class AuthAccountExportsActivation extends AccountCommand {
 
   async run() {
     const {args, flags, account} = await this.parseAccount(AuthAccountExportsActivation)
+    this.checkOutputFile(flags.output)
     const exported = findExported(account.claims.nats, args.subject)
     const {subject = exported.subject} = flags
     checkSubject(subject, '--subject', {wildcards: true})

@@ -59,8 +59,10 @@ export default class AuthAccountImportsAdd extends AccountCommand {
       account,
       flags.source ?? allowed?.account ?? (await askText('Account to import from', '--source')),
     )
+    // Tokens for several subjects of one export all have its name.
+    const isTaken = account.claims.nats.imports?.some((other) => other.name === name)
     const wanted: Import = {
-      name,
+      name: args.name === undefined && isTaken ? subject : name,
       subject,
       account: key,
       type: flags.service ? 'service' : (allowed?.type ?? 'stream'),

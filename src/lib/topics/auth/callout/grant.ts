@@ -93,7 +93,7 @@ function readFields(value: unknown, what: string, known: string[]) {
 
 function readText(value: unknown, field: string): string | undefined {
   if (value === undefined || (typeof value === 'string' && value !== '')) return value
-  throw invalid(`${field} is not a text`)
+  throw invalid(`${field} must be a string that is not empty`)
 }
 
 function readExpiry(text: string | undefined): number | undefined {
