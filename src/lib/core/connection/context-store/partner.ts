@@ -42,7 +42,6 @@ const ENCRYPTED = {nats: 'tls', tls: 'tls', ws: 'wss', wss: 'wss'} as const
  */
 export function withLoginOf(name: string, own: Settings): Settings {
   const partner = resolveSettings({}, {}, findContext(name))
-  const {user, password, token, creds, nkey, jwt, seed, nsc} = partner
   // A certificate may be the login, or only what the server requires of every client.
   const {tlscert, tlskey} = partner.tlscert ? partner : own
 
@@ -60,7 +59,16 @@ export function withLoginOf(name: string, own: Settings): Settings {
 
   return {
     ...own,
-    ...{user, password, token, creds, nkey, jwt, seed, nsc, tlscert, tlskey},
+    user: partner.user,
+    password: partner.password,
+    token: partner.token,
+    creds: partner.creds,
+    nkey: partner.nkey,
+    jwt: partner.jwt,
+    seed: partner.seed,
+    nsc: partner.nsc,
+    tlscert,
+    tlskey,
     context: name,
     server: {source: partner.server.source, value: own.server.value.map(withLogin)},
     'inbox-prefix': choose('inbox-prefix'),
