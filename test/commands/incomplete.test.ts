@@ -3,37 +3,34 @@ import {join} from 'node:path'
 import {beforeAll, expect, test} from 'vitest'
 import {temporaryFolder} from '../support/lifetime.ts'
 import {connectTo, until} from '../support/servers/client.ts'
-import {startCluster, type TestCluster} from '../support/servers/server.ts'
+import {type System, startSystem} from '../support/servers/system.ts'
 
 /**
  * A cluster without the only server that had the stream LOST, the bucket GONE and the consumer COPY
  * > AWAY.
  */
-let cluster: TestCluster
+let nats: System['app']
 
 beforeAll(async () => {
-  cluster = await startCluster(3)
-  const {api, createStream} = await connectTo(cluster.url)
+  const {servers, appUrl, app} = await startSystem()
+  nats = app
+  const {api, createStream} = await connectTo(appUrl)
+  const victim = servers[2]!
+  const placement = {tags: [`az:${victim.name}`]}
   await createStream('SAFE', {num_replicas: 3})
   await createStream('COPY', {num_replicas: 3})
-  await createStream('LOST', {num_replicas: 1})
+  await createStream('LOST', {placement})
+  await createStream('KV_GONE', {placement, subjects: ['$KV.GONE.>'], max_msgs_per_subject: 1})
 
-  const victim = (await api('STREAM.INFO.LOST')).cluster.leader
-  /** Creates a stream or consumer with one replica again and again, until it is on that server. */
-  const createThere = (subject: string, payload: object, remove: string) =>
-    until(async () => {
-      const {cluster} = await api(subject, payload)
-      if (cluster.leader === victim) return true
-      await api(remove)
-      return false
-    })
-
-  const bucket = {name: 'KV_GONE', subjects: ['$KV.GONE.>'], max_msgs_per_subject: 1}
-  await createThere('STREAM.CREATE.KV_GONE', bucket, 'STREAM.DELETE.KV_GONE')
-  const consumer = {name: 'AWAY', durable_name: 'AWAY', ack_policy: 'explicit', num_replicas: 1}
-  const request = {stream_name: 'COPY', config: consumer}
-  await createThere('CONSUMER.CREATE.COPY.AWAY', request, 'CONSUMER.DELETE.COPY.AWAY')
-  await cluster.find(({name}) => name === victim)!.kill()
+  // A consumer has no placement: it gets one of the servers of its stream at random.
+  const config = {name: 'AWAY', durable_name: 'AWAY', ack_policy: 'explicit', num_replicas: 1}
+  await until(async () => {
+    const {cluster} = await api('CONSUMER.CREATE.COPY.AWAY', {stream_name: 'COPY', config})
+    if (cluster.leader === victim.name) return true
+    await api('CONSUMER.DELETE.COPY.AWAY')
+    return false
+  })
+  await victim.kill()
 
   // Wait until the other servers have elected leaders.
   for (const subject of ['STREAM.INFO.SAFE', 'STREAM.INFO.COPY', 'STREAM.NAMES']) {
@@ -68,9 +65,7 @@ const COMMANDS: {[line: string]: [code: number, name: string]} = {
 // Each command waits some seconds for the missing server, so they run in parallel.
 test('commands name the streams and consumers that cannot be reached', async () => {
   const lines = Object.entries(COMMANDS)
-  const results = await Promise.all(
-    lines.map(([line]) => cluster.nats(line, {cwd: temporaryFolder()})),
-  )
+  const results = await Promise.all(lines.map(([line]) => nats(line, {cwd: temporaryFolder()})))
 
   for (const [i, [line, [code, name]]] of lines.entries()) {
     const {stdout, stderr, code: actual} = results[i]!
@@ -88,7 +83,7 @@ test('commands succeed if nothing that they list is missing', async () => {
     'consumer ls SAFE',
   ]
 
-  const results = await Promise.all(lines.map((line) => cluster.nats(line)))
+  const results = await Promise.all(lines.map((line) => nats(line)))
   for (const [i, result] of results.entries()) {
     expect(result, lines[i]).toMatchObject({stderr: '', code: 0})
   }
@@ -98,10 +93,7 @@ test('export keeps the file, and names missing streams and consumers', async () 
   const check = async (names: string, missing: string) => {
     const cwd = temporaryFolder()
     writeFileSync(join(cwd, 'nats.yaml'), 'streams:\n  - name: LOST\n')
-    const {stdout, stderr, code} = await cluster.nats(
-      `export ${names} --output nats.yaml --force`,
-      {cwd},
-    )
+    const {stdout, stderr, code} = await nats(`export ${names} --output nats.yaml --force`, {cwd})
     expect({stdout, code}).toEqual({stdout: '', code: 9})
     expect(stderr).toContain(`${missing} cannot be reached`)
     expect(readFileSync(join(cwd, 'nats.yaml'), 'utf8')).toBe('streams:\n  - name: LOST\n')

@@ -8,10 +8,10 @@ const server = await startServer({jetstream: true})
 const client = await connectTo(server.url)
 let streams = 0
 
-async function createQueue(config: object = {}, body = 'job') {
+async function createQueue(config: object = {}, body = 'job', length = 100) {
   const stream = `W${++streams}`
   await client.createStream(stream, {retention: 'workqueue'})
-  await client.store(Array.from({length: 100}, () => ({subject: `w${streams}.a`, body})))
+  await client.store(Array.from({length}, () => ({subject: `w${streams}.a`, body})))
   await client.api(`CONSUMER.DURABLE.CREATE.${stream}.C`, {
     stream_name: stream,
     config: {durable_name: 'C', ack_policy: 'explicit', ...config},
@@ -45,13 +45,14 @@ test('a worker stops when the reader has exited, whatever the exit code of its p
 })
 
 test('Ctrl+C ends a command whose reader stalls', async () => {
-  const {stream, info} = await createQueue({}, 'x'.repeat(100_000))
+  // One message is more than fits into the pipe.
+  const {stream, info} = await createQueue({}, 'x'.repeat(1_000_000), 5)
   const running = server.nats.start(`sub --stream ${stream} --durable C --raw`, {alone: true})
   running.child.stdout!.pause()
-  await until(async () => (await info()).num_ack_pending > 50)
+  await until(async () => (await info()).num_ack_pending > 0)
 
   const exited = new Promise((resolve) => running.child.once('exit', resolve))
   running.kill()
   await exited
-  expect((await info()).ack_floor.stream_seq).toBeLessThanOrEqual(10)
+  expect((await info()).ack_floor.stream_seq).toBe(0)
 })
