@@ -1,4 +1,5 @@
 import {UsageError} from '../lib/core/base/errors.ts'
+import type {Json} from '../lib/core/base/json.ts'
 import {NatsCommand} from '../lib/core/command.ts'
 import {
   durationFlag,
@@ -8,7 +9,6 @@ import {
   textFlag,
   withFallbacks,
 } from '../lib/core/flags/flags.ts'
-import type {Json} from '../lib/core/jetstream/api.ts'
 import {checkName} from '../lib/core/jetstream/name.ts'
 import {checkSubject} from '../lib/core/message/subject.ts'
 import {OutputStream} from '../lib/core/output/stream.ts'

@@ -1,7 +1,7 @@
 import {UsageError} from '../../../lib/core/base/errors.ts'
 import {type Integer, plus} from '../../../lib/core/base/integers.ts'
+import type {Json} from '../../../lib/core/base/json.ts'
 import {Args, examples, Flags} from '../../../lib/core/flags/flags.ts'
-import type {Json} from '../../../lib/core/jetstream/api.ts'
 import {bytes, number} from '../../../lib/core/output/human.ts'
 import type {Answer, ServerInfo} from '../../../lib/core/system-api/answer.ts'
 import {conform, integers} from '../../../lib/core/system-api/conform.ts'

@@ -1,6 +1,9 @@
 import {parse, stringify} from 'lossless-json'
 import {parseInteger} from './integers.ts'
 
+/** An object as it was sent, including fields that are unknown here. */
+export type Json = {[field: string]: unknown}
+
 /** Numbers with this many digits may lose precision. */
 const LONG = /\d{16,}/g
 
@@ -33,6 +36,15 @@ export function parseJson(text: string): unknown {
   return parse(text, undefined, {parseNumber, onDuplicateKey: ({newValue}) => newValue})
 }
 
+/** Parses JSON; undefined if it is not valid. */
+export function tryJson(text: string): unknown {
+  try {
+    return parseJson(text)
+  } catch {
+    return undefined
+  }
+}
+
 /** Like JSON.stringify, but writes bigints as numbers. */
 export function toJson(value: unknown, indent?: number): string {
   try {
@@ -44,6 +56,6 @@ export function toJson(value: unknown, indent?: number): string {
   }
 }
 
-export function isObject(value: unknown): value is {[field: string]: unknown} {
+export function isObject(value: unknown): value is Json {
   return typeof value === 'object' && value !== null && !Array.isArray(value)
 }

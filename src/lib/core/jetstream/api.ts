@@ -1,6 +1,6 @@
 import type {Msg, NatsConnection} from '@nats-io/nats-core'
 import {CliError, describeError, ExitCode, isDenied, UsageError} from '../base/errors.ts'
-import {isObject, parseJson, toJson} from '../base/json.ts'
+import {isObject, type Json, toJson, tryJson} from '../base/json.ts'
 import {quote} from '../base/text.ts'
 import {delay} from '../base/timer.ts'
 import type {Settings} from '../connection/settings.ts'
@@ -38,9 +38,6 @@ const refused = new WeakMap<ApiError, RefusedRequest>()
 /** The request that caused an error of `JetStreamApi.request`. */
 export const findRefusedRequest = (error: ApiError): RefusedRequest | undefined =>
   refused.get(error)
-
-/** An object as the server sent it, including fields that are unknown here. */
-export type Json = {[field: string]: unknown}
 
 type ApiOptions = {domain?: string; prefix?: string; timeout: number; signals?: AbortSignal[]}
 
@@ -224,15 +221,6 @@ function read(reply: Msg, subject: string): Json {
   if (isObject(answer.error)) throw new ApiError(answer.error)
   if (answer.error) throw new ApiError({description: String(answer.error)})
   return answer
-}
-
-/** Parses JSON; undefined if it is not valid. */
-export function tryJson(text: string): unknown {
-  try {
-    return parseJson(text)
-  } catch {
-    return undefined
-  }
 }
 
 /** Server errors (errors.json) for existing objects and wrong last sequences. */

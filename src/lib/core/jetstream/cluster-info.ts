@@ -1,7 +1,7 @@
 import type {Integer} from '../base/integers.ts'
+import type {Json} from '../base/json.ts'
 import {age, counted, isTime, span} from '../output/human.ts'
 import type {Row} from '../output/record.ts'
-import type {Json} from './api.ts'
 
 export type PeerInfo = Json & {
   name: string

@@ -1,10 +1,11 @@
 import {isDenied, NotFoundError, UsageError} from '../base/errors.ts'
 import type {Integer} from '../base/integers.ts'
+import type {Json} from '../base/json.ts'
 import {parseCount} from '../base/units.ts'
 import {Args, Flags} from '../flags/flags.ts'
 import {askText, pickName} from '../output/ask.ts'
 import {isInputTerminal} from '../output/terminal.ts'
-import {isNotFound, isOffline, type JetStreamApi, type Json} from './api.ts'
+import {isNotFound, isOffline, type JetStreamApi} from './api.ts'
 import {checkName, isSystemStream} from './name.ts'
 
 export type PickOptions = {

@@ -1,9 +1,9 @@
 import {CliError, ExitCode, isDenied} from '../base/errors.ts'
 import type {Integer} from '../base/integers.ts'
-import {isObject} from '../base/json.ts'
+import {isObject, type Json} from '../base/json.ts'
 import {compareVersions} from '../base/versions.ts'
 import {getServerInfo} from '../connection/servers.ts'
-import type {JetStreamApi, Json} from './api.ts'
+import type {JetStreamApi} from './api.ts'
 
 /** A feature that older servers lack: its flag or name, and the version that introduced it. */
 export type Requirement = {what: string; version: string}

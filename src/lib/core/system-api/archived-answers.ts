@@ -1,7 +1,6 @@
 import {NotFoundError} from '../base/errors.ts'
 import type {Integer} from '../base/integers.ts'
-import {isObject, toJson} from '../base/json.ts'
-import {type Json, tryJson} from '../jetstream/api.ts'
+import {isObject, type Json, toJson, tryJson} from '../base/json.ts'
 import {type Answer, isFault, readAnswer, type ServerInfo} from './answer.ts'
 import {toFolderName} from './archive-format.ts'
 import {conform, conformEach, integers, pick} from './conform.ts'

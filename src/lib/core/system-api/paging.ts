@@ -1,5 +1,5 @@
 import {readInteger} from '../base/integers.ts'
-import type {Json} from '../jetstream/api.ts'
+import type {Json} from '../base/json.ts'
 import {number} from '../output/human.ts'
 import {KINDS, type KindFacts, type Question} from './servers.ts'
 

@@ -1,7 +1,6 @@
 import type {NatsConnection} from '@nats-io/nats-core'
 import {CliError, describeError, ExitCode} from '../base/errors.ts'
-import {isObject, parseJson, toJson} from '../base/json.ts'
-import type {Json} from '../jetstream/api.ts'
+import {isObject, type Json, parseJson, toJson} from '../base/json.ts'
 import {
   type Answer,
   type Fault,

@@ -1,6 +1,6 @@
 import {UsageError} from '../../core/base/errors.ts'
+import type {Json} from '../../core/base/json.ts'
 import {quote, quoteForShell} from '../../core/base/text.ts'
-import type {Json} from '../../core/jetstream/api.ts'
 import {applyFlags} from '../../core/jetstream/config/fields.ts'
 import {STREAM_FIELDS} from '../../core/jetstream/config/stream-fields.ts'
 import {checkName} from '../../core/jetstream/name.ts'

@@ -1,6 +1,5 @@
 import {isUtf8} from 'node:buffer'
-import {toJson} from '../../core/base/json.ts'
-import {tryJson} from '../../core/jetstream/api.ts'
+import {toJson, tryJson} from '../../core/base/json.ts'
 import {bytes, number} from '../../core/output/human.ts'
 import {pass, type Text} from '../../core/output/sanitize.ts'
 import {textWidth} from '../../core/output/width.ts'

@@ -1,6 +1,7 @@
 import {CliError, NotFoundError} from '../../core/base/errors.ts'
 import type {Integer} from '../../core/base/integers.ts'
-import {type JetStreamApi, tryJson} from '../../core/jetstream/api.ts'
+import {tryJson} from '../../core/base/json.ts'
+import type {JetStreamApi} from '../../core/jetstream/api.ts'
 import {deadLetterStreams, readStore} from '../../core/jetstream/dead-letter-streams.ts'
 import {
   DEAD_LETTER_SUBJECTS,

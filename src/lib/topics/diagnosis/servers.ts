@@ -1,4 +1,4 @@
-import type {Json} from '../../core/jetstream/api.ts'
+import type {Json} from '../../core/base/json.ts'
 import {duration} from '../../core/output/human.ts'
 import type {Answer} from '../../core/system-api/answer.ts'
 import {conform} from '../../core/system-api/conform.ts'

@@ -1,7 +1,6 @@
 import {allInOrder} from '../../core/base/concurrent.ts'
 import {type Integer, readInteger} from '../../core/base/integers.ts'
-import {isObject} from '../../core/base/json.ts'
-import type {Json} from '../../core/jetstream/api.ts'
+import {isObject, type Json} from '../../core/base/json.ts'
 import {isJoining, isMoveProgressing} from '../../core/jetstream/cluster-info.ts'
 import {type ConsumerInfo, readConsumer} from '../../core/jetstream/consumers.ts'
 import {effectOfLimits} from '../../core/jetstream/stream-health.ts'

@@ -1,5 +1,5 @@
 import type {Integer} from '../../core/base/integers.ts'
-import type {Json} from '../../core/jetstream/api.ts'
+import type {Json} from '../../core/base/json.ts'
 
 export const SEVERITIES = ['info', 'warning', 'critical'] as const
 export type EventSeverity = (typeof SEVERITIES)[number]

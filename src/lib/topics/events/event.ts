@@ -1,6 +1,5 @@
 import {randomUUID} from 'node:crypto'
-import {isObject, toJson} from '../../core/base/json.ts'
-import {type Json, tryJson} from '../../core/jetstream/api.ts'
+import {isObject, type Json, toJson, tryJson} from '../../core/base/json.ts'
 import {clock, dateTime} from '../../core/output/human.ts'
 import {renderRecord, type Section} from '../../core/output/record.ts'
 import {type Styles, styled, styles, type Text} from '../../core/output/sanitize.ts'

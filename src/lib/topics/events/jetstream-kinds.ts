@@ -1,6 +1,5 @@
 import type {Integer} from '../../core/base/integers.ts'
-import {isObject} from '../../core/base/json.ts'
-import {tryJson} from '../../core/jetstream/api.ts'
+import {isObject, tryJson} from '../../core/base/json.ts'
 import {peerState} from '../../core/jetstream/cluster-info.ts'
 import {bytes, counted, duration, localTime, number, span} from '../../core/output/human.ts'
 import {conform} from '../../core/system-api/conform.ts'

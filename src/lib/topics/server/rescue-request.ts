@@ -1,6 +1,6 @@
 import {createInbox} from '@nats-io/nats-core'
-import {toJson} from '../../core/base/json.ts'
-import {type JetStreamApi, tryJson} from '../../core/jetstream/api.ts'
+import {toJson, tryJson} from '../../core/base/json.ts'
+import type {JetStreamApi} from '../../core/jetstream/api.ts'
 import {ALL_STREAMS, type Announcement} from '../../core/jetstream/loss/announcement.ts'
 import {NO_ANSWER} from '../../core/system-api/answer.ts'
 import {conform} from '../../core/system-api/conform.ts'

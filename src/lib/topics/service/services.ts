@@ -1,8 +1,8 @@
 import type {NatsConnection} from '@nats-io/nats-core'
 import {CliError, ExitCode, NotFoundError, UsageError} from '../../core/base/errors.ts'
 import {compareValues} from '../../core/base/integers.ts'
+import {tryJson} from '../../core/base/json.ts'
 import {quote} from '../../core/base/text.ts'
-import {tryJson} from '../../core/jetstream/api.ts'
 import type {HeaderList, Message} from '../../core/message/headers.ts'
 import {
   IncompleteAnswer,

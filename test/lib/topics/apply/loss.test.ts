@@ -1,13 +1,9 @@
 import {expect, test} from 'vitest'
 import {forEachConcurrently} from '../../../../src/lib/core/base/concurrent.ts'
+import type {Json} from '../../../../src/lib/core/base/json.ts'
 import {closeConnection, openConnection} from '../../../../src/lib/core/connection/connect.ts'
 import {resolveSettings} from '../../../../src/lib/core/connection/settings.ts'
-import {
-  createApi,
-  ifFound,
-  JetStreamApi,
-  type Json,
-} from '../../../../src/lib/core/jetstream/api.ts'
+import {createApi, ifFound, JetStreamApi} from '../../../../src/lib/core/jetstream/api.ts'
 import {consumerInfo} from '../../../../src/lib/core/jetstream/consumers.ts'
 import {streamInfo} from '../../../../src/lib/core/jetstream/streams.ts'
 import {planChanges} from '../../../../src/lib/topics/apply/plan/plan.ts'

@@ -1,5 +1,6 @@
 import type {Msg} from '@nats-io/nats-core'
 import {UsageError} from '../../../../lib/core/base/errors.ts'
+import {tryJson} from '../../../../lib/core/base/json.ts'
 import {
   count,
   durationFlag,
@@ -8,7 +9,6 @@ import {
   filterFlag,
   withFallbacks,
 } from '../../../../lib/core/flags/flags.ts'
-import {tryJson} from '../../../../lib/core/jetstream/api.ts'
 import {dateTime, goDuration, number} from '../../../../lib/core/output/human.ts'
 import {renderTable} from '../../../../lib/core/output/table.ts'
 import {conform} from '../../../../lib/core/system-api/conform.ts'

@@ -1,5 +1,5 @@
 import {CliError, ExitCode, UsageError} from '../../base/errors.ts'
-import {isObject} from '../../base/json.ts'
+import {isObject, type Json} from '../../base/json.ts'
 import {compareVersions} from '../../base/versions.ts'
 import {parseDocument} from '../../documents/json-file.ts'
 import {Flags, force, globalFlags, textFlag} from '../../flags/flags.ts'
@@ -7,7 +7,7 @@ import {readNamedFile} from '../../os/files.ts'
 import type {Text} from '../../output/sanitize.ts'
 import {isInputTerminal, isOutputTerminal} from '../../output/terminal.ts'
 import {writeWarning} from '../../output/warning.ts'
-import {ApiError, type JetStreamApi, type Json} from '../api.ts'
+import {ApiError, type JetStreamApi} from '../api.ts'
 import {
   type Announcement,
   type Forecast,

@@ -1,4 +1,4 @@
-import type {Json} from '../api.ts'
+import type {Json} from '../../base/json.ts'
 import type {ConsumerConfig} from '../consumers.ts'
 import type {StreamConfig} from '../streams.ts'
 import {changeFields} from './exclusions.ts'

@@ -1,6 +1,5 @@
 import {followsGoClient} from '../../base/compat.ts'
-import {isObject} from '../../base/json.ts'
-import type {Json} from '../api.ts'
+import {isObject, type Json} from '../../base/json.ts'
 import type {FieldKind, Fields} from './fields.ts'
 
 /** Fields that earlier servers had, and that their `info --json` printed. */

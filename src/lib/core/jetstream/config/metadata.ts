@@ -1,8 +1,7 @@
 import type {Integer} from '../../base/integers.ts'
-import {isObject} from '../../base/json.ts'
+import {isObject, type Json} from '../../base/json.ts'
 import {number} from '../../output/human.ts'
 import type {Row} from '../../output/record.ts'
-import type {Json} from '../api.ts'
 import type {StreamConfig} from '../streams.ts'
 
 /** Keys that the server adds to the metadata of streams and consumers (ADR-44). */

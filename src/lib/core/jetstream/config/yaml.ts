@@ -1,10 +1,10 @@
 import {isMap, LineCounter, stringify} from 'yaml'
 import {UsageError} from '../../base/errors.ts'
 import {isInteger, toInteger} from '../../base/integers.ts'
+import type {Json} from '../../base/json.ts'
 import {formatNanoseconds} from '../../base/units.ts'
 import {compareVersions} from '../../base/versions.ts'
 import {parseYaml} from '../../documents/yaml.ts'
-import type {Json} from '../api.ts'
 import {
   convertFields,
   type Field,

@@ -1,5 +1,6 @@
 import {type Integer, readInteger} from '../../base/integers.ts'
-import type {JetStreamApi, Json} from '../api.ts'
+import type {Json} from '../../base/json.ts'
+import type {JetStreamApi} from '../api.ts'
 import {type ConsumerConfig, type ConsumerInfo, readConsumer} from '../consumers.ts'
 import type {StreamConfig} from '../streams.ts'
 import {ALL_STREAMS, type Announcement} from './announcement.ts'

@@ -1,9 +1,9 @@
 import {CliError, describeError, ExitCode} from '../../base/errors.ts'
 import {type Integer, isInteger} from '../../base/integers.ts'
-import {isObject} from '../../base/json.ts'
+import {isObject, tryJson} from '../../base/json.ts'
 import {covers} from '../../message/subject.ts'
 import type {Frame} from '../../wire/scanner.ts'
-import {ApiError, isTemporary, type JetStreamApi, tryJson} from '../api.ts'
+import {ApiError, isTemporary, type JetStreamApi} from '../api.ts'
 import type {StreamConfig} from '../streams.ts'
 
 /** The acknowledgement of a stream (ADR-1, ADR-22; batches: ADR-50), as received. */

@@ -1,7 +1,7 @@
 import {isDenied} from '../../base/errors.ts'
 import {greatest, type Integer, plus, readInteger} from '../../base/integers.ts'
-import {isObject} from '../../base/json.ts'
-import type {JetStreamApi, Json} from '../api.ts'
+import {isObject, type Json} from '../../base/json.ts'
+import type {JetStreamApi} from '../api.ts'
 import {getMessage} from './get.ts'
 import type {Start} from './position.ts'
 

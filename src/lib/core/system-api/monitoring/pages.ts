@@ -1,7 +1,6 @@
 import {UsageError} from '../../base/errors.ts'
-import {isObject} from '../../base/json.ts'
+import {isObject, type Json, tryJson} from '../../base/json.ts'
 import {truncate} from '../../base/text.ts'
-import {type Json, tryJson} from '../../jetstream/api.ts'
 import type {EndpointKind} from '../servers.ts'
 import {AddressError, getPage, type HttpOptions} from './http.ts'
 

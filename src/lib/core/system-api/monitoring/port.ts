@@ -1,6 +1,5 @@
 import {allInOrder} from '../../base/concurrent.ts'
-import {isObject, toJson} from '../../base/json.ts'
-import type {Json} from '../../jetstream/api.ts'
+import {isObject, type Json, toJson} from '../../base/json.ts'
 import type {Answer, ServerInfo} from '../answer.ts'
 import {toStatistics} from '../archived-answers.ts'
 import {conform, texts} from '../conform.ts'

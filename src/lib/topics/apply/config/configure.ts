@@ -1,6 +1,6 @@
 import type {UsageError} from '../../../core/base/errors.ts'
 import {type Integer, isInteger} from '../../../core/base/integers.ts'
-import type {Json} from '../../../core/jetstream/api.ts'
+import type {Json} from '../../../core/base/json.ts'
 import {checkBucket, KV} from '../../../core/jetstream/bucket/kind.ts'
 import {changeConsumer} from '../../../core/jetstream/config/consumer-fields.ts'
 import {changeFields} from '../../../core/jetstream/config/exclusions.ts'

@@ -1,4 +1,4 @@
-import type {Json} from '../../../core/jetstream/api.ts'
+import type {Json} from '../../../core/base/json.ts'
 import {KV, OBJECT, toBucketName} from '../../../core/jetstream/bucket/kind.ts'
 import {CONSUMER_FIELDS} from '../../../core/jetstream/config/consumer-fields.ts'
 import type {Fields} from '../../../core/jetstream/config/fields.ts'

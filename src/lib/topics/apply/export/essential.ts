@@ -1,5 +1,4 @@
-import {isObject} from '../../../core/base/json.ts'
-import type {Json} from '../../../core/jetstream/api.ts'
+import {isObject, type Json} from '../../../core/base/json.ts'
 import {differences, isZero, sameValue, unsetValue} from '../../../core/jetstream/config/fields.ts'
 import {ownMetadata} from '../../../core/jetstream/config/metadata.ts'
 import {emptyValue} from '../../../core/jetstream/config/yaml.ts'

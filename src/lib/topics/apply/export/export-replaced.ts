@@ -1,6 +1,6 @@
 import {existsSync} from 'node:fs'
+import type {Json} from '../../../core/base/json.ts'
 import {joinWithAnd} from '../../../core/base/text.ts'
-import type {Json} from '../../../core/jetstream/api.ts'
 import {readNamedFile, streamAt} from '../../../core/os/files.ts'
 import {type Asset, formatAssetTitle} from '../config/defaults.ts'
 import type {Resolved} from '../kubernetes/read.ts'

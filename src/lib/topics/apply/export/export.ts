@@ -1,5 +1,4 @@
-import {isObject} from '../../../core/base/json.ts'
-import type {Json} from '../../../core/jetstream/api.ts'
+import {isObject, type Json} from '../../../core/base/json.ts'
 import {KV, OBJECT, toBucketName} from '../../../core/jetstream/bucket/kind.ts'
 import {CONSUMER_FIELDS} from '../../../core/jetstream/config/consumer-fields.ts'
 import {convertFields, type Fields, sameValue} from '../../../core/jetstream/config/fields.ts'

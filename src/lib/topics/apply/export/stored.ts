@@ -1,8 +1,9 @@
 import {forEachConcurrently} from '../../../core/base/concurrent.ts'
 import {CliError, ExitCode, NotFoundError} from '../../../core/base/errors.ts'
+import type {Json} from '../../../core/base/json.ts'
 import {CONCURRENCY} from '../../../core/base/limits.ts'
 import {joinWithAnd} from '../../../core/base/text.ts'
-import type {JetStreamApi, Json} from '../../../core/jetstream/api.ts'
+import type {JetStreamApi} from '../../../core/jetstream/api.ts'
 import {KV, OBJECT, toBucketName} from '../../../core/jetstream/bucket/kind.ts'
 import {
   type ConsumerInfo,

@@ -1,5 +1,5 @@
 import type {Integer} from '../../../core/base/integers.ts'
-import type {Json} from '../../../core/jetstream/api.ts'
+import type {Json} from '../../../core/base/json.ts'
 import {CONSUMER_FIELDS} from '../../../core/jetstream/config/consumer-fields.ts'
 import type {Fields} from '../../../core/jetstream/config/fields.ts'
 import {STREAM_FIELDS} from '../../../core/jetstream/config/stream-fields.ts'

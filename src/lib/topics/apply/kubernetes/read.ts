@@ -1,5 +1,5 @@
+import type {Json} from '../../../core/base/json.ts'
 import type {YamlEntry, YamlValue} from '../../../core/documents/yaml.ts'
-import type {Json} from '../../../core/jetstream/api.ts'
 import {CONSUMER_FIELDS} from '../../../core/jetstream/config/consumer-fields.ts'
 import {bucketFields} from '../config/configure.ts'
 import type {Keys} from '../read/keys.ts'

@@ -1,7 +1,6 @@
 import {isInteger} from '../../../core/base/integers.ts'
-import {isObject} from '../../../core/base/json.ts'
+import {isObject, type Json} from '../../../core/base/json.ts'
 import {formatNanoseconds, GO_UNITS} from '../../../core/base/units.ts'
-import type {Json} from '../../../core/jetstream/api.ts'
 import {KV, OBJECT, toBucketName} from '../../../core/jetstream/bucket/kind.ts'
 import {type FieldKind, type Fields, isZero} from '../../../core/jetstream/config/fields.ts'
 import {newStream} from '../../../core/jetstream/config/stream-fields.ts'

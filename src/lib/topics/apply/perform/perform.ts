@@ -1,6 +1,7 @@
 import {describeError, ExitCode} from '../../../core/base/errors.ts'
+import type {Json} from '../../../core/base/json.ts'
 import {retry} from '../../../core/base/retry.ts'
-import {ApiError, type JetStreamApi, type Json} from '../../../core/jetstream/api.ts'
+import {ApiError, type JetStreamApi} from '../../../core/jetstream/api.ts'
 import {Bucket} from '../../../core/jetstream/bucket/keys.ts'
 import {KV, toBucketName} from '../../../core/jetstream/bucket/kind.ts'
 import {differences, sameValue} from '../../../core/jetstream/config/fields.ts'

@@ -1,6 +1,7 @@
 import {CliError, describeError} from '../../../core/base/errors.ts'
 import {greatest, minus} from '../../../core/base/integers.ts'
-import {ApiError, type JetStreamApi, type Json} from '../../../core/jetstream/api.ts'
+import type {Json} from '../../../core/base/json.ts'
+import {ApiError, type JetStreamApi} from '../../../core/jetstream/api.ts'
 import type {ConsumerConfig} from '../../../core/jetstream/consumers.ts'
 import {Announcement} from '../../../core/jetstream/loss/announcement.ts'
 import {deleteStream} from '../../../core/jetstream/loss/requests.ts'

@@ -1,6 +1,6 @@
 import {readInteger} from '../../../core/base/integers.ts'
+import type {Json} from '../../../core/base/json.ts'
 import {compareVersions} from '../../../core/base/versions.ts'
-import type {Json} from '../../../core/jetstream/api.ts'
 import {KV} from '../../../core/jetstream/bucket/kind.ts'
 import {type Difference, isZero} from '../../../core/jetstream/config/fields.ts'
 import type {Asset} from '../config/defaults.ts'

@@ -1,5 +1,5 @@
-import {isObject} from '../../../core/base/json.ts'
-import {ifFound, type JetStreamApi, type Json} from '../../../core/jetstream/api.ts'
+import {isObject, type Json} from '../../../core/base/json.ts'
+import {ifFound, type JetStreamApi} from '../../../core/jetstream/api.ts'
 import {isLoss} from '../../../core/jetstream/loss/loss.ts'
 import {type StreamInfo, streamInfo} from '../../../core/jetstream/streams.ts'
 import {SET} from '../config/configure.ts'

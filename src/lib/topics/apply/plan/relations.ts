@@ -1,4 +1,4 @@
-import type {Json} from '../../../core/jetstream/api.ts'
+import type {Json} from '../../../core/base/json.ts'
 import {listOrigins} from '../../../core/jetstream/loss/origins.ts'
 import {listStoredSubjects, type StreamConfig} from '../../../core/jetstream/streams.ts'
 import {SubjectIndex} from '../../../core/message/subject-index.ts'

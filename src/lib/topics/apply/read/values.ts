@@ -1,10 +1,10 @@
 import {UsageError} from '../../../core/base/errors.ts'
 import {type Integer, isInteger, parseInteger} from '../../../core/base/integers.ts'
+import type {Json} from '../../../core/base/json.ts'
 import {quote} from '../../../core/base/text.ts'
 import {formatNanoseconds, parseBytes, parseCount, toRfc3339} from '../../../core/base/units.ts'
 import type {YamlDocument, YamlEntry, YamlValue} from '../../../core/documents/yaml.ts'
 import {readDurationLimit} from '../../../core/flags/flags.ts'
-import type {Json} from '../../../core/jetstream/api.ts'
 import {
   type Field,
   type FieldKind,

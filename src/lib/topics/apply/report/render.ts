@@ -1,6 +1,5 @@
-import {toJson} from '../../../core/base/json.ts'
+import {type Json, toJson} from '../../../core/base/json.ts'
 import {joinWithAnd, truncate} from '../../../core/base/text.ts'
-import type {Json} from '../../../core/jetstream/api.ts'
 import {
   type Difference,
   differences,

@@ -1,5 +1,4 @@
-import {isObject} from '../../../core/base/json.ts'
-import type {Json} from '../../../core/jetstream/api.ts'
+import {isObject, type Json} from '../../../core/base/json.ts'
 import type {StreamConfig} from '../../../core/jetstream/streams.ts'
 import {decodeHeaders, encodeHeaders} from '../../../core/message/headers.ts'
 import type {ArchivedConsumer, ArchivedMessage} from '../archive/format.ts'

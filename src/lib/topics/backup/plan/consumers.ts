@@ -1,7 +1,6 @@
 import {type Integer, readInteger} from '../../../core/base/integers.ts'
-import {isObject} from '../../../core/base/json.ts'
+import {isObject, type Json} from '../../../core/base/json.ts'
 import {joinWithAnd} from '../../../core/base/text.ts'
-import type {Json} from '../../../core/jetstream/api.ts'
 import {type ConsumerConfig, isPush, listFilters} from '../../../core/jetstream/consumers.ts'
 import type {StreamConfig} from '../../../core/jetstream/streams.ts'
 import {matcher} from '../../../core/message/subject.ts'

@@ -1,6 +1,5 @@
 import {UsageError} from '../../../core/base/errors.ts'
-import {toJson} from '../../../core/base/json.ts'
-import {tryJson} from '../../../core/jetstream/api.ts'
+import {toJson, tryJson} from '../../../core/base/json.ts'
 import type {ConsumerConfig} from '../../../core/jetstream/consumers.ts'
 import {isName} from '../../../core/jetstream/name.ts'
 import {createPlan} from '../create-plan.ts'

@@ -1,6 +1,6 @@
 import {nuid} from '@nats-io/nats-core'
-import {isObject, parseJson} from '../../../core/base/json.ts'
-import {ApiError, type Json} from '../../../core/jetstream/api.ts'
+import {isObject, type Json, parseJson} from '../../../core/base/json.ts'
+import {ApiError} from '../../../core/jetstream/api.ts'
 import {writeDigits} from '../../../core/wire/frames.ts'
 import {checkLiveness} from '../../../core/wire/liveness.ts'
 import type {Frame} from '../../../core/wire/scanner.ts'

@@ -1,4 +1,4 @@
-import type {Json} from '../../../core/jetstream/api.ts'
+import type {Json} from '../../../core/base/json.ts'
 import {conform} from '../../../core/system-api/conform.ts'
 import type {Question} from '../../../core/system-api/servers.ts'
 

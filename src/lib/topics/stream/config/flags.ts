@@ -1,6 +1,6 @@
 import {ExitCode, UsageError} from '../../../core/base/errors.ts'
 import {isInteger} from '../../../core/base/integers.ts'
-import {isObject} from '../../../core/base/json.ts'
+import {isObject, type Json} from '../../../core/base/json.ts'
 import {quoteForShell} from '../../../core/base/text.ts'
 import {formatNanoseconds} from '../../../core/base/units.ts'
 import {parseDocument} from '../../../core/documents/json-file.ts'
@@ -22,7 +22,6 @@ import {
   withFallbacks,
 } from '../../../core/flags/flags.ts'
 import type {Contradictions} from '../../../core/flags/usage.ts'
-import type {Json} from '../../../core/jetstream/api.ts'
 import {
   type Conversions,
   changesByFlags,

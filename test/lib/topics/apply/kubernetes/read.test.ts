@@ -1,7 +1,7 @@
 import {writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
-import type {Json} from '../../../../../src/lib/core/jetstream/api.ts'
+import type {Json} from '../../../../../src/lib/core/base/json.ts'
 import {configure} from '../../../../../src/lib/topics/apply/config/configure.ts'
 import type {StoredAsset} from '../../../../../src/lib/topics/apply/export/stored.ts'
 import {resourceNames} from '../../../../../src/lib/topics/apply/kubernetes/resource-names.ts'
