@@ -1,6 +1,6 @@
 import {expect} from 'vitest'
 import {Announcement} from '../../src/lib/core/jetstream/loss/announcement.ts'
-import {correctKeep} from '../../src/lib/core/jetstream/loss/purge.ts'
+import {correctSelection} from '../../src/lib/core/jetstream/loss/purge.ts'
 import {
   deleteStream,
   purgeStream,
@@ -50,7 +50,7 @@ await sweep([
       const {stream} = trial
       await stream.createWithGaps(3)
       await trial.run(async ({api}) => {
-        const selection = await correctKeep(api, await streamInfo(api, stream.name), {keep: 1})
+        const selection = await correctSelection(api, await streamInfo(api, stream.name), {keep: 1})
         await purgeStream(api, stream.name, selection, announce(trial))
       })
       const stored = await stream.read()

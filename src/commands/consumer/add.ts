@@ -33,6 +33,7 @@ import {
   askName,
   checkAnswers,
 } from '../../lib/topics/consumer/config/questions.ts'
+import {checkStart, correctStart} from '../../lib/topics/consumer/config/start.ts'
 import {renderConsumerInfo} from '../../lib/topics/consumer/info.ts'
 import {consumerAdvice} from '../../lib/topics/diagnosis/lint/rules.ts'
 
@@ -102,14 +103,16 @@ export default class ConsumerAdd extends NatsCommand {
       return config
     }
 
-    const forecast = await forecastSavedConsumer(api, stream, config)
+    if (!file || flags.deliver) await checkStart(api, stream, config, this.warn)
+    const corrected = await correctStart(api, stream, config, this.warn)
+    const forecast = await forecastSavedConsumer(api, stream, corrected)
     const announcement = await this.changes.announceLoss(
       {effect: `save ${forecast.title}`, forecasts: [forecast]},
       flags,
     )
 
     const create = () =>
-      withErrorPrefix('Consumer creation failed', putConsumer(api, stream, config, announcement))
+      withErrorPrefix('Consumer creation failed', putConsumer(api, stream, corrected, announcement))
     const info = await withFile(api, file, CONSUMER_FIELDS, create)
 
     this.log(renderConsumerInfo(info))

@@ -10,6 +10,7 @@ import {forecastSavedConsumer} from '../../lib/core/jetstream/loss/forecast.ts'
 import {all} from '../../lib/core/jetstream/pick.ts'
 import {buildConsumer, named, putConsumer} from '../../lib/topics/consumer/config/build.ts'
 import {consumerFlags, contradictions} from '../../lib/topics/consumer/config/flags.ts'
+import {checkStart, correctStart} from '../../lib/topics/consumer/config/start.ts'
 import {renderConsumerInfo} from '../../lib/topics/consumer/info.ts'
 
 export default class ConsumerCopy extends NatsCommand {
@@ -44,7 +45,9 @@ export default class ConsumerCopy extends NatsCommand {
     )
     checkConfig(config, CONSUMER_FIELDS)
 
-    const forecast = await forecastSavedConsumer(api, stream, config)
+    if (flags.deliver) await checkStart(api, stream, config, this.warn)
+    const corrected = await correctStart(api, stream, config, this.warn)
+    const forecast = await forecastSavedConsumer(api, stream, corrected)
     const announcement = await this.changes.announceLoss(
       {effect: `save ${forecast.title}`, forecasts: [forecast]},
       flags,
@@ -52,7 +55,7 @@ export default class ConsumerCopy extends NatsCommand {
 
     const info = await withErrorPrefix(
       'Consumer creation failed',
-      putConsumer(api, stream, config, announcement),
+      putConsumer(api, stream, corrected, announcement),
     )
 
     this.log(renderConsumerInfo(info))

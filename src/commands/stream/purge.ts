@@ -4,9 +4,10 @@ import {CONCURRENCY} from '../../lib/core/base/limits.ts'
 import {confirmation, examples, sequence, textFlag} from '../../lib/core/flags/flags.ts'
 import {type JetStreamApi, withErrorPrefix} from '../../lib/core/jetstream/api.ts'
 import type {Announcement} from '../../lib/core/jetstream/loss/announcement.ts'
-import {correctKeep, countPurged} from '../../lib/core/jetstream/loss/purge.ts'
+import {correctSelection, countPurged} from '../../lib/core/jetstream/loss/purge.ts'
 import {type PurgeSelection, purgeStream} from '../../lib/core/jetstream/loss/requests.ts'
 import {pickOptions, pickStream} from '../../lib/core/jetstream/pick.ts'
+import {warnIfBeyond} from '../../lib/core/jetstream/read/check-sequence.ts'
 import {findSequence} from '../../lib/core/jetstream/read/find-sequence.ts'
 import {positionFlag} from '../../lib/core/jetstream/read/position.ts'
 import {checkAsShown, checkDeletable} from '../../lib/core/jetstream/remove.ts'
@@ -63,10 +64,13 @@ export default class StreamPurge extends BulkCommand {
 
     const plan = async (info: StreamInfo, isCounted = true) => {
       if (isCounted) checkDeletable([info.config], 'deny_purge')
+      const end = {stream: info.config.name, last: info.state.last_seq}
       const seq = before ? await findSequence(api, info.config.name, before, this.warn) : flags.seq
+      if (flags.seq) warnIfBeyond('--seq', flags.seq, end, this.warn)
       const selection = {filter, seq, keep}
+      this.warnOfJump(end, selection)
       const count = isCounted ? await countPurged(api, info, selection, this.warn) : 0
-      const corrected = await correctKeep(api, info, selection)
+      const corrected = await correctSelection(api, info, selection)
       return {count, step: this.purge(api, info, count, {...corrected, force})}
     }
 
@@ -100,6 +104,12 @@ export default class StreamPurge extends BulkCommand {
       {...step, run},
       flags,
     )
+  }
+
+  private warnOfJump({stream, last}: {stream: string; last: Integer}, selection: PurgeSelection) {
+    const {filter = '>', seq = 0} = selection
+    if (filter !== '>' || seq <= plus(last, 1)) return
+    this.warn(`WARNING: all messages of ${stream} are deleted, and it continues at sequence ${seq}`)
   }
 
   private purge(

@@ -12,6 +12,7 @@ import {
   sequence,
 } from '../../lib/core/flags/flags.ts'
 import {all, pickStream} from '../../lib/core/jetstream/pick.ts'
+import {checkSequence} from '../../lib/core/jetstream/read/check-sequence.ts'
 import type {Position} from '../../lib/core/jetstream/read/position.ts'
 import {readSlice} from '../../lib/core/jetstream/read/reader.ts'
 import {Translation} from '../../lib/core/message/program.ts'
@@ -74,6 +75,7 @@ export default class StreamView extends NatsCommand<StoredRecord> {
     const api = await this.jetstream()
     const stream = await pickStream(api, args.stream, {all: flags.all})
     const writer = new MessageWriter(stream, printing)
+    if (flags.id) await checkSequence(api, stream, '--id', flags.id, this.warn)
 
     const start: Position =
       flags.since === undefined ? {sequence: flags.id ?? 1} : {time: Date.now() - flags.since}

@@ -118,15 +118,21 @@ export function parseBytes(text: string): Integer | undefined {
 
 const TIME =
   /^(\d{4})[-:](\d\d)[-:](\d\d)(?:[T ](\d\d):(\d\d)(?::(\d\d)(?:\.(\d{1,9}))?)?(Z|[+-]\d\d:?\d\d)?)?$/i
+/** With more digits, it is in milliseconds. */
+const UNIX_TIME = /^@(\d{1,10})(?:\.(\d{1,9}))?$/
 
 /**
  * Parses a time and returns it in RFC 3339 and UTC, exact to the nanosecond. Accepts
  * `2026-01-02T03:04:05Z`, other zones, a space instead of the T, and omitted seconds or time.
  * Without a zone it is local time. The date may contain colons, as in prompts of the Go client.
+ * `@1797709129` is a Unix time in seconds, as for `date`.
  *
  * @returns undefined for other text and invalid dates
  */
 export function toRfc3339(text: string): string | undefined {
+  const unix = UNIX_TIME.exec(text)
+  if (unix) return formatUtc(new Date(Number(unix[1]) * 1000), unix[2])
+
   const match = TIME.exec(text)
   if (!match) return undefined
 
@@ -136,9 +142,11 @@ export function toRfc3339(text: string): string | undefined {
   // Date would accept February 30 as a day in March.
   if (new Date(`${date}T00:00Z`).getUTCDate() !== Number(day)) return undefined
   const time = new Date(`${date}T${hour}:${minute}:${second}${zone.toUpperCase()}`)
-  if (Number.isNaN(time.getTime())) return undefined
-  return time.toISOString().replace('.000Z', `${fraction ? `.${fraction}` : ''}Z`)
+  return Number.isNaN(time.getTime()) ? undefined : formatUtc(time, fraction)
 }
+
+const formatUtc = (seconds: Date, fraction: string | undefined): string =>
+  seconds.toISOString().replace('.000Z', fraction ? `.${fraction}Z` : 'Z')
 
 /** Like toRfc3339, to the millisecond. */
 export function parseTime(text: string): Date | undefined {

@@ -1,18 +1,23 @@
 import {parseNanoTime} from '../base/units.ts'
 
 const TIME = /^\d{4}-\d\d-\d\d(?:[T ]\d\d:\d\d(?::\d\d(?:\.\d{1,9})?)?(?:Z|[+-]\d\d:?\d\d)?)?$/
+/** Shorter numbers are more likely names. */
+const UNIX_TIME = /^@\d{9,10}(?:\.\d{1,9})?$/
 const ZONE = /(?:Z|[+-]\d\d:?\d\d)$/
 const DATE_LENGTH = 'YYYY-MM-DD'.length
 
 /** Whether a text has the form of a date or time. */
-export const looksLikeTime = (text: string): boolean => text[4] === '-' && TIME.test(text)
+export const looksLikeTime = (text: string): boolean =>
+  text[4] === '-' ? TIME.test(text) : isUnixTime(text)
+
+const isUnixTime = (text: string): boolean => text[0] === '@' && UNIX_TIME.test(text)
 
 export const isDate = (text: string): boolean => text.length === DATE_LENGTH && TIME.test(text)
 
 /** A year, month or hour is the beginning of the text of a time, and has its order. */
 export const isPartOfTime = (text: string): boolean => /^\d{4}(-\d\d(-\d\d[T ]\d\d)?)?$/.test(text)
 
-const hasZone = (text: string): boolean => text.endsWith('Z') || ZONE.test(text)
+const hasZone = (text: string): boolean => text.endsWith('Z') || ZONE.test(text) || isUnixTime(text)
 
 /**
  * A time without a zone is in UTC, as in JSON. With a space instead of the T it is local time, as

@@ -1,4 +1,5 @@
 import {UsageError} from '../../core/base/errors.ts'
+import {checkPosition} from '../../core/jetstream/read/check-sequence.ts'
 import {createFrame} from '../../core/jetstream/read/direct-message.ts'
 import type {Position} from '../../core/jetstream/read/position.ts'
 import {checkSubject, matcher} from '../../core/message/subject.ts'
@@ -22,7 +23,11 @@ export function findSavedStream(folder: string): string | undefined {
  *
  * @throws UsageError for --follow; as readDescription
  */
-export function openBackup(folder: string, range: Range): MessageSource {
+export function openBackup(
+  folder: string,
+  range: Range,
+  warn: (text: string) => void,
+): MessageSource {
   if (range.follow) {
     throw new UsageError('--follow needs a stream: a backup gets no new messages', 'omit --follow')
   }
@@ -31,7 +36,10 @@ export function openBackup(folder: string, range: Range): MessageSource {
   }
   for (const subject of range.subject ?? []) checkSubject(subject, '--subject:', {wildcards: true})
 
-  const {config} = readDescription(folder)
+  const {config, state} = readDescription(folder)
+  for (const position of [range.from, range.to]) {
+    checkPosition(position, {stream: config.name, last: state.last_seq}, warn)
+  }
   const path = archivePath(folder)
   return {stream: config.name, read: (receiver) => readRange(path, range, receiver)}
 }

@@ -31,7 +31,10 @@ export async function openSource(
 ): Promise<MessageSource> {
   if (argument === undefined) return openStream(argument, range, context)
   if (isName(argument)) return openName(argument, range, context)
-  if (isFolder(argument)) return (await import('./source.ts')).openBackup(argument, range)
+  if (isFolder(argument)) {
+    const {openBackup} = await import('./source.ts')
+    return openBackup(argument, range, context.warn)
+  }
 
   if (/[/\\]/.test(argument)) {
     throw new UsageError(
@@ -72,7 +75,7 @@ async function openName(
     }
 
     context.warn(`Reading the backup of ${saved} in ${path} instead of a stream: ${message}`)
-    return openBackup(name, range)
+    return openBackup(name, range, context.warn)
   }
 }
 

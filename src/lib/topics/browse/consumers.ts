@@ -1,5 +1,4 @@
 import {allInOrder} from '../../core/base/concurrent.ts'
-import {plus} from '../../core/base/integers.ts'
 import type {Decoder} from '../../core/codecs/decoder.ts'
 import type {JetStreamApi} from '../../core/jetstream/api.ts'
 import {consumerProblems} from '../../core/jetstream/consumer-health.ts'
@@ -8,6 +7,7 @@ import type {HealthProblem} from '../../core/jetstream/health.ts'
 import {createObserver} from '../../core/jetstream/progress/observe.ts'
 import {findProgressProblems} from '../../core/jetstream/progress/problems.ts'
 import {createSample} from '../../core/jetstream/progress/sample.ts'
+import {findFirstUnfinished} from '../../core/jetstream/read/consumer-start.ts'
 import type {Problem} from '../../core/output/findings.ts'
 import {worstFirst} from '../../core/output/findings.ts'
 import {number} from '../../core/output/human.ts'
@@ -117,8 +117,7 @@ function consumerPage(
 ): BrowsePage {
   const {filter_subject: one, filter_subjects: several} = config
   const subjects = one ? [one] : (several ?? [])
-  const next = async () =>
-    plus((await consumerInfo(api, stream, name)).ack_floor?.stream_seq ?? 0, 1)
+  const next = async () => findFirstUnfinished(api, await consumerInfo(api, stream, name), () => {})
 
   return {
     title: name,

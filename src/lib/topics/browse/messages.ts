@@ -3,11 +3,12 @@ import {type Integer, minus, plus} from '../../core/base/integers.ts'
 import {toJson} from '../../core/base/json.ts'
 import type {Decoder} from '../../core/codecs/decoder.ts'
 import type {JetStreamApi} from '../../core/jetstream/api.ts'
+import {checkPosition} from '../../core/jetstream/read/check-sequence.ts'
 import {getMessage, toMessage} from '../../core/jetstream/read/get.ts'
 import {startOfLast} from '../../core/jetstream/read/last.ts'
 import {type Position, parsePosition} from '../../core/jetstream/read/position.ts'
 import {readSlice} from '../../core/jetstream/read/reader.ts'
-import {type SequenceRange, streamState} from '../../core/jetstream/read/start.ts'
+import {isWhole, type SequenceRange, streamState} from '../../core/jetstream/read/start.ts'
 import {checkSubject} from '../../core/message/subject.ts'
 import {bytes, dateTime, number} from '../../core/output/human.ts'
 import {renderList} from '../../core/output/list.ts'
@@ -114,8 +115,13 @@ export class MessageView implements View {
       key: 'g',
       label: 'sequence or time',
       initial: () => '',
-      apply: (text) => {
-        this.go({from: parsePosition(text.trim(), 'position')})
+      apply: async (text) => {
+        const {api, stream} = this
+        const from = parsePosition(text.trim(), 'position')
+        const {lastSequence: last} = await streamState(api, stream)
+        // For other sequences beyond the end, the newest messages are shown.
+        checkPosition(from, {stream, last}, () => {})
+        this.go({from})
       },
     },
     {
@@ -212,8 +218,7 @@ export class MessageView implements View {
     const end = place === 'newest' ? lastSequence : minus(place.before, 1)
     if (end < firstSequence) return {sequence: firstSequence}
 
-    const isWhole = state.messages === minus(plus(lastSequence, 1), firstSequence)
-    const messages = isWhole ? minus(plus(end, 1), firstSequence) : state.messages
+    const messages = isWhole(state) ? minus(plus(end, 1), firstSequence) : state.messages
     return {
       sequence: await startOfLast(this.api, this.stream, this.subjects, count, {
         ...state,

@@ -1,7 +1,7 @@
-import {greatest, plus} from '../../core/base/integers.ts'
 import type {JetStreamApi} from '../../core/jetstream/api.ts'
 import {consumerInfo, listFilters} from '../../core/jetstream/consumers.ts'
 import {checkName} from '../../core/jetstream/name.ts'
+import {findFirstUnfinished} from '../../core/jetstream/read/consumer-start.ts'
 import type {Position} from '../../core/jetstream/read/position.ts'
 import {number} from '../../core/output/human.ts'
 
@@ -17,11 +17,16 @@ export async function findUnfinished(
   const {config, num_ack_pending: unacknowledged = 0} = info
   const delivered = info.delivered?.stream_seq ?? 0
   const subject = listFilters(config).filter((filter) => filter !== '>')
-  if (unacknowledged === 0) return {subject, from: {sequence: plus(delivered, 1)}}
+  const from = {sequence: await findFirstUnfinished(api, info, warn)}
+  if (unacknowledged === 0) return {subject, from}
 
+  // Such a consumer skips the older messages of each subject.
+  const others =
+    config.deliver_policy === 'last_per_subject'
+      ? 'acknowledged ones and those from before its start'
+      : 'acknowledged ones'
   warn(
-    `${name} has delivered up to sequence ${delivered}, with ${number(unacknowledged)} unacknowledged. The server does not say which, so acknowledged ones may be shown, too`,
+    `${name} has delivered up to sequence ${delivered}, with ${number(unacknowledged)} unacknowledged. The server does not say which, so ${others} may be shown, too`,
   )
-  const next = plus(info.ack_floor?.stream_seq ?? 0, 1)
-  return {subject, from: {sequence: greatest(next, config.opt_start_seq ?? 1)}}
+  return {subject, from}
 }

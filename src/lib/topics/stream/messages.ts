@@ -3,11 +3,18 @@ import type {Printing} from '../../core/codecs/printing.ts'
 import {count, Flags, type FlagValues, textFlag} from '../../core/flags/flags.ts'
 import type {Contradictions} from '../../core/flags/usage.ts'
 import type {JetStreamApi} from '../../core/jetstream/api.ts'
+import {checkPosition} from '../../core/jetstream/read/check-sequence.ts'
 import type {StoredMessage} from '../../core/jetstream/read/get.ts'
 import {startOfLast} from '../../core/jetstream/read/last.ts'
+import {stateIfPermitted} from '../../core/jetstream/read/method.ts'
 import {type Position, positionFlag} from '../../core/jetstream/read/position.ts'
 import type {Slice} from '../../core/jetstream/read/slice.ts'
-import {currentEnd, type SequenceRange, streamState} from '../../core/jetstream/read/start.ts'
+import {
+  currentEnd,
+  isAfterLast,
+  type SequenceRange,
+  streamState,
+} from '../../core/jetstream/read/start.ts'
 import {decodeHeaders, type HeaderList, type Message} from '../../core/message/headers.ts'
 import {
   encodeRecord,
@@ -163,8 +170,19 @@ export async function resolveSlice(
       : unlessEmpty({...slice, start, end: state.lastSequence}, state)
   }
 
-  if (follow) return {...slice, start: from}
+  const check = (state: SequenceRange | undefined) => {
+    for (const position of [from, to]) {
+      checkPosition(position, {stream, last: state?.lastSequence}, warn)
+    }
+  }
+  if (follow) {
+    const state = range.from ? await stateIfPermitted(api, stream) : undefined
+    check(state)
+    return {...slice, start: from, state}
+  }
+
   const {state, end: present} = await currentEnd(api, stream, warn)
+  check(state)
   if (!to) return unlessEmpty({...slice, start: from, end: present}, state)
   if ('time' in to) return unlessEmpty({...slice, start: from, end: present, until: to.time}, state)
   return unlessEmpty(
@@ -180,6 +198,8 @@ function unlessEmpty(
   const {start, end} = slice
   if (!state) return slice
   const isBeyond =
-    'time' in start ? start.time > state.lastTime : typeof end !== 'string' && start.sequence > end!
+    'time' in start
+      ? isAfterLast(start.time, state)
+      : typeof end !== 'string' && start.sequence > end!
   return state.messages === 0 || isBeyond ? undefined : {...slice, state}
 }

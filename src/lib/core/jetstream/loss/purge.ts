@@ -1,5 +1,6 @@
 import {greatest, type Integer, least, minus, plus} from '../../base/integers.ts'
-import type {JetStreamApi} from '../api.ts'
+import {ifPermitted, type JetStreamApi} from '../api.ts'
+import {getNextMessage} from '../read/get.ts'
 import {startOfLast} from '../read/last.ts'
 import {readSlice} from '../read/reader.ts'
 import {streamState} from '../read/start.ts'
@@ -7,11 +8,42 @@ import {isServerAtLeast} from '../requirements.ts'
 import {type StreamInfo, streamSubjects} from '../streams.ts'
 import type {PurgeSelection} from './requests.ts'
 
+/** Changes a selection that an older server would misread. */
+export async function correctSelection(
+  api: JetStreamApi,
+  info: StreamInfo,
+  selection: PurgeSelection,
+): Promise<PurgeSelection> {
+  return correctSequence(api, info, await correctKeep(api, info, selection))
+}
+
+/**
+ * Moves `seq` to the next message. In a memory stream, server 2.9 refuses the sequence of a deleted
+ * message, and 2.10 keeps a wrong first sequence if no message follows it.
+ */
+async function correctSequence(
+  api: JetStreamApi,
+  {config, state}: StreamInfo,
+  selection: PurgeSelection,
+): Promise<PurgeSelection> {
+  const {filter = '>', seq} = selection
+  if (!seq || filter !== '>' || seq > state.last_seq) return selection
+  if (config.storage !== 'memory' || (await isServerAtLeast(api, '2.15.0'))) return selection
+
+  const next = await ifPermitted(findNext(api, config.name, seq, state.last_seq))
+  return {...selection, seq: next ?? seq}
+}
+
+async function findNext(api: JetStreamApi, stream: string, from: Integer, last: Integer) {
+  const message = await getNextMessage(api, stream, [], from)
+  return least(message?.seq ?? Infinity, plus(last, 1))
+}
+
 /**
  * Replaces `keep` with a sequence where a server would keep too few messages. Without a filter,
  * older servers keep the last sequences instead, although some of their messages are deleted.
  */
-export async function correctKeep(
+async function correctKeep(
   api: JetStreamApi,
   {config, state}: StreamInfo,
   selection: PurgeSelection,

@@ -12,6 +12,7 @@ import {tapSubscription} from '../../wire/tap.ts'
 import {Wait} from '../../wire/wait.ts'
 import {readStatus} from '../consume/status.ts'
 import {readDirectMessage} from './direct-message.ts'
+import {formatStartTime} from './position.ts'
 import type {ReadSession} from './session.ts'
 import {isBehind, reachedEnd, type Slice} from './slice.ts'
 import {resolveStart} from './start.ts'
@@ -217,7 +218,7 @@ function queryAfter(position: Integer, {start, subjects, end}: Slice): object {
       ? {multi_last: subjects.length > 0 ? subjects : ['>'], ...upTo}
       : {next_by_subj: subjects[0] ?? '>'}
   if (position > 0) return {seq: plus(position, 1), ...filter}
-  if ('time' in start) return {start_time: new Date(start.time).toISOString(), ...filter}
+  if ('time' in start) return {start_time: formatStartTime(start.time), ...filter}
   return {seq: 'sequence' in start ? start.sequence : 1, ...filter}
 }
 

@@ -1,22 +1,32 @@
 import {type Integer, plus} from '../../base/integers.ts'
 import type {Receiver} from '../../wire/receiver.ts'
 import type {JetStreamApi} from '../api.ts'
+import {checkPosition} from './check-sequence.ts'
+import {stateIfPermitted} from './method.ts'
 import type {Position} from './position.ts'
 import {readSlice} from './reader.ts'
-import {streamState} from './start.ts'
+import {isAfterLast, streamState} from './start.ts'
 
-/** The sequence of the first message from a position on; the next one if there is none yet. */
+/**
+ * The sequence of the first message from a position on; the next one if there is none yet.
+ *
+ * @throws as checkPosition
+ */
 export async function findSequence(
   api: JetStreamApi,
   stream: string,
   start: Position,
   warn: (text: string) => void,
 ): Promise<Integer> {
-  if ('sequence' in start) return start.sequence
+  if ('sequence' in start) {
+    const state = await stateIfPermitted(api, stream)
+    checkPosition(start, {stream, last: state?.lastSequence}, warn)
+    return start.sequence
+  }
 
   const state = await streamState(api, stream)
   let found = plus(state.lastSequence, 1)
-  if (state.messages === 0 || start.time > state.lastTime) return found
+  if (state.messages === 0 || isAfterLast(start.time, state)) return found
 
   const message: Receiver['message'] = (_, {sequence}) => {
     found = sequence

@@ -6,7 +6,7 @@ import {type Getter, isForbidden} from './getter.ts'
 import {chooseGetter, replaceConsumer} from './method.ts'
 import {createConsumer, removeConsumer} from './ordered.ts'
 import type {Start} from './position.ts'
-import type {SequenceRange} from './start.ts'
+import {isWhole, type SequenceRange} from './start.ts'
 
 /**
  * The sequence of the first of the newest `last` messages on the subjects; without subjects, of all
@@ -47,10 +47,6 @@ export async function startOfNewest(
   })
   return last ? {last: true} : {sequence: await startOfLast(api, stream, subjects, 1, state)}
 }
-
-/** Whether no message between the first and the last sequence is deleted. */
-const isWhole = ({messages, firstSequence, lastSequence}: SequenceRange): boolean =>
-  messages === minus(plus(lastSequence, 1), firstSequence)
 
 type Source = {stream: string; subjects: string[]}
 

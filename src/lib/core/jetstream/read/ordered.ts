@@ -16,7 +16,7 @@ import {allowsByteLimit, type PullBody, PullRequests} from '../consume/request.t
 import {readStatus} from '../consume/status.ts'
 import {Announcement} from '../loss/announcement.ts'
 import {deleteConsumer, sendConsumer} from '../loss/requests.ts'
-import type {Start} from './position.ts'
+import {formatStartTime, type Start} from './position.ts'
 
 /** Heartbeat of idle consumers. */
 export const HEARTBEAT_MS = 1000
@@ -421,7 +421,7 @@ export function deliverPolicy(start: Start): Json {
   if ('last' in start) return {deliver_policy: 'last'}
   if ('new' in start) return {deliver_policy: 'new'}
   if ('time' in start) {
-    return {deliver_policy: 'by_start_time', opt_start_time: new Date(start.time).toISOString()}
+    return {deliver_policy: 'by_start_time', opt_start_time: formatStartTime(start.time)}
   }
   if (start.sequence <= 1) return {deliver_policy: 'all'}
   return {deliver_policy: 'by_start_sequence', opt_start_seq: start.sequence}

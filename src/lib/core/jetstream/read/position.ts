@@ -1,10 +1,13 @@
 import {UsageError} from '../../base/errors.ts'
 import {type Integer, MAX_UINT64, parseInteger} from '../../base/integers.ts'
-import {parseDuration, parseTime} from '../../base/units.ts'
+import {nanoTime, parseDuration, parseNanoTime, toRfc3339} from '../../base/units.ts'
 import {Flags} from '../../flags/flags.ts'
 
-/** A sequence, or a time in milliseconds since the epoch. */
-export type Position = {sequence: Integer} | {time: number}
+/**
+ * A sequence, or a time in milliseconds since the epoch. A sequence with a `flag` was given where a
+ * time is possible too, and must pass `checkPosition`.
+ */
+export type Position = {sequence: Integer; flag?: string} | {time: number}
 
 /**
  * Where to start reading: at a position, with the last message, the last one of each subject, or
@@ -19,17 +22,32 @@ export type Start = Position | {last: true} | {lastPerSubject: true} | {new: tru
  */
 export function parsePosition(text: string, flag: string, now = Date.now()): Position {
   const sequence = parseInteger(text)
-  if (sequence !== undefined && sequence >= 0 && sequence <= MAX_UINT64) return {sequence}
+  if (sequence !== undefined && sequence >= 0 && sequence <= MAX_UINT64) return {sequence, flag}
 
   const ago = parseDuration(text)
   if (ago !== undefined && ago >= 0) return {time: now - ago}
 
-  const time = parseTime(text)
-  if (time) return {time: time.getTime()}
+  const time = parseMicroseconds(text)
+  if (time !== undefined) return {time}
   throw new UsageError(
     `${flag}: ${JSON.stringify(text)} is neither a sequence nor a time`,
-    'give a sequence (1042), a time (2026-11-21T21:16:59Z, local without a zone), or how long ago (2h)',
+    'give a sequence (1042), a time (2026-11-21T21:16:59Z, local without a zone), a Unix time in seconds (@1797709129), or how long ago (2h)',
   )
+}
+
+/** Parses a time to milliseconds with microseconds, like the times of messages. */
+export function parseMicroseconds(text: string): number | undefined {
+  const nanoseconds = parseNanoTime(toRfc3339(text) ?? '')
+  return nanoseconds === undefined ? undefined : Number(nanoseconds / 1000n) / 1000
+}
+
+/** The server counts nanoseconds in 64 bits, which end in the year 2262. */
+const MAX_TIME = Date.UTC(2262, 0)
+
+/** The time of a position, for a request. */
+export function formatStartTime(time: number): string {
+  const microseconds = Math.round(Math.min(Math.max(0, time), MAX_TIME) * 1000)
+  return nanoTime(BigInt(microseconds) * 1000n)
 }
 
 export const positionFlag = Flags.custom<Position>({

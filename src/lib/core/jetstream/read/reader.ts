@@ -2,10 +2,13 @@ import {greatest, type Integer, minus, plus} from '../../base/integers.ts'
 import type {Receiver} from '../../wire/receiver.ts'
 import type {JetStreamApi} from '../api.ts'
 import {readWithConsumers} from './attempt.ts'
+import {canSearchByTime, type FindNext, findTime} from './find-time.ts'
+import {getNextMessage} from './get.ts'
+import {isForbidden} from './getter.ts'
 import {StreamReplacedError} from './identity.ts'
 import {startOfNewest} from './last.ts'
 import {chooseMethod, replaceConsumer} from './method.ts'
-import type {Start} from './position.ts'
+import {parseMicroseconds, type Start} from './position.ts'
 import {ReadSession} from './session.ts'
 import type {ReadContext, Slice} from './slice.ts'
 import {walk} from './walk.ts'
@@ -79,6 +82,11 @@ export async function readInSession(
       return readInSession(session, {...slice, start: newest}, receiver, method)
     }
   }
+  if ('time' in start && !(await session.begin(() => canSearchByTime(api, slice.subjects)))) {
+    const sequence = await session.begin(() => startOfTime(session, slice, start.time))
+    session.hasBegun = true
+    return readInSession(session, {...slice, start: {sequence}}, receiver, method)
+  }
   if ('new' in start && last !== undefined) {
     return readInSession(session, {...slice, start: {sequence: plus(last, 1)}}, receiver, method)
   }
@@ -92,6 +100,37 @@ export async function readInSession(
   if (session.isSatisfied) return
   skipTo(last ?? 0)
   await method(session, {...slice, start: {sequence: plus(session.position, 1)}}, receiver)
+}
+
+/** The first sequence from a time on. It uses gets, or else a consumer for each step. */
+async function startOfTime(session: ReadSession, {subjects}: Slice, time: number) {
+  const {api, stream, state, signal} = session
+  const getNext: FindNext = async (sequence) => {
+    const message = await getNextMessage(api, stream, [], sequence)
+    return message && {sequence: message.seq, time: parseMicroseconds(message.time)!}
+  }
+
+  const readNext: FindNext = async (sequence) => {
+    let next: Awaited<ReturnType<FindNext>>
+    const message: Receiver['message'] = (_, delivered) => {
+      next = {sequence: delivered.sequence, time: delivered.time}
+      return true
+    }
+
+    const end = state?.lastSequence ?? 'pending'
+    const slice: Slice = {stream, subjects, start: {sequence}, end, state, headersOnly: true}
+    // Reading the messages afterwards prints the same warnings.
+    await readSlice(api, slice, {message}, {warn() {}, interrupt: signal})
+    signal.throwIfAborted()
+    return next
+  }
+
+  try {
+    return await findTime(getNext, time, state?.lastSequence)
+  } catch (error) {
+    if (!isForbidden(api, error)) throw error
+    return findTime(readNext, time, state?.lastSequence)
+  }
 }
 
 /** Uses a temporary consumer, or gets where that could delete messages or is not permitted. */

@@ -2,8 +2,8 @@ import {greatest, type Integer, plus} from '../../base/integers.ts'
 import type {Delivered} from '../../wire/receiver.ts'
 import type {JetStreamApi} from '../api.ts'
 import {getMessage, getNextMessage} from './get.ts'
-import type {Start} from './position.ts'
-import {type SequenceRange, streamState} from './start.ts'
+import {parseMicroseconds, type Start} from './position.ts'
+import {isAfterLast, type SequenceRange, streamState} from './start.ts'
 
 /** A part of a stream. */
 export type Slice = {
@@ -57,11 +57,11 @@ export async function reachedEnd(
   const {stream, start} = slice
   const subjects = slice.subjects.length > 0 ? slice.subjects : ['>']
   if (position === 0 && 'time' in start) {
-    if ((await streamState(api, stream)).lastTime < start.time) return true
+    if (isAfterLast(start.time, await streamState(api, stream))) return true
     const newest = await Promise.all(
       subjects.map((subject) => getMessage(api, stream, {last_by_subj: subject})),
     )
-    return newest.every((message) => !message || Date.parse(message.time) < start.time)
+    return newest.every((message) => !message || parseMicroseconds(message.time)! < start.time)
   }
 
   const seq =

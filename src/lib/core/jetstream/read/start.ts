@@ -1,5 +1,5 @@
 import {isDenied} from '../../base/errors.ts'
-import {greatest, type Integer, plus, readInteger} from '../../base/integers.ts'
+import {greatest, type Integer, minus, plus, readInteger} from '../../base/integers.ts'
 import {isObject, type Json} from '../../base/json.ts'
 import type {JetStreamApi} from '../api.ts'
 import {getMessage} from './get.ts'
@@ -27,6 +27,14 @@ export type SequenceRange = {
   /** Whether it limits the inactive threshold of its consumers. */
   limitsInactivity: boolean
 }
+
+/** Whether no message between the first and the last sequence is deleted. */
+export const isWhole = ({messages, firstSequence, lastSequence}: SequenceRange): boolean =>
+  messages === minus(plus(lastSequence, 1), firstSequence)
+
+/** Whether a time is certainly after the last message: `lastTime` lacks the microseconds. */
+export const isAfterLast = (time: number, {lastTime}: SequenceRange): boolean =>
+  time >= lastTime + 1
 
 /** @throws ApiError when there is no such stream */
 export const streamState = async (api: JetStreamApi, stream: string): Promise<SequenceRange> =>

@@ -1,11 +1,12 @@
 import {mapConcurrently} from '../../base/concurrent.ts'
-import {greatest, half, type Integer, least, minus, plus} from '../../base/integers.ts'
+import {greatest, type Integer, least, minus, plus} from '../../base/integers.ts'
 import {CONCURRENCY} from '../../base/limits.ts'
 import {delay} from '../../base/timer.ts'
 import type {Receiver} from '../../wire/receiver.ts'
 import type {Frame} from '../../wire/scanner.ts'
 import {getBatches} from './batches.ts'
 import {createFrame} from './direct-message.ts'
+import {findTime} from './find-time.ts'
 import type {Fetched, Getter} from './getter.ts'
 import type {ReadSession} from './session.ts'
 import {getLastSequence, isBehind, type Slice} from './slice.ts'
@@ -173,27 +174,14 @@ class Walker {
     const {start, subjects} = this.slice
     const {position} = this.session
     if (position > 0 || 'sequence' in start) return plus(position, 1)
-    if ('time' in start) return this.findTime(start.time, last)
+    if ('time' in start) return findTime((seq) => this.findNext(seq), start.time, last)
     if ('lastPerSubject' in start) return 1
     const newest = 'last' in start ? (await this.findNewest(subjects)).reduce(greatest) : 0
     return newest || plus(last, 1)
   }
 
-  /**
-   * Bisects the stream for the first sequence from which all messages were stored at `time` or
-   * later.
-   */
-  private async findTime(time: number, last: Integer): Promise<Integer> {
-    let low: Integer = 1
-    let high = plus(last, 1)
-    while (low < high) {
-      const middle = plus(low, half(minus(high, low)))
-      const message = await this.getter.get({seq: middle, next_by_subj: '>'})
-      if (message && message.delivered.time < time) low = plus(message.delivered.sequence, 1)
-      else high = middle
-    }
-
-    return low
+  private async findNext(seq: Integer) {
+    return (await this.getter.get({seq, next_by_subj: '>'}))?.delivered
   }
 }
 

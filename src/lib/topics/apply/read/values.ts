@@ -304,7 +304,8 @@ function checked(
  */
 const MIN_NANOSECONDS = 100_000_000
 
-const hasZone = (time: string) => /(Z|[+-]\d\d:?\d\d)$/i.test(time.slice('2026-01-02'.length))
+const hasZone = (time: string) =>
+  time.startsWith('@') || /(Z|[+-]\d\d:?\d\d)$/i.test(time.slice('2026-01-02'.length))
 
 /** Describes why a value is probably meant differently than it would be read. */
 function ambiguity({document}: FileSource, text: string, kind: FieldKind): string | undefined {

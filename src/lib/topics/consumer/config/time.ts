@@ -31,7 +31,7 @@ export function startPolicy(text: string, now: Date): Partial<ConsumerConfig> {
   if (start) return {deliver_policy: 'by_start_time', opt_start_time: start}
   throw new UsageError(
     `--deliver: ${JSON.stringify(text)} is no place to start`,
-    'give all, new, last, subject, a sequence from 1 up, how long ago (1h), or a time (2026-01-02T03:04:05Z, local without a zone)',
+    'give all, new, last, subject, a sequence from 1 up, how long ago (1h), a time (2026-01-02T03:04:05Z, local without a zone), or a Unix time in seconds (@1797709129)',
   )
 }
 

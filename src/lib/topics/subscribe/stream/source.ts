@@ -57,6 +57,12 @@ export async function planSlice(
     ...(flags.direct ? [{what: '--direct', version: '2.11.0'}] : []),
   ])
 
+  const sequence = flags['start-sequence']
+  if (sequence && sequence > 1) {
+    const {checkSequence} = await import('../../../core/jetstream/read/check-sequence.ts')
+    await checkSequence(api, stream, '--start-sequence', sequence, warn)
+  }
+
   const headersOnly = flags['headers-only'] || flags['subjects-only']
   const slice = {stream, subjects, start: readStart(flags), headersOnly}
   return flags['terminate-at-end'] ? {...slice, ...(await currentEnd(api, stream, warn))} : slice

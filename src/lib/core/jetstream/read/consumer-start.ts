@@ -1,0 +1,52 @@
+import {greatest, type Integer, minus, plus} from '../../base/integers.ts'
+import type {JetStreamApi} from '../api.ts'
+import {type ConsumerInfo, listFilters} from '../consumers.ts'
+import {findSequence} from './find-sequence.ts'
+import {startOfLast} from './last.ts'
+import {parseMicroseconds} from './position.ts'
+import {streamState} from './start.ts'
+
+/**
+ * The first sequence that a consumer may not have finished. Until the first acknowledgement, older
+ * servers report an ack floor of 0, wherever the consumer starts.
+ */
+export async function findFirstUnfinished(
+  api: JetStreamApi,
+  info: ConsumerInfo,
+  warn: (text: string) => void,
+): Promise<Integer> {
+  const {config, ack_floor: floor, delivered, num_ack_pending: unacknowledged = 0} = info
+  if (unacknowledged === 0) return plus(delivered?.stream_seq ?? 0, 1)
+  if (floor?.stream_seq) return greatest(plus(floor.stream_seq, 1), config.opt_start_seq ?? 1)
+
+  const find = (time = '') =>
+    findSequence(api, info.stream_name, {time: parseMicroseconds(time) ?? 0}, warn)
+  switch (config.deliver_policy) {
+    case 'by_start_time':
+      return find(config.opt_start_time)
+    case 'new':
+      return find(info.created)
+    case 'last':
+      return findLastBefore(api, info, await find(info.created))
+    default:
+      return config.opt_start_seq ?? 1
+  }
+}
+
+/** The sequence of the last message of a consumer's filters before `next`. */
+async function findLastBefore(
+  api: JetStreamApi,
+  {stream_name: stream, config}: ConsumerInfo,
+  next: Integer,
+): Promise<Integer> {
+  const state = await streamState(api, stream)
+  if (next <= state.firstSequence) return next
+
+  const subjects = listFilters(config).filter((filter) => filter !== '>')
+  // The number of messages before `next` is not known.
+  return startOfLast(api, stream, subjects, 1, {
+    ...state,
+    lastSequence: minus(next, 1),
+    messages: 0,
+  })
+}

@@ -1,0 +1,34 @@
+import {half, type Integer, minus, plus, times} from '../../base/integers.ts'
+import type {Delivered} from '../../wire/receiver.ts'
+import type {JetStreamApi} from '../api.ts'
+import {isServerAtLeast} from '../requirements.ts'
+
+/** Finds the first message from a sequence on. */
+export type FindNext = (
+  sequence: Integer,
+) => Promise<Pick<Delivered, 'sequence' | 'time'> | undefined>
+
+/**
+ * Whether a consumer can start at a time. With several filters, servers skip messages. Where
+ * messages are deleted, 2.9 and 2.10 start too early or too late, and 2.9 crashes for a memory stream.
+ */
+export const canSearchByTime = async (api: JetStreamApi, filters: string[]): Promise<boolean> =>
+  filters.length <= 1 && (await isServerAtLeast(api, '2.15.0'))
+
+/**
+ * Bisects a stream for the first sequence from which all messages were stored at `time` or later.
+ *
+ * @param last the last sequence, if it is known
+ */
+export async function findTime(findNext: FindNext, time: number, last?: Integer): Promise<Integer> {
+  let low: Integer = 1
+  let high = last === undefined ? undefined : plus(last, 1)
+  while (high === undefined || low < high) {
+    const middle = high === undefined ? times(low, 2) : plus(low, half(minus(high, low)))
+    const message = await findNext(middle)
+    if (message && message.time < time) low = plus(message.sequence, 1)
+    else high = middle
+  }
+
+  return low
+}
