@@ -3,8 +3,8 @@ import {examples} from '../../lib/core/flags/flags.ts'
 import {bucketArg} from '../../lib/core/jetstream/bucket/flags.ts'
 import {Bucket} from '../../lib/core/jetstream/bucket/keys.ts'
 import {encodeFlags} from '../../lib/core/message/encoding.ts'
-import {span} from '../../lib/core/output/human.ts'
 import {newKeyArg, ttl, valueArg} from '../../lib/topics/kv/entry.ts'
+import {findEffectiveTtl} from '../../lib/topics/kv/ttl.ts'
 import {createValue, encodeValue, readValue} from '../../lib/topics/kv/write.ts'
 
 export default class KvCreate extends NatsCommand {
@@ -25,13 +25,7 @@ export default class KvCreate extends NatsCommand {
     const {key} = args
     const encoder = await this.codecs.encoder(flags)
     const bucket = await Bucket.open(await this.jetstream(), args.bucket)
-    const {subject_delete_marker_ttl: least = 0, max_msgs_per_subject: history = 1} =
-      bucket.info?.config ?? {}
-    if (flags.ttl !== undefined && flags.ttl < least && history > 1) {
-      this.notice(
-        `Servers since 2.12 raise the TTL to ${span(least)}, the marker TTL of bucket ${bucket.name}`,
-      )
-    }
+    if (flags.ttl) await findEffectiveTtl(bucket, flags.ttl, this.notice)
 
     const given = await readValue(bucket, args.value, this.notice)
     const {value, headers} = encodeValue(bucket, key, given, encoder)

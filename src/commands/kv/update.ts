@@ -3,7 +3,8 @@ import {examples, sequenceArg} from '../../lib/core/flags/flags.ts'
 import {bucketArg} from '../../lib/core/jetstream/bucket/flags.ts'
 import {Bucket} from '../../lib/core/jetstream/bucket/keys.ts'
 import {encodeFlags} from '../../lib/core/message/encoding.ts'
-import {newKeyArg, TTL_NOTE, valueArg} from '../../lib/topics/kv/entry.ts'
+import {newKeyArg, RENEWAL_NOTE, ttl, valueArg} from '../../lib/topics/kv/entry.ts'
+import {putExpiringValue} from '../../lib/topics/kv/ttl.ts'
 import {encodeValue, putValue, readValue} from '../../lib/topics/kv/write.ts'
 
 export default class KvUpdate extends NatsCommand {
@@ -12,7 +13,7 @@ export default class KvUpdate extends NatsCommand {
   static override description =
     `If the key has another revision, the exit code is 8 and the error shows the current one. Use revision 0 for a key that was never set.
 
-${TTL_NOTE}`
+${RENEWAL_NOTE}`
   static override examples = examples('CONFIG app.theme light 2')
   static override args = {
     bucket: bucketArg,
@@ -21,7 +22,7 @@ ${TTL_NOTE}`
     revision: sequenceArg({required: true, description: 'Expected revision, as shown by `kv get`'}),
   }
 
-  static override flags = encodeFlags
+  static override flags = {ttl: ttl('Let the key expire'), ...encodeFlags}
 
   /** Also printed with exit code 8: `revision` is then the existing one. */
   async run() {
@@ -32,7 +33,11 @@ ${TTL_NOTE}`
 
     const given = await readValue(bucket, args.value, this.notice)
     const {value, headers} = encodeValue(bucket, key, given, encoder)
-    const revision = await putValue(bucket, key, value, {expected: args.revision, headers})
+    const options = {expected: args.revision, headers}
+    const log = {notice: this.notice, warn: this.warn}
+    const revision = flags.ttl
+      ? await putExpiringValue(bucket, key, value, {...options, ttl: flags.ttl}, log)
+      : await putValue(bucket, key, value, options)
 
     if (args.value) this.log(args.value)
     return {bucket: bucket.name, key, revision}

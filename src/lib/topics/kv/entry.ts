@@ -71,6 +71,10 @@ export const ttl = (what: string) =>
 export const TTL_NOTE =
   'A TTL applies to a single value. The new value has none, even if the key was created with --ttl.'
 
+/** The same for commands that have --ttl. */
+export const RENEWAL_NOTE =
+  'A TTL applies to a single value: pass --ttl each time to renew it. In a bucket with a history, --ttl is refused if an older value of the key would come back when the new one expires.'
+
 /**
  * Selects the subjects to read for some keys (wildcards allowed; all if empty). Consumers support
  * several subjects since server 2.10, but no overlapping ones. Otherwise all keys are read, and

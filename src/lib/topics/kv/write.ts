@@ -17,7 +17,7 @@ import {newestEntry} from './read.ts'
 const TTL_DISABLED = 10166
 const EMPTY = Buffer.alloc(0)
 
-type WriteOptions = {
+export type WriteOptions = {
   /** The revision that the key must have; 0 if it must not exist. */
   expected?: Integer
   /** In nanoseconds, rounded up to seconds (ADR-43). */

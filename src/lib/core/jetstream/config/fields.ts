@@ -9,6 +9,7 @@ import {join, type Span, styles, type Text} from '../../output/sanitize.ts'
 import {isName} from '../name.ts'
 import type {Requirement} from '../requirements.ts'
 import {ownMetadata, serverMetadata} from './metadata.ts'
+import {expandDomains} from './source-domain.ts'
 
 /**
  * The type of a field. Durations are in nanoseconds, times in RFC 3339; `notes` are texts by name.
@@ -212,13 +213,17 @@ export function unknownFields(config: Json, fields: Fields, path = ''): string[]
 }
 
 /**
- * Converts durations such as `1h30m` and local times, which people write, to the values of the API.
+ * Converts what people write to the values of the API: durations such as `1h30m`, local times, and
+ * the domains of mirrors and sources.
+ *
+ * @throws as expandDomain
  */
 export function normalise(config: Json, fields: Fields): Json {
   const read = (value: unknown, parse: (text: string) => unknown) =>
     (typeof value === 'string' ? parse(value.trim()) : undefined) ?? value
   const readDuration = (value: unknown) => (value === -1 ? 0 : read(value, readDurationLimit))
-  return convertFields(config, fields, (value, kind) => {
+  const expanded = fields.sources ? expandDomains(config) : config
+  return convertFields(expanded, fields, (value, kind) => {
     if (kind === 'duration') return readDuration(value)
     if (kind === 'durations' && Array.isArray(value)) return value.map(readDuration)
     return kind === 'time' ? read(value, toRfc3339) : value

@@ -11,6 +11,7 @@ import {
   type Fields,
   valueFaults,
 } from '../../../core/jetstream/config/fields.ts'
+import {expandDomain} from '../../../core/jetstream/config/source-domain.ts'
 import {checkSubject} from '../../../core/message/subject.ts'
 
 /**
@@ -248,13 +249,30 @@ function readList(
 function readObject(source: FileSource, value: YamlValue, fields: Fields, name: string): Json {
   const {document} = source
   const isName = fields.name && !document.isMapping(value) && !document.isList(value)
+  const readMapping = fields.external ? readSource : readFields
   const read = isName
     ? {name: readScalar(source, value, 'name', name)}
-    : readFields(source, value, fields, name)
+    : readMapping(source, value, fields, name)
   if (!fields.name?.required || read.name) return read
 
   document.fault(value.at, `${name}: the name is missing`)
   return {...read, name: ''}
+}
+
+/** Reads a mirror or source, which may have a domain. */
+function readSource(source: FileSource, value: YamlValue, fields: Fields, name: string): Json {
+  const {document} = source
+  const read = readFields(source, value, fields, name, ['domain'])
+  const entry = document.isMapping(value) ? document.entries(value, name).get('domain') : undefined
+  if (!entry || refuseBlank(source, entry)) return read
+
+  try {
+    return expandDomain({...read, domain: readScalar(source, entry, 'text', 'domain')})
+  } catch (error) {
+    if (!(error instanceof UsageError)) throw error
+    document.fault(entry.at, error.detail)
+    return read
+  }
 }
 
 /** Reads a single value. Empty means null, except for a text. */

@@ -30,6 +30,7 @@ import {
   type Fields,
   normalise,
 } from '../../../core/jetstream/config/fields.ts'
+import {expandDomain} from '../../../core/jetstream/config/source-domain.ts'
 import {
   changeStream,
   checkTransforms,
@@ -82,7 +83,10 @@ export const streamFlags = {
     summary: 'Duplicate window: how long message IDs are tracked',
     meaning: 'the server default',
   }),
-  mirror: textFlag('STREAM', 'Stream to mirror: a name, or a JSON configuration'),
+  mirror: textFlag(
+    'STREAM',
+    'Stream to mirror: a name, or JSON such as {"name":"ORDERS","domain":"hub"}',
+  ),
   source: repeatable('STREAM', 'Stream to source messages from: a name, or a JSON configuration'),
   'allow-batch': either('Allow atomic batch publishing'),
   'allow-fast': either('Allow fast batch publishing'),
@@ -203,7 +207,7 @@ export function createDraft(config: StreamConfig): StreamConfig {
 
 /**
  * Reads a mirror or source from its flag: the name of a stream, or JSON such as
- * `{"name":"ORDERS","opt_start_seq":5,"external":{"api":"$JS.hub.API"}}`.
+ * `{"name":"ORDERS","opt_start_seq":5,"domain":"hub"}`.
  *
  * @throws CliError (2) for invalid JSON, or JSON without a name
  */
@@ -211,7 +215,7 @@ export function parseSource(flag: string, text: string): StreamSource {
   if (!text.trimStart().startsWith('{')) return {name: text}
   const source = parseDocument(flag, text, undefined, ExitCode.Usage)
   if (isObject(source) && typeof source.name === 'string' && source.name) {
-    return normalise(source, SOURCE_FIELDS) as StreamSource
+    return normalise(expandDomain(source), SOURCE_FIELDS) as StreamSource
   }
   throw new UsageError(`${flag}: the JSON has no stream "name"`)
 }

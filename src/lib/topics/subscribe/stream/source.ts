@@ -1,6 +1,7 @@
 import {NotFoundError, UsageError} from '../../../core/base/errors.ts'
 import type {JetStreamApi} from '../../../core/jetstream/api.ts'
 import {checkName} from '../../../core/jetstream/name.ts'
+import {checkSequence} from '../../../core/jetstream/read/check-sequence.ts'
 import type {Start} from '../../../core/jetstream/read/position.ts'
 import type {Slice} from '../../../core/jetstream/read/slice.ts'
 import {currentEnd} from '../../../core/jetstream/read/start.ts'
@@ -58,10 +59,7 @@ export async function planSlice(
   ])
 
   const sequence = flags['start-sequence']
-  if (sequence && sequence > 1) {
-    const {checkSequence} = await import('../../../core/jetstream/read/check-sequence.ts')
-    await checkSequence(api, stream, '--start-sequence', sequence, warn)
-  }
+  if (sequence && sequence > 1) await checkSequence(api, stream, '--start-sequence', sequence, warn)
 
   const headersOnly = flags['headers-only'] || flags['subjects-only']
   const slice = {stream, subjects, start: readStart(flags), headersOnly}
