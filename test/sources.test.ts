@@ -43,6 +43,17 @@ test('long lists are not spread into arguments, whose number is limited', () => 
   expect(lines(/Math\.(max|min)\(\.\.\./)).toEqual([])
 })
 
+// In the executable, JSON.parse needs 8 KB for `{"999":0}`. The exceptions read files of the build.
+test('nothing but lib/core/base/json.ts parses JSON from outside', () => {
+  const ownFiles = /^(main|loader|help\/.*|lib\/topics\/schema\/types|lib\/core\/base\/json)\.ts$/
+  const parses = /\bJSON\.parse\b(?!\(readFile\(`(help\/|\$\{name\}\.json))|\.json(<.*>)?\(/
+  expect(lines(parses, ownFiles)).toEqual([])
+})
+
+test('nothing uses structuredClone, which needs as much memory for such keys', () => {
+  expect(lines(/\bstructuredClone\b/)).toEqual([])
+})
+
 // All terminal output must pass the sanitizer in lib/core/output (test/hostile). These functions
 // would bypass it.
 test.each([

@@ -1,6 +1,7 @@
 import {createHash} from 'node:crypto'
 import {readdirSync, readFileSync, rmSync, statSync} from 'node:fs'
 import {join} from 'node:path'
+import {parsePlainJson} from '../lib/core/base/json.ts'
 import {within} from '../lib/core/base/timer.ts'
 import {openConnection} from '../lib/core/connection/connect.ts'
 import {contextInUse} from '../lib/core/connection/context-store/store.ts'
@@ -185,7 +186,7 @@ const cacheFile = (question: unknown) =>
 function readCache(file: string): {names: string[]; age: number} | undefined {
   try {
     return {
-      names: JSON.parse(readFileSync(file, 'utf8')),
+      names: parsePlainJson(readFileSync(file, 'utf8')) as string[],
       age: Math.abs(Date.now() - statSync(file).mtimeMs),
     }
   } catch {

@@ -51,6 +51,7 @@ const wrongInfo = {
   'with a max_payload of 0': infoLine({...INFO, max_payload: 0}),
   'with URLs that are not text': infoLine({...INFO, connect_urls: [null, 1, {}]}),
   'with invalid addresses': infoLine({...INFO, connect_urls: ['::bad::', 'h:99999999', 'a b']}),
+  'with many numbers as keys': infoLine({...INFO, more: Array(1000).fill({999: 0})}),
   'with URLs that are not a list': infoLine({...INFO, connect_urls: 'h:1'}),
 }
 

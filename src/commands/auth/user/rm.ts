@@ -1,3 +1,4 @@
+import {copyDeeply} from '../../../lib/core/base/objects.ts'
 import {confirmation, examples, Flags} from '../../../lib/core/flags/flags.ts'
 import {compareAccess} from '../../../lib/topics/auth/access/compare.ts'
 import {announceEdit} from '../../../lib/topics/auth/access/effect.ts'
@@ -47,7 +48,7 @@ export default class AuthUserRm extends AccountCommand {
 
     // Before the question, so that the answer can be to start again with --revoke.
     if (user) {
-      const claims = structuredClone(account.claims)
+      const claims = copyDeeply(account.claims) as typeof account.claims
       if (flags.revoke) addRevocation(claims.nats, account, key)
       announceEdit(compareAccess({before: {...user, account: {...account, claims}}}))
     }

@@ -1,5 +1,7 @@
-import {parse, stringify} from 'lossless-json'
 import {parseInteger} from './integers.ts'
+import {JsonParser, type ParserOptions} from './json-parser.ts'
+
+// The only reader of JSON from outside. Its memory grows with the size of a text, whatever the keys.
 
 /** An object as it was sent, including fields that are unknown here. */
 export type Json = {[field: string]: unknown}
@@ -23,17 +25,60 @@ function hasLong(text: string): boolean {
 }
 
 /**
+ * The start of a key from "10" to "999", whose digits may be escaped. In the executable, JSON.parse
+ * allocates up to 12 KB for an object with such a key.
+ */
+const COSTLY_KEY = /"(?=(?:\d|\\u003\d){2,3}"\s*:)/
+const COSTLY_KEYS = new RegExp(COSTLY_KEY, 'g')
+
+/** A few such objects are common, and need no more memory than other JSON of that size can. */
+const CHARACTERS_PER_COSTLY_OBJECT = 256
+const MAX_COSTLY_OBJECTS = 1000
+
+/** Whether JSON.parse may need far more memory than the size of a text explains. */
+export function isCostly(text: string): boolean {
+  if (!COSTLY_KEY.test(text)) return false
+  const allowed = Math.min(text.length / CHARACTERS_PER_COSTLY_OBJECT, MAX_COSTLY_OBJECTS)
+  return hasMoreMatches(text, /\{/g, allowed) && hasMoreMatches(text, COSTLY_KEYS, allowed)
+}
+
+function hasMoreMatches(text: string, pattern: RegExp, limit: number): boolean {
+  pattern.lastIndex = 0
+  for (let count = 1; pattern.test(text); count++) if (count > limit) return true
+  return false
+}
+
+/**
+ * Parses JSON with a choice of how numbers and repeated keys are read. It is several times as slow
+ * as JSON.parse.
+ *
+ * @throws SyntaxError for invalid JSON, before any option is called
+ */
+export function parseJsonWith(text: string, options: ParserOptions): unknown {
+  // This checks the syntax, with a letter before each costly key.
+  JSON.parse(text.replace(COSTLY_KEYS, '"k'))
+  return new JsonParser(text, options, JSON.parse).parse()
+}
+
+/**
+ * Returns the same as JSON.parse, so large whole numbers are rounded.
+ *
+ * @throws SyntaxError for invalid JSON
+ */
+export function parsePlainJson(text: string): unknown {
+  return isCostly(text) ? parseJsonWith(text, {parseNumber: Number}) : JSON.parse(text)
+}
+
+/**
  * Parses JSON like JSON.parse, but keeps large whole numbers exact as bigints (see Integer). Texts
  * without them are parsed at the speed of JSON.parse.
  *
  * @throws SyntaxError for invalid JSON
  */
 export function parseJson(text: string): unknown {
-  const parsed: unknown = JSON.parse(text)
   const isExact = (digits: string) => String(Number(digits)) === digits
-  if (!hasLong(text) || text.match(LONG)!.every(isExact)) return parsed
-  const parseNumber = (number: string) => parseInteger(number) ?? Number(number)
-  return parse(text, undefined, {parseNumber, onDuplicateKey: ({newValue}) => newValue})
+  if (!hasLong(text) || text.match(LONG)!.every(isExact)) return parsePlainJson(text)
+  return parseJsonWith(text, {parseNumber: (number) => parseInteger(number) ?? Number(number)})
 }
 
 /** Parses JSON; undefined if it is not valid. */
@@ -52,8 +97,40 @@ export function toJson(value: unknown, indent?: number): string {
   } catch (error) {
     // The value contains a bigint, or a cycle, which stringify reports too.
     if (!(error instanceof TypeError)) throw error
-    return stringify(value, undefined, indent)!
+    return toJsonWithBigInts(value, indent)
   }
+}
+
+/** Like toJson, and faster for a value that is known to have a bigint. */
+export function toJsonWithBigInts(value: unknown, indent = 0): string {
+  return stringify(value, ' '.repeat(indent), indent > 0 ? '\n' : '') ?? 'null'
+}
+
+/**
+ * @param outer the line break and indentation of the value
+ * @returns undefined for what JSON leaves out
+ */
+function stringify(given: unknown, step: string, outer: string): string | undefined {
+  const value = isObject(given) && typeof given.toJSON === 'function' ? given.toJSON() : given
+  if (typeof value === 'bigint') return String(value)
+  if (typeof value !== 'object' || value === null) return JSON.stringify(value)
+
+  // Unlike `join`, adding texts does not copy them, which would happen once for each level.
+  const inner = outer + step
+  let entries = ''
+  if (Array.isArray(value)) {
+    for (const item of value) {
+      entries += (entries && ',') + inner + (stringify(item, step, inner) ?? 'null')
+    }
+    return entries ? `[${entries}${outer}]` : '[]'
+  }
+
+  const colon = step ? ': ' : ':'
+  for (const key of Object.keys(value)) {
+    const member = stringify(value[key], step, inner)
+    if (member) entries += (entries && ',') + inner + JSON.stringify(key) + colon + member
+  }
+  return entries ? `{${entries}${outer}}` : '{}'
 }
 
 export function isObject(value: unknown): value is Json {

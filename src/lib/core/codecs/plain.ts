@@ -48,21 +48,3 @@ export function toPlainInteger(value: bigint): Integer {
   const number = Number(value)
   return Number.isSafeInteger(number) ? number : toInteger(value)
 }
-
-const LAST_INDEX = 2 ** 32 - 2
-
-/** Sets any key of a map, also those that JavaScript treats specially. */
-export function setKey(map: PlainMap, key: string, value: unknown): void {
-  if (key === '__proto__') {
-    Object.defineProperty(map, key, {value, enumerable: true, writable: true, configurable: true})
-    return
-  }
-
-  // For the key "1000", engines allocate an array of 12 KB, unless the object has had a much higher
-  // one.
-  if (key.length > 1 && key.length < 5 && key.charCodeAt(0) <= 0x39 && !(LAST_INDEX in map)) {
-    map[LAST_INDEX] = null
-    delete map[LAST_INDEX]
-  }
-  map[key] = value
-}

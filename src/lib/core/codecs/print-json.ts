@@ -1,3 +1,4 @@
+import {toJsonWithBigInts} from '../base/json.ts'
 import {bytes} from '../output/human.ts'
 import {MAX_PRINTED} from './limits.ts'
 import type {PlainMap} from './plain.ts'
@@ -15,37 +16,9 @@ export function printJson(value: unknown, indent?: number): string {
   const {characters, lines, levels, hasBigInt} = checkPrintedSize(value)
   const canIndent = indent !== undefined && characters + lines + levels * indent <= MAX_PRINTED
   const step = canIndent ? ' '.repeat(indent) : ''
-  if (hasBigInt) return stringify(value, step, step ? '\n' : '')
+  if (hasBigInt) return toJsonWithBigInts(value, step.length)
   return step ? JSON.stringify(value, undefined, step) : JSON.stringify(value)
 }
-
-/**
- * Like JSON.stringify, with bigints. toJson would print a map with the key `isLosslessNumber` as
- * `[object Object]`.
- *
- * @param outer the line break and indentation of the value
- */
-function stringify(value: unknown, step: string, outer: string): string {
-  if (typeof value === 'bigint') return String(value)
-  if (typeof value !== 'object' || value === null) return JSON.stringify(value) ?? 'null'
-
-  const inner = outer + step
-  const comma = `,${inner}`
-  if (Array.isArray(value)) {
-    const items = value.map((item) => stringify(item, step, inner))
-    return items.length > 0 ? `[${inner}${concatenate(items, comma)}${outer}]` : '[]'
-  }
-
-  const map = value as PlainMap
-  const colon = step ? ': ' : ':'
-  const keys = Object.keys(map).filter((key) => map[key] !== undefined)
-  const members = keys.map((key) => JSON.stringify(key) + colon + stringify(map[key], step, inner))
-  return members.length > 0 ? `{${inner}${concatenate(members, comma)}${outer}}` : '{}'
-}
-
-/** Unlike `join`, it does not copy the texts, which would happen once for each level. */
-const concatenate = (texts: string[], separator: string) =>
-  texts.reduce((all, text) => all + separator + text)
 
 /**
  * @throws Error if the JSON of a value would be too large. Numbers are left out, because they have

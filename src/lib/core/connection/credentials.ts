@@ -1,5 +1,6 @@
 import {type Authenticator, jwtAuthenticator, nkeyAuthenticator, nkeys} from '@nats-io/nats-core'
 import {CliError, ExitCode, UsageError} from '../base/errors.ts'
+import {parsePlainJson} from '../base/json.ts'
 import {MASK} from '../base/secrets.ts'
 import type {Login} from './auth.ts'
 import {opener, shownLocation} from './location.ts'
@@ -69,7 +70,7 @@ function checked(sign: Authenticator): Authenticator {
 /** The claims in a credentials file; `exp` is in seconds since 1970. */
 export async function credentialClaims(setting: Setting): Promise<{exp?: number}> {
   const jwt = findJwt((await opener(setting, 'creds'))(), setting, 'creds')
-  return JSON.parse(Buffer.from(jwt.split('.')[1]!, 'base64url').toString())
+  return parsePlainJson(Buffer.from(jwt.split('.')[1]!, 'base64url').toString()) as {exp?: number}
 }
 
 /** Returns a function that reads a JWT or seed, which is given as a value or in a file. */
@@ -84,7 +85,7 @@ function findJwt(text: string, setting: Setting, name: SettingName): string {
   const [jwt] = text.match(JWT) ?? [broken(setting, name, 'has no JWT')]
   const [head = '', claims = '', signature = ''] = jwt.split('.')
   try {
-    for (const part of [head, claims]) JSON.parse(Buffer.from(part, 'base64url').toString())
+    for (const part of [head, claims]) parsePlainJson(Buffer.from(part, 'base64url').toString())
     if (signature.length === SIGNATURE_LENGTH) return jwt
   } catch {}
   return broken(setting, name, 'has a damaged JWT')

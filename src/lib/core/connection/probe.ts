@@ -1,5 +1,6 @@
 import type {Msg, NatsConnection} from '@nats-io/nats-core'
 import {CliError, describeError, ExitCode} from '../base/errors.ts'
+import {parsePlainJson} from '../base/json.ts'
 import {bytes} from '../output/human.ts'
 import {Client} from '../wire/client.ts'
 
@@ -122,7 +123,7 @@ async function describeUser(
     const answer = await connection.request('$SYS.REQ.USER.INFO', '', {
       timeout: Math.min(settings.timeout.value, 1000),
     })
-    const {data} = answer.json<{data?: {user?: string; account?: string}}>()
+    const {data} = parsePlainJson(answer.string()) as {data?: {user?: string; account?: string}}
     return compact({user: data?.user, account: data?.account, sent})
   } catch {
     return {sent}
@@ -173,7 +174,7 @@ async function askJetStream(
 
 function readAccount(answer: Msg): Account {
   try {
-    const account = answer.json<Account | null>()
+    const account = parsePlainJson(answer.string()) as Account | null
     if (typeof account === 'object' && account !== null) return account
   } catch {}
   throw new CliError('invalid response from JetStream: not a JSON object')

@@ -1,5 +1,6 @@
 import {execFile} from 'node:child_process'
 import {CliError, ExitCode} from '../base/errors.ts'
+import {parsePlainJson} from '../base/json.ts'
 import {findStoredUser} from './nsc-store.ts'
 
 class NotInstalledError extends CliError {}
@@ -66,7 +67,7 @@ async function loadProfile(where: string, url: string): Promise<Profile> {
   }
 
   try {
-    const {user_creds, operator} = JSON.parse(text) as Profile
+    const {user_creds, operator} = parsePlainJson(text) as Profile
     return {user_creds, operator}
   } catch {
     return {}

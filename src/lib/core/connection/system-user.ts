@@ -1,5 +1,6 @@
 import type {NatsConnection} from '@nats-io/nats-core'
 import {describeError, ExitCode} from '../base/errors.ts'
+import {parsePlainJson} from '../base/json.ts'
 
 /** A subscriber to `>` in another account receives the request, and does not answer. */
 const MAX_WAIT_MS = 1000
@@ -23,7 +24,7 @@ export async function isSystemUser(
   try {
     const options = {timeout: Math.min(timeout, MAX_WAIT_MS)}
     const answer = await connection.request('$SYS.REQ.SERVER.PING', '', options)
-    return 'statsz' in answer.json<object>()
+    return 'statsz' in (parsePlainJson(answer.string()) as object)
   } catch {
     return false
   }

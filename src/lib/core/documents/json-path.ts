@@ -1,4 +1,5 @@
 import {UsageError} from '../base/errors.ts'
+import {parsePlainJson} from '../base/json.ts'
 
 export const ALL = Symbol('all members')
 /** A member, an element, or all of them. */
@@ -10,7 +11,7 @@ const STEP =
 
 function toStep([, index, quoted, name]: RegExpMatchArray): PathStep {
   if (index !== undefined) return Number(index)
-  if (quoted !== undefined) return JSON.parse(quoted)
+  if (quoted !== undefined) return parsePlainJson(quoted) as string
   return name ?? ALL
 }
 

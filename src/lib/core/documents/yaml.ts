@@ -15,6 +15,7 @@ import {
 } from 'yaml'
 import {UsageError} from '../base/errors.ts'
 import {nearest} from '../base/flag-words.ts'
+import {parsePlainJson} from '../base/json.ts'
 import {joinWithAnd, quote} from '../base/text.ts'
 import {MAX_DEPTH} from './json-file.ts'
 import {replaceAliases} from './yaml-aliases.ts'
@@ -373,7 +374,7 @@ const withoutQuotes = (message: string) =>
 
 function isJson(text: string): boolean {
   try {
-    JSON.parse(`[${text.replace(BETWEEN_OBJECTS, '},$1{')}]`)
+    parsePlainJson(`[${text.replace(BETWEEN_OBJECTS, '},$1{')}]`)
     return true
   } catch {
     return false

@@ -1,4 +1,5 @@
 import {CliError} from '../base/errors.ts'
+import {parsePlainJson} from '../base/json.ts'
 import {jsonProblem} from '../documents/json-file.ts'
 import {decodeHeaders, type HeaderList, headerProblem, type Message} from './headers.ts'
 import {valuesByName} from './record.ts'
@@ -153,7 +154,7 @@ export const withoutFirstWrite = (list: HeaderList | undefined) =>
 export function parseObject(json: string): object {
   let value: unknown
   try {
-    value = JSON.parse(json)
+    value = parsePlainJson(json)
   } catch {
     throw new CliError(`it is not JSON: ${jsonProblem(json)}`)
   }

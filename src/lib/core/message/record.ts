@@ -1,4 +1,5 @@
 import {isUtf8} from 'node:buffer'
+import {parsePlainJson} from '../base/json.ts'
 import {isoTime} from '../base/units.ts'
 import {encodeHeaders, type HeaderList, headerProblem, type Message} from './headers.ts'
 
@@ -22,7 +23,7 @@ export type MessageRecord = {
 }
 
 export const toRecord = (message: Message, time: Date): MessageRecord =>
-  JSON.parse(encodeRecord(message, time.getTime()))
+  parsePlainJson(encodeRecord(message, time.getTime())) as MessageRecord
 
 /**
  * Encodes a record as JSON, faster than JSON.stringify.

@@ -1,5 +1,6 @@
 import {followsGoClient} from '../base/compat.ts'
 import {UsageError} from '../base/errors.ts'
+import {parsePlainJson} from '../base/json.ts'
 import {writeWarning} from '../output/warning.ts'
 import type {HeaderList} from './headers.ts'
 import {Blocks, type Keyword, renderParts} from './template-blocks.ts'
@@ -326,7 +327,7 @@ function readAction(text: string, start: number, what: string, options: Template
   /** Supports the string escapes that Go and JSON have in common. */
   function unquote(quoted: string): string {
     try {
-      return JSON.parse(quoted)
+      return parsePlainJson(quoted) as string
     } catch {
       throw wrong(`cannot read the string ${quoted}`)
     }

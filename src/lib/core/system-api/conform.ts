@@ -1,5 +1,6 @@
 import type {Integer} from '../base/integers.ts'
 import {isObject} from '../base/json.ts'
+import {copyObject, toObject} from '../base/objects.ts'
 
 /**
  * Converts data of a server to the type of a model: fields that are missing, null or of another
@@ -12,7 +13,7 @@ export function conform<T>(value: unknown, model: T): T {
   }
 
   if (isObject(model)) {
-    const whole = isObject(value) ? {...value} : {}
+    const whole = isObject(value) ? copyObject(value) : {}
     for (const field in model) whole[field] = conform(whole[field], model[field] as unknown)
     return whole as T
   }
@@ -29,9 +30,7 @@ export function conform<T>(value: unknown, model: T): T {
 /** Like `conform`, for each value of an object that has names as keys. */
 export function conformEach<T>(value: unknown, model: T): {[name: string]: T} {
   if (!isObject(value)) return {}
-  return Object.fromEntries(
-    Object.entries(value).map(([name, entry]) => [name, conform(entry, model)]),
-  )
+  return toObject(Object.entries(value).map(([name, entry]) => [name, conform(entry, model)]))
 }
 
 /** Like `conform`, without unknown fields. */

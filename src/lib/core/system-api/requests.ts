@@ -1,6 +1,6 @@
 import type {NatsConnection} from '@nats-io/nats-core'
 import {CliError, describeError, ExitCode} from '../base/errors.ts'
-import {isObject, type Json, parseJson, toJson} from '../base/json.ts'
+import {isObject, type Json, parseJson, parsePlainJson, toJson} from '../base/json.ts'
 import {
   type Answer,
   type Fault,
@@ -116,7 +116,7 @@ type UserInfo = {
  */
 export async function userInfo(nc: NatsConnection): Promise<UserInfo> {
   try {
-    const answer: unknown = JSON.parse(
+    const answer = parsePlainJson(
       (await nc.request('$SYS.REQ.USER.INFO', '', {timeout: 1000})).string(),
     )
     return isObject(answer) && isObject(answer.data) ? (answer.data as UserInfo) : {}

@@ -1,4 +1,5 @@
 import type {ServerInfo} from '@nats-io/nats-core/internal'
+import {isCostly, parsePlainJson} from '../base/json.ts'
 
 /** The server violates the protocol. */
 export class ServerFault extends Error {
@@ -46,9 +47,13 @@ export const isRecoverable = ({message}: Error): boolean =>
 export function checkedInfo(operation: Buffer): Buffer {
   let info: unknown
   try {
-    info = JSON.parse(operation.toString('utf8', 'INFO'.length))
+    info = parsePlainJson(operation.toString('utf8', 'INFO'.length))
   } catch {}
-  return Buffer.from(`INFO ${JSON.stringify(checkInfo(info))}\r\n`)
+
+  // nats.js reads it with JSON.parse.
+  const json = JSON.stringify(checkInfo(info))
+  if (isCostly(json)) throw new ServerFault('its INFO has too many numbers as keys')
+  return Buffer.from(`INFO ${json}\r\n`)
 }
 
 /**

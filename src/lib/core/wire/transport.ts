@@ -3,6 +3,7 @@ import type {Duplex} from 'node:stream'
 import type {DetailedPeerCertificate} from 'node:tls'
 import type {ConnectionOptions, Transport as NatsTransport} from '@nats-io/nats-core/internal'
 import {version} from '@nats-io/transport-node/package.json'
+import {parsePlainJson} from '../base/json.ts'
 import {BunSocket} from './bun-socket.ts'
 import {ClosedByPeer, checkInfo, ServerFault} from './fault.ts'
 import {openTunnel} from './http-proxy.ts'
@@ -317,7 +318,7 @@ export class Transport implements NatsTransport {
 
         const [, json = ''] = early.toString('utf8', 0, end).match(/^INFO\s+(.*)$/is) ?? []
         try {
-          resolve(JSON.parse(json))
+          resolve(parsePlainJson(json))
         } catch (error) {
           reject(error)
         }

@@ -1,5 +1,6 @@
 import {X509Certificate} from 'node:crypto'
 import {BasicOCSPResponse, Certificate, OCSPResponse} from 'pkijs'
+import {parsePlainJson} from '../../core/base/json.ts'
 import type {ShownCertificate} from '../../core/wire/transport.ts'
 
 /**
@@ -43,7 +44,7 @@ export function describeCertificate(raw: Buffer): CertificateInfo {
   ]
   const named = (kind: string): string[] =>
     names.flatMap(([, own, name = '']) =>
-      own === kind ? [name.startsWith('"') ? JSON.parse(name) : name] : [],
+      own === kind ? [name.startsWith('"') ? (parsePlainJson(name) as string) : name] : [],
     )
   const algorithm = Certificate.fromBER(raw).signatureAlgorithm.algorithmId
 

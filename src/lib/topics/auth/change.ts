@@ -2,6 +2,7 @@ import {join} from 'node:path'
 import {isDeepStrictEqual} from 'node:util'
 import type {KeyPair} from '@nats-io/nkeys'
 import {CliError, ExitCode, UsageError} from '../../core/base/errors.ts'
+import {copyDeeply} from '../../core/base/objects.ts'
 import {quote} from '../../core/base/text.ts'
 import {checkName} from '../../core/connection/context-store/context.ts'
 import {nscFolder} from '../../core/connection/nsc-folders.ts'
@@ -72,7 +73,7 @@ export function resigned<C>(
   sign: (claims: Claims<C>) => string,
   {isAccepted = true, keys = []}: {isAccepted?: boolean; keys?: KeyPair[]} = {},
 ): Entity<C> {
-  const claims = structuredClone(saved.claims)
+  const claims = copyDeeply(saved.claims) as Claims<C>
   change(claims)
   if (isAccepted && isDeepStrictEqual(claims, saved.claims)) return saved
 

@@ -1,4 +1,5 @@
 import {isObject} from '../../core/base/json.ts'
+import {toObject} from '../../core/base/objects.ts'
 import {MASK, maskSeeds} from '../../core/base/secrets.ts'
 
 /** An authorization request has the login of the client in these fields. */
@@ -17,7 +18,7 @@ export function hideSecrets(claims: {nats: object}): unknown {
     }
     if (Array.isArray(value)) return value.map((item) => hide(item))
     if (!isObject(value)) return value
-    return Object.fromEntries(
+    return toObject(
       Object.entries(value).map(([name, inner]) => [maskSeeds(name), hide(inner, name)]),
     )
   }

@@ -1,7 +1,7 @@
 import {isUtf8} from 'node:buffer'
 import {UsageError} from '../../core/base/errors.ts'
 import type {Integer} from '../../core/base/integers.ts'
-import {parseJson, toJson} from '../../core/base/json.ts'
+import {parseJson, parsePlainJson, toJson} from '../../core/base/json.ts'
 import {quote} from '../../core/base/text.ts'
 import {isoTime} from '../../core/base/units.ts'
 import {Args, mayBeEmpty, nanoseconds} from '../../core/flags/flags.ts'
@@ -215,7 +215,7 @@ export function toRecord(entry: Entry): EntryRecord {
     encoding,
     ...(decoded !== undefined && {decoded: parseJson(decoded)}),
     size: value.length,
-    ...(own?.length ? JSON.parse(`{${encodeHeaderMembers(own)}}`) : {}),
+    ...(own?.length ? (parsePlainJson(`{${encodeHeaderMembers(own)}}`) as object) : {}),
   }
 }
 

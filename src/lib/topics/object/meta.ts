@@ -2,6 +2,7 @@ import {posix} from 'node:path'
 import {CliError, ExitCode, NotFoundError, UsageError} from '../../core/base/errors.ts'
 import {type Integer, isInteger} from '../../core/base/integers.ts'
 import {isObject, type Json, tryJson} from '../../core/base/json.ts'
+import {toObject} from '../../core/base/objects.ts'
 import {quote} from '../../core/base/text.ts'
 import {ifPermitted, type JetStreamApi} from '../../core/jetstream/api.ts'
 import {OBJECT, toStreamName, withBucketNotFound} from '../../core/jetstream/bucket/kind.ts'
@@ -88,8 +89,8 @@ export function readMeta(body: Uint8Array): ObjectMeta | undefined {
   const value = tryJson(Buffer.from(body).toString())
   if (!isObject(value) || typeof value.name !== 'string') return undefined
 
-  const given = Object.fromEntries(Object.entries(value).filter(([, field]) => field !== null))
-  const meta: Json = {bucket: '', nuid: '', size: 0, chunks: 0, ...given}
+  const given = Object.entries(value).filter(([, field]) => field !== null)
+  const meta = toObject([...Object.entries({bucket: '', nuid: '', size: 0, chunks: 0}), ...given])
   const isValid = Object.entries(CHECKS).every(
     ([field, test]) => meta[field] === undefined || test(meta[field]),
   )

@@ -1,5 +1,6 @@
 import {accessSync, constants, readdirSync, readFileSync, statSync} from 'node:fs'
 import {basename, delimiter, isAbsolute, join, resolve} from 'node:path'
+import {type Json, parsePlainJson} from '../../core/base/json.ts'
 import {quote} from '../../core/base/text.ts'
 import {configFolder, isWindows} from '../../core/os/platform.ts'
 import {mayHidePlugin} from './first-names.ts'
@@ -86,7 +87,7 @@ function registered(): Found[] {
 function readRegistration(file: string): Found[] {
   const name = basename(file, '.json')
   try {
-    const {command, summary} = JSON.parse(readFileSync(registrationFile(name), 'utf8'))
+    const {command, summary} = parsePlainJson(readFileSync(registrationFile(name), 'utf8')) as Json
     return typeof command === 'string'
       ? [{name, command, summary: String(summary ?? ''), registered: true}]
       : []

@@ -2,7 +2,7 @@ import Ajv, {type ErrorObject, type ValidateFunction} from 'ajv/dist/2020.js'
 import addFormats from 'ajv-formats'
 import {CliError} from '../../core/base/errors.ts'
 import {nearest} from '../../core/base/flag-words.ts'
-import {toJson} from '../../core/base/json.ts'
+import {parsePlainJson, toJson} from '../../core/base/json.ts'
 import {truncate} from '../../core/base/text.ts'
 import {counted} from '../../core/output/human.ts'
 import {findType, loadSchema, suggestType} from './types.ts'
@@ -20,7 +20,7 @@ export function listFaults(message: unknown, type: string): string[] {
   const json = toJson(message)
   const validate = getValidator(known, json.length <= MAX_SIZE_FOR_ALL_FAULTS)
   // Ajv does not support BigInt.
-  if (validate(JSON.parse(json))) return []
+  if (validate(parsePlainJson(json))) return []
   return [...new Set(validate.errors!.filter(isPlain).map(describe))]
 }
 

@@ -2,6 +2,7 @@ import {once} from 'node:events'
 import {type AddressInfo, createServer} from 'node:net'
 import {join} from 'node:path'
 import {CliError} from '../../core/base/errors.ts'
+import {parsePlainJson} from '../../core/base/json.ts'
 import {poll} from '../../core/base/retry.ts'
 import {type LocalServer, type ServerOptions, startServer} from './start.ts'
 
@@ -148,6 +149,6 @@ const ask = <Page>(servers: ClusterServer[], page: string): Promise<Page[]> =>
   Promise.all(
     servers.map(async ({httpUrl}) => {
       const response = await fetch(`${httpUrl}/${page}`).catch(() => undefined)
-      return (response?.ok ? await response.json() : {}) as Page
+      return (response?.ok ? parsePlainJson(await response.text()) : {}) as Page
     }),
   )

@@ -4,6 +4,7 @@ import {mkdtemp, readdir, readFile, rm, writeFile} from 'node:fs/promises'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 import {CliError, isOutOfFiles} from '../../core/base/errors.ts'
+import {parsePlainJson} from '../../core/base/json.ts'
 import {poll} from '../../core/base/retry.ts'
 import {background} from '../../core/os/platform.ts'
 import {guard} from './processes.ts'
@@ -212,7 +213,7 @@ async function readPorts(
     const file = (await readdir(folder)).find((name) => name.endsWith('.ports'))
     const text = file ? await readFile(join(folder, file), 'utf8').catch(() => '') : ''
     // The file may be incomplete.
-    return text.trimEnd().endsWith('}') ? JSON.parse(text) : undefined
+    return text.trimEnd().endsWith('}') ? (parsePlainJson(text) as Ports) : undefined
   }
 
   const until = (ports: Ports | undefined) => ports !== undefined || gone()

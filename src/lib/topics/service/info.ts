@@ -1,6 +1,7 @@
 import {NotFoundError, UsageError} from '../../core/base/errors.ts'
 import {plus, readInteger} from '../../core/base/integers.ts'
 import {isObject, toJson} from '../../core/base/json.ts'
+import {copyObject} from '../../core/base/objects.ts'
 import {Args, filterFlag} from '../../core/flags/flags.ts'
 import {checkName} from '../../core/jetstream/name.ts'
 import {age, counted, localTime, number, span} from '../../core/output/human.ts'
@@ -163,7 +164,7 @@ export function renderInstances(instances: Info[], service?: string): Span {
  */
 export function renderStats(service: string, instances: Stats[]): Span {
   const all = instances.flatMap(({id, endpoints}) =>
-    withLabels(endpoints).map((endpoint) => ({...endpoint, id})),
+    withLabels(endpoints).map((endpoint) => Object.assign(copyObject(endpoint), {id})),
   )
   const withErrors = all.some((endpoint) => endpoint.last_error !== '')
   const sum = (field: 'num_requests' | 'num_errors' | 'processing_time') =>

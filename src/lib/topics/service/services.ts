@@ -2,6 +2,7 @@ import type {NatsConnection} from '@nats-io/nats-core'
 import {CliError, ExitCode, NotFoundError, UsageError} from '../../core/base/errors.ts'
 import {compareValues} from '../../core/base/integers.ts'
 import {tryJson} from '../../core/base/json.ts'
+import {copyObject} from '../../core/base/objects.ts'
 import {quote} from '../../core/base/text.ts'
 import type {HeaderList, Message} from '../../core/message/headers.ts'
 import {
@@ -156,7 +157,7 @@ export const withLabels = <T extends {name: string; subject: string}>(
 ): (T & {label: string})[] =>
   endpoints.map((endpoint) => {
     const isOnly = endpoints.every((other) => other === endpoint || other.name !== endpoint.name)
-    return {...endpoint, label: isOnly ? endpoint.name : endpoint.subject}
+    return Object.assign(copyObject(endpoint), {label: isOnly ? endpoint.name : endpoint.subject})
   })
 
 /**

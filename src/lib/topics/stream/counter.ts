@@ -1,6 +1,7 @@
 import {CliError, ExitCode, NotFoundError, UsageError} from '../../core/base/errors.ts'
 import {type Integer, toInteger} from '../../core/base/integers.ts'
 import {isObject, tryJson} from '../../core/base/json.ts'
+import {toObject} from '../../core/base/objects.ts'
 import {quote} from '../../core/base/text.ts'
 import {Args, filterFlag} from '../../core/flags/flags.ts'
 import type {JetStreamApi} from '../../core/jetstream/api.ts'
@@ -63,8 +64,8 @@ export async function readCounter(
       const values = Object.entries(isObject(subjects) ? subjects : {})
       return [
         name,
-        Object.fromEntries(values.map(([source, part]) => [source, readInteger(part) ?? 0])),
-      ]
+        toObject(values.map(([source, part]) => [source, readInteger(part) ?? 0])),
+      ] as const
     },
   )
 
@@ -73,7 +74,7 @@ export async function readCounter(
     stream,
     value,
     increment: readInteger(header('Nats-Incr')),
-    sources: sources.length > 0 ? Object.fromEntries(sources) : undefined,
+    sources: sources.length > 0 ? toObject(sources) : undefined,
   }
 }
 

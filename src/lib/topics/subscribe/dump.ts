@@ -2,6 +2,7 @@ import {readdirSync, readFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {isDeepStrictEqual} from 'node:util'
 import {CliError, ExitCode} from '../../core/base/errors.ts'
+import {parsePlainJson} from '../../core/base/json.ts'
 import type {Message} from '../../core/message/headers.ts'
 import {makeFolder, writeWhole} from '../../core/os/files.ts'
 import {type Received, StreamWriter, Writer} from './writers.ts'
@@ -85,7 +86,7 @@ export function encodeDump({subject, reply = '', headers, data}: Message): strin
 
 /** Whether the file has the same message, perhaps with the reply subject of another consumer. */
 function holdsSame(file: string, record: string): boolean {
-  const parseMessage = (text: string) => ({...JSON.parse(text), Reply: ''})
+  const parseMessage = (text: string) => ({...(parsePlainJson(text) as object), Reply: ''})
   try {
     return isDeepStrictEqual(parseMessage(readFileSync(file, 'utf8')), parseMessage(record))
   } catch {

@@ -1,7 +1,7 @@
+import {parseJsonWith} from '../../base/json.ts'
 import {quote} from '../../base/text.ts'
 import type {Codec} from '../codec.ts'
 import {parseExactNumber} from './json-numbers.ts'
-import {JsonParser} from './json-parser.ts'
 
 /**
  * Encodes a text that is valid JSON.
@@ -9,7 +9,7 @@ import {JsonParser} from './json-parser.ts'
  * @throws Error if the body would not have what the text says
  */
 export function encodeJson(text: string, codec: Codec): Uint8Array {
-  const parser = new JsonParser(text, {
+  const value = parseJsonWith(text, {
     parseNumber: codec.parseNumber ?? parseExactNumber,
     onRepeatedKey(key) {
       throw new Error(`it has the key ${quote(key)} twice`)
@@ -20,5 +20,5 @@ export function encodeJson(text: string, codec: Codec): Uint8Array {
       }
     },
   })
-  return codec.encode(parser.readValue())
+  return codec.encode(value)
 }

@@ -1,5 +1,6 @@
 import {decodeText} from '../../base/decode-text.ts'
-import {toJson} from '../../base/json.ts'
+import {parseJsonWith, parsePlainJson, toJson} from '../../base/json.ts'
+import {findEndOfNumber, findEndOfText} from '../../base/json-parser.ts'
 import {jsonProblem} from '../../documents/json-file.ts'
 import type {Codec} from '../codec.ts'
 import {MAX_DEPTH, MAX_VALUES, tooDeep, tooManyValues} from '../limits.ts'
@@ -7,29 +8,26 @@ import {REPEATED_KEY, toPlainInteger} from '../plain.ts'
 import {countKeys} from '../print-json.ts'
 import {Decimal} from './decimal.ts'
 import {isPlainNumber, toWhole} from './json-numbers.ts'
-import {findEndOfNumber, findEndOfText, JsonParser} from './json-parser.ts'
-
-/** In the executable, JSON.parse allocates up to 8 KB for a key such as "999". See `setKey`. */
-const MAX_NUMERIC_KEYS = 1000
 
 export const json: Codec = {
   name: 'json',
   decode(body, note) {
     const text = readText(body)
-    const {keys, numericKeys, hasPlainNumbers} = scan(text)
-    if (numericKeys > MAX_NUMERIC_KEYS) {
-      checkSyntax(text)
-    } else {
-      // JSON.parse is several times as fast, and checks the syntax.
-      const value = parse(text)
-      if (hasPlainNumbers && countKeys(value) === keys) return value
-    }
+    const {keys, hasPlainNumbers} = scan(text)
+    try {
+      if (hasPlainNumbers) {
+        // This is several times as fast, but hides repeated keys.
+        const value = parsePlainJson(text)
+        if (countKeys(value) === keys) return value
+      }
 
-    const parser = new JsonParser(text, {
-      parseNumber: (number) => parseNumber(number, note),
-      onRepeatedKey: () => note?.(REPEATED_KEY),
-    })
-    return parser.readValue()
+      return parseJsonWith(text, {
+        parseNumber: (number) => parseNumber(number, note),
+        onRepeatedKey: () => note?.(REPEATED_KEY),
+      })
+    } catch (error) {
+      throw error instanceof SyntaxError ? new Error(jsonProblem(text)) : error
+    }
   },
   encode: (value) => Buffer.from(toJson(value)),
 }
@@ -41,19 +39,6 @@ function readText(body: Buffer): string {
   return isPlain ? text : decodeText(body)
 }
 
-function parse(text: string): unknown {
-  try {
-    return JSON.parse(text)
-  } catch {
-    throw new Error(jsonProblem(text))
-  }
-}
-
-/** Parses a text with letters in its numeric keys. The positions in errors stay the same. */
-function checkSyntax(text: string): void {
-  parse(text.replace(/"\d(?=\d*"\s*:)/g, '"k'))
-}
-
 const isDigit = (code: number) => code >= 0x30 && code <= 0x39
 
 /**
@@ -61,23 +46,19 @@ const isDigit = (code: number) => code >= 0x30 && code <= 0x39
  *
  * @throws Error if it is above a limit
  */
-function scan(text: string): {keys: number; numericKeys: number; hasPlainNumbers: boolean} {
+function scan(text: string): {keys: number; hasPlainNumbers: boolean} {
   let depth = 0
   let keys = 0
-  let numericKeys = 0
   let values = 0
   let hasPlainNumbers = true
-  let textStart = 0
 
   for (let at = 0; at < text.length; at++) {
     const code = text.charCodeAt(at)
     if (code === 0x22) {
-      textStart = at + 1
       at = findEndOfText(text, at)
       values++
     } else if (code === 0x3a) {
       keys++
-      if (isDigit(text.charCodeAt(textStart))) numericKeys++
     } else if (isDigit(code)) {
       const end = findEndOfNumber(text, at)
       hasPlainNumbers &&= isPlainNumber(text, at, end)
@@ -95,7 +76,7 @@ function scan(text: string): {keys: number; numericKeys: number; hasPlainNumbers
   }
 
   if (values > MAX_VALUES) throw tooManyValues()
-  return {keys, numericKeys, hasPlainNumbers}
+  return {keys, hasPlainNumbers}
 }
 
 /**

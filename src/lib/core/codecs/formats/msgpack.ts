@@ -1,5 +1,6 @@
 import {encode} from '@msgpack/msgpack'
 import {MAX_UINT64} from '../../base/integers.ts'
+import {copyDeeply} from '../../base/objects.ts'
 import type {Codec} from '../codec.ts'
 import {MAX_DEPTH} from '../limits.ts'
 import {Decimal} from './decimal.ts'
@@ -29,23 +30,20 @@ export const msgpack: Codec = {
     return reader.recorder.root
   },
   // The library counts the innermost value as a level.
-  encode: (value) => encode(convertNumbers(value), {useBigInt64: true, maxDepth: MAX_DEPTH + 1}),
+  encode: (value) =>
+    encode(copyDeeply(value, convertNumber), {useBigInt64: true, maxDepth: MAX_DEPTH + 1}),
 }
 
 /**
  * The library writes whole numbers above 32 bits as floats unless they are bigints, and of those
  * the last 64 bits.
  */
-function convertNumbers(value: unknown): unknown {
+function convertNumber(value: unknown): unknown {
   if (typeof value === 'number') return needs64Bits(value) ? BigInt(value) : value
   if (typeof value === 'bigint') {
     return value > MAX_UINT64 || value < MIN_INT64 ? toDouble(value) : value
   }
-  if (typeof value !== 'object' || value === null) return value
-  if (Array.isArray(value)) return value.map(convertNumbers)
-  return Object.fromEntries(
-    Object.entries(value).map(([key, member]) => [key, convertNumbers(member)]),
-  )
+  return value
 }
 
 const needs64Bits = (value: number) =>

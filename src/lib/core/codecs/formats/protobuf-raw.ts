@@ -1,8 +1,9 @@
 import {isUtf8} from 'node:buffer'
 import {toInteger} from '../../base/integers.ts'
+import type {Json} from '../../base/json.ts'
+import {setKey} from '../../base/objects.ts'
 import type {Codec} from '../codec.ts'
 import {MAX_VALUES} from '../limits.ts'
-import {type JsonObject, setNumericKey} from './protobuf/json-object.ts'
 import {checkDepth, joinHalves, Reader, ValueCounter, WireType} from './protobuf/reader.ts'
 
 /** Protobuf without a schema: the fields by number, as `protoc --decode_raw` shows them. */
@@ -72,7 +73,7 @@ class RawDecoder {
   readMessage(group: number, depth: number): object {
     checkDepth(depth)
     const {reader} = this
-    const fields: JsonObject = {}
+    const fields: Json = {}
     for (let tag = reader.nextTag(group); tag !== 0; tag = reader.nextTag(group)) {
       addField(fields, tag >>> 3, this.readValue(tag, depth))
     }
@@ -117,10 +118,10 @@ class RawDecoder {
 }
 
 /** A field that occurs several times becomes a list. */
-function addField(fields: JsonObject, number: number, value: unknown): void {
+function addField(fields: Json, number: number, value: unknown): void {
   const earlier = fields[number]
   if (Array.isArray(earlier)) earlier.push(value)
-  else setNumericKey(fields, number, earlier === undefined ? value : [earlier, value])
+  else setKey(fields, number, earlier === undefined ? value : [earlier, value])
 }
 
 const toText = (bytes: Buffer): string => bytes.toString(isUtf8(bytes) ? 'utf8' : 'base64')

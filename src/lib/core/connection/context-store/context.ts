@@ -1,4 +1,5 @@
 import {CliError, UsageError} from '../../base/errors.ts'
+import {parsePlainJson} from '../../base/json.ts'
 import {quote, quoteForShell} from '../../base/text.ts'
 import {isTooDeep, jsonProblem} from '../../documents/json-file.ts'
 import {nameFault} from '../../os/platform.ts'
@@ -81,7 +82,7 @@ export function contextFromText(
   let parsed: unknown
 
   try {
-    parsed = JSON.parse(text)
+    parsed = parsePlainJson(text)
   } catch {
     throw fail(`: not JSON: ${isTooDeep(text) ? 'it is nested too deeply' : jsonProblem(text)}`)
   }

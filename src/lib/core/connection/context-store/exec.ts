@@ -1,3 +1,4 @@
+import {parsePlainJson} from '../../base/json.ts'
 import {readIfExists, replaceFile} from '../../os/files.ts'
 import {configFolder} from '../../os/platform.ts'
 
@@ -22,7 +23,7 @@ export type ExecSession = {
 /** Returns undefined outside of `server exec`. */
 export function readExecSession(): ExecSession | undefined {
   const text = process.env[EXEC_VARIABLE]
-  return text ? JSON.parse(text) : undefined
+  return text ? (parsePlainJson(text) as ExecSession) : undefined
 }
 
 /**

@@ -1,6 +1,7 @@
 import {existsSync, lstatSync, readdirSync, readFileSync, rmSync} from 'node:fs'
 import {basename, dirname, join, normalize, resolve, sep} from 'node:path'
 import {CliError, describeError, ExitCode, NotFoundError} from '../../base/errors.ts'
+import {parsePlainJson} from '../../base/json.ts'
 import {quote, quoteForShell} from '../../base/text.ts'
 import {isMissing, makeFolder, readIfExists, replaceFile, withLock} from '../../os/files.ts'
 import {configFolder, fileKey, homeFolder} from '../../os/platform.ts'
@@ -101,7 +102,7 @@ export function contextInUse(flags: {
   if (flags['no-context']) return undefined
   if (flags.context) return findContext(flags.context)
   const {NATS_CONTEXT: named = '', [KEPT]: text} = process.env
-  const kept: Kept | undefined = text ? JSON.parse(text) : undefined
+  const kept = text ? (parsePlainJson(text) as Kept) : undefined
   if (kept?.named === named) return kept.saved
   return named ? findContext(named) : readSelectedContext()
 }

@@ -1,6 +1,5 @@
-import {parse} from 'lossless-json'
 import {CliError} from '../../../core/base/errors.ts'
-import {isObject} from '../../../core/base/json.ts'
+import {isObject, parseJsonWith} from '../../../core/base/json.ts'
 import {MASK} from '../../../core/base/secrets.ts'
 import {quote, truncate} from '../../../core/base/text.ts'
 import {parseDuration, parseTime} from '../../../core/base/units.ts'
@@ -71,14 +70,13 @@ export function readGrant(output: string): Grant {
 /** Errors do not quote the text, which may contain the password. */
 function readJson(text: string): unknown {
   let isAmbiguous = false
-  const onDuplicateKey = () => {
+  const onRepeatedKey = () => {
     isAmbiguous = true
   }
 
   try {
-    // JSON.parse alone takes the last of two values; lossless-json alone hides a field __proto__.
-    parse(text, undefined, {onDuplicateKey})
-    if (!isAmbiguous) return JSON.parse(text)
+    const value = parseJsonWith(text, {parseNumber: Number, onRepeatedKey})
+    if (!isAmbiguous) return value
   } catch {
     throw invalid('it is neither true nor one JSON object')
   }

@@ -1,4 +1,4 @@
-import {isObject, type Json} from '../../../core/base/json.ts'
+import {isObject, type Json, parsePlainJson} from '../../../core/base/json.ts'
 import type {StreamConfig} from '../../../core/jetstream/streams.ts'
 import {decodeHeaders, encodeHeaders} from '../../../core/message/headers.ts'
 import type {ArchivedConsumer, ArchivedMessage} from '../archive/format.ts'
@@ -116,10 +116,15 @@ export class Obfuscator {
   private hideCounterSources(value: string): string {
     const {hashText, hashSubject, hashStreamName} = this.hasher
     try {
-      const streams = Object.entries<Json>(JSON.parse(value)).map(([stream, counters]) => {
-        const hidden = Object.entries(counters).map(([subject, sum]) => [hashSubject(subject), sum])
-        return [hashStreamName(stream), Object.fromEntries(hidden)]
-      })
+      const streams = Object.entries(parsePlainJson(value) as {[stream: string]: Json}).map(
+        ([stream, counters]) => {
+          const hidden = Object.entries(counters).map(([subject, sum]) => [
+            hashSubject(subject),
+            sum,
+          ])
+          return [hashStreamName(stream), Object.fromEntries(hidden)]
+        },
+      )
       return JSON.stringify(Object.fromEntries(streams))
     } catch {
       return hashText(value)

@@ -1,7 +1,7 @@
 import {hostname} from 'node:os'
 import {createInbox, type NatsConnection, nuid} from '@nats-io/nats-core'
 import {CliError, describeError, ExitCode, UsageError} from '../../../core/base/errors.ts'
-import {parseJson, toJson} from '../../../core/base/json.ts'
+import {parseJson, parsePlainJson, toJson} from '../../../core/base/json.ts'
 import {quote} from '../../../core/base/text.ts'
 import {counted, goDuration} from '../../../core/output/human.ts'
 import {inboxPrefix} from '../../../core/wire/internals.ts'
@@ -225,7 +225,7 @@ export class Agents {
 
     const {headers} = answer
     const code = headers?.get('Nats-Service-Error-Code')
-    if (!headers || !code) return answer.json<Environment>()
+    if (!headers || !code) return parsePlainJson(answer.string()) as Environment
     throw new CliError(`agent ${host} refuses: ${headers.get('Nats-Service-Error')}`, {
       exitCode: EXIT_CODES[code],
     })

@@ -1,6 +1,7 @@
 import {headers} from '@nats-io/nats-core'
 import {CliError, describeError, ExitCode, NotFoundError} from '../../../core/base/errors.ts'
 import type {Integer} from '../../../core/base/integers.ts'
+import {parsePlainJson} from '../../../core/base/json.ts'
 import {isNotFound, JetStreamApi} from '../../../core/jetstream/api.ts'
 import {purgeStream} from '../../../core/jetstream/loss/requests.ts'
 import {createStream} from '../../../core/jetstream/make-stream.ts'
@@ -213,7 +214,7 @@ async function isReached(
       headers: conditions,
       timeout,
     })
-    const {error} = answer.json<{error?: {err_code?: number}}>()
+    const {error} = parsePlainJson(answer.string()) as {error?: {err_code?: number}}
     return error !== undefined && error.err_code !== WRONG_STREAM_ERROR
   } catch (error) {
     if (error instanceof SyntaxError || describeError(error).exitCode === ExitCode.NoResponders) {

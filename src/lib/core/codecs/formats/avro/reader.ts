@@ -1,7 +1,8 @@
 import type {Integer} from '../../../base/integers.ts'
-import {type PlainMap, setKey, toPlainInteger, toPlainNumber} from '../../plain.ts'
+import {setKey} from '../../../base/objects.ts'
+import {type PlainMap, toPlainInteger, toPlainNumber} from '../../plain.ts'
 import {BodyReader} from '../body-reader.ts'
-import {shortenFloat} from '../float.ts'
+import {toPrintedFloat} from './scalars.ts'
 import {
   type AvroType,
   type LogicalType,
@@ -49,7 +50,7 @@ export class AvroReader extends BodyReader {
       case 'long':
         return this.readLong()
       case 'float':
-        return toPlainNumber(shortenFloat(this.body.readFloatLE(this.take(4))))
+        return toPlainNumber(toPrintedFloat(this.body.readFloatLE(this.take(4))))
       case 'double':
         return toPlainNumber(this.body.readDoubleLE(this.take(8)))
       case 'string':

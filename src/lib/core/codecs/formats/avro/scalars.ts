@@ -86,6 +86,10 @@ function convertInteger(
 export const isFloatName = (value: unknown): boolean =>
   value === 'NaN' || value === 'Infinity' || value === '-Infinity'
 
+/** A whole number keeps all its digits, unlike in the JSON of Protobuf. */
+export const toPrintedFloat = (float: number): number =>
+  Number.isSafeInteger(float) ? float : shortenFloat(float)
+
 function convertFloat(type: ScalarType, value: unknown): number | Mismatch {
   if (isFloatName(value)) return Number(value)
   if (type.kind === 'double' && typeof value === 'number') return value
@@ -94,7 +98,7 @@ function convertFloat(type: ScalarType, value: unknown): number | Mismatch {
   if (!decimal) return Mismatch.wrong(type)
   const double = Number(decimal.text)
   const stored = type.kind === 'float' ? Math.fround(double) : double
-  const printed = type.kind === 'float' ? shortenFloat(stored) : double
+  const printed = type.kind === 'float' ? toPrintedFloat(stored) : double
   const isAsPrinted = printed === double && decimal.describes(double)
   // A fraction can be written with more digits than are printed.
   const fits = isAsPrinted || (!Number.isSafeInteger(stored) && decimal.describes(stored))

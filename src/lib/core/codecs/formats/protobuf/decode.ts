@@ -1,6 +1,8 @@
 import {toInteger} from '../../../base/integers.ts'
+import type {Json} from '../../../base/json.ts'
+import {setKey} from '../../../base/objects.ts'
 import {quote} from '../../../base/text.ts'
-import {type JsonObject, setKey} from './json-object.ts'
+import {shortenFloat, shortenFloats} from '../float.ts'
 import {
   type FieldType,
   type FindType,
@@ -10,7 +12,6 @@ import {
   type ProtoField,
 } from './model.ts'
 import {Notes} from './notes.ts'
-import {shortenFloat, shortenFloats} from './numbers.ts'
 import {createDefault, MessageReader, type Values} from './read.ts'
 import {checkDepth, ValueCounter} from './reader.ts'
 import {type ProtoTime, printDuration, printFieldMask, printTimestamp} from './text-forms.ts'
@@ -68,12 +69,7 @@ export class BodyDecoder {
     }
   }
 
-  private convertFields(
-    type: MessageType,
-    values: Values,
-    depth: number,
-    result: JsonObject,
-  ): JsonObject {
+  private convertFields(type: MessageType, values: Values, depth: number, result: Json): Json {
     const missing = type.required.find(({name}) => values[name] === undefined)
     if (missing) throw new Error(`the required field ${missing.name} of ${type.name} is missing`)
 
@@ -118,7 +114,7 @@ export class BodyDecoder {
     if (field.isRepeated) return this.convertList(type, (value ?? []) as unknown[], depth)
     if (!field.keyType) return this.convertValue(type, value ?? createDefault(type), depth)
 
-    const map: JsonObject = {}
+    const map: Json = {}
     for (const [key, item] of (value ?? []) as Map<string, unknown>) {
       setKey(map, key, this.convertValue(type, item, depth))
     }
@@ -171,7 +167,7 @@ export class BodyDecoder {
     return number ?? values.string_value ?? values.bool_value ?? null
   }
 
-  private convertAny(any: Values, depth: number): JsonObject {
+  private convertAny(any: Values, depth: number): Json {
     const url = (any.type_url ?? '') as string
     const bytes = (any.value ?? Buffer.alloc(0)) as Buffer
     if (url === '' && bytes.length === 0) return {}

@@ -1,6 +1,6 @@
 import protobuf from 'protobufjs'
+import type {Json} from '../../../base/json.ts'
 import {quote} from '../../../base/text.ts'
-import type {JsonObject} from './json-object.ts'
 import {
   type FieldType,
   type FindType,
@@ -90,7 +90,7 @@ class MessageWriter {
     }
   }
 
-  private writeFields(type: MessageType, object: JsonObject, {path, depth}: Place): void {
+  private writeFields(type: MessageType, object: Json, {path, depth}: Place): void {
     for (const {field, key, value} of listMembers(type, object, path)) {
       this.writeField(field, value, {path: path ? `${path}.${key}` : key, depth})
     }
@@ -131,12 +131,7 @@ class MessageWriter {
     if (field.isPacked) this.writer.ldelim()
   }
 
-  private writeMap(
-    field: ProtoField,
-    keyKind: ScalarName,
-    map: JsonObject,
-    {path, depth}: Place,
-  ): void {
+  private writeMap(field: ProtoField, keyKind: ScalarName, map: Json, {path, depth}: Place): void {
     const keys = new Set<ProtoScalar>()
     for (const [text, value] of Object.entries(map)) {
       const key = parseKey(keyKind, text, path)
@@ -183,7 +178,7 @@ class MessageWriter {
     return this.writer.uint32(number * 8 + wireType)
   }
 
-  private writeAny(any: MessageType, object: JsonObject, place: Place): void {
+  private writeAny(any: MessageType, object: Json, place: Place): void {
     if (Object.keys(object).length === 0) return
     const {'@type': url, ...content} = object
     if (typeof url !== 'string') {
@@ -195,7 +190,7 @@ class MessageWriter {
     if (bytes.length > 0) this.writeTag(2, WireType.Length).bytes(bytes)
   }
 
-  private encodeAnyContent(url: string, content: JsonObject, place: Place): Buffer {
+  private encodeAnyContent(url: string, content: Json, place: Place): Buffer {
     const {path} = place
     if (Object.hasOwn(content, '@value')) {
       return parseBytes(getOnlyValue(content, '@value', path), path)
@@ -222,7 +217,7 @@ class MessageWriter {
 }
 
 /** The fields that are set, by number. */
-function listMembers(type: MessageType, object: JsonObject, path: string): Member[] {
+function listMembers(type: MessageType, object: Json, path: string): Member[] {
   const members = new Map<ProtoField, Member>()
   for (const [key, value] of Object.entries(object)) {
     const field = type.byJsonName.get(key)
@@ -273,14 +268,14 @@ function parseValue(
   return type.kind === 'enum' ? parseEnum(type, value, path) : parseScalar(type.kind, value, path)
 }
 
-function expectObject(value: unknown, path: string): JsonObject {
+function expectObject(value: unknown, path: string): Json {
   if (typeof value === 'object' && value !== null && !Array.isArray(value)) {
-    return value as JsonObject
+    return value as Json
   }
   throw createValueError(path, value, 'is not an object')
 }
 
-function getOnlyValue(content: JsonObject, key: string, path: string): unknown {
+function getOnlyValue(content: Json, key: string, path: string): unknown {
   if (Object.keys(content).length === 1 && Object.hasOwn(content, key)) return content[key]
   throw createError(path, `this Any needs "@type" and "${key}", and nothing else`)
 }

@@ -1,11 +1,14 @@
-import {type PlainMap, setKey} from '../plain.ts'
+import {setKey} from './objects.ts'
 
-type Options = {
+export type ParserOptions = {
   parseNumber(text: string): unknown
-  onRepeatedKey(key: string): void
+  /** Without it, or if it returns, the last value counts. */
+  onRepeatedKey?(key: string): void
   /** Called for each text and key with an escape sequence. */
   onEscapedText?(text: string): void
 }
+
+type Container = unknown[] | {[key: string]: unknown}
 
 const QUOTE = 0x22
 const BACKSLASH = 0x5c
@@ -37,25 +40,50 @@ const isInNumber = (code: number) =>
 
 /**
  * Parses JSON that is known to be valid, with what JSON.parse hides: the digits of numbers, and
- * repeated keys. lossless-json would lose the key `__proto__`, and needs 30 bytes of memory for
- * each character of a text.
+ * repeated keys. Like JSON.parse, it reads any number of levels. Use it through json.ts.
  */
 export class JsonParser {
   private readonly json: string
-  private readonly options: Options
+  private readonly options: ParserOptions
+  private readonly parseText: (quoted: string) => string
+  /** The lists and objects that have not ended, from the outermost. */
+  private readonly open: Container[] = []
   private at = 0
 
-  constructor(json: string, options: Options) {
+  /** @param parseText reads a text with escape sequences */
+  constructor(json: string, options: ParserOptions, parseText: (quoted: string) => string) {
     this.json = json
     this.options = options
+    this.parseText = parseText
   }
 
-  readValue(): unknown {
+  parse(): unknown {
+    const root = this.readValue()
+    for (let parent = this.open.at(-1); parent; parent = this.open.at(-1)) this.readEntry(parent)
+    return root
+  }
+
+  private readEntry(parent: Container): void {
+    const next = this.peek()
+    if (next === '}' || next === ']') {
+      this.at++
+      this.open.pop()
+    } else if (Array.isArray(parent)) {
+      parent.push(this.readValue())
+    } else {
+      const key = this.readText()
+      if (Object.hasOwn(parent, key)) this.options.onRepeatedKey?.(key)
+      setKey(parent, key, this.readValue())
+    }
+  }
+
+  /** A list or object is returned before its entries are read. */
+  private readValue(): unknown {
     switch (this.peek()) {
       case '{':
-        return this.readObject()
+        return this.enter({})
       case '[':
-        return this.readArray()
+        return this.enter([])
       case '"':
         return this.readText()
       case 't':
@@ -80,25 +108,10 @@ export class JsonParser {
     }
   }
 
-  private readObject(): PlainMap {
-    const object: PlainMap = {}
+  private enter(container: Container): Container {
     this.at++
-    while (this.peek() !== '}') {
-      const key = this.readText()
-      if (Object.hasOwn(object, key)) this.options.onRepeatedKey(key)
-      setKey(object, key, this.readValue())
-    }
-
-    this.at++
-    return object
-  }
-
-  private readArray(): unknown[] {
-    const array: unknown[] = []
-    this.at++
-    while (this.peek() !== ']') array.push(this.readValue())
-    this.at++
-    return array
+    this.open.push(container)
+    return container
   }
 
   private readText(): string {
@@ -107,7 +120,7 @@ export class JsonParser {
     const written = this.json.slice(start + 1, this.at - 1)
     if (!written.includes('\\')) return written
 
-    const text: string = JSON.parse(this.json.slice(start, this.at))
+    const text = this.parseText(this.json.slice(start, this.at))
     this.options.onEscapedText?.(text)
     return text
   }
