@@ -128,6 +128,7 @@ export class MessageFilter {
   private readonly condition: Condition
   private readonly options: Options
   private hasFailed = false
+  private hasWarnedOfList = false
 
   /** @throws UsageError for an invalid expression */
   constructor(source: string, options: Options) {
@@ -190,7 +191,17 @@ export class MessageFilter {
       if (!this.hasFailed) this.options.warn(`A message${where} does not match: ${message}`)
       this.hasFailed = true
       return false
+    } finally {
+      this.warnOfListSearch()
     }
+  }
+
+  /** A subscription may never end, so this does not wait for `finish`. */
+  private warnOfListSearch(): void {
+    const {listSearch} = this.condition
+    if (!listSearch || this.hasWarnedOfList || this.options.isStrict) return
+    this.hasWarnedOfList = true
+    this.options.warn(this.condition.toWarning(listSearch))
   }
 
   /**
@@ -203,6 +214,7 @@ export class MessageFilter {
     const {isStrict, warn} = this.options
     const {observer} = condition
     const doubts: Doubt[] = [...observer.listDoubts('message', true), ...observer.caveats]
+    if (isStrict && condition.listSearch) doubts.push(condition.listSearch)
     for (const doubt of doubts) {
       if (!isStrict) {
         warn(condition.toWarning(doubt))

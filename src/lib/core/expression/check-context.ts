@@ -1,5 +1,5 @@
 import type {UsageError} from '../base/errors.ts'
-import type {Assumption, Caveat, Claim} from './assumptions.ts'
+import type {Assumption, Caveat, Claim, Doubt} from './assumptions.ts'
 import {faultAt, formatTree, type Tree} from './parse.ts'
 import {describeType, hasKind, mayBe, type ValueType} from './types.ts'
 
@@ -18,6 +18,8 @@ export type CheckContext = {
   /** Collects what only the data can show. */
   assumptions: Assumption[]
   caveats: Caveat[]
+  /** Called while the expression is evaluated. */
+  noteListSearch(doubt: Doubt): void
 }
 
 export const fault = (

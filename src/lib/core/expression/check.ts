@@ -16,6 +16,7 @@ import {
 import {checkMember, checkName} from './check-field.ts'
 import {refuseWildcards} from './check-wildcards.ts'
 import {FUNCTIONS} from './functions.ts'
+import {watchListSearch} from './list-search.ts'
 import {isNumeric, negate} from './numbers.ts'
 import {formatTree, type Tree} from './parse.ts'
 import {suggest} from './suggest.ts'
@@ -45,8 +46,16 @@ export function checkFilter(
   source: string,
   tree: Tree,
   root: ValueType,
+  noteListSearch: CheckContext['noteListSearch'],
 ): {tree: Tree; assumptions: Assumption[]; caveats: Caveat[]} {
-  const context: CheckContext = {source, root, lists: [], assumptions: [], caveats: []}
+  const context: CheckContext = {
+    source,
+    root,
+    lists: [],
+    assumptions: [],
+    caveats: [],
+    noteListSearch,
+  }
   const checked = check(context, tree)
   if (!mayBe(checked.type, 'boolean')) {
     throw fault(
@@ -172,7 +181,7 @@ function checkBinary(context: CheckContext, tree: Binary): Checked {
     case 'endsWith':
     case 'matches':
       refuseWildcards(context, operator, left, right)
-      return combine(tree, [asPrinted(left), right], BOOLEAN)
+      return combine(watchListSearch(context, tree), [asPrinted(left), right], BOOLEAN)
     default:
       return checkArithmetic(context, tree, left, right)
   }

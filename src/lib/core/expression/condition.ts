@@ -13,6 +13,8 @@ import {formatValue} from './values.ts'
 export class Condition {
   /** Has to see the data, to find the mistakes that types cannot show. */
   readonly observer: Observer
+  /** The first search in a list whose result may not be what was meant. */
+  listSearch: Doubt | undefined
   private readonly source: string
   private readonly flag: string
   private readonly evaluate: Evaluate
@@ -24,8 +26,12 @@ export class Condition {
   constructor(source: string, names: ValueType, flag = '--expression') {
     this.source = source
     this.flag = flag
+    const note = (doubt: Doubt) => {
+      this.listSearch ??= doubt
+    }
+
     try {
-      const {tree, assumptions, caveats} = checkFilter(source, parseExpression(source), names)
+      const {tree, assumptions, caveats} = checkFilter(source, parseExpression(source), names, note)
       this.evaluate = compileTree(tree)
       this.observer = new Observer(assumptions, caveats)
     } catch (error) {
@@ -71,6 +77,7 @@ export class Condition {
     const mistake = doubts.find(({key}) => !key || (key.hasSimilar && hasMatches))
     if (mistake) throw this.toError(mistake)
     for (const doubt of [...doubts, ...this.observer.caveats]) warn(this.toWarning(doubt))
+    if (this.listSearch) warn(this.toWarning(this.listSearch))
   }
 
   private addFlag(error: unknown): unknown {

@@ -139,7 +139,16 @@ function compileBinary(tree: Tree & {type: 'binary'}): Evaluate {
   if (!apply) {
     throw new TypeError(`the parser knows the operator ${operator}, and OPERATORS does not`)
   }
-  return (scope, entry) => apply(left(scope, entry), right(scope, entry))
+
+  const {onList} = tree
+  if (!onList) return (scope, entry) => apply(left(scope, entry), right(scope, entry))
+  return (scope, entry) => {
+    const searched = left(scope, entry)
+    const wanted = right(scope, entry)
+    const isFound = apply(searched, wanted) === true
+    if (Array.isArray(searched)) onList(searched, wanted, isFound)
+    return isFound
+  }
 }
 
 function compileChoice(tree: Tree & {type: 'choice'}): Evaluate {

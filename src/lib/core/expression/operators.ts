@@ -18,7 +18,6 @@ import {
 import {parseInstant} from './times.ts'
 import {
   findNumber,
-  formatValue,
   isContainer,
   isNil,
   readField,
@@ -49,21 +48,6 @@ export function search(test: (text: string, wanted: string) => boolean): Test {
   const holds = forAnyValue((a, b) => !isNil(b) && test(toText(a), toText(b)))
   return (a, b) =>
     holds(a, b) || (a instanceof HeaderValues && a.values.length > 1 && holds(toText(a), b))
-}
-
-/** A search in a list would find "retry" in ["no-retry"], or look only at its first item. */
-function searchText(operator: string, test: (text: string, wanted: string) => boolean): Test {
-  const holds = search(test)
-  return (a, b) => {
-    if (!Array.isArray(a)) return holds(a, b)
-    if (a.some((item) => isEqual(item, b))) return true
-    if (!holds(a, b) && !a.some((item) => holds(item, b))) return false
-
-    const wanted = formatValue(b)
-    throw new UsageError(
-      `${formatValue(a)} is a list: write ${wanted} in LIST for an item, or any(LIST, # ${operator} ${wanted}) for a part of one`,
-    )
-  }
 }
 
 /** Creates a calculation. Its result is nil if an operand is. */
@@ -167,9 +151,9 @@ export const OPERATORS: {[operator: string]: Operator} = {
   '^': calculation(power),
   '..': listRange,
   in: isIn,
-  contains: searchText('contains', (text, wanted) => text.includes(wanted)),
-  startsWith: searchText('startsWith', (text, wanted) => text.startsWith(wanted)),
-  endsWith: searchText('endsWith', (text, wanted) => text.endsWith(wanted)),
+  contains: search((text, wanted) => text.includes(wanted)),
+  startsWith: search((text, wanted) => text.startsWith(wanted)),
+  endsWith: search((text, wanted) => text.endsWith(wanted)),
   matches: search((text, pattern) => toRegExp(pattern).test(text)),
   // check.ts uses these for `+` and `-` if it knows the types.
   addNumbers,

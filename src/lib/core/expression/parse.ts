@@ -12,7 +12,7 @@ export type Tree =
   | {type: 'unary'; operator: string; operand: Tree; at: number}
   /** Only from check.ts: an object as it is printed, without default values and second names. */
   | {type: 'printed'; operand: Tree; at: number}
-  | {type: 'binary'; operator: string; left: Tree; right: Tree; at: number}
+  | {type: 'binary'; operator: string; left: Tree; right: Tree; onList?: OnList; at: number}
   | {type: 'choice'; test: Tree; yes: Tree; no: Tree; at: number}
   | {type: 'call'; name: string; args: Tree[]; at: number}
 
@@ -21,6 +21,9 @@ export type Tree =
  * any name.
  */
 export type Presence = {isEnum: boolean}
+
+/** Only from check.ts: is told the result of each search in a list. */
+type OnList = (list: unknown[], wanted: unknown, isFound: boolean) => void
 
 /** The precedence of operators. Only `**` is right-associative. */
 const STRENGTH = new Map<string, number>(

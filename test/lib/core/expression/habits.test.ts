@@ -38,10 +38,39 @@ test('subjectMatches knows wildcards, and a configuration can have them', () => 
   expect(() => holds('subjectMatches(subject, "w.keep*")', {})).toThrow('subjectMatches')
 })
 
-test('contains does not find a part of an item of a list', () => {
-  const has = (...tags: string[]) => holds('decoded.tags contains "retry"', {decoded: {tags}})
-  expect([has('a', 'retry'), has('a')]).toEqual([true, false])
-  expect(() => has('no-retry')).toThrow('"retry" in LIST')
+const PART = 'matched only a part of an item of decoded.tags'
+const MISSED = 'missed an item of decoded.tags'
+
+test.each<[search: string, tags: unknown, isMatch: boolean, warning?: string]>([
+  ['contains "retry"', ['a', 'retry'], true],
+  ['contains "retry"', ['no-retry', 'retry'], true],
+  ['contains "retry"', ['a'], false],
+  ['contains "retry"', [], false],
+  ['contains "retry"', 'no-retry', true],
+  ['contains 5', [15, 5], true],
+  ['contains "true"', [true], true],
+  ['contains nil', ['a'], false],
+  ['contains "retry"', ['no-retry'], true, PART],
+  ['not contains "retry"', ['no-retry'], false, PART],
+  ['contains "a,b"', ['a', 'b'], true, PART],
+  ['contains 5', [15], true, PART],
+  ['contains "retry"', [{state: 'retry'}], true, PART],
+  ['startsWith "s."', ['s.>', 'a'], true],
+  ['startsWith "s."', ['a', 's.>'], false],
+  ['endsWith ".>"', ['a', 's.>'], true],
+  ['endsWith ".>"', ['s.>', 'a'], false],
+  ['startsWith "b"', ['a', 'b'], false, MISSED],
+  ['endsWith "a"', ['a', 'b'], false, MISSED],
+  ['matches "retry"', ['no-retry'], true],
+])('decoded.tags %s for %j is %s', (search, tags, isMatch, warning) => {
+  const condition = new Condition(`decoded.tags ${search}`, names)
+  const scope: object = {decoded: {tags}}
+  expect([condition.holds(scope), condition.holds(scope)]).toEqual([isMatch, isMatch])
+
+  const warnings: string[] = []
+  condition.observer.observe(scope)
+  condition.confirm('stream', isMatch, (text) => warnings.push(text))
+  expect(warnings).toEqual(warning ? [expect.stringContaining(warning)] : [])
 })
 
 test.each([

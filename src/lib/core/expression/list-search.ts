@@ -1,0 +1,31 @@
+import {type Binary, type CheckContext, formatPath} from './check-context.ts'
+import {isEqual} from './compare.ts'
+import {formatTree} from './parse.ts'
+import {toText} from './values.ts'
+
+/**
+ * `contains`, `startsWith` and `endsWith` search a list as one text, so they find "retry" in
+ * ["no-retry"]. This notes when the result is not what a search for an item would give.
+ */
+export function watchListSearch(context: CheckContext, tree: Binary): Binary {
+  const {operator, at} = tree
+  if (operator === 'matches') return tree
+
+  const list = formatTree(tree.left)
+  const wanted = formatTree(tree.right)
+  const search = `${operator} ${wanted}`
+  const path = formatPath(context, tree.left)
+  const hint = `write ${wanted} in ${list} for a whole item, or any(${list}, # ${search}) for a part of one`
+  const partial = {text: `${search} matched only a part of an item of ${path}`, hint, at}
+  const missed = {text: `${search} missed an item of ${path}, which it reads as one text`, hint, at}
+
+  function onList(items: unknown[], value: unknown, isFound: boolean): void {
+    if (isFound && operator !== 'contains') return
+    const hasItem = items.some((item) => isEqual(item, value))
+    if (hasItem && !isFound) context.noteListSearch(missed)
+    if (hasItem || !isFound) return
+    if (!items.some((item) => toText(item) === toText(value))) context.noteListSearch(partial)
+  }
+
+  return {...tree, onList}
+}
