@@ -33,6 +33,7 @@ import {basename, dirname, join, relative} from 'node:path'
 import {build, transform} from 'esbuild'
 import {bundling} from './bundling.mjs'
 import {describeCommands} from './describe.mjs'
+import {joinChunks} from './join-chunks.mjs'
 import {findBundledPackages, renderLicences} from './licences.mjs'
 import {writeManPages} from './man.mjs'
 import {checkAllRulesMatched} from './slim.mjs'
@@ -66,6 +67,7 @@ async function stage() {
     outdir: staging,
     format: 'esm',
     splitting: true,
+    plugins: [...bundling.plugins, joinChunks],
     chunkNames: 'chunks/[name]-[hash]',
     outExtension: {'.js': '.cjs'},
     define: {VERSION: JSON.stringify(version), EXECUTABLE: "''"},
