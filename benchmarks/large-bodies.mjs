@@ -45,6 +45,7 @@ export const DECODED = {
   'JSON, empty objects': () => json(list('{}', VALUES - 2)),
   'JSON, objects and a bigint': () => json(list('{"a":1}', MAPS, '9007199254740993')),
   'JSON, numbers as keys': () => json(list('{"999":1}', MAPS)),
+  'JSON, escaped numbers as keys': () => json(list('{"\\u003999":1}', MAPS)),
   'JSON, wide and deep': () =>
     json(`${'['.repeat(199)}${list('1', VALUES - 202, '9007199254740993')}${']'.repeat(199)}`),
   'JSON, one text': () => json(`["${'a'.repeat(60 * MIB)}",9007199254740993]`),
