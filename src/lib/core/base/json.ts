@@ -28,23 +28,39 @@ function hasLong(text: string): boolean {
  * The start of a key from "10" to "999", whose digits may be escaped. In the executable, JSON.parse
  * allocates up to 12 KB for an object with such a key.
  */
-const COSTLY_KEY = /"(?=(?:\d|\\u003\d){2,3}"\s*:)/
-const COSTLY_KEYS = new RegExp(COSTLY_KEY, 'g')
+const COSTLY_KEYS = /"(?=(?:\d|\\u003\d){2,3}"\s*:)/g
+/** The end of any key that may be costly. This search is three times as fast. */
+const DIGIT_IN_KEY = /\d"\s*:/
 
 /** A few such objects are common, and need no more memory than other JSON of that size can. */
 const CHARACTERS_PER_COSTLY_OBJECT = 256
 const MAX_COSTLY_OBJECTS = 1000
 
+/**
+ * A `brief` value is dropped before the next text is read. It may take 12 MB whatever its size,
+ * which saves the search for costly keys in most messages.
+ */
+type Lifetime = 'kept' | 'brief'
+
 /** Whether JSON.parse may need far more memory than the size of a text explains. */
-export function isCostly(text: string): boolean {
-  if (!COSTLY_KEY.test(text)) return false
-  const allowed = Math.min(text.length / CHARACTERS_PER_COSTLY_OBJECT, MAX_COSTLY_OBJECTS)
-  return hasMoreMatches(text, /\{/g, allowed) && hasMoreMatches(text, COSTLY_KEYS, allowed)
+export function isCostly(text: string, lifetime: Lifetime = 'kept'): boolean {
+  const bySize = lifetime === 'kept' ? text.length / CHARACTERS_PER_COSTLY_OBJECT : Infinity
+  const allowed = Math.min(bySize, MAX_COSTLY_OBJECTS)
+  return hasMoreBraces(text, allowed) && DIGIT_IN_KEY.test(text) && hasMoreCostlyKeys(text, allowed)
 }
 
-function hasMoreMatches(text: string, pattern: RegExp, limit: number): boolean {
-  pattern.lastIndex = 0
-  for (let count = 1; pattern.test(text); count++) if (count > limit) return true
+function hasMoreBraces(text: string, limit: number): boolean {
+  if (text.length <= limit) return false
+  let count = 0
+  for (let at = text.indexOf('{'); at >= 0; at = text.indexOf('{', at + 1)) {
+    if (++count > limit) return true
+  }
+  return false
+}
+
+function hasMoreCostlyKeys(text: string, limit: number): boolean {
+  let count = 0
+  for (const _ of text.matchAll(COSTLY_KEYS)) if (++count > limit) return true
   return false
 }
 
@@ -56,7 +72,7 @@ function hasMoreMatches(text: string, pattern: RegExp, limit: number): boolean {
  */
 export function parseJsonWith(text: string, options: ParserOptions): unknown {
   // This checks the syntax, with a letter before each costly key.
-  JSON.parse(text.replace(COSTLY_KEYS, '"k'))
+  JSON.parse(DIGIT_IN_KEY.test(text) ? text.replace(COSTLY_KEYS, '"k') : text)
   return new JsonParser(text, options, JSON.parse).parse()
 }
 
@@ -65,8 +81,8 @@ export function parseJsonWith(text: string, options: ParserOptions): unknown {
  *
  * @throws SyntaxError for invalid JSON
  */
-export function parsePlainJson(text: string): unknown {
-  return isCostly(text) ? parseJsonWith(text, {parseNumber: Number}) : JSON.parse(text)
+export function parsePlainJson(text: string, lifetime?: Lifetime): unknown {
+  return isCostly(text, lifetime) ? parseJsonWith(text, {parseNumber: Number}) : JSON.parse(text)
 }
 
 /**
@@ -75,16 +91,16 @@ export function parsePlainJson(text: string): unknown {
  *
  * @throws SyntaxError for invalid JSON
  */
-export function parseJson(text: string): unknown {
+export function parseJson(text: string, lifetime?: Lifetime): unknown {
   const isExact = (digits: string) => String(Number(digits)) === digits
-  if (!hasLong(text) || text.match(LONG)!.every(isExact)) return parsePlainJson(text)
+  if (!hasLong(text) || text.match(LONG)!.every(isExact)) return parsePlainJson(text, lifetime)
   return parseJsonWith(text, {parseNumber: (number) => parseInteger(number) ?? Number(number)})
 }
 
 /** Parses JSON; undefined if it is not valid. */
-export function tryJson(text: string): unknown {
+export function tryJson(text: string, lifetime?: Lifetime): unknown {
   try {
-    return parseJson(text)
+    return parseJson(text, lifetime)
   } catch {
     return undefined
   }

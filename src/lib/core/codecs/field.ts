@@ -38,7 +38,7 @@ export function compileField(path: string, type: ValueType): (message: Message) 
 
 function parseBody(data: Uint8Array): unknown {
   try {
-    return parseJson(Buffer.from(data).toString())
+    return parseJson(Buffer.from(data).toString(), 'brief')
   } catch {
     return undefined
   }

@@ -171,7 +171,7 @@ async function listKeys(audience: Audience): Promise<string[] | undefined> {
   if (!responses) return undefined
 
   const keys = responses
-    .map(tryJson)
+    .map((text) => tryJson(text))
     .flatMap((response) =>
       isObject(response) && Array.isArray(response.data) ? response.data : [],
     )

@@ -34,7 +34,7 @@ export function compileMatcher({places, jsonPath, invert = false, ...options}: M
   const inBody = ({data}: Message) => {
     const text = toText(data)
     if (!texts) return test(text)
-    return texts(tryJson(text)).some((v) => test(typeof v === 'string' ? v : toJson(v)))
+    return texts(tryJson(text, 'brief')).some((v) => test(typeof v === 'string' ? v : toJson(v)))
   }
 
   const inPlace: {[place in GrepPlace]: (message: Message) => boolean} = {

@@ -87,7 +87,7 @@ describe.each([
 })
 
 describe('a text', () => {
-  const list = (item: string, count = 1000) => `[${Array(count).fill(item).join()}]`
+  const list = (item: string, count = 1500) => `[${Array(count).fill(item).join()}]`
 
   test.each([
     list('{"999":0}'),
@@ -96,7 +96,12 @@ describe('a text', () => {
     list('{"\\u0039\\u0039\\u0039":0}'),
     list(`{"999":0}${' '.repeat(300)}`, 2000),
   ])('with many numbers as keys is kept from JSON.parse: %#', (text) => {
-    expect(isCostly(text)).toBe(true)
+    expect([isCostly(text), isCostly(text, 'brief')]).toEqual([true, true])
+  })
+
+  test('that is small may have some only if its value is not kept', () => {
+    const text = list('{"999":0}', 10)
+    expect([isCostly(text), isCostly(text, 'brief')]).toEqual([true, false])
   })
 
   test.each([

@@ -17,7 +17,7 @@ export const json: Codec = {
     try {
       if (hasPlainNumbers) {
         // This is several times as fast, but hides repeated keys.
-        const value = parsePlainJson(text)
+        const value = parsePlainJson(text, 'brief')
         if (countKeys(value) === keys) return value
       }
 
