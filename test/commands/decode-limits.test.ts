@@ -3,6 +3,7 @@ import {join} from 'node:path'
 import {createAccount, createUser} from '@nats-io/nkeys'
 import {beforeAll, describe, expect, test} from 'vitest'
 import {DECODED, REFUSED} from '../../benchmarks/large-bodies.mjs'
+import type {Claims} from '../../src/lib/topics/auth/claims.ts'
 import {signJwt} from '../../src/lib/topics/auth/jwt.ts'
 import {temporaryFolder} from '../support/lifetime.ts'
 import {connectTo} from '../support/servers/client.ts'
@@ -98,7 +99,7 @@ describe('JSON with numbers as keys', () => {
     const jwt = join(folder, 'user.jwt')
     const many = Array(8000).fill(JSON.parse(nested))
     const claims = {sub: createUser().getPublicKey(), nats: {type: 'user', version: 2, many}}
-    writeFileSync(jwt, signJwt(claims as Parameters<typeof signJwt>[0], createAccount()))
+    writeFileSync(jwt, signJwt(claims as Claims, createAccount()))
     return run(`nats jwt decode '${jwt}' --json`)
   })
 })

@@ -59,7 +59,8 @@ export class JsonParser {
 
   parse(): unknown {
     const root = this.readValue()
-    for (let parent = this.open.at(-1); parent; parent = this.open.at(-1)) this.readEntry(parent)
+    const {open} = this
+    while (open.length > 0) this.readEntry(open[open.length - 1]!)
     return root
   }
 
@@ -72,7 +73,8 @@ export class JsonParser {
       parent.push(this.readValue())
     } else {
       const key = this.readText()
-      if (Object.hasOwn(parent, key)) this.options.onRepeatedKey?.(key)
+      const {onRepeatedKey} = this.options
+      if (onRepeatedKey && Object.hasOwn(parent, key)) onRepeatedKey(key)
       setKey(parent, key, this.readValue())
     }
   }
