@@ -99,7 +99,7 @@ describe('JSON with numbers as keys', () => {
     const jwt = join(folder, 'user.jwt')
     const many = Array(8000).fill(JSON.parse(nested))
     const claims = {sub: createUser().getPublicKey(), nats: {type: 'user', version: 2, many}}
-    writeFileSync(jwt, signJwt(claims as Claims, createAccount()))
+    writeFileSync(jwt, signJwt(claims as unknown as Claims, createAccount()))
     return run(`nats jwt decode '${jwt}' --json`)
   })
 })
