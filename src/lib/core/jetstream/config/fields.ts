@@ -1,6 +1,7 @@
 import {UsageError} from '../../base/errors.ts'
 import {type Integer, isInteger, MAX_INT64, MAX_UINT64} from '../../base/integers.ts'
 import {isObject, type Json, toJson} from '../../base/json.ts'
+import {toObject} from '../../base/objects.ts'
 import {toRfc3339} from '../../base/units.ts'
 import {metadataMap, readDurationLimit} from '../../flags/flags.ts'
 import {MAX_SUBJECT_LENGTH} from '../../message/subject.ts'
@@ -77,7 +78,7 @@ export function convertFields(config: Json, fields: Fields, convert: Convert): J
     }
     return convert(value, kind)
   }
-  return Object.fromEntries(
+  return toObject(
     Object.entries(config).map(([name, value]) => [name, convertValue(value, fields[name]?.kind)]),
   )
 }

@@ -1,5 +1,6 @@
 import {followsGoClient} from '../../base/compat.ts'
 import {isObject, type Json} from '../../base/json.ts'
+import {setKey} from '../../base/objects.ts'
 import type {FieldKind, Fields} from './fields.ts'
 
 /** Fields that earlier servers had, and that their `info --json` printed. */
@@ -37,7 +38,7 @@ export function dropIgnoredFields(file: Json, all: Fields): {config: Json; dropp
       const field = Object.hasOwn(fields, name) ? fields[name] : undefined
       if (field) kept[name] = cleanValue(value, field.kind, path + name)
       else if (followsGoClient()) dropped.push(path + written)
-      else kept[name] = value
+      else setKey(kept, name, value)
     }
     return kept
   }

@@ -7,8 +7,10 @@ import {isObject, type Json, toJson} from '../../base/json.ts'
  *
  * @throws UsageError if it is no name, or `external` has another prefix
  */
-export function expandDomain({domain, ...source}: Json): Json {
-  if (domain === undefined || domain === null || domain === '') return source
+export function expandDomain(given: Json): Json {
+  if (given.domain === undefined) return given
+  const {domain, ...source} = given
+  if (domain === null || domain === '') return source
   if (typeof domain !== 'string' || /[\s.*>]/.test(domain)) {
     throw new UsageError(`domain: ${toJson(domain)} is not a name without spaces, dots, * and >`)
   }
