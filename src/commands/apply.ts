@@ -14,12 +14,14 @@ import {
   needSet,
 } from '../lib/topics/apply/flags.ts'
 import {type ApplyOutcome, applyChanges} from '../lib/topics/apply/perform/apply.ts'
+import {foreseeProblems} from '../lib/topics/apply/perform/foresee.ts'
 import type {Change} from '../lib/topics/apply/plan/change.ts'
 import {planChanges} from '../lib/topics/apply/plan/plan.ts'
 import {readManifests} from '../lib/topics/apply/read/read.ts'
 import {renderPlan, toRecord} from '../lib/topics/apply/report/render.ts'
 
 const DONE = {create: 'Created', update: 'Updated', recreate: 'Recreated', delete: 'Deleted'}
+const NEEDS_RECREATE = 'changes marked with ! need --recreate'
 /** How long a change may take to finish after an interrupt. */
 const GRACE_MS = 30_000
 
@@ -66,6 +68,12 @@ export default class Apply extends NatsCommand {
 
     const api = await this.jetstream()
     const planned = await planChanges(api, wanted, {...flags, warn: this.warn})
+    const needsRecreate = (change: Change) =>
+      change.action === 'recreate' && !change.forbidden && !flags.recreate
+    const possible = planned.filter((change) => !needsRecreate(change))
+    const refused = planned.filter(needsRecreate)
+    if (flags['dry-run'] && possible.length > 0) await foreseeProblems(api, possible)
+
     const preview = {changes: planned.map(toRecord), dry_run: flags['dry-run']}
     if (planned.length === 0) {
       this.log('No changes')
@@ -73,15 +81,23 @@ export default class Apply extends NatsCommand {
     }
 
     this.log(await renderPlan(planned))
-    if (flags['dry-run']) throw new Exit(ExitCode.Different, preview)
+    if (flags['dry-run']) {
+      const failing = refused.length + possible.filter((one) => one.forbidden || one.problem).length
+      if (failing === 0) throw new Exit(ExitCode.Different, preview)
+      throw new CliError(
+        `${number(failing)} of ${counted(planned.length, 'change')} would not be applied`,
+        {
+          exitCode: ExitCode.Partial,
+          hint: refused.length > 0 ? NEEDS_RECREATE : undefined,
+          result: preview,
+        },
+      )
+    }
 
     const changes = counted(planned.length, 'change')
     const streams = planned.map(({stream}) => stream)
     const plan = {effect: `apply ${changes}`, question: `Apply ${changes}?`, streams, flag: '--yes'}
     const announcement = await this.changes.confirmLoss(plan, {force: flags.yes})
-    const needsRecreate = (change: Change) =>
-      change.action === 'recreate' && !change.forbidden && !flags.recreate
-    const possible = planned.filter((change) => !needsRecreate(change))
     await this.confirmLosses(possible, flags['allow-delete'])
 
     this.interruption.grace = GRACE_MS
@@ -92,7 +108,6 @@ export default class Apply extends NatsCommand {
       report: (outcome) => this.report(outcome),
     })
 
-    const refused = planned.filter(needsRecreate)
     const result = {
       changes: [
         ...outcomes.map(({change, status, error, deleted}) => ({
@@ -114,7 +129,7 @@ export default class Apply extends NatsCommand {
     if (count === 0) return result
 
     const hints = [
-      refused.length > 0 ? 'changes marked with ! need --recreate' : '',
+      refused.length > 0 ? NEEDS_RECREATE : '',
       open.some(({isTemporary}) => isTemporary) ? 'run the command again to complete them' : '',
     ]
     const notApplied = `${number(count)} of ${counted(planned.length, 'change')} not applied`

@@ -15,6 +15,7 @@ import type {ConsumerConfig, ConsumerInfo} from '../../lib/core/jetstream/consum
 import type {LossRecord} from '../../lib/core/jetstream/loss/announcement.ts'
 import {forecastSavedConsumer} from '../../lib/core/jetstream/loss/forecast.ts'
 import {all, pickStream, streamArg} from '../../lib/core/jetstream/pick.ts'
+import {DryRun} from '../../lib/core/jetstream/refusals/dry-run.ts'
 import {writeNamedFile} from '../../lib/core/os/files.ts'
 import {
   buildConsumer,
@@ -102,6 +103,16 @@ export default class ConsumerAdd extends NatsCommand {
       return config
     }
 
+    if (flags['dry-run']) {
+      const dryRun = await DryRun.begin(api)
+      await withFile(api, file, CONSUMER_FIELDS, () => dryRun.saveConsumer(stream, config))
+    }
+    if (file && !flags.ephemeral && !config.durable_name && !config.inactive_threshold) {
+      this.warn(
+        `WARNING: ${file.path} has no durable_name, so the consumer is ephemeral: the server deletes it when it is not used. To keep it, pass the argument CONSUMER`,
+      )
+    }
+
     const forecast = await forecastSavedConsumer(api, stream, config)
     const announcement = await this.changes.announceLoss(
       {effect: `save ${forecast.title}`, forecasts: [forecast]},
@@ -118,11 +129,16 @@ export default class ConsumerAdd extends NatsCommand {
   }
 }
 
-const fromFile = (
-  {config}: ConfigFile,
-  name: string | undefined,
+/** The name is that of the argument, or else in the configuration, or else beside it. */
+function fromFile(
+  file: ConfigFile,
+  given: string | undefined,
   flags: ConsumerOptions,
-): ConsumerConfig => buildConsumer(name ? named(config, name, flags.ephemeral) : config, flags)
+): ConsumerConfig {
+  const {config} = file
+  const name = given || (config.name || config.durable_name ? undefined : file.name)
+  return buildConsumer(name ? named(config, name, flags.ephemeral) : config, flags)
+}
 
 async function fromFlags(
   consumer: string | undefined,

@@ -8,6 +8,7 @@ import {withoutServerMetadata} from '../../lib/core/jetstream/config/metadata.ts
 import {pickConsumerInfo} from '../../lib/core/jetstream/consumers.ts'
 import {forecastSavedConsumer} from '../../lib/core/jetstream/loss/forecast.ts'
 import {all} from '../../lib/core/jetstream/pick.ts'
+import {DryRun} from '../../lib/core/jetstream/refusals/dry-run.ts'
 import {buildConsumer, named, putConsumer} from '../../lib/topics/consumer/config/build.ts'
 import {consumerFlags, contradictions} from '../../lib/topics/consumer/config/flags.ts'
 import {renderConsumerInfo} from '../../lib/topics/consumer/info.ts'
@@ -43,6 +44,7 @@ export default class ConsumerCopy extends NatsCommand {
       flags,
     )
     checkConfig(config, CONSUMER_FIELDS)
+    if (flags['dry-run']) await (await DryRun.begin(api)).saveConsumer(stream, config)
 
     const forecast = await forecastSavedConsumer(api, stream, config)
     const announcement = await this.changes.announceLoss(

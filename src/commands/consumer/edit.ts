@@ -58,6 +58,7 @@ export default class ConsumerEdit extends NatsCommand {
             before,
             after,
           }),
+        check: (dryRun, after) => dryRun.saveConsumer(stream, after),
         build: (config) => buildConsumer(config, flags),
         update: (config, announcement) => putConsumer(api, stream, config, announcement, 'update'),
       },

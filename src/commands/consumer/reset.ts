@@ -8,6 +8,7 @@ import {resetConsumer} from '../../lib/core/jetstream/loss/requests.ts'
 import {all, consumerArgs} from '../../lib/core/jetstream/pick.ts'
 import {findSequence} from '../../lib/core/jetstream/read/find-sequence.ts'
 import {positionFlag} from '../../lib/core/jetstream/read/position.ts'
+import {checkReset} from '../../lib/core/jetstream/refusals/reset.ts'
 import {checkFeatures} from '../../lib/core/jetstream/requirements.ts'
 import {streamInfo} from '../../lib/core/jetstream/streams.ts'
 import {counted} from '../../lib/core/output/human.ts'
@@ -55,6 +56,7 @@ export default class ConsumerReset extends NatsCommand {
       action: 'reset',
       sequence: next,
     } as const
+    if (flags['dry-run']) await checkReset(api, reset, this.warn)
     const forecasts = [await forecastLoss(api, title, reset)]
     if (next) await this.warnOfSkipped(api, title, stream, next)
     const announcement = await this.changes.confirmLoss(

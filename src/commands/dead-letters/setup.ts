@@ -8,7 +8,7 @@ import {
   sizeLimit,
   withFallbacks,
 } from '../../lib/core/flags/flags.ts'
-import {fitMaxBytes} from '../../lib/core/jetstream/account-limits.ts'
+import {describeReservation, fitMaxBytes} from '../../lib/core/jetstream/account-limits.ts'
 import {ApiError, ifPermitted} from '../../lib/core/jetstream/api.ts'
 import {newStream} from '../../lib/core/jetstream/config/stream-fields.ts'
 import {deadLetterStreams} from '../../lib/core/jetstream/dead-letter-streams.ts'
@@ -79,19 +79,26 @@ Any other stream with the same subjects works as well, for example one in a file
     )
 
     const account = (await ifPermitted(accountInfo(api))) ?? {}
-    const create = (replicas: number) =>
-      createStream(
+    const create = async (replicas: number) => {
+      const placed = {name: DEFAULT_STORE, num_replicas: replicas}
+      const size = flags['max-bytes'] ?? fitMaxBytes(account, placed, SIZE)
+      const created = await createStream(
         api,
         {
           ...newStream(DEFAULT_STORE),
           description: 'Messages that consumers gave up on',
           subjects: DEAD_LETTER_SUBJECTS,
           max_age: flags['max-age'] ?? MONTH,
-          max_bytes: flags['max-bytes'] ?? fitMaxBytes(account, {num_replicas: replicas}, SIZE),
+          max_bytes: size,
           num_replicas: replicas,
         },
         announcement,
       )
+
+      const warning = describeReservation(account, placed, size)
+      if (warning && flags['max-bytes'] === undefined) this.warn(warning)
+      return created
+    }
 
     const hasClusterName = !api.isForeign && Boolean(api.connection.info?.cluster)
     const info = await create(flags.replicas ?? (hasClusterName ? 3 : 1)).catch((error) => {

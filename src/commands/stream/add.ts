@@ -7,8 +7,10 @@ import {checkKnownFields, readConfigFile, withFile} from '../../lib/core/jetstre
 import {checkConfig} from '../../lib/core/jetstream/config/fields.ts'
 import {newStream, STREAM_FIELDS} from '../../lib/core/jetstream/config/stream-fields.ts'
 import {forecastNewStream} from '../../lib/core/jetstream/loss/forecast.ts'
-import {createStream} from '../../lib/core/jetstream/make-stream.ts'
+import {addRequiredLimit, createStream} from '../../lib/core/jetstream/make-stream.ts'
 import {checkName} from '../../lib/core/jetstream/name.ts'
+import {DryRun} from '../../lib/core/jetstream/refusals/dry-run.ts'
+import {accountInfo, listTiers} from '../../lib/core/jetstream/requirements.ts'
 import {type StreamConfig, streamInfo} from '../../lib/core/jetstream/streams.ts'
 import {writeNamedFile} from '../../lib/core/os/files.ts'
 import {streamAdvice} from '../../lib/topics/diagnosis/lint/rules.ts'
@@ -60,7 +62,11 @@ export default class StreamAdd extends NatsCommand {
     // A draft needs no server.
     const isDraft = flags.validate || flags.output !== undefined
     const {name, options, asked} = file
-      ? {name: args.stream ?? (file.config.name as string), options: flags, asked: false}
+      ? {
+          name: args.stream ?? ((file.config.name ?? file.name) as string),
+          options: flags,
+          asked: false,
+        }
       : await askStream(args.stream, flags, {
           checkFree: async (name) => (isDraft ? undefined : this.checkFree(name)),
           isLimitRequired: async () => !isDraft && this.isLimitRequired(),
@@ -84,6 +90,13 @@ export default class StreamAdd extends NatsCommand {
     }
 
     const api = await this.jetstream()
+    const chooseLimit = flags.defaults && flags['max-bytes'] === undefined
+    if (flags['dry-run']) {
+      const limited = chooseLimit ? await addRequiredLimit(api, config, this.warn) : config
+      const dryRun = await DryRun.begin(api)
+      await withFile(api, file, STREAM_FIELDS, () => dryRun.createStream(limited))
+    }
+
     const forecasts = [await forecastNewStream(api, config)]
     const announcement = await this.changes.announceLoss(
       {effect: `create Stream ${config.name}`, forecasts},
@@ -91,7 +104,8 @@ export default class StreamAdd extends NatsCommand {
     )
 
     const createOptions = {
-      chooseLimit: flags.defaults && flags['max-bytes'] === undefined,
+      chooseLimit,
+      warn: this.warn,
       requestWindow: !file && flags['dupe-window'] === undefined,
     }
     const info = await withFile(api, file, STREAM_FIELDS, () =>
@@ -122,8 +136,8 @@ export default class StreamAdd extends NatsCommand {
 
   /** Whether the account requires a size limit for streams. */
   private async isLimitRequired(): Promise<boolean> {
-    const api = await this.jetstream()
-    const {limits} = await api.request<{limits?: {max_bytes_required?: boolean}}>('INFO')
-    return limits?.max_bytes_required === true
+    const account = await accountInfo(await this.jetstream())
+    const tiers = listTiers(account).map(([, tier]) => tier)
+    return [account, ...tiers].some(({limits}) => limits?.max_bytes_required)
   }
 }

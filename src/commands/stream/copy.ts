@@ -8,6 +8,7 @@ import {forecastNewStream} from '../../lib/core/jetstream/loss/forecast.ts'
 import {createStream} from '../../lib/core/jetstream/make-stream.ts'
 import {checkName} from '../../lib/core/jetstream/name.ts'
 import {all} from '../../lib/core/jetstream/pick.ts'
+import {DryRun} from '../../lib/core/jetstream/refusals/dry-run.ts'
 import {pickStreamInfo} from '../../lib/core/jetstream/streams.ts'
 import {buildStream, contradictions, newStreamFlags} from '../../lib/topics/stream/config/flags.ts'
 import {renderStreamInfo} from '../../lib/topics/stream/info.ts'
@@ -37,6 +38,8 @@ export default class StreamCopy extends NatsCommand {
     const {sealed: _, ...base} = withoutServerMetadata(source.config)
     const config = buildStream({...base, name: args.destination}, flags)
     checkConfig(config, STREAM_FIELDS)
+    if (flags['dry-run']) await (await DryRun.begin(api)).createStream(config)
+
     const forecasts = [await forecastNewStream(api, config)]
     const announcement = await this.changes.announceLoss(
       {effect: `create Stream ${config.name}`, forecasts},

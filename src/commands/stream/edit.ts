@@ -44,7 +44,7 @@ export default class StreamEdit extends NatsCommand {
     const {args, flags, raw} = await this.parse(StreamEdit)
     const file = flags.config ? readConfigFile(flags.config, STREAM_FIELDS) : undefined
     const api = await this.jetstream()
-    const named = args.stream ?? (file?.config.name as string | undefined)
+    const named = args.stream ?? (file?.config.name as string | undefined) ?? file?.name
     const present = await pickStreamInfo(api, named, {all: flags.all})
     const {config: before} = present
     const title = `Stream ${before.name}`
@@ -67,6 +67,7 @@ export default class StreamEdit extends NatsCommand {
             {kind: 'stream', stream: before.name, action: 'update', before, after},
             current,
           ),
+        check: (dryRun, after) => dryRun.updateStream(before, after),
         build: (config) => buildStream(config, flags),
         update: async (config, announcement) => {
           await updateStream(api, before, config, announcement)

@@ -135,6 +135,7 @@ type Account = {
   memory?: number
   storage?: number
   limits?: {max_memory: number; max_storage: number}
+  tiers?: object | null
   error?: {description?: string}
 }
 
@@ -158,10 +159,12 @@ async function askJetStream(
     throw error
   }
 
-  const {domain: named, streams, storage, memory, limits, error} = readAccount(answer)
+  const {domain: named, streams, storage, memory, limits, tiers, error} = readAccount(answer)
   if (error) return absent(error.description ?? 'refused')
 
-  const of = (used = 0, limit = -1) => `${bytes(used)} of ${limit < 0 ? 'unlimited' : bytes(limit)}`
+  // Only the tiers have limits if there are some: those of the account are 0 then.
+  const of = (used = 0, limit = -1) =>
+    tiers ? bytes(used) : `${bytes(used)} of ${limit < 0 ? 'unlimited' : bytes(limit)}`
   const detail = compact({
     domain: named,
     streams,

@@ -11,30 +11,76 @@ type Placed = Partial<Pick<StreamConfig, 'name' | 'storage' | 'num_replicas'>>
 export const findTier = (account: AccountInfo, {num_replicas: replicas}: Placed) =>
   account.tiers?.[`R${replicas || 1}`] ?? account
 
-/** The largest `max_bytes` that the account allows for a new stream; Infinity without a limit. */
-function findLargestSize(account: AccountInfo, config: Placed): Integer {
+/** An account with tiers has no limits of its own: servers report them as 0. */
+export const lacksTier = (account: AccountInfo, config: Placed): boolean =>
+  Boolean(account.tiers) && findTier(account, config) === account
+
+/** The word for the storage of a stream in the limits of an account. */
+export const findStorageKind = ({storage}: Placed) => (storage === 'memory' ? 'memory' : 'storage')
+
+/** The bytes that a new stream can reserve; Infinity without a limit. */
+function findFree(account: AccountInfo, config: Placed): number {
   const tier = findTier(account, config)
-  const kind = config.storage === 'memory' ? 'memory' : 'storage'
-  const perStream = tier.limits?.[`${kind}_max_stream_bytes`] ?? 0
-  const total = tier.limits?.[`max_${kind}`] ?? 0
+  const kind = findStorageKind(config)
+  const total = tier.limits?.[`max_${kind}`] ?? -1
+  if (total < 0 || lacksTier(account, config)) return Infinity
 
   // Without tiers, each replica counts.
   const replicas = tier === account ? config.num_replicas || 1 : 1
-  const free = Math.floor(Number(minus(total, tier[`reserved_${kind}`] ?? 0)) / replicas)
-  return least(perStream > 0 ? perStream : Infinity, total > 0 && free > 0 ? free : Infinity)
+  return Math.max(0, Math.floor(Number(minus(total, tier[`reserved_${kind}`] ?? 0)) / replicas))
 }
 
-/** A default for `max_bytes`, lowered to what the account allows. */
-export const fitMaxBytes = (account: AccountInfo, config: Placed, wanted: Integer): Integer =>
-  least(wanted, findLargestSize(account, config))
+/** The largest `max_bytes` that the account allows for a new stream; Infinity without a limit. */
+function findLargestSize(account: AccountInfo, config: Placed): Integer {
+  const {limits} = findTier(account, config)
+  const perStream = limits?.[`${findStorageKind(config)}_max_stream_bytes`] ?? 0
+  return least(perStream > 0 ? perStream : Infinity, findFree(account, config))
+}
 
-const sizeFlag = ({name = ''}: Placed) =>
+/** A default for `max_bytes`, lowered to what the account allows. Servers read 0 as no limit. */
+export const fitMaxBytes = (account: AccountInfo, config: Placed, wanted: Integer): Integer =>
+  least(wanted, findLargestSize(account, config) || Infinity)
+
+/**
+ * The warning about a size limit that the user has not chosen, if it reserves more than half of
+ * what the account has left.
+ *
+ * @param setting with which the user chooses it
+ */
+export function describeReservation(
+  account: AccountInfo,
+  config: Placed,
+  size: Integer,
+  setting = sizeFlag(config),
+): string | undefined {
+  const free = findFree(account, config)
+  if (size <= free / 2 || size > free) return undefined
+  return `WARNING: Stream ${config.name} reserves ${bytes(size)} of the ${bytes(free)} that the account has left; to leave room for other streams and buckets, set ${setting}`
+}
+
+export const sizeFlag = ({name = ''}: Placed): string =>
   /^(KV|OBJ)_/.test(name) ? '--max-bucket-size' : '--max-bytes'
 
+export const SEE_LIMITS = '`nats account info` shows the limits of the account'
+
 function suggestSize(account: AccountInfo | undefined, config: Placed): string {
+  const kind = findStorageKind(config)
+  const storage = config.storage ?? 'file'
+  if (
+    account &&
+    !lacksTier(account, config) &&
+    findTier(account, config).limits?.[`max_${kind}`] === 0
+  ) {
+    return `the account allows no ${storage} storage: choose another --storage; ${SEE_LIMITS}`
+  }
+
   const largest = account ? findLargestSize(account, config) : Infinity
+  if (largest === 0) {
+    return `streams and buckets have reserved all ${storage} storage: lower the size limit of one; ${SEE_LIMITS}`
+  }
+
   const limit = largest === Infinity ? '' : `, at most ${bytes(largest)}`
-  return `set ${sizeFlag(config)}${limit}; \`nats account info\` shows the limits of the account`
+  return `set ${sizeFlag(config)}${limit}; ${SEE_LIMITS}`
 }
 
 type Hint = (account: AccountInfo | undefined, config: Placed) => string
@@ -45,7 +91,7 @@ export const LIMIT_HINTS = new Map<number, Hint>([
   [10047, suggestSize],
   [10113, suggestSize],
   [10122, suggestSize],
-  [10027, () => 'delete a stream or bucket; `nats account info` shows the limits of the account'],
+  [10027, () => `delete a stream or bucket; ${SEE_LIMITS}`],
   [10120, () => 'the account has no limits for this number of --replicas: see `nats account info`'],
   [10121, () => 'lower --max-pending to that limit'],
   [10125, () => 'lower --max-pull-batch to that limit'],

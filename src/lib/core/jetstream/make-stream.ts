@@ -1,9 +1,9 @@
 import {CliError, ExitCode, UsageError} from '../base/errors.ts'
-import type {Integer} from '../base/integers.ts'
+import {type Integer, least} from '../base/integers.ts'
 import type {Json} from '../base/json.ts'
 import {parseNanoseconds} from '../base/units.ts'
-import {DEFAULT_MAX_BYTES, fitMaxBytes} from './account-limits.ts'
-import {ApiError, ifPermitted, type JetStreamApi, withErrorPrefix} from './api.ts'
+import {DEFAULT_MAX_BYTES, describeReservation, findTier, fitMaxBytes} from './account-limits.ts'
+import {ApiError, ifFound, ifPermitted, type JetStreamApi, withErrorPrefix} from './api.ts'
 import {configNeeds, differences, type Fields} from './config/fields.ts'
 import {withoutServerMetadata} from './config/metadata.ts'
 import {defaultWindow, STREAM_FIELDS} from './config/stream-fields.ts'
@@ -27,7 +27,35 @@ function longestWindow({description}: ApiError): Integer | undefined {
   return limit === undefined ? undefined : parseNanoseconds(limit)
 }
 
-type CreateOptions = {chooseLimit?: boolean; requestWindow?: boolean; fields?: Fields}
+type CreateOptions = {
+  chooseLimit?: boolean
+  requestWindow?: boolean
+  fields?: Fields
+  warn?: (text: string) => void
+}
+
+/**
+ * Adds a limit in bytes if the account requires one.
+ *
+ * @param warn is told if that leaves little for other streams
+ */
+export async function addRequiredLimit(
+  api: JetStreamApi,
+  config: StreamConfig,
+  warn?: (text: string) => void,
+): Promise<StreamConfig> {
+  const account = await ifPermitted(accountInfo(api))
+  const isRequired = account && findTier(account, config).limits?.max_bytes_required
+  if (!isRequired || Number(config.max_bytes ?? 0) > 0) return config
+
+  // What the stream has reserved must not lower its own limit when the command is repeated.
+  const existing = await ifPermitted(ifFound(streamInfo(api, config.name)))
+  const own = least(existing?.config.max_bytes ?? 0, DEFAULT_MAX_BYTES)
+  const size = own > 0 ? own : fitMaxBytes(account, config, DEFAULT_MAX_BYTES)
+  const warning = existing ? undefined : describeReservation(account, config, size)
+  if (warning) warn?.(warning)
+  return {...config, max_bytes: size}
+}
 
 /**
  * Creates a stream. An existing one with the same configuration is left unchanged.
@@ -43,7 +71,7 @@ export async function createStream(
   api: JetStreamApi,
   config: StreamConfig,
   announcement: Announcement,
-  {chooseLimit = false, requestWindow = false, fields = STREAM_FIELDS}: CreateOptions = {},
+  {chooseLimit = false, requestWindow = false, fields = STREAM_FIELDS, warn}: CreateOptions = {},
 ): Promise<StreamInfo> {
   checkName('stream', config.name)
   const needs = configNeeds(config, fields)
@@ -70,8 +98,8 @@ export async function createStream(
         error.errCode === MAX_BYTES_REQUIRED &&
         Number(whole.max_bytes ?? 0) <= 0
       ) {
-        const account = (await ifPermitted(accountInfo(api))) ?? {}
-        return create({...whole, max_bytes: fitMaxBytes(account, whole, DEFAULT_MAX_BYTES)})
+        const {max_bytes: size = -1} = await addRequiredLimit(api, whole, warn)
+        return create({...whole, max_bytes: size > 0 ? size : DEFAULT_MAX_BYTES})
       }
 
       throw error
@@ -106,6 +134,16 @@ async function sameExceptWindow(
   return info
 }
 
+/** @throws UsageError if an update raises the first sequence */
+export function checkFirstSequence(before: StreamConfig, config: StreamConfig): void {
+  if ((config.first_seq ?? 0) > (before.first_seq ?? 1)) {
+    throw new UsageError(
+      `the first sequence of ${config.name} cannot be raised: the server would delete the messages below it at its next start`,
+      `keep the first sequence, or check \`nats stream state ${config.name}\` and delete them now: nats stream purge ${config.name} --seq ${config.first_seq}`,
+    )
+  }
+}
+
 /**
  * Updates a stream.
  *
@@ -119,13 +157,7 @@ export async function updateStream(
   announcement: Announcement,
   fields: Fields = STREAM_FIELDS,
 ): Promise<StreamInfo> {
-  if ((config.first_seq ?? 0) > (before.first_seq ?? 1)) {
-    throw new UsageError(
-      `the first sequence of ${config.name} cannot be raised: the server would delete the messages below it at its next start`,
-      `keep the first sequence, or check \`nats stream state ${config.name}\` and delete them now: nats stream purge ${config.name} --seq ${config.first_seq}`,
-    )
-  }
-
+  checkFirstSequence(before, config)
   const needs = configNeeds(config, fields, before)
   await checkFeatures(api, needs)
   const request = sendStreamUpdate(api, withoutServerMetadata(config), announcement)

@@ -116,7 +116,7 @@ export const newerThan = (server: string, requirements: Requirement[]): string[]
 export const ignored = (requested: Requirement[], returned: Requirement[]): string[] =>
   requested.map(({what}) => what).filter((what) => !returned.some((other) => other.what === what))
 
-/** Limits of an account or tier; -1 and 0 for no limit. */
+/** Limits of an account or tier. -1 is no limit, and so is 0, except for memory and storage. */
 type Limits = {
   max_memory?: Integer
   max_storage?: Integer

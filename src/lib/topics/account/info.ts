@@ -34,11 +34,10 @@ export function accountSections(info: AccountInfo, maxPayload: number): Section[
 
 const formatLimit = (value: Integer | undefined, show: (value: Integer) => string) =>
   value !== undefined && value > 0 ? show(value) : 'Unlimited'
-const formatUsage = (
-  used: Integer | undefined,
-  value: Integer | undefined,
-  show: (value: Integer) => string,
-) => `${show(used ?? 0)} of ${formatLimit(value, show)}`
+
+/** A limit of 0 allows no memory or storage. For the other limits, it means none. */
+const formatSpace = (used: Integer = 0, limit: Integer = -1) =>
+  `${bytes(used)} of ${limit < 0 ? 'Unlimited' : bytes(limit)}`
 
 function tierSections(name: string, usage: Usage): Section[] {
   const {reserved_memory = 0, reserved_storage = 0} = usage
@@ -50,17 +49,11 @@ function tierSections(name: string, usage: Usage): Section[] {
   ]
 
   const resources: Row[] = [
-    [
-      'Memory',
-      `${formatUsage(usage.memory, limits.max_memory, bytes)}${reserved(reserved_memory)}`,
-    ],
+    ['Memory', `${formatSpace(usage.memory, limits.max_memory)}${reserved(reserved_memory)}`],
     ['Memory Per Stream', formatLimit(limits.memory_max_stream_bytes, bytes)],
-    [
-      'Storage',
-      `${formatUsage(usage.storage, limits.max_storage, bytes)}${reserved(reserved_storage)}`,
-    ],
+    ['Storage', `${formatSpace(usage.storage, limits.max_storage)}${reserved(reserved_storage)}`],
     ['Storage Per Stream', formatLimit(limits.storage_max_stream_bytes, bytes)],
-    ['Streams', formatUsage(usage.streams, limits.max_streams, number)],
+    ['Streams', `${number(usage.streams ?? 0)} of ${formatLimit(limits.max_streams, number)}`],
     [
       'Consumers',
       formatLimit(limits.max_consumers, (value) => `Maximum ${number(value)} per stream`),

@@ -40,14 +40,18 @@ export async function eachStream<T>(
   return outcome
 }
 
-/** The error after failures (9, or 1 if nothing was done). */
+/**
+ * The error after failures (9, or 1 if nothing was done).
+ *
+ * @param what `the backup failed`
+ */
 export function asError(
   what: string,
   {done, hasEffect}: BackupOutcome<unknown>,
   result: {failed: FailedStream[]},
 ): CliError {
   const {length} = result.failed
-  return new CliError(`${what} failed for ${length} of ${done.length + length} streams`, {
+  return new CliError(`${what} for ${length} of ${done.length + length} streams`, {
     exitCode: hasEffect ? ExitCode.Partial : ExitCode.Failed,
     result,
   })

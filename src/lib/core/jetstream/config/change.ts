@@ -16,6 +16,7 @@ import {
   reportForecasts,
   toLossRecord,
 } from '../loss/announcement.ts'
+import {DryRun} from '../refusals/dry-run.ts'
 import {jetstreamVersion, newerThan} from '../requirements.ts'
 import type {StreamConfig} from '../streams.ts'
 import {
@@ -81,6 +82,8 @@ export type ChangedAsset<T, Info> = {
   identity: Identity
   about: About
   build: (config: T) => T
+  /** @throws what the update would throw */
+  check: (dryRun: DryRun, config: T) => Promise<void>
   forecast: (config: T) => Promise<Forecast>
   update: (config: T, announcement: Announcement) => Promise<Info>
 }
@@ -129,6 +132,7 @@ export async function changeConfig<T extends Json, Info>(
     report.announce(await renderDifferences(changes, fields))
     const forecast = await subject.forecast(config)
     if (dryRun) {
+      await subject.check(await DryRun.begin(api), config)
       reportForecasts([forecast], report)
       const result: EditPreview = {differences: changes, ...toLossRecord(forecast.loss)}
       throw new CliError(`${title} would change`, {exitCode: ExitCode.Different, result})
@@ -245,7 +249,12 @@ export function overlay<T extends Json>(
 }
 
 /** A configuration from a JSON file, written by `--output` or `info --json`. */
-export type ConfigFile = {path: string; config: Json}
+export type ConfigFile = {
+  path: string
+  config: Json
+  /** The name beside the `config` of the file. */
+  name?: string
+}
 
 /**
  * Reads a configuration from a file, without the metadata that its server added.
@@ -263,7 +272,12 @@ export function readConfigFile(path: string, fields: Fields): ConfigFile {
     writeWarning(`${name}: unknown fields are ignored, as in the Go client: ${dropped.join(', ')}`)
   }
 
-  return {path, config: withoutServerMetadata(normalise(config, fields))}
+  const hasName = written !== document && typeof document.name === 'string'
+  return {
+    path,
+    config: withoutServerMetadata(normalise(config, fields)),
+    name: hasName ? (document.name as string) : undefined,
+  }
 }
 
 /** The newest server series whose fields are all known here. */

@@ -69,7 +69,8 @@ const isMoved = (before: StreamConfig, after: StreamConfig): boolean =>
   (before.num_replicas || 1) !== (after.num_replicas || 1) ||
   !sameValue(before.placement ?? {}, after.placement ?? {})
 
-async function discardsOld(api: JetStreamApi, {discard}: StreamConfig): Promise<boolean> {
+/** Whether `max_msgs` and `max_bytes` delete stored messages. */
+export async function discardsOld(api: JetStreamApi, {discard}: StreamConfig): Promise<boolean> {
   return discard !== 'new' || !(await isServerAtLeast(api, KEEPS_WITH_DISCARD_NEW))
 }
 

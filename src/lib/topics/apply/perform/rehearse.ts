@@ -44,11 +44,7 @@ export async function rehearse(
     await createStream(api, config, own).catch((error) => {
       const isShort = error instanceof ApiError && NO_ROOM.includes(error.errCode)
       if (!isShort || !sharesSpace(before, after)) throw error
-      return createStream(
-        api,
-        {...config, max_bytes: greatest(minus(after.max_bytes!, before.max_bytes!), 1)},
-        own,
-      )
+      return createStream(api, shrink(config, before), own)
     })
     for (const consumer of consumers) {
       await putConsumer(api, name, isolatedConsumer(consumer, name), own, 'create')
@@ -64,6 +60,17 @@ export async function rehearse(
     })
   }
 }
+
+/** The smallest temporary stream that `rehearse` tries. */
+export function toRehearsed(before: StreamConfig, after: StreamConfig): StreamConfig {
+  const config = isolated(after, `${TEMPORARY}check`)
+  return sharesSpace(before, after) ? shrink(config, before) : config
+}
+
+const shrink = (config: StreamConfig, before: StreamConfig): StreamConfig => ({
+  ...config,
+  max_bytes: greatest(minus(config.max_bytes!, before.max_bytes!), 1),
+})
 
 const sharesSpace = (before: StreamConfig, after: StreamConfig): boolean =>
   Number(before.max_bytes) > 0 &&

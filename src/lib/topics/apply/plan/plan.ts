@@ -3,7 +3,9 @@ import {CliError, UsageError} from '../../../core/base/errors.ts'
 import type {Json} from '../../../core/base/json.ts'
 import {CONCURRENCY} from '../../../core/base/limits.ts'
 import {ifFound, type JetStreamApi} from '../../../core/jetstream/api.ts'
-import {differences} from '../../../core/jetstream/config/fields.ts'
+import {KV} from '../../../core/jetstream/bucket/kind.ts'
+import {type Difference, differences} from '../../../core/jetstream/config/fields.ts'
+import {isFixed} from '../../../core/jetstream/config/fixed.ts'
 import {consumerInfo} from '../../../core/jetstream/consumers.ts'
 import {estimateLoss} from '../../../core/jetstream/loss/estimate.ts'
 import type {ConsumerOperation, StreamOperation} from '../../../core/jetstream/loss/operation.ts'
@@ -14,7 +16,6 @@ import {type Asset, getAssetFields} from '../config/defaults.ts'
 import type {Wanted} from '../read/read.ts'
 import type {Protection} from '../read/values.ts'
 import {type Change, inNameOrder} from './change.ts'
-import {isFixed} from './fixed.ts'
 import {findLeftovers} from './leftovers.ts'
 import {findOverlaps} from './overlap.ts'
 import {planKeys} from './plan-keys.ts'
@@ -39,7 +40,7 @@ type PlanOptions = {
    * files.
    */
   prune?: boolean
-  /** Receives warnings about interruptions while keys are read. */
+  /** Receives warnings about reserved storage, and about interruptions while keys are read. */
   warn?: (text: string) => void
 }
 
@@ -65,7 +66,7 @@ export async function planChanges(
     if (info) streams.set(name, info)
   })
 
-  const limited = await withRequiredLimits(api, wanted, streams)
+  const limited = await withRequiredLimits(api, wanted, streams, warn)
   const changes = await findLeftovers(api, wanted)
   await forEachConcurrently(
     listAssets(limited, streams),
@@ -131,6 +132,10 @@ function ownOrInherited(
 
 type Compared = (StreamOperation | ConsumerOperation) & Pick<Change, 'differences' | 'fixed'>
 
+/** The keys of a bucket that is no longer a mirror would keep the subjects of its origin. */
+const detachesBucket = ({stream}: Asset, {field}: Difference): boolean =>
+  stream.startsWith(KV.prefix) && field.split('.', 1)[0] === 'mirror'
+
 /** Returns undefined if nothing differs. */
 function compareAsset(
   asset: Asset,
@@ -140,14 +145,17 @@ function compareAsset(
   {set, version, parent}: {set?: string; version: string; parent?: Json},
 ): Compared | undefined {
   const after = withMarks(configure(asset, before, given, parent), before, set, own)
-  const subject = {...asset, kind: asset.consumer === undefined ? 'stream' : 'consumer'}
+  const subject = {...asset, kind: asset.consumer === undefined ? 'stream' : 'consumer'} as const
   if (!before) return {...subject, action: 'create', after, differences: [], fixed: []} as Compared
 
   const found = differences(before, after, getAssetFields(asset))
   if (found.length === 0) return undefined
 
   const fixed = found
-    .filter((difference) => isFixed(asset, difference, version, after))
+    .filter(
+      (difference) =>
+        isFixed(subject.kind, difference, version, after) || detachesBucket(asset, difference),
+    )
     .map(({field}) => field)
   const action = fixed.length > 0 ? 'recreate' : 'update'
   return {...subject, action, before, after, differences: found, fixed} as Compared

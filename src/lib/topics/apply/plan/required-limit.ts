@@ -1,5 +1,10 @@
 import {greatest, least} from '../../../core/base/integers.ts'
-import {DEFAULT_MAX_BYTES, findTier, fitMaxBytes} from '../../../core/jetstream/account-limits.ts'
+import {
+  DEFAULT_MAX_BYTES,
+  describeReservation,
+  findTier,
+  fitMaxBytes,
+} from '../../../core/jetstream/account-limits.ts'
 import {ifPermitted, type JetStreamApi} from '../../../core/jetstream/api.ts'
 import {accountInfo} from '../../../core/jetstream/requirements.ts'
 import type {StreamInfo} from '../../../core/jetstream/streams.ts'
@@ -15,6 +20,7 @@ export async function withRequiredLimits(
   api: JetStreamApi,
   wanted: Wanted,
   existing: Map<string, StreamInfo>,
+  warn: (text: string) => void,
 ): Promise<Wanted> {
   const open = [...wanted].filter(
     ([name, {config}]) =>
@@ -40,6 +46,8 @@ export async function withRequiredLimits(
       fitMaxBytes(account, placed, DEFAULT_MAX_BYTES),
       least(own, DEFAULT_MAX_BYTES),
     )
+    const warning = describeReservation(account, {...placed, name}, fitting, 'max_bytes')
+    if (warning && own <= 0) warn(warning)
     limited.set(name, {...stream, config: {...stream.config, max_bytes: fitting}})
   }
 

@@ -10,6 +10,7 @@ import {
   toLossRecord,
 } from '../../../core/jetstream/loss/announcement.ts'
 import {forecastLoss} from '../../../core/jetstream/loss/forecast.ts'
+import {DryRun} from '../../../core/jetstream/refusals/dry-run.ts'
 import type {StreamConfig, StreamInfo} from '../../../core/jetstream/streams.ts'
 import {formatAssetTitle} from '../config/defaults.ts'
 import {describeChange} from './render.ts'
@@ -40,6 +41,8 @@ export abstract class BucketEditCommand extends NatsCommand {
     const {loss} = forecast
     const found = differences(before, after, STREAM_FIELDS)
     const isChange = found.length > 0
+    if (isChange) await (await DryRun.begin(api)).updateStream(before, after, BUCKET_FIELDS)
+
     const change = {...update, ...loss, differences: found, fixed: []}
     this.log(isChange ? `Would edit ${describeChange(change)}` : 'No difference in configuration')
     const result = {differences: found, ...toLossRecord(loss), dry_run: true}

@@ -92,7 +92,7 @@ export abstract class BackupAccountCommand extends NatsCommand {
 
     if (failed.length === 0) return result
     this.log(listFailures('Backup Failures', failed))
-    throw asError('the backup', outcome, result)
+    throw asError('the backup failed', outcome, result)
   }
 
   private logTotals(target: string, items: StreamInfo[]): void {

@@ -1,7 +1,8 @@
 import {join} from 'node:path'
-import {NotFoundError} from '../../../core/base/errors.ts'
+import {Exit, NotFoundError} from '../../../core/base/errors.ts'
 import {Args, Flags, filterFlag, repeatable, splitList} from '../../../core/flags/flags.ts'
 import type {JetStreamApi} from '../../../core/jetstream/api.ts'
+import {DryRun} from '../../../core/jetstream/refusals/dry-run.ts'
 import {streamNames} from '../../../core/jetstream/streams.ts'
 import {counted} from '../../../core/output/human.ts'
 import type {Text} from '../../../core/output/sanitize.ts'
@@ -10,7 +11,7 @@ import {asError, eachStream, type FailedStream, listFailures} from '../each.ts'
 import {type BackupDescription, backupFolders, readDescription} from '../folder.ts'
 import {overrideConfig} from '../override.ts'
 import {findExisting} from '../plan/existing.ts'
-import {listNeighbours, planRestore, type RestorePlan} from '../plan/plan.ts'
+import {checkRestore, listNeighbours, planRestore, type RestorePlan} from '../plan/plan.ts'
 import {restoreWithProgress} from '../restore.ts'
 import {RestoreCommand, restoreFlags} from './restore.ts'
 
@@ -44,19 +45,21 @@ export abstract class RestoreAccountCommand extends RestoreCommand {
     const log = (text: Text) => this.log(text)
     const report = ({stream, reason}: FailedStream, error: unknown) => {
       const {hint} = error as {hint?: string}
-      log(`Restore of ${stream} failed: ${reason}${hint ? `; ${hint}` : ''}\n`)
+      log(
+        `Restore of ${stream} ${flags['dry-run'] ? 'would fail' : 'failed'}: ${reason}${hint ? `; ${hint}` : ''}\n`,
+      )
     }
 
     const options = {withConsumers: flags.consumers, streams: await listNeighbours(api), signal}
+    const dryRun = flags['dry-run'] ? await DryRun.begin(api) : undefined
     const plans = new Map<string, RestorePlan>()
     const plan = async (name: string) => {
       const folder = join(directory, name)
       const saved = readDescription(folder)
       const backup = {...saved, config: overrideConfig(saved.config, {cluster, tags, replicas})}
-      plans.set(
-        name,
-        await planRestore(api, {folder, backup, savedName: saved.config.name}, options),
-      )
+      const made = await planRestore(api, {folder, backup, savedName: saved.config.name}, options)
+      if (dryRun) await checkRestore(dryRun, made)
+      plans.set(name, made)
     }
     const planned = await eachStream(api, folders, plan, report, signal)
     if (flags['dry-run'] && plans.size === 0 && planned.failed.length === 0) {
@@ -65,7 +68,14 @@ export abstract class RestoreAccountCommand extends RestoreCommand {
     }
 
     const effect = `restore ${counted(plans.size, 'stream')}`
-    const announcement = await this.announcePlans(effect, [...plans.values()], flags)
+    const announcement = await this.announcePlans(effect, [...plans.values()], flags).catch(
+      (error) => {
+        const {failed} = planned
+        if (!(error instanceof Exit) || failed.length === 0) throw error
+        const result = {...(error.result as object), failed}
+        throw asError('the restore would fail', planned, result)
+      },
+    )
     const restore = (name: string) =>
       restoreWithProgress(api, plans.get(name)!, {log, notice, warn, signal, announcement})
     const restored = await eachStream(api, [...plans.keys()], restore, report, signal)
@@ -75,7 +85,7 @@ export abstract class RestoreAccountCommand extends RestoreCommand {
     if (failed.length === 0) return result
 
     this.log(`\n${listFailures('Restore Failures', failed)}`)
-    throw asError('the restore', restored, result)
+    throw asError('the restore failed', restored, result)
   }
 
   /** @throws CliError (8) for a stream that exists and is not to be skipped, or is incomplete */
@@ -92,10 +102,15 @@ export abstract class RestoreAccountCommand extends RestoreCommand {
       const existing = backup && names.has(backup.config.name) && (await findExisting(api, backup))
       if (!existing) continue
 
-      const {error, isPartial} = existing
+      const {error, isPartial, isUnrelated} = existing
       if (!skipsExisting) error.hint += '; --skip-existing skips complete streams'
       if (!skipsExisting || isPartial) throw error
       this.log(`Skipping Stream "${backup.config.name}", which exists`)
+      if (isUnrelated) {
+        this.warn(
+          `WARNING: Stream ${backup.config.name} lacks the messages of the backup: it has used their sequences for newer ones`,
+        )
+      }
       skipped.push(folder)
     }
     return skipped

@@ -9,11 +9,12 @@ import {
 } from '../../../core/flags/flags.ts'
 import {readConfigFile} from '../../../core/jetstream/config/change.ts'
 import {STREAM_FIELDS} from '../../../core/jetstream/config/stream-fields.ts'
+import {DryRun} from '../../../core/jetstream/refusals/dry-run.ts'
 import type {Text} from '../../../core/output/sanitize.ts'
 import {readDescription} from '../folder.ts'
 import {overrideConfig} from '../override.ts'
 import {findExisting} from '../plan/existing.ts'
-import {listNeighbours, planRestore} from '../plan/plan.ts'
+import {checkRestore, listNeighbours, planRestore} from '../plan/plan.ts'
 import {restoreWithProgress} from '../restore.ts'
 import {RestoreCommand, restoreFlags} from './restore.ts'
 
@@ -57,6 +58,8 @@ export abstract class RestoreStreamCommand extends RestoreCommand {
       {folder, backup, savedName: saved.config.name},
       {withConsumers: flags.consumers, streams: await listNeighbours(api), progress},
     )
+    if (flags['dry-run']) await checkRestore(await DryRun.begin(api), plan)
+
     const announcement = await this.announcePlans(`restore Stream ${config.name}`, [plan], flags)
 
     const {notice, warn, interrupt: signal} = this

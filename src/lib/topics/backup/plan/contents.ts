@@ -4,6 +4,7 @@ import type {ArchivedConsumer, ArchivedMessage, ArchiveEntry} from '../archive/f
 import {checkMessageSize} from '../archive/validate.ts'
 import {type ConsumerChoice, chooseConsumers, SavedPosition} from './consumers.ts'
 import {findExpiry} from './expiry.ts'
+import {LimitCounter} from './limits.ts'
 
 /** Why a server deletes a message after it has restored it. */
 export type DropReason = 'max_age' | 'ttl' | 'failed' | 'no_interest'
@@ -15,6 +16,8 @@ export class RestoredContents {
   messages = 0
   readonly saved: ArchivedConsumer[] = []
   readonly dropped: Record<DropReason, number> = {max_age: 0, ttl: 0, failed: 0, no_interest: 0}
+  /** The messages that are stored, if only for a moment. */
+  readonly stored: LimitCounter
   private positions: SavedPosition[] | undefined
   private readonly config: StreamConfig
   private readonly choice: ConsumerChoice
@@ -23,6 +26,7 @@ export class RestoredContents {
 
   constructor(config: StreamConfig, choice: ConsumerChoice, maxPayload = Infinity) {
     this.config = config
+    this.stored = new LimitCounter(config)
     this.choice = choice
     this.maxPayload = maxPayload
   }
@@ -38,6 +42,8 @@ export class RestoredContents {
     this.messages++
     const reason = findExpiry(entry, this.config, this.now) ?? this.checkRetention(entry)
     if (reason) this.dropped[reason]++
+    // Limits delete the oldest messages, which include those that are too old.
+    if (reason !== 'ttl' && reason !== 'max_age') this.stored.add(entry)
   }
 
   chooseConsumers() {

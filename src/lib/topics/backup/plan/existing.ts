@@ -8,7 +8,12 @@ import type {BackupDescription} from '../folder.ts'
 import {ifAnswered} from './target.ts'
 
 /** A stream that has the name of one to restore. */
-export type ExistingStream = {isPartial: boolean; error: CliError}
+export type ExistingStream = {
+  isPartial: boolean
+  /** Whether it has used the sequences of the backup for newer messages, and has no others. */
+  isUnrelated?: boolean
+  error: CliError
+}
 
 export async function findExisting(
   api: JetStreamApi,
@@ -23,7 +28,11 @@ export async function findExisting(
     new CliError(message, {exitCode: ExitCode.Conflict, hint})
   if (!(await mayBePartial(api, info, backup))) {
     const hint = `nothing was restored; see what it holds with \`nats stream info ${stream}\`. To replace it, delete the stream first: nats stream rm ${stream}`
-    return {isPartial: false, error: conflict(`Stream "${name}" already exists`, hint)}
+    return {
+      isPartial: false,
+      isUnrelated: isUnrelated(info, backup),
+      error: conflict(`Stream "${name}" already exists`, hint),
+    }
   }
 
   const {last_ts: end} = backup.state
@@ -36,17 +45,37 @@ export async function findExisting(
   return {isPartial: true, error}
 }
 
-/** Messages keep their times, so a partial stream begins like the backup, and ends differently. */
+const isAfter = (time: string | undefined, {state}: BackupDescription): boolean =>
+  Date.parse(time ?? '') > Date.parse(state.last_ts ?? '')
+
+function isUnrelated({state}: StreamInfo, backup: BackupDescription): boolean {
+  const {messages, last_seq: end} = backup.state
+  const oldest = state.messages > 0 ? state.first_ts : state.last_ts
+  return (
+    messages > 0 &&
+    isTime(backup.state.last_ts) &&
+    state.first_seq <= end &&
+    isAfter(oldest, backup)
+  )
+}
+
+/**
+ * Messages keep their times, so a partial stream begins before the end of the backup, and ends
+ * differently. Its oldest messages may be gone.
+ */
 async function mayBePartial(
   api: JetStreamApi,
   {config, state}: StreamInfo,
-  {state: saved}: BackupDescription,
+  backup: BackupDescription,
 ): Promise<boolean> {
+  const {state: saved} = backup
   if (saved.messages === 0 || !isTime(saved.last_ts)) return false
-  if (state.messages === 0) return state.last_seq < saved.first_seq
-  if (state.first_ts !== saved.first_ts) return false
+  if (state.messages === 0) {
+    return state.last_seq < (isAfter(state.last_ts, backup) ? saved.first_seq : saved.last_seq)
+  }
+  if (isAfter(state.first_ts, backup)) return false
   if (state.last_seq < saved.last_seq) return true
 
   const last = await ifAnswered(getMessage(api, config.name, {seq: saved.last_seq}))
-  return last !== undefined && Date.parse(last.time) > Date.parse(saved.last_ts)
+  return last !== undefined && isAfter(last.time, backup)
 }

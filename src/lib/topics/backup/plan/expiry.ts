@@ -1,16 +1,43 @@
+import {CliError} from '../../../core/base/errors.ts'
+import {quote} from '../../../core/base/text.ts'
 import type {StreamConfig, StreamState} from '../../../core/jetstream/streams.ts'
-import {findTtl} from '../../../core/message/ttl.ts'
+import {findTtl, findTtlText} from '../../../core/message/ttl.ts'
 import {isTime} from '../../../core/output/human.ts'
 import type {ArchivedMessage} from '../archive/format.ts'
 
-/** Why a server deletes a message a moment after it has restored it, if it does. */
+const GO_DURATION = /^\+?((\d+\.?\d*|\.\d+)(ns|us|µs|ms|s|m|h))+$/
+
+/**
+ * The TTL of a message as a restore reads it, also in a stream without TTLs: in nanoseconds, of
+ * whole seconds. Infinity for `never`.
+ *
+ * @throws CliError for a value at which the server aborts the restore
+ */
+function readTtl({sequence, headers}: ArchivedMessage): number | undefined {
+  const text = findTtlText(headers)
+  if (!text) return undefined
+
+  const ttl = findTtl(headers) ?? 0
+  const isReadable = /^(never|\d+)$/i.test(text) || GO_DURATION.test(text)
+  if (isReadable && ttl >= 1e9) return Math.floor(ttl / 1e9) * 1e9
+  throw new CliError(
+    `message ${sequence} has the header Nats-TTL with ${quote(text)}, which servers refuse in a restore`,
+    {hint: 'nothing was restored; leave the message out with `nats backup edit`'},
+  )
+}
+
+/**
+ * Why a server deletes a message when it restores it, or a moment later, if it does.
+ *
+ * @throws as readTtl
+ */
 export function findExpiry(
-  {time, headers}: ArchivedMessage,
+  message: ArchivedMessage,
   config: StreamConfig,
   now: number,
 ): 'max_age' | 'ttl' | undefined {
-  const age = now * 1e6 - Number(time)
-  const ttl = config.allow_msg_ttl ? findTtl(headers) : undefined
+  const age = now * 1e6 - Number(message.time)
+  const ttl = readTtl(message)
   if (ttl === Infinity) return undefined
   if (ttl !== undefined && age > ttl) return 'ttl'
   return isTooOld(age, config) ? 'max_age' : undefined

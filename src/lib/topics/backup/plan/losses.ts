@@ -1,9 +1,20 @@
 import {CliError} from '../../../core/base/errors.ts'
-import {addLosses, atMost, exactly, type Loss, NO_LOSS} from '../../../core/jetstream/loss/loss.ts'
+import type {Integer} from '../../../core/base/integers.ts'
+import {joinWithAnd} from '../../../core/base/text.ts'
+import {
+  addLosses,
+  atMost,
+  exactly,
+  type Loss,
+  mergeLosses,
+  NO_LOSS,
+} from '../../../core/jetstream/loss/loss.ts'
+import type {StreamConfig} from '../../../core/jetstream/streams.ts'
 import {counted, span} from '../../../core/output/human.ts'
 import type {BackupDescription} from '../folder.ts'
 import type {DropReason, RestoredContents} from './contents.ts'
 import {estimateExpired} from './expiry.ts'
+import type {LimitLoss} from './limits.ts'
 
 export type RestoreLoss = {loss: Loss; descriptions: string[]}
 
@@ -21,7 +32,7 @@ export function describeDropped(
   const texts: Record<DropReason, (messages: string) => string> = {
     max_age: (messages) => describeAge(backup, messages),
     ttl: (messages) =>
-      `the header Nats-TTL deletes ${messages} of the backup at once; to keep them, restore the stream without allow_msg_ttl in --config`,
+      `the header Nats-TTL deletes ${messages} of the backup at once; servers never restore them, but \`nats stream cat ./FOLDER\` reads them`,
     failed: (messages) =>
       `deletes ${messages} that consumers gave up on, because the backup does not say that they failed`,
     no_interest: (messages) => `deletes ${messages} that no consumer waits for; ${KEEP_ALL}`,
@@ -35,8 +46,17 @@ export function describeDropped(
 }
 
 /** For the older format, whose messages are not known. */
-export function estimateDropped(backup: BackupDescription): RestoreLoss {
-  const {messages} = backup.state
+export function estimateDropped(backup: BackupDescription, saved: StreamConfig): RestoreLoss {
+  const {messages, consumer_count: consumers} = backup.state
+  const {retention} = backup.config
+  if (messages > 0 && retention === 'interest' && saved.retention !== retention) {
+    const count = `${consumers > 0 ? 'at most ' : ''}${counted(messages, 'message')}`
+    return {
+      loss: consumers > 0 ? atMost(messages, 'messages without interest') : exactly(messages),
+      descriptions: [`deletes ${count} that no consumer waits for; ${KEEP_ALL}`],
+    }
+  }
+
   const expired = estimateExpired(backup.config, backup.state)
   if (expired === 'none') return {loss: NO_LOSS, descriptions: []}
   if (expired === 'all') {
@@ -47,7 +67,23 @@ export function estimateDropped(backup: BackupDescription): RestoreLoss {
   }
   return {
     loss: atMost(messages, 'older messages'),
-    descriptions: [describeAge(backup, 'the oldest messages')],
+    descriptions: [describeAge(backup, `the oldest of ${counted(messages, 'message')}`)],
+  }
+}
+
+/** Adds what the limits of the stream delete. These can be the same messages. */
+export function addLimitLoss(
+  dropped: RestoreLoss,
+  {loss, limits}: LimitLoss,
+  messages: Integer,
+): RestoreLoss {
+  if (loss.messages === 0) return dropped
+
+  const count = `${loss.estimated ? 'at most ' : ''}${counted(loss.messages, 'message')}`
+  const description = `deletes ${count} of the backup because of ${joinWithAnd(limits)}; to keep them, restore the stream with higher limits in --config`
+  return {
+    loss: mergeLosses([dropped.loss, loss], messages),
+    descriptions: [...dropped.descriptions, description],
   }
 }
 

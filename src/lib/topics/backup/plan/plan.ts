@@ -4,16 +4,30 @@ import type {Integer} from '../../../core/base/integers.ts'
 import type {JetStreamApi} from '../../../core/jetstream/api.ts'
 import type {Forecast} from '../../../core/jetstream/loss/announcement.ts'
 import {forecastNewStream} from '../../../core/jetstream/loss/forecast.ts'
-import {listReachableStreams, type StreamInfo} from '../../../core/jetstream/streams.ts'
+import {discardsOld, isLower} from '../../../core/jetstream/loss/limits.ts'
+import type {DryRun} from '../../../core/jetstream/refusals/dry-run.ts'
+import type {RestoredSize} from '../../../core/jetstream/refusals/room.ts'
+import {
+  listReachableStreams,
+  type StreamConfig,
+  type StreamInfo,
+} from '../../../core/jetstream/streams.ts'
 import {counted} from '../../../core/output/human.ts'
 import {Progress} from '../../../core/output/progress.ts'
 import {isNewFormat} from '../archive/reader.ts'
 import type {CheckedFile} from '../archive/source.ts'
 import {replaceConsumers} from '../archive/start.ts'
-import {archivePath, type BackupDescription} from '../folder.ts'
+import {archivePath, type BackupDescription, readDescription} from '../folder.ts'
 import {checkArchive} from './check-archive.ts'
 import {RestoredContents} from './contents.ts'
-import {describeDropped, estimateDropped, refuseLosingFailed} from './losses.ts'
+import {estimateLimitLoss} from './limits.ts'
+import {
+  addLimitLoss,
+  describeDropped,
+  estimateDropped,
+  type RestoreLoss,
+  refuseLosingFailed,
+} from './losses.ts'
 import {describeFollowers, isolateCopy} from './neighbours.ts'
 import {checkReplicas, checkServer, checkSubjects, findOwnServer, ifAnswered} from './target.ts'
 
@@ -32,6 +46,7 @@ export type RestorePlan = {
   backup: BackupDescription
   file: CheckedFile
   messages: Integer
+  size: RestoredSize
   /** The messages that the consumers deliver again, because they were not acknowledged. */
   redeliveries: number
   forecasts: Forecast[]
@@ -86,11 +101,16 @@ export async function planRestore(
     backup.state = {...backup.state, consumer_count: consumers.length}
   }
 
-  const {loss, descriptions} = isNew ? describeDropped(backup, contents) : estimateDropped(backup)
+  const known = isNew ? contents : undefined
+  const {loss, descriptions} = await findLoss(api, backup, readDescription(folder).config, known)
+  const unchecked = [
+    streams ? [] : 'which streams copy from it',
+    !isNew && config.allow_msg_ttl ? 'which messages have outlived their Nats-TTL' : [],
+  ].flat()
   const own: Forecast = {
     title: `Stream ${config.name}`,
     stream: config.name,
-    loss: {...loss, unchecked: streams ? undefined : 'which streams copy from it'},
+    loss: {...loss, unchecked: unchecked.join(', and ') || undefined},
     descriptions: [
       ...descriptions,
       ...notes,
@@ -104,6 +124,7 @@ export async function planRestore(
     backup,
     file,
     messages: isNew ? contents.messages : backup.state.messages,
+    size: measure(backup, known),
     redeliveries: consumers.reduce(
       (sum, one) => sum + Object.keys(one.state.pending ?? {}).length,
       0,
@@ -111,6 +132,51 @@ export async function planRestore(
     forecasts: [own, await forecastNewStream(api, config)],
     refusal: dropped.failed > 0 ? refuseLosingFailed(backup, dropped.failed) : undefined,
   }
+}
+
+/** @param contents undefined for the older format */
+async function findLoss(
+  api: JetStreamApi,
+  backup: BackupDescription,
+  saved: StreamConfig,
+  contents: RestoredContents | undefined,
+): Promise<RestoreLoss> {
+  const {config, state} = backup
+  const options = {
+    isHistoryLowered: isLower(config.max_msgs_per_subject, saved.max_msgs_per_subject),
+    discardsOld: await discardsOld(api, config),
+  }
+  return contents
+    ? addLimitLoss(
+        describeDropped(backup, contents),
+        contents.stored.findLoss(options),
+        contents.messages,
+      )
+    : addLimitLoss(
+        estimateDropped(backup, saved),
+        estimateLimitLoss(config, state, options),
+        state.messages,
+      )
+}
+
+/**
+ * What servers count against the limits of the account: the size that the archive declares, and in
+ * the older format `max_bytes` in addition to it.
+ */
+function measure(
+  {config, state}: BackupDescription,
+  contents: RestoredContents | undefined,
+): RestoredSize {
+  const limit = Math.max(Number(config.max_bytes ?? 0), 0)
+  if (!contents) {
+    // The size of compressed files is not known.
+    const size = config.compression === 's2' ? 0 : Number(state.bytes)
+    return {reserved: limit + size, stored: 0}
+  }
+
+  const declared = Number(contents.state?.bytes ?? 0)
+  const stored = Math.min(contents.stored.totals.bytes, limit || Infinity)
+  return {reserved: declared, stored: Math.max(declared, stored)}
 }
 
 async function openArchive({folder, backup, savedName}: RestoreRequest, withConsumers: boolean) {
@@ -146,6 +212,10 @@ async function readContents(
     onEntry: (entry) => contents.add(entry),
   }).finally(() => bar?.finish())
 }
+
+/** @throws ApiError if servers would refuse the stream */
+export const checkRestore = (dryRun: DryRun, {backup, size}: RestorePlan): Promise<void> =>
+  dryRun.restoreStream(backup.config, backup.state.consumer_count, size)
 
 /** `Stream ORDERS: 12 messages, 2 consumers, 3 replicas` */
 export function renderRestorePlan({

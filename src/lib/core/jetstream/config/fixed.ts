@@ -1,9 +1,7 @@
-import {readInteger} from '../../../core/base/integers.ts'
-import type {Json} from '../../../core/base/json.ts'
-import {compareVersions} from '../../../core/base/versions.ts'
-import {KV} from '../../../core/jetstream/bucket/kind.ts'
-import {type Difference, isZero} from '../../../core/jetstream/config/fields.ts'
-import type {Asset} from '../config/defaults.ts'
+import {readInteger} from '../../base/integers.ts'
+import type {Json} from '../../base/json.ts'
+import {compareVersions} from '../../base/versions.ts'
+import {type Difference, isZero} from './fields.ts'
 
 /** @param after the wanted configuration */
 type Rule =
@@ -23,10 +21,8 @@ const FIXED: {stream: {[field: string]: Rule}; consumer: {[field: string]: Rule}
     storage: true,
     retention: (old, fresh, isOlder) => isWorkQueue(old) || isWorkQueue(fresh) || isOlder('2.10.0'),
     max_consumers: (_old, _fresh, isOlder) => isOlder('2.12.4'),
-    // A mirror can only become an ordinary stream. The keys of a bucket would keep their old
-    // subjects.
-    mirror: (_old, _fresh, isOlder, {name, mirror}) =>
-      !isZero(mirror) || isOlder('2.12.0') || String(name).startsWith(KV.prefix),
+    // A mirror can only become an ordinary stream.
+    mirror: (_old, _fresh, isOlder, {mirror}) => !isZero(mirror) || isOlder('2.12.0'),
     // Servers accept a higher sequence, and remove all messages below it at their next start.
     first_seq: (old, fresh) => readInteger(fresh) > readInteger(old),
     republish: (_old, _fresh, isOlder) => isOlder('2.10.0'),
@@ -56,17 +52,17 @@ const FIXED: {stream: {[field: string]: Rule}; consumer: {[field: string]: Rule}
 }
 
 /**
- * Whether the server cannot change a field, so that the asset must be deleted and created again.
+ * Whether the server cannot change a field, so that the stream or consumer must be deleted and created again.
  *
  * @param after the wanted configuration
  */
 export function isFixed(
-  {consumer}: Asset,
+  kind: 'stream' | 'consumer',
   {field, old, new: fresh}: Difference,
   version: string,
   after: Json,
 ): boolean {
-  const rule = FIXED[consumer === undefined ? 'stream' : 'consumer'][field.split('.', 1)[0]!]
+  const rule = FIXED[kind][field.split('.', 1)[0]!]
   const isOlder = (other: string) => compareVersions(version, other) < 0
   return typeof rule === 'function' ? rule(old, fresh, isOlder, after) : rule === true
 }

@@ -1,0 +1,247 @@
+import {CliError, ExitCode, isDenied} from '../../base/errors.ts'
+import type {Json} from '../../base/json.ts'
+import {compareVersions} from '../../base/versions.ts'
+import {overlap} from '../../message/subject.ts'
+import {counted} from '../../output/human.ts'
+import {writeWarning} from '../../output/warning.ts'
+import {ifFound, isOffline, type JetStreamApi, withErrorPrefix} from '../api.ts'
+import {CONSUMER_FIELDS} from '../config/consumer-fields.ts'
+import {configNeeds, differences, type Fields} from '../config/fields.ts'
+import {isFixed} from '../config/fixed.ts'
+import {withoutServerMetadata} from '../config/metadata.ts'
+import {deriveStream, STREAM_FIELDS} from '../config/stream-fields.ts'
+import {type ConsumerConfig, listReachableConsumers} from '../consumers.ts'
+import {checkFirstSequence} from '../make-stream.ts'
+import {accountInfo, checkVersion, jetstreamVersion} from '../requirements.ts'
+import {
+  listReachableStreams,
+  listStoredSubjects,
+  type StreamConfig,
+  streamInfo,
+  streamNames,
+} from '../streams.ts'
+import {CONSUMER_RULES, OLD_CONSUMER_RULES} from './consumer-rules.ts'
+import {checkRules, exceeds, toRefusal} from './refusal.ts'
+import {AccountRoom, isLimited, type RestoredSize} from './room.ts'
+import {INVALID_STREAM, STREAM_RULES} from './stream-rules.ts'
+
+/** A stream after the changes that were checked so far. */
+type PlannedStream = {config: StreamConfig; consumers: Map<string, ConsumerConfig>}
+
+/**
+ * Finds out what servers would refuse, with requests that only read. Real runs leave that to the
+ * server. Each accepted change counts for the following ones, so check them one after the other.
+ *
+ * The methods throw the error of the real run: an ApiError, or a CliError for an old server.
+ */
+export class DryRun {
+  private readonly api: JetStreamApi
+  private readonly version: string
+  /** Before 2.10. */
+  private readonly isOld: boolean
+  private readonly room: AccountRoom | undefined
+  private readonly planned = new Map<string, StreamConfig>()
+  private readonly parents = new Map<string, PlannedStream>()
+  private readonly deleted = new Set<string>()
+
+  private constructor(api: JetStreamApi, version: string, room: AccountRoom | undefined) {
+    this.api = api
+    this.version = version
+    this.isOld = compareVersions(version, '2.10.0') < 0
+    this.room = room
+  }
+
+  static async begin(api: JetStreamApi): Promise<DryRun> {
+    const version = await jetstreamVersion(api)
+    const readRoom = async () => {
+      const account = await accountInfo(api)
+      const streams = isLimited(account) ? (await listReachableStreams(api)).items : []
+      return new AccountRoom(
+        account,
+        version,
+        streams.map(({config}) => config),
+      )
+    }
+    return new DryRun(api, version, await look('the limits of the account', readRoom()))
+  }
+
+  /** Servers accept a stream that exists with the same configuration. */
+  createStream(config: StreamConfig, fields: Fields = STREAM_FIELDS): Promise<void> {
+    return explain(`Stream ${config.name}`, async () => {
+      this.checkStream(config, undefined, fields)
+      if (config.sealed) {
+        throw toRefusal(INVALID_STREAM, 'stream configuration for create can not be sealed')
+      }
+
+      const existing = await this.findStream(config.name)
+      if (!existing) return this.place(config, undefined)
+      if (!isSame(existing, config)) {
+        throw toRefusal(10058, 'stream name already in use with a different configuration')
+      }
+    })
+  }
+
+  updateStream(
+    before: StreamConfig,
+    after: StreamConfig,
+    fields: Fields = STREAM_FIELDS,
+  ): Promise<void> {
+    checkFirstSequence(before, after)
+    return explain(`Stream ${after.name}`, async () => {
+      this.checkStream(after, before, fields)
+      const fixed = this.findFixed('stream', before, after, STREAM_FIELDS)
+      if (fixed) throw toRefusal(INVALID_STREAM, `${fixed} cannot be changed`)
+      await this.place(after, before)
+    })
+  }
+
+  restoreStream(config: StreamConfig, consumers: number, size: RestoredSize): Promise<void> {
+    return explain(`Stream ${config.name}`, async () => {
+      checkRules(STREAM_RULES, config, this.version)
+      this.checkConsumerCount(config, consumers)
+      // Server 2.9 does not look at the size of the archive.
+      await this.place(config, undefined, this.isOld ? undefined : size)
+    })
+  }
+
+  deleteStream(name: string): void {
+    this.deleted.add(name)
+    this.room?.release(name)
+  }
+
+  /** Creates a consumer, or updates the one that has its name. */
+  saveConsumer(stream: string, config: ConsumerConfig): Promise<void> {
+    const name = config.name || config.durable_name || '(ephemeral)'
+    return explain(`Consumer ${stream} > ${name}`, async () => {
+      checkVersion(this.version, configNeeds(config, CONSUMER_FIELDS))
+      const parent = await this.findParent(stream)
+      if (!parent) return
+
+      const {consumers} = parent
+      this.checkConsumer(name, config, parent)
+      const before = consumers.get(name)
+      const fixed = before && this.findFixed('consumer', before, config, CONSUMER_FIELDS)
+      if (fixed) throw toRefusal(10012, `${fixed} cannot be changed`)
+      if (!before) this.checkConsumerCount(parent.config, consumers.size + 1)
+      consumers.set(name, config)
+    })
+  }
+
+  async deleteConsumer(stream: string, name: string): Promise<void> {
+    const parent = await this.findParent(stream)
+    parent?.consumers.delete(name)
+  }
+
+  private checkStream(config: StreamConfig, before: StreamConfig | undefined, fields: Fields) {
+    checkVersion(this.version, configNeeds(config, fields, before))
+    checkRules(STREAM_RULES, config, this.version)
+    if (exceeds(config.num_replicas, 1) && isSingleServer(this.api)) {
+      throw toRefusal(10074, 'replicas > 1 not supported in non-clustered mode')
+    }
+  }
+
+  private async place(config: StreamConfig, before: StreamConfig | undefined, size?: RestoredSize) {
+    const stored = listStoredSubjects(before)
+    for (const subject of listStoredSubjects(config).filter((one) => !stored.includes(one))) {
+      const owner = (await this.listOwners(subject)).find((name) => name !== config.name)
+      if (!owner) continue
+
+      const error = toRefusal(10065, 'subjects overlap with an existing stream')
+      error.message += `: ${subject} is already stored by stream ${owner}`
+      throw error
+    }
+
+    this.room?.take(config, !before, size)
+    this.planned.set(config.name, config)
+    if (!before) this.parents.set(config.name, {config, consumers: new Map()})
+  }
+
+  private async listOwners(subject: string): Promise<string[]> {
+    const existing = await look(`which stream stores ${subject}`, streamNames(this.api, subject))
+    const planned = [...this.planned.values()].filter((config) =>
+      listStoredSubjects(config).some((one) => overlap(one, subject)),
+    )
+    return [
+      ...(existing ?? []).filter((name) => !this.planned.has(name) && !this.deleted.has(name)),
+      ...planned.map(({name}) => name),
+    ]
+  }
+
+  private async findStream(name: string): Promise<StreamConfig | undefined> {
+    if (this.deleted.has(name)) return undefined
+    return (await look(`Stream ${name}`, ifFound(streamInfo(this.api, name))))?.config
+  }
+
+  /** Undefined if the stream cannot be read. */
+  private async findParent(stream: string): Promise<PlannedStream | undefined> {
+    const read = async (): Promise<PlannedStream> => {
+      const config = this.planned.get(stream) ?? (await streamInfo(this.api, stream)).config
+      const {items} = await listReachableConsumers(this.api, stream)
+      const own = items.filter(({config}) => !config.direct && !config.sourcing)
+      return {config, consumers: new Map(own.map(({name, config}) => [name, config]))}
+    }
+
+    const parent = this.parents.get(stream) ?? (await look(`the consumers of ${stream}`, read()))
+    if (parent) this.parents.set(stream, parent)
+    return parent
+  }
+
+  private checkConsumer(name: string, config: ConsumerConfig, parent: PlannedStream): void {
+    const {config: stream, consumers} = parent
+    const {isOld} = this
+    // Server 2.9 does not compare an updated consumer with the others.
+    const isExclusive = stream.retention === 'workqueue' && !(isOld && consumers.has(name))
+    const others = isExclusive ? [...consumers].filter(([other]) => other !== name) : []
+    const request = {config, stream, others: others.map(([, other]) => other)}
+    checkRules(CONSUMER_RULES, request, this.version)
+    if (isOld) checkRules(OLD_CONSUMER_RULES, request, this.version)
+
+    const limit = this.room?.findLimits(stream).max_ack_pending
+    if (exceeds(config.max_ack_pending, limit)) {
+      const description = `consumer max ack pending exceeds system limit of ${limit}`
+      throw toRefusal(10121, description, 'lower --max-pending to that limit')
+    }
+  }
+
+  private checkConsumerCount(stream: StreamConfig, count: number): void {
+    const limits = {
+      stream: stream.max_consumers,
+      account: this.room?.findLimits(stream).max_consumers,
+    }
+    for (const [owner, limit = 0] of Object.entries(limits)) {
+      if (!exceeds(count, limit)) continue
+
+      const hint = `the ${owner} allows ${counted(limit, 'consumer')} (max_consumers)`
+      throw toRefusal(10026, 'maximum consumers limit reached', hint)
+    }
+  }
+
+  private findFixed(kind: 'stream' | 'consumer', before: Json, after: Json, fields: Fields) {
+    return differences(before, after, fields).find((one) => isFixed(kind, one, this.version, after))
+      ?.field
+  }
+}
+
+const isSingleServer = ({connection: {info}, isForeign}: JetStreamApi): boolean =>
+  !isForeign && Boolean(info?.jetstream) && !info?.cluster
+
+/** Without a duplicate window in the request, the limits of the server choose one. */
+const isSame = (existing: StreamConfig, config: StreamConfig): boolean =>
+  differences(withoutServerMetadata(existing), deriveStream(config, existing), STREAM_FIELDS).every(
+    ({field}) => field === 'duplicate_window' && !config.duplicate_window,
+  )
+
+const explain = (title: string, check: () => Promise<void>): Promise<void> =>
+  withErrorPrefix(`${title} would be refused`, check())
+
+/** A user or an import of the API may allow a change, but not the requests that check it. */
+export async function look<T>(what: string, request: Promise<T>): Promise<T | undefined> {
+  try {
+    return await request
+  } catch (error) {
+    const isUnanswered = error instanceof CliError && error.exitCode === ExitCode.NoResponders
+    if (!isDenied(error) && !isOffline(error) && !isUnanswered) throw error
+    writeWarning(`The dry run has not checked ${what}: ${(error as Error).message}`)
+    return undefined
+  }
+}

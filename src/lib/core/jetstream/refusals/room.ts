@@ -1,0 +1,128 @@
+import {compareVersions} from '../../base/versions.ts'
+import {bytes, counted} from '../../output/human.ts'
+import {findStorageKind, findTier, lacksTier, SEE_LIMITS, sizeFlag} from '../account-limits.ts'
+import {type AccountInfo, listTiers, type Usage} from '../requirements.ts'
+import type {StreamConfig} from '../streams.ts'
+import {exceeds, toRefusal} from './refusal.ts'
+
+/** The bytes that a restore needs. */
+export type RestoredSize = {
+  /** What must be free of reservations, like a `max_bytes`. */
+  reserved: number
+  /** What is stored. */
+  stored: number
+}
+
+export const NOTHING_RESTORED: RestoredSize = {reserved: 0, stored: 0}
+
+/** Whether the streams of an account must be known to tell whether another one fits. */
+export const isLimited = (account: AccountInfo): boolean =>
+  [account, ...listTiers(account).map(([, tier]) => tier)].some(
+    ({limits}) =>
+      Number(limits?.max_storage) >= 0 ||
+      Number(limits?.max_memory) >= 0 ||
+      Number(limits?.max_streams) > 0,
+  )
+
+/** What the limits of an account leave for streams (`checkAllLimits` of the server). */
+export class AccountRoom {
+  private readonly account: AccountInfo
+  private readonly version: string
+  private readonly streams: Map<string, StreamConfig>
+  private readonly restored = new Map<StreamConfig, number>()
+
+  /** @param streams those of the account, if it `isLimited` */
+  constructor(account: AccountInfo, version: string, streams: StreamConfig[]) {
+    this.account = account
+    this.version = version
+    this.streams = new Map(streams.map((config) => [config.name, config]))
+  }
+
+  findLimits(config: StreamConfig): NonNullable<Usage['limits']> {
+    return findTier(this.account, config).limits ?? {}
+  }
+
+  release(name: string): void {
+    this.streams.delete(name)
+  }
+
+  /**
+   * Counts a new or changed stream for the following ones.
+   *
+   * @throws ApiError if it does not fit
+   */
+  take(config: StreamConfig, isNew: boolean, size = NOTHING_RESTORED): void {
+    const tier = findTier(this.account, config)
+    if (lacksTier(this.account, config)) {
+      throw toRefusal(10120, 'no JetStream default or applicable tiered limit present', SEE_LIMITS)
+    }
+
+    const others = [...this.streams.values()].filter(
+      (other) => other.name !== config.name && findTier(this.account, other) === tier,
+    )
+    const {max_streams: most = 0} = this.findLimits(config)
+    if (isNew && exceeds(others.length + 1, most)) {
+      const hint = `the account allows ${counted(most, 'stream')}: delete a stream or bucket`
+      throw toRefusal(10027, 'maximum number of streams reached', hint)
+    }
+
+    this.checkSettings(config)
+    const kind = findStorageKind(config)
+    const alike = others.filter((other) => findStorageKind(other) === kind)
+    this.checkBytes(config, alike, {...size, reserved: Math.max(size.reserved, isNew ? 1 : 0)})
+    this.streams.set(config.name, config)
+    this.restored.set(config, size.stored)
+  }
+
+  private checkSettings(config: StreamConfig): void {
+    const limits = this.findLimits(config)
+    const hint = `set ${sizeFlag(config)}; ${SEE_LIMITS}`
+    if (limits.max_bytes_required && Number(config.max_bytes ?? 0) <= 0) {
+      throw toRefusal(10113, 'account requires a stream config to have max bytes set', hint)
+    }
+    if (exceeds(config.max_bytes, limits[`${findStorageKind(config)}_max_stream_bytes`])) {
+      throw toRefusal(10122, 'stream max bytes exceeds account limit max stream bytes', hint)
+    }
+    if (exceeds(config.max_consumers, limits.max_consumers)) {
+      const lower = `lower --max-consumers to ${limits.max_consumers}, the limit of the account`
+      throw toRefusal(10026, 'maximum consumers limit reached', lower)
+    }
+  }
+
+  /** @param others the streams of the same tier and storage */
+  private checkBytes(config: StreamConfig, others: StreamConfig[], size: RestoredSize): void {
+    const kind = findStorageKind(config)
+    const tier = findTier(this.account, config)
+    const limit = Number(tier.limits?.[`max_${kind}`] ?? -1)
+    if (limit < 0) return
+
+    const refuse = (needed: number, free: number) =>
+      toRefusal(
+        kind === 'memory' ? 10028 : 10047,
+        `insufficient ${kind} resources available`,
+        limit === 0
+          ? `the account allows no ${config.storage ?? 'file'} storage: choose another one`
+          : `it needs ${bytes(needed)}, and ${bytes(Math.max(free, 0))} of ${bytes(limit)} are free; ${SEE_LIMITS}`,
+      )
+    const sum = (count: (other: StreamConfig) => number) =>
+      others.reduce((total, other) => total + count(other), 0)
+
+    // Without tiers, each replica counts. Server 2.10 counts only those of the other streams.
+    const isTiered = tier !== this.account
+    const countReplicas = (one: StreamConfig) => (isTiered ? 1 : one.num_replicas || 1)
+    const countsOwn = this.isOlder('2.10.0') || !this.isOlder('2.15.0')
+    const own = Math.max(Number(config.max_bytes ?? 0), size.reserved)
+    const needed = own * (countsOwn ? countReplicas(config) : 1)
+    const free = limit - sum((one) => Math.max(Number(one.max_bytes ?? 0), 0) * countReplicas(one))
+    if (needed > free) throw refuse(needed, free)
+    if (size.stored === 0) return
+
+    const used = Number(tier[kind] ?? 0) + sum((one) => this.restored.get(one) ?? 0)
+    const unused = limit * (isTiered ? config.num_replicas || 1 : 1) - used
+    if (size.stored > unused) throw refuse(size.stored, unused)
+  }
+
+  private isOlder(version: string): boolean {
+    return compareVersions(this.version, version) < 0
+  }
+}

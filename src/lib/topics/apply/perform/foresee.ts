@@ -1,0 +1,48 @@
+import {CliError} from '../../../core/base/errors.ts'
+import {ApiError, type JetStreamApi} from '../../../core/jetstream/api.ts'
+import {DryRun} from '../../../core/jetstream/refusals/dry-run.ts'
+import {formatAssetTitle} from '../config/defaults.ts'
+import type {Change, ConsumerChange, StreamChange} from '../plan/change.ts'
+import {inOrder} from './order.ts'
+import {toRehearsed} from './rehearse.ts'
+
+/** For a dry run: adds a `problem` to the changes that would fail, in the order of a real run. */
+export async function foreseeProblems(api: JetStreamApi, changes: Change[]): Promise<void> {
+  const dryRun = await DryRun.begin(api)
+  for (const {change, needed} of inOrder(changes)) {
+    if (change.forbidden || change.problem) continue
+
+    const failed = needed.find(({problem, forbidden}) => problem && !forbidden)
+    try {
+      if (failed) change.problem = `it needs ${formatAssetTitle(failed)}`
+      else if (change.kind === 'stream') await checkStream(dryRun, change)
+      else if (change.kind === 'consumer') await checkConsumer(dryRun, change)
+    } catch (error) {
+      if (!(error instanceof CliError) || api.connection.isClosed()) throw error
+      change.problem =
+        error instanceof ApiError ? `${error.description} (${error.errCode})` : error.message
+    }
+  }
+}
+
+async function checkStream(dryRun: DryRun, change: StreamChange): Promise<void> {
+  if (change.action === 'update') return dryRun.updateStream(change.before, change.after)
+  if (change.action === 'recreate') {
+    const temporary = toRehearsed(change.before, change.after)
+    await dryRun.createStream(temporary)
+    dryRun.deleteStream(temporary.name)
+  }
+
+  if (change.action !== 'create') dryRun.deleteStream(change.stream)
+  if (change.action !== 'delete') await dryRun.createStream({...change.after, sealed: false})
+}
+
+async function checkConsumer(dryRun: DryRun, change: ConsumerChange): Promise<void> {
+  const {stream, consumer} = change
+  if (change.action === 'delete' || change.action === 'recreate') {
+    await dryRun.deleteConsumer(stream, consumer)
+  }
+  if (change.action !== 'delete') {
+    await dryRun.saveConsumer(stream, {...change.after, name: consumer})
+  }
+}
