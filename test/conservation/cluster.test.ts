@@ -2,6 +2,8 @@ import {expect, test} from 'vitest'
 import {connectTo} from '../support/servers/client.ts'
 import {startSystem} from '../support/servers/system.ts'
 import {LINES} from './lines.ts'
+import {EVACUATIONS} from './obstacles.ts'
+import {findWrongPreview, runPreview} from './preview.ts'
 import {checkConservation} from './run.ts'
 
 test('in a cluster, no command deletes a message without saying so', async () => {
@@ -10,10 +12,14 @@ test('in a cluster, no command deletes a message without saying so', async () =>
     isCluster: true,
     lines,
     sample: 2,
+    more: EVACUATIONS,
     pairs: [['a work queue with waiting jobs', /^nats consumer edit .*--filter/]],
   })
 
   expect(runs.filter(({lost}) => lost > 0).map(({line}) => line)).toContain(lines[0])
+  expect(
+    runs.filter(({line}) => line.text.includes(' evacuate ')).map(({result}) => result.code),
+  ).toContain(0)
 })
 
 // The streams of a removed server do not respond, so they cannot be compared.
@@ -35,7 +41,12 @@ test('the only copy of a stream is not removed with its replica or server withou
   )
   expect((await client.api('STREAM.INFO.SINGLE')).state.messages).toBe(100)
 
-  const {stderr, code} = await system.nats(`server cluster peer-remove ${leader} --force`)
+  const removal = `server cluster peer-remove ${leader} --force`
+  const preview = await runPreview((flags) => system.nats(`${removal} ${flags}`))
+  const removed = await system.nats(removal)
+  expect(findWrongPreview(preview, removed, 100)).toBeUndefined()
+
+  const {stderr, code} = removed
   expect(stderr).toContain(
     `WARNING: Stream SINGLE of account APP: its only copy is on ${leader}, with 100 messages`,
   )

@@ -1,4 +1,4 @@
-import {writeFileSync} from 'node:fs'
+import {mkdirSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {writeExampleFiles} from '../support/fixtures/examples.ts'
 import {type Command, commands, listExamples, typed} from '../support/program/build.ts'
@@ -130,12 +130,18 @@ const FILES = {
   'filter.yaml':
     'streams: [{name: ORDERS, consumers: [{name: DISPATCH, filter_subject: orders.eu}]}]',
   'recreate.yaml': 'streams: [{name: ORDERS, storage: memory}]',
+  'two.yaml':
+    'streams: [{name: ONE, max_bytes: 60000}, {name: TWO, max_bytes: 60000, sources: [{name: ONE}]}]',
+  'consumers.yaml': 'streams: [{name: JOBS, consumers: [{name: ONE}, {name: TWO}]}]',
+  'protected.yaml': 'streams: [{name: ORDERS, max_msgs: 99, prevent_update: true}]',
+  'large/file': 'x'.repeat(200_000),
   'orders-plan.yaml': 'stages: [{name: a, jobs: [{kind: pub, subject: orders.new, msgs: 3}]}]',
 }
 
 /** Writes the files that the lines name, except the backups. */
 export function writeFiles(home: string, url: string): void {
   writeExampleFiles(home, url)
+  mkdirSync(join(home, 'large'))
   for (const [name, text] of Object.entries(FILES)) writeFileSync(join(home, name), text)
 }
 
@@ -180,14 +186,23 @@ function createLines(command: Command): string[] {
   }
 
   const variants = VARIANTS.filter((variant) => knowsFlags(command, variant))
-  const lines = [`nats ${base}`, ...variants.map((variant) => `nats ${base} ${variant}`), ...extra]
-  // The last line is the one that is most likely to delete something.
-  return 'dry-run' in command.flags ? [...lines, `${lines.at(-1)} --dry-run`] : lines
+  return [`nats ${base}`, ...variants.map((variant) => `nats ${base} ${variant}`), ...extra]
 }
 
 export const LINES: Line[] = commands
   .filter((command) => !NOT_RUN.test(typed(command)))
   .flatMap((command) => createLines(command).map((text) => ({command, text})))
+
+export const hasDryRun = ({command, text}: Line): boolean =>
+  'dry-run' in command.flags &&
+  !text.includes('--dry-run') &&
+  !/^nats kv (import|purge .*--ttl)/.test(text)
+
+/** @param words those after `nats` */
+export function toLine(words: string): Line {
+  const command = commands.findLast((one) => `${words} `.startsWith(`${typed(one)} `))
+  return {command: command!, text: `nats ${words}`}
+}
 
 /** The impact that the help declares for a line. */
 export function findImpact({command: {impact, impactOfFlags = {}}, text}: Line): string {

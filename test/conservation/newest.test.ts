@@ -1,9 +1,24 @@
 import {expect, test} from 'vitest'
-import {typed} from '../support/program/build.ts'
+import {commands, typed} from '../support/program/build.ts'
 import {findImpact, LINES} from './lines.ts'
+import {LOCAL_LINES, RESUMING} from './obstacles.ts'
+import {isAccepted} from './preview.ts'
 import {checkConservation, type Run, usesStreams} from './run.ts'
 
 const names = (runs: Run[]) => [...new Set(runs.map(({line}) => typed(line.command)))].sort()
+
+/** A single server only refuses these. The files in test/ have the dry runs before real ones. */
+const NEED_OTHER_SERVERS = {
+  'auth account push': 'commands/auth/push.test.ts',
+  'consumer cluster evacuate': 'conservation/cluster.test.ts',
+  'kv import': 'sessions/kv-export.md',
+  'server cluster evacuate': 'commands/server/evacuate.test.ts',
+  'server cluster peer-remove': 'conservation/cluster.test.ts',
+  'server cluster rescue': 'commands/server/evacuate.test.ts',
+  'stream cluster cancel-move': 'commands/server/evacuate.test.ts',
+  'stream cluster evacuate': 'conservation/cluster.test.ts',
+  'stream cluster peer-remove': 'conservation/cluster.test.ts',
+}
 
 const isUsageError = ({result, requests}: Run) =>
   result.code === 2 &&
@@ -14,6 +29,7 @@ test('no command deletes a message without saying so, and reading commands chang
   const runs = await checkConservation({
     lines: LINES,
     sample: 6,
+    more: RESUMING,
     pairs: [
       [
         'an interest stream with unwanted messages',
@@ -36,4 +52,14 @@ test('no command deletes a message without saying so, and reading commands chang
     'server cluster peer-remove',
     'stream cluster peer-remove',
   ])
+
+  // Each command with --dry-run needs a line whose dry run is accepted, and is then compared with the
+  // real run: add one to lines.ts or obstacles.ts.
+  const compared = names(runs.filter(({preview}) => preview && isAccepted(preview.text)))
+  const uncompared = commands
+    .filter(({flags}) => 'dry-run' in flags)
+    .map((command) => typed(command))
+    .filter((name) => !compared.includes(name))
+    .filter((name) => !LOCAL_LINES.some(([line, code]) => line.startsWith(name) && code === 0))
+  expect(uncompared).toEqual(Object.keys(NEED_OTHER_SERVERS))
 })

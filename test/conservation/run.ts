@@ -1,5 +1,4 @@
 import {cpSync} from 'node:fs'
-import {join} from 'node:path'
 import {isDeepStrictEqual} from 'node:util'
 import {expect} from 'vitest'
 import {forEachConcurrently} from '../../src/lib/core/base/concurrent.ts'
@@ -12,7 +11,8 @@ import {type Client, connectTo} from '../support/servers/client.ts'
 import {startCluster, startServer, type TestServer} from '../support/servers/server.ts'
 import {SYSTEM} from '../support/servers/system.ts'
 import type {ServerVersion} from '../support/servers/versions.ts'
-import {findImpact, LINES, type Line, writeFiles} from './lines.ts'
+import {SAVED_MESSAGES, writeBackups} from './backups.ts'
+import {findImpact, hasDryRun, LINES, type Line, writeFiles} from './lines.ts'
 import {
   changeLeaders,
   compare,
@@ -21,17 +21,19 @@ import {
   settle,
   takeSnapshot,
 } from './messages.ts'
+import {findWrongPreview, type Preview, runPreview} from './preview.ts'
 import {createShape, FULL_INTEREST, SHAPES, type Shape} from './shapes.ts'
 
 // Runs command lines on streams of every shape, and compares the stored messages before and after.
 // A message may only be gone if the output announced at least that many. A reading command changes
-// nothing.
+// nothing, and neither does a dry run, which tells whether the real run fails or loses messages.
 
 /** `CONSERVATION=all` runs every line on every shape instead of a sample. */
 const IS_COMPLETE = process.env.CONSERVATION === 'all'
 /** The number of cases whose streams exist at the same time in such a run. */
 const ROUND = 150
 const CONCURRENCY = 3
+const NO_LIMITS = 'enabled'
 
 /** Requests that change nothing, except for a temporary consumer. */
 const READING = new RegExp(
@@ -63,8 +65,14 @@ const WITHOUT_STREAMS =
 export const usesStreams = ({text}: Line): boolean =>
   !WITHOUT_STREAMS.test(text) && !SYSTEM.test(`${text} `)
 
-type Case = {line: Line; shape: Shape; replicas: number}
-export type Run = Case & {result: Result; requests: string[]; lost: number}
+export type Case = {line: Line; shape: Shape; replicas: number; skipsDryRun?: boolean}
+export type Run = Case & {
+  result: Result
+  requests: string[]
+  preview?: Preview
+  previewRequests: string[]
+  lost: number
+}
 
 /**
  * An account with streams, and the lines that ran in it. Only the last one can have sent a change.
@@ -80,12 +88,14 @@ type Options = {
   sample: number
   /** Lines that run on a certain shape, besides these. */
   pairs?: [shape: string, line: RegExp][]
+  /** Further lines with their own shapes. */
+  more?: Case[]
 }
 
 /** Runs the lines, and expects that none of them breaks a rule. */
 export async function checkConservation(options: Options): Promise<Run[]> {
   const cases = selectCases(options)
-  const lab = await Lab.start(options, cases.length)
+  const lab = await Lab.start(options, cases)
   const disruptive = cases.filter(({line}) => DISRUPTIVE.test(line.text))
 
   const others = cases.filter((one) => !disruptive.includes(one))
@@ -120,10 +130,17 @@ async function removeStreams({client}: World): Promise<void> {
   await client.nc.close()
 }
 
-function selectCases({version, isCluster, lines, sample, pairs = []}: Options): Case[] {
+function selectCases({version, isCluster, lines, sample, pairs = [], more = []}: Options): Case[] {
   const {below} = generator(lines.length + sample)
   const candidates = LINES.filter(usesStreams)
-  const cases = lines.map((line) => ({line, shape: FULL_INTEREST, replicas: 1}))
+  // To save time, old servers get the dry runs of only the other cases.
+  const skipsDryRun = version !== undefined && !IS_COMPLETE
+  const cases: Case[] = lines.map((line) => ({
+    line,
+    shape: FULL_INTEREST,
+    replicas: 1,
+    skipsDryRun,
+  }))
 
   for (const shape of SHAPES.filter(({since}) => !since || version !== '2.9')) {
     const chosen = IS_COMPLETE
@@ -136,44 +153,40 @@ function selectCases({version, isCluster, lines, sample, pairs = []}: Options): 
     )
   }
 
-  return cases
+  return [...cases, ...more]
 }
 
 /** Servers with an account for each case. */
 class Lab {
   private readonly server: TestServer
   private readonly backups = temporaryFolder()
-  private accounts = 0
+  /** The unused accounts, by their limits. */
+  private readonly accounts: {name: string; limits: string}[]
 
-  private constructor(server: TestServer) {
+  private constructor(server: TestServer, accounts: Lab['accounts']) {
     this.server = server
+    this.accounts = accounts
   }
 
-  static async start({version, isCluster}: Options, cases: number): Promise<Lab> {
-    const names = Array.from({length: cases + 1}, (_, i) => `A${i + 1}`)
-    const accounts = names.map(
-      (name) => `${name} {jetstream: enabled, users: [{user: ${name}, password: p}]}`,
+  static async start({version, isCluster}: Options, cases: Case[]): Promise<Lab> {
+    const accounts = [NO_LIMITS, ...cases.map(({shape}) => shape.limits ?? NO_LIMITS)].map(
+      (limits, i) => ({name: `A${i + 1}`, limits}),
     )
-    const config = `system_account: SYS, accounts {SYS {users: [{user: SYS, password: p}]}, ${accounts.join('\n')}}`
+    const blocks = accounts.map(
+      ({name, limits}) => `${name} {jetstream: ${limits}, users: [{user: ${name}, password: p}]}`,
+    )
+    const config = `system_account: SYS, accounts {SYS {users: [{user: SYS, password: p}]}, ${blocks.join('\n')}}`
     const [server] = isCluster
       ? await startCluster(3, {version, config})
       : [await startServer({version, config, jetstream: true})]
-    const lab = new Lab(server!)
-    await lab.createBackup()
+    const lab = new Lab(server!, accounts)
+    await writeBackups(lab.backups, login(server!.url, lab.takeAccount()))
     return lab
   }
 
-  /** The backup of a stream that has a work queue as its source. */
-  private async createBackup(): Promise<void> {
-    const url = login(this.server.url, `A${++this.accounts}`)
-    await (await connectTo(url)).createStream('QUEUE_COPY', {sources: [{name: 'JOBS'}]})
-    const {code, stderr} = await nats.on(() => url)([
-      'stream',
-      'backup',
-      'QUEUE_COPY',
-      join(this.backups, 'QUEUE_COPY'),
-    ])
-    expect({code, stderr}).toMatchObject({code: 0})
+  private takeAccount(wanted = NO_LIMITS): string {
+    const index = this.accounts.findIndex(({limits}) => limits === wanted)
+    return this.accounts.splice(index, 1)[0]!.name
   }
 
   /** Cases share an account as long as they have only read. */
@@ -195,7 +208,7 @@ class Lab {
   }
 
   private async createWorld({shape, replicas}: Case): Promise<World> {
-    const account = `A${++this.accounts}`
+    const account = this.takeAccount(shape.limits)
     const client = await connectTo(login(this.server.url, account))
     await createShape(client, shape, replicas)
     const {cluster} = await client.api('STREAM.INFO.ORDERS')
@@ -209,7 +222,10 @@ class Lab {
     }
   }
 
-  /** Runs a line through a proxy that records the subjects of its messages. */
+  /**
+   * Runs a line through a proxy that records the subjects of its messages, after its dry run if it
+   * has one.
+   */
   private async runLine(one: Case, {account, leader}: World): Promise<Run> {
     const sent: Buffer[] = []
     const proxy = await startProxy(this.server, (client, upstream) => {
@@ -223,22 +239,34 @@ class Lab {
       .replace(' URL', ` ${url}`)
     const home = temporaryFolder()
     writeFiles(home, url)
-    cpSync(this.backups, join(home, 'backups'), {recursive: true})
+    if (/backup|restore/.test(text)) cpSync(this.backups, home, {recursive: true})
 
     const options = {home, cwd: home, env: {EDITOR: 'true'}}
     const program = nats.on(() => url)
-    const running = SIMPLE.test(text)
-      ? program.start(splitWords(text).slice(1), options)
-      : program.startShell(text, options)
+    const start = (line: string) =>
+      SIMPLE.test(line)
+        ? program.start(splitWords(line).slice(1), options)
+        : program.startShell(line, options)
+
+    const isPreviewed = hasDryRun(one.line) && !one.skipsDryRun
+    const preview = isPreviewed
+      ? await runPreview((flags) => start(`${text} ${flags}`).done)
+      : undefined
+    const previewRequests = listPublished(sent.splice(0))
+
+    const running = start(text)
     const mayBeEndless = findImpact(one.line) === 'reads' || ENDLESS.test(text)
     if (mayBeEndless) await interruptWhenIdle(running, sent)
     const result = await running.done
-
-    const published = Buffer.concat(sent)
-      .toString('latin1')
-      .matchAll(/(?:^|\r\n)H?PUB (\S+)/g)
-    return {...one, result, requests: [...published].map(([, subject]) => subject!), lost: 0}
+    return {...one, result, requests: listPublished(sent), preview, previewRequests, lost: 0}
   }
+}
+
+function listPublished(sent: Buffer[]): string[] {
+  const published = Buffer.concat(sent)
+    .toString('latin1')
+    .matchAll(/(?:^|\r\n)H?PUB (\S+)/g)
+  return [...published].map(([, subject]) => subject!)
 }
 
 const login = (url: string, user: string) => url.replace('://', `://${user}:p@`)
@@ -263,7 +291,18 @@ async function findFaults({client, before, runs}: World): Promise<string[]> {
     .filter(({result}) => /\n +at /.test(result.stderr))
     .map((run) => `${run.line.text}: ${run.result.stderr}`)
 
+  const checkPreviews = (lost: number) => {
+    for (const run of runs) {
+      const changes = run.previewRequests.filter((subject) => !READING.test(subject))
+      const wrong =
+        run.preview && findWrongPreview(run.preview, run.result, run === last ? lost : 0)
+      if (changes.length > 0) faults.push(`${run.line.text}: the dry run sent ${changes}`)
+      if (wrong) faults.push(`${run.line.text} ${where}: the dry run ${wrong}`)
+    }
+  }
+
   if (findImpact(last.line) === 'reads') {
+    checkPreviews(0)
     for (const {line, requests} of runs) {
       // The message of `trace` has a header with which servers do not deliver it.
       const changes = requests.filter(
@@ -284,19 +323,28 @@ async function findFaults({client, before, runs}: World): Promise<string[]> {
   }
 
   const {stdout, stderr} = last.result
-  let unexplained = 0
+  let unexplained = countUnrestored(before, after)
+  last.lost = unexplained
   for (const {lost, received} of compare(before, after)) {
     const unseen = lost.filter(({data = ''}) => !(data && stdout.includes(atob(data))))
     if (!(publishesForUser(last.line) && received > 0)) unexplained += unseen.length
     last.lost += lost.length
   }
 
+  checkPreviews(unexplained)
   const announced = countAnnounced(`${stdout}\n${stderr}`)
   if (unexplained > announced) {
     faults.push(`${last.line.text} ${where}: ${unexplained} lost, ${announced} announced`)
   }
 
   return faults
+}
+
+/** The messages of backups that restored streams lack. */
+function countUnrestored(before: Snapshot, after: Snapshot): number {
+  return [...after]
+    .filter(([name]) => name in SAVED_MESSAGES && !before.has(name))
+    .reduce((sum, [name, {messages}]) => sum + SAVED_MESSAGES[name]! - messages.length, 0)
 }
 
 /** Limits apply to the messages that a user publishes as they do to those of any client. */

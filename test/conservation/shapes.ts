@@ -12,10 +12,16 @@ export type Shape = {
   copy?: object
   /** Of the consumer DISPATCH. */
   filter?: string
+  /** Of the consumer IDLE. */
+  idle?: object
   /** Revisions that the bucket keeps of a key. The key `app.theme` was set three times. */
   history?: number
   /** Whether ORDERS gets retention `interest` at the end, and DISPATCH reads only `orders.new`. */
   hasUnwanted?: boolean
+  /** The JetStream limits of the account, as in the configuration of a server. */
+  limits?: string
+  /** Settings that all streams get when they have their messages. */
+  later?: object
   /** The oldest server that has it. */
   since?: '2.10'
 }
@@ -69,11 +75,16 @@ export async function createShape(client: Client, shape: Shape, replicas: number
     createJobs(client),
     createBuckets(client, shape),
   ])
+  if (!shape.later) return
+
+  for (const {config} of (await client.api('STREAM.LIST')).streams) {
+    await client.api(`STREAM.UPDATE.${config.name}`, {...config, ...shape.later})
+  }
 }
 
 async function createOrders(
   client: Client,
-  {config, copy, hasUnwanted, filter = hasUnwanted ? 'orders.new' : undefined}: Shape,
+  {config, copy, idle: more, hasUnwanted, filter = hasUnwanted ? 'orders.new' : undefined}: Shape,
   replicas: number,
 ): Promise<void> {
   const {api, createStream, store} = client
@@ -96,7 +107,12 @@ async function createOrders(
 
   // The consumers of a work queue cannot overlap.
   if (!('retention' in config && config.retention === 'workqueue')) {
-    const idle = {durable_name: 'IDLE', ack_policy: 'explicit', filter_subject: 'orders.none'}
+    const idle = {
+      durable_name: 'IDLE',
+      ack_policy: 'explicit',
+      filter_subject: 'orders.none',
+      ...more,
+    }
     await api('CONSUMER.CREATE.ORDERS.IDLE.orders.none', {stream_name: 'ORDERS', config: idle})
   }
 

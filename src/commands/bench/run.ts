@@ -1,7 +1,11 @@
+import {describeError, Exit, ExitCode} from '../../lib/core/base/errors.ts'
 import {Args, examples, Flags, force, textFlag} from '../../lib/core/flags/flags.ts'
+import {reportForecasts} from '../../lib/core/jetstream/loss/announcement.ts'
+import {addLosses, isLoss, type Loss} from '../../lib/core/jetstream/loss/loss.ts'
 import {BenchCommand} from '../../lib/topics/bench/command.ts'
 import {forReport, groupResults} from '../../lib/topics/bench/compare/compare.ts'
 import {agentFlags} from '../../lib/topics/bench/flags.ts'
+import type {BenchmarkPlan} from '../../lib/topics/bench/kinds/index.ts'
 import {checkStreams} from '../../lib/topics/bench/plan-file/check-streams.ts'
 import {
   loadPlan,
@@ -30,7 +34,9 @@ export default class BenchRun extends BenchCommand {
     }),
   }
   static override flags = {
-    'dry-run': Flags.boolean({summary: 'Show the stages and jobs without running them'}),
+    'dry-run': Flags.boolean({
+      summary: 'Show the jobs without running them; the exit code is 10 if they delete messages',
+    }),
     html: textFlag('FILE', 'Save a report with charts as a single HTML page'),
     force,
     ...agentFlags,
@@ -51,20 +57,25 @@ export default class BenchRun extends BenchCommand {
     const stages = selectStages(plan.stages, flags.stage)
     checkStreams(stages)
     const reports = openReports({html: flags.html}, this.warn)
+    const plans = stages.flatMap(({jobs}) => jobs.map((job) => job.plan))
     if (flags['dry-run']) {
       this.log(() => renderPlanFile({...plan, stages}))
-      return {
+      const loss = await this.previewLoss(plans)
+      const result = {
         name: plan.name,
         stages: stages.map(({name, jobs}) => ({
           name,
           jobs: jobs.map((job) => ({name: job.name, plan: job.plan})),
         })),
+        /** Number of messages that would be deleted. */
+        messages: loss?.messages,
       }
+      if (loss && isLoss(loss)) throw new Exit(ExitCode.Different, result)
+      return result
     }
 
     const {runStages} = await import('../../lib/topics/bench/plan-file/run.ts')
     const host = await this.host(flags)
-    const plans = stages.flatMap(({jobs}) => jobs.map((job) => job.plan))
     const announcement = await this.announcePlans(plans, flags)
 
     const {results, failure} = await runStages(stages, {...host, announcement}, this.notice)
@@ -80,5 +91,21 @@ export default class BenchRun extends BenchCommand {
 
     if (failure) throw failure
     return results
+  }
+
+  /** Undefined without a server, which is not needed to look at a plan. */
+  private async previewLoss(plans: BenchmarkPlan[]): Promise<Loss | undefined> {
+    try {
+      await this.connect()
+    } catch (error) {
+      const {exitCode, message} = describeError(error)
+      if (exitCode !== ExitCode.Unreachable) throw error
+      this.warn(`The dry run has not checked streams and buckets: ${message}`)
+      return undefined
+    }
+
+    const {forecasts = []} = (await this.forecastPlans(plans, {'dry-run': true})).plan
+    reportForecasts(forecasts, {warn: this.warn, notice: this.notice})
+    return addLosses(forecasts.map(({loss}) => loss))
   }
 }

@@ -25,7 +25,14 @@ import {
 
 /** A dead letter to delete, with the stream of its message if that is deleted, too. */
 type Item = {letter: Letter; origin?: LetterOrigin; held?: RemovalTarget}
-type Dropped = {planned: number; deleted: number; messages_deleted: number; dry_run?: true}
+type Dropped = {
+  planned: number
+  deleted: number
+  messages_deleted: number
+  /** With --dry-run and --messages: the messages that would be deleted. */
+  messages_planned?: number
+  dry_run?: true
+}
 
 export default class DeadLettersDrop extends NatsCommand {
   readonly impact = 'deletes'
@@ -82,7 +89,14 @@ export default class DeadLettersDrop extends NatsCommand {
       )
     }
 
-    if (flags['dry-run']) return this.changes.preview(`delete ${describe(items)}`, result)
+    if (flags['dry-run']) {
+      const messages = flags.messages ? toMessageTargets(items).length : undefined
+      return this.changes.preview(`delete ${describe(items)}`, {
+        ...result,
+        messages_planned: messages,
+      })
+    }
+
     const streams = [...toMessageTargets(items), ...toLetterTargets(api, items)].map(
       ({stream}) => stream,
     )

@@ -26,6 +26,7 @@ import {
   describeOriginals,
   describeOthers,
   describePlan,
+  describeSkipped,
   describeUnresolved,
   listProblems,
   listRefused,
@@ -93,11 +94,13 @@ Nothing is published if a stream would drop a copy, or delete unprocessed messag
     this.announcePlan(plan, missing, hasStores)
     const isChange = plan.copies.length + plan.earlier.length > 0
     if (flags['dry-run']) {
-      return this.changes.preview(
-        `publish ${describePlan(plan, to)}`,
-        toResult(plan, missing),
-        isChange,
-      )
+      const effect = `publish ${describePlan(plan, to)}`
+      const planned = toResult(plan, missing)
+      const failure = describeSkipped(plan, missing, 0, {...planned, dry_run: true})
+      if (!failure) return this.changes.preview(effect, planned, isChange)
+
+      this.log(`Would ${effect}`)
+      throw failure
     }
 
     const description = describePlan(plan, to)

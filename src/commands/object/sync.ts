@@ -19,6 +19,7 @@ import {
   type SyncPlan,
   summarize,
 } from '../../lib/topics/object/sync.ts'
+import {findRefused} from '../../lib/topics/object/sync-check.ts'
 
 export default class ObjectSync extends NatsCommand<
   Pick<SyncAction, 'action' | 'name' | 'size'> & {dry_run?: boolean; error?: string}
@@ -82,13 +83,14 @@ Symbolic links are skipped. Objects whose names lead out of the folder are not d
         this.log(`${isDry ? 'would ' : ''}${what} ${name} (${bytes(size)})`)
       } else {
         failed++
-        this.warn(`Failed: ${what} ${name}: ${problem}`)
+        this.warn(`${isDry ? 'Would fail' : 'Failed'}: ${what} ${name}: ${problem}`)
       }
     }
 
     if (isDry) {
+      const refused = down ? undefined : await findRefused(api, bucket, plan.actions)
       for (const action of plan.actions) {
-        report(action, 'problem' in action ? action.problem : undefined)
+        report(action, 'problem' in action ? action.problem : refused?.get(action))
       }
     } else {
       const question = this.listDeletions(plan, noun, place, flags)

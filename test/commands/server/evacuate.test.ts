@@ -160,6 +160,7 @@ describe('a cluster of four', () => {
     await server('N4').kill()
     await client.api('STREAM.UPDATE.BACK', {...config, placement: {tags: ['az:N4']}})
 
+    expect((await system.app('stream cluster cancel-move BACK --dry-run')).code).toBe(10)
     const {stdout} = await system.app('stream cluster cancel-move BACK --force --json')
     expect(JSON.parse(stdout)).toEqual({stream: 'BACK', cancelled: true, peers: ['N1']})
     expect(findMismatches('stream:cluster:cancel-move', stdout)).toEqual([])
@@ -174,6 +175,7 @@ describe('a cluster of four', () => {
     await system.nats.fails(`${rescue} --force`, 2, 'pass --quorum 2')
     await system.nats.fails(`${rescue} --quorum 3 --force`, 2, 'give a number from 1 to 2')
 
+    expect((await system.nats(`${rescue} --quorum 2 --dry-run`)).code).toBe(10)
     const {stdout, code} = await system.nats(`${rescue} --quorum 2 --force`)
     expect(code).toBe(0)
     expect(stdout).toContain('Server "N1" now requires 2 quorum size (was 3)')

@@ -65,6 +65,24 @@ test('failed jobs of a work queue in a cluster are kept, or nothing is restored'
   expect((await inCluster('stream cat JOBS --raw')).stdout).toBe(numbers(2))
 })
 
+test.each([
+  ['workqueue', {max_deliver: 5}],
+  ['interest', {}],
+])('a message that awaits its acknowledgement is not lost: %s', async (retention, config) => {
+  const name = `PENDING_${retention}`
+  await client.createStream(name, {retention})
+  await addConsumer(client, name, 'C', {ack_wait: 3600e9, ...config})
+  await client.storeNumbers(`${name.toLowerCase()}.a`, 3)
+  await nats(`consumer next ${name} C --count 2 --no-ack`)
+  await nats(`backup stream ${name} ${name}`)
+  await client.api(`STREAM.DELETE.${name}`)
+
+  const {stdout, stderr} = await nats(`backup restore stream ${name} --dry-run --json`)
+  expect({stderr, ...JSON.parse(stdout)}).toMatchObject({stderr: '', messages: 0})
+  expect((await nats(`backup restore stream ${name}`)).code).toBe(0)
+  expect((await readInfo(client, name)).state.messages).toBe(3)
+})
+
 test('an interest stream without its consumers announces the loss of its messages', async () => {
   await client.createStream('WANTED', {retention: 'interest'})
   await addConsumer(client, 'WANTED', 'C')
@@ -154,6 +172,24 @@ describe('the backup of an account in a cluster', async () => {
     const {stderr, code} = await restore('--replicas 1 --skip-existing')
     expect(code).toBe(8)
     expect(stderr).toMatch(/"B" already exists, and is incomplete.*nats stream rm B/s)
+  })
+
+  test.each([{keep: 1}, {}])('nor when its oldest messages are gone: %j', async (purge) => {
+    await local.api('STREAM.PURGE.B', purge)
+
+    const {stderr, code} = await restore('--replicas 1 --skip-existing')
+    expect([code, stderr]).toEqual([8, expect.stringContaining('is incomplete')])
+  })
+
+  test('skips a complete stream without its oldest messages, and warns about a new one', async () => {
+    await local.api('STREAM.PURGE.A', {keep: 1})
+    await local.api('STREAM.DELETE.B')
+    await local.createStream('B')
+    await local.storeNumbers('b.x', 1)
+
+    const {stderr, code} = await restore('--replicas 1 --skip-existing')
+    expect(code).toBe(0)
+    expect(stderr.match(/Stream \w lacks the messages/g)).toEqual(['Stream B lacks the messages'])
   })
 
   test('can be validated and shown', async () => {

@@ -24,7 +24,7 @@ export default class ServerAccountPurge extends NatsCommand {
   }
   static override flags = confirmation
 
-  /** `streams` is the number of deleted streams. */
+  /** `streams` is the number of deleted streams. `--dry-run` also prints their `messages`. */
   async run() {
     const {args, flags} = await this.parse(ServerAccountPurge)
     const {account} = args
@@ -46,6 +46,7 @@ export default class ServerAccountPurge extends NatsCommand {
         account,
         initiated: true,
         streams: streams.size,
+        messages: total('messages'),
       })
     }
 

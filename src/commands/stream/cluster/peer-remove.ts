@@ -3,7 +3,7 @@ import {quoteForShell} from '../../../lib/core/base/text.ts'
 import {NatsCommand} from '../../../lib/core/command.ts'
 import {Args, confirmation, examples, override, yes} from '../../../lib/core/flags/flags.ts'
 import {listPeers} from '../../../lib/core/jetstream/cluster-info.ts'
-import type {LossPlan} from '../../../lib/core/jetstream/loss/announcement.ts'
+import type {LossPlan, LossRecord} from '../../../lib/core/jetstream/loss/announcement.ts'
 import {forecastRemovedReplica} from '../../../lib/core/jetstream/loss/replicas.ts'
 import {removeReplica} from '../../../lib/core/jetstream/loss/requests.ts'
 import {explainNoReplacement} from '../../../lib/core/jetstream/move/evacuate.ts'
@@ -13,7 +13,12 @@ import {pickName} from '../../../lib/core/output/ask.ts'
 import {counted} from '../../../lib/core/output/human.ts'
 import {isInputTerminal} from '../../../lib/core/output/terminal.ts'
 
-type Removed = {stream: string; peer: string; removed: boolean; dry_run?: boolean}
+type Removed = Partial<LossRecord> & {
+  stream: string
+  peer: string
+  removed: boolean
+  dry_run?: boolean
+}
 
 export default class StreamClusterPeerRemove extends NatsCommand {
   readonly impact = 'deletes'

@@ -4,6 +4,7 @@ import {quoteForShell} from '../../core/base/text.ts'
 import {NatsCommand} from '../../core/command.ts'
 import {globalFlags} from '../../core/flags/flags.ts'
 import type {Announcement, LossFlags} from '../../core/jetstream/loss/announcement.ts'
+import {reportForecasts} from '../../core/jetstream/loss/announcement.ts'
 import {counted, duration, number} from '../../core/output/human.ts'
 import {RateBar} from '../../core/output/progress.ts'
 import {createPlan, unusedFlags} from './create-plan.ts'
@@ -128,6 +129,22 @@ export abstract class BenchCommand extends NatsCommand {
     }
   }
 
+  /** @throws with --dry-run, the error with which a benchmark would end */
+  protected async forecastPlans(plans: BenchmarkPlan[], {'dry-run': isDry}: LossFlags) {
+    const api = await this.jetstream()
+    const {forecastBenchmarks} = await import('./setup/loss.ts')
+    const forecast = await forecastBenchmarks(api, plans, isDry)
+    if (!isDry) return forecast
+
+    const {checkBenchmarks} = await import('./setup/check.ts')
+    await checkBenchmarks(api, plans).catch((error) => {
+      // A benchmark can purge its stream before it fails.
+      reportForecasts(forecast.plan.forecasts ?? [], {warn: this.warn, notice: this.notice})
+      throw error
+    })
+    return forecast
+  }
+
   /**
    * Announces what benchmarks do to data that no benchmark created. Purging that needs --force
    * without a terminal.
@@ -135,12 +152,7 @@ export abstract class BenchCommand extends NatsCommand {
    * @throws as announceLoss
    */
   protected async announcePlans(plans: BenchmarkPlan[], flags: LossFlags): Promise<Announcement> {
-    const {forecastBenchmarks} = await import('./setup/loss.ts')
-    const {plan, ownPurges} = await forecastBenchmarks(
-      await this.jetstream(),
-      plans,
-      flags['dry-run'],
-    )
+    const {plan, ownPurges} = await this.forecastPlans(plans, flags)
     const announcement = await this.changes.announceLoss(plan, flags)
     for (const purge of ownPurges) this.changes.reportDeletion(`Purging ${purge}`)
     return announcement

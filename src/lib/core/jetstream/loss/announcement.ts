@@ -41,7 +41,7 @@ export type LossPlan = {
   asks?: 'always' | 'on a terminal'
   /** The flag that answers the question, unless it is --force. */
   flag?: string
-  /** The JSON output of --dry-run. */
+  /** The JSON output of --dry-run, besides the loss if there is one. */
   result?: object
 }
 
@@ -70,11 +70,17 @@ export function reportForecasts(
 }
 
 /** The loss in JSON, with the names that `diff` uses. */
-export function toLossRecord({messages, estimated, positions}: Loss): LossRecord {
-  return {messages, estimated: estimated !== undefined, positions}
+export function toLossRecord({messages, estimated, positions, later}: Loss): LossRecord {
+  return {messages, estimated: estimated !== undefined, positions, later}
 }
 
-export type LossRecord = {messages: Integer; estimated: boolean; positions: number}
+export type LossRecord = {
+  messages: Integer
+  estimated: boolean
+  positions: number
+  /** The messages that are deleted at most when inactive consumers are. */
+  later?: Integer
+}
 
 /**
  * Proof that the user knows what some streams will lose. Every request that can remove something
@@ -101,7 +107,8 @@ export class Announcement {
 
     if (flags['dry-run']) {
       reporter.log(`Would ${effect}`)
-      throw new Exit(ExitCode.Different, {...(plan.result ?? toLossRecord(loss)), dry_run: true})
+      const record = plan.result && !isLoss(loss) ? {} : toLossRecord(loss)
+      throw new Exit(ExitCode.Different, {...record, ...plan.result, dry_run: true})
     }
 
     const isAsking =

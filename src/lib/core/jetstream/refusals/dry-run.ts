@@ -135,8 +135,16 @@ export class DryRun {
   private checkStream(config: StreamConfig, before: StreamConfig | undefined, fields: Fields) {
     checkVersion(this.version, configNeeds(config, fields, before))
     checkRules(STREAM_RULES, config, this.version)
-    if (exceeds(config.num_replicas, 1) && isSingleServer(this.api)) {
-      throw toRefusal(10074, 'replicas > 1 not supported in non-clustered mode')
+    const server = this.api.isForeign ? undefined : this.api.connection.info
+    if (!server?.jetstream || !exceeds(config.num_replicas, before?.num_replicas || 1)) return
+    if (!server.cluster) throw toRefusal(10074, 'replicas > 1 not supported in non-clustered mode')
+
+    // Only the system account can count the servers.
+    const announced = server.connect_urls?.length
+    if (exceeds(config.num_replicas, announced) && !config.placement?.cluster) {
+      writeWarning(
+        `WARNING: Stream ${config.name}: it has ${config.num_replicas} replicas, but the cluster announces ${counted(announced!, 'server')}`,
+      )
     }
   }
 
@@ -217,13 +225,11 @@ export class DryRun {
   }
 
   private findFixed(kind: 'stream' | 'consumer', before: Json, after: Json, fields: Fields) {
-    return differences(before, after, fields).find((one) => isFixed(kind, one, this.version, after))
-      ?.field
+    // Servers accept a consumer that has its name, but is no longer durable.
+    const found = differences(before, after, fields).filter(({field}) => field !== 'durable_name')
+    return found.find((one) => isFixed(kind, one, this.version, after))?.field
   }
 }
-
-const isSingleServer = ({connection: {info}, isForeign}: JetStreamApi): boolean =>
-  !isForeign && Boolean(info?.jetstream) && !info?.cluster
 
 /** Without a duplicate window in the request, the limits of the server choose one. */
 const isSame = (existing: StreamConfig, config: StreamConfig): boolean =>

@@ -12,6 +12,7 @@ import {newObjectConfig} from '../../object/config.ts'
 import {metaSubject, metaSubjects} from '../../object/meta.ts'
 import type {BucketPlan} from '../plan.ts'
 import type {SetupContext, WorkloadSetup} from '../workload/workload.ts'
+import type {SetupCheck} from './check-context.ts'
 import {ifExists} from './publish.ts'
 import {BUCKET_DESCRIPTION, isCreatedByBenchmark, reconfigure} from './reconfigure.ts'
 
@@ -22,23 +23,36 @@ const toBucketOptions = ({storage, replicas, maxBytes}: BucketPlan) => ({
   'max-bucket-size': maxBytes,
 })
 
-export const setUpPuttingKeys = (context: SetupContext<'bucket'>): Promise<WorkloadSetup> => {
-  const {bucket} = context.plan
-  return setUpPutting(context, KV, applyBucketOptions(newKvConfig(bucket), toBucketOptions(bucket)))
-}
+const toConfig = (kind: BucketKind, bucket: BucketPlan): StreamConfig =>
+  kind === KV
+    ? applyBucketOptions(newKvConfig(bucket), toBucketOptions(bucket))
+    : newObjectConfig(bucket.name, toBucketOptions(bucket))
 
-export const setUpPuttingObjects = (context: SetupContext<'bucket'>): Promise<WorkloadSetup> => {
-  const {bucket} = context.plan
-  return setUpPutting(context, OBJECT, newObjectConfig(bucket.name, toBucketOptions(bucket)))
+export const setUpPuttingKeys = (context: SetupContext<'bucket'>): Promise<WorkloadSetup> =>
+  setUpPutting(context, KV)
+
+export const setUpPuttingObjects = (context: SetupContext<'bucket'>): Promise<WorkloadSetup> =>
+  setUpPutting(context, OBJECT)
+
+/** For a dry run: whether the bucket exists, or can be created. */
+export async function checkBucket(
+  {plan, api, dryRun, info}: SetupCheck,
+  creates: boolean,
+): Promise<void> {
+  if (info) return
+
+  const kind = plan.kind.startsWith('object') ? OBJECT : KV
+  if (creates) await dryRun.createStream(toConfig(kind, plan.bucket!))
+  else await bucketInfo(api, kind, plan.bucket!.name)
 }
 
 /** Finds or creates the bucket. */
 async function setUpPutting(
   context: SetupContext<'bucket'>,
   kind: BucketKind,
-  config: StreamConfig,
 ): Promise<WorkloadSetup> {
   const {plan, api, announcement} = context
+  const config = toConfig(kind, plan.bucket)
   const {name, purge} = plan.bucket
   const found = await ifExists(bucketInfo(api, kind, name))
   const info = found

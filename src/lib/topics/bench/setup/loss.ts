@@ -19,7 +19,8 @@ const loadEffects = () => import('./effects.ts')
  * Finds out what benchmarks purge, push out, consume or overwrite. What earlier benchmarks have
  * stored needs no confirmation.
  *
- * @param isDryRun includes the streams that would be created again, which a run reports itself
+ * @param isDryRun includes the streams of benchmarks that would be purged or created again, which
+ *   a run reports itself
  * @returns also what is purged without one: `5 messages from stream benchstream`
  */
 export async function forecastBenchmarks(
@@ -46,6 +47,7 @@ export async function forecastBenchmarks(
 
   const foreign = [...purged].filter(([, {config}]) => !isOwnStream(config))
   const own = [...purged].filter(([, {config, state}]) => isOwnStream(config) && state.messages > 0)
+  if (isDryRun) forecasts.push(...own.map(([, info]) => describePurge(info)))
   const isPurged = ({stream}: Forecast) => foreign.some(([, {config}]) => config.name === stream)
   const plan: LossPlan = {
     effect: 'run the benchmark',
@@ -67,7 +69,7 @@ export async function forecastBenchmarks(
   }
 }
 
-function findStreamName({kind, stream, bucket}: BenchmarkPlan): string | undefined {
+export function findStreamName({kind, stream, bucket}: BenchmarkPlan): string | undefined {
   if (!bucket) return stream?.name
   return toStreamName(kind.startsWith('object') ? OBJECT : KV, bucket.name)
 }

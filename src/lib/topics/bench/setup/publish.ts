@@ -20,6 +20,7 @@ import {matcher} from '../../../core/message/subject.ts'
 import {getSubjectFilter, type SettingsWith} from '../plan.ts'
 import {subjectDigits} from '../subjects.ts'
 import type {SetupContext, WorkloadSetup} from '../workload/workload.ts'
+import type {SetupCheck} from './check-context.ts'
 import {
   findFixedSetting,
   isCreatedByBenchmark,
@@ -63,24 +64,60 @@ export async function setUpStream(
   batch?: keyof typeof BATCHES,
 ): Promise<WorkloadSetup> {
   const {plan, api, announcement} = context
-  const {persistAsync, purge} = plan.stream
-  const batches = batch && BATCHES[batch]
-  const version = await jetstreamVersion(api)
-  checkVersion(version, [
-    ...(batches ? [batches.needs] : []),
-    ...(persistAsync ? [{what: '--persistasync', version: '2.12.0'}] : []),
-  ])
-
+  const version = await checkServer(api, plan, batch)
   const {config} = await findOrCreate(context, version)
-  if (batches && !config[batches.field]) {
-    throw new CliError(`stream ${config.name} does not allow ${batch} batches`, {
-      hint: `nats stream edit ${config.name} ${batches.flag} allows them`,
-    })
-  }
+  checkBatches(config, batch)
 
-  if (purge) await purgeStream(api, config.name, {}, announcement)
+  if (plan.stream.purge) await purgeStream(api, config.name, {}, announcement)
   return {facts: {}, stream: config}
 }
+
+/** The checks of `setUpStream`, for a dry run. */
+export async function checkPublishing({api, dryRun, info, ...check}: SetupCheck): Promise<void> {
+  const plan = check.plan as SettingsWith<'subject' | 'stream'>
+  const {name, create, persistAsync = false} = plan.stream
+  const batch = (['atomic', 'fast'] as const).find((one) => check.plan.kind.endsWith(one))
+  const wanted = newConfig(plan, await checkServer(api, plan, batch), persistAsync)
+  if (!info && !create) throw missingStream(name)
+  if (!info) return dryRun.createStream(wanted)
+
+  const {config} = info
+  if (create && isOwnStream(config)) {
+    dryRun.deleteStream(name)
+    return dryRun.createStream(wanted)
+  }
+
+  if (create) checkSameStorage(config, wanted)
+  if (config.mirror || !accepts(config, plan)) throw wrongStream(config, plan)
+  checkBatches(config, batch)
+}
+
+/** @returns the version of the server */
+async function checkServer(
+  api: JetStreamApi,
+  plan: SettingsWith<'stream'>,
+  batch: keyof typeof BATCHES | undefined,
+): Promise<string> {
+  const version = await jetstreamVersion(api)
+  checkVersion(version, [
+    ...(batch ? [BATCHES[batch].needs] : []),
+    ...(plan.stream.persistAsync ? [{what: '--persistasync', version: '2.12.0'}] : []),
+  ])
+  return version
+}
+
+function checkBatches(config: StreamConfig, batch: keyof typeof BATCHES | undefined): void {
+  if (!batch || config[BATCHES[batch].field]) return
+  throw new CliError(`stream ${config.name} does not allow ${batch} batches`, {
+    hint: `nats stream edit ${config.name} ${BATCHES[batch].flag} allows them`,
+  })
+}
+
+const missingStream = (name: string) =>
+  new NotFoundError(
+    `stream ${name} does not exist`,
+    'create it with --create, or select another one with --stream',
+  )
 
 async function findOrCreate(
   context: SetupContext<'subject' | 'stream'>,
@@ -97,10 +134,7 @@ async function findOrCreate(
       : checkAccepts(found, plan, api)
   }
   if (create) return createStream(api, newConfig(plan, version, isAsync), announcement)
-  throw new NotFoundError(
-    `stream ${name} does not exist`,
-    `create it with --create, or select another one with --stream`,
-  )
+  throw missingStream(name)
 }
 
 type NewConfig = StreamConfig & {subjects: string[]}
@@ -143,18 +177,11 @@ async function adapt(
 ): Promise<StreamInfo> {
   const {plan, api, warn} = context
   const before = found.config
-  const {storage, num_replicas: replicas, name, subjects = []} = before
-  const isOwn = isOwnStream(before)
-  if (!isOwn && (storage !== wanted.storage || replicas !== wanted.num_replicas)) {
-    throw new CliError(
-      `stream ${name} already exists with storage ${storage} and ${replicas} replicas, not ${wanted.storage} and ${wanted.num_replicas}`,
-      {
-        exitCode: ExitCode.Conflict,
-        hint: `omit --create to use it unchanged, or create another one with --stream NAME`,
-      },
-    )
+  const {name, subjects = []} = before
+  if (!isOwnStream(before)) {
+    checkSameStorage(before, wanted)
+    return checkAccepts(found, plan, api)
   }
-  if (!isOwn) return checkAccepts(found, plan, api)
 
   const all = accepts(before, plan) ? subjects : [...subjects, ...wanted.subjects]
   if (wanted.persist_mode === 'async' && !plan.stream.persistAsync) {
@@ -175,21 +202,41 @@ async function checkAccepts(
   plan: SettingsWith<'subject'>,
   api: JetStreamApi,
 ): Promise<StreamInfo> {
-  const {subjects = [], name, mirror} = found.config
-  if (mirror) {
-    throw new CliError(`stream ${name} is a mirror, which does not accept published messages`)
-  }
-  if (!accepts(found.config, plan) && !(await isReached(name, plan, api))) {
-    throw new CliError(
-      `stream ${name} does not store ${getSampleSubject(plan)}; its subjects are ${subjects.join(', ') || 'none'}`,
-      {
-        exitCode: ExitCode.NoResponders,
-        hint: 'publish to one of them, or create another stream with --create --stream NAME',
-      },
-    )
-  }
-
+  const {config} = found
+  const isAccepted =
+    !config.mirror && (accepts(config, plan) || (await isReached(config.name, plan, api)))
+  if (!isAccepted) throw wrongStream(config, plan)
   return found
+}
+
+function wrongStream(
+  {subjects = [], name, mirror}: StreamConfig,
+  plan: SettingsWith<'subject'>,
+): CliError {
+  if (mirror) {
+    return new CliError(`stream ${name} is a mirror, which does not accept published messages`)
+  }
+  return new CliError(
+    `stream ${name} does not store ${getSampleSubject(plan)}; its subjects are ${subjects.join(', ') || 'none'}`,
+    {
+      exitCode: ExitCode.NoResponders,
+      hint: 'publish to one of them, or create another stream with --create --stream NAME',
+    },
+  )
+}
+
+function checkSameStorage(
+  {name, storage, num_replicas: replicas}: StreamConfig,
+  wanted: StreamConfig,
+): void {
+  if (storage === wanted.storage && replicas === wanted.num_replicas) return
+  throw new CliError(
+    `stream ${name} already exists with storage ${storage} and ${replicas} replicas, not ${wanted.storage} and ${wanted.num_replicas}`,
+    {
+      exitCode: ExitCode.Conflict,
+      hint: `omit --create to use it unchanged, or create another one with --stream NAME`,
+    },
+  )
 }
 
 /** "expected stream does not match" */

@@ -22,7 +22,7 @@ export async function setUpPubsub(context: Context): Promise<WorkloadSetup> {
   const {plan, api, warn} = context
   const stream = plan.stream.name
   const existing = await ifFound(streamInfo(api, stream))
-  if (existing) checkStream(existing)
+  if (existing) checkSubscribable(existing)
 
   const setup = await setUpStream(context)
   const common = planConsumers(context, await streamInfo(api, stream))
@@ -60,7 +60,8 @@ export async function setUpPubsub(context: Context): Promise<WorkloadSetup> {
   }
 }
 
-function checkStream({config: {name, retention}, state}: StreamInfo): void {
+/** @throws CliError for a stream that `js pubsub` cannot use */
+export function checkSubscribable({config: {name, retention}, state}: StreamInfo): void {
   const hint = 'create another stream with --create --stream NAME'
   if (retention === 'workqueue') {
     throw new CliError(`stream ${name} is a work queue; reading it would delete messages`, {hint})

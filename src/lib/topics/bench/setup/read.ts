@@ -5,9 +5,10 @@ import {readDirectMessage} from '../../../core/jetstream/read/direct-message.ts'
 import {checkFeatures} from '../../../core/jetstream/requirements.ts'
 import {type StreamInfo, streamInfo} from '../../../core/jetstream/streams.ts'
 import {headerBlock} from '../../../core/wire/internals.ts'
-import {OWN_CONSUMER} from '../plan.ts'
+import {OWN_CONSUMER, type SettingsWith} from '../plan.ts'
 import type {SetupContext, WorkloadSetup} from '../workload/workload.ts'
-import {setUpOwnConsumer} from './own-consumer.ts'
+import type {SetupCheck} from './check-context.ts'
+import {createConsumerConfig, setUpOwnConsumer} from './own-consumer.ts'
 import {ifExists} from './publish.ts'
 
 /**
@@ -18,15 +19,33 @@ import {ifExists} from './publish.ts'
 async function findStream({plan, api, announcement}: SetupContext<'stream'>): Promise<StreamInfo> {
   const {name, purge} = plan.stream
   const found = await ifExists(streamInfo(api, name))
-  if (!found) {
-    throw new NotFoundError(
-      `stream ${name} does not exist`,
-      `select another one with --stream, or create and fill it: nats bench js pub async SUBJECT --create --stream ${name}`,
-    )
-  }
+  if (!found) throw missingStream(name)
 
   if (purge) await purgeStream(api, name, {}, announcement)
   return found
+}
+
+const missingStream = (name: string) =>
+  new NotFoundError(
+    `stream ${name} does not exist`,
+    `select another one with --stream, or create and fill it: nats bench js pub async SUBJECT --create --stream ${name}`,
+  )
+
+/** For a dry run: whether the stream exists, and the consumer exists or can be created. */
+export async function checkReading({api, dryRun, info, ...check}: SetupCheck): Promise<void> {
+  const plan = check.plan as SettingsWith<'stream' | 'consumer'>
+  const {name} = plan.stream
+  if (!info) throw missingStream(name)
+  if (check.plan.consumer?.name === undefined) return
+
+  if (plan.consumer.name === OWN_CONSUMER) {
+    // A benchmark lowers max_ack_pending to what the server allows.
+    const config = {...createConsumerConfig(plan), name: OWN_CONSUMER, max_ack_pending: undefined}
+    await dryRun.deleteConsumer(name, OWN_CONSUMER)
+    await dryRun.saveConsumer(name, config)
+  } else {
+    await findConsumer({plan, api, warn: () => {}})
+  }
 }
 
 /** `js ordered` */
@@ -140,7 +159,7 @@ async function findConsumer({
   plan,
   api,
   warn,
-}: SetupContext<'stream' | 'consumer'>): Promise<ConsumerConfig> {
+}: Omit<SetupContext<'stream' | 'consumer'>, 'announcement'>): Promise<ConsumerConfig> {
   const stream = plan.stream.name
   const name = plan.consumer.name!
   const {acks} = plan.consumer

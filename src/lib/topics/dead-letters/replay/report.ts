@@ -174,13 +174,12 @@ const TRY_AGAIN = 'their dead letters remain: run the command again when the cau
 
 /** @throws CliError (9) if something is left to do */
 export function checkAllReplayed(
-  {refused}: Plan,
+  plan: Plan,
   {unresolved, left}: Replayed,
   missing: Missing[],
   result: object,
 ): void {
   const outcomes = [...unresolved.values()]
-  const problems = listProblems(missing)
   const fail = (message: string, hint: string) =>
     new CliError(message, {exitCode: ExitCode.Partial, hint, result})
   const count = (published: Unresolved['published']) =>
@@ -190,12 +189,29 @@ export function checkAllReplayed(
   if (count('yes') > 0) throw fail('some dead letters remain', DROP_PUBLISHED)
   if (left.length > 0) throw fail('some originals remain', DELETE_ORIGINALS)
 
+  const failure = describeSkipped(plan, missing, count('no'), result)
+  if (failure) throw failure
+}
+
+/**
+ * The error (9) about the messages that are not published, if there are some.
+ *
+ * @param failed the number of those that the plan did not skip
+ */
+export function describeSkipped(
+  {refused}: Plan,
+  missing: Missing[],
+  failed: number,
+  result: object,
+): CliError | undefined {
+  const problems = listProblems(missing)
   const deleted = listProblems(missing.filter(({mayBePublished}) => mayBePublished)).length
-  const unpublished = count('no') + refused.size + problems.length - deleted
+  const unpublished = failed + refused.size + problems.length - deleted
   const parts: string[] = []
   if (unpublished > 0) parts.push(OUTCOMES.no(unpublished))
   if (deleted > 0) parts.push(describeDeleted(deleted))
-  if (parts.length > 0) {
-    throw fail(parts.join('; '), problems.every(isStored) ? TRY_AGAIN : DROP_MISSING)
-  }
+  if (parts.length === 0) return undefined
+
+  const hint = problems.every(isStored) ? TRY_AGAIN : DROP_MISSING
+  return new CliError(parts.join('; '), {exitCode: ExitCode.Partial, hint, result})
 }

@@ -1,0 +1,39 @@
+import {findStorageKind, findTier, lacksTier} from '../account-limits.ts'
+import type {JetStreamApi} from '../api.ts'
+import {accountInfo} from '../requirements.ts'
+import type {StreamConfig, StreamInfo} from '../streams.ts'
+import {look} from './dry-run.ts'
+import {toRefusal} from './refusal.ts'
+
+/**
+ * For a dry run that would publish to a stream.
+ *
+ * @param options.isRollup whether a message replaces the earlier ones of its subject
+ * @throws ApiError if the stream would refuse it
+ */
+export function checkWritable(config: StreamConfig, {isRollup = false} = {}): void {
+  if (config.sealed) throw toRefusal(10109, 'invalid operation on sealed stream')
+  if (isRollup && !config.allow_rollup_hdrs) throw toRefusal(10111, 'rollup not permitted')
+}
+
+/** The bytes that a stream can still store before it or its account refuses messages. */
+export async function findFreeBytes(
+  api: JetStreamApi,
+  {config, state}: StreamInfo,
+): Promise<number> {
+  const maxBytes = Number(config.max_bytes ?? 0)
+  // The account has reserved these bytes.
+  if (maxBytes > 0) return config.discard === 'new' ? maxBytes - Number(state.bytes) : Infinity
+
+  const account = await look('the limits of the account', accountInfo(api))
+  if (!account || lacksTier(account, config)) return Infinity
+
+  const tier = findTier(account, config)
+  const kind = findStorageKind(config)
+  const limit = Number(tier.limits?.[`max_${kind}`] ?? -1)
+  if (limit < 0) return Infinity
+
+  // The usage includes all replicas, and so does the limit of an account without tiers.
+  const replicas = config.num_replicas || 1
+  return (limit * (tier === account ? 1 : replicas) - Number(tier[kind] ?? 0)) / replicas
+}

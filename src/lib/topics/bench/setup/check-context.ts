@@ -1,0 +1,13 @@
+import type {JetStreamApi} from '../../../core/jetstream/api.ts'
+import type {DryRun} from '../../../core/jetstream/refusals/dry-run.ts'
+import type {StreamInfo} from '../../../core/jetstream/streams.ts'
+import type {BenchmarkPlan} from '../kinds/index.ts'
+
+/** What a dry run knows instead of a SetupContext. */
+export type SetupCheck = {
+  plan: BenchmarkPlan
+  api: JetStreamApi
+  dryRun: DryRun
+  /** The stream or bucket of the plan, if it exists. */
+  info: StreamInfo | undefined
+}
