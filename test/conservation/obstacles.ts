@@ -98,6 +98,11 @@ const OTHERS: [Shape, string[]][] = [
       add('--subjects new --allow-counter --discard new'),
       add('--subjects new --republish-source new --republish-destination new'),
       add('--mirror ORDERS --allow-batch'),
+      ...[1, 2].map((index) =>
+        add(
+          `--subjects "new.*" --transform-source "new.*" --transform-destination "a.{{wildcard(${index})}}"`,
+        ),
+      ),
       'stream edit ORDERS --retention work --force',
       'stream edit ORDERS --subjects "orders.>,jobs.new" --force',
       'stream rmm ORDERS 99 --force',
@@ -129,6 +134,14 @@ const OTHERS: [Shape, string[]][] = [
   [
     starting({deliver_policy: 'by_start_time', opt_start_time: '2100-01-01T00:00:00Z'}),
     [10, 11].map((sequence) => `consumer reset ORDERS IDLE --sequence ${sequence} --force`),
+  ],
+  [
+    {name: 'the origin of a mirror', config: {max_msg_size: 100}, copy: {mirror: {name: 'ORDERS'}}},
+    [
+      'stream edit ORDERS --source COPY --force',
+      add('--source ORDERS --max-msg-size 99'),
+      add('--source ORDERS --source COPY --max-msg-size 100'),
+    ],
   ],
   [
     QUEUE,

@@ -4,7 +4,6 @@ import {quoteForShell} from '../../core/base/text.ts'
 import {NatsCommand} from '../../core/command.ts'
 import {globalFlags} from '../../core/flags/flags.ts'
 import type {Announcement, LossFlags} from '../../core/jetstream/loss/announcement.ts'
-import {reportForecasts} from '../../core/jetstream/loss/announcement.ts'
 import {counted, duration, number} from '../../core/output/human.ts'
 import {RateBar} from '../../core/output/progress.ts'
 import {createPlan, unusedFlags} from './create-plan.ts'
@@ -137,8 +136,9 @@ export abstract class BenchCommand extends NatsCommand {
     if (!isDry) return forecast
 
     const {checkBenchmarks} = await import('./setup/check.ts')
-    await checkBenchmarks(api, plans).catch((error) => {
+    await checkBenchmarks(api, plans).catch(async (error) => {
       // A benchmark can purge its stream before it fails.
+      const {reportForecasts} = await import('../../core/jetstream/loss/announcement.ts')
       reportForecasts(forecast.plan.forecasts ?? [], {warn: this.warn, notice: this.notice})
       throw error
     })

@@ -21,6 +21,7 @@ import {
   streamNames,
 } from '../streams.ts'
 import {CONSUMER_RULES, OLD_CONSUMER_RULES} from './consumer-rules.ts'
+import {checkOrigins} from './origins.ts'
 import {checkRules, exceeds, toRefusal} from './refusal.ts'
 import {AccountRoom, isLimited, type RestoredSize} from './room.ts'
 import {INVALID_STREAM, STREAM_RULES} from './stream-rules.ts'
@@ -122,6 +123,17 @@ export class DryRun {
       const before = consumers.get(name)
       const fixed = before && this.findFixed('consumer', before, config, CONSUMER_FIELDS)
       if (fixed) throw toRefusal(10012, `${fixed} cannot be changed`)
+      if (
+        this.isOld &&
+        before?.opt_start_time &&
+        differences(before, config, CONSUMER_FIELDS).length > 0
+      ) {
+        throw toRefusal(
+          10012,
+          'start time can not be updated',
+          'server 2.9 refuses any change of such a consumer',
+        )
+      }
       if (!before) this.checkConsumerCount(parent.config, consumers.size + 1)
       consumers.set(name, config)
     })
@@ -159,6 +171,7 @@ export class DryRun {
       throw error
     }
 
+    await checkOrigins(config, async (name) => this.planned.get(name) ?? this.findStream(name))
     this.room?.take(config, !before, size)
     this.planned.set(config.name, config)
     if (!before) this.parents.set(config.name, {config, consumers: new Map()})

@@ -1,6 +1,9 @@
+import {UsageError} from '../../base/errors.ts'
 import {covers, overlap} from '../../message/subject.ts'
+import {subjectMapping} from '../../message/subject-mapping.ts'
 import {sameValue} from '../config/fields.ts'
-import {listStoredSubjects, type StreamConfig} from '../streams.ts'
+import {listOrigins} from '../loss/origins.ts'
+import {listStoredSubjects, type StreamConfig, type Transform} from '../streams.ts'
 import {exceeds, hasPair, isTooShort, type Rule, type RulesByVersion} from './refusal.ts'
 
 export const INVALID_STREAM = 10052
@@ -11,6 +14,24 @@ const EVENT_SUBJECTS = ['$JS.EVENT.>', '$SYS.ACCOUNT.>']
 const storesApi = (subject: string): boolean =>
   API_SUBJECTS.some((api) => overlap(api, subject)) &&
   !EVENT_SUBJECTS.some((events) => covers(events, subject))
+
+const listTransforms = (config: StreamConfig): Transform[] =>
+  [
+    config.subject_transform,
+    config.republish,
+    ...listOrigins(config).flatMap((origin) => origin.subject_transforms),
+  ].flatMap((transform) => transform ?? [])
+
+function isInvalid({src, dest}: Transform): boolean {
+  try {
+    // Without a destination, the transform of a source is only a filter.
+    if (dest) subjectMapping(src || '>', dest)
+    return false
+  } catch (error) {
+    if (error instanceof UsageError) return true
+    throw error
+  }
+}
 
 const invalid = (description: string, isBroken: Rule<StreamConfig>[2]): Rule<StreamConfig> => [
   INVALID_STREAM,
@@ -78,10 +99,8 @@ const COMMON_RULES: Rule<StreamConfig>[] = [
     'stream source can not also schedule messages',
     (one) => one.sources?.length && one.allow_msg_schedules,
   ],
-  invalid('detected cycle', ({name, mirror, sources}) =>
-    [mirror, ...(sources ?? [])].some(
-      (origin) => origin?.name === name && !origin.external && !origin.filter_subject,
-    ),
+  invalid('a subject transform or the republish destination is not valid', (one) =>
+    listTransforms(one).some(isInvalid),
   ),
   invalid(
     'subjects overlap with jetstream api',

@@ -1,11 +1,11 @@
 import type {JetStreamApi} from '../../../core/jetstream/api.ts'
 import type {DryRun} from '../../../core/jetstream/refusals/dry-run.ts'
 import type {StreamInfo} from '../../../core/jetstream/streams.ts'
-import type {BenchmarkPlan} from '../kinds/index.ts'
+import type {BenchmarkSettings} from '../plan.ts'
 
 /** What a dry run knows instead of a SetupContext. */
 export type SetupCheck = {
-  plan: BenchmarkPlan
+  plan: BenchmarkSettings & {kind: string}
   api: JetStreamApi
   dryRun: DryRun
   /** The stream or bucket of the plan, if it exists. */

@@ -33,7 +33,7 @@ export async function checkBenchmarks(api: JetStreamApi, plans: BenchmarkPlan[])
   }
 }
 
-async function checkBenchmark(check: SetupCheck): Promise<void> {
+async function checkBenchmark(check: SetupCheck & {plan: BenchmarkPlan}): Promise<void> {
   const {plan, info} = check
   const {clients, subscribers} = kinds[plan.kind]
   if (info && subscribers) checkSubscribable(info)
