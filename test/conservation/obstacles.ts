@@ -140,7 +140,8 @@ const OTHERS: [Shape, string[]][] = [
     [
       'stream edit ORDERS --source COPY --force',
       add('--source ORDERS --max-msg-size 99'),
-      add('--source ORDERS --source COPY --max-msg-size 100'),
+      add('--source ORDERS --max-msg-size 100'),
+      add('--source ORDERS --source COPY'),
     ],
   ],
   [
