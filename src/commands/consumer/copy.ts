@@ -8,6 +8,7 @@ import {withoutServerMetadata} from '../../lib/core/jetstream/config/metadata.ts
 import {pickConsumerInfo} from '../../lib/core/jetstream/consumers.ts'
 import {forecastSavedConsumer} from '../../lib/core/jetstream/loss/forecast.ts'
 import {all} from '../../lib/core/jetstream/pick.ts'
+import {DryRun} from '../../lib/core/jetstream/refusals/dry-run.ts'
 import {buildConsumer, named, putConsumer} from '../../lib/topics/consumer/config/build.ts'
 import {consumerFlags, contradictions} from '../../lib/topics/consumer/config/flags.ts'
 import {checkStart, correctStart} from '../../lib/topics/consumer/config/start.ts'
@@ -44,6 +45,7 @@ export default class ConsumerCopy extends NatsCommand {
       flags,
     )
     checkConfig(config, CONSUMER_FIELDS)
+    if (flags['dry-run']) await (await DryRun.begin(api)).saveConsumer(stream, config)
 
     if (flags.deliver) await checkStart(api, stream, config, this.warn)
     const corrected = await correctStart(api, stream, config, this.warn)
