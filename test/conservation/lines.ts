@@ -194,9 +194,7 @@ export const LINES: Line[] = commands
   .flatMap((command) => createLines(command).map((text) => ({command, text})))
 
 export const hasDryRun = ({command, text}: Line): boolean =>
-  'dry-run' in command.flags &&
-  !text.includes('--dry-run') &&
-  !/^nats kv (import|purge .*--ttl)/.test(text)
+  'dry-run' in command.flags && !text.includes('--dry-run')
 
 /** @param words those after `nats` */
 export function toLine(words: string): Line {

@@ -11,7 +11,6 @@ const names = (runs: Run[]) => [...new Set(runs.map(({line}) => typed(line.comma
 const NEED_OTHER_SERVERS = {
   'auth account push': 'commands/auth/push.test.ts',
   'consumer cluster evacuate': 'conservation/cluster.test.ts',
-  'kv import': 'sessions/kv-export.md',
   'server cluster evacuate': 'commands/server/evacuate.test.ts',
   'server cluster peer-remove': 'conservation/cluster.test.ts',
   'server cluster rescue': 'commands/server/evacuate.test.ts',

@@ -44,6 +44,11 @@ const BENCH = '--msgs 3 --force'
 const WRITING = [
   'stream purge ORDERS --force',
   'stream rmm ORDERS 5 --force',
+  'kv del CONFIG app.theme --force',
+  'kv purge CONFIG app.theme --force',
+  'kv purge CONFIG "app.>" --force',
+  'kv compact CONFIG --force',
+  'kv import CONFIG config.ndjson',
   'object del FILES report.pdf --force',
   'object del FILES --markers --force',
   'object sync site FILES --delete --force',

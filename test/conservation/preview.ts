@@ -41,7 +41,9 @@ export function findWrongPreview(
   }
 
   if (lost === 0) return undefined
-  if (text.code === 0) return `exits with 0, but ${lost} are lost`
+  // `kv import` replaces values on purpose.
+  const isImport = text.stdout.includes(' can be stored in ')
+  if (text.code === 0 && !isImport) return `exits with 0, but ${lost} are lost`
   if (countPlanned(text) < lost) return `does not announce ${lost} messages: ${output}`
   if (isAccepted(json) && countInJson(json.stdout) < lost) {
     return `has no ${lost} messages in its JSON: ${json.stdout}`

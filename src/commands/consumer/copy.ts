@@ -45,10 +45,11 @@ export default class ConsumerCopy extends NatsCommand {
       flags,
     )
     checkConfig(config, CONSUMER_FIELDS)
-    if (flags['dry-run']) await (await DryRun.begin(api)).saveConsumer(stream, config)
 
     if (flags.deliver) await checkStart(api, stream, config, this.warn)
     const corrected = await correctStart(api, stream, config, this.warn)
+    if (flags['dry-run']) await (await DryRun.begin(api)).saveConsumer(stream, corrected)
+
     const forecast = await forecastSavedConsumer(api, stream, corrected)
     const announcement = await this.changes.announceLoss(
       {effect: `save ${forecast.title}`, forecasts: [forecast]},

@@ -4,6 +4,7 @@ import {confirmation, durationFlag, examples, withFallbacks} from '../../lib/cor
 import {bucketArg} from '../../lib/core/jetstream/bucket/flags.ts'
 import {Bucket} from '../../lib/core/jetstream/bucket/keys.ts'
 import {counted} from '../../lib/core/output/human.ts'
+import {checkPurgeable} from '../../lib/topics/kv/check.ts'
 import {compact} from '../../lib/topics/kv/compact.ts'
 
 const MARKER_AGE_MS = 30 * 60_000
@@ -35,6 +36,7 @@ export default class KvCompact extends NatsCommand {
       `${counted(purged, 'message')} of ${counted(keys, 'deleted key')}`
     if (flags['dry-run']) {
       const found = await compact(bucket, options)
+      if (found.purged > 0) checkPurgeable(bucket)
       return this.changes.preview(
         `remove ${describe(found)}`,
         {bucket: bucket.name, ...found},

@@ -14,6 +14,7 @@ import {
 } from '../../lib/core/jetstream/bucket/kind.ts'
 import {describeContent} from '../../lib/core/jetstream/remove.ts'
 import {counted} from '../../lib/core/output/human.ts'
+import {checkMarker} from '../../lib/topics/kv/check.ts'
 import {checkKey} from '../../lib/topics/kv/entry.ts'
 import {checkHasValue} from '../../lib/topics/kv/read.ts'
 import {deleteKey} from '../../lib/topics/kv/write.ts'
@@ -62,6 +63,7 @@ export default class KvDel extends NatsCommand {
     const bucket = await Bucket.open(await this.jetstream(), name)
     const hasValue = await checkHasValue(bucket, key, this.notice)
     if (flags['dry-run']) {
+      checkMarker(bucket)
       return this.changes.preview(
         `${hasValue ? 'delete' : 'write a delete marker for'} key ${name} > ${key}`,
         {

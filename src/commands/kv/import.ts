@@ -7,9 +7,11 @@ import {NatsCommand} from '../../lib/core/command.ts'
 import {Args, count, Flags} from '../../lib/core/flags/flags.ts'
 import {bucketArg} from '../../lib/core/jetstream/bucket/flags.ts'
 import {Bucket} from '../../lib/core/jetstream/bucket/keys.ts'
+import {isLoss, NO_LOSS} from '../../lib/core/jetstream/loss/loss.ts'
 import {streamInfo} from '../../lib/core/jetstream/streams.ts'
 import {openStdin} from '../../lib/core/message/stdin.ts'
 import {counted, number} from '../../lib/core/output/human.ts'
+import {ImportCheck} from '../../lib/topics/kv/check.ts'
 import {BucketImport} from '../../lib/topics/kv/import.ts'
 import {checkEntries, countedEntries} from '../../lib/topics/kv/record.ts'
 
@@ -37,7 +39,7 @@ If the import stops early, it reports the line to continue from (--from-line).`
 
   /**
    * `next_line` is the first line that was not imported. `--dry-run` prints only the number of
-   * entries.
+   * entries, and of the `messages` that they replace.
    */
   async run() {
     const {args, flags} = await this.parse(KvImport)
@@ -49,9 +51,15 @@ If the import stops early, it reports the line to continue from (--from-line).`
     const bucket = await Bucket.open(await this.jetstream(), name)
 
     if (flags['dry-run']) {
-      const entries = await checkEntries(bucket, openInput(interrupt), fromLine, warn)
+      const check = new ImportCheck(bucket)
+      const input = openInput(interrupt)
+      const entries = await checkEntries(bucket, input, fromLine, warn, (one) => check.add(one))
+      const loss = skipExisting ? NO_LOSS : await check.findLoss()
       this.log(`${countedEntries(entries)} can be stored in ${name}`)
-      return {bucket: name, entries}
+      // Replacing values is what an import is for, so the exit code stays 0.
+      if (isLoss(loss))
+        this.notice(`That replaces at most ${counted(loss.messages, 'earlier revision')}`)
+      return {bucket: name, entries, messages: loss.messages || undefined}
     }
 
     const result = await new BucketImport(bucket, {

@@ -7,9 +7,16 @@ import {bucketArg} from '../../lib/core/jetstream/bucket/flags.ts'
 import {Bucket} from '../../lib/core/jetstream/bucket/keys.ts'
 import type {LossFlags} from '../../lib/core/jetstream/loss/announcement.ts'
 import {counted} from '../../lib/core/output/human.ts'
+import {checkMarker, checkPurgeable} from '../../lib/topics/kv/check.ts'
 import {hasWildcards, patternArg, ttl} from '../../lib/topics/kv/entry.ts'
 import {checkHasValue} from '../../lib/topics/kv/read.ts'
-import {countMatching, purgeKey, purgeMatching, refuseMirror} from '../../lib/topics/kv/write.ts'
+import {
+  checkAllowsTtl,
+  countMatching,
+  purgeKey,
+  purgeMatching,
+  refuseMirror,
+} from '../../lib/topics/kv/write.ts'
 
 export default class KvPurge extends NatsCommand {
   readonly impact = 'deletes'
@@ -39,7 +46,12 @@ export default class KvPurge extends NatsCommand {
     const count = revisions === undefined ? '' : ` (${counted(revisions, 'revision')})`
     const purged = `key ${bucket.name} > ${key} and its history${count}`
     const result = {bucket: bucket.name, key}
-    if (flags['dry-run']) return this.changes.preview(`purge ${purged}`, result)
+    if (flags['dry-run']) {
+      if (flags.ttl) checkAllowsTtl(bucket)
+      checkMarker(bucket, {isRollup: true})
+      return this.changes.preview(`purge ${purged}`, {...result, purged: revisions})
+    }
+
     const question = `Purge key ${bucket.name} > ${key}?`
     const announcement = await this.changes.confirmLoss(
       {effect: `purge ${purged}`, question, streams: [bucket.stream]},
@@ -56,6 +68,7 @@ export default class KvPurge extends NatsCommand {
     refuseMirror(bucket)
     const describe = (count: Integer) => `${counted(count, 'revision')} of keys that match ${key}`
     if (flags['dry-run']) {
+      checkPurgeable(bucket)
       const purged = await countMatching(bucket, key)
       return this.changes.preview(
         `purge ${describe(purged)}`,

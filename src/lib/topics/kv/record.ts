@@ -156,6 +156,7 @@ export async function checkEntries(
   input: AsyncIterable<Uint8Array>,
   fromLine: number,
   warn: Warn,
+  onEntry: (entry: NewEntry) => void,
 ) {
   let line = 0
   let entries = 0
@@ -164,8 +165,9 @@ export async function checkEntries(
       if (++line < fromLine || isBlank(bytes)) continue
 
       entries++
+      let entry: NewEntry
       try {
-        readLine(bytes)
+        entry = readLine(bytes)
       } catch (error) {
         if (!(error instanceof CliError)) throw error
         throw new CliError(`line ${number(line)}: ${error.message}`, {
@@ -173,6 +175,7 @@ export async function checkEntries(
           hint: error.hint,
         })
       }
+      onEntry(entry)
     }
   }
 

@@ -116,6 +116,16 @@ export function purgeKey(
   return write(bucket, key, 'PURGE', EMPTY, {ttl})
 }
 
+const noTtl = ({name}: Bucket) =>
+  new CliError(`bucket ${name} takes no TTL for single keys`, {
+    hint: `allow it: nats kv edit ${name} --marker-ttl 1h`,
+  })
+
+/** @throws CliError if the bucket is known to take no TTL for single keys */
+export function checkAllowsTtl(bucket: Bucket): void {
+  if (bucket.info && !bucket.info.config.allow_msg_ttl) throw noTtl(bucket)
+}
+
 async function write(
   bucket: Bucket,
   key: string,
@@ -123,12 +133,8 @@ async function write(
   data: Uint8Array = EMPTY,
   {expected, ttl, headers: given = []}: WriteOptions = {},
 ): Promise<Integer> {
-  const {api, name, info} = bucket
-  const noTtl = () =>
-    new CliError(`bucket ${name} takes no TTL for single keys`, {
-      hint: `allow it: nats kv edit ${name} --marker-ttl 1h`,
-    })
-  if (ttl && info && !info.config.allow_msg_ttl) throw noTtl()
+  const {api, name} = bucket
+  if (ttl) checkAllowsTtl(bucket)
 
   const headers = [...operationHeaders(operation), ...given]
   if (expected !== undefined) headers.push(revisionHeader(expected))
@@ -145,7 +151,7 @@ async function write(
   try {
     return (await compareAndSet(expected, publish, revision)).seq
   } catch (error) {
-    if (error instanceof ApiError && error.errCode === TTL_DISABLED) throw noTtl()
+    if (error instanceof ApiError && error.errCode === TTL_DISABLED) throw noTtl(bucket)
     if (!isWrongSequence(error)) throw error
 
     // Usually, `compareAndSet` has just read the entry to find out whether the conflict is real.

@@ -2,6 +2,7 @@ import type {Integer} from '../../base/integers.ts'
 import type {JetStreamApi} from '../api.ts'
 import {consumerInfo} from '../consumers.ts'
 import {findSequence} from '../read/find-sequence.ts'
+import {parseMicroseconds} from '../read/position.ts'
 import {look} from './dry-run.ts'
 import {toRefusal} from './refusal.ts'
 
@@ -33,7 +34,9 @@ export async function checkReset(
     throw toRefusal(INVALID_RESET, 'invalid reset: not allowed', hint)
   }
 
-  const start = time ? await findSequence(api, stream, {time: Date.parse(time)}, warn) : first
+  const start = time
+    ? await findSequence(api, stream, {time: parseMicroseconds(time) ?? 0}, warn)
+    : first
   if (sequence < start) {
     const description = `invalid reset: below start ${time ? 'time' : 'seq'}`
     throw toRefusal(INVALID_RESET, description, `the consumer starts at sequence ${start}`)

@@ -1,0 +1,94 @@
+import {CliError, ExitCode} from '../../core/base/errors.ts'
+import {type Integer, least, plus} from '../../core/base/integers.ts'
+import type {Bucket} from '../../core/jetstream/bucket/keys.ts'
+import {atMost, type Loss, NO_LOSS} from '../../core/jetstream/loss/loss.ts'
+import {look} from '../../core/jetstream/refusals/dry-run.ts'
+import {checkWritable, findFreeBytes} from '../../core/jetstream/refusals/writes.ts'
+import {checkDeletable} from '../../core/jetstream/remove.ts'
+import {MAX_SUBJECTS, type StreamConfig, streamSubjects} from '../../core/jetstream/streams.ts'
+import {bytes} from '../../core/output/human.ts'
+import type {NewEntry} from './record.ts'
+
+// What a bucket would refuse or delete, for dry runs.
+
+/** Undefined if it cannot be read, or if the bucket is a mirror, whose origin gets the changes. */
+const findConfig = ({info}: Bucket): StreamConfig | undefined =>
+  info?.config.mirror ? undefined : info?.config
+
+/** @throws CliError if the bucket would refuse the marker of a deleted or purged key */
+export function checkMarker(bucket: Bucket, options: {isRollup?: boolean} = {}): void {
+  const config = findConfig(bucket)
+  if (config) checkWritable(config, options)
+}
+
+/** @throws CliError if the bucket does not allow removing revisions */
+export function checkPurgeable({info}: Bucket): void {
+  if (info) checkDeletable([info.config], 'deny_purge')
+}
+
+/** Finds out what an import does to a bucket. */
+export class ImportCheck {
+  private readonly bucket: Bucket
+  /** The number of new revisions of each key; Infinity if it is purged. */
+  private readonly revisions = new Map<string, number>()
+  private hasUncounted = false
+  private entries = 0
+  private size = 0
+
+  constructor(bucket: Bucket) {
+    this.bucket = bucket
+  }
+
+  /** @throws CliError if the bucket would refuse the entry; 9 if others come before it */
+  add({key, operation, value}: NewEntry): void {
+    const config = findConfig(this.bucket)
+    const limit = Number(config?.max_msg_size ?? 0)
+    if (limit > 0 && value.length > limit) {
+      throw new CliError(`the value of key ${key} exceeds the maximum of ${bytes(limit)}`, {
+        exitCode: this.entries > 0 ? ExitCode.Partial : ExitCode.Failed,
+      })
+    }
+    checkMarker(this.bucket, {isRollup: operation === 'PURGE'})
+
+    this.entries++
+    const known = this.revisions.get(key)
+    if (known === undefined) this.size += value.length
+    if (known === undefined && this.revisions.size === MAX_SUBJECTS) this.hasUncounted = true
+    else this.revisions.set(key, operation === 'PURGE' ? Infinity : (known ?? 0) + 1)
+  }
+
+  /**
+   * The earlier revisions that the entries replace.
+   *
+   * @throws CliError (9) if the values do not fit, even into the room of these revisions
+   */
+  async findLoss(): Promise<Loss> {
+    const {api, info} = this.bucket
+    if (!info || info.config.mirror) return NO_LOSS
+
+    const loss = atMost(await this.countReplaced(info.state.messages), 'earlier revisions')
+    const released = loss.messages > 0 ? Number(info.state.bytes) : 0
+    const free = Math.max(0, Math.floor(await findFreeBytes(api, info))) + released
+    if (this.size <= free) return loss
+
+    throw new CliError(`the values have ${bytes(this.size)}, and only ${bytes(free)} are free`, {
+      exitCode: ExitCode.Partial,
+    })
+  }
+
+  private async countReplaced(stored: Integer): Promise<Integer> {
+    const {api, stream, info} = this.bucket
+    if (stored === 0 || this.hasUncounted || Number(info?.state.num_subjects) > MAX_SUBJECTS) {
+      return stored
+    }
+
+    const history = Number(info?.config.max_msgs_per_subject)
+    const subjects = await look('which keys exist', streamSubjects(api, stream))
+    const counts = new Map(subjects?.map(({name, messages}) => [name, Number(messages)]))
+    return [...this.revisions].reduce<Integer>((sum, [key, added]) => {
+      const old = counts.get(this.bucket.subject(key)) ?? 0
+      const excess = old + added - (history > 0 ? history : Number.MAX_SAFE_INTEGER)
+      return plus(sum, least(old, Math.max(excess, 0)))
+    }, 0)
+  }
+}
