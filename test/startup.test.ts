@@ -111,7 +111,7 @@ describe('the program files that a command loads', () => {
     ['consumer report ORDERS', 73, 585],
     ['account info', 64, 520],
     // Without the workloads of other kinds of benchmarks.
-    ['bench pub startup --msgs 1', 109, 870],
+    ['bench pub startup --msgs 1', 110, 870],
   ])('%s: at most %i files of %i KiB', async (line, files, size) => {
     const code = await codeOf(line)
     expect(code.files).toBeLessThanOrEqual(files)

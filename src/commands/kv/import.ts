@@ -57,8 +57,9 @@ If the import stops early, it reports the line to continue from (--from-line).`
       const loss = skipExisting ? NO_LOSS : await check.findLoss()
       this.log(`${countedEntries(entries)} can be stored in ${name}`)
       // Replacing values is what an import is for, so the exit code stays 0.
-      if (isLoss(loss))
+      if (isLoss(loss)) {
         this.notice(`That replaces at most ${counted(loss.messages, 'earlier revision')}`)
+      }
       return {bucket: name, entries, messages: loss.messages || undefined}
     }
 
