@@ -26,6 +26,9 @@ import {
 import {renderStreamState} from '../../lib/topics/stream/info.ts'
 import {renderSelected} from '../../lib/topics/stream/selected.ts'
 
+/** A time that another machine has just printed may be this far ahead. */
+const CLOCK_MS = 60_000
+
 type Options = PurgeSelection & {force?: boolean}
 type Purged = StreamInfo & {purged: Integer; dry_run?: boolean}
 
@@ -61,6 +64,10 @@ export default class StreamPurge extends BulkCommand {
     if (flags.subject !== undefined) checkSubject(flags.subject, '--subject', {wildcards: true})
     const api = await this.jetstream()
     const {subject: filter, before, keep, force} = flags
+
+    if (before && 'time' in before && before.time > Date.now() + CLOCK_MS) {
+      this.warn('WARNING: --before is in the future, so even the newest messages are deleted')
+    }
 
     const plan = async (info: StreamInfo, isCounted = true) => {
       if (isCounted) checkDeletable([info.config], 'deny_purge')

@@ -8,6 +8,7 @@ const config = `
   accounts {
     ${['add', 'apply', 'letters', 'memory'].map((name) => account(name, '10MB')).join('\n')}
     ${account('large', '1GB')}
+    ${account('full', '10MB')}
   }`
 const server = await startServer({config, jetstream: true})
 const as = (user: string) => server.nats.on(() => server.url.replace('://', `://${user}:p@`))
@@ -45,4 +46,17 @@ test('a limit of 0 allows no memory, but any number of streams', async () => {
   const line = 'stream add M --subjects m --storage memory --max-bytes 1MB --defaults'
   await nats.fails(line, 1, 'the account allows no memory storage')
   await nats.fails(`${line} --dry-run`, 1, 'the account allows no memory storage')
+})
+
+test('the dry run of an import counts what a bucket stores besides the values', async () => {
+  const nats = as('full')
+  await nats('kv add K --max-bucket-size 1000')
+  const entries = (count: number) =>
+    Array.from({length: count}, (_, i) => `{"key":"k${i}","value":"${'x'.repeat(100)}"}\n`).join('')
+
+  for (const flags of ['--dry-run', '']) {
+    expect((await nats(`kv import K - ${flags}`.trim(), {stdin: entries(5)})).code).toBe(0)
+    await nats('stream purge KV_K --force')
+    expect((await nats(`kv import K - ${flags}`.trim(), {stdin: entries(6)})).code).toBe(9)
+  }
 })

@@ -3,7 +3,7 @@ import {describe, expect, test} from 'vitest'
 import {passwordAuth} from '../../support/fixtures/auth.ts'
 import {temporaryFolder} from '../../support/lifetime.ts'
 import {generator} from '../../support/random/random.ts'
-import {connectTo} from '../../support/servers/client.ts'
+import {connectTo, until} from '../../support/servers/client.ts'
 import {startServer} from '../../support/servers/server.ts'
 
 type Stored = {seq: number; subject: string; time: string}
@@ -153,7 +153,7 @@ describe.each(['2.9', '2.10', 'newest'] as const)('server %s', async (version) =
   })
 })
 
-describe('a number beyond the end', async () => {
+describe('positions beyond the end', async () => {
   const server = await startServer({jetstream: true})
   const {nats} = server
   const {api, createStream, storeNumbers} = await connectTo(server.url)
@@ -175,7 +175,7 @@ describe('a number beyond the end', async () => {
     'consumer copy S C NEW --deliver',
   ]
 
-  test.for(LINES)('that looks like a time is refused: %s', async (line) => {
+  test.for(LINES)('a number like a time is refused: %s', async (line) => {
     const flag = line.split(' ').at(-1)
     await nats.fails(`${line} 1797709129`, 2, `for a time, write ${flag} @1797709129\n`, {cwd})
     await nats.fails(`${line} 20261121`, 2, `for a time, write ${flag} 2026-11-21\n`, {cwd})
@@ -192,7 +192,7 @@ describe('a number beyond the end', async () => {
     'sub --stream S -T --start-sequence',
     'consumer reset S C --dry-run --from',
     'consumer add S NEW --pull --defaults --dry-run --deliver',
-  ])('gets a warning, unlike the next sequence: %s', async (line) => {
+  ])('another number gets a warning, unlike the next sequence: %s', async (line) => {
     const flag = line.split(' ').at(-1)
     const code = line.includes('--dry-run') ? 10 : 0
     const beyond = await nats(`${line} 7`, {cwd})
@@ -204,7 +204,28 @@ describe('a number beyond the end', async () => {
     expect(next.code).toBe(code)
   })
 
-  test('is a sequence in a stream that has reached it', async () => {
+  test('purge warns of a time in the future', async () => {
+    const purge = async (time: string) =>
+      (await nats(`stream purge S --dry-run --before ${time}`)).stderr
+    expect(await purge('2100-01-01')).toContain('WARNING: --before is in the future')
+    expect(await purge(new Date().toISOString())).toBe('')
+  })
+
+  test('cat says if it shows what a consumer for the last message of each subject skips', async () => {
+    await createStream('LAST')
+    await storeNumbers('last.a', 1)
+    await storeNumbers('last.b', 2, 1)
+    await nats('consumer add LAST C --pull --defaults --deliver subject')
+    const cat = () => nats('stream cat LAST --consumer C --raw')
+    expect((await cat()).stderr).toContain('which it does not get, may be shown')
+
+    await nats('consumer next LAST C --count 2')
+    await storeNumbers('last.a', 1, 3)
+    await until(async () => (await api('CONSUMER.INFO.LAST.C')).num_ack_pending === 0)
+    expect(await cat()).toMatchObject({stdout: '3\n', stderr: ''})
+  })
+
+  test('a number like a Unix time is a sequence in a stream that has reached it', async () => {
     await createStream('LONG', {first_seq: 1797709128})
     await storeNumbers('long.a', 3)
     const result = await nats('stream cat LONG --raw --from 1797709129')

@@ -2,14 +2,21 @@ import {CliError, ExitCode} from '../../core/base/errors.ts'
 import {type Integer, least, plus} from '../../core/base/integers.ts'
 import type {Bucket} from '../../core/jetstream/bucket/keys.ts'
 import {atMost, type Loss, NO_LOSS} from '../../core/jetstream/loss/loss.ts'
+import {storedSize} from '../../core/jetstream/loss/publication.ts'
 import {look} from '../../core/jetstream/refusals/dry-run.ts'
 import {checkWritable, findFreeBytes} from '../../core/jetstream/refusals/writes.ts'
 import {checkDeletable} from '../../core/jetstream/remove.ts'
 import {MAX_SUBJECTS, type StreamConfig, streamSubjects} from '../../core/jetstream/streams.ts'
+import {encodeHeaders} from '../../core/message/headers.ts'
 import {bytes} from '../../core/output/human.ts'
 import type {NewEntry} from './record.ts'
 
 // What a bucket would refuse or delete, for dry runs.
+
+/** The header with the message ID that an import adds, at least. */
+const ID_BYTES = 39
+/** The first and last line of a header block. */
+const EMPTY_BLOCK_BYTES = 12
 
 /** Undefined if it cannot be read, or if the bucket is a mirror, whose origin gets the changes. */
 const findConfig = ({info}: Bucket): StreamConfig | undefined =>
@@ -40,7 +47,7 @@ export class ImportCheck {
   }
 
   /** @throws CliError if the bucket would refuse the entry; 9 if others come before it */
-  add({key, operation, value}: NewEntry): void {
+  add({key, operation, value, headers}: NewEntry): void {
     const config = findConfig(this.bucket)
     const limit = Number(config?.max_msg_size ?? 0)
     if (limit > 0 && value.length > limit) {
@@ -52,7 +59,10 @@ export class ImportCheck {
 
     this.entries++
     const known = this.revisions.get(key)
-    if (known === undefined) this.size += value.length
+    if (known === undefined && config) {
+      const size = value.length + (encodeHeaders(headers)?.length ?? EMPTY_BLOCK_BYTES) + ID_BYTES
+      this.size += storedSize(config, this.bucket.subject(key), size)
+    }
     if (known === undefined && this.revisions.size === MAX_SUBJECTS) this.hasUncounted = true
     else this.revisions.set(key, operation === 'PURGE' ? Infinity : (known ?? 0) + 1)
   }

@@ -6,6 +6,9 @@ import {checkWritable, findFreeBytes} from '../../core/jetstream/refusals/writes
 import {bytes} from '../../core/output/human.ts'
 import type {SyncAction} from './sync.ts'
 
+/** The least that a bucket stores for an object besides its content: metadata and subjects. */
+const MIN_OVERHEAD = 250
+
 /** For the dry run of an upload: the errors of the actions that the bucket would refuse. */
 export async function findRefused(
   api: JetStreamApi,
@@ -20,7 +23,7 @@ export async function findRefused(
   for (const action of actions) {
     if ('problem' in action) continue
 
-    const needed = action.action === 'put' ? action.size : 0
+    const needed = action.action === 'put' ? action.size + MIN_OVERHEAD : 0
     try {
       checkWritable(info.config, {isRollup: true})
       if (needed > Math.max(free, 0)) {

@@ -1,8 +1,10 @@
+import type {Integer} from '../../core/base/integers.ts'
 import type {JetStreamApi} from '../../core/jetstream/api.ts'
-import {consumerInfo, listFilters} from '../../core/jetstream/consumers.ts'
+import {type ConsumerInfo, consumerInfo, listFilters} from '../../core/jetstream/consumers.ts'
 import {checkName} from '../../core/jetstream/name.ts'
 import {findFirstUnfinished} from '../../core/jetstream/read/consumer-start.ts'
-import type {Position} from '../../core/jetstream/read/position.ts'
+import {findSequence} from '../../core/jetstream/read/find-sequence.ts'
+import {type Position, parseMicroseconds} from '../../core/jetstream/read/position.ts'
 import {number} from '../../core/output/human.ts'
 
 /** The messages that a consumer has not finished: those of its filters after its ack floor. */
@@ -18,15 +20,26 @@ export async function findUnfinished(
   const delivered = info.delivered?.stream_seq ?? 0
   const subject = listFilters(config).filter((filter) => filter !== '>')
   const from = {sequence: await findFirstUnfinished(api, info, warn)}
-  if (unacknowledged === 0) return {subject, from}
-
-  // Such a consumer skips the older messages of each subject.
-  const others =
-    config.deliver_policy === 'last_per_subject'
-      ? 'acknowledged ones and those from before its start'
-      : 'acknowledged ones'
-  warn(
-    `${name} has delivered up to sequence ${delivered}, with ${number(unacknowledged)} unacknowledged. The server does not say which, so ${others} may be shown, too`,
-  )
+  if (unacknowledged > 0) {
+    warn(
+      `${name} has delivered up to sequence ${delivered}, with ${number(unacknowledged)} unacknowledged. The server does not say which, so acknowledged ones may be shown, too`,
+    )
+  }
+  if (await skipsSome(api, info, from.sequence, warn)) {
+    warn(
+      `${name} starts with the last message of each subject. Earlier ones, which it does not get, may be shown, too`,
+    )
+  }
   return {subject, from}
+}
+
+/** Whether messages from `first` on are older than a consumer for the last one of each subject. */
+async function skipsSome(
+  api: JetStreamApi,
+  {stream_name: stream, config, created = ''}: ConsumerInfo,
+  first: Integer,
+  warn: (text: string) => void,
+): Promise<boolean> {
+  if (config.deliver_policy !== 'last_per_subject') return false
+  return first < (await findSequence(api, stream, {time: parseMicroseconds(created) ?? 0}, warn))
 }

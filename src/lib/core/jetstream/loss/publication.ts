@@ -95,7 +95,7 @@ function estimateOverhead({storage}: StreamConfig, subject: string): number {
 }
 
 /** The bytes that a message occupies in a stream, at least. */
-function storedSize({storage}: StreamConfig, subject: string, size: number): number {
+export function storedSize({storage}: StreamConfig, subject: string, size: number): number {
   return (storage === 'memory' ? 16 : 30) + Buffer.byteLength(subject) + size
 }
 

@@ -99,7 +99,8 @@ export class DryRun {
   restoreStream(config: StreamConfig, consumers: number, size: RestoredSize): Promise<void> {
     return explain(`Stream ${config.name}`, async () => {
       checkRules(STREAM_RULES, config, this.version)
-      this.checkConsumerCount(config, consumers)
+      // A cluster does not count restored consumers.
+      if (!this.api.connection.info?.cluster) this.checkConsumerCount(config, consumers)
       // Server 2.9 does not look at the size of the archive.
       await this.place(config, undefined, this.isOld ? undefined : size)
     })
