@@ -137,7 +137,8 @@ describe.each(['2.9', '2.10', 'newest'] as const)('server %s', async (version) =
         }
       })
 
-      test.runIf(version === 'newest')('a consumer is reset to a position', async () => {
+      if (version !== 'newest') return
+      test('a consumer is reset to a position', async () => {
         const {name, prefix, all, kept} = await createWithGaps(storage, stays)
         await nats(`consumer add ${name} C --pull --defaults`)
         await store([{subject: `${prefix}.b`, body: String(LENGTH + 1)}])

@@ -91,6 +91,6 @@ const createRefusal = (bucket: string, key: string, revision: Integer) =>
   new CliError(
     `revision ${revision} of ${bucket} > ${key} would come back when the new value expires`,
     {
-      hint: `delete the key first (nats kv del ${bucket} ${key}), or use a bucket with --history 1`,
+      hint: `use a bucket with --history 1, or delete the key first; see its revisions: nats kv history ${bucket} ${key}`,
     },
   )
