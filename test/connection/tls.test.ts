@@ -276,7 +276,9 @@ describe('a websocket with TLS', () => {
     ).toMatchObject(refused(5, 'the server does not start with TLS', 'use ws://'))
     expect(
       await nats(['pub', 'probe', '', '-q', '-s', servers.open.url.replace('nats:', 'ws:')]),
-    ).toMatchObject(refused(5, 'it is not a websocket server', 'use nats:// .*'))
+    ).toMatchObject(
+      refused(5, '(it is not a websocket server|.* websocket handshake)', 'use nats:// .*'),
+    )
   })
 })
 

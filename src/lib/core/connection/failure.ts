@@ -143,7 +143,11 @@ function explainClose(attempt: Attempt): Explanation {
 
   if (stage === 'login') return [`${closed} during the login`, CHECK_PATH]
   if (stage === 'tls') return [`${closed} during the TLS handshake`, CHECK_PATH]
-  if (stage === 'websocket') return [`${closed} during the websocket handshake`, CHECK_PATH]
+  if (stage === 'websocket') {
+    // Newer versions of Node report a response that is not HTTP in this way, too.
+    const hint = `use nats:// unless this is a websocket port; ${CHECK_PATH}`
+    return [`${closed} during the websocket handshake`, hint]
+  }
   return [`${closed} before the server sent its INFO`, CHECK_PATH + suggestOtherStart(attempt)]
 }
 
