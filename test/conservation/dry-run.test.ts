@@ -6,7 +6,7 @@ import {LOCAL_LINES, OBSTACLES} from './obstacles.ts'
 import {findWrongPreview, runPreview} from './preview.ts'
 import {checkConservation} from './run.ts'
 
-test('a dry run tells what servers refuse, and what a restore loses', async () => {
+test('a dry run shows what servers refuse, and what a restore loses', async () => {
   const runs = await checkConservation({lines: [], sample: 0, more: OBSTACLES})
 
   // A mistake in a line would fail both runs in the same way.
@@ -21,7 +21,7 @@ test('a dry run tells what servers refuse, and what a restore loses', async () =
   expect(announced.toSorted()).toEqual([0, 0, 0, 4, 6, 7, 7, 7])
 })
 
-test('a dry run tells whether a command can delete from the files of the user', async () => {
+test('a dry run shows whether a command can delete from the files of the user', async () => {
   const options = {home: temporaryFolder()}
   const prepared = await nats.each(
     [

@@ -26,7 +26,7 @@ import {createShape, FULL_INTEREST, SHAPES, type Shape} from './shapes.ts'
 
 // Runs command lines on streams of every shape, and compares the stored messages before and after.
 // A message may only be gone if the output announced at least that many. A reading command changes
-// nothing, and neither does a dry run, which tells whether the real run fails or loses messages.
+// nothing, and neither does a dry run, which shows whether the real run fails or loses messages.
 
 /** `CONSERVATION=all` runs every line on every shape instead of a sample. */
 const IS_COMPLETE = process.env.CONSERVATION === 'all'

@@ -22,7 +22,7 @@ export type Tree =
  */
 export type Presence = {isEnum: boolean}
 
-/** Only from check.ts: is told the result of each search in a list. */
+/** Only from check.ts: called with the result of each search in a list. */
 type OnList = (list: unknown[], wanted: unknown, isFound: boolean) => void
 
 /** The precedence of operators. Only `**` is right-associative. */

@@ -37,7 +37,7 @@ type CreateOptions = {
 /**
  * Adds a limit in bytes if the account requires one.
  *
- * @param warn is told if that leaves little for other streams
+ * @param warn called if that leaves little for other streams
  */
 export async function addRequiredLimit(
   api: JetStreamApi,
