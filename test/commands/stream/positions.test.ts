@@ -60,6 +60,28 @@ describe.each(['2.9', '2.10', 'newest'] as const)('server %s', async (version) =
     return stdout.split('\n').filter(Boolean).map(Number)
   }
 
+  test('apply refuses only a start time that can crash the server', async () => {
+    const apply = (stream: string, time: string) => {
+      const consumer = {name: 'C', deliver_policy: 'by_start_time', opt_start_time: time}
+      const stdin = JSON.stringify({streams: [{name: stream, consumers: [consumer]}]})
+      return nats('apply -f - --yes', {stdin})
+    }
+
+    const gaps = await createWithGaps('memory', (seq) => seq % 2 === 1)
+    const late = new Date(Date.parse(gaps.all[0]!.time) + 1).toISOString()
+    const {code, stderr} = await apply(gaps.name, late)
+    expect(stderr.includes('can crash server 2.9')).toBe(version === '2.9')
+    expect(code, stderr).toBe(version === '2.9' ? 1 : 0)
+
+    const early = await createWithGaps('memory', (seq) => seq % 2 === 1)
+    const whole = await createWithGaps('memory', () => true)
+    const onDisk = await createWithGaps('file', (seq) => seq % 2 === 1)
+    expect((await apply(early.name, '2020-01-01T00:00:00Z')).code).toBe(0)
+    for (const {name, all} of [whole, onDisk]) {
+      expect((await apply(name, all[9]!.time)).code).toBe(0)
+    }
+  })
+
   describe.each(['memory', 'file'])('%s storage', (storage) => {
     describe.each(Object.entries(SHAPES))('%s', (_, stays) => {
       test('readers start and stop at a position', async () => {

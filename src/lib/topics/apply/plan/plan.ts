@@ -22,6 +22,7 @@ import {planKeys} from './plan-keys.ts'
 import {forbiddenBy, protectAffected, withMarks} from './protection.ts'
 import {findObsolete} from './prune.ts'
 import {withRequiredLimits} from './required-limit.ts'
+import {checkStartTime} from './start-time.ts'
 
 /** An asset in the files. */
 type Given = {
@@ -78,6 +79,9 @@ export async function planChanges(
         consumer === undefined || !info ? info : await ifFound(consumerInfo(api, stream, consumer))
       const compared = compareAsset(asset, existing?.config, config, own, {set, version, parent})
       if (!compared) return
+      if (info && consumer !== undefined && compared.after && compared.action !== 'update') {
+        checkStartTime(version, info, consumer, compared.after)
+      }
 
       const change = {...compared, ...(await estimateLoss(api, compared, info))}
       changes.push({...change, forbidden: forbiddenBy(change, ownOrInherited(change, own, wanted))})
