@@ -1,6 +1,8 @@
 import {stripVTControlCharacters} from 'node:util'
 import {beforeAll, describe, expect, test} from 'vitest'
 import {KEYS} from '../../src/lib/topics/browse/view.ts'
+import {temporaryFolder} from '../support/lifetime.ts'
+import {nats} from '../support/run/cli.ts'
 import {Viewer} from '../support/run/screen.ts'
 import {type Client, connectTo} from '../support/servers/client.ts'
 import {type System, startSystem} from '../support/servers/system.ts'
@@ -112,6 +114,17 @@ describe('browse', () => {
     viewer.press(...'bhimnotvyz')
     await viewer.sees(/: keys {2}q: quit/)
     expect(await state()).toEqual(before)
+  })
+
+  test.each(LISTS)('shows the context at 80 columns in %s', async (_, path, seen) => {
+    const env = {XDG_CONFIG_HOME: temporaryFolder()}
+    const context = 'production-europe-west-payments-and-billing-cluster'
+    await nats.each([`context add ${context} --server ${system.appUrl}`], {env})
+
+    const viewer = new Viewer(nats.inTerminal(`browse --context ${context}`, {env}))
+    await viewer.sees(/^\[1 Streams\][\s\S]*❯/)
+    viewer.press(...path)
+    expect((await viewer.sees(seen)).split('\n')[1]).toContain(context)
   })
 
   test('has no action on a key that means something else everywhere', () => {

@@ -106,6 +106,29 @@ testScenarios([
     end: ({servers}) => servers[2]!.restart(),
   },
   {
+    name: 'a server is stopped, beside problems that have nothing to do with it',
+    async begin(setup) {
+      await createStreams(setup)
+      await setup.client.createStream('MAIL', {
+        placement: {tags: ['az:N1']},
+        discard: 'new',
+        max_msgs: 5,
+      })
+      await setup.client.storeNumbers('mail.new', 5)
+      await setup.app.each(['consumer pause ORDERS NEW 1h --force'])
+      await setup.servers[2]!.stop()
+    },
+    reports: {
+      doctor: [
+        /^CRITICAL N3 is down\n(?: {2}(?!.*(MAIL|paused)).*\n)+\n/,
+        /\nFix first: N3 is down: start it.*\n2 critical, 1 warning in 2 servers.*\n$/,
+      ],
+      lint: [/MAIL: has 100% of/],
+      unhealthy: [/is paused/],
+      browse: [/!! N3 is down/],
+    },
+  },
+  {
     name: 'a server is killed',
     async begin(setup) {
       await createStreams(setup)

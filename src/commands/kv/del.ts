@@ -12,6 +12,8 @@ import {
   removedBucket,
   toStreamName,
 } from '../../lib/core/jetstream/bucket/kind.ts'
+import {reportForecasts} from '../../lib/core/jetstream/loss/announcement.ts'
+import {forecastCopiers} from '../../lib/core/jetstream/loss/copiers.ts'
 import {describeContent} from '../../lib/core/jetstream/remove.ts'
 import {counted} from '../../lib/core/output/human.ts'
 import {checkMarker} from '../../lib/topics/kv/check.ts'
@@ -38,7 +40,11 @@ export default class KvDel extends NatsCommand {
     const {bucket: name} = args
     if (isWhole(args.key, flags)) {
       const api = await this.jetstream()
-      const shown = await bucketForRemoval(api, KV, name)
+      const [shown, copiers] = await Promise.all([
+        bucketForRemoval(api, KV, name),
+        forecastCopiers(api, [toStreamName(KV, name)]),
+      ])
+      reportForecasts(copiers, {warn: this.warn, notice: this.notice})
       const effect = `delete bucket ${name}${describeContent(shown)}`
       if (flags['dry-run']) return this.changes.preview(effect, removedBucket(name, shown))
       const question = flags.force ? undefined : await this.composeQuestion(api, name)

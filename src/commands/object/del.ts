@@ -23,6 +23,8 @@ import {
   toStreamName,
 } from '../../lib/core/jetstream/bucket/kind.ts'
 import type {Announcement, LossFlags, LossPlan} from '../../lib/core/jetstream/loss/announcement.ts'
+import {reportForecasts} from '../../lib/core/jetstream/loss/announcement.ts'
+import {forecastCopiers} from '../../lib/core/jetstream/loss/copiers.ts'
 import {checkDeletable, describeContent} from '../../lib/core/jetstream/remove.ts'
 import {bytes, counted, goDuration} from '../../lib/core/output/human.ts'
 import {removeMarkers, removeObject} from '../../lib/topics/object/commit.ts'
@@ -93,7 +95,11 @@ A killed upload leaves orphaned chunks; \`object info\` shows how many. --orphan
 
     if (isWhole(args.file, flags)) {
       const api = await this.jetstream()
-      const shown = await bucketForRemoval(api, OBJECT, bucket)
+      const [shown, copiers] = await Promise.all([
+        bucketForRemoval(api, OBJECT, bucket),
+        forecastCopiers(api, [toStreamName(OBJECT, bucket)]),
+      ])
+      reportForecasts(copiers, {warn: this.warn, notice: this.notice})
       const effect = `delete bucket ${bucket}${describeContent(shown)}`
       if (flags['dry-run']) return this.changes.preview(effect, removedBucket(bucket, shown))
       const question = flags.force ? undefined : await this.composeQuestion(api, bucket)

@@ -122,12 +122,13 @@ export default class ServerDoctor extends NatsCommand {
     }
 
     // A check that is asked for by name counts, even if it is only advice otherwise.
-    const found = diagnose(system, checks, {usage: usage / 100, expiry}, flags.check && [])
+    const countsAdvice = flags.check !== undefined
+    const found = diagnose(system, checks, {usage: usage / 100, expiry}, {countsAdvice})
     const diagnosis = flags.monitor
       ? completeDiagnosis(found, unchecked, flags.monitor)
       : addContexts(found, others)
 
-    this.log(await renderDiagnosis(diagnosis))
+    this.log(await renderDiagnosis(diagnosis, system))
     if (diagnosis.status === 'ok') return diagnosis
     throw new Exit(EXIT_CODES[diagnosis.status], diagnosis)
   }

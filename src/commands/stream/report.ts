@@ -3,6 +3,7 @@ import {examples, Flags, type FlagValues, filterFlag, textFlag} from '../../lib/
 import type {JetStreamApi} from '../../lib/core/jetstream/api.ts'
 import {warningsOfAll} from '../../lib/core/jetstream/consumer-health.ts'
 import {countLeaders, renderLeaders} from '../../lib/core/jetstream/leaders.ts'
+import {findOrigin} from '../../lib/core/jetstream/mirror-health.ts'
 import {isSystemStream} from '../../lib/core/jetstream/name.ts'
 import {checkComplete, describeMissing} from '../../lib/core/jetstream/pages.ts'
 import {streamWarnings} from '../../lib/core/jetstream/stream-health.ts'
@@ -96,7 +97,10 @@ async function createReport(api: JetStreamApi, flags: FlagValues<typeof StreamRe
     return styled`${join(tables, '\n\n')}\n`
   }
 
-  const problems = [...streams.flatMap(streamWarnings), ...(await warningsOfAll(api, streams))]
+  const problems = [
+    ...streams.flatMap((info) => streamWarnings(info, findOrigin(info, items))),
+    ...(await warningsOfAll(api, streams)),
+  ]
   const warnings = shortList(problems).map((problem) => `WARNING: ${problem}`)
   const notes = [...warnings, ...shortList(unreachable).map((stream) => `Not included: ${stream}`)]
   const result = {

@@ -4,6 +4,7 @@ import type {Integer} from '../../lib/core/base/integers.ts'
 import {CONCURRENCY} from '../../lib/core/base/limits.ts'
 import {confirmation, examples} from '../../lib/core/flags/flags.ts'
 import type {Announcement} from '../../lib/core/jetstream/loss/announcement.ts'
+import {forecastCopiers} from '../../lib/core/jetstream/loss/copiers.ts'
 import {forecastDeletedStream} from '../../lib/core/jetstream/loss/forecast.ts'
 import {deleteStream} from '../../lib/core/jetstream/loss/requests.ts'
 import {pickOptions, pickStream} from '../../lib/core/jetstream/pick.ts'
@@ -53,16 +54,22 @@ export default class StreamRm extends BulkCommand {
         )
       })
       const effect = `delete ${describeStreams(streams)}`
-      const forecasts = await mapConcurrently(streams, CONCURRENCY.scans, (info) =>
-        forecastDeletedStream(api, info),
-      )
+      const names = streams.map(({config}) => config.name)
+      const [losses, copiers] = await Promise.all([
+        mapConcurrently(streams, CONCURRENCY.scans, (info) => forecastDeletedStream(api, info)),
+        forecastCopiers(api, names),
+      ])
+      const forecasts = [...losses, ...copiers]
       return this.changeSeveral({table: renderSelected(streams), effect, forecasts, steps}, flags)
     }
 
     const stream = await pickStream(api, words[0], pickOptions(flags))
-    const info = await infoForRemoval(api, stream)
+    const [info, copiers] = await Promise.all([
+      infoForRemoval(api, stream),
+      forecastCopiers(api, [stream]),
+    ])
     const effect = `delete Stream ${stream}${describeContent(info)}`
-    const forecasts = info ? [await forecastDeletedStream(api, info)] : []
+    const forecasts = info ? [await forecastDeletedStream(api, info), ...copiers] : copiers
     const remove: Remove = async (announcement) => {
       if (!flags.force) return removeStream(api, stream, info, announcement)
       // Without a question, the information is still current.

@@ -1,7 +1,7 @@
 import {NatsCommand} from '../../lib/core/command.ts'
 import {examples} from '../../lib/core/flags/flags.ts'
 import {all, noSelect, streamArg} from '../../lib/core/jetstream/pick.ts'
-import {streamWarnings} from '../../lib/core/jetstream/stream-health.ts'
+import {readStreamWarnings} from '../../lib/core/jetstream/stream-health.ts'
 import {pickStreamInfo} from '../../lib/core/jetstream/streams.ts'
 import {renderStreamState} from '../../lib/topics/stream/info.ts'
 
@@ -14,13 +14,14 @@ export default class StreamState extends NatsCommand {
 
   async run() {
     const {args, flags} = await this.parse(StreamState)
-    const info = await pickStreamInfo(await this.jetstream(), args.stream, {
+    const api = await this.jetstream()
+    const info = await pickStreamInfo(api, args.stream, {
       all: flags.all,
       select: !flags['no-select'],
     })
 
     this.log(`${renderStreamState(info)}\n`)
-    for (const warning of streamWarnings(info)) this.notice(`WARNING: ${warning}`)
+    for (const warning of await readStreamWarnings(api, info)) this.notice(`WARNING: ${warning}`)
     return info
   }
 }

@@ -13,6 +13,7 @@ type HealthCheck =
   | 'lost'
   | 'full'
   | 'mirrors'
+  | 'origin'
   | 'lagging-replicas'
   | 'stuck-moves'
   | 'no-client'

@@ -1,8 +1,9 @@
 import type {Integer} from '../base/integers.ts'
 import {age, bytes, counted, duration, isTime, serverClock} from '../output/human.ts'
-import {ApiError} from './api.ts'
+import {ApiError, type JetStreamApi} from './api.ts'
 import {hasOnlyDeadLetters} from './dead-letters.ts'
 import {clusterProblems, critical, type HealthProblem, warning} from './health.ts'
+import {mirrorProblems, readOrigin} from './mirror-health.ts'
 import type {StreamConfig, StreamInfo} from './streams.ts'
 
 /**
@@ -13,18 +14,27 @@ const STALLED_MS = 30_000
 /** The time in which a new stream reaches its origins. */
 const CONNECT_MS = 3000
 
-/** Finds present and imminent problems of a stream. */
-export const streamProblems = (info: StreamInfo): HealthProblem[] => [
+/**
+ * Finds present and imminent problems of a stream.
+ *
+ * @param origin of a mirror, if it can be seen
+ */
+export const streamProblems = (info: StreamInfo, origin?: StreamInfo): HealthProblem[] => [
   ...clusterProblems(info),
   ...withoutConsumer(info),
   ...nearLimits(info),
   ...replication(info),
+  ...mirrorProblems(info, origin),
   ...lost(info),
 ]
 
 /** Describes the problems of a stream: `ORDERS has 90% of …`. */
-export const streamWarnings = (info: StreamInfo): string[] =>
-  streamProblems(info).map(({evidence}) => `${info.config.name} ${evidence}`)
+export const streamWarnings = (info: StreamInfo, origin?: StreamInfo): string[] =>
+  streamProblems(info, origin).map(({evidence}) => `${info.config.name} ${evidence}`)
+
+/** As `streamWarnings`, and asks for the origin of a mirror. */
+export const readStreamWarnings = async (api: JetStreamApi, info: StreamInfo): Promise<string[]> =>
+  streamWarnings(info, await readOrigin(api, info))
 
 function withoutConsumer(info: StreamInfo): HealthProblem[] {
   const {config, state} = info

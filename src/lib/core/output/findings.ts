@@ -52,6 +52,11 @@ export const worstFirst = <F extends {severity: Severity}>(findings: F[]): F[] =
 const MAX_SHOWN = 5
 const MAX_UNCHECKED_SHOWN = 20
 
+/** A longer block scrolls out of a screen of 24 lines, with the summary and the next prompt. */
+const MAX_BLOCK_LINES = 20
+
+type Block = {label: Text; title: string; lines: string[]}
+
 /**
  * Formats findings in a block for each check and severity, followed by a summary.
  *
@@ -67,43 +72,69 @@ export async function renderFindings(
   {notes = [], unchecked = [], cause}: {notes?: Note[]; unchecked?: string[]; cause?: Cause} = {},
 ) {
   const {red, green, bold} = await styles()
-  const select = (wanted: Severity) => findings.filter(({severity}) => severity === wanted)
-  const groups = [
-    {label: red('CRITICAL'), items: select('critical')},
-    {label: 'WARNING', items: select('warning')},
-    {label: 'NOTE', items: notes},
+  const explained = new Set(cause?.findings)
+  const select = (wanted: Severity) =>
+    findings.filter((finding) => finding.severity === wanted && !explained.has(finding))
+  const critical = select('critical')
+  const warnings = select('warning')
+
+  const blocks = [
+    ...(cause ? [toCauseBlock(red('CRITICAL'), cause)] : []),
+    ...toBlocks(red('CRITICAL'), critical, checks),
+    ...toBlocks('WARNING', warnings, checks),
+    ...toBlocks('NOTE', notes, checks),
   ]
-
-  const explained = new Set<Note>(cause?.findings)
-  const renderBlock = (label: Text, title: string, lines: string[]) =>
-    join([paragraph(styled`${label} `, title, 4, bold), ...lines.map(renderLine), ''], '\n')
-
-  const blocks = groups.flatMap(({label, items}) =>
-    Object.entries(checks).flatMap(([check, {title, why, action}]) => {
-      const same = items.filter((item) => item.check === check && !explained.has(item))
-      if (same.length === 0) return []
-      return [renderBlock(label, title, [...(why ? [why] : []), ...formatLines(same, action)])]
-    }),
+  const parts: Text[] = blocks.map(({label, title, lines}) =>
+    join([paragraph(styled`${label} `, title, 4, bold), ...lines.map(renderLine), ''], '\n'),
   )
-  if (cause) {
-    blocks.unshift(renderBlock(red('CRITICAL'), cause.title, [...cause.lines, `→ ${cause.action}`]))
-  }
+  if (unchecked.length > 0) parts.push(renderUnchecked(unchecked))
 
-  const sum = `${number(select('critical').length)} critical, ${counted(select('warning').length, 'warning')}`
-  if (unchecked.length > 0) {
-    const more = unchecked.length - MAX_UNCHECKED_SHOWN
-    const lines = [
-      ...unchecked.slice(0, MAX_UNCHECKED_SHOWN),
-      ...(more > 0 ? [`and ${number(more)} more`] : []),
-    ]
-    const block = join(['NOT CHECKED', ...lines.map(renderLine), ''], '\n')
-    return join([...blocks, block, `${sum} in ${scope}; the rest was not checked`], '\n')
-  }
+  const first = cause
+    ? `${cause.title}: ${cause.action}`
+    : describeFirst(critical.length > 0 ? critical : warnings, checks)
+  const isLong = parts.length > 1 || String(parts[0]).split('\n').length > MAX_BLOCK_LINES
+  if (first && isLong) parts.push(paragraph(styled`${bold('Fix first:')} `, first))
 
   const isWell =
-    findings.length === 0 && !notes.some(({evidence}) => evidence.startsWith(NOT_CHECKED))
-  const summary = isWell ? styled`${green('All is well')}: ${scope}` : `${sum} in ${scope}`
-  return join([...blocks, summary], '\n')
+    findings.length === 0 &&
+    unchecked.length === 0 &&
+    !notes.some(({evidence}) => evidence.startsWith(NOT_CHECKED))
+  if (isWell) return join([...parts, styled`${green('All is well')}: ${scope}`], '\n')
+
+  // A cause counts once, with all that follows from it.
+  const criticalCount = number(critical.length + (cause ? 1 : 0))
+  const sum = `${criticalCount} critical, ${counted(warnings.length, 'warning')} in ${scope}`
+  return join([...parts, unchecked.length > 0 ? `${sum}; the rest was not checked` : sum], '\n')
+}
+
+const toCauseBlock = (label: Text, {title, lines, action}: Cause): Block => ({
+  label,
+  title,
+  lines: [...lines, `→ ${action}`],
+})
+
+const toBlocks = (label: Text, items: Note[], checks: {[name: string]: CheckText}): Block[] =>
+  Object.entries(checks).flatMap(([check, {title, why, action}]) => {
+    const same = items.filter((item) => item.check === check)
+    if (same.length === 0) return []
+    return [{label, title, lines: [...(why ? [why] : []), ...formatLines(same, action)]}]
+  })
+
+/** Names the first block, and its objects. Checks for causes come before those for effects. */
+function describeFirst(findings: Finding[], checks: {[name: string]: CheckText}) {
+  for (const [check, {title}] of Object.entries(checks)) {
+    const [first, ...others] = findings.filter((finding) => finding.check === check)
+    const more = others.length > 0 ? ` and ${number(others.length)} more` : ''
+    if (first) return `${title}: ${first.object}${more}`
+  }
+  return undefined
+}
+
+function renderUnchecked(unchecked: string[]): Text {
+  const lines = unchecked.slice(0, MAX_UNCHECKED_SHOWN)
+  const more = unchecked.length - lines.length
+  if (more > 0) lines.push(`and ${number(more)} more`)
+  return join(['NOT CHECKED', ...lines.map(renderLine), ''], '\n')
 }
 
 /** A command stays in one line, so that it can be copied. */

@@ -18,6 +18,9 @@ import {
   type View,
 } from './view.ts'
 
+/** The columns that the title keeps beside a very long name of a context. */
+const MIN_TITLE_WIDTH = 12
+
 /** The context or server whose data is shown. */
 export type BrowseTarget = {
   /** The pages for the keys `1` to `9`. */
@@ -316,7 +319,9 @@ export class Browser {
 
   private title(): string {
     const {page, pages, target} = this
-    const {width} = this.size
+    // The user must always see which server a key changes, so the title is shortened instead.
+    const place = cut(target.place, Math.max(1, this.size.width - MIN_TITLE_WIDTH))
+    const width = Math.max(1, this.size.width - textWidth(place) - 2)
     const titles = pages.map(({title}) => title)
     const tabs = Object.keys(page.tabs)
       .filter(Boolean)
@@ -327,8 +332,7 @@ export class Browser {
       [(from > 0 ? ['…'] : []).concat(titles.slice(from)).join(' > '), ...more].join('')
     const first = titles.findIndex((_, from) => textWidth(whole(from)) <= width)
     const title = cut(whole(first < 0 ? titles.length - 1 : first), width)
-    const room = width - textWidth(title) - 2
-    return textWidth(target.place) > room ? title : `${title}  ${pad(target.place, room, true)}`
+    return `${pad(title, width)}  ${place}`
   }
 
   private status(isDrawn: boolean): Text {

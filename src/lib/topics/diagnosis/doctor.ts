@@ -16,7 +16,7 @@ import {ACCOUNT_RULES, RULES, type StreamRule} from './lint/rules.ts'
 import {offlineStreams} from './offline.ts'
 import {listUndecided} from './progress.ts'
 import * as rules from './rules.ts'
-import {formatStreamTitle, readSystem, type System} from './system.ts'
+import {formatMetaTitle, formatStreamTitle, readSystem, type System} from './system.ts'
 
 const DAY_MS = 86_400_000
 
@@ -72,9 +72,7 @@ export const CHECKS = {
     'JetStream without a leader: streams and consumers cannot be created or changed',
     'report jetstream',
     ({meta}) =>
-      [...meta].flatMap(([domain, group]) =>
-        rules.withoutQuorum(domain ? `domain ${domain}` : 'JetStream', group),
-      ),
+      [...meta].flatMap(([domain, group]) => rules.withoutQuorum(formatMetaTitle(domain), group)),
   ),
   streams: critical(
     'Streams without a leader: they neither store nor deliver messages',
@@ -241,13 +239,14 @@ export type Diagnosis = {
 /** Checks whose findings are advice, and no problem of a running system. */
 const ADVICE: CheckName[] = ['moves', 'no-dead-letters']
 
-/** @param advice the checks whose findings are only notes */
+/** @param options.countsAdvice whether advice is a finding, instead of a note */
 export function diagnose(
   system: System,
   checks: CheckName[],
   thresholds: Thresholds,
-  advice = ADVICE,
+  {countsAdvice = false} = {},
 ): Diagnosis {
+  const advice = countsAdvice ? [] : ADVICE
   const found = checks.flatMap((check) => {
     const {find, severity: usual, more}: Check = CHECKS[check]
     return find(system, thresholds).map(({severity = usual, ...problem}) => ({
@@ -291,14 +290,8 @@ export function addContexts(diagnosis: Diagnosis, {system, account}: OtherContex
   return {...diagnosis, findings: diagnosis.findings.map(add), notes: diagnosis.notes.map(add)}
 }
 
-export function renderDiagnosis({
-  findings,
-  notes,
-  checks,
-  servers,
-  streams,
-  not_checked,
-}: Diagnosis): Promise<Text> {
+export function renderDiagnosis(diagnosis: Diagnosis, system: System): Promise<Text> {
+  const {findings, notes, checks, servers, streams, not_checked} = diagnosis
   const scope = [
     counted(servers, 'server'),
     counted(streams, 'stream'),
@@ -308,6 +301,6 @@ export function renderDiagnosis({
     name,
     {...check, action: check.action ?? ACTIONS[name as CheckName]},
   ])
-  const more = {notes, unchecked: not_checked, cause: findCause(findings)}
+  const more = {notes, unchecked: not_checked, cause: findCause(findings, system)}
   return renderFindings(findings, Object.fromEntries(texts), scope.join(', '), more)
 }

@@ -305,6 +305,9 @@ function addReplica(stream: SystemStream, server: ServerInfo, detail: typeof STR
   }
 }
 
+export const formatMetaTitle = (domain: string): string =>
+  domain ? `domain ${domain}` : 'JetStream'
+
 export const formatStreamTitle = ({name, account}: SystemStream): string =>
   `${name} in account ${account}`
 

@@ -49,5 +49,23 @@ WARNING Own
   → nats 4
   and 1 more
 
+Fix first: Bad: N1
 1 critical, 13 warnings in 7 servers`)
+})
+
+test('a cause counts once, and is repeated below other problems', async () => {
+  const effects = [finding('bad', 1), finding('same', 2)]
+  const cause = {title: 'N1 is down', action: 'start it', findings: effects, lines: ['N1: silent']}
+  const render = async (findings: Finding[]) =>
+    String(await renderFindings(findings, {same: {title: 'Same'}}, '2 servers', {cause}))
+
+  expect(await render(effects)).toBe(`CRITICAL N1 is down
+  N1: silent
+  → start it
+
+1 critical, 0 warnings in 2 servers`)
+  expect((await render([...effects, finding('same', 3)])).split('\n').slice(-2)).toEqual([
+    'Fix first: N1 is down: start it',
+    '1 critical, 1 warning in 2 servers',
+  ])
 })

@@ -1,0 +1,59 @@
+import {CliError} from '../../base/errors.ts'
+import {shortList} from '../../output/human.ts'
+import {JetStreamApi} from '../api.ts'
+import {unreachable} from '../pages.ts'
+import {listReachableStreams, type StreamInfo, type StreamSource} from '../streams.ts'
+import type {Forecast} from './announcement.ts'
+import {NO_LOSS} from './loss.ts'
+
+/** Short, because a listing waits for every stream that has no leader. */
+const MAX_WAIT_MS = 1000
+
+/**
+ * Names the mirrors and sources that copy from streams which are to be deleted. Those of other
+ * accounts and domains are not seen.
+ */
+export async function forecastCopiers(api: JetStreamApi, deleted: string[]): Promise<Forecast[]> {
+  const {streams, gap} = await listStreams(api)
+  const remaining = streams.filter(({config}) => !deleted.includes(config.name))
+  const unchecked = gap && `which streams copy from it: ${gap}`
+
+  return deleted.map((stream, i) => ({
+    title: `Stream ${stream}`,
+    stream,
+    loss: i === 0 && unchecked ? {...NO_LOSS, unchecked} : NO_LOSS,
+    descriptions: describeCopiers(stream, remaining),
+  }))
+}
+
+async function listStreams({connection, prefix, timeout}: JetStreamApi) {
+  const api = new JetStreamApi(connection, {prefix, timeout: Math.min(timeout, MAX_WAIT_MS)})
+  try {
+    const listing = await listReachableStreams(api)
+    const names = unreachable(listing).map(([name]) => name)
+    const gap = names.length > 0 ? `${formatNames(names)} cannot be reached` : undefined
+    return {streams: listing.items, gap}
+  } catch (error) {
+    if (!(error instanceof CliError)) throw error
+    return {streams: [], gap: error.message}
+  }
+}
+
+function describeCopiers(origin: string, streams: StreamInfo[]): string[] {
+  const isOrigin = (source: StreamSource | null | undefined) =>
+    source?.name === origin && !source.external?.api
+  const configs = streams.map(({config}) => config)
+  const mirrors = configs.filter(({mirror}) => isOrigin(mirror)).map(({name}) => name)
+  const sourcing = configs.filter(({sources}) => sources?.some(isOrigin)).map(({name}) => name)
+
+  const descriptions: string[] = []
+  if (mirrors.length > 0) {
+    descriptions.push(
+      `is mirrored by ${formatNames(mirrors)}; a mirror skips the messages of a new stream with this name`,
+    )
+  }
+  if (sourcing.length > 0) descriptions.push(`is a source of ${formatNames(sourcing)}`)
+  return descriptions
+}
+
+const formatNames = (names: string[]): string => shortList(names).join(', ')

@@ -1,0 +1,80 @@
+import {CliError} from '../base/errors.ts'
+import {isTime, localTime, number, serverClock} from '../output/human.ts'
+import {JetStreamApi} from './api.ts'
+import {critical, type HealthProblem} from './health.ts'
+import {isNamed, type StreamInfo, streamInfo} from './streams.ts'
+
+// A mirror has the sequences and times of its origin. If the origin is created again, the mirror
+// ignores the sequences that it has already, and no server reports that.
+
+/** Other accounts often export only what a mirror needs, and a leaf node may be offline. */
+const MAX_WAIT_MS = 1000
+/** The origin may have been read this much earlier than its mirror. */
+const MAX_READ_DELAY_MS = 10_000
+
+/** The origin of a mirror; undefined for other streams, and if it cannot be seen from here. */
+export async function readOrigin(
+  api: JetStreamApi,
+  {config: {mirror}}: StreamInfo,
+): Promise<StreamInfo | undefined> {
+  if (!isNamed(mirror)) return undefined
+
+  const prefix = mirror.external?.api || api.prefix
+  const timeout = Math.min(api.timeout, MAX_WAIT_MS)
+  try {
+    return await streamInfo(new JetStreamApi(api.connection, {prefix, timeout}), mirror.name)
+  } catch (error) {
+    if (!(error instanceof CliError)) throw error
+    return undefined
+  }
+}
+
+/** The origin of a mirror among streams of its own account and domain. */
+export function findOrigin({config: {mirror}}: StreamInfo, streams: StreamInfo[]) {
+  if (!isNamed(mirror) || mirror.external?.api) return undefined
+  const named = streams.filter(({config}) => config.name === mirror.name)
+  return named.length === 1 ? named[0] : undefined
+}
+
+/** Finds a mirror whose messages are not those of its present origin. */
+export function mirrorProblems(
+  mirror: StreamInfo,
+  origin: StreamInfo | undefined,
+): HealthProblem[] {
+  // A stream that has no leader reports an empty or old state.
+  if (!origin || (origin.cluster?.name && !origin.cluster.leader)) return []
+
+  const {name} = origin.config
+  const created = `${name} was created at ${localTime(origin.created)}`
+  if (isAhead(mirror, origin)) {
+    const positions = `is at sequence ${number(mirror.state.last_seq)}, but its origin ${name} ends at ${number(origin.state.last_seq)}`
+    const isNew = isBefore(mirror.state.last_ts, origin.created)
+    return [critical('origin', isNew ? `${positions}; ${created}` : positions)]
+  }
+
+  if (hasEarlierMessages(mirror, origin)) {
+    const evidence = `has messages of an earlier ${name} at the sequences of its origin; ${created}`
+    return [critical('origin', evidence)]
+  }
+  return []
+}
+
+function isAhead({config, state}: StreamInfo, origin: StreamInfo): boolean {
+  const isWaitingForStart = state.last_seq < (config.mirror?.opt_start_seq ?? 0)
+  if (state.last_seq <= origin.state.last_seq || isWaitingForStart) return false
+  if (isBefore(state.last_ts, origin.created)) return true
+  return (
+    isTime(state.last_ts) && serverClock(origin) - Date.parse(state.last_ts) > MAX_READ_DELAY_MS
+  )
+}
+
+/** In one stream, a lower sequence never has a later time. */
+const hasEarlierMessages = ({state}: StreamInfo, origin: StreamInfo): boolean =>
+  state.messages > 0 &&
+  origin.state.messages > 0 &&
+  origin.state.first_seq <= state.first_seq &&
+  isBefore(state.first_ts, origin.state.first_ts) &&
+  isBefore(state.first_ts, origin.created)
+
+const isBefore = (one: string | undefined, other: string | undefined): boolean =>
+  isTime(one) && isTime(other) && Date.parse(one) < Date.parse(other)
