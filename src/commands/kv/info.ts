@@ -2,7 +2,8 @@ import {NatsCommand} from '../../lib/core/command.ts'
 import {examples} from '../../lib/core/flags/flags.ts'
 import {chosenBucketArg} from '../../lib/core/jetstream/bucket/flags.ts'
 import {bucketInfo, KV, pickBucket} from '../../lib/core/jetstream/bucket/kind.ts'
-import {readStreamWarnings} from '../../lib/core/jetstream/stream-health.ts'
+import {streamWarnings} from '../../lib/core/jetstream/stream-health.ts'
+import {readOrigin} from '../../lib/core/jetstream/streams.ts'
 import {renderKvInfo} from '../../lib/topics/kv/config.ts'
 
 export default class KvInfo extends NatsCommand {
@@ -20,7 +21,8 @@ export default class KvInfo extends NatsCommand {
     const info = await bucketInfo(api, KV, bucket)
 
     this.log(renderKvInfo(info))
-    for (const warning of await readStreamWarnings(api, info)) this.notice(`WARNING: ${warning}`)
+    const warnings = streamWarnings(info, await readOrigin(api, info))
+    for (const warning of warnings) this.notice(`WARNING: ${warning}`)
     return {bucket, ...info}
   }
 }

@@ -1,8 +1,8 @@
 import {NatsCommand} from '../../lib/core/command.ts'
 import {examples, Flags} from '../../lib/core/flags/flags.ts'
 import {all, noSelect, streamArg} from '../../lib/core/jetstream/pick.ts'
-import {readStreamWarnings} from '../../lib/core/jetstream/stream-health.ts'
-import {pickStreamInfo} from '../../lib/core/jetstream/streams.ts'
+import {streamWarnings} from '../../lib/core/jetstream/stream-health.ts'
+import {pickStreamInfo, readOrigin} from '../../lib/core/jetstream/streams.ts'
 import {renderStreamInfo, renderStreamState} from '../../lib/topics/stream/info.ts'
 
 export default class StreamInfo extends NatsCommand {
@@ -26,7 +26,8 @@ export default class StreamInfo extends NatsCommand {
     })
 
     this.log(`${flags.state ? renderStreamState(info) : renderStreamInfo(info)}\n`)
-    for (const warning of await readStreamWarnings(api, info)) this.notice(`WARNING: ${warning}`)
+    const warnings = streamWarnings(info, await readOrigin(api, info))
+    for (const warning of warnings) this.notice(`WARNING: ${warning}`)
     return info
   }
 }

@@ -1,8 +1,8 @@
 import {NatsCommand} from '../../lib/core/command.ts'
 import {examples} from '../../lib/core/flags/flags.ts'
 import {all, noSelect, streamArg} from '../../lib/core/jetstream/pick.ts'
-import {readStreamWarnings} from '../../lib/core/jetstream/stream-health.ts'
-import {pickStreamInfo} from '../../lib/core/jetstream/streams.ts'
+import {streamWarnings} from '../../lib/core/jetstream/stream-health.ts'
+import {pickStreamInfo, readOrigin} from '../../lib/core/jetstream/streams.ts'
 import {renderStreamState} from '../../lib/topics/stream/info.ts'
 
 export default class StreamState extends NatsCommand {
@@ -21,7 +21,8 @@ export default class StreamState extends NatsCommand {
     })
 
     this.log(`${renderStreamState(info)}\n`)
-    for (const warning of await readStreamWarnings(api, info)) this.notice(`WARNING: ${warning}`)
+    const warnings = streamWarnings(info, await readOrigin(api, info))
+    for (const warning of warnings) this.notice(`WARNING: ${warning}`)
     return info
   }
 }

@@ -1,37 +1,16 @@
-import {CliError} from '../base/errors.ts'
 import {isTime, localTime, number, serverClock} from '../output/human.ts'
-import {JetStreamApi} from './api.ts'
 import {critical, type HealthProblem} from './health.ts'
-import {isNamed, type StreamInfo, streamInfo} from './streams.ts'
+import type {StreamInfo} from './streams.ts'
 
 // A mirror has the sequences and times of its origin. If the origin is created again, the mirror
 // ignores the sequences that it has already, and no server reports that.
 
-/** Other accounts often export only what a mirror needs, and a leaf node may be offline. */
-const MAX_WAIT_MS = 1000
 /** The origin may have been read this much earlier than its mirror. */
 const MAX_READ_DELAY_MS = 10_000
 
-/** The origin of a mirror; undefined for other streams, and if it cannot be seen from here. */
-export async function readOrigin(
-  api: JetStreamApi,
-  {config: {mirror}}: StreamInfo,
-): Promise<StreamInfo | undefined> {
-  if (!isNamed(mirror)) return undefined
-
-  const prefix = mirror.external?.api || api.prefix
-  const timeout = Math.min(api.timeout, MAX_WAIT_MS)
-  try {
-    return await streamInfo(new JetStreamApi(api.connection, {prefix, timeout}), mirror.name)
-  } catch (error) {
-    if (!(error instanceof CliError)) throw error
-    return undefined
-  }
-}
-
 /** The origin of a mirror among streams of its own account and domain. */
 export function findOrigin({config: {mirror}}: StreamInfo, streams: StreamInfo[]) {
-  if (!isNamed(mirror) || mirror.external?.api) return undefined
+  if (!mirror || mirror.external?.api) return undefined
   const named = streams.filter(({config}) => config.name === mirror.name)
   return named.length === 1 ? named[0] : undefined
 }

@@ -1,9 +1,9 @@
 import type {Integer} from '../base/integers.ts'
 import {age, bytes, counted, duration, isTime, serverClock} from '../output/human.ts'
-import {ApiError, type JetStreamApi} from './api.ts'
+import {ApiError} from './api.ts'
 import {hasOnlyDeadLetters} from './dead-letters.ts'
 import {clusterProblems, critical, type HealthProblem, warning} from './health.ts'
-import {mirrorProblems, readOrigin} from './mirror-health.ts'
+import {mirrorProblems} from './mirror-health.ts'
 import type {StreamConfig, StreamInfo} from './streams.ts'
 
 /**
@@ -31,10 +31,6 @@ export const streamProblems = (info: StreamInfo, origin?: StreamInfo): HealthPro
 /** Describes the problems of a stream: `ORDERS has 90% of …`. */
 export const streamWarnings = (info: StreamInfo, origin?: StreamInfo): string[] =>
   streamProblems(info, origin).map(({evidence}) => `${info.config.name} ${evidence}`)
-
-/** As `streamWarnings`, and asks for the origin of a mirror. */
-export const readStreamWarnings = async (api: JetStreamApi, info: StreamInfo): Promise<string[]> =>
-  streamWarnings(info, await readOrigin(api, info))
 
 function withoutConsumer(info: StreamInfo): HealthProblem[] {
   const {config, state} = info

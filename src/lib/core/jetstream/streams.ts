@@ -1,7 +1,7 @@
 import {CliError} from '../base/errors.ts'
 import {type Integer, readInteger} from '../base/integers.ts'
 import {isObject, type Json} from '../base/json.ts'
-import {ifPermitted, type JetStreamApi, withErrorPrefix} from './api.ts'
+import {ifPermitted, JetStreamApi, withErrorPrefix} from './api.ts'
 import type {ClusterInfo} from './cluster-info.ts'
 import {checkName} from './name.ts'
 import {checkComplete, collectPages, describeMissing, type Listing} from './pages.ts'
@@ -152,6 +152,26 @@ export async function streamInfo(
 ): Promise<StreamInfo> {
   checkName('stream', name)
   return readStreamInfo(await api.request(`STREAM.INFO.${name}`, undefined, timeout))
+}
+
+/** Other accounts often export only what a mirror needs, and a leaf node may be offline. */
+const MAX_ORIGIN_WAIT_MS = 1000
+
+/** The origin of a mirror; undefined for other streams, and if it cannot be seen from here. */
+export async function readOrigin(
+  api: JetStreamApi,
+  {config: {mirror}}: StreamInfo,
+): Promise<StreamInfo | undefined> {
+  if (!isNamed(mirror)) return undefined
+
+  const prefix = mirror.external?.api || api.prefix
+  const timeout = Math.min(api.timeout, MAX_ORIGIN_WAIT_MS)
+  try {
+    return await streamInfo(new JetStreamApi(api.connection, {prefix, timeout}), mirror.name)
+  } catch (error) {
+    if (!(error instanceof CliError)) throw error
+    return undefined
+  }
 }
 
 /** Information about the given stream, or about one selected from a list: see `pickStream`. */
