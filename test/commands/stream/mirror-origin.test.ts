@@ -1,4 +1,5 @@
 import {describe, expect, test} from 'vitest'
+import type {Finding} from '../../../src/lib/core/output/findings.ts'
 import {nats} from '../../support/run/cli.ts'
 import {Viewer} from '../../support/run/screen.ts'
 import {type Client, connectTo, until} from '../../support/servers/client.ts'
@@ -45,9 +46,9 @@ describe.each(['2.9', '2.10', 'newest'] as const)('server %s', async (version) =
 
     const broken = ['EMPTY_COPY', 'LONGER_COPY', 'SHORTER_COPY']
     const lint = JSON.parse((await app('lint --check origin --json')).stdout)
-    expect(lint.findings.map(({object}) => object)).toEqual(broken)
+    expect(lint.findings.map(({object}: Finding) => object)).toEqual(broken)
     const doctor = JSON.parse((await system('server doctor --check origin --json')).stdout)
-    expect(doctor.findings.map(({object}) => object.split(' ')[0]).sort()).toEqual(broken)
+    expect(doctor.findings.map(({object}: Finding) => object.split(' ')[0]).sort()).toEqual(broken)
     const {stderr} = await app('stream report')
     expect(stderr.match(/\w+_COPY(?= .*origin)/g)?.sort()).toEqual(broken)
 
