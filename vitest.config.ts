@@ -37,6 +37,7 @@ const LARGE = [
   'test/commands/{decode-limits,events-system,incomplete}.test.ts',
   'test/commands/{publish-faults,publish-frozen,subscribe-stream-faults}.test.ts',
   'test/commands/bench/{agent,calibration,faults,js-pubsub,read-faults}.test.ts',
+  'test/commands/hints/offline.test.ts',
   'test/commands/kv/{bulk,failover,leader}.test.ts',
   'test/commands/object/cluster.test.ts',
   'test/commands/server/{check/cluster,check/moves,doctor-failures,evacuate,install}.test.ts',

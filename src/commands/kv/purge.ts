@@ -47,7 +47,7 @@ export default class KvPurge extends NatsCommand {
     const purged = `key ${bucket.name} > ${key} and its history${count}`
     const result = {bucket: bucket.name, key}
     if (flags['dry-run']) {
-      if (flags.ttl) checkAllowsTtl(bucket)
+      if (flags.ttl) await checkAllowsTtl(bucket)
       checkMarker(bucket, {isRollup: true})
       return this.changes.preview(`purge ${purged}`, {...result, purged: revisions})
     }

@@ -156,7 +156,7 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
 
     if (error instanceof Exit) return error.exitCode
     if (this.connections?.isUsed) {
-      await (await import('./jetstream/explain.ts')).explainApiError(error)
+      await (await import('./jetstream/explain.ts')).explainApiError(error, this.ctor)
     }
     const described = describeError(error)
     const system = this.connections?.unusedSystemContext

@@ -188,12 +188,10 @@ function describeExpected(error: Thrown): ErrorDescription | undefined {
           ? 'replies arrive there: set a prefix you may subscribe to with --inbox-prefix or in the context'
           : 'request the permission, or use other credentials (--context, --creds, --user)'
       const action = isSubscription ? 'subscribe to' : 'publish to'
-      // Scripts search for the words of the server.
-      return {
-        message: `not permitted to ${action} "${subject}": Permissions Violation for ${isSubscription ? 'Subscription' : 'Publish'}`,
-        hint,
-        exitCode: Auth,
-      }
+      // Scripts search for the sentence of the server. nats.js finds no subject in that for a reply.
+      const sentence = message.replace(/^'|'$/g, '')
+      const denied = subject && `not permitted to ${action} "${subject}": `
+      return {message: denied + sentence, hint, exitCode: Auth}
     }
     case 'AuthorizationError':
     case 'UserAuthenticationExpiredError': {

@@ -58,42 +58,7 @@ export function describeReservation(
   return `WARNING: Stream ${config.name} reserves ${bytes(size)} of the ${bytes(free)} that the account has left; to leave room for other streams and buckets, set ${setting}`
 }
 
-export const sizeFlag = ({name = ''}: Placed): string =>
+const sizeFlag = ({name = ''}: Placed): string =>
   /^(KV|OBJ)_/.test(name) ? '--max-bucket-size' : '--max-bytes'
 
 export const SEE_LIMITS = '`nats account info` shows the limits of the account'
-
-function suggestSize(account: AccountInfo | undefined, config: Placed): string {
-  const kind = findStorageKind(config)
-  const storage = config.storage ?? 'file'
-  if (
-    account &&
-    !lacksTier(account, config) &&
-    findTier(account, config).limits?.[`max_${kind}`] === 0
-  ) {
-    return `the account allows no ${storage} storage: choose another --storage; ${SEE_LIMITS}`
-  }
-
-  const largest = account ? findLargestSize(account, config) : Infinity
-  if (largest === 0) {
-    return `streams and buckets have reserved all ${storage} storage: lower the size limit of one; ${SEE_LIMITS}`
-  }
-
-  const limit = largest === Infinity ? '' : `, at most ${bytes(largest)}`
-  return `set ${sizeFlag(config)}${limit}; ${SEE_LIMITS}`
-}
-
-type Hint = (account: AccountInfo | undefined, config: Placed) => string
-
-/** The flag to change if a request exceeds a limit of the account or server, by the error code. */
-export const LIMIT_HINTS = new Map<number, Hint>([
-  [10028, suggestSize],
-  [10047, suggestSize],
-  [10113, suggestSize],
-  [10122, suggestSize],
-  [10027, () => `delete a stream or bucket; ${SEE_LIMITS}`],
-  [10120, () => 'the account has no limits for this number of --replicas: see `nats account info`'],
-  [10121, () => 'lower --max-pending to that limit'],
-  [10125, () => 'lower --max-pull-batch to that limit'],
-  [10153, () => 'lower --inactive-threshold to that limit'],
-])

@@ -31,13 +31,25 @@ const PAUSE_MS = 100
  */
 export const ELECTION_MS = 10_000
 
-/** A request that the server refused. The subject has no API prefix. */
-export type RefusedRequest = {api: JetStreamApi; subject: string; payload?: object}
-const refused = new WeakMap<ApiError, RefusedRequest>()
+/** A request that was refused or not answered. The subject has no API prefix. */
+export type FailedRequest = {
+  api: JetStreamApi
+  subject: string
+  payload?: object
+  /** Whether it was a message for a stream. */
+  isMessage?: boolean
+  /** The hint that the error had at first. */
+  hint?: string
+}
+const failed = new WeakMap<CliError, FailedRequest>()
 
-/** The request that caused an error of `JetStreamApi.request`. */
-export const findRefusedRequest = (error: ApiError): RefusedRequest | undefined =>
-  refused.get(error)
+/** Remembers the request that caused an error, so that `explainApiError` can look for the cause. */
+export function withRequest<T>(error: T, request: FailedRequest): T {
+  if (error instanceof CliError) failed.set(error, {...request, hint: error.hint})
+  return error
+}
+
+export const findFailedRequest = (error: CliError): FailedRequest | undefined => failed.get(error)
 
 type ApiOptions = {domain?: string; prefix?: string; timeout: number; signals?: AbortSignal[]}
 
@@ -100,7 +112,7 @@ export class JetStreamApi {
         const reply = await this.ask(subject, payload, left, canRepeat)
         return read(reply, `${this.prefix}.${subject}`) as T
       } catch (error) {
-        if (error instanceof ApiError) refused.set(error, {api: this, subject, payload})
+        if (error instanceof ApiError) withRequest(error, {api: this, subject, payload})
         // An earlier attempt may have succeeded: a server without contact to the leader can report
         // an error although the leader deletes the stream or consumer.
         if (temporary && isNotFound(error) && DELETION.test(subject)) return {success: true} as T
@@ -143,7 +155,7 @@ export class JetStreamApi {
     try {
       return await (canRepeat ? sendRepeatedly(this.connection, send, timeout) : send(timeout))
     } catch (error) {
-      throw this.explain(error as Error, full, timeout)
+      throw this.explain(error as Error, subject, timeout)
     }
   }
 
@@ -169,19 +181,21 @@ export class JetStreamApi {
       return new CliError(message, {hint, exitCode, cause: error})
     }
 
+    const unanswered = (message: string, exitCode: number, hint: string) =>
+      withRequest(new CliError(message, {exitCode, hint, cause: error}), {api: this, subject})
     if (names.includes('NoResponders')) {
-      return new CliError(`JetStream is not available: nothing answers on ${this.prefix}`, {
-        exitCode: ExitCode.NoResponders,
-        hint: 'enable JetStream on the server, or name its domain with --js-domain',
-        cause: error,
-      })
+      return unanswered(
+        `JetStream is not available: nothing answers on ${this.prefix}`,
+        ExitCode.NoResponders,
+        'enable JetStream on the server, or name its domain with --js-domain',
+      )
     }
     if (names.includes('TimeoutError')) {
-      return new CliError(`no answer to ${subject} within ${goDuration(timeout)}`, {
-        exitCode: ExitCode.Timeout,
-        hint: 'raise --timeout to wait longer; the stream or the cluster may have no leader',
-        cause: error,
-      })
+      return unanswered(
+        `no answer to ${this.prefix}.${subject} within ${goDuration(timeout)}`,
+        ExitCode.Timeout,
+        'raise --timeout to wait longer',
+      )
     }
 
     return error
@@ -231,13 +245,12 @@ const MISSING = new Set([10040, 10043])
 
 const RESTORE_FAILED = 10062
 
+/** Hints that are right for every cause and command. `explain.ts` has the others. */
 const HINTS: Record<number, string> = {
-  10005: 'too few servers are available: choose fewer --replicas, or other tags',
-  10008:
-    'the cluster has no JetStream leader: most of its servers are down or cannot reach each other',
-  10039: 'JetStream must be enabled for this account in the configuration of the server',
-  10065: '--mirror or --source copies the messages of another stream',
-  10076: 'start the server with --jetstream, or a jetstream {} block in its configuration',
+  10008: 'the cluster, stream or consumer has no leader; an election needs most of its servers',
+  10039:
+    'enable JetStream for this account, in the configuration of the server or in its JWT; the system account cannot have it',
+  10076: 'start the server with --jetstream; if it was, its log says why JetStream has stopped',
 }
 
 /** An error of the JetStream API, with the description of the server. */

@@ -1,7 +1,12 @@
 import {CliError, describeError, ExitCode} from '../../core/base/errors.ts'
 import {minus} from '../../core/base/integers.ts'
 import {within} from '../../core/base/timer.ts'
-import {ApiError, type JetStreamApi} from '../../core/jetstream/api.ts'
+import {
+  ApiError,
+  findFailedRequest,
+  type JetStreamApi,
+  withRequest,
+} from '../../core/jetstream/api.ts'
 import type {Announcement} from '../../core/jetstream/loss/announcement.ts'
 import {beginRestore} from '../../core/jetstream/loss/requests.ts'
 import {readStreamInfo, type StreamInfo, streamInfo} from '../../core/jetstream/streams.ts'
@@ -22,8 +27,8 @@ import {startUpload, type Upload} from './upload.ts'
  * Maximum number of consecutive requests without a response after the server has the whole archive.
  */
 const MAX_MISSED = 3
-/** The errors of a cluster that cannot place the replicas. */
-const NO_SERVERS = [10005, 10023, 10074]
+/** "replicas > 1 not supported in non-clustered mode" */
+const NOT_CLUSTERED = 10074
 
 type Reporter = {
   log(text: Text): void
@@ -124,6 +129,9 @@ async function transfer(
       })
     })
     if (removed) warn(`Deleted the partially restored stream "${name}"`)
+    if (error instanceof ApiError && !findFailedRequest(error)) {
+      withRequest(error, {api, subject: `STREAM.RESTORE.${name}`, payload: backup})
+    }
     throw error
   } finally {
     signal.removeEventListener('abort', interrupt)
@@ -139,7 +147,7 @@ async function openUpload(
 ): Promise<string> {
   const {name} = backup.config
   const {deliver_subject} = await beginRestore(api, backup, announcement).catch((error) => {
-    if (error instanceof ApiError && NO_SERVERS.includes(error.errCode)) {
+    if (error instanceof ApiError && error.errCode === NOT_CLUSTERED) {
       error.hint ??= REPLICAS_HINT
     }
     if (!(error instanceof CliError) || error.exitCode !== ExitCode.Timeout) throw error

@@ -116,14 +116,19 @@ export function purgeKey(
   return write(bucket, key, 'PURGE', EMPTY, {ttl})
 }
 
-const noTtl = ({name}: Bucket) =>
-  new CliError(`bucket ${name} takes no TTL for single keys`, {
-    hint: `allow it: nats kv edit ${name} --marker-ttl 1h`,
-  })
+async function createNoTtlError({api, name}: Bucket): Promise<CliError> {
+  const {isServerAtLeast} = await import('../../core/jetstream/requirements.ts')
+  const hint = (await isServerAtLeast(api, '2.11.0'))
+    ? `allow it: nats kv edit ${name} --marker-ttl 1h`
+    : `that needs nats-server 2.11: update the server, or omit the TTL`
+  return new CliError(`bucket ${name} takes no TTL for single keys`, {hint})
+}
+
+const refusesTtl = ({info}: Bucket): boolean => info !== undefined && !info.config.allow_msg_ttl
 
 /** @throws CliError if the bucket is known to take no TTL for single keys */
-export function checkAllowsTtl(bucket: Bucket): void {
-  if (bucket.info && !bucket.info.config.allow_msg_ttl) throw noTtl(bucket)
+export async function checkAllowsTtl(bucket: Bucket): Promise<void> {
+  if (refusesTtl(bucket)) throw await createNoTtlError(bucket)
 }
 
 async function write(
@@ -134,7 +139,7 @@ async function write(
   {expected, ttl, headers: given = []}: WriteOptions = {},
 ): Promise<Integer> {
   const {api, name} = bucket
-  if (ttl) checkAllowsTtl(bucket)
+  if (ttl && refusesTtl(bucket)) throw await createNoTtlError(bucket)
 
   const headers = [...operationHeaders(operation), ...given]
   if (expected !== undefined) headers.push(revisionHeader(expected))
@@ -151,7 +156,9 @@ async function write(
   try {
     return (await compareAndSet(expected, publish, revision)).seq
   } catch (error) {
-    if (error instanceof ApiError && error.errCode === TTL_DISABLED) throw noTtl(bucket)
+    if (error instanceof ApiError && error.errCode === TTL_DISABLED) {
+      throw await createNoTtlError(bucket)
+    }
     if (!isWrongSequence(error)) throw error
 
     // Usually, `compareAndSet` has just read the entry to find out whether the conflict is real.

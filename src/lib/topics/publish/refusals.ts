@@ -64,6 +64,7 @@ export class Refusals {
     return new CliError(`${number(this.count)} of ${all} not stored${uncertain}`, {
       exitCode,
       hint: first.hint,
+      cause: first,
     })
   }
 }

@@ -9,7 +9,11 @@ import {
 } from '../../../../src/lib/core/base/errors.ts'
 
 const denied = (operation: 'publish' | 'subscription') =>
-  new errors.PermissionViolationError('Permissions Violation', operation, 'orders.eu')
+  new errors.PermissionViolationError(
+    `'Permissions Violation for ${operation === 'publish' ? 'Publish' : 'Subscription'} to "orders.eu"'`,
+    operation,
+    'orders.eu',
+  )
 const systemError = (code: string, syscall: string) =>
   Object.assign(new Error(`${code}: ${syscall} 'data'`), {code, syscall, path: 'data'})
 const requestError = (cause: Error) => new errors.RequestError(cause.message, {cause})
@@ -33,19 +37,19 @@ describe('the exit code and message of', () => {
       'a denied publication',
       denied('publish'),
       ExitCode.Auth,
-      'not permitted to publish to "orders.eu": Permissions Violation for Publish',
+      'not permitted to publish to "orders.eu": Permissions Violation for Publish to "orders.eu"',
     ],
     [
       'a denied subscription',
       denied('subscription'),
       ExitCode.Auth,
-      'not permitted to subscribe to "orders.eu": Permissions Violation for Subscription',
+      'not permitted to subscribe to "orders.eu": Permissions Violation for Subscription to "orders.eu"',
     ],
     [
       'a denied request',
       requestError(denied('publish')),
       ExitCode.Auth,
-      'not permitted to publish to "orders.eu": Permissions Violation for Publish',
+      'not permitted to publish to "orders.eu": Permissions Violation for Publish to "orders.eu"',
     ],
     [
       'refused credentials',
@@ -112,11 +116,15 @@ describe('the exit code and message of', () => {
     'a denied inbox include a hint: %s',
     (subject) => {
       const error = requestError(
-        new errors.PermissionViolationError('Permissions Violation', 'subscription', subject),
+        new errors.PermissionViolationError(
+          `Permissions Violation for Subscription to "${subject}"`,
+          'subscription',
+          subject,
+        ),
       )
       const {message, hint} = describeError(error)
       expect(message).toBe(
-        `not permitted to subscribe to "${subject}": Permissions Violation for Subscription`,
+        `not permitted to subscribe to "${subject}": Permissions Violation for Subscription to "${subject}"`,
       )
       expect(hint).toContain('--inbox-prefix')
     },

@@ -147,7 +147,7 @@ describe('JetStreamApi', () => {
     await limited.toMatchObject({
       exitCode: 4,
       message:
-        'not permitted to publish to "$JS.API.STREAM.NAMES": Permissions Violation for Publish',
+        'not permitted to publish to "$JS.API.STREAM.NAMES": Permissions Violation for Publish to "$JS.API.STREAM.NAMES"',
     })
 
     using silent = simulated(() => {})
@@ -201,7 +201,7 @@ describe('explain', () => {
     [
       'STREAM.CREATE.NEW',
       'subjects overlap with an existing stream (10065): orders.new is already stored by stream ORDERS',
-      '--mirror or --source copies the messages of another stream',
+      'change the subjects of stream ORDERS, so that none overlaps with it',
       {name: 'NEW', subjects: ['new', 'orders.new']},
     ],
   ])('explains the error of %s', async (subject, message, hint, payload?: object) => {

@@ -11,7 +11,7 @@ import {encodedHeaders, headerBlock} from '../../wire/internals.ts'
 import {checkLiveness} from '../../wire/liveness.ts'
 import {isWrongSequence, type JetStreamApi} from '../api.ts'
 import {
-  createNoStreamError,
+  createSilentStreamError,
   findStreamBySubject,
   notPermitted,
   type PubAck,
@@ -51,7 +51,7 @@ export async function publishOne(
     const stream = await findStreamBySubject(api, message.subject, false)
     if (stream instanceof CliError) throw stream
     if (performance.now() + pause > end) {
-      throw outcome.error ?? createNoStreamError(message.subject, true)
+      throw outcome.error ?? createSilentStreamError(api, message.subject)
     }
 
     await delay(pause)

@@ -3,7 +3,7 @@ import {type Integer, isInteger} from '../../base/integers.ts'
 import {isObject, tryJson} from '../../base/json.ts'
 import {covers} from '../../message/subject.ts'
 import type {Frame} from '../../wire/scanner.ts'
-import {ApiError, isTemporary, type JetStreamApi} from '../api.ts'
+import {ApiError, isTemporary, type JetStreamApi, withRequest} from '../api.ts'
 import type {StreamConfig} from '../streams.ts'
 
 /** The acknowledgement of a stream (ADR-1, ADR-22; batches: ADR-50), as received. */
@@ -97,19 +97,26 @@ export function notPermitted(denial: Denial): CliError {
   return new CliError(message, {hint, exitCode, cause: denial})
 }
 
-/** There were no responders: no stream stores the subject, or it `exists` but has no leader. */
-export function createNoStreamError(subject: string, exists: boolean): CliError {
-  const message = exists
-    ? `the stream of "${subject}" does not answer`
-    : `no response from stream: no stream stores "${subject}"`
-  const hint = exists
-    ? 'it has no leader; raise --timeout to wait longer, and check `nats stream info`'
-    : 'create one with `nats stream add`, or publish without --jetstream'
-  return new CliError(message, {exitCode: ExitCode.NoResponders, hint})
+const createNoStreamError = (subject: string): CliError =>
+  new CliError(`no response from stream: no stream stores "${subject}"`, {
+    exitCode: ExitCode.NoResponders,
+    hint: 'create one with `nats stream add`, or publish without --jetstream',
+  })
+
+/** There were no responders, although a stream may store the subject. */
+export function createSilentStreamError(api: JetStreamApi, subject: string): CliError {
+  const error = new CliError(`the stream of "${subject}" does not answer`, {
+    exitCode: ExitCode.NoResponders,
+    hint: 'it may be electing a leader; raise --timeout to wait longer, and check `nats stream info`',
+  })
+  return withRequest(error, {api, subject, isMessage: true})
 }
 
 /** The stream that stores a subject, with the milliseconds for which it remembers message ids. */
 export type SubjectStream = {duplicateWindow: number; subjects?: string[]}
+
+/** `missing` names the streams that did not answer. */
+type StreamPage = {streams?: {config?: StreamConfig}[] | null; missing?: string[] | null}
 
 /** Short, because callers ask again: another server may lead the cluster by then. */
 const MAX_WAIT_MS = 1000
@@ -123,21 +130,22 @@ const MAX_WAIT_MS = 1000
  */
 export async function findStreamBySubject(api: JetStreamApi, subject: string, exists: boolean) {
   try {
-    const {streams} = await api.request<{streams?: {config?: StreamConfig}[] | null}>(
+    const {streams, missing} = await api.request<StreamPage>(
       'STREAM.LIST',
       {subject},
       Math.min(api.timeout, MAX_WAIT_MS),
     )
 
     const config = streams?.[0]?.config
+    if (!config && missing?.length) return undefined
     return config
       ? {duplicateWindow: Number(config.duplicate_window ?? 0) / 1e6, subjects: config.subjects}
-      : createNoStreamError(subject, false)
+      : createNoStreamError(subject)
   } catch (error) {
     const {exitCode} = error as CliError
     // A server that has just restarted may not reach the others yet.
     if (exitCode === ExitCode.NoResponders) return exists ? undefined : (error as CliError)
-    if (exitCode === ExitCode.Auth && !exists) return createNoStreamError(subject, false)
+    if (exitCode === ExitCode.Auth && !exists) return createNoStreamError(subject)
     return undefined
   }
 }

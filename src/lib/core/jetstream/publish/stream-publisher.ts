@@ -11,7 +11,7 @@ import {tapSubscription} from '../../wire/tap.ts'
 import type {JetStreamApi} from '../api.ts'
 import {InFlight, type PendingMessage, PublishCondition} from './in-flight.ts'
 import {
-  createNoStreamError,
+  createSilentStreamError,
   type Denial,
   notPermitted,
   type PubAck,
@@ -252,7 +252,9 @@ export class StreamPublisher<T extends Outgoing = Outgoing> {
     const stream = this.streams.get(item.subject)
     this.inFlight.remove(message)
     const notStored =
-      stream instanceof CliError ? stream : (error ?? createNoStreamError(item.subject, true))
+      stream instanceof CliError
+        ? stream
+        : (error ?? createSilentStreamError(this.api, item.subject))
     this.options.onRefused(item, why ?? unknown ?? notStored)
   }
 

@@ -4,7 +4,15 @@ import {compareVersions} from '../../base/versions.ts'
 import {overlap} from '../../message/subject.ts'
 import {counted} from '../../output/human.ts'
 import {writeWarning} from '../../output/warning.ts'
-import {ifFound, isOffline, type JetStreamApi, withErrorPrefix} from '../api.ts'
+import {
+  ApiError,
+  findFailedRequest,
+  ifFound,
+  isOffline,
+  type JetStreamApi,
+  withErrorPrefix,
+  withRequest,
+} from '../api.ts'
 import {CONSUMER_FIELDS} from '../config/consumer-fields.ts'
 import {configNeeds, differences, type Fields} from '../config/fields.ts'
 import {isFixed} from '../config/fixed.ts'
@@ -68,18 +76,23 @@ export class DryRun {
 
   /** Servers accept a stream that exists with the same configuration. */
   createStream(config: StreamConfig, fields: Fields = STREAM_FIELDS): Promise<void> {
-    return explain(`Stream ${config.name}`, async () => {
-      this.checkStream(config, undefined, fields)
-      if (config.sealed) {
-        throw toRefusal(INVALID_STREAM, 'stream configuration for create can not be sealed')
-      }
+    return this.explain(
+      `Stream ${config.name}`,
+      `STREAM.CREATE.${config.name}`,
+      config,
+      async () => {
+        this.checkStream(config, undefined, fields)
+        if (config.sealed) {
+          throw toRefusal(INVALID_STREAM, 'stream configuration for create can not be sealed')
+        }
 
-      const existing = await this.findStream(config.name)
-      if (!existing) return this.place(config, undefined)
-      if (!isSame(existing, config)) {
-        throw toRefusal(10058, 'stream name already in use with a different configuration')
-      }
-    })
+        const existing = await this.findStream(config.name)
+        if (!existing) return this.place(config, undefined)
+        if (!isSame(existing, config)) {
+          throw toRefusal(10058, 'stream name already in use with a different configuration')
+        }
+      },
+    )
   }
 
   updateStream(
@@ -88,7 +101,7 @@ export class DryRun {
     fields: Fields = STREAM_FIELDS,
   ): Promise<void> {
     checkFirstSequence(before, after)
-    return explain(`Stream ${after.name}`, async () => {
+    return this.explain(`Stream ${after.name}`, `STREAM.UPDATE.${after.name}`, after, async () => {
       this.checkStream(after, before, fields)
       const fixed = this.findFixed('stream', before, after, STREAM_FIELDS)
       if (fixed) throw toRefusal(INVALID_STREAM, `${fixed} cannot be changed`)
@@ -97,13 +110,19 @@ export class DryRun {
   }
 
   restoreStream(config: StreamConfig, consumers: number, size: RestoredSize): Promise<void> {
-    return explain(`Stream ${config.name}`, async () => {
-      checkRules(STREAM_RULES, config, this.version)
-      // A cluster does not count restored consumers.
-      if (!this.api.connection.info?.cluster) this.checkConsumerCount(config, consumers)
-      // Server 2.9 does not look at the size of the archive.
-      await this.place(config, undefined, this.isOld ? undefined : size)
-    })
+    const backup = {config, state: {bytes: size.stored}}
+    return this.explain(
+      `Stream ${config.name}`,
+      `STREAM.RESTORE.${config.name}`,
+      backup,
+      async () => {
+        checkRules(STREAM_RULES, config, this.version)
+        // A cluster does not count restored consumers.
+        if (!this.api.connection.info?.cluster) this.checkConsumerCount(config, consumers)
+        // Server 2.9 does not look at the size of the archive.
+        await this.place(config, undefined, this.isOld ? undefined : size)
+      },
+    )
   }
 
   deleteStream(name: string): void {
@@ -114,7 +133,8 @@ export class DryRun {
   /** Creates a consumer, or updates the one that has its name. */
   saveConsumer(stream: string, config: ConsumerConfig): Promise<void> {
     const name = config.name || config.durable_name || '(ephemeral)'
-    return explain(`Consumer ${stream} > ${name}`, async () => {
+    const subject = `CONSUMER.CREATE.${stream}.${name}`
+    return this.explain(`Consumer ${stream} > ${name}`, subject, {config}, async () => {
       checkVersion(this.version, configNeeds(config, CONSUMER_FIELDS))
       const parent = await this.findParent(stream)
       if (!parent) return
@@ -143,6 +163,15 @@ export class DryRun {
   async deleteConsumer(stream: string, name: string): Promise<void> {
     const parent = await this.findParent(stream)
     parent?.consumers.delete(name)
+  }
+
+  /** Gives a refusal the request of the real run, so that it gets the same hint. */
+  private explain(title: string, subject: string, payload: object, check: () => Promise<void>) {
+    const checking = check().catch((error) => {
+      const isOwn = error instanceof ApiError && !findFailedRequest(error)
+      throw isOwn ? withRequest(error, {api: this.api, subject, payload}) : error
+    })
+    return withErrorPrefix(`${title} would be refused`, checking)
   }
 
   private checkStream(config: StreamConfig, before: StreamConfig | undefined, fields: Fields) {
@@ -221,7 +250,7 @@ export class DryRun {
     const limit = this.room?.findLimits(stream).max_ack_pending
     if (exceeds(config.max_ack_pending, limit)) {
       const description = `consumer max ack pending exceeds system limit of ${limit}`
-      throw toRefusal(10121, description, 'lower --max-pending to that limit')
+      throw toRefusal(10121, description)
     }
   }
 
@@ -250,9 +279,6 @@ const isSame = (existing: StreamConfig, config: StreamConfig): boolean =>
   differences(withoutServerMetadata(existing), deriveStream(config, existing), STREAM_FIELDS).every(
     ({field}) => field === 'duplicate_window' && !config.duplicate_window,
   )
-
-const explain = (title: string, check: () => Promise<void>): Promise<void> =>
-  withErrorPrefix(`${title} would be refused`, check())
 
 /** A user or an import of the API may allow a change, but not the requests that check it. */
 export async function look<T>(what: string, request: Promise<T>): Promise<T | undefined> {

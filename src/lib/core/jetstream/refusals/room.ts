@@ -1,6 +1,6 @@
 import {compareVersions} from '../../base/versions.ts'
 import {bytes, counted} from '../../output/human.ts'
-import {findStorageKind, findTier, lacksTier, SEE_LIMITS, sizeFlag} from '../account-limits.ts'
+import {findStorageKind, findTier, lacksTier, SEE_LIMITS} from '../account-limits.ts'
 import {type AccountInfo, listTiers, type Usage} from '../requirements.ts'
 import type {StreamConfig} from '../streams.ts'
 import {exceeds, toRefusal} from './refusal.ts'
@@ -54,7 +54,7 @@ export class AccountRoom {
   take(config: StreamConfig, isNew: boolean, size = NOTHING_RESTORED): void {
     const tier = findTier(this.account, config)
     if (lacksTier(this.account, config)) {
-      throw toRefusal(10120, 'no JetStream default or applicable tiered limit present', SEE_LIMITS)
+      throw toRefusal(10120, 'no JetStream default or applicable tiered limit present')
     }
 
     const others = [...this.streams.values()].filter(
@@ -76,16 +76,14 @@ export class AccountRoom {
 
   private checkSettings(config: StreamConfig): void {
     const limits = this.findLimits(config)
-    const hint = `set ${sizeFlag(config)}; ${SEE_LIMITS}`
     if (limits.max_bytes_required && Number(config.max_bytes ?? 0) <= 0) {
-      throw toRefusal(10113, 'account requires a stream config to have max bytes set', hint)
+      throw toRefusal(10113, 'account requires a stream config to have max bytes set')
     }
     if (exceeds(config.max_bytes, limits[`${findStorageKind(config)}_max_stream_bytes`])) {
-      throw toRefusal(10122, 'stream max bytes exceeds account limit max stream bytes', hint)
+      throw toRefusal(10122, 'stream max bytes exceeds account limit max stream bytes')
     }
     if (exceeds(config.max_consumers, limits.max_consumers)) {
-      const lower = `lower --max-consumers to ${limits.max_consumers}, the limit of the account`
-      throw toRefusal(10026, 'maximum consumers limit reached', lower)
+      throw toRefusal(10026, 'maximum consumers limit reached')
     }
   }
 

@@ -1,0 +1,111 @@
+import {CliError, ExitCode} from '../../base/errors.ts'
+import {ApiError, isNotFound, isOffline, isTemporary, JetStreamApi, readDomain} from '../api.ts'
+import type {ClusterInfo} from '../cluster-info.ts'
+import {type Failure, inTime, TIMEOUT_MS} from './failure.ts'
+
+const SEE_SERVERS = 'To see which are down: nats server doctor'
+
+export const START_SERVERS = `none of its servers is up; wait for them or start them. ${SEE_SERVERS}`
+
+const NO_META_LEADER = `the cluster has no JetStream leader: most of its servers are down or cannot reach each other. ${SEE_SERVERS}`
+const SILENT_META_LEADER = `the JetStream leader of the cluster does not answer: try again in 10s, when the servers have elected another one. ${SEE_SERVERS}`
+
+type Response = {cluster?: ClusterInfo; streams?: string[] | null}
+/** The result of a request: its response, its error, or `silent`. */
+type Probe = Response | Error | 'silent'
+
+function probe({connection, prefix}: JetStreamApi, subject: string, payload?: object) {
+  const api = new JetStreamApi(connection, {prefix, timeout: TIMEOUT_MS})
+  return api.request<Response>(subject, payload).catch((error: Error): Probe => {
+    return error instanceof CliError && error.exitCode === ExitCode.Timeout ? 'silent' : error
+  })
+}
+
+const isResponse = (result: Probe): result is Response =>
+  result !== 'silent' && !(result instanceof Error)
+
+/**
+ * Why a stream or consumer cannot work, according to its info.
+ *
+ * @param title `stream ORDERS`
+ */
+function describeState(title: string, info: Probe): string | undefined {
+  if (isOffline(info)) return `${title} is offline: ${START_SERVERS}`
+  if (info === 'silent') {
+    return `the cluster answers, but the servers of ${title} do not: start those that are down. ${SEE_SERVERS}`
+  }
+
+  const isLeaderless = isResponse(info) ? info.cluster && !info.cluster.leader : isTemporary(info)
+  if (!isLeaderless) return undefined
+  return `${title} has no leader: wait for the election, which needs most of its servers. ${SEE_SERVERS}`
+}
+
+/** A server alone has no elections, and no streams on other servers. */
+const mayBeClustered = ({connection, isForeign}: JetStreamApi): boolean =>
+  isForeign || Boolean(connection.info?.cluster)
+
+/**
+ * Asks the cluster, the stream and the consumer of a request whether they work. A cluster reports a
+ * killed server as offline only after minutes; until then, its streams do not answer.
+ *
+ * @returns undefined if they all work, or nothing is known
+ */
+export async function findOutage(failure: Failure): Promise<string | undefined> {
+  const {api, stream, consumer, subject} = failure
+  if (!mayBeClustered(api)) return undefined
+
+  // Only the meta leader answers the request for names. On a slow link, the PONG is late as well.
+  const [names, isLinkFast] = await Promise.all([
+    probe(api, 'STREAM.NAMES'),
+    inTime(api.connection.rtt()).then((time) => time !== undefined && time < TIMEOUT_MS / 4),
+  ])
+  if (isTemporary(names)) return NO_META_LEADER
+  if (!isLinkFast) return undefined
+  // The link to another domain can be slow, too.
+  if (names === 'silent') return api.isForeign ? undefined : SILENT_META_LEADER
+  if (!stream || !isResponse(names)) return undefined
+
+  const [streamInfo, consumerInfo] = await Promise.all([
+    probe(api, `STREAM.INFO.${stream}`),
+    consumer && subject.startsWith('CONSUMER.')
+      ? probe(api, `CONSUMER.INFO.${stream}.${consumer}`)
+      : {},
+  ])
+  if (isNotFound(streamInfo) && !/^STREAM\.(CREATE|RESTORE|DELETE)\./.test(subject)) {
+    return `stream ${stream} does not exist`
+  }
+
+  return (
+    describeState(`stream ${stream}`, streamInfo) ??
+    describeState(`consumer ${stream} > ${consumer}`, consumerInfo)
+  )
+}
+
+/** As `findOutage`, for the stream that stores the subject of a published message. */
+export async function findPublishOutage(failure: Failure): Promise<string | undefined> {
+  const names = await probe(failure.api, 'STREAM.NAMES', {subject: failure.subject})
+  const [stream = ''] = (isResponse(names) && names.streams) || []
+  return findOutage({...failure, stream, consumer: ''})
+}
+
+/** Why nothing subscribes to a subject of the API. */
+export async function explainNoResponders(failure: Failure): Promise<string | undefined> {
+  const {api, subject} = failure
+  // The servers of the stream subscribe to these subjects.
+  const outage = subject.startsWith('DIRECT.') ? await findOutage(failure) : undefined
+  if (outage || !api.isForeign) return outage
+
+  const domain = readDomain(api.prefix)
+  if (!domain) {
+    return `check --js-api-prefix, and that the account imports ${api.prefix}.${subject}`
+  }
+
+  const account = await probe(api, 'INFO')
+  if (isResponse(account) || account instanceof ApiError) {
+    return `the servers of the domain ${domain} answer other requests: they may be too old for this one`
+  }
+
+  const {domain: own} = (api.connection.info ?? {}) as {domain?: string}
+  const other = own && own !== domain ? `; this server has the domain ${own}` : ''
+  return `no server of the domain ${domain} is connected: check --js-domain, and its leaf node connection${other}`
+}

@@ -1,0 +1,37 @@
+import {within} from '../../base/timer.ts'
+import type {JetStreamApi} from '../api.ts'
+
+/** The running command: `stream:add`, and its flags by name. */
+export type RunningCommand = {id?: string; flags?: object}
+
+/** A request that failed, with everything that a hint can depend on. */
+export type Failure = {
+  api: JetStreamApi
+  command: RunningCommand
+  /** Without the prefix: `STREAM.INFO.ORDERS`. */
+  subject: string
+  payload: object
+  /** Empty if the request names none. */
+  stream: string
+  consumer: string
+  /** The server's description of the error; empty without a response. */
+  description: string
+}
+
+/** How long a request for a hint may delay the error. */
+export const TIMEOUT_MS = 1000
+
+/** Returns undefined if the response is late or an error. */
+export const inTime = <T>(response: Promise<T>): Promise<T | undefined> =>
+  within(TIMEOUT_MS, response).catch(() => undefined)
+
+/** For requests without which there is no hint: they may take the whole timeout. */
+export const ifAnswered = <T>(response: Promise<T>): Promise<T | undefined> =>
+  response.catch(() => undefined)
+
+/** Joins the remedies that there are: `a, or b`. */
+export const either = (...remedies: (string | false | undefined)[]): string =>
+  remedies.filter(Boolean).join(', or ')
+
+export const isUpdate = ({subject}: Failure): boolean => subject.startsWith('STREAM.UPDATE.')
+export const isRestore = ({subject}: Failure): boolean => subject.startsWith('STREAM.RESTORE.')

@@ -1,0 +1,75 @@
+import {allInOrder} from '../../base/concurrent.ts'
+import {counted} from '../../output/human.ts'
+import {findTier, SEE_LIMITS} from '../account-limits.ts'
+import {isFixed} from '../config/fixed.ts'
+import {accountInfo, jetstreamVersion, listTiers} from '../requirements.ts'
+import {streamInfo} from '../streams.ts'
+import {either, type Failure, ifAnswered} from './failure.ts'
+import {type Field, suggestValue} from './settings.ts'
+import {readStreamConfig} from './size.ts'
+
+/** For errors that end with the limit: "… exceeds system limit of 100". */
+export const suggestLimit =
+  (field: Field) =>
+  (failure: Failure): string | undefined => {
+    const limit = /limit of ([^\s)]+)/.exec(failure.description)?.[1]
+    return limit && failure.subject.startsWith('CONSUMER.')
+      ? suggestValue(failure, field, limit)
+      : undefined
+  }
+
+/** Explains error 10120: the account has tiers, but none for this number of replicas. */
+export async function explainTier(failure: Failure): Promise<string> {
+  const account = await ifAnswered(accountInfo(failure.api))
+  const counts = listTiers(account ?? {}).map(([name]) => name.slice(1))
+  if (counts.length === 0) return SEE_LIMITS
+
+  const remedy = either(suggestValue(failure, 'num_replicas', counts[0]!), 'add a tier to it')
+  return `the account has limits only for a replica count of ${counts.join(' or ')}: ${remedy}`
+}
+
+const ANY_CONSUMER_LIMIT =
+  'the limit is that of the stream or the account; without one, servers since 2.15 allow 1,000 consumers per stream'
+
+/** Explains error 10026: a stream has too many consumers, or its configuration allows too many. */
+export async function explainConsumerLimit(failure: Failure): Promise<string> {
+  const config = readStreamConfig(failure)
+  if (!config) return (await ifAnswered(findConsumerLimit(failure))) ?? ANY_CONSUMER_LIMIT
+
+  const account = await ifAnswered(accountInfo(failure.api))
+  const limit = Number((account && findTier(account, config).limits?.max_consumers) ?? 0)
+  if (limit <= 0) return SEE_LIMITS
+
+  const lower =
+    Number(config.max_consumers) > limit && suggestValue(failure, 'max_consumers', limit)
+  return `the account allows ${counted(limit, 'consumer')} per stream: ${either(lower, 'raise its limit')}`
+}
+
+/** Names the limit that was reached. The server's default is not in the info of a stream. */
+async function findConsumerLimit({api, stream}: Failure): Promise<string> {
+  const [{config, state}, account, version] = await allInOrder([
+    streamInfo(api, stream),
+    accountInfo(api),
+    jetstreamVersion(api),
+  ])
+  const accountLimit = Number(findTier(account, config).limits?.max_consumers ?? 0)
+  const streamLimit = Number(config.max_consumers ?? 0)
+  const remove = `delete one that \`nats consumer ls ${stream}\` shows`
+
+  if (accountLimit > 0 && (streamLimit <= 0 || accountLimit <= streamLimit)) {
+    return `the account allows ${counted(accountLimit, 'consumer')} per stream: ${remove}, or raise its limit`
+  }
+
+  const doubled = 2 * Math.max(streamLimit, state.consumer_count)
+  const higher = accountLimit > 0 ? Math.min(doubled, accountLimit) : doubled
+  const raise = `raise it with nats stream edit ${stream} --max-consumers ${higher}`
+  if (streamLimit <= 0) {
+    return `stream ${stream} has ${counted(state.consumer_count, 'consumer')} and no limit of its own, so the server's applies (1,000 by default): ${raise}, or with default_max_consumers in the server's JetStream limits`
+  }
+
+  const change = {field: 'max_consumers', old: streamLimit, new: higher}
+  const remedy = isFixed('stream', change, version, config)
+    ? `this server cannot change that, so ${remove}`
+    : raise
+  return `stream ${stream} allows ${counted(streamLimit, 'consumer')} (max_consumers): ${remedy}`
+}

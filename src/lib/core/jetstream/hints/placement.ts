@@ -1,0 +1,87 @@
+import {bytes, counted} from '../../output/human.ts'
+import type {StreamConfig} from '../streams.ts'
+import {findOutage} from './availability.ts'
+import {either, type Failure, isRestore, isUpdate} from './failure.ts'
+import {findFlag, suggestValue} from './settings.ts'
+import {findServerLimit, readStreamConfig} from './size.ts'
+
+const MAX_HA_ASSETS = 'max_ha_assets in the JetStream limits of the servers'
+
+/**
+ * Explains error 10005 by the reasons that the server lists (`selectPeerError`). Elections have the
+ * same code, with descriptions that need no hint.
+ */
+export function explainPlacement(failure: Failure): string | undefined {
+  const config = readStreamConfig(failure)
+  if (!config || !failure.description.startsWith('no suitable peers')) return undefined
+
+  const reasons = listReasons(failure, config)
+  if (reasons.length === 0) return explainClusterSize(failure, config)
+
+  // An update may be a move, whose number of replicas cannot change at the same time.
+  const hasReplicas = (config.num_replicas ?? 1) > 1 && !isUpdate(failure)
+  const fewer = hasReplicas && suggestValue(failure, 'num_replicas', 1)
+  return reasons.join('; ') + (fewer ? `. For a stream on one server, ${fewer}` : '')
+}
+
+function listReasons(failure: Failure, config: StreamConfig): string[] {
+  const {description} = failure
+  const few = (config.num_replicas ?? 1) > 1 ? 'too few servers have' : 'no server has'
+  const size = findFlag(failure, 'max_bytes')
+  const tag = findFlag(failure, 'placement.tags')
+  const otherTags = either(tag && `choose other ${tag}`, 'change server_tags of the servers')
+  const readTags = (list: string) =>
+    new RegExp(`tags ${list} \\[(.*?)\\]`).exec(description)?.[1]?.replaceAll("'", '')
+
+  const reasons = {
+    'peer offline': 'servers are offline: start those that `nats server doctor` names',
+    'insufficient storage': `${few} ${bytes(config.max_bytes ?? 0)} of ${config.storage ?? 'file'} storage left: ${either(size && `lower ${size}`, `raise ${findServerLimit(config)} of the servers`)}`,
+    'server tag not unique':
+      'each replica needs a server with another value of the unique_tag: add such servers',
+    'exclude tag set': 'servers with the tag !jetstream take no streams: remove it from them',
+    'miscellaneous issue': `a server has just started, or has reached ${MAX_HA_ASSETS}: its log says so`,
+    'jetstream not enabled in cluster': 'no server of the cluster has JetStream: enable it',
+    'tags not matched': `servers without the tag ${readTags('not matched')} cannot take it: ${otherTags}`,
+    'tags excluded': `servers with the tag ${readTags('excluded')} cannot take it: ${otherTags}`,
+  }
+  return Object.entries(reasons).flatMap(([words, hint]) =>
+    description.includes(`, ${words}`) ? [hint] : [],
+  )
+}
+
+/** Without a reason, the server has rejected no server: the cluster has too few, or none. */
+function explainClusterSize(failure: Failure, config: StreamConfig): string {
+  const {api} = failure
+  const server = !api.isForeign && api.connection.info?.jetstream ? api.connection.info : undefined
+  const replicas = config.num_replicas || 1
+  const wanted = config.placement?.cluster
+
+  if (wanted && wanted !== server?.cluster) {
+    const problem =
+      replicas > 1
+        ? `cluster ${wanted} does not exist, or has fewer than ${replicas} servers with JetStream`
+        : `no server with JetStream is in a cluster ${wanted}`
+    const own = server?.cluster && suggestValue(failure, 'placement.cluster', server.cluster)
+    return own ? `${problem}: for the cluster of this server, ${own}` : problem
+  }
+
+  const announced = server?.connect_urls?.length ?? 0
+  const fitting = announced > 0 && announced < replicas ? announced : 1
+  const fewer = replicas > 1 && suggestValue(failure, 'num_replicas', fitting)
+  return `the cluster has fewer than ${counted(replicas, 'server')} with JetStream: ${either(fewer, 'add servers')}`
+}
+
+export const SERVER_IS_FULL =
+  'the JetStream storage of a server is full: remove messages, or raise its max_file_store or max_memory_store'
+
+/** Explains error 10023, whose description is only "insufficient resources". */
+export async function explainResources(failure: Failure): Promise<string | undefined> {
+  if (isRestore(failure)) return SERVER_IS_FULL
+
+  const tooMany = `a server has as many replicated streams and consumers as it may: raise ${MAX_HA_ASSETS}`
+  if (isUpdate(failure)) return tooMany
+  if (!failure.subject.startsWith('CONSUMER.')) return undefined
+
+  const outage = await findOutage({...failure, consumer: ''})
+  return outage ?? `too many servers of stream ${failure.stream} are down, or ${tooMany}`
+}

@@ -1,0 +1,45 @@
+import {compareVersions} from '../../base/versions.ts'
+import {findStorageKind, findTier} from '../account-limits.ts'
+import type {AccountInfo} from '../requirements.ts'
+import type {StreamConfig} from '../streams.ts'
+
+const readSize = (config?: StreamConfig): number => Math.max(0, Number(config?.max_bytes ?? 0))
+const readReplicas = (config?: StreamConfig): number => config?.num_replicas || 1
+
+/**
+ * The largest `max_bytes` that the storage limit of the account leaves for a stream
+ * (`checkAccountLimits` of the server); Infinity without a limit. The reserved bytes in the info of
+ * the account do not tell, because they count each stream once.
+ *
+ * @param streams all of the account, including this one if it exists
+ */
+export function findReservable(
+  account: AccountInfo,
+  version: string,
+  config: StreamConfig,
+  streams: StreamConfig[],
+): number {
+  const tier = findTier(account, config)
+  const kind = findStorageKind(config)
+  const limit = Number(tier.limits?.[`max_${kind}`] ?? -1)
+  if (limit < 0) return Infinity
+
+  const isOlder = (other: string) => compareVersions(version, other) < 0
+  // Since 2.10, the limit of a tier is for one replica.
+  const countsReplicas = tier === account || isOlder('2.10.0')
+  const count = (one?: StreamConfig) => (countsReplicas ? readReplicas(one) : 1)
+  const others = streams.filter(
+    (one) =>
+      one.name !== config.name && findTier(account, one) === tier && findStorageKind(one) === kind,
+  )
+  const findFree = (countCopies: (one: StreamConfig) => number) =>
+    limit - others.reduce((sum, one) => sum + readSize(one) * countCopies(one), 0)
+
+  const exact = Math.floor(findFree(count) / count(config))
+  if (isOlder('2.10.0') || !isOlder('2.15.0')) return Math.max(0, exact)
+
+  // Server 2.10 counts other streams with the replicas of this one, and what this one adds once.
+  const before = streams.find(({name}) => name === config.name)
+  const old = findFree(() => count(config)) - readSize(before) * (count(before) - 1)
+  return Math.max(0, isOlder('2.11.0') ? old : Math.min(old, exact))
+}

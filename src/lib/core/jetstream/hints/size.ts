@@ -1,0 +1,166 @@
+import {compareVersions} from '../../base/versions.ts'
+import {bytes} from '../../output/human.ts'
+import {findStorageKind, findTier, lacksTier, SEE_LIMITS} from '../account-limits.ts'
+import {type AccountInfo, accountInfo, jetstreamVersion} from '../requirements.ts'
+import {listReachableStreams, type StreamConfig} from '../streams.ts'
+import {either, type Failure, ifAnswered, isRestore, isUpdate} from './failure.ts'
+import {findReservable} from './reservation.ts'
+import {findFlag, suggestValue} from './settings.ts'
+
+type Backup = {config: StreamConfig; state?: {bytes?: number}}
+
+/** The configuration in a request that creates, updates or restores a stream. */
+export function readStreamConfig(failure: Failure): StreamConfig | undefined {
+  if (isRestore(failure)) return (failure.payload as Backup).config
+  const hasConfig = /^STREAM\.(CREATE|UPDATE)\./.test(failure.subject)
+  return hasConfig ? (failure.payload as StreamConfig) : undefined
+}
+
+/** The setting of a server that limits the storage of a stream. */
+export const findServerLimit = ({storage}: StreamConfig): string =>
+  storage === 'memory' ? 'max_memory_store' : 'max_file_store'
+
+/** What the account allows for a stream, and what the stream needs. In bytes. */
+type Room = {
+  account: AccountInfo
+  /** The limit for each stream. */
+  perStream: number
+  /** What the other streams leave. Undefined if they cannot be listed. */
+  reservable?: number
+  /** The size limit before an update; 0 without one. */
+  current: number
+  /** The messages that the stream or its backup has. */
+  stored: number
+}
+
+async function findRoom(failure: Failure, config: StreamConfig): Promise<Room | undefined> {
+  const {api} = failure
+  const account = await ifAnswered(accountInfo(api))
+  if (!account || lacksTier(account, config)) return undefined
+
+  const {limits} = findTier(account, config)
+  const kind = findStorageKind(config)
+  const isLimited = Number(limits?.[`max_${kind}`] ?? -1) >= 0
+  const [version, listing] =
+    isLimited || isUpdate(failure)
+      ? ((await ifAnswered(Promise.all([jetstreamVersion(api), listReachableStreams(api)]))) ?? [])
+      : []
+  const streams = listing?.items.map((info) => info.config)
+  const own = listing?.items.find((info) => info.config.name === config.name)
+  const perStream = Number(limits?.[`${kind}_max_stream_bytes`] ?? 0)
+  const stored = Number((own ?? (failure.payload as Backup)).state?.bytes ?? 0)
+  const free = version && streams ? findReservable(account, version, config, streams) : undefined
+  const files = version && countsFiles(failure, config, version) ? stored + METADATA_BYTES : 0
+
+  return {
+    account,
+    perStream: perStream > 0 ? perStream : Infinity,
+    reservable: isLimited ? free && Math.max(0, free - files) : Infinity,
+    current: Math.max(0, Number(own?.config.max_bytes ?? 0)),
+    stored,
+  }
+}
+
+/** An estimate of the files in a backup besides the messages. */
+const METADATA_BYTES = 64 * 1024
+
+/** Servers 2.10 to 2.14 need room for the files of a backup in addition to its size limit. */
+const countsFiles = (failure: Failure, config: StreamConfig, version: string): boolean =>
+  isRestore(failure) &&
+  Number(config.max_bytes) > 0 &&
+  compareVersions(version, '2.10.0') >= 0 &&
+  compareVersions(version, '2.15.0') < 0
+
+/** A value for a flag that is at most 1% below `size`, and not below `least`. */
+function formatSize(size: number, least: number): string {
+  for (const [i, unit] of ['GiB', 'MiB', 'KiB'].entries()) {
+    const factor = 1024 ** (3 - i)
+    const whole = Math.floor(size / factor)
+    if (whole * factor >= Math.max(0.99 * size, least)) return `${whole}${unit}`
+  }
+  return String(size)
+}
+
+/**
+ * Explains that the size limit of a stream is missing or too large for the account or the server
+ * (10028, 10047, 10113, 10122). Never suggests a limit that shrinks a stream or removes messages.
+ */
+export async function explainSize(failure: Failure): Promise<string | undefined> {
+  const config = readStreamConfig(failure)
+  if (!config) return undefined
+
+  const room = await findRoom(failure, config)
+  const isShort = /insufficient \w+ resources/.test(failure.description)
+  const wanted = Math.max(0, Number(config.max_bytes ?? 0))
+  if (room?.reservable === undefined) return explainUnknown(failure, isShort, wanted)
+
+  const {account, perStream, reservable, current, stored} = room
+  const storage = config.storage ?? 'file'
+  if (findTier(account, config).limits?.[`max_${findStorageKind(config)}`] === 0) {
+    const other = suggestValue(failure, 'storage', storage === 'file' ? 'memory' : 'file')
+    return `the account allows no ${storage} storage: ${either(other, 'raise its limit')}; ${SEE_LIMITS}`
+  }
+  if (isShort && reservable >= Math.max(wanted, stored, 1)) {
+    return explainUsage(failure, config, room)
+  }
+
+  const largest = Math.min(perStream, reservable)
+  const makeRoom =
+    perStream <= reservable
+      ? 'raise the limit of the account'
+      : 'lower the size limit of another stream or bucket, or raise the limit of the account'
+  if (largest === 0) {
+    return `streams and buckets have reserved all ${storage} storage: ${makeRoom}; ${SEE_LIMITS}`
+  }
+
+  const least = Math.max(stored, current + 1)
+  if (largest === Infinity) {
+    const size = Math.max(1024 ** 3, 2 * stored)
+    const example = suggestValue(failure, 'max_bytes', formatSize(size, least), size)
+    return example && `each stream needs a size limit: for example, ${example}`
+  }
+
+  const replicas = config.num_replicas ?? 1
+  const each = replicas > 1 && reservable < perStream ? ` with ${replicas} replicas` : ''
+  const allowed = `the account allows stream ${config.name}${each} at most ${bytes(largest)}`
+  if (largest < least) {
+    const has = current >= largest ? `its limit is ${bytes(current)}` : `it has ${bytes(stored)}`
+    return `${allowed}, and ${has}: ${makeRoom}; ${SEE_LIMITS}`
+  }
+
+  const smaller = suggestValue(failure, 'max_bytes', formatSize(largest, least), largest)
+  return `${allowed}: ${smaller ?? makeRoom}; ${SEE_LIMITS}`
+}
+
+/** Without the limits and the streams of the account, there is no value to suggest. */
+function explainUnknown(failure: Failure, isShort: boolean, wanted: number): string {
+  const flag = findFlag(failure, 'max_bytes')
+  const change = flag && `${wanted > 0 ? 'lower' : 'set'} ${flag}`
+  if (!isShort) return change ? `${change}; ${SEE_LIMITS}` : SEE_LIMITS
+
+  const remedy = either(wanted > 0 && change, 'lower the size limit of another stream or bucket')
+  return `the account or the server has too little storage left: ${remedy}; ${SEE_LIMITS}`
+}
+
+/** The reservations of the account leave enough, so it is the stored data, or the server. */
+function explainUsage(failure: Failure, config: StreamConfig, {account, stored}: Room): string {
+  const tier = findTier(account, config)
+  const kind = findStorageKind(config)
+  const storage = config.storage ?? 'file'
+  const limit = Number(tier.limits?.[`max_${kind}`] ?? -1)
+  const replicas = config.num_replicas || 1
+  const unused = (limit * (tier === account ? 1 : replicas) - Number(tier[kind] ?? 0)) / replicas
+  if (isRestore(failure) && limit >= 0 && stored > unused) {
+    return `the backup has ${bytes(stored)}, and the account has ${bytes(Math.max(0, unused))} of ${storage} storage left: remove messages, or raise its limit; ${SEE_LIMITS}`
+  }
+
+  // The files of a backup can be larger than its messages.
+  if (isRestore(failure) && limit >= 0) return explainUnknown(failure, true, 0)
+
+  const flag = Number(config.max_bytes) > 0 && findFlag(failure, 'max_bytes')
+  const remedy = either(
+    flag ? `lower ${flag}` : 'lower the size limit of a stream',
+    `raise ${findServerLimit(config)} in its configuration`,
+  )
+  return `the server has too little ${storage} storage left, whatever the account allows: ${remedy}`
+}
