@@ -80,7 +80,7 @@ describe('the limits of an account', () => {
   })
 
   test.each([
-    ['stream add L --subjects l --max-bytes 1GB --defaults', '--max-bytes, at most 10 MiB'],
+    ['stream add L --subjects l --max-bytes 1GB --defaults', 'set --max-bytes 10MiB'],
     ['kv add K', '--max-bucket-size'],
     ['consumer add S D --pull --max-pending 500 --defaults', '--max-pending'],
   ])('have a hint for %s', async (line, flag) => {

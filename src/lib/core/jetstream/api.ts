@@ -34,7 +34,9 @@ export const ELECTION_MS = 10_000
 /** A request that was refused or not answered. The subject has no API prefix. */
 export type FailedRequest = {
   api: JetStreamApi
-  subject: string
+  subject?: string
+  /** Instead of the subject, for the error of a dry run or an upload. */
+  change?: {action: 'create' | 'update' | 'restore' | 'consumer'; stream: string}
   payload?: object
   /** Whether it was a message for a stream. */
   isMessage?: boolean

@@ -49,11 +49,11 @@ const NO_LEADER = 10008
 const SUBJECTS_OVERLAP = 10065
 
 /**
- * Matches the stream and the consumer of a request: `STREAM.INFO.ORDERS`,
+ * Matches the kind, verb, stream and consumer of a request: `STREAM.INFO.ORDERS`,
  * `CONSUMER.LEADER.STEPDOWN.ORDERS.C1`.
  */
 const NAMES =
-  /^(?:STREAM|CONSUMER|DIRECT)(?:\.(?:MSG|LEADER|PEER|DURABLE))?\.[A-Z_]+\.([^.]+)(?:\.([^.]+))?/
+  /^(STREAM|CONSUMER|DIRECT)(?:\.(?:MSG|LEADER|PEER|DURABLE))?\.([A-Z_]+)\.([^.]+)(?:\.([^.]+))?/
 
 /**
  * Looks for the cause of a failed JetStream request, and adds a hint and the names that the error
@@ -80,10 +80,12 @@ export async function explainApiError(error: unknown, command: RunningCommand = 
 }
 
 async function explainRequest(error: CliError, request: FailedRequest, command: RunningCommand) {
-  const {api, subject, payload = {}} = request
-  const [, stream = '', consumer = ''] = NAMES.exec(subject) ?? []
+  const {api, subject = '', change, payload = {}} = request
+  const [, kind, verb = '', stream = change?.stream ?? '', consumer = ''] =
+    NAMES.exec(subject) ?? []
+  const action = change?.action ?? (kind === 'CONSUMER' ? 'consumer' : verb.toLowerCase())
   const description = error instanceof ApiError ? error.description : ''
-  const failure = {api, command, subject, payload, stream, consumer, description}
+  const failure = {api, command, subject, action, payload, stream, consumer, description}
   if (error instanceof ApiError) return explainRefusal(error, failure)
 
   // The caller may have replaced the hint with one that it knows to be right.
@@ -98,7 +100,7 @@ async function explainRefusal(error: ApiError, failure: Failure): Promise<void> 
   const {causeCode: code} = error
   const {stream, consumer} = failure
   if (ABOUT_STREAM.includes(code)) add(error, stream)
-  if (ABOUT_CONSUMER.includes(code)) add(error, `${stream} > ${consumer}`)
+  if (ABOUT_CONSUMER.includes(code) && consumer) add(error, `${stream} > ${consumer}`)
 
   if (code === SUBJECTS_OVERLAP) {
     const overlap = await inTime(findOverlap(failure))

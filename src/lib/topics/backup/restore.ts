@@ -130,7 +130,7 @@ async function transfer(
     })
     if (removed) warn(`Deleted the partially restored stream "${name}"`)
     if (error instanceof ApiError && !findFailedRequest(error)) {
-      withRequest(error, {api, subject: `STREAM.RESTORE.${name}`, payload: backup})
+      withRequest(error, {api, change: {action: 'restore', stream: name}, payload: backup})
     }
     throw error
   } finally {

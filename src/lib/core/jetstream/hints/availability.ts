@@ -51,7 +51,7 @@ const mayBeClustered = ({connection, isForeign}: JetStreamApi): boolean =>
  * @returns undefined if they all work, or nothing is known
  */
 export async function findOutage(failure: Failure): Promise<string | undefined> {
-  const {api, stream, consumer, subject} = failure
+  const {api, stream, consumer, action} = failure
   if (!mayBeClustered(api)) return undefined
 
   // Only the meta leader answers the request for names. On a slow link, the PONG is late as well.
@@ -67,11 +67,9 @@ export async function findOutage(failure: Failure): Promise<string | undefined> 
 
   const [streamInfo, consumerInfo] = await Promise.all([
     probe(api, `STREAM.INFO.${stream}`),
-    consumer && subject.startsWith('CONSUMER.')
-      ? probe(api, `CONSUMER.INFO.${stream}.${consumer}`)
-      : {},
+    consumer && action === 'consumer' ? probe(api, `CONSUMER.INFO.${stream}.${consumer}`) : {},
   ])
-  if (isNotFound(streamInfo) && !/^STREAM\.(CREATE|RESTORE|DELETE)\./.test(subject)) {
+  if (isNotFound(streamInfo) && !['create', 'restore', 'delete'].includes(action)) {
     return `stream ${stream} does not exist`
   }
 

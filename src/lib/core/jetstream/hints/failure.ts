@@ -8,8 +8,10 @@ export type RunningCommand = {id?: string; flags?: object}
 export type Failure = {
   api: JetStreamApi
   command: RunningCommand
-  /** Without the prefix: `STREAM.INFO.ORDERS`. */
+  /** Without the prefix: `STREAM.INFO.ORDERS`. Empty if no request was sent. */
   subject: string
+  /** What it does to a stream, such as `create`; `consumer` for all requests about consumers. */
+  action: string
   payload: object
   /** Empty if the request names none. */
   stream: string
@@ -33,5 +35,5 @@ export const ifAnswered = <T>(response: Promise<T>): Promise<T | undefined> =>
 export const either = (...remedies: (string | false | undefined)[]): string =>
   remedies.filter(Boolean).join(', or ')
 
-export const isUpdate = ({subject}: Failure): boolean => subject.startsWith('STREAM.UPDATE.')
-export const isRestore = ({subject}: Failure): boolean => subject.startsWith('STREAM.RESTORE.')
+export const isUpdate = ({action}: Failure): boolean => action === 'update'
+export const isRestore = ({action}: Failure): boolean => action === 'restore'

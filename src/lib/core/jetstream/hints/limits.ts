@@ -13,9 +13,7 @@ export const suggestLimit =
   (field: Field) =>
   (failure: Failure): string | undefined => {
     const limit = /limit of ([^\s)]+)/.exec(failure.description)?.[1]
-    return limit && failure.subject.startsWith('CONSUMER.')
-      ? suggestValue(failure, field, limit)
-      : undefined
+    return limit && failure.action === 'consumer' ? suggestValue(failure, field, limit) : undefined
   }
 
 /** Explains error 10120: the account has tiers, but none for this number of replicas. */

@@ -80,7 +80,7 @@ export async function explainResources(failure: Failure): Promise<string | undef
 
   const tooMany = `a server has as many replicated streams and consumers as it may: raise ${MAX_HA_ASSETS}`
   if (isUpdate(failure)) return tooMany
-  if (!failure.subject.startsWith('CONSUMER.')) return undefined
+  if (failure.action !== 'consumer') return undefined
 
   const outage = await findOutage({...failure, consumer: ''})
   return outage ?? `too many servers of stream ${failure.stream} are down, or ${tooMany}`

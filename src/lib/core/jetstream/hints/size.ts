@@ -12,7 +12,7 @@ type Backup = {config: StreamConfig; state?: {bytes?: number}}
 /** The configuration in a request that creates, updates or restores a stream. */
 export function readStreamConfig(failure: Failure): StreamConfig | undefined {
   if (isRestore(failure)) return (failure.payload as Backup).config
-  const hasConfig = /^STREAM\.(CREATE|UPDATE)\./.test(failure.subject)
+  const hasConfig = failure.action === 'create' || isUpdate(failure)
   return hasConfig ? (failure.payload as StreamConfig) : undefined
 }
 

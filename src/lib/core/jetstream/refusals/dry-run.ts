@@ -6,6 +6,7 @@ import {counted} from '../../output/human.ts'
 import {writeWarning} from '../../output/warning.ts'
 import {
   ApiError,
+  type FailedRequest,
   findFailedRequest,
   ifFound,
   isOffline,
@@ -33,6 +34,8 @@ import {checkOrigins} from './origins.ts'
 import {checkRules, exceeds, toRefusal} from './refusal.ts'
 import {AccountRoom, isLimited, type RestoredSize} from './room.ts'
 import {INVALID_STREAM, STREAM_RULES} from './stream-rules.ts'
+
+type Change = FailedRequest['change']
 
 /** A stream after the changes that were checked so far. */
 type PlannedStream = {config: StreamConfig; consumers: Map<string, ConsumerConfig>}
@@ -78,7 +81,7 @@ export class DryRun {
   createStream(config: StreamConfig, fields: Fields = STREAM_FIELDS): Promise<void> {
     return this.explain(
       `Stream ${config.name}`,
-      `STREAM.CREATE.${config.name}`,
+      {action: 'create', stream: config.name},
       config,
       async () => {
         this.checkStream(config, undefined, fields)
@@ -101,7 +104,8 @@ export class DryRun {
     fields: Fields = STREAM_FIELDS,
   ): Promise<void> {
     checkFirstSequence(before, after)
-    return this.explain(`Stream ${after.name}`, `STREAM.UPDATE.${after.name}`, after, async () => {
+    const change = {action: 'update', stream: after.name} as const
+    return this.explain(`Stream ${after.name}`, change, after, async () => {
       this.checkStream(after, before, fields)
       const fixed = this.findFixed('stream', before, after, STREAM_FIELDS)
       if (fixed) throw toRefusal(INVALID_STREAM, `${fixed} cannot be changed`)
@@ -113,7 +117,7 @@ export class DryRun {
     const backup = {config, state: {bytes: size.stored}}
     return this.explain(
       `Stream ${config.name}`,
-      `STREAM.RESTORE.${config.name}`,
+      {action: 'restore', stream: config.name},
       backup,
       async () => {
         checkRules(STREAM_RULES, config, this.version)
@@ -133,8 +137,8 @@ export class DryRun {
   /** Creates a consumer, or updates the one that has its name. */
   saveConsumer(stream: string, config: ConsumerConfig): Promise<void> {
     const name = config.name || config.durable_name || '(ephemeral)'
-    const subject = `CONSUMER.CREATE.${stream}.${name}`
-    return this.explain(`Consumer ${stream} > ${name}`, subject, {config}, async () => {
+    const change = {action: 'consumer', stream} as const
+    return this.explain(`Consumer ${stream} > ${name}`, change, {config}, async () => {
       checkVersion(this.version, configNeeds(config, CONSUMER_FIELDS))
       const parent = await this.findParent(stream)
       if (!parent) return
@@ -166,10 +170,10 @@ export class DryRun {
   }
 
   /** Gives a refusal the request of the real run, so that it gets the same hint. */
-  private explain(title: string, subject: string, payload: object, check: () => Promise<void>) {
+  private explain(title: string, change: Change, payload: object, check: () => Promise<void>) {
     const checking = check().catch((error) => {
       const isOwn = error instanceof ApiError && !findFailedRequest(error)
-      throw isOwn ? withRequest(error, {api: this.api, subject, payload}) : error
+      throw isOwn ? withRequest(error, {api: this.api, change, payload}) : error
     })
     return withErrorPrefix(`${title} would be refused`, checking)
   }
