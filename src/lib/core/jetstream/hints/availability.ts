@@ -9,6 +9,8 @@ export const START_SERVERS = `none of its servers is up; wait for them or start 
 
 const NO_META_LEADER = `the cluster has no JetStream leader: most of its servers are down or cannot reach each other. ${SEE_SERVERS}`
 const SILENT_META_LEADER = `the JetStream leader of the cluster does not answer: try again in 10s, when the servers have elected another one. ${SEE_SERVERS}`
+/** A meta leader that has lost its quorum answers for some seconds, but changes nothing. */
+const NOT_CREATED = `the cluster has not created the stream yet, which needs most of its servers; if they are up, raise --timeout. ${SEE_SERVERS}`
 
 type Response = {cluster?: ClusterInfo; streams?: string[] | null}
 /** The result of a request: its response, its error, or `silent`. */
@@ -32,7 +34,7 @@ const isResponse = (result: Probe): result is Response =>
 function describeState(title: string, info: Probe): string | undefined {
   if (isOffline(info)) return `${title} is offline: ${START_SERVERS}`
   if (info === 'silent') {
-    return `the cluster answers, but the servers of ${title} do not: start those that are down. ${SEE_SERVERS}`
+    return `the cluster answers, but the servers of ${title} do not: start those that are down, or wait 10s if it has replicas. ${SEE_SERVERS}`
   }
 
   const isLeaderless = isResponse(info) ? info.cluster && !info.cluster.leader : isTemporary(info)
@@ -63,14 +65,17 @@ export async function findOutage(failure: Failure): Promise<string | undefined> 
   if (!isLinkFast) return undefined
   // The link to another domain can be slow, too.
   if (names === 'silent') return api.isForeign ? undefined : SILENT_META_LEADER
-  if (!stream || !isResponse(names)) return undefined
+  if (!stream) return undefined
 
   const [streamInfo, consumerInfo] = await Promise.all([
     probe(api, `STREAM.INFO.${stream}`),
     consumer && action === 'consumer' ? probe(api, `CONSUMER.INFO.${stream}.${consumer}`) : {},
   ])
-  if (isNotFound(streamInfo) && !['create', 'restore', 'delete'].includes(action)) {
-    return `stream ${stream} does not exist`
+  // Without the names, nothing shows that the cluster answers.
+  if (!isResponse(names) && !isOffline(streamInfo)) return undefined
+  if (isNotFound(streamInfo)) {
+    if (action === 'create') return NOT_CREATED
+    return ['restore', 'delete'].includes(action) ? undefined : `stream ${stream} does not exist`
   }
 
   return (

@@ -21,7 +21,7 @@ export function explainPlacement(failure: Failure): string | undefined {
   // An update may be a move, whose number of replicas cannot change at the same time.
   const hasReplicas = (config.num_replicas ?? 1) > 1 && !isUpdate(failure)
   const fewer = hasReplicas && suggestValue(failure, 'num_replicas', 1)
-  return reasons.join('; ') + (fewer ? `. For a stream on one server, ${fewer}` : '')
+  return reasons.join('; ') + (fewer ? `. If one suitable server is enough, ${fewer}` : '')
 }
 
 function listReasons(failure: Failure, config: StreamConfig): string[] {
