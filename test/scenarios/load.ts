@@ -1,4 +1,4 @@
-import {createInbox} from '@nats-io/nats-core'
+import {createInbox, errors} from '@nats-io/nats-core'
 import {atEnd} from '../support/lifetime.ts'
 import {type Client, until} from '../support/servers/client.ts'
 
@@ -30,11 +30,28 @@ export function startWorker({nc}: Client, stream: string, consumer: string, rate
   )
 }
 
-export const addConsumer = (client: Client, stream: string, name: string, config: object = {}) =>
-  client.api(`CONSUMER.DURABLE.CREATE.${stream}.${name}`, {
+/** Creates a consumer, and waits until the server of the client can reach it. */
+export async function addConsumer(client: Client, stream: string, name: string, config = {}) {
+  await client.api(`CONSUMER.DURABLE.CREATE.${stream}.${name}`, {
     stream_name: stream,
     config: {durable_name: name, ack_policy: 'explicit', ...config},
   })
+  await until(() => isReachable(client, stream, name))
+}
+
+/**
+ * In a cluster, the subscriptions of a leader can arrive after the response about its consumer.
+ * The leader answers an invalid pull request, and delivers nothing.
+ */
+async function isReachable({nc}: Client, stream: string, consumer: string): Promise<boolean> {
+  try {
+    await nc.request(`$JS.API.CONSUMER.MSG.NEXT.${stream}.${consumer}`, '{', {timeout: 60_000})
+    return true
+  } catch (error) {
+    if (error instanceof errors.RequestError && error.isNoResponders()) return false
+    throw error
+  }
+}
 
 /** Rejects the next message until it has had its last delivery. */
 export async function failMessage(client: Client, stream: string, consumer: string, times: number) {
