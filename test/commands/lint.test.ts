@@ -2,6 +2,7 @@ import {beforeAll, expect, test} from 'vitest'
 import type {LintReport} from '../../src/lib/topics/diagnosis/lint/lint.ts'
 import {RULES} from '../../src/lib/topics/diagnosis/lint/rules.ts'
 import {STATE_RULES} from '../../src/lib/topics/diagnosis/lint/state-rules.ts'
+import {waitForConsumer} from '../scenarios/load.ts'
 import {leadsWithDeletion} from '../support/program/advice.ts'
 import {type Client, connectTo} from '../support/servers/client.ts'
 import {startLeafNode} from '../support/servers/server.ts'
@@ -90,6 +91,8 @@ beforeAll(async () => {
     client.storeNumbers('consumers.x', 2),
   ])
 
+  await waitForConsumer(client, 'CONSUMERS', 'SLOW')
+
   // Servers reject a new consumer with an overlapping filter, but clusters allow such an update.
   await createConsumer('WORK', 'B', {filter_subject: 'work.a'})
 })
@@ -118,7 +121,9 @@ const MISTAKES = [
 
 /** Returns the suggested command for each problem. Omits all unused consumers but UNUSED. */
 async function found(): Promise<Map<string, string | undefined>> {
-  const {findings} = (await system.app.json('lint --idle 1ms --fail-on never')) as LintReport
+  // With `redelivered`, which names all possible causes, `ack-wait` is left out.
+  const line = 'lint --idle 1ms --fail-on never --skip redelivered'
+  const {findings} = (await system.app.json(line)) as LintReport
   const relevant = findings.filter(
     ({check, object}) => check !== 'unused' || object.endsWith('UNUSED'),
   )
@@ -143,7 +148,7 @@ test('finds each problem, and its commands fix it', async () => {
   const commands = await found()
   expect([...commands.keys()]).toEqual(MISTAKES)
   // Chunks are orphans only after a day: see test/lib/topics/diagnosis/lint-streams.test.ts.
-  // Rules about the current state are tested in problems.test.ts.
+  // Rules about the current state are tested in test/scenarios/advice.test.ts.
   const rules = Object.keys(RULES).filter((name) => name !== 'orphans' && !(name in STATE_RULES))
   rules.push('no-dead-letters')
   expect([...new Set(MISTAKES.map((mistake) => mistake.split(':')[0]))].sort()).toEqual(

@@ -73,6 +73,7 @@ const behind: Scenario = {
       /NOTE .*\n.*\n {2}SLOW .*not checked: it has [\d,]+ unprocessed messages/,
     )
   },
+  way: /^start more clients/,
   async end({client}) {
     startWorker(client, 'ORDERS', 'SLOW', 3000)
   },
@@ -93,6 +94,7 @@ const overtaken = (name: string, limits: object, deletion: RegExp): Scenario => 
     unhealthy: [deletion],
     browse: [/CRITICAL: SLOW is [\d,]+ messages behind/, deletion],
   },
+  way: /^nats stream edit ORDERS --max-(msgs \d+|age 20m)$/,
   async end({client}) {
     startWorker(client, 'ORDERS', 'SLOW', 3000)
   },
@@ -118,8 +120,10 @@ const exhausted = (version: '2.10' | undefined): Scenario => ({
     unhealthy: [/JOBS .* WORK /, EXHAUSTED],
     browse: [/WARNING: WORK has 1 message stuck/],
   },
-  async end({client}) {
-    await client.api('STREAM.MSG.DELETE.JOBS', {seq: 1})
+  way: version ? /publish it again, and remove it/ : /^nats consumer reset JOBS WORK --sequence 1$/,
+  async end({client, app}) {
+    if (version) await app.each(['pub jobs.new 0 --jetstream', 'stream rmm JOBS 1 --force'])
+    startWorker(client, 'JOBS', 'WORK', 10)
   },
 })
 
@@ -136,13 +140,13 @@ const unmatched: Scenario = {
   },
   reports: {
     doctor: [/JOBS in account APP: has at least \d messages? that no consumer's filter matches/],
-    lint: [UNMATCHED, /Add a new consumer/],
+    lint: [UNMATCHED],
     unhealthy: [UNMATCHED],
     browse: [/WARNING: has 3 messages on jobs\.typo/],
   },
+  way: /^nats consumer add JOBS JOBS_TYPO /,
   async end({client}) {
-    await addConsumer(client, 'JOBS', 'TYPO', {filter_subject: 'jobs.typo'})
-    startWorker(client, 'JOBS', 'TYPO', 10)
+    startWorker(client, 'JOBS', 'JOBS_TYPO', 10)
   },
 }
 
@@ -161,8 +165,8 @@ const replayed: Scenario = {
     unhealthy: [],
     browse: [/WARNING: has 1 dead letter/],
   },
+  way: /^nats dead-letters replay /,
   async end({client, app}) {
-    expect(await app('dead-letters replay --stream ORDERS --force')).toMatchObject({code: 0})
     expect(await app('consumer next ORDERS NEW')).toMatchObject({code: 0})
     await expect
       .poll(() => client.api('CONSUMER.INFO.ORDERS.NEW'))
@@ -183,9 +187,7 @@ const paused: Scenario = {
     unhealthy: [/ORDERS .* NEW .*is paused/],
     browse: [/WARNING: NEW is paused/],
   },
-  async end({app}) {
-    await app('consumer resume ORDERS NEW --force')
-  },
+  way: /^nats consumer resume /,
 }
 
 const missed: Scenario = {
@@ -201,6 +203,7 @@ const missed: Scenario = {
     unhealthy: [/has missed 900 messages/],
     browse: [/NEW has missed 900 messages/],
   },
+  way: /^start or add clients/,
   async end({client}) {
     startWorker(client, 'ORDERS', 'NEW', 3000)
   },
@@ -222,8 +225,8 @@ const ahead: Scenario = {
     unhealthy: [AHEAD],
     browse: [AHEAD],
   },
+  way: /^nats consumer reset /,
   async end({app}) {
-    expect(await app('consumer reset ORDERS NEW --from 1h --force')).toMatchObject({code: 0})
     expect((await app('consumer next ORDERS NEW --count 5 --raw')).stdout).toBe('0\n1\n2\n3\n4\n')
   },
 }
@@ -242,6 +245,10 @@ const unconnected: Scenario = {
   async verify({app}) {
     const {stdout, code} = await app('server check stream --stream ALL --lag-critical 10')
     expect([code, stdout]).toEqual([2, expect.stringContaining('1 source never connected: ORDERS')])
+  },
+  async end({client, app}) {
+    await client.createStream('ORDERS')
+    expect(await app('stream edit ALL --source ORDERS --force')).toMatchObject({code: 0})
   },
 }
 

@@ -1,4 +1,6 @@
 import {expect, test, vi} from 'vitest'
+import type {LintReport} from '../../src/lib/topics/diagnosis/lint/lint.ts'
+import {follow} from '../support/run/follow.ts'
 import {Viewer} from '../support/run/screen.ts'
 import {type Client, connectTo} from '../support/servers/client.ts'
 import {type System, type SystemOptions, startSystem} from '../support/servers/system.ts'
@@ -27,7 +29,9 @@ export type Scenario = {
   reports: Reports
   /** Further assertions while the situation lasts. */
   verify?(setup: Setup): Promise<void>
-  /** Ends the situation, after which all commands must be silent. */
+  /** The way out that `lint` must name: a command, which is then run, or what `end` does. */
+  way?: RegExp
+  /** Does what is left to a person. After that and the way, all commands must be silent. */
   end?(setup: Setup): Promise<void>
 }
 
@@ -56,12 +60,28 @@ export function testScenarios(scenarios: Scenario[]): void {
       )
       await expectReports(setup, viewer, scenario.reports)
       await scenario.verify?.(setup)
-      if (!scenario.end) return
+      if (!scenario.way && !scenario.end) return
 
-      await scenario.end(setup)
+      if (scenario.way) await followWay(setup, scenario.way)
+      await scenario.end?.(setup)
       await expectReports(setup, viewer, SILENT)
     })
   }
+}
+
+/** Waits until `lint` names this way, and runs its command if it has one. */
+async function followWay({app}: Setup, pattern: RegExp): Promise<void> {
+  const find = async () => {
+    const {findings}: LintReport = JSON.parse((await app(`lint --json ${SKIP_ADVICE}`)).stdout)
+    const named = findings
+      .flatMap(({command, ways}) => ways?.map((way) => way.command ?? way.text) ?? command ?? [])
+      .filter((text) => pattern.test(text))
+    expect(named, JSON.stringify(findings)).not.toEqual([])
+    return named[0]!
+  }
+
+  const way = await vi.waitFor(find, {timeout: 60_000, interval: 200})
+  if (way.startsWith('nats ')) await follow(app, way)
 }
 
 /** Waits until each command reports what it should. */

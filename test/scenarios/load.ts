@@ -36,13 +36,14 @@ export async function addConsumer(client: Client, stream: string, name: string, 
     stream_name: stream,
     config: {durable_name: name, ack_policy: 'explicit', ...config},
   })
-  await until(() => isReachable(client, stream, name))
+  await waitForConsumer(client, stream, name)
 }
 
-/**
- * In a cluster, the subscriptions of a leader can arrive after the response about its consumer.
- * The leader answers an invalid pull request, and delivers nothing.
- */
+/** In a cluster, the subscriptions of a leader can arrive after the response about its consumer. */
+export const waitForConsumer = (client: Client, stream: string, name: string) =>
+  until(() => isReachable(client, stream, name))
+
+/** The leader answers an invalid pull request, and delivers nothing. */
 async function isReachable({nc}: Client, stream: string, consumer: string): Promise<boolean> {
   try {
     await nc.request(`$JS.API.CONSUMER.MSG.NEXT.${stream}.${consumer}`, '{', {timeout: 60_000})

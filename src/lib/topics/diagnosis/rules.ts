@@ -1,3 +1,4 @@
+import {compareVersions} from '../../core/base/versions.ts'
 import {
   describeMove,
   isMoveProgressing,
@@ -7,8 +8,9 @@ import {
 import {limitReports, unrecorded} from '../../core/jetstream/dead-letters.ts'
 import type {Violation} from '../../core/output/findings.ts'
 import {bytes, counted, duration, serverClock} from '../../core/output/human.ts'
+import {type Advice, advise, hasAdviser} from './lint/advice/advise.ts'
 import type {StreamRule} from './lint/rules.ts'
-import {formatFix} from './lint/setup.ts'
+import {createLintSetup} from './lint/setup.ts'
 import {
   describeCertificate,
   describeSpace,
@@ -264,11 +266,11 @@ export const laggingMembers = ({meta}: System): Violation[] =>
  * Reports replicas of streams that are offline or behind. Those of consumers, which are on the same
  * servers, are only reported if the stream itself has no such replica.
  */
-export const laggingReplicas = ({streams}: System): Violation[] =>
-  streams.flatMap((stream) => {
+export const laggingReplicas = (system: System): Violation[] =>
+  system.streams.flatMap((stream) => {
     const lagging = laggingPeers(stream)
     if (lagging.length === 0) {
-      return problemsOfStream(stream, 'lagging-replicas').filter(
+      return problemsOfStream(system, stream, 'lagging-replicas').filter(
         ({object}) => object !== formatStreamTitle(stream),
       )
     }
@@ -338,20 +340,40 @@ export function wrongFolders({servers, routes, meta}: System): Violation[] {
   })
 }
 
+/** The oldest version among the servers of a stream. */
+function findVersion({servers}: Servers, {members}: SystemStream): string {
+  const own = servers.filter(({name}) => members.some((member) => member.name === name))
+  return own.map(({version}) => version).sort(compareVersions)[0] ?? '0'
+}
+
 /** The problems that a check of `lint` finds in a stream and its consumers. */
-const problemsOfStream = (stream: SystemStream, check: StreamRule): Violation[] =>
-  stream.problems
-    .filter((problem) => problem.check === check)
-    .map(({consumer, evidence, severity, fix}) => ({
-      command: fix && `${formatFix(fix)} # as a user of account ${stream.account}`,
+function problemsOfStream(
+  system: Servers,
+  stream: SystemStream,
+  check: StreamRule,
+): (Violation & Advice)[] {
+  const problems = stream.problems.filter((problem) => problem.check === check)
+  if (problems.length === 0 || !stream.info) return []
+
+  const setup = createLintSetup(stream.info, [...stream.consumers.values()])
+  const version = findVersion(system, stream)
+  return problems.map((problem) => {
+    const {consumer, evidence, severity, fix} = problem
+    const {command, ...ways} = advise(problem, setup, version)
+    const hasCommand = fix !== undefined || hasAdviser(check)
+    return {
+      command: hasCommand ? `${command} # as a user of account ${stream.account}` : undefined,
       object: consumer ? consumerTitle(stream, consumer) : formatStreamTitle(stream),
       evidence,
       severity,
-    }))
+      ...ways,
+    }
+  })
+}
 
 /** The problems that a check of `lint` finds in the streams and consumers of all accounts. */
-export const problemsOfStreams = ({streams}: System, check: StreamRule): Violation[] =>
-  streams.flatMap((stream) => problemsOfStream(stream, check))
+export const problemsOfStreams = (system: System, check: StreamRule): Violation[] =>
+  system.streams.flatMap((stream) => problemsOfStream(system, stream, check))
 
 /** Finds accounts whose consumers give up on messages, but that have no stream for dead letters. */
 export function withoutDeadLetters({streams}: System): Violation[] {

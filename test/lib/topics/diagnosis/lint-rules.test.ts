@@ -1,6 +1,7 @@
 import {expect, test} from 'vitest'
 import type {StreamInfo} from '../../../../src/lib/core/jetstream/streams.ts'
 import {pick} from '../../../../src/lib/core/system-api/conform.ts'
+import {advise} from '../../../../src/lib/topics/diagnosis/lint/advice/advise.ts'
 import {sameConnection} from '../../../../src/lib/topics/diagnosis/lint/lint.ts'
 import {
   findProblems,
@@ -103,10 +104,15 @@ type Change = {
   orphans?: LintSetup['orphans']
 }
 
-function problems(
-  rule: StreamRule,
-  {config, state, cluster, mirror, consumers = [{}], twins = [], orphans = []}: Change,
-): LintViolation[] {
+function toSetup({
+  config,
+  state,
+  cluster,
+  mirror,
+  consumers = [{}],
+  twins = [],
+  orphans = [],
+}: Change): LintSetup {
   const stream = {
     ...STREAM_INFO,
     config: {...STREAM_INFO.config, ...config},
@@ -121,8 +127,17 @@ function problems(
     config: {...CONSUMER_INFO.config, ...config},
   }))
 
-  const setup = createLintSetup(stream as StreamInfo, all, {twins, orphans, domain: 'leaf'})
-  return RULES[rule].find(setup, {idle: 30 * 86_400_000})
+  return createLintSetup(stream as StreamInfo, all, {twins, orphans, domain: 'leaf'})
+}
+
+const IDLE = {idle: 30 * 86_400_000}
+
+const problems = (rule: StreamRule, change: Change): LintViolation[] =>
+  RULES[rule].find(toSetup(change), IDLE)
+
+function adviceOf(rule: StreamRule, change: Change, version = '2.15.0') {
+  const setup = toSetup(change)
+  return advise(findProblems(setup, [rule], IDLE)[0]!, setup, version)
 }
 
 /** Problems of each rule, with the evidence and the commands that fix them. */
@@ -141,7 +156,6 @@ const FOUND: [StreamRule, Change, evidence: string, ...fix: string[]][] = [
     'blocked',
     {consumers: [{num_ack_pending: 1000}]},
     'is blocked: max ack pending (1,000) reached',
-    'stream cat S --consumer C --limit 5',
   ],
   ['lost', {state: {lost: {msgs: [7, 8]}}}, 'has lost 2 messages from its storage'],
   [
@@ -175,7 +189,6 @@ const FOUND: [StreamRule, Change, evidence: string, ...fix: string[]][] = [
     'behind',
     {},
     'is 55 messages behind, the oldest undelivered is at least 1m0s old; one sample does not show whether it grows, or reaches a limit of the stream',
-    'stream cat S --consumer C --limit 5',
   ],
   [
     'skipped',
@@ -186,7 +199,6 @@ const FOUND: [StreamRule, Change, evidence: string, ...fix: string[]][] = [
     'ahead',
     {consumers: [{delivered: {stream_seq: 1200, last_active: '2026-12-18T15:00:00Z'}}]},
     'is at sequence 1,200, but the stream ends at 1,000',
-    'consumer reset S C --from 2026-12-18T15:00:00Z --dry-run',
   ],
   [
     'stuck-messages',
@@ -194,12 +206,7 @@ const FOUND: [StreamRule, Change, evidence: string, ...fix: string[]][] = [
     'has 45 messages stuck in the work queue after the last delivery',
     'stream subjects S',
   ],
-  [
-    'redelivered',
-    {consumers: [redelivering(2)]},
-    'has 2 redeliveries',
-    'stream cat S --consumer C --limit 5',
-  ],
+  ['redelivered', {consumers: [redelivering(2)]}, 'has 2 redeliveries'],
   [
     'paused',
     {consumers: [{paused: true, config: {pause_until: 'x'}}]},
@@ -316,7 +323,7 @@ const FOUND: [StreamRule, Change, evidence: string, ...fix: string[]][] = [
   [
     'ack-wait',
     {consumers: [{...redelivering(2), config: {ack_wait: 10e9}}]},
-    'redelivered 2 of 5 unacknowledged messages after an ack wait of 10.00s',
+    'redelivered 2 of 5 unacknowledged messages; its ack wait is 10.00s',
     'consumer edit S C --wait 40s',
   ],
   [
@@ -400,6 +407,48 @@ test.each(FOUND)('%s finds case %#', (rule, change, evidence, ...fix) => {
   expect(flaw?.evidence).toBe(evidence)
   expect(flaw?.fix?.map((words) => words.join(' ')) ?? []).toEqual(fix)
   expect(leadsWithDeletion(`nats ${fix[0]}`)).toBe(false)
+})
+
+test.each(FOUND)('%s has advice for case %#, with commands of each server', (rule, change) => {
+  const {command, ways = []} = adviceOf(rule, change)
+  const isSolved = !/^nats \w+ (info|cat|subjects|ls)\b[^&]*$|--dry-run/.test(command)
+  expect(isSolved || ways.length > 0 || RULES[rule].action !== undefined).toBe(true)
+  expect(leadsWithDeletion(command)).toBe(false)
+
+  // Only newer servers can pause a consumer.
+  if (rule === 'paused') return
+  const old = JSON.stringify(adviceOf(rule, change, '2.10.0'))
+  expect(old).not.toMatch(/consumer (reset|pause|resume)|cancel-move|--max-consumers/)
+})
+
+test('the advice for a bucket has its commands, and never says to publish again', () => {
+  const config = {name: 'KV_B', max_msgs: 100}
+  const consumers = [{delivered: {stream_seq: 800}}]
+  expect(adviceOf('skipped', {config, consumers}).ways).toEqual([
+    {text: 'restart its client, so that it reads the current values'},
+  ])
+  expect(adviceOf('replicas', {config: {name: 'OBJ_B', num_replicas: 1}}).command).toBe(
+    'nats object edit B --replicas 3',
+  )
+})
+
+test('a higher max ack pending stays within the limit of the stream', () => {
+  const commands = (limit: number) =>
+    adviceOf(
+      'blocked',
+      {config: {consumer_limits: {max_ack_pending: limit}}, consumers: [{num_ack_pending: 1000}]},
+      '2.10.0',
+    ).ways?.flatMap(({command}) => command ?? [])
+  expect(commands(1500)).toEqual(['nats consumer edit S C --max-pending 1500'])
+  expect(commands(1000)).toEqual([])
+})
+
+test('a push consumer is not replaced while its position is unknown', () => {
+  const config = {deliver_subject: 'work', deliver_group: 'workers', deliver_policy: 'last'}
+  expect(adviceOf('push', {consumers: [{config, ack_floor: {}}]})).toEqual({
+    command: 'nats consumer info S C',
+    ways: [{text: expect.stringContaining('position is unknown')}],
+  })
 })
 
 /** Similar setups without a problem. */
@@ -495,6 +544,9 @@ const HEALTHY: [StreamRule, Change][] = [
   ['redelivered', {consumers: [{num_redelivered: 1}]}],
   ['ack-wait', {consumers: [{num_redelivered: 1}]}],
   ['ack-wait', {}],
+  // The consumer, or each message, is younger than the ack wait.
+  ['ack-wait', {consumers: [{...redelivering(2), created: '2026-12-18T15:59:40Z'}]}],
+  ['ack-wait', {consumers: [redelivering(2)], state: {first_ts: '2026-12-18T15:59:40Z'}}],
   ['ack-wait', {consumers: [{...redelivering(2), config: {backoff: [1e9]}}]}],
   // Without clients, a longer ack wait does not help.
   [
@@ -542,7 +594,7 @@ test('a blocked consumer is critical unless its clients still acknowledge messag
   expect(severity({ack_floor: {}, num_pending: 0})).toBe('critical')
 })
 
-test('a general problem is left out if a more specific check explains it, but never a critical one', () => {
+test('a problem is left out if another check describes it better, but never a critical one', () => {
   const found = (consumer: object) => {
     const setup = createLintSetup(STREAM_INFO as StreamInfo, [{...CONSUMER_INFO, ...consumer}])
     return findProblems(setup, ['blocked', 'ack-pending', 'redelivered', 'ack-wait']).map(
@@ -550,7 +602,7 @@ test('a general problem is left out if a more specific check explains it, but ne
     )
   }
 
-  expect(found(redelivering(1))).toEqual(['ack-wait'])
+  expect(found(redelivering(1))).toEqual(['redelivered'])
   expect(found({num_ack_pending: 1000})).toEqual(['ack-pending'])
   expect(found({num_ack_pending: 1000, ack_floor: {}})).toEqual(['blocked'])
   const config = {...CONSUMER_INFO.config, max_batch: 5000}

@@ -17,7 +17,7 @@ import {
 
 /** Defaults of the server; the wait in nanoseconds. */
 const ACK_WAIT = 30e9
-const MAX_ACK_PENDING = 1000
+export const MAX_ACK_PENDING = 1000
 const MINUTE_MS = 60_000
 
 /** The evidence, and the flags that fix the consumer; or a problem with another solution. */
@@ -47,7 +47,7 @@ const checkConsumers = (
   )
 
 /** Returns the flags that create a consumer with the same filters, ack wait and limits. */
-function toFlags({config}: Pick<Consumer, 'config'>): string[] {
+export function toFlags({config}: Pick<Consumer, 'config'>): string[] {
   const wanted = listFilters({config})
   return [
     ...(wanted.length > 0 ? ['--filter', wanted.join(',')] : []),
@@ -57,6 +57,58 @@ function toFlags({config}: Pick<Consumer, 'config'>): string[] {
     '--max-pending',
     String(config.max_ack_pending),
   ]
+}
+
+/** Each wait of a backoff is followed by a delivery. */
+export const toDeliveryLimit = ({config}: Consumer): string[] => [
+  '--max-deliver',
+  String(Math.max(10, config.backoff.length + 1)),
+]
+
+export const toLongerWait = ({config}: Consumer): string[] => [
+  '--wait',
+  formatNanoseconds(greatest(ACK_WAIT, times(4, config.ack_wait))),
+]
+
+/**
+ * Whether the ack wait can have expired: the consumer and a message are old enough. The server does
+ * not say whether it did. A backoff replaces the ack wait.
+ */
+export function mayHaveTimedOut(consumer: Consumer, stream: LintSetup['stream']): boolean {
+  const {config, created} = consumer
+  const starts = [created, stream.state.first_ts].filter(isTime).map((time) => Date.parse(time))
+  const age = serverClock(consumer) - largest(starts)
+  return config.backoff.length === 0 && age >= Number(config.ack_wait) / 1e6
+}
+
+/**
+ * The flags that let a copy of a consumer begin with its first unfinished message; undefined if
+ * that is not known. Until the first acknowledgement, older servers report an ack floor of 0,
+ * wherever the consumer starts.
+ */
+export function findPullStart(consumer: Consumer): string[] | undefined {
+  const {config, ack_floor: floor, delivered, num_ack_pending: unacknowledged} = consumer
+  const finished = unacknowledged === 0 ? delivered.stream_seq : floor.stream_seq
+  if (finished > 0) return ['--deliver', String(greatest(plus(finished, 1), config.opt_start_seq))]
+  if (config.deliver_policy === 'new') return ['--deliver', consumer.created]
+
+  // The copy has the same deliver policy, but the last message may be another one by now.
+  return unacknowledged > 0 && config.deliver_policy.startsWith('last') ? undefined : []
+}
+
+function replaceWithPull(consumer: Consumer, {config}: LintSetup['stream']): LintViolation['fix'] {
+  const names = [config.name, consumer.name]
+  const remove = command('consumer', 'rm', names)
+
+  // A work queue allows no second consumer for the same messages, but keeps them for the new one.
+  if (config.retention === 'workqueue') {
+    const add = command('consumer', 'add', names, '--pull', ...toFlags(consumer), '--defaults')
+    return [command('consumer', 'info', names), remove, add]
+  }
+
+  const start = findPullStart(consumer)
+  const copy = [...names, `${consumer.name}_PULL`]
+  return start && [command('consumer', 'copy', copy, '--pull', ...start), remove]
 }
 
 export const CONSUMER_RULES = {
@@ -90,42 +142,33 @@ export const CONSUMER_RULES = {
     'warning',
     'Work queue consumers without a delivery limit',
     'A message that no client can process is redelivered forever, and delays others.',
-    ({config}, stream) => {
-      if (stream.config.retention !== 'workqueue' || config.max_deliver > 0) return
-      // Each wait of a backoff is followed by a delivery.
-      return [
-        'has no delivery limit',
-        '--max-deliver',
-        String(Math.max(10, config.backoff.length + 1)),
-      ]
+    (consumer, stream) => {
+      if (stream.config.retention !== 'workqueue' || consumer.config.max_deliver > 0) return
+      return ['has no delivery limit', ...toDeliveryLimit(consumer)]
     },
   ),
-  /**
-   * Finds consumers whose clients do acknowledge messages, but too late. With a backoff, this is
-   * intended.
-   */
+  /** Finds redeliveries to clients that do acknowledge other messages. */
   'ack-wait': checkConsumers(
     'warning',
-    'Consumers that redeliver messages too early',
-    'With an ack wait shorter than the processing time, messages are processed twice.',
-    (consumer) => {
+    'Consumers whose ack wait may be too short',
+    'The server does not say whether clients rejected these messages, failed, or needed longer.',
+    (consumer, stream) => {
       const {config, ack_floor, num_ack_pending: all} = consumer
       const again = countRedeliveries(consumer)
       const wait = Number(config.ack_wait)
-      if (config.ack_policy === 'none' || config.backoff.length > 0 || again === 0) return
+      if (config.ack_policy === 'none' || again === 0 || !mayHaveTimedOut(consumer, stream)) return
 
       const silence = serverClock(consumer) - Date.parse(ack_floor.last_active)
       if (!isTime(ack_floor.last_active) || silence > Math.max(MINUTE_MS, (10 * wait) / 1e6)) return
 
       const messages = `${number(again)} of ${counted(all, 'unacknowledged message')}`
-      const longer = formatNanoseconds(Math.max(ACK_WAIT, 4 * wait))
-      return [`redelivered ${messages} after an ack wait of ${span(wait)}`, '--wait', longer]
+      return [`redelivered ${messages}; its ack wait is ${span(wait)}`, ...toLongerWait(consumer)]
     },
   ),
   'ack-pending': checkConsumers(
     'warning',
-    'Consumers that deliver fewer messages than clients request',
-    'Clients wait for acknowledgements although messages are pending.',
+    'Consumers that deliver fewer messages than clients may request',
+    'At the limit, clients wait for acknowledgements although messages are pending.',
     (consumer) => {
       const {config, num_ack_pending: unacknowledged, num_waiting: waiting, num_pending} = consumer
 
@@ -153,43 +196,13 @@ export const CONSUMER_RULES = {
   push: checkConsumers(
     'warning',
     'Push consumers that distribute work',
-    'They deliver to busy clients as well. With a pull consumer, clients request what they can process.',
-    ({name, config, ack_floor}, stream) => {
-      const {deliver_subject: subject, deliver_group: group} = config
+    'They deliver to busy clients as well. Change the clients to a pull consumer, from which they request what they can process.',
+    (consumer, stream) => {
+      const {deliver_subject: subject, deliver_group: group} = consumer.config
       if (!subject || !group) return
-
-      const at = stream.config.name
-      const remove = command('consumer', 'rm', [at, name])
-      const next = String(plus(ack_floor.stream_seq, 1))
       return {
         evidence: `pushes to ${subject} for the group ${group}`,
-        fix:
-          // A work queue allows no second consumer for the same messages, but keeps them for the
-          // new one.
-          stream.config.retention === 'workqueue'
-            ? [
-                command('consumer', 'info', [at, name]),
-                remove,
-                command(
-                  'consumer',
-                  'add',
-                  [at, name],
-                  '--pull',
-                  ...toFlags({config}),
-                  '--defaults',
-                ),
-              ]
-            : [
-                command(
-                  'consumer',
-                  'copy',
-                  [at, name, `${name}_PULL`],
-                  '--pull',
-                  '--deliver',
-                  next,
-                ),
-                remove,
-              ],
+        fix: replaceWithPull(consumer, stream),
       }
     },
   ),

@@ -1,10 +1,11 @@
 import {CliError} from '../../../core/base/errors.ts'
 import {maskUrls} from '../../../core/base/secrets.ts'
 import {shownLocation} from '../../../core/connection/location.ts'
+import {getServerInfo} from '../../../core/connection/servers.ts'
 import {ApiError, ifPermitted, type JetStreamApi} from '../../../core/jetstream/api.ts'
 import {listDeadLetterStreams} from '../../../core/jetstream/dead-letter-streams.ts'
 import {limitReports, unrecorded} from '../../../core/jetstream/dead-letters.ts'
-import {accountInfo} from '../../../core/jetstream/requirements.ts'
+import {accountInfo, jetstreamVersion} from '../../../core/jetstream/requirements.ts'
 import {
   type Finding,
   renderFindings,
@@ -18,17 +19,19 @@ import {collectAnswers, describeFaults, type Servers} from '../../../core/system
 import {accountWarnings} from '../../account/info.ts'
 import {openMonitoring} from '../rules.ts'
 import {readVariables} from '../servers.ts'
+import {type Advice, advise, hasAdviser} from './advice/advise.ts'
 import {mergeReplicaProblems} from './replicas.ts'
 import {
   ACCOUNT_RULES,
   type AccountRule,
   findProblems,
+  type LintFinding,
   RULES,
   type RuleName,
   SERVER_RULES,
   type StreamRule,
 } from './rules.ts'
-import {command, formatFix, type LintViolation} from './setup.ts'
+import {formatFix, type LintSetup, type LintViolation} from './setup.ts'
 import {inspectStreams} from './streams.ts'
 
 const ALL_RULES = {...RULES, ...ACCOUNT_RULES}
@@ -39,7 +42,7 @@ export const RULE_NAMES = Object.keys(ALL) as RuleName[]
 export type LintReport = {
   status: 'ok' | Severity
   /** Critical ones first. */
-  findings: (Finding & {check: RuleName; title: string; why: string})[]
+  findings: (Finding & Advice & {check: RuleName; title: string; why: string})[]
   checks: RuleName[]
   /** How many of these were checked. */
   streams: number
@@ -60,6 +63,8 @@ type Options = {
   /** Connection flags for the suggested commands. */
   flags: string[]
 }
+
+const FREE_ACCOUNT = 'remove streams or lower their limits, or ask the operator for higher limits'
 
 /** JetStream not enabled for account */
 const WITHOUT_JETSTREAM = 10039
@@ -88,7 +93,7 @@ async function lintStreams(
 ): Promise<Result> {
   const {stream, checks} = options
   const rules = checks.filter((check): check is StreamRule => check in RULES)
-  const findings: LintReport['findings'] = []
+  const found: {problem: LintFinding; setup: LintSetup}[] = []
   const reports: string[] = []
 
   const {silent, unlisted, unchecked, ...seen} = await inspectStreams(
@@ -98,19 +103,21 @@ async function lintStreams(
     (setup, {cluster}) => {
       reports.push(...limitReports(setup.stream.config.name, setup.consumers))
       const problems = mergeReplicaProblems(findProblems(setup, rules, options), cluster)
-      for (const {check, consumer, ...problem} of problems) {
-        const {name} = setup.stream.config
-        problem.fix ??= [showInfo(name, consumer)]
-        findings.push(
-          toFinding(
-            check,
-            {object: consumer ? `${name} > ${consumer}` : name, ...problem},
-            options,
-          ),
-        )
-      }
+      for (const problem of problems) found.push({problem, setup})
     },
   )
+
+  const needsVersion = found.some(({problem}) => hasAdviser(problem.check))
+  const version = needsVersion ? await readVersion(api) : ''
+  const findings: LintReport['findings'] = found.map(({problem, setup}) => {
+    const {check, consumer, ...rest} = problem
+    const {name} = setup.stream.config
+    const object = consumer ? `${name} > ${consumer}` : name
+    return {
+      ...toFinding(check, {object, ...rest}, options),
+      ...advise(problem, setup, version, options.flags),
+    }
+  })
 
   if (checks.includes('leader')) {
     for (const problem of silent) {
@@ -120,13 +127,8 @@ async function lintStreams(
 
   if (checks.includes('account')) {
     for (const evidence of accountWarnings((await ifPermitted(accountInfo(api))) ?? {})) {
-      findings.push(
-        toFinding(
-          'account',
-          {object: 'the account', evidence, fix: [['account', 'info']]},
-          options,
-        ),
-      )
+      const problem = {object: 'the account', evidence, fix: [['account', 'info']]}
+      findings.push({...toFinding('account', problem, options), ways: [{text: FREE_ACCOUNT}]})
     }
   }
 
@@ -145,8 +147,15 @@ async function lintStreams(
   }
 }
 
-const showInfo = (stream: string, consumer: string | undefined): string[] =>
-  consumer ? command('consumer', 'info', [stream, consumer]) : command('stream', 'info', [stream])
+/** A report is useful during an outage, when JetStream may not say which version it has. */
+async function readVersion(api: JetStreamApi): Promise<string> {
+  try {
+    return await jetstreamVersion(api)
+  } catch (error) {
+    if (!(error instanceof CliError)) throw error
+    return getServerInfo(api.connection).version
+  }
+}
 
 /**
  * Describes the reports that no stream stores. A user who checks one stream may not list the

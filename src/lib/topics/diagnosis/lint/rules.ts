@@ -47,10 +47,11 @@ export const URGENT = (Object.keys(RULES) as StreamRule[]).filter(
 /** Checks that compare two samples if one is not enough. */
 export const PROGRESS_RULES = ['ahead', 'behind', 'stuck-messages'] as const satisfies StreamRule[]
 
-/** For general checks: the specific check that explains the same problem better. */
-const SPECIFIC: {[general in StreamRule]?: StreamRule} = {
+/** For each check: another one that describes the same problem better. */
+const BETTER: {[check in StreamRule]?: StreamRule} = {
   blocked: 'ack-pending',
-  redelivered: 'ack-wait',
+  // An expired ack wait cannot be observed.
+  'ack-wait': 'redelivered',
   'no-client': 'unused',
 }
 
@@ -75,7 +76,7 @@ export function findProblems(
     return find(setup, {idle}).map((problem) => ({check, severity, ...problem}))
   })
   const isExplained = ({check, consumer}: LintFinding) =>
-    found.some((other) => other.check === SPECIFIC[check] && other.consumer === consumer)
+    found.some((other) => other.check === BETTER[check] && other.consumer === consumer)
   return found.filter((problem) => problem.severity === 'critical' || !isExplained(problem))
 }
 

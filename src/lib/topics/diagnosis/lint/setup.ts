@@ -37,6 +37,8 @@ export const STREAM = {
     max_age: 0,
     duplicate_window: 0,
     sealed: false,
+    deny_purge: false,
+    consumer_limits: {max_ack_pending: 0},
     mirror: {name: ''},
     sources: [{name: ''}],
     subject_transform: TRANSFORM,
@@ -48,6 +50,7 @@ export const STREAM = {
     consumer_count: 0,
     first_seq: 0,
     first_ts: '',
+    last_seq: 0,
     last_ts: '',
   },
   cluster: {name: '', leader: ''},
@@ -65,6 +68,8 @@ export const CONSUMER = {
     durable_name: '',
     deliver_subject: '',
     deliver_group: '',
+    deliver_policy: 'all',
+    opt_start_seq: 0,
     filter_subject: '',
     filter_subjects: [''],
     ack_policy: 'none',
@@ -108,6 +113,8 @@ export type LintSetup = {
   consumers: Consumer[]
   /** Problems in the present state of the stream and its consumers. */
   health: HealthProblem[]
+  /** The subjects that have messages; empty unless they were read for a problem. */
+  subjects: string[]
   twins: Twin[]
   /** Chunks of interrupted uploads in an object store. */
   orphans: Orphan[]
@@ -146,6 +153,7 @@ export function createLintSetup(
       ...consumerHealth,
       ...findProgressProblems(observation),
     ],
+    subjects: observation.subjects?.map(({name}) => name).sort() ?? [],
     twins: [],
     orphans: [],
     domain: '',

@@ -1,43 +1,35 @@
 import {hasOnlyDeadLetters} from '../../../core/jetstream/dead-letters.ts'
 import type {HealthProblem} from '../../../core/jetstream/health.ts'
 import {counted, duration, serverClock} from '../../../core/output/human.ts'
-import {command, type LintSetup, type Rule, rule} from './setup.ts'
+import {command, type Rule, rule} from './setup.ts'
 
-/** The command that solves a problem of a consumer, or shows its cause; or what to check outside. */
-type Remedy = string | ((setup: LintSetup, consumer: string) => string[])
-
-/** Finds problems in the present state. */
+/**
+ * Finds problems in the present state.
+ *
+ * @param action what to do outside; without it, `advice/` names the ways out
+ */
 const stateRule = (
   check: HealthProblem['check'],
   severity: Rule['severity'],
   title: string,
   why: string,
-  remedy: Remedy,
+  action?: string,
 ): Rule => ({
-  ...rule(severity, title, why, (setup) =>
-    setup.health
-      .filter((problem) => problem.check === check)
-      .map(({check: _, ...problem}) =>
-        typeof remedy === 'function' && problem.consumer
-          ? {...problem, fix: [remedy(setup, problem.consumer)]}
-          : problem,
-      ),
+  ...rule(severity, title, why, ({health}) =>
+    health.filter((problem) => problem.check === check).map(({check: _, ...problem}) => problem),
   ),
-  action: typeof remedy === 'string' ? remedy : undefined,
+  action,
 })
 
-const showWaiting: Remedy = ({stream}, consumer) =>
-  command('stream', 'cat', [stream.config.name], '--consumer', consumer, '--limit', '5')
-
-const resume: Remedy = ({stream}, consumer) =>
-  command('consumer', 'resume', [stream.config.name, consumer])
-
-/** The messages that were stored after its last delivery are new to the consumer. */
-const rewind: Remedy = ({stream, consumers}, name) => {
-  const {delivered, created} = consumers.find((consumer) => consumer.name === name)!
-  const since = delivered.last_active || created
-  return command('consumer', 'reset', [stream.config.name, name], '--from', since, '--dry-run')
-}
+/** Adds a command to each problem of a rule. */
+const withFix = (base: Rule, fix: (stream: string, consumer: string) => string[]): Rule => ({
+  ...base,
+  find: (setup, options) =>
+    base.find(setup, options).map((problem) => ({
+      ...problem,
+      fix: [fix(setup.stream.config.name, problem.consumer ?? '')],
+    })),
+})
 
 /** The problems that `stream info` and `consumer info` report. */
 export const STATE_RULES = {
@@ -52,36 +44,32 @@ export const STATE_RULES = {
     'blocked',
     'critical',
     'Consumers that are blocked by unacknowledged messages',
-    'They deliver nothing more. Their clients have stopped, fail, or do not acknowledge messages.',
-    showWaiting,
+    'They deliver no new messages until their clients acknowledge some.',
   ),
   lost: stateRule(
     'lost',
     'critical',
     'Streams that lost messages',
     'The server could not read them from its disk.',
-    'check the disk of the server; then restore a backup, or publish them again',
+    'check the disk of the server; then restore a backup, or store the lost data again',
   ),
   skipped: stateRule(
     'skipped',
     'critical',
     'Consumers that missed messages',
     'A limit or a TTL deleted them unread. This finding ends with the next delivery.',
-    'start or add clients, and raise the limit with `nats stream edit`; publish the messages again',
   ),
   ahead: stateRule(
     'ahead',
     'critical',
     'Consumers that are ahead of their stream',
-    'They skip new messages, as after a power cut or a restore. Reset them; before nats-server 2.14, create them again.',
-    rewind,
+    'They skip new messages, as after a power cut or a restore.',
   ),
   full: stateRule(
     'full',
     'warning',
     'Streams near a limit that stops new messages or consumers, or drops unprocessed messages',
     'At the limit, messages are refused or lost.',
-    'process or purge messages, or raise the limit with `nats stream edit`',
   ),
   mirrors: stateRule(
     'mirrors',
@@ -102,47 +90,38 @@ export const STATE_RULES = {
     'warning',
     'Moves of replicas that are stuck',
     'They wait for a server that does not answer, or have failed.',
-    'start the server, or cancel the move with `nats stream cluster cancel-move`',
   ),
   'no-client': stateRule(
     'no-client',
     'warning',
     'Consumers with messages that no client fetches',
-    'Their clients have stopped, or use another consumer.',
+    'The messages wait until a client asks for them.',
     'start the clients, and check in their logs which consumer they use',
   ),
   behind: stateRule(
     'behind',
     'warning',
     'Consumers that are behind',
-    'Their messages are processed late, or deleted unread. Start more clients or make them faster, and raise the limits of the stream meanwhile.',
-    showWaiting,
+    'Their messages are processed late, or deleted unread.',
   ),
-  'stuck-messages': rule(
-    'warning',
-    'Messages that are stuck in a work queue',
-    'No consumer will deliver them. Add a new consumer for subjects that have none: a wider filter would skip them. Publish failed messages again; nats dead-letters ls lists the recorded ones.',
-    ({stream, health}) =>
-      health
-        .filter(({check}) => check === 'stuck-messages')
-        .map(({check: _, ...problem}) => ({
-          ...problem,
-          fix: [command('stream', 'subjects', [stream.config.name])],
-        })),
+  'stuck-messages': withFix(
+    stateRule(
+      'stuck-messages',
+      'warning',
+      'Messages that are stuck in a work queue',
+      'No consumer will deliver them.',
+    ),
+    (stream) => command('stream', 'subjects', [stream]),
   ),
   redelivered: stateRule(
     'redelivered',
     'warning',
     'Consumers that deliver messages again',
-    'Clients fail to process these messages, or take longer than the ack wait.',
-    showWaiting,
+    'The server does not say why these messages were not acknowledged.',
   ),
-  paused: stateRule(
-    'paused',
-    'warning',
-    'Paused consumers',
-    'They deliver nothing until then.',
-    resume,
+  paused: withFix(
+    stateRule('paused', 'warning', 'Paused consumers', 'They deliver nothing until then.'),
+    (stream, consumer) => command('consumer', 'resume', [stream, consumer]),
   ),
   thresholds: stateRule(
     'thresholds',
@@ -155,7 +134,7 @@ export const STATE_RULES = {
   'dead-letters': rule(
     'warning',
     'Dead letters',
-    'Consumers gave up on these messages. Publish them again, or delete them.',
+    'Consumers gave up on these messages.',
     ({stream}) => {
       const {config, state} = stream
       if (state.messages === 0 || !hasOnlyDeadLetters(config)) return []

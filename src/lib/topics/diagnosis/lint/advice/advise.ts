@@ -1,0 +1,113 @@
+import {compareVersions} from '../../../../core/base/versions.ts'
+import {findPullStart} from '../consumer-rules.ts'
+import type {LintFinding, StreamRule} from '../rules.ts'
+import {command, formatFix, type LintSetup} from '../setup.ts'
+import {findBucketKind, toBucketCommand} from './bucket.ts'
+import * as consumerWays from './consumer-ways.ts'
+import {endStuckMessages} from './queue-ways.ts'
+import * as streamWays from './stream-ways.ts'
+import {type ConsumerSituation, type Situation, type Way, type Ways, way} from './way.ts'
+
+/** What a finding tells a person to do. */
+export type Advice = {
+  /** A command line that shows more, or solves the problem. */
+  command?: string
+  /** If `command` does not solve the problem: the ways to choose from. */
+  ways?: {
+    /** What `command` does and costs. Without one: what a person has to do. */
+    text: string
+    command?: string
+  }[]
+}
+
+type Adviser = {
+  /** Replaces the commands of the rule. */
+  fix?: (situation: Situation) => string[][] | undefined
+  ways: (situation: Situation) => Ways
+}
+
+const showInfo = ({stream: {config}, problem: {consumer}}: Situation): string[] =>
+  consumer
+    ? command('consumer', 'info', [config.name, consumer])
+    : command('stream', 'info', [config.name])
+
+/** The messages of a bucket say little, and those of an object store are chunks of any size. */
+const showWaiting = (situation: ConsumerSituation): string[] => {
+  const {name} = situation.stream.config
+  if (findBucketKind(name)) return showInfo(situation)
+  return command('stream', 'cat', [name], '--consumer', situation.consumer.name, '--limit', '5')
+}
+
+function forConsumer(
+  ways: (situation: ConsumerSituation) => Ways,
+  show?: (situation: ConsumerSituation) => string[],
+): Adviser {
+  const narrow = (situation: Situation) => {
+    const consumer = situation.consumers.find(({name}) => name === situation.problem.consumer)
+    return consumer ? [{...situation, consumer}] : []
+  }
+  return {
+    fix: show && ((situation) => narrow(situation).map(show)),
+    ways: (situation) => narrow(situation).flatMap(ways),
+  }
+}
+
+/** For a rule that has no command for some of its problems. */
+const withoutFix = (text: string): Adviser => ({ways: ({problem}) => [!problem.fix && way(text)]})
+
+const canLimitConsumers = ({isAtLeast}: Situation) => isAtLeast(streamWays.CONSUMER_LIMIT_VERSION)
+
+const ADVISERS: {[check in StreamRule]?: Adviser} = {
+  blocked: forConsumer(consumerWays.endBlocked, showWaiting),
+  redelivered: forConsumer(consumerWays.endRedelivered, showWaiting),
+  behind: forConsumer(consumerWays.endBehind, showWaiting),
+  skipped: forConsumer(consumerWays.endSkipped),
+  ahead: forConsumer(consumerWays.endAhead, consumerWays.showAhead),
+  full: {ways: streamWays.endFull},
+  'stuck-moves': {ways: streamWays.endStuckMove},
+  'stuck-messages': {ways: endStuckMessages},
+  'dead-letters': {ways: streamWays.endDeadLetters},
+  'work-queue': withoutFix('change their filters, so that each subject has one consumer'),
+  copies: withoutFix('give the streams of each domain subjects of their own'),
+  push: forConsumer(({stream, consumer}) => [
+    stream.config.retention !== 'workqueue' &&
+      !findPullStart(consumer) &&
+      way('run this again when a message is acknowledged: until then, its position is unknown'),
+  ]),
+  ephemerals: {
+    fix: (situation) => (canLimitConsumers(situation) ? situation.problem.fix : []),
+    ways: (situation) => [
+      !canLimitConsumers(situation) && way('change the clients to reuse or delete their consumers'),
+    ],
+  },
+}
+
+/** Whether the advice of a check depends on more than its rule, such as the server's version. */
+export const hasAdviser = (check: StreamRule): boolean => check in ADVISERS
+
+/**
+ * Completes the advice for a problem, with commands that its servers have.
+ *
+ * @param version of the oldest server of the stream
+ * @param flags connection flags for each command
+ */
+export function advise(
+  problem: LintFinding,
+  setup: LintSetup,
+  version: string,
+  flags: string[] = [],
+): Advice & {command: string} {
+  const isAtLeast = (wanted: string) => compareVersions(version, wanted) >= 0
+  const situation = {...setup, problem, isAtLeast}
+  const adviser = ADVISERS[problem.check]
+  const format = (fix: string[][]) => formatFix(fix.map(toBucketCommand), flags)
+
+  const own = adviser?.fix?.(situation) ?? problem.fix ?? []
+  const ways = (adviser?.ways(situation) ?? [])
+    .filter((one): one is Way => one !== false)
+    .map(({text, fix}) => (fix ? {text, command: format(fix)} : {text}))
+  return {
+    command: format(own.length > 0 ? own : [showInfo(situation)]),
+    ...(ways.length > 0 && {ways}),
+  }
+}

@@ -1,0 +1,130 @@
+import {greatest, type Integer, least, plus, times} from '../../../../core/base/integers.ts'
+import {KV} from '../../../../core/jetstream/bucket/kind.ts'
+import {
+  MAX_ACK_PENDING,
+  mayHaveTimedOut,
+  toDeliveryLimit,
+  toFlags,
+  toLongerWait,
+} from '../consumer-rules.ts'
+import {command} from '../setup.ts'
+import {findBucketKind} from './bucket.ts'
+import {keepLonger} from './stream-ways.ts'
+import {type ConsumerSituation, type Ways, way} from './way.ts'
+
+const RESET_VERSION = '2.14.0'
+
+const onConsumer = ({stream, consumer}: ConsumerSituation, verb: string, ...flags: string[]) =>
+  command('consumer', verb, [stream.config.name, consumer.name], ...flags)
+
+/** The command that moves a consumer to a sequence; undefined if the server would refuse it. */
+export function resetTo(situation: ConsumerSituation, sequence: Integer): string[] | undefined {
+  const {deliver_policy: policy, opt_start_seq: start} = situation.consumer.config
+  const isAllowed = policy === 'all' || (policy === 'by_start_sequence' && sequence >= start)
+  if (!isAllowed || !situation.isAtLeast(RESET_VERSION)) return undefined
+  return onConsumer(situation, 'reset', '--sequence', String(sequence))
+}
+
+export function endBlocked(situation: ConsumerSituation): Ways {
+  const {stream, consumer, isAtLeast} = situation
+  const limit = consumer.config.max_ack_pending
+  const wanted = greatest(MAX_ACK_PENDING, times(2, greatest(limit, consumer.num_ack_pending)))
+  const allowed = stream.config.consumer_limits.max_ack_pending
+  const higher = allowed > 0 ? least(wanted, allowed) : wanted
+
+  return [
+    way('fix or restart its clients: they get the messages again after the ack wait'),
+    higher > limit &&
+      way(
+        limit === 1 ? 'gives up the order of processing' : 'helps until that is reached, too',
+        onConsumer(situation, 'edit', '--max-pending', String(higher)),
+      ),
+    isAtLeast(RESET_VERSION) &&
+      way('delivers them again now; some may be processed twice', onConsumer(situation, 'reset')),
+  ]
+}
+
+export function endRedelivered(situation: ConsumerSituation): Ways {
+  const {stream, consumer} = situation
+  return [
+    way('if clients reject these messages or fail on them, fix the clients'),
+    mayHaveTimedOut(consumer, stream) &&
+      way(
+        'if clients need longer; retries come later',
+        onConsumer(situation, 'edit', ...toLongerWait(consumer)),
+      ),
+    consumer.config.max_deliver <= 0 &&
+      way(
+        'gives up on messages that always fail',
+        onConsumer(situation, 'edit', ...toDeliveryLimit(consumer)),
+      ),
+  ]
+}
+
+export function endBehind(situation: ConsumerSituation): Ways {
+  const {stream, problem} = situation
+  const skip = resetTo(situation, plus(stream.state.last_seq, 1))
+  return [
+    way('start more clients, or make them faster'),
+    ...(problem.severity === 'critical' ? keepLonger(stream) : []),
+    skip !== undefined && way('skips the backlog, which is never processed', skip),
+  ]
+}
+
+export function endSkipped({stream}: ConsumerSituation): Ways {
+  const kind = findBucketKind(stream.config.name)
+  if (kind) {
+    const content = kind === KV ? 'values' : 'objects'
+    return [way(`restart its client, so that it reads the current ${content}`)]
+  }
+  return [
+    way('start or add clients; publish the missed messages again if they are needed'),
+    ...keepLonger(stream),
+  ]
+}
+
+/** The messages that were stored after its last delivery are new to the consumer. */
+const findLastDelivery = ({consumer}: ConsumerSituation) =>
+  consumer.delivered.last_active || consumer.created
+
+/** With another deliver policy, the server refuses a position before the start, or any position. */
+const canRewind = ({consumer, isAtLeast}: ConsumerSituation) =>
+  isAtLeast(RESET_VERSION) && consumer.config.deliver_policy === 'all'
+
+const rewind = (situation: ConsumerSituation, ...flags: string[]) =>
+  onConsumer(situation, 'reset', '--from', findLastDelivery(situation), ...flags)
+
+export const showAhead = (situation: ConsumerSituation): string[] =>
+  canRewind(situation) ? rewind(situation, '--dry-run') : onConsumer(situation, 'info')
+
+export function endAhead(situation: ConsumerSituation): Ways {
+  const {stream, consumer} = situation
+  const cost = 'some messages may be processed twice'
+  if (canRewind(situation)) return [way(cost, rewind(situation))]
+  if (!consumer.config.durable_name) return [way('restart its client, which creates it again')]
+
+  const remove = onConsumer(situation, 'rm')
+  // A work queue allows no second consumer for the same messages, but keeps them for the new one.
+  if (stream.config.retention === 'workqueue') {
+    const {deliver_subject: subject, deliver_group: group} = consumer.config
+    const mode = subject
+      ? ['--target', subject, ...(group ? ['--deliver-group', group] : [])]
+      : ['--pull']
+    const add = onConsumer(situation, 'add', ...mode, ...toFlags(consumer), '--defaults')
+    return [way(`creates it again, with defaults for other settings; ${cost}`, remove, add)]
+  }
+
+  // The copy has all settings, and makes an interest stream keep its messages.
+  const at = stream.config.name
+  const copy = `${consumer.name}_COPY`
+  const start = findLastDelivery(situation)
+  return [
+    way(
+      `creates it again; ${cost}`,
+      command('consumer', 'copy', [at, consumer.name, copy], '--deliver', start),
+      remove,
+      command('consumer', 'copy', [at, copy, consumer.name]),
+      command('consumer', 'rm', [at, copy]),
+    ),
+  ]
+}

@@ -1,0 +1,102 @@
+import {greatest, half, type Integer, times} from '../../../../core/base/integers.ts'
+import {formatNanoseconds} from '../../../../core/base/units.ts'
+import {hasOnlyDeadLetters} from '../../../../core/jetstream/dead-letters.ts'
+import {isNearLimit} from '../../../../core/jetstream/stream-health.ts'
+import {command, type LintedStream} from '../setup.ts'
+import {findBucketKind} from './bucket.ts'
+import {type Situation, type Ways, way} from './way.ts'
+
+/** Older servers refuse to change the maximum number of consumers. */
+export const CONSUMER_LIMIT_VERSION = '2.12.4'
+
+const UNITS = [
+  ['GiB', 2n ** 30n],
+  ['MiB', 2n ** 20n],
+  ['KiB', 2n ** 10n],
+] as const
+
+/** An exact value for a flag: `2GiB`, `1500`. */
+function formatSize(size: Integer): string {
+  const [name, unit] = UNITS.find(([, unit]) => BigInt(size) % unit === 0n) ?? ['', 1n]
+  return `${BigInt(size) / unit}${name}`
+}
+
+const double = (limit: Integer, used: Integer = 0) => times(2, greatest(limit, used))
+
+/** The flags that double the limits on messages and bytes that `isChosen` accepts. */
+function raiseSize({config, state}: LintedStream, isChosen: typeof isNearLimit): string[] {
+  const {max_msgs: messages, max_bytes: bytes} = config
+  return [
+    ...(isChosen(state.messages, messages)
+      ? ['--max-msgs', String(double(messages, state.messages))]
+      : []),
+    ...(isChosen(state.bytes, bytes)
+      ? ['--max-bytes', formatSize(double(bytes, state.bytes))]
+      : []),
+  ]
+}
+
+/** Undefined without flags, and for a sealed stream, whose configuration is final. */
+const edit = ({config}: LintedStream, flags: string[]) =>
+  flags.length > 0 && !config.sealed
+    ? command('stream', 'edit', [config.name], ...flags)
+    : undefined
+
+/** Gives consumers more time. In a bucket, the TTL says how long values are valid, so it stays. */
+export function keepLonger(stream: LintedStream): Ways {
+  const {name, max_age: age} = stream.config
+  const fix = edit(stream, [
+    ...raiseSize(stream, (_, limit = 0) => limit > 0),
+    ...(age > 0 && !findBucketKind(name) ? ['--max-age', formatNanoseconds(double(age))] : []),
+  ])
+  return fix ? [way('gives clients more time; needs more storage', fix)] : []
+}
+
+export function endFull(situation: Situation): Ways {
+  const {stream, problem} = situation
+  if (problem.evidence.includes('consumer')) return allowConsumers(situation)
+
+  const fix = edit(stream, raiseSize(stream, isNearLimit))
+  return [fix !== undefined && way('needs more storage', fix), ...makeRoom(stream)]
+}
+
+function makeRoom({config, state}: LintedStream): Ways {
+  if (config.sealed) return [way('it is sealed: store new messages in another stream')]
+  // Deleting a key or an object stores a marker, for which a full bucket has no room.
+  if (findBucketKind(config.name)) return []
+  if (hasOnlyDeadLetters(config)) return [way('replay or drop what `nats dead-letters ls` lists')]
+  if (config.retention !== 'limits') {
+    return [way('start or add clients: acknowledged messages are removed')]
+  }
+
+  const keep = half(state.messages)
+  const purge = command('stream', 'purge', [config.name], '--keep', String(keep))
+  return [keep > 0 && !config.deny_purge && way('deletes the older half, read or not', purge)]
+}
+
+function allowConsumers({stream, isAtLeast}: Situation): Ways {
+  const limit = double(stream.config.max_consumers, stream.state.consumer_count)
+  const fix = isAtLeast(CONSUMER_LIMIT_VERSION) && edit(stream, ['--max-consumers', String(limit)])
+  return [
+    fix ? way('more consumers need more memory', fix) : false,
+    way('remove consumers that are not needed; `nats consumer report` shows their activity'),
+  ]
+}
+
+export const endDeadLetters = ({stream}: Situation): Ways => {
+  const all = ['--all', '--store', stream.config.name]
+  return [
+    way('all consumers of their subjects get them', ['dead-letters', 'replay', ...all]),
+    way('they are never processed', ['dead-letters', 'drop', ...all]),
+  ]
+}
+
+export const endStuckMove = ({stream, problem, isAtLeast}: Situation): Ways => [
+  way('start the server that it waits for, or read its log'),
+  !problem.consumer &&
+    isAtLeast('2.15.0') &&
+    way('it stays on its old servers', [
+      'stream',
+      ...command('cluster', 'cancel-move', [stream.config.name]),
+    ]),
+]

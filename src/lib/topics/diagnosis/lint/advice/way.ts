@@ -1,0 +1,25 @@
+import type {Consumer, LintSetup, LintViolation} from '../setup.ts'
+
+/** One way to end a problem. */
+export type Way = {
+  /** What the commands do and cost. Without commands: what a person has to do. */
+  text: string
+  /** Commands, each as a list of words without `nats`. */
+  fix?: string[][]
+}
+
+/** A problem, with the facts that its advice depends on. */
+export type Situation = LintSetup & {
+  problem: LintViolation
+  /** Whether the servers of the stream have this version, or a newer one. */
+  isAtLeast: (version: string) => boolean
+}
+
+export type ConsumerSituation = Situation & {consumer: Consumer}
+
+/** A way that does not apply is `false`. */
+export type Ways = (Way | false)[]
+
+/** @param text has no values, so that findings with the same ways can share their lines */
+export const way = (text: string, ...fix: string[][]): Way =>
+  fix.length > 0 ? {text, fix} : {text}
