@@ -17,6 +17,12 @@ export type Finding = {
   evidence: string
   /** A command line that shows more, or solves the problem. */
   command?: string
+  /** If `command` does not solve the problem: the ways to choose from. */
+  ways?: {
+    /** What `command` does and costs. Without one: what a person has to do. */
+    text: string
+    command?: string
+  }[]
 }
 
 /** Begins the evidence of a note about something that could not be judged. */
@@ -141,11 +147,21 @@ function renderUnchecked(unchecked: string[]): Text {
 const renderLine = (line: string): Text =>
   line.startsWith('→ nats ') ? `  ${line}` : paragraph('  ', line, 4)
 
-/** Consecutive findings with the same command share one line for it. */
+const formatWays = ({ways = []}: Note): string[] =>
+  ways.map(({text, command}) => (command ? `→ ${command} # ${text}` : `→ ${text}`))
+
+const describeWays = ({ways = []}: Note) => ways.map(({text}) => text).join()
+
+/**
+ * Consecutive findings with the same command share one line for it. Of those with the same ways,
+ * only the first shows them.
+ */
 function formatLines(findings: Note[], action?: string): string[] {
-  const items = findings
-    .slice(0, MAX_SHOWN)
-    .map(({object, evidence, command}) => ({text: `${object}: ${evidence}`, command}))
+  const items = findings.slice(0, MAX_SHOWN).map((finding, i) => {
+    const isFirst = findings.findIndex((one) => describeWays(one) === describeWays(finding)) === i
+    const {object, evidence, command} = finding
+    return {text: `${object}: ${evidence}`, command, ways: isFirst ? formatWays(finding) : []}
+  })
   const [next] = findings.slice(MAX_SHOWN)
 
   if (next) {
@@ -153,11 +169,13 @@ function formatLines(findings: Note[], action?: string): string[] {
     items.push({
       text: `and ${number(findings.length - MAX_SHOWN)} more`,
       command: next.command === last ? last : undefined,
+      ways: [],
     })
   }
 
   if (action) return [...items.map(({text}) => text), `→ ${action}`]
-  return items.flatMap(({text, command}, i) =>
-    command && command !== items[i + 1]?.command ? [text, `→ ${command}`] : [text],
-  )
+  return items.flatMap(({text, command, ways}, i) => {
+    const isShared = ways.length === 0 && command === items[i + 1]?.command
+    return command && !isShared ? [text, `→ ${command}`, ...ways] : [text, ...ways]
+  })
 }

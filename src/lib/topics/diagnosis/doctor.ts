@@ -281,12 +281,17 @@ export type OtherContexts = {system?: string; account?: string}
 
 /** Adds the context that each suggested command needs. */
 export function addContexts(diagnosis: Diagnosis, {system, account}: OtherContexts): Diagnosis {
-  const add = <T extends {command: string}>(item: T): T => {
-    const context = item.command.startsWith('nats server ') ? system : account
-    if (context === undefined) return item
+  const addTo = (command: string): string => {
+    const context = command.startsWith('nats server ') ? system : account
+    if (context === undefined) return command
     const flag = `--context ${quoteForShell(context)}`
-    return {...item, command: item.command.replace(/ && | # |$/g, (end) => ` ${flag}${end}`)}
+    return command.replace(/ && | # .*|(?<! # .*)$/g, (end) => ` ${flag}${end}`)
   }
+  const add = <T extends Note & {command: string}>(item: T): T => ({
+    ...item,
+    command: addTo(item.command),
+    ways: item.ways?.map((way) => ({...way, command: way.command && addTo(way.command)})),
+  })
   return {...diagnosis, findings: diagnosis.findings.map(add), notes: diagnosis.notes.map(add)}
 }
 

@@ -19,7 +19,7 @@ import {collectAnswers, describeFaults, type Servers} from '../../../core/system
 import {accountWarnings} from '../../account/info.ts'
 import {openMonitoring} from '../rules.ts'
 import {readVariables} from '../servers.ts'
-import {type Advice, advise, hasAdviser} from './advice/advise.ts'
+import {advise, hasAdviser} from './advice/advise.ts'
 import {mergeReplicaProblems} from './replicas.ts'
 import {
   ACCOUNT_RULES,
@@ -42,7 +42,7 @@ export const RULE_NAMES = Object.keys(ALL) as RuleName[]
 export type LintReport = {
   status: 'ok' | Severity
   /** Critical ones first. */
-  findings: (Finding & Advice & {check: RuleName; title: string; why: string})[]
+  findings: (Finding & {check: RuleName; title: string; why: string})[]
   checks: RuleName[]
   /** How many of these were checked. */
   streams: number

@@ -1,4 +1,5 @@
 import {compareVersions} from '../../../../core/base/versions.ts'
+import type {Finding} from '../../../../core/output/findings.ts'
 import {findPullStart} from '../consumer-rules.ts'
 import type {LintFinding, StreamRule} from '../rules.ts'
 import {command, formatFix, type LintSetup} from '../setup.ts'
@@ -9,16 +10,7 @@ import * as streamWays from './stream-ways.ts'
 import {type ConsumerSituation, type Situation, type Way, type Ways, way} from './way.ts'
 
 /** What a finding tells a person to do. */
-export type Advice = {
-  /** A command line that shows more, or solves the problem. */
-  command?: string
-  /** If `command` does not solve the problem: the ways to choose from. */
-  ways?: {
-    /** What `command` does and costs. Without one: what a person has to do. */
-    text: string
-    command?: string
-  }[]
-}
+export type Advice = Pick<Finding, 'command' | 'ways'>
 
 type Adviser = {
   /** Replaces the commands of the rule. */
