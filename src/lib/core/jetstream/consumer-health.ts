@@ -62,10 +62,15 @@ function blocked(info: ConsumerInfo): HealthProblem[] {
   const limit = config.max_ack_pending ?? 0
   if (limit <= 0 || unacknowledged < limit) return []
   const isWorking = isAcknowledging(info)
-  if (isWorking && pending === 0) return []
+  if (pending === 0 && (isWorking || isFirstAttempt(info))) return []
   const evidence = `is blocked: max ack pending (${number(limit)}) reached`
   return [isWorking ? warning('blocked', evidence) : critical('blocked', evidence)]
 }
+
+/** Whether clients still have time to acknowledge messages that were delivered once. */
+const isFirstAttempt = (info: ConsumerInfo): boolean =>
+  countRedeliveries(info) === 0 &&
+  measureSilence(info, [info.delivered?.last_active]) < Number(info.config.ack_wait ?? 0) / 1e6
 
 type Deliveries = Pick<
   ConsumerInfo,

@@ -1,6 +1,7 @@
 import {CliError} from '../../core/base/errors.ts'
 import {delay} from '../../core/base/timer.ts'
 import {mayBeBehind} from '../../core/jetstream/progress/behind.ts'
+import {findPossiblySkipped} from '../../core/jetstream/progress/missed.ts'
 import {needsSecondSample} from '../../core/jetstream/progress/problems.ts'
 import {countBacklog, INTERVAL_MS, type Sample} from '../../core/jetstream/progress/sample.ts'
 import {isQuiet, mayBeStuck} from '../../core/jetstream/progress/stuck.ts'
@@ -8,7 +9,7 @@ import {NOT_CHECKED, type Note} from '../../core/output/findings.ts'
 import {counted} from '../../core/output/human.ts'
 import type {Servers} from '../../core/system-api/servers.ts'
 import {findProblems, PROGRESS_RULES} from './lint/rules.ts'
-import {createLintSetup} from './lint/setup.ts'
+import {command, createLintSetup, formatFix} from './lint/setup.ts'
 import {
   consumerTitle,
   formatStreamTitle,
@@ -69,8 +70,24 @@ async function readStreams(servers: Servers, expect: number) {
   return new Map(streams.map((stream) => [identify(stream), toSample(stream)]))
 }
 
+/** Notes on what the figures allow, but do not prove. */
+export const listUndecided = (system: System, checks: string[]) => [
+  ...(checks.includes('skipped') ? system.streams.flatMap(listPossibleLosses) : []),
+  ...listSampledOnce(system, checks),
+]
+
+function listPossibleLosses(stream: SystemStream) {
+  const sample = toSample(stream)
+  return (sample ? findPossiblySkipped(sample) : []).map(({consumer, evidence}) => ({
+    check: 'skipped' as const,
+    object: consumerTitle(stream, consumer),
+    evidence,
+    command: formatFix([command('consumer', 'info', [stream.name, consumer])]),
+  }))
+}
+
 /** Says which consumers and work queues could not be judged, because there is only one sample. */
-export function listUndecided({streams}: System, checks: string[]) {
+function listSampledOnce({streams}: System, checks: string[]) {
   const notes: (Note & {check: ProgressRule; command: string})[] = []
   const add = (check: ProgressRule, object: string, state: string) => {
     const evidence = `${NOT_CHECKED}: ${state}, and there is no second sample to compare with`

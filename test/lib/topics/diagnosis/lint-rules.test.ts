@@ -179,8 +179,8 @@ const FOUND: [StreamRule, Change, evidence: string, ...fix: string[]][] = [
   ],
   [
     'skipped',
-    {consumers: [{delivered: {stream_seq: 800}}]},
-    'has missed 100 messages that the stream deleted before their delivery',
+    {config: {max_msgs: 100}, consumers: [{delivered: {stream_seq: 800}}]},
+    'has missed 100 messages that the stream deleted before their delivery; the stream is at its limit of 100 messages',
   ],
   [
     'ahead',
@@ -190,7 +190,7 @@ const FOUND: [StreamRule, Change, evidence: string, ...fix: string[]][] = [
   ],
   [
     'stuck-messages',
-    {config: {retention: 'workqueue'}},
+    {config: {retention: 'workqueue'}, consumers: [{num_redelivered: 45}]},
     'has 45 messages stuck in the work queue after the last delivery',
     'stream subjects S',
   ],
@@ -539,7 +539,7 @@ test('a blocked consumer is critical unless its clients still acknowledge messag
   expect(
     severity({ack_floor: {last_active: '2026-12-18T15:58:00Z'}, config: {ack_wait: 600e9}}),
   ).toBe('warning')
-  expect(severity({ack_floor: {}, num_pending: 0})).toBe('critical')
+  expect(severity({ack_floor: {}, delivered: {}, num_pending: 0})).toBe('critical')
 })
 
 test('a general problem is left out if a more specific check explains it, but never a critical one', () => {

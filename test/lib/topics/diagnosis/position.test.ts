@@ -1,7 +1,7 @@
-import {describe, expect, test} from 'vitest'
+import {expect, test} from 'vitest'
 import {readConsumer} from '../../../../src/lib/core/jetstream/consumers.ts'
+import {findAhead} from '../../../../src/lib/core/jetstream/progress/ahead.ts'
 import {predictDeletion} from '../../../../src/lib/core/jetstream/progress/deletion.ts'
-import {findAhead, findSkipped} from '../../../../src/lib/core/jetstream/progress/position.ts'
 import {readStreamInfo} from '../../../../src/lib/core/jetstream/streams.ts'
 import {planNextPage} from '../../../../src/lib/core/system-api/paging.ts'
 import {withoutQuorum} from '../../../../src/lib/topics/diagnosis/rules.ts'
@@ -18,28 +18,16 @@ function sample(position: number, config = {}, consumer = {}, last = 1000) {
   }
 }
 
-describe('missed messages', () => {
-  const FULL = {max_msgs: 100}
-  const filtered = {config: {filter_subject: 's.a'}}
-
-  test.each([
-    ['a limit', sample(0, FULL), 'critical'],
-    ['a TTL', sample(0, {allow_msg_ttl: true}), 'critical'],
-    ['an unread filter', sample(0, FULL, {...filtered, num_pending: 1}), 'warning'],
-    ['a filter that matches nothing', sample(0, FULL, filtered), undefined],
-    ['a consumer at the first message', sample(900, FULL), undefined],
-    ['a new consumer', sample(0, FULL, {created: at(30)}), undefined],
-    ['no limit', sample(0), undefined],
-  ])('with %s', (_, observation, severity) => {
-    expect(findSkipped(observation)[0]?.severity).toBe(severity)
-  })
-})
-
 test('a consumer is only ahead if a later sample of the stream has not reached it', () => {
   const earlier = sample(1005)
   expect(findAhead(earlier)).toEqual([])
   expect(findAhead({...sample(1020, {}, {}, 1010), earlier})).toEqual([])
   expect(findAhead({...sample(1005), earlier})).toHaveLength(1)
+})
+
+test('a consumer that waits for its start sequence is not ahead', () => {
+  const waiting = sample(1999, {}, {config: {opt_start_seq: 2000}})
+  expect(findAhead({...waiting, earlier: waiting})).toEqual([])
 })
 
 test.each([

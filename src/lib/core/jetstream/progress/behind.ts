@@ -22,6 +22,8 @@ const SOON_MS = 3_600_000
 export function mayBeBehind(observation: Observation, consumer: ConsumerInfo): boolean {
   const {info} = observation
   if (!consumer.num_pending || !isTime(consumer.created) || consumer.config.sourcing) return false
+  // Server 2.9 can count a pending message that the stream no longer has.
+  if (info.state.messages === 0) return false
 
   const {age, distance} = measureBacklog(observation, consumer)
   const maxAge = age.precision === 'exactly' ? age.ms : measureAge(info, info.state.first_ts)

@@ -1,6 +1,7 @@
 import type {HealthProblem} from '../health.ts'
+import {findAhead, mayBeAhead} from './ahead.ts'
 import {findBehind, mayBeBehind} from './behind.ts'
-import {findAhead, findSkipped, mayBeAhead} from './position.ts'
+import {findSkipped} from './missed.ts'
 import type {Observation} from './sample.ts'
 import {findStuck, isQuiet, mayBeStuck} from './stuck.ts'
 

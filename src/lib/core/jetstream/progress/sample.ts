@@ -1,5 +1,5 @@
 import {type Integer, minus, plus} from '../../base/integers.ts'
-import {serverClock} from '../../output/human.ts'
+import {isTime, serverClock} from '../../output/human.ts'
 import type {ConsumerInfo} from '../consumers.ts'
 import type {StreamInfo, Subject} from '../streams.ts'
 
@@ -37,6 +37,10 @@ export function createSample(info: StreamInfo, consumers: ConsumerInfo[]): Sampl
 /** The number of messages that a consumer has not delivered, or that are not acknowledged. */
 export const countBacklog = ({num_pending = 0, num_ack_pending = 0}: ConsumerInfo): number =>
   Number(plus(num_pending, num_ack_pending))
+
+/** False if a consumer cannot be reached, or if the server uses it to copy messages. */
+export const hasPosition = ({created, delivered, config}: ConsumerInfo): boolean =>
+  isTime(created) && delivered !== undefined && !config.sourcing
 
 /** The subject filters of a consumer; empty if it receives everything. */
 export const getFilters = ({config}: ConsumerInfo): string[] =>

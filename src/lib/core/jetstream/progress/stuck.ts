@@ -133,12 +133,14 @@ const countExhausted = (consumer: ConsumerInfo): number =>
   Number(consumer.num_redelivered ?? 0) - countRedeliveries(consumer)
 
 function describeExhausted(consumers: ConsumerInfo[], messages: string): HealthProblem {
-  const limited = consumers.filter(mayHaveGivenUp)
+  // A message that is delivered only once is never counted as redelivered.
+  const limited = consumers
+    .filter(mayHaveGivenUp)
+    .filter(({config, num_redelivered}) => config.max_deliver === 1 || num_redelivered)
   if (limited.length === 0) {
     return warning('stuck-messages', `has ${messages} that no consumer will deliver again`)
   }
 
-  // A message that is delivered only once is never counted as redelivered.
   const [only, ...others] = limited.filter(
     (consumer) =>
       limited.length === 1 || consumer.config.max_deliver === 1 || countExhausted(consumer) > 0,
