@@ -16,6 +16,13 @@ const ACK_WAIT = 600e9
 const PULL = JSON.stringify({batch: 1, expires: 50e6})
 const TIMEOUT = 100_000
 
+const canExpire = ({settings}: History) => settings.max_age === SHORT_AGE || settings.allow_msg_ttl
+
+const movesConsumers = (step: Step): boolean =>
+  step.do === 'publish'
+    ? step.messages.some(({headers}) => headers?.['Nats-Rollup'])
+    : ['add', 'consume', 'purge'].includes(step.do)
+
 /** Performs the steps of a history on a server, and records their effects. */
 export class Player {
   private record: StreamRecord
@@ -41,8 +48,10 @@ export class Player {
 
     await this.createStream()
     for (const step of history.steps) {
+      const expired = this.record.expired
       await this.perform(step)
       await this.compare()
+      if (movesConsumers(step) && this.record.expired > expired) this.record.hasRace = true
     }
     return this.record
   }
@@ -68,8 +77,10 @@ export class Player {
       }
       case 'purge': {
         const filter = step.key && `${this.prefix}.${step.key}`
-        await api(`STREAM.PURGE.${name}`, {filter, keep: step.keep})
+        const before = stored.size
+        const {purged} = await api(`STREAM.PURGE.${name}`, {filter, keep: step.keep})
         await this.compare(() => 'purged')
+        if (canExpire(history) && before - stored.size !== purged) this.record.hasRace = true
         return this.notePurge(step)
       }
       case 'delete': {

@@ -50,6 +50,10 @@ export class StreamRecord {
   readonly consumers = new Map<string, ConsumerRecord>()
   lastSeq = 0
   bytes = 0
+  /** The number of messages that may have expired. */
+  expired = 0
+  /** A message expired during a step that moves consumers, so their order is not known. */
+  hasRace = false
 
   constructor(history: History) {
     this.history = history
@@ -67,6 +71,8 @@ export class StreamRecord {
   }
 
   remove(seq: number, cause: Cause): void {
+    const canExpire = this.stored.get(seq)?.hasTtl || this.history.settings.max_age === SHORT_AGE
+    if (canExpire && isLimit(cause)) this.expired++
     this.stored.delete(seq)
     this.removed.set(seq, cause)
     for (const consumer of this.consumers.values()) {
@@ -89,7 +95,6 @@ export class StreamRecord {
     if (published && this.stored.size > (max_msgs ?? Infinity)) return 'max_msgs'
     if (published && max_bytes && max_bytes < 1e6) return 'max_bytes'
     if (message.hasTtl) return 'ttl'
-    // Servers before 2.11 can remove messages of an interest stream with another consumer.
     return max_age === SHORT_AGE ? 'max_age' : 'not needed'
   }
 

@@ -40,7 +40,7 @@ function findConsumerReasons(record: StreamRecord, consumer: ConsumerRecord) {
   // The figures do not always show whether the message that was repeated is one of the open ones.
   const isRedelivering = open.length > 0 && [...unacknowledged.values()].some((count) => count > 1)
   return {
-    skipped: lost.length > 0 || looksLikeLoss(record, consumer),
+    skipped: lost.length > 0 || record.hasRace || looksLikeLoss(record, consumer),
     redelivered: isRedelivering,
     blocked: open.length >= (plan.maxPending ?? Infinity) && (waiting.size > 0 || isRedelivering),
     'no-client': waiting.size > 0 && Date.now() - record.began >= SILENCE_MS,
@@ -79,6 +79,7 @@ export function findObstacle(record: StreamRecord, consumer: ConsumerRecord): st
   const recent = lost.slice(passed).filter(({seq}) => gap.includes(seq))
 
   if (lost.length === passed) return 'a pull request or purge has moved the consumer since'
+  if (record.hasRace) return 'messages expired during a step'
   if (recent.length === 0) return 'an older message is still stored'
   if (!consumer.takesAll) return 'the consumer has a filter'
   if (plan.filter && (kind === 'mirror' || kind === 'source')) return 'the consumer has a filter'
