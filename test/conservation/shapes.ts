@@ -1,6 +1,7 @@
 import {Kvm} from '@nats-io/kv'
 import {Objm} from '@nats-io/obj'
 import {createInbox} from '@nats-io/transport-node'
+import {waitForConsumer} from '../scenarios/load.ts'
 import {type Client, until} from '../support/servers/client.ts'
 
 /** A kind of stream on which commands are tried. */
@@ -122,6 +123,7 @@ async function createOrders(
       body: `order-${i}`,
     })),
   )
+  await waitForConsumer(client, 'ORDERS', 'DISPATCH')
   await giveUp(client)
   if (hasUnwanted) {
     const current = (await api('STREAM.INFO.ORDERS')).config

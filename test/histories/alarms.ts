@@ -1,4 +1,3 @@
-import {expect} from 'vitest'
 import {STATE_RULES} from '../../src/lib/topics/diagnosis/lint/state-rules.ts'
 import type {Nats} from '../support/run/cli.ts'
 import {Viewer} from '../support/run/screen.ts'
@@ -40,7 +39,7 @@ export async function runDoctor(system: Nats): Promise<{alarms: Alarm[]; notes: 
 }
 
 export async function listUnhealthy(app: Nats): Promise<Alarm[]> {
-  const {stdout} = await app('consumer ls --all-streams --unhealthy --json')
+  const {stdout} = await app('consumer ls --all-streams --all --unhealthy --json')
   const consumers: {stream_name: string; name: string; problems: Finding[]}[] = JSON.parse(stdout)
   return consumers.flatMap(({stream_name, name, problems}) =>
     toAlarms(
@@ -72,12 +71,13 @@ export async function inspect(app: Nats, {name, consumers}: StreamRecord): Promi
 export async function browse(app: Nats, records: StreamRecord[]): Promise<Alarm[]> {
   const size = {cols: 240, rows: 2 * records.length + 20}
   const viewer = new Viewer(app.inTerminal('browse', size), size)
-  const screen = await viewer.sees(/Streams {2}\d[\s\S]*❯ [\s\S]*quit/)
+  const streams = records.filter(({history}) => history.kind !== 'bucket')
+  // A large screen arrives in parts. A line is complete when the next one has begun.
+  const lines = streams.map(({name}) => `(?=[^]* ${name} .*\\n\\s*\\S)`)
+  const screen = await viewer.sees(new RegExp(`^${lines.join('')}`))
   viewer.press('q')
   await viewer.running.done
 
-  const streams = records.filter(({history}) => history.kind !== 'bucket')
-  for (const {name} of streams) expect(screen).toContain(`${name} `)
   return screen
     .split('\n')
     .filter((line) => / !!? /.test(line) && STREAM.test(line))

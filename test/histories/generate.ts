@@ -1,3 +1,4 @@
+import {createHash} from 'node:crypto'
 import {generator} from '../support/random/random.ts'
 import type {ServerVersion} from '../support/servers/versions.ts'
 
@@ -64,8 +65,8 @@ const POLICIES = [
 ] as const
 
 function createChoices(seed: number) {
-  // Close seeds would begin with similar numbers.
-  const {below} = generator(1 + ((seed * 2_654_435_761) % 0x7ffffffe))
+  // Without the hash, consecutive seeds would make similar choices.
+  const {below} = generator(1 + createHash('sha256').update(`${seed}`).digest().readUIntBE(0, 3))
   return {
     below,
     oneIn: (count: number) => below(count) === 0,

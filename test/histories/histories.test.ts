@@ -67,7 +67,9 @@ test.each(batches)(
 const listFalseAlarms = (record: StreamRecord, alarms: Alarm[]): string[] =>
   alarms
     .filter(({check, consumer, evidence}) => {
-      if (evidence.endsWith('after the last delivery') && !hasExhausted(record)) return true
+      // With one delivery, the figures are the same as after a purge that skipped the message.
+      const mayBeExhausted = hasExhausted(record) || record.hasPurgeSkipped
+      if (evidence.endsWith('after the last delivery') && !mayBeExhausted) return true
       const reasons = listReasons(record, consumer)
       return check ? !reasons.includes(check) : reasons.length === 0
     })

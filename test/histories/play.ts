@@ -33,7 +33,7 @@ export class Player {
   constructor(client: Client, version: ServerVersion, history: History) {
     this.client = client
     this.version = version
-    this.record = new StreamRecord(history)
+    this.record = new StreamRecord(history, version)
     this.prefix = `${history.kind === 'bucket' ? '$KV.' : ''}H${history.seed}`
   }
 
@@ -75,14 +75,8 @@ export class Player {
         }
         return
       }
-      case 'purge': {
-        const filter = step.key && `${this.prefix}.${step.key}`
-        const before = stored.size
-        const {purged} = await api(`STREAM.PURGE.${name}`, {filter, keep: step.keep})
-        await this.compare(() => 'purged')
-        if (canExpire(history) && before - stored.size !== purged) this.record.hasRace = true
-        return this.notePurge(step)
-      }
+      case 'purge':
+        return this.purge(step)
       case 'delete': {
         const seq = [...stored.keys()][step.index]
         if (seq === undefined || history.settings.deny_delete) return
@@ -100,7 +94,7 @@ export class Player {
         })
       case 'recreate':
         await api(`STREAM.DELETE.${name}`)
-        this.record = new StreamRecord(history)
+        this.record = new StreamRecord(history, this.version)
         return this.createStream()
     }
   }
@@ -147,6 +141,21 @@ export class Player {
     }
     await this.compare((message) => this.record.explain(message, published))
     if (rollup) this.notePurge({key: rollup === 'sub' ? key : undefined, keep: 1})
+  }
+
+  private async purge({key, keep}: {key?: string; keep?: number}): Promise<void> {
+    const {name, history, stored} = this.record
+    const before = stored.size
+    const filter = key && `${this.prefix}.${key}`
+    const result = await this.client.api(`STREAM.PURGE.${name}`, {filter, keep}).catch((error) => {
+      // Server 2.9 cannot purge a memory stream up to a message that is deleted.
+      if (this.version !== '2.9' || !error.message.includes('no message found')) throw error
+    })
+    if (!result) return
+
+    await this.compare(() => 'purged')
+    if (canExpire(history) && before - stored.size !== result.purged) this.record.hasRace = true
+    this.notePurge({key, keep})
   }
 
   private notePurge(purge: {key?: string; keep?: number}): void {
@@ -199,7 +208,11 @@ export class Player {
     consumer.waiting.delete(seq)
     consumer.position = Math.max(consumer.position, seq)
     consumer.unacknowledged.set(seq, deliveries)
-    if (reply !== 'none') await nc.request(message.reply, reply, {timeout: TIMEOUT})
+    if (reply !== 'none') {
+      nc.publish(message.reply, reply)
+      // Server 2.10 does not confirm every acknowledgement. It confirms this, which comes after it.
+      await nc.request(message.reply, '+WPI', {timeout: TIMEOUT})
+    }
     if (reply.startsWith('+')) consumer.unacknowledged.delete(seq)
     return true
   }

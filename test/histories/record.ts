@@ -1,3 +1,4 @@
+import type {ServerVersion} from '../support/servers/versions.ts'
 import {type ConsumerPlan, type History, SHORT_AGE} from './generate.ts'
 
 export type Message = {seq: number; key: string; hasTtl: boolean}
@@ -26,6 +27,8 @@ export class ConsumerRecord {
   position = 0
   /** New messages before this sequence are not for it. */
   start = 0
+  /** The server may still count a redelivery of a message that is gone. */
+  hasStaleCount = false
 
   constructor(plan: ConsumerPlan) {
     this.plan = plan
@@ -43,6 +46,7 @@ export class ConsumerRecord {
 /** What happened to a stream and its consumers. It uses no figure of a consumer's info. */
 export class StreamRecord {
   readonly history: History
+  readonly version: ServerVersion
   readonly name: string
   readonly began = Date.now()
   readonly stored = new Map<number, Message>()
@@ -54,9 +58,12 @@ export class StreamRecord {
   expired = 0
   /** A message expired during a step that moves consumers, so their order is not known. */
   hasRace = false
+  /** A purge has moved consumers past stored messages. */
+  hasPurgeSkipped = false
 
-  constructor(history: History) {
+  constructor(history: History, version: ServerVersion) {
     this.history = history
+    this.version = version
     this.name = `${history.kind === 'bucket' ? 'KV_' : ''}H${history.seed}`
   }
 
@@ -76,6 +83,8 @@ export class StreamRecord {
     this.stored.delete(seq)
     this.removed.set(seq, cause)
     for (const consumer of this.consumers.values()) {
+      const isRepeated = (consumer.unacknowledged.get(seq) ?? 0) > 1
+      if (isRepeated && this.version !== 'newest') consumer.hasStaleCount = true
       consumer.unacknowledged.delete(seq)
       if (consumer.waiting.delete(seq) && isLimit(cause)) consumer.lost.push({seq, cause})
     }
@@ -141,6 +150,8 @@ export class StreamRecord {
       if (!isMoved) continue
 
       consumer.position = Math.max(consumer.position, next - 1)
+      consumer.hasStaleCount ||= [...consumer.unacknowledged.values()].some((count) => count > 1)
+      this.hasPurgeSkipped ||= [...this.stored.keys()].some((seq) => seq < next)
       consumer.unacknowledged.clear()
       for (const seq of consumer.waiting) if (seq < next) consumer.waiting.delete(seq)
     }

@@ -41,7 +41,7 @@ function findConsumerReasons(record: StreamRecord, consumer: ConsumerRecord) {
   const isRedelivering = open.length > 0 && [...unacknowledged.values()].some((count) => count > 1)
   return {
     skipped: lost.length > 0 || record.hasRace || looksLikeLoss(record, consumer),
-    redelivered: isRedelivering,
+    redelivered: isRedelivering || consumer.hasStaleCount,
     blocked: open.length >= (plan.maxPending ?? Infinity) && (waiting.size > 0 || isRedelivering),
     'no-client': waiting.size > 0 && Date.now() - record.began >= SILENCE_MS,
   }

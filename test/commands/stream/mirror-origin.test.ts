@@ -60,7 +60,7 @@ describe.each(['2.9', '2.10', 'newest'] as const)('server %s', async (version) =
   test('a mirror that is created again is healthy', async () => {
     await createMirrored(client, 'CURED')
     await createAgain(client, 'CURED', 3)
-    expect(await app('lint CURED_COPY --check origin')).toMatchObject({code: 2})
+    expect(await app('lint CURED_COPY --check origin')).toMatchObject({code: 10})
 
     await app.each(['stream rm CURED_COPY -f', 'stream add CURED_COPY --mirror CURED --defaults'])
     await until(async () => (await client.api('STREAM.INFO.CURED_COPY')).state.messages === 3)

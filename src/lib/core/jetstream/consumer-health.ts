@@ -84,9 +84,11 @@ type Deliveries = Pick<
 export function countRedeliveries(info: Deliveries): number {
   const {config, delivered, ack_floor: floor} = info
   const count = Number(info.num_redelivered ?? 0)
-  if ((config.max_deliver ?? 0) <= 0) return count
-
   const unacknowledged = Number(info.num_ack_pending ?? 0)
+  // Older servers still count messages that were purged.
+  if ((config.max_deliver ?? 0) <= 0) return Math.min(count, unacknowledged)
+  if (config.max_deliver === 1) return 0
+
   const deliveries = Number(minus(delivered?.consumer_seq ?? 0, floor?.consumer_seq ?? 0))
   const sequences = Number(minus(delivered?.stream_seq ?? 0, floor?.stream_seq ?? 0))
 

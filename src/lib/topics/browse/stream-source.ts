@@ -12,7 +12,7 @@ import {isUnreachable} from '../../core/jetstream/explain.ts'
 import {unreachable} from '../../core/jetstream/pages.ts'
 import {createObserver} from '../../core/jetstream/progress/observe.ts'
 import {createSample, type Observation} from '../../core/jetstream/progress/sample.ts'
-import {type StreamInfo, streamInfo, streamNames} from '../../core/jetstream/streams.ts'
+import {readOrigin, type StreamInfo, streamInfo, streamNames} from '../../core/jetstream/streams.ts'
 import type {Problem} from '../../core/output/findings.ts'
 import {worstFirst} from '../../core/output/findings.ts'
 import {findProblems, URGENT} from '../diagnosis/lint/rules.ts'
@@ -41,6 +41,8 @@ export type StreamSnapshot = {
   info?: StreamInfo
   consumers: ConsumerInfo[]
   observation?: Observation
+  /** Of a mirror. */
+  origin?: StreamInfo
   /** Messages per second. */
   rates?: {stored: number | undefined; delivered: number | undefined}
   /** Why there is no information. */
@@ -150,7 +152,7 @@ async function readStream(
     const count = info.state.consumer_count
     const consumers =
       count > 0 ? await ifFound(limitListing(() => readConsumers(api, name), count)) : []
-    return {name, info, consumers: consumers ?? []}
+    return {name, info, consumers: consumers ?? [], origin: await readOrigin(api, info)}
   } catch (error) {
     if (!(error instanceof CliError)) throw error
     return {
@@ -176,11 +178,12 @@ export async function readConsumers(api: JetStreamApi, stream: string): Promise<
 
 /** The worst problem of a stream and its consumers: `NEW has 5 unacknowledged messages …`. */
 export function findWorstProblem(stream: StreamSnapshot): Problem | undefined {
-  const {info, consumers, observation, problem} = stream
+  const {info, consumers, observation, origin, problem} = stream
   if (!info) return {severity: 'critical', evidence: problem ?? ''}
   const silent = consumers.find(({created}) => !created)
   if (silent) return {severity: 'critical', evidence: `${silent.name} cannot be reached`}
-  const [worst] = worstFirst(findProblems(createLintSetup(info, consumers, {observation}), URGENT))
+  const setup = createLintSetup(info, consumers, {observation, origin})
+  const [worst] = worstFirst(findProblems(setup, URGENT))
   if (!worst) return undefined
   const {severity, consumer, evidence} = worst
   return {severity, evidence: consumer ? `${consumer} ${evidence}` : evidence}

@@ -92,6 +92,7 @@ export const CHECKS = {
   lost: fromLintRule('lost'),
   skipped: fromLintRule('skipped'),
   ahead: fromLintRule('ahead'),
+  origin: fromLintRule('origin'),
   interest: fromLintRule('interest'),
   'work-queue': fromLintRule('work-queue'),
   copies: fromLintRule('copies'),

@@ -3,6 +3,7 @@ import {type Integer, readInteger} from '../../core/base/integers.ts'
 import {isObject, type Json} from '../../core/base/json.ts'
 import {isJoining, isMoveProgressing} from '../../core/jetstream/cluster-info.ts'
 import {type ConsumerInfo, readConsumer} from '../../core/jetstream/consumers.ts'
+import {findOrigin} from '../../core/jetstream/mirror-health.ts'
 import {effectOfLimits} from '../../core/jetstream/stream-health.ts'
 import {readStreamInfo, type StreamInfo} from '../../core/jetstream/streams.ts'
 import type {Violation} from '../../core/output/findings.ts'
@@ -41,6 +42,7 @@ export type RaftGroup = {
 export type SystemStream = RaftGroup & {
   name: string
   account: string
+  domain?: string
   /**
    * The last sequence of each replica, and the time of that report, in milliseconds since the
    * epoch.
@@ -159,7 +161,7 @@ export async function readSystem(ask: AskServers): Promise<System> {
           account.memory.used = Math.max(account.memory.used, memory.used)
           for (const detail of details) {
             const key = [server.domain, detail.cluster.name || server.id, name, detail.name]
-            const stream = entry(streams, key, () => emptyStream(detail.name, name))
+            const stream = entry(streams, key, () => emptyStream(detail.name, name, server.domain))
             addReplica(stream, server, detail)
           }
         }
@@ -185,7 +187,10 @@ export async function readSystem(ask: AskServers): Promise<System> {
     }
   }
 
-  for (const stream of streams.values()) stream.problems = findUrgentProblems(stream)
+  const origins = findOrigins([...streams.values()])
+  for (const stream of streams.values()) {
+    stream.problems = findUrgentProblems(stream, origins.get(stream))
+  }
   const faults = [missing, ...others].flat()
   return {
     servers,
@@ -251,9 +256,10 @@ function addMember(group: RaftGroup, name: string, cluster: typeof GROUP): void 
   })
 }
 
-const emptyStream = (name: string, account: string): SystemStream => ({
+const emptyStream = (name: string, account: string, domain?: string): SystemStream => ({
   name,
   account,
+  domain,
   ...emptyGroup(),
   replicas: [],
   consumers: new Map(),
@@ -317,10 +323,26 @@ export const consumerTitle = (stream: SystemStream, consumer: string): string =>
 /**
  * Finds the urgent problems of a stream. Skips internal streams (`$…`), which the server manages.
  */
-const findUrgentProblems = ({name, info, consumers}: SystemStream): LintFinding[] =>
+const findUrgentProblems = (
+  {name, info, consumers}: SystemStream,
+  origin?: StreamInfo,
+): LintFinding[] =>
   info && !name.startsWith('$')
-    ? findProblems(createLintSetup(info, [...consumers.values()]), URGENT)
+    ? findProblems(createLintSetup(info, [...consumers.values()], {origin}), URGENT)
     : []
+
+/** The origins of the mirrors that copy within their account. */
+function findOrigins(streams: SystemStream[]): Map<SystemStream, StreamInfo | undefined> {
+  const origins = new Map<SystemStream, StreamInfo | undefined>()
+  for (const mirror of streams) {
+    if (!mirror.info?.config.mirror) continue
+    const neighbours = streams
+      .filter(({account, domain}) => account === mirror.account && domain === mirror.domain)
+      .flatMap(({info}) => info ?? [])
+    origins.set(mirror, findOrigin(mirror.info, neighbours))
+  }
+  return origins
+}
 
 const alertsIn = (object: string, statuses: CheckStatus[]): Violation[] =>
   statuses.flatMap(({level, text}) =>

@@ -98,6 +98,8 @@ type Change = {
   state?: object
   cluster?: object
   mirror?: object
+  /** Changes to the stream above, for the origin of a mirror. */
+  origin?: {created?: string; state: object}
   /** Changes to the consumer above, for each consumer. */
   consumers?: {config?: object; [field: string]: unknown}[]
   twins?: LintSetup['twins']
@@ -109,6 +111,7 @@ function toSetup({
   state,
   cluster,
   mirror,
+  origin,
   consumers = [{}],
   twins = [],
   orphans = [],
@@ -127,7 +130,14 @@ function toSetup({
     config: {...CONSUMER_INFO.config, ...config},
   }))
 
-  return createLintSetup(stream as StreamInfo, all, {twins, orphans, domain: 'leaf'})
+  return createLintSetup(stream as StreamInfo, all, {
+    twins,
+    orphans,
+    domain: 'leaf',
+    origin:
+      origin &&
+      ({...STREAM_INFO, ...origin, state: {...STREAM_INFO.state, ...origin.state}} as StreamInfo),
+  })
 }
 
 const IDLE = {idle: 30 * 86_400_000}
@@ -164,6 +174,11 @@ const FOUND: [StreamRule, Change, evidence: string, ...fix: string[]][] = [
     'has 100% of its 100 messages; new messages are refused at the limit',
   ],
   ['mirrors', {mirror: {name: 'X', active: 300e9}}, 'has not heard from X for 5m0s'],
+  [
+    'origin',
+    {origin: {state: {last_seq: 950}}},
+    'is at sequence 1,000, but its origin S ends at 950',
+  ],
   [
     'lagging-replicas',
     {
@@ -465,6 +480,11 @@ const HEALTHY: [StreamRule, Change][] = [
   ['full', {config: {max_msgs: 100}}],
   ['full', {config: {max_msgs: 1000, discard: 'new'}}],
   ['mirrors', {mirror: {name: 'X', active: 1e9, lag: 5}}],
+  ['origin', {origin: {state: {last_seq: 2000}}}],
+  // The origin was read before the last message arrived.
+  ['origin', {state: {last_ts: NOW}, origin: {state: {last_seq: 999}}}],
+  // It was restored with all its messages.
+  ['origin', {origin: {created: NOW, state: {}}}],
   [
     'lagging-replicas',
     {

@@ -72,6 +72,12 @@ function wantedAny({info, consumer, size}: Gap): boolean {
       // position 0 until the first delivery.
       if (hasDelivered(consumer)) return true
       return size > 1 && (isOlderThanMessages || Boolean(consumer.delivered?.stream_seq))
+    case 'by_start_time':
+      return (
+        hasDelivered(consumer) ||
+        isOlder(consumer, info.state.last_ts) ||
+        Date.parse(consumer.config.opt_start_time ?? '') <= Date.parse(info.state.last_ts ?? '')
+      )
     default:
       return true
   }
@@ -82,7 +88,7 @@ const isOlder = ({created = ''}: ConsumerInfo, time = ''): boolean =>
 
 /** Whether a busy consumer was asked before its stream, and may have moved on since. */
 const isOutdated = ({info, consumer}: Gap): boolean =>
-  serverClock(consumer) < Date.parse(info.state.last_ts) &&
+  serverClock(consumer) < Date.parse(info.state.last_ts ?? '') &&
   isTime(consumer.delivered?.last_active) &&
   measureAge(consumer, consumer.delivered.last_active) < INTERVAL_MS
 

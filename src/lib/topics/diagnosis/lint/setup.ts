@@ -129,13 +129,19 @@ const alertsIn = ({statuses}: CheckVerdict): HealthProblem[] =>
       : [{check: 'thresholds', severity: level === 'critical' ? level : 'warning', evidence}],
   )
 
-/** @param more facts that the server does not report with the stream */
+/** Facts that the server does not report with the stream. */
+type Facts = Pick<LintSetup, 'twins' | 'orphans' | 'domain'> & {
+  observation: Observation
+  /** Of a mirror. */
+  origin: StreamInfo
+}
+
 export function createLintSetup(
   info: StreamInfo,
   consumers: ConsumerInfo[],
-  more: Partial<Pick<LintSetup, 'twins' | 'orphans' | 'domain'> & {observation: Observation}> = {},
+  more: Partial<Facts> = {},
 ): LintSetup {
-  const {observation = {info, consumers}, ...facts} = more
+  const {observation = {info, consumers}, origin, ...facts} = more
   const own = consumers.filter(({config}) => !config.sourcing)
   const consumerHealth = own.flatMap((consumer) =>
     [...consumerProblems(consumer), ...alertsIn(monitorConsumer(consumer))].map((problem) => ({
@@ -148,7 +154,7 @@ export function createLintSetup(
     stream: pick(info as unknown as LintedStream, STREAM),
     consumers: own.map((consumer) => pick(consumer as unknown as Consumer, CONSUMER)),
     health: [
-      ...streamProblems(info),
+      ...streamProblems(info, origin),
       ...alertsIn(monitorStream(info)),
       ...consumerHealth,
       ...findProgressProblems(observation),

@@ -65,6 +65,13 @@ export const STATE_RULES = {
     'Consumers that are ahead of their stream',
     'They skip new messages, as after a power cut or a restore.',
   ),
+  origin: stateRule(
+    'origin',
+    'critical',
+    'Mirrors that skip messages of their origin',
+    'The origin was created again or restored, and a mirror copies each sequence only once.',
+    'delete the mirror and add it again; `nats backup stream` saves its old messages first',
+  ),
   full: stateRule(
     'full',
     'warning',

@@ -13,11 +13,13 @@ import {
   createListingLimiter,
   listReachableConsumers,
 } from '../../../core/jetstream/consumers.ts'
+import {findOrigin} from '../../../core/jetstream/mirror-health.ts'
 import {type Listing, unreachable} from '../../../core/jetstream/pages.ts'
 import {observeStreams} from '../../../core/jetstream/progress/observe.ts'
 import {createSample, type Sample} from '../../../core/jetstream/progress/sample.ts'
 import {
   listReachableStreams,
+  readOrigin,
   type StreamInfo,
   streamInfo,
   streamNames,
@@ -88,7 +90,7 @@ export async function inspectStreams(
   }
 
   const domain = getDomain(api)
-  const found: {sample: Sample; twins: Twin[]; orphans: Orphan[]}[] = []
+  const found: {sample: Sample; twins: Twin[]; orphans: Orphan[]; origin?: StreamInfo}[] = []
   const limitListing = createListingLimiter()
   const limitTask = createLimiter(CONCURRENCY.tasks)
   await forEachConcurrently(streams, CONCURRENCY.requests, async (info) => {
@@ -102,15 +104,18 @@ export async function inspectStreams(
     const orphans = checks.includes('orphans')
       ? await limitTask(() => abandonedChunks(api, info, seen.unchecked))
       : []
-    found.push({sample, twins, orphans})
+    const origin = checks.includes('origin')
+      ? (findOrigin(info, items) ?? (await readOrigin(api, info)))
+      : undefined
+    found.push({sample, twins, orphans, origin})
   })
 
   const samples = found.map(({sample}) => sample)
   const observations = PROGRESS_RULES.some((check) => checks.includes(check))
     ? await observeStreams(api, samples, (text) => seen.unlisted.push(text))
     : samples
-  for (const [i, {sample, twins, orphans}] of found.entries()) {
-    const more = {twins, orphans, domain, observation: observations[i]}
+  for (const [i, {sample, ...facts}] of found.entries()) {
+    const more = {...facts, domain, observation: observations[i]}
     look(createLintSetup(sample.info, sample.consumers, more), sample.info)
   }
   return seen
