@@ -26,7 +26,8 @@ function findStreamReasons({history, stored, bytes, consumers}: StreamRecord) {
         !waiting.has(seq) && (unacknowledged.get(seq) ?? Infinity) >= (plan.maxDeliver ?? Infinity),
     )
 
-  const isNearlyFull = stored.size >= 0.9 * max_msgs || bytes >= 0.9 * max_bytes
+  const hasNoRoom = bytes + bytes / stored.size > max_bytes
+  const isNearlyFull = stored.size >= 0.9 * max_msgs || bytes >= 0.9 * max_bytes || hasNoRoom
   return {
     full: isNearlyFull && (discard === 'new' || retention !== 'limits'),
     interest: retention === 'interest' && consumers.size === 0,

@@ -21,7 +21,7 @@ async function createAgain(client: Client, name: string, count: number, config =
 }
 
 const AHEAD = 'is at sequence 20, but its origin EMPTY ends at 0; EMPTY was created at'
-const EARLIER = 'has messages of an earlier LONGER at the sequences of its origin'
+const EARLIER = 'has messages of a deleted stream LONGER, and lacks the new ones'
 
 describe.each(['2.9', '2.10', 'newest'] as const)('server %s', async (version) => {
   const {port} = await startServer({jetstream: true, version, config: ACCOUNTS})

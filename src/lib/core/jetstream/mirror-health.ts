@@ -32,7 +32,7 @@ export function mirrorProblems(
   }
 
   if (hasEarlierMessages(mirror, origin)) {
-    const evidence = `has messages of an earlier ${name} at the sequences of its origin; ${created}`
+    const evidence = `has messages of a deleted stream ${name}, and lacks the new ones with the same sequences; ${created}`
     return [critical('origin', evidence)]
   }
   return []

@@ -54,14 +54,16 @@ export function nearLimits({config, state}: StreamInfo): HealthProblem[] {
   const effect = effectOfLimits(config)
   const problems: HealthProblem[] = []
   const add = (used: Integer, max: Integer | undefined, show: (max: Integer) => string) => {
-    if (!effect || !isNearLimit(used, max)) return
+    if (!effect) return
     const share = Math.floor((Number(used) / Number(max)) * 100)
     const evidence = `has ${share}% of its ${show(max!)}; ${effect}`
     problems.push(used >= max! ? critical('full', evidence) : warning('full', evidence))
   }
 
-  add(state.messages, config.max_msgs, (max) => counted(max, 'message'))
-  add(state.bytes, config.max_bytes, bytes)
+  if (isNearLimit(state.messages, config.max_msgs)) {
+    add(state.messages, config.max_msgs, (max) => counted(max, 'message'))
+  }
+  if (isNearMaxBytes(state, config.max_bytes)) add(state.bytes, config.max_bytes, bytes)
 
   const {max_consumers: consumers = 0} = config
   if (consumers > 0 && state.consumer_count >= consumers) {
@@ -106,3 +108,11 @@ const NEAR_LIMIT = 0.9
 /** Whether a limit is nearly reached. Absent, 0 and -1 mean no limit. */
 export const isNearLimit = (used: Integer, limit: Integer | undefined): boolean =>
   limit !== undefined && limit > 0 && Number(used) >= Number(limit) * NEAR_LIMIT
+
+/** With large messages, a stream has no room for the next one well below its limit. */
+export const isNearMaxBytes = (
+  {messages, bytes}: {messages: Integer; bytes: Integer},
+  limit: Integer = 0,
+): boolean =>
+  isNearLimit(bytes, limit) ||
+  (limit > 0 && messages > 0 && Number(bytes) / Number(messages) > Number(limit) - Number(bytes))

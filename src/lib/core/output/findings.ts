@@ -126,12 +126,11 @@ const toBlocks = (label: Text, items: Note[], checks: {[name: string]: CheckText
     return [{label, title, lines: [...(why ? [why] : []), ...formatLines(same, action)]}]
   })
 
-/** Names the first block, and its objects. Checks for causes come before those for effects. */
+/** The finding at the top of the first block. Checks for causes come before those for effects. */
 function describeFirst(findings: Finding[], checks: {[name: string]: CheckText}) {
-  for (const [check, {title}] of Object.entries(checks)) {
-    const [first, ...others] = findings.filter((finding) => finding.check === check)
-    const more = others.length > 0 ? ` and ${number(others.length)} more` : ''
-    if (first) return `${title}: ${first.object}${more}`
+  for (const check of Object.keys(checks)) {
+    const first = findings.find((finding) => finding.check === check)
+    if (first) return `${first.object}: ${first.evidence}`
   }
   return undefined
 }

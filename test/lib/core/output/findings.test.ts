@@ -49,7 +49,7 @@ WARNING Own
   → nats 4
   and 1 more
 
-Fix first: Bad: N1
+Fix first: N1: is wrong
 1 critical, 13 warnings in 7 servers`)
 })
 

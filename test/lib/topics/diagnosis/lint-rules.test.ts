@@ -173,6 +173,11 @@ const FOUND: [StreamRule, Change, evidence: string, ...fix: string[]][] = [
     {config: {max_msgs: 100, discard: 'new'}},
     'has 100% of its 100 messages; new messages are refused at the limit',
   ],
+  [
+    'full',
+    {config: {max_bytes: 1000, discard: 'new'}, state: {messages: 2, bytes: 866}},
+    'has 86% of its 1000 B; new messages are refused at the limit',
+  ],
   ['mirrors', {mirror: {name: 'X', active: 300e9}}, 'has not heard from X for 5m0s'],
   [
     'origin',
@@ -479,6 +484,7 @@ const HEALTHY: [StreamRule, Change][] = [
   ['ahead', {}],
   ['full', {config: {max_msgs: 100}}],
   ['full', {config: {max_msgs: 1000, discard: 'new'}}],
+  ['full', {config: {max_bytes: 1000, discard: 'new'}, state: {messages: 20, bytes: 866}}],
   ['mirrors', {mirror: {name: 'X', active: 1e9, lag: 5}}],
   ['origin', {origin: {state: {last_seq: 2000}}}],
   // The origin was read before the last message arrived.

@@ -66,7 +66,9 @@ function explainClusterSize(failure: Failure, config: StreamConfig): string {
   }
 
   const announced = server?.connect_urls?.length ?? 0
-  const fitting = announced > 0 && announced < replicas ? announced : 1
+  const available = announced > 0 && announced < replicas ? announced : 1
+  // An even number of replicas tolerates no more failures than one less.
+  const fitting = available % 2 === 0 ? available - 1 : available
   const fewer = replicas > 1 && suggestValue(failure, 'num_replicas', fitting)
   return `the cluster has fewer than ${counted(replicas, 'server')} with JetStream: ${either(fewer, 'add servers')}`
 }

@@ -36,7 +36,9 @@ export function endBlocked(situation: ConsumerSituation): Ways {
     way('fix or restart its clients: they get the messages again after the ack wait'),
     higher > limit &&
       way(
-        limit === 1 ? 'gives up the order of processing' : 'helps until that is reached, too',
+        limit === 1
+          ? 'gives up the order of processing'
+          : 'delivers more, until it reaches the new limit',
         onConsumer(situation, 'edit', '--max-pending', String(higher)),
       ),
     isAtLeast(RESET_VERSION) &&
@@ -62,10 +64,14 @@ export function endRedelivered(situation: ConsumerSituation): Ways {
 }
 
 export function endBehind(situation: ConsumerSituation): Ways {
-  const {stream, problem} = situation
+  const {stream, consumer, problem} = situation
+  const limit = consumer.config.max_ack_pending
+  const isBlocked = limit > 0 && consumer.num_ack_pending >= limit
   const skip = resetTo(situation, plus(stream.state.last_seq, 1))
   return [
-    way('start more clients, or make them faster'),
+    isBlocked
+      ? way('fix its clients, or raise --max-pending: more clients get nothing at max ack pending')
+      : way('start more clients, or make them faster'),
     ...(problem.severity === 'critical' ? keepLonger(stream) : []),
     skip !== undefined && way('skips the backlog, which is never processed', skip),
   ]

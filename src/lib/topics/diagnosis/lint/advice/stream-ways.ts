@@ -1,7 +1,7 @@
 import {greatest, half, type Integer, times} from '../../../../core/base/integers.ts'
 import {formatNanoseconds} from '../../../../core/base/units.ts'
 import {hasOnlyDeadLetters} from '../../../../core/jetstream/dead-letters.ts'
-import {isNearLimit} from '../../../../core/jetstream/stream-health.ts'
+import {isNearLimit, isNearMaxBytes} from '../../../../core/jetstream/stream-health.ts'
 import {command, type LintedStream} from '../setup.ts'
 import {findBucketKind} from './bucket.ts'
 import {type Situation, type Ways, way} from './way.ts'
@@ -23,16 +23,14 @@ function formatSize(size: Integer): string {
 
 const double = (limit: Integer, used: Integer = 0) => times(2, greatest(limit, used))
 
-/** The flags that double the limits on messages and bytes that `isChosen` accepts. */
-function raiseSize({config, state}: LintedStream, isChosen: typeof isNearLimit): string[] {
+/** The flags that double the limits on messages and bytes: all that are set, or those that are near. */
+function raiseSize({config, state}: LintedStream, which: 'all' | 'near'): string[] {
   const {max_msgs: messages, max_bytes: bytes} = config
+  const raisesMessages = which === 'all' ? messages > 0 : isNearLimit(state.messages, messages)
+  const raisesBytes = which === 'all' ? bytes > 0 : isNearMaxBytes(state, bytes)
   return [
-    ...(isChosen(state.messages, messages)
-      ? ['--max-msgs', String(double(messages, state.messages))]
-      : []),
-    ...(isChosen(state.bytes, bytes)
-      ? ['--max-bytes', formatSize(double(bytes, state.bytes))]
-      : []),
+    ...(raisesMessages ? ['--max-msgs', String(double(messages, state.messages))] : []),
+    ...(raisesBytes ? ['--max-bytes', formatSize(double(bytes, state.bytes))] : []),
   ]
 }
 
@@ -46,7 +44,7 @@ const edit = ({config}: LintedStream, flags: string[]) =>
 export function keepLonger(stream: LintedStream): Ways {
   const {name, max_age: age} = stream.config
   const fix = edit(stream, [
-    ...raiseSize(stream, (_, limit = 0) => limit > 0),
+    ...raiseSize(stream, 'all'),
     ...(age > 0 && !findBucketKind(name) ? ['--max-age', formatNanoseconds(double(age))] : []),
   ])
   return fix ? [way('gives clients more time; needs more storage', fix)] : []
@@ -56,7 +54,7 @@ export function endFull(situation: Situation): Ways {
   const {stream, problem} = situation
   if (problem.evidence.includes('consumer')) return allowConsumers(situation)
 
-  const fix = edit(stream, raiseSize(stream, isNearLimit))
+  const fix = edit(stream, raiseSize(stream, 'near'))
   return [fix !== undefined && way('needs more storage', fix), ...makeRoom(stream)]
 }
 
