@@ -129,6 +129,41 @@ test.each(['js ordered', 'js consume', 'js fetch', 'js get batch'])(
   },
 )
 
+test('answers that arrive after --duration are counted', async () => {
+  const LATE_MS = 500
+  const late = await startDelayingProxy(server, (_, now) => now + LATE_MS)
+  const expected = {
+    'pub late.pub': 10,
+    'pubsub late.pubsub': 10,
+    'service request service': 1,
+    'js pub sync late.sync --create --stream LATE_SYNC': 1,
+    'js pub async late.async --create --stream LATE_ASYNC': 10,
+    'js pub atomic late.atomic --create --stream LATE_ATOMIC': 10,
+    'js get sync --stream READ': 1,
+  }
+
+  const check = async ([words, messages]: [string, number]) => {
+    const {run, code, stderr} = await measure(late, `${words} --msgs 10 --duration 100ms`)
+    expect([code, run.errors, run.lost], `${words}: ${stderr}`).toEqual([0, 0, 0])
+    // A busy client notices late that its time is up.
+    expect(run.messages, words).toBeGreaterThanOrEqual(messages)
+    expect(run.latency?.max, words).toBeGreaterThanOrEqual(0.999 * LATE_MS * 1000)
+  }
+  await Promise.all(Object.entries(expected).map(check))
+})
+
+test('a slow link loses no message of bench latency', async () => {
+  const late = await startDelayingProxy(server, (_, now) => now + 500)
+  const {run, code} = await measure(late, 'latency late.latency --rate 100 --duration 500ms')
+  expect([code, run.lost]).toEqual([0, 0])
+})
+
+test('the load of a client that publishes at full speed is measured', async () => {
+  const {run} = await measure(server, 'pub busy --size 16 --msgs 200k')
+  expect(run.client_load.utilization).toBeGreaterThan(0)
+  expect(run.client_load.utilization).toBeLessThanOrEqual(1)
+})
+
 test('a known stall is the longest pause', async () => {
   const INTERVAL_MS = 5
   let deliveries = 0

@@ -1,4 +1,4 @@
-import {monitorEventLoopDelay, performance} from 'node:perf_hooks'
+import {monitorEventLoopDelay} from 'node:perf_hooks'
 import {deferred} from '@nats-io/nats-core'
 import {CliError, describeError, type ErrorDescription} from '../../core/base/errors.ts'
 import {largest} from '../../core/base/integers.ts'
@@ -10,6 +10,7 @@ import type {ClientRole, GroupMember, RunTime} from './plan.ts'
 import type {AgentFacts, ClientLoad} from './result.ts'
 import {assignRoles, countPoolMessages, createRunOrder, type RunOrder, within} from './shares.ts'
 import {type ClientReport, Tally} from './tally.ts'
+import {measureUtilization} from './utilization.ts'
 import {MessagePool, type Workload, type WorkloadFacts} from './workload/workload.ts'
 
 /** Everything that a group needs to start. It can be sent to another thread. */
@@ -163,11 +164,11 @@ export class LocalGroup implements ClientGroup {
     const delay = monitorEventLoopDelay({resolution: 10})
     await until(time.start, this.cancel.signal)
     delay.enable()
-    const before = performance.eventLoopUtilization()
+    const readUtilization = measureUtilization()
     const reports = await Promise.all(this.clients.map((client) => this.runOne(client, time)))
     delay.disable()
 
-    const {utilization} = performance.eventLoopUtilization(before)
+    const utilization = readUtilization()
     const p99 = delay.percentile(99) / 1e6
 
     // Summarizing latencies takes a while, which would delay other clients of this thread.

@@ -18,7 +18,7 @@ import type {Tally} from './tally.ts'
  * benchmark soon.
  */
 const CLOSE_MS = 200
-/** How long a run waits for unfinished work after its end. */
+/** How long an interrupted run waits for unfinished work. */
 const SETTLE_MS = 300
 
 export class ClientRun {
@@ -33,7 +33,7 @@ export class ClientRun {
   pace: Pace | undefined
   readonly completed = deferred<void>()
   private readonly end = new AbortController()
-  private endedAt = Infinity
+  private cancelledAt = Infinity
   private cancelTimer = () => {}
 
   constructor(options: Pick<ClientRun, 'tally' | 'share' | 'number' | 'cancelled' | 'published'>) {
@@ -42,7 +42,7 @@ export class ClientRun {
     this.number = options.number
     this.cancelled = options.cancelled
     this.published = options.published
-    this.cancelled.addEventListener('abort', () => this.stop(), {once: true})
+    this.cancelled.addEventListener('abort', () => this.cancel(), {once: true})
   }
 
   begin({start, duration}: RunTime): void {
@@ -50,12 +50,12 @@ export class ClientRun {
     if (share.rate) this.pace = new Pace(start, share.rate, share.phase ?? 1, signal)
     tally.started ||= start
     if (duration !== undefined) {
-      this.cancelTimer = after(Math.max(0, start + duration - clock()), () => this.stop())
+      this.cancelTimer = after(Math.max(0, start + duration - clock()), () => this.end.abort())
     }
   }
 
-  private stop(): void {
-    this.endedAt = Math.min(this.endedAt, clock())
+  private cancel(): void {
+    this.cancelledAt = clock()
     this.end.abort()
   }
 
@@ -68,17 +68,17 @@ export class ClientRun {
     return this.signal.aborted
   }
 
-  /** Whether the run ended so long ago that unfinished work is abandoned. */
+  /** Whether the run was interrupted so long ago that unfinished work is abandoned. */
   get isExpired(): boolean {
-    return clock() - this.endedAt > SETTLE_MS
+    return clock() - this.cancelledAt > SETTLE_MS
   }
 
   /**
-   * Waits for `work`, whether it succeeds or not. After the end of the run it waits only a short
-   * time.
+   * Waits for `work`, whether it succeeds or not, also when the time is up: the slowest answers
+   * belong to the result. The engine interrupts a run in which nothing happens any more.
    */
   settle(work: Promise<unknown>): Promise<void> {
-    const {signal} = this
+    const {cancelled: signal} = this
     return new Promise((resolve) => {
       let timer: NodeJS.Timeout | undefined
       const done = () => {
@@ -88,7 +88,7 @@ export class ClientRun {
       }
 
       const over = () => {
-        timer = setTimeout(done, Math.max(0, SETTLE_MS - (clock() - this.endedAt)))
+        timer = setTimeout(done, Math.max(0, SETTLE_MS - (clock() - this.cancelledAt)))
       }
 
       work.then(done, done)

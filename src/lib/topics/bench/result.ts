@@ -51,6 +51,8 @@ export type Environment = {
   /** Of this program. */
   nats: string
   node: string
+  /** Only for the executable, where `node` is the version that Bun is compatible with. */
+  bun?: string
   platform: string
   arch: string
   cpu: string
@@ -138,6 +140,7 @@ export function describeEnvironment(version: string, threads: number): Environme
   return {
     nats: version,
     node: process.version,
+    bun: process.versions.bun,
     platform: platform(),
     arch: arch(),
     cpu: all[0]?.model.trim() ?? '',

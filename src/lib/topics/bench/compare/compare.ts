@@ -15,6 +15,7 @@ import {
   summarizeFigure,
 } from '../report/figures.ts'
 import type {BenchmarkResult} from '../result.ts'
+import {listKnownFaults} from './outdated.ts'
 import type {Read} from './read.ts'
 
 type Entry = Read & {label: string}
@@ -94,11 +95,14 @@ const IGNORED_FIELDS = new Set([
  */
 export function listComparisonWarnings({entries}: ResultGroup, withinFile: boolean): string[] {
   const [first, ...others] = entries
-  const own = entries.flatMap(({label, result: {incomplete, warnings, agents}}) =>
+  const own = entries.flatMap(({label, result}) =>
     [
-      ...(incomplete ? ['the benchmark is incomplete'] : []),
-      ...(agents ?? []).flatMap(({host, lost}) => (lost ? [`the agent ${host} was lost`] : [])),
-      ...warnings,
+      ...listKnownFaults(result),
+      ...(result.incomplete ? ['the benchmark is incomplete'] : []),
+      ...(result.agents ?? []).flatMap(({host, lost}) =>
+        lost ? [`the agent ${host} was lost`] : [],
+      ),
+      ...result.warnings,
     ].map((warning) => `${label}: ${warning}`),
   )
 

@@ -150,6 +150,7 @@ const ROLES = ['publisher', 'subscriber', 'requester', 'responder', 'consumer', 
 const environment = object({
   nats: text,
   node: text,
+  bun: optional(text),
   platform: text,
   arch: text,
   cpu: text,

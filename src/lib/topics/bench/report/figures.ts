@@ -48,7 +48,7 @@ type Definition = {
   unit: FigureUnit
   /** What a larger value means. */
   more?: 'better' | 'worse'
-  of: (totals: Totals & Pick<Run, 'delivery'>) => number | undefined
+  of: (totals: Totals & Pick<Run, 'delivery' | 'publishers'>) => number | undefined
   /** Combines the runs of a result; the default is the median. */
   over?: 'sum' | 'min' | 'max'
 }
@@ -63,6 +63,12 @@ const fault = (
   head: string,
   name: 'errors' | 'lost' | 'duplicates' | 'redelivered' | 'retries' | 'reconnects',
 ): Definition => ({head, unit: 'count', more: 'worse', of: (run) => run[name], over: 'sum'})
+
+/** The totals of a run with subscribers leave out what happened to its publishers. */
+const faultOfAll = (head: string, name: 'errors' | 'retries' | 'reconnects'): Definition => ({
+  ...fault(head, name),
+  of: (run) => run[name] + (run.publishers?.[name] ?? 0),
+})
 
 const deliveryFault = (head: string, name: 'out_of_order' | 'unknown'): Definition => ({
   head,
@@ -89,12 +95,12 @@ export const FIGURES = {
   byte_rate: {head: 'Bytes/s', unit: 'byte_rate', more: 'better', of: (run) => run.byte_rate},
   messages: {head: 'Messages', unit: 'count', of: (run) => run.messages},
   seconds: {head: 'Seconds', unit: 'seconds', of: (run) => run.seconds},
-  errors: fault('Errors', 'errors'),
+  errors: faultOfAll('Errors', 'errors'),
   lost: fault('Lost', 'lost'),
   duplicates: fault('Duplicates', 'duplicates'),
   redelivered: fault('Redelivered', 'redelivered'),
-  retries: fault('Retries', 'retries'),
-  reconnects: fault('Reconnects', 'reconnects'),
+  retries: faultOfAll('Retries', 'retries'),
+  reconnects: faultOfAll('Reconnects', 'reconnects'),
   out_of_order: deliveryFault('Out of Order', 'out_of_order'),
   unknown: deliveryFault('Unknown Outcome', 'unknown'),
   ack_pause: longestPause('Ack Pause', 'ack_pauses'),

@@ -132,7 +132,8 @@ export function listGroups({kind}: BenchmarkPlan, run: Run): Group[] {
     totals,
     clients: run.clients.filter((client) => client.role === of),
   })
-  return [group('publisher', run.publishers), group('subscriber', run)]
+  const {publishers, ...subscribers} = run
+  return [group('publisher', publishers), group('subscriber', subscribers)]
 }
 
 /**

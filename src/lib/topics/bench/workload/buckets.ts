@@ -205,7 +205,7 @@ function forObjects(
       } catch (error) {
         if (run.isOver || (client.isConnected && client.reconnects === reconnects)) throw error
         run.tally.retries++
-        await run.settle(client.whenConnected())
+        await client.whenConnected(run)
       }
     }
   }

@@ -162,9 +162,20 @@ ${agentLists}
 ${stream && html`<details><summary>Configuration of the stream</summary><pre>${toJson(stream, 2)}</pre></details>`}`
 }
 
-const machine = ({nats, node, platform, arch, cpu, cpus, memory, load, threads}: Environment) => ({
+const machine = ({
   nats,
-  'Node.js': node,
+  node,
+  bun,
+  platform,
+  arch,
+  cpu,
+  cpus,
+  memory,
+  load,
+  threads,
+}: Environment) => ({
+  nats,
+  ...(bun ? {Bun: bun} : {'Node.js': node}),
   System: `${platform} ${arch}`,
   CPU: `${number(cpus)} x ${cpu || 'unknown'}`,
   Memory: bytes(memory),
@@ -178,6 +189,9 @@ export function headline(result: BenchmarkResult): Markup {
   const duration = run && `${counted(run.messages, 'message')} in ${seconds(run)} s`
   const range =
     runs.length > 1 ? `${rate(all.min)} to ${rate(all.max)} in ${runs.length} runs` : duration
+
+  const {rate: wanted} = result.plan
+  const target = wanted ? `, with --rate ${number(wanted)}` : ''
 
   const time = (name: FigureName, title: string) => {
     const measured = summarizeFigure(result, name)
@@ -194,7 +208,7 @@ export function headline(result: BenchmarkResult): Markup {
 
   const [size = '', unit = ''] = bytes(summarizeFigure(result, 'byte_rate')?.value ?? 0).split(' ')
   return html`<section class="tiles" aria-label="Headline figures">
-${tile('Messages per second', rate(all.median), '', range, 'main')}
+${tile('Messages per second', rate(all.median), '', range && range + target, 'main')}
 ${tile('Bytes per second', size, unit, 'including headers')}
 ${time('p50', 'P50 latency')}${time('p99', 'P99 latency')}${faultTile(result)}
 </section>`
