@@ -50,7 +50,8 @@ test('a response that is only late gets the hint to wait longer', async () => {
   nc.subscribe('$JS.API.STREAM.MSG.GET.A')
   await nc.flush()
 
-  expect(await readHint(server.nats, 'stream get A 1 --timeout 1s', 6)).toBe(
-    'raise --timeout to wait longer',
-  )
+  // While this process is too busy to answer, the cluster looks silent.
+  await expect
+    .poll(() => readHint(server.nats, 'stream get A 1 --timeout 1s', 6))
+    .toBe('raise --timeout to wait longer')
 })

@@ -8,7 +8,7 @@ export function listKnownFaults({environment, plan, runs}: BenchmarkResult): str
 
   const faults: string[] = []
   // These versions do not name their runtime, but only the executable reported no load at all.
-  const isExecutable = runs.every(({client_load: load}) => load.utilization === 0)
+  const isExecutable = runs.every(({client_load: load}) => load?.utilization === 0)
   if (isExecutable && threads > 1) {
     faults.push(`the executable of nats ${version} measured wrong times with several threads`)
   }
