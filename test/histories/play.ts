@@ -1,4 +1,4 @@
-import {headers as createHeaders, createInbox} from '@nats-io/transport-node'
+import {headers as createHeaders, createInbox, type Msg} from '@nats-io/transport-node'
 import {type Client, until} from '../support/servers/client.ts'
 import type {ServerVersion} from '../support/servers/versions.ts'
 import {
@@ -14,6 +14,8 @@ import {type Cause, type ConsumerRecord, type Message, StreamRecord} from './rec
 /** Longer than a test, so that only a client causes redeliveries. */
 const ACK_WAIT = 600e9
 const PULL = JSON.stringify({batch: 1, expires: 50e6})
+/** By this time, a server has read a pull request. */
+const LATE_MS = 10_000
 const TIMEOUT = 100_000
 
 const canExpire = ({settings}: History) => settings.max_age === SHORT_AGE || settings.allow_msg_ttl
@@ -194,17 +196,13 @@ export class Player {
   /** @returns false if there was no message */
   private async consume(consumer: ConsumerRecord, reply: string): Promise<boolean> {
     const {nc} = this.client
-    const inbox = createInbox()
-    const responses = nc.subscribe(inbox, {max: 1, timeout: TIMEOUT})
-    const subject = `$JS.API.CONSUMER.MSG.NEXT.${this.record.name}.${consumer.plan.name}`
-    nc.publish(subject, PULL, {reply: inbox})
-    const {value: message} = await responses[Symbol.asyncIterator]().next()
+    const message = await this.pull(consumer.plan.name)
     consumer.passed = consumer.lost.length
-    if (!message.reply) return false
+    if (!message?.reply) return false
 
     // The subject of an acknowledgement has two more tokens in its newer form.
     const tokens = message.reply.split('.')
-    const [deliveries, seq] = tokens.slice(tokens.length > 9 ? 6 : 4).map(Number)
+    const [deliveries = 0, seq = 0] = tokens.slice(tokens.length > 9 ? 6 : 4).map(Number)
     consumer.waiting.delete(seq)
     consumer.position = Math.max(consumer.position, seq)
     consumer.unacknowledged.set(seq, deliveries)
@@ -215,6 +213,28 @@ export class Player {
     }
     if (reply.startsWith('+')) consumer.unacknowledged.delete(seq)
     return true
+  }
+
+  /** Server 2.9 can drop an expired request without a response, which only its info shows. */
+  private async pull(consumer: string): Promise<Msg | undefined> {
+    const {nc, api} = this.client
+    const path = `${this.record.name}.${consumer}`
+    const inbox = createInbox()
+    let response: Msg | undefined
+    const subscription = nc.subscribe(inbox, {
+      callback: (_, message) => {
+        response = message
+      },
+    })
+    nc.publish(`$JS.API.CONSUMER.MSG.NEXT.${path}`, PULL, {reply: inbox})
+
+    const late = Date.now() + LATE_MS
+    const isDropped = async () =>
+      Date.now() > late && (await api(`CONSUMER.INFO.${path}`)).num_waiting === 0
+    await nc.flush()
+    await until(async () => response !== undefined || (await isDropped()))
+    subscription.unsubscribe()
+    return response
   }
 
   private async readState() {

@@ -1,3 +1,4 @@
+import {setMaxListeners} from 'node:events'
 import {monitorEventLoopDelay} from 'node:perf_hooks'
 import {deferred} from '@nats-io/nats-core'
 import {CliError, describeError, type ErrorDescription} from '../../core/base/errors.ts'
@@ -147,6 +148,8 @@ export class LocalGroup implements ClientGroup {
     if (shift !== undefined) shiftClock(shift)
     this.cancel = new AbortController()
     const cancelled = this.cancel.signal
+    // Each client listens to it.
+    setMaxListeners(0, cancelled)
     const published = deferred<Map<number, number>>()
     this.reportPublished = published.resolve
 
