@@ -327,11 +327,16 @@ export class Browser {
       .filter(Boolean)
       .map((tab) => (tab === page.tab ? `[${tab}]` : ` ${tab} `))
       .join('')
-    const more = [tabs, page.view.caption].filter(Boolean).map((text) => `  ${text}`)
-    const whole = (from: number) =>
-      [(from > 0 ? ['…'] : []).concat(titles.slice(from)).join(' > '), ...more].join('')
-    const first = titles.findIndex((_, from) => textWidth(whole(from)) <= width)
-    const title = cut(whole(first < 0 ? titles.length - 1 : first), width)
+    const compose = (from: number, shownTabs: string) => {
+      const path = [...(from > 0 ? ['…'] : []), ...titles.slice(from)].join(' > ')
+      return [path, shownTabs, page.view.caption].filter(Boolean).join('  ')
+    }
+
+    const shortest = compose(titles.length - 1, page.tab && `[${page.tab}]`)
+    const fitting = titles
+      .map((_, from) => compose(from, tabs))
+      .find((one) => textWidth(one) <= width)
+    const title = fitting ?? cut(shortest, width)
     return `${pad(title, width)}  ${place}`
   }
 
