@@ -50,7 +50,7 @@ describe.each(['2.9', '2.10', 'newest'] as const)('server %s', async (version) =
     const doctor = JSON.parse((await system('server doctor --check origin --json')).stdout)
     expect(doctor.findings.map(({object}: Finding) => object.split(' ')[0]).sort()).toEqual(broken)
     const {stderr} = await app('stream report')
-    expect(stderr.match(/\w+_COPY(?= .*origin)/g)?.sort()).toEqual(broken)
+    expect(stderr.match(/\w+_COPY(?= .*was created at)/g)?.sort()).toEqual(broken)
 
     expect((await app('lint EMPTY_COPY --check origin')).stdout).toContain(AHEAD)
     expect((await app('stream info LONGER_COPY')).stderr).toContain(`LONGER_COPY ${EARLIER}`)

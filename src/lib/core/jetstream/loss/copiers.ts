@@ -1,6 +1,6 @@
 import {CliError} from '../../base/errors.ts'
 import {shortList} from '../../output/human.ts'
-import {JetStreamApi} from '../api.ts'
+import {ifPermitted, JetStreamApi} from '../api.ts'
 import {unreachable} from '../pages.ts'
 import {listReachableStreams, type StreamInfo, type StreamSource} from '../streams.ts'
 import type {Forecast} from './announcement.ts'
@@ -11,7 +11,7 @@ const MAX_WAIT_MS = 1000
 
 /**
  * Names the mirrors and sources that copy from streams which are to be deleted. Those of other
- * accounts and domains are not seen.
+ * accounts and domains are not seen, and a user who may not list streams sees none.
  */
 export async function forecastCopiers(api: JetStreamApi, deleted: string[]): Promise<Forecast[]> {
   const {streams, gap} = await listStreams(api)
@@ -29,7 +29,9 @@ export async function forecastCopiers(api: JetStreamApi, deleted: string[]): Pro
 async function listStreams({connection, prefix, timeout}: JetStreamApi) {
   const api = new JetStreamApi(connection, {prefix, timeout: Math.min(timeout, MAX_WAIT_MS)})
   try {
-    const listing = await listReachableStreams(api)
+    const listing = await ifPermitted(listReachableStreams(api))
+    if (!listing) return {streams: []}
+
     const names = unreachable(listing).map(([name]) => name)
     const gap = names.length > 0 ? `${formatNames(names)} cannot be reached` : undefined
     return {streams: listing.items, gap}
