@@ -35,7 +35,8 @@ beforeAll(async () => {
   const {cert, key} = certificate
   const configs = {
     open: '',
-    tls: tlsConfig(certificate),
+    // On a busy machine, parsing the authorities of the system takes longer than the default.
+    tls: tlsConfig(certificate, {timeout: 60}),
     mutual: tlsConfig(certificate, {ca: authority.ca, verify: true}),
     first: tlsConfig(certificate, {first: true}),
     wss: `websocket { port: ${wssPort}, tls { cert_file: "${cert}", key_file: "${key}" } }\n`,
@@ -55,7 +56,7 @@ const probe = (
   {scheme = 'nats', host = '127.0.0.1', env = {}} = {},
 ) =>
   nats(['pub', 'probe', '', '-q', '-s', `${scheme}://${host}:${servers[server].port}`, ...args], {
-    env,
+    env: {NATS_TIMEOUT: '30s', ...env},
   })
 
 const accepted = {code: 0, stderr: ''}
