@@ -91,10 +91,12 @@ const listUnreported = (record: StreamRecord, alarms: Alarm[]): string[] =>
 
 function describeFailure({history}: StreamRecord, errors: string[]): string {
   const {steps, ...setup} = history
+  const indent = (line: object) => `  ${JSON.stringify(line)}`
   return [
     `HISTORY_SEED=${history.seed} HISTORIES=1 npm test -- histories`,
     ...errors,
-    ...[setup, ...steps].map((line) => `  ${JSON.stringify(line)}`),
+    indent(setup),
+    ...steps.map(indent),
   ].join('\n')
 }
 

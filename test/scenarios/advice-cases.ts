@@ -26,7 +26,7 @@ type Step = {
   says: RegExp
   /** The servers that have it; by default all. */
   on?: Generation
-  /** What its text tells a person to do, after its command. */
+  /** The manual step in its text, which follows its command. */
   act?(lab: Lab): unknown
   /** What else must hold when the finding is gone. */
   verify?(lab: Lab): Promise<void>

@@ -2,7 +2,7 @@ import {performance} from 'node:perf_hooks'
 
 type ThreadProcess = {threadCpuUsage(previous?: NodeJS.CpuUsage): NodeJS.CpuUsage}
 
-/** Returns a function that tells for which share of the time since now this thread was busy. */
+/** Starts measuring. The returned function gives the utilization of this thread, from 0 to 1. */
 export function measureUtilization(): () => number {
   if (!process.versions.bun) {
     const before = performance.eventLoopUtilization()

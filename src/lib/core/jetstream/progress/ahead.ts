@@ -6,7 +6,7 @@ import {hasPosition, INTERVAL_MS, measureAge, type Observation, subtract} from '
 
 // Consumers whose position is beyond the end of their stream.
 
-/** A consumer may be told to start at a sequence that its stream has not reached. */
+/** The start sequence of a consumer can be beyond the end of its stream. */
 const waitsForStart = ({config, delivered}: ConsumerInfo): boolean =>
   !delivered?.consumer_seq && subtract(config.opt_start_seq, delivered?.stream_seq) === 1
 

@@ -9,7 +9,7 @@ import {endStuckMessages} from './queue-ways.ts'
 import * as streamWays from './stream-ways.ts'
 import {type ConsumerSituation, type Situation, type Way, type Ways, way} from './way.ts'
 
-/** What a finding tells a person to do. */
+/** The command and the ways out of a finding. */
 export type Advice = Pick<Finding, 'command' | 'ways'>
 
 type Adviser = {
