@@ -25,6 +25,8 @@ for (const line of [
   spawnSync(process.execPath, [BIN, ...line.split(' ')], {env})
 }
 
+const byName = url.replace('127.0.0.1', 'localhost')
+
 /** Commands, and their maximum time as a multiple of `node -e 0`. */
 const cases = [
   {name: '--version', args: ['--version'], goal: 1.3},
@@ -39,6 +41,8 @@ const cases = [
     args: ['pub', 'bench.startup', 'hello'],
     more: {NODE_DISABLE_COMPILE_CACHE: '1'},
   },
+  {name: 'pub, by name', args: ['pub', 'bench.startup', 'hello', '-s', byName]},
+  {name: 'request', args: ['request', '$JS.API.INFO', '']},
   {name: 'kv get', args: ['kv', 'get', 'CONFIG', 'theme']},
   {name: 'kv put', args: ['kv', 'put', 'CONFIG', 'theme', 'dark']},
   {name: 'stream info', args: ['stream', 'info', 'ORDERS'], goal: 1.6},
@@ -67,8 +71,8 @@ function time([program, ...args], more) {
 
 const bare = new Map([process.execPath, newest].map((node) => [node, []]))
 const rows = cases.map((each) => ({...each, times: programs.map(() => [])}))
-for (let round = -1; round < ROUNDS; round++) {
-  // The first round fills the code cache.
+for (let round = -2; round < ROUNDS; round++) {
+  // The first two rounds fill the code cache.
   const keep = (times, taken) => round >= 0 && times.push(taken)
   for (const [node, times] of bare) keep(times, time([node, '-e', '0']))
   for (const {args, more, times} of rows) {

@@ -7,6 +7,7 @@
 //     old-form.cjs     translates command lines of the old `bench`
 //     plugins.cjs      finds and runs plugins
 //     help.cjs         renders help
+//     stdout.cjs       prints help, the version and errors in a command line
 //     guide.cjs        renders pages of docs/
 //     help-json.cjs    describes commands as JSON
 //     help-llm.cjs     describes commands as Markdown
@@ -15,6 +16,7 @@
 //     isolation.cjs    runs several commands in one process
 //     chunks/          shared code
 //     index.json       names, aliases and summaries, to find a command by
+//     index/           the same, split by the first word
 //     guides/          pages of docs/ that `nats help` shows
 //     help/            the declarations of each command, for its help
 //     shapes/          the JSON that each command prints
@@ -33,7 +35,6 @@ import {basename, dirname, join, relative} from 'node:path'
 import {build, transform} from 'esbuild'
 import {bundling} from './bundling.mjs'
 import {describeCommands} from './describe.mjs'
-import {joinChunks} from './join-chunks.mjs'
 import {findBundledPackages, renderLicences} from './licences.mjs'
 import {writeManPages} from './man.mjs'
 import {checkAllRulesMatched} from './slim.mjs'
@@ -60,6 +61,7 @@ const ID_PLACEHOLDER = '0'.repeat(16)
 /** Writes everything except main.cjs to the staging folder. */
 async function stage() {
   const help = await bundleAlone('help/help')
+  const stdout = await bundleAlone('lib/core/output/stdout')
   const split = await build({
     ...bundling,
     entryPoints: [join(root, 'src/commands/**/*.ts'), ...SEPARATE],
@@ -67,7 +69,6 @@ async function stage() {
     outdir: staging,
     format: 'esm',
     splitting: true,
-    plugins: [...bundling.plugins, joinChunks],
     chunkNames: 'chunks/[name]-[hash]',
     outExtension: {'.js': '.cjs'},
     define: {VERSION: JSON.stringify(version), EXECUTABLE: "''"},
@@ -75,12 +76,11 @@ async function stage() {
 
   const files = new Map()
   for (const {path, text} of split.outputFiles) {
-    const options = {format: 'cjs', platform: 'node', target: 'node20', minifyWhitespace: true}
-    const {code} = await transform(text, {...options, supported: {'dynamic-import': false}})
-    files.set(relative(staging, path), code)
+    files.set(relative(staging, path), await toCommonJs(text))
   }
 
   files.set('help.cjs', help.text)
+  files.set('stdout.cjs', stdout.text)
   await writeAll(files)
   const descriptions = await describeCommands(root, relative(root, join(staging, 'commands')))
   await writeAll(descriptions)
@@ -96,6 +96,17 @@ async function stage() {
     root,
   )
   return {id, main: main.text.replaceAll(ID_PLACEHOLDER, id), packages}
+}
+
+async function toCommonJs(text) {
+  const options = {format: 'cjs', platform: 'node', target: 'node20', minifyWhitespace: true}
+  const {code} = await transform(text, {...options, supported: {'dynamic-import': false}})
+
+  // esbuild copies the exports to another object, which delays the start.
+  return code.replace(
+    /module\.exports=__toCommonJS\((\w+)\)/,
+    'module.exports=Object.defineProperty($1,"__esModule",{value:true})',
+  )
 }
 
 async function writeAll(files) {

@@ -1,3 +1,4 @@
+import {join} from 'node:path'
 import {slim} from './slim.mjs'
 
 /** Options of esbuild for all bundles. */
@@ -10,6 +11,7 @@ export const bundling = {
   write: false,
   metafile: true,
   plugins: [slim],
+  inject: [join(import.meta.dirname, 'slim', 'clock.mjs')],
   minifySyntax: true,
   minifyWhitespace: true,
 }

@@ -32,7 +32,7 @@ export async function describeCommands(root, commands) {
   }
 
   const shapes = JSON.parse(await readFile(join(root, 'src/shapes.json'), 'utf8'))
-  const files = {'index.json': index, 'help/global-flags.json': globalFlags}
+  const files = {'index.json': index, ...splitIndex(index), 'help/global-flags.json': globalFlags}
   for (const command of manifest) {
     const {id, aliases, summary, description, examples, args, flags, contradictions, exitCodes} =
       command
@@ -69,6 +69,18 @@ export async function describeCommands(root, commands) {
   }
 
   return texts
+}
+
+/** The files that src/read-index.ts reads. */
+function splitIndex(index) {
+  const firstWords = structuredClone(index)
+  const files = {'index/first-words.json': firstWords}
+  for (const [name, topic] of Object.entries(firstWords.root.children)) {
+    if (Object.keys(topic.children).length === 0) continue
+    files[`index/topics/${name}.json`] = topic.children
+    topic.children = undefined
+  }
+  return files
 }
 
 async function importSource(root, file) {

@@ -11,7 +11,8 @@ const root = join(import.meta.dirname, '..')
 const source = join(root, 'src')
 const build = dirname(realpathSync(join(root, 'dist', 'commands')))
 const [outfile, ...options] = process.argv.slice(2)
-const isRecorder = options[0] === '--record'
+// Bun records only on Linux.
+const isRecorder = options[0] === '--record' && process.platform === 'linux'
 const {version} = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
 
 /**
@@ -38,9 +39,9 @@ const {success, logs} = await Bun.build({
     outfile,
     aot: true,
     aotRecordOrder: isRecorder,
-    aotOrder: isRecorder ? [] : options,
+    aotOrder: options.filter((option) => option !== '--record'),
     trim: {remove: UNUSED.trim().split(/\s+/), locales: ['en']},
-    assets: ['index.json', 'guides', 'help', 'shapes'].map((name) => join(build, name)),
+    assets: ['index.json', 'index', 'guides', 'help', 'shapes'].map((name) => join(build, name)),
     // Files of the current folder must not run code.
     autoloadDotenv: false,
     autoloadBunfig: false,

@@ -12,6 +12,7 @@ const COMMANDS = [
   'pub greetings hello',
   'stream add ORDERS --subjects orders --defaults',
   'pub orders hello --jetstream',
+  'request orders hello',
   'stream info ORDERS',
   'stream ls',
   'stream cat ORDERS',
@@ -22,6 +23,7 @@ const COMMANDS = [
   'kv put CONFIG theme dark',
   'kv get CONFIG theme',
   'kv ls CONFIG',
+  `pub greetings hello -s localhost:${new URL(process.env.NATS_URL).port}`,
 ]
 
 const [recorder, folder] = process.argv.slice(2)

@@ -8,16 +8,19 @@ const here = (file) => join(import.meta.dirname, 'slim', file)
 
 /** Only oclif's parser and base class are used. */
 const OCLIF_UNUSED =
-  /^(node:(os|readline|url)|clean-stack|indent-string|wrap-ansi|(\.\.?\/)+(config|help|help\/index|help\/util|ux|ux\/list|ux\/theme|ux\/write|logger|screen|performance|handle|warn|errors\/pretty-print|util\/fs))$/
+  /^(clean-stack|indent-string|wrap-ansi|(\.\.?\/)+(config|help|help\/index|help\/util|ux|ux\/list|ux\/theme|ux\/write|logger|screen|performance|handle|warn|errors\/pretty-print|util\/fs))$/
 
 /** Files whose text is changed. */
-const OCLIF_COMMAND = /@oclif[\\/]core[\\/]lib[\\/]command\.js$/
+const OCLIF_FILES = /@oclif[\\/]core[\\/]lib[\\/](command|args|flags|parser[\\/]parse)\.js$/
 const FZSTD = /[\\/]fzstd[\\/](esm|lib)[\\/]index\.m?js$/
 
 /** Modules by name and importer, with their replacements. */
 const REPLACED = [
   // Signatures: node:crypto is a hundred times faster.
   [/^\.\/nacl$/, /@nats-io[\\/]nkeys/, 'nacl.cjs'],
+  // src/lib/core/connection/credentials.ts loads nkeys only for a login that needs it.
+  [/^\.\/nkeys$/, /@nats-io[\\/]nats-core/, 'unused.cjs'],
+  [/^@nats-io\/nats-core(\/internal)?$/, /\.ts$/, 'nats-core.mjs'],
   // src/lib/core/output/terminal.ts decides about colours.
   [/^#supports-color$/, /chalk/, 'no-colors.cjs'],
   // cli-table3 measures each cell six times.
@@ -39,7 +42,7 @@ const REPLACED = [
 ]
 
 /** The rules that have not matched yet, in any build of this process. */
-const unmatched = new Set([OCLIF_UNUSED, OCLIF_COMMAND, FZSTD, ...REPLACED.map(([name]) => name)])
+const unmatched = new Set([OCLIF_UNUSED, OCLIF_FILES, FZSTD, ...REPLACED.map(([name]) => name)])
 
 /**
  * Call this after the last bundle. A rule stops matching when a library renames a module, which
@@ -53,6 +56,17 @@ export function checkAllRulesMatched() {
   throw new Error(
     `these rules of scripts/slim.mjs match no module; correct or remove them:\n${rules}`,
   )
+}
+
+/**
+ * oclif listens to errors of stdout, for which Node and Bun open it as a stream. Bun then leaves a
+ * shared stdout non-blocking, so that other programs fail.
+ */
+function withoutStdoutListener(text, path) {
+  if (!path.endsWith('command.js')) return text
+  const contents = text.replace(/^process\.stdout\.on\(.*?^\}\);$/ms, '')
+  if (contents === text) throw new Error(`${path} no longer listens to errors of stdout`)
+  return contents
 }
 
 /** An esbuild plugin that replaces these modules. */
@@ -75,14 +89,13 @@ export const slim = {
       })
     }
 
-    // oclif listens to errors of stdout, for which Node and Bun open it as a stream. Bun then
-    // leaves a shared stdout non-blocking, so that other programs fail.
-    build.onLoad({filter: OCLIF_COMMAND}, async ({path}) => {
-      unmatched.delete(OCLIF_COMMAND)
+    build.onLoad({filter: OCLIF_FILES}, async ({path}) => {
+      unmatched.delete(OCLIF_FILES)
       const text = await readFile(path, 'utf8')
-      const contents = text.replace(/^process\.stdout\.on\(.*?^\}\);$/ms, '')
-      if (contents === text) throw new Error(`${path} no longer listens to errors of stdout`)
-      return {contents, loader: 'js'}
+      // Bun does not let plugins resolve modules of Node.
+      const contents = text.replaceAll(/require\("node:(os|readline|url|util)"\)/g, '{}')
+      if (contents === text) throw new Error(`${path} no longer loads modules of Node`)
+      return {contents: withoutStdoutListener(contents, path), loader: 'js'}
     })
 
     // fzstd does not check that a copy fits into its block, so that 20 damaged bytes can keep it

@@ -27,6 +27,9 @@ type BunHandle = {
 /** The parts of Bun that the executable uses. */
 declare const Bun: {
   file(fd: number): {stream(): ReadableStream<Uint8Array>}
+  dns: {
+    lookup(host: string, options: {backend: 'system'}): Promise<{address: string; family: number}[]>
+  }
   connect(
     options: ({fd: number} | {hostname: string; port: number}) & {socket: object},
   ): Promise<BunHandle>

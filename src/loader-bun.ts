@@ -13,6 +13,7 @@ const parts: {[name: string]: () => unknown} = {
   names: () => import('./completion/names.ts'),
   'old-form': () => import('./lib/topics/bench/old-form.ts'),
   plugins: () => import('./lib/topics/plugins/plugins.ts'),
+  stdout: () => import('./lib/core/output/stdout.ts'),
 }
 
 /** Loads `commands/context/add`, or a part such as `help`. */

@@ -3,10 +3,11 @@ import {type Index, interpret, isJson, type Request, readAsPlugin, UnknownComman
 import {chooseExitCode, type Ending} from './lib/core/base/compat.ts'
 import {describeError, ExitCode} from './lib/core/base/errors.ts'
 import type {RunningProgram, Session} from './lib/core/command.ts'
+import {writePlainError} from './lib/core/output/plain-error.ts'
 import type {Text} from './lib/core/output/sanitize.ts'
-import {flush, OutputClosed, write, writeError} from './lib/core/output/stdout.ts'
 import {leaveTerminal} from './lib/core/output/terminal.ts'
 import {mayHidePlugin} from './lib/topics/plugins/first-names.ts'
+import {readIndex} from './read-index.ts'
 
 type Command = {execute: (id: string, argv: string[], program: RunningProgram) => Promise<Ending>}
 type OldForm = typeof import('./lib/topics/bench/old-form.ts')
@@ -16,11 +17,15 @@ type HelpJson = typeof import('./help/help-json.ts')
 type HelpLlm = typeof import('./help/help-llm.ts')
 type Completion = typeof import('./completion/complete.ts')
 type Names = typeof import('./completion/names.ts')
+type Output = typeof import('./lib/core/output/stdout.ts')
 type Plugins = typeof import('./lib/topics/plugins/plugins.ts')
 
 export {load}
 
 let index: Index | undefined
+
+/** A command that runs does not need this. */
+const loadOutput = async () => (await load('stdout')) as Output
 
 /** Runs the command line of this process, and ends it. */
 export async function start(): Promise<void> {
@@ -47,20 +52,20 @@ export async function main(argv: string[], session?: Session): Promise<number> {
 
 async function runLine(argv: string[], session?: Session): Promise<Ending | number> {
   try {
-    if (argv.length === 1 && argv[0] === '--version') return showVersion(argv)
+    if (argv.length === 1 && argv[0] === '--version') return await showVersion(argv)
     if (argv[0] === '__complete' || argv[0] === '--completion-bash') return await completeLine(argv)
 
     // Shell profiles use this form of the Go client.
     const [, shell] = /^--completion-script-(bash|zsh)$/.exec(argv[0] ?? '') ?? []
     if (shell) return await runLine(['completion', shell])
 
-    index ??= JSON.parse(readBuildFile('index.json')) as Index
+    index ??= readIndex(readBuildFile)
     const request = await findRequest(argv, index)
     if ('id' in request) await warnOfHiddenPlugin(request.id, index)
 
     switch (request.kind) {
       case 'version':
-        return showVersion(argv)
+        return await showVersion(argv)
       case 'run': {
         if (session && SEPARATE.test(request.id)) {
           return {exitCode: await session.runApart(argv), kind: 'passed on'}
@@ -85,6 +90,7 @@ async function runLine(argv: string[], session?: Session): Promise<Ending | numb
           request.argv,
           index.globalFlags,
         )
+        const {writeError} = await loadOutput()
         for (const note of notes) writeError(`nats: ${note}\n`)
         return runLine(line)
       }
@@ -93,22 +99,22 @@ async function runLine(argv: string[], session?: Session): Promise<Ending | numb
         const ending = await runPlugin(request.argv, request.leading, index.root)
         if (ending) return ending
         const [name, ...flags] = request.argv
-        if (name === 'version' && flags.every(isJson)) return showVersion(argv)
+        if (name === 'version' && flags.every(isJson)) return await showVersion(argv)
         throw request.unknown
       }
       case 'guide': {
         const {renderGuide} = (await load('guide')) as Guide
-        return print(await renderGuide(readBuildFile(`guides/${request.name}.md`)))
+        return await print(await renderGuide(readBuildFile(`guides/${request.name}.md`)))
       }
       case 'help as JSON': {
         const {describeProgram} = (await load('help-json')) as HelpJson
-        return print(
+        return await print(
           `${JSON.stringify(describeProgram(request.id, index, readBuildFile), null, 2)}\n`,
         )
       }
       case 'help as Markdown': {
         const {renderMarkdownHelp} = (await load('help-llm')) as HelpLlm
-        return print(renderMarkdownHelp(request.id, index, readBuildFile))
+        return await print(renderMarkdownHelp(request.id, index, readBuildFile))
       }
       default:
         return await showHelp(request.id, index, request.kind === 'incomplete')
@@ -144,27 +150,26 @@ async function showHelp(id: string, index: Index, isIncomplete: boolean): Promis
   const plugins = id ? [] : ((await load('plugins')) as Plugins).listPlugins(index.root)
 
   const text = await renderHelp(id, index, readBuildFile, plugins)
-  if (isIncomplete) writeError(text)
-  else write(text)
+  if (!isIncomplete) return print(text)
 
-  flush()
-  return isIncomplete ? ExitCode.Usage : ExitCode.Done
+  const {writeError} = await loadOutput()
+  writeError(text)
+  return ExitCode.Usage
 }
 
 /** Prints an error, and returns its exit code. */
 async function reportError(error: unknown): Promise<number> {
-  if (error instanceof OutputClosed) return ExitCode.Done
-
   const described = describeError(error)
   try {
+    const {OutputClosed, printError} = await loadOutput()
+    if (error instanceof OutputClosed) return ExitCode.Done
+
     if (error instanceof UnknownCommand) {
       described.hint = ((await load('help')) as Help).suggest(error) ?? error.hint
     }
-    const {printError} = await import('./lib/core/output/stdout.ts')
     await printError(described)
   } catch {
-    // For example when too many files are open.
-    writeError(`nats: error: ${described.message}\n`)
+    writePlainError(described.message)
   }
 
   return described.exitCode
@@ -180,7 +185,7 @@ async function warnOfHiddenPlugin(id: string, {root}: Index): Promise<void> {
   const [name = ''] = id.split(':', 1)
   if (!name || !mayHidePlugin(name)) return
   const warning = ((await load('plugins')) as Plugins).hiddenPluginWarning(name, root)
-  if (warning) writeError(`nats: warning: ${warning}\n`)
+  if (warning) (await loadOutput()).writeError(`nats: warning: ${warning}\n`)
 }
 
 /** Prints completions for the word at the cursor, and nothing if that fails. */
@@ -190,13 +195,14 @@ async function completeLine(argv: string[]): Promise<number> {
   return ExitCode.Done
 }
 
-function print(text: Text): number {
+async function print(text: Text): Promise<number> {
+  const {flush, write} = await loadOutput()
   write(text)
   flush()
   return ExitCode.Done
 }
 
-function showVersion(argv: string[]): number {
+function showVersion(argv: string[]): Promise<number> {
   const text = argv.some(isJson) ? JSON.stringify({version: VERSION}, null, 2) : `v${VERSION}`
   return print(`${text}\n`)
 }

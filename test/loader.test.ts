@@ -25,14 +25,29 @@ function packBelow(place: string): string {
 const LONG_AGO = new Date(Date.now() - 40 * 86_400_000)
 
 describe('the code cache', () => {
-  test('is written by the first run, and only read by the next', async () => {
+  test('is written by the first two runs, and only read by the next', async () => {
     const place = temporaryFolder()
+    expect(await contextLs(place)).toMatchObject(DONE)
     expect(await contextLs(place)).toMatchObject(DONE)
     const before = statSync(packBelow(place))
     expect(before.mode & 0o777).toBe(0o600)
     expect(await contextLs(place)).toMatchObject(DONE)
     expect(statSync(packBelow(place)).ino).toBe(before.ino)
     expect(readdirSync(join(packBelow(place), '..'))).toEqual(['context.ls'])
+  })
+
+  test('gets the files that only a later run loads', async () => {
+    const place = temporaryFolder()
+    const withWrongFlag = () => nats('context ls --jsno', {env: {NODE_COMPILE_CACHE: place}})
+    await contextLs(place)
+    await contextLs(place)
+    const before = statSync(packBelow(place)).size
+
+    for (let run = 0; run < 3; run++) {
+      expect((await withWrongFlag()).stderr).toContain('did you mean --json?')
+    }
+    expect(statSync(packBelow(place)).size).toBeGreaterThan(before)
+    expect(await contextLs(place)).toMatchObject(DONE)
   })
 
   test('is not touched with NODE_DISABLE_COMPILE_CACHE', async () => {
@@ -51,6 +66,7 @@ describe('the code cache', () => {
     ['has a byte changed at its end', (bytes) => bytes.fill(bytes.at(-1)! ^ 1, bytes.length - 1)],
   ])('is written again if it %s', async (_what, change) => {
     const place = temporaryFolder()
+    await contextLs(place)
     await contextLs(place)
     const pack = packBelow(place)
     const damaged = change(readFileSync(pack))

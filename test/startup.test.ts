@@ -2,7 +2,7 @@ import {readdirSync, readFileSync, statSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
 import {temporaryFolder} from './support/lifetime.ts'
-import {BUILD, ROOT} from './support/program/build.ts'
+import {ROOT} from './support/program/build.ts'
 import {connectTo} from './support/servers/client.ts'
 import {startServer} from './support/servers/server.ts'
 
@@ -32,19 +32,15 @@ async function modulesOf(line: string): Promise<string[]> {
   return readFileSync(list, 'utf8').split('\n')
 }
 
-/** The number and total size (KiB) of the files that a command loads, from its code cache. */
-async function codeOf(line: string): Promise<{files: number; size: number}> {
+/** The size (KiB) of the code that a command loads, which its first run stores in the cache. */
+async function measureCode(line: string): Promise<number> {
   const place = temporaryFolder()
   const {code, stderr} = await nats(line, {env: {NODE_COMPILE_CACHE: place}})
   expect(code, stderr).toBe(0)
-  const [pack] = readdirSync(place, {recursive: true, encoding: 'utf8'}).filter((name) =>
+  const [file] = readdirSync(place, {recursive: true, encoding: 'utf8'}).filter((name) =>
     /nats\/.*\/[\w.-]+$/.test(name),
   )
-  const bytes = readFileSync(join(place, pack!))
-  const end = bytes.length - 8
-  const names: [string][] = JSON.parse(bytes.toString('latin1', end - bytes.readUInt32LE(end), end))
-  const sizes = names.map(([name]) => statSync(join(BUILD, name)).size)
-  return {files: sizes.length, size: Math.ceil(sizes.reduce((sum, size) => sum + size, 0) / 1024)}
+  return Math.ceil(statSync(join(place, file!)).size / 1024)
 }
 
 /** Modules that take one to ten milliseconds to load. */
@@ -57,6 +53,7 @@ const SLOW = [
   'child_process',
   'http',
   'https',
+  'perf_hooks',
   'worker_threads',
 ]
 const slowOf = (modules: string[]) => modules.filter((name) => SLOW.includes(name))
@@ -91,31 +88,30 @@ describe('the Node modules that a command loads', () => {
   })
 })
 
-// Limits for the bytes and files that a command loads. Code that exceeds them should be loaded
+// Limits for the bytes that a command loads. Code that exceeds them should be loaded
 // where it is needed.
 describe('the program files that a command loads', () => {
   test('begin with one small file', () => {
-    expect(statSync(join(ROOT, 'dist', 'main.cjs')).size).toBeLessThan(42 * 1024)
+    expect(statSync(join(ROOT, 'dist', 'main.cjs')).size).toBeLessThan(30 * 1024)
   })
 
   test.each([
-    ['context ls', 36, 250],
-    ['pub startup hello', 62, 530],
-    ['stream info ORDERS', 64, 520],
-    ['stream state ORDERS', 64, 520],
-    ['consumer info ORDERS C', 64, 520],
-    ['consumer state ORDERS C', 64, 520],
-    ['stream ls', 66, 565],
-    ['stream report', 73, 590],
-    ['consumer ls ORDERS', 71, 580],
-    ['consumer report ORDERS', 73, 585],
-    ['account info', 64, 520],
+    ['context ls', 265],
+    ['pub startup hello', 460],
+    ['stream info ORDERS', 460],
+    ['stream state ORDERS', 460],
+    ['consumer info ORDERS C', 460],
+    ['consumer state ORDERS C', 460],
+    ['stream ls', 500],
+    ['stream report', 530],
+    ['consumer ls ORDERS', 520],
+    ['consumer report ORDERS', 530],
+    ['account info', 460],
     // Without the workloads of other kinds of benchmarks.
-    ['bench pub startup --msgs 1', 110, 870],
-  ])('%s: at most %i files of %i KiB', async (line, files, size) => {
-    const code = await codeOf(line)
-    expect(code.files).toBeLessThanOrEqual(files)
-    expect(code.size).toBeLessThanOrEqual(size)
-    expect(code.files).toBeGreaterThan(5)
+    ['bench pub startup --msgs 1', 820],
+  ])('%s: at most %i KiB', async (line, limit) => {
+    const size = await measureCode(line)
+    expect(size).toBeLessThanOrEqual(limit)
+    expect(size).toBeGreaterThan(100)
   })
 })

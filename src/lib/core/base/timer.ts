@@ -1,6 +1,13 @@
 /** The maximum of Node's timers: 24.8 days. Longer ones fire after 1 ms. */
 export const MAX_TIMER_MS = 2 ** 31 - 1
 
+/** Like `Date.now()`, with fractions of a millisecond. */
+export function readWallClock(): number {
+  // The npm package replaces `performance.now` by a clock whose origin is less exact.
+  const {performance: clock} = globalThis
+  return clock.timeOrigin + clock.now()
+}
+
 /**
  * Calls `act` after any number of milliseconds.
  *

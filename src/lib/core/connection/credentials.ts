@@ -1,4 +1,5 @@
-import {type Authenticator, jwtAuthenticator, nkeyAuthenticator, nkeys} from '@nats-io/nats-core'
+import type {Authenticator} from '@nats-io/nats-core'
+import {fromSeed} from '@nats-io/nkeys'
 import {CliError, ExitCode, UsageError} from '../base/errors.ts'
 import {parsePlainJson} from '../base/json.ts'
 import {MASK} from '../base/secrets.ts'
@@ -35,8 +36,8 @@ export async function signer(
     const readSeed = seed && (await valueOrFile(seed, 'seed', SEED))
     return checked((nonce) => {
       const jwt = findJwt(readJwt(), setting, 'jwt')
-      const signingSeed = readSeed && encode(findSeed(readSeed(), seed, 'seed'))
-      return jwtAuthenticator(jwt, signingSeed)(nonce)
+      if (!readSeed) return {jwt, nkey: '', sig: ''}
+      return {jwt, ...signNonce(findSeed(readSeed(), seed, 'seed'), nonce)}
     })
   }
 
@@ -44,7 +45,7 @@ export async function signer(
   if (kind === 'nkey') {
     findSeed(read(), setting, kind)
     return (nonce) => {
-      if (nonce) return nkeyAuthenticator(encode(findSeed(read(), setting, kind)))(nonce)
+      if (nonce) return signNonce(findSeed(read(), setting, kind), nonce)
       throw new CliError('the server does not use nkeys', {
         exitCode: ExitCode.Auth,
         hint: `omit ${describeSource(setting, kind)}`,
@@ -54,11 +55,15 @@ export async function signer(
 
   return checked((nonce) => {
     const text = read()
-    return jwtAuthenticator(
-      findJwt(text, setting, kind),
-      encode(findSeed(text, setting, kind)),
-    )(nonce)
+    return {jwt: findJwt(text, setting, kind), ...signNonce(findSeed(text, setting, kind), nonce)}
   })
+}
+
+/** The authenticators of nats.js do the same, but would make every command load nkeys. */
+function signNonce(seed: string, nonce: string | undefined): {nkey: string; sig: string} {
+  const key = fromSeed(encode(seed))
+  const signature = nonce ? key.sign(encode(nonce)) : []
+  return {nkey: key.getPublicKey(), sig: Buffer.from(signature).toString('base64')}
 }
 
 /** Returns the function after a first call, which reports missing or damaged credentials. */
@@ -95,7 +100,7 @@ function findSeed(text: string, setting: Setting, name: SettingName): string {
   const [seed] = text.match(SEED) ?? [broken(setting, name, 'has no nkey seed')]
   if (!seed.startsWith('SU')) broken(setting, name, 'has an nkey seed, but not that of a user')
   try {
-    nkeys.fromSeed(encode(seed))
+    fromSeed(encode(seed))
     return seed
   } catch {
     return broken(setting, name, 'has a damaged nkey seed')

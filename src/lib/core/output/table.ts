@@ -1,4 +1,3 @@
-import {styleText} from 'node:util'
 import CliTable from 'cli-table3'
 import {colorScheme, Span, sanitize} from './sanitize.ts'
 import type {Screen} from './terminal.ts'
@@ -290,7 +289,10 @@ function renderFrame(
 function createFrame(scheme: string, hasColors: boolean) {
   const color = hasColors && COLORS.find((known) => known === scheme)
   // chalk would have to be loaded, and a table is rendered synchronously.
-  const paint = (line: string) => (color ? styleText(color, line, {validateStream: false}) : line)
+  const paint = (line: string) => {
+    if (!color) return line
+    return process.getBuiltinModule('node:util').styleText(color, line, {validateStream: false})
+  }
   const bar = paint(scheme === 'double' ? '║' : '│')
   return {
     paint,

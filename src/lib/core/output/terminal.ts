@@ -45,11 +45,10 @@ export const isErrorTerminal = () => isTerminal(2)
  * other descriptors of the same terminal replace them.
  */
 export function leaveTerminal(): void {
-  if (isWindows) return
+  if (isWindows || ![0, 1, 2].some(isDevice)) return
   try {
     const devices = readdirSync('/dev/fd').map(Number).filter(isDevice)
     const streams = devices.filter((fd) => fd > 2)
-    if (devices.length === 0) return
 
     // Fails without a controlling terminal; then no other program uses it either. If stdin is
     // closed, this takes its descriptor.

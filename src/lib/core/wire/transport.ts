@@ -4,6 +4,7 @@ import type {DetailedPeerCertificate} from 'node:tls'
 import type {ConnectionOptions, Transport as NatsTransport} from '@nats-io/nats-core/internal'
 import {version} from '@nats-io/transport-node/package.json'
 import {parsePlainJson} from '../base/json.ts'
+import {resolveWithBun, tryAddresses} from './bun-connect.ts'
 import {BunSocket} from './bun-socket.ts'
 import {ClosedByPeer, checkInfo, ServerFault} from './fault.ts'
 import {openTunnel} from './http-proxy.ts'
@@ -165,30 +166,46 @@ export class Transport implements NatsTransport {
   }
 
   private async open(host: string, port: number): Promise<void> {
-    const {passed} = this.route
-    const isAddress = isIpAddress(host)
-    if (this.stage === 'resolve' && isAddress) this.stage = 'connect'
+    if (this.stage === 'resolve' && isIpAddress(host)) this.stage = 'connect'
 
-    const socket =
-      isAddress && this.prefersBun()
-        ? new BunSocket(host, port, (chunk) => this.take(chunk))
-        : this.connectWithNode(host, port)
-    await this.use(socket, 'connect')
+    if (EXECUTABLE === 'bun' && this.prefersBun()) await this.connectWithBun(host, port)
+    else await this.use(this.connectWithNode(host, port), 'connect')
+
     if (this.stage === 'connect') {
-      passed?.('connect', {address: formatAddress({host: socket.remoteAddress!, port})})
+      const address = formatAddress({host: this.socket!.remoteAddress!, port})
+      this.route.passed?.('connect', {address})
     }
+  }
+
+  /** Milliseconds for each address of a host that has several. */
+  private get attemptTimeout(): number {
+    return Math.max(250, Math.ceil(this.route.timeout / 3))
+  }
+
+  private async connectWithBun(host: string, port: number): Promise<void> {
+    const addresses = await resolveWithBun(host)
+    if (this.stage === 'resolve' && !this.isClosed) this.route.passed?.('resolve', {addresses})
+    this.stage = 'connect'
+
+    await tryAddresses(addresses, {
+      connect: async (address) => {
+        if (this.isClosed) throw new ClosedByPeer()
+        await this.use(new BunSocket(address, port, (chunk) => this.take(chunk)), 'connect')
+      },
+      cancel: () => this.disconnect(),
+      timeout: this.attemptTimeout,
+    })
   }
 
   /** Proxies, websockets and TLS load `node:net` anyway. */
   private prefersBun(): boolean {
     const {proxy, server, tls} = this.route
-    return EXECUTABLE === 'bun' && !proxy && !isWebSocket(server) && !tls.required && !tls.first
+    return !proxy && !isWebSocket(server) && !tls.required && !tls.first
   }
 
   private connectWithNode(host: string, port: number): Socket {
-    const {timeout, proxy, server} = this.route
-    const attemptTimeout = Math.max(250, Math.ceil(timeout / 3))
-    const options = {host, port, noDelay: true, autoSelectFamilyAttemptTimeout: attemptTimeout}
+    const {proxy, server} = this.route
+    const options = {host, port, noDelay: true, autoSelectFamilyAttemptTimeout: this.attemptTimeout}
 
     // The libraries for proxies and websockets read from the socket themselves.
     const {connect} = process.getBuiltinModule('node:net')

@@ -1,8 +1,5 @@
 import {encodeAccount, encodeOperator, encodeUser, fmtCreds} from '@nats-io/jwt'
-import {nkeys} from '@nats-io/nats-core'
-import type {KeyPair} from '@nats-io/nkeys'
-
-const {createAccount, createOperator, createUser} = nkeys
+import {createAccount, createOperator, createUser, type KeyPair} from '@nats-io/nkeys'
 
 const UNLIMITED = {
   subs: -1,

@@ -1,4 +1,5 @@
 import type {Integer} from '../../core/base/integers.ts'
+import {readWallClock} from '../../core/base/timer.ts'
 import {ifPermitted, type JetStreamApi} from '../../core/jetstream/api.ts'
 import type {Acknowledger} from '../../core/jetstream/consume/acknowledger.ts'
 import {type StreamConfig, streamInfo} from '../../core/jetstream/streams.ts'
@@ -79,9 +80,7 @@ export class BackupSink implements MessageSink {
 
     const {subject, headers, body, chunk, subjectStart, subjectEnd} = frame
     const rawSubject = chunk.subarray(subjectStart, subjectEnd)
-    const time = toNanoseconds(
-      from?.delivered ?? {time: performance.timeOrigin + performance.now()},
-    )
+    const time = toNanoseconds(from?.delivered ?? {time: readWallClock()})
     try {
       this.writer.addMessage({subject, rawSubject, sequence, time, headers, body})
     } catch (error) {

@@ -1,6 +1,7 @@
 import {followsGoClient} from '../../core/base/compat.ts'
 import type {Integer} from '../../core/base/integers.ts'
 import {toJson} from '../../core/base/json.ts'
+import {readWallClock} from '../../core/base/timer.ts'
 import type {JetStreamApi} from '../../core/jetstream/api.ts'
 import type {Acknowledger} from '../../core/jetstream/consume/acknowledger.ts'
 import type {ConsumerInfo} from '../../core/jetstream/consumers.ts'
@@ -78,9 +79,6 @@ export abstract class Writer implements MessageSink {
 
 export type Parts = PrintedParts & {timestamp?: boolean; deltaTime?: boolean}
 
-/** Milliseconds since the epoch, to the microsecond. */
-const now = () => performance.timeOrigin + performance.now()
-
 /** The body is only valid as long as the frame. */
 export function toMessage(frame: Frame): Message {
   const message: Message = {subject: frame.subject, data: frame.body}
@@ -114,13 +112,13 @@ export function toReceived(frame: Frame, {number, isReply, from}: Details): Rece
   }
 
   if (reply) message.reply = reply
-  return {message, number, isReply, time: now(), reply, acknowledgeTo}
+  return {message, number, isReply, time: readWallClock(), reply, acknowledgeTo}
 }
 
 export abstract class StreamWriter extends Writer {
   protected readonly output: OutputStream
   protected readonly parts: Parts
-  private readonly start = now()
+  private readonly start = readWallClock()
 
   constructor(output: OutputStream, parts: Parts = {}) {
     super()
@@ -130,7 +128,7 @@ export abstract class StreamWriter extends Writer {
 
   /** Milliseconds since the start, or the age of a message of a stream. */
   protected delta({time, place}: Received): number {
-    return Math.max(0, place ? now() - time : time - this.start)
+    return Math.max(0, place ? readWallClock() - time : time - this.start)
   }
 
   override chunk(): void {
