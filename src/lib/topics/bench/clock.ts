@@ -70,13 +70,15 @@ export function alignClock(ms: number): void {
 /** The maximum delay of a Node timer. */
 const COARSE_MS = 2.5
 
+const nextTurn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve))
+
 /** Waits until `time`, accurate to a few microseconds. The last milliseconds are busy waiting. */
 export async function until(time: number, signal: AbortSignal): Promise<void> {
   for (;;) {
     const left = time - clock()
     if (left <= 0 || signal.aborted) return
     if (left > COARSE_MS) await sleep(left - COARSE_MS / 2, signal)
-    else await new Promise((resolve) => setImmediate(resolve))
+    else await nextTurn()
   }
 }
 
@@ -102,6 +104,8 @@ export class Pace {
   private readonly start: number
   private readonly interval: number
   private readonly signal: AbortSignal
+  /** When the latest timer of `roughly` fired. */
+  private woken = -Infinity
 
   /**
    * @param rate messages a second
@@ -118,6 +122,16 @@ export class Pace {
     return this.start + index * this.interval
   }
 
+  /**
+   * When the latency of a message that is sent now starts: when it was due, or when the timer fired
+   * that the idle client was waiting for. Any other delay counts, such as a wait for the server, or
+   * a client that hangs for longer than a timer is late.
+   */
+  latencyStart(index: number): number {
+    const due = this.due(index)
+    return Math.min(Math.max(due, this.woken), due + COARSE_MS)
+  }
+
   /** The number of messages that are due by now. */
   count(): number {
     return Math.max(0, Math.floor((clock() - this.start) / this.interval) + 1)
@@ -128,8 +142,16 @@ export class Pace {
     return until(this.due(index), this.signal)
   }
 
-  /** Waits until a message is due, accurate to milliseconds. */
-  roughly(index: number): Promise<void> {
-    return sleep(this.due(index) - clock(), this.signal)
+  /**
+   * Waits for the next unsent message with a timer, which leaves the processor to the server. The
+   * latencies must then count from `latencyStart`.
+   */
+  async roughly(index: number): Promise<void> {
+    const left = this.due(index) - clock()
+    // A client that is late does not wait, but the answers of the server must be read.
+    if (left <= 0) return nextTurn()
+
+    await sleep(left, this.signal)
+    this.woken = clock()
   }
 }

@@ -1,4 +1,4 @@
-import {describe, expect, test} from 'vitest'
+import {afterEach, describe, expect, test, vi} from 'vitest'
 import {clock, Pace, sleep, until, whenAborted} from '../../../../src/lib/topics/bench/clock.ts'
 import {
   type BenchKindName,
@@ -141,6 +141,39 @@ test('waiting ends when a message is due, or when it is aborted', async () => {
   const far = new Pace(clock() + 1e9, 1, 1, aborted)
   await far.exactly(0)
   await far.roughly(0)
+})
+
+describe('the latency of a message at a rate', () => {
+  afterEach(() => void vi.useRealTimers())
+
+  /** Waits for the first message, which is due after 10 ms, with a timer that is late. */
+  async function waitFor(lateness: number): Promise<Pace> {
+    vi.useFakeTimers({toFake: ['setTimeout', 'performance']})
+    const pace = new Pace(clock(), 100, 1, NEVER)
+    const waiting = pace.roughly(0)
+    vi.advanceTimersByTime(10 + lateness)
+    await waiting
+    return pace
+  }
+
+  test('does not include the delay of the timer of an idle client', async () => {
+    const pace = await waitFor(1)
+    expect(pace.latencyStart(0)).toBe(clock())
+    expect(pace.latencyStart(1)).toBe(pace.due(1))
+  })
+
+  test('includes the time in which the client hangs', async () => {
+    const pace = await waitFor(1000)
+    expect(clock() - pace.latencyStart(0)).toBeGreaterThan(997)
+    expect(clock() - pace.latencyStart(50)).toBeGreaterThan(497)
+  })
+
+  test('includes all the time in which the client was blocked', async () => {
+    const pace = await waitFor(1)
+    vi.advanceTimersByTime(1000)
+    await pace.roughly(1)
+    expect(pace.latencyStart(1)).toBe(pace.due(1))
+  })
 })
 
 test('an abort ends current and later waits', async () => {

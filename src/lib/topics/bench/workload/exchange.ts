@@ -194,7 +194,7 @@ export class Exchange implements Receiver<void> {
     if (due < 1) return
 
     const now = clock()
-    for (let i = from; i < from + due; i++) inFlight.add(pace ? pace.due(i) : now, now)
+    for (let i = from; i < from + due; i++) inFlight.add(pace ? pace.latencyStart(i) : now, now)
     for (let i = from; i < from + due; i += maxWrite) {
       const operations = dialogue.make(share.first + i, Math.min(maxWrite, from + due - i))
       sendNow(client.connection, operations)

@@ -215,9 +215,11 @@ class FastPublisher {
     if (!frame.subject.startsWith(current) || frame.body.length === 0) return
 
     const answer = parseJson(frame.body.toString())
-    if (!isObject(answer)) return
+    if (!isObject(answer) || !this.batch) return
 
-    this.batch?.applyAnswer(answer)
+    this.batch.applyAnswer(answer)
+    // At once: with a rate or --sleep, the sender only wakes up for its next message.
+    this.countStored(this.batch)
     this.wake()
   }
 
@@ -227,7 +229,6 @@ class FastPublisher {
     const {run} = batch
 
     while (!batch.hasEnded && !run.isExpired) {
-      this.countStored(batch)
       if (!this.checkProgress(batch)) break
       if (run.isOver && batch.sent === 0) return 0
 
@@ -236,7 +237,8 @@ class FastPublisher {
       const room = this.countRoom(batch)
       const due = pace ? Math.min(room, pace.count() - next) : room
       if (due < 1 || !client.isConnected) {
-        await (pace && room > 0 ? pace.roughly(next) : this.waitForAnswer())
+        const isEarly = pace && room > 0 && client.isConnected
+        await (isEarly ? pace.roughly(next) : this.waitForAnswer())
         continue
       }
 
@@ -244,7 +246,7 @@ class FastPublisher {
       if (plan.sleep && !run.isOver) await pause(plan.sleep, run.signal)
     }
 
-    this.countStored(batch)
+    this.batch = undefined
     return batch.finish()
   }
 
@@ -327,7 +329,7 @@ class FastPublisher {
     const {frames, reply} = this
     const {run, done, sent} = batch
     const block = this.spare.pop() ?? frames.copy()
-    const since = run.pace ? run.pace.due(done + sent) : clock()
+    const since = run.pace ? run.pace.latencyStart(done + sent) : clock()
     batch.writes.push({upTo: sent + count, since, block})
 
     reply.operation = operation

@@ -168,7 +168,7 @@ export function publishAtomic(options: WorkloadOptions<'batch'>): Workload {
         if (sent === 0) return {outcome: 'again', count: 0}
         count = sent + 1
       } else if (pace && due < 1) {
-        await pace.roughly(done + sent)
+        await pace.exactly(done + sent)
         continue
       }
 

@@ -33,7 +33,7 @@ export function publishOrSubscribe(options: WorkloadOptions<'subject'>): Workloa
   template.vary.push(({body: bodyAt}) => (block, at, index) => {
     const {share, pace} = client.currentRun
     const own = index - share.first
-    const time = pace ? pace.due(own) : clock()
+    const time = pace ? pace.latencyStart(own) : clock()
     writeStamp(block, at + bodyAt, {run, publisher: member.client, index: own, time})
   })
 
@@ -212,7 +212,7 @@ function publisher(
 
       const count = Math.min(frames.perBlock, share.count - sent, due)
       const now = clock()
-      group ??= {count: 0, blocks: [], size: 0, since: pace ? pace.due(sent) : now}
+      group ??= {count: 0, blocks: [], size: 0, since: pace ? pace.latencyStart(sent) : now}
       write(group, share.first + sent, count)
       sent += count
       if (pace || pauseMs || isFull(group, now)) endGroup()
