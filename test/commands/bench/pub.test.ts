@@ -125,6 +125,12 @@ describe('messages', () => {
   })
 })
 
+test('a result names Bun as its runtime only in the executable', async () => {
+  const {result} = await bench(nats, 'pub b.runtime --msgs 1')
+  const isExecutable = Boolean(process.env.NATS_PROGRAM)
+  expect(result.environment.bun).toEqual(isExecutable ? expect.any(String) : undefined)
+})
+
 describe('rates', () => {
   test.each(['--msgs 250 --clients 3', '--duration 1s'])('%s at 500 a second', async (words) => {
     const {run, result} = await bench(nats, `pub b.rate --rate 500 ${words}`)
@@ -135,7 +141,7 @@ describe('rates', () => {
   })
 
   test('a missed rate causes a warning', async () => {
-    const {result, stderr} = await bench(nats, 'pub b.rate --rate 1G --msgs 20000')
+    const {result, stderr} = await bench(nats, 'pub b.rate --rate 1G --msgs 500k --size 16')
     expect(result.warnings.join()).toContain(
       'The target rate of 1,000,000,000 messages per second was not reached',
     )

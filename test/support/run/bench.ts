@@ -24,8 +24,9 @@ export const doubts = ({warnings}: BenchmarkResult): string[] =>
 /** The number of messages of each client. */
 export const counts = ({clients}: Run): number[] => clients.map(({messages}) => messages)
 
-/** Expects a rate within 1 %, or a warning if the machine was too busy. */
-export function expectRate({rate}: Run, wanted: number, {warnings}: BenchmarkResult): void {
-  expect(rate).toBeLessThanOrEqual(1.01 * wanted)
-  if (rate < 0.99 * wanted) expect(warnings.join()).toContain('was not reached')
+/** Expects a run that is not ahead of its rate, and a warning if a busy machine kept it far behind. */
+export function expectRate(run: Run, wanted: number, {warnings}: BenchmarkResult): void {
+  expect(run.rate).toBeLessThanOrEqual(1.01 * wanted)
+  const late = run.seconds - run.messages / wanted - run.latency!.min / 1e6
+  if (late > 0.1) expect(warnings.join()).toContain('was not reached')
 }

@@ -93,6 +93,9 @@ const CPU_BOUND = 0.97
 const SHORT_S = 1
 /** Share of the target rate that counts as reached. */
 const TARGET_SHARE = 0.99
+/** In seconds: how late a timer can be, and the last answer of a healthy run. */
+const TIMER_S = 0.003
+const JITTER_S = 0.02
 
 /** Share of a latency that may be a clock error. */
 const MAX_CLOCK_ERROR = 0.1
@@ -106,6 +109,24 @@ export function spread(values: number[]): Spread {
   return {min: sorted[0]!, median, max: sorted.at(-1)!}
 }
 
+/** The messages of a run, of which each subscriber receives a copy. */
+function countOnce({messages, clients}: Run): number {
+  const subscribers = clients.filter(({role}) => role === 'subscriber')
+  return messages / Math.max(1, subscribers.length)
+}
+
+/**
+ * Whether a run took longer than its messages need at a rate. A run that keeps up still waits for
+ * its last answer, and its time can end just before the next message is due.
+ */
+function isBehind(run: Run, rate: number): boolean {
+  const scheduled = (countOnce(run) + 1) / rate
+  // The shortest latency, because the others grow if the run falls behind.
+  const answer = (run.latency?.min ?? 0) / 1e6
+  const jitter = Math.min(TIMER_S + scheduled, JITTER_S)
+  return run.seconds > scheduled / TARGET_SHARE + answer + jitter
+}
+
 /** Reasons to doubt a result. */
 export function listWarnings(
   plan: BenchmarkPlan,
@@ -115,13 +136,19 @@ export function listWarnings(
   const warnings: string[] = []
   const busy = largest(runs.map(({client_load: load}) => load.utilization))
   const percent = `${Math.round(100 * busy)} %`
-  const slowest = smallest(runs.map(({rate}) => rate))
 
-  if (plan.rate && slowest < TARGET_SHARE * plan.rate) {
+  const {rate, sleep} = plan
+  const behind = rate ? runs.filter((run) => isBehind(run, rate)) : []
+  if (rate && behind.length > 0) {
+    const slowest = smallest(behind.map((run) => countOnce(run) / run.seconds))
     warnings.push(
-      `The target rate of ${number(plan.rate)} messages per second was not reached: ${number(Math.round(slowest))} (client CPU ${percent})`,
+      `The target rate of ${number(rate)} messages per second was not reached: ${number(Math.floor(slowest))} (client CPU ${percent})`,
     )
-  } else if (!plan.rate && busy >= CPU_BOUND && runs.every(({seconds}) => seconds >= SHORT_S)) {
+  }
+
+  // A client that waits for an exact time is busy, but does not limit the rate.
+  const isPaced = rate || sleep
+  if (!isPaced && busy >= CPU_BOUND && runs.every(({seconds}) => seconds >= SHORT_S)) {
     warnings.push(`The benchmark client is CPU-bound (${percent}); try more --clients`)
   }
 

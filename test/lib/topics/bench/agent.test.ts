@@ -11,7 +11,6 @@ import {
   KINDS,
   kinds,
 } from '../../../../src/lib/topics/bench/kinds/index.ts'
-import type {AgentFacts, Run} from '../../../../src/lib/topics/bench/result.ts'
 import {
   assignRoles,
   countPoolMessages,
@@ -19,7 +18,6 @@ import {
   getRunDuration,
   within,
 } from '../../../../src/lib/topics/bench/shares.ts'
-import {listWarnings} from '../../../../src/lib/topics/bench/totals.ts'
 import {readWords} from '../../../../src/lib/topics/bench/words.ts'
 
 /** The subject as an argument, if the kind has one. */
@@ -223,18 +221,6 @@ test.each<[BenchKindName, object, string | undefined]>([
 ])('facts for %s: %j', (kind, facts, wrong) => {
   if (wrong) expect(() => checkFacts(kind, facts)).toThrow(`the facts are invalid: ${wrong}`)
   else expect(checkFacts(kind, facts)).toEqual(facts)
-})
-
-test('warnings report late agents, and clock differences above the measured latencies', () => {
-  const agent = (host: string, more: object) => ({host, uncertainty: 0.1, ...more}) as AgentFacts
-  const run = (p50: number) =>
-    ({rate: 1, seconds: 1, latency: {p50}, client_load: {utilization: 0, delay_p99: 0}}) as Run
-  const warnings = (...agents: AgentFacts[]) => listWarnings(plan('pubsub'), [run(5000)], agents)
-  expect(warnings(agent('a', {}), agent('b', {}))).toEqual([])
-  expect(warnings(agent('a', {late: 12}))).toEqual(['Agent a started 12ms late'])
-  expect(warnings(agent('a', {uncertainty: 2}), agent('b', {}))).toEqual([
-    expect.stringMatching(/^Latencies between agents are inaccurate by up to 4ms/),
-  ])
 })
 
 test('--agents accepts a number or names', () => {

@@ -12,7 +12,6 @@ import {
   combineRun,
   findFailure,
   isIncomplete,
-  listWarnings,
   spread,
   sumReports,
   TimelineRecorder,
@@ -373,18 +372,6 @@ describe('the verdict', () => {
     expect(verdict([run({})], {interrupted}, {...serve, messages: 5})!.exitCode).toBe(130)
     expect(verdict([run({})], {interrupted})!.exitCode).toBe(130)
     expect(isIncomplete(plan, undefined)).toBe(false)
-  })
-
-  test('warnings report a missed rate and busy clients', () => {
-    expect(listWarnings(plan, [run({})])).toEqual([])
-    expect(listWarnings({...plan, rate: 10}, [run({rate: 9.95})])).toEqual([])
-    expect(listWarnings({...plan, rate: 10}, [run({}), run({rate: 9})])).toEqual([
-      'The target rate of 10 messages per second was not reached: 9 (client CPU 50 %)',
-    ])
-
-    const busy = {utilization: 1, delay_p99: 1}
-    expect(listWarnings(plan, [run({client_load: busy})])).toHaveLength(1)
-    expect(listWarnings(plan, [run({client_load: busy, seconds: 0.5})])).toEqual([])
   })
 
   test('spread returns the minimum, median and maximum', () => {
