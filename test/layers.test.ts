@@ -23,7 +23,7 @@ const CORE = [
 /** The only imports between the folders of src/lib/topics. They must not form a cycle. */
 const TOPIC_IMPORTS: {[topic: string]: string[]} = {
   backup: ['stream'],
-  bench: ['consumer', 'kv', 'object', 'service'],
+  bench: ['consumer', 'kv', 'object', 'publish', 'service'],
   browse: ['consumer', 'dead-letters', 'diagnosis', 'kv', 'object', 'server', 'service', 'stream'],
   'dead-letters': ['stream'],
   diagnosis: ['account', 'kv', 'object'],

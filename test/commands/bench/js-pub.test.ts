@@ -1,4 +1,4 @@
-import {describe, expect, onTestFinished, test} from 'vitest'
+import {beforeAll, describe, expect, onTestFinished, test} from 'vitest'
 import {bench, counts, expectRate} from '../../support/run/bench.ts'
 import {testRefusals} from '../../support/run/refusals.ts'
 import {connectTo} from '../../support/servers/client.ts'
@@ -299,7 +299,11 @@ describe('with mappings and limits', async () => {
     jetstream: true,
     config: `
       jetstream {limits {duplicate_window: "30s", max_ack_pending: 50}}
-      mappings {"in.*": "stored.$1"}`,
+      mappings {
+        "in.*": "stored.$1"
+        "read.*": "kept.$1"
+        "split.*": "part.{{partition(3,1)}}.{{wildcard(1)}}"
+      }`,
   })
 
   const client = await connectTo(url)
@@ -322,6 +326,50 @@ describe('with mappings and limits', async () => {
       7,
       'stream OTHER does not store nowhere',
     )
+  })
+
+  describe('behind a partition mapping', () => {
+    const PARTS = [0, 1, 2]
+    const SPLIT = 'split --multisubject --multisubjectmax 20 --msgs 20'
+
+    beforeAll(async () => {
+      for (const i of PARTS) await client.createStream(`PART${i}`, {subjects: [`part.${i}.*`]})
+      await client.createStream('APART', {subjects: ['apart']})
+    })
+
+    test.each(PARTS)('--multisubject accepts the stream of partition %i', async (i) => {
+      const words = `js pub sync ${SPLIT} --stream PART${i}`
+      expect(await nats(`bench ${words} --dry-run`)).toMatchObject({code: 10, stderr: ''})
+      const {run, code} = await bench(nats, words)
+      expect({code, messages: run.messages}).toEqual({code: 0, messages: 20})
+    })
+
+    test.each(['', '--dry-run'])('streams without the messages are refused %s', async (flag) => {
+      await nats.fails(
+        `bench js pub sync ${SPLIT} --stream APART ${flag}`,
+        7,
+        'stream APART does not store split.00',
+      )
+
+      // Its subscribers would miss the messages of the other partitions.
+      await nats.fails(
+        `bench js pubsub ${SPLIT} --stream PART0 ${flag}`,
+        7,
+        'stream PART0 does not store split.',
+      )
+    })
+  })
+
+  test('js pubsub reads mapped subjects, and its dry run delivers nothing', async () => {
+    await client.createStream('KEPT', {subjects: ['kept.*']})
+    const inbox = await client.listen('kept.*')
+    const words = 'js pubsub read --multisubject --multisubjectmax 3 --stream KEPT --msgs 5'
+    expect(await nats(`bench ${words} --dry-run`)).toMatchObject({code: 10, stderr: ''})
+    await nats('publish kept.end end')
+    expect(await inbox.until(1)).toMatchObject([{subject: 'kept.end'}])
+
+    const {run, code} = await bench(nats, words)
+    expect([code, run.messages, run.lost]).toEqual([0, 5, 0])
   })
 
   test('created streams and consumers respect the limits of the server', async () => {

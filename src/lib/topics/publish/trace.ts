@@ -19,6 +19,9 @@ const FIRST_VERSION = '2.11.0'
 const SILENCE_FACTOR = 10
 const MIN_SILENCE_MS = 300
 
+export const canTrace = ({info}: NatsConnection): boolean =>
+  compareVersions(info?.version ?? '', FIRST_VERSION) >= 0
+
 /**
  * Publishes a traced message (ADR-41), and returns the reports of the servers on its route in
  * order. Late reports are missing.
@@ -32,7 +35,7 @@ export async function traceMessage(
   {deliver, timeout}: {deliver: boolean; timeout: number},
 ): Promise<[Hop, ...Hop[]]> {
   const {version = ''} = nc.info ?? {}
-  if (compareVersions(version, FIRST_VERSION) < 0) {
+  if (!canTrace(nc)) {
     throw new CliError(`the server, version ${version}, cannot trace messages: nothing was sent`, {
       hint: `servers from ${FIRST_VERSION} on can: connect to one of those`,
     })

@@ -1,7 +1,5 @@
-import {headers} from '@nats-io/nats-core'
-import {CliError, describeError, ExitCode, NotFoundError} from '../../../core/base/errors.ts'
+import {CliError, ExitCode, NotFoundError} from '../../../core/base/errors.ts'
 import type {Integer} from '../../../core/base/integers.ts'
-import {parsePlainJson} from '../../../core/base/json.ts'
 import {isNotFound, JetStreamApi} from '../../../core/jetstream/api.ts'
 import {purgeStream} from '../../../core/jetstream/loss/requests.ts'
 import {createStream} from '../../../core/jetstream/make-stream.ts'
@@ -17,11 +15,10 @@ import {
   streamInfo,
   streamNames,
 } from '../../../core/jetstream/streams.ts'
-import {matcher} from '../../../core/message/subject.ts'
 import {getSubjectFilter, type SettingsWith} from '../plan.ts'
-import {subjectDigits} from '../subjects.ts'
 import type {SetupContext, WorkloadSetup} from '../workload/workload.ts'
 import type {SetupCheck} from './check-context.ts'
+import {accepts, checkReached, probeByRequest, probeByTrace} from './reach.ts'
 import {
   findFixedSetting,
   isCreatedByBenchmark,
@@ -89,7 +86,7 @@ export async function checkPublishing({api, dryRun, info, ...check}: SetupCheck)
   }
 
   if (create) checkSameStorage(config, wanted)
-  if (config.mirror || !accepts(config, plan)) throw wrongStream(config, plan)
+  await checkReached(config, plan, probeByTrace(api))
   checkBatches(config, batch)
 }
 
@@ -203,27 +200,8 @@ async function checkAccepts(
   plan: SettingsWith<'subject'>,
   api: JetStreamApi,
 ): Promise<StreamInfo> {
-  const {config} = found
-  const isAccepted =
-    !config.mirror && (accepts(config, plan) || (await isReached(config.name, plan, api)))
-  if (!isAccepted) throw wrongStream(config, plan)
+  await checkReached(found.config, plan, probeByRequest(api))
   return found
-}
-
-function wrongStream(
-  {subjects = [], name, mirror}: StreamConfig,
-  plan: SettingsWith<'subject'>,
-): CliError {
-  if (mirror) {
-    return new CliError(`stream ${name} is a mirror, which does not accept published messages`)
-  }
-  return new CliError(
-    `stream ${name} does not store ${getSampleSubject(plan)}; its subjects are ${subjects.join(', ') || 'none'}`,
-    {
-      exitCode: ExitCode.NoResponders,
-      hint: 'publish to one of them, or create another stream with --create --stream NAME',
-    },
-  )
 }
 
 function checkSameStorage(
@@ -239,43 +217,6 @@ function checkSameStorage(
     },
   )
 }
-
-/** "expected stream does not match" */
-const WRONG_STREAM_ERROR = 10060
-
-/**
- * Asks the server whether the messages reach a stream: account mappings, imports and transforms can
- * change subjects. The request expects an impossible sequence, so it is not stored.
- */
-async function isReached(
-  stream: string,
-  plan: SettingsWith<'subject'>,
-  {connection, timeout}: JetStreamApi,
-): Promise<boolean> {
-  const conditions = headers()
-  conditions.set('Nats-Expected-Stream', stream)
-  conditions.set('Nats-Expected-Last-Sequence', String(Number.MAX_SAFE_INTEGER))
-
-  try {
-    const answer = await connection.request(getSampleSubject(plan), '', {
-      headers: conditions,
-      timeout,
-    })
-    const {error} = parsePlainJson(answer.string()) as {error?: {err_code?: number}}
-    return error !== undefined && error.err_code !== WRONG_STREAM_ERROR
-  } catch (error) {
-    if (error instanceof SyntaxError || describeError(error).exitCode === ExitCode.NoResponders) {
-      return false
-    }
-    throw error
-  }
-}
-
-const accepts = ({subjects = []}: StreamConfig, plan: SettingsWith<'subject'>): boolean =>
-  matcher(subjects)(getSampleSubject(plan))
-
-const getSampleSubject = ({subject, subjects}: SettingsWith<'subject'>): string =>
-  subjects === undefined ? subject : `${subject}.${'0'.repeat(subjectDigits(subjects))}`
 
 /** Maximum time to look up streams. It is short, because JetStream may not respond at all. */
 const MAX_WAIT_MS = 500

@@ -8,6 +8,7 @@ import {getSubjectFilter, getSubscriberConsumer, OWN_CONSUMER} from '../plan.ts'
 import type {SetupContext, WorkloadSetup} from '../workload/workload.ts'
 import {createConsumer, createConsumerConfig, removeConsumer} from './own-consumer.ts'
 import {setUpStream} from './publish.ts'
+import {accepts} from './reach.ts'
 
 type Context = SetupContext<'subject' | 'stream'>
 type NamedConsumer = ConsumerConfig & {name: string}
@@ -72,8 +73,9 @@ export function checkSubscribable({config: {name, retention}, state}: StreamInfo
 }
 
 function planConsumers({plan}: Context, {config, state}: StreamInfo): NamedConsumer {
-  // A transform stores the messages under other subjects. Subscribers recognize them by their stamps.
-  const consumer = {filter: config.subject_transform ? [] : [getSubjectFilter(plan)]}
+  // A transform or mapping changes the subjects. Subscribers recognize the messages by their stamps.
+  const isRenamed = config.subject_transform || !accepts(config, plan)
+  const consumer = {filter: isRenamed ? [] : [getSubjectFilter(plan)]}
   const inactive = Math.max(MIN_INACTIVE_MS, 2 * plan.idleTimeout) * 1e6
   return {
     ...createConsumerConfig({...plan, consumer, clients: 1}),
