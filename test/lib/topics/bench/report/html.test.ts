@@ -101,6 +101,29 @@ describe('markup', () => {
     expect(comparison).not.toContain('<li>result 1: own</li>')
   })
 
+  test('says in the headline which rate was asked for', () => {
+    const headline = (result: BenchmarkResult) =>
+      /Messages per second<.*?Bytes per second/s.exec(toHtml(labelled([result])))![0]
+
+    expect(headline(createResult('pub', undefined, {plan: {rate: 1000}}))).toContain(
+      '1,000 messages in 1 s, with --rate 1,000',
+    )
+    expect(headline(measured())).toContain('in 3 runs, with --rate 2,000')
+    expect(headline(createResult('pub'))).not.toContain('--rate')
+  })
+
+  test('names the runtime', () => {
+    const result = createResult('pub')
+    const withNode = toHtml(labelled([result]))
+    expect(withNode).toContain('<dt>Node.js</dt><dd>v20.19.0</dd>')
+    expect(withNode).not.toContain('<dt>Bun</dt>')
+
+    result.environment.bun = '1.3.0'
+    const withBun = toHtml(labelled([result]))
+    expect(withBun).toContain('<dt>Bun</dt><dd>1.3.0</dd>')
+    expect(withBun).not.toContain('Node.js')
+  })
+
   test('escapes values once, and shows invisible characters', () => {
     const text = `<a href="x">'&`
     expect(
