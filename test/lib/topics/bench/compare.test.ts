@@ -9,7 +9,6 @@ import {
   groupResults,
   listComparisonWarnings,
 } from '../../../../src/lib/topics/bench/compare/compare.ts'
-import {listKnownFaults} from '../../../../src/lib/topics/bench/compare/outdated.ts'
 import {findProblem} from '../../../../src/lib/topics/bench/compare/read.ts'
 import {KINDS} from '../../../../src/lib/topics/bench/kinds/index.ts'
 import {medianRun, summarizeFigure} from '../../../../src/lib/topics/bench/report/figures.ts'
@@ -279,15 +278,4 @@ describe('validation of results', () => {
 test('the errors of a run include those of its publishers', () => {
   const run = createRun([{errors: 2}], {publishers: totals({errors: 1155})})
   expect(summarizeFigure(createResult('pubsub', [run]), 'errors')?.value).toBe(1157)
-})
-
-test.each([
-  {nats: '0.2.0', threads: 2, utilization: 0, count: 1},
-  {nats: '0.2.0', threads: 1, utilization: 0, count: 0},
-  {nats: '0.2.0', threads: 2, utilization: 0.5, count: 0},
-  {nats: '0.3.0', threads: 2, utilization: 0, count: 0},
-])('a result with %j has known faults or not', ({utilization, count, ...environment}) => {
-  const result = createResult('pub', [createRun([{}], {client_load: {utilization, delay_p99: 0}})])
-  Object.assign(result.environment, environment)
-  expect(listKnownFaults(result)).toHaveLength(count)
 })

@@ -1,17 +1,91 @@
 import {compareVersions} from '../../../core/base/versions.ts'
+import {kinds} from '../kinds/index.ts'
 import type {BenchmarkResult} from '../result.ts'
+import {countExpectedMessages} from '../shares.ts'
 
-/** Why a result of an earlier version is wrong, as the changelog says. */
-export function listKnownFaults({environment, plan, runs}: BenchmarkResult): string[] {
-  const {nats: version, threads} = environment
-  if (compareVersions(version, '0.3.0') >= 0) return []
+type KnownFault = {
+  /** The first version without the fault. */
+  fixedIn: string
+  applies(result: BenchmarkResult): boolean
+  /** Follows `nats 0.2.0`. */
+  text: string
+}
 
-  const faults: string[] = []
+/** The faults under "Fixed" in CHANGELOG.md that have changed the figures in a result. */
+const KNOWN_FAULTS: KnownFault[] = [
+  {
+    fixedIn: '0.1.0',
+    applies: () => true,
+    text: 'had wrong benchmark results',
+  },
+  {
+    fixedIn: '0.2.0',
+    applies: hasOtherBucket,
+    text: 'ignored --storage and --replicas for an existing bucket',
+  },
+  {
+    fixedIn: '0.3.0',
+    applies: hasThreadsInExecutable,
+    text: 'measured wrong times with several threads in the executable',
+  },
+  {
+    fixedIn: '0.3.0',
+    applies: ({plan}) => plan.kind === 'js pubsub',
+    text: 'could overlook lost messages',
+  },
+  {
+    fixedIn: '0.3.0',
+    applies: ({plan, stream}) => plan.kind === 'js pubsub' && Boolean(stream?.subject_transform),
+    text: 'reported all messages as lost with a subject transform',
+  },
+  {
+    fixedIn: '0.4.0',
+    applies: couldDropAnswers,
+    text: 'dropped what was unanswered 300 ms after --duration',
+  },
+  {
+    fixedIn: '0.4.0',
+    applies: hasTimerInLatency,
+    text: 'counted the delay of its own timer as latency',
+  },
+]
+
+/** Why a result of an earlier version is wrong. */
+export function listKnownFaults(result: BenchmarkResult): string[] {
+  const version = result.environment.nats
+  return KNOWN_FAULTS.filter(({fixedIn}) => compareVersions(version, fixedIn) < 0)
+    .filter(({applies}) => applies(result))
+    .map(({text}) => `nats ${version} ${text}; repeat the benchmark`)
+}
+
+function hasOtherBucket({plan, stream}: BenchmarkResult): boolean {
+  if (kinds[plan.kind].clients.role !== 'putter' || !plan.bucket || !stream) return false
+
+  const {storage = stream.storage, replicas = stream.num_replicas} = plan.bucket
+  return storage !== stream.storage || replicas !== stream.num_replicas
+}
+
+function hasThreadsInExecutable({environment, agents = [], runs}: BenchmarkResult): boolean {
   // These versions do not name their runtime, but only the executable reported no load at all.
   const isExecutable = runs.every(({client_load: load}) => load?.utilization === 0)
-  if (isExecutable && threads > 1) {
-    faults.push(`the executable of nats ${version} measured wrong times with several threads`)
-  }
-  if (plan.kind === 'js pubsub') faults.push(`nats ${version} could overlook lost messages`)
-  return faults.map((fault) => `${fault}; repeat the benchmark`)
+  const machines = [environment, ...agents.map((agent) => agent.environment)]
+  return isExecutable && machines.some(({threads}) => threads > 1)
+}
+
+/** Only kinds with a latency wait for answers, and none is missing if all --msgs are done. */
+function couldDropAnswers({plan, runs}: BenchmarkResult): boolean {
+  if (!plan.duration || !kinds[plan.kind].clients.latencyOf) return false
+
+  const expected = countExpectedMessages(plan) ?? Infinity
+  return runs.some(({messages}) => messages < expected)
+}
+
+function hasTimerInLatency({plan}: BenchmarkResult): boolean {
+  const {kind, rate, sleep, batch} = plan
+  if (kind === 'js pub fast' && sleep) return true
+  if (!rate) return false
+
+  // With one message at a time, these kinds did not use a timer.
+  if (kind === 'js pub async' || kind === 'js pubsub') return batch !== 1
+  return ['pub', 'pubsub', 'js pub atomic', 'js pub fast'].includes(kind)
 }
