@@ -262,11 +262,15 @@ class Lab {
   }
 }
 
+/** Leaves out messages that are only traced, which servers do not deliver. */
 function listPublished(sent: Buffer[]): string[] {
-  const published = Buffer.concat(sent)
+  const operations = Buffer.concat(sent)
     .toString('latin1')
-    .matchAll(/(?:^|\r\n)H?PUB (\S+)/g)
-  return [...published].map(([, subject]) => subject!)
+    .split(/(?:^|\r\n)H?PUB /)
+    .slice(1)
+  return operations
+    .filter((operation) => !operation.includes('\r\nNats-Trace-Only:'))
+    .map((operation) => operation.slice(0, operation.indexOf(' ')))
 }
 
 const login = (url: string, user: string) => url.replace('://', `://${user}:p@`)
@@ -304,10 +308,7 @@ async function findFaults({client, before, runs}: World): Promise<string[]> {
   if (findImpact(last.line) === 'reads') {
     checkPreviews(0)
     for (const {line, requests} of runs) {
-      // The message of `trace` has a header with which servers do not deliver it.
-      const changes = requests.filter(
-        (subject) => !READING.test(subject) && line.command.id !== 'trace',
-      )
+      const changes = requests.filter((subject) => !READING.test(subject))
       if (changes.length > 0) faults.push(`${line.text} sent ${[...new Set(changes)]}`)
     }
 
