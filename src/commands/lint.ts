@@ -59,8 +59,9 @@ export default class Lint extends NatsCommand {
       unchecked,
     } = await lint(await this.jetstream(), () => this.servers(), options)
 
-    this.log(await renderReport(report))
-    for (const warning of shortList([...missing, ...unchecked])) this.warn(`WARNING: ${warning}`)
+    const gaps = [...missing, ...unchecked]
+    this.log(await renderReport(report, gaps.length === 0))
+    for (const warning of shortList(gaps)) this.warn(`WARNING: ${warning}`)
     const {status} = report
     const shouldFail =
       status === 'critical' ? flags['fail-on'] !== 'never' : status === flags['fail-on']

@@ -57,6 +57,13 @@ describe.each(['2.9', '2.10', 'newest'] as const)('server %s', async (version) =
     expect((await app('stream info SAME_COPY')).stderr).toBe('')
   })
 
+  test('lint says that it has not checked a mirror whose origin it cannot read', async () => {
+    await client.createStream('LONE_COPY', {subjects: undefined, mirror: {name: 'LONE'}})
+    const {stdout, stderr} = await app('lint LONE_COPY --check origin')
+    expect(stdout).toContain('the rest was not checked')
+    expect(stderr).toContain('cannot compare mirror LONE_COPY with its origin LONE')
+  })
+
   test('a mirror that is created again is healthy', async () => {
     await createMirrored(client, 'CURED')
     await createAgain(client, 'CURED', 3)

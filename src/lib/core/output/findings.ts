@@ -61,6 +61,15 @@ const MAX_UNCHECKED_SHOWN = 20
 /** A longer block scrolls out of a screen of 24 lines, with the summary and the next prompt. */
 const MAX_BLOCK_LINES = 20
 
+type More = {
+  /** Advice, which the summary does not count. */
+  notes?: Note[]
+  /** Objects that could not be checked. */
+  unchecked?: string[]
+  isComplete?: boolean
+  cause?: Cause
+}
+
 type Block = {label: Text; title: string; lines: string[]}
 
 /**
@@ -68,14 +77,12 @@ type Block = {label: Text; title: string; lines: string[]}
  *
  * @param checks by their names, in the order of the blocks
  * @param scope the objects that were checked: `3 servers, 2 streams`
- * @param more.notes advice, which the summary does not count
- * @param more.unchecked objects that could not be checked
  */
 export async function renderFindings(
   findings: Finding[],
   checks: {[name: string]: CheckText},
   scope: string,
-  {notes = [], unchecked = [], cause}: {notes?: Note[]; unchecked?: string[]; cause?: Cause} = {},
+  {notes = [], unchecked = [], isComplete = unchecked.length === 0, cause}: More = {},
 ) {
   const {red, green, bold} = await styles()
   const explained = new Set(cause?.findings)
@@ -103,14 +110,14 @@ export async function renderFindings(
 
   const isWell =
     findings.length === 0 &&
-    unchecked.length === 0 &&
+    isComplete &&
     !notes.some(({evidence}) => evidence.startsWith(NOT_CHECKED))
   if (isWell) return join([...parts, styled`${green('All is well')}: ${scope}`], '\n')
 
   // A cause counts once, with all that follows from it.
   const criticalCount = number(critical.length + (cause ? 1 : 0))
   const sum = `${criticalCount} critical, ${counted(warnings.length, 'warning')} in ${scope}`
-  return join([...parts, unchecked.length > 0 ? `${sum}; the rest was not checked` : sum], '\n')
+  return join([...parts, isComplete ? sum : `${sum}; the rest was not checked`], '\n')
 }
 
 const toCauseBlock = (label: Text, {title, lines, action}: Cause): Block => ({

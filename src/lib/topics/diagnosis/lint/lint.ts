@@ -210,13 +210,9 @@ function buildReport(
   return {status: findings[0]?.severity ?? 'ok', findings, checks, ...seen}
 }
 
-export function renderReport({
-  findings,
-  checks,
-  streams,
-  consumers,
-  servers,
-}: LintReport): Promise<Text> {
+/** @param isComplete false if warnings say what could not be checked */
+export function renderReport(report: LintReport, isComplete: boolean): Promise<Text> {
+  const {findings, checks, streams, consumers, servers} = report
   const objects =
     servers > 0
       ? [counted(servers, 'server')]
@@ -232,6 +228,7 @@ export function renderReport({
     findings,
     Object.fromEntries(named),
     [...objects, counted(checks.length, 'check')].join(', '),
+    {isComplete},
   )
 }
 

@@ -104,9 +104,14 @@ export async function inspectStreams(
     const orphans = checks.includes('orphans')
       ? await limitTask(() => abandonedChunks(api, info, seen.unchecked))
       : []
-    const origin = checks.includes('origin')
+    const {mirror} = info.config
+    const needsOrigin = mirror && checks.includes('origin')
+    const origin = needsOrigin
       ? (findOrigin(info, items) ?? (await readOrigin(api, info)))
       : undefined
+    if (needsOrigin && !origin) {
+      seen.unchecked.push(`cannot compare mirror ${stream} with its origin ${mirror.name}`)
+    }
     found.push({sample, twins, orphans, origin})
   })
 
