@@ -1,7 +1,7 @@
 import {setMaxListeners} from 'node:events'
 import {monitorEventLoopDelay} from 'node:perf_hooks'
 import {deferred} from '@nats-io/nats-core'
-import {CliError, describeError, type ErrorDescription} from '../../core/base/errors.ts'
+import {CliError, describeError, type ErrorDescription, ExitCode} from '../../core/base/errors.ts'
 import {largest} from '../../core/base/integers.ts'
 import type {Settings} from '../../core/connection/settings.ts'
 import {BenchClient, ClientRun} from './client.ts'
@@ -9,7 +9,14 @@ import {shiftClock, until} from './clock.ts'
 import {type BenchmarkPlan, kinds} from './kinds/index.ts'
 import type {ClientRole, GroupMember, RunTime} from './plan.ts'
 import type {AgentFacts, ClientLoad} from './result.ts'
-import {assignRoles, countPoolMessages, createRunOrder, type RunOrder, within} from './shares.ts'
+import {
+  assignRoles,
+  countPoolMessages,
+  createRunOrder,
+  type RunOrder,
+  splitsMessages,
+  within,
+} from './shares.ts'
 import {type ClientReport, Tally} from './tally.ts'
 import {measureUtilization} from './utilization.ts'
 import {MessagePool, type Workload, type WorkloadFacts} from './workload/workload.ts'
@@ -99,6 +106,20 @@ function describeLatency({kind, way}: BenchmarkPlan, role: ClientRole): string {
   if (way === 'deliver') return 'delivery'
   const {clients, subscribers} = kinds[kind]
   return (role === subscribers?.role ? subscribers : clients).latencyOf ?? ''
+}
+
+/**
+ * A client that waits for its server until the time is up may have no failed or open message.
+ *
+ * @throws CliError if it could not send messages that were due
+ */
+function checkConnected(client: BenchClient, run: ClientRun): void {
+  const {number, share, due, tally, cancelled} = run
+  const isBehind = share.rate !== undefined && tally.sent < due
+  if (client.isConnected || number < 0 || cancelled.aborted || !isBehind) return
+  throw new CliError('the connection was lost before all messages were sent', {
+    exitCode: ExitCode.Partial,
+  })
 }
 
 type RunningClient = {member: GroupMember; client: BenchClient; workload: Workload}
@@ -193,6 +214,7 @@ export class LocalGroup implements ClientGroup {
       // The run may have been cancelled before its start.
       if (!cancelled.aborted) await Promise.race([workload.work(run), client.failed])
       client.run = undefined
+      checkConnected(client, run)
     } catch (error) {
       failure = describeError(error)
       this.events.failed(member.client, failure)
@@ -202,7 +224,12 @@ export class LocalGroup implements ClientGroup {
     if (member.role === 'publisher') this.events.published(member.client, tally.messages)
     const reconnects = client.reconnects - before
     const of = describeLatency(this.options.plan, member.role)
-    return () => ({...tally.report(member, of, reconnects), failure})
+    const sends = splitsMessages(this.options.plan, member.role)
+    return () => ({
+      ...tally.report(member, of, reconnects),
+      ...(sends && tally.balance(run.due)),
+      failure,
+    })
   }
 
   stop(): void {

@@ -20,6 +20,8 @@ import type {Tally} from './tally.ts'
 const CLOSE_MS = 200
 /** How long an interrupted run waits for unfinished work. */
 const SETTLE_MS = 300
+/** With a rate, the last message is due when the time is up. It may be sent this much later. */
+const LAST_MESSAGE_MS = 100
 
 export class ClientRun {
   readonly tally: Tally
@@ -35,6 +37,8 @@ export class ClientRun {
   private readonly end = new AbortController()
   private cancelledAt = Infinity
   private cancelTimer = () => {}
+  private isTimed = false
+  private dueAtEnd: number | undefined
 
   constructor(options: Pick<ClientRun, 'tally' | 'share' | 'number' | 'cancelled' | 'published'>) {
     this.tally = options.tally
@@ -49,9 +53,28 @@ export class ClientRun {
     const {share, tally, signal} = this
     if (share.rate) this.pace = new Pace(start, share.rate, share.phase ?? 1, signal)
     tally.started ||= start
+    signal.addEventListener('abort', () => this.closeSchedule(), {once: true})
     if (duration !== undefined) {
-      this.cancelTimer = after(Math.max(0, start + duration - clock()), () => this.end.abort())
+      const end = start + duration + (share.rate ? LAST_MESSAGE_MS : 0)
+      this.isTimed = true
+      this.cancelTimer = after(Math.max(0, end - clock()), () => this.end.abort())
     }
+  }
+
+  /**
+   * The messages that the client had to send until the run was over, even if it was blocked. A
+   * duration without a rate requires none.
+   */
+  get due(): number {
+    if (this.dueAtEnd !== undefined) return this.dueAtEnd
+
+    const {count} = this.share
+    if (this.pace) return Math.min(count, this.pace.count())
+    return this.isTimed || count === Infinity ? 0 : count
+  }
+
+  private closeSchedule(): void {
+    this.dueAtEnd = this.due
   }
 
   private cancel(): void {
@@ -100,6 +123,7 @@ export class ClientRun {
   /** Ends the measured time, unless the workload ended it after its last message. */
   finish(): void {
     this.cancelTimer()
+    this.closeSchedule()
     this.tally.ended ||= clock()
   }
 }

@@ -17,6 +17,12 @@ export function assignRoles(plan: BenchmarkPlan): ClientRole[] {
 export const getMeasuredClients = (kind: BenchKindName) =>
   kinds[kind].subscribers ?? kinds[kind].clients
 
+/** Whether each client with this role sends its own part of the messages or requests. */
+export function splitsMessages({kind}: BenchmarkPlan, role: ClientRole): boolean {
+  const {clients} = kinds[kind]
+  return clients.share === 'split' && role === clients.role
+}
+
 /** The number of messages that the measured clients handle in a run, if it is known. */
 export function countExpectedMessages({
   kind,
@@ -75,8 +81,8 @@ export function assignShares(plan: BenchmarkPlan, roles: ClientRole[]): Share[] 
   // Only send the messages that are due within the duration.
   const due = rate && duration ? Math.ceil((rate * duration) / 1000) : Infinity
   const total = Math.min(plan.messages ?? Infinity, due)
-  const {clients, subscribers} = kinds[plan.kind]
-  const splits = (role: ClientRole) => clients.share === 'split' && role === clients.role
+  const {subscribers} = kinds[plan.kind]
+  const splits = (role: ClientRole) => splitsMessages(plan, role)
   const sharing = roles.filter(splits).length
   let first = 0
   let place = 0

@@ -36,6 +36,18 @@ export type Totals = {
   duplicates: number
   /** Delivered again by the server. */
   redelivered: number
+  /**
+   * Without repetitions: `messages` + `errors` + `lost` + `unanswered`. Missing for clients that only
+   * receive, and in results of older versions.
+   */
+  sent?: number
+  /** Due by the rate or the number of messages, but never sent. Missing if `sent` is. */
+  not_sent?: number
+  /**
+   * Still open when the run ended; for subscribers, published but not received yet. Missing if not
+   * measured.
+   */
+  unanswered?: number
   /** In microseconds; missing if no latency is measured. */
   latency?: LatencyStats
   /** Why `latency` is missing, for a kind that measures one. */
@@ -81,6 +93,8 @@ export const sharedCounters = (clients: number): SharedArrayBuffer =>
 
 /** Counts the work of one client in one run, also in `cell` of the shared counters. */
 export class Tally {
+  /** Messages that were sent at least once. */
+  sent = 0
   messages = 0
   bytes = 0
   retries = 0
@@ -110,6 +124,11 @@ export class Tally {
     this.counters[this.cell] = this.messages
   }
 
+  /** For clients that send some messages again: the first `count` messages have been sent. */
+  sentUpTo(count: number): void {
+    this.sent = Math.max(this.sent, count)
+  }
+
   /** Progress of the next message, from 0 to 1. */
   reached(part: number): void {
     this.counters[this.cell] = this.messages + Math.min(part, MAX_PARTIAL)
@@ -123,6 +142,16 @@ export class Tally {
     const kind =
       errorMessages.has(message) || errorMessages.size < MAX_ERROR_KINDS ? message : 'other errors'
     errorMessages.set(kind, (errorMessages.get(kind) ?? 0) + count)
+  }
+
+  /** For a client that sends: the parts that make the figures add up to `due` messages. */
+  balance(due: number): Required<Pick<Totals, 'sent' | 'not_sent' | 'unanswered'>> {
+    const {sent, messages, errors, lost} = this
+    return {
+      sent,
+      not_sent: Math.max(0, due - sent),
+      unanswered: Math.max(0, sent - messages - errors - lost),
+    }
   }
 
   report({client, role}: GroupMember, latencyOf: string, reconnects: number): ClientReport {

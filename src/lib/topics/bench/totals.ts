@@ -13,6 +13,12 @@ import type {WorkloadSetup} from './workload/workload.ts'
 
 export const sum = (values: number[]) => values.reduce((total, value) => total + value, 0)
 
+/** Undefined unless all values were measured. */
+export function sumMeasured(values: (number | undefined)[]): number | undefined {
+  const isMeasured = values.length > 0 && values.every((value) => value !== undefined)
+  return isMeasured ? sum(values) : undefined
+}
+
 export function sumReports(reports: ClientReport[]): Totals {
   const working = reports.filter(({messages}) => messages > 0)
   const timed = working.length > 0 ? working : reports
@@ -23,6 +29,8 @@ export function sumReports(reports: ClientReport[]): Totals {
   const bytes = sum(reports.map((report) => report.bytes))
   const of = (name: 'errors' | 'retries' | 'reconnects' | 'lost' | 'duplicates' | 'redelivered') =>
     sum(reports.map((report) => report[name]))
+  const ifMeasured = (name: 'sent' | 'not_sent' | 'unanswered') =>
+    sumMeasured(reports.map((report) => report[name]))
 
   const errors = new Map<string, number>()
   for (const [message, count] of reports.flatMap(({errorMessages}) => errorMessages)) {
@@ -45,6 +53,9 @@ export function sumReports(reports: ClientReport[]): Totals {
     lost: of('lost'),
     duplicates: of('duplicates'),
     redelivered: of('redelivered'),
+    sent: ifMeasured('sent'),
+    not_sent: ifMeasured('not_sent'),
+    unanswered: ifMeasured('unanswered'),
     latency: problem ? undefined : mergeLatencies(reports.map(({latency}) => latency)),
     latency_not_measured: problem,
   }
@@ -66,16 +77,23 @@ export function combineRun(
   const publishers =
     kinds[kind].subscribers && clients.filter((client) => !measured.includes(client))
   const checked = checkDelivery(clients, assignRoles(plan).length, stored)
+  const published = publishers && sumReports(publishers)
+
+  const complete = (report: ClientReport): ClientReport => {
+    const lost = checked?.lostByClient.get(report.client) ?? report.lost
+    if (!published || report.role !== 'subscriber') return {...report, lost}
+    return {...report, lost, unanswered: Math.max(0, published.messages - report.messages - lost)}
+  }
 
   return {
-    ...sumReports(measured),
+    ...sumReports(measured.map(complete)),
     ...checked?.totals,
     wanted_rate: rate,
-    publishers: publishers && sumReports(publishers),
+    publishers: published,
     clients: clients.map((report): ClientResult => {
       const client = report.client + 1
-      const lost = checked?.lostByClient.get(report.client) ?? report.lost
-      return {client, role: report.role, agent: hosts.get(client), ...sumReports([report]), lost}
+      const totals = sumReports([complete(report)])
+      return {client, role: report.role, agent: hosts.get(client), ...totals}
     }),
     client_load: worstLoad(reports.map(({load}) => load)),
   }
@@ -83,7 +101,7 @@ export function combineRun(
 
 /** False if the kind cannot detect loss, or a run ended before it was known that there is none. */
 export function isLossMeasured({plan, runs}: Pick<BenchmarkResult, 'plan' | 'runs'>): boolean {
-  const isConclusive = runs.every(({delivery}) => delivery?.conclusive ?? true)
+  const isConclusive = runs.every(({delivery, unanswered}) => delivery?.conclusive ?? !unanswered)
   return measuresLoss(plan) && (isConclusive || runs.some(({lost}) => lost > 0))
 }
 
@@ -212,26 +230,32 @@ function explainFailure(
     return isPartial ? {...ending.failed, exitCode: ExitCode.Partial} : ending.failed
   }
 
+  // Messages that a publisher of `pubsub` could not send are not lost, but they are errors.
+  const parts = runs.flatMap((run) => [run, ...(run.publishers ? [run.publishers] : [])])
+  const open = sum(parts.map((part) => part.unanswered ?? 0))
+  const unanswered = open > 0 ? [`${counted(open, 'message')} unanswered`] : []
+
   if (ending?.idle) {
     const expected = countExpectedMessages(plan)
     const of = expected ? ` of ${number(expected)}` : ''
+    const message = `nothing happened for ${ending.idle} after ${number(done)}${of} messages`
+    const cause = open > 0 ? 'the server or service responds' : 'there are --msgs messages'
     return {
-      message: `nothing happened for ${ending.idle} after ${number(done)}${of} messages`,
+      message: [message, ...unanswered].join('; '),
       exitCode: ExitCode.Timeout,
       hint: runs.some(({delivery}) => delivery)
         ? 'check that the stream has a leader, or increase --idle-timeout'
-        : 'check that there are --msgs messages, or increase --idle-timeout',
+        : `check that ${cause}, or increase --idle-timeout`,
     }
   }
 
-  // Messages that a publisher of `pubsub` could not send are not lost, but they are errors.
-  const parts = runs.flatMap((run) => [run, ...(run.publishers ? [run.publishers] : [])])
   const errors = sum(parts.map((part) => part.errors))
   const [worst] = parts.flatMap((part) => part.error_messages)
   const missing = sum(runs.map((run) => (run.delivery ? 0 : run.lost)))
   const faults = [
     ...(errors > 0 ? [`${counted(errors, 'message')} failed: ${worst!.message}`] : []),
     ...(missing > 0 ? [`${counted(missing, 'message')} lost`] : []),
+    ...unanswered,
   ]
   return faults.length > 0 ? {message: faults.join('; '), exitCode: ExitCode.Partial} : undefined
 }

@@ -198,6 +198,8 @@ type Verdict = 'better' | 'worse' | 'same' | 'different' | 'unknown'
 type Difference = {first: number; value: number; ratio?: number; verdict: Verdict}
 
 const COMPARED = ['rate', 'p50', 'p99', 'p999', 'lost', 'errors'] as const satisfies FigureName[]
+/** The table has these only if a result has some. */
+const RARE_FAULTS: FigureName[] = ['not_sent', 'unanswered']
 
 /** Returns undefined if one of the results does not have the figure. */
 export function computeDifference(
@@ -256,7 +258,9 @@ export const toComparisonJson = (groups: ResultGroup[]) =>
       differences:
         i === 0
           ? undefined
-          : byName(COMPARED, (name) => getJsonDifference(entries[0].result, result, name)),
+          : byName([...COMPARED, ...RARE_FAULTS], (name) =>
+              getJsonDifference(entries[0].result, result, name),
+            ),
     })),
   }))
 
@@ -292,13 +296,16 @@ export function renderGroup({title, entries}: ResultGroup): Text {
   const figures = COMPARED.filter((name) =>
     entries.some(({result}) => isUnmeasured(result, name) || summarizeFigure(result, name)),
   )
+  const faults = RARE_FAULTS.filter((name) =>
+    entries.some(({result}) => summarizeFigure(result, name)?.value),
+  )
   const head = ['Figure', first.label, ...others.flatMap(({label}) => [label, 'Ratio'])]
   const cell = (name: FigureName, {result}: Entry) =>
-    isUnmeasured(result, name)
+    isUnmeasured(result, name) || (faults.includes(name) && !summarizeFigure(result, name))
       ? NOT_MEASURED
       : formatAmount(name, summarizeFigure(result, name)?.value)
 
-  const rows = figures.map((name) => [
+  const rows = [...figures, ...faults].map((name) => [
     name === 'rate' ? 'Rate' : figure(name).head,
     cell(name, first),
     ...others.flatMap((entry) => [

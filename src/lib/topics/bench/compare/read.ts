@@ -124,6 +124,7 @@ const totals = {
     'reconnects',
   ),
   ...numbers(count, 'lost', 'duplicates', 'redelivered'),
+  ...numbers(optional(count), 'sent', 'not_sent', 'unanswered'),
   error_messages: list(object({message: text, count})),
   latency: optional(
     object({

@@ -2,7 +2,7 @@ import {bytes, number} from '../../../core/output/human.ts'
 import {findLongestPause} from '../delivery/pauses.ts'
 import type {BenchmarkResult, Run} from '../result.ts'
 import {decodeHistogram, type LatencyStats, type Totals} from '../tally.ts'
-import {isLossMeasured, spread} from '../totals.ts'
+import {isLossMeasured, spread, sumMeasured} from '../totals.ts'
 
 /** Messages per second without the unit: `1,204,529`, `0.48`. */
 export const rate = (perSecond: number): string =>
@@ -59,10 +59,23 @@ const time = (
   over?: 'min' | 'max',
 ): Definition => ({head, unit: 'latency', more: 'worse', of: (run) => run.latency?.[name], over})
 
-const fault = (
-  head: string,
-  name: 'errors' | 'lost' | 'duplicates' | 'redelivered' | 'retries' | 'reconnects',
-): Definition => ({head, unit: 'count', more: 'worse', of: (run) => run[name], over: 'sum'})
+type FaultName =
+  | 'errors'
+  | 'lost'
+  | 'not_sent'
+  | 'unanswered'
+  | 'duplicates'
+  | 'redelivered'
+  | 'retries'
+  | 'reconnects'
+
+const fault = (head: string, name: FaultName): Definition => ({
+  head,
+  unit: 'count',
+  more: 'worse',
+  of: (run) => run[name],
+  over: 'sum',
+})
 
 /** The totals of a run with subscribers leave out what happened to its publishers. */
 const faultOfAll = (head: string, name: 'errors' | 'retries' | 'reconnects'): Definition => ({
@@ -94,9 +107,18 @@ export const FIGURES = {
   rate: {head: 'Messages/s', unit: 'rate', more: 'better', of: (run) => run.rate},
   byte_rate: {head: 'Bytes/s', unit: 'byte_rate', more: 'better', of: (run) => run.byte_rate},
   messages: {head: 'Messages', unit: 'count', of: (run) => run.messages},
+  sent: {head: 'Sent', unit: 'count', of: (run) => (run.publishers ?? run).sent},
   seconds: {head: 'Seconds', unit: 'seconds', of: (run) => run.seconds},
   errors: faultOfAll('Errors', 'errors'),
   lost: fault('Lost', 'lost'),
+  not_sent: {
+    ...fault('Not Sent', 'not_sent'),
+    of: (run) => (run.publishers ?? run).not_sent,
+  },
+  unanswered: {
+    ...fault('Unanswered', 'unanswered'),
+    of: (run) => sumMeasured([run.unanswered, run.publishers ? run.publishers.unanswered : 0]),
+  },
   duplicates: fault('Duplicates', 'duplicates'),
   redelivered: fault('Redelivered', 'redelivered'),
   retries: faultOfAll('Retries', 'retries'),

@@ -152,11 +152,15 @@ const SENDING: ClientRole[] = ['publisher', 'requester', 'putter']
 /**
  * Renders the figures of each client and run, with the columns of the Go client: senders are P0, P1
  * and so on, receivers S0, S1 and so on. Each run ends with a row `total`; for `pubsub`, a row
- * `publishers` precedes it. The last column, `Lost`, is not one of the Go client.
+ * `publishers` precedes it. `Lost` is not a column of the Go client. Further faults follow it, only if
+ * there are any.
  */
 export function toCsv(results: BenchmarkResult[]): string {
   const hasLatency = results.some(({runs}) =>
     runs.some((run) => [run, ...run.clients].some(({latency}) => latency)),
+  )
+  const hasFaults = results.some(({runs}) =>
+    runs.some((run) => run.clients.some((client) => listFaults(client).some(Boolean))),
   )
   const row = (
     id: string,
@@ -184,13 +188,17 @@ export function toCsv(results: BenchmarkResult[]): string {
       return listRows(run).map(([client, totals]) => [
         ...row(runId, client, totals),
         isUnmeasured(result, 'lost') ? NOT_MEASURED : totals.lost,
+        ...(hasFaults ? listFaults(totals).map((count) => count ?? '') : []),
       ])
     }),
   )
 
   const heads = Object.keys(LATENCIES).map((name) => `${name}LatencyMicroSecs`)
-  return renderCsv([...COLUMNS, ...(hasLatency ? heads : []), 'Lost'], rows)
+  const faults = hasFaults ? ['Errors', 'NotSent', 'Unanswered'] : []
+  return renderCsv([...COLUMNS, ...(hasLatency ? heads : []), 'Lost', ...faults], rows)
 }
+
+const listFaults = (totals: Totals) => [totals.errors, totals.not_sent, totals.unanswered]
 
 function listRows(run: Run): [client: string, totals: Totals][] {
   const count = {P: 0, S: 0}

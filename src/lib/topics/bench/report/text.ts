@@ -26,6 +26,8 @@ import {
 } from './figures.ts'
 
 const MAX_ERRORS = 5
+/** Hides the faults that the delivery check of `js pubsub` shows in its own rows. */
+const IN_DELIVERY = {lost: 0, unanswered: 0, duplicates: 0, redelivered: 0}
 
 /**
  * Renders a result: the lines of the Go client, faults, and the distribution of latencies. With
@@ -48,7 +50,7 @@ export function renderResult(result: BenchmarkResult): Text {
     // The first group sends the messages, so the target rate applies to it.
     const rows = [
       ...(i === 0 ? targetRows(result.plan, run, totals) : []),
-      ...faultRows(isShownBelow ? {...totals, lost: 0, duplicates: 0, redelivered: 0} : totals),
+      ...faultRows(isShownBelow ? {...totals, ...IN_DELIVERY} : totals),
     ]
     if (rows.length > 0) parts.push(`${renderRecord(title, [{rows}])}\n`)
   }
@@ -71,8 +73,9 @@ function targetRows(plan: BenchmarkPlan, run: Run, {rate: achieved}: Totals): Ro
   ])
 }
 
+const unlessZero = (value = 0) => (value > 0 ? number(value) : undefined)
+
 function faultRows({error_messages: errors, ...totals}: Totals): Row[] {
-  const count = (value: number) => (value > 0 ? number(value) : undefined)
   const messages = errors
     .slice(0, MAX_ERRORS)
     .map(({message, count}) => `${number(count)} x ${message}`)
@@ -80,11 +83,13 @@ function faultRows({error_messages: errors, ...totals}: Totals): Row[] {
   if (more > 0) messages.push(`and ${counted(more, 'other message')}`)
 
   return known([
-    ['Lost', count(totals.lost)],
-    ['Duplicates', count(totals.duplicates)],
-    ['Redelivered', count(totals.redelivered)],
-    ['Retries', count(totals.retries)],
-    ['Reconnects', count(totals.reconnects)],
+    ['Not Sent', unlessZero(totals.not_sent)],
+    ['Unanswered', unlessZero(totals.unanswered)],
+    ['Lost', unlessZero(totals.lost)],
+    ['Duplicates', unlessZero(totals.duplicates)],
+    ['Redelivered', unlessZero(totals.redelivered)],
+    ['Retries', unlessZero(totals.retries)],
+    ['Reconnects', unlessZero(totals.reconnects)],
     ['Errors', totals.errors > 0 ? [number(totals.errors), ...messages] : undefined],
   ])
 }
@@ -98,6 +103,8 @@ function renderRuns(result: BenchmarkResult): Text {
     'p999',
     'errors',
     'lost',
+    'not_sent',
+    'unanswered',
     'ack_pause',
     'delivery_pause',
   ])
@@ -203,7 +210,7 @@ function formatSpread(values: number[]): string {
 
 /** The latency between two servers, like in the Go client. */
 function renderBetween({plan, server, receiver = server, runs: [run]}: BenchmarkResult): Text {
-  const {latency, messages, rate, lost} = run!
+  const {latency, messages, rate, lost, not_sent: notSent, unanswered} = run!
   const labelServer = ({name, url}: BenchServerFacts) => name || url
   const rows: Row[] = [
     ['Pub Server RTT', duration(server.rtt)],
@@ -212,7 +219,9 @@ function renderBetween({plan, server, receiver = server, runs: [run]}: Benchmark
     ['Target Msgs/Sec', number(plan.rate!)],
     ['Actual Msgs/Sec', number(Math.round(rate))],
     ['Messages', number(messages)],
-    ['Lost', lost > 0 ? number(lost) : undefined],
+    ['Not Sent', unlessZero(notSent)],
+    ['Unanswered', unlessZero(unanswered)],
+    ['Lost', unlessZero(lost)],
     ['Minimum Latency', latency && latencyText(latency.min)],
     ['Median Latency', latency && latencyText(latency.p50)],
     ['Maximum Latency', latency && latencyText(latency.max)],

@@ -149,7 +149,7 @@ export function putObjects(options: WorkloadOptions<'bucket'>): Workload {
   // The command has announced the objects of others that are replaced. Threads and agents only get
   // the plan.
   const announcement = Announcement.forOwnData(toStreamName(OBJECT, bucketName))
-  return forObjects(options, createKeyChooser(options), async ({signal, tally}, name) => {
+  return forObjects(options, createKeyChooser(options), async ({cancelled, tally}, name) => {
     const before = await findStored(client.api, bucketName, name)
     await putObject(
       client.api,
@@ -157,7 +157,7 @@ export function putObjects(options: WorkloadOptions<'bucket'>): Workload {
       {bucket: bucketName, name, chunkSize, before},
       {
         announcement,
-        signal,
+        signal: cancelled,
         progress: (stored) => tally.reached(stored / size),
         warn(text) {
           tally.retries++
@@ -176,18 +176,18 @@ export function getObjects(options: WorkloadOptions<'bucket'>): Workload {
   return forObjects(
     options,
     createKeyChooser(options, facts.values),
-    async ({signal, tally}, name) => {
+    async ({cancelled, tally}, name) => {
       const stored = await findMeta(client.api, plan.bucket.name, name)
       const size = Number(stored.meta.size)
       const progress = (read: number) => tally.reached(size > 0 ? read / size : 0)
-      await readObject(client.api, stored, sink, {}, {signal, warn, progress})
+      await readObject(client.api, stored, sink, {}, {signal: cancelled, warn, progress})
       return size
     },
   )
 }
 
 /**
- * Transfers objects, one at a time.
+ * Transfers objects, one at a time. The last one is completed after the time is up.
  *
  * @param transfer returns the size of the object
  */
@@ -215,12 +215,13 @@ function forObjects(
       const {share, tally} = run
       for (let i = 0; i < share.count && !run.isOver; i++) {
         const since = clock()
+        tally.sent++
         try {
           const bytes = await transferWithRetries(run, String(keyOf(share.first + i)))
           tally.latencies.record(clock() - since)
           tally.did(1, bytes)
         } catch (error) {
-          if (run.isOver) break
+          if (run.cancelled.aborted) break
           const isMissing =
             error instanceof NotFoundError && error.message.startsWith('object not found')
           tally.failed(1, isMissing ? new Error('object not found') : error)

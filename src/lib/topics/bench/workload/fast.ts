@@ -197,7 +197,7 @@ class FastPublisher {
       if (finished > 0) {
         since = clock()
       } else if (clock() - since > getMaxWait(this.plan)) {
-        run.tally.failed(run.share.count - done, new Error('the stream does not respond'))
+        run.tally.failed(run.tally.sent - done, new Error('the stream does not respond'))
         return
       }
     }
@@ -333,5 +333,6 @@ class FastPublisher {
     reply.operation = operation
     this.client.send(frames.fill(block, reply.begin + sent, count))
     batch.sent += count
+    run.tally.sentUpTo(done + batch.sent)
   }
 }

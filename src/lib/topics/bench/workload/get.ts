@@ -144,6 +144,7 @@ export function getInBatches({plan, client, facts}: WorkloadOptions<'stream' | '
     },
     chunk() {
       answeredAt = clock()
+      client.run?.tally.reached(messages / plan.batch)
     },
   })
 
@@ -157,6 +158,9 @@ export function getInBatches({plan, client, facts}: WorkloadOptions<'stream' | '
     messages = 0
     bytes = 0
     answeredAt = clock()
+
+    const {tally} = client.currentRun
+    tally.sent = tally.messages + batch
 
     return new Promise((resolve) => {
       end = resolve
@@ -182,6 +186,8 @@ export function getInBatches({plan, client, facts}: WorkloadOptions<'stream' | '
 
       next = how.next
       tally.did(messages, bytes)
+      // A batch can have fewer messages than were requested.
+      tally.sent = tally.messages
       if (messages > 0) tally.latencies.record(clock() - since)
 
       if (how.left === 0 && tally.messages < share.count) {
@@ -205,7 +211,7 @@ export function getInBatches({plan, client, facts}: WorkloadOptions<'stream' | '
         reconnects = client.reconnects
       }
 
-      run.signal.addEventListener('abort', () => end('again'), {once: true})
+      run.cancelled.addEventListener('abort', () => end('again'), {once: true})
       if (available > 0) await withPeriodicCheck(check, getAll(run))
     },
   }

@@ -123,7 +123,7 @@ export function publishAtomic(options: WorkloadOptions<'batch'>): Workload {
     run: ClientRun,
     done: number,
   ): Promise<{outcome: BatchOutcome; count: number}> {
-    const {share, pace} = run
+    const {share, pace, tally} = run
     const {reconnects} = client
     batch++
     begin = share.first + done
@@ -158,6 +158,7 @@ export function publishAtomic(options: WorkloadOptions<'batch'>): Workload {
     const write = (frames: Frames, some: number) => {
       client.send(frames.make(begin + sent, some))
       sent += some
+      tally.sentUpTo(done + sent)
       unconfirmed += some * frames.size
       sentAt = clock()
     }
@@ -179,6 +180,7 @@ export function publishAtomic(options: WorkloadOptions<'batch'>): Workload {
       if (unconfirmed < MAX_UNCONFIRMED_BYTES) continue
       unconfirmed = 0
       await run.settle(connection.flush())
+      tally.reached(sent / count)
     }
 
     await decision
@@ -211,6 +213,7 @@ export function publishAtomic(options: WorkloadOptions<'batch'>): Workload {
         const late = new Error(
           `the batch was not acknowledged within ${goDuration(getMaxWait(plan))}`,
         )
+        tally.sentUpTo(done + count)
         tally.failed(count, outcome instanceof Error ? outcome : late)
         return count
       }

@@ -4,7 +4,7 @@ import {goDuration} from '../../../core/output/human.ts'
 import {sendNow} from '../../../core/wire/connection.ts'
 import type {Frame} from '../../../core/wire/scanner.ts'
 import {BenchClient, type ClientRun} from '../client.ts'
-import {clock, pause, sleep, whenAborted} from '../clock.ts'
+import {clock, pause, whenAborted} from '../clock.ts'
 import {Exchange, type ReplyVerdict} from './exchange.ts'
 import {
   checkSize,
@@ -219,8 +219,9 @@ async function measureDelivery(
     }
   }
 
+  /** Messages that are due without a connection are lost, as they would be for an application. */
   async function send(current: ClientRun): Promise<void> {
-    const {share, pace, tally, cancelled} = current
+    const {share, pace, tally} = current
     const isCurrent = () => client.run === current && !connection.isClosed()
     while (sent < share.count && !current.isOver && isCurrent()) {
       await pace!.exactly(sent)
@@ -228,7 +229,9 @@ async function measureDelivery(
       const count = Math.min(pace!.count() - sent, share.count - sent, frames.perBlock)
       if (count < 1) continue
       if (client.isConnected) client.send(frames.make(share.first + sent, count))
+      else tally.lost += count
       sent += count
+      tally.sent = sent
     }
 
     // Messages arrive before the PONG, or were lost with the connection.
@@ -241,11 +244,18 @@ async function measureDelivery(
       await client.whenConnected()
     }
 
+    if (receiver?.isConnected && received.count < sent) {
+      await receiver.connection.flush().catch(() => {})
+    }
+
     const confirmed = clock()
     const isQuiet = () => clock() - Math.max(confirmed, tally.ended) > LOSS_TIMEOUT_MS
     while (receiver && received.count < sent && isCurrent() && !isQuiet()) {
-      await sleep(CHECK_INTERVAL_MS, cancelled)
+      await delay(CHECK_INTERVAL_MS)
     }
+
+    // What an interrupted run has stopped waiting for may still arrive.
+    if (isCurrent()) tally.lost = sent - received.count
   }
 
   if (receiver) await untilReached(receiver)
@@ -256,10 +266,7 @@ async function measureDelivery(
       now = 0
       received = new ReceivedNumbers()
     },
-    async work(current) {
-      await current.settle(send(current))
-      current.tally.lost = sent - received.count
-    },
+    work: (current) => current.settle(send(current)),
     close: async () => receiver?.close(),
   }
 }

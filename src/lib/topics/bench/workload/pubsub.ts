@@ -1,7 +1,9 @@
 import {setImmediate as nextTurn} from 'node:timers/promises'
+import {delay} from '../../../core/base/timer.ts'
+import {getLink} from '../../../core/wire/link.ts'
 import type {Frame} from '../../../core/wire/scanner.ts'
 import type {BenchClient, ClientRun} from '../client.ts'
-import {clock, pause, sleep, whenAborted} from '../clock.ts'
+import {clock, pause, whenAborted} from '../clock.ts'
 import {type BenchmarkSettings, getSubjectFilter} from '../plan.ts'
 import {
   createFrames,
@@ -92,11 +94,12 @@ function checkingSubscriber({plan, client, id}: WorkloadOptions<'subject'>): Wor
 
   /** Waits for messages that are still on their way, when the publishers are done. */
   async function waitForRest(current: ClientRun): Promise<void> {
-    const {cancelled} = current
     published = await current.published
+    // On a slow link, the messages that the server has for this client arrive before the PONG.
+    if (missing() > 0 && client.isConnected) await client.connection.flush().catch(() => {})
     last = Math.max(last, clock())
-    while (missing() > 0 && clock() - last < LOSS_TIMEOUT_MS && !cancelled.aborted) {
-      await sleep(20, cancelled)
+    while (missing() > 0 && clock() - last < LOSS_TIMEOUT_MS && !current.isExpired) {
+      await delay(20)
     }
   }
 
@@ -111,8 +114,8 @@ function checkingSubscriber({plan, client, id}: WorkloadOptions<'subject'>): Wor
       published = undefined
     },
     async work(current) {
-      await Promise.race([current.completed, waitForRest(current), whenAborted(current.cancelled)])
-      current.tally.lost = missing()
+      await current.settle(Promise.race([current.completed, waitForRest(current)]))
+      if (!current.cancelled.aborted) current.tally.lost = missing()
     },
   }
 }
@@ -146,8 +149,12 @@ function chooseMaxBlock({sleep, rate, messages}: BenchmarkSettings): number | un
   return rate ? Math.ceil((rate * GROUP_MS) / 1000) : messages
 }
 
-const isFull = (group: Group, now: number): boolean =>
-  group.size >= GROUP_BYTES || now - group.since >= GROUP_MS
+/** On a slow link, full groups would take much longer than the run, and show no progress. */
+const chooseGroupBytes = ({connection}: BenchClient): number =>
+  Math.min(GROUP_BYTES, getLink(connection).sendWindow / WINDOW)
+
+const isFull = (group: Group, bytes: number, now: number): boolean =>
+  group.size >= bytes || now - group.since >= GROUP_MS
 
 /**
  * Publishes groups of blocks. The PONG after a group confirms that the server has received it. The
@@ -210,12 +217,15 @@ function publisher(
         continue
       }
 
-      const count = Math.min(frames.perBlock, share.count - sent, due)
+      const groupBytes = chooseGroupBytes(client)
+      const room = Math.min(frames.perBlock, Math.ceil(groupBytes / frames.size))
+      const count = Math.min(room, share.count - sent, due)
       const now = clock()
       group ??= {count: 0, blocks: [], size: 0, since: pace ? pace.due(sent) : now}
       write(group, share.first + sent, count)
       sent += count
-      if (pace || pauseMs || isFull(group, now)) endGroup()
+      run.tally.sent = sent
+      if (pace || pauseMs || isFull(group, groupBytes, now)) endGroup()
 
       if (unconfirmed.length >= window) {
         await run.settle(unconfirmed.shift()!)

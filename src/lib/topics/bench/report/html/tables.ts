@@ -25,6 +25,8 @@ const PERCENTILES = [50, 75, 90, 95, 99, 99.9, 99.99, 99.999]
 const FAULTS: FigureName[] = [
   'errors',
   'lost',
+  'unanswered',
+  'not_sent',
   'duplicates',
   'redelivered',
   'out_of_order',
@@ -34,7 +36,7 @@ const FAULTS: FigureName[] = [
 ]
 const COLUMNS: FigureName[] = [
   ...(['rate', 'byte_rate', 'p50', 'p90', 'p99', 'p999', 'max'] as const),
-  ...(['errors', 'lost', 'duplicates', 'redelivered'] as const),
+  ...(['errors', 'lost', 'not_sent', 'unanswered', 'duplicates', 'redelivered'] as const),
   ...(['out_of_order', 'unknown', 'ack_pause', 'delivery_pause'] as const),
 ]
 const CLIENT_COLUMNS: FigureName[] = [
@@ -47,6 +49,8 @@ const CLIENT_COLUMNS: FigureName[] = [
     'p99',
     'errors',
     'lost',
+    'not_sent',
+    'unanswered',
     'duplicates',
   ] as const),
 ]
