@@ -36,7 +36,7 @@ const LARGE = [
   'test/{conservation,examples,hostile,scenarios}/*.test.ts',
   'test/commands/{decode-limits,events-system,incomplete}.test.ts',
   'test/commands/{publish-faults,publish-frozen,subscribe-stream-faults}.test.ts',
-  'test/commands/bench/{agent,calibration,faults,js-pubsub,read-faults}.test.ts',
+  'test/commands/bench/{agent,calibration,faults,js-pubsub,read-faults,sums}.test.ts',
   'test/commands/hints/offline.test.ts',
   'test/commands/kv/{bulk,failover,leader}.test.ts',
   'test/commands/object/cluster.test.ts',

@@ -1,6 +1,7 @@
 import {type NatsConnection, nuid} from '@nats-io/nats-core'
 import {type CliError, describeError, NotFoundError} from '../../core/base/errors.ts'
 import {largest} from '../../core/base/integers.ts'
+import {within} from '../../core/base/timer.ts'
 import type {Settings} from '../../core/connection/settings.ts'
 import type {JetStreamApi} from '../../core/jetstream/api.ts'
 import type {Announcement} from '../../core/jetstream/loss/announcement.ts'
@@ -47,6 +48,8 @@ const LEAD_MS = 50
 const LEAD_HERE_MS = 2
 const CHECK_INTERVAL_MS = 50
 const REPAIR_INTERVAL_MS = 250
+/** How long the result of a stopped benchmark waits for the server, whatever --timeout is. */
+const STOPPED_MS = 5000
 /**
  * A subscriber waits this many times longer for its first message: the publisher is started
  * separately.
@@ -170,6 +173,7 @@ class Bench {
   readonly id = nuid.next()
   groups: ClientGroup[] = []
   ending: EarlyEnd | undefined
+  private stoppedAt: number | undefined
   private readonly words: string[]
   private readonly host: Host
   private readonly setup: WorkloadSetup
@@ -310,7 +314,7 @@ class Bench {
 
     timeline.sample(clock() - start, countDone())
     signal.removeEventListener('abort', interrupt)
-    await repairing
+    await this.finishesInTime(repairing)
     return timeline.timeline
   }
 
@@ -354,11 +358,24 @@ class Bench {
   private stop(ending: EarlyEnd): void {
     if (this.ending) return
     this.ending = ending
+    this.stoppedAt = clock()
     for (const group of this.groups) group.stop()
+  }
+
+  /** Waits for work on the server. A stopped benchmark needs its result even if that fails. */
+  private async finishesInTime(work: Promise<void>): Promise<boolean> {
+    const finished = work.then(() => true)
+    if (this.stoppedAt === undefined) return finished
+
+    const left = Math.max(0, this.stoppedAt + STOPPED_MS - clock())
+    return (await within(left, finished).catch(() => false)) ?? false
   }
 
   async close(): Promise<void> {
     await Promise.all(this.groups.map((group) => group.close()))
-    await this.setup.close?.()
+    const closing = this.setup.close?.()
+    if (closing && !(await this.finishesInTime(closing))) {
+      this.host.warn('The consumers of the benchmark may be left on the server')
+    }
   }
 }
