@@ -195,11 +195,11 @@ export class Exchange implements Receiver<void> {
 
     const now = clock()
     for (let i = from; i < from + due; i++) inFlight.add(pace ? pace.due(i) : now, now)
-    run.tally.sent = inFlight.next
     for (let i = from; i < from + due; i += maxWrite) {
       const operations = dialogue.make(share.first + i, Math.min(maxWrite, from + due - i))
       sendNow(client.connection, operations)
     }
+    run.tally.sent = inFlight.next
   }
 
   message(frame: Frame): void {
