@@ -92,8 +92,9 @@ const setups: Setup[] = []
 for (const kind of Object.keys(SENDERS)) setups.push(await setUp(kind))
 
 /** Tries all kinds at the same time, because they mostly wait. */
-const forEachKind = (check: (trial: Trial) => Promise<void>) =>
-  Promise.all(setups.map(async (setup) => check(await beginTrial(setup))))
+async function forEachKind(check: (trial: Trial) => Promise<void>): Promise<void> {
+  await Promise.all(setups.map(async (setup) => check(await beginTrial(setup))))
+}
 
 function start({server, kind, words}: Trial, {url}: {url: string}, flags: string) {
   const line = ['bench', kind, words, flags, '--timeout 60s --json'].filter(Boolean).join(' ')
