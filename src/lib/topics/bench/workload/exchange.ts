@@ -199,6 +199,7 @@ export class Exchange implements Receiver<void> {
       const operations = dialogue.make(share.first + i, Math.min(maxWrite, from + due - i))
       sendNow(client.connection, operations)
     }
+    run.tally.sent = inFlight.next
   }
 
   message(frame: Frame): void {
