@@ -3,7 +3,7 @@
 //   bun scripts/executable.mjs packages/nats
 //   bun scripts/executable.mjs recorder --record          record which functions a command calls (see record-start.mjs)
 //   bun scripts/executable.mjs packages/nats RECORDS…     place the recorded functions together, to start faster
-import {readFileSync, realpathSync} from 'node:fs'
+import {readdirSync, readFileSync, realpathSync} from 'node:fs'
 import {dirname, join, relative} from 'node:path'
 import {slim} from './slim.mjs'
 
@@ -24,12 +24,34 @@ const UNUSED = `
   json5 jsonc jsonl markdown native-code node-vm password plugin process-report profiler redis s3 secrets semver shell source-maps sql
   sqlite temporal terminal test toml udp url-pattern webassembly webview xml yaml`
 
+/** A switch starts faster than `import.meta.glob`, which creates a function for each command. */
+function renderImportCommand() {
+  const files = readdirSync(join(source, 'commands'), {recursive: true})
+  const cases = files
+    .filter((file) => file.endsWith('.ts'))
+    .map((file) => `commands/${file.replaceAll('\\', '/').slice(0, -3)}`)
+    .sort()
+    .map((name) => `case '${name}': return import('./${name}.ts')`)
+  return `function importCommand(name: string): unknown { switch (name) {\n${cases.join('\n')}\n} }`
+}
+
+const commandImports = {
+  name: 'command-imports',
+  setup(bundler) {
+    bundler.onLoad({filter: /loader-bun\.ts$/}, ({path}) => {
+      const text = readFileSync(path, 'utf8')
+      const contents = text.replace(/^declare function importCommand.*/m, renderImportCommand)
+      return {contents, loader: 'ts'}
+    })
+  },
+}
+
 const {success, logs} = await Bun.build({
   entrypoints: [join(source, 'executable.ts'), join(source, 'lib', 'topics', 'bench', 'thread.ts')],
   root: source,
   target: 'bun',
   minify: {syntax: true, whitespace: true},
-  plugins: [slim],
+  plugins: [slim, commandImports],
   define: {
     VERSION: JSON.stringify(version),
     EXECUTABLE: JSON.stringify('bun'),

@@ -7,11 +7,6 @@ declare const BUILD_ID: string
 /** The runtime in the executable, or '' in the npm package. Inserted by the build scripts. */
 declare const EXECUTABLE: '' | 'bun'
 
-interface ImportMeta {
-  /** Bun: the modules that match a pattern, each with a function that loads it. */
-  glob(pattern: string): {[path: string]: () => Promise<unknown>}
-}
-
 /** A socket of Bun. */
 type BunHandle = {
   /** Returns the number of bytes that were accepted, or -1 if the socket is closed. */

@@ -2,7 +2,8 @@
 import {readFileSync} from 'node:fs'
 import {join} from 'node:path'
 
-const commands = import.meta.glob('./commands/**/*.ts')
+/** scripts/executable.mjs writes this function. */
+declare function importCommand(name: string): Promise<unknown>
 
 const parts: {[name: string]: () => unknown} = {
   complete: () => import('./completion/complete.ts'),
@@ -18,7 +19,7 @@ const parts: {[name: string]: () => unknown} = {
 
 /** Loads `commands/context/add`, or a part such as `help`. */
 export const load = async (name: string): Promise<unknown> =>
-  (parts[name] ?? commands[`./${name}.ts`])!()
+  parts[name] ? parts[name]() : importCommand(name)
 
 /** Reads a file of the build, such as `index.json`. */
 export const readBuildFile = (name: string): string =>
