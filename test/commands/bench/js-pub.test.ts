@@ -302,6 +302,7 @@ describe('with mappings and limits', async () => {
       mappings {
         "in.*": "stored.$1"
         "read.*": "kept.$1"
+        "half.*": "side.{{partition(2,1)}}.{{wildcard(1)}}"
         "split.*": "part.{{partition(3,1)}}.{{wildcard(1)}}"
       }`,
   })
@@ -358,6 +359,14 @@ describe('with mappings and limits', async () => {
         'stream PART0 does not store split.',
       )
     })
+  })
+
+  test.each(['', '--dry-run'])('a partition without a stream is refused %s', async (flag) => {
+    const name = flag ? 'SIDE_DRY' : 'SIDE'
+    await client.createStream(name, {subjects: ['side.0.*']})
+    const line = `bench js pub async half --multisubject --multisubjectmax 20 --stream ${name}`
+    await nats.fails(`${line} ${flag}`, 7, `stream ${name} does not store half.`)
+    await client.api(`STREAM.DELETE.${name}`)
   })
 
   test('js pubsub reads mapped subjects, and its dry run delivers nothing', async () => {

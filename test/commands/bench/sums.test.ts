@@ -238,3 +238,13 @@ test('messages that have not reached a subscriber at Ctrl+C are unanswered, not 
   expect(run).toMatchObject({messages: 0, lost: 0, unanswered: 2 * messages})
   expect(result.loss_measured).toBe(messages === 0)
 })
+
+test('a rate that is too high does not fill the memory with unconfirmed messages', async () => {
+  const server = await startServer()
+  const {url} = await startStallingProxy(server, {pattern: /^PUB load /, at: 1})
+  const limits = '--duration 1s --idle-timeout 1s'
+  const {run} = await bench(server.nats, `pub load --size 1KiB --rate 1000000 ${limits} -s ${url}`)
+  expect(run.unanswered).toBe(run.sent)
+  expect(run.sent).toBeLessThan(10_000)
+  expect(run.not_sent).toBeGreaterThan(0)
+})

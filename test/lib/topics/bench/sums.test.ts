@@ -44,6 +44,11 @@ describe('messages that were not sent or not answered', () => {
     expect([complete, stalled, old].map((one) => holds(text, one))).toEqual([true, false, false])
   })
 
+  test('fail assertions on the rate, which leaves out the unanswered ones', () => {
+    const results = [complete, createPub(77, 0), stalled, old]
+    expect(results.map((one) => holds('rate >= 1', one))).toEqual([true, true, false, true])
+  })
+
   test('are seen in both groups of pubsub', () => {
     const publishers = totals({sent: 1002, not_sent: 5, unanswered: 2})
     const result = createResult('pubsub', [createRun([{}], {publishers, unanswered: 1})])

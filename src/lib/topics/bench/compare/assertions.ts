@@ -98,9 +98,15 @@ type AssertionResult = {
   ratio?: number
 }
 
+/** Rates and latencies leave out unanswered messages, which are the slowest. */
+const lacksAnswers = (result: BenchmarkResult, name: FigureName): boolean =>
+  ['rate', 'byte_rate', 'latency'].includes(figure(name).unit) &&
+  Boolean(summarizeFigure(result, 'unanswered')?.value)
+
 /** Undefined if it was not measured. Results have 0 duplicates even if no client counted them. */
 function readFigure(result: BenchmarkResult, name: FigureName): number | undefined {
   if (name === 'duplicates' && !countsDuplicates(result.plan)) return undefined
+  if (lacksAnswers(result, name)) return undefined
   return summarizeFigure(result, name)?.value
 }
 
@@ -145,7 +151,9 @@ export const checkAll = (
       (assertion.relative ? entries.slice(1) : entries).map(({label, result}) => {
         const finding = check(assertion, result, entries[0].result)
         const where = groups.length > 1 ? `${title} of ${label}` : label
-        return {label, ...finding, text: `${where}: ${describeAssertion(finding, assertion.name)}`}
+        const text = describeAssertion(finding, assertion.name)
+        const cause = lacksAnswers(result, assertion.name) ? ' for the unanswered messages' : ''
+        return {label, ...finding, text: `${where}: ${text}${cause}`}
       }),
     ),
   )

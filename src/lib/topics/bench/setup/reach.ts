@@ -10,8 +10,8 @@ import {subjectDigits} from '../subjects.ts'
 
 type Plan = SettingsWith<'subject'>
 
-/** Asks the server whether a subject leads to a stream. Undefined if it cannot say. */
-type Probe = (subject: string, stream: string) => Promise<boolean | undefined>
+/** Asks the server whether a subject leads to a stream, to another one, or to none. */
+type Probe = (subject: string, stream: string) => Promise<'same' | 'other' | 'none' | 'unknown'>
 
 /** So many subjects of --multisubject are tried, to find each partition of a mapping. */
 const MAX_PROBES = 1000
@@ -26,8 +26,8 @@ export const accepts = ({subjects = []}: StreamConfig, plan: Plan): boolean =>
   matcher(subjects)(getSubject(plan, 0))
 
 /**
- * Account mappings and imports can change subjects, and spread them over several streams. Some
- * must reach the stream; all of them if the benchmark also reads it.
+ * Account mappings and imports can change subjects, and spread them over several streams. Each
+ * must be stored, and some in this stream; all of them if the benchmark also reads it.
  *
  * @throws CliError if they do not
  */
@@ -38,20 +38,19 @@ export async function checkReached(config: StreamConfig, plan: Plan, probe: Prob
   }
   if (accepts(config, plan)) return
 
-  const needsAll = plan.subscribers !== undefined
-  const reaches = (index: number) => probe(getSubject(plan, index), name)
-  const first = await reaches(0)
-  if (first === undefined) {
+  const reach = (index: number) => probe(getSubject(plan, index), name)
+  const first = await reach(0)
+  if (first === 'unknown') {
     writeWarning(`The dry run has not checked that ${getSubject(plan, 0)} reaches stream ${name}`)
     return
   }
-  if (first && !needsAll) return
+  if (first === 'none') throw wrongStream(config, getSubject(plan, 0))
 
   const length = Math.min(plan.subjects ?? 1, MAX_PROBES) - 1
-  const others = await Promise.all(Array.from({length}, (_, i) => reaches(i + 1)))
-  const all = [first, ...others]
-  const isReached = needsAll ? !all.includes(false) : all.includes(true)
-  if (!isReached) throw wrongStream(config, getSubject(plan, all.indexOf(false)))
+  const all = [first, ...(await Promise.all(Array.from({length}, (_, i) => reach(i + 1))))]
+  const allowsOthers = plan.subscribers === undefined && all.includes('same')
+  const wrong = all.findIndex((found) => found === 'none' || (found === 'other' && !allowsOthers))
+  if (wrong >= 0) throw wrongStream(config, getSubject(plan, wrong))
 }
 
 const wrongStream = ({subjects = [], name}: StreamConfig, subject: string): CliError =>
@@ -76,11 +75,13 @@ export function probeByRequest({connection, timeout}: JetStreamApi): Probe {
     try {
       const answer = await connection.request(subject, '', {headers: conditions, timeout})
       const {error} = parsePlainJson(answer.string()) as {error?: {err_code?: number}}
-      return error !== undefined && error.err_code !== WRONG_STREAM_ERROR
+      if (!error) return 'none'
+      return error.err_code === WRONG_STREAM_ERROR ? 'other' : 'same'
     } catch (error) {
-      if (error instanceof SyntaxError || describeError(error).exitCode === ExitCode.NoResponders) {
-        return false
-      }
+      // Servers do not report that a mapped subject has no responders.
+      const {exitCode} = describeError(error)
+      const isUnanswered = exitCode === ExitCode.NoResponders || exitCode === ExitCode.Timeout
+      if (isUnanswered || error instanceof SyntaxError) return 'none'
       throw error
     }
   }
@@ -90,12 +91,13 @@ export function probeByRequest({connection, timeout}: JetStreamApi): Probe {
 export function probeByTrace({connection, timeout}: JetStreamApi): Probe {
   return async (subject, stream) => {
     const {canTrace, toRoute, traceMessage} = await import('../../publish/trace.ts')
-    if (!canTrace(connection)) return false
+    if (!canTrace(connection)) return 'none'
 
     const message = {subject, data: new Uint8Array()}
     const hops = await traceMessage(connection, message, {deliver: false, timeout})
     const steps = hops.flatMap((hop) => hop.steps)
-    if (steps.some((step) => step.type === 'jetstream' && step.stream === stream)) return true
-    return toRoute(subject, false, hops).untraced.length > 0 ? undefined : false
+    const streams = steps.flatMap((step) => (step.type === 'jetstream' ? step.stream : []))
+    if (streams.length > 0) return streams.includes(stream) ? 'same' : 'other'
+    return toRoute(subject, false, hops).untraced.length > 0 ? 'unknown' : 'none'
   }
 }

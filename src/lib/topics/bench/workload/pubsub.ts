@@ -153,6 +153,10 @@ function chooseMaxBlock({sleep, rate, messages}: BenchmarkSettings): number | un
 const chooseGroupBytes = ({connection}: BenchClient): number =>
   Math.min(GROUP_BYTES, getLink(connection).sendWindow / WINDOW)
 
+/** A rate that is too high must not fill the memory with messages that delay the end of the run. */
+const chooseMaxUnconfirmed = ({connection}: BenchClient): number =>
+  Math.max(WINDOW * GROUP_BYTES, getLink(connection).sendWindow)
+
 const isFull = (group: Group, bytes: number, now: number): boolean =>
   group.size >= bytes || now - group.since >= GROUP_MS
 
@@ -194,10 +198,20 @@ function publisher(
   }
 
   async function work(run: ClientRun): Promise<void> {
-    const {share, pace, signal} = run
+    const {share, pace, signal, tally} = run
     const window = pace ? RATE_WINDOW : WINDOW
     const unconfirmed: Promise<void>[] = []
     let group: Group | undefined
+
+    const isWindowFull = () =>
+      unconfirmed.length >= window ||
+      (tally.sent - tally.messages - tally.errors) * frames.size > chooseMaxUnconfirmed(client)
+
+    const waitForRoom = async () => {
+      while (unconfirmed.length > 0 && !run.isExpired && isWindowFull()) {
+        await run.settle(unconfirmed.shift()!)
+      }
+    }
 
     const endGroup = () => {
       if (group) unconfirmed.push(confirm(run, group))
@@ -224,12 +238,10 @@ function publisher(
       group ??= {count: 0, blocks: [], size: 0, since: pace ? pace.latencyStart(sent) : now}
       write(group, share.first + sent, count)
       sent += count
-      run.tally.sent = sent
+      tally.sent = sent
       if (pace || pauseMs || isFull(group, groupBytes, now)) endGroup()
 
-      if (unconfirmed.length >= window) {
-        await run.settle(unconfirmed.shift()!)
-      }
+      if (isWindowFull()) await waitForRoom()
 
       if (pauseMs) {
         await pause(pauseMs, signal)
