@@ -6,7 +6,7 @@ import {quote} from './text.ts'
 /** Read each time, because `nats shell` and the tests run many commands in one process. */
 export const followsGoClient = (): boolean => process.env.NATS_COMPAT === 'go'
 
-/** @throws UsageError for an unknown value, which would leave the switch off without a word */
+/** @throws UsageError for an unknown value, which would otherwise be ignored silently */
 export function checkCompatVariable(): void {
   const value = process.env.NATS_COMPAT
   if (!value || followsGoClient()) return
@@ -95,7 +95,7 @@ const NEW_CONSUMER: {[flag: string]: Reason} = {
   'backoff-max': without('backoff'),
 }
 
-/** Flags that the Go client ignores, and that are refused without the switch. */
+/** Flags that the Go client ignores, and that are refused without NATS_COMPAT=go. */
 const REDUNDANT: {[command: string]: {[flag: string]: Reason}} = {
   subscribe: {
     ...Object.fromEntries(STARTS.map((name, i) => [name, beside(...STARTS.slice(0, i))])),

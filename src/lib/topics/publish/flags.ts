@@ -248,7 +248,7 @@ export function checkPublish(
     )
   }
   if (flags['keep-going'] && !storing) {
-    throw new UsageError('--keep-going needs --jetstream: without it nothing is said to be refused')
+    throw new UsageError('--keep-going needs --jetstream: without it the server does not report rejected messages')
   }
 
   return storing === true

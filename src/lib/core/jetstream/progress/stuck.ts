@@ -59,7 +59,7 @@ export const isQuiet = ({info, consumers}: Sample): boolean =>
       .every((time) => measureAge(consumer, time) >= INTERVAL_MS),
   )
 
-/** The number of messages that no consumer will deliver; a lower limit for a busy queue. */
+/** The number of messages that no consumer will deliver; a lower bound for a busy queue. */
 export function countStuck(observation: Observation): number {
   const {info, consumers, earlier} = observation
   if (!mayBeStuck(observation)) return 0

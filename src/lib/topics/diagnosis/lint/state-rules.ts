@@ -57,7 +57,7 @@ export const STATE_RULES = {
     'skipped',
     'critical',
     'Consumers that missed messages',
-    'A limit or a TTL deleted them unread. This finding ends with the next delivery.',
+    'A limit or a TTL deleted them unread. This disappears once the consumer receives a message.',
   ),
   ahead: stateRule(
     'ahead',
@@ -101,7 +101,7 @@ export const STATE_RULES = {
   'no-client': stateRule(
     'no-client',
     'warning',
-    'Consumers with messages that no client fetches',
+    'Consumers with waiting messages and no active client',
     'The messages wait until a client asks for them.',
     'start the clients, and check in their logs which consumer they use',
   ),
