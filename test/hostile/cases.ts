@@ -210,7 +210,7 @@ export const COMMANDS: Record<string, [args: string[], more?: Case][]> = {
     [[STREAM, CONSUMER]],
     [[STREAM, CONSUMER, ...LIAR]],
     [[STREAM, CONSUMER, '--json']],
-    [[STREAM, 'NOSUCH'], {keys: [[/Select a Consumer/, '\r']]}],
+    [[STREAM, 'NOSUCH'], {keys: [[/\(cancel\)/, '\u001b[B\r']]}],
   ],
   'consumer:ls': [
     [[STREAM]],

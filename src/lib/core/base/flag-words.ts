@@ -72,6 +72,13 @@ export function nearest(word: string, known: string[]): string | undefined {
   return word.length > 1 ? known.find((name) => name.startsWith(word)) : undefined
 }
 
+/** Like `nearest`, for the name of a stream or consumer, where the case may be wrong too. */
+export function nearestName(name: string, names: string[]): string | undefined {
+  const lower = names.map((other) => other.toLowerCase())
+  const near = nearest(name.toLowerCase(), lower)
+  return names.find((other) => other.toLowerCase() === near)
+}
+
 function editDistance(a: string, b: string): number {
   let row = Array.from({length: b.length + 1}, (_, i) => i)
   for (const [i, letter] of [...a].entries()) {

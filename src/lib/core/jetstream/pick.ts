@@ -3,7 +3,7 @@ import type {Integer} from '../base/integers.ts'
 import type {Json} from '../base/json.ts'
 import {parseCount} from '../base/units.ts'
 import {Args, Flags} from '../flags/flags.ts'
-import {askText, pickName} from '../output/ask.ts'
+import {askText, pickName, pickOtherName} from '../output/ask.ts'
 import {isInputTerminal} from '../output/terminal.ts'
 import {isNotFound, isOffline, type JetStreamApi} from './api.ts'
 import {checkName, isSystemStream} from './name.ts'
@@ -94,6 +94,7 @@ async function find(
   list: () => Promise<string[]>,
 ): Promise<Found> {
   const canAsk = select && isInputTerminal()
+  const title = kind === 'stream' ? 'Stream' : 'Consumer'
   if (name) {
     checkName(kind, name)
     if (!canAsk && !mustExist) return {name}
@@ -104,6 +105,13 @@ async function find(
       // be deleted.
       if (isDenied(error) || isOffline(error)) return {name}
       if (!canAsk || !isNotFound(error)) throw error
+
+      const names = (await list()).sort()
+      if (names.length === 0) throw new NotFoundError(`${kind} not found: ${name}`)
+      const question = `${title} ${name} was not found. Select a ${title}`
+      const other = await pickOtherName(question, name, names)
+      if (other === undefined) throw error
+      return {name: other}
     }
   }
 
@@ -115,11 +123,8 @@ async function find(
   }
 
   const names = (await list()).sort()
-  if (names.length === 0) {
-    throw new NotFoundError(name ? `${kind} not found: ${name}` : `there are no ${kind}s`)
-  }
-
-  return {name: await pickName(`Select a ${kind === 'stream' ? 'Stream' : 'Consumer'}`, names)}
+  if (names.length === 0) throw new NotFoundError(`there are no ${kind}s`)
+  return {name: await pickName(`Select a ${title}`, names)}
 }
 
 /**

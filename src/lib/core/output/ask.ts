@@ -1,4 +1,5 @@
 import {UsageError} from '../base/errors.ts'
+import {nearestName} from '../base/flag-words.ts'
 import {sanitize} from './sanitize.ts'
 import {writeError} from './stdout.ts'
 import {isInputTerminal} from './terminal.ts'
@@ -98,19 +99,44 @@ export async function askChoice<T extends string>(
   return prompt((context) => select<T>(settings, context))
 }
 
+/** The entries of a list that contain the typed text. */
+const listMatches = (names: string[], typed: string, describe = (name: string) => name) =>
+  names
+    .filter((name) => name.toLowerCase().includes(typed.trim().toLowerCase()))
+    .map((name) => ({value: name, name: sanitize(describe(name)), short: sanitize(name)}))
+
 /** Prompts for one of `names`, which the user can filter by typing. */
 export async function pickName(
   question: string,
   names: string[],
-  describe = (name: string) => name,
+  describe?: (name: string) => string,
   input?: NodeJS.ReadableStream,
 ): Promise<string> {
   const {search} = await import('@inquirer/prompts')
-  const source = (typed = '') =>
-    names
-      .filter((name) => name.toLowerCase().includes(typed.trim().toLowerCase()))
-      .map((name) => ({value: name, name: sanitize(describe(name)), short: sanitize(name)}))
+  const source = (typed = '') => listMatches(names, typed, describe)
   return prompt((context) => search({message: sanitize(question), source}, context), input)
+}
+
+/**
+ * Like `pickName`, in place of a name that was not found. The most similar name comes first, but
+ * Enter alone cancels: WORKER1 is similar to WORKER2, and yet another consumer.
+ *
+ * @returns undefined if the user cancels
+ */
+export async function pickOtherName(
+  question: string,
+  missing: string,
+  names: string[],
+): Promise<string | undefined> {
+  const {search} = await import('@inquirer/prompts')
+  const similar = nearestName(missing, names)
+  const ordered = similar ? [similar, ...names.filter((name) => name !== similar)] : names
+  const source = (typed = '') => {
+    const matches = listMatches(ordered, typed)
+    return typed.trim() ? matches : [{value: '', name: '(cancel)'}, ...matches]
+  }
+  const picked = await prompt((context) => search({message: sanitize(question), source}, context))
+  return picked || undefined
 }
 
 export async function askYes(
