@@ -1,6 +1,6 @@
 // NATS_COMPAT=go: what changes for scripts that were written for the Go client. docs/guides/migrating.md
 // describes it.
-import {type EndingKind, ExitCode, UsageError} from './errors.ts'
+import {CliError, type EndingKind, ExitCode, UsageError} from './errors.ts'
 import {quote} from './text.ts'
 
 /** Read each time, because `nats shell` and the tests run many commands in one process. */
@@ -62,6 +62,11 @@ export function chooseExitCode(ending: Ending): number {
       commands.test(command) && results.some((result) => result === exitCode || result === kind),
   )
   return isSuccess ? Done : Failed
+}
+
+/** @throws CliError (1) with the switch: in the Go client, a report needs a connection that matches */
+export function refuseNoConnections(): void {
+  if (followsGoClient()) throw new CliError('did not get results from any servers')
 }
 
 type Flags = {[name: string]: unknown}

@@ -246,6 +246,7 @@ export function connectionReport(
 
     return {
       warnings,
+      hasNoConnections: count === 0,
       csv: table.csv,
       text: () => (count === 0 ? 'No connections' : join([table.text(), perServer.text()], '\n\n')),
       result: rows.map(({whole}) => whole!),

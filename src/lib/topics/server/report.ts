@@ -1,3 +1,4 @@
+import {refuseNoConnections} from '../../core/base/compat.ts'
 import {type Integer, isInteger, largest, plus} from '../../core/base/integers.ts'
 import {parseNanoseconds} from '../../core/base/units.ts'
 import {NatsCommand} from '../../core/command.ts'
@@ -55,6 +56,8 @@ export type ServerReport<T = unknown> = {
   text: () => Text
   csv: () => string
   warnings?: string[]
+  /** Set by a report on connections if none matches. */
+  hasNoConnections?: boolean
   /** The output of --json. */
   result: T
 }
@@ -110,11 +113,12 @@ export abstract class ReportCommand extends NatsCommand {
       return undefined
     }
 
-    const {text, csv, result, faults, warnings} = await round()
+    const {text, csv, result, faults, warnings, hasNoConnections} = await round()
     if (flags.csv) this.log(csv().slice(0, -1))
     else this.log(text)
 
     for (const warning of warnings) this.warn(warning)
+    if (hasNoConnections) refuseNoConnections()
     return requireAllServers(result, faults)
   }
 }
