@@ -1,18 +1,14 @@
-import {CliError, ExitCode} from '../lib/core/base/errors.ts'
 import {NatsCommand} from '../lib/core/command.ts'
 import {Args, mayBeEmpty} from '../lib/core/flags/flags.ts'
-import {Composer} from '../lib/core/message/composer.ts'
-import type {Outgoing} from '../lib/core/message/outgoing.ts'
-import {counted, duration, number} from '../lib/core/output/human.ts'
-import {Progress} from '../lib/core/output/progress.ts'
+import type {Composer} from '../lib/core/message/composer.ts'
+import {createComposer} from '../lib/topics/publish/compose.ts'
 import {
   checkPublish,
   contradictions,
-  MAX_LOGGED_MESSAGES,
   type PublishFlags,
   publishFlags,
 } from '../lib/topics/publish/flags.ts'
-import {Publisher} from '../lib/topics/publish/publisher.ts'
+import {send} from '../lib/topics/publish/send.ts'
 import type {PublishRecord} from '../lib/topics/publish/store.ts'
 
 export default class Publish extends NatsCommand<PublishRecord> {
@@ -48,70 +44,17 @@ Without --jetstream nothing confirms that a stream has stored the messages: if a
   async run() {
     const {args, flags} = await this.parse(Publish)
     const storing = checkPublish(args, flags)
-    const composer = new Composer({
-      warn: this.warn,
-      ...args,
-      header: flags.header,
-      forceStdin: flags['force-stdin'],
-      templates: flags.templates,
-      framing: flags.ndjson ? 'ndjson' : (flags['send-on'] as 'newline' | 'eof'),
-      timed: flags.pace !== undefined,
-      // Without --encode, the schema of records is for comparing `decoded` with the body.
-      encoder: flags.ndjson && !flags.encode ? undefined : await this.codecs.encoder(flags),
-      openDecodedCheck: async () => {
-        const {openDecodedCheck} = await import('../lib/core/codecs/edited.ts')
-        return openDecodedCheck(
-          this.codecs.schemaOptions(flags),
-          'to publish "decoded", pass --encode FORMAT',
-          this.warn,
-        )
-      },
-    })
+    const composer = await createComposer(args, flags, this.codecs, this.warn)
     if (storing) return this.store(composer, flags)
 
-    let logged = 0
-    const log = ({subject, data}: Outgoing) => {
-      if (logged++ < MAX_LOGGED_MESSAGES) {
-        this.notice(`Published ${data.length} bytes to "${subject}"`)
-      }
-    }
-
-    const many = composer.single && flags.count > MAX_LOGGED_MESSAGES
-    const publisher = new Publisher(await this.connect(), {
-      reply: flags.reply,
+    const nc = await this.connect()
+    const {messages, bytes, elapsed} = await send(nc, composer, flags, {
       timeout: (await this.settings()).timeout.value,
-      onLost: (lost) =>
-        this.warn(`The connection broke; ${counted(lost, 'message')} may not have arrived`),
-      onConfirmed: flags.quiet || many ? undefined : log,
+      signal: this.interrupt,
+      notice: this.notice,
+      warn: this.warn,
     })
-    if (composer.fromStdin && !flags.quiet) this.notice('Reading payload from STDIN')
-
-    // Not `performance`, which takes Node half a millisecond to load.
-    const started = process.hrtime.bigint()
-    const progress = many && !flags.quiet ? new Progress(flags.count) : undefined
-    try {
-      await publisher.publishAll(composer, {
-        ...flags,
-        oneByOne: !many,
-        signal: this.interrupt,
-        progress,
-      })
-    } catch (error) {
-      progress?.finish()
-      throw this.failure(error, publisher)
-    }
-
-    progress?.finish()
-
-    const elapsed = Number(process.hrtime.bigint() - started) / 1e6
-    const {messages, bytes} = publisher
-    const rate = number(Math.round((messages / elapsed) * 1000))
-
-    if (messages > MAX_LOGGED_MESSAGES && !flags.quiet) {
-      this.notice(`Published ${counted(messages, 'message')} in ${duration(elapsed)}; ${rate}/s`)
-    }
-
-    return {subject: args.subject, messages, bytes, elapsed: Math.round(elapsed * 1e6)}
+    return {subject: args.subject, messages, bytes, elapsed}
   }
 
   private async store(composer: Composer, flags: PublishFlags): Promise<void> {
@@ -124,25 +67,5 @@ Without --jetstream nothing confirms that a stream has stored the messages: if a
       emit: this.jsonOutput ? (record: PublishRecord) => this.emit(record) : undefined,
     }
     await store(api, composer, flags, {reporter, signal: this.interrupt})
-  }
-
-  /**
-   * Reports how many messages were published before an error. Then the exit code is 9 unless it is
-   * more specific.
-   */
-  private failure(error: unknown, {messages, bytes}: Publisher): unknown {
-    if (messages === 0 && !this.interrupt.aborted) return error
-
-    this.warn(`Published ${counted(messages, 'message')} before that`)
-    const partly =
-      error instanceof CliError &&
-      [ExitCode.Failed, ExitCode.Usage].includes(error.exitCode as 1 | 2)
-    if (!partly) return error
-
-    return new CliError(error.message, {
-      exitCode: ExitCode.Partial,
-      hint: error.hint,
-      result: {messages, bytes},
-    })
   }
 }

@@ -1,0 +1,77 @@
+import type {NatsConnection} from '@nats-io/nats-core'
+import {CliError, ExitCode} from '../../core/base/errors.ts'
+import type {Composer} from '../../core/message/composer.ts'
+import type {Outgoing} from '../../core/message/outgoing.ts'
+import {counted, duration, number} from '../../core/output/human.ts'
+import {Progress} from '../../core/output/progress.ts'
+import {MAX_LOGGED_MESSAGES, type PublishFlags} from './flags.ts'
+import {Publisher} from './publisher.ts'
+
+type SendOptions = {
+  timeout: number
+  signal: AbortSignal
+  notice: (text: string) => void
+  warn: (text: string) => void
+}
+
+/**
+ * Publishes without JetStream, and reports each message, or a summary of many.
+ *
+ * @returns `elapsed` is in nanoseconds
+ */
+export async function send(
+  nc: NatsConnection,
+  composer: Composer,
+  flags: PublishFlags,
+  {timeout, signal, notice, warn}: SendOptions,
+): Promise<{messages: number; bytes: number; elapsed: number}> {
+  let logged = 0
+  const log = ({subject, data}: Outgoing) => {
+    if (logged++ < MAX_LOGGED_MESSAGES) notice(`Published ${data.length} bytes to "${subject}"`)
+  }
+
+  const many = composer.single && flags.count > MAX_LOGGED_MESSAGES
+  const publisher = new Publisher(nc, {
+    reply: flags.reply,
+    timeout,
+    onLost: (lost) =>
+      warn(`The connection broke; ${counted(lost, 'message')} may not have arrived`),
+    onConfirmed: flags.quiet || many ? undefined : log,
+  })
+  if (composer.fromStdin && !flags.quiet) notice('Reading payload from STDIN')
+
+  // Not `performance`, which takes Node half a millisecond to load.
+  const started = process.hrtime.bigint()
+  const progress = many && !flags.quiet ? new Progress(flags.count) : undefined
+  try {
+    await publisher.publishAll(composer, {...flags, oneByOne: !many, signal, progress})
+  } catch (error) {
+    progress?.finish()
+    if (publisher.messages === 0 && !signal.aborted) throw error
+    warn(`Published ${counted(publisher.messages, 'message')} before that`)
+    throw toPartial(error, publisher)
+  }
+
+  progress?.finish()
+
+  const elapsed = Number(process.hrtime.bigint() - started) / 1e6
+  const {messages, bytes} = publisher
+  if (messages > MAX_LOGGED_MESSAGES && !flags.quiet) {
+    const rate = number(Math.round((messages / elapsed) * 1000))
+    notice(`Published ${counted(messages, 'message')} in ${duration(elapsed)}; ${rate}/s`)
+  }
+
+  return {messages, bytes, elapsed: Math.round(elapsed * 1e6)}
+}
+
+/** After some messages were published, the exit code is 9 unless it is more specific. */
+function toPartial(error: unknown, {messages, bytes}: Publisher): unknown {
+  if (!(error instanceof CliError)) return error
+  if (error.exitCode !== ExitCode.Failed && error.exitCode !== ExitCode.Usage) return error
+
+  return new CliError(error.message, {
+    exitCode: ExitCode.Partial,
+    hint: error.hint,
+    result: {messages, bytes},
+  })
+}

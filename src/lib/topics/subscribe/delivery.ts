@@ -1,0 +1,96 @@
+import type {Acknowledger} from '../../core/jetstream/consume/acknowledger.ts'
+import {OutputClosed} from '../../core/output/stdout.ts'
+import {OutputStream} from '../../core/output/stream.ts'
+import {readCommand} from './command-flags.ts'
+import {checkExpected} from './expect.ts'
+import {hidesBodies, mayAcknowledge, printedKind, type SubscribeFlags} from './flags.ts'
+import type {Host} from './host.ts'
+import {planLimits} from './limits.ts'
+import type {LimitOptions} from './reception.ts'
+import {openSink} from './sinks.ts'
+import {toMessage} from './writers.ts'
+
+/** How long to wait for confirmed acknowledgements, normally and after an interruption. */
+const SETTLE_MS = 5000
+const INTERRUPTED_MS = 300
+/** How long an interrupted command may take to write its backup to the disk. */
+const BACKUP_GRACE_MS = 30_000
+
+export type Delivery = Awaited<ReturnType<typeof openDelivery>>
+
+/** Opens what takes the messages: the output, a backup or a program, and their acknowledgement. */
+export async function openDelivery(host: Host, subjects: string[], flags: SubscribeFlags) {
+  const {interrupt, warn} = host
+  const printing = await host.codecs.printing(
+    hidesBodies(flags) ? {...flags, decode: 'none'} : flags,
+    printedKind(flags),
+  )
+  const output = new OutputStream()
+  const acknowledger = mayAcknowledge(flags) ? await openAcknowledger(host, flags) : undefined
+  const {filter} = printing
+  const limits: LimitOptions = {
+    ...(await planLimits(host, flags)),
+    isWanted: filter && ((frame, delivered) => filter.matches(toMessage(frame), delivered)),
+  }
+  const {trigger} = limits
+
+  const stop = trigger ? AbortSignal.any([interrupt, trigger.failed]) : interrupt
+  const backup = await openBackup(host, subjects, flags, acknowledger)
+  const worker = await openWorker(host, flags, stop)
+  const own = backup ?? worker
+  const {sink, result} = own
+    ? {sink: own, result: () => backup?.result}
+    : await openSink(flags, printing, output, warn, acknowledger)
+
+  /** Waits for the last message and acknowledgement. Returns the result of a report or backup. */
+  async function finish(receiving: Promise<void>) {
+    const work = Promise.race([receiving.finally(() => filter?.finish()), output.failed])
+    const settleTime = () => (interrupt.aborted ? INTERRUPTED_MS : SETTLE_MS)
+    try {
+      await (acknowledger?.finish(work, {timeout: settleTime, warn}) ?? work)
+      await trigger?.finish()
+    } catch (error) {
+      // These failures must not pass as success because the reader of stdout has exited.
+      if (error instanceof OutputClosed || stop.aborted) await trigger?.finish()
+      if (error instanceof OutputClosed) checkExpected(flags, limits, interrupt)
+      throw error
+    } finally {
+      backup?.stop()
+      await Promise.all([worker?.stop(), trigger?.stop()])
+    }
+
+    checkExpected(flags, limits, interrupt, result?.())
+    return result?.()
+  }
+
+  return {sink, limits, stop, finish}
+}
+
+async function openBackup(
+  {interruption, notice, warn}: Host,
+  subjects: string[],
+  flags: SubscribeFlags,
+  acknowledger?: Acknowledger,
+) {
+  if (flags.backup === undefined) return undefined
+
+  const {BackupSink} = await import('./backup.ts')
+  interruption.grace = BACKUP_GRACE_MS
+  return new BackupSink({folder: flags.backup, subjects, acknowledger, notice, warn})
+}
+
+async function openWorker({connections, warn}: Host, flags: SubscribeFlags, stop: AbortSignal) {
+  const command = readCommand(flags)
+  if (!command) return undefined
+
+  const {Worker} = await import('./worker.ts')
+  return new Worker({...command, env: await connections.exportSettings(), interrupt: stop, warn})
+}
+
+async function openAcknowledger({jetstream}: Host, {expect, count = expect}: SubscribeFlags) {
+  const {Acknowledger} = await import('../../core/jetstream/consume/acknowledger.ts')
+  const {createPolicyLookup} = await import('../../core/jetstream/consume/look-up.ts')
+  const api = await jetstream()
+  const needsNone = createPolicyLookup(api)
+  return new Acknowledger(api.connection, {kind: '+ACK', counted: Boolean(count), needsNone})
+}

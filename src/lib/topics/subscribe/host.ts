@@ -1,0 +1,15 @@
+import type {Codecs} from '../../core/codecs/codecs.ts'
+import type {Connections} from '../../core/connection/connections.ts'
+import type {JetStreamApi} from '../../core/jetstream/api.ts'
+import type {Interruption} from '../../core/os/signals.ts'
+
+/** The members of NatsCommand that subscribing uses. */
+export type Host = {
+  connections: Connections
+  jetstream: () => Promise<JetStreamApi>
+  codecs: Codecs
+  interrupt: AbortSignal
+  interruption: Interruption
+  notice: (text: string) => void
+  warn: (text: string) => void
+}

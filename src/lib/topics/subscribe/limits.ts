@@ -1,0 +1,37 @@
+import type {SubscribeFlags} from './flags.ts'
+import type {Host} from './host.ts'
+import type {LimitOptions} from './reception.ts'
+
+/** Says that --timeout does not end the command, unless another flag does. */
+export function explainTimeout(
+  timeout: string | undefined,
+  flags: SubscribeFlags,
+  notice: (text: string) => void,
+): void {
+  const hasEnd = flags.wait !== undefined || flags.expect || flags['terminate-at-end']
+  if (!timeout || hasEnd) return
+  notice(
+    `--timeout is for the connection; to end after ${timeout} without a message, use --wait ${timeout}`,
+  )
+}
+
+/** Which messages count, and when the command ends. */
+export async function planLimits(
+  {connections, interrupt}: Host,
+  flags: SubscribeFlags,
+): Promise<LimitOptions> {
+  const {expect, count = expect ?? 0, 'ignore-subject': ignore = []} = flags
+  const limits: LimitOptions = {ignore, count, wait: flags.wait}
+
+  if (expect) {
+    limits.tally = {received: 0}
+    if (!flags['terminate-at-end']) limits.wait ??= (await connections.settings()).timeout.value
+  }
+
+  if (flags.trigger !== undefined) {
+    const {Trigger} = await import('./trigger.ts')
+    limits.trigger = new Trigger(flags.trigger, await connections.exportSettings(), interrupt)
+  }
+
+  return limits
+}

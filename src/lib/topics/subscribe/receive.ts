@@ -1,0 +1,56 @@
+import {inboxPrefix} from '../../core/wire/internals.ts'
+import type {Delivery} from './delivery.ts'
+import type {SubscribeFlags} from './flags.ts'
+import type {Host} from './host.ts'
+import {Reception, type ReceptionOptions} from './reception.ts'
+
+/** Subscribes to the subjects, or to a new inbox if there are none. */
+export async function receiveFromSubjects(
+  {connections, notice, warn}: Host,
+  subjects: string[],
+  flags: SubscribeFlags,
+  {sink, limits, stop}: Delivery,
+): Promise<void> {
+  const nc = await connections.connect()
+  const prefix = inboxPrefix(nc)
+  const plan: ReceptionOptions = {
+    subjects: subjects.length > 0 ? subjects : [await newInbox(prefix)],
+    queue: flags.queue,
+    ...limits,
+    replies: flags['match-replies'] ? `${prefix}.>` : undefined,
+  }
+
+  const ready = () => flags.raw || writesFiles(flags) || describe(plan, flags, notice)
+  await new Reception(plan, sink, {ready, warn}).run(nc, stop)
+}
+
+/** Reads the stream of --stream, or the one that stores the subjects. */
+export async function receiveFromStream(
+  {jetstream, notice, warn}: Host,
+  subjects: string[],
+  flags: SubscribeFlags,
+  {sink, limits, stop}: Delivery,
+): Promise<void> {
+  const {readStream} = await import('./stream/read.ts')
+  const log = {notice: writesFiles(flags) ? () => {} : notice, warn}
+  await readStream(await jetstream(), subjects, flags, sink, stop, log, limits)
+}
+
+function describe(
+  {subjects, replies, ignore}: ReceptionOptions,
+  {ack}: SubscribeFlags,
+  notice: (text: string) => void,
+): void {
+  if (replies) notice(`Matching replies with inbox prefix ${replies}`)
+  notice(
+    `Subscribing on ${subjects.join(', ')}${ack ? ' with acknowledgement of JetStream messages' : ''}`,
+  )
+  if (ignore.length > 0) notice(`Ignored subjects: ${ignore.join(', ')}`)
+}
+
+const writesFiles = ({dump}: SubscribeFlags): boolean => dump !== undefined && dump !== '-'
+
+async function newInbox(prefix: string): Promise<string> {
+  const {createInbox} = await import('./inbox.ts')
+  return createInbox(prefix)
+}
