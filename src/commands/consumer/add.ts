@@ -17,23 +17,15 @@ import {forecastSavedConsumer} from '../../lib/core/jetstream/loss/forecast.ts'
 import {all, pickStream, streamArg} from '../../lib/core/jetstream/pick.ts'
 import {DryRun} from '../../lib/core/jetstream/refusals/dry-run.ts'
 import {writeNamedFile} from '../../lib/core/os/files.ts'
-import {
-  buildConsumer,
-  named,
-  newConsumer,
-  putConsumer,
-} from '../../lib/topics/consumer/config/build.ts'
+import {buildConsumer, named, putConsumer} from '../../lib/topics/consumer/config/build.ts'
 import {
   addFlags,
   type ConsumerOptions,
   contradictions,
 } from '../../lib/topics/consumer/config/flags.ts'
-import {
-  askConsumer,
-  askMode,
-  askName,
-  checkAnswers,
-} from '../../lib/topics/consumer/config/questions.ts'
+import {fromFlags} from '../../lib/topics/consumer/config/from-flags.ts'
+import type {Place} from '../../lib/topics/consumer/config/proposals.ts'
+import {checkAnswers} from '../../lib/topics/consumer/config/questions.ts'
 import {checkStart, correctStart} from '../../lib/topics/consumer/config/start.ts'
 import {renderConsumerInfo} from '../../lib/topics/consumer/info.ts'
 import {consumerAdvice} from '../../lib/topics/diagnosis/lint/rules.ts'
@@ -87,14 +79,13 @@ export default class ConsumerAdd extends NatsCommand {
       checkAnswers(names, flags, given, flags.defaults)
     }
 
-    const api = isDraft ? undefined : await this.jetstream()
-    const stream = api && (await pickStream(api, args.stream, {all: flags.all}))
-    const config = file
-      ? fromFile(file, args.consumer, flags)
-      : await fromFlags(args.consumer, flags, given)
+    const place = isDraft ? undefined : await this.pickPlace(args.stream, flags.all)
+    const {config, command} = file
+      ? {config: fromFile(file, args.consumer, flags), command: undefined}
+      : await fromFlags(args.consumer, flags, given, place)
     checkConfig(config, CONSUMER_FIELDS)
 
-    if (!api || !stream) {
+    if (!place) {
       if (file) checkKnownFields(file, CONSUMER_FIELDS)
       if (flags.validate) this.log(`${toJson(config, 2)}\n\nConfiguration is a valid Consumer`)
       if (flags.output !== undefined) {
@@ -104,6 +95,7 @@ export default class ConsumerAdd extends NatsCommand {
       return config
     }
 
+    const {api, stream} = place
     if (!file || flags.deliver) await checkStart(api, stream, config, this.warn)
     const corrected = await correctStart(api, stream, config, this.warn)
     if (flags['dry-run']) {
@@ -128,7 +120,13 @@ export default class ConsumerAdd extends NatsCommand {
 
     this.log(renderConsumerInfo(info))
     for (const advice of consumerAdvice(info)) this.notice(advice)
+    if (command) this.notice(`Equivalent command:\n${command}`)
     return info
+  }
+
+  private async pickPlace(name: string | undefined, all: boolean): Promise<Place> {
+    const api = await this.jetstream()
+    return {api, stream: await pickStream(api, name, {all})}
   }
 }
 
@@ -141,16 +139,4 @@ function fromFile(
   const {config} = file
   const name = given || (config.name || config.durable_name ? undefined : file.name)
   return buildConsumer(name ? named(config, name, flags.ephemeral) : config, flags)
-}
-
-async function fromFlags(
-  consumer: string | undefined,
-  flags: ConsumerOptions & {defaults?: boolean},
-  given: Set<string>,
-) {
-  const name = consumer ?? (flags.ephemeral ? undefined : await askName())
-  const mode = await askMode(flags)
-  const options = flags.defaults ? mode : await askConsumer(mode, given)
-  const config = buildConsumer(newConsumer(options), options)
-  return name ? named(config, name, flags.ephemeral) : config
 }

@@ -4,20 +4,19 @@ import {NatsCommand} from '../../lib/core/command.ts'
 import {Args, examples, Flags, ignoredAll, lossFlags, textFlag} from '../../lib/core/flags/flags.ts'
 import {ifFound, ifPermitted} from '../../lib/core/jetstream/api.ts'
 import {checkKnownFields, readConfigFile, withFile} from '../../lib/core/jetstream/config/change.ts'
+import {durationFlags, equivalentCommand} from '../../lib/core/jetstream/config/command-line.ts'
 import {checkConfig} from '../../lib/core/jetstream/config/fields.ts'
 import {newStream, STREAM_FIELDS} from '../../lib/core/jetstream/config/stream-fields.ts'
 import {forecastNewStream} from '../../lib/core/jetstream/loss/forecast.ts'
 import {addRequiredLimit, createStream} from '../../lib/core/jetstream/make-stream.ts'
 import {checkName} from '../../lib/core/jetstream/name.ts'
 import {DryRun} from '../../lib/core/jetstream/refusals/dry-run.ts'
-import {accountInfo, listTiers} from '../../lib/core/jetstream/requirements.ts'
 import {type StreamConfig, streamInfo} from '../../lib/core/jetstream/streams.ts'
 import {writeNamedFile} from '../../lib/core/os/files.ts'
 import {streamAdvice} from '../../lib/topics/diagnosis/lint/rules.ts'
 import {
   addFlags,
   buildStream,
-  commandLine,
   contradictions,
   createDraft,
   type StreamOptions,
@@ -69,7 +68,7 @@ export default class StreamAdd extends NatsCommand {
         }
       : await askStream(args.stream, flags, {
           checkFree: async (name) => (isDraft ? undefined : this.checkFree(name)),
-          isLimitRequired: async () => !isDraft && this.isLimitRequired(),
+          openApi: async () => (isDraft ? undefined : this.jetstream()),
         })
 
     const base = file ? ({...file.config, name} as StreamConfig) : newStream(name)
@@ -117,8 +116,12 @@ export default class StreamAdd extends NatsCommand {
     for (const advice of streamAdvice(info)) this.notice(advice)
 
     if (asked) {
-      const build = (changed: StreamOptions) => buildStream(base, changed)
-      this.notice(`Equivalent command:\n${commandLine(name, options, build)}`)
+      const command = equivalentCommand(['stream', 'add', name], options, {
+        build: (changed: StreamOptions) => buildStream(base, changed),
+        durations: durationFlags(STREAM_FIELDS),
+        fields: STREAM_FIELDS,
+      })
+      this.notice(`Equivalent command:\n${command}`)
     }
 
     return info
@@ -132,12 +135,5 @@ export default class StreamAdd extends NatsCommand {
         hint: `change it: nats stream edit ${name}`,
       })
     }
-  }
-
-  /** Whether the account requires a size limit for streams. */
-  private async isLimitRequired(): Promise<boolean> {
-    const account = await accountInfo(await this.jetstream())
-    const tiers = listTiers(account).map(([, tier]) => tier)
-    return [account, ...tiers].some(({limits}) => limits?.max_bytes_required)
   }
 }

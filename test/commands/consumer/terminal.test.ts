@@ -40,7 +40,6 @@ describe('consumer add asks', () => {
         [/Acknowledgment policy/, ENTER],
         [/Replay policy/, ENTER],
         [/Filter Stream by subjects \(blank for all\)/, `orders.a,orders.b${ENTER}`],
-        [/Maximum Allowed Deliveries/, ENTER],
         [/Maximum Acknowledgments Pending/, `50${ENTER}`],
         [/Deliver headers only without bodies/, ENTER],
         [/Add a Retry Backoff Policy/, `y${ENTER}`],
@@ -48,6 +47,7 @@ describe('consumer add asks', () => {
         [/Minimum retry time/, `1s${ENTER}`],
         [/Maximum retry time/, `10s${ENTER}`],
         [/Number of steps/, `3${ENTER}`],
+        [/Maximum Allowed Deliveries/, ENTER],
       ],
     )
     expect(code).toBe(0)

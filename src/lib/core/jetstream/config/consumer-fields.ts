@@ -6,6 +6,9 @@ import {type Field, type Fields, isZero} from './fields.ts'
 
 const SECOND = 1_000_000_000
 
+/** The max ack pending of servers, unless a limit changes it. */
+export const DEFAULT_MAX_PENDING = 1000
+
 const size = (flag: string): Field => ({kind: {least: -1}, flag})
 const duration = (flag: string): Field => ({kind: 'duration', flag})
 
@@ -59,7 +62,7 @@ export const CONSUMER_FIELDS: Fields = {
     ...size('max-pending'),
     about:
       'Maximum number of pending acknowledgements, -1 for no limit: no more is delivered until some come',
-    unset: (config: Json) => (isAcknowledged(config) ? 1000 : undefined),
+    unset: (config: Json) => (isAcknowledged(config) ? DEFAULT_MAX_PENDING : undefined),
   },
   replay_policy: {kind: {oneOf: ['instant', 'original']}, flag: 'replay', unset: 'instant'},
   sample_freq: {kind: 'text', flag: 'sample'},

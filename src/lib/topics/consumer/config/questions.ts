@@ -8,7 +8,9 @@ import {
   askYes,
   needAnswers,
 } from '../../../core/output/ask.ts'
+import {newConsumer} from './build.ts'
 import type {ConsumerOptions} from './flags.ts'
+import {type Place, proposeMaxPending} from './proposals.ts'
 import {startPolicy} from './time.ts'
 
 /** Reports the error that `read` throws. */
@@ -59,14 +61,19 @@ type Question = {
    *
    * @param flag named if there is no terminal
    */
-  ask: (flag: string, options: ConsumerOptions) => Promise<unknown>
+  ask: (flag: string, options: ConsumerOptions, place?: Place) => Promise<unknown>
 }
 
 const isPush = ({target}: ConsumerOptions) => Boolean(target)
 const isAcknowledged = ({ack}: ConsumerOptions) => ack !== 'none'
+/** With the ack policy flow_control, the server sets the heartbeat and flow control itself. */
+const choosesFlow = (options: ConsumerOptions) => isPush(options) && options.ack !== 'flow_control'
 const choices = <T extends string>(...values: T[]) => values.map((value) => ({name: value, value}))
 
-/** All questions, with the order and the defaults of the Go client. */
+/**
+ * All questions. Each offers the value that results. The order is that of the Go client, except for
+ * --max-deliver, which depends on the backoff.
+ */
 const QUESTIONS: Question[] = [
   {
     option: 'deliver-group',
@@ -99,26 +106,15 @@ const QUESTIONS: Question[] = [
       return subjects ? [subjects] : undefined
     },
   },
-  {
-    option: 'max-deliver',
-    when: isAcknowledged,
-    ask: async (flag) =>
-      readCount(await askText('Maximum Allowed Deliveries', flag, '-1', isCount)),
-  },
-  {
-    option: 'max-pending',
-    when: isAcknowledged,
-    ask: async (flag) =>
-      readCount(await askText('Maximum Acknowledgments Pending', flag, '0', isCount)),
-  },
+  {option: 'max-pending', when: isAcknowledged, ask: askMaxPending},
   {
     option: 'heartbeat',
-    when: isPush,
+    when: choosesFlow,
     ask: async (flag) => readDurationLimit(await askText('Idle Heartbeat', flag, '0s', isDuration)),
   },
   {
     option: 'flow-control',
-    when: isPush,
+    when: choosesFlow,
     ask: (flag) => askYes('Enable Flow Control, ie --flow-control', flag),
   },
   {
@@ -126,6 +122,14 @@ const QUESTIONS: Question[] = [
     ask: () => askYes('Deliver headers only without bodies', '--no-headers-only'),
   },
   {option: 'backoff', when: isAcknowledged, ask: askBackoff},
+  {
+    option: 'max-deliver',
+    when: isAcknowledged,
+    ask: async (flag, options) => {
+      const proposed = String(newConsumer(options).max_deliver)
+      return readCount(await askText('Maximum Allowed Deliveries', flag, proposed, isCount))
+    },
+  },
 ]
 
 /** @param given the flags on the command line; an empty one means "none" and is not in `options` */
@@ -159,18 +163,29 @@ export function checkAnswers(
 export async function askConsumer(
   flags: ConsumerOptions,
   given: Set<string>,
-): Promise<ConsumerOptions> {
+  place: Place | undefined,
+): Promise<{options: ConsumerOptions; asked: boolean}> {
   const options: ConsumerOptions = {...flags}
+  let asked = false
   for (const question of QUESTIONS) {
     const {option, ask} = question
-    if (isOpen(question, options, given)) {
-      Object.assign(options, {[option]: await ask(`--${option}`, options)})
-    }
+    if (!isOpen(question, options, given)) continue
+    Object.assign(options, {[option]: await ask(`--${option}`, options, place)})
+    asked = true
   }
-  return options
+  return {options, asked}
 }
 
-/** Also sets the other options of a backoff. */
+async function askMaxPending(flag: string, _options: ConsumerOptions, place?: Place) {
+  const proposed = await proposeMaxPending(place)
+  const question = 'Maximum Acknowledgments Pending'
+  const answer = readCount(await askText(question, flag, String(proposed), isCount))
+
+  // 0 selects the default of the server, which may be lower.
+  return answer === proposed ? 0 : answer
+}
+
+/** Also sets the other options of a backoff, unless they are given. */
 async function askBackoff(flag: string, options: ConsumerOptions): Promise<'linear' | undefined> {
   if (!(await askYes('Add a Retry Backoff Policy', flag))) return undefined
   if ((await askChoice('Backoff policy', flag, choices('linear', 'none'), 'none')) === 'none') {
@@ -179,15 +194,17 @@ async function askBackoff(flag: string, options: ConsumerOptions): Promise<'line
 
   const isWait: AnswerCheck = (answer) =>
     readNanoseconds(answer) ? undefined : 'give a duration, for example 30s or 1h'
-  options['backoff-min'] = readNanoseconds(await askText('Minimum retry time', flag, '1m', isWait))
-  options['backoff-max'] = readNanoseconds(await askText('Maximum retry time', flag, '10m', isWait))
+  options['backoff-min'] ??= readNanoseconds(
+    await askText('Minimum retry time', flag, '1m', isWait),
+  )
+  options['backoff-max'] ??= readNanoseconds(
+    await askText('Maximum retry time', flag, '10m', isWait),
+  )
 
   const atLeastOne: AnswerCheck = (answer) =>
     (readCount(answer) ?? 0) > 0 ? undefined : 'give a whole number from 1 up'
-  const steps = Number(
+  options['backoff-steps'] ??= Number(
     await askText('Number of steps to generate in the policy', flag, '20', atLeastOne),
   )
-  options['backoff-steps'] = steps
-  if (options['max-deliver'] === -1 && !options.target) options['max-deliver'] = steps + 1
   return 'linear'
 }

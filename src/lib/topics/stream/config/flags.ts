@@ -1,8 +1,5 @@
 import {ExitCode, UsageError} from '../../../core/base/errors.ts'
-import {isInteger} from '../../../core/base/integers.ts'
-import {isObject, type Json} from '../../../core/base/json.ts'
-import {quoteForShell} from '../../../core/base/text.ts'
-import {formatNanoseconds} from '../../../core/base/units.ts'
+import {isObject} from '../../../core/base/json.ts'
 import {parseDocument} from '../../../core/documents/json-file.ts'
 import {
   aboutFlag,
@@ -25,9 +22,7 @@ import type {Contradictions} from '../../../core/flags/usage.ts'
 import {
   type Conversions,
   changesByFlags,
-  differences,
   type Field,
-  type Fields,
   normalise,
 } from '../../../core/jetstream/config/fields.ts'
 import {expandDomain} from '../../../core/jetstream/config/source-domain.ts'
@@ -219,40 +214,3 @@ export function parseSource(flag: string, text: string): StreamSource {
   }
   throw new UsageError(`${flag}: the JSON has no stream "name"`)
 }
-
-/**
- * The command that creates the same stream without prompts. Options that change nothing are
- * omitted.
- */
-export function commandLine(
-  name: string,
-  options: StreamOptions,
-  build: (options: StreamOptions) => Json,
-): string {
-  const config = build(options)
-  const isNeeded = (option: string) => {
-    try {
-      return differences(config, build({...options, [option]: undefined}), STREAM_FIELDS).length > 0
-    } catch {
-      // Without this option, the others are invalid.
-      return true
-    }
-  }
-
-  const durations = durationFlags(STREAM_FIELDS)
-  const flags = Object.entries(options)
-    .filter(([option]) => isNeeded(option))
-    .flatMap(([option, value]) => {
-      if (typeof value === 'boolean') return [value ? `--${option}` : `--no-${option}`]
-      const text = (item: unknown) =>
-        durations.includes(option) && isInteger(item) ? formatNanoseconds(item) : String(item)
-      return [value].flat().flatMap((item) => [`--${option}`, text(item)])
-    })
-  return ['nats', 'stream', 'add', name, ...flags, '--defaults'].map(quoteForShell).join(' ')
-}
-
-const durationFlags = (fields: Fields): (string | undefined)[] =>
-  Object.values(fields).flatMap(({kind, flag}) => {
-    if (typeof kind === 'object' && 'fields' in kind) return durationFlags(kind.fields)
-    return kind === 'duration' ? [flag] : []
-  })

@@ -3,7 +3,7 @@ import {type Integer, parseInteger} from '../../../core/base/integers.ts'
 import {toJson} from '../../../core/base/json.ts'
 import {toRfc3339} from '../../../core/base/units.ts'
 import {readDurationLimit, readLimit, readSizeLimit} from '../../../core/flags/flags.ts'
-import {defaultWindow} from '../../../core/jetstream/config/stream-fields.ts'
+import type {JetStreamApi} from '../../../core/jetstream/api.ts'
 import {checkName} from '../../../core/jetstream/name.ts'
 import type {StreamSource, Transform} from '../../../core/jetstream/streams.ts'
 import {
@@ -17,8 +17,12 @@ import {goDuration} from '../../../core/output/human.ts'
 import {writeError} from '../../../core/output/stdout.ts'
 import {isInputTerminal} from '../../../core/output/terminal.ts'
 import {newStreamFlags, parseSource, type StreamOptions} from './flags.ts'
+import {proposeSize, proposeWindow} from './proposals.ts'
 
 type Option = keyof typeof newStreamFlags
+
+/** Returns undefined for a draft, which needs no server. */
+type OpenApi = () => Promise<JetStreamApi | undefined>
 
 type Question = {
   option: Option
@@ -70,7 +74,7 @@ const askAllowed = (question: string) => async (option: Option) =>
   !(await askYes(question, `--no-${option}`, true, helpOn(option)))
 
 /** All questions, in the order of the Go client. */
-const QUESTIONS = (isLimitRequired: () => Promise<boolean>): Question[] => [
+const QUESTIONS = (openApi: OpenApi): Question[] => [
   {
     option: 'subjects',
     when: ({mirror, source}) => !mirror && !source,
@@ -113,16 +117,16 @@ const QUESTIONS = (isLimitRequired: () => Promise<boolean>): Question[] => [
   {option: 'max-msgs-per-subject', when: isNoMirror, ask: askCount('Per Subject Messages Limit')},
   {
     option: 'max-bytes',
-    ask: async (option) =>
-      askSize('Total Stream Size', option, (await isLimitRequired()) ? '256MB' : '-1'),
+    ask: async (option, options) =>
+      askSize('Total Stream Size', option, await proposeSize(await openApi(), options)),
   },
   {option: 'max-age', ask: (option) => askDuration('Message TTL, -1 for no limit', option, '-1')},
   {option: 'max-msg-size', ask: (option) => askSize('Max Message Size', option)},
   {
     option: 'dupe-window',
     when: isNoMirror,
-    ask: async (option, {'max-age': age}) => {
-      const proposed = defaultWindow({max_age: age})
+    ask: async (option, options) => {
+      const proposed = await proposeWindow(await openApi(), options)
       const window = await askDuration(
         'Duplicate tracking time window',
         option,
@@ -135,6 +139,8 @@ const QUESTIONS = (isLimitRequired: () => Promise<boolean>): Question[] => [
   },
   {
     option: 'allow-rollup',
+    // With these, the server allows roll-ups whatever the answer.
+    when: (options) => !options['allow-schedules'] && !options['subject-del-markers-ttl'],
     ask: (option) => askYes('Allow message Roll-ups', '--allow-rollup', false, helpOn(option)),
   },
   {option: 'deny-delete', ask: askAllowed('Allow message deletion')},
@@ -154,23 +160,17 @@ const checkStreamName: AnswerCheck = (answer) => {
  * without a default.
  *
  * @param checkFree throws if the name is in use, before the other questions
- * @param isLimitRequired whether the account requires a limit in bytes, which is then proposed
  * @returns the name, the options with the answers, and whether anything was asked
  * @throws UsageError without a terminal, with everything that is missing
  */
 export async function askStream(
   name: string | undefined,
   {defaults, ...given}: StreamOptions & {defaults?: boolean},
-  {
-    checkFree,
-    isLimitRequired,
-  }: {checkFree: (name: string) => Promise<void>; isLimitRequired: () => Promise<boolean>},
+  {checkFree, openApi}: {checkFree: (name: string) => Promise<void>; openApi: OpenApi},
 ): Promise<{name: string; options: StreamOptions; asked: boolean}> {
   const isOpen = ({option, when}: Question, options: StreamOptions) =>
     options[option] === undefined && when?.(options) !== false
-  const questions = QUESTIONS(isLimitRequired).filter(
-    ({option}) => !defaults || option === 'subjects',
-  )
+  const questions = QUESTIONS(openApi).filter(({option}) => !defaults || option === 'subjects')
   const open = questions
     .filter((question) => isOpen(question, given))
     .map(({option}) => `--${option}`)

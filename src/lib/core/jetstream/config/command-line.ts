@@ -1,0 +1,53 @@
+import {isInteger} from '../../base/integers.ts'
+import type {Json} from '../../base/json.ts'
+import {quoteForShell} from '../../base/text.ts'
+import {formatNanoseconds} from '../../base/units.ts'
+import {differences, type Fields} from './fields.ts'
+
+type Settings<Options> = {
+  /** Makes the configuration from options. */
+  build: (options: Options) => Json
+  /** The flags whose values are nanoseconds. */
+  durations: string[]
+  /** With these, a missing field equals its default. */
+  fields?: Fields
+}
+
+/**
+ * The command that creates the same configuration without prompts. Options that change nothing are
+ * omitted.
+ *
+ * @param words what follows `nats`: `stream add ORDERS`
+ */
+export function equivalentCommand<Options extends object>(
+  words: string[],
+  options: Options,
+  {build, durations, fields}: Settings<Options>,
+): string {
+  const config = build(options)
+  const isNeeded = (option: string) => {
+    try {
+      return differences(config, build({...options, [option]: undefined}), fields).length > 0
+    } catch {
+      // Without this option, the others are invalid.
+      return true
+    }
+  }
+
+  const flags = Object.entries(options)
+    .filter(([option]) => isNeeded(option))
+    .flatMap(([option, value]) => {
+      if (typeof value === 'boolean') return [value ? `--${option}` : `--no-${option}`]
+      const text = (item: unknown) =>
+        durations.includes(option) && isInteger(item) ? formatNanoseconds(item) : String(item)
+      return [value].flat().flatMap((item) => [`--${option}`, text(item)])
+    })
+  return ['nats', ...words, ...flags, '--defaults'].map(quoteForShell).join(' ')
+}
+
+/** The flags of the fields that are durations. */
+export const durationFlags = (fields: Fields): string[] =>
+  Object.values(fields).flatMap(({kind, flag}) => {
+    if (typeof kind === 'object' && 'fields' in kind) return durationFlags(kind.fields)
+    return kind === 'duration' && flag ? [flag] : []
+  })
