@@ -1,5 +1,4 @@
 import {UsageError} from '../base/errors.ts'
-import {nearestName} from '../base/flag-words.ts'
 import {sanitize} from './sanitize.ts'
 import {writeError} from './stdout.ts'
 import {isInputTerminal} from './terminal.ts'
@@ -129,6 +128,7 @@ export async function pickOtherName(
   names: string[],
 ): Promise<string | undefined> {
   const {search} = await import('@inquirer/prompts')
+  const {nearestName} = await import('../base/flag-words.ts')
   const similar = nearestName(missing, names)
   const ordered = similar ? [similar, ...names.filter((name) => name !== similar)] : names
   const source = (typed = '') => {
