@@ -64,7 +64,7 @@ export function chooseExitCode(ending: Ending): number {
   return isSuccess ? Done : Failed
 }
 
-/** @throws CliError (1) with the switch: in the Go client, a report needs a connection that matches */
+/** @throws CliError (1) with NATS_COMPAT=go: the Go client fails if no connection matches */
 export function refuseNoConnections(): void {
   if (followsGoClient()) throw new CliError('did not get results from any servers')
 }
