@@ -49,8 +49,8 @@ test.each([
     'replicas > 1 not supported in non-clustered mode (10074)',
   ],
   ['stream get ORDERS 99', 'no message found (10037)'],
-  ['consumer next ORDERS WORKER --timeout 200ms', 'no message received'],
-  ['consumer next ORDERS WORKER --timeout 200ms', 'timeout'],
+  ['consumer next ORDERS WORKER --timeout 1s', 'no message received'],
+  ['consumer next ORDERS WORKER --timeout 1s', 'timeout'],
 
   ['kv get CONFIGS key', 'bucket not found'],
   ['kv get CONFIG keys', 'key not found'],

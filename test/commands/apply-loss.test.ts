@@ -422,7 +422,10 @@ test('deletes the temporary stream of a run that was killed', async () => {
   kill = () => running.kill('SIGKILL')
   await running.done
   expect(await json('stream ls --names')).toEqual(['S', expect.stringMatching(/^nats-apply-/)])
-  expect((await run('export')).stdout).not.toContain('nats-apply-')
+  expect(await run('export')).toMatchObject({
+    stdout: expect.not.stringContaining('nats-apply-'),
+    code: 0,
+  })
 
   write('streams: [{name: S}]')
   const apply = 'apply -f a.yaml --yes --set team --prune --js-api-prefix RELAY'

@@ -32,7 +32,7 @@ test.each<[string, number, number]>([
   // Missing replies
   ['nats request nobody x', 7, 0],
   ['nats request nobody x --count 2', 9, 0],
-  ['nats request silent x --timeout 200ms', 6, 0],
+  ['nats request silent x --timeout 1s', 6, 0],
   ['nats request echo x --replies 2 --reply-timeout 50ms', 9, 0],
   ['nats request echo x --translate false', 1, 1],
   // Findings
@@ -89,7 +89,7 @@ test.each([
   ['reply x y', 'SIGINT', 0],
 ] as const)('%s ends after %s with %i', async (words, signal, code) => {
   const running = nats.start(words, GO)
-  await expect.poll(() => running.stderr(), {timeout: 10_000}).toMatch(/Subscribing|Listening/)
+  await running.waitFor('stderr', /Subscribing|Listening/)
   running.kill(signal)
   expect((await running.done).code).toBe(code)
 })

@@ -19,7 +19,10 @@ test.each([
   'subscribe --stream ORDERS --all --count 3',
 ])('%s points to --decode once on a terminal, and never in a pipe', async (line) => {
   expect((await nats.shownInTerminal(line)).stdout.match(HINT)).toHaveLength(1)
-  expect((await nats(line)).stderr).not.toMatch(HINT)
+  expect(await nats(line)).toMatchObject({
+    stderr: expect.not.stringMatching(HINT.source),
+    code: 0,
+  })
 })
 
 test.each(['stream get ORDERS 1', 'stream cat ORDERS --decode hex', 'stream cat ORDERS --json'])(

@@ -73,7 +73,10 @@ test('export includes everything that other clients can create, but no consumers
 
   expect(await run('export --output nats/')).toMatchObject({code: 0})
   expect((await run('diff -f nats/')).stdout).toBe('No changes\n')
-  expect((await run('export ORDERS')).stdout).not.toContain('JS_')
+  expect(await run('export ORDERS')).toMatchObject({
+    stdout: expect.not.stringContaining('JS_'),
+    code: 0,
+  })
 
   const configs = async () =>
     (await api('STREAM.LIST')).streams.map(({config}: {config: object}) => config)

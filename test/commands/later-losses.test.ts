@@ -9,7 +9,13 @@ const {nats} = cluster
 const client = await connectTo(cluster.url)
 
 const readInfo = (stream: string) => client.api(`STREAM.INFO.${stream}`)
-const warningsOf = async (line: string) => (await nats(`${line} --dry-run`)).stderr
+
+/** The warnings of a dry run that would change something. */
+async function warningsOf(line: string): Promise<string> {
+  const {stderr, code} = await nats(`${line} --dry-run`)
+  expect(code, line).toBe(10)
+  return stderr
+}
 
 test('a wider filter skips the waiting jobs of a work queue', async () => {
   await client.createStream('W', {retention: 'workqueue'})

@@ -409,14 +409,14 @@ test('a missing permission is reported for one message and for many', async () =
 
 test('a hung server is reported after --timeout', async () => {
   const stuck = await startServer()
-  const running = stuck.nats.start('pub a --send-on newline --timeout 300ms', {stdin: 'one\n'})
+  const running = stuck.nats.start('pub a --send-on newline --timeout 1s', {stdin: 'one\n'})
   await running.waitFor('stderr', /Published 3 bytes/)
   await stuck.freeze()
 
   try {
     running.write('two\n')
     const {stderr, code} = await running.done
-    expect(stderr).toContain('no answer from the server within 300ms')
+    expect(stderr).toContain('no answer from the server within 1s')
     expect(code).toBe(6)
   } finally {
     stuck.thaw()

@@ -9,7 +9,7 @@ const {nats} = server
 
 /**
  * Starts responders. `echo` returns the request, `two` sends two replies, `apart` sends a second
- * reply after 2 seconds, `picky` replies only to `yes`, `parts` sends an empty reply before its
+ * reply after 500 ms, `picky` replies only to `yes`, `parts` sends an empty reply before its
  * last one, `silent` never replies, and `late` replies after 5.5 seconds.
  */
 beforeEach(async () => {
@@ -19,7 +19,7 @@ beforeEach(async () => {
   answer('echo', (msg) => msg.respond(msg.data, {headers: msg.headers}))
   answer('two', (msg) => ['one', 'two'].map((part) => msg.respond(part)))
   answer('apart', (msg) => msg.respond('one'))
-  answer('apart', (msg) => setTimeout(() => msg.respond('two'), 2000))
+  answer('apart', (msg) => setTimeout(() => msg.respond('two'), 500))
   answer('picky', (msg) => msg.string() === 'yes' && msg.respond('yes'))
   answer('parts', (msg) => ['a', 'b', '', 'c'].map((part) => msg.respond(part)))
   answer('silent', () => {})
@@ -74,16 +74,16 @@ test('--json prints the round trip time of each reply in nanoseconds', async () 
 
 test('--reply-timeout ends the wait for further replies', async () => {
   const {stdout, code} = await nats(
-    'req apart x --replies 0 --raw --reply-timeout 20ms --timeout 1h',
+    'req echo one --replies 0 --raw --reply-timeout 20ms --timeout 1h',
   )
   expect([stdout, code]).toEqual(['one\n', 0])
 })
 
 test('fewer replies than requested are a partial success, 300 ms after the last one', async () => {
-  const {stdout, stderr, code} = await nats('req apart x --replies 2 --raw --timeout 1h')
+  const {stdout, stderr, code} = await nats('req echo one --replies 2 --raw --timeout 1h')
   expect([stdout, code]).toEqual(['one\n', 9])
   expect(stderr).toContain(
-    'only 1 of 2 replies came on "apart" within 1h0m0s, or 300ms after the last\n',
+    'only 1 of 2 replies came on "echo" within 1h0m0s, or 300ms after the last\n',
   )
   expect((await nats('req apart x --replies 2 -r --reply-timeout 30s')).stdout).toBe('one\ntwo\n')
 })

@@ -72,7 +72,7 @@ test('rtt --timeout limits the wait for a server that hangs', async () => {
     stuck.thaw()
   }
 
-  const running = stuck.nats.start('rtt 1000000 --timeout 500ms')
+  const running = stuck.nats.start('rtt 1000000 --timeout 1s')
   await until(async () => {
     const {connections} = (await (await fetch(`${stuck.httpUrl}/connz`)).json()) as {
       connections: {lang?: string}[]
@@ -83,9 +83,7 @@ test('rtt --timeout limits the wait for a server that hangs', async () => {
 
   try {
     const {stderr, code} = await running.done
-    expect(stderr).toMatch(
-      /no answer from the server within 500ms|did not answer the login within 500ms/,
-    )
+    expect(stderr).toMatch(/no answer from the server within 1s|did not answer the login within 1s/)
     expect(code).toBe(6)
   } finally {
     stuck.thaw()

@@ -1,6 +1,7 @@
 import {describe, expect, test} from 'vitest'
 import {temporaryFolder} from '../support/lifetime.ts'
 import {startDisconnectingProxy} from '../support/proxies/disconnect.ts'
+import {createGate} from '../support/run/gate.ts'
 import {connectTo, numbers, until} from '../support/servers/client.ts'
 import {startServer} from '../support/servers/server.ts'
 
@@ -12,7 +13,6 @@ await client.storeNumbers('work.a', 10)
 
 type Info = {
   num_ack_pending: number
-  num_waiting: number
   ack_floor: {stream_seq: number}
 }
 const info = (name: string): Promise<Info> => client.api(`CONSUMER.INFO.WORK.${name}`)
@@ -41,21 +41,24 @@ describe.each(['pull', 'push'] as const)('a durable %s consumer', (kind) => {
     await running.waitFor('stdout', /seq: 10 \/ pending: 0/)
     await running.waitFor(
       'stdout',
-      /seq: 1 \/ pending: \d+ \/ subject: work.a \/ time: [-\d: ]+ \/ tries: 2\n0\n/,
+      /seq: 1 \/ pending: \d+ \/ subject: work.a \/ time: [-\d: ]+ \/ tries: (?!1\n)\d+\n0\n/,
     )
     await until(async () => (await info(named('live'))).num_ack_pending === 0)
     running.kill('SIGINT')
     expect(await running.done).toMatchObject({code: 0})
-    await until(async () => (await info(named('live'))).num_waiting === 0)
   })
 
   test('--wait ends the command if no message arrives', async () => {
     const args = await consumer(named('wait'), kind)
-    expect(await nats(['sub', ...args, '--raw', '--ack', '--wait', '500ms'])).toMatchObject({
-      stdout: numbers(10),
-      code: 0,
-    })
+    const words = ['sub', ...args, '--raw', '--ack', '--wait', '50ms']
+    const gate = createGate()
+    const running = nats.start([...words, '--trigger', gate.wait])
+    await running.waitFor('stdout', /9\n$/)
+    gate.open()
+    expect(await running.done).toMatchObject({stdout: numbers(10), code: 0})
     expect((await info(named('wait'))).ack_floor.stream_seq).toBe(10)
+
+    expect(await nats(words)).toMatchObject({stdout: '', code: 0})
   })
 
   test('a deleted consumer is reported', async () => {
@@ -131,12 +134,16 @@ test('-T ends although another client received the last message', async () => {
   expect(await running.done).toMatchObject({stdout: numbers(10), code: 0})
 
   const other = await consumer('other', 'pull', {max_batch: 1})
-  const slow = nats.start(['sub', ...other, '--raw', '-T', '--translate', 'sh -c "sleep 0.3; cat"'])
-  await slow.waitFor('stdout', /0\n/)
-  await nats('consumer next WORK other --count 8 --raw')
-  const {stdout, code} = await slow.done
-  expect(stdout.trim().split('\n').length).toBeLessThan(10)
-  expect(code).toBe(0)
+  const gate = createGate()
+  const translate = `sh -c '${gate.wait}; cat'`
+  const slow = nats.start(['sub', ...other, '--raw', '-T', '--translate', translate])
+  await until(async () => (await info('other')).num_ack_pending === 1)
+  expect(await nats('consumer next WORK other --count 9 --raw')).toMatchObject({
+    stdout: numbers(9, 1),
+    code: 0,
+  })
+  gate.open()
+  expect(await slow.done).toMatchObject({stdout: '0\n', code: 0})
 })
 
 test('a message that could not be read is not acknowledged', async () => {

@@ -250,9 +250,7 @@ describe('subscribe', () => {
     onTestFinished(() => void odd.close())
 
     const {port} = odd.address() as {port: number}
-    const {stdout, stderr, code} = await nats(['sub', 'x', '-s', `nats://127.0.0.1:${port}`], {
-      timeout: 8000,
-    })
+    const {stdout, stderr, code} = await nats(['sub', 'x', '-s', `nats://127.0.0.1:${port}`])
     expect(stderr).toContain('what it sends is not the NATS protocol')
     expect({stdout, code}).toEqual({stdout: '', code: 5})
   })

@@ -1,7 +1,8 @@
 import {describe, expect, test} from 'vitest'
 import {temporaryFolder} from '../support/lifetime.ts'
 import {nats as unconnected} from '../support/run/cli.ts'
-import {connectTo} from '../support/servers/client.ts'
+import {createGate} from '../support/run/gate.ts'
+import {connectTo, until} from '../support/servers/client.ts'
 import {startServer} from '../support/servers/server.ts'
 
 const server = await startServer({jetstream: true})
@@ -34,23 +35,29 @@ describe.each([
   ['the last messages', 'SUBJECT --last-per-subject'],
   ['a durable', '--stream STREAM --durable C'],
 ])('--expect with %s', (_, mode) => {
-  async function run(...flags: string[]) {
+  async function start(afterPublishing: string, ...flags: string[]) {
     const {stream, subject} = await prepare(0)
     const words = mode.replace('STREAM', stream).replace('SUBJECT', subject).split(' ')
-    const trigger = `echo noise && nats pub ${subject} hello -J`
-    return nats.shell(
+    const trigger = `echo noise && nats pub ${subject} hello -J && ${afterPublishing}`
+    return nats.startShell(
       `nats sub '${[...words, '--raw', '--trigger', trigger, ...flags].join("' '")}'`,
     )
   }
 
   test('ends with the message of the trigger', async () => {
-    const result = await run('--expect', '1', '--wait', '1m')
+    const running = await start('true', '--expect', '1', '--wait', '1m')
+    const result = await running.done
     expect(result).toMatchObject({code: 0, stdout: 'hello\n'})
     expect(result.stderr).toContain('noise')
   })
 
   test('fails if there are too few', async () => {
-    const result = await run('--expect', '2', '--wait', '700ms')
+    const gate = createGate()
+    const running = await start(gate.wait, '--expect', '2', '--wait', '50ms')
+    await running.waitFor('stdout', /hello/)
+    gate.open()
+
+    const result = await running.done
     expect(result.stderr).toContain('expected 2 messages, received 1')
     expect(result.code).toBe(6)
   })
@@ -122,7 +129,7 @@ describe.each([
       `sh -c '${script}'`,
       ...flags,
     ]
-    return {words, info}
+    return {stream, words, info}
   }
 
   test('acknowledges, terminates or redelivers by the exit code', async () => {
@@ -135,8 +142,19 @@ describe.each([
   })
 
   test('keeps messages from being redelivered while the program runs', async () => {
-    const {words, info} = await prepareCommand(2, {ack_wait: 600e6})
-    expect((await nats(words('sleep 0.9', '--count', '2'))).code).toBe(0)
+    const {stream, words, info} = await prepareCommand(2, {ack_wait: 300e9})
+    const {messages} = await client.listen(`$JS.ACK.${stream}.>`)
+    const gate = createGate()
+    const running = nats.start(words(gate.wait, '--count', '2'))
+
+    // Also a message that still waits for the program is reported as in progress.
+    await until(async () => {
+      const reports = messages.filter((message) => message.string() === '+WPI')
+      const reported = new Set(reports.map(({subject}) => subject)).size
+      return reported > 0 && reported === (await info()).num_ack_pending
+    })
+    gate.open()
+    expect((await running.done).code).toBe(0)
     expect(await info()).toMatchObject({delivered: {consumer_seq: 2}, num_ack_pending: 0})
   })
 

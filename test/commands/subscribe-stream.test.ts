@@ -1,4 +1,5 @@
 import {expect, test} from 'vitest'
+import {createGate} from '../support/run/gate.ts'
 import {connectTo, numbers, until} from '../support/servers/client.ts'
 import {startServer} from '../support/servers/server.ts'
 
@@ -21,9 +22,15 @@ await store(messages, 1)
 const consumers = async () => (await client.api('CONSUMER.NAMES.ORDERS')).total
 
 test('--new receives only new messages, and --wait ends it', async () => {
-  const running = nats.start('sub --stream ORDERS orders.new --new --wait 500ms --json')
+  const gate = createGate()
+  const running = nats.start(
+    `sub --stream ORDERS orders.new --new --wait 50ms --json --trigger '${gate.wait}'`,
+  )
   await until(async () => (await consumers()) === 1)
   await client.storeNumbers('orders.new', 2)
+  await running.waitFor('stdout', /"data":"1"/)
+  gate.open()
+
   const {stdout, stderr, code} = await running.done
   expect(stdout.match(/"data":"\d"/g)).toEqual(['"data":"0"', '"data":"1"'])
   expect({stderr, code}).toEqual({stderr: '', code: 0})

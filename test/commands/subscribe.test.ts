@@ -58,10 +58,12 @@ test('--raw prints messages that are larger than every buffer', async () => {
 
 test('a queue group shares messages, and --count leaves the rest to the other members', async () => {
   const first = await subscribe(server, ['group', '--queue', 'q', '--raw', '--count', '3'])
-  const second = await subscribe(server, ['group', '--queue', 'q', '--raw', '--wait', '1s'])
+  const second = await subscribe(server, ['group', '--queue', 'q', '--raw'])
   await subscribed(server, 'group', 2)
   const bodies = Array.from({length: 50}, (_, i) => String(i))
   await client.publish(...bodies.map((data) => ({subject: 'group', data})))
+  await second.waitFor('stdout', /^(\d+\n){47}/)
+  second.kill()
 
   const results = await Promise.all([first.done, second.done])
   const [taken, rest] = results.map(({stdout}) => stdout.trimEnd().split('\n'))
@@ -70,9 +72,11 @@ test('a queue group shares messages, and --count leaves the rest to the other me
 })
 
 test('--count 0 sets no limit', async () => {
-  const running = await subscribe(server, ['zero', '--count', '0', '--raw', '--wait', '500ms'])
+  const running = await subscribe(server, ['zero', '--count', '0', '--raw'])
   await client.publish({subject: 'zero', data: 'x'}, {subject: 'zero', data: 'y'})
-  expect((await running.done).stdout).toBe('x\ny\n')
+  await running.waitFor('stdout', /y\n/)
+  running.kill()
+  expect(await running.done).toMatchObject({stdout: 'x\ny\n', code: 0})
 })
 
 test('--timeout is for the connection, and suggests --wait', async () => {

@@ -3,6 +3,7 @@ import {describe, expect, test} from 'vitest'
 import {nkeyAuth, operatorAuth, secretFile, tokenAuth} from '../support/fixtures/auth.ts'
 import {certificateAuthority, tlsConfig} from '../support/fixtures/certs.ts'
 import {nats} from '../support/run/cli.ts'
+import {until} from '../support/servers/client.ts'
 import {freePorts, startServer} from '../support/servers/server.ts'
 import {SERVERS, type ServerVersion} from '../support/servers/versions.ts'
 
@@ -66,12 +67,11 @@ describe.each(Object.keys(SERVERS) as ServerVersion[])('a server of version %s',
       maxReconnectAttempts: -1,
     })
 
-    const listening = () =>
-      publisher.request('x', 'probe', {timeout: 100}).then(
-        () => true,
-        (error) => !error.isNoResponders?.(),
-      )
-    await expect.poll(listening, {timeout: 100_000}).toBe(true)
+    // Messages are lost until the command has subscribed.
+    await until(() => {
+      publisher.publish('x', 'probe')
+      return sub.hasEnded
+    })
     await publisher.close()
     expect(await sub.done).toMatchObject({code: 0, stdout: 'probe\n'})
 

@@ -13,8 +13,8 @@ async function expectFailure(
   script: Script,
   expected: string | RegExp,
   code = 5,
-  commands = ['pub x y', 'sub x --wait 1s'],
-  timeout = '1s',
+  commands = ['pub x y', 'sub x'],
+  timeout = '60s',
 ) {
   const results = commands.map(async (command) => {
     const {url} = await startPeer(script)
@@ -79,13 +79,9 @@ describe('a server that starts with', () => {
   ])('%s', (_, greeting) => expectFailure({greeting}, 'it is not a NATS server', 5, ['pub x y']))
 
   test('an INFO that is too long', () =>
-    expectFailure(
-      {greeting: `INFO {"x":"${'x'.repeat(3_000_000)}`},
-      'its INFO does not end',
-      5,
-      ['pub x y'],
-      '60s',
-    ))
+    expectFailure({greeting: `INFO {"x":"${'x'.repeat(3_000_000)}`}, 'its INFO does not end', 5, [
+      'pub x y',
+    ]))
 })
 
 describe('a server that answers the login with', () => {
@@ -108,7 +104,7 @@ describe('a server that answers the login with', () => {
     ['half of it', 'PON'],
     ['a message', 'MSG x 1 5\r\nhello\r\n'],
   ])('%s', (_, login) =>
-    expectFailure({login}, 'it did not answer the login within 1s', 6, ['pub x y']),
+    expectFailure({login}, 'it did not answer the login within 1s', 6, ['pub x y'], '1s'),
   )
 })
 
@@ -119,7 +115,7 @@ describe('a server that sends after the login', () => {
       {afterLogin: wrongInfo['with wrong types']},
       /(lost the connection|cannot connect) to .*: its INFO has/,
       5,
-      ['sub x --wait 1s'],
+      ['sub x'],
     ))
 
   test.each([
@@ -131,7 +127,7 @@ describe('a server that sends after the login', () => {
     ['a message with more headers than bytes', 'HMSG x 1 20 5\r\nhello\r\n'],
     ['an error without words', '-ERR\r\n'],
   ])('%s', (_, afterLogin) =>
-    expectFailure({afterLogin}, 'what it sends is not the NATS protocol', 5, ['sub x --wait 1s']),
+    expectFailure({afterLogin}, 'what it sends is not the NATS protocol', 5, ['sub x']),
   )
 
   test('garbage, with other commands', () =>
@@ -145,7 +141,7 @@ describe('a server that sends after the login', () => {
 
   test('a message that is longer than its size', () =>
     expectFailure({afterLogin: 'MSG x 1 3\r\nhello\r\n'}, 'is not the NATS protocol', 5, [
-      'sub x --wait 1s',
+      'sub x',
       'reply x y',
     ]))
 
@@ -154,7 +150,7 @@ describe('a server that sends after the login', () => {
       {answer: (line) => (line === 'PING' ? "-ERR 'no pong for you'\r\n" : undefined)},
       'the server reports: "no pong for you"',
       5,
-      ['pub x y', 'sub x --wait 1s', 'request x y', 'rtt', 'reply x y'],
+      ['pub x y', 'sub x', 'request x y', 'rtt', 'reply x y'],
     ))
 
   test('valid operations that nobody requested, which are ignored', async () => {
@@ -184,7 +180,7 @@ describe('a server that is silent after the login', () => {
     // nats.js alone would check the connection only after a minute. A run of more than 30 seconds
     // counts as hung.
     const {code: ended, stderr} = await nats(
-      [...command.split(' '), '-s', url, '--timeout', '500ms'],
+      [...command.split(' '), '-s', url, '--timeout', '1s'],
       {
         timeout: 30_000,
       },

@@ -60,7 +60,7 @@ describe('a server that does not answer', () => {
     const second = await startServer()
     const {connection, warnings} = await open({
       server: `${first.url},${second.url}`,
-      timeout: '300ms',
+      timeout: '1s',
     })
     const [here, there] = connection.getServer().endsWith(`${first.port}`)
       ? [first, second]
@@ -252,7 +252,7 @@ describe('a missing permission', () => {
     const refused = {cause: expect.objectContaining({operation: 'publish', subject: 'no.pub'})}
     await expect(connection.request('no.pub', '')).rejects.toMatchObject(refused)
     await expect(
-      connection.request('no.pub', '', {noMux: true, timeout: 1000}),
+      connection.request('no.pub', '', {noMux: true, timeout: 60_000}),
     ).rejects.toMatchObject(refused)
     await connection.flush()
     expect(warnings).toEqual([])

@@ -51,7 +51,7 @@ describe('the context NAME-sys', () => {
   test('is not used if the own user has the system account', async () => {
     const run = await withContexts(login('sys'), login('nobody'))
     expect(await run('server list')).toMatchObject({code: 0, stderr: ''})
-    expect((await run('server check server --name x')).stdout).not.toContain('Authorization')
+    expect((await run('server check server --name x')).stdout).toContain('no server with name x')
   })
 
   test.each(['a', 'guest', 'pinger', 'nobody'])(

@@ -35,7 +35,7 @@ test('shows all kinds of requests, and their replies', async () => {
   await service.flush()
 
   await connection.request('ask', '{"n":1}')
-  await connection.request('ask', '', {noMux: true, timeout: 1000})
+  await connection.request('ask', '', {noMux: true, timeout: 60_000})
   connection.publish('news', 'no request')
   await expect(connection.request('nobody')).rejects.toThrow()
 

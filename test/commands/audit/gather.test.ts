@@ -71,6 +71,7 @@ async function contents(path: string): Promise<Map<string, string>> {
     )
   }
 
+  expect(files.size).toBeGreaterThan(0)
   return files
 }
 

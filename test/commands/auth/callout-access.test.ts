@@ -64,7 +64,7 @@ describe('with a configuration', () => {
     }
 
     const [long, short] = [await logIn('1h'), await logIn('2s')]
-    await until(() => short.nc.isClosed(), 15_000)
+    await until(() => short.nc.isClosed())
     expect(String(await short.nc.closed())).toMatch(/expired/i)
     await long.nc.flush()
   })
@@ -170,7 +170,7 @@ describe('in operator mode', async () => {
 
     answer({expiry: '2s'})
     const {nc} = await as('kim')
-    await until(() => nc.isClosed(), 15_000)
+    await until(() => nc.isClosed())
     expect(String(await nc.closed())).toMatch(/expired/i)
   })
 
@@ -210,7 +210,7 @@ describe('in operator mode', async () => {
     const watcher = await start('watch')
 
     answer({account: 'NEW'})
-    await expect(as('kim')).rejects.toThrow()
+    await expect(as('kim')).rejects.toThrow(REFUSED)
     answer({account: 'APP'})
     await as('lee')
     await watcher.waitFor('stdout', /lee .*admitted to APP/)

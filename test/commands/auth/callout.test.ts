@@ -149,7 +149,7 @@ test('in operator mode, a sentinel logs in with a password, in a role', async ()
   await watcher.waitFor('stdout', /kim from 127.0.0.1: admitted to SHOP/)
   await stop(service)
 
-  expect(await codes('rtt --context kim')).not.toEqual([0])
+  expect(await codes('rtt --context kim')).toEqual([4])
   await watcher.waitFor('stdout', /no answer in time \(start the service/)
   await listen(`auth callout serve --account BUYER --allow-all ${as}`, options)
   expect(await codes('rtt --context kim')).toEqual([4])

@@ -115,7 +115,7 @@ test('a removed account is refused by the server, and its seeds stay', async () 
   await fails('auth account rm SYSTEM --force', 2, 'is the system account')
 
   const {public_key: key} = await json('auth account rm GONE --push --force --context ACME-sys')
-  expect(await codes(`rtt ${as('gone')}`)).not.toEqual([0])
+  expect(await codes(`rtt ${as('gone')}`)).toEqual([4])
   expect(await codes('auth account info GONE')).toEqual([3])
   expect(existsSync(file('keys', 'keys', 'A', key.slice(1, 3), `${key}.nk`))).toBe(true)
 })

@@ -26,7 +26,8 @@ test('reads a token, a file and stdin under all names, and never shows the seed'
 
   const claims = JSON.parse(Buffer.from(jwt.split('.')[1] ?? '', 'base64url').toString())
   expect(await nats.json(['jwt', 'decode', file])).toEqual(claims)
-  expect((await nats(['jwt', 'decode', seed])).stderr).not.toContain(seed)
+  const refused = await nats.fails(['jwt', 'decode', seed], 2, 'give a secret in a file')
+  expect(refused.stderr).not.toContain(seed)
 })
 
 test('an expired JWT is an issue, and no failure', async () => {

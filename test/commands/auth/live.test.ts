@@ -80,7 +80,7 @@ test.each(['2.9', 'newest'] as const)(
 )
 
 test('messages, requests and buckets are shared between accounts', async () => {
-  const {home, server, run, codes, json} = shared
+  const {home, server, run, fails, json} = shared
   const {url} = server
   await run(
     ...['BUYER', 'OTHER'].map(
@@ -133,7 +133,11 @@ test('messages, requests and buckets are shared between accounts', async () => {
   expect(
     await run(`kv get SETTINGS a --raw ${settings}`, `kv ls SETTINGS ${settings} --names`),
   ).toEqual(['1', 'a\n'])
-  expect(await codes(`kv rm SETTINGS --force ${settings} --timeout 500ms`)).not.toEqual([0])
+
+  // Its subscription to all subjects would receive the request.
+  await buyer.drain()
+  await fails(`kv rm SETTINGS --force ${settings}`, 7, 'imports shop.STREAM.DELETE.KV_SETTINGS')
+  expect(await run(`kv get SETTINGS a --raw ${settings}`)).toEqual(['1'])
 })
 
 describe('account push', () => {

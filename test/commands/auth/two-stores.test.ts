@@ -32,7 +32,10 @@ test('an operator in two stores is read with a warning, and neither changed nor 
   expect([read(usual), read(repo)]).toEqual([before, before])
 
   rmSync(join(usual, 'O'), {recursive: true})
-  expect((await nats(REVOKE, options)).stderr).not.toContain('WARNING')
+  expect(await nats(REVOKE, options)).toMatchObject({
+    stderr: expect.not.stringContaining('WARNING'),
+    code: 0,
+  })
   expect(read(repo)).not.toBe(before)
   await nats.fails('auth operator add NEW', 0, `operator NEW was saved in ${usual}`, options)
 })

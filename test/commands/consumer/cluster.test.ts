@@ -39,10 +39,10 @@ test('consumer info, report and find show the leader and the replicas', async ()
     new RegExp(`RAFT Leader Report[\\s\\S]*│ ${leader} +│ \\S+ +│ +1 │ \\*+`),
   )
   expect((await nats(['consumer', 'find', 'R3', '--leader', leader])).stdout).toBe('SHOWN\n')
-  expect((await nats('consumer find R3 --replicas 2')).stdout).toBe('')
+  expect(await nats('consumer find R3 --replicas 2')).toMatchObject({stdout: '', code: 0})
   expect((await nats('consumer find R3 --replicas 3')).stdout).toBe('SHOWN\n')
   expect((await nats('consumer find R3 --replicas 3 --invert')).stdout).toBe('SHOWN\n')
-  expect((await nats('consumer find R3 --replicas 4 --invert')).stdout).toBe('')
+  expect(await nats('consumer find R3 --replicas 4 --invert')).toMatchObject({stdout: '', code: 0})
 })
 
 test('consumer cluster step-down elects another leader', async () => {

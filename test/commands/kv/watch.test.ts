@@ -293,9 +293,11 @@ test('kv watch has one consumer after 15 reconnections, and none at the end', as
   // A consumer that could not be deleted while disconnected is deleted by the server after 30
   // seconds.
   await until(async () => (await consumers('OFTEN')) === 1)
+  const [name] = (await client.api('CONSUMER.NAMES.KV_OFTEN')).consumers
+  const deletions = await client.listen(`$JS.API.CONSUMER.DELETE.KV_OFTEN.${name}`)
   watching.kill('SIGINT')
   expect((await watching.done).code).toBe(0)
-  await until(async () => (await consumers('OFTEN')) === 0)
+  await deletions.until(1)
 
   const revisions: number[] = objects(watching.stdout()).map(({revision}) => revision)
   expect(revisions).toEqual([...new Set(revisions)].sort((a, b) => a - b))

@@ -366,7 +366,10 @@ test('put shows progress in a terminal only, unless --no-progress is given', asy
   dam.open()
   expect((await shown.done).stdout).toMatch(/% ║.*MiB in/)
   const hidden = nats.inTerminal('object put OB big -f --no-progress', {cwd})
-  expect((await hidden.done).stdout).not.toContain('%')
+  expect(await hidden.done).toMatchObject({
+    stdout: expect.not.stringContaining('%'),
+    code: 0,
+  })
 })
 
 test('chunks of a killed upload are reported and removed, those of one in progress are not', async () => {

@@ -75,15 +75,17 @@ test('passes signals to the command, and waits for it', async () => {
 })
 
 test('Ctrl+C in a terminal reaches the command once', async () => {
-  const count =
-    'n=0; trap "n=\\$((n+1)); echo got \\$n" INT; echo ready; for i in 1 2 3 4 5 6; do sleep 0.2; done; exit $n'
-  const terminal = nats.inTerminal(exec('bash', '-c', count), {env})
+  // nats passes on signals in order, so a second SIGINT would arrive before this SIGTERM.
+  const count = `
+    $SIG{INT} = sub { $count++; kill 'TERM', getppid };
+    $SIG{TERM} = sub { exit $count };
+    print "ready\\n";
+    sleep 1 while 1
+  `
+  const terminal = nats.inTerminal(exec('perl', '-e', count), {env})
   await terminal.waitFor('stdout', /ready/)
   terminal.write('\u0003')
-
-  const {stdout, code} = await terminal.done
-  expect(stdout).toContain('got 1')
-  expect(code).toBe(1)
+  expect((await terminal.done).code).toBe(1)
 })
 
 test('the server stops when the program is killed', async () => {
@@ -93,8 +95,8 @@ test('the server stops when the program is killed', async () => {
   expect((await nats(['pub', 'probe', '', '-q', '-s', url])).code).toBe(0)
   running.kill('SIGKILL')
   await expect
-    .poll(async () => (await nats(['pub', 'probe', '', '-q', '-s', url])).code, {timeout: 10_000})
-    .not.toBe(0)
+    .poll(() => nats(['pub', 'probe', '', '-q', '-s', url]))
+    .toMatchObject({code: 5, stderr: expect.stringContaining('connection refused')})
 })
 
 test('reports a server that ends before the command', async () => {

@@ -150,7 +150,10 @@ describe('two clusters', () => {
     const check = await nats(`server stream-check --json ${flag}`)
     expect(JSON.parse(check.stdout)).toMatchObject(Array(3).fill({status: 'NOT CHECKED'}))
     expect(check.code).toBe(9)
-    expect((await nats(`server report jetstream ${flag}`)).stderr).not.toContain('WARNING')
+    expect(await nats(`server report jetstream ${flag}`)).toMatchObject({
+      stderr: expect.not.stringContaining('WARNING'),
+      code: 0,
+    })
   })
 
   test('an address that fails is named', async () => {

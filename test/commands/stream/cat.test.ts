@@ -16,7 +16,11 @@ test('cat selects by time', async () => {
   await until(() => Date.now() > Date.parse(between) + 1)
   await storeNumbers('range.new', 5, 5)
 
-  const lines = async (range: string) => (await nats(`stream cat RANGE --raw ${range}`)).stdout
+  const lines = async (range: string) => {
+    const {stdout, code} = await nats(`stream cat RANGE --raw ${range}`)
+    expect(code).toBe(0)
+    return stdout
+  }
   expect(await lines(`--from ${between}`)).toBe(numbers(5, 5))
   expect(await lines(`--to ${between}`)).toBe(numbers(5))
   expect(await lines(`--from ${between} --subject range.old`)).toBe('')
@@ -44,8 +48,9 @@ test('cat reads a work queue, and leaves its messages', async () => {
 })
 
 test('cat --follow prints new messages until it is interrupted or reaches --limit', async () => {
-  const {storeNumbers, createStream} = await client()
+  const {storeNumbers, createStream, listen} = await client()
   await createStream('FOLLOW')
+  const deletions = await listen('$JS.API.CONSUMER.DELETE.FOLLOW.*')
   await storeNumbers('follow.a', 10)
   const first = nats.start('stream cat FOLLOW --raw --follow --last 2')
   const second = nats.start('stream cat FOLLOW --raw --follow --last 0 --limit 3')
@@ -58,6 +63,9 @@ test('cat --follow prints new messages until it is interrupted or reaches --limi
   await first.waitFor('stdout', /12\n$/)
   first.kill('SIGINT')
   expect(await first.done).toMatchObject({stdout: numbers(5, 8), stderr: '', code: 0})
+
+  // Without these requests, the server would remove the consumers by itself a little later.
+  await expect.poll(() => deletions.messages).toHaveLength(2)
   await until(() => consumers('FOLLOW').then((count) => count === 0))
 })
 

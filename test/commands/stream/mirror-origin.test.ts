@@ -81,7 +81,10 @@ test('an origin in another domain is compared, and not a local stream with its n
   await createMirrored(atHub, 'EMPTY', {external: {api: '$JS.hub.API'}}, atLeaf)
   await atLeaf.createStream('EMPTY', {subjects: ['local']})
   expect(await leaf.nats('lint --check origin')).toMatchObject({code: 0})
-  expect((await leaf.nats('stream rm EMPTY -f')).stderr).not.toContain('mirrored')
+  expect(await leaf.nats('stream rm EMPTY -f')).toMatchObject({
+    stderr: expect.not.stringContaining('mirrored'),
+    code: 0,
+  })
 
   await createAgain(atHub, 'EMPTY', 0)
   expect((await leaf.nats('lint --check origin')).stdout).toContain(AHEAD)

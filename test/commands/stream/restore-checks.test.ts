@@ -165,7 +165,7 @@ describe('subscribe --backup', () => {
     expect((await client.api('CONSUMER.INFO.R.C')).ack_floor.stream_seq).toBe(0)
 
     await client.api('CONSUMER.DELETE.R.C')
-    expect((await running.done).code).not.toBe(0)
+    expect((await running.done).code).toBe(3)
     expect((await nats(['stream', 'cat', folder, '--raw'])).stdout).toBe(numbers(3))
   })
 })

@@ -1,6 +1,8 @@
-import {describe, expect, test} from 'vitest'
+import type {NatsConnection} from '@nats-io/nats-core'
+import {describe, expect, onTestFinished, test, vi} from 'vitest'
 import {lateError} from '../../../../src/lib/core/jetstream/consume/look-up.ts'
 import {WaitLimit} from '../../../../src/lib/core/jetstream/consume/pull.ts'
+import {reportProgress} from '../../../../src/lib/core/jetstream/consume/replies.ts'
 import {planRequest} from '../../../../src/lib/core/jetstream/consume/request.ts'
 import {readStatus} from '../../../../src/lib/core/jetstream/consume/status.ts'
 import {readConsumer} from '../../../../src/lib/core/jetstream/consumers.ts'
@@ -152,4 +154,21 @@ describe('lateError', () => {
   test('reports how many messages arrived', () => {
     expect(late({}, 3).message).toBe('only 3 of 5 messages came, and none for 5s')
   })
+})
+
+test.each([
+  [{ack_wait: 600e6}, 200],
+  [{ack_wait: 30e9}, 1000],
+  [{ack_wait: 30e9, backoff: [30e9, 300e6]}, 100],
+])('with %o, progress is reported every %i ms until it is stopped', (config, interval) => {
+  vi.useFakeTimers()
+  onTestFinished(() => void vi.useRealTimers())
+  const publish = vi.fn()
+  const connection = {publish, isClosed: () => false, isDraining: () => false}
+
+  const stop = reportProgress(connection as unknown as NatsConnection, config, () => ['reply'])
+  vi.advanceTimersByTime(3 * interval)
+  stop()
+  vi.advanceTimersByTime(interval)
+  expect(publish.mock.calls).toEqual(Array(3).fill(['reply', '+WPI']))
 })
