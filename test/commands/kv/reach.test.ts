@@ -71,7 +71,7 @@ test('current values come from the leader, never from a replica that may be behi
     expect((await nats(`kv ${line}`)).code, line).toBe(0)
   }
 
-  await nats('kv edit-value LAGGING k', {env: {EDITOR: 'true'}})
+  expect((await nats('kv edit-value LAGGING k', {env: {EDITOR: 'true'}})).code).toBe(0)
   await client.nc.flush()
   expect(asked.messages).toEqual([])
 })

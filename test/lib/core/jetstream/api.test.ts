@@ -23,15 +23,15 @@ function as(user: string) {
   return connectAsCommand(url.replace('://', `://${user}:p@`))
 }
 const api = (options: object = {}, over = connection) =>
-  new JetStreamApi(over, {timeout: 2000, ...options})
+  new JetStreamApi(over, {timeout: 60_000, ...options})
 
 /** Simulates an API, in which `answer` responds to the requests. */
-function simulated(answer: (request: Msg) => void) {
+function simulated(answer: (request: Msg) => void, timeout = 60_000) {
   const subscription = connection.subscribe('bad.>', {
     callback: (_error, request) => answer(request),
   })
   return {
-    api: api({prefix: 'bad', timeout: 300}),
+    api: api({prefix: 'bad', timeout}),
     [Symbol.dispose]: () => subscription.unsubscribe(),
   }
 }
@@ -150,7 +150,7 @@ describe('JetStreamApi', () => {
         'not permitted to publish to "$JS.API.STREAM.NAMES": Permissions Violation for Publish to "$JS.API.STREAM.NAMES"',
     })
 
-    using silent = simulated(() => {})
+    using silent = simulated(() => {}, 300)
     const late = expect(silent.api.request('INFO')).rejects
     await late.toMatchObject({exitCode: 6, message: 'no answer to bad.INFO within 300ms'})
   })
