@@ -125,8 +125,10 @@ describe('JetStreamApi', () => {
   })
 
   test('reports a temporary error that persists', async () => {
-    using bad = simulated((request) =>
-      request.respond('{"error": {"code": 503, "err_code": 10008, "description": "x"}}'),
+    using bad = simulated(
+      (request) =>
+        request.respond('{"error": {"code": 503, "err_code": 10008, "description": "x"}}'),
+      1000,
     )
     await expect(bad.api.request('STREAM.PURGE.X')).rejects.toMatchObject({
       errCode: 10008,

@@ -5,7 +5,7 @@ afterEach(() => {
   vi.unstubAllGlobals()
 })
 
-const stubLookup = (lookup) => vi.stubGlobal('Bun', {dns: {lookup}})
+const stubLookup = (lookup: unknown) => vi.stubGlobal('Bun', {dns: {lookup}})
 
 test('alternates between IPv6 and IPv4, and tries each address once', async () => {
   const found = ['::1', '::2', '::3', '10.0.0.1', '10.0.0.1', '10.0.0.2']
