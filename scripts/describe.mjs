@@ -52,6 +52,7 @@ export async function describeCommands(root, commands) {
       examples,
       args,
       flags: own,
+      commonFlags: command.commonFlags,
       contradictions,
       exitCodes,
       impact,

@@ -4,7 +4,7 @@
 import {mkdir, realpath, rm, writeFile} from 'node:fs/promises'
 import {join} from 'node:path'
 import {jsonTables} from './json-tables.mjs'
-import {describeBuild, describeImpact, markUp} from './program.mjs'
+import {describeBuild, describeImpact, markUp, splitByGroup} from './program.mjs'
 import {describeOutputs} from './shapes.mjs'
 
 const root = join(import.meta.dirname, '..')
@@ -83,7 +83,10 @@ const commandParts = (command) => [
       prose(arg.description) + fallback(arg),
     ]),
   ),
-  flagTable(command.flags),
+  ...splitByGroup(command.flags).flatMap(([title, flags]) => [
+    title && `**${title}**`,
+    flagTable(flags),
+  ]),
   ...json.outputOf(command.name.replaceAll(' ', ':')),
   aliasLine(command),
   'Examples:',

@@ -2,8 +2,8 @@ import {execFile} from 'node:child_process'
 import {mkdir, readdir, rm, writeFile} from 'node:fs/promises'
 import {join} from 'node:path'
 import {promisify} from 'node:util'
-import {describeBuild, describeImpact} from './program.mjs'
-import {bold, code, italic, list, page, prose, references} from './roff.mjs'
+import {describeBuild, describeImpact, splitByGroup} from './program.mjs'
+import {bold, code, italic, list, page, prose, references, subsection} from './roff.mjs'
 
 const VARIABLES = [
   [
@@ -126,7 +126,7 @@ const commandSections = (
   ],
   [
     'OPTIONS',
-    `${options(command.flags)}\n.PP\n${prose('The flags to connect with (--server, --context, --creds, …) are in nats(1).')}`,
+    `${groupedOptions(command.flags)}\n.PP\n${prose('The flags to connect with (--server, --context, --creds, …) are in nats(1).')}`,
   ],
   ['EXIT STATUS', prose('0 when it is done; nats(1) has the other codes.')],
   ['EXAMPLES', code(examples)],
@@ -143,6 +143,11 @@ const commandSections = (
 
 const summaries = (nodes) =>
   list(nodes.map(({name, summary}) => [`${bold(titleOf(name))}(1)`, summary]))
+
+const groupedOptions = (flags) =>
+  splitByGroup(flags)
+    .map(([title, group]) => (title ? subsection(title, options(group)) : options(group)))
+    .join('\n')
 
 const options = (flags) =>
   list(

@@ -32,3 +32,9 @@ export function describeImpact({impact, flags}) {
     .map((flag) => `with --${flag.name}: ${flag.impact}`)
   return `Impact: ${[impact, ...exceptions].join('; ')}.`
 }
+
+/** The flags of a command by their heading, which is undefined if it has few. */
+export function splitByGroup(flags) {
+  const titles = [...new Set(flags.map(({group}) => group))]
+  return titles.map((title) => [title, flags.filter(({group}) => group === title)])
+}

@@ -52,6 +52,8 @@ export const code = (lines) =>
 export const list = (rows) =>
   rows.map(([tag, text]) => `.TP\n${fold(tag, '\\')}\n${prose(text)}`).join('\n')
 
+export const subsection = (title, text) => `.SS ${escaped(title)}\n${text}`
+
 /** References to other pages of section 1. */
 export const references = (names) => fold(names.map((name) => `${bold(name)}(1)`).join(', '))
 

@@ -36,6 +36,8 @@ export type Index = {
 export type Request =
   | {kind: 'version'}
   | {kind: 'help'; id: string}
+  /** `-h` */
+  | {kind: 'short help'; id: string}
   | {kind: 'help as JSON'; id: string}
   | {kind: 'help as Markdown'; id: string}
   /** `nats help checks` */
@@ -54,6 +56,7 @@ export const GUIDES = 'guides'
 
 const RUN_PLUGIN = 'plugins:run'
 const HELP_LLM = '--help-llm'
+const SHORT_HELP = '-h'
 
 /** These flags identify the old form of `bench`. */
 const OLD_BENCH = /^--(pub|sub|request|reply|js|kv)(=|$)/
@@ -71,7 +74,8 @@ type Start = {
   leading: string[]
   /** The last global flag after the last name. */
   lastFlag?: string
-  help: boolean
+  /** The word that asks for help, if any. */
+  help?: string
   /** The words that follow. */
   rest: string[]
 }
@@ -109,9 +113,11 @@ export function interpret(argv: string[], index: Index): Request {
     return {kind: 'run', id: RUN_PLUGIN, argv: [...leading, '--', ...rest]}
   }
 
-  if (help || ownFlags.some(isHelpFlag)) {
+  if (help || ownFlags.some(isHelpFlag) || endsWithShortHelp(rest)) {
     if ([...leading, ...ownFlags].some(isJson)) return {kind: 'help as JSON', id}
-    return {kind: argv.includes(HELP_LLM) ? 'help as Markdown' : 'help', id}
+    if (argv.includes(HELP_LLM)) return {kind: 'help as Markdown', id}
+    const isComplete = help === 'help' || argv.includes('--help')
+    return {kind: isComplete ? 'help' : 'short help', id}
   }
   if (isOldBench) return {kind: 'old bench', leading, argv: rest}
   if (node.id) return {kind: 'run', id: node.id, argv: [...leading, ...rest]}
@@ -146,7 +152,7 @@ function interpretBuiltIn(argv: string[], start: Start, guides: string[]): Reque
 
 /** Reads words until one belongs to the command, or is unknown. */
 function readStart(argv: string[], root: Node, globals: GlobalFlags): Start {
-  let start: Start = {node: root, id: '', leading: [], help: false, rest: argv}
+  let start: Start = {node: root, id: '', leading: [], rest: argv}
   for (;;) {
     const next = readHelp(start) ?? readFlag(start, globals) ?? readName(start)
     if (!next) return start
@@ -154,11 +160,11 @@ function readStart(argv: string[], root: Node, globals: GlobalFlags): Start {
   }
 }
 
-/** Reads `help`, `--help` or `--help-llm`. */
+/** Reads `help`, `-h`, `--help` or `--help-llm`. */
 function readHelp(start: Start): Start | undefined {
   const [word = '', ...rest] = start.rest
-  const isHelp = isHelpFlag(word) || word === '-h' || (word === 'help' && start.id === '')
-  return isHelp ? {...start, help: true, rest} : undefined
+  const isHelp = isHelpFlag(word) || word === SHORT_HELP || (word === 'help' && start.id === '')
+  return isHelp ? {...start, help: word, rest} : undefined
 }
 
 /** Reads a global flag with its value. */
@@ -207,6 +213,14 @@ function readName(start: Start): Start | undefined {
 }
 
 const isHelpFlag = (word: string) => word === '--help' || word === HELP_LLM
+
+/**
+ * After arguments, -h asks for help only as the last word. Before a value it is rather a mistake
+ * for -H, which must fail, and after a flag it can be the value of that.
+ */
+function endsWithShortHelp(rest: string[]): boolean {
+  return rest.at(-1) === SHORT_HELP && !isFlag(rest.at(-2) ?? '') && !rest.includes('--')
+}
 
 const isFlag = (word: string) => word.startsWith('-') && word !== '-'
 

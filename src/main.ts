@@ -104,7 +104,9 @@ async function runLine(argv: string[], session?: Session): Promise<Ending | numb
       }
       case 'guide': {
         const {renderGuide} = (await load('guide')) as Guide
-        return await print(await renderGuide(readBuildFile(`guides/${request.name}.md`)))
+        return await print(
+          await renderGuide(request.name, readBuildFile(`guides/${request.name}.md`)),
+        )
       }
       case 'help as JSON': {
         const {describeProgram} = (await load('help-json')) as HelpJson
@@ -117,7 +119,7 @@ async function runLine(argv: string[], session?: Session): Promise<Ending | numb
         return await print(renderMarkdownHelp(request.id, index, readBuildFile))
       }
       default:
-        return await showHelp(request.id, index, request.kind === 'incomplete')
+        return await showHelp(request, index)
     }
   } catch (error) {
     return reportError(error)
@@ -145,12 +147,14 @@ async function findRequest(argv: string[], index: Index): Promise<Request> {
 }
 
 /** The help of an incomplete command line goes to stderr, and is an error of usage. */
-async function showHelp(id: string, index: Index, isIncomplete: boolean): Promise<number> {
-  const {renderHelp} = (await load('help')) as Help
+async function showHelp({id, kind}: Request & {id: string}, index: Index): Promise<number> {
+  const {renderHelp, renderShortHelp} = (await load('help')) as Help
+  if (kind === 'short help') return print(await renderShortHelp(id, index, readBuildFile))
+
   const plugins = id ? [] : ((await load('plugins')) as Plugins).listPlugins(index.root)
 
   const text = await renderHelp(id, index, readBuildFile, plugins)
-  if (!isIncomplete) return print(text)
+  if (kind !== 'incomplete') return print(text)
 
   const {writeError} = await loadOutput()
   writeError(text)

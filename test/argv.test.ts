@@ -97,9 +97,24 @@ describe('help and version', () => {
     ['pub a b --help', 'publish'],
     ['help ctx', 'context'],
     ['context --help', 'context'],
-    ['-h', ''],
+    ['pub -h --help', 'publish'],
     ['help flags', 'flags'],
   ])('%j shows help', (line, id) => expect(read(line)).toEqual({kind: 'help', id}))
+
+  test.each([
+    ['-h', ''],
+    ['-h pub', 'publish'],
+    ['ctx -h', 'context'],
+    ['pub -h', 'publish'],
+    ['pub a -h', 'publish'],
+    ['pub a --count 2 -h', 'publish'],
+  ])('%j shows short help', (line, id) => expect(read(line)).toEqual({kind: 'short help', id}))
+
+  test.each(['pub a -h Name:value', 'pub a --reply -h', 'pub a -- b -h'])(
+    '%j passes -h to the command',
+    (line) =>
+      expect(read(line)).toEqual({kind: 'run', id: 'publish', argv: line.split(' ').slice(1)}),
+  )
 
   test.each([
     ['help --json', ''],

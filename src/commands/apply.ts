@@ -36,6 +36,7 @@ export default class Apply extends NatsCommand {
     '-f nats/ --set team-a --prune --yes',
   )
   static override args = manifestArgs
+  static override commonFlags = ['file', 'dry-run', 'prune', 'set', 'yes']
   static override flags = {
     ...manifestFlags,
     yes: Flags.boolean({

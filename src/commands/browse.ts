@@ -40,6 +40,7 @@ export default class Browse extends NatsCommand {
     '--context prod --read-only',
     '--schema "orders.>=order.proto:shop.Order"',
   )
+  static override commonFlags = ['decode', 'schema', 'read-only']
   static override flags = {interval, 'read-only': readOnly, ...decodeFlags}
 
   private decoding: DecodeFlags = {}

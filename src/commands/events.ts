@@ -8,6 +8,7 @@ import {
   readPattern,
   textFlag,
   withFallbacks,
+  withGroups,
 } from '../lib/core/flags/flags.ts'
 import {checkName} from '../lib/core/jetstream/name.ts'
 import {checkSubject} from '../lib/core/message/subject.ts'
@@ -26,6 +27,13 @@ const CHOICE = [
   'subjects',
 ] as const
 
+const GROUPS = {
+  'Kinds of events': ['all', 'js-advisory', 'js-metric', 'srv-advisory', 'subjects'],
+  Filtering: ['account', 'about', 'severity', 'filter'],
+  'Reading stored events': ['stream', 'since', 'terminate-at-end'],
+  'Showing events': ['short', 'cloudevent'],
+}
+
 export default class Events extends NatsCommand<Json> {
   readonly impact = 'reads'
   static override summary = 'Show server and JetStream events'
@@ -38,40 +46,44 @@ export default class Events extends NatsCommand<Json> {
     'nats events --js-advisory --about ORDERS',
     "nats stream add EVENTS --subjects '$JS.EVENT.ADVISORY.>' --defaults && nats events --stream EVENTS --since 8h",
   ]
-  static override flags = withFallbacks(
-    {
-      all: Flags.boolean({
-        char: 'a',
-        summary: 'All server and JetStream events, including metrics',
-      }),
-      'js-advisory': Flags.boolean({summary: 'JetStream advisories'}),
-      'js-metric': Flags.boolean({summary: 'JetStream metrics: acknowledgement samples'}),
-      'srv-advisory': Flags.boolean({
-        allowNo: true,
-        summary: 'Server events: connections, authentication errors, shutdowns',
-      }),
-      subjects: Flags.string({
-        helpValue: 'SUBJECT',
-        multiple: true,
-        multipleNonGreedy: true,
-        summary: 'Events on this subject, for example service latencies (repeatable)',
-      }),
-      stream: filterFlag('STREAM', 'Events in this stream: stored ones, then new ones'),
-      since: durationFlag({summary: 'With --stream: start with events of this long ago'}),
-      'terminate-at-end': Flags.boolean({
-        char: 'T',
-        summary: 'With --stream: stop after the last stored event',
-      }),
-      account: textFlag('ACCOUNT', 'Only events of this account, and those without an account'),
-      about: textFlag('STREAM', 'Only events of this stream and its consumers'),
-      severity: Flags.option({options: SEVERITIES})({
-        summary: 'Only events of this severity or higher',
-      }),
-      filter: filterFlag('REGEX', 'Only events with JSON that matches this regular expression'),
-      short: Flags.boolean({summary: 'Print one line per event'}),
-      cloudevent: Flags.boolean({summary: 'Print events in the CloudEvents 1.0 format'}),
-    },
-    {'srv-advisory': 'true'},
+  static override commonFlags = ['all', 'js-advisory', 'srv-advisory', 'about', 'short']
+  static override flags = withGroups(
+    GROUPS,
+    withFallbacks(
+      {
+        all: Flags.boolean({
+          char: 'a',
+          summary: 'All server and JetStream events, including metrics',
+        }),
+        'js-advisory': Flags.boolean({summary: 'JetStream advisories'}),
+        'js-metric': Flags.boolean({summary: 'JetStream metrics: acknowledgement samples'}),
+        'srv-advisory': Flags.boolean({
+          allowNo: true,
+          summary: 'Server events: connections, authentication errors, shutdowns',
+        }),
+        subjects: Flags.string({
+          helpValue: 'SUBJECT',
+          multiple: true,
+          multipleNonGreedy: true,
+          summary: 'Events on this subject, for example service latencies (repeatable)',
+        }),
+        stream: filterFlag('STREAM', 'Events in this stream: stored ones, then new ones'),
+        since: durationFlag({summary: 'With --stream: start with events of this long ago'}),
+        'terminate-at-end': Flags.boolean({
+          char: 'T',
+          summary: 'With --stream: stop after the last stored event',
+        }),
+        account: textFlag('ACCOUNT', 'Only events of this account, and those without an account'),
+        about: textFlag('STREAM', 'Only events of this stream and its consumers'),
+        severity: Flags.option({options: SEVERITIES})({
+          summary: 'Only events of this severity or higher',
+        }),
+        filter: filterFlag('REGEX', 'Only events with JSON that matches this regular expression'),
+        short: Flags.boolean({summary: 'Print one line per event'}),
+        cloudevent: Flags.boolean({summary: 'Print events in the CloudEvents 1.0 format'}),
+      },
+      {'srv-advisory': 'true'},
+    ),
   )
   static override contradictions = [{stream: CHOICE, short: ['json', 'cloudevent']}]
 

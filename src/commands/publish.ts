@@ -38,6 +38,7 @@ Without --jetstream nothing confirms that a stream has stored the messages: if a
     }),
     body: Args.string({...mayBeEmpty, description: 'Body of the message; stdin if omitted or -'}),
   }
+  static override commonFlags = ['header', 'reply', 'count', 'sleep', 'jetstream', 'send-on']
   static override flags = publishFlags
   static override contradictions = [contradictions]
 

@@ -43,6 +43,7 @@ Members of the same queue group share the requests.`
     }),
     body: Args.string({...mayBeEmpty, description: 'Body of the replies'}),
   }
+  static override commonFlags = ['echo', 'command', 'queue', 'header', 'count']
   static override flags = {
     echo: Flags.boolean({
       summary:

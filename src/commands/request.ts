@@ -5,8 +5,9 @@ import {
   Flags,
   mayBeEmpty,
   withFallbacks,
+  withGroups,
 } from '../lib/core/flags/flags.ts'
-import {RequestCommand, requestFlags} from '../lib/topics/publish/request-command.ts'
+import {RequestCommand, requestFlags, requestGroups} from '../lib/topics/publish/request-command.ts'
 
 /** Default of --reply-timeout if several replies are expected. */
 const NEXT_REPLY_MS = 300
@@ -29,23 +30,27 @@ The exit code is 7 without responders, 6 without a reply within --timeout, and 9
     subject: Args.string({description: 'Subject to send the request to', required: true}),
     body: Args.string({...mayBeEmpty, description: 'Body of the request; stdin if omitted or -'}),
   }
-  static override flags = withFallbacks(
-    {
-      ...requestFlags,
-      replies: count({summary: 'Number of replies to wait for; 0 for all within --timeout'}),
-      'reply-timeout': durationFlag({
-        summary: 'Maximum wait for another reply, if several are expected',
-      }),
-      'wait-for-empty': Flags.boolean({summary: 'Wait for replies until one is empty'}),
-      wait: Flags.boolean({
-        char: 'w',
-        allowNo: true,
-        default: true,
-        hidden: true,
-        summary: 'Wait for replies',
-      }),
-    },
-    {replies: '1', 'reply-timeout': '300ms'},
+  static override commonFlags = ['header', 'count', 'raw', 'replies', 'json']
+  static override flags = withGroups(
+    requestGroups,
+    withFallbacks(
+      {
+        ...requestFlags,
+        replies: count({summary: 'Number of replies to wait for; 0 for all within --timeout'}),
+        'reply-timeout': durationFlag({
+          summary: 'Maximum wait for another reply, if several are expected',
+        }),
+        'wait-for-empty': Flags.boolean({summary: 'Wait for replies until one is empty'}),
+        wait: Flags.boolean({
+          char: 'w',
+          allowNo: true,
+          default: true,
+          hidden: true,
+          summary: 'Wait for replies',
+        }),
+      },
+      {replies: '1', 'reply-timeout': '300ms'},
+    ),
   )
 
   /** `rtt` is the time until the reply. */

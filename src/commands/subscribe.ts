@@ -61,6 +61,7 @@ ${COMMAND_HELP}`
       description: 'Subjects to subscribe to; * and > are wildcards',
     }),
   }
+  static override commonFlags = ['queue', 'count', 'raw', 'stream', 'since', 'all', 'json']
   static override flags = subscribeFlags
   static override contradictions = contradictions
 

@@ -53,6 +53,7 @@ export default class Top extends NatsCommand {
   static override args = {
     name: Args.string({description: 'Name or id of the server (default: the only one)'}),
   }
+  static override commonFlags = ['sort', 'conns', 'interval', 'subs']
   static override flags = {
     conns: count({char: 'n', default: 1024, summary: 'Maximum number of connections'}),
     ...withFallbacks(

@@ -1,5 +1,5 @@
-import {basename} from 'node:path'
-import {lexer, type Token, type Tokens} from 'marked'
+import {posix} from 'node:path'
+import {lexer, type Token, type Tokens, walkTokens} from 'marked'
 import {largest} from '../lib/core/base/integers.ts'
 import {join, styled, styles, type Text} from '../lib/core/output/sanitize.ts'
 import {columns} from '../lib/core/output/terminal.ts'
@@ -14,12 +14,18 @@ const MIN_COLUMN = 30
 /**
  * Renders a page of docs/ for a terminal.
  *
- * @param text Markdown
+ * @param name of the guide
+ * @param text its Markdown
  */
-export async function renderGuide(text: string): Promise<Text> {
+export async function renderGuide(name: string, text: string): Promise<Text> {
   const {bold} = await styles()
   const width = Math.min(columns(), MAX_WIDTH)
-  const blocks = lexer(text).flatMap((token): Text[] => {
+  const tokens = lexer(text)
+  walkTokens(tokens, (token) => {
+    if (token.type === 'link') token.href = findTarget(token.href, guides[name]!.page) ?? ''
+  })
+
+  const blocks = tokens.flatMap((token): Text[] => {
     if (token.type === 'heading') return [bold(plain(token))]
     const lines = block(token, width)
     return lines.length > 0 ? [lines.join('\n')] : []
@@ -70,7 +76,7 @@ function tableLines({header, rows}: Tokens.Table, width: number): string[] {
   })
 }
 
-/** The text without its markup. A link to another guide becomes its command. */
+/** The text without its markup. A link is followed by its target. */
 function plain(token: {type?: string; text?: string; tokens?: Token[]}): string {
   if (token.type === 'link') return linkText(token as Tokens.Link)
   if (token.type === 'codespan') return `\`${token.text}\``
@@ -81,9 +87,29 @@ function plain(token: {type?: string; text?: string; tokens?: Token[]}): string 
 
 function linkText({href, tokens}: Tokens.Link): string {
   const text = tokens.map(plain).join('')
-  const file = basename(href.split('#')[0]!)
-  const isGuide = ({page}: {page: string}) => basename(page) === file && !href.includes('commands/')
-  const [name] = Object.entries(guides).find(([, guide]) => isGuide(guide)) ?? []
-  if (name) return `${text} (nats help ${name})`
-  return /^https?:/.test(href) && href !== text ? `${text} (${href})` : text
+  return href && href !== text ? `${text} (${href})` : text
+}
+
+/**
+ * The command that shows the target of a link, or its URL. It is undefined within a page.
+ *
+ * @param page that has the link, from docs/
+ */
+export function findTarget(href: string, page: string): string | undefined {
+  if (/^https?:/.test(href)) return href
+  const [file, anchor] = href.split('#')
+  if (!file) return undefined
+
+  const path = posix.join('docs', posix.dirname(page), file)
+  const isTarget = (name: string) => posix.join('docs', guides[name]!.page) === path
+  const guide = Object.keys(guides).find(isTarget)
+  if (guide) return `nats help ${guide}`
+  if (posix.dirname(path) !== 'docs/commands') return `${path} in the source code`
+
+  const topic = posix.basename(path, '.md')
+  if (topic === 'README') return 'nats COMMAND --help'
+  if (topic === 'connection-flags') return 'nats help flags'
+  if (topic === 'json-objects') return 'nats help --json'
+  const command = anchor?.slice(`nats-${topic}-`.length)
+  return command ? `nats ${topic} ${command} --help` : `nats ${topic} --help`
 }

@@ -1,5 +1,13 @@
+type Guide = {
+  /** The path from docs/. */
+  page: string
+  summary: string
+  /** The command or topic whose help points to the guide. */
+  about?: string
+}
+
 /** Pages of docs/ that `nats help NAME` shows, too. No name is that of a command. */
-export const guides: {[name: string]: {page: string; summary: string}} = {
+export const guides: {[name: string]: Guide} = {
   'quick-start': {
     page: 'guides/quick-start.md',
     summary: 'Try the main commands on a temporary server',
@@ -8,6 +16,8 @@ export const guides: {[name: string]: {page: string; summary: string}} = {
   scripts: {page: 'guides/scripts.md', summary: 'Expect messages, and run a program for each'},
   troubleshooting: {page: 'guides/troubleshooting.md', summary: 'Find the cause of a problem'},
   bodies: {page: 'guides/bodies.md', summary: 'Decode and encode bodies, with and without schemas'},
+  protobuf: {page: 'reference/protobuf.md', summary: 'Protobuf schemas and their JSON'},
+  avro: {page: 'reference/avro.md', summary: 'Avro schemas and their JSON'},
   safety: {
     page: 'guides/safety.md',
     summary: 'Read-only contexts, and changes that delete messages',
@@ -19,8 +29,35 @@ export const guides: {[name: string]: {page: string; summary: string}} = {
   },
   checks: {page: 'guides/checks.md', summary: 'Monitoring checks and their thresholds'},
   'apply-files': {page: 'guides/apply.md', summary: 'Files for apply, diff and export'},
+  'poison-messages': {
+    page: 'guides/dead-letters.md',
+    summary: 'Keep and replay dead letters',
+    about: 'dead-letters',
+  },
+  backups: {
+    page: 'guides/backups.md',
+    summary: 'Back up, inspect, edit and restore',
+    about: 'backup',
+  },
+  browsing: {page: 'guides/browse.md', summary: 'The keys and views of browse', about: 'browse'},
+  'shell-guide': {
+    page: 'guides/shell.md',
+    summary: 'Type or script commands in shell',
+    about: 'shell',
+  },
+  benchmarking: {page: 'guides/bench.md', summary: 'Run and compare benchmarks', about: 'bench'},
+  'bench-method': {page: 'reference/bench-method.md', summary: 'How benchmarks measure'},
   'bench-plans': {page: 'reference/bench-plans.md', summary: 'Files for several benchmarks'},
-  servers: {page: 'guides/servers.md', summary: 'Operate servers and clusters'},
-  accounts: {page: 'guides/auth.md', summary: 'Accounts, users and auth callout'},
+  servers: {page: 'guides/servers.md', summary: 'Operate servers and clusters', about: 'server'},
+  accounts: {page: 'guides/auth.md', summary: 'Accounts, users and auth callout', about: 'auth'},
   migrating: {page: 'guides/migrating.md', summary: 'Move from the Go client'},
+  compatibility: {
+    page: 'reference/compatibility.md',
+    summary: 'Differences from the Go client, by command',
+  },
+  limits: {page: 'reference/limits.md', summary: 'What this program cannot do'},
+  performance: {page: 'reference/benchmarks.md', summary: 'The speed of this program'},
+  measurements: {page: '../benchmarks/README.md', summary: 'All figures on speed and memory'},
+  installing: {page: 'guides/install.md', summary: 'Install, update and remove this program'},
+  changelog: {page: '../CHANGELOG.md', summary: 'What each version has changed'},
 }

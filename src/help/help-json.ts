@@ -2,7 +2,8 @@ import type {Index, Node} from '../argv.ts'
 import {ExitCode} from '../lib/core/base/errors.ts'
 import {expandExamples, words} from '../lib/core/base/flag-words.ts'
 import type {Impact, ImpactOfFlags} from '../lib/core/connection/impact.ts'
-import {type Arg, type Command, type Flag, usage} from './help.ts'
+import {groupFlags} from './flag-groups.ts'
+import {type Command, type Flag, usage, withoutHidden} from './help.ts'
 
 /**
  * Output of `nats help --json`, the source of the man pages and docs/commands/. docs/reference/output.md
@@ -30,6 +31,8 @@ export type FlagHelp = {
   env?: string
   /** The impact of the command with this flag, if it is another one. */
   impact?: Impact
+  /** The heading in help, if the command has many flags. */
+  group?: string
   description: string
 }
 type ArgumentHelp = {
@@ -103,7 +106,7 @@ export function describeProgram(
     format: 'nats-help/1',
     version: VERSION,
     exit_codes: exitCodes(),
-    flags: describeFlags(read('help/global-flags')),
+    flags: describeFlags(withoutHidden<Flag>(read('help/global-flags'))),
     topics: listTopics(path, node),
     commands: (node.id ? [node.id] : idsBelow(node)).map(describe),
   }
@@ -141,7 +144,7 @@ function describeCommand(command: Command, output: Output[]): CommandHelp {
     description: command.description,
     impact: command.impact,
     usage: usage(command),
-    arguments: shown(command.args).map(
+    arguments: withoutHidden(command.args).map(
       ({name, required, options, multiple, default: value, description = ''}) => ({
         name,
         required: required || undefined,
@@ -151,7 +154,9 @@ function describeCommand(command: Command, output: Output[]): CommandHelp {
         description,
       }),
     ),
-    flags: describeFlags(command.flags, command.impactOfFlags),
+    flags: groupFlags(command).flatMap(({title, flags}) =>
+      describeFlags(flags, command.impactOfFlags, title),
+    ),
     examples: expandExamples(command),
     exit_codes:
       command.exitCodes &&
@@ -168,8 +173,8 @@ function jsonExample(command: Command): string {
 }
 
 /** Members without information are omitted. */
-const describeFlags = (flags: Record<string, Flag>, impacts: ImpactOfFlags = {}): FlagHelp[] =>
-  shown(flags).map(
+const describeFlags = (flags: Flag[], impacts: ImpactOfFlags = {}, group?: string): FlagHelp[] =>
+  flags.map(
     ({
       name,
       char,
@@ -197,12 +202,10 @@ const describeFlags = (flags: Record<string, Flag>, impacts: ImpactOfFlags = {})
         (type === 'boolean' ? summary.match(/ \(default (.*)\)/)?.[1] : undefined),
       env: summary.match(/ \[env: (\w+)/)?.[1],
       impact: impacts[name],
+      group,
       description: summary,
     }),
   )
-
-const shown = <T extends Flag | Arg>(declared: Record<string, T>): T[] =>
-  Object.values(declared).filter(({hidden}) => !hidden)
 
 const unlessEmpty = <T>(list: T[] = []) => (list.length > 0 ? list : undefined)
 

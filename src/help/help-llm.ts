@@ -53,7 +53,7 @@ function commandBlocks(command: CommandHelp): string[] {
     labelledList('Aliases', command.aliases),
     ...section('Usage', codeBlock([command.usage])),
     ...section('Arguments', table(['Argument', 'Required', 'Description', 'Default'], args)),
-    ...section('Flags', flagTable(command.flags)),
+    ...section('Flags', flagTables(command.flags)),
     ...section('Examples', codeBlock(command.examples)),
   ]
 }
@@ -83,6 +83,16 @@ const listFlagImpacts = ({flags}: CommandHelp): string[] =>
   flags.flatMap(({name, impact}) =>
     impact ? [`with ${code(`--${name}`)} it ${IMPACTS[impact].meaning}`] : [],
   )
+
+/** A table for each group of flags. */
+function flagTables(flags: FlagHelp[]): string {
+  const titles = [...new Set(flags.map(({group}) => group))]
+  const blocks = titles.flatMap((title) => [
+    ...(title ? [`### ${title}`] : []),
+    flagTable(flags.filter(({group}) => group === title)),
+  ])
+  return blocks.join('\n\n')
+}
 
 function flagTable(flags: FlagHelp[]): string {
   const rows = flags.map((flag) => {

@@ -1,12 +1,23 @@
 import {CONNECTION_FLAGS, GUIDES, type Index, type Node} from '../argv.ts'
 import {expandExamples, words} from '../lib/core/base/flag-words.ts'
-import {largest} from '../lib/core/base/integers.ts'
 import type {Impact, ImpactOfFlags} from '../lib/core/connection/impact.ts'
-import {join, styled, styles, type Text} from '../lib/core/output/sanitize.ts'
+import type {Text} from '../lib/core/output/sanitize.ts'
 import {columns} from '../lib/core/output/terminal.ts'
 import {wrap} from '../lib/core/output/wrap.ts'
 import type {Plugin} from '../lib/topics/plugins/find.ts'
+import {chooseExamples} from './examples.ts'
+import {groupFlags} from './flag-groups.ts'
 import {guides} from './guides.ts'
+import {
+  fitsScreen,
+  listing,
+  measureNames,
+  type Parts,
+  paragraph,
+  type Row,
+  renderPage,
+  section,
+} from './layout.ts'
 
 // Part of the same file of the build.
 export {suggest} from './suggest.ts'
@@ -19,6 +30,7 @@ export type Flag = {
   aliases?: string[]
   allowNo?: boolean
   helpValue?: string
+  helpGroup?: string
   options?: string[]
   summary?: string
   hidden?: boolean
@@ -42,13 +54,13 @@ export type Command = {
   examples: string[]
   args: Record<string, Arg>
   flags: Record<string, Flag>
+  commonFlags?: string[]
   contradictions?: {[flag: string]: string[]}[]
   exitCodes?: {[code: string]: string}
   impact: Impact
   impactOfFlags?: ImpactOfFlags
 }
-type Row = [string, string]
-type Section = {title: string; lines: string[]}
+type ReadFile = (name: string) => string
 
 /** The commands and topics in `nats --help`, common ones first. */
 const GROUPS = {
@@ -80,6 +92,13 @@ const GROUPS = {
   ],
 }
 
+/** The commands that -h describes, for topics that have too many for one screen. */
+const COMMON_COMMANDS: Record<string, string[]> = {
+  stream: ['add', 'ls', 'info', 'edit', 'view', 'cat', 'get', 'report', 'purge', 'rm'],
+  consumer: ['add', 'ls', 'info', 'edit', 'next', 'sub', 'report', 'pause', 'resume', 'rm'],
+  server: ['run', 'exec', 'list', 'info', 'ping', 'doctor', 'report', 'check', 'watch'],
+}
+
 /**
  * Renders the help of a command, a topic, the global flags or (for an empty ID) the program. It
  * reads the index and the help files of the build, so that no command is loaded.
@@ -87,16 +106,36 @@ const GROUPS = {
 export function renderHelp(
   id: string,
   {root}: Index,
-  readFile: (name: string) => string,
+  readFile: ReadFile,
   plugins: Plugin[],
 ): Promise<Text> {
-  const read = (name: string) => JSON.parse(readFile(`help/${name}.json`))
-  if (!id) return rootHelp(root, plugins)
-  if (id === CONNECTION_FLAGS) return connectionHelp(read('global-flags'))
-  if (id === GUIDES) return guidesHelp()
-  const node = id.split(':').reduce((above, name) => above.children[name]!, root)
-  return node.id ? commandHelp(read(id.replaceAll(':', '/'))) : topicHelp(id, node)
+  if (!id) return renderPage(rootHelp(root, plugins))
+  if (id === CONNECTION_FLAGS) return renderPage(connectionHelp(read('global-flags', readFile)))
+  if (id === GUIDES) return renderPage(guidesHelp())
+  const node = findNode(id, root)
+  return renderPage(node.id ? commandHelp(read(id, readFile)) : topicHelp(id, node))
 }
+
+/** Renders -h: as much of the help as fits on one screen. */
+export function renderShortHelp(id: string, {root}: Index, readFile: ReadFile): Promise<Text> {
+  if (!id) return renderPage(shortRootHelp(root))
+
+  const node = findNode(id, root)
+  if (!node.id) {
+    const complete = topicHelp(id, node)
+    return renderPage(fitsScreen(complete) ? complete : shortTopicHelp(id, node))
+  }
+
+  const command: Command = read(id, readFile)
+  const longer = [commandHelp(command), shortCommandHelp(command, argumentListing(command))]
+  return renderPage(longer.find(fitsScreen) ?? shortCommandHelp(command))
+}
+
+const read = (id: string, readFile: ReadFile) =>
+  JSON.parse(readFile(`help/${id.replaceAll(':', '/')}.json`))
+
+const findNode = (id: string, root: Node): Node =>
+  id.split(':').reduce((above, name) => above.children[name]!, root)
 
 const FIRST_STEPS: Row[] = [
   ['nats server run --jetstream', 'Run a local server'],
@@ -106,25 +145,43 @@ const FIRST_STEPS: Row[] = [
   ['nats server doctor', 'Diagnose problems on all servers'],
 ]
 
-function rootHelp(root: Node, plugins: Plugin[]): Promise<Text> {
-  const all = rows(root, (node) => isCommand(node) || isTopic(node))
+/** The commands and topics of the program, by their heading. */
+function groupCommands(root: Node): [string, Row[]][] {
+  const all = rows(root, isListed)
   const grouped: string[] = Object.values(GROUPS).flat()
   const groups = {
     ...GROUPS,
     'More commands': all.map(([name]) => name).filter((name) => !grouped.includes(name)),
   }
+  return Object.entries(groups).map(([title, names]) => [
+    title,
+    names.flatMap((name) => all.filter(([other]) => other === name)),
+  ])
+}
 
-  return page(
-    'The NATS command line.',
-    listing('Start here', FIRST_STEPS),
-    section('Usage', ['nats COMMAND [flags]']),
-    ...Object.entries(groups).map(([title, names]) =>
-      listing(
-        title,
-        names.flatMap((name) => all.filter(([other]) => other === name)),
-        largest(all.map(([name]) => name.length)),
-      ),
+const rootStart = (): Parts => [
+  'The NATS command line.',
+  listing('Start here', FIRST_STEPS),
+  section('Usage', ['nats COMMAND [flags]']),
+]
+
+function shortRootHelp(root: Node): Parts {
+  const groups = groupCommands(root).filter(([, commands]) => commands.length > 0)
+  return [
+    ...rootStart(),
+    listing(
+      'Commands',
+      groups.map(([title, commands]) => [title, joinNames(commands)]),
     ),
+    'What each command does: nats --help. Guides: nats help guides',
+  ]
+}
+
+function rootHelp(root: Node, plugins: Plugin[]): Parts {
+  const widest = measureNames(rows(root, isListed))
+  return [
+    ...rootStart(),
+    ...groupCommands(root).map(([title, commands]) => listing(title, commands, widest)),
     listing(
       'Plugins',
       plugins.map(({name, summary, command}) => [name, summary || command]),
@@ -135,71 +192,107 @@ function rootHelp(root: Node, plugins: Plugin[]): Promise<Text> {
       'nats help flags       Show the connection flags that all commands accept',
       'nats help guides      List the guides',
     ]),
-  )
+  ]
 }
 
-const guidesHelp = (): Promise<Text> =>
-  page(
-    listing(
-      'Guides',
-      Object.entries(guides).map(([name, {summary}]): Row => [`nats help ${name}`, summary]),
-    ),
-  )
+const guidesHelp = (): Parts => [
+  listing(
+    'Guides',
+    Object.entries(guides).map(([name, {summary}]): Row => [`nats help ${name}`, summary]),
+  ),
+]
 
-const connectionHelp = (globalFlags: Record<string, Flag>): Promise<Text> =>
-  page(
-    'All commands accept these flags, before or after the name of the command.',
-    listing('Connection flags', flagRows(globalFlags)),
+const connectionHelp = (globalFlags: Record<string, Flag>): Parts => [
+  'All commands accept these flags, before or after the name of the command.',
+  listing('Connection flags', Object.values(globalFlags).map(flagRow)),
+  paragraph(
     'A setting without a flag comes from the environment variable, then from the context. `nats context explain` shows the values in use.',
+  ),
+  paragraph(
     'NATS_COMPAT=go gives scripts the exit codes of the Go client, and accepts what it accepts: see `nats help migrating`.',
-  )
+  ),
+]
 
-function topicHelp(id: string, topic: Node): Promise<Text> {
-  return page(
-    `${topic.summary}.`,
-    section('Usage', [`nats ${words(id)} COMMAND …`]),
-    listing('Commands', rows(topic, isCommand)),
-    listing('Topics', rows(topic, isTopic)),
-    aliasLine(topic.aliases),
-  )
+const topicStart = (id: string, {summary}: Node): Parts => [
+  `${summary}.`,
+  section('Usage', [`nats ${words(id)} COMMAND …`]),
+]
+
+const topicHelp = (id: string, topic: Node): Parts => [
+  ...topicStart(id, topic),
+  listing('Commands', rows(topic, isCommand)),
+  listing('Topics', rows(topic, isTopic)),
+  aliasLine(topic.aliases),
+  guideLine(id),
+]
+
+function shortTopicHelp(id: string, topic: Node): Parts {
+  const all = rows(topic, isListed)
+  const common = COMMON_COMMANDS[id] ?? []
+  const others = all.filter(([name]) => !common.includes(name))
+  return [
+    ...topicStart(id, topic),
+    listing(
+      'Common commands',
+      common.flatMap((name) => all.filter(([other]) => other === name)),
+    ),
+    section('More commands', wrap(joinNames(others), columns() - 2)),
+    `What each command does: nats ${words(id)} --help`,
+  ]
 }
 
-function commandHelp(command: Command): Promise<Text> {
-  const args = Object.values(command.args).filter(({hidden}) => !hidden)
-  return page(
+function commandHelp(command: Command): Parts {
+  const groups = groupFlags(command)
+  const widest = measureNames(groups.flatMap(({flags}) => flags.map(flagRow)))
+  return [
     `${command.summary}.`,
     section('Usage', [usage(command)]),
-    command.description && wrap(command.description, columns()).join('\n'),
-    listing(
-      'Arguments',
-      args.map(({name, description}): Row => [name.toUpperCase(), description ?? '']),
-    ),
-    listing('Flags', flagRows(command.flags)),
+    command.description && paragraph(command.description),
+    argumentListing(command),
+    ...groups.map(({title = 'Flags', flags}) => listing(title, flags.map(flagRow), widest)),
     section('Examples', expandExamples(command)),
     aliasLine(command.aliases.map((alias) => alias.slice(alias.lastIndexOf(':') + 1))),
+    guideLine(command.id),
     'Connection flags (--server, --context, --creds, …): nats help flags',
-  )
+  ]
 }
 
-async function page(...parts: (string | Section | undefined | false)[]): Promise<Text> {
-  const {bold} = await styles()
-  const render = ({title, lines}: Section) =>
-    styled`${bold(title)}\n${lines.map((line) => `  ${line}`).join('\n')}`
-  const texts = parts.flatMap((part) =>
-    part ? [typeof part === 'string' ? part : render(part)] : [],
-  )
-  return styled`${join(texts, '\n\n')}\n`
+function shortCommandHelp(command: Command, args?: Parts[number]): Parts {
+  const {id, summary, flags, commonFlags} = command
+  const shown = commonFlags?.map((name) => flags[name]!) ?? withoutHidden(flags)
+  const width = columns() - 2
+  return [
+    paragraph(`${summary}.`),
+    section('Usage', wrap(usage(command), width)),
+    args,
+    listing(commonFlags ? 'Common flags' : 'Flags', shown.map(shortFlagRow)),
+    section('Examples', chooseExamples(expandExamples(command), width)),
+    `${commonFlags ? 'All flags and details' : 'Details'}: nats ${words(id)} --help`,
+  ]
 }
 
-const section = (title: string, lines: string[]): Section | false =>
-  lines.length > 0 && {title, lines}
+const argumentListing = ({args}: Command) =>
+  listing(
+    'Arguments',
+    withoutHidden(args).map(({name, description}) => [name.toUpperCase(), description ?? '']),
+  )
+
+export const withoutHidden = <T extends Flag | Arg>(declared: Record<string, T>): T[] =>
+  Object.values(declared).filter(({hidden}) => !hidden)
+
+const joinNames = (commands: Row[]) => commands.map(([name]) => name).join(', ')
+
+function guideLine(id: string): string | undefined {
+  const [name] = Object.entries(guides).find(([, {about}]) => about === id) ?? []
+  return name && `Guide: nats help ${name}`
+}
+
 const aliasLine = (aliases: string[]) =>
   aliases.length > 0 && `Also known as: ${aliases.join(', ')}`
 
 /** The usage line of a command. */
 export function usage({id, args}: Command): string {
-  const shown = Object.values(args).filter(({hidden}) => !hidden)
-  return ['nats', words(id), ...shown.map(argUsage), '[flags]'].join(' ')
+  return ['nats', words(id), ...withoutHidden(args).map(argUsage), '[flags]'].join(' ')
 }
 
 function argUsage({name, required, multiple}: Arg): string {
@@ -210,6 +303,7 @@ function argUsage({name, required, multiple}: Arg): string {
 const isCommand = ({id, hidden}: Node) => id !== undefined && !hidden
 const isTopic = ({children}: Node): boolean =>
   Object.values(children).some((child) => isCommand(child) || isTopic(child))
+const isListed = (node: Node) => isCommand(node) || isTopic(node)
 
 /** They keep working, but `nats backup` has the same. */
 const OLD_BACKUP_COMMAND = /^(stream|account):(backup|restore)$/
@@ -223,42 +317,26 @@ function rows({children}: Node, wanted: (node: Node) => boolean): Row[] {
 
 /** Longer lists of values are part of the description instead. */
 const MAX_VALUES = 100
+/** -h leaves out longer lists of values. */
+const MAX_SHORT_VALUES = 50
 
-function flagRows(flags: Record<string, Flag>): Row[] {
-  const visible = Object.values(flags).filter(({hidden}) => !hidden)
-  return visible.map((flag) => {
-    const long = `--${flag.allowNo ? '[no-]' : ''}${flag.name}`
-    const values = flag.options?.join('|')
-    const shown = values && values.length <= MAX_VALUES ? values : (flag.helpValue ?? 'VALUE')
-    const value = flag.type === 'option' ? ` ${shown}` : ''
-    const fallback = flag.default === undefined ? '' : ` (default ${flag.default})`
-    return [
-      `${flag.char ? `-${flag.char}, ` : '    '}${long}${value}`,
-      `${flag.summary ?? ''}${fallback}`,
-    ]
-  })
+function flagRow(flag: Flag): Row {
+  const long = `--${flag.allowNo ? '[no-]' : ''}${flag.name}`
+  const values = flag.options?.join('|')
+  const shown = values && values.length <= MAX_VALUES ? values : (flag.helpValue ?? 'VALUE')
+  const value = flag.type === 'option' ? ` ${shown}` : ''
+  const fallback = flag.default === undefined ? '' : ` (default ${flag.default})`
+  return [
+    `${flag.char ? `-${flag.char}, ` : '    '}${long}${value}`,
+    `${flag.summary ?? ''}${fallback}`,
+  ]
 }
 
-/**
- * Two columns. The left one has at most 34 characters; after a longer name, the text begins on the
- * next line.
- */
-function listing(
-  title: string,
-  rows: Row[],
-  widest = largest(rows.map(([name]) => name.length)),
-): Section | false {
-  const left = Math.min(34, widest) + 2
-  const width = Math.min(columns(), 120) - left - 2
-  const lines = rows.flatMap(([name, text]) => {
-    const [first = '', ...more] = wrap(text, width)
-    const indented = more.map((line) => ' '.repeat(left) + line)
-    return name.length > left - 2
-      ? [name, ' '.repeat(left) + first, ...indented]
-      : [name.padEnd(left) + first, ...indented]
+/** Leaves out the details after a semicolon that is not in parentheses. */
+function shortFlagRow({options, summary, ...flag}: Flag): Row {
+  return flagRow({
+    ...flag,
+    options: options && options.join('|').length <= MAX_SHORT_VALUES ? options : undefined,
+    summary: summary?.replace(/; (?![^(]*\)).*/s, ''),
   })
-  return section(
-    title,
-    lines.map((line) => line.trimEnd()),
-  )
 }

@@ -35,6 +35,12 @@ describe('a script', () => {
     expect((await connections()) - before).toBe(1)
   })
 
+  test('wraps its help at words', async () => {
+    const {stdout} = await script('help\n')
+    expect(stdout).toMatch(/\n {2}set \[FLAG…\] +add flags .*\n {15}\w.* show them\n/)
+    expect(stdout.split('\n').filter((line) => line.length > 80)).toEqual([])
+  })
+
   const connections = async () =>
     ((await (await fetch(`${server.httpUrl}/varz`)).json()) as {total_connections: number})
       .total_connections

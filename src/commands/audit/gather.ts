@@ -1,7 +1,7 @@
 import {CliError, ExitCode} from '../../lib/core/base/errors.ts'
 import {toJson} from '../../lib/core/base/json.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
-import {emptyIsNone, examples, Flags, textFlag} from '../../lib/core/flags/flags.ts'
+import {emptyIsNone, examples, Flags, textFlag, withGroups} from '../../lib/core/flags/flags.ts'
 import {namesOfGiven} from '../../lib/core/flags/usage.ts'
 import {refuseStdout, watchReplacement, writeNamedFile} from '../../lib/core/os/files.ts'
 import {bytes, counted, fileTime} from '../../lib/core/output/human.ts'
@@ -21,6 +21,20 @@ import {
 /** How long finishing the archive may take after an interruption. */
 const GRACE_MS = 10_000
 
+const GROUPS = {
+  'Choosing what to gather': [
+    'cluster',
+    'server-endpoints',
+    'account-endpoints',
+    'streams',
+    'consumers',
+    'details',
+    'subsz-page-size',
+  ],
+  Profiles: ['server-profiles', 'profile', 'skip-profile', 'cpu-profile-duration'],
+  Files: ['output', 'config', 'write-config'],
+}
+
 export default class AuditGather extends NatsCommand {
   readonly impact = 'reads'
   static override summary = 'Collect diagnostics from all servers in an archive'
@@ -37,7 +51,8 @@ If a server does not answer, the archive lists what is missing, and the exit cod
     '--no-details --json',
     '--profile heap --profile cpu --cpu-profile-duration 10s --write-config gather.json',
   )
-  static override flags = {
+  static override commonFlags = ['output', 'cluster', 'streams', 'consumers', 'config']
+  static override flags = withGroups(GROUPS, {
     output: Flags.string({
       ...emptyIsNone,
       char: 'o',
@@ -47,7 +62,7 @@ If a server does not answer, the archive lists what is missing, and the exit cod
     progress: Flags.boolean({allowNo: true, default: true, summary: 'Show progress on a terminal'}),
     ...settingsFlags,
     'write-config': textFlag('FILE', 'Save the settings for --config, and do not connect'),
-  }
+  })
   static override contradictions = [
     {
       profile: ['skip-profile', 'no-server-profiles'],

@@ -1,11 +1,31 @@
 import {UsageError} from '../../lib/core/base/errors.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
-import {Args, examples} from '../../lib/core/flags/flags.ts'
+import {Args, examples, withGroups} from '../../lib/core/flags/flags.ts'
 import {editBackup} from '../../lib/topics/backup/edit/edit.ts'
 import {createFilter} from '../../lib/topics/backup/edit/filters.ts'
 import {editFlags} from '../../lib/topics/backup/edit/flags.ts'
 import {renderEditReport} from '../../lib/topics/backup/edit/report.ts'
 import {progressFlag, StoredBackup} from '../../lib/topics/backup/inspect/stored.ts'
+
+const GROUPS = {
+  'Choosing by position': [
+    'first-seq',
+    'last-seq',
+    'after',
+    'before',
+    'last-per-subject',
+    'kv-compact',
+  ],
+  'Choosing by content': [
+    'subject',
+    'exclude-subject',
+    'header',
+    'exclude-header',
+    'payload-match',
+    'exclude-payload-match',
+  ],
+  'Changing messages': ['renumber', 'obfuscate', 'obfuscation-key'],
+}
 
 export default class BackupEdit extends NatsCommand {
   readonly impact = 'reads'
@@ -25,7 +45,8 @@ A message must pass all kinds of filters. Repeated values of one flag are altern
     source: Args.string({description: 'Folder with the backup', required: true}),
     target: Args.string({description: 'New or empty folder for the copy', required: true}),
   }
-  static override flags = {...editFlags, progress: progressFlag}
+  static override commonFlags = ['subject', 'exclude-subject', 'after', 'before', 'dry-run']
+  static override flags = withGroups(GROUPS, {...editFlags, progress: progressFlag})
   static override contradictions = [{'kv-compact': ['last-per-subject'] as const}]
 
   async run() {

@@ -12,5 +12,6 @@ export default class BenchLatency extends KindCommand {
     'services.ping --request --rate 500 --duration 1s',
   )
   static override args = latency.args
+  static override commonFlags = ['throughput', 'duration', 'size', 'request', 'hgrm']
   static override flags = latency.flags
 }

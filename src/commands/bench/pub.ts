@@ -13,5 +13,6 @@ export default class BenchPub extends KindCommand {
     'bench.orders --multisubject --multisubjectmax 1000 --repeat 3 --html pub.html',
   )
   static override args = pub.args
+  static override commonFlags = ['msgs', 'clients', 'duration', 'throughput', 'size']
   static override flags = pub.flags
 }

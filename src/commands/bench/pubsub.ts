@@ -12,5 +12,6 @@ export default class BenchPubsub extends KindCommand {
     'bench.orders --rate 10k --duration 1s --hgrm delivery.hgrm',
   )
   static override args = pubsub.args
+  static override commonFlags = ['msgs', 'clients', 'subscribers', 'throughput', 'size']
   static override flags = pubsub.flags
 }

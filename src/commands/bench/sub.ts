@@ -11,5 +11,6 @@ export default class BenchSub extends KindCommand {
     'bench.orders --msgs 1k & nats bench pub bench.orders --duration 3s --rate 1k; wait',
   )
   static override args = sub.args
+  static override commonFlags = ['msgs', 'clients', 'duration', 'multisubject']
   static override flags = sub.flags
 }

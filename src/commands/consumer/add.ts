@@ -1,6 +1,6 @@
 import {toJson} from '../../lib/core/base/json.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
-import {Args, Flags, lossFlags, textFlag} from '../../lib/core/flags/flags.ts'
+import {Args, Flags, lossFlags, textFlag, withGroups} from '../../lib/core/flags/flags.ts'
 import {namesOfGiven} from '../../lib/core/flags/usage.ts'
 import {withErrorPrefix} from '../../lib/core/jetstream/api.ts'
 import {
@@ -26,6 +26,7 @@ import {
 import {
   addFlags,
   type ConsumerOptions,
+  consumerGroups,
   contradictions,
 } from '../../lib/topics/consumer/config/flags.ts'
 import {
@@ -54,7 +55,8 @@ export default class ConsumerAdd extends NatsCommand {
     stream: streamArg,
     consumer: Args.string({description: 'Name of the consumer'}),
   }
-  static override flags = {
+  static override commonFlags = ['pull', 'filter', 'deliver', 'wait', 'max-deliver', 'defaults']
+  static override flags = withGroups(consumerGroups, {
     all,
     ...addFlags,
     config: textFlag(
@@ -69,7 +71,7 @@ export default class ConsumerAdd extends NatsCommand {
       summary: 'Validate and show the configuration without creating the consumer',
     }),
     ...lossFlags,
-  }
+  })
   static override contradictions = [contradictions, {'dry-run': ['output']}]
 
   async run(): Promise<ConsumerConfig | ConsumerInfo | (LossRecord & {dry_run: true})> {

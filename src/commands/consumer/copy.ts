@@ -1,6 +1,6 @@
 import {UsageError} from '../../lib/core/base/errors.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
-import {Args, examples, lossFlags} from '../../lib/core/flags/flags.ts'
+import {Args, examples, lossFlags, withGroups} from '../../lib/core/flags/flags.ts'
 import {withErrorPrefix} from '../../lib/core/jetstream/api.ts'
 import {CONSUMER_FIELDS} from '../../lib/core/jetstream/config/consumer-fields.ts'
 import {checkConfig} from '../../lib/core/jetstream/config/fields.ts'
@@ -10,7 +10,11 @@ import {forecastSavedConsumer} from '../../lib/core/jetstream/loss/forecast.ts'
 import {all} from '../../lib/core/jetstream/pick.ts'
 import {DryRun} from '../../lib/core/jetstream/refusals/dry-run.ts'
 import {buildConsumer, named, putConsumer} from '../../lib/topics/consumer/config/build.ts'
-import {consumerFlags, contradictions} from '../../lib/topics/consumer/config/flags.ts'
+import {
+  consumerFlags,
+  consumerGroups,
+  contradictions,
+} from '../../lib/topics/consumer/config/flags.ts'
 import {checkStart, correctStart} from '../../lib/topics/consumer/config/start.ts'
 import {renderConsumerInfo} from '../../lib/topics/consumer/info.ts'
 
@@ -26,7 +30,8 @@ export default class ConsumerCopy extends NatsCommand {
     source: Args.string({required: true, description: 'Consumer whose configuration is copied'}),
     destination: Args.string({required: true, description: 'Name of the new consumer'}),
   }
-  static override flags = {all, ...consumerFlags, ...lossFlags}
+  static override commonFlags = ['filter', 'deliver', 'wait', 'max-deliver']
+  static override flags = withGroups(consumerGroups, {all, ...consumerFlags, ...lossFlags})
   static override contradictions = [contradictions]
 
   async run() {

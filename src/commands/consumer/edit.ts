@@ -1,5 +1,5 @@
 import {NatsCommand} from '../../lib/core/command.ts'
-import {examples} from '../../lib/core/flags/flags.ts'
+import {examples, withGroups} from '../../lib/core/flags/flags.ts'
 import {namesOfGiven} from '../../lib/core/flags/usage.ts'
 import {
   CONSUMER,
@@ -15,7 +15,12 @@ import {type ConsumerInfo, pickConsumerInfo} from '../../lib/core/jetstream/cons
 import {forecastLoss} from '../../lib/core/jetstream/loss/forecast.ts'
 import {all, consumerArgs} from '../../lib/core/jetstream/pick.ts'
 import {buildConsumer, putConsumer} from '../../lib/topics/consumer/config/build.ts'
-import {aboutField, contradictions, editableFlags} from '../../lib/topics/consumer/config/flags.ts'
+import {
+  aboutField,
+  consumerGroups,
+  contradictions,
+  editableFlags,
+} from '../../lib/topics/consumer/config/flags.ts'
 import {renderConsumerInfo} from '../../lib/topics/consumer/info.ts'
 
 export default class ConsumerEdit extends NatsCommand {
@@ -30,7 +35,12 @@ export default class ConsumerEdit extends NatsCommand {
     'ORDERS DISPATCH --description "sends parcels" --dry-run',
   )
   static override args = consumerArgs
-  static override flags = {all, ...editableFlags, ...changeFlags('consumer')}
+  static override commonFlags = ['wait', 'max-deliver', 'max-pending', 'filter', 'interactive']
+  static override flags = withGroups(consumerGroups, {
+    all,
+    ...editableFlags,
+    ...changeFlags('consumer'),
+  })
   static override contradictions = [contradictions, {interactive: ['config']}]
 
   async run(): Promise<ConsumerInfo | EditPreview> {

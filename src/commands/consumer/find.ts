@@ -1,12 +1,12 @@
 import {NatsCommand} from '../../lib/core/command.ts'
-import {count, examples} from '../../lib/core/flags/flags.ts'
+import {count, examples, withGroups} from '../../lib/core/flags/flags.ts'
 import {
   describeMissingConsumers,
   listReachableConsumers,
 } from '../../lib/core/jetstream/consumers.ts'
 import {checkComplete} from '../../lib/core/jetstream/pages.ts'
 import {all, pickStream, streamArg} from '../../lib/core/jetstream/pick.ts'
-import {consumerFilter, findFlags} from '../../lib/topics/consumer/find.ts'
+import {consumerFilter, findFlags, findGroups} from '../../lib/topics/consumer/find.ts'
 
 export default class ConsumerFind extends NatsCommand {
   readonly impact = 'reads'
@@ -18,13 +18,14 @@ export default class ConsumerFind extends NatsCommand {
     `ORDERS --expression 'state.num_pending > 1000'`,
   )
   static override args = {stream: streamArg}
-  static override flags = {
+  static override commonFlags = ['pending', 'ack-pending', 'idle', 'pull', 'push', 'invert']
+  static override flags = withGroups(findGroups, {
     all,
     ...findFlags,
     'api-level': count({
       summary: 'Only consumers that need at least this level of the JetStream API',
     }),
-  }
+  })
   static override contradictions = [{pull: ['push']}]
 
   async run() {

@@ -23,6 +23,7 @@ export default class ConsumerLs extends NatsCommand {
     '-A --sort lag --top 10',
   )
   static override args = {stream: streamArg}
+  static override commonFlags = ['all-streams', 'unhealthy', 'names', 'sort', 'json']
   static override flags = {
     all,
     ...listFlags,

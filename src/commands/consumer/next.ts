@@ -1,7 +1,7 @@
 import {CliError, UsageError} from '../../lib/core/base/errors.ts'
 import {PRINT_CONTRADICTIONS, printFlags} from '../../lib/core/codecs/flags.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
-import {Args, count, durationFlag, examples, Flags} from '../../lib/core/flags/flags.ts'
+import {Args, count, durationFlag, examples, Flags, withGroups} from '../../lib/core/flags/flags.ts'
 import type {Acknowledgement} from '../../lib/core/jetstream/consume/acknowledger.ts'
 import {warnIfDeliveryDeletes} from '../../lib/core/jetstream/consume/no-ack.ts'
 import {
@@ -18,6 +18,12 @@ import {
   readCommand,
 } from '../../lib/topics/subscribe/command-flags.ts'
 import {type DeliveredRecord, printMessages} from '../../lib/topics/subscribe/delivered.ts'
+
+const GROUPS = {
+  'Receiving messages': ['count', 'wait', 'raw', 'format'],
+  Acknowledging: ['ack', 'nak', 'term', 'command', 'nak-delay'],
+  'Decoding bodies': ['decode', 'schema', 'import-path', 'emit-defaults'],
+}
 
 export default class ConsumerNext extends NatsCommand<DeliveredRecord> {
   readonly impact = 'deletes'
@@ -36,7 +42,8 @@ ${COMMAND_HELP}`
     stream: Args.string({required: true, description: 'Stream of the consumer'}),
     consumer: Args.string({required: true, description: 'Consumer to fetch from'}),
   }
-  static override flags = {
+  static override commonFlags = ['count', 'wait', 'raw', 'ack', 'nak', 'command']
+  static override flags = withGroups(GROUPS, {
     all,
     ack: Flags.boolean({allowNo: true, summary: 'Acknowledge the messages (the default)'}),
     nak: Flags.boolean({summary: 'Reject the messages; they are delivered again'}),
@@ -46,7 +53,7 @@ ${COMMAND_HELP}`
     wait: durationFlag({summary: 'Wait a random time up to this before each acknowledgement'}),
     count: count({default: 1, summary: 'Number of messages to fetch'}),
     ...commandFlags,
-  }
+  })
   static override contradictions = [
     {ack: ['nak', 'term'], 'no-ack': ['nak', 'term'], nak: ['term']},
     PRINT_CONTRADICTIONS,

@@ -29,6 +29,7 @@ export default class ConsumerReport extends NatsCommand {
     '-A --csv',
   )
   static override args = {stream: streamArg}
+  static override commonFlags = ['all-streams', 'unhealthy', 'sort', 'top', 'watch']
   static override flags = {
     all,
     ...listFlags,

@@ -21,6 +21,7 @@ export default class ConsumerSub extends NatsCommand<DeliveredRecord> {
   static override hidden = true
   static override examples = examples('ORDERS DISPATCH', 'ORDERS DISPATCH --raw --no-ack')
   static override args = consumerArgs
+  static override commonFlags = ['ack', 'raw', 'command', 'deliver-group', 'json']
   static override flags = {
     all,
     ack: Flags.boolean({allowNo: true, default: true, summary: 'Acknowledge the messages'}),

@@ -14,6 +14,7 @@ export default class ContextCopy extends ContextCommand {
     source: Args.string({description: 'Context to copy', required: true}),
     name: Args.string({description: 'Name of the copy', required: true}),
   }
+  static override commonFlags = ['description', 'select', 'read-only']
   static override flags = saveFlags
 
   async run() {

@@ -1,6 +1,6 @@
 import {CliError} from '../../lib/core/base/errors.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
-import {examples, Flags} from '../../lib/core/flags/flags.ts'
+import {examples, Flags, withGroups} from '../../lib/core/flags/flags.ts'
 import type {JetStreamApi} from '../../lib/core/jetstream/api.ts'
 import {checkDeletable} from '../../lib/core/jetstream/remove.ts'
 import {counted} from '../../lib/core/output/human.ts'
@@ -20,6 +20,7 @@ import {
   idArg,
   needSelection,
   selectionFlags,
+  selectionGroups,
   selector,
 } from '../../lib/topics/dead-letters/select.ts'
 
@@ -47,13 +48,14 @@ export default class DeadLettersDrop extends NatsCommand {
   )
   static override exitCodes = {10: '--dry-run found something to delete'}
   static override args = {id: idArg}
-  static override flags = {
+  static override commonFlags = ['stream', 'consumer', 'all', 'messages', 'dry-run']
+  static override flags = withGroups(selectionGroups, {
     ...selectionFlags,
     ...changeFlags,
     messages: Flags.boolean({
       summary: 'Also delete the messages from their streams, for all consumers',
     }),
-  }
+  })
 
   async run(): Promise<Dropped> {
     const {args, flags} = await this.parse(DeadLettersDrop)

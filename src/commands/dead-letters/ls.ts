@@ -23,6 +23,7 @@ The list does not contain the messages. Work queues and interest streams delete 
     stream: Args.string({description: 'Only messages of this stream'}),
     consumer: Args.string({description: 'Only messages that this consumer gave up on'}),
   }
+  static override commonFlags = ['subject', 'since', 'expression', 'json']
   static override flags = {
     ...selectionFlags,
     stream: {...selectionFlags.stream, hidden: true},

@@ -1,5 +1,5 @@
 import {NatsCommand} from '../../lib/core/command.ts'
-import {examples, textFlag} from '../../lib/core/flags/flags.ts'
+import {examples, textFlag, withGroups} from '../../lib/core/flags/flags.ts'
 import type {JetStreamApi} from '../../lib/core/jetstream/api.ts'
 import {checkDeletable} from '../../lib/core/jetstream/remove.ts'
 import {checkSubject} from '../../lib/core/message/subject.ts'
@@ -39,6 +39,7 @@ import {
   needSelection,
   type Selected,
   selectionFlags,
+  selectionGroups,
   selector,
 } from '../../lib/topics/dead-letters/select.ts'
 
@@ -61,11 +62,12 @@ Nothing is published if a stream would drop a copy, or delete unprocessed messag
     10: '--dry-run found messages to publish',
   }
   static override args = {id: idArg}
-  static override flags = {
+  static override commonFlags = ['stream', 'consumer', 'all', 'to', 'dry-run']
+  static override flags = withGroups(selectionGroups, {
     ...selectionFlags,
     ...changeFlags,
     to: textFlag('SUBJECT', 'Publish to this subject instead of the original ones'),
-  }
+  })
 
   async run(): Promise<ReturnType<typeof toResult> & {dry_run?: true}> {
     const {args, flags} = await this.parse(DeadLettersReplay)

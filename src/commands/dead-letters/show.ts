@@ -17,6 +17,7 @@ export default class DeadLettersShow extends NatsCommand<LetterRecord> {
     `--expression 'data matches "acme|umbrella"' --json`,
   )
   static override args = {id: idArg}
+  static override commonFlags = ['stream', 'consumer', 'subject', 'raw', 'json']
   static override flags = {
     ...selectionFlags,
     raw: Flags.boolean({summary: 'Print only message bodies, one per line'}),

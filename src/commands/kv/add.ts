@@ -1,5 +1,5 @@
 import {NatsCommand} from '../../lib/core/command.ts'
-import {examples} from '../../lib/core/flags/flags.ts'
+import {examples, withGroups} from '../../lib/core/flags/flags.ts'
 import {createBucket} from '../../lib/core/jetstream/bucket/config.ts'
 import {bucketArg} from '../../lib/core/jetstream/bucket/flags.ts'
 import {KV} from '../../lib/core/jetstream/bucket/kind.ts'
@@ -7,7 +7,7 @@ import type {Difference} from '../../lib/core/jetstream/config/fields.ts'
 import {forecastNewStream} from '../../lib/core/jetstream/loss/forecast.ts'
 import type {StreamInfo} from '../../lib/core/jetstream/streams.ts'
 import {streamAdvice} from '../../lib/topics/diagnosis/lint/rules.ts'
-import {addFlags, newKvConfig, renderKvInfo} from '../../lib/topics/kv/config.ts'
+import {addFlags, kvGroups, newKvConfig, renderKvInfo} from '../../lib/topics/kv/config.ts'
 
 export default class KvAdd extends NatsCommand {
   readonly impact = 'writes'
@@ -21,7 +21,8 @@ export default class KvAdd extends NatsCommand {
     'NEAR --mirror CONFIG',
   )
   static override args = {bucket: bucketArg}
-  static override flags = addFlags
+  static override commonFlags = ['history', 'ttl', 'max-bucket-size', 'replicas', 'storage']
+  static override flags = withGroups(kvGroups, addFlags)
   static override contradictions = [{mirror: ['source']}]
 
   /** With exit code 8, `differences` lists the settings that differ. */

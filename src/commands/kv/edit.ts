@@ -1,4 +1,4 @@
-import {confirmation, examples} from '../../lib/core/flags/flags.ts'
+import {confirmation, examples, withGroups} from '../../lib/core/flags/flags.ts'
 import type {JetStreamApi} from '../../lib/core/jetstream/api.ts'
 import {updateBucket} from '../../lib/core/jetstream/bucket/config.ts'
 import {bucketArg} from '../../lib/core/jetstream/bucket/flags.ts'
@@ -8,7 +8,7 @@ import type {Announcement} from '../../lib/core/jetstream/loss/announcement.ts'
 import type {StreamInfo} from '../../lib/core/jetstream/streams.ts'
 import {counted} from '../../lib/core/output/human.ts'
 import {BucketEditCommand} from '../../lib/topics/apply/report/edit-command.ts'
-import {changeKvConfig, editFlags, renderKvInfo} from '../../lib/topics/kv/config.ts'
+import {changeKvConfig, editFlags, kvGroups, renderKvInfo} from '../../lib/topics/kv/config.ts'
 import {countedEntries} from '../../lib/topics/kv/record.ts'
 
 export default class KvEdit extends BucketEditCommand {
@@ -18,7 +18,8 @@ export default class KvEdit extends BucketEditCommand {
     'Only the given settings change. If that deletes values, it reports how many, and asks on a terminal. --source adds to the existing sources. With --no-mirror the bucket keeps the mirrored keys, stored under new revisions.'
   static override examples = examples('CONFIG --history 10 --ttl 30d')
   static override args = {bucket: bucketArg}
-  static override flags = {...editFlags, ...confirmation}
+  static override commonFlags = ['history', 'ttl', 'max-bucket-size', 'replicas', 'dry-run']
+  static override flags = withGroups(kvGroups, {...editFlags, ...confirmation})
 
   async run(): Promise<({bucket: string} & StreamInfo) | (EditPreview & {dry_run: true})> {
     const {args, flags} = await this.parse(KvEdit)

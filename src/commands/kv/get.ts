@@ -28,6 +28,7 @@ For a key with wildcards the newest value of each matching key is shown; with --
     'CONFIG "app.*" --json',
   )
   static override args = {bucket: bucketArg, key: patternArg}
+  static override commonFlags = ['raw', 'revision', 'decode', 'json']
   static override flags = {
     revision: sequence({helpValue: 'REVISION', summary: 'Revision to get; 0 for the newest'}),
     raw: Flags.boolean({summary: 'Print only the value'}),

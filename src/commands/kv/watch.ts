@@ -25,6 +25,7 @@ export default class KvWatch extends NatsCommand<EntryRecord> {
     'CONFIG app.theme --history --no-deletes --json',
   )
   static override args = {bucket: bucketArg, key: patternsArg}
+  static override commonFlags = ['history', 'updates', 'deletes', 'revision', 'json']
   static override flags = withFallbacks(
     {
       history: Flags.boolean({

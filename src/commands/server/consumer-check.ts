@@ -43,6 +43,7 @@ export default class ServerConsumerCheck extends ReplicaCheck {
     'Replicas that differ are an error (exit code 10). They may differ for a moment while messages are being delivered.'
   static override hidden = true
   static override examples = examples('--unsynced', '--stream ORDERS --consumer DISPATCH --csv')
+  static override commonFlags = ['stream', 'consumer', 'unsynced', 'health']
   static override flags = {
     stream: filterFlag('STREAM', 'Only consumers of streams with this name'),
     consumer: filterFlag('CONSUMER', 'Only consumers with this name'),

@@ -37,6 +37,7 @@ export default class ServerExec extends LaunchCommand {
       description: 'Command and its arguments, after --',
     }),
   }
+  static override commonFlags = ['jetstream', 'cluster', 'config', 'apply', 'install']
   static override flags = {
     port: port({summary: 'Port for clients (default: a free one)'}),
     ...serverFlags,

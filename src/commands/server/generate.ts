@@ -45,6 +45,7 @@ export default class ServerGenerate extends NatsCommand {
     'prod --template cluster --name east --hosts n1.example.com,n2.example.com,n3.example.com',
   )
   static override args = {target: Args.string({description: 'Output folder, created if missing'})}
+  static override commonFlags = ['template', 'list', 'name', 'hosts', 'port']
   static override flags = withFallbacks(
     {
       template: Flags.option({options: NAMES})({

@@ -24,6 +24,7 @@ export default class ServerList extends NatsCommand {
   static override args = {
     expect: countArg({description: 'Expected number of servers; fewer are an error (exit code 9)'}),
   }
+  static override commonFlags = ['sort', 'reverse', 'cluster', 'json']
   static override flags = {
     sort: Flags.string({
       options: LIST_ORDERS,

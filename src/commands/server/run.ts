@@ -47,6 +47,7 @@ export default class ServerRun extends LaunchCommand<
     '--operator ACME --jetstream',
     '--apply nats.yaml',
   )
+  static override commonFlags = ['jetstream', 'port', 'cluster', 'store-dir', 'config', 'install']
   static override flags = withFallbacks(
     {
       port: port({

@@ -24,6 +24,7 @@ export default class ServerStreamCheck extends ReplicaCheck {
     'Replicas that differ are an error (exit code 10). They may differ for a moment while messages are being stored.'
   static override hidden = true
   static override examples = examples('--unsynced', '--stream ORDERS --csv')
+  static override commonFlags = ['stream', 'unsynced', 'health']
   static override flags = {
     stream: filterFlag('STREAM', 'Only streams with this name'),
     ...checkFlags,

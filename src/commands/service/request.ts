@@ -1,6 +1,10 @@
-import {Args, Flags, mayBeEmpty} from '../../lib/core/flags/flags.ts'
+import {Args, Flags, mayBeEmpty, withGroups} from '../../lib/core/flags/flags.ts'
 import {checkName} from '../../lib/core/jetstream/name.ts'
-import {RequestCommand, requestFlags} from '../../lib/topics/publish/request-command.ts'
+import {
+  RequestCommand,
+  requestFlags,
+  requestGroups,
+} from '../../lib/topics/publish/request-command.ts'
 import {findEndpoint, readServiceError, Services} from '../../lib/topics/service/services.ts'
 
 export default class ServiceRequest extends RequestCommand {
@@ -23,10 +27,11 @@ If the service returns an error, it is printed with its code, and the exit code 
       description: 'Body of the request; stdin if omitted or -',
     }),
   }
-  static override flags = {
+  static override commonFlags = ['header', 'count', 'raw', 'all', 'json']
+  static override flags = withGroups(requestGroups, {
     ...requestFlags,
     all: Flags.boolean({summary: 'Wait for one reply from each queue group that gets the request'}),
-  }
+  })
 
   async run() {
     const {args, flags} = await this.parse(ServiceRequest)

@@ -32,6 +32,7 @@ Instances with the same name share the requests. Headers of the reply identify t
     name: Args.string({required: true, description: 'Name of the service'}),
     body: Args.string({...mayBeEmpty, description: 'Body of the replies'}),
   }
+  static override commonFlags = ['endpoint', 'echo', 'command', 'header']
   static override flags = {
     endpoint: Flags.string({
       helpValue: 'NAME',

@@ -1,7 +1,15 @@
 import {CliError, ExitCode} from '../../lib/core/base/errors.ts'
 import {toJson} from '../../lib/core/base/json.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
-import {Args, examples, Flags, ignoredAll, lossFlags, textFlag} from '../../lib/core/flags/flags.ts'
+import {
+  Args,
+  examples,
+  Flags,
+  ignoredAll,
+  lossFlags,
+  textFlag,
+  withGroups,
+} from '../../lib/core/flags/flags.ts'
 import {ifFound, ifPermitted} from '../../lib/core/jetstream/api.ts'
 import {checkKnownFields, readConfigFile, withFile} from '../../lib/core/jetstream/config/change.ts'
 import {checkConfig} from '../../lib/core/jetstream/config/fields.ts'
@@ -21,6 +29,7 @@ import {
   contradictions,
   createDraft,
   type StreamOptions,
+  streamGroups,
 } from '../../lib/topics/stream/config/flags.ts'
 import {askStream} from '../../lib/topics/stream/config/questions.ts'
 import {renderStreamInfo} from '../../lib/topics/stream/info.ts'
@@ -37,7 +46,16 @@ export default class StreamAdd extends NatsCommand {
     'DRAFT --subjects draft --defaults --output draft.json && nats stream add --config draft.json',
   )
   static override args = {stream: Args.string({description: 'Name of the stream'})}
-  static override flags = {
+  static override commonFlags = [
+    'subjects',
+    'storage',
+
+    'max-age',
+    'max-bytes',
+    'replicas',
+    'defaults',
+  ]
+  static override flags = withGroups(streamGroups, {
     ...addFlags,
     all: ignoredAll,
     config: textFlag(
@@ -50,7 +68,7 @@ export default class StreamAdd extends NatsCommand {
       summary: 'Validate and print the configuration instead of creating the stream',
     }),
     ...lossFlags,
-  }
+  })
   static override contradictions = [contradictions, {'dry-run': ['output']}]
 
   async run() {

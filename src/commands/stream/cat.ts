@@ -1,11 +1,12 @@
 import {expression, PRINT_CONTRADICTIONS, printFlags} from '../../lib/core/codecs/flags.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
-import {Args, count, examples, Flags} from '../../lib/core/flags/flags.ts'
+import {Args, count, examples, Flags, withGroups} from '../../lib/core/flags/flags.ts'
 import {writeMessages} from '../../lib/core/jetstream/output.ts'
 import type {Receiver} from '../../lib/core/wire/receiver.ts'
 import {openSource} from '../../lib/topics/backup/stream-or-backup.ts'
 import {
   MessageWriter,
+  messageGroups,
   RANGE_CONTRADICTIONS,
   rangeFlags,
   type StoredRecord,
@@ -32,13 +33,14 @@ A path, such as ./orders-backup, reads a backup from nats-server 2.15, without a
   static override args = {
     stream: Args.string({description: 'Stream to read, or the path of a backup folder'}),
   }
-  static override flags = {
+  static override commonFlags = ['subject', 'from', 'last', 'follow', 'raw']
+  static override flags = withGroups(messageGroups, {
     ...rangeFlags,
     limit: count({summary: 'Stop after this many messages'}),
     raw: Flags.boolean({summary: 'Print only message bodies, one per line'}),
     ...printFlags,
     expression,
-  }
+  })
   static override contradictions = [RANGE_CONTRADICTIONS, PRINT_CONTRADICTIONS]
 
   async run() {

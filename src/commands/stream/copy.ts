@@ -1,6 +1,6 @@
 import {UsageError} from '../../lib/core/base/errors.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
-import {Args, examples, lossFlags} from '../../lib/core/flags/flags.ts'
+import {Args, examples, lossFlags, withGroups} from '../../lib/core/flags/flags.ts'
 import {checkConfig} from '../../lib/core/jetstream/config/fields.ts'
 import {withoutServerMetadata} from '../../lib/core/jetstream/config/metadata.ts'
 import {STREAM_FIELDS} from '../../lib/core/jetstream/config/stream-fields.ts'
@@ -10,7 +10,12 @@ import {checkName} from '../../lib/core/jetstream/name.ts'
 import {all} from '../../lib/core/jetstream/pick.ts'
 import {DryRun} from '../../lib/core/jetstream/refusals/dry-run.ts'
 import {pickStreamInfo} from '../../lib/core/jetstream/streams.ts'
-import {buildStream, contradictions, newStreamFlags} from '../../lib/topics/stream/config/flags.ts'
+import {
+  buildStream,
+  contradictions,
+  newStreamFlags,
+  streamGroups,
+} from '../../lib/topics/stream/config/flags.ts'
 import {renderStreamInfo} from '../../lib/topics/stream/info.ts'
 
 export default class StreamCopy extends NatsCommand {
@@ -24,7 +29,8 @@ export default class StreamCopy extends NatsCommand {
     source: Args.string({required: true, description: 'Stream to copy'}),
     destination: Args.string({required: true, description: 'Name of the new stream'}),
   }
-  static override flags = {all, ...newStreamFlags, ...lossFlags}
+  static override commonFlags = ['subjects', 'storage', 'replicas', 'max-age', 'max-bytes']
+  static override flags = withGroups(streamGroups, {all, ...newStreamFlags, ...lossFlags})
   static override contradictions = [contradictions]
 
   async run() {

@@ -1,5 +1,5 @@
 import {NatsCommand} from '../../lib/core/command.ts'
-import {examples} from '../../lib/core/flags/flags.ts'
+import {examples, withGroups} from '../../lib/core/flags/flags.ts'
 import {namesOfGiven} from '../../lib/core/flags/usage.ts'
 import {
   changeConfig,
@@ -22,6 +22,7 @@ import {
   contradictions,
   removalFlags,
   streamFlags,
+  streamGroups,
 } from '../../lib/topics/stream/config/flags.ts'
 import {renderStreamInfo} from '../../lib/topics/stream/info.ts'
 
@@ -37,7 +38,20 @@ export default class StreamEdit extends NatsCommand {
     'ORDERS --config orders.json --dry-run',
   )
   static override args = {stream: streamArg}
-  static override flags = {all, ...streamFlags, ...removalFlags, ...changeFlags('stream')}
+  static override commonFlags = [
+    'subjects',
+    'max-age',
+    'max-bytes',
+    'replicas',
+    'interactive',
+    'dry-run',
+  ]
+  static override flags = withGroups(streamGroups, {
+    all,
+    ...streamFlags,
+    ...removalFlags,
+    ...changeFlags('stream'),
+  })
   static override contradictions = [contradictions, {interactive: ['config']}]
 
   async run(): Promise<StreamInfo | EditPreview> {

@@ -1,8 +1,8 @@
 import {NatsCommand} from '../../lib/core/command.ts'
-import {count, examples, Flags, ignoredAll} from '../../lib/core/flags/flags.ts'
+import {count, examples, Flags, ignoredAll, withGroups} from '../../lib/core/flags/flags.ts'
 import {checkComplete} from '../../lib/core/jetstream/pages.ts'
 import {styled} from '../../lib/core/output/sanitize.ts'
-import {findFlags, findStreams} from '../../lib/topics/stream/find.ts'
+import {findFlags, findGroups, findStreams} from '../../lib/topics/stream/find.ts'
 import {renderStreams} from '../../lib/topics/stream/report.ts'
 
 export default class StreamFind extends NatsCommand {
@@ -15,12 +15,13 @@ export default class StreamFind extends NatsCommand {
     '--empty --idle 7d --names',
     `--expression 'state.messages > 1000 and config.storage == "memory"'`,
   )
-  static override flags = {
+  static override commonFlags = ['subject', 'empty', 'idle', 'consumers', 'names']
+  static override flags = withGroups(findGroups, {
     all: ignoredAll,
     ...findFlags,
     'api-level': count({summary: 'Only streams that require at least this JetStream API level'}),
     names: Flags.boolean({char: 'n', summary: 'Print only stream names'}),
-  }
+  })
 
   async run() {
     const {flags} = await this.parse(StreamFind)

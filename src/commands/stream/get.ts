@@ -26,6 +26,7 @@ export default class StreamGet extends NatsCommand {
     stream: Args.string({description: 'Stream to read; prompts in a terminal if omitted'}),
     id: sequenceArg({description: 'Sequence of the message'}),
   }
+  static override commonFlags = ['last-for', 'raw', 'decode', 'json']
   static override flags = {
     all,
     'last-for': textFlag('SUBJECT', 'Get the last message on this subject (wildcards allowed)', {

@@ -1,7 +1,7 @@
 import {CliError, UsageError} from '../../lib/core/base/errors.ts'
 import {expression, PRINT_CONTRADICTIONS, printFlags} from '../../lib/core/codecs/flags.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
-import {Args, count, examples, Flags, textFlag} from '../../lib/core/flags/flags.ts'
+import {Args, count, examples, Flags, textFlag, withGroups} from '../../lib/core/flags/flags.ts'
 import {writeMessages} from '../../lib/core/jetstream/output.ts'
 import type {Message} from '../../lib/core/message/headers.ts'
 import type {Receiver} from '../../lib/core/wire/receiver.ts'
@@ -9,6 +9,7 @@ import {openSource} from '../../lib/topics/backup/stream-or-backup.ts'
 import {compileMatcher, contextWindow, type GrepPlace} from '../../lib/topics/stream/grep.ts'
 import {
   MessageWriter,
+  messageGroups,
   RANGE_CONTRADICTIONS,
   rangeFlags,
   type StoredRecord,
@@ -48,7 +49,8 @@ The exit code is 1 if nothing matches.`
     }),
     pattern: Args.string({description: 'Regular expression'}),
   }
-  static override flags = {
+  static override commonFlags = ['ignore-case', 'fixed-strings', 'subject', 'from', 'count']
+  static override flags = withGroups(messageGroups, {
     ...rangeFlags,
     in: Flags.string({
       options: PLACES,
@@ -69,7 +71,7 @@ The exit code is 1 if nothing matches.`
     raw: Flags.boolean({summary: 'Print only message bodies, one per line'}),
     ...printFlags,
     expression,
-  }
+  })
   static override contradictions = [RANGE_CONTRADICTIONS, PRINT_CONTRADICTIONS]
 
   async run() {

@@ -25,6 +25,7 @@ export default class StreamReport extends NatsCommand {
   readonly impact = 'reads'
   static override summary = 'Report on all streams'
   static override examples = examples('', '--messages --leaders', '--dot streams.dot', '--csv')
+  static override commonFlags = ['subject', 'messages', 'consumers', 'storage', 'leaders', 'watch']
   static override flags = {
     all: Flags.boolean({
       char: 'a',

@@ -9,5 +9,6 @@ export default class StreamRestore extends RestoreStreamCommand {
     'orders-backup',
     'orders-backup --cluster east --tag ssd --replicas 3',
   )
+  static override commonFlags = ['name', 'subjects', 'replicas', 'consumers', 'dry-run']
   static override args = RestoreStreamCommand.args
 }

@@ -39,6 +39,7 @@ export default class StreamView extends NatsCommand<StoredRecord> {
     stream: Args.string({description: 'Stream to read; prompts if omitted'}),
     size: countArg({description: 'Messages per page, maximum 25', default: 10}),
   }
+  static override commonFlags = ['subject', 'since', 'id', 'raw']
   static override flags = {
     all,
     id: sequence({summary: 'Start at this sequence'}),

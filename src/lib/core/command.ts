@@ -83,6 +83,9 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
   /** Flags that exclude each other. Completion does not offer them together. */
   static contradictions: readonly Contradictions<Loose>[] = []
 
+  /** The flags that most people need, if there are too many for -h. The most important is first. */
+  static commonFlags?: string[]
+
   /** The meaning of exit codes that differ from the general ones. */
   static exitCodes?: {[code: number]: string}
 

@@ -18,6 +18,7 @@ export type Flag = {
   required?: boolean
   allowNo?: boolean
   helpValue?: string
+  helpGroup?: string
   options?: string[]
 }
 export type Command = {
@@ -31,6 +32,7 @@ export type Command = {
   >
   /** Without the global flags. */
   flags: Record<string, Flag>
+  commonFlags?: string[]
   contradictions?: Record<string, string[]>[]
   impact: Impact
   impactOfFlags?: Record<string, Impact>

@@ -9,6 +9,7 @@ export default class AccountReportConnections extends ReportCommand {
     'The table shows the first 1,000 connections by --sort, unless --top changes that; JSON and CSV have all of them. Totals include all connections.'
   static override aliases = ['account:report:conn', 'account:report:connz', 'account:report:conns']
   static override examples = examples('--sort in-msgs --top 10', '--subject orders.new --json')
+  static override commonFlags = ['sort', 'top', 'subject', 'username', 'state', 'watch']
   static override flags = {...connectionFlags, ...viewFlags}
 
   protected override readonly account = 'own'

@@ -1,9 +1,17 @@
 import {NatsCommand} from '../../../lib/core/command.ts'
-import {Args, examples, Flags, textFlag, withFallbacks} from '../../../lib/core/flags/flags.ts'
+import {
+  Args,
+  examples,
+  Flags,
+  textFlag,
+  withFallbacks,
+  withGroups,
+} from '../../../lib/core/flags/flags.ts'
 import {askText, askYes} from '../../../lib/core/output/ask.ts'
 import {
   accountContradictions,
   accountFlags,
+  accountGroups,
   applyAccountFlags,
   UNLIMITED,
 } from '../../../lib/topics/auth/account-limits.ts'
@@ -22,7 +30,8 @@ export default class AuthAccountAdd extends NatsCommand {
     'TRIAL --connections 10 --payload 64KB --expiry 30d --defaults',
   )
   static override args = {account: Args.string({description: 'Name of the account'})}
-  static override flags = {
+  static override commonFlags = ['jetstream', 'js-disk', 'js-memory', 'connections', 'defaults']
+  static override flags = withGroups(accountGroups, {
     operator: operatorFlag,
     key: textFlag(
       'KEY',
@@ -39,7 +48,7 @@ export default class AuthAccountAdd extends NatsCommand {
     defaults: Flags.boolean({
       summary: 'Do not prompt; unset limits are unlimited, and JetStream is off',
     }),
-  }
+  })
   static override contradictions = accountContradictions
 
   async run() {

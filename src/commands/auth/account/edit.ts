@@ -1,8 +1,9 @@
 import type {KeyPair} from '@nats-io/nkeys'
-import {examples, type FlagValues} from '../../../lib/core/flags/flags.ts'
+import {examples, type FlagValues, withGroups} from '../../../lib/core/flags/flags.ts'
 import {
   accountContradictions,
   accountFlags,
+  accountGroups,
   applyAccountFlags,
   removeTier,
   tierFlag,
@@ -39,7 +40,8 @@ Permissions are the defaults for users that have none of their own. With --callo
     'SHOP --callout-user alice --callout-account BUYER --callout-xkey generate',
   )
   static override args = {account: accountArg}
-  static override flags = {
+  static override commonFlags = ['jetstream', 'js-disk', 'js-memory', 'connections', 'revoke']
+  static override flags = withGroups(accountGroups, {
     operator: operatorFlag,
     ...accountFlags,
     'no-tags': tagFlag('Tag to remove'),
@@ -47,7 +49,7 @@ Permissions are the defaults for users that have none of their own. With --callo
     ...defaultPermissionFlags,
     ...revocationFlags,
     ...calloutFlags,
-  }
+  })
   static override contradictions = [
     ...accountContradictions,
     {'no-callout': ['callout-user', 'callout-account', 'callout-xkey']},

@@ -40,6 +40,7 @@ export default class AuthCalloutServe extends CalloutCommand {
     '--account SHOP --allow-all --context ACME',
     '--account APP --issuer issuer.nk --command ./dispatch.sh --context ACME',
   )
+  static override commonFlags = ['account', 'command', 'allow-all', 'issuer']
   static override flags = withFallbacks(
     {
       'allow-all': Flags.boolean({summary: 'Admit every client'}),

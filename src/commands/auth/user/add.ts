@@ -6,6 +6,7 @@ import {
   override,
   textFlag,
   withFallbacks,
+  withGroups,
 } from '../../../lib/core/flags/flags.ts'
 import {askText} from '../../../lib/core/output/ask.ts'
 import {createUser} from '../../../lib/topics/auth/change-user.ts'
@@ -19,6 +20,7 @@ import {
   isLimiting,
   NO_LIMITS,
   userFlags,
+  userGroups,
 } from '../../../lib/topics/auth/user-limits.ts'
 
 /** The default of the Go client. */
@@ -39,7 +41,8 @@ export default class AuthUserAdd extends AccountCommand {
     name: Args.string({required: true, description: 'Name of the user'}),
     account: accountArg,
   }
-  static override flags = {
+  static override commonFlags = ['pub-allow', 'sub-allow', 'credential', 'key', 'defaults']
+  static override flags = withGroups(userGroups, {
     operator: operatorFlag,
     key: textFlag('ROLE', 'Role of the user: its name, or its public key'),
     ...withFallbacks(userFlags, {payload: '1MB', data: '-1', subscriptions: '-1'}),
@@ -49,7 +52,7 @@ export default class AuthUserAdd extends AccountCommand {
     defaults: Flags.boolean({
       summary: 'Do not prompt; everything not restricted by a flag is allowed',
     }),
-  }
+  })
 
   async run() {
     const {args, flags, account} = await this.parseAccount(AuthUserAdd)

@@ -1,6 +1,6 @@
 import {UsageError} from '../../../lib/core/base/errors.ts'
 import {NatsCommand} from '../../../lib/core/command.ts'
-import {examples, textFlag} from '../../../lib/core/flags/flags.ts'
+import {examples, textFlag, withGroups} from '../../../lib/core/flags/flags.ts'
 import {changeUser} from '../../../lib/topics/auth/change-user.ts'
 import {writeCredentials} from '../../../lib/topics/auth/files.ts'
 import {tagFlag, withTags} from '../../../lib/topics/auth/flags.ts'
@@ -13,6 +13,7 @@ import {
   isLimiting,
   NO_PERMISSIONS,
   userFlags,
+  userGroups,
 } from '../../../lib/topics/auth/user-limits.ts'
 
 export default class AuthUserEdit extends NatsCommand {
@@ -23,14 +24,15 @@ export default class AuthUserEdit extends NatsCommand {
   static override aliases = ['update']
   static override examples = examples('alice SHOP --pub-allow "orders.>" --credential alice.creds')
   static override args = userArgs
-  static override flags = {
+  static override commonFlags = ['pub-allow', 'sub-allow', 'pub-deny', 'sub-deny', 'credential']
+  static override flags = withGroups(userGroups, {
     operator: operatorFlag,
     ...userFlags,
     'clear-permissions': clearPermissions,
     tags: tagFlag('Tag to add'),
     'no-tags': tagFlag('Tag to remove'),
     credential: textFlag('FILE', 'Write a credentials file, replacing an existing one'),
-  }
+  })
 
   async run() {
     const {args, flags} = await this.parse(AuthUserEdit)

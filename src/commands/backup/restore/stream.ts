@@ -14,5 +14,6 @@ If a restore cannot be completed (a lost connection, an interrupt), the partial 
     'orders-backup --name ORDERS_COPY --subjects "copy.>"',
     'orders-backup --cluster east --tag ssd --replicas 3',
   )
+  static override commonFlags = ['name', 'subjects', 'replicas', 'consumers', 'dry-run']
   static override args = RestoreStreamCommand.args
 }

@@ -11,5 +11,6 @@ export default class BenchJsConsume extends KindCommand {
     'nats bench js pub async bench.orders --create --msgs 1000 && nats bench js consume --msgs 1000 --acks none --repeat 3',
   ]
   static override args = jsConsume.args
+  static override commonFlags = ['msgs', 'clients', 'batch', 'stream', 'acks']
   static override flags = jsConsume.flags
 }

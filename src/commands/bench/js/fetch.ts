@@ -11,5 +11,6 @@ export default class BenchJsFetch extends KindCommand {
     'nats bench js pub async bench.orders --create --msgs 1000 && nats bench js fetch --msgs 1000 --acks none --repeat 3',
   ]
   static override args = jsFetch.args
+  static override commonFlags = ['msgs', 'clients', 'batch', 'stream', 'acks']
   static override flags = jsFetch.flags
 }

@@ -10,5 +10,6 @@ export default class BenchJsOrdered extends KindCommand {
     'nats bench js pub async bench.orders --create --msgs 1000 && nats bench js ordered --msgs 1000 --clients 2',
   ]
   static override args = jsOrdered.args
+  static override commonFlags = ['msgs', 'clients', 'batch', 'stream']
   static override flags = jsOrdered.flags
 }

@@ -13,5 +13,6 @@ export default class BenchJsPubsub extends KindCommand {
     'bench.orders --create --dedup --rate 0 --msgs 10k --clients 2 --html report.html',
   )
   static override args = jsPubsub.args
+  static override commonFlags = ['throughput', 'duration', 'subscribers', 'size', 'create']
   static override flags = jsPubsub.flags
 }

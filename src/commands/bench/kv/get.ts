@@ -10,5 +10,6 @@ export default class BenchKvGet extends KindCommand {
     'nats bench kv put --msgs 1000 && nats bench kv get --msgs 1000 --clients 2',
   ]
   static override args = kvGet.args
+  static override commonFlags = ['msgs', 'clients', 'duration', 'bucket', 'randomize']
   static override flags = kvGet.flags
 }

@@ -13,5 +13,6 @@ export default class BenchKvPut extends KindCommand {
     '--msgs 1000 --bucket BENCH --history 3 --randomize 100 --clients 2',
   )
   static override args = kvPut.args
+  static override commonFlags = ['msgs', 'clients', 'size', 'bucket', 'replicas']
   static override flags = kvPut.flags
 }

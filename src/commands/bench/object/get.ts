@@ -10,5 +10,6 @@ export default class BenchObjectGet extends KindCommand {
     'nats bench object put --msgs 20 --size 256KiB && nats bench object get --msgs 20',
   ]
   static override args = objectGet.args
+  static override commonFlags = ['msgs', 'clients', 'duration', 'bucket']
   static override flags = objectGet.flags
 }

@@ -12,5 +12,6 @@ export default class BenchObjectPut extends KindCommand {
     '--msgs 20 --bucket BENCHFILES --storage memory --chunk-size 64KiB --clients 2',
   )
   static override args = objectPut.args
+  static override commonFlags = ['msgs', 'clients', 'size', 'bucket', 'replicas']
   static override flags = objectPut.flags
 }

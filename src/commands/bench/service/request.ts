@@ -12,5 +12,6 @@ export default class BenchServiceRequest extends KindCommand {
     'services.ping --rate 500 --duration 1s --hgrm ping.hgrm',
   )
   static override args = serviceRequest.args
+  static override commonFlags = ['msgs', 'clients', 'duration', 'throughput', 'size']
   static override flags = serviceRequest.flags
 }

@@ -11,5 +11,6 @@ export default class BenchServiceServe extends KindCommand {
     'bench.service --size 1KiB & nats bench service request bench.service --msgs 1k; kill $!',
   )
   static override args = serviceServe.args
+  static override commonFlags = ['clients', 'duration', 'sleep', 'size']
   static override flags = serviceServe.flags
 }

@@ -1,5 +1,5 @@
 import {NatsCommand} from '../../../lib/core/command.ts'
-import {examples} from '../../../lib/core/flags/flags.ts'
+import {examples, withGroups} from '../../../lib/core/flags/flags.ts'
 import {balance, checkAllMoved} from '../../../lib/core/jetstream/balance.ts'
 import {
   consumerGroup,
@@ -8,7 +8,7 @@ import {
 } from '../../../lib/core/jetstream/consumers.ts'
 import {checkComplete} from '../../../lib/core/jetstream/pages.ts'
 import {all, pickStream, streamArg} from '../../../lib/core/jetstream/pick.ts'
-import {consumerFilter, findFlags} from '../../../lib/topics/consumer/find.ts'
+import {consumerFilter, findFlags, findGroups} from '../../../lib/topics/consumer/find.ts'
 
 export default class ConsumerClusterBalance extends NatsCommand {
   readonly impact = 'writes'
@@ -17,7 +17,8 @@ export default class ConsumerClusterBalance extends NatsCommand {
     'Balances only consumers that match the criteria, or all without criteria.'
   static override examples = examples('ORDERS', 'ORDERS --pull --replicas 3 --invert')
   static override args = {stream: streamArg}
-  static override flags = {all, ...findFlags}
+  static override commonFlags = ['pull', 'push', 'leader', 'replicas', 'expression']
+  static override flags = withGroups(findGroups, {all, ...findFlags})
   static override contradictions = [{pull: ['push']}]
 
   async run() {

@@ -9,4 +9,5 @@ export default class ServerCheckConnection extends createCheckCommand(connection
   static override description =
     'Measures the time to connect, the round-trip time of a ping, and the time of a request that this command answers itself. Exit codes follow the convention of Nagios plugins: 0 OK, 1 warning, 2 critical, 3 unknown.'
   static override examples = examples('--wait 60s', '--format prometheus --outfile nats.prom')
+  static override commonFlags = ['connect-warn', 'connect-critical', 'rtt-warn', 'rtt-critical']
 }

@@ -10,4 +10,10 @@ export default class ServerCheckConsumer extends createCheckCommand(consumer) {
   static override examples = examples(
     '--stream ORDERS --consumer DISPATCH --unprocessed-critical 100k --last-delivery-critical 1h',
   )
+  static override commonFlags = [
+    'stream',
+    'consumer',
+    'unprocessed-critical',
+    'outstanding-ack-critical',
+  ]
 }

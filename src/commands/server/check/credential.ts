@@ -8,4 +8,5 @@ export default class ServerCheckCredential extends createCheckCommand(credential
   static override examples = examples(
     '--credential prod.creds --validity-warn 30d --validity-critical 7d',
   )
+  static override commonFlags = ['credential', 'validity-warn', 'validity-critical']
 }

@@ -11,4 +11,5 @@ export default class ServerCheckDeadLetters extends createCheckCommand(deadLette
     '--letters-warn 1 --letters-critical 100',
     '--stream ORDERS --letters-critical 1',
   )
+  static override commonFlags = ['stream', 'consumer', 'letters-warn', 'letters-critical']
 }

@@ -18,6 +18,7 @@ export default class ServerCheckExporter extends NatsCommand<{url: string}> {
     '--config checks.yaml',
     '--config checks.yaml --host 127.0.0.1 --port 9100 --timeout 2s',
   )
+  static override commonFlags = ['config', 'port', 'host']
   static override flags = withFallbacks(
     {
       config: Flags.string({

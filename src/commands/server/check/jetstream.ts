@@ -7,4 +7,5 @@ export default class ServerCheckJetStream extends createCheckCommand(jetstream) 
   static override summary = "Check an account's JetStream usage"
   static override aliases = ['server:check:js']
   static override examples = examples('--store-warn 60 --store-critical 80')
+  static override commonFlags = ['store-warn', 'store-critical', 'mem-warn', 'mem-critical']
 }

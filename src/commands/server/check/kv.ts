@@ -6,4 +6,5 @@ export default class ServerCheckKv extends createCheckCommand(kv) {
   readonly impact = 'reads'
   static override summary = 'Check a key-value bucket'
   static override examples = examples('--bucket CONFIG --key app.theme')
+  static override commonFlags = ['bucket', 'key', 'values-warn', 'values-critical']
 }

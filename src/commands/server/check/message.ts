@@ -9,4 +9,5 @@ export default class ServerCheckMessage extends createCheckCommand(message) {
     '--stream ORDERS --age-warn 1h --age-critical 2h',
     `--stream ORDERS --subject orders.new --content '"state"'`,
   )
+  static override commonFlags = ['stream', 'subject', 'age-warn', 'age-critical', 'content']
 }

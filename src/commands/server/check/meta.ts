@@ -9,4 +9,5 @@ export default class ServerCheckMeta extends createCheckCommand(meta) {
   static override description =
     'Requires the system account. If several clusters share that account, such as a hub and its leaf nodes, choose one with `--js-domain`.'
   static override examples = examples('--expect 3 --lag-critical 100 --seen-critical 10s')
+  static override commonFlags = ['expect', 'lag-critical', 'seen-critical']
 }

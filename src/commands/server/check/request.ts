@@ -9,4 +9,5 @@ export default class ServerCheckRequest extends createCheckCommand(request) {
   static override examples = examples(
     '--subject weather.london --payload now --match-payload id --response-critical 3s',
   )
+  static override commonFlags = ['subject', 'payload', 'match-payload', 'response-critical']
 }

@@ -10,4 +10,5 @@ export default class ServerCheckServer extends createCheckCommand(server) {
   static override examples = examples(
     '--name n1 --cpu-warn 200 --cpu-critical 400 --mem-critical 4GiB --js-required',
   )
+  static override commonFlags = ['name', 'cpu-warn', 'cpu-critical', 'mem-warn', 'mem-critical']
 }

@@ -11,4 +11,11 @@ export default class ServerCheckStream extends createCheckCommand(stream) {
     '--stream ORDERS --msgs-warn 1000 --msgs-critical 100',
     '--stream ORDERS --peer-expect 3 --peer-lag-critical 100 --peer-seen-critical 10s',
   )
+  static override commonFlags = [
+    'stream',
+    'msgs-warn',
+    'msgs-critical',
+    'peer-expect',
+    'peer-lag-critical',
+  ]
 }

@@ -57,6 +57,7 @@ export default class ServerReportAccounts extends ReportCommand {
     account: Args.string({description: 'Account to report on'}),
     ...reportArgs,
   }
+  static override commonFlags = ['sort', 'top', 'watch', 'json']
   static override flags = {
     all: Flags.boolean({summary: 'Include accounts without connections'}),
     sort: sortFlag(SORTS, 'subs'),

@@ -1,7 +1,12 @@
 import {UsageError} from '../../../lib/core/base/errors.ts'
-import {examples, filterFlag} from '../../../lib/core/flags/flags.ts'
+import {examples, filterFlag, withGroups} from '../../../lib/core/flags/flags.ts'
 import {connectionFlags, connectionReport} from '../../../lib/topics/server/connections.ts'
-import {ReportCommand, reportArgs, reportFlags} from '../../../lib/topics/server/report.ts'
+import {
+  ReportCommand,
+  reportArgs,
+  reportFlags,
+  reportGroups,
+} from '../../../lib/topics/server/report.ts'
 
 export default class ServerReportConnections extends ReportCommand {
   readonly impact = 'reads'
@@ -17,12 +22,13 @@ export default class ServerReportConnections extends ReportCommand {
     '--state closed --closed-reason "slow consumer" --csv',
   )
   static override args = reportArgs
-  static override flags = {
+  static override commonFlags = ['account', 'username', 'subject', 'sort', 'top']
+  static override flags = withGroups(reportGroups, {
     ...connectionFlags,
     account: filterFlag('ACCOUNT', 'Only connections of this account'),
     filter: filterFlag('EXPRESSION', 'Only connections that match this expression'),
     ...reportFlags,
-  }
+  })
 
   async run() {
     const {args, flags} = await this.parse(ServerReportConnections)

@@ -81,6 +81,7 @@ export default class ServerReportGateways extends ReportCommand {
   static override aliases = ['server:report:super', 'server:report:gateway']
   static override examples = examples('', '--filter-name east --json')
   static override args = reportArgs
+  static override commonFlags = ['filter-name', 'sort', 'watch', 'json']
   static override flags = {
     'filter-name': filterFlag('NAME', 'Only gateways to this cluster'),
     sort: sortFlag(SORTS, 'cluster'),

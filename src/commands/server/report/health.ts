@@ -1,5 +1,5 @@
 import {UsageError} from '../../../lib/core/base/errors.ts'
-import {examples, Flags, filterFlag} from '../../../lib/core/flags/flags.ts'
+import {examples, Flags, filterFlag, withGroups} from '../../../lib/core/flags/flags.ts'
 import {conform, texts} from '../../../lib/core/system-api/conform.ts'
 import {
   type AskForReport,
@@ -9,6 +9,7 @@ import {
   rank,
   reportArgs,
   reportFlags,
+  reportGroups,
   reportTable,
 } from '../../../lib/topics/server/report.ts'
 
@@ -34,7 +35,8 @@ export default class ServerReportHealth extends ReportCommand {
     'Messages come from the servers unchanged. The exit code is 0 even if a server is unhealthy.'
   static override examples = examples('', '--account APP --stream ORDERS')
   static override args = reportArgs
-  static override flags = {
+  static override commonFlags = ['account', 'stream', 'server-only', 'watch']
+  static override flags = withGroups(reportGroups, {
     'js-enabled': Flags.boolean({
       char: 'J',
       allowNo: true,
@@ -49,7 +51,7 @@ export default class ServerReportHealth extends ReportCommand {
     stream: filterFlag('STREAM', 'Check only this stream of the account'),
     consumer: filterFlag('CONSUMER', 'Check only this consumer of the stream'),
     ...reportFlags,
-  }
+  })
 
   async run() {
     const {args, flags} = await this.parse(ServerReportHealth)

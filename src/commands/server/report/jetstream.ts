@@ -38,6 +38,7 @@ export default class ServerReportJetstream extends ReportCommand {
   static override aliases = ['server:report:jsz', 'server:report:js']
   static override examples = examples('--leaders', '--account APP --sort mbytes')
   static override args = reportArgs
+  static override commonFlags = ['account', 'sort', 'leaders', 'watch']
   static override flags = {
     account: filterFlag('ACCOUNT', 'Report the usage of this account'),
     sort: sortFlag(SORTS, 'cluster'),

@@ -65,6 +65,7 @@ export default class ServerReportLeafnodes extends ReportCommand {
   static override aliases = ['server:report:leaf', 'server:report:leafz']
   static override examples = examples('', '--account APP --csv')
   static override args = reportArgs
+  static override commonFlags = ['account', 'sort', 'watch', 'json']
   static override flags = {
     account: filterFlag('ACCOUNT', 'Only leaf nodes connected to this account'),
     sort: sortFlag(SORTS, 'server'),

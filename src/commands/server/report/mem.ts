@@ -4,6 +4,7 @@ import {UsageReport} from '../../../lib/topics/server/report.ts'
 export default class ServerReportMem extends UsageReport {
   readonly impact = 'reads'
   static override summary = 'Report on memory usage'
+  static override commonFlags = ['top', 'watch', 'cluster', 'json']
 
   /** Bytes, by server name. */
   async run() {

@@ -72,6 +72,7 @@ export default class ServerReportRoutes extends ReportCommand {
   static override aliases = ['server:report:route']
   static override examples = examples('', '--sort out-bytes --top 10')
   static override args = reportArgs
+  static override commonFlags = ['sort', 'watch', 'cluster', 'json']
   static override flags = {sort: sortFlag(SORTS, 'server'), ...reportFlags}
 
   async run() {

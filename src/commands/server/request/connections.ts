@@ -1,7 +1,7 @@
 import {UsageError} from '../../../lib/core/base/errors.ts'
-import {examples, Flags, filterFlag, sequence} from '../../../lib/core/flags/flags.ts'
+import {examples, Flags, filterFlag, sequence, withGroups} from '../../../lib/core/flags/flags.ts'
 import type {Connz} from '../../../lib/topics/server/answers.ts'
-import {pagedFlags, ServerRequest, wait} from '../../../lib/topics/server/request.ts'
+import {pagedFlags, requestGroups, ServerRequest, wait} from '../../../lib/topics/server/request.ts'
 
 const SORTS = [
   'cid',
@@ -31,7 +31,8 @@ export default class ServerRequestConnections extends ServerRequest<Connz> {
     '--filter-state closed --sort stop --name n1',
   )
   static override args = {wait}
-  static override flags = {
+  static override commonFlags = ['filter-account', 'filter-user', 'subscriptions', 'limit', 'name']
+  static override flags = withGroups(requestGroups, {
     ...pagedFlags,
     sort: Flags.string({
       options: SORTS,
@@ -51,7 +52,7 @@ export default class ServerRequestConnections extends ServerRequest<Connz> {
       'Only connections with a subscription that matches this subject; needs --filter-account',
     ),
     'filter-empty': Flags.boolean({summary: 'Omit servers without matching connections'}),
-  }
+  })
   static override contradictions = [
     {archive: ['limit', 'offset', 'sort', 'subscriptions']},
     {archive: ['filter-cid', 'filter-state', 'filter-user', 'filter-subject']},

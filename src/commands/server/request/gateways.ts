@@ -15,6 +15,7 @@ export default class ServerRequestGateways extends ServerRequest<Gatewayz> {
     wait,
     'filter-name': Args.string({description: 'Only gateways to this cluster'}),
   }
+  static override commonFlags = ['name', 'cluster', 'accounts', 'subscriptions']
   static override flags = {
     ...requestFlags,
     'filter-account': filterFlag('ACCOUNT', 'Include the subject interest of this account'),

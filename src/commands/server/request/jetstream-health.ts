@@ -8,6 +8,7 @@ export default class ServerRequestJetstreamHealth extends ServerRequest<Healthz>
   static override aliases = ['server:request:healthz']
   static override examples = examples('', '--account APP --stream ORDERS')
   static override args = {wait}
+  static override commonFlags = ['name', 'account', 'stream', 'details']
   static override flags = {
     ...requestFlags,
     'js-enabled': Flags.boolean({

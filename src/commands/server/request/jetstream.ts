@@ -1,8 +1,8 @@
-import {examples, Flags, filterFlag} from '../../../lib/core/flags/flags.ts'
+import {examples, Flags, filterFlag, withGroups} from '../../../lib/core/flags/flags.ts'
 import type {Answer} from '../../../lib/core/system-api/answer.ts'
 import {conform} from '../../../lib/core/system-api/conform.ts'
 import type {Jsz} from '../../../lib/topics/server/answers.ts'
-import {pagedFlags, ServerRequest, wait} from '../../../lib/topics/server/request.ts'
+import {pagedFlags, requestGroups, ServerRequest, wait} from '../../../lib/topics/server/request.ts'
 
 export default class ServerRequestJetstream extends ServerRequest<Jsz> {
   readonly impact = 'reads'
@@ -14,7 +14,8 @@ export default class ServerRequestJetstream extends ServerRequest<Jsz> {
     '--account APP --streams --stream-leader',
   )
   static override args = {wait}
-  static override flags = {
+  static override commonFlags = ['streams', 'consumer', 'config', 'account', 'leader', 'name']
+  static override flags = withGroups(requestGroups, {
     ...pagedFlags,
     account: filterFlag('ACCOUNT', 'Only this account'),
     accounts: Flags.boolean({summary: 'Include accounts'}),
@@ -27,7 +28,7 @@ export default class ServerRequestJetstream extends ServerRequest<Jsz> {
     all: Flags.boolean({
       summary: 'Include accounts, streams, consumers, configuration and Raft groups',
     }),
-  }
+  })
   static override contradictions = [
     {archive: ['limit', 'offset', 'accounts', 'streams', 'consumer', 'config', 'raft', 'all']},
     {archive: ['leader', 'stream-leader']},

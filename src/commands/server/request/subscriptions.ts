@@ -11,6 +11,7 @@ export default class ServerRequestSubscriptions extends ServerRequest<Subsz> {
     '--detail --filter-account APP --filter-subject orders.new',
   )
   static override args = {wait}
+  static override commonFlags = ['detail', 'filter-account', 'filter-subject', 'name']
   static override flags = {
     ...pagedFlags,
     detail: Flags.boolean({summary: 'Include each subscription'}),

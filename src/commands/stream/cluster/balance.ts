@@ -1,17 +1,18 @@
 import {NatsCommand} from '../../../lib/core/command.ts'
-import {examples, Flags} from '../../../lib/core/flags/flags.ts'
+import {examples, Flags, withGroups} from '../../../lib/core/flags/flags.ts'
 import {balance, checkAllMoved} from '../../../lib/core/jetstream/balance.ts'
 import {isSystemStream} from '../../../lib/core/jetstream/name.ts'
 import {checkComplete} from '../../../lib/core/jetstream/pages.ts'
 import {streamGroup} from '../../../lib/core/jetstream/streams.ts'
-import {findFlags, findStreams} from '../../../lib/topics/stream/find.ts'
+import {findFlags, findGroups, findStreams} from '../../../lib/topics/stream/find.ts'
 
 export default class StreamClusterBalance extends NatsCommand {
   readonly impact = 'writes'
   static override summary = 'Distribute stream leaders evenly across servers'
   static override description = 'Without filters, all streams are balanced.'
   static override examples = examples('', '--cluster "^east" --replicas 3 --invert')
-  static override flags = {
+  static override commonFlags = ['cluster', 'server-name', 'subject', 'leader']
+  static override flags = withGroups(findGroups, {
     all: Flags.boolean({
       char: 'a',
       allowNo: true,
@@ -19,7 +20,7 @@ export default class StreamClusterBalance extends NatsCommand {
       summary: 'Include the streams of key-value buckets and object stores',
     }),
     ...findFlags,
-  }
+  })
 
   async run() {
     const {flags} = await this.parse(StreamClusterBalance)

@@ -138,6 +138,21 @@ export function withFallbacks<F extends Interfaces.FlagInput>(
   return {...flags, ...Object.fromEntries(entries)}
 }
 
+/** The names of flags by their heading in help. */
+type FlagGroups = {[heading: string]: string[]}
+
+/** Puts flags under headings. Commands can share groups, so these may name further flags. */
+export function withGroups<F extends Interfaces.FlagInput>(groups: FlagGroups, flags: F): F {
+  const grouped: Interfaces.FlagInput = {...flags}
+  for (const [helpGroup, names] of Object.entries(groups)) {
+    for (const name of names) {
+      const flag = flags[name]
+      if (flag) grouped[name] = {...flag, helpGroup}
+    }
+  }
+  return grouped as F
+}
+
 /** `-H NAME:VALUE`, repeatable; lib/core/message/headers.ts parses them. */
 export const header = string({
   char: 'H',

@@ -256,3 +256,43 @@ function jetStreamRows(limits: JetStreamLimits): Row[] {
     ],
   ]
 }
+
+/** The headings in the help of `auth account add` and `edit`. */
+export const accountGroups = {
+  JetStream: [
+    'jetstream',
+    'js-tier',
+    'rm-js-tier',
+    'js-disk',
+    'js-memory',
+    'js-streams',
+    'js-consumers',
+    'js-max-pending',
+    'js-disk-stream',
+    'js-memory-stream',
+    'js-stream-size-required',
+    'js-cluster-traffic',
+  ],
+  Limits: [
+    'bearer',
+    'connections',
+    'subscriptions',
+    'payload',
+    'leafnodes',
+    'imports',
+    'exports',
+    'expiry',
+  ],
+  'Default permissions of users': [
+    'pub-allow',
+    'pub-deny',
+    'sub-allow',
+    'sub-deny',
+    'allow-pub-response',
+    'max-responses',
+    'response-ttl',
+    'clear-permissions',
+  ],
+  'Revoking users': ['revoke', 'at', 'rm-revocation'],
+  'Auth callout': ['callout-user', 'callout-account', 'callout-xkey', 'callout'],
+}

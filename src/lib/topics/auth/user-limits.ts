@@ -310,3 +310,19 @@ export const restricts = ({allow = [], deny = []}: Rules = {}): boolean =>
 
 export const hasPermissions = ({pub, sub, resp}: Permissions = {}): boolean =>
   restricts(pub) || restricts(sub) || resp !== undefined
+
+/** The headings in the help of users and roles. */
+export const userGroups = {
+  Permissions: [
+    'pub-allow',
+    'pub-deny',
+    'sub-allow',
+    'sub-deny',
+    'allow-pub-response',
+    'max-responses',
+    'response-ttl',
+    'clear-permissions',
+  ],
+  Limits: ['subscriptions', 'payload', 'data'],
+  Connecting: ['credential', 'bearer', 'connection', 'address', 'hours', 'locale'],
+}

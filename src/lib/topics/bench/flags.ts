@@ -16,6 +16,7 @@ import {
   textFlag,
   valueFlag,
   withFallbacks,
+  withGroups,
 } from '../../core/flags/flags.ts'
 import {readNamedBytes} from '../../core/os/files.ts'
 import {MAX_SUBJECTS} from './subjects.ts'
@@ -228,6 +229,47 @@ const DEFAULTS: {[flag: string]: string | undefined} = {
   history: '1',
 }
 
+const GROUPS = {
+  Load: [
+    'clients',
+    'subscribers',
+    'msgs',
+    'duration',
+    'throughput',
+    'sleep',
+    'batch',
+    'max-outstanding-acks',
+  ],
+  Messages: [
+    'size',
+    'payload',
+    'header',
+    'chunk-size',
+    'request',
+    'multisubject',
+    'multisubjectmax',
+    'multisubjectrandomize',
+    'randomize',
+  ],
+  'Stream or bucket': [
+    'stream',
+    'bucket',
+    'create',
+    'purge',
+    'storage',
+    'replicas',
+    'maxbytes',
+    'history',
+    'dedup',
+    'dedupwindow',
+    'persistasync',
+  ],
+  Reading: ['filter', 'consumer', 'acks', 'doubleack'],
+  Measuring: ['warmup', 'repeat', 'idle-timeout'],
+  Reports: ['progress', 'csv', 'hgrm', 'html'],
+  'Using several machines': ['agents', 'control-context'],
+}
+
 /** Flags for the machine that reports the result. Jobs of a plan file do not have them. */
 const REPORT_FLAGS = [
   'progress',
@@ -253,7 +295,7 @@ export function createBenchFlags(
   own: Interfaces.FlagInput,
   defaults: typeof DEFAULTS = {},
 ): Interfaces.FlagInput {
-  const flags = {...run, ...own}
+  const flags = withGroups(GROUPS, {...run, ...own})
   const known = Object.entries({...DEFAULTS, ...defaults}).filter(
     ([name, value]) => name in flags && value,
   )

@@ -96,3 +96,10 @@ const toScope = (info: ConsumerInfo) => ({config: info.config, state: info, info
 /** With 0, a consumer has as many replicas as its stream. Then the existing ones are counted. */
 const countReplicas = ({config, cluster}: ConsumerInfo) =>
   config.num_replicas || listPeers(cluster).length + 1
+
+/** The headings of these flags in help. */
+export const findGroups = {
+  'Selecting by use': ['pending', 'ack-pending', 'waiting', 'idle', 'created', 'bound', 'pinned'],
+  'Selecting by placement': ['leader', 'replicas'],
+  'Selecting by other properties': ['pull', 'push', 'api-level', 'expression', 'invert'],
+}

@@ -165,3 +165,10 @@ async function* readMatching(
 
   filter.finish()
 }
+
+/** The headings in the help of `dead-letters drop` and `replay`. */
+export const selectionGroups = {
+  'Choosing dead letters': ['stream', 'consumer', 'subject', 'expression', 'since', 'all', 'store'],
+  'Making the change': ['to', 'messages', 'force', 'dry-run'],
+  'Decoding bodies': ['decode', 'schema', 'import-path', 'emit-defaults'],
+}

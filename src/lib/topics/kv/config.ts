@@ -228,3 +228,11 @@ function originRows(
     ['Error', error ? new ApiError(error).message : undefined],
   ]
 }
+
+/** The headings in the help of `kv add` and `edit`. */
+export const kvGroups = {
+  Limits: ['history', 'ttl', 'marker-ttl', 'max-bucket-size', 'max-value-size'],
+  'Storage and placement': ['storage', 'compress', 'replicas', 'tags', 'cluster'],
+  'Mirrors and sources': ['mirror', 'mirror-domain', 'no-mirror', 'source'],
+  Republishing: ['republish-source', 'republish-destination', 'republish-headers'],
+}

@@ -10,6 +10,7 @@ import {
   positiveDuration,
   textFlag,
   valueFlag,
+  withGroups,
 } from '../../core/flags/flags.ts'
 import type {Contradictions} from '../../core/flags/usage.ts'
 import type {Requirement} from '../../core/jetstream/requirements.ts'
@@ -157,7 +158,23 @@ const factor = valueFlag('FACTOR', 'a factor; give for example 1x, 2x or 0.5x', 
 /** Maximum number of messages that are logged one by one. */
 export const MAX_LOGGED_MESSAGES = 20
 
-export const publishFlags = {
+const GROUPS = {
+  'Headers and bodies': ['header', 'reply', 'templates', 'encode', 'schema', 'import-path'],
+  'Sending many messages': ['count', 'sleep', 'jitter', 'pace', 'quiet'],
+  'Publishing to a stream': ['jetstream', 'keep-going', 'atomic'],
+  'Reading stdin': ['send-on', 'ndjson', 'force-stdin'],
+  Scheduling: [
+    'schedule-at',
+    'schedule-after',
+    'schedule-every',
+    'schedule-cron',
+    'schedule-dest',
+    'schedule-source',
+    'schedule-ttl',
+  ],
+}
+
+export const publishFlags = withGroups(GROUPS, {
   reply: Flags.string({
     ...emptyIsNone,
     helpValue: 'SUBJECT',
@@ -195,7 +212,7 @@ export const publishFlags = {
     summary: 'Store the messages of stdin as one atomic batch (server 2.12 or newer)',
   }),
   ...scheduleFlags,
-}
+})
 
 export type PublishFlags = FlagValues<typeof publishFlags> & {count: number}
 

@@ -224,3 +224,17 @@ async function chooseReplySchemas(flags: RequestFlags): Promise<string[] | undef
   const hasSecond = first !== undefined && second !== undefined && isAvro(first) === isAvro(second)
   return hasSecond ? schema.toSpliced(schema.indexOf(first), 1) : schema
 }
+
+/** The headings in the help of `request` and `service request`. */
+export const requestGroups = {
+  'Sending requests': ['header', 'count', 'send-on', 'force-stdin', 'templates'],
+  'Receiving replies': ['raw', 'translate', 'replies', 'reply-timeout', 'wait-for-empty', 'all'],
+  'Encoding and decoding bodies': [
+    'encode',
+    'decode',
+    'schema',
+    'reply-schema',
+    'import-path',
+    'emit-defaults',
+  ],
+}

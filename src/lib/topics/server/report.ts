@@ -316,3 +316,21 @@ export abstract class UsageReport extends ReportCommand {
     })
   }
 }
+
+/** The headings in the help of reports with many flags. */
+export const reportGroups = {
+  Filtering: [
+    'account',
+    'subject',
+    'username',
+    'state',
+    'closed-reason',
+    'filter',
+    'stream',
+    'consumer',
+    'js-enabled',
+    'server-only',
+  ],
+  'Showing the report': ['sort', 'reverse', 'top', 'csv', 'watch'],
+  'Choosing servers': ['host', 'cluster', 'tags', 'archive', 'monitor'],
+}

@@ -96,3 +96,21 @@ export abstract class ServerRequest<Data> extends NatsCommand<ServerAnswer<Data>
     requireAllServers(undefined, faults, printed.size)
   }
 }
+
+/** The headings in the help of requests with many flags. */
+export const requestGroups = {
+  Filtering: [
+    'account',
+    'filter-cid',
+    'filter-state',
+    'filter-user',
+    'filter-account',
+    'filter-subject',
+    'filter-empty',
+    'leader',
+    'stream-leader',
+  ],
+  'Adding details': ['subscriptions', 'accounts', 'streams', 'consumer', 'config', 'raft', 'all'],
+  'Sorting and paging': ['sort', 'limit', 'offset'],
+  'Choosing servers': ['name', 'host', 'cluster', 'tags', 'archive', 'monitor'],
+}

@@ -12,6 +12,8 @@ import {SIGNALS, toExitCode} from '../../core/os/signals.ts'
 import {runCommand, signalJob} from '../../core/output/programs.ts'
 import {clearScreen} from '../../core/output/sanitize.ts'
 import {flush, printError, write} from '../../core/output/stdout.ts'
+import {columns} from '../../core/output/terminal.ts'
+import {wrap} from '../../core/output/wrap.ts'
 import {findProgram, listPlugins} from '../plugins/find.ts'
 import {refuseAmbiguous} from './ambiguity.ts'
 import {CmdScript} from './cmd.ts'
@@ -33,14 +35,23 @@ const OWN: {[name: string]: [string, string]} = {
 }
 const OTHER_NAMES = ['nats', 'help', '?', 'quit']
 
-const HELP = [
-  '',
-  'Commands of this shell',
-  ...Object.entries(OWN).map(([name, [args, text]]) => `  ${`${name} ${args}`.padEnd(13)}${text}`),
-  '  !COMMAND     run a line in your shell: !ls',
-  '',
-  'Tab completes, Ctrl+R searches the history. Pipes work: kv get CONFIG theme --raw | wc -c',
-]
+const TIPS =
+  'Tab completes, Ctrl+R searches the history. Pipes work: kv get CONFIG theme --raw | wc -c'
+
+function renderOwnHelp(): string[] {
+  const row = (usage: string, text: string) => {
+    const lines = wrap(text, columns() - 15)
+    return lines.map((line, i) => `  ${(i === 0 ? usage : '').padEnd(13)}${line}`)
+  }
+  return [
+    '',
+    'Commands of this shell',
+    ...Object.entries(OWN).flatMap(([name, [args, text]]) => row(`${name} ${args}`, text)),
+    ...row('!COMMAND', 'run a line in your shell: !ls'),
+    '',
+    ...wrap(TIPS, columns()),
+  ]
+}
 
 /** Words that only a shell can run: keywords and assignments. */
 const SHELL_SYNTAX =
@@ -267,7 +278,7 @@ export class Shell implements Session {
       input,
       kept: () => kept.concat(this.sockets),
     })
-    if (argv.length === 1 && argv[0] === 'help') print(HELP)
+    if (argv.length === 1 && argv[0] === 'help') print(renderOwnHelp())
     return code
   }
 

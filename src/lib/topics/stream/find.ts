@@ -121,3 +121,10 @@ function buildCriteria(options: FindStreamOptions, now: number): Criteria<Stream
 
 const serverNames = (cluster: StreamInfo['cluster']): string[] =>
   [cluster?.leader ?? '', ...listPeers(cluster).map(({name}) => name)].filter(Boolean)
+
+/** The headings of these flags in help. */
+export const findGroups = {
+  'Selecting by use': ['subject', 'empty', 'idle', 'created', 'consumers'],
+  'Selecting by placement': ['server-name', 'cluster', 'leader', 'replicas'],
+  'Selecting by other properties': ['sourced', 'mirrored', 'api-level', 'expression', 'invert'],
+}

@@ -203,3 +203,20 @@ function unlessEmpty(
       : typeof end !== 'string' && start.sequence > end!
   return state.messages === 0 || isBeyond ? undefined : {...slice, state}
 }
+
+/** The headings in the help of `stream cat` and `grep`. */
+export const messageGroups = {
+  'Choosing messages': [
+    'subject',
+    'from',
+    'to',
+    'last',
+    'consumer',
+    'follow',
+    'limit',
+    'expression',
+  ],
+  Matching: ['in', 'json-path', 'fixed-strings', 'ignore-case', 'invert-match'],
+  'Showing messages': ['before-context', 'after-context', 'around', 'count', 'raw', 'format'],
+  'Decoding bodies': ['decode', 'schema', 'import-path', 'emit-defaults'],
+}

@@ -9,6 +9,7 @@ import {
   sequence,
   textFlag,
   withFallbacks,
+  withGroups,
 } from '../../core/flags/flags.ts'
 import {atMostOne, type Contradictions} from '../../core/flags/usage.ts'
 import {splitCommand} from '../../core/message/program.ts'
@@ -94,7 +95,28 @@ const flags = {
   ...commandFlags,
 }
 
-export const subscribeFlags = withFallbacks(flags, {'report-top': '10'})
+const GROUPS = {
+  'Choosing messages': ['queue', 'ignore-subject', 'expression', 'inbox', 'match-replies'],
+  'Stopping and testing': ['count', 'wait', 'expect', 'trigger'],
+  'Showing messages': ['raw', 'format', 'headers-only', 'subjects-only', 'timestamp', 'delta-time'],
+  'Reading a stream': [
+    'stream',
+    'all',
+    'last',
+    'last-per-subject',
+    'new',
+    'since',
+    'start-sequence',
+    'terminate-at-end',
+    'direct',
+  ],
+  'Processing messages': ['durable', 'ack', 'command', 'nak-delay'],
+  'Decoding bodies': ['decode', 'schema', 'import-path', 'emit-defaults', 'translate'],
+  'Saving messages': ['dump', 'backup'],
+  'Counting messages': ['report-subjects', 'report-subscriptions', 'report-top', 'graph'],
+}
+
+export const subscribeFlags = withGroups(GROUPS, withFallbacks(flags, {'report-top': '10'}))
 
 export type SubscribeFlags = FlagValues<typeof flags> & {json?: boolean}
 

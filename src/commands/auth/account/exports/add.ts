@@ -31,6 +31,7 @@ export default class AuthAccountExportsAdd extends AccountCommand {
     }),
     account: accountArg,
   }
+  static override commonFlags = ['service', 'responses', 'description', 'activation']
   static override flags = {
     operator: operatorFlag,
     service: Flags.boolean({summary: 'Export a service instead of a stream of messages'}),

@@ -1,5 +1,5 @@
 import {CliError, ExitCode, UsageError} from '../../../../lib/core/base/errors.ts'
-import {Args, examples, Flags, filterFlag} from '../../../../lib/core/flags/flags.ts'
+import {Args, examples, Flags, filterFlag, withGroups} from '../../../../lib/core/flags/flags.ts'
 import {askText} from '../../../../lib/core/output/ask.ts'
 import {changeAccount} from '../../../../lib/topics/auth/change.ts'
 import {warnAboutBearer} from '../../../../lib/topics/auth/change-user.ts'
@@ -14,6 +14,7 @@ import {
   isLimiting,
   NO_LIMITS,
   userFlags,
+  userGroups,
 } from '../../../../lib/topics/auth/user-limits.ts'
 
 export default class AuthAccountKeysAdd extends AccountCommand {
@@ -27,14 +28,15 @@ export default class AuthAccountKeysAdd extends AccountCommand {
     'SHOP --plain',
   )
   static override args = {account: accountArg, role: Args.string({description: 'Name of the role'})}
-  static override flags = {
+  static override commonFlags = ['pub-allow', 'sub-allow', 'pub-deny', 'sub-deny', 'description']
+  static override flags = withGroups(userGroups, {
     operator: operatorFlag,
     description: filterFlag('TEXT', 'Description of the role'),
     plain: Flags.boolean({
       summary: 'Create a signing key without a role, whose users have their own permissions',
     }),
     ...userFlags,
-  }
+  })
 
   async run(): Promise<Role | {key: string}> {
     const {args, flags, account} = await this.parseAccount(AuthAccountKeysAdd)

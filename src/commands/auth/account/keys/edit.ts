@@ -1,5 +1,5 @@
 import {UsageError} from '../../../../lib/core/base/errors.ts'
-import {Args, examples, mayBeEmpty, textFlag} from '../../../../lib/core/flags/flags.ts'
+import {Args, examples, mayBeEmpty, textFlag, withGroups} from '../../../../lib/core/flags/flags.ts'
 import {changeAccount} from '../../../../lib/topics/auth/change.ts'
 import {warnAboutBearer} from '../../../../lib/topics/auth/change-user.ts'
 import type {Role} from '../../../../lib/topics/auth/claims.ts'
@@ -13,6 +13,7 @@ import {
   clearPermissions,
   NO_PERMISSIONS,
   userFlags,
+  userGroups,
 } from '../../../../lib/topics/auth/user-limits.ts'
 
 export default class AuthAccountKeysEdit extends AccountCommand {
@@ -26,12 +27,13 @@ export default class AuthAccountKeysEdit extends AccountCommand {
     account: accountArg,
     role: Args.string({description: 'Role: its name, or its public key (default: the only one)'}),
   }
-  static override flags = {
+  static override commonFlags = ['pub-allow', 'sub-allow', 'pub-deny', 'sub-deny']
+  static override flags = withGroups(userGroups, {
     operator: operatorFlag,
     description: textFlag('TEXT', 'Description of the role', mayBeEmpty),
     ...userFlags,
     'clear-permissions': clearPermissions,
-  }
+  })
 
   async run(): Promise<Role> {
     const {args, flags, account} = await this.parseAccount(AuthAccountKeysEdit)

@@ -10,5 +10,6 @@ export default class BenchJsGetBatch extends KindCommand {
     'nats bench js pub async bench.orders --create --msgs 1000 && nats bench js get batch --msgs 1000 --batch 200',
   ]
   static override args = jsGetBatch.args
+  static override commonFlags = ['msgs', 'clients', 'batch', 'stream']
   static override flags = jsGetBatch.flags
 }

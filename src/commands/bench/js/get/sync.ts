@@ -10,5 +10,6 @@ export default class BenchJsGetSync extends KindCommand {
     'nats bench js pub async bench.orders --create --msgs 1000 && nats bench js get sync --msgs 1000 --clients 2',
   ]
   static override args = jsGetSync.args
+  static override commonFlags = ['msgs', 'clients', 'duration', 'stream']
   static override flags = jsGetSync.flags
 }

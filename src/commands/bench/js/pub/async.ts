@@ -13,5 +13,6 @@ export default class BenchJsPubAsync extends KindCommand {
     'bench.orders --create --purge --msgs 1000 --clients 2 --repeat 3',
   )
   static override args = jsPubAsync.args
+  static override commonFlags = ['msgs', 'clients', 'batch', 'size', 'create', 'replicas']
   static override flags = jsPubAsync.flags
 }

@@ -14,5 +14,6 @@ export default class BenchJsPubAtomic extends KindCommand {
     'bench.orders --create --purge --msgs 1000 --clients 2 --repeat 3',
   )
   static override args = jsPubAtomic.args
+  static override commonFlags = ['msgs', 'clients', 'batch', 'size', 'create', 'replicas']
   static override flags = jsPubAtomic.flags
 }

@@ -13,5 +13,6 @@ export default class BenchJsPubSync extends KindCommand {
     'bench.orders --create --purge --msgs 1000 --clients 2 --repeat 3',
   )
   static override args = jsPubSync.args
+  static override commonFlags = ['msgs', 'clients', 'size', 'create', 'replicas']
   static override flags = jsPubSync.flags
 }

@@ -161,3 +161,38 @@ export const contradictions: Contradictions<ConsumerOptions> = {
 /** The description of a field, from the flag that sets it. */
 export const aboutField = ({flag}: Field): string | undefined =>
   flag && aboutFlag(consumerFlags[flag as keyof typeof consumerFlags])
+
+/** The headings in the help of `consumer add`, `edit` and `copy`. */
+export const consumerGroups = {
+  'Pulling messages': [
+    'pull',
+    'max-waiting',
+    'max-pull-batch',
+    'max-pull-expire',
+    'max-pull-bytes',
+  ],
+  'Choosing messages': ['filter', 'deliver', 'replay', 'headers-only'],
+  'Acknowledgements and retries': [
+    'ack',
+    'wait',
+    'max-deliver',
+    'max-pending',
+    'backoff',
+    'backoff-steps',
+    'backoff-min',
+    'backoff-max',
+    'sample',
+  ],
+  'Pushing messages': ['target', 'deliver-group', 'flow-control', 'heartbeat', 'bps'],
+  'Priority groups': ['pinned-groups', 'pinned-ttl', 'overflow-groups', 'prioritized-groups'],
+  'Lifetime and storage': ['ephemeral', 'inactive-threshold', 'pause', 'replicas', 'memory'],
+  'Files and prompts': [
+    'config',
+    'interactive',
+    'defaults',
+    'output',
+    'validate',
+    'force',
+    'dry-run',
+  ],
+}

@@ -5,7 +5,13 @@ import {quote} from '../../../core/base/text.ts'
 import {delay} from '../../../core/base/timer.ts'
 import {NatsCommand} from '../../../core/command.ts'
 import {describeReadError} from '../../../core/connection/location.ts'
-import {durationFlag, Flags, filterFlag, withFallbacks} from '../../../core/flags/flags.ts'
+import {
+  durationFlag,
+  Flags,
+  filterFlag,
+  withFallbacks,
+  withGroups,
+} from '../../../core/flags/flags.ts'
 import {replaceFile} from '../../../core/os/files.ts'
 import type {Text} from '../../../core/output/sanitize.ts'
 import {type CheckFormat, FORMATS, NAMESPACE, renderNagios, toRecord} from './render.ts'
@@ -51,6 +57,55 @@ export function writeOutfile(path: string, text: Text): void {
       cause: error,
     })
   }
+}
+
+const GROUPS = {
+  'What to check': ['name', 'stream', 'consumer'],
+  'Messages and subjects': ['msgs-warn', 'msgs-critical', 'subjects-warn', 'subjects-critical'],
+  'Progress of the consumer': [
+    'outstanding-ack-critical',
+    'waiting-critical',
+    'unprocessed-critical',
+    'last-delivery-critical',
+    'last-ack-critical',
+    'redelivery-critical',
+    'pinned',
+  ],
+  'Use of resources': [
+    'cpu-warn',
+    'cpu-critical',
+    'mem-warn',
+    'mem-critical',
+    'store-warn',
+    'store-critical',
+    'conn-warn',
+    'conn-critical',
+    'subs-warn',
+    'subs-critical',
+    'streams-warn',
+    'streams-critical',
+    'consumers-warn',
+    'consumers-critical',
+  ],
+  Replicas: [
+    'peer-expect',
+    'peer-lag-critical',
+    'peer-seen-critical',
+    'replicas',
+    'replica-seen-critical',
+    'replica-lag-critical',
+  ],
+  'Mirrors and sources': ['lag-critical', 'seen-critical', 'min-sources', 'max-sources'],
+  'Uptime and configuration': [
+    'uptime-warn',
+    'uptime-critical',
+    'auth-required',
+    'tls-required',
+    'js-required',
+    'tls-cert-warn',
+    'tls-cert-crit',
+  ],
+  'Reporting the result': ['format', 'namespace', 'outfile', 'wait'],
 }
 
 const RETRY_MS = 500
@@ -117,7 +172,7 @@ export abstract class CheckCommand extends NatsCommand {
 /** Creates the base class of the command for a check. */
 export function createCheckCommand<F extends Interfaces.FlagInput>(check: Check<F>) {
   abstract class SingleCheck extends CheckCommand {
-    static override flags = {...check.flags, ...commonFlags}
+    static override flags = withGroups(GROUPS, {...check.flags, ...commonFlags})
 
     async run() {
       const {flags, raw} = await this.parse(SingleCheck)

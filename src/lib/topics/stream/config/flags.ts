@@ -128,7 +128,7 @@ export const newStreamFlags = {
   'first-sequence': sequence({summary: 'Sequence of the first message'}),
   'persist-mode': Flags.string({
     options: ['default', 'async'],
-    summary: 'Persistence mode: async acknowledges messages before writing them to disk',
+    summary: 'When to acknowledge messages: after writing them to disk, or with async before',
   }),
 }
 
@@ -142,7 +142,6 @@ export const addFlags = withFallbacks(newStreamFlags, {
   'dupe-window': '2m, or less where --max-age or the server allows less',
   'allow-direct': 'true',
   storage: 'file',
-  'persist-mode': 'default',
 })
 
 /** Flags of `stream edit` that remove settings. */
@@ -256,3 +255,68 @@ const durationFlags = (fields: Fields): (string | undefined)[] =>
     if (typeof kind === 'object' && 'fields' in kind) return durationFlags(kind.fields)
     return kind === 'duration' ? [flag] : []
   })
+
+/** The headings in the help of `stream add`, `edit` and `copy`. */
+export const streamGroups = {
+  'Subjects and storage': [
+    'subjects',
+    'description',
+    'metadata',
+    'storage',
+    'compression',
+    'persist-mode',
+    'first-sequence',
+  ],
+  Limits: [
+    'retention',
+    'max-age',
+    'max-bytes',
+    'max-msgs',
+    'max-msgs-per-subject',
+    'max-msg-size',
+    'discard',
+    'discard-per-subject',
+  ],
+  'Replicas and placement': ['replicas', 'tag', 'cluster'],
+  Publishing: [
+    'ack',
+    'dupe-window',
+    'allow-batch',
+    'allow-fast',
+    'allow-counter',
+    'allow-schedules',
+  ],
+  Reading: [
+    'allow-direct',
+    'allow-mirror-direct',
+    'max-consumers',
+    'limit-consumer-inactive',
+    'limit-consumer-max-pending',
+  ],
+  'Deleting messages': [
+    'allow-rollup',
+    'deny-delete',
+    'deny-purge',
+    'allow-msg-ttl',
+    'subject-del-markers-ttl',
+  ],
+  'Mirrors and sources': ['mirror', 'source', 'no-mirror'],
+  'Transforming and republishing': [
+    'transform-source',
+    'transform-destination',
+    'no-transform',
+    'republish-source',
+    'republish-destination',
+    'republish-headers',
+    'no-republish',
+  ],
+  'Files and prompts': [
+    'config',
+    'interactive',
+    'defaults',
+    'output',
+    'validate',
+    'force',
+    'dry-run',
+  ],
+}
