@@ -31,7 +31,9 @@ const declared = (flags: object) =>
       return {name, char, aliases, type, values: options, description: summary, ...switches}
     })
 const withoutDefaults = (flags: FlagHelp[]) =>
-  flags.map(({value, default: _, env, impact, ...flag}) => flag)
+  flags.map(({value, default: _, env, impact, group, ...flag}) => flag)
+/** Flags under headings are in the order of the help. */
+const sorted = (flags: {name: string}[]) => [...flags].sort((a, b) => (a.name < b.name ? -1 : 1))
 
 test('describes flags and arguments as oclif parses them', async () => {
   const {json, ...connection} = globalFlags
@@ -40,7 +42,7 @@ test('describes flags and arguments as oclif parses them', async () => {
   const classes = new Map(commandClasses)
   for (const {name, flags, arguments: args} of program.commands) {
     const Class = classes.get(name)!
-    expect(withoutDefaults(flags), name).toEqual(declared({json, ...Class.flags}))
+    expect(sorted(withoutDefaults(flags)), name).toEqual(sorted(declared({json, ...Class.flags})))
     const wanted = Object.entries(Class.args ?? {}).map(
       ([arg, {required, options, multiple, description}]) => {
         const switches = {required: required || undefined, repeatable: multiple || undefined}

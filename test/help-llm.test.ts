@@ -6,7 +6,7 @@ import {findScope} from '../src/help/scope.ts'
 import {commands, index, listedCommands, ROOT, typed} from './support/program/build.ts'
 import {nats} from './support/run/cli.ts'
 
-const headings = (text: string) => text.match(/^#+ .*/gm)
+const headings = (text: string) => text.match(/^##? .*/gm)
 
 test('every command accepts --help-llm, before and after its name', () => {
   for (const command of commands) {

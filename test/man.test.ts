@@ -1,5 +1,5 @@
 import {execFile} from 'node:child_process'
-import {readdirSync} from 'node:fs'
+import {readdirSync, readFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {promisify} from 'node:util'
 import {expect, test} from 'vitest'
@@ -19,6 +19,11 @@ const missing = (name: string) => `no ${name} on this machine, and no root with 
 test('every listed command has a page', () => {
   const titles = listedCommands.map(({id}) => `nats-${id.replaceAll(':', '-')}.1`)
   expect(pages).toEqual(expect.arrayContaining(['nats.1', 'nats-stream-cluster.1', ...titles]))
+})
+
+test('long lists of flags have headings', () => {
+  const text = readFileSync(join(folder, 'nats-consumer-add.1'), 'utf8')
+  expect(text).toContain('.SH OPTIONS\n.SS Pulling messages\n.TP\n\\fB\\-\\-pull\\fR\n')
 })
 
 test('mandoc accepts all pages', async ({skip}) => {

@@ -1,5 +1,5 @@
 import {type Node, own} from '../argv.ts'
-import type {Arg, Command, Flag} from '../help/help.ts'
+import type {Arg, Command, Flag} from '../help/declarations.ts'
 import {flagTable, flagWord} from '../lib/core/base/flag-words.ts'
 import {flagTableWithAliases} from '../lib/core/flags/aliases.ts'
 

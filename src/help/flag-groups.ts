@@ -1,4 +1,4 @@
-import type {Command, Flag} from './help.ts'
+import {type Command, type Flag, withoutHidden} from './declarations.ts'
 
 /** From this number of flags on, help puts them under headings. */
 export const MANY_FLAGS = 15
@@ -13,7 +13,7 @@ type FlagGroup = {title?: string; flags: Flag[]}
  * groups. Flags without a group are last.
  */
 export function groupFlags({flags, commonFlags = []}: Command): FlagGroup[] {
-  const shown = Object.values(flags).filter(({hidden}) => !hidden)
+  const shown = withoutHidden(flags)
   if (shown.length < MANY_FLAGS) return [{flags: shown}]
 
   const sorted = [...new Set([...commonFlags.map((name) => flags[name]!), ...shown])]

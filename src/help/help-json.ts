@@ -2,8 +2,9 @@ import type {Index, Node} from '../argv.ts'
 import {ExitCode} from '../lib/core/base/errors.ts'
 import {expandExamples, words} from '../lib/core/base/flag-words.ts'
 import type {Impact, ImpactOfFlags} from '../lib/core/connection/impact.ts'
+import {usage} from './command-help.ts'
+import {type Command, type Flag, withoutHidden} from './declarations.ts'
 import {groupFlags} from './flag-groups.ts'
-import {type Command, type Flag, usage, withoutHidden} from './help.ts'
 
 /**
  * Output of `nats help --json`, the source of the man pages and docs/commands/. docs/reference/output.md

@@ -1,12 +1,18 @@
 import {CONNECTION_FLAGS, GUIDES, type Index, type Node} from '../argv.ts'
-import {expandExamples, words} from '../lib/core/base/flag-words.ts'
-import type {Impact, ImpactOfFlags} from '../lib/core/connection/impact.ts'
+import {words} from '../lib/core/base/flag-words.ts'
 import type {Text} from '../lib/core/output/sanitize.ts'
 import {columns} from '../lib/core/output/terminal.ts'
 import {wrap} from '../lib/core/output/wrap.ts'
 import type {Plugin} from '../lib/topics/plugins/find.ts'
-import {chooseExamples} from './examples.ts'
-import {groupFlags} from './flag-groups.ts'
+import {
+  aliasLine,
+  argumentListing,
+  commandHelp,
+  flagRow,
+  guideLine,
+  shortCommandHelp,
+} from './command-help.ts'
+import type {Command, Flag} from './declarations.ts'
 import {guides} from './guides.ts'
 import {
   fitsScreen,
@@ -22,44 +28,6 @@ import {
 // Part of the same file of the build.
 export {suggest} from './suggest.ts'
 
-/** The declarations of flags, arguments and commands in the help files of the build. */
-export type Flag = {
-  name: string
-  type: 'boolean' | 'option'
-  char?: string
-  aliases?: string[]
-  allowNo?: boolean
-  helpValue?: string
-  helpGroup?: string
-  options?: string[]
-  summary?: string
-  hidden?: boolean
-  multiple?: boolean
-  default?: unknown
-}
-export type Arg = {
-  name: string
-  description?: string
-  required?: boolean
-  multiple?: boolean
-  hidden?: boolean
-  options?: string[]
-  default?: unknown
-}
-export type Command = {
-  id: string
-  aliases: string[]
-  summary: string
-  description?: string
-  examples: string[]
-  args: Record<string, Arg>
-  flags: Record<string, Flag>
-  commonFlags?: string[]
-  contradictions?: {[flag: string]: string[]}[]
-  exitCodes?: {[code: string]: string}
-  impact: Impact
-  impactOfFlags?: ImpactOfFlags
-}
 type ReadFile = (name: string) => string
 
 /** The commands and topics in `nats --help`, common ones first. */
@@ -173,7 +141,7 @@ function shortRootHelp(root: Node): Parts {
       'Commands',
       groups.map(([title, commands]) => [title, joinNames(commands)]),
     ),
-    'What each command does: nats --help. Guides: nats help guides',
+    'What each command does: nats --help',
   ]
 }
 
@@ -241,64 +209,7 @@ function shortTopicHelp(id: string, topic: Node): Parts {
   ]
 }
 
-function commandHelp(command: Command): Parts {
-  const groups = groupFlags(command)
-  const widest = measureNames(groups.flatMap(({flags}) => flags.map(flagRow)))
-  return [
-    `${command.summary}.`,
-    section('Usage', [usage(command)]),
-    command.description && paragraph(command.description),
-    argumentListing(command),
-    ...groups.map(({title = 'Flags', flags}) => listing(title, flags.map(flagRow), widest)),
-    section('Examples', expandExamples(command)),
-    aliasLine(command.aliases.map((alias) => alias.slice(alias.lastIndexOf(':') + 1))),
-    guideLine(command.id),
-    'Connection flags (--server, --context, --creds, …): nats help flags',
-  ]
-}
-
-function shortCommandHelp(command: Command, args?: Parts[number]): Parts {
-  const {id, summary, flags, commonFlags} = command
-  const shown = commonFlags?.map((name) => flags[name]!) ?? withoutHidden(flags)
-  const width = columns() - 2
-  return [
-    paragraph(`${summary}.`),
-    section('Usage', wrap(usage(command), width)),
-    args,
-    listing(commonFlags ? 'Common flags' : 'Flags', shown.map(shortFlagRow)),
-    section('Examples', chooseExamples(expandExamples(command), width)),
-    `${commonFlags ? 'All flags and details' : 'Details'}: nats ${words(id)} --help`,
-  ]
-}
-
-const argumentListing = ({args}: Command) =>
-  listing(
-    'Arguments',
-    withoutHidden(args).map(({name, description}) => [name.toUpperCase(), description ?? '']),
-  )
-
-export const withoutHidden = <T extends Flag | Arg>(declared: Record<string, T>): T[] =>
-  Object.values(declared).filter(({hidden}) => !hidden)
-
 const joinNames = (commands: Row[]) => commands.map(([name]) => name).join(', ')
-
-function guideLine(id: string): string | undefined {
-  const [name] = Object.entries(guides).find(([, {about}]) => about === id) ?? []
-  return name && `Guide: nats help ${name}`
-}
-
-const aliasLine = (aliases: string[]) =>
-  aliases.length > 0 && `Also known as: ${aliases.join(', ')}`
-
-/** The usage line of a command. */
-export function usage({id, args}: Command): string {
-  return ['nats', words(id), ...withoutHidden(args).map(argUsage), '[flags]'].join(' ')
-}
-
-function argUsage({name, required, multiple}: Arg): string {
-  const text = `${name.toUpperCase()}${multiple ? '…' : ''}`
-  return required ? text : `[${text}]`
-}
 
 const isCommand = ({id, hidden}: Node) => id !== undefined && !hidden
 const isTopic = ({children}: Node): boolean =>
@@ -313,30 +224,4 @@ function rows({children}: Node, wanted: (node: Node) => boolean): Row[] {
     ([, child]) => wanted(child) && !OLD_BACKUP_COMMAND.test(child.id ?? ''),
   )
   return shown.map(([name, {summary}]) => [name, summary])
-}
-
-/** Longer lists of values are part of the description instead. */
-const MAX_VALUES = 100
-/** -h leaves out longer lists of values. */
-const MAX_SHORT_VALUES = 50
-
-function flagRow(flag: Flag): Row {
-  const long = `--${flag.allowNo ? '[no-]' : ''}${flag.name}`
-  const values = flag.options?.join('|')
-  const shown = values && values.length <= MAX_VALUES ? values : (flag.helpValue ?? 'VALUE')
-  const value = flag.type === 'option' ? ` ${shown}` : ''
-  const fallback = flag.default === undefined ? '' : ` (default ${flag.default})`
-  return [
-    `${flag.char ? `-${flag.char}, ` : '    '}${long}${value}`,
-    `${flag.summary ?? ''}${fallback}`,
-  ]
-}
-
-/** Leaves out the details after a semicolon that is not in parentheses. */
-function shortFlagRow({options, summary, ...flag}: Flag): Row {
-  return flagRow({
-    ...flag,
-    options: options && options.join('|').length <= MAX_SHORT_VALUES ? options : undefined,
-    summary: summary?.replace(/; (?![^(]*\)).*/s, ''),
-  })
 }

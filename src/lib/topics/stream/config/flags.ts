@@ -128,7 +128,7 @@ export const newStreamFlags = {
   'first-sequence': sequence({summary: 'Sequence of the first message'}),
   'persist-mode': Flags.string({
     options: ['default', 'async'],
-    summary: 'When to acknowledge messages: after writing them to disk, or with async before',
+    summary: 'Persistence mode: async acknowledges messages before writing them to disk',
   }),
 }
 
