@@ -99,6 +99,7 @@ describe('a build', {timeout: 900_000}, () => {
       [...new Set(packed.map((path) => path.split('/').slice(0, 2).join('/')))].sort(),
     ).toEqual(
       [
+        'CHANGELOG.md',
         'bin/nats.js',
         'bin/package.json',
         'dist/THIRD-PARTY.txt',

@@ -55,7 +55,7 @@ export const guides: {[name: string]: Guide} = {
     page: 'reference/compatibility.md',
     summary: 'Differences from the Go client, by command',
   },
-  limits: {page: 'reference/limits.md', summary: 'What this program cannot do'},
+  limits: {page: 'reference/limits.md', summary: 'Rules and limits that the guides leave out'},
   performance: {page: 'reference/benchmarks.md', summary: 'The speed of this program'},
   measurements: {page: '../benchmarks/README.md', summary: 'All figures on speed and memory'},
   installing: {page: 'guides/install.md', summary: 'Install, update and remove this program'},

@@ -156,7 +156,7 @@ function rootHelp(root: Node, plugins: Plugin[]): Parts {
     ),
     section('Help', [
       'nats COMMAND --help   Show details and examples of a command',
-      'nats --help-llm       Show help as Markdown for AI agents; also after a command',
+      'nats --help-llm       Show help as Markdown for AI agents, also of a command',
       'nats help flags       Show the connection flags that all commands accept',
       'nats help guides      List the guides',
     ]),
