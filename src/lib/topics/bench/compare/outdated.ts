@@ -7,7 +7,7 @@ type KnownFault = {
   /** The first version without the fault. */
   fixedIn: string
   applies(result: BenchmarkResult): boolean
-  /** Follows `nats 0.2.0`. */
+  /** Follows the name and version of the program. */
   text: string
 }
 

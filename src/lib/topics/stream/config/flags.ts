@@ -137,7 +137,6 @@ export const addFlags = withFallbacks(newStreamFlags, {
   'dupe-window': '2m, or less where --max-age or the server allows less',
   'allow-direct': 'true',
   storage: 'file',
-  'persist-mode': 'default',
 })
 
 /** Flags of `stream edit` that remove settings. */
@@ -213,4 +212,69 @@ export function parseSource(flag: string, text: string): StreamSource {
     return normalise(expandDomain(source), SOURCE_FIELDS) as StreamSource
   }
   throw new UsageError(`${flag}: the JSON has no stream "name"`)
+}
+
+/** The headings in the help of `stream add`, `edit` and `copy`. */
+export const streamGroups = {
+  'Subjects and storage': [
+    'subjects',
+    'description',
+    'metadata',
+    'storage',
+    'compression',
+    'persist-mode',
+    'first-sequence',
+  ],
+  Limits: [
+    'retention',
+    'max-age',
+    'max-bytes',
+    'max-msgs',
+    'max-msgs-per-subject',
+    'max-msg-size',
+    'discard',
+    'discard-per-subject',
+  ],
+  'Replicas and placement': ['replicas', 'tag', 'cluster'],
+  Publishing: [
+    'ack',
+    'dupe-window',
+    'allow-batch',
+    'allow-fast',
+    'allow-counter',
+    'allow-schedules',
+  ],
+  Reading: [
+    'allow-direct',
+    'allow-mirror-direct',
+    'max-consumers',
+    'limit-consumer-inactive',
+    'limit-consumer-max-pending',
+  ],
+  'Deleting messages': [
+    'allow-rollup',
+    'deny-delete',
+    'deny-purge',
+    'allow-msg-ttl',
+    'subject-del-markers-ttl',
+  ],
+  'Mirrors and sources': ['mirror', 'source', 'no-mirror'],
+  'Transforming and republishing': [
+    'transform-source',
+    'transform-destination',
+    'no-transform',
+    'republish-source',
+    'republish-destination',
+    'republish-headers',
+    'no-republish',
+  ],
+  'Files and prompts': [
+    'config',
+    'interactive',
+    'defaults',
+    'output',
+    'validate',
+    'force',
+    'dry-run',
+  ],
 }
