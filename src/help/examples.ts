@@ -1,5 +1,5 @@
-/** A word for the shell, which can contain spaces in quotes. */
-const WORD = /(?:'[^']*'|"(?:\\.|[^"\\])*"|\S)+/g
+/** A word for the shell, which can contain spaces in quotes. A flag stays with its value. */
+const WORD = /(?:--[\w-]+ (?![-|&<>]))?(?:'[^']*'|"(?:\\.|[^"\\])*"|\S)+/g
 
 /** The lines of two examples: the first, and if possible one that needs a single line. */
 export function chooseExamples(examples: string[], width: number): string[] {

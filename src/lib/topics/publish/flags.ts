@@ -265,7 +265,9 @@ export function checkPublish(
     )
   }
   if (flags['keep-going'] && !storing) {
-    throw new UsageError('--keep-going needs --jetstream: without it the server does not report rejected messages')
+    throw new UsageError(
+      '--keep-going needs --jetstream: without it the server does not report rejected messages',
+    )
   }
 
   return storing === true
