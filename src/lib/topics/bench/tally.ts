@@ -144,14 +144,15 @@ export class Tally {
     errorMessages.set(kind, (errorMessages.get(kind) ?? 0) + count)
   }
 
+  /** For a client that sends: the messages that are still open. */
+  get unanswered(): number {
+    return Math.max(0, this.sent - this.messages - this.errors - this.lost)
+  }
+
   /** For a client that sends: the parts that make the figures add up to `due` messages. */
   balance(due: number): Required<Pick<Totals, 'sent' | 'not_sent' | 'unanswered'>> {
-    const {sent, messages, errors, lost} = this
-    return {
-      sent,
-      not_sent: Math.max(0, due - sent),
-      unanswered: Math.max(0, sent - messages - errors - lost),
-    }
+    const {sent, unanswered} = this
+    return {sent, not_sent: Math.max(0, due - sent), unanswered}
   }
 
   report({client, role}: GroupMember, latencyOf: string, reconnects: number): ClientReport {

@@ -204,8 +204,7 @@ function publisher(
     let group: Group | undefined
 
     const isWindowFull = () =>
-      unconfirmed.length >= window ||
-      (tally.sent - tally.messages - tally.errors) * frames.size > chooseMaxUnconfirmed(client)
+      unconfirmed.length >= window || tally.unanswered * frames.size > chooseMaxUnconfirmed(client)
 
     const waitForRoom = async () => {
       while (unconfirmed.length > 0 && !run.isExpired && isWindowFull()) {
