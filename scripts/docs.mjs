@@ -5,7 +5,6 @@ import {mkdir, realpath, rm, writeFile} from 'node:fs/promises'
 import {join} from 'node:path'
 import {jsonTables} from './json-tables.mjs'
 import {describeBuild, describeImpact, markUp} from './program.mjs'
-import {describeOutputs} from './shapes.mjs'
 
 const root = join(import.meta.dirname, '..')
 const folder = join(root, 'docs', 'commands')
@@ -147,8 +146,13 @@ function table(titles, rows) {
   )
 }
 
-const json = jsonTables(await describeOutputs(root), {page: 'json-objects.md', table, prose})
-const pages = await makePages()
-await rm(folder, {recursive: true, force: true})
-await mkdir(folder, {recursive: true})
-for (const [name, text] of Object.entries(pages)) await writeFile(join(folder, name), text)
+let json
+
+/** @param outputs as `describeOutputs` returns them */
+export async function writeDocs(outputs) {
+  json = jsonTables(outputs, {page: 'json-objects.md', table, prose})
+  const pages = await makePages()
+  await rm(folder, {recursive: true, force: true})
+  await mkdir(folder, {recursive: true})
+  for (const [name, text] of Object.entries(pages)) await writeFile(join(folder, name), text)
+}

@@ -1,11 +1,8 @@
-import {join} from 'node:path'
-import {createGenerator} from 'ts-json-schema-generator'
 import type {FieldShape} from '../src/lib/core/expression/server-types.ts'
 import {CONSUMER_FIELDS} from '../src/lib/core/jetstream/config/consumer-fields.ts'
 import type {Fields} from '../src/lib/core/jetstream/config/fields.ts'
 import {STREAM_FIELDS} from '../src/lib/core/jetstream/config/stream-fields.ts'
-
-const root = join(import.meta.dirname, '..')
+import {readTypes} from './read-types.ts'
 
 type Schema = {
   $ref?: string
@@ -38,19 +35,14 @@ const NANOSECONDS = ['active', 'pause_remaining', 'inactive_threshold']
 /**
  * Describes the fields of streams, consumers and connections, against which filters are checked.
  */
-export function describeServerFields(): {[type: string]: {[name: string]: FieldShape}} {
-  const generator = createGenerator({
-    path: join(root, `src/lib/{${Object.values(TYPES).map(([file]) => file)}}`),
-    tsconfig: join(root, 'tsconfig.json'),
-    skipTypeCheck: true,
-    encodeRefs: false,
-  })
+export function generate() {
+  const {generator, sources} = readTypes(`lib/{${Object.values(TYPES).map(([file]) => file)}}`)
 
   const described = Object.entries(TYPES).map(([key, [, type]]) => {
     const definitions = generator.createSchema(type).definitions as {[type: string]: Schema}
     return [key, describeFields(definitions[type] ?? {}, definitions)]
   })
-  return Object.fromEntries(described)
+  return {result: Object.fromEntries(described), sources}
 }
 
 function describeFields(

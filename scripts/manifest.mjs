@@ -1,7 +1,6 @@
 // Writes oclif.manifest.json for oclif's tools.
 import {readFile, writeFile} from 'node:fs/promises'
 import {join} from 'node:path'
-import {pathToFileURL} from 'node:url'
 import {Plugin} from '@oclif/core'
 
 /**
@@ -57,7 +56,6 @@ function formatManifest({version, commands}) {
   return `{"version": ${JSON.stringify(version)}, "commands": {\n${lines.join(',\n')}\n}}\n`
 }
 
-if (import.meta.url === pathToFileURL(process.argv[1]).href) {
-  const root = join(import.meta.dirname, '..')
+export async function writeManifest(root) {
   await writeFile(join(root, 'oclif.manifest.json'), formatManifest(await readManifest(root)))
 }

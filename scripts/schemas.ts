@@ -1,13 +1,10 @@
-import {join} from 'node:path'
-import {createGenerator} from 'ts-json-schema-generator'
 import {CONSUMER_FIELDS} from '../src/lib/core/jetstream/config/consumer-fields.ts'
 import type {FieldKind, Fields} from '../src/lib/core/jetstream/config/fields.ts'
 import {SOURCE_FIELDS, STREAM_FIELDS} from '../src/lib/core/jetstream/config/stream-fields.ts'
 import type {About} from '../src/lib/core/jetstream/config/yaml.ts'
 import {aboutField as aboutConsumer} from '../src/lib/topics/consumer/config/flags.ts'
 import {aboutField as aboutStream} from '../src/lib/topics/stream/config/flags.ts'
-
-const root = join(import.meta.dirname, '..')
+import {readTypes} from './read-types.ts'
 
 type Schema = {[keyword: string]: unknown} & {
   properties?: {[name: string]: Schema}
@@ -31,13 +28,9 @@ const FACTS: {[type: string]: [Fields, About]} = {
  * Creates JSON Schemas (draft 2020-12) from the types in src/api-types/ and src/lib/topics/events/.
  * Messages are named by their type, shared definitions by their TypeScript name.
  */
-export function makeSchemas(): Schemas {
-  const generator = createGenerator({
-    path: join(root, 'src/{api-types/*,lib/topics/events/*types}.ts'),
-    tsconfig: join(root, 'tsconfig.json'),
-    skipTypeCheck: true,
+export function generate() {
+  const {generator, sources} = readTypes('{api-types/*,lib/topics/events/*types}.ts', {
     additionalProperties: true,
-    encodeRefs: false,
   })
 
   const types = generator.createSchema('*').definitions as Schemas
@@ -62,7 +55,7 @@ export function makeSchemas(): Schemas {
 
   const text = JSON.stringify(schemas)
   const used = schemas.filter(([name]) => isMessage(name) || text.includes(`"#/$defs/${name}"`))
-  return Object.fromEntries(used.sort(([a], [b]) => (a < b ? -1 : 1)))
+  return {result: Object.fromEntries(used.sort(([a], [b]) => (a < b ? -1 : 1))), sources}
 }
 
 const isMessage = (name: string) => name.startsWith('io.nats.')

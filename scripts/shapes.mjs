@@ -1,10 +1,8 @@
 import {readdir} from 'node:fs/promises'
-import {createRequire} from 'node:module'
 import {join} from 'node:path'
+import {getTextOfJSDocComment} from 'typescript/ast'
+import {API, SymbolFlags, TypeFlags} from 'typescript/sync'
 
-// TypeScript 7, which checks this project, has no compiler API. The TypeScript of
-// ts-json-schema-generator has one.
-const ts = createRequire(import.meta.resolve('ts-json-schema-generator'))('typescript')
 const {
   Any,
   BigIntLike,
@@ -17,7 +15,8 @@ const {
   Undefined,
   Unknown,
   Void,
-} = ts.TypeFlags
+} = TypeFlags
+const knownMembers = new WeakMap()
 let checker
 
 /**
@@ -33,19 +32,22 @@ export async function describeOutputs(root) {
     .filter((path) => path.endsWith('.ts'))
     .sort()
   const files = [join(root, 'src', 'globals.d.ts'), ...paths.map((path) => join(folder, path))]
-  const {config} = ts.readConfigFile(join(root, 'tsconfig.json'), ts.sys.readFile)
-  const program = ts.createProgram(
-    files,
-    ts.convertCompilerOptionsFromJson(config.compilerOptions, root).options,
-  )
-  checker = program.getTypeChecker()
+  const api = new API({cwd: root})
 
-  return Object.fromEntries(
-    paths.map((path) => {
-      const id = path.replace(/\.ts$/, '').replaceAll(/[\\/]/g, ':')
-      return [id, outputsOf(program.getSourceFile(join(folder, path)))]
-    }),
-  )
+  try {
+    const {options} = api.parseConfigFile(join(root, 'tsconfig.json'))
+    const program = api.createProgram(files, options)
+    checker = program.getProject().checker
+
+    return Object.fromEntries(
+      paths.map((path) => {
+        const id = path.replace(/\.ts$/, '').replaceAll(/[\\/]/g, ':')
+        return [id, outputsOf(join(folder, path))]
+      }),
+    )
+  } finally {
+    api.close()
+  }
 }
 
 /** The text of src/shapes.json, with a line for each command. */
@@ -58,30 +60,31 @@ export function formatShapes(outputs) {
 }
 
 function outputsOf(file) {
-  const exported = checker.getExportsOfModule(checker.getSymbolAtLocation(file))
+  const exported = checker.getExportsOfModule(checker.getSymbolOfSourceFile(file))
   const command = checker.getDeclaredTypeOfSymbol(exported.find(({name}) => name === 'default'))
   const signatureOf = (method) =>
     checker.getTypeOfSymbol(command.getProperty(method)).getCallSignatures()[0]
   const result = checker.getAwaitedType(signatureOf('run').getReturnType())
-  const line = checker.getTypeOfSymbol(signatureOf('emit').parameters[0])
+  const line = checker.getTypeOfSymbol(signatureOf('emit').getParameters()[0])
   const forms = [
     ...printedParts(result).map((part) => ({type: describe(part)})),
     ...printedParts(line).map((part) => ({lines: true, type: describe(part)})),
   ]
 
   // Not getDocumentationComment, which also returns the comment of the base class.
-  const [comment] = command.getProperty('run').declarations[0].jsDoc ?? []
-  return {forms, text: ts.getTextOfJSDocComment(comment?.comment)?.replaceAll('\n', ' ')}
+  const [comment] = command.getProperty('run').declarations[0].resolve().jsDoc ?? []
+  return {forms, text: getTextOfJSDocComment(comment?.comment)?.replaceAll('\n', ' ')}
 }
 
-const commentOn = (symbol) =>
-  ts.displayPartsToString(symbol.getDocumentationComment(checker)).replaceAll('\n', ' ')
+const commentOn = (symbol) => symbol.getDocumentationComment(checker).replaceAll('\n', ' ')
 
 const has = (type, flags) => (type.flags & flags) !== 0
 
 /** The parts of a union, without those that JSON omits. */
 const printedParts = (type) =>
-  (type.isUnion() ? type.types : [type]).filter((part) => !has(part, Undefined | Void | Never))
+  (type.isUnionType() ? type.getTypes() : [type]).filter(
+    (part) => !has(part, Undefined | Void | Never),
+  )
 
 /**
  * Describes a type as `{kind}`: `any`, `string`, `number`, `boolean` or `null`; `array` with
@@ -104,30 +107,42 @@ function describe(type, above = []) {
     return parts.length === 1 ? parts[0] : {kind: 'union', parts}
   }
 
-  if (type.isUnion()) return describeAll(printedParts(type))
+  if (type.isUnionType()) return describeAll(printedParts(type))
   if (checker.isArrayType(type) || checker.isTupleType(type)) {
     const items = checker.getTypeArguments(type).flatMap(printedParts)
     return {kind: 'array', items: items.length > 0 ? describeAll(items) : undefined}
   }
+
+  const members = membersOf(type).map(({types, ...member}) => ({
+    ...member,
+    type: describeAll(types),
+  }))
+
+  const index = type.getStringIndexType()
+  return {
+    kind: 'object',
+    id: type.id,
+    name: type.getAliasSymbol()?.name,
+    members,
+    others: index && describe(index, within),
+  }
+}
+
+/** The members that JSON prints. They are kept, because each call of the checker is a request. */
+function membersOf(type) {
+  if (knownMembers.has(type)) return knownMembers.get(type)
 
   const members = checker.getPropertiesOfType(type).flatMap((symbol) => {
     const all = checker.getTypeOfSymbol(symbol)
     const types = printedParts(all)
     if (types.length === 0) return []
     const isOptional =
-      (symbol.flags & ts.SymbolFlags.Optional) !== 0 ||
-      (all.isUnion() && all.types.length > types.length)
-    return [{name: symbol.name, text: commentOn(symbol), isOptional, type: describeAll(types)}]
+      (symbol.flags & SymbolFlags.Optional) !== 0 ||
+      (all.isUnionType() && all.getTypes().length > types.length)
+    return [{name: symbol.name, text: commentOn(symbol), isOptional, types}]
   })
-
-  const index = type.getStringIndexType()
-  return {
-    kind: 'object',
-    id: type.id,
-    name: type.aliasSymbol?.name,
-    members,
-    others: index && describe(index, within),
-  }
+  knownMembers.set(type, members)
+  return members
 }
 
 /** A type as `nats help --json` describes it. */
