@@ -14,6 +14,8 @@ const BIN = join(import.meta.dirname, '..', 'bin', 'nats.js')
 const SHOP = join(import.meta.dirname, 'demo', 'shop')
 /** q, Ctrl+C and Ctrl+D. */
 const QUIT_KEYS = ['q', '\u0003', '\u0004']
+/** These say where nats-server is, or where to download it. */
+const SERVER_VARIABLES = ['NATS_SERVER_BIN', 'NATS_SERVER_CACHE', 'NATS_SERVER_RELEASES']
 
 const INVITATION = `The three servers are still running, and new orders keep arriving. Try:
 
@@ -36,7 +38,7 @@ process.stdout.on('error', () => {
 /** The demo neither sees nor changes the contexts of the user. */
 function createEnvironment() {
   const inherited = Object.entries(process.env).filter(
-    ([name]) => !name.startsWith('NATS_') || name === 'NATS_SERVER_BIN',
+    ([name]) => !name.startsWith('NATS_') || SERVER_VARIABLES.includes(name),
   )
   return {
     ...Object.fromEntries(inherited),

@@ -30,8 +30,11 @@ function readFlags() {
 }
 
 async function buildExecutable(output) {
-  // This module needs the dependencies.
+  // These modules need the dependencies.
+  const {fetchBun} = await import('./bun.mjs')
   const {canStartServer, compile, compileOptimized} = await import('./compile.mjs')
+  // The download comes first, so that the last line on the screen says what is happening.
+  fetchBun()
   console.error('Compiling the executable. This takes a few minutes.')
   execFileSync(process.execPath, [join(root, 'scripts', 'build.mjs')], {stdio: 'inherit'})
 

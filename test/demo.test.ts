@@ -1,10 +1,13 @@
 import {readdirSync} from 'node:fs'
 import {join} from 'node:path'
 import {expect, test} from 'vitest'
+import {findServer} from '../src/lib/topics/server-run/find.ts'
+import {system} from '../src/lib/topics/server-run/install.ts'
 import {temporaryFolder} from './support/lifetime.ts'
 import {ROOT} from './support/program/build.ts'
 import {nats} from './support/run/cli.ts'
 import {Viewer} from './support/run/screen.ts'
+import {serveRelease} from './support/servers/releases.ts'
 import {installedServer} from './support/servers/versions.ts'
 
 const DEMO = `'${process.execPath}' '${join(ROOT, 'scripts', 'demo.mjs')}'`
@@ -27,7 +30,7 @@ test('each step of the demo fits on the screen, and it ends in a shell with traf
     /order 3: FAILED.*has 1 dead letter/s,
     /rate for CHF.*"currency": "CHF"/s,
     /order 3: billed.*All is well/s,
-    /msgs\/sec.*P99.*Lost: 0/s,
+    /Lost: 0.*Latency of delivery.*P99.*\n +max .*●\s+Press/s,
   ]
 
   for (const [i, result] of results.entries()) {
@@ -43,6 +46,21 @@ test('each step of the demo fits on the screen, and it ends in a shell with traf
   viewer.press('exit', 'return')
   expect(await demo.done).toMatchObject({code: 0})
   expect(readdirSync(folder)).toEqual([])
+})
+
+test('the demo downloads a missing server from NATS_SERVER_RELEASES', async ({skip}) => {
+  const env = {PATH: '/usr/bin:/bin', NATS_SERVER_BIN: '', NATS_SERVER_CACHE: temporaryFolder()}
+  skip((await findServer(undefined, env)) !== undefined, 'this system has a nats-server')
+
+  // A wrong checksum ends the installation, so that no other source is tried.
+  const name = `nats-server-v1.2.3-${system()}.tar.gz`
+  const sums = `${'0'.repeat(64)}  ${name}\n`
+  const {url} = await serveRelease({version: '1.2.3', name, archive: Buffer.from('other'), sums})
+
+  const {code, stderr} = await nats.shell(DEMO, {env: {...env, NATS_SERVER_RELEASES: url}})
+  expect(code).toBe(1)
+  expect(stderr).toContain(`downloading the release from ${url}`)
+  expect(stderr).toContain(`${name} has a wrong checksum`)
 })
 
 test.each([

@@ -39,9 +39,9 @@ export const steps = [
   },
   {
     title: 'Benchmark the cluster',
-    text: 'How long do three replicas take to store a message, and is any lost?',
+    text: 'Is any message lost, and how long does one take through three replicas?',
     commands: [
-      "nats bench js pubsub bench --create --replicas 3 --msgs 3k 2>/dev/null \\\n    | grep -E 'stats|Acknowledged|Lost|Twice'",
+      "nats bench js pubsub bench --create --replicas 3 --msgs 3k 2>/dev/null \\\n    | sed -n '/Acknowledged/,/Twice/p; /^Latency/,$p'",
     ],
   },
 ]
