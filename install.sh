@@ -2,7 +2,9 @@
 # Installs the executable of a release of nats, without root. `sh install.sh --help` lists the settings.
 set -eu
 
-releases=${NATS_RELEASES:-https://github.com/_OWNER_/nats/releases}
+# A release fills in the address of its repository.
+default_releases=
+releases=${NATS_RELEASES:-$default_releases}
 
 usage() {
   cat <<'END'
@@ -10,10 +12,10 @@ Usage: [VARIABLE=VALUE ...] sh install.sh
 
 Installs the executable of a release of nats. It takes no arguments, only these variables:
 
-  NATS_VERSION      the version, for example 0.3.0 (default: latest)
+  NATS_VERSION      the version, for example 0.4.0 (default: latest)
   NATS_SHA256       the expected checksum of the archive (default: the one in the release)
   NATS_INSTALL_DIR  the folder (default: one in PATH, usually ~/.local/bin)
-  NATS_RELEASES     the address of a mirror of the releases
+  NATS_RELEASES     the address of the releases or a mirror (default: where this script was released)
 END
 }
 
@@ -128,10 +130,9 @@ place() {
 # Everything is in a function, so that nothing runs if the download of this script breaks off.
 main() {
   check_arguments "$@"
-  # No name on GitHub begins with an underscore.
-  case $releases in
-    https://github.com/_*) fail 'there are no public releases yet. In a clone, run: npm ci && npm run install:executable' ;;
-  esac
+  [ -n "$releases" ] || fail 'this copy of the script has no address to download from.
+Set NATS_RELEASES, for example to https://github.com/OWNER/NAME/releases.
+To install from a clone, run: npm ci && npm run install:executable'
 
   target=$(find_system)
   temporary=$(mktemp -d)

@@ -1,6 +1,6 @@
 // How the memory and time of the commands that read a backup grow from 100 MB to 1 GB.
 //
-//   npm run bench:backup        MEGABYTES=10 ROUNDS=1 npm run bench:backup
+//   npm run bench -- backup        MEGABYTES=10 ROUNDS=1 npm run bench -- backup
 import {randomBytes} from 'node:crypto'
 import {readFileSync, rmSync} from 'node:fs'
 import {join} from 'node:path'

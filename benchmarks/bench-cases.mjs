@@ -1,4 +1,4 @@
-// The cases of `npm run bench:bench`: each kind of `nats bench`, and the bare loop for the same
+// The cases of `npm run bench -- bench`: each kind of `nats bench`, and the bare loop for the same
 // work.
 import {setTimeout as sleep} from 'node:timers/promises'
 import {api, bare, makeStream, measured, nats, subscribed} from './bench-lab.mjs'

@@ -1,7 +1,7 @@
 // Whether `nats bench` keeps its speed and memory in long runs and with many subjects, next to the
 // bare loop: the server can also become slower.
 //
-//   npm run bench:bench        MESSAGES=10000000 ROUNDS=3 node benchmarks/bench-steady.mjs memory|rate
+//   npm run bench -- bench-steady        MESSAGES=10000000 ROUNDS=3 npm run bench -- bench-steady memory|rate
 import {
   bare,
   close,

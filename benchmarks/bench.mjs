@@ -1,7 +1,7 @@
 // How fast each kind of `nats bench` is, next to a loop on a bare socket (bare/). Start-up does not
 // count.
 //
-//   npm run bench:bench        ROUNDS=3 node benchmarks/bench.mjs pub 'js pub async'
+//   npm run bench -- bench        ROUNDS=3 npm run bench -- bench pub 'js pub async'
 import {availableParallelism} from 'node:os'
 import {cases} from './bench-cases.mjs'
 import {close, human, machine, median, megabytes, ROUNDS} from './bench-lab.mjs'

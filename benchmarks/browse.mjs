@@ -1,7 +1,7 @@
 // How quickly `nats browse` reacts with many streams, next to a listing of all of them, and how
 // much of a core it uses while nobody types.
 //
-//   npm run bench:browse        STREAMS=5000 SECONDS=20 npm run bench:browse
+//   npm run bench -- browse        STREAMS=5000 SECONDS=20 npm run bench -- browse
 import {spawn} from 'node:child_process'
 import {once} from 'node:events'
 import {readFileSync} from 'node:fs'

@@ -1,7 +1,7 @@
 // Compares this program with another `nats`, such as the Go client or an earlier build, in
 // interleaved runs against one server.
 //
-//   npm run bench:compare -- /path/to/other/nats       ROUNDS=7 npm run bench:compare -- ../before/bin/nats.js
+//   npm run bench -- compare /path/to/other/nats       ROUNDS=7 npm run bench -- compare ../before/bin/nats.js
 import {execFileSync, spawn, spawnSync} from 'node:child_process'
 import {once} from 'node:events'
 import {closeSync, openSync, rmSync, writeFileSync} from 'node:fs'
@@ -21,7 +21,7 @@ import {
 
 const [path] = process.argv.slice(2)
 if (!path) {
-  throw new Error('name the program to compare with: npm run bench:compare -- /path/to/other/nats')
+  throw new Error('name the program to compare with: npm run bench -- compare /path/to/other/nats')
 }
 const other = resolve(path)
 /** By the title of its column. The other programs are compared with the first. */

@@ -1,7 +1,7 @@
 // The processor time of `stream cat --decode` for each format, and time and memory for bodies at
 // the limits.
 //
-//   npm run bench:decode        COMPARE=other/bin/nats.js MESSAGES=50000 npm run bench:decode -- speed
+//   npm run bench -- decode        COMPARE=other/bin/nats.js MESSAGES=50000 npm run bench -- decode speed
 import {writeFileSync} from 'node:fs'
 import {join, resolve} from 'node:path'
 import {gzipSync} from 'node:zlib'

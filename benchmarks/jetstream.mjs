@@ -1,7 +1,7 @@
 // How fast the commands of streams and consumers are, next to plain loops with nats.js. Start-up
 // counts in all.
 //
-//   npm run bench:jetstream        ROUNDS=5 MESSAGES=1000000 BYTES=1073741824 npm run bench:jetstream
+//   npm run bench -- jetstream        ROUNDS=5 MESSAGES=1000000 BYTES=1073741824 npm run bench -- jetstream
 import {randomBytes} from 'node:crypto'
 import {writeFileSync} from 'node:fs'
 import {join} from 'node:path'

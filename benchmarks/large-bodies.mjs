@@ -1,4 +1,4 @@
-// Small bodies that expand, for `npm run bench:decode` and the test of the limits.
+// Small bodies that expand, for `npm run bench -- decode` and the test of the limits.
 import {deflateRawSync, gzipSync} from 'node:zlib'
 
 const MIB = 1024 * 1024

@@ -1,6 +1,6 @@
 // How many messages per second the commands handle, next to plain loops with nats.js.
 //
-//   npm run bench:messaging        ROUNDS=5 MESSAGES=4000000 npm run bench:messaging
+//   npm run bench -- messaging        ROUNDS=5 MESSAGES=4000000 npm run bench -- messaging
 import {statSync} from 'node:fs'
 import {join} from 'node:path'
 import {performance} from 'node:perf_hooks'

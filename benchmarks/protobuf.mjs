@@ -1,6 +1,6 @@
 // The processor time of `stream cat --schema` for Protobuf bodies of several shapes.
 //
-//   npm run bench:protobuf        COMPARE=other/bin/nats.js npm run bench:protobuf
+//   npm run bench -- protobuf        COMPARE=other/bin/nats.js npm run bench -- protobuf
 import {writeFileSync} from 'node:fs'
 import {join, resolve} from 'node:path'
 import {BIN, folder, human, machine, median, ROUNDS, run, startServer, timed} from './lab.mjs'

@@ -1,7 +1,7 @@
 // How long commands take to start, on this Node, on the newest one, and as the executable, as
 // ratios to `node -e 0`.
 //
-//   COMPARE=../before/bin/nats.js npm run bench:startup      the same of another build, in the same run
+//   COMPARE=../before/bin/nats.js npm run bench -- startup      the same of another build, in the same run
 import {execFileSync, spawnSync} from 'node:child_process'
 import {resolve} from 'node:path'
 import {performance} from 'node:perf_hooks'

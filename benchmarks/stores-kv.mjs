@@ -1,7 +1,7 @@
 // How fast the commands for many keys of a bucket are, next to plain loops with nats.js. Start-up
 // counts in all.
 //
-//   node benchmarks/stores-kv.mjs        ROUNDS=5 KEYS=500000 ENTRIES=200000 node benchmarks/stores-kv.mjs
+//   npm run bench -- stores-kv        ROUNDS=5 KEYS=500000 ENTRIES=200000 npm run bench -- stores-kv
 import {join} from 'node:path'
 import {setTimeout as delay} from 'node:timers/promises'
 import {BIN, check, compare, countLines, folder, startServer, timed} from './lab.mjs'

@@ -1,7 +1,7 @@
 // How fast objects are stored and read, next to the object store of nats.js. Start-up counts in
 // all. Objects are files on disk.
 //
-//   node benchmarks/stores-object.mjs        ROUNDS=5 BYTES=1073741824 node benchmarks/stores-object.mjs
+//   npm run bench -- stores-object        ROUNDS=5 BYTES=1073741824 npm run bench -- stores-object
 import {execFileSync} from 'node:child_process'
 import {createHash, randomBytes} from 'node:crypto'
 import {createReadStream, rmSync, statfsSync} from 'node:fs'

@@ -1,7 +1,7 @@
 // How fast, and with how much memory, the responses of many servers are shown: a process responds
 // for 500 servers with 200 kB each. Start-up counts.
 //
-//   node benchmarks/system.mjs        ROUNDS=5 SERVERS=500 BYTES=200000 node benchmarks/system.mjs
+//   npm run bench -- system        ROUNDS=5 SERVERS=500 BYTES=200000 npm run bench -- system
 import {once} from 'node:events'
 import {statSync} from 'node:fs'
 import {join} from 'node:path'

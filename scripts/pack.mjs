@@ -1,13 +1,15 @@
 import {cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync} from 'node:fs'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
+import {readAddress} from './address.mjs'
 import {pack} from './npm.mjs'
 
 const root = join(import.meta.dirname, '..')
 
 /**
  * Creates the npm package of the current build. Its package.json has no scripts, because npm warns
- * about them, and lists the man pages, because npm links only listed ones.
+ * about them, and lists the man pages, because npm links only listed ones. In a release, it
+ * has the address of the repository.
  *
  * @param {string} destination the folder for the package
  * @returns {{name: string, filename: string, files: {path: string}[]}} npm's description of it
@@ -19,7 +21,8 @@ export function packNpm(destination) {
     for (const {path} of files) cpSync(join(root, path), join(folder, path))
     const {scripts, ...published} = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
     const man = files.map(({path}) => path).filter((path) => path.startsWith('man/'))
-    writeFileSync(join(folder, 'package.json'), `${JSON.stringify({...published, man}, null, 2)}\n`)
+    const manifest = {...published, repository: readAddress(), man}
+    writeFileSync(join(folder, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`)
     return pack(['--pack-destination', destination], folder)
   } finally {
     rmSync(folder, {recursive: true, force: true})

@@ -1,5 +1,12 @@
 import {spawnSync} from 'node:child_process'
-import {existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync} from 'node:fs'
+import {
+  copyFileSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  writeFileSync,
+} from 'node:fs'
 import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
 import {writeChecksums} from '../scripts/checksums.mjs'
@@ -7,7 +14,7 @@ import {renderSbom} from '../scripts/sbom.mjs'
 import {temporaryFolder} from './support/lifetime.ts'
 import {ROOT} from './support/program/build.ts'
 
-// The steps of a release, with text files in place of packages. `npm run release:rehearse` uses
+// The steps of a release, with text files in place of packages. `npm run release -- rehearse` uses
 // real ones.
 
 const CHANGELOG =
@@ -19,7 +26,7 @@ function createProject(version: string, targets = LINUX) {
   const folder = temporaryFolder()
   writeFileSync(join(folder, 'package.json'), JSON.stringify({version}))
   writeFileSync(join(folder, 'CHANGELOG.md'), CHANGELOG)
-  writeFileSync(join(folder, 'install.sh'), '')
+  copyFileSync(join(ROOT, 'install.sh'), join(folder, 'install.sh'))
 
   for (const target of targets) {
     const built = join(folder, 'built', target)
@@ -51,15 +58,20 @@ function createProject(version: string, targets = LINUX) {
 
   return {
     folder,
+    env,
     readRecord: (name: string) => readFileSync(join(tools, name), 'utf8'),
     run(step: string, ...args: string[]) {
-      const script = join(ROOT, 'scripts', 'release', `${step}.mjs`)
-      return spawnSync(process.execPath, [script, ...args], {cwd: folder, env, encoding: 'utf8'})
+      const script = join(ROOT, 'scripts', 'release', 'run.mjs')
+      return spawnSync(process.execPath, [script, step, ...args], {
+        cwd: folder,
+        env,
+        encoding: 'utf8',
+      })
     },
   }
 }
 
-describe('release:check', () => {
+describe('release check', () => {
   test.each(['1.2.3', '1.2.3-rc.1'])('prints one section of the changelog for %s', (version) => {
     const result = createProject(version).run('check', `v${version}`)
     expect(result).toMatchObject({status: 0, stdout: '### New\n\n[Apply](docs/apply.md).\n'})
@@ -76,7 +88,7 @@ describe('release:check', () => {
   })
 })
 
-describe('release:gather', () => {
+describe('release gather', () => {
   test('collects the systems that were built, and takes shared files from Linux', () => {
     const {run, folder} = createProject('1.2.3', [...LINUX, 'darwin-arm64'])
     expect(run('gather', 'built').status).toBe(0)
@@ -116,7 +128,39 @@ describe('release:gather', () => {
   })
 })
 
-describe('release:publish', () => {
+describe('the address of a release', () => {
+  test.each([
+    [{}, 'https://github.com/Acme/nats/releases'],
+    [{NATS_RELEASES: 'https://mirror.invalid'}, 'https://mirror.invalid'],
+  ])('is where its install.sh downloads from, with %j', (variables, address) => {
+    const {run, folder} = createProject('1.2.3')
+    run('gather', 'built')
+
+    // This curl keeps the test off the network.
+    writeFileSync(join(folder, 'curl'), '#!/bin/sh\nexit 1\n', {mode: 0o755})
+    const env = {PATH: `${folder}:${process.env.PATH}`, ...variables}
+    const {stderr} = spawnSync('sh', ['packages/install.sh'], {cwd: folder, env, encoding: 'utf8'})
+    expect(stderr).toBe(`install.sh: cannot download ${address}/latest/download/SHA256SUMS\n`)
+  })
+
+  test('is needed for GitHub, but not for a mirror', () => {
+    const {run, env} = createProject('1.2.3')
+    env.GITHUB_REPOSITORY = ''
+    expect(run('gather', 'built').status).toBe(0)
+    expect(run('publish', 'v1.2.3', '--mirror', 'mirror').status).toBe(0)
+
+    env.GITHUB_REPOSITORY = 'Acme/nats'
+    expect(run('publish', 'v1.2.3').stderr).toContain('install.sh lacks the address')
+  })
+
+  test('must be the name of a repository', () => {
+    const {run, env} = createProject('1.2.3')
+    env.GITHUB_REPOSITORY = 'https://github.com/Acme/nats'
+    expect(run('gather', 'built').stderr).toContain('must have the form OWNER/NAME')
+  })
+})
+
+describe('release publish', () => {
   test.each([
     ['1.2.3', false],
     ['1.2.3-rc.1', true],

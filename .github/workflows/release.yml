@@ -1,7 +1,7 @@
 name: Release
 
 # A tag makes a release: an executable for each system, Debian packages, the npm package, a bill of materials, checksums,
-# and a container image. The steps are in scripts/release; `npm run release:rehearse` runs them without GitHub.
+# and a container image. The steps are in scripts/release; `npm run release -- rehearse` runs them without GitHub.
 on:
   push:
     tags: ["v*"]
@@ -21,9 +21,9 @@ jobs:
       - uses: actions/setup-node@v4.4.0
         with:
           node-version: ${{ env.NODE_VERSION }}
-      - run: npm run release:check -- "$GITHUB_REF_NAME"
+      - run: npm run release -- check "$GITHUB_REF_NAME"
       - run: npm ci
-      - run: npm run test:git-install
+      - run: npm run release -- test-git-install
 
   linux:
     needs: check
@@ -40,9 +40,9 @@ jobs:
         with:
           node-version: ${{ env.NODE_VERSION }}
       - if: matrix.libc == 'glibc'
-        run: npm ci && npm run release:build && npm run release:test-debian
+        run: npm ci && npm run release -- build && npm run release -- test-debian
       - if: matrix.libc == 'musl'
-        run: npm run release:alpine
+        run: npm run release -- alpine
       - uses: actions/upload-artifact@v4.6.2
         with:
           name: linux-${{ matrix.os }}-${{ matrix.libc }}
@@ -63,7 +63,7 @@ jobs:
         with:
           node-version: ${{ env.NODE_VERSION }}
       - run: npm ci
-      - run: npm run release:build
+      - run: npm run release -- build
       - uses: actions/upload-artifact@v4.6.2
         with:
           name: ${{ matrix.os }}
@@ -87,8 +87,8 @@ jobs:
           path: built
       - uses: docker/setup-qemu-action@v3.6.0
       - uses: docker/setup-buildx-action@v3.11.1
-      - run: npm run release:gather -- built
-      - run: npm run release:test-image
-      - run: npm run release:publish -- "$GITHUB_REF_NAME"
+      - run: npm run release -- gather built
+      - run: npm run release -- test-image
+      - run: npm run release -- publish "$GITHUB_REF_NAME"
         env:
           GH_TOKEN: ${{ github.token }}

@@ -1,11 +1,21 @@
 // Copies the files of a release to packages/, with one file of checksums. FOLDER has a folder for
-// each system, with the packages/ that were built there:
+// each system, with the packages/ that were built there. install.sh gets the address of
+// GITHUB_REPOSITORY.
 //
-//   npm run release:gather -- FOLDER
-//   npm run release:gather -- FOLDER --require linux-amd64      instead of all Linux systems
-import {copyFileSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync} from 'node:fs'
+//   npm run release -- gather FOLDER
+//   npm run release -- gather FOLDER --require linux-amd64      instead of all Linux systems
+import {
+  copyFileSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs'
 import {join} from 'node:path'
 import {parseArgs} from 'node:util'
+import {fillInAddress} from '../address.mjs'
 import {hashFile, writeChecksums} from '../checksums.mjs'
 import {runScript} from '../run-script.mjs'
 import {listRequiredFiles, nameArchive, OPTIONAL_TARGETS} from './files.mjs'
@@ -50,12 +60,13 @@ await runScript(() => {
   const optional = OPTIONAL_TARGETS.map((target) => nameArchive(version, target))
     .flatMap((name) => [name, name.replace(/tar\.gz$/, 'zip')])
     .filter((name) => files.has(name))
+  const installer = fillInAddress(readFileSync('install.sh', 'utf8'))
   rmSync('packages', {recursive: true, force: true})
   mkdirSync('packages')
   for (const name of [...required, ...optional]) {
     copyFileSync(files.get(name), join('packages', name))
   }
-  copyFileSync('install.sh', join('packages', 'install.sh'))
+  writeFileSync(join('packages', 'install.sh'), installer, {mode: 0o755})
   writeChecksums('packages')
   console.log(readFileSync(join('packages', 'SHA256SUMS'), 'utf8'))
 })

@@ -1,12 +1,13 @@
 // Publishes packages/ as a release on GitHub and as an image on ghcr.io, with GH_TOKEN,
 // GITHUB_ACTOR and GITHUB_REPOSITORY. A prerelease does not become `latest`.
 //
-//   npm run release:publish -- v0.3.0
-//   npm run release:publish -- v0.3.0 --mirror FOLDER      only to a folder with the layout of GitHub's downloads
+//   npm run release -- publish v0.4.0
+//   npm run release -- publish v0.4.0 --mirror FOLDER      only to a folder with the layout of GitHub's downloads
 import {execFileSync} from 'node:child_process'
-import {cpSync, readdirSync, rmSync, writeFileSync} from 'node:fs'
+import {cpSync, readdirSync, readFileSync, rmSync, writeFileSync} from 'node:fs'
 import {join, posix} from 'node:path'
 import {parseArgs} from 'node:util'
+import {readAddress} from '../address.mjs'
 import {runScript} from '../run-script.mjs'
 import {nameArchive, OPTIONAL_TARGETS} from './files.mjs'
 import {readRelease} from './version.mjs'
@@ -41,6 +42,10 @@ function publishToGitHub(release, files) {
   const token = readVariable('GH_TOKEN')
   const user = readVariable('GITHUB_ACTOR')
   const repository = readVariable('GITHUB_REPOSITORY')
+  const address = readAddress()
+  if (!readFileSync(join('packages', 'install.sh'), 'utf8').includes(`${address}/releases`)) {
+    throw new Error(`packages/install.sh lacks the address ${address}: run the step gather again`)
+  }
 
   // The image comes first, because pushing it can be repeated after a failure, unlike creating the
   // release.
@@ -52,7 +57,7 @@ function publishToGitHub(release, files) {
   run('docker', [...build, ...tagFlags, '--file', 'Dockerfile', 'packages'])
 
   // On the page of a release, relative links would lead nowhere.
-  const base = `https://github.com/${repository}/blob/${tag}`
+  const base = `${address}/blob/${tag}`
   const notes = renderNotes(release, files).replace(/\]\((?!\w+:|#)/g, `](${base}/`)
   const kind = isPrerelease ? ['--prerelease', '--latest=false'] : []
   const paths = files.map((name) => posix.join('packages', name))
@@ -83,7 +88,7 @@ await runScript(() => {
   const release = readRelease(positionals[0])
   const files = readdirSync('packages').sort()
   if (!files.includes('install.sh')) {
-    throw new Error('packages/ is not a release: run `npm run release:gather` first')
+    throw new Error('packages/ is not a release: run `npm run release -- gather` first')
   }
 
   if (values.mirror === undefined) publishToGitHub(release, files)

@@ -25,16 +25,16 @@ function run(command, ...args) {
 }
 
 function publish(tag) {
-  const step = (name, ...args) => run('npm', 'run', '--silent', name, '--', ...args)
+  const step = (...args) => run('npm', 'run', '--silent', 'release', '--', ...args)
   run('git', 'tag', '--force', '--no-sign', tag)
-  step('release:check', tag)
+  step('check', tag)
   run('npm', 'ci', '--no-audit', '--no-fund')
-  step('release:build')
+  step('build')
 
   mkdirSync(built)
   renameSync('packages', join(built, TARGET))
-  step('release:gather', built, '--require', TARGET)
-  step('release:publish', tag, '--mirror', mirror)
+  step('gather', built, '--require', TARGET)
+  step('publish', tag, '--mirror', mirror)
 }
 
 async function install({tag, version, isPrerelease}) {

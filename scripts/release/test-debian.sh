@@ -6,4 +6,4 @@ sudo apt-get update
 sudo apt-get install --yes --no-install-recommends debootstrap lintian
 lintian --fail-on error packages/*.deb
 # sudo would replace PATH, in which the right Node is.
-sudo env "PATH=$PATH" "HOME=$HOME" npm run test:package
+sudo env "PATH=$PATH" "HOME=$HOME" npm run release -- test-package

@@ -2,7 +2,7 @@ import {MAX_DEPTH} from '../documents/json-file.ts'
 import {number} from '../output/human.ts'
 
 // Limits for one body. A few bytes can declare or expand to any amount of data, so its size limits
-// neither memory nor time. docs/reference/output.md lists them, and `npm run bench:decode` measures bodies
+// neither memory nor time. docs/reference/output.md lists them, and `npm run bench -- decode` measures bodies
 // that reach them.
 
 /**

@@ -1,0 +1,19 @@
+import {runNamed} from '../scripts/run-named.mjs'
+
+runNamed('npm run bench -- NAME [ARGUMENTS]', import.meta.dirname, {
+  startup: ['startup.mjs', 'the start of short commands'],
+  messaging: ['messaging.mjs', 'publish, subscribe, request and reply'],
+  jetstream: ['jetstream.mjs', 'streams and consumers'],
+  'stores-kv': ['stores-kv.mjs', 'key-value buckets'],
+  'stores-object': ['stores-object.mjs', 'object stores'],
+  filters: ['filters.mjs', 'filters of messages'],
+  'dead-letters': ['dead-letters.mjs', 'listing and replaying dead letters'],
+  backup: ['backup.mjs', 'the memory for large backups'],
+  protobuf: ['protobuf.mjs', 'decoding Protobuf'],
+  decode: ['decode.mjs', 'decoding other formats, and its limits'],
+  system: ['system.mjs', 'the responses of many servers'],
+  browse: ['browse.mjs', '`nats browse` with many streams'],
+  bench: ['bench.mjs', 'each kind of `nats bench`'],
+  'bench-steady': ['bench-steady.mjs', '`nats bench` in long runs'],
+  compare: ['compare.mjs', 'this program next to another `nats`'],
+})
