@@ -7,8 +7,6 @@ import {writeManifest} from './manifest.mjs'
 import {describeOutputs, formatShapes} from './shapes.mjs'
 
 const root = join(import.meta.dirname, '..')
-// TypeScript and esbuild are written in Go. They are faster if it collects garbage less often.
-process.env.GOGC ??= '400'
 
 /** Writes the result of a script's function `generate`, which also names the files of its types. */
 async function writeJson(path, script) {

@@ -41,7 +41,7 @@ export const steps = [
     title: 'Benchmark the cluster',
     text: 'Is any message lost, and how long does one take through three replicas?',
     commands: [
-      "nats bench js pubsub bench --create --replicas 3 --msgs 3k 2>/dev/null \\\n    | sed -n '/Acknowledged/,/Twice/p; /^Latency/,$p'",
+      "nats bench js pubsub bench --create --replicas 3 --msgs 3k 2>/dev/null \\\n    | sed -n '/Acknowledged/,/Twice/p; /^Latency/,/ max /p'",
     ],
   },
 ]
