@@ -32,8 +32,9 @@ import {createHash} from 'node:crypto'
 import {existsSync} from 'node:fs'
 import {mkdir, readdir, readFile, readlink, rename, rm, symlink, writeFile} from 'node:fs/promises'
 import {basename, dirname, join, relative} from 'node:path'
-import {build, transform} from 'esbuild'
+import {build, version as esbuildVersion, transform} from 'esbuild'
 import {bundling} from './bundling.mjs'
+import {convertCached} from './cache.mjs'
 import {describeCommands} from './describe.mjs'
 import {findBundledPackages, renderLicences} from './licences.mjs'
 import {writeManPages} from './man.mjs'
@@ -74,10 +75,10 @@ async function stage() {
     define: {VERSION: JSON.stringify(version), EXECUTABLE: "''"},
   })
 
-  const files = new Map()
-  for (const {path, text} of split.outputFiles) {
-    files.set(relative(staging, path), await toCommonJs(text))
-  }
+  const modules = split.outputFiles.map(({text}) => text)
+  const recipe = `${esbuildVersion} ${toCommonJs}`
+  const scripts = await convertCached(modules, toCommonJs, {root, name: 'commonjs', recipe})
+  const files = new Map(split.outputFiles.map(({path}, i) => [relative(staging, path), scripts[i]]))
 
   files.set('help.cjs', help.text)
   files.set('stdout.cjs', stdout.text)

@@ -1,6 +1,6 @@
 import {createHash} from 'node:crypto'
 import {mkdirSync, readdirSync, readFileSync, writeFileSync} from 'node:fs'
-import {join, resolve} from 'node:path'
+import {dirname, join, resolve} from 'node:path'
 
 /** These count as inputs of every text. The last one is npm's list of the installed packages. */
 const SETTINGS = ['package.json', 'tsconfig.json', 'node_modules/.package-lock.json']
@@ -31,9 +31,36 @@ export async function cached(root, name, create) {
   if (entry && entry.key === computeKey(entry.inputs)) return entry.text
 
   const {text, inputs} = await create()
-  mkdirSync(join(root, '.cache'), {recursive: true})
-  writeFileSync(file, JSON.stringify({key: computeKey(inputs), inputs, text}))
+  writeEntry(file, {key: computeKey(inputs), inputs, text})
   return text
+}
+
+/**
+ * Converts texts, except those whose result .cache/ has from the last call.
+ *
+ * @param {string[]} texts
+ * @param {(text: string) => Promise<string>} convert
+ * @param {{root: string, name: string, recipe: string}} cache `recipe` is everything else that the
+ *   results depend on
+ */
+export async function convertCached(texts, convert, {root, name, recipe}) {
+  const file = join(root, '.cache', `${name}.json`)
+  const known = readEntry(file) ?? {}
+  const used = {}
+  const results = []
+  for (const text of texts) {
+    const key = hash(`${recipe}\0${text}`)
+    used[key] = known[key] ?? (await convert(text))
+    results.push(used[key])
+  }
+
+  writeEntry(file, used)
+  return results
+}
+
+function writeEntry(file, entry) {
+  mkdirSync(dirname(file), {recursive: true})
+  writeFileSync(file, JSON.stringify(entry))
 }
 
 const hash = (content) => createHash('sha256').update(content).digest('hex')

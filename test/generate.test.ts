@@ -1,7 +1,7 @@
 import {mkdirSync, rmSync, writeFileSync} from 'node:fs'
 import {dirname, join} from 'node:path'
 import {expect, test} from 'vitest'
-import {cached} from '../scripts/cache.mjs'
+import {cached, convertCached} from '../scripts/cache.mjs'
 import {temporaryFolder} from './support/lifetime.ts'
 
 const INPUTS = [
@@ -53,4 +53,15 @@ test('a text is generated again if an input is removed, or was edited during the
   rmSync(join(root, 'src/other.ts'))
   expect(await generate(() => write('src/input.ts', 'new'))).toBe('run 2')
   expect(await generate()).toBe('run 3')
+})
+
+test('a text is converted again only if it or the recipe has changed', async () => {
+  const root = temporaryFolder()
+  let runs = 0
+  const convert = (texts: string[], recipe: string) =>
+    convertCached(texts, async (text) => `${text} ${++runs}`, {root, name: 'texts', recipe})
+
+  expect(await convert(['a', 'b'], 'old')).toEqual(['a 1', 'b 2'])
+  expect(await convert(['c', 'a'], 'old')).toEqual(['c 3', 'a 1'])
+  expect(await convert(['a'], 'new')).toEqual(['a 4'])
 })
