@@ -1,15 +1,18 @@
-// Writes the address of this repository, which is `repository` in package.json, into install.sh and
-// the pages.
-import {readdirSync, readFileSync, writeFileSync} from 'node:fs'
-import {join} from 'node:path'
+// The sources have no address of their repository. A release fills in that of GITHUB_REPOSITORY.
 
-const root = join(import.meta.dirname, '..')
-const read = (name) => readFileSync(join(root, name), 'utf8')
-const address = JSON.parse(read('package.json')).repository.replace('github:', '')
-const [, earlier] = read('install.sh').match(/github\.com\/([^/]+\/[^/]+)\/releases/)
-const pages = readdirSync(join(root, 'docs'), {recursive: true}).filter((name) =>
-  name.endsWith('.md'),
-)
-for (const name of ['install.sh', 'README.md', ...pages.map((page) => join('docs', page))]) {
-  writeFileSync(join(root, name), read(name).replaceAll(earlier, address))
+/** @returns {string | undefined} the URL of the repository that is being released */
+export function readAddress() {
+  const repository = process.env.GITHUB_REPOSITORY
+  if (!repository) return undefined
+  if (!/^[\w.-]+\/[\w.-]+$/.test(repository)) {
+    throw new Error(`GITHUB_REPOSITORY is ${repository}, but must have the form OWNER/NAME`)
+  }
+  return `https://github.com/${repository}`
+}
+
+/** Returns the text of install.sh with the address of the releases, if there is one. */
+export function fillInAddress(script) {
+  const address = readAddress()
+  if (!address) return script
+  return script.replace(/^default_releases=.*/m, `default_releases=${address}/releases`)
 }
