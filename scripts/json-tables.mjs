@@ -78,9 +78,10 @@ export function jsonTables(outputs, {page, table, prose}) {
 const plural = (name) => name.replace(/^(string|number|boolean|object|array)\b/, '$1s')
 const isArray = ({kind, parts = []}) => kind === 'array' || parts.some(isArray)
 
-/** `a, b or c`, with null at the end. */
+/** `a, b or c`, with arrays and then null at the end. */
 function either(names) {
-  const all = [...new Set(names)].sort((a, b) => (a === 'null') - (b === 'null'))
+  const rank = (name) => (name === 'null' ? 2 : Number(name.startsWith('array')))
+  const all = [...new Set(names)].sort((a, b) => rank(a) - rank(b))
   return all.length > 1 ? `${all.slice(0, -1).join(', ')} or ${all.at(-1)}` : all[0]
 }
 
