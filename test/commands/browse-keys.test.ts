@@ -19,7 +19,9 @@ beforeAll(async () => {
   await client.storeNumbers('work.x', 5)
 
   await system.app.each([
-    'consumer add WORK W --filter work.x --pull --ack explicit --defaults',
+    // Without a pending message, W would soon have "no active client", and move to the top.
+    'consumer add WORK W --filter work.x --pull --ack explicit --wait 1h --defaults',
+    'consumer next WORK W --no-ack',
     'consumer add WORK PAUSED --filter work.none --pull --ack explicit --pause 1h --defaults',
     'kv add CONFIG --replicas 3',
     'kv put CONFIG theme dark',

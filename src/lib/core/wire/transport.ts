@@ -172,7 +172,8 @@ export class Transport implements NatsTransport {
     else await this.use(this.connectWithNode(host, port), 'connect')
 
     if (this.stage === 'connect') {
-      const address = formatAddress({host: this.socket!.remoteAddress!, port})
+      // A socket that was reset at once has no address any more.
+      const address = formatAddress({host: this.socket?.remoteAddress ?? host, port})
       this.route.passed?.('connect', {address})
     }
   }
