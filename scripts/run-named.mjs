@@ -12,7 +12,7 @@ import {join} from 'node:path'
 export function runNamed(usage, folder, scripts) {
   const [name, ...args] = process.argv.slice(2)
   if (!Object.hasOwn(scripts, name)) {
-    if (name !== undefined) console.error(`error: unknown name: ${name}\n`)
+    if (name && !name.startsWith('-')) console.error(`error: unknown name: ${name}\n`)
     console.error(`Usage: ${usage}\n\n${listNames(scripts)}`)
     process.exit(2)
   }

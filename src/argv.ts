@@ -248,8 +248,10 @@ export class UnknownCommand extends UsageError {
   readonly topic: Node
   /** The words before it, with a space at the end. */
   readonly lead: string
+  /** Whether it follows `help`, so that it may be a guide. */
+  readonly isHelp: boolean
 
-  constructor(word: string, {node, id, lastFlag = ''}: Start) {
+  constructor(word: string, {node, id, help, lastFlag = ''}: Start) {
     // The word may be part of a secret that contains a space, and must not be printed.
     const secret = isSecretFlag(lastFlag)
     const prefix = id ? `${words(id)} ` : ''
@@ -258,6 +260,7 @@ export class UnknownCommand extends UsageError {
     this.word = word
     this.topic = node
     this.lead = `nats ${prefix}`
+    this.isHelp = help === 'help' && id === ''
   }
 }
 

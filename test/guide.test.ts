@@ -85,3 +85,8 @@ test.each([
   expect(stdout).toContain(`Usage\n  nats ${name} `)
   expect(stdout).toContain(`\nGuide: nats help ${guide}\n`)
 })
+
+test('the beginning of a name leads to its guide, but only after help', async () => {
+  await nats.fails('help limit', 2, 'did you mean: nats help limits?')
+  await nats.fails('install', 2, 'did you mean: nats server install?')
+})

@@ -38,7 +38,8 @@ describe('-h', () => {
       const names = flags.map(({name}) => name)
       const required = flags.filter((flag) => flag.required).map(({name}) => name)
       const {commonFlags = names} = command
-      expect.soft(names, typed(command)).toEqual(expect.arrayContaining(commonFlags))
+      const known = [...names, ...Object.keys(index.globalFlags)]
+      expect.soft(known, typed(command)).toEqual(expect.arrayContaining(commonFlags))
 
       const rows = (await short(command.id)).matchAll(/^ {2}(?:-\w, | {4})--(?:\[no-\])?([\w-]+)/gm)
       const shown = [...rows].map(([, name]) => name)
@@ -96,12 +97,12 @@ describe('--help', () => {
   })
 
   test('begins with the common flags, also for programs', async () => {
-    expect(await complete('consumer:add')).toMatch(/\nPulling messages\n +--pull /)
+    expect(await complete('consumer:add')).toMatch(/\nChoosing messages\n +--pull /)
 
     const markdown = await nats('consumer add --help-llm')
-    expect(markdown.stdout).toMatch(/## Flags\n\n### Pulling messages\n\n.*\n.*\n\| `--pull`/)
+    expect(markdown.stdout).toMatch(/## Flags\n\n### Choosing messages\n\n.*\n.*\n\| `--pull`/)
 
     const {commands} = JSON.parse((await nats('help consumer add --json')).stdout)
-    expect(commands[0].flags[0]).toMatchObject({name: 'pull', group: 'Pulling messages'})
+    expect(commands[0].flags[0]).toMatchObject({name: 'pull', group: 'Choosing messages'})
   })
 })

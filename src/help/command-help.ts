@@ -23,9 +23,14 @@ export function commandHelp(command: Command): Parts {
   ]
 }
 
-export function shortCommandHelp(command: Command, args?: Parts[number]): Parts {
+export function shortCommandHelp(
+  command: Command,
+  globalFlags: Command['flags'],
+  args?: Parts[number],
+): Parts {
   const {id, summary, flags, commonFlags} = command
-  const shown = commonFlags?.map((name) => flags[name]!) ?? withoutHidden(flags)
+  const shown =
+    commonFlags?.map((name) => flags[name] ?? globalFlags[name]!) ?? withoutHidden(flags)
   const width = columns() - 2
   return [
     paragraph(`${summary}.`),

@@ -16,7 +16,7 @@ export function groupFlags({flags, commonFlags = []}: Command): FlagGroup[] {
   const shown = withoutHidden(flags)
   if (shown.length < MANY_FLAGS) return [{flags: shown}]
 
-  const sorted = [...new Set([...commonFlags.map((name) => flags[name]!), ...shown])]
+  const sorted = [...new Set([...commonFlags.flatMap((name) => flags[name] ?? []), ...shown])]
   const titles = new Set(sorted.flatMap(({helpGroup}) => helpGroup ?? []))
   return [...titles, OTHER].map((title) => ({
     title,

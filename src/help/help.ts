@@ -95,8 +95,10 @@ export function renderShortHelp(id: string, {root}: Index, readFile: ReadFile): 
   }
 
   const command: Command = read(id, readFile)
-  const longer = [commandHelp(command), shortCommandHelp(command, argumentListing(command))]
-  return renderPage(longer.find(fitsScreen) ?? shortCommandHelp(command))
+  const globalFlags = read('global-flags', readFile)
+  const short = (args?: Parts[number]) => shortCommandHelp(command, globalFlags, args)
+  const longer = [commandHelp(command), short(argumentListing(command))]
+  return renderPage(longer.find(fitsScreen) ?? short())
 }
 
 const read = (id: string, readFile: ReadFile) =>
@@ -141,7 +143,7 @@ function shortRootHelp(root: Node): Parts {
       'Commands',
       groups.map(([title, commands]) => [title, joinNames(commands)]),
     ),
-    'What each command does: nats --help',
+    'What each command does: nats --help    Guides: nats help guides',
   ]
 }
 

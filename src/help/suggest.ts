@@ -1,5 +1,6 @@
 import type {Node, UnknownCommand} from '../argv.ts'
 import {nearest} from '../lib/core/base/flag-words.ts'
+import {guides} from './guides.ts'
 
 /**
  * Commands, and the words that other programs have for them. The first one that a topic has is
@@ -26,7 +27,10 @@ const MIN_ALIAS_LENGTH = 4
 const MAX_SUGGESTIONS = 3
 
 /** A hint with the commands that the user may mean; undefined if there is none. */
-export function suggest({word, topic, lead}: UnknownCommand): string | undefined {
+export function suggest({word, topic, lead, isHelp}: UnknownCommand): string | undefined {
+  const guide = isHelp && Object.keys(guides).find((name) => name.startsWith(word))
+  if (guide) return `did you mean: nats help ${guide}?`
+
   const commands = suggestCommands(word, topic).map((command) => lead + command)
   return commands.length > 0 ? `did you mean: ${commands.join(' or ')}?` : undefined
 }

@@ -5,7 +5,7 @@ import {startServer} from '../support/servers/server.ts'
 
 const ENTER = '\r'
 const UP = '\u001b[A'
-const LINEAR = {'Add a Retry Backoff': `y${ENTER}`, 'Backoff policy': UP + ENTER}
+const LINEAR = {'Add a Retry Backoff': `y${ENTER}`}
 
 const ACCOUNT = `
   accounts: {A: {

@@ -14,7 +14,7 @@ export default class ContextAdd extends ContextCommand {
     'prod --read-only',
   )
   static override args = {name: Args.string({description: 'Name of the context', required: true})}
-  static override commonFlags = ['description', 'select', 'read-only', 'nsc']
+  static override commonFlags = ['server', 'creds', 'embed', 'select', 'read-only']
   static override flags = saveFlags
 
   async run() {

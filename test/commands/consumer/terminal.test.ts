@@ -3,7 +3,6 @@ import {connectTo} from '../../support/servers/client.ts'
 import {startServer} from '../../support/servers/server.ts'
 
 const ENTER = '\r'
-const UP = '\u001b[A'
 const DOWN = '\u001b[B'
 const open = (args: string[], cols = 120, rows = 24) =>
   nats.inTerminal(['consumer', ...args], {cols, rows, env: {NO_COLOR: '1'}})
@@ -43,7 +42,7 @@ describe('consumer add asks', () => {
         [/Maximum Acknowledgments Pending/, `50${ENTER}`],
         [/Deliver headers only without bodies/, ENTER],
         [/Add a Retry Backoff Policy/, `y${ENTER}`],
-        [/Backoff policy/, UP + ENTER],
+        [/Backoff policy/, ENTER],
         [/Minimum retry time/, `1s${ENTER}`],
         [/Maximum retry time/, `10s${ENTER}`],
         [/Number of steps/, `3${ENTER}`],

@@ -128,7 +128,7 @@ export const subjects = {
 export const throughput = {
   throughput: rateFlag({
     aliases: ['rate'],
-    summary: 'Messages per second over all clients, sent on schedule; 0 for no limit (also --rate)',
+    summary: 'Messages per second over all clients, sent on schedule (also --rate); 0 for no limit',
   }),
 }
 export const sleep = {sleep: durationFlag({summary: 'Time between two messages of a client'})}

@@ -1,14 +1,16 @@
 import type {Acknowledger} from '../../core/jetstream/consume/acknowledger.ts'
 import {OutputClosed} from '../../core/output/stdout.ts'
 import {OutputStream} from '../../core/output/stream.ts'
+import type {CaptureResult} from './backup.ts'
 import {readCommand} from './command-flags.ts'
 import {checkExpected} from './expect.ts'
 import {hidesBodies, mayAcknowledge, printedKind, type SubscribeFlags} from './flags.ts'
 import type {Host} from './host.ts'
 import {planLimits} from './limits.ts'
 import type {LimitOptions} from './reception.ts'
+import type {ReportResult} from './report.ts'
 import {openSink} from './sinks.ts'
-import {toMessage} from './writers.ts'
+import {type MessageSink, toMessage} from './writers.ts'
 
 /** How long to wait for confirmed acknowledgements, normally and after an interruption. */
 const SETTLE_MS = 5000
@@ -16,10 +18,21 @@ const INTERRUPTED_MS = 300
 /** How long an interrupted command may take to write its backup to the disk. */
 const BACKUP_GRACE_MS = 30_000
 
-export type Delivery = Awaited<ReturnType<typeof openDelivery>>
+export type Delivery = {
+  sink: MessageSink
+  limits: LimitOptions
+  /** Aborted by an interrupt, or when the command of --trigger fails. */
+  stop: AbortSignal
+  /** Waits for the last message and acknowledgement. Returns the result of a report or backup. */
+  finish(receiving: Promise<void>): Promise<CaptureResult | ReportResult | undefined>
+}
 
 /** Opens what takes the messages: the output, a backup or a program, and their acknowledgement. */
-export async function openDelivery(host: Host, subjects: string[], flags: SubscribeFlags) {
+export async function openDelivery(
+  host: Host,
+  subjects: string[],
+  flags: SubscribeFlags,
+): Promise<Delivery> {
   const {interrupt, warn} = host
   const printing = await host.codecs.printing(
     hidesBodies(flags) ? {...flags, decode: 'none'} : flags,
@@ -42,7 +55,6 @@ export async function openDelivery(host: Host, subjects: string[], flags: Subscr
     ? {sink: own, result: () => backup?.result}
     : await openSink(flags, printing, output, warn, acknowledger)
 
-  /** Waits for the last message and acknowledgement. Returns the result of a report or backup. */
   async function finish(receiving: Promise<void>) {
     const work = Promise.race([receiving.finally(() => filter?.finish()), output.failed])
     const settleTime = () => (interrupt.aborted ? INTERRUPTED_MS : SETTLE_MS)

@@ -164,14 +164,7 @@ export const aboutField = ({flag}: Field): string | undefined =>
 
 /** The headings in the help of `consumer add`, `edit` and `copy`. */
 export const consumerGroups = {
-  'Pulling messages': [
-    'pull',
-    'max-waiting',
-    'max-pull-batch',
-    'max-pull-expire',
-    'max-pull-bytes',
-  ],
-  'Choosing messages': ['filter', 'deliver', 'replay', 'headers-only'],
+  'Choosing messages': ['pull', 'filter', 'deliver', 'replay', 'headers-only'],
   'Acknowledgements and retries': [
     'ack',
     'wait',
@@ -183,6 +176,7 @@ export const consumerGroups = {
     'backoff-max',
     'sample',
   ],
+  'Limits of pull requests': ['max-waiting', 'max-pull-batch', 'max-pull-expire', 'max-pull-bytes'],
   'Pushing messages': ['target', 'deliver-group', 'flow-control', 'heartbeat', 'bps'],
   'Priority groups': ['pinned-groups', 'pinned-ttl', 'overflow-groups', 'prioritized-groups'],
   'Lifetime and storage': ['ephemeral', 'inactive-threshold', 'pause', 'replicas', 'memory'],

@@ -25,8 +25,6 @@ const checkWith =
     }
   }
 const readCount = readLimit(-1)
-const isCount: AnswerCheck = (answer) =>
-  readCount(answer) === undefined ? 'give a whole number, or -1' : undefined
 const isDuration: AnswerCheck = (answer) =>
   readDurationLimit(answer) === undefined ? 'give a duration, for example 30s or 1h' : undefined
 const isStart = checkWith((answer) => startPolicy(answer, new Date()))
@@ -63,6 +61,10 @@ type Question = {
    */
   ask: (flag: string, options: ConsumerOptions, place?: Place) => Promise<unknown>
 }
+
+/** 0 would select a default, which the prompt does not show. */
+const isLimit: AnswerCheck = (answer) =>
+  readCount(answer) ? undefined : 'give a whole number from 1 up, or -1 for no limit'
 
 const isPush = ({target}: ConsumerOptions) => Boolean(target)
 const isAcknowledged = ({ack}: ConsumerOptions) => ack !== 'none'
@@ -127,7 +129,7 @@ const QUESTIONS: Question[] = [
     when: isAcknowledged,
     ask: async (flag, options) => {
       const proposed = String(newConsumer(options).max_deliver)
-      return readCount(await askText('Maximum Allowed Deliveries', flag, proposed, isCount))
+      return readCount(await askText('Maximum Allowed Deliveries', flag, proposed, isLimit))
     },
   },
 ]
@@ -179,7 +181,7 @@ export async function askConsumer(
 async function askMaxPending(flag: string, _options: ConsumerOptions, place?: Place) {
   const proposed = await proposeMaxPending(place)
   const question = 'Maximum Acknowledgments Pending'
-  const answer = readCount(await askText(question, flag, String(proposed), isCount))
+  const answer = readCount(await askText(question, flag, String(proposed), isLimit))
 
   // 0 selects the default of the server, which may be lower.
   return answer === proposed ? 0 : answer
@@ -188,7 +190,7 @@ async function askMaxPending(flag: string, _options: ConsumerOptions, place?: Pl
 /** Also sets the other options of a backoff, unless they are given. */
 async function askBackoff(flag: string, options: ConsumerOptions): Promise<'linear' | undefined> {
   if (!(await askYes('Add a Retry Backoff Policy', flag))) return undefined
-  if ((await askChoice('Backoff policy', flag, choices('linear', 'none'), 'none')) === 'none') {
+  if ((await askChoice('Backoff policy', flag, choices('linear', 'none'), 'linear')) === 'none') {
     return undefined
   }
 
