@@ -23,7 +23,7 @@ test('every listed command has a page', () => {
 
 test('long lists of flags have headings', () => {
   const text = readFileSync(join(folder, 'nats-consumer-add.1'), 'utf8')
-  expect(text).toContain('.SH OPTIONS\n.SS Pulling messages\n.TP\n\\fB\\-\\-pull\\fR\n')
+  expect(text).toContain('.SH OPTIONS\n.SS Choosing messages\n.TP\n\\fB\\-\\-pull\\fR\n')
 })
 
 test('mandoc accepts all pages', async ({skip}) => {
