@@ -4,7 +4,7 @@
 import {mkdir, realpath, rm, writeFile} from 'node:fs/promises'
 import {join} from 'node:path'
 import {jsonTables} from './json-tables.mjs'
-import {describeBuild, describeImpact, markUp, splitByGroup} from './program.mjs'
+import {describeBuild, describeImpact, markUp, showsDefault, splitByGroup} from './program.mjs'
 
 const root = join(import.meta.dirname, '..')
 const folder = join(root, 'docs', 'commands')
@@ -114,9 +114,7 @@ const flagTable = (flags) =>
 
 /** Defaults with spaces are text. Those of boolean flags are part of the description. */
 const fallback = ({type, default: value}) =>
-  value === undefined || type === 'boolean'
-    ? ''
-    : ` (default ${/ /.test(value) ? prose(value) : code(value)})`
+  !showsDefault(type, value) ? '' : ` (default ${/ /.test(value) ? prose(value) : code(value)})`
 
 const commandTable = (commands, page) =>
   table(

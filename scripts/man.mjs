@@ -2,7 +2,7 @@ import {execFile} from 'node:child_process'
 import {mkdir, readdir, rm, writeFile} from 'node:fs/promises'
 import {join} from 'node:path'
 import {promisify} from 'node:util'
-import {describeBuild, describeImpact, splitByGroup} from './program.mjs'
+import {describeBuild, describeImpact, showsDefault, splitByGroup} from './program.mjs'
 import {bold, code, italic, list, page, prose, references, subsection} from './roff.mjs'
 
 const VARIABLES = [
@@ -167,4 +167,4 @@ const options = (flags) =>
 
 /** Defaults of boolean flags are part of the description. */
 const withDefault = ({type, default: value, description}) =>
-  value === undefined || type === 'boolean' ? description : `${description} (default ${value})`
+  !showsDefault(type, value) ? description : `${description} (default ${value})`

@@ -38,3 +38,7 @@ export function splitByGroup(flags) {
   const titles = [...new Set(flags.map(({group}) => group))]
   return titles.map((title) => [title, flags.filter(({group}) => group === title)])
 }
+
+/** Boolean flags have their default in the description, and "(default default)" says nothing. */
+export const showsDefault = (type, value) =>
+  value !== undefined && value !== 'default' && type !== 'boolean'

@@ -76,7 +76,8 @@ export function flagRow(flag: Flag): Row {
   const values = flag.options?.join('|')
   const shown = values && values.length <= MAX_VALUES ? values : (flag.helpValue ?? 'VALUE')
   const value = flag.type === 'option' ? ` ${shown}` : ''
-  const fallback = flag.default === undefined ? '' : ` (default ${flag.default})`
+  const isObvious = flag.default === undefined || flag.default === 'default'
+  const fallback = isObvious ? '' : ` (default ${flag.default})`
   return [
     `${flag.char ? `-${flag.char}, ` : '    '}${long}${value}`,
     `${flag.summary ?? ''}${fallback}`,

@@ -137,6 +137,7 @@ export const addFlags = withFallbacks(newStreamFlags, {
   'dupe-window': '2m, or less where --max-age or the server allows less',
   'allow-direct': 'true',
   storage: 'file',
+  'persist-mode': 'default',
 })
 
 /** Flags of `stream edit` that remove settings. */
