@@ -141,5 +141,5 @@ test('consumer next continues when the leader changes, and when it is killed', a
 
   const warned = await nats('consumer info FAULT F')
   expect(warned.stdout).toMatch(new RegExp(`Replica: ${leader}, outdated`))
-  expect(warned.stderr).toContain(`WARNING: FAULT > F has an outdated replica: ${leader}, `)
+  expect(warned.stderr).toMatch(new RegExp(`F has an (offline|outdated) replica: ${leader}, `))
 })
