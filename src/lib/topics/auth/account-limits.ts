@@ -257,6 +257,18 @@ function jetStreamRows(limits: JetStreamLimits): Row[] {
   ]
 }
 
+/** The flags for permissions, which accounts, users and roles list under one heading. */
+export const PERMISSION_GROUP = [
+  'pub-allow',
+  'pub-deny',
+  'sub-allow',
+  'sub-deny',
+  'allow-pub-response',
+  'max-responses',
+  'response-ttl',
+  'clear-permissions',
+]
+
 /** The headings in the help of `auth account add` and `edit`. */
 export const accountGroups = {
   JetStream: [
@@ -283,16 +295,7 @@ export const accountGroups = {
     'exports',
     'expiry',
   ],
-  'Default permissions of users': [
-    'pub-allow',
-    'pub-deny',
-    'sub-allow',
-    'sub-deny',
-    'allow-pub-response',
-    'max-responses',
-    'response-ttl',
-    'clear-permissions',
-  ],
+  'Default permissions of users': PERMISSION_GROUP,
   'Revoking users': ['revoke', 'at', 'rm-revocation'],
   'Auth callout': ['callout-user', 'callout-account', 'callout-xkey', 'callout'],
 }

@@ -14,7 +14,7 @@ import {
 import {checkSubject} from '../../core/message/subject.ts'
 import {span} from '../../core/output/human.ts'
 import type {Row, Section} from '../../core/output/record.ts'
-import {shownLimit} from './account-limits.ts'
+import {PERMISSION_GROUP, shownLimit} from './account-limits.ts'
 import type {Permissions, Role, Rules, UserLimits} from './claims.ts'
 
 /** The types of connections: their names on the command line, and those that servers use. */
@@ -313,16 +313,7 @@ export const hasPermissions = ({pub, sub, resp}: Permissions = {}): boolean =>
 
 /** The headings in the help of users and roles. */
 export const userGroups = {
-  Permissions: [
-    'pub-allow',
-    'pub-deny',
-    'sub-allow',
-    'sub-deny',
-    'allow-pub-response',
-    'max-responses',
-    'response-ttl',
-    'clear-permissions',
-  ],
+  Permissions: PERMISSION_GROUP,
   Limits: ['subscriptions', 'payload', 'data'],
   Connecting: ['credential', 'bearer', 'connection', 'address', 'hours', 'locale'],
 }

@@ -127,7 +127,7 @@ export function spread(values: number[]): Spread {
   return {min: sorted[0]!, median, max: sorted.at(-1)!}
 }
 
-/** The messages of a run, of which each subscriber receives a copy. */
+/** Counts each message once, although every subscriber receives it. */
 function countOnce({messages, clients}: Run): number {
   const subscribers = clients.filter(({role}) => role === 'subscriber')
   return messages / Math.max(1, subscribers.length)

@@ -40,8 +40,7 @@ export async function send(
   })
   if (composer.fromStdin && !flags.quiet) notice('Reading payload from STDIN')
 
-  // Not `performance`, which takes Node half a millisecond to load.
-  const started = process.hrtime.bigint()
+  const started = performance.now()
   const progress = many && !flags.quiet ? new Progress(flags.count) : undefined
   try {
     await publisher.publishAll(composer, {...flags, oneByOne: !many, signal, progress})
@@ -54,7 +53,7 @@ export async function send(
 
   progress?.finish()
 
-  const elapsed = Number(process.hrtime.bigint() - started) / 1e6
+  const elapsed = performance.now() - started
   const {messages, bytes} = publisher
   if (messages > MAX_LOGGED_MESSAGES && !flags.quiet) {
     const rate = number(Math.round((messages / elapsed) * 1000))
