@@ -115,12 +115,26 @@ export class Client {
     await until(async () => {
       try {
         await this.api(`STREAM.CREATE.${name}`, whole)
+        if (this.nc.info?.cluster) await until(() => this.isKnownToMetaLeader(name))
         return true
       } catch (error) {
         if (!NOT_YET.test((error as Error).message)) throw error
         return false
       }
     })
+  }
+
+  /**
+   * A busy meta leader can apply a new stream later than the server that responded. Until then, it
+   * responds to requests for messages with "stream not found".
+   */
+  private async isKnownToMetaLeader(name: string): Promise<boolean> {
+    for (let offset = 0; ; ) {
+      const {streams, total, limit} = await this.api('STREAM.NAMES', {offset})
+      if (streams?.includes(name)) return true
+      offset += limit
+      if (offset >= total) return false
+    }
   }
 
   /**
