@@ -42,7 +42,7 @@ const LARGE = [
   'test/commands/object/cluster.test.ts',
   'test/commands/server/{check/cluster,check/moves,doctor-failures,evacuate,install}.test.ts',
   'test/commands/stream/{faults,large,replaced,restore-broken}.test.ts',
-  'test/connection/{generations,slow-link}.test.ts',
+  'test/connection/{generations,slow-link,slow-routes}.test.ts',
   'test/histories/replicas.test.ts',
   'test/lib/core/codecs/avro-properties.test.ts',
   'test/lib/topics/apply/{loss,random,roundtrip}.test.ts',

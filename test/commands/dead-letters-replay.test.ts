@@ -2,7 +2,7 @@ import {beforeAll, beforeEach, describe, expect, test} from 'vitest'
 import {startDroppingProxy} from '../support/proxies/drop.ts'
 import type {Nats} from '../support/run/cli.ts'
 import {type Client, connectTo, type ToStore, until} from '../support/servers/client.ts'
-import {freePorts, startCluster, startServer, waitForLeafNode} from '../support/servers/server.ts'
+import {freePorts, startCluster, startServer, waitForMessages} from '../support/servers/server.ts'
 
 const REPLAY = 'dead-letters replay --all --force'
 const ADVISORIES = '$JS.EVENT.ADVISORY.CONSUMER'
@@ -560,7 +560,7 @@ describe.each(VERSIONS)('server %s', (version) => {
     })
     expect(await leaf.nats.json('dead-letters setup')).toMatchObject({config: {num_replicas: 1}})
 
-    await waitForLeafNode(hub, leaf)
+    await waitForMessages(hub, leaf)
     const atHub = await connectTo(hub.url)
     const atLeaf = await connectTo(leaf.url)
 

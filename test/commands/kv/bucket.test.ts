@@ -7,7 +7,7 @@ import {
   freePorts,
   startServer,
   type TestServer,
-  waitForLeafNode,
+  waitForMessages,
 } from '../../support/servers/server.ts'
 
 let server: TestServer
@@ -182,7 +182,7 @@ test.each([
       leafVersion,
       `remotes: [{url: "nats-leaf://127.0.0.1:${port}"}]`,
     )
-    await waitForLeafNode(hub, leaf)
+    await waitForMessages(hub, leaf)
 
     const [older, newer] = hubVersion === '2.10' ? ['hub', 'leaf'] : ['leaf', 'hub']
     for (const server of [hub, leaf]) {

@@ -140,7 +140,7 @@ export async function startLeafNode(
     `leafnodes { remotes: [{url: "nats-leaf://127.0.0.1:${port}"}] }`,
   )
 
-  await waitForLeafNode(hub, leaf)
+  await waitForMessages(hub, leaf)
   return {hub, leaf}
 }
 
@@ -148,20 +148,20 @@ export async function startLeafNode(
  * Waits until messages pass in both directions. The servers log the connection earlier, before they
  * have exchanged their subscriptions.
  */
-export async function waitForLeafNode(hub: TestServer, leaf: TestServer): Promise<void> {
-  const atHub = await connectTo(hub.url)
-  const atLeaf = await connectTo(leaf.url)
-  const fromLeaf = await atHub.listen('ready.hub')
-  const fromHub = await atLeaf.listen('ready.leaf')
+export async function waitForMessages(first: TestServer, second: TestServer): Promise<void> {
+  const atFirst = await connectTo(first.url)
+  const atSecond = await connectTo(second.url)
+  const fromSecond = await atFirst.listen('ready.first')
+  const fromFirst = await atSecond.listen('ready.second')
 
   await until(async () => {
-    await atHub.publish({subject: 'ready.leaf'})
-    await atLeaf.publish({subject: 'ready.hub'})
-    return fromHub.messages.length > 0 && fromLeaf.messages.length > 0
+    await atFirst.publish({subject: 'ready.second'})
+    await atSecond.publish({subject: 'ready.first'})
+    return fromFirst.messages.length > 0 && fromSecond.messages.length > 0
   })
 
-  await atHub.nc.close()
-  await atLeaf.nc.close()
+  await atFirst.nc.close()
+  await atSecond.nc.close()
 }
 
 async function toStartOptions(

@@ -3,6 +3,7 @@ import {CliError, ExitCode, failure} from '../../core/base/errors.ts'
 import {isObject, type Json, tryJson} from '../../core/base/json.ts'
 import {watchLife} from '../../core/connection/watch.ts'
 import {ApiError, type JetStreamApi} from '../../core/jetstream/api.ts'
+import {INTEREST} from '../../core/jetstream/interest.ts'
 import {goDuration} from '../../core/output/human.ts'
 import {inboxPrefix} from '../../core/wire/internals.ts'
 import {getLink} from '../../core/wire/link.ts'
@@ -76,6 +77,9 @@ export function startUpload({connection, timeout}: JetStreamApi, subject: string
   /** The last part of a chunk has its buffer, which can be used again with the acknowledgement. */
   const unacknowledged: {size: number; buffer?: Buffer}[] = []
   let inFlight = 0
+  /** No other part follows until this one is acknowledged, so that it can be sent again. */
+  let firstPart: Buffer | undefined
+  const interestDeadline = performance.now() + INTEREST.timeout
 
   const conclude = (result: UploadVerdict) => {
     verdict ??= result
@@ -88,13 +92,23 @@ export function startUpload({connection, timeout}: JetStreamApi, subject: string
   const receive = (error: Error | null, msg: Msg) => {
     wait.restart()
     if (error) return fail(error)
-    if (msg.headers?.code === NO_RESPONDERS) return conclude('gone')
+    if (msg.headers?.code === NO_RESPONDERS) return handleNoResponders()
     if (msg.data.length > 0) return conclude(readVerdict(msg))
 
     const {size = 0, buffer} = unacknowledged.shift() ?? {}
+    firstPart = undefined
     inFlight -= size
     if (buffer) unused.push(buffer)
     onAck()
+  }
+
+  const handleNoResponders = () => {
+    if (!firstPart || isStopped || performance.now() > interestDeadline) return conclude('gone')
+    setTimeout(sendFirstPartAgain, INTEREST.interval)
+  }
+
+  const sendFirstPartAgain = () => {
+    if (!isStopped && !connection.isClosed()) connection.publish(subject, firstPart, {reply: inbox})
   }
 
   const nextAck = () =>
@@ -125,12 +139,13 @@ export function startUpload({connection, timeout}: JetStreamApi, subject: string
     closed: lost,
   })
 
-  async function sendChunk(chunk: Buffer, buffer: Buffer) {
+  async function sendChunk(chunk: Buffer, buffer: Buffer, isFirst: boolean) {
     for (let at = 0; at < chunk.length; ) {
-      while (inFlight >= link.sendWindow) await nextAck()
+      while (firstPart || inFlight >= link.sendWindow) await nextAck()
       if (isStopped) return
 
       const part = chunk.subarray(at, at + Math.floor(link.sendWindow / WINDOW_PARTS))
+      if (isFirst && at === 0) firstPart = part
       at += part.length
       connection.publish(subject, part, {reply: inbox})
       if (inFlight === 0) wait.restart()
@@ -155,7 +170,7 @@ export function startUpload({connection, timeout}: JetStreamApi, subject: string
       const chunk = await source.read(buffer, sent)
       if (chunk.length === 0) break
 
-      await sendChunk(chunk, buffer)
+      await sendChunk(chunk, buffer, sent === 0)
       sent += chunk.length
       progress?.(sent)
     }

@@ -41,8 +41,11 @@ type Plan = {
   lostEarly: number
   /** Whether the consumer decides where the end is, because this user may not ask the leader. */
   trustsConsumer: boolean
-  /** Whether a pull consumer may replace a push consumer on a slow link, and whether it has. */
-  slowLink: 'push' | 'may pull' | 'pulls'
+  /**
+   * Whether a pull consumer may replace a push consumer on a slow link, whether one has replaced
+   * it, or whether this user may not send pull requests.
+   */
+  fallback: 'push' | 'may pull' | 'pulls' | 'denied'
 }
 
 type Outcome =
@@ -67,7 +70,7 @@ export async function readWithConsumers(session: ReadSession, slice: Slice, rece
     lostEarly: 0,
     trustsConsumer: slice.end === 'pending',
     // An interest stream deletes messages between two consumers.
-    slowLink: session.state?.retention === 'interest' ? 'push' : 'may pull',
+    fallback: session.state?.retention === 'interest' ? 'push' : 'may pull',
   }
 
   for (;;) {
@@ -76,9 +79,9 @@ export async function readWithConsumers(session: ReadSession, slice: Slice, rece
     session.signal.throwIfAborted()
 
     const isSlow = getLink(session.api.connection).isSlow
-    if (isSlow && plan.mode === 'push' && plan.slowLink === 'may pull') {
+    if (isSlow && plan.mode === 'push' && plan.fallback === 'may pull') {
       plan.mode = 'pull'
-      plan.slowLink = 'pulls'
+      plan.fallback = 'pulls'
     }
 
     const outcome = await new Attempt(session, slice, receiver, plan).run()
@@ -90,11 +93,10 @@ export async function readWithConsumers(session: ReadSession, slice: Slice, rece
       await session.recover(outcome.error)
     }
     if (outcome.kind !== 'failed') continue
-    if (plan.slowLink !== 'pulls' || !isRefusal(outcome.error)) throw outcome.error
+    if (plan.fallback !== 'pulls' || !isRefusal(outcome.error)) throw outcome.error
 
-    // This user may not send pull requests.
     plan.mode = 'push'
-    plan.slowLink = 'push'
+    plan.fallback = 'denied'
   }
 }
 
@@ -173,8 +175,10 @@ class Attempt implements OrderedReader {
     else if (session.isFollowing) await this.checkFirst()
     this.ended.signal.throwIfAborted()
 
-    if (plan.mode === 'push' && !bound) {
+    // Our subscription cannot reach the server of the consumer, or has not reached it yet.
+    if (plan.mode === 'push' && !bound && plan.fallback !== 'denied') {
       plan.mode = 'pull'
+      plan.fallback = 'pulls'
       return this.end({kind: 'again'})
     }
 
@@ -238,7 +242,7 @@ class Attempt implements OrderedReader {
   }
 
   get canPull(): boolean {
-    return this.plan.slowLink === 'may pull'
+    return this.plan.fallback === 'may pull'
   }
 
   slowed(): void {

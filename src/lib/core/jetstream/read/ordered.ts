@@ -14,6 +14,7 @@ import {ApiError, type JetStreamApi} from '../api.ts'
 import {Delivery} from '../consume/delivery.ts'
 import {allowsByteLimit, type PullBody, PullRequests} from '../consume/request.ts'
 import {readStatus} from '../consume/status.ts'
+import {INTEREST} from '../interest.ts'
 import {Announcement} from '../loss/announcement.ts'
 import {deleteConsumer, sendConsumer} from '../loss/requests.ts'
 import {formatStartTime, type Start} from './position.ts'
@@ -46,6 +47,7 @@ const KEEP_BEATS = 2
 const RELEASE_MS = 300
 /** How long to wait for the removal of a consumer. */
 const REMOVE_MS = 500
+const NO_RESPONDERS = 503
 
 /** Receives messages in the order of the stream. */
 export interface OrderedReader extends Receiver<Delivery> {
@@ -91,6 +93,8 @@ export class OrderedConsumer {
   /** Messages and statuses. */
   private responses = 0
   private hasNews = false
+  /** Until this time, "no responders" to the first request does not mean that the consumer is lost. */
+  private interestDeadline = 0
 
   /** Number of heartbeat intervals since the last response. */
   private silent = 0
@@ -158,6 +162,7 @@ export class OrderedConsumer {
     const {early = []} = this
     this.early = undefined
     this.silence.restart()
+    this.interestDeadline = performance.now() + INTEREST.timeout
     try {
       for (const frame of early) this.message(frame)
       this.chunk()
@@ -214,6 +219,7 @@ export class OrderedConsumer {
       this.early.push(frame.copy())
       return
     }
+    if (this.responses === 0 && this.repeatEarlyRequest(frame)) return
 
     this.responses++
     this.hasNews = true
@@ -228,6 +234,17 @@ export class OrderedConsumer {
     this.remaining = this.delivery.pending
     this.requests?.took(frame)
     this.reader.message(frame, this.delivery)
+  }
+
+  /** Returns whether the frame says that our server does not know the new consumer yet. */
+  private repeatEarlyRequest(frame: Frame): boolean {
+    const status = this.delivery.read(frame) ? undefined : readStatus(frame)
+    if (status?.code !== NO_RESPONDERS || performance.now() > this.interestDeadline) return false
+
+    this.silent = 0
+    this.requests?.ended(status)
+    setTimeout(() => this.api.connection.isClosed() || this.refill(), INTEREST.interval).unref()
+    return true
   }
 
   private handleStatus(frame: Frame): void {
