@@ -33,7 +33,8 @@ const listConsumers = async (from: Client, stream: string): Promise<string[]> =>
   (await from.api(`CONSUMER.NAMES.${stream}`)).consumers
 
 /**
- * Pauses the first consumer of a running benchmark until the stream has 100 more messages.
+ * Pauses the first consumer of a running benchmark after its first deliveries, until the stream has
+ * 100 more messages.
  *
  * @returns the last sequence that it has delivered
  */
@@ -41,11 +42,15 @@ async function holdBack(from: Client, stream: string) {
   await until(async () => (await lastSequence(from, stream)) > 10)
   const [name] = await listConsumers(from, stream)
   const consumer = `${stream}.${name}`
+  const lastDelivered = async (): Promise<number> =>
+    (await from.api(`CONSUMER.INFO.${consumer}`)).delivered.stream_seq
+
+  await until(async () => (await lastDelivered()) > 0)
   await from.api(`CONSUMER.PAUSE.${consumer}`, {pause_until: '2100-01-01T00:00:00Z'})
 
   const paused = await lastSequence(from, stream)
   await until(async () => (await lastSequence(from, stream)) > paused + 100)
-  const delivered: number = (await from.api(`CONSUMER.INFO.${consumer}`)).delivered.stream_seq
+  const delivered = await lastDelivered()
   return {delivered, resume: () => from.api(`CONSUMER.PAUSE.${consumer}`, {})}
 }
 
