@@ -71,3 +71,8 @@ test.each([
 ])('nothing but lib/core/output %s', (_, pattern) => {
   expect(lines(pattern, /^lib\/core\/output\//)).toEqual([])
 })
+
+test('errors of the server have names: their numbers are in jetstream/error-codes.ts', () => {
+  const number = /(?<![.\w])10(?!000)[0-2]\d\d\b/
+  expect(lines(number, /error-codes\.ts$|^commands\/errors\//)).toEqual([])
+})

@@ -19,6 +19,7 @@ import {
   findMissingSubjects,
   findStoreDefect,
 } from '../../lib/core/jetstream/dead-letters.ts'
+import {ErrorCode} from '../../lib/core/jetstream/error-codes.ts'
 import {createStream} from '../../lib/core/jetstream/make-stream.ts'
 import {accountInfo} from '../../lib/core/jetstream/requirements.ts'
 import type {StreamInfo} from '../../lib/core/jetstream/streams.ts'
@@ -27,8 +28,6 @@ import {counted} from '../../lib/core/output/human.ts'
 
 const MONTH = 30 * 86_400 * 1e9
 const SIZE = 64 * 2 ** 20
-/** "replicas > 1 not supported in non-clustered mode" */
-const NOT_CLUSTERED = 10074
 
 export default class DeadLettersSetup extends NatsCommand {
   readonly impact = 'writes'
@@ -106,7 +105,7 @@ Any other stream with the same subjects works as well, for example one in a file
       if (
         flags.replicas === undefined &&
         error instanceof ApiError &&
-        error.errCode === NOT_CLUSTERED
+        error.errCode === ErrorCode.StreamReplicasNotSupported
       ) {
         return create(1)
       }

@@ -9,6 +9,7 @@ import {
   sequenceArg,
   textFlag,
 } from '../../lib/core/flags/flags.ts'
+import {ErrorCode} from '../../lib/core/jetstream/error-codes.ts'
 import {all, askSequence, pickStream} from '../../lib/core/jetstream/pick.ts'
 import {getMessage, toMessage, withMessage} from '../../lib/core/jetstream/read/get.ts'
 import {Translation} from '../../lib/core/message/program.ts'
@@ -65,7 +66,9 @@ export default class StreamGet extends NatsCommand {
     const stored = await getMessage(api, stream, query)
     const which = 'seq' in query ? `message ${query.seq}` : `message on "${subject}"`
     if (!stored) {
-      throw new NotFoundError(`there is no ${which} in ${stream}: no message found (10037)`)
+      throw new NotFoundError(
+        `there is no ${which} in ${stream}: no message found (${ErrorCode.NoMessageFound})`,
+      )
     }
 
     const message = toMessage(stored)

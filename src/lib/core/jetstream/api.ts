@@ -6,6 +6,7 @@ import {delay} from '../base/timer.ts'
 import type {Settings} from '../connection/settings.ts'
 import {MAX_SUBJECT_LENGTH} from '../message/subject.ts'
 import {goDuration} from '../output/human.ts'
+import {ErrorCode} from './error-codes.ts'
 import {collectPages, type Listing} from './pages.ts'
 import {sendRepeatedly} from './repeat.ts'
 
@@ -240,19 +241,29 @@ function read(reply: Msg, subject: string): Json {
 }
 
 /** Server errors (errors.json) for existing objects and wrong last sequences. */
-const CONFLICTS = new Set([10013, 10058, 10065, 10070, 10071, 10105, 10130, 10148, 10164])
+const CONFLICTS = new Set<number>([
+  ErrorCode.ConsumerNameExist,
+  ErrorCode.StreamNameExist,
+  ErrorCode.StreamSubjectOverlap,
+  ErrorCode.StreamWrongLastMsgID,
+  ErrorCode.StreamWrongLastSequence,
+  ErrorCode.ConsumerExistingActive,
+  ErrorCode.StreamNameExistRestoreFailed,
+  ErrorCode.ConsumerAlreadyExists,
+  ErrorCode.StreamWrongLastSequenceConstant,
+])
 
 /** Errors for a missing message or peer, which do not have the code 404. */
-const MISSING = new Set([10040, 10043])
-
-const RESTORE_FAILED = 10062
+const MISSING = new Set<number>([ErrorCode.ClusterPeerNotMember, ErrorCode.SequenceNotFound])
 
 /** Hints that are right for every cause and command. `explain.ts` has the others. */
 const HINTS: Record<number, string> = {
-  10008: 'the cluster, stream or consumer has no leader; an election needs most of its servers',
-  10039:
+  [ErrorCode.ClusterNotAvail]:
+    'the cluster, stream or consumer has no leader; an election needs most of its servers',
+  [ErrorCode.NotEnabledForAccount]:
     'enable JetStream for this account, in the configuration of the server or in its JWT; the system account cannot have it',
-  10076: 'start the server with --jetstream; if it was, its log says why JetStream has stopped',
+  [ErrorCode.NotEnabled]:
+    'start the server with --jetstream; if it was, its log says why JetStream has stopped',
 }
 
 /** An error of the JetStream API, with the description of the server. */
@@ -276,7 +287,7 @@ export class ApiError extends CliError {
         ? error.description
         : 'unknown JetStream error'
     const causeCode =
-      errCode === RESTORE_FAILED
+      errCode === ErrorCode.StreamRestore
         ? Number(/\((\d{5})\)$/.exec(description)?.[1] ?? errCode)
         : errCode
     super(`${description} (${errCode || code})`, {
@@ -292,18 +303,21 @@ export class ApiError extends CliError {
 
 function chooseExitCode(code: number, errCode: number): number {
   if (CONFLICTS.has(errCode)) return ExitCode.Conflict
-  if (errCode === 10039 || errCode === 10076) return ExitCode.NoResponders
+  if (errCode === ErrorCode.NotEnabledForAccount || errCode === ErrorCode.NotEnabled)
+    return ExitCode.NoResponders
   if (code === 404 || MISSING.has(errCode)) return ExitCode.NotFound
   if (code === 401 || code === 403) return ExitCode.Auth
   if (code === 408) return ExitCode.Timeout
   return ExitCode.Failed
 }
 
-/**
- * "JetStream system temporarily unavailable", "cannot handle request", "too many requests", and
- * "too many inflight" of batches.
- */
-const TEMPORARY = new Set([10008, 10009, 10167, 10210, 10211])
+const TEMPORARY = new Set<number>([
+  ErrorCode.ClusterNotAvail,
+  ErrorCode.ClusterNotLeader,
+  ErrorCode.StreamTooManyRequests,
+  ErrorCode.AtomicPublishTooManyInflight,
+  ErrorCode.BatchPublishTooManyInflight,
+])
 
 /**
  * Whether the same request can succeed soon. A leader that loses its role sends a description
@@ -315,7 +329,10 @@ export const isTemporary = (error: unknown): boolean =>
 
 /** Whether all servers of a stream or consumer are down. */
 export const isOffline = (error: unknown): boolean =>
-  error instanceof ApiError && [10118, 10119].includes(error.errCode)
+  hasErrorCode(error, ErrorCode.StreamOffline, ErrorCode.ConsumerOffline)
+
+export const hasErrorCode = (error: unknown, ...codes: number[]): boolean =>
+  error instanceof ApiError && codes.includes(error.errCode)
 
 export const isNotFound = (error: unknown): boolean =>
   error instanceof ApiError && error.code === 404
@@ -343,7 +360,7 @@ export const ifAvailable = undefinedIf((error) => isDenied(error) || isOffline(e
  * being replicated.
  */
 export const isWrongSequence = (error: unknown) =>
-  error instanceof ApiError && [10071, 10164].includes(error.errCode)
+  hasErrorCode(error, ErrorCode.StreamWrongLastSequence, ErrorCode.StreamWrongLastSequenceConstant)
 
 /** Adds a prefix to error messages: `could not create Stream: …`. */
 export function withErrorPrefix<T>(what: string, work: Promise<T>): Promise<T> {

@@ -1,6 +1,7 @@
 import {CliError, ExitCode} from '../base/errors.ts'
 import {SEE_LIMITS} from './account-limits.ts'
 import {ApiError, type FailedRequest, findFailedRequest, isOffline} from './api.ts'
+import {ErrorCode} from './error-codes.ts'
 import {
   explainNoResponders,
   findOutage,
@@ -17,36 +18,35 @@ type FindHint = (failure: Failure) => string | undefined | Promise<string | unde
 
 /** The hints that depend on the request, the command or the servers, by the error code. */
 const HINTS: Record<number, FindHint> = {
-  10005: explainPlacement,
-  10008: findOutage,
-  10014: suggestConsumer,
-  10023: explainResources,
-  10026: explainConsumerLimit,
-  10027: () => `delete a stream or bucket, or raise the limit; ${SEE_LIMITS}`,
-  10028: explainSize,
-  10047: explainSize,
-  10059: suggestStream,
-  10113: explainSize,
-  10118: () => START_SERVERS,
-  10119: () => START_SERVERS,
-  10120: explainTier,
-  10121: suggestLimit('max_ack_pending'),
-  10122: explainSize,
-  10125: suggestLimit('max_batch'),
-  10153: suggestLimit('inactive_threshold'),
+  [ErrorCode.ClusterNoPeers]: explainPlacement,
+  [ErrorCode.ClusterNotAvail]: findOutage,
+  [ErrorCode.ConsumerNotFound]: suggestConsumer,
+  [ErrorCode.InsufficientResources]: explainResources,
+  [ErrorCode.MaximumConsumersLimit]: explainConsumerLimit,
+  [ErrorCode.MaximumStreamsLimit]: () =>
+    `delete a stream or bucket, or raise the limit; ${SEE_LIMITS}`,
+  [ErrorCode.MemoryResourcesExceeded]: explainSize,
+  [ErrorCode.StorageResourcesExceeded]: explainSize,
+  [ErrorCode.StreamNotFound]: suggestStream,
+  [ErrorCode.StreamMaxBytesRequired]: explainSize,
+  [ErrorCode.StreamOffline]: () => START_SERVERS,
+  [ErrorCode.ConsumerOffline]: () => START_SERVERS,
+  [ErrorCode.NoLimits]: explainTier,
+  [ErrorCode.ConsumerMaxPendingAckExcess]: suggestLimit('max_ack_pending'),
+  [ErrorCode.StreamMaxStreamBytesExceeded]: explainSize,
+  [ErrorCode.ConsumerMaxRequestBatchExceeded]: suggestLimit('max_batch'),
+  [ErrorCode.ConsumerInactiveThresholdExcess]: suggestLimit('inactive_threshold'),
 }
 
 /** The hints for refused messages. */
 const PUBLISH_HINTS: Record<number, string> = {
-  10002: `the storage of the account is full: remove messages, or raise its limit; ${SEE_LIMITS}`,
-  10023: SERVER_IS_FULL,
+  [ErrorCode.AccountResourcesExceeded]: `the storage of the account is full: remove messages, or raise its limit; ${SEE_LIMITS}`,
+  [ErrorCode.InsufficientResources]: SERVER_IS_FULL,
 }
 
 /** "not found" and "is offline", whose descriptions lack the name. */
-const ABOUT_STREAM = [10059, 10118]
-const ABOUT_CONSUMER = [10014, 10119]
-const NO_LEADER = 10008
-const SUBJECTS_OVERLAP = 10065
+const ABOUT_STREAM: number[] = [ErrorCode.StreamNotFound, ErrorCode.StreamOffline]
+const ABOUT_CONSUMER: number[] = [ErrorCode.ConsumerNotFound, ErrorCode.ConsumerOffline]
 
 /**
  * Matches the kind, verb, stream and consumer of a request: `STREAM.INFO.ORDERS`,
@@ -102,11 +102,11 @@ async function explainRefusal(error: ApiError, failure: Failure): Promise<void> 
   if (ABOUT_STREAM.includes(code)) add(error, stream)
   if (ABOUT_CONSUMER.includes(code) && consumer) add(error, `${stream} > ${consumer}`)
 
-  if (code === SUBJECTS_OVERLAP) {
+  if (code === ErrorCode.StreamSubjectOverlap) {
     const overlap = await inTime(findOverlap(failure))
     add(error, overlap && `${overlap.subject} is already stored by stream ${overlap.owner}`)
     error.hint ??= explainOverlap(failure, overlap)
-  } else if (error.hint === undefined || code === NO_LEADER) {
+  } else if (error.hint === undefined || code === ErrorCode.ClusterNotAvail) {
     error.hint = (await HINTS[code]?.(failure)) ?? error.hint
   }
 }

@@ -7,17 +7,12 @@ import {ApiError, ifFound, ifPermitted, type JetStreamApi, withErrorPrefix} from
 import {configNeeds, differences, type Fields} from './config/fields.ts'
 import {withoutServerMetadata} from './config/metadata.ts'
 import {defaultWindow, STREAM_FIELDS} from './config/stream-fields.ts'
+import {ErrorCode} from './error-codes.ts'
 import type {Announcement} from './loss/announcement.ts'
 import {deleteStream, sendNewStream, sendStreamUpdate} from './loss/requests.ts'
 import {checkName} from './name.ts'
 import {accountInfo, checkFeatures, ignored} from './requirements.ts'
 import {readStreamInfo, type StreamConfig, type StreamInfo, streamInfo} from './streams.ts'
-
-/** "account requires a stream config to have max bytes set" */
-const MAX_BYTES_REQUIRED = 10113
-
-/** "stream name already in use with a different configuration" */
-const NAME_IN_USE = 10058
 
 const TOO_OLD = 'the server is too old for this: update it, or omit it'
 
@@ -87,7 +82,8 @@ export async function createStream(
   const create = (whole: StreamConfig): Promise<Json> =>
     sendNewStream(api, whole, announcement).catch(async (error) => {
       if (!(error instanceof ApiError)) throw error
-      if (needsWindow && error.errCode === NAME_IN_USE) return sameExceptWindow(api, whole, error)
+      if (needsWindow && error.errCode === ErrorCode.StreamNameExist)
+        return sameExceptWindow(api, whole, error)
 
       const window = needsWindow ? longestWindow(error) : undefined
       if (window !== undefined && window !== whole.duplicate_window) {
@@ -95,7 +91,7 @@ export async function createStream(
       }
       if (
         chooseLimit &&
-        error.errCode === MAX_BYTES_REQUIRED &&
+        error.errCode === ErrorCode.StreamMaxBytesRequired &&
         Number(whole.max_bytes ?? 0) <= 0
       ) {
         const {max_bytes: size = -1} = await addRequiredLimit(api, whole, warn)

@@ -7,6 +7,7 @@ import {
   type JetStreamApi,
   withRequest,
 } from '../../core/jetstream/api.ts'
+import {ErrorCode} from '../../core/jetstream/error-codes.ts'
 import type {Announcement} from '../../core/jetstream/loss/announcement.ts'
 import {beginRestore} from '../../core/jetstream/loss/requests.ts'
 import {readStreamInfo, type StreamInfo, streamInfo} from '../../core/jetstream/streams.ts'
@@ -27,8 +28,6 @@ import {startUpload, type Upload} from './upload.ts'
  * Maximum number of consecutive requests without a response after the server has the whole archive.
  */
 const MAX_MISSED = 3
-/** "replicas > 1 not supported in non-clustered mode" */
-const NOT_CLUSTERED = 10074
 
 type Reporter = {
   log(text: Text): void
@@ -147,7 +146,7 @@ async function openUpload(
 ): Promise<string> {
   const {name} = backup.config
   const {deliver_subject} = await beginRestore(api, backup, announcement).catch((error) => {
-    if (error instanceof ApiError && error.errCode === NOT_CLUSTERED) {
+    if (error instanceof ApiError && error.errCode === ErrorCode.StreamReplicasNotSupported) {
       error.hint ??= REPLICAS_HINT
     }
     if (!(error instanceof CliError) || error.exitCode !== ExitCode.Timeout) throw error

@@ -3,6 +3,7 @@ import {CliError, isDenied} from '../../core/base/errors.ts'
 import {retry} from '../../core/base/retry.ts'
 import {delay} from '../../core/base/timer.ts'
 import {ApiError, ifFound, type JetStreamApi} from '../../core/jetstream/api.ts'
+import {ErrorCode} from '../../core/jetstream/error-codes.ts'
 import {Announcement} from '../../core/jetstream/loss/announcement.ts'
 import {deleteStream} from '../../core/jetstream/loss/requests.ts'
 import {type StreamInfo, streamInfo} from '../../core/jetstream/streams.ts'
@@ -25,7 +26,7 @@ const INTERRUPTED_MS = 800
  */
 const RESPONSE_MS = 1000
 
-const NAME_IN_USE = [10058, 10130]
+const NAME_IN_USE: number[] = [ErrorCode.StreamNameExist, ErrorCode.StreamNameExistRestoreFailed]
 
 /** The stream has other messages and must not be deleted. */
 class StreamChangedError extends CliError {}

@@ -4,6 +4,7 @@ import {type Integer, smallest} from '../../core/base/integers.ts'
 import {quote} from '../../core/base/text.ts'
 import {ApiError, ifPermitted} from '../../core/jetstream/api.ts'
 import {type Bucket, readOperation} from '../../core/jetstream/bucket/keys.ts'
+import {ErrorCode} from '../../core/jetstream/error-codes.ts'
 import {PublishCondition} from '../../core/jetstream/publish/in-flight.ts'
 import {UnknownOutcomeError} from '../../core/jetstream/publish/outcome.ts'
 import {StreamPublisher} from '../../core/jetstream/publish/stream-publisher.ts'
@@ -31,7 +32,11 @@ const LAST_WAIT_MS = 800
 /** Maximum number of failed lines that are reported one by one. */
 const MAX_LISTED = 20
 /** Errors that concern a single entry: it is too large, or its TTL is invalid or not allowed. */
-const ENTRY_ERRORS = new Set([10054, 10165, 10166])
+const ENTRY_ERRORS = new Set<number>([
+  ErrorCode.StreamMessageExceedsMaximum,
+  ErrorCode.MessageTTLInvalid,
+  ErrorCode.MessageTTLDisabled,
+])
 
 /** Servers store messages with the same ID once. */
 const ID = 'Nats-Msg-Id'

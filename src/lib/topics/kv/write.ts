@@ -4,6 +4,7 @@ import {getServerInfo} from '../../core/connection/servers.ts'
 import {ApiError, isWrongSequence} from '../../core/jetstream/api.ts'
 import {type Bucket, type KeyOperation, operationHeaders} from '../../core/jetstream/bucket/keys.ts'
 import {KV, purgeSubjects, toBucketName} from '../../core/jetstream/bucket/kind.ts'
+import {ErrorCode} from '../../core/jetstream/error-codes.ts'
 import type {Announcement} from '../../core/jetstream/loss/announcement.ts'
 import {compareAndSet, publishOne} from '../../core/jetstream/publish/one.ts'
 import {streamSubjects} from '../../core/jetstream/streams.ts'
@@ -14,7 +15,6 @@ import {isInputTerminal} from '../../core/output/terminal.ts'
 import type {Entry} from './entry.ts'
 import {newestEntry} from './read.ts'
 
-const TTL_DISABLED = 10166
 const EMPTY = Buffer.alloc(0)
 
 export type WriteOptions = {
@@ -40,7 +40,7 @@ class ConflictError extends CliError {
 
   constructor({name}: Bucket, key: string, newest: Entry | undefined, message: string) {
     const revision = newest?.revision ?? 0
-    super(`${message}: wrong last sequence: ${revision} (10071)`, {
+    super(`${message}: wrong last sequence: ${revision} (${ErrorCode.StreamWrongLastSequence})`, {
       exitCode: ExitCode.Conflict,
       result: {bucket: name, key, revision},
     })
@@ -156,7 +156,7 @@ async function write(
   try {
     return (await compareAndSet(expected, publish, revision)).seq
   } catch (error) {
-    if (error instanceof ApiError && error.errCode === TTL_DISABLED) {
+    if (error instanceof ApiError && error.errCode === ErrorCode.MessageTTLDisabled) {
       throw await createNoTtlError(bucket)
     }
     if (!isWrongSequence(error)) throw error

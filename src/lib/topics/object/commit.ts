@@ -3,6 +3,7 @@ import {type Integer, plus} from '../../core/base/integers.ts'
 import {toJson} from '../../core/base/json.ts'
 import {ApiError, type JetStreamApi} from '../../core/jetstream/api.ts'
 import {OBJECT, purgeSubjects} from '../../core/jetstream/bucket/kind.ts'
+import {ErrorCode} from '../../core/jetstream/error-codes.ts'
 import type {Announcement} from '../../core/jetstream/loss/announcement.ts'
 import {compareAndSet, publishOne} from '../../core/jetstream/publish/one.ts'
 import {UnknownOutcomeError} from '../../core/jetstream/publish/outcome.ts'
@@ -96,9 +97,6 @@ function createConflictError(
   )
 }
 
-/** "maximum bytes exceeded" */
-const BUCKET_FULL = 10077
-
 /**
  * Deletes an object unless it has changed: replaces its metadata with a marker, then removes its
  * chunks (ADR-20). For an object that is deleted already, remaining chunks are removed.
@@ -124,7 +122,8 @@ export async function removeObject(
   try {
     if (!meta.deleted) marker = await mark()
   } catch (error) {
-    if (!(error instanceof ApiError) || error.errCode !== BUCKET_FULL || !chunks) throw error
+    if (!(error instanceof ApiError) || error.errCode !== ErrorCode.StreamStoreFailed || !chunks)
+      throw error
     // A full bucket only accepts the marker after the chunks are removed.
     await purge()
     return mark()

@@ -10,14 +10,12 @@ import {
 } from '../config/fields.ts'
 import {withoutServerMetadata} from '../config/metadata.ts'
 import {changeStream, checkTransforms, STREAM_FIELDS} from '../config/stream-fields.ts'
+import {ErrorCode} from '../error-codes.ts'
 import type {Announcement} from '../loss/announcement.ts'
 import {createStream, updateStream} from '../make-stream.ts'
 import {type StreamConfig, type StreamInfo, streamInfo} from '../streams.ts'
 import type {BucketOptions} from './flags.ts'
 import {type BucketKind, bucketInfo, toBucketName} from './kind.ts'
-
-/** "stream name already in use" */
-const NAME_IN_USE = 10058
 
 /** The fields of a stream, with the flags that set them for a bucket. */
 export const BUCKET_FIELDS: Fields = {
@@ -80,7 +78,7 @@ export async function createBucket(
       await createStream(api, config, announcement, {requestWindow: true, fields: BUCKET_FIELDS}),
     )
   } catch (error) {
-    if (!(error instanceof ApiError) || error.errCode !== NAME_IN_USE) throw error
+    if (!(error instanceof ApiError) || error.errCode !== ErrorCode.StreamNameExist) throw error
   }
 
   const bucket = toBucketName(kind, config.name)!

@@ -7,6 +7,7 @@ import {confirmation, Flags} from '../../flags/flags.ts'
 import {pickName} from '../../output/ask.ts'
 import {isInputTerminal} from '../../output/terminal.ts'
 import {isNotFound, type JetStreamApi} from '../api.ts'
+import {ErrorCode} from '../error-codes.ts'
 import type {Announcement} from '../loss/announcement.ts'
 import {purgeStream} from '../loss/requests.ts'
 import {infoForRemoval, removeStream} from '../remove.ts'
@@ -71,8 +72,6 @@ export const bucketInfo = async (
 ): Promise<StreamInfo> =>
   withBucketNotFound(kind, bucket, streamInfo(api, toStreamName(kind, bucket)))
 
-const NO_STREAM = 10059
-
 /** Replaces the error "stream not found" with "bucket not found". */
 export function withBucketNotFound<T>(
   kind: BucketKind,
@@ -80,7 +79,9 @@ export function withBucketNotFound<T>(
   work: Promise<T>,
 ): Promise<T> {
   return work.catch((error) => {
-    throw isNotFound(error) && error.errCode === NO_STREAM ? noBucket(kind, bucket) : error
+    throw isNotFound(error) && error.errCode === ErrorCode.StreamNotFound
+      ? noBucket(kind, bucket)
+      : error
   })
 }
 

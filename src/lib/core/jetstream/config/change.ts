@@ -8,6 +8,7 @@ import type {Text} from '../../output/sanitize.ts'
 import {isInputTerminal, isOutputTerminal} from '../../output/terminal.ts'
 import {writeWarning} from '../../output/warning.ts'
 import {ApiError, type JetStreamApi} from '../api.ts'
+import {ErrorCode} from '../error-codes.ts'
 import {
   type Announcement,
   type Forecast,
@@ -283,7 +284,7 @@ export function readConfigFile(path: string, fields: Fields): ConfigFile {
 /** The newest server series whose fields are all known here. */
 const NEWEST = '2.15'
 /** "invalid JSON": the error of servers 2.12 and newer for an unknown field. */
-const INVALID_JSON = 10025
+const INVALID_JSON = ErrorCode.InvalidJSON
 
 /** @throws UsageError if the file has fields that no known server has, such as misspelt ones */
 export function checkKnownFields({path, config}: ConfigFile, fields: Fields): void {

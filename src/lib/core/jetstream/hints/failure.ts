@@ -28,7 +28,7 @@ export const inTime = <T>(response: Promise<T>): Promise<T | undefined> =>
   within(TIMEOUT_MS, response).catch(() => undefined)
 
 /** For requests without which there is no hint: they may take the whole timeout. */
-export const ifAnswered = <T>(response: Promise<T>): Promise<T | undefined> =>
+export const ifSuccessful = <T>(response: Promise<T>): Promise<T | undefined> =>
   response.catch(() => undefined)
 
 /** Joins the remedies that there are: `a, or b`. */

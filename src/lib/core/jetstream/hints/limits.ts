@@ -4,7 +4,7 @@ import {findTier, SEE_LIMITS} from '../account-limits.ts'
 import {isFixed} from '../config/fixed.ts'
 import {accountInfo, jetstreamVersion, listTiers} from '../requirements.ts'
 import {streamInfo} from '../streams.ts'
-import {either, type Failure, ifAnswered} from './failure.ts'
+import {either, type Failure, ifSuccessful} from './failure.ts'
 import {type Field, suggestValue} from './settings.ts'
 import {readStreamConfig} from './size.ts'
 
@@ -18,7 +18,7 @@ export const suggestLimit =
 
 /** Explains error 10120: the account has tiers, but none for this number of replicas. */
 export async function explainTier(failure: Failure): Promise<string> {
-  const account = await ifAnswered(accountInfo(failure.api))
+  const account = await ifSuccessful(accountInfo(failure.api))
   const counts = listTiers(account ?? {}).map(([name]) => name.slice(1))
   if (counts.length === 0) return SEE_LIMITS
 
@@ -32,9 +32,9 @@ const ANY_CONSUMER_LIMIT =
 /** Explains error 10026: a stream has too many consumers, or its configuration allows too many. */
 export async function explainConsumerLimit(failure: Failure): Promise<string> {
   const config = readStreamConfig(failure)
-  if (!config) return (await ifAnswered(findConsumerLimit(failure))) ?? ANY_CONSUMER_LIMIT
+  if (!config) return (await ifSuccessful(findConsumerLimit(failure))) ?? ANY_CONSUMER_LIMIT
 
-  const account = await ifAnswered(accountInfo(failure.api))
+  const account = await ifSuccessful(accountInfo(failure.api))
   const limit = Number((account && findTier(account, config).limits?.max_consumers) ?? 0)
   if (limit <= 0) return SEE_LIMITS
 

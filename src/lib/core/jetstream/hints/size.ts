@@ -3,7 +3,7 @@ import {bytes} from '../../output/human.ts'
 import {findStorageKind, findTier, lacksTier, SEE_LIMITS} from '../account-limits.ts'
 import {type AccountInfo, accountInfo, jetstreamVersion} from '../requirements.ts'
 import {listReachableStreams, type StreamConfig} from '../streams.ts'
-import {either, type Failure, ifAnswered, isRestore, isUpdate} from './failure.ts'
+import {either, type Failure, ifSuccessful, isRestore, isUpdate} from './failure.ts'
 import {findReservable} from './reservation.ts'
 import {findFlag, suggestValue} from './settings.ts'
 
@@ -35,7 +35,7 @@ type Room = {
 
 async function findRoom(failure: Failure, config: StreamConfig): Promise<Room | undefined> {
   const {api} = failure
-  const account = await ifAnswered(accountInfo(api))
+  const account = await ifSuccessful(accountInfo(api))
   if (!account || lacksTier(account, config)) return undefined
 
   const {limits} = findTier(account, config)
@@ -43,7 +43,8 @@ async function findRoom(failure: Failure, config: StreamConfig): Promise<Room | 
   const isLimited = Number(limits?.[`max_${kind}`] ?? -1) >= 0
   const [version, listing] =
     isLimited || isUpdate(failure)
-      ? ((await ifAnswered(Promise.all([jetstreamVersion(api), listReachableStreams(api)]))) ?? [])
+      ? ((await ifSuccessful(Promise.all([jetstreamVersion(api), listReachableStreams(api)]))) ??
+        [])
       : []
   const streams = listing?.items.map((info) => info.config)
   const own = listing?.items.find((info) => info.config.name === config.name)

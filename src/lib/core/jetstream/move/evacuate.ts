@@ -1,9 +1,8 @@
 import {CliError, ExitCode} from '../../base/errors.ts'
 import {ApiError} from '../api.ts'
+import {ErrorCode} from '../error-codes.ts'
 import type {RaftGroup} from '../step-down.ts'
 import {type WaitOptions, waitForMove} from './wait.ts'
-
-const NO_REPLACEMENT = 10075
 
 export type Evacuated = {
   /** The server to leave. */
@@ -20,7 +19,7 @@ export async function explainNoReplacement(request: Promise<void>, hint: string)
   try {
     await request
   } catch (error) {
-    if (error instanceof ApiError && error.errCode === NO_REPLACEMENT) error.hint = hint
+    if (error instanceof ApiError && error.errCode === ErrorCode.PeerRemap) error.hint = hint
     throw error
   }
 }

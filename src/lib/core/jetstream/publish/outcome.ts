@@ -4,6 +4,7 @@ import {isObject, tryJson} from '../../base/json.ts'
 import {covers} from '../../message/subject.ts'
 import type {Frame} from '../../wire/scanner.ts'
 import {ApiError, isTemporary, type JetStreamApi, withRequest} from '../api.ts'
+import {ErrorCode} from '../error-codes.ts'
 import type {StreamConfig} from '../streams.ts'
 
 /** The acknowledgement of a stream (ADR-1, ADR-22; batches: ADR-50), as received. */
@@ -34,7 +35,7 @@ export type PublishOutcome =
   | {kind: 'refused'; error: CliError}
 
 /** "duplicate message id is in process"; older servers answer with a duplicate at sequence 0. */
-const IN_PROCESS = 10158
+const IN_PROCESS = ErrorCode.StreamDuplicateMessageConflict
 
 export function readOutcome({body, headers}: Pick<Frame, 'body' | 'headers'>): PublishOutcome {
   if (body.length === 0) {

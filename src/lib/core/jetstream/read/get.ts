@@ -2,8 +2,7 @@ import type {Integer} from '../../base/integers.ts'
 import {parseJson} from '../../base/json.ts'
 import {decodeHeaders, type Message} from '../../message/headers.ts'
 import {ApiError, type JetStreamApi} from '../api.ts'
-
-const NO_MESSAGE = 10037
+import {ErrorCode} from '../error-codes.ts'
 
 /** The response to STREAM.MSG.GET. `hdrs` and `data` are base64, and absent if they are empty. */
 export type StoredMessage = {
@@ -26,7 +25,7 @@ export async function getMessage(api: JetStreamApi, stream: string, query: Messa
     const {message} = await api.request<{message: StoredMessage}>(`STREAM.MSG.GET.${stream}`, query)
     return message
   } catch (error) {
-    if (error instanceof ApiError && error.errCode === NO_MESSAGE) return undefined
+    if (error instanceof ApiError && error.errCode === ErrorCode.NoMessageFound) return undefined
     throw error
   }
 }

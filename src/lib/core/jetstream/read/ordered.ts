@@ -14,6 +14,7 @@ import {ApiError, type JetStreamApi} from '../api.ts'
 import {Delivery} from '../consume/delivery.ts'
 import {allowsByteLimit, type PullBody, PullRequests} from '../consume/request.ts'
 import {readStatus} from '../consume/status.ts'
+import {ErrorCode} from '../error-codes.ts'
 import {INTEREST} from '../interest.ts'
 import {Announcement} from '../loss/announcement.ts'
 import {deleteConsumer, sendConsumer} from '../loss/requests.ts'
@@ -404,7 +405,11 @@ export async function createConsumer(
  * acknowledgements (10084 for pull consumers, 10098 for push consumers), or the stream or account
  * has its maximum number of consumers (10026).
  */
-const NO_CONSUMER = [10026, 10084, 10098]
+const NO_CONSUMER: number[] = [
+  ErrorCode.MaximumConsumersLimit,
+  ErrorCode.ConsumerPullRequiresAck,
+  ErrorCode.ConsumerWQRequiresExplicitAck,
+]
 
 /** Whether the server would reject every consumer for reading. */
 export const allowsNoConsumer = (error: unknown) =>

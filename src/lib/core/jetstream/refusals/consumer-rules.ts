@@ -1,5 +1,6 @@
 import {covers, hasWildcard, overlap} from '../../message/subject.ts'
 import {type ConsumerConfig, isPush, listFilters} from '../consumers.ts'
+import {ErrorCode} from '../error-codes.ts'
 import {listStoredSubjects, type StreamConfig} from '../streams.ts'
 import {exceeds, hasPair, isTooShort, type Rule, type RulesByVersion} from './refusal.ts'
 
@@ -17,40 +18,40 @@ const sharesSubjects = (one: ConsumerConfig, other: ConsumerConfig): boolean =>
 
 const COMMON_RULES: Rule<ConsumerRequest>[] = [
   [
-    10126,
+    ErrorCode.ConsumerReplicasExceedsStream,
     'consumer config replica count exceeds parent stream',
     ({config, stream}) => exceeds(config.num_replicas, stream.num_replicas || 1),
   ],
   [
-    10134,
+    ErrorCode.ConsumerReplicasShouldMatchStream,
     "consumer config replicas must match interest retention stream's replicas",
     ({config, stream}) =>
       (stream.retention ?? 'limits') !== 'limits' &&
       exceeds(stream.num_replicas, config.num_replicas),
   ],
   [
-    10116,
+    ErrorCode.ConsumerMaxDeliverBackoff,
     'max deliver is required to be > length of backoff values',
     ({config}) => exceeds(config.backoff?.length, config.max_deliver),
   ],
   [
-    10079,
+    ErrorCode.ConsumerDeliverToWildcards,
     'consumer deliver subject has wildcards',
     ({config}) => hasWildcard(config.deliver_subject ?? ''),
   ],
   [
-    10081,
+    ErrorCode.ConsumerDeliverCycle,
     'consumer deliver subject forms a cycle',
     ({config: {deliver_subject: target}, stream}) =>
       target && listStoredSubjects(stream).some((subject) => covers(subject, target)),
   ],
   [
-    10080,
+    ErrorCode.ConsumerPushMaxWaiting,
     'consumer in push mode can not set max waiting',
     ({config}) => isPush(config) && config.max_waiting,
   ],
   [
-    10082,
+    ErrorCode.ConsumerMaxPendingAckPolicyRequired,
     'consumer requires ack policy for max ack pending',
     ({config}) =>
       isPush(config) &&
@@ -58,72 +59,72 @@ const COMMON_RULES: Rule<ConsumerRequest>[] = [
       (config.ack_policy ?? 'none') === 'none',
   ],
   [
-    10083,
+    ErrorCode.ConsumerSmallHeartbeat,
     'consumer idle heartbeat needs to be >= 100ms',
     ({config}) => isTooShort(config.idle_heartbeat),
   ],
   [
-    10088,
+    ErrorCode.ConsumerHBRequiresPush,
     'consumer idle heartbeat, flow control and rate limit require a push based consumer',
     ({config}) =>
       !isPush(config) && (config.idle_heartbeat || config.flow_control || config.rate_limit_bps),
   ],
   [
-    10108,
+    ErrorCode.ConsumerWithFlowControlNeedsHeartbeats,
     'consumer with flow control also needs heartbeats',
     ({config}) => config.flow_control && !config.idle_heartbeat,
   ],
   [
-    10121,
+    ErrorCode.ConsumerMaxPendingAckExcess,
     'consumer max ack pending exceeds the limit of the stream',
     ({config, stream}) => exceeds(config.max_ack_pending, stream.consumer_limits?.max_ack_pending),
   ],
   [
-    10153,
+    ErrorCode.ConsumerInactiveThresholdExcess,
     'consumer inactive threshold exceeds the limit of the stream',
     ({config, stream}) =>
       exceeds(config.inactive_threshold, stream.consumer_limits?.inactive_threshold),
   ],
   [
-    10136,
+    ErrorCode.ConsumerDuplicateFilterSubjects,
     'consumer cannot have both FilterSubject and FilterSubjects specified',
     ({config}) => config.filter_subject && config.filter_subjects?.length,
   ],
   [
-    10138,
+    ErrorCode.ConsumerOverlappingSubjectFilters,
     'consumer subject filters cannot overlap',
     ({config}) => hasPair(listFilters(config), covers),
   ],
   [
-    10094,
+    ErrorCode.ConsumerInvalidPolicy,
     'the deliver policy does not fit opt_start_seq and opt_start_time',
     ({config: {deliver_policy: policy, opt_start_seq: sequence, opt_start_time: time}}) =>
       (policy === 'by_start_sequence') !== Boolean(sequence) ||
       (policy === 'by_start_time') !== Boolean(time),
   ],
   [
-    10132,
+    ErrorCode.ConsumerCreateDurableAndNameMismatch,
     'Consumer Durable and Name have to be equal if both are provided',
     ({config: {name, durable_name: durable}}) => name && durable && name !== durable,
   ],
   [
-    10162,
+    ErrorCode.ConsumerInvalidGroupName,
     'Valid priority group name must match A-Z, a-z, 0-9, -_/=)+ and may not exceed 16 characters',
     ({config}) => config.priority_groups?.some((name) => !/^[\w/=-]{1,16}$/.test(name)),
   ],
   [
-    10098,
+    ErrorCode.ConsumerWQRequiresExplicitAck,
     'workqueue stream requires explicit ack',
     ({config, stream}) =>
       isQueue(stream) && !['explicit', 'flow_control'].includes(config.ack_policy ?? 'none'),
   ],
   [
-    10101,
+    ErrorCode.ConsumerWQConsumerNotDeliverAll,
     'consumer must be deliver all on workqueue stream',
     ({config, stream}) => isQueue(stream) && (config.deliver_policy ?? 'all') !== 'all',
   ],
   [
-    10100,
+    ErrorCode.ConsumerWQConsumerNotUnique,
     'filtered consumer not unique on workqueue stream: another one has the same subjects',
     ({config, others}) => others.some((other) => sharesSubjects(config, other)),
   ],
@@ -134,7 +135,7 @@ export const CONSUMER_RULES: RulesByVersion<ConsumerRequest> = {
   '2.9.0': COMMON_RULES,
   '2.15.0': [
     [
-      10178,
+      ErrorCode.ConsumerPushWithPriorityGroup,
       'priority groups can not be used with push consumers',
       ({config}) => isPush(config) && config.priority_groups?.length,
     ],
@@ -145,7 +146,7 @@ export const CONSUMER_RULES: RulesByVersion<ConsumerRequest> = {
 export const OLD_CONSUMER_RULES: RulesByVersion<ConsumerRequest> = {
   '2.9.0': [
     [
-      10093,
+      ErrorCode.ConsumerFilterNotSubset,
       'consumer filter subject is not a valid subset of the interest subjects',
       ({config: {filter_subject: filter}, stream}) =>
         filter &&
@@ -154,7 +155,7 @@ export const OLD_CONSUMER_RULES: RulesByVersion<ConsumerRequest> = {
         !listStoredSubjects(stream).some((one) => covers(one, filter) || covers(filter, one)),
     ],
     [
-      10116,
+      ErrorCode.ConsumerMaxDeliverBackoff,
       'max deliver is required to be > length of backoff values',
       ({config: {backoff, max_deliver: most}}) =>
         backoff?.length && Number(most ?? 0) <= backoff.length,

@@ -20,6 +20,7 @@ import {isFixed} from '../config/fixed.ts'
 import {withoutServerMetadata} from '../config/metadata.ts'
 import {deriveStream, STREAM_FIELDS} from '../config/stream-fields.ts'
 import {type ConsumerConfig, listReachableConsumers} from '../consumers.ts'
+import {ErrorCode} from '../error-codes.ts'
 import {checkFirstSequence} from '../make-stream.ts'
 import {accountInfo, checkVersion, jetstreamVersion} from '../requirements.ts'
 import {
@@ -92,7 +93,10 @@ export class DryRun {
         const existing = await this.findStream(config.name)
         if (!existing) return this.place(config, undefined)
         if (!isSame(existing, config)) {
-          throw toRefusal(10058, 'stream name already in use with a different configuration')
+          throw toRefusal(
+            ErrorCode.StreamNameExist,
+            'stream name already in use with a different configuration',
+          )
         }
       },
     )
@@ -147,14 +151,14 @@ export class DryRun {
       this.checkConsumer(name, config, parent)
       const before = consumers.get(name)
       const fixed = before && this.findFixed('consumer', before, config, CONSUMER_FIELDS)
-      if (fixed) throw toRefusal(10012, `${fixed} cannot be changed`)
+      if (fixed) throw toRefusal(ErrorCode.ConsumerCreate, `${fixed} cannot be changed`)
       if (
         this.isOld &&
         before?.opt_start_time &&
         differences(before, config, CONSUMER_FIELDS).length > 0
       ) {
         throw toRefusal(
-          10012,
+          ErrorCode.ConsumerCreate,
           'start time can not be updated',
           'server 2.9 refuses any change of such a consumer',
         )
@@ -183,7 +187,11 @@ export class DryRun {
     checkRules(STREAM_RULES, config, this.version)
     const server = this.api.isForeign ? undefined : this.api.connection.info
     if (!server?.jetstream || !exceeds(config.num_replicas, before?.num_replicas || 1)) return
-    if (!server.cluster) throw toRefusal(10074, 'replicas > 1 not supported in non-clustered mode')
+    if (!server.cluster)
+      throw toRefusal(
+        ErrorCode.StreamReplicasNotSupported,
+        'replicas > 1 not supported in non-clustered mode',
+      )
 
     // Only the system account can count the servers.
     const announced = server.connect_urls?.length
@@ -200,7 +208,10 @@ export class DryRun {
       const owner = (await this.listOwners(subject)).find((name) => name !== config.name)
       if (!owner) continue
 
-      const error = toRefusal(10065, 'subjects overlap with an existing stream')
+      const error = toRefusal(
+        ErrorCode.StreamSubjectOverlap,
+        'subjects overlap with an existing stream',
+      )
       error.message += `: ${subject} is already stored by stream ${owner}`
       throw error
     }
@@ -254,7 +265,7 @@ export class DryRun {
     const limit = this.room?.findLimits(stream).max_ack_pending
     if (exceeds(config.max_ack_pending, limit)) {
       const description = `consumer max ack pending exceeds system limit of ${limit}`
-      throw toRefusal(10121, description)
+      throw toRefusal(ErrorCode.ConsumerMaxPendingAckExcess, description)
     }
   }
 
@@ -267,7 +278,7 @@ export class DryRun {
       if (!exceeds(count, limit)) continue
 
       const hint = `the ${owner} allows ${counted(limit, 'consumer')} (max_consumers)`
-      throw toRefusal(10026, 'maximum consumers limit reached', hint)
+      throw toRefusal(ErrorCode.MaximumConsumersLimit, 'maximum consumers limit reached', hint)
     }
   }
 

@@ -1,4 +1,5 @@
 import {overlap} from '../../message/subject.ts'
+import {ErrorCode} from '../error-codes.ts'
 import {listOrigins} from '../loss/origins.ts'
 import type {StreamConfig} from '../streams.ts'
 import {exceeds, toRefusal} from './refusal.ts'
@@ -30,7 +31,12 @@ export async function checkOrigins(
       if (origin) streams.push(origin)
       if (stream === config && exceeds(origin?.max_msg_size, config.max_msg_size)) {
         const description = `stream must have max message size >= that of ${name}`
-        throw toRefusal(config.mirror ? 10030 : 10046, description)
+        throw toRefusal(
+          config.mirror
+            ? ErrorCode.MirrorMaxMessageSizeTooBig
+            : ErrorCode.SourceMaxMessageSizeTooBig,
+          description,
+        )
       }
     }
   }

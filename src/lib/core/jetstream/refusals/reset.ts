@@ -1,12 +1,11 @@
 import type {Integer} from '../../base/integers.ts'
 import type {JetStreamApi} from '../api.ts'
 import {consumerInfo} from '../consumers.ts'
+import {ErrorCode} from '../error-codes.ts'
 import {findSequence} from '../read/find-sequence.ts'
 import {parseMicroseconds} from '../read/position.ts'
 import {look} from './dry-run.ts'
 import {toRefusal} from './refusal.ts'
-
-const INVALID_RESET = 10204
 
 type Reset = {stream: string; consumer: string; sequence?: Integer}
 
@@ -31,7 +30,7 @@ export async function checkReset(
   } = info.config
   if (!['all', 'by_start_sequence', 'by_start_time'].includes(policy)) {
     const hint = `a consumer with the deliver policy "${policy}" cannot be reset to a sequence or time; add one with --deliver`
-    throw toRefusal(INVALID_RESET, 'invalid reset: not allowed', hint)
+    throw toRefusal(ErrorCode.ConsumerInvalidReset, 'invalid reset: not allowed', hint)
   }
 
   const start = time
@@ -39,6 +38,10 @@ export async function checkReset(
     : first
   if (sequence < start) {
     const description = `invalid reset: below start ${time ? 'time' : 'seq'}`
-    throw toRefusal(INVALID_RESET, description, `the consumer starts at sequence ${start}`)
+    throw toRefusal(
+      ErrorCode.ConsumerInvalidReset,
+      description,
+      `the consumer starts at sequence ${start}`,
+    )
   }
 }

@@ -1,6 +1,7 @@
 import {compareVersions} from '../../base/versions.ts'
 import {bytes, counted} from '../../output/human.ts'
 import {findStorageKind, findTier, lacksTier, SEE_LIMITS} from '../account-limits.ts'
+import {ErrorCode} from '../error-codes.ts'
 import {type AccountInfo, listTiers, type Usage} from '../requirements.ts'
 import type {StreamConfig} from '../streams.ts'
 import {exceeds, toRefusal} from './refusal.ts'
@@ -54,7 +55,7 @@ export class AccountRoom {
   take(config: StreamConfig, isNew: boolean, size = NOTHING_RESTORED): void {
     const tier = findTier(this.account, config)
     if (lacksTier(this.account, config)) {
-      throw toRefusal(10120, 'no JetStream default or applicable tiered limit present')
+      throw toRefusal(ErrorCode.NoLimits, 'no JetStream default or applicable tiered limit present')
     }
 
     const others = [...this.streams.values()].filter(
@@ -63,7 +64,7 @@ export class AccountRoom {
     const {max_streams: most = 0} = this.findLimits(config)
     if (isNew && exceeds(others.length + 1, most)) {
       const hint = `the account allows ${counted(most, 'stream')}: delete a stream or bucket`
-      throw toRefusal(10027, 'maximum number of streams reached', hint)
+      throw toRefusal(ErrorCode.MaximumStreamsLimit, 'maximum number of streams reached', hint)
     }
 
     this.checkSettings(config)
@@ -77,13 +78,19 @@ export class AccountRoom {
   private checkSettings(config: StreamConfig): void {
     const limits = this.findLimits(config)
     if (limits.max_bytes_required && Number(config.max_bytes ?? 0) <= 0) {
-      throw toRefusal(10113, 'account requires a stream config to have max bytes set')
+      throw toRefusal(
+        ErrorCode.StreamMaxBytesRequired,
+        'account requires a stream config to have max bytes set',
+      )
     }
     if (exceeds(config.max_bytes, limits[`${findStorageKind(config)}_max_stream_bytes`])) {
-      throw toRefusal(10122, 'stream max bytes exceeds account limit max stream bytes')
+      throw toRefusal(
+        ErrorCode.StreamMaxStreamBytesExceeded,
+        'stream max bytes exceeds account limit max stream bytes',
+      )
     }
     if (exceeds(config.max_consumers, limits.max_consumers)) {
-      throw toRefusal(10026, 'maximum consumers limit reached')
+      throw toRefusal(ErrorCode.MaximumConsumersLimit, 'maximum consumers limit reached')
     }
   }
 
@@ -96,7 +103,7 @@ export class AccountRoom {
 
     const refuse = (needed: number, free: number) =>
       toRefusal(
-        kind === 'memory' ? 10028 : 10047,
+        kind === 'memory' ? ErrorCode.MemoryResourcesExceeded : ErrorCode.StorageResourcesExceeded,
         `insufficient ${kind} resources available`,
         limit === 0
           ? `the account allows no ${config.storage ?? 'file'} storage: choose another one`

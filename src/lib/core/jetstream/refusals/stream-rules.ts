@@ -2,11 +2,12 @@ import {UsageError} from '../../base/errors.ts'
 import {covers, overlap} from '../../message/subject.ts'
 import {subjectMapping} from '../../message/subject-mapping.ts'
 import {sameValue} from '../config/fields.ts'
+import {ErrorCode} from '../error-codes.ts'
 import {listOrigins} from '../loss/origins.ts'
 import {listStoredSubjects, type StreamConfig, type Transform} from '../streams.ts'
 import {exceeds, hasPair, isTooShort, type Rule, type RulesByVersion} from './refusal.ts'
 
-export const INVALID_STREAM = 10052
+export const INVALID_STREAM = ErrorCode.StreamInvalidConfig
 
 const API_SUBJECTS = ['$JS.>', '$JSC.>', '$NRG.>', '$SYS.>']
 const EVENT_SUBJECTS = ['$JS.EVENT.>', '$SYS.ACCOUNT.>']
@@ -74,13 +75,17 @@ const COMMON_RULES: Rule<StreamConfig>[] = [
       (one.storage === 'memory' || exceeds(one.num_replicas, 1) || one.allow_atomic),
   ),
   [
-    10143,
+    ErrorCode.MirrorWithFirstSeq,
     'stream mirrors can not have first sequence configured',
     (one) => one.mirror && one.first_seq,
   ],
-  [10034, 'stream mirrors can not contain subjects', (one) => one.mirror && one.subjects?.length],
   [
-    10031,
+    ErrorCode.MirrorWithSubjects,
+    'stream mirrors can not contain subjects',
+    (one) => one.mirror && one.subjects?.length,
+  ],
+  [
+    ErrorCode.MirrorWithSources,
     'stream mirrors can not also contain other sources',
     (one) => one.mirror && one.sources?.length,
   ],
@@ -95,7 +100,7 @@ const COMMON_RULES: Rule<StreamConfig>[] = [
         one.subject_delete_marker_ttl),
   ),
   [
-    10187,
+    ErrorCode.SourceWithMsgSchedules,
     'stream source can not also schedule messages',
     (one) => one.sources?.length && one.allow_msg_schedules,
   ],
@@ -124,7 +129,7 @@ export const STREAM_RULES: RulesByVersion<StreamConfig> = {
       ({subjects, no_ack}) => !no_ack && subjects?.some(storesApi),
     ),
     [
-      10140,
+      ErrorCode.SourceDuplicateDetected,
       'duplicate source configuration detected',
       ({sources}) => hasPair(sources ?? [], (one, other) => sameValue(one, other)),
     ],

@@ -1,5 +1,6 @@
 import {findStorageKind, findTier, lacksTier} from '../account-limits.ts'
 import type {JetStreamApi} from '../api.ts'
+import {ErrorCode} from '../error-codes.ts'
 import {accountInfo} from '../requirements.ts'
 import type {StreamConfig, StreamInfo} from '../streams.ts'
 import {look} from './dry-run.ts'
@@ -12,8 +13,9 @@ import {toRefusal} from './refusal.ts'
  * @throws ApiError if the stream would refuse it
  */
 export function checkWritable(config: StreamConfig, {isRollup = false} = {}): void {
-  if (config.sealed) throw toRefusal(10109, 'invalid operation on sealed stream')
-  if (isRollup && !config.allow_rollup_hdrs) throw toRefusal(10111, 'rollup not permitted')
+  if (config.sealed) throw toRefusal(ErrorCode.StreamSealed, 'invalid operation on sealed stream')
+  if (isRollup && !config.allow_rollup_hdrs)
+    throw toRefusal(ErrorCode.StreamRollupFailed, 'rollup not permitted')
 }
 
 /** The bytes that a stream can still store before it or its account refuses messages. */

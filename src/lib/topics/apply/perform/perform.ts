@@ -6,6 +6,7 @@ import {Bucket} from '../../../core/jetstream/bucket/keys.ts'
 import {KV, toBucketName} from '../../../core/jetstream/bucket/kind.ts'
 import {differences, sameValue} from '../../../core/jetstream/config/fields.ts'
 import {consumerInfo} from '../../../core/jetstream/consumers.ts'
+import {ErrorCode} from '../../../core/jetstream/error-codes.ts'
 import type {Announcement} from '../../../core/jetstream/loss/announcement.ts'
 import {checkUnchanged, conflict} from '../../../core/jetstream/loss/check.ts'
 import {deleteConsumer, deleteStream} from '../../../core/jetstream/loss/requests.ts'
@@ -20,7 +21,10 @@ import {recreateConsumer, recreateStream} from './recreate.ts'
 /** How long to wait until an earlier change of the replicas or the placement has ended. */
 const RECONFIGURING_MS = 20_000
 /** "stream move already in progress", "stream reconfiguration already in progress" */
-const RECONFIGURING = [10124, 10226]
+const RECONFIGURING: number[] = [
+  ErrorCode.StreamMoveInProgress,
+  ErrorCode.StreamReconfigureInProgress,
+]
 export const isReconfiguring = (error: unknown): boolean =>
   error instanceof ApiError && RECONFIGURING.includes(error.errCode)
 

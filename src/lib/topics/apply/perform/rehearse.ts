@@ -3,6 +3,7 @@ import {greatest, minus} from '../../../core/base/integers.ts'
 import type {Json} from '../../../core/base/json.ts'
 import {ApiError, type JetStreamApi} from '../../../core/jetstream/api.ts'
 import type {ConsumerConfig} from '../../../core/jetstream/consumers.ts'
+import {ErrorCode} from '../../../core/jetstream/error-codes.ts'
 import {Announcement} from '../../../core/jetstream/loss/announcement.ts'
 import {deleteStream} from '../../../core/jetstream/loss/requests.ts'
 import {createStream} from '../../../core/jetstream/make-stream.ts'
@@ -12,7 +13,12 @@ import {putConsumer} from '../../consumer/config/build.ts'
 import {remove} from './retry.ts'
 
 /** Errors for exceeded limits of the account or server. */
-const NO_ROOM = [10002, 10023, 10028, 10047]
+const NO_ROOM: number[] = [
+  ErrorCode.AccountResourcesExceeded,
+  ErrorCode.InsufficientResources,
+  ErrorCode.MemoryResourcesExceeded,
+  ErrorCode.StorageResourcesExceeded,
+]
 
 /** The prefix of the names of temporary streams. */
 export const TEMPORARY = 'nats-apply-'

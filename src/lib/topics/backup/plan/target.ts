@@ -2,6 +2,7 @@ import {mapConcurrently} from '../../../core/base/concurrent.ts'
 import {CliError, ExitCode, isDenied} from '../../../core/base/errors.ts'
 import {CONCURRENCY} from '../../../core/base/limits.ts'
 import type {JetStreamApi} from '../../../core/jetstream/api.ts'
+import {ErrorCode} from '../../../core/jetstream/error-codes.ts'
 import {accountInfo} from '../../../core/jetstream/requirements.ts'
 import {
   listStoredSubjects,
@@ -46,7 +47,7 @@ export function checkReplicas(api: JetStreamApi, config: StreamConfig): string[]
 }
 
 export async function checkServer(api: JetStreamApi, folder: string): Promise<void> {
-  const info = await ifAnswered(accountInfo(api))
+  const info = await ifAccessible(accountInfo(api))
   if (!info || (info.api?.level ?? 0) >= NEW_ARCHIVE_LEVEL) return
 
   throw new CliError(`the backup in ${folder} needs nats-server 2.15, and the server is older`, {
@@ -59,7 +60,7 @@ export async function checkSubjects(api: JetStreamApi, config: StreamConfig): Pr
     listStoredSubjects(config),
     CONCURRENCY.requests,
     async (subject) => {
-      const names = await ifAnswered(streamNames(api, subject))
+      const names = await ifAccessible(streamNames(api, subject))
       const owner = names?.find((name) => name !== config.name)
       return owner && `${subject} is already stored by stream ${owner}`
     },
@@ -68,14 +69,17 @@ export async function checkSubjects(api: JetStreamApi, config: StreamConfig): Pr
   if (!conflict) return
 
   // Scripts search for the words and the code of the server.
-  throw new CliError(`subjects overlap with an existing stream (10065): ${conflict}`, {
-    exitCode: ExitCode.Conflict,
-    hint: "give the restored stream other subjects, such as --subjects 'restored.>'; its messages keep theirs",
-  })
+  throw new CliError(
+    `subjects overlap with an existing stream (${ErrorCode.StreamSubjectOverlap}): ${conflict}`,
+    {
+      exitCode: ExitCode.Conflict,
+      hint: "give the restored stream other subjects, such as --subjects 'restored.>'; its messages keep theirs",
+    },
+  )
 }
 
 /** A user or an import of the API may allow only restores. Then the server decides. */
-export function ifAnswered<T>(request: Promise<T>): Promise<T | undefined> {
+export function ifAccessible<T>(request: Promise<T>): Promise<T | undefined> {
   return request.catch((error) => {
     if (isDenied(error) || error.exitCode === ExitCode.NoResponders) return undefined
     throw error

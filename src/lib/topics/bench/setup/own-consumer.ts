@@ -6,6 +6,7 @@ import {
   type ConsumerInfo,
   consumerInfoIfPermitted,
 } from '../../../core/jetstream/consumers.ts'
+import {ErrorCode} from '../../../core/jetstream/error-codes.ts'
 import {deleteConsumer, sendConsumer} from '../../../core/jetstream/loss/requests.ts'
 import {inboxPrefix} from '../../../core/wire/internals.ts'
 import {OWN_CONSUMER, type SettingsWith} from '../plan.ts'
@@ -18,10 +19,6 @@ const MAX_ACK_WAIT_MS = 30_000
 const MIN_ACK_WAIT_MS = 2000
 /** The default of the server. */
 const MIN_ACK_PENDING = 1000
-/** "consumer max ack pending exceeds system limit" */
-const MAX_ACK_PENDING_ERROR = 10121
-/** "consumer already exists" */
-const EXISTS_ERROR = 10148
 
 /** The metadata with the inbox of the benchmark, which shows others whether it is still running. */
 const OWNER = 'nats-bench-inbox'
@@ -86,7 +83,8 @@ async function createUnused(
       return name
     } catch (error) {
       // Another benchmark created it in the meantime.
-      if (!(error instanceof ApiError) || error.errCode !== EXISTS_ERROR) throw error
+      if (!(error instanceof ApiError) || error.errCode !== ErrorCode.ConsumerAlreadyExists)
+        throw error
     }
   }
 }
@@ -121,7 +119,8 @@ export async function createConsumer(
   try {
     await request(config)
   } catch (error) {
-    if (!(error instanceof ApiError) || error.errCode !== MAX_ACK_PENDING_ERROR) throw error
+    if (!(error instanceof ApiError) || error.errCode !== ErrorCode.ConsumerMaxPendingAckExcess)
+      throw error
     // Without the field the server uses the limit of the stream or account.
     const {max_ack_pending: _, ...limited} = config
     await request(limited)

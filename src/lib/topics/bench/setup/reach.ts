@@ -2,6 +2,7 @@ import {headers} from '@nats-io/nats-core'
 import {CliError, describeError, ExitCode} from '../../../core/base/errors.ts'
 import {parsePlainJson} from '../../../core/base/json.ts'
 import type {JetStreamApi} from '../../../core/jetstream/api.ts'
+import {ErrorCode} from '../../../core/jetstream/error-codes.ts'
 import type {StreamConfig} from '../../../core/jetstream/streams.ts'
 import {matcher} from '../../../core/message/subject.ts'
 import {writeWarning} from '../../../core/output/warning.ts'
@@ -62,9 +63,6 @@ const wrongStream = ({subjects = [], name}: StreamConfig, subject: string): CliE
     },
   )
 
-/** "expected stream does not match" */
-const WRONG_STREAM_ERROR = 10060
-
 /** The request expects an impossible sequence, so it is not stored. Subscribers receive it. */
 export function probeByRequest({connection, timeout}: JetStreamApi): Probe {
   return async (subject, stream) => {
@@ -76,7 +74,7 @@ export function probeByRequest({connection, timeout}: JetStreamApi): Probe {
       const answer = await connection.request(subject, '', {headers: conditions, timeout})
       const {error} = parsePlainJson(answer.string()) as {error?: {err_code?: number}}
       if (!error) return 'none'
-      return error.err_code === WRONG_STREAM_ERROR ? 'other' : 'same'
+      return error.err_code === ErrorCode.StreamNotMatch ? 'other' : 'same'
     } catch (error) {
       // Servers do not report that a mapped subject has no responders.
       const {exitCode} = describeError(error)

@@ -1,6 +1,7 @@
 import {nuid} from '@nats-io/nats-core'
 import {isObject, type Json, parseJson} from '../../../core/base/json.ts'
 import {ApiError} from '../../../core/jetstream/api.ts'
+import {ErrorCode} from '../../../core/jetstream/error-codes.ts'
 import {writeDigits} from '../../../core/wire/frames.ts'
 import {checkLiveness} from '../../../core/wire/liveness.ts'
 import type {Frame} from '../../../core/wire/scanner.ts'
@@ -26,7 +27,7 @@ const LATE_MS = 1000
 /** The maximum number of messages per acknowledgement. */
 const MAX_FLOW = 65_535
 /** "batch publish ID unknown", after a restart, or if the answer to the last message was lost */
-const UNKNOWN_BATCH_ERROR = 10208
+const UNKNOWN_BATCH_ERROR = ErrorCode.BatchPublishUnknownBatchID
 const MAX_IN_FLIGHT_BYTES = 64 * 1024 * 1024
 const ACKS_PER_SECOND = 4
 /** Messages per write: the next ones are prepared while these are sent. */

@@ -1,6 +1,7 @@
 import {CliError} from '../../../core/base/errors.ts'
 import {isObject, parseJson, toJson} from '../../../core/base/json.ts'
 import {ApiError} from '../../../core/jetstream/api.ts'
+import {ErrorCode} from '../../../core/jetstream/error-codes.ts'
 import type {StoredMessage} from '../../../core/jetstream/read/get.ts'
 import {readDigits, writePadded} from '../../../core/wire/frames.ts'
 import {checkLiveness} from '../../../core/wire/liveness.ts'
@@ -221,8 +222,6 @@ const SPACE = 32
 const VERSION = 'NATS/1.0'
 const ORIGIN = Buffer.from('\r\nNats-Stream: ')
 const BLOCK_END = 4
-/** "no message found" */
-const NO_MESSAGE_ERROR = 10037
 
 export type Got = {bytes: number; message?: StoredMessage} | {status: number; description: string}
 
@@ -253,7 +252,7 @@ export function readGetReply(frame: Frame): Got {
   const answer = parseJson(frame.body.toString())
   if (isObject(answer) && isObject(answer.error)) {
     const error = new ApiError(answer.error)
-    if (error.errCode !== NO_MESSAGE_ERROR) throw error
+    if (error.errCode !== ErrorCode.NoMessageFound) throw error
     return {status: 404, description: error.message}
   }
 

@@ -1,5 +1,6 @@
 import {deferred, nuid} from '@nats-io/nats-core'
 import {ApiError} from '../../../core/jetstream/api.ts'
+import {ErrorCode} from '../../../core/jetstream/error-codes.ts'
 import {readOutcome} from '../../../core/jetstream/publish/outcome.ts'
 import {goDuration} from '../../../core/output/human.ts'
 import {type Frames, writeDigits} from '../../../core/wire/frames.ts'
@@ -57,10 +58,8 @@ const RETRY_DELAY_MS = 100
 const BLOCK_END = 4
 /** After this many bytes of a batch, the client waits until the server has received them. */
 const MAX_UNCONFIRMED_BYTES = 8 * 1024 * 1024
-/** "atomic publish batch contains duplicate message id" */
-const DUPLICATE_ERROR = 10201
 /** "atomic publish batch is incomplete", after a restart or with a new leader */
-const INCOMPLETE_ERROR = 10176
+const INCOMPLETE_ERROR = ErrorCode.AtomicPublishIncompleteBatch
 
 type BatchOutcome = 'stored' | 'again' | Error
 
@@ -201,7 +200,10 @@ export function publishAtomic(options: WorkloadOptions<'batch'>): Workload {
       const {outcome, count} = await send(run, done)
 
       // A batch whose answer was lost is stored already.
-      if (outcome === 'stored' || (ids && isRetry && hasCode(outcome, DUPLICATE_ERROR))) {
+      if (
+        outcome === 'stored' ||
+        (ids && isRetry && hasCode(outcome, ErrorCode.AtomicPublishContainsDuplicateMessage))
+      ) {
         tally.did(count, (count - 1) * middle.bytes + commit.bytes)
         tally.latencies.record(clock() - due)
         return count

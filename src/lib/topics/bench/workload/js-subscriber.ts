@@ -5,6 +5,7 @@ import {ApiError, ifFound} from '../../../core/jetstream/api.ts'
 import {Delivery} from '../../../core/jetstream/consume/delivery.ts'
 import {type PullStatus, readStatus} from '../../../core/jetstream/consume/status.ts'
 import {consumerInfo} from '../../../core/jetstream/consumers.ts'
+import {ErrorCode} from '../../../core/jetstream/error-codes.ts'
 import type {Receiver} from '../../../core/wire/receiver.ts'
 import type {Frame} from '../../../core/wire/scanner.ts'
 import type {ClientRun} from '../client.ts'
@@ -21,8 +22,6 @@ const RETRY_MS = 100
 const DRAIN_CHECK_MS = 100
 /** How long a subscriber continues after a run was stopped, to find out what is lost. */
 const STOP_MS = 2000
-/** "stream not found" */
-const NO_STREAM_ERROR = 10059
 
 /**
  * A subscriber of `js pubsub`: reads all messages with its own durable consumer, until the
@@ -95,7 +94,7 @@ export class StreamSubscriber implements Workload, Receiver<void> {
       } catch (error) {
         if (isDenied(error)) throw error
         // After other errors, such as a missing leader, messages may still arrive.
-        return error instanceof ApiError && error.errCode === NO_STREAM_ERROR
+        return error instanceof ApiError && error.errCode === ErrorCode.StreamNotFound
       }
     }
 

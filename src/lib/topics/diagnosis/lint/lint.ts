@@ -5,6 +5,7 @@ import {getServerInfo} from '../../../core/connection/servers.ts'
 import {ApiError, ifPermitted, type JetStreamApi} from '../../../core/jetstream/api.ts'
 import {listDeadLetterStreams} from '../../../core/jetstream/dead-letter-streams.ts'
 import {limitReports, unrecorded} from '../../../core/jetstream/dead-letters.ts'
+import {ErrorCode} from '../../../core/jetstream/error-codes.ts'
 import {accountInfo, jetstreamVersion} from '../../../core/jetstream/requirements.ts'
 import {
   type Finding,
@@ -66,9 +67,6 @@ type Options = {
 
 const FREE_ACCOUNT = 'remove streams or lower their limits, or ask the operator for higher limits'
 
-/** JetStream not enabled for account */
-const WITHOUT_JETSTREAM = 10039
-
 /** Checks the streams of the account or, in a system account, which has none, the servers. */
 export async function lint(
   api: JetStreamApi,
@@ -80,7 +78,8 @@ export async function lint(
   try {
     return await lintStreams(api, {...options, checks})
   } catch (error) {
-    const isWithoutStreams = error instanceof ApiError && error.errCode === WITHOUT_JETSTREAM
+    const isWithoutStreams =
+      error instanceof ApiError && error.errCode === ErrorCode.NotEnabledForAccount
     const allowsServers = options.stream === undefined && checks.length < options.checks.length
     if (!isWithoutStreams || !allowsServers) throw error
     return lintServers(await servers(), options).catch(() => Promise.reject(error))
