@@ -22,7 +22,8 @@
 //     shapes/          the JSON that each command prints
 //   commands         a link to the commands of the build that main.cjs belongs to, for oclif's tools
 //   THIRD-PARTY.txt  the licences of the bundled packages
-//   bundled.json     their names and versions, for the bill of materials
+//   bundled.json     their names and versions, for the executable's bill of materials
+//   nats.cdx.json    the bill of materials of the npm package
 //
 // and writes man/, the man pages of that build.
 //
@@ -38,6 +39,8 @@ import {convertCached} from './cache.mjs'
 import {describeCommands} from './describe.mjs'
 import {findBundledPackages, renderLicences} from './licences.mjs'
 import {writeManPages} from './man.mjs'
+import {checkOclifUse} from './oclif-use.mjs'
+import {renderSbom} from './sbom.mjs'
 import {checkAllRulesMatched} from './slim.mjs'
 
 const root = join(import.meta.dirname, '..')
@@ -61,6 +64,7 @@ const ID_PLACEHOLDER = '0'.repeat(16)
 
 /** Writes everything except main.cjs to the staging folder. */
 async function stage() {
+  checkOclifUse(join(root, 'src'))
   const help = await bundleAlone('help/help')
   const stdout = await bundleAlone('lib/core/output/stdout')
   const split = await build({
@@ -151,9 +155,10 @@ async function install({id, main, packages}) {
   })
   await put('THIRD-PARTY.txt', renderLicences(packages))
   await put('bundled.json', JSON.stringify(packages, ['name', 'version', 'license']))
+  await put('nats.cdx.json', renderSbom({version, bundledPackages: packages}))
 
   // npm reads this file and publishes only the current build.
-  await put('.npmignore', `/*\n!/main.cjs\n!/THIRD-PARTY.txt\n!/${id}\n`)
+  await put('.npmignore', `/*\n!/main.cjs\n!/THIRD-PARTY.txt\n!/nats.cdx.json\n!/${id}\n`)
   await put('main.cjs', main)
   await link(id)
 }

@@ -8,8 +8,8 @@ const root = join(import.meta.dirname, '..')
 
 /**
  * Creates the npm package of the current build. Its package.json has no scripts, because npm warns
- * about them, and lists the man pages, because npm links only listed ones. In a release, it
- * has the address of the repository.
+ * about them, and no dependencies, because they are bundled. It lists the man pages, because npm
+ * links only listed ones. In a release, it has the address of the repository.
  *
  * @param {string} destination the folder for the package
  * @returns {{name: string, filename: string, files: {path: string}[]}} npm's description of it
@@ -19,7 +19,9 @@ export function packNpm(destination) {
   try {
     const {files} = pack(['--dry-run', '--ignore-scripts'], root)
     for (const {path} of files) cpSync(join(root, path), join(folder, path))
-    const {scripts, ...published} = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
+    const {scripts, dependencies, ...published} = JSON.parse(
+      readFileSync(join(root, 'package.json'), 'utf8'),
+    )
     const man = files.map(({path}) => path).filter((path) => path.startsWith('man/'))
     const manifest = {...published, repository: readAddress(), man}
     writeFileSync(join(folder, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`)

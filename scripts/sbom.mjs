@@ -1,7 +1,7 @@
 /**
  * Renders the software bill of materials in the CycloneDX format, because scanners see no
  * dependencies in a bundle. The libraries inside Bun are not listed: its packages do not state
- * their versions.
+ * their versions. The npm package has neither a `bunVersion` nor a `date`.
  */
 export function renderSbom({version, date, bundledPackages, bunVersion}) {
   const runtime = {
@@ -13,14 +13,14 @@ export function renderSbom({version, date, bundledPackages, bunVersion}) {
   const libraries = new Map(
     bundledPackages.map(describePackage).map((library) => [library.purl, library]),
   )
-  const components = [runtime, ...libraries.values()]
+  const components = [...(bunVersion ? [runtime] : []), ...libraries.values()]
 
   const sbom = {
     bomFormat: 'CycloneDX',
     specVersion: '1.5',
     version: 1,
     metadata: {
-      timestamp: date.toISOString(),
+      timestamp: date?.toISOString(),
       component: {
         type: 'application',
         'bom-ref': 'nats',

@@ -50,11 +50,7 @@ try {
   mkdirSync(project)
   writeFileSync(join(project, 'package.json'), '{}')
   install(project, address)
-  assert.deepEqual(readdirSync(join(project, 'node_modules')), [
-    '.bin',
-    '.package-lock.json',
-    name.split('/')[0],
-  ])
+  assert.ok(!readdirSync(join(project, 'node_modules')).includes('esbuild'))
   tryProgram(join(project, 'node_modules', '.bin', 'nats'))
 
   install(clone, '--global', '--prefix', prefix, '.')

@@ -21,6 +21,26 @@ import {startServer} from './support/servers/server.ts'
 
 const execute = promisify(execFile)
 
+const ORDINARY_COMMAND = `
+import {NatsCommand} from '../lib/core/command.ts'
+import {examples, Flags} from '../lib/core/flags/flags.ts'
+
+export default class Ordinary extends NatsCommand {
+  readonly impact = 'reads'
+  static override summary = 'Use oclif'
+  static override examples = examples('')
+  static override flags = {
+    old: Flags.boolean({summary: 'Old', deprecated: {to: 'new'}}),
+    new: Flags.boolean({summary: 'New', aliases: ['former'], deprecateAliases: true}),
+    fail: Flags.boolean({summary: 'Fail'}),
+  }
+
+  async run() {
+    const {flags} = await this.parse(Ordinary)
+    if (flags.fail) this.error('it failed', {exit: 7, suggestions: ['try again']})
+  }
+}`
+
 /** A copy of the project that can be changed and rebuilt. */
 function project() {
   const root = copyProject()
@@ -103,6 +123,7 @@ describe('a build', {timeout: 900_000}, () => {
         'bin/nats.js',
         'bin/package.json',
         'dist/THIRD-PARTY.txt',
+        'dist/nats.cdx.json',
         `dist/${current}`,
         'dist/main.cjs',
         'package.json',
@@ -112,6 +133,32 @@ describe('a build', {timeout: 900_000}, () => {
     // Unchanged sources create the same build.
     await build()
     expect(builds()).toEqual([current])
+  })
+
+  test('supports deprecated flags and this.error of oclif', async () => {
+    const {build, root, bin} = project()
+    writeFileSync(join(root, 'src/commands/ordinary.ts'), ORDINARY_COMMAND)
+    await build()
+
+    await nats.fails('ordinary --old', 0, '--old is deprecated: use --new', {bin})
+    await nats.fails('ordinary --former', 0, '--former is deprecated: use --new', {bin})
+    expect(await nats('ordinary --new', {bin})).toMatchObject({stderr: '', code: 0})
+    expect(await nats('ordinary --fail --json', {bin})).toMatchObject({
+      stdout: '',
+      stderr: expect.stringMatching(/^nats: error: it failed\n.*try again\n$/),
+      code: 7,
+    })
+  })
+
+  test.each([
+    ['Flags.file({exists: true})', 'os/files.ts'],
+    ['Flags.url()', 'Flags.custom'],
+    ["this.logToStderr('text')", 'this.notice'],
+    ['this.config.configDir', 'configFolder()'],
+  ])('names the alternative to %s', async (code, alternative) => {
+    const {build, root} = project()
+    writeFileSync(join(root, 'src/commands/ordinary.ts'), code)
+    await expect(build()).rejects.toThrow(alternative)
   })
 
   test('that fails keeps the previous one', async () => {

@@ -121,6 +121,7 @@ describe('installed from the packed tarball', () => {
         'bin/nats.js',
         'dist/main.cjs',
         'dist/THIRD-PARTY.txt',
+        'dist/nats.cdx.json',
       ]),
     )
     expect(files.filter((path) => /^(src|test|scripts|node_modules)\//.test(path))).toEqual([])

@@ -55,3 +55,14 @@ jobs:
           node-version: "24.24.0"
       - run: npm ci && npm run install:executable -- --dir "$RUNNER_TEMP/bin"
       - run: NATS_PROGRAM="$RUNNER_TEMP/bin/nats" npm test -- test/sessions
+
+  # Known vulnerabilities in the bundled packages.
+  audit:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 5
+    steps:
+      - uses: actions/checkout@v4.2.2
+      - uses: actions/setup-node@v4.4.0
+        with:
+          node-version: "24.24.0"
+      - run: npm audit --omit=dev

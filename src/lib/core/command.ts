@@ -43,6 +43,7 @@ import type {AskedAs, ServerSource, Servers} from './system-api/servers.ts'
 
 // biome-ignore lint/suspicious/noExplicitAny: oclif's own signatures use it
 type Loose = any
+type ErrorOptions<Code> = {exit?: Code; suggestions?: string[]}
 export type GlobalFlags = Partial<Interfaces.InferredFlags<typeof globalFlags>>
 
 /** Information about the program for commands such as `cheat`. */
@@ -354,6 +355,19 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
   override warn(text: string): string {
     writeWarning(text)
     return text
+  }
+
+  /**
+   * oclif's way to throw a CliError. The exit code is 1 by default, because 2 is for usage errors.
+   * With `exit: false` it only warns.
+   */
+  override error(input: string | Error, options: ErrorOptions<false> & {exit: false}): void
+  override error(input: string | Error, options?: ErrorOptions<number>): never
+  override error(input: string | Error, options: ErrorOptions<number | false> = {}): void {
+    const {message, hint, exitCode} = describeError(input)
+    const {exit = exitCode, suggestions} = options
+    if (exit === false) this.warn(message)
+    else throw new CliError(message, {exitCode: exit, hint: suggestions?.join('; ') ?? hint})
   }
 }
 

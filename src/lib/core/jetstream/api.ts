@@ -303,8 +303,9 @@ export class ApiError extends CliError {
 
 function chooseExitCode(code: number, errCode: number): number {
   if (CONFLICTS.has(errCode)) return ExitCode.Conflict
-  if (errCode === ErrorCode.NotEnabledForAccount || errCode === ErrorCode.NotEnabled)
+  if (errCode === ErrorCode.NotEnabledForAccount || errCode === ErrorCode.NotEnabled) {
     return ExitCode.NoResponders
+  }
   if (code === 404 || MISSING.has(errCode)) return ExitCode.NotFound
   if (code === 401 || code === 403) return ExitCode.Auth
   if (code === 408) return ExitCode.Timeout

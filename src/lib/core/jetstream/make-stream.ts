@@ -82,8 +82,9 @@ export async function createStream(
   const create = (whole: StreamConfig): Promise<Json> =>
     sendNewStream(api, whole, announcement).catch(async (error) => {
       if (!(error instanceof ApiError)) throw error
-      if (needsWindow && error.errCode === ErrorCode.StreamNameExist)
+      if (needsWindow && error.errCode === ErrorCode.StreamNameExist) {
         return sameExceptWindow(api, whole, error)
+      }
 
       const window = needsWindow ? longestWindow(error) : undefined
       if (window !== undefined && window !== whole.duplicate_window) {

@@ -122,8 +122,9 @@ export async function removeObject(
   try {
     if (!meta.deleted) marker = await mark()
   } catch (error) {
-    if (!(error instanceof ApiError) || error.errCode !== ErrorCode.StreamStoreFailed || !chunks)
+    if (!(error instanceof ApiError) || error.errCode !== ErrorCode.StreamStoreFailed || !chunks) {
       throw error
+    }
     // A full bucket only accepts the marker after the chunks are removed.
     await purge()
     return mark()

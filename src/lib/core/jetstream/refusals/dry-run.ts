@@ -187,11 +187,12 @@ export class DryRun {
     checkRules(STREAM_RULES, config, this.version)
     const server = this.api.isForeign ? undefined : this.api.connection.info
     if (!server?.jetstream || !exceeds(config.num_replicas, before?.num_replicas || 1)) return
-    if (!server.cluster)
+    if (!server.cluster) {
       throw toRefusal(
         ErrorCode.StreamReplicasNotSupported,
         'replicas > 1 not supported in non-clustered mode',
       )
+    }
 
     // Only the system account can count the servers.
     const announced = server.connect_urls?.length

@@ -14,8 +14,9 @@ import {toRefusal} from './refusal.ts'
  */
 export function checkWritable(config: StreamConfig, {isRollup = false} = {}): void {
   if (config.sealed) throw toRefusal(ErrorCode.StreamSealed, 'invalid operation on sealed stream')
-  if (isRollup && !config.allow_rollup_hdrs)
+  if (isRollup && !config.allow_rollup_hdrs) {
     throw toRefusal(ErrorCode.StreamRollupFailed, 'rollup not permitted')
+  }
 }
 
 /** The bytes that a stream can still store before it or its account refuses messages. */

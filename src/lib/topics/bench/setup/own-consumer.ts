@@ -83,8 +83,9 @@ async function createUnused(
       return name
     } catch (error) {
       // Another benchmark created it in the meantime.
-      if (!(error instanceof ApiError) || error.errCode !== ErrorCode.ConsumerAlreadyExists)
+      if (!(error instanceof ApiError) || error.errCode !== ErrorCode.ConsumerAlreadyExists) {
         throw error
+      }
     }
   }
 }
@@ -119,8 +120,9 @@ export async function createConsumer(
   try {
     await request(config)
   } catch (error) {
-    if (!(error instanceof ApiError) || error.errCode !== ErrorCode.ConsumerMaxPendingAckExcess)
+    if (!(error instanceof ApiError) || error.errCode !== ErrorCode.ConsumerMaxPendingAckExcess) {
       throw error
+    }
     // Without the field the server uses the limit of the stream or account.
     const {max_ack_pending: _, ...limited} = config
     await request(limited)
