@@ -3,6 +3,7 @@ import {availableParallelism} from 'node:os'
 import {configDefaults, defineConfig} from 'vitest/config'
 import {BaseSequencer, type TestSpecification} from 'vitest/node'
 import {setEnvironment} from './test/support/environment.ts'
+import {listOtherFolders, QUICK_FOLDERS} from './test/support/left-out.ts'
 
 setEnvironment()
 
@@ -13,7 +14,7 @@ const {version} = JSON.parse(readFileSync('package.json', 'utf8'))
  * the main path with real servers.
  */
 const WINDOWS = {
-  include: ['test/lib/**/*.test.ts', 'test/{argv,smoke,systems,windows}.test.ts'],
+  include: ['test/lib/**/*.test.ts', 'test/{argv,packaging/smoke,systems,windows}.test.ts'],
   exclude: [
     'test/lib/core/os/{files,make-folder,whole-file}.test.ts',
     'test/lib/topics/bench/report/files.test.ts',
@@ -27,36 +28,20 @@ const WINDOWS = {
 /** What Node loads, which other programs do not have. */
 const NODE_ONLY = ['test/{startup,loader}.test.ts']
 
-/**
- * Tests that try all commands or large generated inputs, build the package, or make servers fail
- * under load. They run with TESTS=all, as in `.ci/run`, and when they are named.
- */
-const LARGE = [
-  'test/{build,shapes,smoke,values}.test.ts',
-  'test/{conservation,examples,hostile,scenarios}/*.test.ts',
-  'test/commands/{decode-limits,events-system,incomplete}.test.ts',
-  'test/commands/{publish-faults,publish-frozen,subscribe-stream-faults}.test.ts',
-  'test/commands/bench/{agent,calibration,faults,js-pubsub,read-faults,sums}.test.ts',
-  'test/commands/hints/offline.test.ts',
-  'test/commands/kv/{bulk,failover,leader}.test.ts',
-  'test/commands/object/cluster.test.ts',
-  'test/commands/server/{check/cluster,check/moves,doctor-failures,evacuate,install}.test.ts',
-  'test/commands/stream/{faults,large,replaced,restore-broken}.test.ts',
-  'test/connection/{generations,slow-link,slow-routes}.test.ts',
-  'test/histories/replicas.test.ts',
-  'test/lib/core/codecs/avro-properties.test.ts',
-  'test/lib/topics/apply/{loss,random,roundtrip}.test.ts',
-  'test/sessions/{decode,many}-cluster.md',
-]
+/** `all`, `rest` for what `npm test` leaves out, or nothing. Tests that are named always run. */
+const {TESTS, NATS_PROGRAM} = process.env
 const hasFilter = process.argv.slice(3).some((word) => !word.startsWith('-'))
-const runsLarge = process.env.TESTS === 'all' || hasFilter
+const isQuick = !TESTS && !hasFilter
+
+const QUICK = ['test/*.test.ts', `test/{${QUICK_FOLDERS}}/**/*.test.ts`, 'test/sessions/*.md']
+const REST = [`test/{${listOtherFolders()}}/**/*.test.ts`]
 
 const {include, exclude} =
   process.platform === 'win32'
     ? WINDOWS
     : {
-        include: ['test/**/*.test.ts', 'test/sessions/*.md'],
-        exclude: [...(process.env.NATS_PROGRAM ? NODE_ONLY : []), ...(runsLarge ? [] : LARGE)],
+        include: [...(TESTS === 'rest' ? [] : QUICK), ...(isQuick ? [] : REST)],
+        exclude: NATS_PROGRAM ? NODE_ONLY : [],
       }
 
 /**
@@ -86,7 +71,12 @@ export default defineConfig({
   test: {
     include,
     exclude: [...configDefaults.exclude, ...exclude],
-    globalSetup: 'test/support/global-setup.ts',
+    globalSetup: [
+      ...(isQuick ? ['test/support/left-out.ts'] : []),
+      'test/support/servers/global-setup.ts',
+      'test/support/global-setup.ts',
+    ],
+    runner: 'test/support/runner.ts',
     setupFiles: 'test/support/setup.ts',
     // A limit only ends what would never end: a busy machine takes ten times as long as a quiet
     // one.

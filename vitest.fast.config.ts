@@ -6,7 +6,7 @@ import config from './vitest.config.ts'
 const SUPPORT = join('test', 'support')
 
 /**
- * Whether a file, or a module of test/support that it uses, imports the one that starts servers.
+ * Whether a file, or a module of test/support that it uses, imports the one that finds servers.
  */
 function needsServer(file: string): boolean {
   const text = readFileSync(file, 'utf8')
@@ -16,7 +16,7 @@ function needsServer(file: string): boolean {
 
   return imported.some(
     (path) =>
-      path === join(SUPPORT, 'servers', 'server.ts') ||
+      path === join(SUPPORT, 'servers', 'versions.ts') ||
       (path.startsWith(SUPPORT) && needsServer(path)),
   )
 }
@@ -30,6 +30,6 @@ const toPattern = (file: string) => file.replaceAll(sep, '/')
 
 /** Only the unit tests that need no server. */
 export default mergeConfig(
-  {...config, test: {...config.test, include: []}},
+  {...config, test: {...config.test, include: [], globalSetup: 'test/support/global-setup.ts'}},
   defineConfig({test: {include: units.filter((file) => !needsServer(file)).map(toPattern)}}),
 )

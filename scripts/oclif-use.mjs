@@ -20,7 +20,7 @@ const IN_COMMANDS = [
   [/\bthis\.jsonEnabled\b|\benableJsonFlag\b/, 'this.jsonOutput; every command has --json'],
   [/\bthis\.exit\b/, 'throw new Exit(code)'],
   [
-    /\bthis\.config\b(?!\.(bin|name|version)\b)[.\w]*/,
+    /\bthis\.config\.(?!(bin|name|version)\b)\w+/,
     'lib/core/os/platform.ts, which has configFolder() and ownCache()',
   ],
   [/\boverride (async )?(init|catch|finally)\b/, 'run'],

@@ -43,7 +43,7 @@ test('the recipes of docs/guides/cookbook.md work in their order', async () => {
     home,
     cwd: home,
     env: {
-      NATS_SERVER_BIN: (await installedServer('newest'))!,
+      NATS_SERVER_BIN: installedServer('newest'),
       PATH: `${dirname(process.execPath)}:${process.env.PATH}`,
     },
   })

@@ -4,17 +4,17 @@ import {join} from 'node:path'
 import {promisify} from 'node:util'
 import {expect, test} from 'vitest'
 import {listExamples, listedCommands, ROOT} from './support/program/build.ts'
-import {findProgram} from './support/tools/packages.ts'
+import {findProgram} from './support/tools/programs.ts'
 
 const execute = promisify(execFile)
 const folder = join(ROOT, 'man')
 const pages = readdirSync(folder).sort()
 const paths = pages.map((page) => join(folder, page))
 
-const mandoc = await findProgram(['mandoc'])
-const man = await findProgram(['man'], ['man-db', 'groff-base'])
-const groff = await findProgram(['groff'], ['groff-base'])
-const missing = (name: string) => `no ${name} on this machine, and no root with apt to install it`
+const mandoc = findProgram('mandoc')
+const man = findProgram('man')
+const groff = findProgram('groff')
+const missing = (name: string) => `no ${name} on this machine`
 
 test('every listed command has a page', () => {
   const titles = listedCommands.map(({id}) => `nats-${id.replaceAll(':', '-')}.1`)

@@ -40,7 +40,7 @@ test('the blocks of the quick start can be pasted into a terminal, and print wha
       // Also applies to the shell that one of the blocks opens. The empty prompt keeps lines of
       // output whole.
       PROMPT_COMMAND: 'echo "exit code $?"; PS1=',
-      NATS_SERVER_BIN: (await installedServer('newest'))!,
+      NATS_SERVER_BIN: installedServer('newest'),
       PATH: [bin, dirname(process.execPath), process.env.PATH].join(delimiter),
     },
   })

@@ -9,7 +9,7 @@ const GNU_ONLY: [pattern: RegExp, instead: string][] = [
   [/\bstat -c/, 'ls -ld'],
   [/\bwc -[clw]\b(?![^|]*\| xargs)/, 'wc -l | xargs, because macOS pads the number'],
   [/\bod -/, 'hex, which the tests put on the PATH'],
-  [/\bscript -q\w/, 'wrapInTerminal'],
+  [/\bscript(', \['| )-q\w/, 'wrapInTerminal'],
   [/\b(readlink -f|date -d|grep -P|base64 -w|head -n -|xargs -[rd]|mktemp -p|truncate -s)/, 'perl'],
   [/\| (tac|sha256sum|md5sum)\b|(?<![-\w] ?)\btimeout \d+ \w/, 'perl'],
   [/\bmapfile\b|\bwait -n|\bdeclare -A/, 'what bash 3.2 has'],

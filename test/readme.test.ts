@@ -36,7 +36,7 @@ test('the session in the README shows the real output', async () => {
   const {nats} = await startServer({jetstream: true})
   const cwd = temporaryFolder()
   const env = {
-    NATS_SERVER_BIN: (await installedServer('newest'))!,
+    NATS_SERVER_BIN: installedServer('newest'),
     PATH: [dirname(process.execPath), process.env.PATH].join(delimiter),
   }
   writeFileSync(

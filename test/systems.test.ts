@@ -76,7 +76,7 @@ describe('programs', () => {
   test('run with a server of their own, which leaves nothing behind', async () => {
     const folder = temporaryFolder()
     const env = {
-      NATS_SERVER_BIN: await installedServer('newest'),
+      NATS_SERVER_BIN: installedServer('newest'),
       TMPDIR: folder,
       TMP: folder,
       TEMP: folder,

@@ -69,3 +69,10 @@ test('an update keeps lines that match, and replaces what differs from run to ru
     '',
   ])
 })
+
+test('an update replaces measured durations, and keeps settings', () => {
+  expect(likeExpected([], ['161ms, 1.5µs, 1.02s', '2m0s, 30.00s, 5s'])).toEqual([
+    '<duration>, <duration>, <duration>',
+    '2m0s, 30.00s, 5s',
+  ])
+})

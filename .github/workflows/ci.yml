@@ -36,7 +36,7 @@ jobs:
       - uses: actions/cache@v4.2.3
         with:
           path: ~/.cache/nats
-          key: servers-${{ runner.os }}-${{ hashFiles('test/support/servers/versions.ts') }}
+          key: servers-${{ runner.os }}-${{ hashFiles('test/support/servers/obtain.ts') }}
       - if: runner.os != 'Windows'
         run: .ci/run
       # docs/contributing/development.md says which tests these are.

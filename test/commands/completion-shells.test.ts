@@ -3,9 +3,10 @@ import {join} from 'node:path'
 import {beforeAll, describe, expect, test} from 'vitest'
 import {temporaryFolder} from '../support/lifetime.ts'
 import {nats, startProgram} from '../support/run/cli.ts'
+import {wrapInTerminal} from '../support/run/terminal.ts'
 import {connectTo, until} from '../support/servers/client.ts'
 import {startServer} from '../support/servers/server.ts'
-import {findProgram} from '../support/tools/packages.ts'
+import {findProgram} from '../support/tools/programs.ts'
 
 // Types command lines with Tab into real shells, and checks the arguments that the program
 // receives.
@@ -75,34 +76,31 @@ beforeAll(async () => {
   }
 })
 
-describe.each(Object.keys(SHELLS))('%s', async (name) => {
-  const program = await findProgram([name])
+describe.each(Object.keys(SHELLS))('%s', (name) => {
+  const program = findProgram(name)
 
-  test.skipIf(!program)(
-    program ? 'completes' : `completes (no ${name} here, and no root with apt)`,
-    async () => {
-      const {start, begin} = SHELLS[name]!
-      const shell = startProgram('script', ['-qefc', `stty cols 200; exec ${start}`, '/dev/null'], {
-        ...options,
-        stdin: '',
-      })
-      await shell.waitForOutput()
-      shell.write(`${begin}; nats ready\r`)
-      await shell.waitFor('stdout', /<called><ready>/)
+  test.skipIf(!program)(program ? 'completes' : `completes (no ${name} here)`, async () => {
+    const {start, begin} = SHELLS[name]!
+    const shell = startProgram(...wrapInTerminal(`stty echo; exec ${start}`, {cols: 200}), {
+      ...options,
+      stdin: '',
+    })
+    await shell.waitForOutput()
+    shell.write(`${begin}; nats ready\r`)
+    await shell.waitFor('stdout', /<called><ready>/)
 
-      for (const [i, [typed, words]] of LINES.entries()) {
-        shell.write(`${typed.replaceAll('→', '\t')}\r`)
-        const calls = () => shell.stdout().match(/<called>.*>/g) ?? []
-        await shell.waitFor('stdout', () => calls().length > i + 1)
-        expect(calls().at(-1), typed).toBe(['called', ...words].map((word) => `<${word}>`).join(''))
-      }
+    for (const [i, [typed, words]] of LINES.entries()) {
+      shell.write(`${typed.replaceAll('→', '\t')}\r`)
+      const calls = () => shell.stdout().match(/<called>.*>/g) ?? []
+      await shell.waitFor('stdout', () => calls().length > i + 1)
+      expect(calls().at(-1), typed).toBe(['called', ...words].map((word) => `<${word}>`).join(''))
+    }
 
-      if (name !== 'bash') {
-        shell.write('nats con\t')
-        await shell.waitFor('stdout', /Manage consumers/)
-      }
+    if (name !== 'bash') {
+      shell.write('nats con\t')
+      await shell.waitFor('stdout', /Manage consumers/)
+    }
 
-      shell.kill()
-    },
-  )
+    shell.kill()
+  })
 })

@@ -58,3 +58,21 @@ test('a restore waits until our server knows where to send the archive', async (
   const {message} = await client.api('STREAM.MSG.GET.T', {seq: 1})
   expect(message.data).toBe(bodies[0]!.toString('base64'))
 })
+
+test.each([
+  ['kv add K1 --tags 0', 'kv put K1 key value', 'kv get K1 key'],
+  ['kv add K3 --replicas 3', 'kv create K3 key value', 'kv get K3 key'],
+  ['stream add J1 --subjects j1 --tag 0 --defaults', 'pub -J j1 text'],
+  ['stream add J2 --subjects j2 --tag 0 --defaults', 'pub -J j2 text --count 5'],
+  ['stream add N --subjects n --tag 0 --allow-counter --defaults', 'counter increment n 1'],
+  ['object add O --tags 0', 'object put O --name a'],
+  ['consumer add S C --pull --defaults', 'consumer next S C'],
+])('%s && %s', async (...lines) => {
+  for (const {code, stderr} of await nats.each(lines, {stdin: 'text'})) expect(code, stderr).toBe(0)
+})
+
+test('every server reaches a stream that a test has created', async () => {
+  const other = await connectTo(servers[2]!.url)
+  await client.createStream('REACHED', {placement})
+  expect((await other.nc.request('reached.a')).json()).toMatchObject({seq: 1})
+})

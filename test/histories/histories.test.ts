@@ -14,7 +14,7 @@ import {countMissed, findObstacle, hasExhausted, listReasons, looksLikeLoss} fro
 // HISTORIES is their number for each version, and HISTORY_SEED the first seed. HISTORY_LOG names a
 // file that gets a line of JSON for each history.
 const {TESTS, HISTORIES, HISTORY_SEED, HISTORY_LOG} = process.env
-const COUNT = Number(HISTORIES ?? (TESTS === 'all' ? 200 : 40))
+const COUNT = Number(HISTORIES ?? (TESTS ? 200 : 40))
 const FIRST_SEED = Number(HISTORY_SEED ?? 1)
 /** This many histories share a server, and one run of each command that looks at all streams. */
 const BATCH = 100

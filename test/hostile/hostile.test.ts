@@ -1,8 +1,7 @@
-import {homedir} from 'node:os'
-import {join} from 'node:path'
 import {expect, test} from 'vitest'
 import {type Command, commands} from '../support/program/build.ts'
 import {nats} from '../support/run/cli.ts'
+import {installedServer} from '../support/servers/versions.ts'
 import {type Case, COMMANDS} from './cases.ts'
 import {evilHome} from './home.ts'
 import {startServers} from './servers.ts'
@@ -26,7 +25,7 @@ async function shown(args: string[], {keys = [], env = {}, timeout}: Case): Prom
     env: {
       NATS_URL: url,
       NO_COLOR: '1',
-      NATS_SERVER_CACHE: join(homedir(), '.cache/nats/server'),
+      NATS_SERVER_BIN: installedServer('newest'),
       ...env,
     },
     home,

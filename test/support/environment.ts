@@ -1,7 +1,7 @@
 // What the tests depend on besides the code. Workers, servers and commands inherit it.
 
 /** Variables that would change what the program or a server does. */
-const REMOVED = /^(NATS_(?!PROGRAM$|SERVER_CACHE$|SERVER_RELEASES$)|LC_|LANG|GO(MEMLIMIT|GC)$)/
+const REMOVED = /^(NATS_(?!PROGRAM$|SERVER_(BIN|CACHE|RELEASES)$)|LC_|LANG|GO(MEMLIMIT|GC)$)/
 
 export function setEnvironment(): void {
   for (const name of Object.keys(process.env)) if (REMOVED.test(name)) delete process.env[name]

@@ -2,10 +2,8 @@ import {existsSync, mkdtempSync, rmSync, statfsSync} from 'node:fs'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 import type {TestProject} from 'vitest/node'
-import {debianSource} from '../../src/lib/topics/server-run/apt.ts'
-import {installServer} from '../../src/lib/topics/server-run/install.ts'
 import {guard} from '../../src/lib/topics/server-run/processes.ts'
-import {installedServer, SERVERS, type ServerVersion} from './servers/versions.ts'
+import {hidePlugins} from './tools/programs.ts'
 
 declare module 'vitest' {
   export interface ProvidedContext {
@@ -26,23 +24,16 @@ function temporaryBase(): string {
   return bavail * bsize >= MEMORY_NEEDED ? MEMORY : tmpdir()
 }
 
-/** Installs the servers that the tests need. */
-export default async function setup({provide, config}: TestProject): Promise<() => void> {
+export default function setup({provide, config}: TestProject): () => void {
   const folder = mkdtempSync(join(temporaryBase(), 'nats-test-'))
   const watch = guard({folder})
   provide('folder', folder)
   provide('update', config.snapshotOptions.updateSnapshot === 'all')
-  await Promise.all(Object.keys(SERVERS).map((version) => install(version as ServerVersion)))
+  // Links need a privilege on Windows, where no test lists the plugins.
+  if (process.platform !== 'win32') hidePlugins(folder)
+
   return () => {
     rmSync(folder, {recursive: true, force: true, maxRetries: 3})
     watch.release()
   }
-}
-
-async function install(version: ServerVersion): Promise<void> {
-  if (await installedServer(version)) return
-  const {suite, release} = SERVERS[version]
-  const wanted = (await debianSource()) ? {suite} : {version: release}
-  const {version: installed} = await installServer({...wanted, timeout: 100_000})
-  console.error(`Installed nats-server ${installed} for the tests`)
 }

@@ -165,7 +165,7 @@ test('the commands in docs/guides/auth.md work when they are pasted at once', as
   const guide = readFileSync(join(ROOT, 'docs', 'guides', 'auth.md'), 'utf8')
   const [lines] = readCodeBlocks(guide.slice(guide.indexOf('## Auth callout')))
   const pasted = lines!.join('\n').replaceAll('4333', String(port))
-  const env = {NATS_SERVER_BIN: (await installedServer('newest'))!}
+  const env = {NATS_SERVER_BIN: installedServer('newest')}
 
   const script = `set -e\ntrap 'kill $(jobs -p); wait' EXIT\n${pasted}\necho finished\nread -r`
   const shell = nats.startShell(script, {...options, env, stdin: ''})

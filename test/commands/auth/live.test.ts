@@ -2,13 +2,13 @@ import {cpSync, readFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {credsAuthenticator} from '@nats-io/transport-node'
 import {beforeAll, describe, expect, test} from 'vitest'
-import {cacheFolder} from '../../../src/lib/topics/server-run/find.ts'
 import {type AuthFixture, createAuthFixture} from '../../support/fixtures/auth-examples.ts'
 import {place} from '../../support/fixtures/auth-store.ts'
 import {temporaryFolder} from '../../support/lifetime.ts'
 import {nats} from '../../support/run/cli.ts'
 import {connectTo, until} from '../../support/servers/client.ts'
 import {freePorts, startServer} from '../../support/servers/server.ts'
+import {installedServer} from '../../support/servers/versions.ts'
 
 /**
  * A server of the newest version. A test changes only accounts and settings that later tests do not
@@ -145,7 +145,7 @@ describe('account push', () => {
     const {home, run, codes} = shared
     const running = nats.start('server run --operator ACME --cluster 3 --port 0', {
       home,
-      env: {NATS_SERVER_CACHE: cacheFolder()},
+      env: {NATS_SERVER_BIN: installedServer('newest')},
     })
     await running.waitFor('stdout', /nats:\/\/.*\n/)
 

@@ -1,4 +1,4 @@
-import {type KV, Kvm} from '@nats-io/kv'
+import {Kvm} from '@nats-io/kv'
 import {beforeAll, expect, test} from 'vitest'
 import {type Client, connectTo, until} from '../../support/servers/client.ts'
 import {startCluster, type TestCluster} from '../../support/servers/server.ts'
@@ -14,14 +14,8 @@ beforeAll(async () => {
 })
 
 /** Creates a bucket with three replicas as soon as all servers of the cluster are back. */
-async function create(bucket: string, history: number): Promise<KV> {
-  let kv: KV | undefined
-  await until(async () => {
-    kv = await kvm.create(bucket, {replicas: 3, history}).catch(() => undefined)
-    return kv !== undefined
-  })
-  return kv!
-}
+const create = (bucket: string, history: number) =>
+  client.create(`KV_${bucket}`, () => kvm.create(bucket, {replicas: 3, history}))
 
 const leaderOf = async (bucket: string): Promise<string | undefined> =>
   (await client.api(`STREAM.INFO.KV_${bucket}`).catch(() => undefined))?.cluster?.leader

@@ -22,12 +22,8 @@ const cwd = temporaryFolder()
 const CHUNKS = 64
 const data = randomBytes(8 * MB)
 writeFileSync(join(cwd, 'big'), data)
-/**
- * Creates a bucket with three replicas. It retries, because a restarted server is not available for
- * them at once.
- */
 const create = (bucket: string) =>
-  until(() => objects.create(bucket, {replicas: 3}).then(Boolean, () => false))
+  objects.client.create(`OBJ_${bucket}`, () => objects.create(bucket, {replicas: 3}))
 await create('R3')
 
 /** Waits until an upload that is not in `before` has more than 20 stored chunks. */

@@ -5,7 +5,7 @@ import {temporaryFolder} from '../../support/lifetime.ts'
 import {nats} from '../../support/run/cli.ts'
 import {installedServer} from '../../support/servers/versions.ts'
 
-const env = {NATS_SERVER_BIN: (await installedServer('newest'))!}
+const env = {NATS_SERVER_BIN: installedServer('newest')}
 const NATS = `"${process.execPath}" "${process.cwd()}/bin/nats.js"`
 
 const FILE = `

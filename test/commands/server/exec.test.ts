@@ -6,7 +6,7 @@ import {temporaryFolder} from '../../support/lifetime.ts'
 import {nats} from '../../support/run/cli.ts'
 import {installedServer} from '../../support/servers/versions.ts'
 
-const env = {NATS_SERVER_BIN: (await installedServer('newest'))!}
+const env = {NATS_SERVER_BIN: installedServer('newest')}
 
 const exec = (...command: string[]) => ['server', 'exec', '--', ...command]
 const NATS = `"${process.execPath}" "${process.cwd()}/bin/nats.js"`
@@ -225,7 +225,7 @@ describe('inside', () => {
       `${other} --token any stream ls --names`,
       'nats server ping',
     ]
-    const binary = ['--binary', (await installedServer(version))!]
+    const binary = ['--binary', installedServer(version)]
     const {stdout, code} = await runInside(lines, [...binary, ...flags])
     expect(stdout.match(/^\w+$/gm)?.filter((name) => ADD.includes(` ${name} `))).toHaveLength(2)
     expect(code).toBe(0)

@@ -8,12 +8,9 @@ import {certificateAuthority} from '../../support/fixtures/certs.ts'
 import {temporaryFolder} from '../../support/lifetime.ts'
 import {nats} from '../../support/run/cli.ts'
 import {testRefusals} from '../../support/run/refusals.ts'
-import {installedServer, type ServerVersion} from '../../support/servers/versions.ts'
+import {installedServer} from '../../support/servers/versions.ts'
 
-const SERVERS = await Promise.all(
-  (['2.9', '2.10', 'newest'] satisfies ServerVersion[]).map(installedServer),
-)
-const env = {NATS_SERVER_BIN: SERVERS[2]!}
+const env = {NATS_SERVER_BIN: installedServer('newest')}
 
 const isFree = (port: number) =>
   new Promise<boolean>((resolve) => {
@@ -51,7 +48,7 @@ async function started(template: string, ...flags: string[]) {
 
   const configs = readdirSync(cwd).filter((file) => file.endsWith('.conf'))
   // The newest server validates them when it starts below.
-  for (const server of SERVERS.slice(0, 2)) {
+  for (const server of [installedServer('2.9'), installedServer('2.10')]) {
     for (const config of configs) {
       const {stderr, status} = spawnSync(server!, ['-t', '-c', config], {cwd, encoding: 'utf8'})
       expect({stderr, status}).toEqual({stderr: expect.stringContaining('is valid'), status: 0})

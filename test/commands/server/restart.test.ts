@@ -5,7 +5,7 @@ import {temporaryFolder} from '../../support/lifetime.ts'
 import {nats} from '../../support/run/cli.ts'
 import {installedServer} from '../../support/servers/versions.ts'
 
-const binary = (await installedServer('newest'))!
+const binary = installedServer('newest')
 const WAIT = {timeout: 30_000}
 
 type Server = {name: string; url: string; http_url: string; pid: number}

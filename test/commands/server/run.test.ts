@@ -9,7 +9,7 @@ import {nats, type Options} from '../../support/run/cli.ts'
 import {freePorts, startServer} from '../../support/servers/server.ts'
 import {installedServer} from '../../support/servers/versions.ts'
 
-const env = {NATS_SERVER_BIN: (await installedServer('newest'))!}
+const env = {NATS_SERVER_BIN: installedServer('newest')}
 
 const URL_LINE = /^(nats:\/\/127\.0\.0\.1:\d+)\n$/
 

@@ -15,7 +15,7 @@ const SHAPES: {[name: string]: (seq: number) => boolean} = {
   'one message': (seq) => seq === 1,
   'gaps at both ends and in the middle': (seq) => [2, 6, 7, 9].includes(seq),
 }
-for (const seed of process.env.TESTS === 'all' ? [1, 2] : []) {
+for (const seed of process.env.TESTS ? [1, 2] : []) {
   const {below} = generator(seed * 7919)
   const kept = Array.from({length: LENGTH}, () => below(2) === 0)
   SHAPES[`seed ${seed}`] = (seq) => kept[seq - 1]!

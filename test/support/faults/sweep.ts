@@ -19,8 +19,7 @@ const IS_ALL = FAULTS === 'all'
 const DAY_MS = 86_400_000
 
 /** The sample of each scenario and server: single faults, first ones of pairs, and second ones. */
-const SAMPLE =
-  TESTS === 'all' ? {singles: 40, firsts: 6, seconds: 10} : {singles: 10, firsts: 3, seconds: 4}
+const SAMPLE = TESTS ? {singles: 40, firsts: 6, seconds: 10} : {singles: 10, firsts: 3, seconds: 4}
 /** The number of steps after a fault that count as its recovery. */
 const RECOVERY_STEPS = 14
 /** A scenario ends after this many wrong runs. */

@@ -17,6 +17,7 @@ import {UNKNOWN_HOST} from '../servers/nowhere.ts'
 import {packRelease, serveRelease} from '../servers/releases.ts'
 import {accountsConfig, createAccountPicker, startCluster, startServer} from '../servers/server.ts'
 import {SYSTEM, startSystem} from '../servers/system.ts'
+import {installedServer} from '../servers/versions.ts'
 
 // Runs every example of every --help, in a HOME with the files and contexts it mentions and an
 // account with traffic. Only the names of hosts are changed, so that none is looked up. The files
@@ -195,6 +196,7 @@ const environment = (home: string) => ({
   NATS_URL: undefined,
   PATH: `${join(home, 'bin')}:${process.env.PATH}`,
   NATS_SERVER_CACHE: cacheFolder(),
+  NATS_SERVER_BIN: installedServer('newest'),
   SECRET: 's3cret',
   EDITOR: 'true',
 })

@@ -29,7 +29,10 @@ const VARIABLES: [name: string, pattern: RegExp][] = [
   ['id', /\b[A-Za-z0-9]{22}\b/],
 ]
 
-/** Placeholders that are only inserted by hand, because most numbers must stay the same. */
+/** A duration that looks measured. Settings such as `2m0s` and `30.00s` must stay the same. */
+const MEASURED = /(?<![\w.])(?:\d+(?:\.\d+)?(?:ns|µs|ms)|\d+\.(?!0+s)\d+s)\b/
+
+/** Placeholders that match more than --update replaces, because most numbers must stay the same. */
 const WRITTEN: [name: string, pattern: RegExp][] = [
   ['duration', /(?:\d+(?:\.\d+)?(?:ns|µs|ms|s|m|h|d))+/],
   ['number', /-?\d[\d,.]*/],
@@ -136,5 +139,5 @@ function generalize(line: string): string {
   const isRow = line.startsWith('│')
   const replace = (text: string, [name, pattern]: [string, RegExp]) =>
     text.replace(new RegExp(pattern, 'g'), (found) => `<${name}>`.padEnd(isRow ? found.length : 0))
-  return VARIABLES.reduce(replace, line)
+  return replace(VARIABLES.reduce(replace, line), ['duration', MEASURED])
 }

@@ -1,5 +1,4 @@
 import {readdirSync, writeFileSync} from 'node:fs'
-import {tmpdir} from 'node:os'
 import {basename, join, resolve} from 'node:path'
 import {expect} from 'vitest'
 import {temporaryFolder, workerFolder} from '../lifetime.ts'
@@ -20,7 +19,7 @@ const TOOLS = {
 /** Another program to test, such as the executable. */
 const {NATS_PROGRAM} = process.env
 /** Shared by all tests, so that the program is not compiled again for each HOME. */
-const CODE_CACHE = join(tmpdir(), 'nats-test-code-cache')
+const CODE_CACHE = join(ROOT, '.cache', 'test-code')
 
 /** The words after `nats`: a command line with quotes, or a list. */
 export type Words = string | readonly string[]

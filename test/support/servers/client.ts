@@ -8,6 +8,10 @@ import {
   type RequestOptions,
 } from '@nats-io/transport-node'
 import {atEnd} from '../lifetime.ts'
+import {waitForRoutes} from './routes.ts'
+import {until} from './until.ts'
+
+export {until}
 
 export type ToPublish = {
   subject: string
@@ -38,7 +42,7 @@ export async function connectTo(url: string, options: ConnectionOptions = {}): P
     ...options,
   })
   atEnd(() => nc.close())
-  return new Client(nc)
+  return new Client(nc, {...login, ...options})
 }
 
 /** Waits until `start` calls its callback. */
@@ -57,9 +61,11 @@ const NOT_YET =
 
 export class Client {
   readonly nc: NatsConnection
+  private readonly login: ConnectionOptions
 
-  constructor(nc: NatsConnection) {
+  constructor(nc: NatsConnection, login: ConnectionOptions = {}) {
     this.nc = nc
+    this.login = login
   }
 
   /** Publishes a message and waits until the server has received it. */
@@ -94,33 +100,46 @@ export class Client {
    */
   // biome-ignore lint/suspicious/noExplicitAny: the answers are of many shapes
   readonly api = async (subject: string, payload?: object): Promise<any> => {
-    const body = payload ? JSON.stringify(payload) : ''
-    const send = (timeout: number) => this.nc.request(`$JS.API.${subject}`, body, {timeout})
+    const send = async (timeout: number) => {
+      const body = payload ? JSON.stringify(payload) : ''
+      const reply = await this.nc.request(`$JS.API.${subject}`, body, {timeout})
+      const answer = reply.json<{error?: {description: string}}>()
+      if (answer.error) throw new Error(`${subject}: ${answer.error.description}`)
+      return answer
+    }
 
-    // A cluster that has just started can lose the response about a new stream or consumer.
-    const reply = await (subject.includes('.CREATE.')
-      ? send(3000).catch(() => send(10_000))
-      : send(10_000))
-    const answer = reply.json<{error?: {description: string}}>()
-    if (answer.error) throw new Error(`${subject}: ${answer.error.description}`)
-    return answer
+    const stream = /\.CREATE\.([^.]+)/.exec(subject)?.[1]
+    return stream ? this.create(stream, () => send(3000)) : send(10_000)
   }
 
   /**
-   * Creates a stream. It tries again if servers have just started: replicas may not be possible
-   * yet, or the answer is lost.
+   * Creates a stream, a bucket or a consumer, and waits until every running server reaches it. It
+   * tries again if servers have just started: replicas may not be possible yet, or the response is
+   * lost. `api` and `createStream` use it.
+   *
+   * @param stream the stream that `send` creates, or adds a consumer to
    */
-  readonly createStream = async (name: string, config: object = {}): Promise<void> => {
-    const whole = {name, subjects: [`${name.toLowerCase()}.>`], ...config}
+  readonly create = async <T>(stream: string, send: () => Promise<T>): Promise<T> => {
+    let created: T | undefined
     await until(async () => {
       try {
-        await this.api(`STREAM.CREATE.${name}`, whole)
-        if (this.nc.info?.cluster) await until(() => this.isKnownToMetaLeader(name))
-        return true
+        created ??= await send()
+        return !this.nc.info?.cluster || (await this.isKnownToMetaLeader(stream))
       } catch (error) {
         if (!NOT_YET.test((error as Error).message)) throw error
         return false
       }
+    })
+
+    await waitForRoutes(this.nc, this.login)
+    return created!
+  }
+
+  readonly createStream = async (name: string, config: object = {}): Promise<void> => {
+    await this.api(`STREAM.CREATE.${name}`, {
+      name,
+      subjects: [`${name.toLowerCase()}.>`],
+      ...config,
     })
   }
 
@@ -251,17 +270,3 @@ export class Inbox {
 /** The lines `0`, `1`, … as stored by `storeNumbers`. */
 export const numbers = (count: number, from = 0) =>
   Array.from({length: count}, (_, i) => `${from + i}\n`).join('')
-
-/** Waits until `check` returns true. Slow checks, such as commands, run less often. */
-export async function until(
-  check: () => boolean | Promise<boolean>,
-  limit = 100_000,
-): Promise<void> {
-  for (const end = Date.now() + limit; ; ) {
-    const asked = performance.now()
-    if (await check()) return
-    if (Date.now() > end) throw new Error(`it did not happen within ${limit}ms`)
-    const pause = Math.min(500, Math.max(20, 3 * (performance.now() - asked)))
-    await new Promise((resolve) => setTimeout(resolve, pause))
-  }
-}

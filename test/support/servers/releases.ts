@@ -15,7 +15,7 @@ export type Release = {version: string; name: string; archive: Buffer; sums: str
 
 /** Packs an installed server as a release. */
 export async function packRelease(): Promise<Release> {
-  const binary = (await installedServer('newest'))!
+  const binary = installedServer('newest')
   const version = basename(dirname(binary))
   const name = `nats-server-v${version}-${system()}`
   const folder = temporaryFolder()

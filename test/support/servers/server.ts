@@ -8,6 +8,7 @@ import * as start from '../../../src/lib/topics/server-run/start.ts'
 import {atEnd, temporaryFolder} from '../lifetime.ts'
 import {type Nats, nats} from '../run/cli.ts'
 import {connectTo, until} from './client.ts'
+import {runningPorts} from './routes.ts'
 import {installedServer, type ServerVersion} from './versions.ts'
 
 /** Ports below the ephemeral range, a thousand for each worker. */
@@ -168,10 +169,7 @@ async function toStartOptions(
   options: TestServerOptions,
 ): Promise<start.ServerOptions & {name: string}> {
   const {version = 'newest', jetstream = false, http = false} = options
-  const binary = await installedServer(version)
-  if (!binary) {
-    throw new Error(`no nats-server ${version} is installed: vitest's global set-up does that`)
-  }
+  const binary = installedServer(version)
 
   // The name includes the process ID: clusters with equal names could join if one reuses a port of
   // the other.
@@ -196,7 +194,11 @@ async function toStartOptions(
 
 function controls(first: start.LocalServer, options: start.ServerOptions): TestServer {
   let server = first
-  const end = (signal?: 'SIGKILL') => server.stop(signal)
+  runningPorts.add(server.port)
+  const end = (signal?: 'SIGKILL') => {
+    runningPorts.delete(server.port)
+    return server.stop(signal)
+  }
   atEnd(() => end('SIGKILL'))
   return {
     name: options.name!,
@@ -220,15 +222,20 @@ function controls(first: start.LocalServer, options: start.ServerOptions): TestS
     stop: () => end(),
     kill: () => end('SIGKILL'),
     async freeze() {
+      runningPorts.delete(server.port)
       process.kill(server.pid, 'SIGSTOP')
       // On a busy machine, threads continue until one of them handles the signal.
       await until(() => isStopped(server.pid))
     },
-    thaw: () => void process.kill(server.pid, 'SIGCONT'),
+    thaw() {
+      process.kill(server.pid, 'SIGCONT')
+      runningPorts.add(server.port)
+    },
     async restart() {
       await end()
       const httpPort = server.httpUrl ? Number(new URL(server.httpUrl).port) : options.httpPort
       server = await start.startServer({...options, port: server.port, httpPort})
+      runningPorts.add(server.port)
     },
   }
 }

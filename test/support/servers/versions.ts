@@ -1,22 +1,15 @@
-import {basename, dirname} from 'node:path'
-import {compareVersions} from '../../../src/lib/core/base/versions.ts'
-import {findCached} from '../../../src/lib/topics/server-run/find.ts'
+import {inject} from 'vitest'
+import {skipCurrent} from '../runner.ts'
+import {NO_SERVER, type ServerVersion} from './obtain.ts'
+
+export {SERVERS, type ServerVersion} from './obtain.ts'
 
 /**
- * The server versions for tests: the series, the Debian suite that contains it, and a release for
- * machines without Debian packages. The newest is the default.
+ * The path of a server. If an older version is missing, the test is skipped. A hook or the top of a
+ * file then gets the newest server, and its tests are skipped.
  */
-export const SERVERS = {
-  '2.9': {series: '2.9', suite: 'bookworm', release: '2.9.25'},
-  '2.10': {series: '2.10', suite: 'trixie', release: '2.10.27'},
-  newest: {series: undefined, suite: 'sid', release: undefined},
-} as const
-
-export type ServerVersion = keyof typeof SERVERS
-
-/** The path of an installed server, or undefined before the global set-up has installed it. */
-export async function installedServer(version: ServerVersion): Promise<string | undefined> {
-  const path = await findCached(SERVERS[version].series)
-  const oldest = version === 'newest' ? '2.11' : version
-  return path && compareVersions(basename(dirname(path)), oldest) >= 0 ? path : undefined
+export function installedServer(version: ServerVersion): string {
+  const paths = inject('servers')
+  if (!paths[version]) skipCurrent(`${NO_SERVER} ${version}`)
+  return paths[version] ?? paths.newest
 }

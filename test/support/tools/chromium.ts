@@ -1,21 +1,14 @@
 import {type Browser, chromium} from 'playwright-core'
 import {atEnd} from '../lifetime.ts'
-import {findProgram} from './packages.ts'
+import {findProgram} from './programs.ts'
 
 /** Why no browser is available. */
-export const NO_CHROMIUM =
-  'no Chromium on this machine (CHROMIUM, PATH), and no root with apt to install it'
+export const NO_CHROMIUM = 'no Chromium on this machine (CHROMIUM, PATH)'
 
-/**
- * Finds a browser: $CHROMIUM, one on the PATH, or Debian's package. The headless shell starts twice
- * as fast.
- */
-export const findChromium = async (): Promise<string | undefined> =>
+/** Finds a browser: $CHROMIUM, or one in PATH. The headless shell starts twice as fast. */
+export const findChromium = (): string | undefined =>
   process.env.CHROMIUM ||
-  findProgram(
-    ['chromium-headless-shell', 'chromium', 'chromium-browser', 'google-chrome'],
-    ['chromium-headless-shell', 'fonts-dejavu-core'],
-  )
+  findProgram('chromium-headless-shell', 'chromium', 'chromium-browser', 'google-chrome')
 
 /** Starts a headless browser, closed at the end of the test. */
 export async function startBrowser(program: string): Promise<Browser> {

@@ -13,7 +13,8 @@ export * as Flags from '@oclif/core/flags'
 export type FlagValues<F extends Interfaces.FlagInput> = Partial<Interfaces.InferredFlags<F>>
 
 /*
- * Empty text is most often an unset shell variable. test/values.test.ts checks this rule for every flag and argument:
+ * Empty text is most often an unset shell variable. test/all-commands/values.test.ts checks
+ * this rule for every flag and argument:
  * - Empty text is refused where it would widen or change what a command does: what to delete, purge, edit or name
  *   (usage.ts).
  * - `mayBeEmpty`: empty text is a value, such as an empty message body or a removed description.

@@ -24,6 +24,8 @@ type Commands = {children: object; names: object}
 const NONE: Commands = {children: {}, names: {}}
 
 const PREFIX = 'nats-'
+/** A server with its version in the name: `nats-server-2.10`. */
+const SERVER = /^nats-server[-_.]?v?\d+\.\d/
 
 const isCommand = (name: string, {children, names}: Commands) =>
   Object.hasOwn(children, name) || Object.hasOwn(names, name)
@@ -98,7 +100,7 @@ function readRegistration(file: string): Found[] {
 
 const inFolder = (folder: string): Found[] =>
   filesIn(folder)
-    .filter((file) => file.startsWith(PREFIX))
+    .filter((file) => file.startsWith(PREFIX) && !SERVER.test(file))
     .flatMap((file) => {
       const name = typedName(file)?.slice(PREFIX.length)
       const command = join(folder, file)

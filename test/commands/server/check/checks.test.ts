@@ -12,7 +12,7 @@ import {connectTo} from '../../../support/servers/client.ts'
 import {NOWHERE} from '../../../support/servers/nowhere.ts'
 import {startServer, type TestServer} from '../../../support/servers/server.ts'
 import {ACCOUNTS} from '../../../support/servers/system.ts'
-import {findProgram} from '../../../support/tools/packages.ts'
+import {findProgram} from '../../../support/tools/programs.ts'
 
 const as = (user: string, {url}: TestServer) => url.replace('://', `://${user}:p@`)
 
@@ -228,7 +228,7 @@ test('supports all formats, --outfile and JetStream domains', async () => {
     })
   }
 
-  const promtool = await findProgram(['promtool'], ['prometheus'])
+  const promtool = findProgram('promtool')
   if (!promtool) return
 
   const metrics = cases.flatMap(({format}, i) =>

@@ -10,7 +10,7 @@ import {startHoldingProxy} from '../../../support/proxies/hold.ts'
 import {nats} from '../../../support/run/cli.ts'
 import {connectTo, until} from '../../../support/servers/client.ts'
 import {freePorts, startServer} from '../../../support/servers/server.ts'
-import {findProgram} from '../../../support/tools/packages.ts'
+import {findProgram} from '../../../support/tools/programs.ts'
 
 const server = await startServer({jetstream: true, http: true})
 const {createStream, storeNumbers} = await connectTo(server.url)
@@ -41,8 +41,8 @@ const sampleOf = (metrics: string, name: string) => {
 }
 
 test('Prometheus scrapes the exporter, and sees a server stop and restart', async ({skip}) => {
-  const prometheus = await findProgram(['prometheus'])
-  if (!prometheus) return skip('no Prometheus on this machine, and no root with apt to install it')
+  const prometheus = findProgram('prometheus')
+  if (!prometheus) return skip('no Prometheus on this machine')
 
   const target = await startServer({jetstream: true})
   await (await connectTo(target.url)).createStream('ORDERS')
@@ -96,7 +96,7 @@ test('30 scrapes leak no connections or files, and promtool accepts the metrics'
     ((await (await fetch(`${server.httpUrl}/varz`)).json()) as {connections: number}).connections
   const folder = `/proc/${running.child.pid}/fd`
   const files = () => (existsSync(folder) ? readdirSync(folder).length : 0)
-  const promtool = await findProgram(['promtool'], ['prometheus'])
+  const promtool = findProgram('promtool')
   const first = await scrape()
   if (promtool) execFileSync(promtool, ['check', 'metrics'], {input: first})
   const before = {connections: await connections(), files: files()}

@@ -122,7 +122,7 @@ test.each(['2.10', 'newest'] as const)(
       return `A${i} { mappings { ${JSON.stringify(source)}: ${JSON.stringify(destination)} } }`
     })
     writeFileSync(file, `accounts {\n${accounts.join('\n')}\n}`)
-    const {stderr} = spawnSync((await installedServer(version))!, ['-t', '-c', file], {
+    const {stderr} = spawnSync(installedServer(version), ['-t', '-c', file], {
       encoding: 'utf8',
     })
 

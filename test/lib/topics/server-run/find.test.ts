@@ -56,7 +56,7 @@ describe('a server', () => {
   const program = async (folder: string) => {
     await mkdir(folder, {recursive: true})
     const path = join(folder, 'nats-server')
-    await symlink((await installedServer('newest'))!, path)
+    await symlink(installedServer('newest'), path)
     return path
   }
 
@@ -105,7 +105,7 @@ describe('a server', () => {
   })
 
   test('reports its version', async () => {
-    expect(await serverVersion((await installedServer('2.9'))!)).toMatch(/^2\.9\.\d+$/)
+    expect(await serverVersion(installedServer('2.9'))).toMatch(/^2\.9\.\d+$/)
     expect(await serverVersion('/usr/bin/true')).toBeUndefined()
     expect(await serverVersion('/nowhere')).toBeUndefined()
   })

@@ -7,7 +7,7 @@ import {LinkTrial} from './trial.ts'
 
 const {FAULTS, TESTS} = process.env
 const IS_ALL = FAULTS === 'all'
-const VERSIONS: ServerVersion[] = IS_ALL || TESTS === 'all' ? ['2.10', 'newest'] : ['newest']
+const VERSIONS: ServerVersion[] = IS_ALL || TESTS ? ['2.10', 'newest'] : ['newest']
 const DAY_MS = 86_400_000
 /** The number of operations that a failure shows. */
 const SHOWN = 60

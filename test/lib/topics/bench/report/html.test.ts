@@ -223,7 +223,7 @@ test('a page can show runs without messages', () => {
   expect(toHtml(labelled([one, empty]))).not.toMatch(/NaN|Infinity|undefined/)
 })
 
-const program = await findChromium()
+const program = findChromium()
 describe.skipIf(!program)(program ? 'in Chromium' : `in Chromium (${NO_CHROMIUM})`, async () => {
   const browser = program ? await startBrowser(program) : undefined
   const pages: Record<string, BenchmarkResult[]> = {

@@ -2,10 +2,10 @@ import {execFileSync} from 'node:child_process'
 import {mkdirSync, readFileSync, symlinkSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {expect, test} from 'vitest'
-import {temporaryFolder} from './support/lifetime.ts'
-import {ROOT} from './support/program/build.ts'
-import {nats} from './support/run/cli.ts'
-import {startServer} from './support/servers/server.ts'
+import {temporaryFolder} from '../support/lifetime.ts'
+import {ROOT} from '../support/program/build.ts'
+import {nats} from '../support/run/cli.ts'
+import {startServer} from '../support/servers/server.ts'
 
 // Runs the entrypoint and the variables of the Dockerfile without a container: their paths are
 // moved to a temporary folder.

@@ -15,11 +15,11 @@ import type {AddressInfo} from 'node:net'
 import {join} from 'node:path'
 import {expect, test} from 'vitest'
 import {parse} from 'yaml'
-import {KEPT} from '../src/lib/core/connection/context-store/store.ts'
-import {atEnd, temporaryFolder} from './support/lifetime.ts'
-import {ROOT} from './support/program/build.ts'
-import {nats, startProgram} from './support/run/cli.ts'
-import {installedServer} from './support/servers/versions.ts'
+import {KEPT} from '../../src/lib/core/connection/context-store/store.ts'
+import {atEnd, temporaryFolder} from '../support/lifetime.ts'
+import {ROOT} from '../support/program/build.ts'
+import {nats, startProgram} from '../support/run/cli.ts'
+import {installedServer} from '../support/servers/versions.ts'
 
 const PROGRAM = `#!/bin/sh\nexec '${process.execPath}' '${join(ROOT, 'bin', 'nats.js')}' "$@"\n`
 const SYSTEM = `${process.platform}-${process.arch === 'x64' ? 'amd64' : process.arch}`
@@ -175,7 +175,7 @@ test('the action installs nats, and starts a server for later steps', async () =
     GITHUB_PATH: paths,
     GITHUB_ENV: variables,
     NATS_RELEASES: await serveReleases(),
-    NATS_SERVER_BIN: (await installedServer('newest'))!,
+    NATS_SERVER_BIN: installedServer('newest'),
     SERVER_FLAGS: '--jetstream --port 0',
   }
 

@@ -1,21 +1,21 @@
 import {readdirSync} from 'node:fs'
 import {join} from 'node:path'
 import {expect, test} from 'vitest'
-import {findServer} from '../src/lib/topics/server-run/find.ts'
-import {system} from '../src/lib/topics/server-run/install.ts'
-import {temporaryFolder} from './support/lifetime.ts'
-import {ROOT} from './support/program/build.ts'
-import {nats} from './support/run/cli.ts'
-import {Viewer} from './support/run/screen.ts'
-import {serveRelease} from './support/servers/releases.ts'
-import {installedServer} from './support/servers/versions.ts'
+import {findServer} from '../../src/lib/topics/server-run/find.ts'
+import {system} from '../../src/lib/topics/server-run/install.ts'
+import {temporaryFolder} from '../support/lifetime.ts'
+import {ROOT} from '../support/program/build.ts'
+import {nats} from '../support/run/cli.ts'
+import {Viewer} from '../support/run/screen.ts'
+import {serveRelease} from '../support/servers/releases.ts'
+import {installedServer} from '../support/servers/versions.ts'
 
 const DEMO = `'${process.execPath}' '${join(ROOT, 'scripts', 'demo.mjs')}'`
 
 /** The demo and its servers create their files in TMPDIR, and remove them when they end. */
 const environment = async (folder: string) => ({
   TMPDIR: folder,
-  NATS_SERVER_BIN: (await installedServer('newest'))!,
+  NATS_SERVER_BIN: installedServer('newest'),
 })
 
 test('each step of the demo fits on the screen, and it ends in a shell with traffic', async () => {

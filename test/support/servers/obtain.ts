@@ -1,0 +1,107 @@
+import {resolve} from 'node:path'
+import {compareVersions} from '../../../src/lib/core/base/versions.ts'
+import {debianSource} from '../../../src/lib/topics/server-run/apt.ts'
+import {
+  findCached,
+  findServer,
+  matchesVersion,
+  serverVersion,
+} from '../../../src/lib/topics/server-run/find.ts'
+import {installServer} from '../../../src/lib/topics/server-run/install.ts'
+import {findProgram} from '../tools/programs.ts'
+
+/**
+ * The server versions for tests: the series, the Debian suite that contains it, and a release for
+ * machines without Debian packages. The newest is the default.
+ */
+export const SERVERS = {
+  '2.9': {series: '2.9', suite: 'bookworm', release: '2.9.25'},
+  '2.10': {series: '2.10', suite: 'trixie', release: '2.10.27'},
+  newest: {series: undefined, suite: 'sid', release: undefined},
+} as const
+
+/** Tests expect the features of this version from the newest server. */
+const NEWEST = '2.15'
+
+/** Begins the reason of a skipped test. */
+export const NO_SERVER = 'no nats-server'
+
+export type ServerVersion = keyof typeof SERVERS
+export type ServerPaths = {[version in ServerVersion]?: string} & {newest: string}
+type Server = {path: string; version: string}
+
+/**
+ * Finds the servers on this machine, and downloads the missing ones.
+ *
+ * @param chosen the value of NATS_SERVER_BIN, which replaces the server of its version
+ * @throws if there is no server at all, or if one is missing in CI
+ */
+export async function obtainServers(
+  chosen?: string,
+): Promise<{paths: ServerPaths; warning?: string}> {
+  const own = await inspect(chosen)
+  if (chosen && !own) throw new Error(`NATS_SERVER_BIN: ${chosen} is not a nats-server`)
+
+  const failures: string[] = []
+  const obtain = async (wanted: ServerVersion) => {
+    if (own && classify(own) === wanted) return own
+    try {
+      return (await findInstalled(wanted)) ?? (await download(wanted))
+    } catch (error) {
+      failures.push(`${wanted}: ${(error as Error).message.split('\n')[1]?.trim() ?? error}`)
+      return undefined
+    }
+  }
+
+  const [oldest, older, newest] = await Promise.all([
+    obtain('2.9'),
+    obtain('2.10'),
+    obtain('newest'),
+  ])
+  const main = newest ?? own ?? (await inspect(await findServer())) ?? older ?? oldest
+  if (!main) {
+    throw new Error(
+      `The tests need nats-server ${NEWEST} or newer, and could not download it (${failures[0]}).\n` +
+        'Put it in PATH, or set NATS_SERVER_BIN to its path. `npm run test:fast` needs no server.',
+    )
+  }
+  if (process.env.CI && failures.length > 0) {
+    throw new Error(`CI is set, so every version of nats-server is needed:\n${failures.join('\n')}`)
+  }
+
+  const warning = `The tests expect nats-server ${NEWEST}: those of newer features fail with ${main.version}.`
+  return {
+    paths: {'2.9': oldest?.path, '2.10': older?.path, newest: main.path},
+    warning: isRecent(main) ? undefined : warning,
+  }
+}
+
+const isRecent = ({version}: Server) => compareVersions(version, NEWEST) >= 0
+
+const classify = ({version}: Server): ServerVersion =>
+  (['2.9', '2.10'] as const).find((series) => matchesVersion(series, version)) ?? 'newest'
+
+async function inspect(path?: string): Promise<Server | undefined> {
+  if (!path) return undefined
+  const version = await serverVersion(resolve(path))
+  return version ? {path: resolve(path), version} : undefined
+}
+
+async function findInstalled(wanted: ServerVersion): Promise<Server | undefined> {
+  const paths = [
+    await findCached(SERVERS[wanted].series),
+    await findServer(),
+    findProgram(`nats-server-${wanted}`),
+  ]
+  const fits = (server: Server) =>
+    wanted === 'newest' ? isRecent(server) : classify(server) === wanted
+  return (await Promise.all(paths.map(inspect))).find((server) => server && fits(server))
+}
+
+async function download(wanted: ServerVersion): Promise<Server> {
+  const {suite, release} = SERVERS[wanted]
+  const source = (await debianSource()) ? {suite} : {version: release}
+  const server = await installServer({...source, timeout: 100_000})
+  console.error(`Downloaded nats-server ${server.version} for the tests: ${server.path}`)
+  return server
+}
