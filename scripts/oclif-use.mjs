@@ -7,6 +7,7 @@ import {join} from 'node:path'
 
 /** @type {Rule[]} */
 const IN_FLAGS = [
+  [/^import (?!type )[^']*'@oclif\/core'/m, 'lib/core/flags/flags.ts, this.log and CliError'],
   [/\b(Flags|Args)\.(file|directory)\b/, 'a string, and read it with lib/core/os/files.ts'],
   [/\b(Flags|Args)\.url\b/, 'Flags.custom or Args.custom, and throw a UsageError in its parse'],
   [/\bFlags\.(help|version)\b/, 'the global flags --help and --version'],
@@ -20,7 +21,7 @@ const IN_COMMANDS = [
   [/\bthis\.jsonEnabled\b|\benableJsonFlag\b/, 'this.jsonOutput; every command has --json'],
   [/\bthis\.exit\b/, 'throw new Exit(code)'],
   [
-    /\bthis\.config\.(?!(bin|name|version)\b)\w+/,
+    /\bthis\.config\.(?!(bin|name|version)\b)\w+|\{(?!version\})[^{}]*\} = this\.config\b/,
     'lib/core/os/platform.ts, which has configFolder() and ownCache()',
   ],
   [/\boverride (async )?(init|catch|finally)\b/, 'run'],
@@ -50,6 +51,6 @@ function findProblems(file, text) {
   const rules = isCommand ? [...IN_FLAGS, ...IN_COMMANDS] : IN_FLAGS
   return rules.flatMap(([pattern, alternative]) => {
     const found = pattern.exec(code)?.[0]
-    return found ? [`${file}: instead of ${found}, use ${alternative}`] : []
+    return found ? [`src/${file}: instead of ${found}, use ${alternative}`] : []
   })
 }

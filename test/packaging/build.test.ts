@@ -30,8 +30,8 @@ export default class Ordinary extends NatsCommand {
   static override summary = 'Use oclif'
   static override examples = examples('')
   static override flags = {
-    old: Flags.boolean({summary: 'Old', deprecated: {to: 'new'}}),
-    new: Flags.boolean({summary: 'New', aliases: ['former'], deprecateAliases: true}),
+    old: Flags.string({default: 'x', summary: 'Old', deprecated: {to: 'new'}}),
+    new: Flags.string({summary: 'New', aliases: ['former'], deprecateAliases: true}),
     fail: Flags.boolean({summary: 'Fail'}),
   }
 
@@ -140,9 +140,9 @@ describe('a build', {timeout: 900_000}, () => {
     writeFileSync(join(root, 'src/commands/ordinary.ts'), ORDINARY_COMMAND)
     await build()
 
-    await nats.fails('ordinary --old', 0, '--old is deprecated: use --new', {bin})
-    await nats.fails('ordinary --former', 0, '--former is deprecated: use --new', {bin})
-    expect(await nats('ordinary --new', {bin})).toMatchObject({stderr: '', code: 0})
+    await nats.fails('ordinary --old a', 0, '--old is deprecated: use --new', {bin})
+    await nats.fails('ordinary --former=a', 0, '--former is deprecated: use --new', {bin})
+    expect(await nats('ordinary --new a', {bin})).toMatchObject({stderr: '', code: 0})
     expect(await nats('ordinary --fail --json', {bin})).toMatchObject({
       stdout: '',
       stderr: expect.stringMatching(/^nats: error: it failed\n.*try again\n$/),
@@ -152,6 +152,8 @@ describe('a build', {timeout: 900_000}, () => {
 
   test.each([
     ['Flags.file({exists: true})', 'os/files.ts'],
+    ["import {ux} from '@oclif/core'", 'this.log'],
+    ['const {configDir} = this.config', 'configFolder()'],
     ['Flags.url()', 'Flags.custom'],
     ["this.logToStderr('text')", 'this.notice'],
     ['this.config.configDir', 'configFolder()'],

@@ -25,7 +25,13 @@ import type {Settings} from './connection/settings.ts'
 import {globalFlags} from './flags/flags.ts'
 import {config} from './flags/oclif-config.ts'
 import {acceptWords, assignWords} from './flags/repeated-argument.ts'
-import {type Contradictions, dropEmpty, refuseContradictions, refuseEmpty} from './flags/usage.ts'
+import {
+  type Contradictions,
+  dropEmpty,
+  namesOfGiven,
+  refuseContradictions,
+  refuseEmpty,
+} from './flags/usage.ts'
 import type {JetStreamApi} from './jetstream/api.ts'
 import {Interruption} from './os/signals.ts'
 import type {Text} from './output/sanitize.ts'
@@ -43,7 +49,7 @@ import type {AskedAs, ServerSource, Servers} from './system-api/servers.ts'
 
 // biome-ignore lint/suspicious/noExplicitAny: oclif's own signatures use it
 type Loose = any
-type ErrorOptions<Code> = {exit?: Code; suggestions?: string[]}
+type ErrorOptions<Code> = Interfaces.PrettyPrintableError & {exit?: Code}
 export type GlobalFlags = Partial<Interfaces.InferredFlags<typeof globalFlags>>
 
 /** Information about the program for commands such as `cheat`. */
@@ -197,6 +203,10 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
       assignWords(options.args, parsed)
       refuseEmpty(parsed.raw, options.flags ?? {}, options.args ?? {})
       dropEmpty(parsed.flags, options.flags ?? {})
+      if (Object.values(known).some((flag) => flag.deprecated || flag.deprecateAliases)) {
+        const {describeDeprecated} = await import('./flags/deprecated.ts')
+        describeDeprecated(known, namesOfGiven(parsed.raw), this.argv).forEach(this.warn)
+      }
       dropRedundantFlags(this.ctor.id, parsed.flags, this.warn)
       if (followsGoClient()) {
         const {handleDifferences} = await import('./flags/go-differences.ts')
@@ -221,6 +231,9 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
       throw toUsageError(error as Error, this.ctor.id, this.argv, known)
     }
   }
+
+  /** `parse` does this. */
+  protected override warnIfFlagDeprecated(): void {}
 
   private useFlags(flags: GlobalFlags): void {
     const impact = resolveImpact(this, flags)

@@ -40,7 +40,9 @@ export async function obtainServers(
   chosen?: string,
 ): Promise<{paths: ServerPaths; warning?: string}> {
   const own = await inspect(chosen)
-  if (chosen && !own) throw new Error(`NATS_SERVER_BIN: ${chosen} is not a nats-server`)
+  if (chosen && !own) {
+    throw new Error(`NATS_SERVER_BIN: ${chosen} is missing, or is not a nats-server`)
+  }
 
   const failures: string[] = []
   const obtain = async (wanted: ServerVersion) => {
@@ -61,12 +63,14 @@ export async function obtainServers(
   const main = newest ?? own ?? (await inspect(await findServer())) ?? older ?? oldest
   if (!main) {
     throw new Error(
-      `The tests need nats-server ${NEWEST} or newer, and could not download it (${failures[0]}).\n` +
+      `The tests need nats-server ${NEWEST} or newer, and could not download it.\n${failures.sort().at(-1)}\n` +
         'Put it in PATH, or set NATS_SERVER_BIN to its path. `npm run test:fast` needs no server.',
     )
   }
   if (process.env.CI && failures.length > 0) {
-    throw new Error(`CI is set, so every version of nats-server is needed:\n${failures.join('\n')}`)
+    throw new Error(
+      `CI is set, so every server is needed, such as nats-server-2.9 in PATH:\n${failures.join('\n')}`,
+    )
   }
 
   const warning = `The tests expect nats-server ${NEWEST}: those of newer features fail with ${main.version}.`
