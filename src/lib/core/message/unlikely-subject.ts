@@ -1,0 +1,70 @@
+// Subjects that are valid, but written in the syntax of something else: shell patterns, MQTT, AMQP
+// or JSON. The server takes each of their characters literally.
+import {joinWithAnd, quote} from '../base/text.ts'
+
+type Mistake = {
+  pattern: RegExp
+  reason: string
+  /** The subjects that were probably meant. */
+  correct: (subject: string) => string[]
+}
+
+/** Only the first one that matches is reported. */
+const MISTAKES: Mistake[] = [
+  {
+    // A list may have been split at its commas already.
+    pattern: /^["']|["']$|^\[.*\]$|^\[[^\]]*$|^[^[]*\]$/,
+    reason: 'the brackets or quotes are part of it',
+    correct: (subject) => subject.replaceAll(/[[\]"'\\]/g, '').split(','),
+  },
+  {
+    pattern: /[*>][,;]|[,;].*[*>]/,
+    reason: 'it is one subject, not a list',
+    correct: (subject) => subject.split(/[,;]/),
+  },
+  {
+    pattern: /(^|[./])[#+]([./]|$)/,
+    reason: 'the wildcards are * and >, not + and #',
+    correct: (subject) => [correctWildcards(subject)],
+  },
+  {
+    pattern: /[^.][*>]|[*>][^.]/,
+    reason: 'a wildcard must be a whole token between dots',
+    correct: (subject) => [correctWildcards(subject)],
+  },
+]
+
+/** A warning for a subject that will not match what it seems to, with the likely meaning. */
+export function describeUnlikelySubject(subject: string): string | undefined {
+  const mistake = MISTAKES.find(({pattern}) => pattern.test(subject))
+  if (!mistake) return undefined
+
+  const meant = guessSubjects(subject).map(quote)
+  const question = meant.length > 0 ? `; did you mean ${joinWithAnd(meant)}?` : ''
+  return `subject ${quote(subject)} is taken literally: ${mistake.reason}${question}`
+}
+
+/** The subjects that an unlikely subject probably stands for. Any other one stands for itself. */
+export function guessSubjects(subject: string): string[] {
+  let subjects = [subject]
+  for (const {pattern, correct} of MISTAKES) {
+    subjects = subjects.flatMap((one) => (pattern.test(one) ? correct(one) : [one]))
+  }
+  return subjects.filter((one) => !/^$|^\.|\.\.|\.$|(^|\.)>\./.test(one))
+}
+
+function correctWildcards(subject: string): string {
+  const tokens = subject.split(/[./]/).filter(Boolean)
+  const last = tokens.length - 1
+  return tokens
+    .map((token, i) => {
+      if (token === '+') return '*'
+      if (/^(#|\\?>|[*>]{2,})$/.test(token)) return i === last ? '>' : '*'
+
+      // `orders*` and `orders:*` mean everything below `orders`.
+      const prefix = /^([^*<>]*[^*<>:\\]):?([*>])$/.exec(token)
+      if (prefix && i === last && (i === 0 || prefix[2] === '>')) return `${prefix[1]}.>`
+      return /[*>]/.test(token) ? '*' : token
+    })
+    .join('.')
+}
