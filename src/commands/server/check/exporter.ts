@@ -79,11 +79,8 @@ export default class ServerCheckExporter extends NatsCommand<{url: string}> {
 
     this.emit({url})
 
-    await new Promise<void>((resolve) => {
-      this.interruption.passTo(
-        (signal) => void (signal === 'SIGHUP' ? exporter.reload() : resolve()),
-      )
-    })
+    this.interruption.onHangup = () => void exporter.reload()
+    await new Promise((resolve) => this.interruption.passTo(resolve))
     exporter.stop()
   }
 }

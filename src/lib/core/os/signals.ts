@@ -1,4 +1,5 @@
 import {setMaxListeners} from 'node:events'
+import {readFileSync} from 'node:fs'
 import {CliError} from '../base/errors.ts'
 
 /** How long (ms) an interrupted command may take to drain. */
@@ -19,6 +20,25 @@ export const SIGNALS = Object.keys(CODES) as (keyof typeof CODES)[]
 
 export const toExitCode = (signal: NodeJS.Signals): number => CODES[signal as keyof typeof CODES]
 
+/** Whether the program was started with `nohup`. This must be read before SIGHUP has a listener. */
+export const IGNORES_HANGUP = readIgnoredHangup() ?? isChildOfNohup()
+
+/** Undefined without /proc, and in Node, which resets all ignored signals when it starts. */
+function readIgnoredHangup(): boolean | undefined {
+  if (!process.versions.bun) return undefined
+  try {
+    // SIGHUP is the lowest bit of a hexadecimal mask.
+    return /^SigIgn:.*[13579bdf]$/m.test(readFileSync('/proc/self/status', 'utf8'))
+  } catch {
+    return undefined
+  }
+}
+
+/** bash and zsh put the path of the program that they start in the variable `_`. */
+function isChildOfNohup(): boolean {
+  return process.env._?.endsWith('/nohup') ?? false
+}
+
 /** Interrupted by a signal before completion: exit code 128 + the signal's number. */
 export class Interrupted extends CliError {
   constructor(signal: keyof typeof CODES) {
@@ -36,6 +56,8 @@ export class Interruption {
   private reject?: (error: Error) => void
   /** How long (ms) draining may take. */
   grace = GRACE_MS
+  /** Receives SIGHUP, which then does not interrupt the command. */
+  onHangup = IGNORES_HANGUP ? () => {} : undefined
 
   /**
    * Installs the signal handlers.
@@ -50,6 +72,7 @@ export class Interruption {
       this.reject = reject
       for (const signal of SIGNALS) {
         process.on(signal, () => {
+          if (signal === 'SIGHUP' && this.onHangup) return this.onHangup()
           if (this.handOver) return this.handOver(signal)
 
           const interrupted = new Interrupted(signal)

@@ -1,11 +1,12 @@
 import {spawn} from 'node:child_process'
-import {mkdtempSync, readFileSync, rmSync, writeFileSync} from 'node:fs'
+import {existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync} from 'node:fs'
 import {constants, tmpdir} from 'node:os'
 import {dirname, join} from 'node:path'
 import crossSpawn from 'cross-spawn'
 import {decodeText} from '../base/decode-text.ts'
 import {CliError, describeError, UsageError} from '../base/errors.ts'
 import {defaultEditor, isWindows, shellCommand} from '../os/platform.ts'
+import {IGNORES_HANGUP} from '../os/signals.ts'
 import {askYes} from './ask.ts'
 import {writeError} from './stdout.ts'
 import {isErrorTerminal, isInputTerminal, isOutputTerminal} from './terminal.ts'
@@ -95,6 +96,8 @@ async function runEditor(editor: string, path: string, onExit: () => void): Prom
 const CANNOT_RUN = 126
 const NOT_FOUND = 127
 
+const NOHUP = '/usr/bin/nohup'
+
 /**
  * Runs a command in our terminal.
  *
@@ -110,12 +113,14 @@ export async function runCommand(
   onSignals: (pass: (signal: NodeJS.Signals) => void) => void,
   {stdin = 'inherit', shell}: {stdin?: 'inherit' | 'ignore'; shell?: boolean} = {},
 ): Promise<number> {
-  const [command = '', ...args] = argv
+  const atTerminal = isInputTerminal() || isOutputTerminal() || isErrorTerminal()
+  // A hangup reaches the whole job, and `spawn` does not pass on which signals are ignored.
+  const needsNohup = IGNORES_HANGUP && !atTerminal && !shell && existsSync(NOHUP)
+  const [command = '', ...args] = needsNohup ? [NOHUP, ...argv] : argv
   const child = crossSpawn(command, args, {stdio: [stdin, 'inherit', 'inherit'], env, shell})
 
   // The terminal sends ^C to the command too, and many commands stop immediately after a second
   // one. This applies to all signals on Windows.
-  const atTerminal = isInputTerminal() || isOutputTerminal() || isErrorTerminal()
   onSignals((signal) => {
     if (!isWindows && (signal !== 'SIGINT' || !atTerminal)) child.kill(signal)
   })

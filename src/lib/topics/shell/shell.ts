@@ -8,7 +8,7 @@ import type {GlobalFlags, RunningProgram, Session} from '../../core/command.ts'
 import {ConnectionPool} from '../../core/connection/pool.ts'
 import {globalFlags} from '../../core/flags/flags.ts'
 import {isWindows} from '../../core/os/platform.ts'
-import {SIGNALS, toExitCode} from '../../core/os/signals.ts'
+import {IGNORES_HANGUP, SIGNALS, toExitCode} from '../../core/os/signals.ts'
 import {runCommand, signalJob} from '../../core/output/programs.ts'
 import {clearScreen} from '../../core/output/sanitize.ts'
 import {flush, printError, write} from '../../core/output/stdout.ts'
@@ -131,6 +131,8 @@ export class Shell implements Session {
     this.signal = undefined
     this.isRunning = true
     const listen = (signal: NodeJS.Signals) => {
+      if (signal === 'SIGHUP' && IGNORES_HANGUP) return
+
       const isFirst = this.signal === undefined
       this.signal ??= signal
       if (isFirst || signal === 'SIGINT') this.pass(signal)
