@@ -108,11 +108,11 @@ const findNode = (id: string, root: Node): Node =>
   id.split(':').reduce((above, name) => above.children[name]!, root)
 
 const FIRST_STEPS: Row[] = [
-  ['nats server run --jetstream', 'Run a local server'],
+  ['nats server run --jetstream', 'Run a local server, then open a second terminal'],
   ['nats help quick-start', 'Try the main commands'],
-  ['nats context add NAME -s URL', 'Save the connection to your own server'],
   ['nats browse', 'Look at streams, buckets and messages'],
   ['nats server doctor', 'Diagnose problems on all servers'],
+  ['nats context add NAME -s URL', 'Save the connection to your own server'],
 ]
 
 /** The commands and topics of the program, by their heading. */

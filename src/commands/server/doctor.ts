@@ -6,7 +6,7 @@ import {
   hasOwnLogin,
   withLoginOf,
 } from '../../lib/core/connection/context-store/partner.ts'
-import {withSystemLogin} from '../../lib/core/connection/exec-login.ts'
+import {withSystemLogin} from '../../lib/core/connection/local-login.ts'
 import {
   durationFlag,
   examples,

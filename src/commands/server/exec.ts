@@ -70,7 +70,10 @@ export default class ServerExec extends LaunchCommand {
     }
 
     try {
-      await Promise.all(servers.servers.map(({url}) => anyLogin?.serve(url, systemPassword!)))
+      const login = {user: 'sys', password: systemPassword!}
+      await Promise.all(
+        servers.servers.map(({url}) => anyLogin?.serve(url, login, 'nats server exec')),
+      )
       if (files) {
         const target = this.targetOf(servers)
         await files.apply(target, () => {})

@@ -1,14 +1,18 @@
-import {randomUUID} from 'node:crypto'
 import {once} from 'node:events'
 import {mkdtemp, writeFile} from 'node:fs/promises'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
-import {CliError, ExitCode} from '../../lib/core/base/errors.ts'
-import type {Context} from '../../lib/core/connection/context-store/context.ts'
+import {CliError} from '../../lib/core/base/errors.ts'
 import {examples, port, textFlag, withFallbacks} from '../../lib/core/flags/flags.ts'
 import type {Operator} from '../../lib/topics/auth/store.ts'
 import {
+  checkContexts,
+  type SavedContexts,
+  saveContexts,
+} from '../../lib/topics/server-run/contexts.ts'
+import {
   describeProcess,
+  describeStorage,
   LaunchCommand,
   launch,
   serverFlags,
@@ -16,14 +20,14 @@ import {
 } from '../../lib/topics/server-run/launch.ts'
 import {guard} from '../../lib/topics/server-run/processes.ts'
 import {MAX_STOP_MS} from '../../lib/topics/server-run/start.ts'
+import {SystemUser} from '../../lib/topics/server-run/system-user.ts'
 
-/** Descriptions of saved contexts. Others are not overwritten. */
-const SERVER = 'Server of nats server run'
-const SYSTEM_ACCOUNT = 'System account of nats server run'
 /** Allow the servers to stop after a signal. */
 const GRACE_MS = MAX_STOP_MS + 2000
 /** Logged many times a second while a member is down, which would hide the report of its restart. */
 const ROUTE_ERROR = 'Error trying to connect to route'
+const NO_SYSTEM_USER =
+  'For `nats server` commands, add --context NAME: before 2.10, this server has no system user without it'
 
 export default class ServerRun extends LaunchCommand<
   {url: string; servers: ReturnType<typeof serverRecord>[]; binary: string} & Partial<SavedContexts>
@@ -33,9 +37,10 @@ export default class ServerRun extends LaunchCommand<
   static override description =
     'Runs until interrupted. It prints the URL when clients can connect, in a cluster when streams with replicas can be ' +
     'created. Files of --apply are applied before that; changes that would delete data are only reported. Without --config, ' +
-    'servers listen on the loopback address only. Their warnings and errors are printed, or all log lines with --trace. ' +
+    'servers listen on the loopback address only, and your `nats server` commands use their system account. ' +
+    'Their warnings and errors are printed, or all log lines with --trace. ' +
     '--context NAME saves the URL as a context and selects it until the server stops. Without --config, it also saves ' +
-    'NAME-sys for the system account, which `nats server` commands need.\n\n' +
+    'NAME-sys for the system account.\n\n' +
     'In a cluster, the process IDs are printed on stderr, and a server that crashes or is killed with kill -9 is restarted on ' +
     'its ports with its data. If a single server ends, a server is shut down normally, or one cannot start again, the command ' +
     'ends with exit code 1. With --restart-delay, every server that ends is restarted.'
@@ -74,7 +79,7 @@ export default class ServerRun extends LaunchCommand<
 
     // Check everything before a server is installed or started.
     const operator = flags.operator === undefined ? undefined : await findOperator(flags.operator)
-    if (context !== undefined) await checkContexts(context, flags.config === undefined)
+    if (context !== undefined) checkContexts(context, flags.config === undefined)
     const files = await this.readFiles(flags)
     const binary = await this.obtainServer(flags)
     let isRunning = false
@@ -84,10 +89,15 @@ export default class ServerRun extends LaunchCommand<
     const interrupt = this.changes.untilClosed(this.interrupt)
     const config = operator ? await createOperatorConfig(operator) : flags.config
 
-    // Without a context for the system account, the server accepts any login.
-    const systemPassword = context !== undefined && config === undefined ? randomUUID() : undefined
+    const system = config === undefined ? await SystemUser.createFor(binary, context) : undefined
     const restartsByDefault = flags.cluster !== undefined
-    const options = {signal: interrupt, onLog, systemPassword, restartsByDefault, warn: this.warn}
+    const options = {
+      signal: interrupt,
+      onLog,
+      restartsByDefault,
+      warn: this.warn,
+      ...system?.serverOptions,
+    }
     const servers = await launch(binary, {...flags, config}, options).catch((error) => {
       if (!interrupt.aborted) throw error
     })
@@ -101,10 +111,11 @@ export default class ServerRun extends LaunchCommand<
     const selection = currentSelection()
     try {
       isRunning = true
+      await system?.start(servers.servers, this.warn)
       const {url} = servers
       const target = files && this.targetOf(servers, interrupt)
       if (target) await files.apply(target, this.notice)
-      if (context !== undefined) saved = await saveContexts(context, url, systemPassword)
+      if (context !== undefined) saved = await saveContexts(context, url, system?.login.password)
 
       if (saved?.system_context) {
         this.notice(`context ${context} selected; system account context: ${saved.system_context}`)
@@ -115,6 +126,10 @@ export default class ServerRun extends LaunchCommand<
         for (const server of servers.servers) this.notice(describeProcess(server))
       }
 
+      if (!system && config === undefined) this.notice(NO_SYSTEM_USER)
+      this.notice(
+        `Ready for clients in another terminal. Stop with Ctrl+C; ${describeStorage(flags)}`,
+      )
       this.log(url)
       this.emit({url, servers: servers.servers.map(serverRecord), binary, ...saved})
       if (interrupt.aborted) return
@@ -129,6 +144,7 @@ export default class ServerRun extends LaunchCommand<
       isRunning = false
       if (saved) await removeTemporaryContexts(Object.values(saved), selection)
       await files?.stop()
+      await system?.stop()
       await servers.stop()
     }
   }
@@ -161,60 +177,4 @@ function serverRecord({
   pid,
 }: Awaited<ReturnType<typeof launch>>['servers'][number]) {
   return {name, url, port, http_url: httpUrl, pid}
-}
-
-type SavedContexts = {context: string; system_context?: string}
-
-/** @throws CliError (8) for a context that this command did not create */
-function checkOwn(name: string, description: string, saved: Context | undefined): void {
-  if (saved && saved.description !== description) {
-    throw new CliError(`context "${name}" exists, and was not created by nats server run`, {
-      exitCode: ExitCode.Conflict,
-      hint: 'choose another name, or remove the context',
-    })
-  }
-}
-
-/**
- * Checks whether `saveContexts` can save its contexts.
- *
- * @throws UsageError for an invalid name; as checkOwn
- */
-async function checkContexts(context: string, hasSystemAccount: boolean): Promise<void> {
-  const {contextExists, readContext} = await import(
-    '../../lib/core/connection/context-store/store.ts'
-  )
-  const check = (name: string, description: string) => {
-    if (contextExists(name)) checkOwn(name, description, readContext(name))
-  }
-  check(context, SERVER)
-  if (hasSystemAccount) check(`${context}-sys`, SYSTEM_ACCOUNT)
-}
-
-/**
- * Saves and selects a context, and saves another for the system account if it has a password.
- *
- * @returns their names
- */
-async function saveContexts(
-  context: string,
-  url: string,
-  password?: string,
-): Promise<SavedContexts> {
-  const {emptyContext} = await import('../../lib/core/connection/context-store/context.ts')
-  const {selectContext, updateContext} = await import(
-    '../../lib/core/connection/context-store/store.ts'
-  )
-  const save = (name: string, description: string, settings: object) =>
-    updateContext(name, (saved) => {
-      checkOwn(name, description, saved)
-      return {...(saved ?? {...emptyContext, description}), ...settings}
-    })
-  await save(context, SERVER, {url})
-  await selectContext(context)
-  if (password === undefined) return {context}
-
-  const systemContext = `${context}-sys`
-  await save(systemContext, SYSTEM_ACCOUNT, {url, user: 'sys', password})
-  return {context, system_context: systemContext}
 }

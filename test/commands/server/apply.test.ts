@@ -95,7 +95,7 @@ test('server run --apply applies files again when they change', async () => {
   const running = nats.start(['server', 'run', '--port', '0', '--apply', folder], {env})
   await running.waitFor('stdout', /\n/)
   const url = running.stdout().trim()
-  expect(running.stderr().replaceAll(/^\S+ /gm, '')).toBe(
+  expect(running.stderr().replaceAll(/^\S+ (Ready .*\n)?/gm, '')).toBe(
     '+ bucket CONFIG\n+ key CONFIG > logo: 4 bytes\n+ key CONFIG > theme: 4 bytes\n+ stream ORDERS: subjects [orders.>]\n',
   )
 

@@ -1,11 +1,12 @@
 import {existsSync} from 'node:fs'
-import {mkdir, readdir, readFile, symlink, writeFile} from 'node:fs/promises'
+import {mkdir, readdir, readFile, stat, symlink, writeFile} from 'node:fs/promises'
 import {join} from 'node:path'
 import {jetstreamManager} from '@nats-io/jetstream'
 import {connect} from '@nats-io/transport-node'
 import {describe, expect, test} from 'vitest'
 import {temporaryFolder} from '../../support/lifetime.ts'
 import {nats, type Options} from '../../support/run/cli.ts'
+import {Viewer} from '../../support/run/screen.ts'
 import {freePorts, startServer} from '../../support/servers/server.ts'
 import {installedServer} from '../../support/servers/versions.ts'
 
@@ -46,7 +47,7 @@ describe('one server', () => {
 
       const {stdout, stderr, code} = await command.done
       expect(stdout).toMatch(URL_LINE)
-      expect(stderr).toBe('')
+      expect(stderr).toMatch(/^\S+ Ready .* Stop with Ctrl\+C; no data is kept .*\n$/)
       expect(code).toBe(0)
       expect(await readdir(folder)).toEqual([])
       await expect(connect({servers: url, reconnect: false})).rejects.toThrow()
@@ -99,6 +100,7 @@ describe('one server', () => {
     await add.close()
     first.command.kill()
     expect((await first.command.done).code).toBe(0)
+    expect(first.command.stderr()).toContain(`the data is kept in ${folder}`)
 
     const second = await running(['--store-dir', folder])
     const look = await connect({servers: second.url})
@@ -156,6 +158,104 @@ test('a cluster can be interrupted before it is ready', async () => {
   command.kill()
   const {stdout, code} = await command.done
   expect([stdout === '' || stdout.startsWith('nats:'), code]).toEqual([true, 0])
+})
+
+test('the commands of "Start here" work from top to bottom', async () => {
+  const home = temporaryFolder()
+  const list = /Start here\n(.*?)\n\n/s.exec((await nats('--help')).stdout)![1]!
+  const [first, ...others] = list.match(/(?<=^ {2}nats ).*?(?= {2})/gm)!
+  expect(others).toContain('server doctor')
+
+  const server = nats.start(`${first} --port 0`, {home, env})
+  await server.waitFor('stdout', /\n/)
+  await server.waitFor('stderr', /Stop with Ctrl\+C; the data is then deleted/)
+  const url = server.stdout().trim()
+  const options = {home, env: {NATS_URL: url}}
+
+  for (const line of [...others, 'server info', 'server ping']) {
+    if (line === 'browse') {
+      const viewer = new Viewer(nats.inTerminal(line, options))
+      await viewer.sees(/no streams/i)
+      viewer.press('q')
+    } else {
+      const {code, stdout, stderr} = await nats(line.replace('URL', url), options)
+      expect(code, `${line}: ${stdout}${stderr}`).toBe(0)
+    }
+  }
+})
+
+describe('the system account', () => {
+  const REFUSED = 'needs a system account user'
+
+  async function start(...args: string[]) {
+    const home = temporaryFolder()
+    const {command, url} = await running(args, {home})
+    const file = join(home, '.cache', 'nats', 'run', `${url.split(':').at(-1)}.json`)
+    return {command, url, home, file, nats: nats.on(() => url)}
+  }
+
+  test('is only for the user who has started the server', async () => {
+    const {nats, home, file, command} = await start()
+    const {password} = JSON.parse(await readFile(file, 'utf8'))
+    const {code, stdout, stderr} = await nats('server info --trace', {home})
+    expect(code).toBe(0)
+    expect(stdout + stderr + command.stderr()).not.toContain(password)
+    expect((await stat(file)).mode & 0o777).toBe(0o600)
+
+    await nats.fails('server info', 4, REFUSED, {home: temporaryFolder()})
+    await nats.fails('server info --user sys --password x', 4, REFUSED, {home})
+    await nats.fails(`request $SYS.REQ.SERVER.PING ''`, 7, 'No responders', {home})
+  })
+
+  test('leaves all logins, and the data of a server without users, in the default account', async () => {
+    const folder = temporaryFolder()
+    const config = join(folder, 'server.conf')
+    await writeFile(config, 'host: 127.0.0.1\n')
+    const plain = await start('--config', config, '--store-dir', folder)
+    expect(existsSync(plain.file)).toBe(false)
+    await plain.nats('stream add KEPT --subjects kept --defaults')
+    plain.command.kill()
+    await plain.command.done
+
+    const {nats, home} = await start('--store-dir', folder)
+    for (const login of ['', '--user sys --password x', '--token t']) {
+      expect((await nats(`stream ls --names ${login}`, {home})).stdout).toBe('KEPT\n')
+    }
+  })
+
+  test('is reached through any server of a cluster', async () => {
+    const {url, home, nats} = await start('--cluster', '2')
+    for (const server of [url, ...url.split(',')]) {
+      expect((await nats(`server ping 2 -s ${server}`, {home})).code).toBe(0)
+      expect((await nats(`pub a b --token t -s ${server}`, {home})).code).toBe(0)
+    }
+  })
+
+  test.each(['SIGINT', 'SIGKILL'] as const)('has no saved login after %s', async (signal) => {
+    const {command, file} = await start()
+    expect(existsSync(file)).toBe(true)
+    command.kill(signal)
+    await expect.poll(() => existsSync(file)).toBe(false)
+  })
+
+  test('is not used with the login of a process that has ended', async () => {
+    const {nats, home, file} = await start()
+    const login = JSON.parse(await readFile(file, 'utf8'))
+    await writeFile(file, JSON.stringify({...login, pid: 2 ** 30}))
+    await nats.fails('server info', 4, REFUSED, {home})
+  })
+
+  test('does not stop the server if its login cannot be saved', async () => {
+    const {command, url} = await running([], {env: {XDG_CACHE_HOME: '/dev/null'}})
+    await command.waitFor('stderr', /WARNING: could not save the login/)
+    expect((await nats(`pub a b -s ${url}`)).code).toBe(0)
+  })
+
+  test('needs --context with server 2.9, which still accepts any login', async () => {
+    const {command, nats} = await start('--binary', installedServer('2.9'))
+    await command.waitFor('stderr', /add --context NAME/)
+    expect((await nats('pub a b --token t')).code).toBe(0)
+  })
 })
 
 describe('--context', () => {

@@ -137,9 +137,9 @@ export class Connections {
   }
 
   /**
-   * The connection for requests to all servers. Inside of `server exec`, or with a context NAME-sys
-   * and a user that servers do not answer, it has the login of the system account. `connect` then
-   * returns it too, unless it was called before.
+   * The connection for requests to all servers. For those of `server exec` and `server run`, or with
+   * a context NAME-sys and a user that servers do not answer, it has the login of the system account.
+   * `connect` then returns it too, unless it was called before.
    */
   connectSystem(): Promise<NatsConnection> {
     this.system ??= this.chooseSystem()
@@ -151,10 +151,10 @@ export class Connections {
   }
 
   private async chooseSystem(): Promise<NatsConnection> {
-    const {withSystemLogin} = await import('./exec-login.ts')
+    const {withSystemLogin} = await import('./local-login.ts')
     const settings = await this.settings()
-    const inExec = withSystemLogin(settings)
-    if (inExec) return this.keep(this.open(inExec))
+    const local = withSystemLogin(settings)
+    if (local) return this.keep(this.open(local))
     if (!(await this.findSystemContext())) return this.connect()
 
     const {isSystemUser} = await import('./system-user.ts')
@@ -166,10 +166,16 @@ export class Connections {
     return this.switchToSystemContext()
   }
 
+  /** Whether NAME-sys or `server run` has a login for requests that the own user may not send. */
+  async hasSecondLogin(): Promise<boolean> {
+    const {withRunLogin} = await import('./local-login.ts')
+    return Boolean(withRunLogin(await this.settings()) ?? (await this.findSystemContext()))
+  }
+
   /** The context NAME-sys, if the command may use its login. */
   async findSystemContext(): Promise<string | undefined> {
     const {findSystemContext, hasOwnLogin} = await import('./context-store/partner.ts')
-    const {withSystemLogin} = await import('./exec-login.ts')
+    const {withSystemLogin} = await import('./local-login.ts')
     const own = await this.settings()
     const name = hasOwnLogin(own) || withSystemLogin(own) ? undefined : findSystemContext(own)
     if (!this.options.change) return name
@@ -179,13 +185,17 @@ export class Connections {
     return undefined
   }
 
-  /** Connects with the login of `findSystemContext`, after the own user was refused. */
+  /** Connects with the second login, after the own user was refused. */
   switchToSystemContext(): Promise<NatsConnection> {
     this.switched ??= this.keep(this.open(this.loadSystemLogin()))
     return this.switched
   }
 
   private async loadSystemLogin(): Promise<Settings> {
+    const {withRunLogin} = await import('./local-login.ts')
+    const local = withRunLogin(await this.settings())
+    if (local) return local
+
     const {withLoginOf} = await import('./context-store/partner.ts')
     const name = (await this.findSystemContext())!
     this.options.events.warn(`Using the context ${name}, which has the system account`)

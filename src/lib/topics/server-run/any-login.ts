@@ -35,8 +35,12 @@ export class AnyLogin {
   }
 
   /** Answers at one server, so that its logins do not depend on the others. */
-  async serve(server: string, password: string): Promise<void> {
-    const flags = {server, user: 'sys', password, 'connection-name': 'nats server exec'}
+  async serve(
+    server: string,
+    login: {user: string; password: string},
+    name: string,
+  ): Promise<void> {
+    const flags = {server, ...login, 'connection-name': name}
     const connection = await openConnection(resolveSettings(flags, {}), {warn() {}})
     this.connections.push(connection)
 

@@ -25,7 +25,7 @@ type ServerFlags = Omit<Partial<Interfaces.InferredFlags<typeof serverFlags>>, '
 
 type LaunchOptions = Pick<
   ServerOptions,
-  'signal' | 'onLog' | 'systemPassword' | 'calloutIssuer'
+  'signal' | 'onLog' | 'systemUser' | 'systemPassword' | 'calloutIssuer'
 > & {
   /** Whether crashed servers are restarted without --restart-delay. */
   restartsByDefault: boolean
@@ -85,6 +85,19 @@ export const describeProcess = ({
   pid: number
   url: string
 }): string => `${name}: process ID ${pid}, ${url}`
+
+/** What becomes of the JetStream data when the servers of `launch` stop. */
+export function describeStorage(flags: ServerFlags): string {
+  const {config, 'store-dir': storeDir} = flags
+  if (storeDir !== undefined) return `the data is kept in ${storeDir}`
+  if (config !== undefined && !flags.jetstream && !flags.cluster) {
+    return `the data is kept only if ${config} sets store_dir`
+  }
+
+  return flags.jetstream || flags.cluster || flags.apply
+    ? 'the data is then deleted (--store-dir FOLDER keeps it)'
+    : 'no data is kept (streams and buckets need --jetstream)'
+}
 
 /**
  * Creates a receiver for the log that shows the wanted lines with the name of the server, without

@@ -23,6 +23,8 @@ export type ServerOptions = {
    * need no login.
    */
   systemPassword?: string
+  /** Another name for that user. */
+  systemUser?: string
   /** With that: the public key of an auth callout for the clients that send a login. */
   calloutIssuer?: string
   jetstream?: boolean
@@ -89,13 +91,17 @@ export async function startServer(options: ServerOptions): Promise<LocalServer> 
   }
 }
 
-function renderSystemConfig({systemPassword, calloutIssuer}: ServerOptions): string {
-  const users = [{user: 'sys', password: systemPassword}]
+function renderSystemConfig({
+  systemUser = 'sys',
+  systemPassword,
+  calloutIssuer,
+}: ServerOptions): string {
+  const users = [{user: systemUser, password: systemPassword}]
   const accounts = `accounts { $SYS { users: ${JSON.stringify(users)} } }\n`
   if (calloutIssuer === undefined) return accounts
 
   const anonymous = 'no-login'
-  const callout = {issuer: calloutIssuer, account: '$SYS', auth_users: ['sys', anonymous]}
+  const callout = {issuer: calloutIssuer, account: '$SYS', auth_users: [systemUser, anonymous]}
   const authorization = {users: [{user: anonymous}], auth_callout: callout}
   return `${accounts}authorization ${JSON.stringify(authorization)}\nno_auth_user: "${anonymous}"\n`
 }

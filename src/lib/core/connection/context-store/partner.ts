@@ -77,7 +77,16 @@ export function withLoginOf(name: string, own: Settings): Settings {
   }
 }
 
-const LOGINS = ['user', 'password', 'token', 'creds', 'nkey', 'jwt', 'seed', 'tlscert'] as const
+export const LOGINS = [
+  'user',
+  'password',
+  'token',
+  'creds',
+  'nkey',
+  'jwt',
+  'seed',
+  'tlscert',
+] as const
 
 /** Whether a flag or variable replaces the login of the context. */
 export const hasOwnLogin = (settings: Settings): boolean =>

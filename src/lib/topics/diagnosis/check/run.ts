@@ -6,7 +6,7 @@ import {CONCURRENCY} from '../../../core/base/limits.ts'
 import {after} from '../../../core/base/timer.ts'
 import {closeConnection, openConnection} from '../../../core/connection/connect.ts'
 import {resolveSystemContext} from '../../../core/connection/context-store/partner.ts'
-import {withSystemLogin} from '../../../core/connection/exec-login.ts'
+import {withSystemLogin} from '../../../core/connection/local-login.ts'
 import type {Settings} from '../../../core/connection/settings.ts'
 import {isSystemUser} from '../../../core/connection/system-user.ts'
 import {createApi, type JetStreamApi} from '../../../core/jetstream/api.ts'
@@ -176,8 +176,8 @@ function createTarget(settings: Settings, trace: CheckTarget['trace']): CheckTar
   }
 
   const connectSystem = async () => {
-    const inExec = withSystemLogin(settings)
-    if (inExec) return open(inExec)
+    const local = withSystemLogin(settings)
+    if (local) return open(local)
     const partner = resolveSystemContext(settings)
     const isRefused = partner && !(await isSystemUser(connection(), settings.timeout.value / 4))
     return isRefused ? open(partner) : connection()

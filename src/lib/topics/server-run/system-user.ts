@@ -1,0 +1,69 @@
+import {randomUUID} from 'node:crypto'
+import {rmSync} from 'node:fs'
+import {dirname} from 'node:path'
+import {describeError} from '../../core/base/errors.ts'
+import {type RunLogin, runLoginFile} from '../../core/connection/local-login.ts'
+import {makeFolder, replaceFile} from '../../core/os/files.ts'
+import {AnyLogin} from './any-login.ts'
+import {guard} from './processes.ts'
+import type {LocalServer} from './start.ts'
+
+/** The user of the system account that `server run` adds to servers without a configuration. */
+export class SystemUser {
+  readonly login: {user: string; password: string}
+  private readonly anyLogin?: AnyLogin
+  private readonly saved: {file: string; release(): void}[] = []
+
+  private constructor(user: string, anyLogin?: AnyLogin) {
+    this.login = {user, password: randomUUID()}
+    this.anyLogin = anyLogin
+  }
+
+  /**
+   * Without --context, the servers must accept every login, also one with the common name `sys`.
+   * Returns undefined if they are too old to do that and have a user.
+   */
+  static async createFor(binary: string, context?: string): Promise<SystemUser | undefined> {
+    if (context !== undefined) return new SystemUser('sys')
+    const anyLogin = await AnyLogin.createFor(binary)
+    return anyLogin && new SystemUser('nats-server-run', anyLogin)
+  }
+
+  get serverOptions() {
+    return {
+      systemUser: this.login.user,
+      systemPassword: this.login.password,
+      calloutIssuer: this.anyLogin?.publicKey,
+    }
+  }
+
+  /** Admits the logins of clients, and saves this one for commands in other terminals. */
+  async start(servers: LocalServer[], warn: (text: string) => void): Promise<void> {
+    await Promise.all(
+      servers.map(({url}) => this.anyLogin?.serve(url, this.login, 'nats server run')),
+    )
+    try {
+      for (const {port} of servers) this.save(runLoginFile(port))
+    } catch (error) {
+      // Containers often have no home folder that can be written.
+      warn(
+        `WARNING: could not save the login for \`nats server\` commands: ${describeError(error).message}`,
+      )
+    }
+  }
+
+  private save(file: string): void {
+    const login: RunLogin = {...this.login, pid: process.pid}
+    makeFolder(dirname(file), 0o700)
+    replaceFile(file, JSON.stringify(login))
+    this.saved.push({file, ...guard({folder: file})})
+  }
+
+  async stop(): Promise<void> {
+    for (const {file, release} of this.saved) {
+      release()
+      rmSync(file, {force: true})
+    }
+    await this.anyLogin?.close()
+  }
+}
