@@ -1,7 +1,7 @@
 import {resolve} from 'node:path'
 import {CliError, describeError, Exit, ExitCode, UsageError} from '../../lib/core/base/errors.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
-import {Args, examples, Flags, force} from '../../lib/core/flags/flags.ts'
+import {Args, examples, Flags, force, repeatable} from '../../lib/core/flags/flags.ts'
 import {bucketArg} from '../../lib/core/jetstream/bucket/flags.ts'
 import {OBJECT, toStreamName} from '../../lib/core/jetstream/bucket/kind.ts'
 import type {LossFlags, LossPlan} from '../../lib/core/jetstream/loss/announcement.ts'
@@ -9,6 +9,7 @@ import {refuseStdout} from '../../lib/core/os/files.ts'
 import {bytes, counted, shortList} from '../../lib/core/output/human.ts'
 import {isInputTerminal} from '../../lib/core/output/terminal.ts'
 import {readContents, refuseBroken} from '../../lib/topics/object/contents.ts'
+import {compileExcludes} from '../../lib/topics/object/exclude.ts'
 import {
   carryOut,
   isFolder,
@@ -30,8 +31,14 @@ export default class ObjectSync extends NatsCommand<
   static override description =
     `Uploads the files of DIR, or downloads the objects with --down. Objects are named after the paths relative to DIR. Files with the same size and digest are skipped.
 
+Patterns of --exclude are written as in .gitignore: '*.tmp' and node_modules match at any depth, /build and 'docs/**/*.pdf' from DIR on.
+
 Symbolic links are skipped. Objects whose names lead out of the folder are not downloaded. If some files fail, the others are still transferred and the exit code is 9.`
-  static override examples = examples('site FILES', 'site FILES --delete', 'copy FILES --down')
+  static override examples = examples(
+    'site FILES',
+    `site FILES --delete --exclude '*.tmp'`,
+    'copy FILES --down',
+  )
   static override args = {
     dir: Args.string({required: true, description: 'Folder with the files'}),
     bucket: bucketArg,
@@ -39,6 +46,7 @@ Symbolic links are skipped. Objects whose names lead out of the folder are not d
   static override flags = {
     down: Flags.boolean({summary: 'Download the objects to the folder'}),
     delete: Flags.boolean({summary: 'Delete files or objects that are missing on the other side'}),
+    exclude: repeatable('PATTERN', 'Neither transfer nor delete what matches'),
     'dry-run': Flags.boolean({
       summary: 'Show what would change; the exit code is 10 if anything would',
     }),
@@ -54,6 +62,7 @@ Symbolic links are skipped. Objects whose names lead out of the folder are not d
     if (down) refuseStdout(args.dir, 'a folder')
     const folder = resolve(args.dir)
     if (!down && !isFolder(folder)) throw new UsageError(`there is no folder ${args.dir}`)
+    const isExcluded = compileExcludes(flags.exclude ?? [], args.dir)
 
     const api = await this.jetstream()
     const {warn, interrupt: signal} = this
@@ -61,9 +70,11 @@ Symbolic links are skipped. Objects whose names lead out of the folder are not d
     refuseBroken(bucket, contents, undefined)
 
     const objects = new Map(
-      [...contents.deleted, ...contents.live].map((stored) => [stored.meta.name, stored]),
+      [...contents.deleted, ...contents.live]
+        .filter(({meta}) => !isExcluded(meta.name))
+        .map((stored) => [stored.meta.name, stored]),
     )
-    const files = isFolder(folder) ? await listFiles(folder, warn) : new Map()
+    const files = isFolder(folder) ? await listFiles(folder, warn, isExcluded) : new Map()
     const plan = down
       ? await planDownload(api, folder, files, objects, {deleting})
       : await planUpload(files, objects, {deleting})
@@ -127,7 +138,7 @@ Symbolic links are skipped. Objects whose names lead out of the folder are not d
     {actions, unchanged}: SyncPlan,
     noun: string,
     place: string,
-    flags: LossFlags,
+    flags: LossFlags & {exclude?: string[]},
   ): Pick<LossPlan, 'question' | 'asks'> {
     const deletions = actions.filter(({action}) => action === 'delete')
     if (deletions.length === 0 || flags.force) return {}
@@ -139,8 +150,9 @@ Symbolic links are skipped. Objects whose names lead out of the folder are not d
 
     const isEverything = unchanged + actions.length === deletions.length
     if (isEverything) {
+      const except = flags.exclude ? ' (apart from what is excluded)' : ''
       return {
-        question: `Delete everything in ${place}, as the other side is empty?`,
+        question: `Delete everything in ${place}, as the other side is empty${except}?`,
         asks: 'always',
       }
     }

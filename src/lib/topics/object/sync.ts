@@ -12,6 +12,7 @@ import {makeFolder, statIfExists} from '../../core/os/files.ts'
 import {isPartial} from '../../core/os/partial-file.ts'
 import {fileKey, nameFault} from '../../core/os/platform.ts'
 import {bytes} from '../../core/output/human.ts'
+import type {IsExcluded} from './exclude.ts'
 import {
   checkObjectName,
   findObject,
@@ -38,12 +39,15 @@ type LocalFile = {
 export async function listFiles(
   folder: string,
   warn: (text: string) => void,
+  isExcluded: IsExcluded = () => false,
 ): Promise<Map<string, LocalFile>> {
   const files = new Map<string, LocalFile>()
   const visit = async (prefix: string) => {
     const entries = await readdir(join(folder, prefix), {withFileTypes: true})
     for (const entry of entries.sort((a, b) => (a.name < b.name ? -1 : 1))) {
       const name = prefix + entry.name
+      if (isExcluded(entry.isDirectory() ? `${name}/` : name)) continue
+
       const path = join(folder, name)
       if (entry.isDirectory()) {
         await visit(`${name}/`)

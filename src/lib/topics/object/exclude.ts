@@ -1,0 +1,77 @@
+import {posix, resolve} from 'node:path'
+import {UsageError} from '../../core/base/errors.ts'
+import {quote, quoteForShell} from '../../core/base/text.ts'
+import {fileKey, withSlashes} from '../../core/os/platform.ts'
+
+/** Tests a relative path with slashes. That of a folder ends with one. */
+export type IsExcluded = (name: string) => boolean
+
+const WILDCARDS: {[wildcard: string]: string} = {
+  '**/': '(?:.*/)?',
+  '**': '.*',
+  '*': '[^/]*',
+  '?': '[^/]',
+}
+/** A wildcard, a set such as `[a-z]`, or any other character. */
+const TOKEN = /\*\*\/?|\[[^\]/]+\]|./gsu
+/** Negation, alternatives, escapes, named sets, `..`, and the folder itself. */
+const UNSUPPORTED = /^!|\{.*,.*\}|\\|\[:|(^|\/)\.\.(\/|$)|^[./]+$/
+
+/**
+ * Compiles the patterns of --exclude, which are written as in .gitignore.
+ *
+ * @param dir the folder as it was typed
+ * @throws UsageError for a pattern that would not protect from --delete what it seems to name
+ */
+export function compileExcludes(patterns: string[], dir: string): IsExcluded {
+  const expressions = patterns.map((given) => {
+    const pattern = withSlashes(given)
+    if (UNSUPPORTED.test(pattern)) throw invalidPattern(pattern)
+    refuseFolderPrefix(pattern, dir)
+    return compilePattern(pattern)
+  })
+  return (name) => expressions.some((expression) => expression.test(fileKey(name)))
+}
+
+function compilePattern(pattern: string): RegExp {
+  const start = /\/[^/]/.test(pattern) ? '^' : '(?:^|/)'
+  const end = pattern.endsWith('/') ? '' : '(?:/|$)'
+  const path = fileKey(posix.normalize(pattern))
+    .replace(/^\//, '')
+    // A last wildcard must not match the empty name after the slash of a folder.
+    .replace(/(^|\/)\*+(\/?)$/, '$1?*$2')
+  try {
+    return new RegExp(`${start}${path.replace(TOKEN, translateToken)}${end}`, 'su')
+  } catch {
+    throw invalidPattern(pattern)
+  }
+}
+
+function translateToken(token: string): string {
+  const literal = token.replace(/[$()*+.?[\]^{|}]/g, '\\$&')
+  if (!/^\[.+\]$/s.test(token)) return WILDCARDS[token] ?? literal
+  // Brackets can also be part of a name: `[id].js`.
+  return `(?:(?!/)${token.replace(/^\[!/, '[^')}|${literal})`
+}
+
+const invalidPattern = (pattern: string): UsageError =>
+  new UsageError(
+    `--exclude: ${quote(pattern)} is not a supported pattern`,
+    'give a name or a path inside the folder, with *, **, ? or [a-z]; repeat --exclude for several',
+  )
+
+/** The completion of a shell writes `site/tmp` for `tmp` in the folder `site`. */
+function refuseFolderPrefix(pattern: string, dir: string): void {
+  const path = posix.normalize(pattern)
+  const prefix = [dir, resolve(dir)]
+    .map((folder) => posix.normalize(`${withSlashes(folder)}/`))
+    .find((folder) => folder !== '/' && folder !== path && path.startsWith(folder))
+  if (prefix === undefined) return
+
+  const inside = quoteForShell(`/${path.slice(prefix.length)}`)
+  const nested = quoteForShell(path.startsWith('/') ? `.${path}` : `/${path}`)
+  throw new UsageError(
+    `--exclude: ${quote(pattern)} begins with the folder, but patterns are relative to it`,
+    `write ${inside}, or ${nested} for a subfolder of the same name`,
+  )
+}
