@@ -12,6 +12,7 @@ import {
 } from '../lib/core/flags/flags.ts'
 import {checkName} from '../lib/core/jetstream/name.ts'
 import {checkSubject} from '../lib/core/message/subject.ts'
+import {warnOfUnlikelySubjects} from '../lib/core/message/subject-notes.ts'
 import {OutputStream} from '../lib/core/output/stream.ts'
 import {SEVERITIES} from '../lib/topics/events/describe.ts'
 import {eventWriter} from '../lib/topics/events/event.ts'
@@ -95,6 +96,7 @@ export default class Events extends NatsCommand<Json> {
     const {flags} = await this.parse(Events)
     const {stream, since, subjects = [], 'terminate-at-end': ends} = flags
     for (const subject of subjects) checkSubject(subject, '--subjects:', {wildcards: true})
+    warnOfUnlikelySubjects(subjects, this.warn)
 
     if (stream !== undefined) {
       checkName('stream', stream)

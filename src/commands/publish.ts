@@ -1,6 +1,7 @@
 import {NatsCommand} from '../lib/core/command.ts'
 import {Args, mayBeEmpty} from '../lib/core/flags/flags.ts'
 import type {Composer} from '../lib/core/message/composer.ts'
+import {looksLikeStream} from '../lib/core/message/subject-notes.ts'
 import {createComposer} from '../lib/topics/publish/compose.ts'
 import {
   checkPublish,
@@ -8,6 +9,7 @@ import {
   type PublishFlags,
   publishFlags,
 } from '../lib/topics/publish/flags.ts'
+import {throwWithStreamHint} from '../lib/topics/publish/no-responders.ts'
 import {send} from '../lib/topics/publish/send.ts'
 import type {PublishRecord} from '../lib/topics/publish/store.ts'
 
@@ -46,7 +48,16 @@ Without --jetstream nothing confirms that a stream has stored the messages: if a
     const {args, flags} = await this.parse(Publish)
     const storing = checkPublish(args, flags)
     const composer = await createComposer(args, flags, this.codecs, this.warn)
-    if (storing) return this.store(composer, flags)
+    if (storing) {
+      return this.store(composer, flags).catch((error) =>
+        throwWithStreamHint(error, args.subject, () => this.jetstream()),
+      )
+    }
+    if (args.subject && !flags.quiet && looksLikeStream(args.subject)) {
+      this.notice(
+        `${args.subject} is used as a subject; to see the subjects of a stream of that name: nats stream info ${args.subject}`,
+      )
+    }
 
     const nc = await this.connect()
     const {messages, bytes, elapsed} = await send(nc, composer, flags, {

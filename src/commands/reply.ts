@@ -9,6 +9,7 @@ import {
   header,
   mayBeEmpty,
 } from '../lib/core/flags/flags.ts'
+import {warnOfFileBody} from '../lib/core/message/body-notes.ts'
 import {encodeFlags} from '../lib/core/message/encoding.ts'
 import {type Message, parseHeaders} from '../lib/core/message/headers.ts'
 import {
@@ -18,6 +19,7 @@ import {
   renderBody,
 } from '../lib/core/message/record.ts'
 import {checkQueue, checkSubject, hasWildcard} from '../lib/core/message/subject.ts'
+import {warnOfUnlikelySubjects} from '../lib/core/message/subject-notes.ts'
 import {write} from '../lib/core/output/stdout.ts'
 import {compileAnswer, MAX_COMMANDS, respond} from '../lib/topics/service/responder.ts'
 
@@ -72,7 +74,9 @@ Members of the same queue group share the requests.`
   async run() {
     const {args, flags} = await this.parse(Reply)
     checkSubject(args.subject, 'subject', {wildcards: true})
+    warnOfUnlikelySubjects([args.subject], this.warn)
     if (flags.queue !== '') checkQueue(flags.queue)
+    warnOfFileBody(args.body, 'argument', this.warn)
     const encoder = await this.codecs.encoder(flags)
     const answer = compileAnswer({...flags, body: args.body, encoder})
 

@@ -7,6 +7,7 @@ import {
   withFallbacks,
   withGroups,
 } from '../lib/core/flags/flags.ts'
+import {throwWithStreamHint} from '../lib/topics/publish/no-responders.ts'
 import {RequestCommand, requestFlags, requestGroups} from '../lib/topics/publish/request-command.ts'
 
 /** Default of --reply-timeout if several replies are expected. */
@@ -24,6 +25,7 @@ The exit code is 7 without responders, 6 without a reply within --timeout, and 9
     'nats request weather.london now',
     'nats request services.ping "" --replies 0 --timeout 1s',
     'cat order.json | nats request orders.new --raw | jq .id',
+    `nats request weather.london map --format '{{Body}}' > map.png`,
     'nats request orders.list "" --translate "jq -C ."',
   ]
   static override args = {
@@ -67,6 +69,6 @@ The exit code is 7 without responders, 6 without a reply within --timeout, and 9
       timeout: timeout.value,
       wait: flags.wait,
       gap: flags['reply-timeout'] ?? (replies > 1 || untilEmpty ? NEXT_REPLY_MS : undefined),
-    })
+    }).catch((error) => throwWithStreamHint(error, args.subject, () => this.jetstream()))
   }
 }

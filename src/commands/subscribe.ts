@@ -1,5 +1,6 @@
 import {NatsCommand} from '../lib/core/command.ts'
 import {Args, examples} from '../lib/core/flags/flags.ts'
+import {warnOfUnlikelySubjects} from '../lib/core/message/subject-notes.ts'
 import {COMMAND_HELP} from '../lib/topics/subscribe/command-flags.ts'
 import {openDelivery} from '../lib/topics/subscribe/delivery.ts'
 import {
@@ -55,6 +56,7 @@ ${COMMAND_HELP}`
     const {subjects = []} = args
     const host = this.createHost()
     checkRequest(subjects, flags)
+    warnOfUnlikelySubjects([...subjects, ...(flags['ignore-subject'] ?? [])], this.warn)
     explainTimeout(this.globals.timeout, flags, this.notice)
 
     const delivery = await openDelivery(host, subjects, flags)

@@ -1,6 +1,7 @@
 import {CliError, ExitCode, UsageError} from '../lib/core/base/errors.ts'
 import {NatsCommand} from '../lib/core/command.ts'
 import {Args, examples, Flags, header, mayBeEmpty} from '../lib/core/flags/flags.ts'
+import {warnOfFileBody} from '../lib/core/message/body-notes.ts'
 import {parseHeaders} from '../lib/core/message/headers.ts'
 import {checkSubject} from '../lib/core/message/subject.ts'
 import {renderRoute, toRoute, traceMessage} from '../lib/topics/publish/trace.ts'
@@ -37,6 +38,7 @@ export default class Trace extends NatsCommand {
     const {subject, payload = ''} = args
     const {deliver = false} = flags
     checkSubject(subject)
+    warnOfFileBody(payload, 'argument', this.warn)
 
     const headers = parseHeaders(flags.header)
     const reserved = headers.find(([name]) => RESERVED.test(name))

@@ -1,5 +1,6 @@
 import {Args, examples} from '../lib/core/flags/flags.ts'
 import {checkSubject} from '../lib/core/message/subject.ts'
+import {warnOfUnlikelySubjects} from '../lib/core/message/subject-notes.ts'
 import {dateTime} from '../lib/core/output/human.ts'
 import {renderTable} from '../lib/core/output/table.ts'
 import {
@@ -29,6 +30,7 @@ export default class Traffic extends WatchCommand<Round> {
   async run() {
     const {args, flags} = await this.parse(Traffic)
     checkSubject(args.subjects, 'subjects', {wildcards: true})
+    warnOfUnlikelySubjects([args.subjects], this.warn)
 
     const counts = new Map<string, {msgs: number; bytes: number}>()
     let failure: Error | undefined

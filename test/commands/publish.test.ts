@@ -48,7 +48,7 @@ testRefusals('pub', [
   [['a.x', 'x', '-H', ':x'], 'a header has no name'],
   [['a.x', 'x', '--reply', 'a b'], '--reply "a b" contains white space'],
   [['a.x', 'x', '--count', 'abc'], '--count: "abc" is not a count'],
-  [['a.x', 'x', '--count=-1'], '--count: "-1" is not a count'],
+  [['a.x', 'x', '--count=-2'], '--count: "-2" is not a count'],
   [['a.x', 'x', '--sleep', 'abc'], '--sleep: "abc" is not a duration'],
   [['a.x', 'x', '--send-on', 'bogus'], 'Expected --send-on=bogus to be one of: newline, eof'],
   [['a.x', 'a', 'b'], 'unexpected argument "b"'],

@@ -27,7 +27,7 @@ export default class KvCreate extends NatsCommand {
     const bucket = await Bucket.open(await this.jetstream(), args.bucket)
     if (flags.ttl) await findEffectiveTtl(bucket, flags.ttl, this.notice)
 
-    const given = await readValue(bucket, args.value, this.notice)
+    const given = await readValue(bucket, args.value, this.warn)
     const {value, headers} = encodeValue(bucket, key, given, encoder)
     const revision = await createValue(bucket, key, value, {ttl: flags.ttl, headers})
 

@@ -21,7 +21,7 @@ export default class KvPut extends NatsCommand {
     const encoder = await this.codecs.encoder(flags)
     const bucket = await Bucket.open(await this.jetstream(), args.bucket)
 
-    const given = await readValue(bucket, args.value, this.notice)
+    const given = await readValue(bucket, args.value, this.warn)
     const {value, headers} = encodeValue(bucket, key, given, encoder)
     const options = {headers}
     const log = {notice: this.notice, warn: this.warn}

@@ -31,7 +31,7 @@ ${RENEWAL_NOTE}`
     const encoder = await this.codecs.encoder(flags)
     const bucket = await Bucket.open(await this.jetstream(), args.bucket)
 
-    const given = await readValue(bucket, args.value, this.notice)
+    const given = await readValue(bucket, args.value, this.warn)
     const {value, headers} = encodeValue(bucket, key, given, encoder)
     const options = {expected: args.revision, headers}
     const log = {notice: this.notice, warn: this.warn}

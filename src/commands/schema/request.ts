@@ -5,6 +5,7 @@ import {NatsCommand} from '../../lib/core/command.ts'
 import {getServerInfo} from '../../lib/core/connection/servers.ts'
 import {parseDocument} from '../../lib/core/documents/json-file.ts'
 import {Args, examples, Flags, filterFlag, mayBeEmpty} from '../../lib/core/flags/flags.ts'
+import {warnOfFileBody} from '../../lib/core/message/body-notes.ts'
 import {Requester} from '../../lib/core/message/requester.ts'
 import {openStdin, readBody} from '../../lib/core/message/stdin.ts'
 import {checkSubject} from '../../lib/core/message/subject.ts'
@@ -37,6 +38,7 @@ export default class SchemaRequest extends NatsCommand {
   async run() {
     const {args, flags} = await this.parse(SchemaRequest)
     const subject = checkSubject(args.subject)
+    warnOfFileBody(args.body, 'dash', this.warn)
     const {timeout} = await this.settings()
     const nc = await this.connect()
     const body =

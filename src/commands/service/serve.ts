@@ -8,6 +8,7 @@ import {
   header,
   mayBeEmpty,
 } from '../../lib/core/flags/flags.ts'
+import {warnOfFileBody} from '../../lib/core/message/body-notes.ts'
 import {encodeFlags} from '../../lib/core/message/encoding.ts'
 import type {Message} from '../../lib/core/message/headers.ts'
 import {encodeRecord, type MessageRecord} from '../../lib/core/message/record.ts'
@@ -59,6 +60,7 @@ Instances with the same name share the requests. Headers of the reply identify t
     const endpoints = [
       ...new Set(flags.endpoint.map((endpoint) => checkServiceName('--endpoint', endpoint))),
     ]
+    warnOfFileBody(args.body, 'argument', this.warn)
 
     // The Go client accepts NAME=VALUE for this command only.
     const header = flags.header?.map((text) => text.replace(/^([^:=]+)=/, '$1:'))

@@ -3,6 +3,7 @@ import {followsGoClient} from '../base/compat.ts'
 import {CliError} from '../base/errors.ts'
 import {parseJson, toJson} from '../base/json.ts'
 import {number} from '../output/human.ts'
+import {warnOfFileBody} from './body-notes.ts'
 import {decodeRecord, type Recorded} from './decode-record.ts'
 import {addMissingHeaders, type BodyEncoder, withoutBodyHeaders} from './encoding.ts'
 import {type Message, parseHeaders} from './headers.ts'
@@ -80,6 +81,7 @@ export class Composer {
       !this.fromStdin &&
       ![this.subject, this.body, this.headers].some((template) => template?.dynamic)
 
+    if (!this.fromStdin && options.warn) warnOfFileBody(body, 'stdin', options.warn)
     if (this.subject && !this.subject.dynamic) {
       checkSubject(this.subject.render({count: 1}), 'subject')
     }

@@ -56,6 +56,8 @@ export class Progress {
   }
 
   bar(): string {
+    if (this.total === Infinity) return `[${this.summary()}]`.slice(0, screen(2).columns - 1)
+
     const share = this.total > 0 ? Math.min(1, this.done / this.total) : 1
     const percent = `${(share * 100).toFixed(0).padStart(3)}%`
     const text = ` [${this.summary()}]${this.outlook()}`

@@ -8,6 +8,7 @@ import {ErrorCode} from '../../core/jetstream/error-codes.ts'
 import type {Announcement} from '../../core/jetstream/loss/announcement.ts'
 import {compareAndSet, publishOne} from '../../core/jetstream/publish/one.ts'
 import {streamSubjects} from '../../core/jetstream/streams.ts'
+import {warnOfFileBody} from '../../core/message/body-notes.ts'
 import type {BodyEncoder} from '../../core/message/encoding.ts'
 import type {HeaderList} from '../../core/message/headers.ts'
 import {openStdin, readBody} from '../../core/message/stdin.ts'
@@ -182,10 +183,11 @@ async function write(
 export async function readValue(
   bucket: Bucket,
   given: string | undefined,
-  notice: (text: string) => void,
+  warn: (text: string) => void,
 ) {
+  warnOfFileBody(given, 'stdin', warn)
   if (given) return Buffer.from(given)
-  if (isInputTerminal()) notice('Reading the value from stdin: Ctrl-D ends it')
+  if (isInputTerminal()) warn('Reading the value from stdin: Ctrl-D ends it')
   return readBody(openStdin(), getServerInfo(bucket.api.connection).max_payload)
 }
 

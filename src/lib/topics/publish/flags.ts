@@ -1,13 +1,13 @@
 import {UsageError} from '../../core/base/errors.ts'
 import {toRfc3339} from '../../core/base/units.ts'
 import {
-  count,
   durationFlag,
   emptyIsNone,
   Flags,
   type FlagValues,
   header,
   positiveDuration,
+  readLimit,
   textFlag,
   valueFlag,
   withGroups,
@@ -155,6 +155,17 @@ const factor = valueFlag('FACTOR', 'a factor; give for example 1x, 2x or 0.5x', 
   return value > 0 ? value : undefined
 })
 
+/** -1 becomes Infinity. */
+const copies = valueFlag(
+  'COUNT',
+  'a count; give a whole number from 0 up, for example 1000 or 10k, or -1 for no limit',
+  (text) => {
+    const value = readLimit(-1)(text)
+    if (typeof value !== 'number') return undefined
+    return value === -1 ? Infinity : value
+  },
+)
+
 /** Maximum number of messages that are logged one by one. */
 export const MAX_LOGGED_MESSAGES = 20
 
@@ -181,7 +192,10 @@ export const publishFlags = withGroups(GROUPS, {
     summary: 'Reply subject of the messages',
   }),
   header,
-  count: count({summary: 'Publish each message this many times', default: 1}),
+  count: copies({
+    summary: 'Publish each message this many times; -1 until interrupted',
+    default: 1,
+  }),
   sleep: durationFlag({summary: 'Wait this long between messages'}),
   jitter: durationFlag({summary: 'Add a random time below this to each wait between messages'}),
   pace: factor({
@@ -264,9 +278,21 @@ export function checkPublish(
       'or with --ndjson',
     )
   }
+  if (flags.count === Infinity && severalBodies) {
+    throw new UsageError(
+      '--count=-1 would repeat the first message of stdin forever',
+      'without --count, messages are published until stdin ends',
+    )
+  }
   if (flags['keep-going'] && !storing) {
     throw new UsageError(
       '--keep-going needs --jetstream: without it the server does not report rejected messages',
+    )
+  }
+  if (flags.count === Infinity && flags['keep-going'] && !flags.sleep && !flags.jitter) {
+    throw new UsageError(
+      '--count=-1 with --keep-going needs --sleep',
+      'without a pause, the list of refused messages could fill the memory',
     )
   }
 

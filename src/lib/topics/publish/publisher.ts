@@ -86,17 +86,17 @@ export class Publisher {
           await this.settle()
         }
       }
-
-      signal.throwIfAborted()
-      if (this.lost > 0) {
-        const exitCode = this.messages > 0 ? ExitCode.Partial : ExitCode.Unreachable
-        throw new CliError(`${counted(this.lost, 'message')} may not have arrived`, {exitCode})
-      }
     } catch (error) {
       // Earlier messages are counted if they arrive.
       await this.settle().catch(() => {})
-      signal.throwIfAborted()
-      throw error
+      if (!signal.aborted) throw error
+    }
+
+    // An interrupt is the normal end of --count=-1.
+    if (count !== Infinity || this.messages === 0) signal.throwIfAborted()
+    if (this.lost > 0) {
+      const exitCode = this.messages > 0 ? ExitCode.Partial : ExitCode.Unreachable
+      throw new CliError(`${counted(this.lost, 'message')} may not have arrived`, {exitCode})
     }
   }
 

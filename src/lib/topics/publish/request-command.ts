@@ -1,6 +1,6 @@
 import {CliError, ExitCode} from '../../core/base/errors.ts'
 import type {Decoder} from '../../core/codecs/decoder.ts'
-import {decodeFlags} from '../../core/codecs/flags.ts'
+import {decodeFlags, PRINT_CONTRADICTIONS} from '../../core/codecs/flags.ts'
 import {NatsCommand} from '../../core/command.ts'
 import {getServerInfo} from '../../core/connection/servers.ts'
 import {
@@ -10,10 +10,13 @@ import {
   type FlagValues,
   header,
   repeatable,
+  textFlag,
 } from '../../core/flags/flags.ts'
 import type {Contradictions} from '../../core/flags/usage.ts'
+import {announceStdin} from '../../core/message/body-notes.ts'
 import {Composer} from '../../core/message/composer.ts'
 import {encodeFlags} from '../../core/message/encoding.ts'
+import type {Format} from '../../core/message/format.ts'
 import type {Message} from '../../core/message/headers.ts'
 import {Translation} from '../../core/message/program.ts'
 import {
@@ -31,11 +34,16 @@ import {
 import {openStdin} from '../../core/message/stdin.ts'
 import {counted, goDuration, number} from '../../core/output/human.ts'
 import {write} from '../../core/output/stdout.ts'
+import {isOutputTerminal} from '../../core/output/terminal.ts'
 
 export const requestFlags = {
   header,
   count: count({summary: 'Send each request this many times', default: 1}),
   raw: Flags.boolean({char: 'r', summary: 'Print the bodies of the replies and nothing else'}),
+  format: textFlag(
+    'TEMPLATE',
+    `Print each reply as a line like '{{Header "Type"}} {{Body}}'; '{{Body}}' alone prints the exact bytes of a single reply`,
+  ),
   translate: Flags.string({
     ...emptyIsNone,
     helpValue: 'COMMAND',
@@ -66,6 +74,9 @@ type Requests = {
   composer: Composer
   translation?: Translation
   decoder?: Decoder
+  format?: Format
+  /** Whether --format is `{{Body}}`. */
+  isBodyOnly: boolean
   count: number
   raw?: boolean
 }
@@ -81,7 +92,8 @@ export type ExchangeOptions = RequestOptions & {
 
 /** Base class of commands that send requests and print the replies. */
 export abstract class RequestCommand extends NatsCommand<MessageRecord & {rtt: number}> {
-  static override contradictions: Contradictions<typeof requestFlags>[] = [
+  static override contradictions: Contradictions<typeof requestFlags & {json: unknown}>[] = [
+    PRINT_CONTRADICTIONS,
     {translate: ['decode', 'reply-schema']},
   ]
 
@@ -107,15 +119,19 @@ export abstract class RequestCommand extends NatsCommand<MessageRecord & {rtt: n
       // Without --encode, the schema is for the replies.
       encoder: flags.encode === undefined ? undefined : await this.codecs.encoder(flags),
     })
+    const isBodyOnly = /^\{\{ *\.?Body *\}\}$/.test(flags.format ?? '')
+    const requests = {composer, count, raw, isBodyOnly}
+    // With `raw`, the context's default for --decode does not apply.
     if (translate !== undefined) {
-      return {composer, translation: new Translation(translate), count, raw}
+      const {format} = await this.codecs.printing({format: flags.format, raw: true}, 'message')
+      return {...requests, format, translation: new Translation(translate)}
     }
 
-    const {decoder} = await this.codecs.printing(
-      {...flags, schema: await chooseReplySchemas(flags)},
+    const {decoder, format} = await this.codecs.printing(
+      {...flags, raw: raw || isBodyOnly, schema: await chooseReplySchemas(flags)},
       'message',
     )
-    return {composer, decoder, count, raw}
+    return {...requests, format, decoder}
   }
 
   /**
@@ -126,6 +142,9 @@ export abstract class RequestCommand extends NatsCommand<MessageRecord & {rtt: n
     const {subject, wait = true, fault} = options
     const nc = await this.connect()
     const requester = new Requester(nc)
+    const isOnly = composer.single && count === 1
+    const isExact = requests.isBodyOnly && isOnly && options.replies === 1 && !isOutputTerminal()
+    let note: string | undefined
     let sent = 0
     let untranslated = 0
     const incomplete: IncompleteAnswer[] = []
@@ -133,15 +152,16 @@ export abstract class RequestCommand extends NatsCommand<MessageRecord & {rtt: n
     const showReplies = async (replies: AsyncIterable<Reply>) => {
       let wrong: IncompleteAnswer | undefined
       for await (const reply of replies) {
+        note ??= describeAcknowledgement(reply.message)
         if (translation && !(await this.translated(reply, translation))) untranslated++
         decoder?.apply(reply.message)
-        this.show(reply, raw)
+        this.show(reply, requests, isExact)
         wrong ??= fault?.(reply.message)
       }
       if (wrong) throw wrong
     }
 
-    if (composer.fromStdin && !raw) this.notice('Reading payload from STDIN')
+    if (composer.fromStdin) announceStdin({notice: this.notice, warn: this.warn}, raw)
     for await (const bodies of composer.bodies(openStdin, getServerInfo(nc).max_payload)) {
       for (const composed of composer.messages(bodies, count)) {
         const request = {...composed, subject: subject ?? composed.subject}
@@ -156,7 +176,6 @@ export abstract class RequestCommand extends NatsCommand<MessageRecord & {rtt: n
         try {
           await showReplies(requester.request(request, options))
         } catch (error) {
-          const isOnly = composer.single && count === 1
           if (isOnly || !(error instanceof IncompleteAnswer)) {
             throw composer.inPlace(error, request.number)
           }
@@ -166,6 +185,8 @@ export abstract class RequestCommand extends NatsCommand<MessageRecord & {rtt: n
       }
     }
 
+    // With several replies, that of a service is not missed.
+    if (note && !raw && options.replies === 1) this.notice(note)
     refuseIncomplete(incomplete, sent, options)
     decoder?.finish()
     if (untranslated > 0) {
@@ -181,17 +202,38 @@ export abstract class RequestCommand extends NatsCommand<MessageRecord & {rtt: n
     return !failure
   }
 
-  private show({message, rtt, time}: Reply, raw = false): void {
+  private show(
+    {message, rtt, time}: Reply,
+    {raw = false, format}: Requests,
+    isExact: boolean,
+  ): void {
     if (!raw) {
       this.notice(`Received with rtt ${goDuration(rtt)}`)
       for (const line of headerLines(message.headers ?? [])) this.notice(line)
     }
     if (this.jsonOutput) {
       write(`${encodeRecord(message, time, `,"rtt":${Math.round(rtt * 1e6)}`)}\n`)
+    } else if (format) {
+      this.log(isExact ? message.data : format.render({message, time}))
     } else {
       this.log(renderBody(message.data, {raw}))
     }
   }
+}
+
+/** The beginning of a stream's answer to a message, as all server versions write it. */
+const ACKNOWLEDGEMENT =
+  /^\{("error":\{.*\},)?"stream":"([^"]+)", ?("domain":"[^"]*", ?)?"seq": ?\d+(\}$|, ?"(duplicate|domain|val|batch)")/
+const MAX_ACKNOWLEDGEMENT_SIZE = 1024
+
+/** A stream that stores the subject of a request usually answers before any service. */
+function describeAcknowledgement({data}: Message): string | undefined {
+  if (data.length > MAX_ACKNOWLEDGEMENT_SIZE) return undefined
+  const [, error, stream] = ACKNOWLEDGEMENT.exec(Buffer.from(data).toString()) ?? []
+  if (!stream) return undefined
+
+  const what = error ? 'a refusal by' : 'the acknowledgement of'
+  return `The reply is ${what} stream ${stream}, which stores this subject; \`nats request --replies 2\` also waits for a service`
 }
 
 /** @throws CliError (9) if some of the requests that were sent failed */
@@ -228,7 +270,15 @@ async function chooseReplySchemas(flags: RequestFlags): Promise<string[] | undef
 /** The headings in the help of `request` and `service request`. */
 export const requestGroups = {
   'Sending requests': ['header', 'count', 'send-on', 'force-stdin', 'templates'],
-  'Receiving replies': ['raw', 'translate', 'replies', 'reply-timeout', 'wait-for-empty', 'all'],
+  'Receiving replies': [
+    'raw',
+    'format',
+    'translate',
+    'replies',
+    'reply-timeout',
+    'wait-for-empty',
+    'all',
+  ],
   'Encoding and decoding bodies': [
     'encode',
     'decode',

@@ -1,5 +1,6 @@
 import type {NatsConnection} from '@nats-io/nats-core'
 import {CliError, ExitCode} from '../../core/base/errors.ts'
+import {announceStdin} from '../../core/message/body-notes.ts'
 import type {Composer} from '../../core/message/composer.ts'
 import type {Outgoing} from '../../core/message/outgoing.ts'
 import {counted, duration, number} from '../../core/output/human.ts'
@@ -38,7 +39,8 @@ export async function send(
       warn(`The connection broke; ${counted(lost, 'message')} may not have arrived`),
     onConfirmed: flags.quiet || many ? undefined : log,
   })
-  if (composer.fromStdin && !flags.quiet) notice('Reading payload from STDIN')
+  if (composer.fromStdin) announceStdin({notice, warn}, flags.quiet)
+  if (flags.count === Infinity && !flags.quiet) notice('Publishing until interrupted')
 
   const started = performance.now()
   const progress = many && !flags.quiet ? new Progress(flags.count) : undefined
@@ -55,7 +57,7 @@ export async function send(
 
   const elapsed = performance.now() - started
   const {messages, bytes} = publisher
-  if (messages > MAX_LOGGED_MESSAGES && !flags.quiet) {
+  if ((many || messages > MAX_LOGGED_MESSAGES) && !flags.quiet) {
     const rate = number(Math.round((messages / elapsed) * 1000))
     notice(`Published ${counted(messages, 'message')} in ${duration(elapsed)}; ${rate}/s`)
   }

@@ -6,6 +6,7 @@ import {ApiError, type JetStreamApi} from '../../core/jetstream/api.ts'
 import type {PubAck} from '../../core/jetstream/publish/outcome.ts'
 import {StreamPublisher} from '../../core/jetstream/publish/stream-publisher.ts'
 import {checkFeatures} from '../../core/jetstream/requirements.ts'
+import {announceStdin} from '../../core/message/body-notes.ts'
 import type {Composer, NumberedOutgoing} from '../../core/message/composer.ts'
 import {parseHeaders} from '../../core/message/headers.ts'
 import type {Outgoing} from '../../core/message/outgoing.ts'
@@ -53,7 +54,8 @@ export async function store(
   {reporter, signal}: {reporter: Reporter; signal: AbortSignal},
 ): Promise<void> {
   await checkFeatures(api, publishNeeds(flags, parseHeaders(flags.header)))
-  if (composer.fromStdin && !flags.quiet) reporter.notice('Reading payload from STDIN')
+  if (composer.fromStdin) announceStdin(reporter, flags.quiet)
+  if (flags.count === Infinity && !flags.quiet) reporter.notice('Publishing until interrupted')
   if (!flags.atomic) return new StoreRun(api, composer, flags, reporter, signal).run()
 
   let sent = 0
@@ -135,8 +137,8 @@ class StoreRun {
     try {
       await this.send()
     } catch (error) {
-      // After a refusal, the end of the input is not an error.
-      if (!this.stop.signal.aborted) failure = error
+      // After a refusal or an interrupt, the end of the input is not an error.
+      if (!this.stop.signal.aborted && !signal.aborted) failure = error
     }
 
     await publisher.answeredAll()
@@ -147,7 +149,7 @@ class StoreRun {
     this.warnOfDuplicates()
     this.checkStored(failure)
 
-    if (this.acknowledged > MAX_LOGGED_MESSAGES && !this.flags.quiet) {
+    if ((this.isMany || this.acknowledged > MAX_LOGGED_MESSAGES) && !this.flags.quiet) {
       this.reporter.notice(this.summary(performance.now() - started))
     }
   }
@@ -238,6 +240,9 @@ class StoreRun {
     const {warn} = this.reporter
     const {pending, reordered} = this.publisher
     const isFailed = refusals.count > 0
+    // An interrupt is the normal end of --count=-1.
+    const isComplete =
+      !signal.aborted || (flags.count === Infinity && this.acknowledged > 0 && pending === 0)
 
     if (reordered > 0) {
       warn(
@@ -245,7 +250,7 @@ class StoreRun {
       )
     }
 
-    if (!isFailed && !failure && !signal.aborted) {
+    if (!isFailed && !failure && isComplete) {
       if (reordered === 0 || flags['keep-going']) return
       throw new CliError('all messages are stored, but not in their order', {
         exitCode: ExitCode.Partial,

@@ -118,7 +118,11 @@ export async function counterStream(
 ): Promise<StreamInfo> {
   await checkFeatures(api, [{what: 'counters', version: '2.12.0'}])
   const [stream, other] = name === undefined ? await streamNames(api, subject) : [name]
-  if (stream === undefined) throw new NotFoundError(`no stream has the subject ${quote(subject!)}`)
+  if (stream === undefined) {
+    const {suggestStreamSubjects} = await import('../../core/jetstream/hints/subjects.ts')
+    const hint = await suggestStreamSubjects(api, subject!)
+    throw new NotFoundError(`no stream has the subject ${quote(subject!)}`, hint)
+  }
   if (other !== undefined) {
     throw new UsageError(
       `several streams have subjects that match ${quote(subject!)}`,

@@ -26,8 +26,11 @@ export async function findStream(
   }
 
   const lists = await Promise.all(subjects.map((subject) => streamNames(api, subject)))
-  for (const [i, names] of lists.entries()) {
-    if (names.length === 0) throw new NotFoundError(`no stream found with subject: ${subjects[i]}`)
+  const unstored = subjects.find((_, i) => lists[i]?.length === 0)
+  if (unstored !== undefined) {
+    const {suggestStreamFlag} = await import('../../../core/jetstream/hints/subjects.ts')
+    const hint = await suggestStreamFlag(api, unstored)
+    throw new NotFoundError(`no stream found with subject: ${unstored}`, hint)
   }
 
   const common = lists.reduce((found, names) => found.filter((one) => names.includes(one)))

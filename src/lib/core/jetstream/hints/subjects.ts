@@ -1,0 +1,37 @@
+import {quoteForShell} from '../../base/text.ts'
+import {covers} from '../../message/subject.ts'
+import {shortList} from '../../output/human.ts'
+import type {JetStreamApi} from '../api.ts'
+import {isName} from '../name.ts'
+import {streamInfo, streamNames} from '../streams.ts'
+import {inTime} from './failure.ts'
+
+// Hints for a command that has failed because it got the name of a stream in place of a subject.
+
+async function findNamedStream(api: JetStreamApi, subject: string): Promise<string | undefined> {
+  if (!isName(subject)) return undefined
+
+  const names = (await inTime(streamNames(api))) ?? []
+  if (names.includes(subject)) return subject
+  return names.find((name) => name.toLowerCase() === subject.toLowerCase())
+}
+
+export async function suggestStreamFlag(api: JetStreamApi, subject: string) {
+  const stream = await findNamedStream(api, subject)
+  return (
+    stream &&
+    `${stream} is a stream; to read it, replace the subject with --stream ${quoteForShell(stream)}`
+  )
+}
+
+export async function suggestStreamSubjects(api: JetStreamApi, subject: string) {
+  const stream = await findNamedStream(api, subject)
+  const info = stream && (await inTime(streamInfo(api, stream)))
+  if (!info) return undefined
+
+  const subjects = info.config.subjects ?? []
+  if (subjects.some((pattern) => covers(pattern, subject))) return undefined
+  return subjects.length > 0
+    ? `${stream} is a stream; use a subject that it stores: ${shortList(subjects).join(', ')}`
+    : `${stream} is a stream without subjects; \`nats stream info ${quoteForShell(stream)}\` shows where its messages come from`
+}

@@ -1,0 +1,40 @@
+import {statSync} from 'node:fs'
+import {quote, quoteForShell} from '../base/text.ts'
+import {isInputTerminal} from '../output/terminal.ts'
+
+type Print = (text: string) => void
+
+/** What to type in place of the body, by the way in which a command can get a file. */
+const REPLACEMENTS = {
+  stdin: (file: string) => `< ${file}`,
+  dash: (file: string) => `- < ${file}`,
+  argument: (file: string) => `"$(cat ${file})"`,
+}
+
+/** curl reads a file for `@order.json`. Here it is text, which scripts may rely on. */
+export function warnOfFileBody(
+  body: string | undefined,
+  way: keyof typeof REPLACEMENTS,
+  warn: Print,
+): void {
+  if (!body?.startsWith('@') || !isFile(body.slice(1))) return
+
+  const replacement = REPLACEMENTS[way](quoteForShell(body.slice(1)))
+  warn(`WARNING: ${quote(body)} is sent as text; to send the file, replace it with ${replacement}`)
+}
+
+function isFile(path: string): boolean {
+  try {
+    return !statSync(path).isDirectory()
+  } catch {
+    // A body can be any text, also one that is too long for a path.
+    return false
+  }
+}
+
+/** In a terminal this is printed even without status lines, because the command would seem to hang. */
+export function announceStdin({notice, warn}: {notice: Print; warn: Print}, isQuiet = false): void {
+  const status = 'Reading payload from STDIN'
+  if (isInputTerminal()) warn(`${status}: type it and press Ctrl-D, or pass it as an argument`)
+  else if (!isQuiet) notice(status)
+}
