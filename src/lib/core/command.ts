@@ -318,7 +318,7 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
     }
 
     const {timeout} = await this.settings()
-    if (account !== 'own' && (await this.connections.findSystemContext())) {
+    if (account !== 'own' && (await this.connections.hasSecondLogin())) {
       if (account === 'system') await this.connections.connectSystem()
       const {OwnFirstServers} = await import('./system-api/own-first.ts')
       return new OwnFirstServers(this.connections, timeout.value)

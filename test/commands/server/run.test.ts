@@ -223,6 +223,12 @@ describe('the system account', () => {
     }
   })
 
+  test('is not used for the report of connections, which any user gets', async () => {
+    const {nats, home} = await start()
+    const {stdout} = await nats('server report connections', {home})
+    expect(stdout).toContain('Top 1 Connections out of 1')
+  })
+
   test('is reached through any server of a cluster', async () => {
     const {url, home, nats} = await start('--cluster', '2')
     for (const server of [url, ...url.split(',')]) {
