@@ -20,7 +20,7 @@ import {
   aboutField,
   buildStream,
   contradictions,
-  removalFlags,
+  editOnlyFlags,
   streamFlags,
   streamGroups,
 } from '../../lib/topics/stream/config/flags.ts'
@@ -35,6 +35,7 @@ export default class StreamEdit extends NatsCommand {
   static override aliases = ['stream:update']
   static override examples = examples(
     'ORDERS --max-age 30d --force',
+    'ORDERS --add-subject "refunds.>" --force',
     'ORDERS --config orders.json --dry-run',
   )
   static override args = {stream: streamArg}
@@ -49,7 +50,7 @@ export default class StreamEdit extends NatsCommand {
   static override flags = withGroups(streamGroups, {
     all,
     ...streamFlags,
-    ...removalFlags,
+    ...editOnlyFlags,
     ...changeFlags('stream'),
   })
   static override contradictions = [contradictions, {interactive: ['config']}]

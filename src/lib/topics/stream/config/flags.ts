@@ -1,5 +1,6 @@
-import {ExitCode, UsageError} from '../../../core/base/errors.ts'
+import {ExitCode, NotFoundError, UsageError} from '../../../core/base/errors.ts'
 import {isObject} from '../../../core/base/json.ts'
+import {quote} from '../../../core/base/text.ts'
 import {parseDocument} from '../../../core/documents/json-file.ts'
 import {
   aboutFlag,
@@ -140,18 +141,21 @@ export const addFlags = withFallbacks(newStreamFlags, {
   'persist-mode': 'default',
 })
 
-/** Flags of `stream edit` that remove settings. */
-export const removalFlags = {
+/** Flags that only `stream edit` has. */
+export const editOnlyFlags = {
+  'add-subject': repeatable('SUBJECTS', 'Store these subjects as well'),
+  'remove-subject': repeatable('SUBJECTS', 'Stop storing these subjects; their messages are kept'),
   'no-mirror': Flags.boolean({summary: 'Stop mirroring and become a regular stream'}),
   'no-transform': Flags.boolean({summary: 'Remove the subject transform'}),
   'no-republish': Flags.boolean({summary: 'Stop republishing'}),
 }
 
 /** The values of the flags of `stream add`, `edit` and `copy`. Durations are in nanoseconds. */
-export type StreamOptions = FlagValues<typeof newStreamFlags & typeof removalFlags>
+export type StreamOptions = FlagValues<typeof newStreamFlags & typeof editOnlyFlags>
 
 export const contradictions: Contradictions<StreamOptions> = {
   mirror: ['source', 'subjects', 'no-mirror'],
+  subjects: ['add-subject', 'remove-subject'],
   'no-transform': ['transform-source', 'transform-destination'],
   'no-republish': ['republish-source', 'republish-destination', 'republish-headers'],
 }
@@ -176,6 +180,9 @@ const CONVERSIONS: Conversions = {
 export function buildStream(before: StreamConfig, options: StreamOptions): StreamConfig {
   const changes = changesByFlags(before, options, STREAM_FIELDS, CONVERSIONS)
   if (options.ack !== undefined) changes.no_ack = !options.ack
+  if (options['add-subject'] || options['remove-subject']) {
+    changes.subjects = changeSubjects({...before, ...changes}, options)
+  }
 
   const {mirror, subjects, sources} = {...before, ...changes} as StreamConfig
   if (mirror && !options['no-mirror']) {
@@ -189,6 +196,40 @@ export function buildStream(before: StreamConfig, options: StreamOptions): Strea
   if (options['no-republish']) delete config.republish
   checkTransforms(config, before)
   return config
+}
+
+/** Applies --add-subject and --remove-subject. */
+function changeSubjects({name, subjects, sources}: StreamConfig, options: StreamOptions): string[] {
+  const read = (flag: 'add-subject' | 'remove-subject') =>
+    options[flag] ? splitList(`--${flag}`, options[flag]) : []
+  const present = subjects ?? []
+  const added = read('add-subject')
+  const removed = read('remove-subject')
+
+  for (const subject of removed) {
+    if (added.includes(subject)) {
+      throw new UsageError(
+        `--add-subject and --remove-subject both have ${quote(subject)}`,
+        'give one of them',
+      )
+    }
+    if (!present.includes(subject)) {
+      throw new NotFoundError(
+        `--remove-subject: stream ${name} has no subject ${quote(subject)}`,
+        `its subjects: ${present.join(', ') || 'none'}`,
+      )
+    }
+  }
+
+  const changed = [...new Set([...present, ...added])].filter((one) => !removed.includes(one))
+  // The server would use the name of the stream as its subject.
+  if (changed.length === 0 && !sources?.length) {
+    throw new UsageError(
+      `--remove-subject: stream ${name} would have no subject`,
+      'give another one with --add-subject',
+    )
+  }
+  return changed
 }
 
 /**
@@ -219,6 +260,8 @@ export function parseSource(flag: string, text: string): StreamSource {
 export const streamGroups = {
   'Subjects and storage': [
     'subjects',
+    'add-subject',
+    'remove-subject',
     'description',
     'metadata',
     'storage',
