@@ -23,7 +23,6 @@ export default class KvAdd extends NatsCommand {
   static override args = {bucket: bucketArg}
   static override commonFlags = ['history', 'ttl', 'max-bucket-size', 'replicas', 'storage']
   static override flags = withGroups(kvGroups, addFlags)
-  static override contradictions = [{mirror: ['source']}]
 
   /** With exit code 8, `differences` lists the settings that differ. */
   async run(): Promise<

@@ -71,61 +71,130 @@ export function refuseNoConnections(): void {
 
 type Flags = {[name: string]: unknown}
 
-/** Says why a flag has no effect; undefined if it has one. */
-type Reason = (flags: Flags) => string | undefined
+/** A flag that has no effect. The Go client ignores such flags. */
+type Redundancy = {
+  flag: string
+  /** When it has no effect: `with --raw`. */
+  when: string
+  /** The error without NATS_COMPAT=go. */
+  refusal: string
+  why: string
+}
 
-const isGiven = (value: unknown) => value !== undefined && value !== false
-
-const beside =
-  (...others: string[]): Reason =>
-  (flags) => {
-    const other = others.find((name) => isGiven(flags[name]))
-    return other && `with --${other}`
+/**
+ * With NATS_COMPAT=go, removes a flag that has no effect, with a warning.
+ *
+ * @throws UsageError without that variable
+ */
+export function dropOrRefuse(
+  flags: Flags,
+  {flag, when, refusal, why}: Redundancy,
+  warn: (text: string) => void,
+): void {
+  if (!followsGoClient()) {
+    throw new UsageError(refusal, `${why}; NATS_COMPAT=go would ignore --${flag}`)
   }
+  delete flags[flag]
+  warn(`--${flag} is ignored ${when}, as in the Go client`)
+}
 
-const without =
-  (other: string): Reason =>
-  (flags) =>
-    isGiven(flags[other]) ? undefined : `without --${other}`
+/** Flags that have no effect beside any of some flags, or unless they have one that they need. */
+type Rule = {
+  flags: readonly string[]
+  beside?: readonly string[]
+  needs?: {what: string; anyOf: string[]}
+  why: string
+}
+
+const needFlag = (name: string) => ({what: `--${name}`, anyOf: [name]})
 
 /** The first of these that is given counts. */
 const STARTS = ['start-sequence', 'last', 'all', 'new', 'since', 'last-per-subject']
+const STREAM = [...STARTS, 'stream', 'durable', 'direct']
+const REPORTS = ['report-subjects', 'report-subscriptions']
+const TIMES = ['timestamp', 'delta-time']
+const WITHOUT_BODY = ['headers-only', 'subjects-only']
 
-const NEW_CONSUMER: {[flag: string]: Reason} = {
-  // The server replaces it with the first wait of the backoff.
-  wait: ({backoff}) => (backoff === 'linear' ? 'with --backoff' : undefined),
-  'flow-control': beside('pull'),
-  'backoff-steps': without('backoff'),
-  'backoff-min': without('backoff'),
-  'backoff-max': without('backoff'),
+/** The rules for consumers depend on their configuration: see consumer/config/redundant.ts. */
+const REDUNDANT: {[command: string]: Rule[]} = {
+  subscribe: [
+    ...STARTS.map((name, i) => ({
+      flags: [name],
+      beside: STARTS.slice(0, i),
+      why: 'a stream is read from one starting point, so give one of them',
+    })),
+    {
+      flags: ['raw', 'translate', ...WITHOUT_BODY, ...TIMES],
+      beside: [...REPORTS, 'graph'],
+      why: 'a report or graph shows no messages',
+    },
+    {flags: [...WITHOUT_BODY, ...TIMES], beside: ['raw'], why: '--raw prints only bodies'},
+    {flags: TIMES, beside: ['dump'], why: '--dump saves messages without a time'},
+    {flags: ['headers-only'], beside: ['subjects-only'], why: '--subjects-only prints no headers'},
+    {flags: ['translate'], beside: WITHOUT_BODY, why: 'no bodies are printed'},
+    {
+      flags: ['report-top'],
+      needs: {what: 'a report', anyOf: REPORTS},
+      why: 'add --report-subjects or --report-subscriptions',
+    },
+    {
+      flags: ['terminate-at-end'],
+      needs: {what: 'a stream', anyOf: STREAM},
+      why: 'add --all, --stream or another starting point',
+    },
+    {
+      flags: ['ack'],
+      beside: STREAM,
+      needs: {what: 'a consumer', anyOf: ['durable']},
+      why: 'add --stream and --durable',
+    },
+  ],
+  events: [{flags: ['short'], beside: ['json', 'cloudevent'], why: '--short only shortens text'}],
+  'kv:add': [
+    {flags: ['source'], beside: ['mirror'], why: 'a mirror copies only one bucket'},
+    {
+      flags: ['mirror-domain'],
+      needs: needFlag('mirror'),
+      why: 'it says where the mirrored bucket is',
+    },
+    {
+      flags: ['republish-source', 'republish-headers'],
+      needs: needFlag('republish-destination'),
+      why: 'nothing is republished without a destination',
+    },
+  ],
 }
 
-/** Flags that the Go client ignores, and that are refused without NATS_COMPAT=go. */
-const REDUNDANT: {[command: string]: {[flag: string]: Reason}} = {
-  subscribe: {
-    ...Object.fromEntries(STARTS.map((name, i) => [name, beside(...STARTS.slice(0, i))])),
-    'headers-only': beside('raw'),
-    'subjects-only': beside('raw'),
-    timestamp: beside('raw'),
-    'delta-time': beside('raw'),
-  },
-  'consumer:add': NEW_CONSUMER,
-  'consumer:copy': NEW_CONSUMER,
-  'kv:add': {source: beside('mirror'), 'republish-source': without('republish-destination')},
+function findRedundancy(
+  flag: string,
+  {beside, needs, why}: Rule,
+  flags: Flags,
+): Redundancy | undefined {
+  const isGiven = (name: string) => flags[name] !== undefined && flags[name] !== false
+  const other = beside?.find(isGiven)
+  if (!isGiven(flag) || (beside && !other) || needs?.anyOf.some(isGiven)) return undefined
+
+  if (needs) {
+    return {flag, why, when: `without ${needs.what}`, refusal: `--${flag} needs ${needs.what}`}
+  }
+  return {
+    flag,
+    why,
+    when: `with --${other}`,
+    refusal: `--${other} and --${flag} contradict each other`,
+  }
 }
 
-/** Removes the flags that the Go client would ignore, with a warning for each. */
+/** Calls `dropOrRefuse` for each flag of a command line that has no effect. */
 export function dropRedundantFlags(
   command: string,
   flags: Flags,
   warn: (text: string) => void,
 ): void {
-  if (!followsGoClient() || !Object.hasOwn(REDUNDANT, command)) return
-
-  for (const [name, findReason] of Object.entries(REDUNDANT[command] ?? {})) {
-    const reason = isGiven(flags[name]) && findReason(flags)
-    if (!reason) continue
-    delete flags[name]
-    warn(`--${name} is ignored ${reason}, as in the Go client`)
+  for (const rule of REDUNDANT[command] ?? []) {
+    for (const flag of rule.flags) {
+      const redundancy = findRedundancy(flag, rule, flags)
+      if (redundancy) dropOrRefuse(flags, redundancy, warn)
+    }
   }
 }

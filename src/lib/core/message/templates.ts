@@ -88,9 +88,13 @@ export function compileBodyTemplate(text: string, options: TemplateOptions = {})
   try {
     return compileTemplate(text, 'body', options)
   } catch (error) {
-    if (!followsGoClient() || !(error instanceof UsageError)) throw error
+    if (!(error instanceof UsageError)) throw error
     // The Go client would render it, so its text is not what the script means to send.
     if (error instanceof UnsupportedTemplateError) throw error
+    if (!followsGoClient()) {
+      error.hint = [error.hint, 'NATS_COMPAT=go would send it as it is'].filter(Boolean).join('; ')
+      throw error
+    }
 
     writeWarning(`Could not parse ${error.message}; it is sent as it is`)
     return literal(text)

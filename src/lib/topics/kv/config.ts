@@ -79,14 +79,10 @@ const bucketName = (text: string) => checkBucket(toBucketName(KV, text) ?? text)
 /**
  * The configuration of a new bucket (ADR-8).
  *
- * @throws UsageError for invalid names, and --mirror-domain without --mirror
+ * @throws UsageError for invalid names
  */
 export function newKvConfig(bucket: string, options: Options): StreamConfig {
-  const {mirror, 'mirror-domain': domain} = options
-  if (domain !== undefined && mirror === undefined) {
-    throw new UsageError('--mirror-domain needs --mirror')
-  }
-
+  const {mirror} = options
   const base: StreamConfig = {
     ...newStream(toStreamName(KV, bucket)),
     max_msgs_per_subject: 1,

@@ -292,6 +292,7 @@ export function checkKnownFields({path, config}: ConfigFile, fields: Fields): vo
   if (unknown.length > 0) {
     throw new UsageError(
       `--config: ${path}: fields unknown to servers up to ${NEWEST}: ${unknown.join(', ')}`,
+      'correct or remove them; NATS_COMPAT=go would ignore them',
     )
   }
 }

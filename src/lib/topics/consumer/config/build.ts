@@ -9,13 +9,13 @@ import {
   type ConsumerConfig,
   type ConsumerInfo,
   consumerInfo,
-  isPush,
 } from '../../../core/jetstream/consumers.ts'
 import type {Announcement} from '../../../core/jetstream/loss/announcement.ts'
 import {sendConsumer} from '../../../core/jetstream/loss/requests.ts'
 import {checkName} from '../../../core/jetstream/name.ts'
 import {checkFeatures, ignored} from '../../../core/jetstream/requirements.ts'
-import {type ConsumerOptions, PULL_ONLY, PUSH_ONLY} from './flags.ts'
+import type {ConsumerOptions} from './flags.ts'
+import {dropBackoffFlags, dropModeFlags} from './redundant.ts'
 import {pauseUntil, startPolicy} from './time.ts'
 
 /** The configuration that the Go client gives a consumer without flags. */
@@ -32,12 +32,24 @@ export const newConsumer = (options: ConsumerOptions): ConsumerConfig => ({
  * Applies options to a configuration, and keeps everything else.
  *
  * @param base `newConsumer`, an existing configuration or a file
+ * @param options with NATS_COMPAT=go, those without effect are removed from it
  * @throws UsageError for contradictions
  */
 export function buildConsumer(
   base: ConsumerConfig,
   options: ConsumerOptions,
   now = new Date(),
+): ConsumerConfig {
+  dropModeFlags(base, options)
+  dropBackoffFlags(base, options)
+  return applyOptions(base, options, now)
+}
+
+/** Like `buildConsumer`, for options that prompts may still complete. */
+export function applyOptions(
+  base: ConsumerConfig,
+  options: ConsumerOptions,
+  now: Date,
 ): ConsumerConfig {
   const config = {...base}
   for (const [field, {flag}] of Object.entries(CONSUMER_FIELDS)) {
@@ -75,12 +87,6 @@ function applyMode(config: ConsumerConfig, options: ConsumerOptions): void {
   // of the old mode.
   if (options.pull) for (const field of PUSH_FIELDS) delete config[field]
   if (options.target) delete config.max_waiting
-
-  const push = isPush(config)
-  const wrong = (push ? PULL_ONLY : PUSH_ONLY).find((flag) => options[flag])
-  if (!wrong) return
-  const hint = push ? undefined : 'give --target SUBJECT as well'
-  throw new UsageError(`--${wrong} is for ${push ? 'pull' : 'push'} consumers`, hint)
 }
 
 function applyDelivery(config: ConsumerConfig, options: ConsumerOptions, now: Date): void {
@@ -120,12 +126,6 @@ function applyBackoff(config: ConsumerConfig, options: ConsumerOptions): void {
     'backoff-max': max = times(20, MINUTE),
   } = options
 
-  for (const flag of ['backoff-steps', 'backoff-min', 'backoff-max'] as const) {
-    if (options[flag] !== undefined && backoff !== 'linear') {
-      throw new UsageError(`--${flag} needs --backoff linear`)
-    }
-  }
-
   if (backoff === 'none') {
     // The server set `ack_wait` to the first wait of the backoff.
     if (config.backoff?.length && !wait) delete config.ack_wait
@@ -133,11 +133,6 @@ function applyBackoff(config: ConsumerConfig, options: ConsumerOptions): void {
   }
 
   if (backoff === 'linear') config.backoff = linearBackoff(backoffSteps(options), min, max)
-  if (config.backoff?.length && wait) {
-    throw new UsageError(
-      `--wait and ${backoff ? '--backoff' : 'the backoff of this consumer'} contradict each other`,
-    )
-  }
 }
 
 /** `steps` waits that grow evenly from `min` to less than `max`, as in the Go client. */
@@ -162,10 +157,6 @@ function applyGroups(config: ConsumerConfig, options: ConsumerOptions): void {
     if (given[1] !== 'pinned_client' && options['pinned-ttl'] === undefined) {
       delete config.priority_timeout
     }
-  }
-
-  if (options['pinned-ttl'] !== undefined && config.priority_policy !== 'pinned_client') {
-    throw new UsageError('--pinned-ttl needs --pinned-groups')
   }
 }
 

@@ -153,8 +153,7 @@ export const PULL_ONLY = [
 export const PUSH_ONLY = ['deliver-group', 'bps', 'heartbeat', 'flow-control'] as const
 
 export const contradictions: Contradictions<ConsumerOptions> = {
-  pull: ['target', ...PUSH_ONLY],
-  target: PULL_ONLY,
+  pull: ['target'],
   ...atMostOne(GROUPS),
 }
 

@@ -232,7 +232,7 @@ const nameJsonType = (value: unknown) => (Array.isArray(value) ? 'list' : typeof
 function mergeFields<T extends object>(
   defaults: T,
   given: unknown,
-  fail: (problem: string) => Error,
+  fail: (problem: string) => UsageError,
   path: string[] = [],
 ): T {
   if (!isObject(given)) throw fail(`${path.join('.') || 'the content'} must be an object`)
@@ -245,7 +245,10 @@ function mergeFields<T extends object>(
     const name = [...path, field].join('.')
     if (!Object.hasOwn(defaults, field)) {
       const error = fail(`unknown field ${quote(name)}`)
-      if (!followsGoClient()) throw error
+      if (!followsGoClient()) {
+        error.hint += '; NATS_COMPAT=go would ignore the field'
+        throw error
+      }
       writeWarning(`${error.message} is ignored, as in the Go client`)
       continue
     }
