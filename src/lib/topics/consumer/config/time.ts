@@ -10,17 +10,19 @@ const POLICIES: Record<string, string> = {
   next: 'new',
   last: 'last',
   subject: 'last_per_subject',
-  last_per_subject: 'last_per_subject',
+  lastpersubject: 'last_per_subject',
 }
 
 /**
- * Parses --deliver: a policy, a sequence, a time or an age.
+ * Parses --deliver: a policy, a sequence, a time or an age, also as `consumer info` prints them.
  *
  * @throws UsageError
  */
-export function startPolicy(text: string, now: Date): Partial<ConsumerConfig> {
-  const policy = POLICIES[text]
-  if (policy) return {deliver_policy: policy}
+export function startPolicy(given: string, now: Date): Partial<ConsumerConfig> {
+  const word = given.toLowerCase().replaceAll(/[\s_-]/g, '')
+  if (Object.hasOwn(POLICIES, word)) return {deliver_policy: POLICIES[word]}
+
+  const text = given.replace(/^(From Sequence|Since) /i, '').replace(/ \+0000 UTC$/, 'Z')
   if (/^[1-9]\d*$/.test(text)) {
     return {deliver_policy: 'by_start_sequence', opt_start_seq: parseInteger(text)}
   }
@@ -30,7 +32,7 @@ export function startPolicy(text: string, now: Date): Partial<ConsumerConfig> {
     ago !== undefined && ago > 0 ? new Date(now.getTime() - ago).toISOString() : toRfc3339(text)
   if (start) return {deliver_policy: 'by_start_time', opt_start_time: start}
   throw new UsageError(
-    `--deliver: ${JSON.stringify(text)} is no place to start`,
+    `--deliver: ${JSON.stringify(given)} is no place to start`,
     'give all, new, last, subject, a sequence from 1 up, how long ago (1h), a time (2026-01-02T03:04:05Z, local without a zone), or a Unix time in seconds (@1797709129)',
   )
 }
@@ -41,9 +43,11 @@ export function startPolicy(text: string, now: Date): Partial<ConsumerConfig> {
  * @throws UsageError
  */
 export function pauseUntil(text: string, now: Date): Date {
+  // `consumer info` prints a remark after the time.
+  const time = text.replace(/ \((\S+ remaining|passed)\)$/, '')
   const ahead = parseDuration(text)
   const until =
-    ahead !== undefined && ahead >= 0 ? new Date(now.getTime() + ahead) : parseTime(text)
+    ahead !== undefined && ahead >= 0 ? new Date(now.getTime() + ahead) : parseTime(time)
   if (until) return until
   throw new UsageError(
     `${JSON.stringify(text)} is neither a duration nor a time to pause until`,

@@ -58,7 +58,7 @@ export const streamFlags = {
   cluster: filterFlag('NAME', 'Place the stream in this cluster'),
   ack: either('Acknowledge published messages'),
   retention: Flags.string({
-    options: ['limits', 'interest', 'workq', 'work'],
+    options: ['limits', 'interest', 'workqueue', 'workq', 'work'],
     summary:
       'Retention policy: keep messages up to the limits, while consumers need them, or until acknowledged once (work queue)',
   }),
