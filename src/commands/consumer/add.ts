@@ -11,6 +11,11 @@ import {
 } from '../../lib/core/jetstream/config/change.ts'
 import {CONSUMER_FIELDS} from '../../lib/core/jetstream/config/consumer-fields.ts'
 import {checkConfig} from '../../lib/core/jetstream/config/fields.ts'
+import {
+  findUnlikelyInConsumer,
+  readStreamForFilters,
+  toWarnings,
+} from '../../lib/core/jetstream/config/plausibility.ts'
 import type {ConsumerConfig, ConsumerInfo} from '../../lib/core/jetstream/consumers.ts'
 import type {LossRecord} from '../../lib/core/jetstream/loss/announcement.ts'
 import {forecastSavedConsumer} from '../../lib/core/jetstream/loss/forecast.ts'
@@ -110,7 +115,11 @@ export default class ConsumerAdd extends NatsCommand {
       )
     }
 
-    const forecast = await forecastSavedConsumer(api, stream, corrected)
+    const [forecast, parent] = await Promise.all([
+      forecastSavedConsumer(api, stream, corrected),
+      readStreamForFilters(api, stream, corrected),
+    ])
+    toWarnings(forecast.title, findUnlikelyInConsumer(corrected, parent)).forEach(this.warn)
     const announcement = await this.changes.announceLoss(
       {effect: `save ${forecast.title}`, forecasts: [forecast]},
       flags,

@@ -5,6 +5,11 @@ import {withErrorPrefix} from '../../lib/core/jetstream/api.ts'
 import {CONSUMER_FIELDS} from '../../lib/core/jetstream/config/consumer-fields.ts'
 import {checkConfig} from '../../lib/core/jetstream/config/fields.ts'
 import {withoutServerMetadata} from '../../lib/core/jetstream/config/metadata.ts'
+import {
+  findUnlikelyInConsumer,
+  readStreamForFilters,
+  toWarnings,
+} from '../../lib/core/jetstream/config/plausibility.ts'
 import {pickConsumerInfo} from '../../lib/core/jetstream/consumers.ts'
 import {forecastSavedConsumer} from '../../lib/core/jetstream/loss/forecast.ts'
 import {all} from '../../lib/core/jetstream/pick.ts'
@@ -55,7 +60,11 @@ export default class ConsumerCopy extends NatsCommand {
     const corrected = await correctStart(api, stream, config, this.warn)
     if (flags['dry-run']) await (await DryRun.begin(api)).saveConsumer(stream, corrected)
 
-    const forecast = await forecastSavedConsumer(api, stream, corrected)
+    const [forecast, parent] = await Promise.all([
+      forecastSavedConsumer(api, stream, corrected),
+      readStreamForFilters(api, stream, corrected),
+    ])
+    toWarnings(forecast.title, findUnlikelyInConsumer(corrected, parent)).forEach(this.warn)
     const announcement = await this.changes.announceLoss(
       {effect: `save ${forecast.title}`, forecasts: [forecast]},
       flags,

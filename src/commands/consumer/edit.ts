@@ -11,6 +11,11 @@ import {
   wantsEditor,
 } from '../../lib/core/jetstream/config/change.ts'
 import {CONSUMER_FIELDS} from '../../lib/core/jetstream/config/consumer-fields.ts'
+import {
+  findUnlikelyInConsumer,
+  readStreamForFilters,
+  toWarnings,
+} from '../../lib/core/jetstream/config/plausibility.ts'
 import {type ConsumerInfo, pickConsumerInfo} from '../../lib/core/jetstream/consumers.ts'
 import {forecastLoss} from '../../lib/core/jetstream/loss/forecast.ts'
 import {all, consumerArgs} from '../../lib/core/jetstream/pick.ts'
@@ -59,6 +64,11 @@ export default class ConsumerEdit extends NatsCommand {
         fields: CONSUMER_FIELDS,
         identity: CONSUMER,
         about: aboutField,
+        findWarnings: async (after) => {
+          const parent = await readStreamForFilters(api, stream, after, before)
+          const known = findUnlikelyInConsumer(before, parent)
+          return toWarnings(title, findUnlikelyInConsumer(after, parent), known)
+        },
         forecast: (after) =>
           forecastLoss(api, title, {
             kind: 'consumer',

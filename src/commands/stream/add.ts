@@ -14,6 +14,7 @@ import {ifFound, ifPermitted} from '../../lib/core/jetstream/api.ts'
 import {checkKnownFields, readConfigFile, withFile} from '../../lib/core/jetstream/config/change.ts'
 import {durationFlags, equivalentCommand} from '../../lib/core/jetstream/config/command-line.ts'
 import {checkConfig} from '../../lib/core/jetstream/config/fields.ts'
+import {findUnlikelyInStream, toWarnings} from '../../lib/core/jetstream/config/plausibility.ts'
 import {newStream, STREAM_FIELDS} from '../../lib/core/jetstream/config/stream-fields.ts'
 import {forecastNewStream} from '../../lib/core/jetstream/loss/forecast.ts'
 import {addRequiredLimit, createStream} from '../../lib/core/jetstream/make-stream.ts'
@@ -92,6 +93,7 @@ export default class StreamAdd extends NatsCommand {
     const base = file ? ({...file.config, name} as StreamConfig) : newStream(name)
     const config = buildStream(base, options)
     checkConfig(config, STREAM_FIELDS)
+    toWarnings(`Stream ${config.name}`, findUnlikelyInStream(config)).forEach(this.warn)
 
     if (isDraft) {
       if (file) checkKnownFields(file, STREAM_FIELDS)

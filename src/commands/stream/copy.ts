@@ -3,6 +3,7 @@ import {NatsCommand} from '../../lib/core/command.ts'
 import {Args, examples, lossFlags, withGroups} from '../../lib/core/flags/flags.ts'
 import {checkConfig} from '../../lib/core/jetstream/config/fields.ts'
 import {withoutServerMetadata} from '../../lib/core/jetstream/config/metadata.ts'
+import {findUnlikelyInStream, toWarnings} from '../../lib/core/jetstream/config/plausibility.ts'
 import {STREAM_FIELDS} from '../../lib/core/jetstream/config/stream-fields.ts'
 import {forecastNewStream} from '../../lib/core/jetstream/loss/forecast.ts'
 import {createStream} from '../../lib/core/jetstream/make-stream.ts'
@@ -44,6 +45,7 @@ export default class StreamCopy extends NatsCommand {
     const {sealed: _, ...base} = withoutServerMetadata(source.config)
     const config = buildStream({...base, name: args.destination}, flags)
     checkConfig(config, STREAM_FIELDS)
+    toWarnings(`Stream ${config.name}`, findUnlikelyInStream(config)).forEach(this.warn)
     if (flags['dry-run']) await (await DryRun.begin(api)).createStream(config)
 
     const forecasts = [await forecastNewStream(api, config)]

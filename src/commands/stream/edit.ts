@@ -10,6 +10,7 @@ import {
   STREAM,
   wantsEditor,
 } from '../../lib/core/jetstream/config/change.ts'
+import {findUnlikelyInStream, toWarnings} from '../../lib/core/jetstream/config/plausibility.ts'
 import {STREAM_FIELDS} from '../../lib/core/jetstream/config/stream-fields.ts'
 import {forecastLoss} from '../../lib/core/jetstream/loss/forecast.ts'
 import {updateStream} from '../../lib/core/jetstream/make-stream.ts'
@@ -75,6 +76,8 @@ export default class StreamEdit extends NatsCommand {
         fields: STREAM_FIELDS,
         identity: STREAM,
         about: aboutField,
+        findWarnings: (after) =>
+          toWarnings(title, findUnlikelyInStream(after), findUnlikelyInStream(before)),
         forecast: (after) =>
           forecastLoss(
             api,

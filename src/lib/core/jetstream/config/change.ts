@@ -85,6 +85,8 @@ export type ChangedAsset<T, Info> = {
   build: (config: T) => T
   /** @throws what the update would throw */
   check: (dryRun: DryRun, config: T) => Promise<void>
+  /** Warnings about new settings that can hardly be meant. */
+  findWarnings: (config: T) => string[] | Promise<string[]>
   forecast: (config: T) => Promise<Forecast>
   update: (config: T, announcement: Announcement) => Promise<Info>
 }
@@ -131,7 +133,11 @@ export async function changeConfig<T extends Json, Info>(
     }
 
     report.announce(await renderDifferences(changes, fields))
-    const forecast = await subject.forecast(config)
+    const [forecast, warnings] = await Promise.all([
+      subject.forecast(config),
+      subject.findWarnings(config),
+    ])
+    for (const warning of warnings) writeWarning(warning)
     if (dryRun) {
       await subject.check(await DryRun.begin(api), config)
       reportForecasts([forecast], report)

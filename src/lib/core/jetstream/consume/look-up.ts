@@ -1,4 +1,5 @@
 import {CliError, ExitCode, isDenied, NotFoundError} from '../../base/errors.ts'
+import {quoteForShell} from '../../base/text.ts'
 import {goDuration, number} from '../../output/human.ts'
 import {isNotFound, type JetStreamApi} from '../api.ts'
 import {consumerProblems} from '../consumer-health.ts'
@@ -103,4 +104,24 @@ function explainDelay(info: Late['info']): string {
   }
 
   return 'raise --timeout to wait longer'
+}
+
+/** A hint for a consumer that has no messages because of its filters; otherwise undefined. */
+export async function explainFilters(
+  api: JetStreamApi,
+  info: Late['info'],
+): Promise<string | undefined> {
+  if (typeof info === 'string' || info.num_pending || info.num_ack_pending) return undefined
+
+  const {stream_name: stream, name, config} = info
+  const {findUnlikelyFilters, readStreamForFilters} = await import('../config/plausibility.ts')
+  const {inTime} = await import('../hints/failure.ts')
+  const [found] = findUnlikelyFilters(
+    config,
+    await inTime(readStreamForFilters(api, stream, config)),
+  )
+  if (!found) return undefined
+
+  const words = [stream, name, ...(found.correction ?? ['--filter', 'SUBJECT'])]
+  return `${found.text}\nchange it: nats consumer edit ${words.map(quoteForShell).join(' ')}`
 }

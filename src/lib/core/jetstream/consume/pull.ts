@@ -14,7 +14,7 @@ import type {JetStreamApi} from '../api.ts'
 import type {ConsumerInfo} from '../consumers.ts'
 import {createDisconnectedError, Outage} from '../outage.ts'
 import {Delivery} from './delivery.ts'
-import {createConsumerLookup, type LookUp, lateError} from './look-up.ts'
+import {createConsumerLookup, explainFilters, type LookUp, lateError} from './look-up.ts'
 import {allowsByteLimit, PullRequests, planRequest, readPin} from './request.ts'
 import {type PullStatus, readStatus} from './status.ts'
 
@@ -284,7 +284,11 @@ export class Pull implements Listener {
   private async late(): Promise<CliError> {
     const {received, options} = this
     const info = await this.lookUp.look()
-    return info === 'gone' ? this.gone() : lateError({...options, received, info})
+    if (info === 'gone') return this.gone()
+
+    const error = lateError({...options, received, info})
+    if (received === 0) error.hint = (await explainFilters(this.api, info)) ?? error.hint
+    return error
   }
 
   private refused(description: string, code: number): CliError {

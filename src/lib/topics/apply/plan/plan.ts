@@ -6,13 +6,18 @@ import {ifFound, type JetStreamApi} from '../../../core/jetstream/api.ts'
 import {KV} from '../../../core/jetstream/bucket/kind.ts'
 import {type Difference, differences} from '../../../core/jetstream/config/fields.ts'
 import {isFixed} from '../../../core/jetstream/config/fixed.ts'
+import {
+  findUnlikelyInConsumer,
+  findUnlikelyInStream,
+  toWarnings,
+} from '../../../core/jetstream/config/plausibility.ts'
 import {consumerInfo} from '../../../core/jetstream/consumers.ts'
 import {estimateLoss} from '../../../core/jetstream/loss/estimate.ts'
 import type {ConsumerOperation, StreamOperation} from '../../../core/jetstream/loss/operation.ts'
 import {checkVersion, jetstreamVersion} from '../../../core/jetstream/requirements.ts'
-import {type StreamInfo, streamInfo} from '../../../core/jetstream/streams.ts'
+import {type StreamConfig, type StreamInfo, streamInfo} from '../../../core/jetstream/streams.ts'
 import {configure} from '../config/configure.ts'
-import {type Asset, getAssetFields} from '../config/defaults.ts'
+import {type Asset, formatAssetTitle, getAssetFields} from '../config/defaults.ts'
 import type {Wanted} from '../read/read.ts'
 import type {Protection} from '../read/values.ts'
 import {type Change, inNameOrder} from './change.ts'
@@ -41,7 +46,7 @@ type PlanOptions = {
    * files.
    */
   prune?: boolean
-  /** Receives warnings about reserved storage, and about interruptions while keys are read. */
+  /** Receives warnings about reserved storage, unlikely settings, and interrupted reads of keys. */
   warn?: (text: string) => void
 }
 
@@ -79,6 +84,7 @@ export async function planChanges(
         consumer === undefined || !info ? info : await ifFound(consumerInfo(api, stream, consumer))
       const compared = compareAsset(asset, existing?.config, config, own, {set, version, parent})
       if (!compared) return
+      for (const warning of findWarnings(compared, parent)) warn(warning)
       if (info && consumer !== undefined && compared.after && compared.action !== 'update') {
         checkStartTime(version, info, consumer, compared.after)
       }
@@ -135,6 +141,14 @@ function ownOrInherited(
 }
 
 type Compared = (StreamOperation | ConsumerOperation) & Pick<Change, 'differences' | 'fixed'>
+
+function findWarnings(change: Compared, parent: Json | undefined): string[] {
+  const find = (config: Json = {}) =>
+    change.kind === 'stream'
+      ? findUnlikelyInStream(config as StreamConfig)
+      : findUnlikelyInConsumer(config, parent as StreamConfig | undefined)
+  return toWarnings(formatAssetTitle(change), find(change.after), find(change.before))
+}
 
 /** The keys of a bucket that is no longer a mirror would keep the subjects of its origin. */
 const detachesBucket = ({stream}: Asset, {field}: Difference): boolean =>

@@ -1,7 +1,7 @@
 import {greatest, largest, plus, times} from '../../../core/base/integers.ts'
 import {formatNanoseconds} from '../../../core/base/units.ts'
+import {correctFilters, isOutside} from '../../../core/jetstream/config/plausibility.ts'
 import {countRedeliveries, isAcknowledging} from '../../../core/jetstream/consumer-health.ts'
-import {overlap} from '../../../core/message/subject.ts'
 import {counted, duration, isTime, number, serverClock, span} from '../../../core/output/human.ts'
 import {formatNames} from '../status.ts'
 import {
@@ -111,31 +111,26 @@ function replaceWithPull(consumer: Consumer, {config}: LintSetup['stream']): Lin
   return start && [command('consumer', 'copy', copy, '--pull', ...start), remove]
 }
 
+/** Whether the stream stores none of the subjects of a consumer. */
+export function receivesNothing(consumer: Consumer, {config}: LintSetup['stream']): boolean {
+  const wanted = listFilters(consumer)
+  // The consumer still has messages from before a change of the stream.
+  const isBusy = consumer.num_pending > 0 || consumer.num_ack_pending > 0
+  return !isBusy && wanted.length > 0 && wanted.every((filter) => isOutside(filter, config))
+}
+
 export const CONSUMER_RULES = {
-  /**
-   * Streams with mirrors, sources or subject transforms store other subjects than those of their
-   * configuration.
-   */
   filters: checkConsumers(
     'critical',
     'Consumers with subjects that their stream does not store',
     'They never receive a message.',
-    (consumer, {config}) => {
-      const wanted = listFilters(consumer)
-      const stored = config.subjects
-      const isKnown =
-        !config.mirror.name && config.sources.length === 0 && !config.subject_transform.dest
+    (consumer, stream) => {
+      if (!receivesNothing(consumer, stream)) return
 
-      // The consumer still has messages from before a change of the stream.
-      const isBusy = consumer.num_pending > 0 || consumer.num_ack_pending > 0
-      if (!isKnown || isBusy || wanted.length === 0) return
-      if (wanted.some((filter) => stored.some((subject) => overlap(filter, subject)))) return
-      return {
-        evidence: `filters on ${formatNames(wanted)}, but its stream stores ${formatNames(stored)}`,
-        fix: [
-          command('stream', 'edit', [config.name], '--subjects', [...stored, ...wanted].join(',')),
-        ],
-      }
+      const wanted = listFilters(consumer)
+      const evidence = `filters on ${formatNames(wanted)}, but its stream stores ${formatNames(stream.config.subjects)}`
+      const correction = correctFilters(wanted, stream.config)
+      return correction ? [evidence, ...correction] : {evidence}
     },
   ),
   'max-deliver': checkConsumers(

@@ -5,9 +5,10 @@ import {CONSUMER_RULES} from './consumer-rules.ts'
 import {createLintSetup, type LintSetup, type LintViolation, type Rule} from './setup.ts'
 import {STATE_RULES} from './state-rules.ts'
 import {STREAM_RULES} from './stream-rules.ts'
+import {UNLIKELY_RULE} from './unlikely-rule.ts'
 
 /** Rules for streams and consumers, by the names that `--check` accepts. */
-export const RULES = {...STATE_RULES, ...STREAM_RULES, ...CONSUMER_RULES}
+export const RULES = {...STATE_RULES, ...STREAM_RULES, ...CONSUMER_RULES, unlikely: UNLIKELY_RULE}
 
 /** Rules for the account as a whole. */
 export const ACCOUNT_RULES = {

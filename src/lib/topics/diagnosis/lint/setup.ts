@@ -38,7 +38,8 @@ export const STREAM = {
     duplicate_window: 0,
     sealed: false,
     deny_purge: false,
-    consumer_limits: {max_ack_pending: 0},
+    consumer_limits: {max_ack_pending: 0, inactive_threshold: 0},
+    subject_delete_marker_ttl: 0,
     mirror: {name: ''},
     sources: [{name: ''}],
     subject_transform: TRANSFORM,
@@ -78,6 +79,10 @@ export const CONSUMER = {
     max_deliver: -1,
     max_ack_pending: -1,
     max_batch: 0,
+    max_expires: 0,
+    idle_heartbeat: 0,
+    inactive_threshold: 0,
+    priority_timeout: 0,
     /**
      * Since 2.14, servers set this on their own consumers, which copy messages into another stream.
      */

@@ -2,7 +2,7 @@ import {compareVersions} from '../../../../core/base/versions.ts'
 import type {Finding} from '../../../../core/output/findings.ts'
 import {findPullStart} from '../consumer-rules.ts'
 import type {LintFinding, StreamRule} from '../rules.ts'
-import {command, formatFix, type LintSetup} from '../setup.ts'
+import {command, formatFix, type LintSetup, listFilters} from '../setup.ts'
 import {findBucketKind, toBucketCommand} from './bucket.ts'
 import * as consumerWays from './consumer-ways.ts'
 import {endStuckMessages} from './queue-ways.ts'
@@ -55,6 +55,17 @@ const ADVISERS: {[check in StreamRule]?: Adviser} = {
   behind: forConsumer(consumerWays.endBehind, showWaiting),
   skipped: forConsumer(consumerWays.endSkipped),
   ahead: forConsumer(consumerWays.endAhead, consumerWays.showAhead),
+  filters: forConsumer(({stream: {config}, consumer, problem}) => {
+    const wanted = listFilters(consumer).join(',')
+    return [
+      !problem.fix && way('correct the filter with `nats consumer edit --filter`'),
+      way(
+        'if the filter is right, store its subjects',
+        command('stream', 'edit', [config.name], '--add-subject', wanted),
+      ),
+    ]
+  }),
+  unlikely: withoutFix('correct the setting where the stream or consumer is created'),
   full: {ways: streamWays.endFull},
   'stuck-moves': {ways: streamWays.endStuckMove},
   'stuck-messages': {ways: endStuckMessages},
