@@ -16,20 +16,27 @@ import {
   readStreamForFilters,
   toWarnings,
 } from '../../lib/core/jetstream/config/plausibility.ts'
-import type {ConsumerConfig, ConsumerInfo} from '../../lib/core/jetstream/consumers.ts'
-import type {LossRecord} from '../../lib/core/jetstream/loss/announcement.ts'
+import {
+  type ConsumerConfig,
+  type ConsumerInfo,
+  consumerInfo,
+} from '../../lib/core/jetstream/consumers.ts'
+import {ifSuccessful} from '../../lib/core/jetstream/hints/failure.ts'
+import type {LossFlags, LossRecord} from '../../lib/core/jetstream/loss/announcement.ts'
 import {forecastSavedConsumer} from '../../lib/core/jetstream/loss/forecast.ts'
 import {all, pickStream, streamArg} from '../../lib/core/jetstream/pick.ts'
 import {DryRun} from '../../lib/core/jetstream/refusals/dry-run.ts'
 import {writeNamedFile} from '../../lib/core/os/files.ts'
+import {describeDefaults} from '../../lib/core/output/ask.ts'
 import {buildConsumer, named, putConsumer} from '../../lib/topics/consumer/config/build.ts'
+import {createOnly, refuseChange} from '../../lib/topics/consumer/config/existing.ts'
 import {
   addFlags,
   type ConsumerOptions,
   consumerGroups,
   contradictions,
 } from '../../lib/topics/consumer/config/flags.ts'
-import {fromFlags} from '../../lib/topics/consumer/config/from-flags.ts'
+import {fromFlags, type NewConsumer} from '../../lib/topics/consumer/config/from-flags.ts'
 import type {Place} from '../../lib/topics/consumer/config/proposals.ts'
 import {checkAnswers} from '../../lib/topics/consumer/config/questions.ts'
 import {checkStart, correctStart} from '../../lib/topics/consumer/config/start.ts'
@@ -40,7 +47,7 @@ export default class ConsumerAdd extends NatsCommand {
   readonly impact = 'writes'
   static override summary = 'Create a consumer'
   static override description =
-    'In a terminal it prompts for missing settings; --defaults uses the defaults instead. --config reads a file; flags override it. An existing consumer is updated, as far as the server allows.'
+    'In a terminal it prompts for missing settings. With --defaults, or without a terminal, they get their defaults. --config reads a file; flags override it. An existing consumer is updated, as far as the server allows, but defaults only replace its settings with --defaults.'
   static override aliases = ['consumer:create', 'consumer:new']
   static override examples = [
     'nats consumer add ORDERS DISPATCH --pull --defaults',
@@ -83,17 +90,20 @@ export default class ConsumerAdd extends NatsCommand {
     if (!file) {
       const stream = args.stream || isDraft ? [] : ['STREAM']
       const names = [...stream, ...(args.consumer || flags.ephemeral ? [] : ['CONSUMER'])]
-      checkAnswers(names, flags, given, flags.defaults)
+      checkAnswers(names, flags)
     }
 
     const place = isDraft ? undefined : await this.pickPlace(args.stream, flags.all)
-    const {config, command} = file
-      ? {config: fromFile(file, args.consumer, flags), command: undefined}
+    const wanted: NewConsumer = file
+      ? {config: fromFile(file, args.consumer, flags)}
       : await fromFlags(args.consumer, flags, given, place)
+    const {config, command, assumesDefaults} = wanted
     checkConfig(config, CONSUMER_FIELDS)
+    if (assumesDefaults) this.warn(describeDefaults(describeFixed(config)))
 
     if (!place) {
       if (file) checkKnownFields(file, CONSUMER_FIELDS)
+      toWarnings('Consumer', findUnlikelyInConsumer(config)).forEach(this.warn)
       if (flags.validate) this.log(`${toJson(config, 2)}\n\nConfiguration is a valid Consumer`)
       if (flags.output !== undefined) {
         writeNamedFile(flags.output, `${toJson(config, 2)}\n`, this.warn)
@@ -102,9 +112,26 @@ export default class ConsumerAdd extends NatsCommand {
       return config
     }
 
+    if (!command) return this.save(place, wanted, file, flags)
+
+    const existing =
+      config.name && (await ifSuccessful(consumerInfo(place.api, place.stream, config.name)))
+    const showCommand = () => this.notice(`Equivalent command:\n${command}`)
+    const info = await this.save(place, wanted, file, flags).finally(showCommand)
+    this.notice(`Consumer ${place.stream} > ${info.name} was ${existing ? 'updated' : 'created'}`)
+    return info
+  }
+
+  private async save(
+    place: Place,
+    {config, assumesDefaults}: NewConsumer,
+    file: ConfigFile | undefined,
+    flags: ConsumerOptions & LossFlags,
+  ): Promise<ConsumerInfo> {
     const {api, stream} = place
     if (!file || flags.deliver) await checkStart(api, stream, config, this.warn)
-    const corrected = await correctStart(api, stream, config, this.warn)
+    let corrected = await correctStart(api, stream, config, this.warn)
+    if (assumesDefaults) corrected = await refuseChange(place, corrected, flags)
     if (flags['dry-run']) {
       const dryRun = await DryRun.begin(api)
       await withFile(api, file, CONSUMER_FIELDS, () => dryRun.saveConsumer(stream, corrected))
@@ -125,13 +152,13 @@ export default class ConsumerAdd extends NatsCommand {
       flags,
     )
 
+    const put = assumesDefaults ? createOnly : putConsumer
     const create = () =>
-      withErrorPrefix('Consumer creation failed', putConsumer(api, stream, corrected, announcement))
+      withErrorPrefix('Consumer creation failed', put(api, stream, corrected, announcement))
     const info = await withFile(api, file, CONSUMER_FIELDS, create)
 
     this.log(renderConsumerInfo(info))
     for (const advice of consumerAdvice(info)) this.notice(advice)
-    if (command) this.notice(`Equivalent command:\n${command}`)
     return info
   }
 
@@ -151,3 +178,6 @@ function fromFile(
   const name = given || (config.name || config.durable_name ? undefined : file.name)
   return buildConsumer(name ? named(config, name, flags.ephemeral) : config, flags)
 }
+
+const describeFixed = (config: ConsumerConfig): string =>
+  `These cannot be changed later: ${config.deliver_subject ? 'push' : 'pull'} mode, deliver ${config.deliver_policy}, ack ${config.ack_policy}, replay ${config.replay_policy}`

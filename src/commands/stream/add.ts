@@ -11,17 +11,24 @@ import {
   withGroups,
 } from '../../lib/core/flags/flags.ts'
 import {ifFound, ifPermitted} from '../../lib/core/jetstream/api.ts'
-import {checkKnownFields, readConfigFile, withFile} from '../../lib/core/jetstream/config/change.ts'
+import {
+  type ConfigFile,
+  checkKnownFields,
+  readConfigFile,
+  withFile,
+} from '../../lib/core/jetstream/config/change.ts'
 import {durationFlags, equivalentCommand} from '../../lib/core/jetstream/config/command-line.ts'
 import {checkConfig} from '../../lib/core/jetstream/config/fields.ts'
 import {findUnlikelyInStream, toWarnings} from '../../lib/core/jetstream/config/plausibility.ts'
 import {newStream, STREAM_FIELDS} from '../../lib/core/jetstream/config/stream-fields.ts'
+import type {LossFlags} from '../../lib/core/jetstream/loss/announcement.ts'
 import {forecastNewStream} from '../../lib/core/jetstream/loss/forecast.ts'
 import {addRequiredLimit, createStream} from '../../lib/core/jetstream/make-stream.ts'
 import {checkName} from '../../lib/core/jetstream/name.ts'
 import {DryRun} from '../../lib/core/jetstream/refusals/dry-run.ts'
 import {type StreamConfig, streamInfo} from '../../lib/core/jetstream/streams.ts'
 import {writeNamedFile} from '../../lib/core/os/files.ts'
+import {describeDefaults} from '../../lib/core/output/ask.ts'
 import {streamAdvice} from '../../lib/topics/diagnosis/lint/rules.ts'
 import {
   addFlags,
@@ -38,7 +45,7 @@ export default class StreamAdd extends NatsCommand {
   readonly impact = 'writes'
   static override summary = 'Create a stream'
   static override description =
-    'In a terminal it prompts for missing settings and then prints the equivalent command; --defaults uses the defaults instead. --config reads a file; flags override it.'
+    'In a terminal it prompts for missing settings and then prints the equivalent command. With --defaults, or without a terminal, they get their defaults. --config reads a file; flags override it.'
   static override aliases = ['stream:create', 'stream:new']
   static override examples = examples(
     'ORDERS --subjects "orders.>" --defaults',
@@ -79,11 +86,12 @@ export default class StreamAdd extends NatsCommand {
 
     // A draft needs no server.
     const isDraft = flags.validate || flags.output !== undefined
-    const {name, options, asked} = file
+    const {name, options, asked, assumesDefaults} = file
       ? {
           name: args.stream ?? ((file.config.name ?? file.name) as string),
           options: flags,
           asked: false,
+          assumesDefaults: false,
         }
       : await askStream(args.stream, flags, {
           checkFree: async (name) => (isDraft ? undefined : this.checkFree(name)),
@@ -93,6 +101,7 @@ export default class StreamAdd extends NatsCommand {
     const base = file ? ({...file.config, name} as StreamConfig) : newStream(name)
     const config = buildStream(base, options)
     checkConfig(config, STREAM_FIELDS)
+    if (assumesDefaults) this.warn(describeDefaults(describeFixed(config)))
     toWarnings(`Stream ${config.name}`, findUnlikelyInStream(config)).forEach(this.warn)
 
     if (isDraft) {
@@ -108,6 +117,31 @@ export default class StreamAdd extends NatsCommand {
       return draft
     }
 
+    const showCommand = () => {
+      const command = equivalentCommand(['stream', 'add', name], options, {
+        build: (changed: StreamOptions) => buildStream(base, changed),
+        durations: durationFlags(STREAM_FIELDS),
+        fields: STREAM_FIELDS,
+      })
+      this.notice(`Equivalent command:\n${command}`)
+    }
+
+    const creating = this.create(config, file, {
+      ...flags,
+      defaults: flags.defaults || assumesDefaults,
+    })
+    if (!asked) return creating
+
+    const info = await creating.finally(showCommand)
+    this.notice(`Stream ${name} was created`)
+    return info
+  }
+
+  private async create(
+    config: StreamConfig,
+    file: ConfigFile | undefined,
+    flags: StreamOptions & LossFlags & {defaults?: boolean},
+  ) {
     const api = await this.jetstream()
     const chooseLimit = flags.defaults && flags['max-bytes'] === undefined
     if (flags['dry-run']) {
@@ -134,16 +168,6 @@ export default class StreamAdd extends NatsCommand {
     this.log(`Stream ${info.config.name} was created\n`)
     this.log(renderStreamInfo(info))
     for (const advice of streamAdvice(info)) this.notice(advice)
-
-    if (asked) {
-      const command = equivalentCommand(['stream', 'add', name], options, {
-        build: (changed: StreamOptions) => buildStream(base, changed),
-        durations: durationFlags(STREAM_FIELDS),
-        fields: STREAM_FIELDS,
-      })
-      this.notice(`Equivalent command:\n${command}`)
-    }
-
     return info
   }
 
@@ -157,3 +181,6 @@ export default class StreamAdd extends NatsCommand {
     }
   }
 }
+
+const describeFixed = ({storage, retention}: StreamConfig): string =>
+  `These cannot be changed later: ${storage} storage, and ${retention === 'workqueue' ? 'workqueue retention' : `no work queue (${retention} retention)`}`

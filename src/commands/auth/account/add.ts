@@ -7,7 +7,8 @@ import {
   withFallbacks,
   withGroups,
 } from '../../../lib/core/flags/flags.ts'
-import {askText, askYes} from '../../../lib/core/output/ask.ts'
+import {askText, askYes, describeDefaults} from '../../../lib/core/output/ask.ts'
+import {isInputTerminal} from '../../../lib/core/output/terminal.ts'
 import {
   accountContradictions,
   accountFlags,
@@ -61,12 +62,14 @@ export default class AuthAccountAdd extends NatsCommand {
       flags['js-tier'] !== undefined ||
       flags['js-disk'] !== undefined ||
       flags['js-memory'] !== undefined
-    const jetstream = isGiven ? flags.jetstream : await askYes('Allow JetStream?', '--defaults')
+    const asks = !isGiven && isInputTerminal()
+    const jetstream = asks ? await askYes('Allow JetStream?', '--defaults') : flags.jetstream
     const claims = {iss: '', sub: '', nats: {type: 'account' as const, limits: UNLIMITED}}
     applyAccountFlags(claims, {...flags, jetstream})
 
     const account = await createAccount(operator, name, claims, flags.key)
 
+    if (!isGiven && !asks) this.warn(describeDefaults('JetStream is off without --jetstream'))
     this.log(renderAccount(account))
     return storedAccount(account)
   }

@@ -8,7 +8,9 @@ import {
   withFallbacks,
   withGroups,
 } from '../../../lib/core/flags/flags.ts'
-import {askText} from '../../../lib/core/output/ask.ts'
+import {checkSubject} from '../../../lib/core/message/subject.ts'
+import {askText, checkWith, describeDefaults} from '../../../lib/core/output/ask.ts'
+import {isInputTerminal} from '../../../lib/core/output/terminal.ts'
 import {createUser} from '../../../lib/topics/auth/change-user.ts'
 import {AccountCommand} from '../../../lib/topics/auth/command.ts'
 import {refuseExisting, writeCredentials} from '../../../lib/topics/auth/files.ts'
@@ -30,7 +32,7 @@ export default class AuthUserAdd extends AccountCommand {
   readonly impact = 'writes'
   static override summary = 'Create a user'
   static override description =
-    'In a terminal it prompts for the permitted subjects unless flags set them; --defaults allows everything. With --key the user has exactly the permissions of a role.'
+    'In a terminal it prompts for the permitted subjects unless flags set them. With --defaults, or without a terminal, all are allowed. With --key the user has exactly the permissions of a role.'
   static override aliases = ['create', 'new']
   static override examples = examples(
     'bob SHOP --credential bob.creds --defaults',
@@ -65,7 +67,9 @@ export default class AuthUserAdd extends AccountCommand {
       )
     }
     if (flags.credential !== undefined) refuseExisting(flags.credential, flags.force)
-    const asked = role || flags.defaults || isLimiting(flags) ? {} : await askSubjects()
+    const isGiven = role || flags.defaults || isLimiting(flags)
+    const asks = !isGiven && isInputTerminal()
+    const asked = asks ? await askSubjects() : {}
     const limits = role?.template ? {} : {...NO_LIMITS, payload: MAX_PAYLOAD}
     if (!role?.template) applyUserFlags(limits, {...flags, ...asked})
 
@@ -77,15 +81,27 @@ export default class AuthUserAdd extends AccountCommand {
     )
     if (flags.credential !== undefined) writeCredentials(flags.credential, user, flags)
 
+    if (!isGiven && !asks) {
+      this.warn(describeDefaults('The user has no subject restrictions of its own'))
+    }
     if (flags.credential !== '-') this.log(renderUser(user))
     return storedUser(user)
   }
 }
 
 async function askSubjects() {
+  const split = (answer: string) => answer.split(/\s+/).filter(Boolean)
+  const check = checkWith((answer) =>
+    split(answer).map((subject) => checkSubject(subject, 'subject', {wildcards: true})),
+  )
   const ask = async (what: string) =>
-    (await askText(`Subjects to ${what}, separated by spaces (empty: all)`, '--defaults'))
-      .split(/\s+/)
-      .filter(Boolean)
+    split(
+      await askText(
+        `Subjects to ${what}, separated by spaces (empty: all)`,
+        '--defaults',
+        '',
+        check,
+      ),
+    )
   return {'pub-allow': await ask('publish to'), 'sub-allow': await ask('subscribe to')}
 }

@@ -82,7 +82,8 @@ export async function createStream(
   const create = (whole: StreamConfig): Promise<Json> =>
     sendNewStream(api, whole, announcement).catch(async (error) => {
       if (!(error instanceof ApiError)) throw error
-      if (needsWindow && error.errCode === ErrorCode.StreamNameExist) {
+      // Server 2.9 takes even the same sources for another configuration.
+      if (requestWindow && config.sources?.length && error.errCode === ErrorCode.StreamNameExist) {
         return sameExceptWindow(api, whole, error)
       }
 
@@ -125,7 +126,9 @@ async function sameExceptWindow(
   config: StreamConfig,
   error: ApiError,
 ): Promise<Json> {
-  const info = await streamInfo(api, config.name)
+  const info = await ifPermitted(streamInfo(api, config.name))
+  if (!info) throw error
+
   const found = differences(withoutServerMetadata(info.config), config, STREAM_FIELDS)
   if (found.some(({field}) => field !== 'duplicate_window')) throw error
   return info

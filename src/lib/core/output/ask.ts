@@ -31,18 +31,30 @@ function needTerminal(question: string, flag: string): void {
   )
 }
 
-/**
- * Without a terminal, reports all missing settings at once: those without a default, and those that
- * `--defaults` replaces.
- */
-export function needAnswers(required: string[], optional: string[]): void {
-  const missing = [...required, ...optional]
+/** Without a terminal, reports all missing settings at once. */
+export function needAnswers(missing: string[]): void {
   if (missing.length === 0 || isInputTerminal()) return
-  const given = required.length > 0 ? `pass ${required.join(' and ')}` : ''
-  const defaults = optional.length > 0 ? '--defaults uses the defaults for the other settings' : ''
-  const hint = [given, defaults].filter(Boolean).join('; ')
-  throw new UsageError(`not a terminal: cannot prompt for ${missing.join(', ')}`, hint)
+  throw new UsageError(
+    `not a terminal: cannot prompt for ${missing.join(', ')}`,
+    `pass ${missing.join(' and ')}`,
+  )
 }
+
+/** The notice of an `add` that could not prompt. */
+export const describeDefaults = (consequence: string): string =>
+  `Not a terminal, so missing settings get their defaults. ${consequence}`
+
+/** Reports the UsageError that `read` throws for an answer. */
+export const checkWith =
+  (read: (answer: string) => unknown): AnswerCheck =>
+  (answer) => {
+    try {
+      read(answer)
+      return undefined
+    } catch (error) {
+      return (error as UsageError).detail
+    }
+  }
 
 /**
  * Prompts for a text until `check` accepts it.

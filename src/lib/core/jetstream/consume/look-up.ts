@@ -123,5 +123,5 @@ export async function explainFilters(
   if (!found) return undefined
 
   const words = [stream, name, ...(found.correction ?? ['--filter', 'SUBJECT'])]
-  return `${found.text}\nchange it: nats consumer edit ${words.map(quoteForShell).join(' ')}`
+  return `${found.text} (change it: nats consumer edit ${words.map(quoteForShell).join(' ')})`
 }

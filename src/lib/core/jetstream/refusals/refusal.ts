@@ -14,12 +14,21 @@ export function toRefusal(errCode: number, description: string, hint?: string): 
   return error
 }
 
+/** The errors for all rules that are broken. */
+export const listRefusals = <T>(
+  rules: RulesByVersion<T>,
+  request: T,
+  version: string,
+): ApiError[] =>
+  Object.entries(rules)
+    .flatMap(([since, list]) => (compareVersions(version, since) >= 0 ? list : []))
+    .filter(([, , isBroken]) => isBroken(request))
+    .map(([errCode, description]) => toRefusal(errCode, description))
+
 /** @throws ApiError for the first rule that is broken */
 export function checkRules<T>(rules: RulesByVersion<T>, request: T, version: string): void {
-  const broken = Object.entries(rules)
-    .flatMap(([since, list]) => (compareVersions(version, since) >= 0 ? list : []))
-    .find(([, , isBroken]) => isBroken(request))
-  if (broken) throw toRefusal(broken[0], broken[1])
+  const [refusal] = listRefusals(rules, request, version)
+  if (refusal) throw refusal
 }
 
 /** Whether two different members of a list are related. */

@@ -1,37 +1,45 @@
 import {durationFlags, equivalentCommand} from '../../../core/jetstream/config/command-line.ts'
 import {CONSUMER_FIELDS} from '../../../core/jetstream/config/consumer-fields.ts'
 import type {ConsumerConfig} from '../../../core/jetstream/consumers.ts'
-import {buildConsumer, named, newConsumer} from './build.ts'
+import {isInputTerminal} from '../../../core/output/terminal.ts'
+import {applyOptions, buildConsumer, named, newConsumer} from './build.ts'
 import type {ConsumerOptions} from './flags.ts'
 import type {Place} from './proposals.ts'
-import {askConsumer, askMode, askName} from './questions.ts'
+import {askConsumer, askName, listOpenQuestions} from './questions.ts'
 
 const DURATIONS = [...durationFlags(CONSUMER_FIELDS), 'backoff-min', 'backoff-max']
+
+export type NewConsumer = {
+  config: ConsumerConfig
+  /** The equivalent command, if a setting was asked for. */
+  command?: string
+  /** Whether settings got their defaults only because there is no terminal. */
+  assumesDefaults?: boolean
+}
 
 /**
  * The configuration of a new consumer, from its flags and from prompts for what is missing.
  *
  * @param given the flags on the command line
- * @returns also the equivalent command, if a setting was asked for
  */
 export async function fromFlags(
   consumer: string | undefined,
   flags: ConsumerOptions & {defaults?: boolean},
   given: Set<string>,
   place: Place | undefined,
-): Promise<{config: ConsumerConfig; command?: string}> {
+): Promise<NewConsumer> {
   const name = consumer ?? (flags.ephemeral ? undefined : await askName())
-  const mode = await askMode(flags)
-  const {options, asked} = flags.defaults
-    ? {options: mode, asked: false}
-    : await askConsumer(mode, given, place)
+  const hasQuestions = listOpenQuestions(flags, given).length > 0
+  const asks = hasQuestions && isInputTerminal()
+  const options = asks ? await askConsumer(name, flags, given, place) : flags
 
   const now = new Date()
-  const build = (chosen: ConsumerOptions) => buildConsumer(newConsumer(chosen), chosen, now)
-  const config = name ? named(build(options), name, flags.ephemeral) : build(options)
-  const hasPrompted = asked || name !== consumer || !(flags.pull || flags.target)
-  if (!place || !hasPrompted) return {config}
+  const unnamed = buildConsumer(newConsumer(options), options, now)
+  const config = name ? named(unnamed, name, flags.ephemeral) : unnamed
+  const hasPrompted = asks || name !== consumer
+  if (!place || !hasPrompted) return {config, assumesDefaults: hasQuestions && !asks}
 
+  const build = (chosen: ConsumerOptions) => applyOptions(newConsumer(chosen), chosen, now)
   const words = ['consumer', 'add', place.stream]
   if (name) words.push(name)
   if (options.ephemeral) words.push('--ephemeral')

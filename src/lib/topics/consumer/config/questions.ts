@@ -1,29 +1,20 @@
-import type {UsageError} from '../../../core/base/errors.ts'
 import {readDurationLimit, readLimit, readNanoseconds} from '../../../core/flags/flags.ts'
+import {collectAnswers} from '../../../core/jetstream/config/answers.ts'
 import {checkName} from '../../../core/jetstream/name.ts'
 import {
   type AnswerCheck,
   askChoice,
   askText,
   askYes,
+  checkWith,
   needAnswers,
 } from '../../../core/output/ask.ts'
 import {newConsumer} from './build.ts'
 import type {ConsumerOptions} from './flags.ts'
 import {type Place, proposeMaxPending} from './proposals.ts'
+import {dropModeFlags} from './redundant.ts'
 import {startPolicy} from './time.ts'
 
-/** Reports the error that `read` throws. */
-const checkWith =
-  (read: (answer: string) => unknown): AnswerCheck =>
-  (answer) => {
-    try {
-      read(answer)
-      return undefined
-    } catch (error) {
-      return (error as UsageError).detail
-    }
-  }
 const readCount = readLimit(-1)
 const isDuration: AnswerCheck = (answer) =>
   readDurationLimit(answer) === undefined ? 'give a duration, for example 30s or 1h' : undefined
@@ -41,13 +32,10 @@ export const askName = (): Promise<string> =>
  * Asks for the deliver subject, the only setting without a default. Without one, it is a pull
  * consumer.
  */
-export async function askMode(given: ConsumerOptions): Promise<ConsumerOptions> {
-  if (given.pull || given.target) return given
-  const target = await askText(
-    'Delivery target (empty for Pull Consumers)',
-    '--pull, or --target SUBJECT,',
-  )
-  return target ? {...given, target} : {...given, pull: true}
+async function askTarget(flag: string, options: ConsumerOptions): Promise<string | undefined> {
+  const target = await askText('Delivery target (empty for Pull Consumers)', flag)
+  if (!target) options.pull = true
+  return target || undefined
 }
 
 type Question = {
@@ -77,6 +65,7 @@ const choices = <T extends string>(...values: T[]) => values.map((value) => ({na
  * --max-deliver, which depends on the backoff.
  */
 const QUESTIONS: Question[] = [
+  {option: 'target', when: ({pull}) => !pull, ask: askTarget},
   {
     option: 'deliver-group',
     when: isPush,
@@ -135,47 +124,41 @@ const QUESTIONS: Question[] = [
 ]
 
 /** @param given the flags on the command line; an empty one means "none" and is not in `options` */
-const isOpen = ({option, when}: Question, options: ConsumerOptions, given: Set<string>) =>
-  options[option] === undefined && !given.has(option) && when?.(options) !== false
+export const listOpenQuestions = (
+  options: ConsumerOptions & {defaults?: boolean},
+  given: Set<string>,
+): Question[] =>
+  QUESTIONS.filter(({option}) => !options.defaults || option === 'target').filter(
+    ({option, when}) =>
+      options[option] === undefined && !given.has(option) && when?.(options) !== false,
+  )
 
 /**
- * Checks that there is a terminal if a setting is missing.
+ * Checks what is possible before connecting: that there is a terminal if something without a default
+ * is missing, and that the flags fit the mode.
  *
  * @param names missing arguments
- * @throws UsageError with everything that is missing
+ * @throws UsageError
  */
-export function checkAnswers(
-  names: string[],
-  options: ConsumerOptions,
-  given: Set<string>,
-  defaults = false,
-): void {
-  const required = [
-    ...names,
-    ...(options.pull || options.target ? [] : ['--pull (or --target SUBJECT)']),
-  ]
-  const open = QUESTIONS.filter((question) => !defaults && isOpen(question, options, given))
-  needAnswers(
-    required,
-    open.map(({option}) => `--${option}`),
-  )
+export function checkAnswers(names: string[], options: ConsumerOptions): void {
+  const hasMode = options.pull || options.target
+  if (hasMode) dropModeFlags({}, options)
+  needAnswers(hasMode ? names : [...names, '--pull (or --target SUBJECT)'])
 }
 
 /** Prompts for the settings without a flag. */
 export async function askConsumer(
+  name: string | undefined,
   flags: ConsumerOptions,
   given: Set<string>,
   place: Place | undefined,
-): Promise<{options: ConsumerOptions; asked: boolean}> {
-  const options: ConsumerOptions = {...flags}
-  let asked = false
-  for (const question of QUESTIONS) {
-    const {option, ask} = question
-    if (!isOpen(question, options, given)) continue
-    Object.assign(options, {[option]: await ask(`--${option}`, options, place)})
-    asked = true
-  }
-  return {options, asked}
+): Promise<ConsumerOptions> {
+  const {createConsumerCheck} = await import('./objections.ts')
+  return collectAnswers(flags, {
+    listOpen: (options) => listOpenQuestions(options, given),
+    ask: ({option, ask}, options) => ask(`--${option}`, options, place),
+    check: await createConsumerCheck(name, place),
+  })
 }
 
 async function askMaxPending(flag: string, _options: ConsumerOptions, place?: Place) {

@@ -1,5 +1,7 @@
 // Flags that have no effect on a consumer. Both functions throw as `dropOrRefuse` does.
+
 import {dropOrRefuse} from '../../../core/base/compat.ts'
+import {UsageError} from '../../../core/base/errors.ts'
 import {type ConsumerConfig, isPush} from '../../../core/jetstream/consumers.ts'
 import {writeWarning} from '../../../core/output/warning.ts'
 import {type ConsumerOptions, PULL_ONLY, PUSH_ONLY} from './flags.ts'
@@ -10,9 +12,12 @@ export function dropModeFlags(base: ConsumerConfig, options: ConsumerOptions): v
   const why = push
     ? 'a consumer with a target gets no pull requests'
     : 'only a consumer with --target SUBJECT pushes messages'
+  const mode = push ? 'target' : 'pull'
   const when = `for a ${push ? 'push' : 'pull'} consumer`
   for (const flag of push ? PULL_ONLY : PUSH_ONLY) {
-    const refusal = `--${flag} is for ${push ? 'pull' : 'push'} consumers`
+    const refusal = options[mode]
+      ? `--${mode} and --${flag} contradict each other`
+      : `--${flag} is for ${push ? 'pull' : 'push'} consumers`
     if (options[flag]) dropOrRefuse(options, {flag, when, refusal, why}, writeWarning)
   }
 
@@ -31,16 +36,21 @@ export function dropBackoffFlags(base: ConsumerConfig, options: ConsumerOptions)
     }
   }
 
-  const hasBackoff = backoff ? backoff === 'linear' : base.backoff?.length
-  if (!hasBackoff || !wait) return
+  const why = 'the first delay of a backoff replaces the ack wait'
+  // Ignoring it would let an edit succeed that changes nothing.
+  if (wait && !backoff && base.backoff?.length) {
+    throw new UsageError(
+      '--wait and the backoff of this consumer contradict each other',
+      `${why}, so add --backoff none`,
+    )
+  }
+  if (!wait || backoff !== 'linear') return
 
-  const other = backoff ? '--backoff' : 'the backoff of this consumer'
-  const remedy = backoff ? 'use --backoff-min instead' : 'add --backoff none'
   const redundancy = {
     flag: 'wait',
-    when: `with ${other}`,
-    refusal: `--wait and ${other} contradict each other`,
-    why: `the first delay of a backoff replaces the ack wait, so ${remedy}`,
+    when: 'with --backoff',
+    refusal: '--wait and --backoff contradict each other',
+    why: `${why}, so use --backoff-min instead`,
   }
   dropOrRefuse(options, redundancy, writeWarning)
 }

@@ -4,13 +4,17 @@ import {toJson} from '../../../core/base/json.ts'
 import {toRfc3339} from '../../../core/base/units.ts'
 import {readDurationLimit, readLimit, readSizeLimit} from '../../../core/flags/flags.ts'
 import type {JetStreamApi} from '../../../core/jetstream/api.ts'
+import {collectAnswers} from '../../../core/jetstream/config/answers.ts'
 import {checkName} from '../../../core/jetstream/name.ts'
 import type {StreamSource, Transform} from '../../../core/jetstream/streams.ts'
+import {checkSubject} from '../../../core/message/subject.ts'
+import {subjectMapping} from '../../../core/message/subject-mapping.ts'
 import {
   type AnswerCheck,
   askChoice,
   askText,
   askYes,
+  checkWith,
   needAnswers,
 } from '../../../core/output/ask.ts'
 import {goDuration} from '../../../core/output/human.ts'
@@ -157,7 +161,7 @@ const checkStreamName: AnswerCheck = (answer) => {
 
 /**
  * Prompts for the name of a new stream and all missing settings; with `defaults` only for those
- * without a default.
+ * without a default. Without a terminal, the defaults are assumed.
  *
  * @param checkFree throws if the name is in use, before the other questions
  * @returns the name, the options with the answers, and whether anything was asked
@@ -167,24 +171,22 @@ export async function askStream(
   name: string | undefined,
   {defaults, ...given}: StreamOptions & {defaults?: boolean},
   {checkFree, openApi}: {checkFree: (name: string) => Promise<void>; openApi: OpenApi},
-): Promise<{name: string; options: StreamOptions; asked: boolean}> {
+): Promise<{name: string; options: StreamOptions; asked: boolean; assumesDefaults?: boolean}> {
   const isOpen = ({option, when}: Question, options: StreamOptions) =>
     options[option] === undefined && when?.(options) !== false
   const questions = QUESTIONS(openApi).filter(({option}) => !defaults || option === 'subjects')
-  const open = questions
-    .filter((question) => isOpen(question, given))
-    .map(({option}) => `--${option}`)
-  const required = [
+  const listOpen = (options: StreamOptions) =>
+    questions.filter((question) => isOpen(question, options))
+  const open = listOpen(given).map(({option}) => option)
+  needAnswers([
     ...(name === undefined ? ['STREAM'] : []),
-    ...open.filter((flag) => flag === '--subjects'),
-  ]
-  needAnswers(
-    required,
-    open.filter((flag) => flag !== '--subjects'),
-  )
+    ...(open.includes('subjects') ? ['--subjects'] : []),
+  ])
+  if (name !== undefined && !isInputTerminal()) {
+    return {name, options: given, asked: false, assumesDefaults: open.length > 0}
+  }
 
-  // Without a terminal, the name of a mirror or source is enough.
-  const asksOrigins = !defaults && isInputTerminal() && Boolean(given.mirror ?? given.source)
+  const asksOrigins = !defaults && Boolean(given.mirror ?? given.source)
   const asked = open.length > 0 || name === undefined || asksOrigins
   if (asked) writeError('Press ENTER for the default, ? for help\n')
 
@@ -197,12 +199,16 @@ export async function askStream(
       checkStreamName,
       'STREAM: Name of the stream',
     ))
-  if (open.length > 0) await checkFree(stream)
 
-  const options: StreamOptions = {...given}
-  for (const question of questions) {
-    const {option, ask} = question
-    if (isOpen(question, options)) Object.assign(options, {[option]: await ask(option, options)})
+  let options: StreamOptions = {...given}
+  if (open.length > 0) {
+    await checkFree(stream)
+    const {createStreamCheck} = await import('./objections.ts')
+    options = await collectAnswers(options, {
+      listOpen,
+      ask: ({option, ask}, answers) => ask(option, answers),
+      check: await createStreamCheck(stream, await openApi()),
+    })
   }
 
   if (asksOrigins && options.mirror) options.mirror = await askOrigin(options.mirror, 'mirror')
@@ -234,8 +240,11 @@ async function askOrigin(given: string, kind: 'mirror' | 'source'): Promise<stri
 
   if (await askYes(`Configure a custom durable consumer${isMirror ? '' : ` for ${name}`}`, flag)) {
     source.consumer = {
-      name: await ask('Durable consumer name', needed),
-      deliver_subject: await ask('Delivery subject', needed),
+      name: await ask(
+        'Durable consumer name',
+        checkWith((answer) => checkName('consumer', answer)),
+      ),
+      deliver_subject: await ask('Delivery subject', checkWith(checkSubject)),
     }
   } else if (await askYes(`Adjust ${title} start`, flag)) {
     Object.assign(source, await askStart(title, ask))
@@ -277,11 +286,15 @@ async function askStart(title: string, ask: Ask): Promise<Partial<StreamSource>>
 }
 
 async function askFilters(title: string, ask: Ask): Promise<Partial<StreamSource>> {
+  const isFilter = checkWith(
+    (answer) => answer && checkSubject(answer, 'subject', {wildcards: true}),
+  )
   const transforms: Transform[] = []
   for (;;) {
-    const src = await ask(`Filter ${title} by subject (hit enter to finish)`)
+    const src = await ask(`Filter ${title} by subject (hit enter to finish)`, isFilter)
     if (!src) break
-    transforms.push({src, dest: await ask('Subject transform destination')})
+    const isDestination = checkWith((answer) => answer && subjectMapping(src, answer))
+    transforms.push({src, dest: await ask('Subject transform destination', isDestination)})
   }
 
   const [first] = transforms

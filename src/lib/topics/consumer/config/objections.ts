@@ -1,0 +1,65 @@
+import {findTier} from '../../../core/jetstream/account-limits.ts'
+import {ifAvailable} from '../../../core/jetstream/api.ts'
+import type {Objection} from '../../../core/jetstream/config/answers.ts'
+import {findUnlikelyInConsumer} from '../../../core/jetstream/config/plausibility.ts'
+import {listFilters, listReachableConsumers} from '../../../core/jetstream/consumers.ts'
+import {ErrorCode} from '../../../core/jetstream/error-codes.ts'
+import {ifSuccessful} from '../../../core/jetstream/hints/failure.ts'
+import {CONSUMER_RULES} from '../../../core/jetstream/refusals/consumer-rules.ts'
+import {exceeds, listRefusals} from '../../../core/jetstream/refusals/refusal.ts'
+import {accountInfo, jetstreamVersion} from '../../../core/jetstream/requirements.ts'
+import {streamInfo} from '../../../core/jetstream/streams.ts'
+import {checkSubject} from '../../../core/message/subject.ts'
+import {applyOptions, newConsumer} from './build.ts'
+import type {ConsumerOptions} from './flags.ts'
+import type {Place} from './proposals.ts'
+import {dropBackoffFlags, dropModeFlags} from './redundant.ts'
+
+/** The options that can remove a refusal, where the default answer may cause it. */
+const DECIDED_BY: {[errCode: number]: keyof ConsumerOptions} = {
+  [ErrorCode.ConsumerHBRequiresPush]: 'target',
+  [ErrorCode.ConsumerWQRequiresExplicitAck]: 'ack',
+  [ErrorCode.ConsumerMaxPendingAckPolicyRequired]: 'ack',
+  [ErrorCode.ConsumerWQConsumerNotUnique]: 'filter',
+  [ErrorCode.ConsumerWithFlowControlNeedsHeartbeats]: 'heartbeat',
+}
+
+/** Returns the check for the answers about a new consumer. */
+export async function createConsumerCheck(name: string | undefined, place: Place | undefined) {
+  const facts = place && (await readFacts(place, name))
+
+  return async (options: ConsumerOptions, open: string[]): Promise<Objection[]> => {
+    if (!open.includes('target')) dropModeFlags({}, options)
+    if (!open.includes('backoff')) dropBackoffFlags({}, options)
+    const config = applyOptions(newConsumer(options), options, new Date())
+    if (options.target) checkSubject(options.target, 'target')
+    for (const filter of listFilters(config)) checkSubject(filter, 'filter', {wildcards: true})
+    if (!facts) return findUnlikelyInConsumer(config)
+
+    const {stream, others, version, maxPending} = facts
+    const refusals = listRefusals(CONSUMER_RULES, {config, stream, others}, version)
+    const objections: Objection[] = refusals.map(({errCode, description}) => ({
+      text: description,
+      option: DECIDED_BY[errCode],
+    }))
+    if (exceeds(config.max_ack_pending, maxPending)) {
+      objections.push({text: `the account allows only ${maxPending} pending acknowledgements`})
+    }
+    return [...objections, ...findUnlikelyInConsumer(config, stream)]
+  }
+}
+
+/** Undefined if the stream cannot be read. */
+async function readFacts({api, stream: streamName}: Place, name: string | undefined) {
+  const stream = (await ifAvailable(streamInfo(api, streamName)))?.config
+  if (!stream) return undefined
+
+  const account = await ifSuccessful(accountInfo(api))
+  const isQueue = stream.retention === 'workqueue'
+  const listing = isQueue ? await ifSuccessful(listReachableConsumers(api, streamName)) : undefined
+  const others = (listing?.items ?? [])
+    .filter((other) => other.name !== name && !other.config.sourcing)
+    .map(({config}) => config)
+  const maxPending = account && findTier(account, stream).limits?.max_ack_pending
+  return {stream, others, maxPending, version: await jetstreamVersion(api)}
+}

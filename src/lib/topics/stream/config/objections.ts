@@ -1,0 +1,92 @@
+import {ApiError, type JetStreamApi} from '../../../core/jetstream/api.ts'
+import type {Objection} from '../../../core/jetstream/config/answers.ts'
+import {checkConfig, sameValue} from '../../../core/jetstream/config/fields.ts'
+import {findUnlikelyInStream} from '../../../core/jetstream/config/plausibility.ts'
+import {newStream, STREAM_FIELDS} from '../../../core/jetstream/config/stream-fields.ts'
+import {ErrorCode} from '../../../core/jetstream/error-codes.ts'
+import {ifSuccessful} from '../../../core/jetstream/hints/failure.ts'
+import {listRefusals, toRefusal} from '../../../core/jetstream/refusals/refusal.ts'
+import {AccountRoom, isLimited} from '../../../core/jetstream/refusals/room.ts'
+import {STREAM_RULES} from '../../../core/jetstream/refusals/stream-rules.ts'
+import {accountInfo, jetstreamVersion} from '../../../core/jetstream/requirements.ts'
+import {
+  listReachableStreams,
+  type StreamConfig,
+  streamNames,
+} from '../../../core/jetstream/streams.ts'
+import {checkSubject} from '../../../core/message/subject.ts'
+import {buildStream, type StreamOptions} from './flags.ts'
+
+/** The options that can remove a refusal, where the default answer may cause it. */
+const DECIDED_BY: {[errCode: number]: keyof StreamOptions} = {
+  [ErrorCode.StreamMaxBytesRequired]: 'max-bytes',
+  [ErrorCode.NoLimits]: 'replicas',
+  [ErrorCode.StorageResourcesExceeded]: 'storage',
+}
+
+/**
+ * Returns the check for the answers about a new stream.
+ *
+ * @param api undefined for a draft
+ */
+export async function createStreamCheck(name: string, api: JetStreamApi | undefined) {
+  const version = api ? await jetstreamVersion(api) : '2.9.0'
+  const room = api && (await ifSuccessful(readRoom(api, version)))
+  const server = api?.isForeign ? undefined : api?.connection.info
+  let freeSubjects: string[] = []
+
+  return async (options: StreamOptions): Promise<Objection[]> => {
+    const config = buildStream(newStream(name), options)
+    checkConfig(config, STREAM_FIELDS)
+    const subjects = config.subjects ?? []
+    for (const subject of subjects) checkSubject(subject, 'subject', {wildcards: true})
+    if (api && !sameValue(subjects, freeSubjects)) await refuseTaken(api, name, subjects)
+    freeSubjects = subjects
+
+    const refusals = [...listRefusals(STREAM_RULES, config, version), ...checkRoom(room, config)]
+    const objections: Objection[] = refusals.map(({errCode, description}) => ({
+      text: description,
+      option: DECIDED_BY[errCode],
+    }))
+    if (Number(config.num_replicas) > 1 && server?.jetstream && !server.cluster) {
+      objections.push({text: 'the server is not in a cluster, so a stream has only 1 replica'})
+    }
+    return [...objections, ...findUnlikelyInStream(config)]
+  }
+}
+
+async function readRoom(api: JetStreamApi, version: string): Promise<AccountRoom> {
+  const account = await accountInfo(api)
+  const streams = isLimited(account) ? (await listReachableStreams(api)).items : []
+  return new AccountRoom(
+    account,
+    version,
+    streams.map(({config}) => config),
+  )
+}
+
+function checkRoom(room: AccountRoom | undefined, config: StreamConfig): ApiError[] {
+  try {
+    room?.take(config, true)
+    return []
+  } catch (error) {
+    if (error instanceof ApiError) return [error]
+    throw error
+  }
+}
+
+/** @throws the error of the server if another stream stores one of the subjects */
+async function refuseTaken(api: JetStreamApi, name: string, subjects: string[]): Promise<void> {
+  for (const subject of subjects) {
+    const owners = await ifSuccessful(streamNames(api, subject))
+    if (!owners) return
+
+    const owner = owners.find((other) => other !== name)
+    if (!owner) continue
+    throw toRefusal(
+      ErrorCode.StreamSubjectOverlap,
+      'subjects overlap with an existing stream',
+      `${subject} is already stored by stream ${owner}; choose another subject`,
+    )
+  }
+}
