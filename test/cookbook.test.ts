@@ -63,6 +63,7 @@ test('the recipes of docs/guides/cookbook.md work in their order', async () => {
   expect((await prod.nats('stream cat SALES --raw')).stdout).toBe('hello\n'.repeat(3))
   expect((await other.nats('kv get CONFIG theme --raw')).stdout).toBe('dark')
   expect((await prod.nats('kv get SETTINGS password --raw')).stdout).toBe('secret')
+  expect(output).not.toMatch(/taken literally|matches no subject|read as nanoseconds/)
   expect(output).toContain('tests use nats://')
   expect(output).toContain('Deleted Stream TEST_1 with 0 messages (0 B)')
 

@@ -68,7 +68,7 @@ beforeAll(async () => {
   await Promise.all([
     createConsumer('WORK', 'A', {filter_subject: 'work.a'}),
     createConsumer('WORK', 'B', {filter_subject: 'work.b'}),
-    createConsumer('FILTERS', 'LOST', {filter_subject: 'none'}),
+    createConsumer('FILTERS', 'LOST', {filter_subject: 'filter.a', ack_wait: 30_000}),
     createConsumer('CONSUMERS', 'SLOW', {ack_wait: 1e8}),
     createConsumer('CONSUMERS', 'FEW', {max_ack_pending: 10, max_batch: 500}),
     createConsumer('CONSUMERS', 'PUSH', {deliver_subject: 'pushed', deliver_group: 'workers'}),
@@ -116,6 +116,7 @@ const MISTAKES = [
   'push: CONSUMERS > PUSH',
   'push: JOBS > PUSH',
   'unused: CONSUMERS > UNUSED',
+  'unlikely: FILTERS > LOST',
   'no-dead-letters: the account',
 ]
 

@@ -38,7 +38,7 @@ async function add(nats: Nats, line: string, answers: {[question: string]: strin
 
   const {code, stdout} = await running.done
   expect(code, plain(stdout)).toBe(0)
-  const [, command] = /Equivalent command:\r\nnats (.*)\r\n$/.exec(plain(stdout))!
+  const [, command] = /Equivalent command:\r\nnats (.*)\r\n.* was created\r\n$/.exec(plain(stdout))!
   return {answered: listAnswered(stdout).join('\n'), command: command!}
 }
 

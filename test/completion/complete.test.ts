@@ -35,8 +35,11 @@ describe('without names', () => {
     ['nosuch ', []],
     ['pub a --retry', []],
     ['stream add X --rete', ['--retention']],
-    ['stream add X --retention ', ['limits', 'interest', 'workq', 'work']],
-    ['stream add X --retention=w', ['--retention=workq', '--retention=work']],
+    ['stream add X --retention ', ['limits', 'interest', 'workqueue', 'workq', 'work']],
+    [
+      'stream add X --retention=w',
+      ['--retention=workqueue', '--retention=workq', '--retention=work'],
+    ],
     ['completion f', ['fish']],
     ['pub a --no-tl', ['--no-tlsfirst']],
     // Omits flags that were given, unless they are repeatable, and flags that contradict them.

@@ -57,6 +57,63 @@ test('stream edit without flags opens the editor at a terminal, and vi if none i
   expect((await nats('stream edit OTHER')).stdout).toBe('No difference in configuration\n')
 })
 
+describe('answers are checked at once', () => {
+  const LIMITS =
+    '--retention limits --discard old --max-msgs=-1 --max-msgs-per-subject=-1 --max-bytes=-1 --max-msg-size=-1 --no-allow-rollup --no-deny-delete --no-deny-purge'
+
+  test('a taken subject in a flag is refused before any question', async () => {
+    const {code, stdout} = await terminal('stream add LATE --subjects ORIGIN').done
+    expect(stdout).toContain('already stored by stream ORIGIN')
+    expect(code).toBe((await nats('stream add LATE --subjects ORIGIN --defaults')).code)
+  })
+
+  test('a question about a stream is repeated, and a failure prints the command', async () => {
+    const running = terminal(`stream add LATE --storage file --max-age 1m ${LIMITS}`)
+    await answer(running, [
+      ['Subjects', `ORIGIN${ENTER}`],
+      ['already stored by stream ORIGIN', ''],
+      ['Subjects', `late*${ENTER}`],
+      ['did you mean "late.>"', ''],
+      ['Subjects', `late${ENTER}`],
+      ['Replication', `3${ENTER}`],
+      ['the same one to keep it', ''],
+      ['Replication', `3${ENTER}`],
+      ['Duplicate tracking', `1h${ENTER}`],
+      ['larger then max age', ''],
+      ['Duplicate tracking', ENTER],
+    ])
+    const {code, stdout} = await running.done
+    expect(stdout).toContain(
+      'nats stream add LATE --max-age 1m --subjects late --replicas 3 --defaults',
+    )
+    expect(stdout).not.toContain('was created')
+    expect(code).toBe(1)
+  })
+
+  test('a question about a consumer is repeated', async () => {
+    const {nats} = await startServer({jetstream: true})
+    await nats.each([
+      'stream add Q --subjects q.* --retention work',
+      'consumer add Q A --pull --filter q.a',
+    ])
+    const running = nats.inTerminal(
+      'consumer add Q B --ack explicit --replay instant --max-pending 5 --no-headers-only --max-deliver 3 --backoff none',
+    )
+    await answer(running, [
+      ['Delivery target', `q.out${ENTER}`],
+      ['forms a cycle', ''],
+      ['Delivery target', ENTER],
+      ['Start policy', `new${ENTER}`],
+      ['must be deliver all', ''],
+      ['Start policy', ENTER],
+      ['Filter Stream', ENTER],
+      ['not unique', ''],
+      ['Filter Stream', `q.b${ENTER}`],
+    ])
+    expect((await running.done).stdout).toMatch(/Consumer Q > B was created\r\n$/)
+  })
+})
+
 describe('stream add at a terminal', () => {
   test('reports a name in use before it asks for settings', async () => {
     const given = await terminal('stream add ORIGIN').done
@@ -120,7 +177,7 @@ describe('stream add at a terminal', () => {
       deny_purge: false,
     })
 
-    const [, command] = /Equivalent command:\r\nnats (.*)\r\n$/.exec(stdout)!
+    const [, command] = /Equivalent command:\r\nnats (.*)\r\n.* was created\r\n$/.exec(stdout)!
     expect(command).toBe(
       "stream add WIZ --subjects 'wiz.>,wiz2' --storage memory --retention interest --max-msgs 10 --max-msgs-per-subject 5 \
 --max-bytes 1073741824 --max-age 1m --max-msg-size 1024 --allow-rollup --deny-delete --defaults",

@@ -250,6 +250,7 @@ function check(
   example: string,
   {code, stdout, stderr}: Pick<Result, 'code' | 'stdout' | 'stderr'>,
 ): void {
+  expect(stderr).not.toMatch(/taken literally|matches no subject|read as nanoseconds/)
   if (code === 0) {
     expect(stderr).not.toContain('nats: error')
     return

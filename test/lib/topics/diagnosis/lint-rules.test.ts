@@ -318,9 +318,15 @@ const FOUND: [StreamRule, Change, evidence: string, ...fix: string[]][] = [
   ],
   [
     'filters',
-    {consumers: [{num_pending: 0, num_ack_pending: 0, config: {filter_subject: 'old.>'}}]},
-    'filters on old.>, but its stream stores s.>',
-    'stream edit S --subjects s.>,old.>',
+    {consumers: [{num_pending: 0, num_ack_pending: 0, config: {filter_subject: 'S.new'}}]},
+    'filters on S.new, but its stream stores s.>',
+    'consumer edit S C --filter s.new',
+  ],
+  [
+    'unlikely',
+    {config: {max_age: 604_800_000}},
+    'max_age is only 604.8ms, because 604800000 is read as nanoseconds; did you mean "7d"?',
+    'stream edit S --max-age 7d',
   ],
   ['limits', {config: {max_age: 0}}, 'has 100 messages, 4.9 KiB', 'stream edit S --max-bytes 1GiB'],
   [
@@ -555,6 +561,8 @@ const HEALTHY: [StreamRule, Change][] = [
       consumers: [{num_pending: 0, num_ack_pending: 0, config: {filter_subject: 'other.>'}}],
     },
   ],
+  ['unlikely', {config: {max_age: 500e6}}],
+  ['unlikely', {consumers: [{num_pending: 5, config: {filter_subject: 'old.>'}}]}],
   ['limits', {}],
   ['limits', {config: {max_age: 0, max_bytes: 1000}}],
   ['limits', {config: {max_age: 0, name: 'OBJ_FILES'}}],
