@@ -221,7 +221,9 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
     } catch (error) {
       // Hidden aliases are tried last, so that they cannot change the meaning of a valid command
       // line.
-      const replaced = (await import('./flags/aliases.ts')).replaceAliases(this.argv, known)
+      const {replaceAliases} = await import('./flags/aliases.ts')
+      const {replacePrintedValues} = await import('./flags/printed-values.ts')
+      const replaced = replacePrintedValues(this.ctor.id, replaceAliases(this.argv, known), known)
       if (replaced.some((word, i) => word !== this.argv[i])) {
         this.argv = replaced
         return this.parse(options)

@@ -9,8 +9,7 @@ import {
   withGroups,
 } from '../../../lib/core/flags/flags.ts'
 import {checkSubject} from '../../../lib/core/message/subject.ts'
-import {askText, checkWith, describeDefaults} from '../../../lib/core/output/ask.ts'
-import {isInputTerminal} from '../../../lib/core/output/terminal.ts'
+import {askText, checkWith} from '../../../lib/core/output/ask.ts'
 import {createUser} from '../../../lib/topics/auth/change-user.ts'
 import {AccountCommand} from '../../../lib/topics/auth/command.ts'
 import {refuseExisting, writeCredentials} from '../../../lib/topics/auth/files.ts'
@@ -32,7 +31,7 @@ export default class AuthUserAdd extends AccountCommand {
   readonly impact = 'writes'
   static override summary = 'Create a user'
   static override description =
-    'In a terminal it prompts for the permitted subjects unless flags set them. With --defaults, or without a terminal, all are allowed. With --key the user has exactly the permissions of a role.'
+    'In a terminal it prompts for the permitted subjects unless flags set them; --defaults allows everything. With --key the user has exactly the permissions of a role.'
   static override aliases = ['create', 'new']
   static override examples = examples(
     'bob SHOP --credential bob.creds --defaults',
@@ -67,9 +66,8 @@ export default class AuthUserAdd extends AccountCommand {
       )
     }
     if (flags.credential !== undefined) refuseExisting(flags.credential, flags.force)
-    const isGiven = role || flags.defaults || isLimiting(flags)
-    const asks = !isGiven && isInputTerminal()
-    const asked = asks ? await askSubjects() : {}
+    // Also without a terminal: access to all subjects is not a default to assume.
+    const asked = role || flags.defaults || isLimiting(flags) ? {} : await askSubjects()
     const limits = role?.template ? {} : {...NO_LIMITS, payload: MAX_PAYLOAD}
     if (!role?.template) applyUserFlags(limits, {...flags, ...asked})
 
@@ -81,9 +79,6 @@ export default class AuthUserAdd extends AccountCommand {
     )
     if (flags.credential !== undefined) writeCredentials(flags.credential, user, flags)
 
-    if (!isGiven && !asks) {
-      this.warn(describeDefaults('The user has no subject restrictions of its own'))
-    }
     if (flags.credential !== '-') this.log(renderUser(user))
     return storedUser(user)
   }

@@ -246,16 +246,6 @@ export function checkRequest(subjects: string[], flags: SubscribeFlags): void {
       'give one of them',
     )
   }
-  if (
-    flags['report-top'] !== undefined &&
-    !flags['report-subjects'] &&
-    !flags['report-subscriptions']
-  ) {
-    throw new UsageError(
-      '--report-top needs a report',
-      'add --report-subjects or --report-subscriptions',
-    )
-  }
   if (flags['report-top'] === 0) {
     throw new UsageError('--report-top: a report shows at least 1 subject')
   }
@@ -273,14 +263,7 @@ function checkExpect({expect, count}: SubscribeFlags): void {
 }
 
 function checkStream(subjects: string[], flags: SubscribeFlags): void {
-  const isStream = readsStream(flags)
   const {ack, durable, direct, stream} = flags
-  if (flags['terminate-at-end'] && !isStream) {
-    throw new UsageError(
-      '--terminate-at-end needs a stream',
-      'add --all, --stream or another starting point',
-    )
-  }
   if (durable !== undefined && subjects.length > 0) {
     throw new UsageError(
       'cannot specify both subjects and --durable: the consumer has its own',
@@ -292,9 +275,6 @@ function checkStream(subjects: string[], flags: SubscribeFlags): void {
   }
   if (flags.command !== undefined && durable === undefined) {
     throw new UsageError('--command needs a consumer', 'add --stream and --durable')
-  }
-  if (ack && isStream && durable === undefined) {
-    throw new UsageError('--ack needs a consumer', 'add --stream and --durable, or omit --ack')
   }
   if (ack && flags.backup !== undefined && durable === undefined) {
     throw new UsageError(
