@@ -4,7 +4,6 @@ import {
   flagTable,
   flagWord,
   isSecretFlag,
-  nearest,
   shownFlag,
   words,
 } from './lib/core/base/flag-words.ts'
@@ -102,7 +101,7 @@ export function interpret(argv: string[], index: Index): Request {
     id === 'bench' && !continuesSecret(start) && ownFlags.some((flag) => OLD_BENCH.test(flag))
 
   if (word !== undefined && !node.id && !isOldBench) {
-    if (isFlag(word)) throw unknownLeadingFlag(word, id, globals)
+    if (isFlag(word)) throw new UnknownLeadingFlag(word, id)
     const unknown = new UnknownCommand(word, start)
     if (id) throw unknown
     return {kind: 'plugin', leading, argv: help ? [word, '--help'] : rest, unknown}
@@ -246,12 +245,16 @@ export function own<T>(table: Record<string, T>, name: string): T | undefined {
 export class UnknownCommand extends UsageError {
   readonly word: string
   readonly topic: Node
-  /** The words before it, with a space at the end. */
-  readonly lead: string
+  /** The ID of that topic; '' for the root. */
+  readonly id: string
+  /** The word after it. */
+  readonly next?: string
+  /** Whether it may be part of a secret. */
+  readonly isSecret: boolean
   /** Whether it follows `help`, so that it may be a guide. */
   readonly isHelp: boolean
 
-  constructor(word: string, {node, id, help, lastFlag = ''}: Start) {
+  constructor(word: string, {node, id, help, rest, lastFlag = ''}: Start) {
     // The word may be part of a secret that contains a space, and must not be printed.
     const secret = isSecretFlag(lastFlag)
     const prefix = id ? `${words(id)} ` : ''
@@ -259,20 +262,23 @@ export class UnknownCommand extends UsageError {
     super(`unknown command ${secret ? 'after the flags' : quote(prefix + word)}`, hint)
     this.word = word
     this.topic = node
-    this.lead = `nats ${prefix}`
+    this.id = id
+    this.next = rest[1]
+    this.isSecret = secret
     this.isHelp = help === 'help' && id === ''
   }
 }
 
-function unknownLeadingFlag(word: string, topic: string, globals: GlobalFlags): UsageError {
-  const flag = flagWord(word).written
-  const near = nearest(
-    flag.replace(/^-+/, ''),
-    [...globals.keys()].map((name) => name.replace(/^-+/, '')),
-  )
-  const hint = near ? `did you mean --${near}?` : 'put the flags of a command after its name'
-  return new UsageError(
-    `unknown flag '${shownFlag(flag)}'${topic ? ` before a command of ${topic}` : ''}`,
-    hint,
-  )
+/** As for an unknown command, main.ts looks for a better hint. */
+export class UnknownLeadingFlag extends UsageError {
+  readonly flag: string
+
+  constructor(word: string, topic: string) {
+    const flag = flagWord(word).written
+    super(
+      `unknown flag '${shownFlag(flag)}'${topic ? ` before a command of ${topic}` : ''}`,
+      'put the flags of a command after its name',
+    )
+    this.flag = flag
+  }
 }

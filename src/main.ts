@@ -1,5 +1,13 @@
 import {load, readBuildFile} from '#loader'
-import {type Index, interpret, isJson, type Request, readAsPlugin, UnknownCommand} from './argv.ts'
+import {
+  type Index,
+  interpret,
+  isJson,
+  type Request,
+  readAsPlugin,
+  UnknownCommand,
+  UnknownLeadingFlag,
+} from './argv.ts'
 import {chooseExitCode, type Ending} from './lib/core/base/compat.ts'
 import {describeError, ExitCode} from './lib/core/base/errors.ts'
 import type {RunningProgram, Session} from './lib/core/command.ts'
@@ -168,8 +176,8 @@ async function reportError(error: unknown): Promise<number> {
     const {OutputClosed, printError} = await loadOutput()
     if (error instanceof OutputClosed) return ExitCode.Done
 
-    if (error instanceof UnknownCommand) {
-      described.hint = ((await load('help')) as Help).suggest(error) ?? error.hint
+    if (index && (error instanceof UnknownCommand || error instanceof UnknownLeadingFlag)) {
+      described.hint = ((await load('help')) as Help).suggest(error, index) ?? error.hint
     }
     await printError(described)
   } catch {

@@ -172,7 +172,7 @@ describe('mistakes', () => {
     ['zzz', 'unknown command "zzz"', 'see: nats --help'],
     ['constructor', 'unknown command "constructor"', 'see: nats --help'],
     ['context toString', 'unknown command "context toString"', 'see: nats context --help'],
-    ['--sever x pub', "unknown flag '--sever'", 'did you mean --server?'],
+    ['--sever x pub', "unknown flag '--sever'", 'put the flags of a command after its name'],
     ['--count 3 pub', "unknown flag '--count'", 'put the flags of a command after its name'],
   ])('%s', (line, message, hint) => {
     expect(() => fail(line)).toThrowError(expect.objectContaining({message, hint, exitCode: 2}))

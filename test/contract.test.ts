@@ -274,6 +274,7 @@ describe('what users guess from similar commands', () => {
     ['run', 'did you mean: nats bench run or nats plugins run or nats server run?'],
     ['obx', 'see: nats --help'],
     ['trafic', 'see: nats --help'],
+    ['--sever x pub', 'did you mean --server?'],
     ['pubb a', 'did you mean: nats pub?'],
     ['context lss', 'did you mean: nats context ls?'],
     ['bench pubb orders', 'did you mean: nats bench pub?'],

@@ -1,7 +1,7 @@
 import {existsSync} from 'node:fs'
 import {join} from 'node:path'
 import {NotFoundError} from '../lib/core/base/errors.ts'
-import {expandExamples} from '../lib/core/base/flag-words.ts'
+import {didYouMean, expandExamples} from '../lib/core/base/flag-words.ts'
 import {quote} from '../lib/core/base/text.ts'
 import {NatsCommand, type Topic} from '../lib/core/command.ts'
 import {Args, examples, Flags, force, textFlag} from '../lib/core/flags/flags.ts'
@@ -79,7 +79,7 @@ export default class Cheat extends NatsCommand {
     if (!ids) {
       throw new NotFoundError(
         `no examples for ${quote(args.topic)}`,
-        'list the topics: nats cheat --list',
+        didYouMean(args.topic, topics) ?? 'list the topics: nats cheat --list',
       )
     }
 

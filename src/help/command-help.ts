@@ -1,7 +1,8 @@
 import {expandExamples, words} from '../lib/core/base/flag-words.ts'
+import {usage} from '../lib/core/flags/syntax.ts'
 import {columns} from '../lib/core/output/terminal.ts'
 import {wrap} from '../lib/core/output/wrap.ts'
-import {type Arg, type Command, type Flag, withoutHidden} from './declarations.ts'
+import {type Command, type Flag, withoutHidden} from './declarations.ts'
 import {chooseExamples} from './examples.ts'
 import {groupFlags} from './flag-groups.ts'
 import {guides} from './guides.ts'
@@ -55,16 +56,6 @@ export function guideLine(id: string): string | undefined {
 
 export const aliasLine = (aliases: string[]) =>
   aliases.length > 0 && `Also known as: ${aliases.join(', ')}`
-
-/** The usage line of a command. */
-export function usage({id, args}: Command): string {
-  return ['nats', words(id), ...withoutHidden(args).map(argUsage), '[flags]'].join(' ')
-}
-
-function argUsage({name, required, multiple}: Arg): string {
-  const text = `${name.toUpperCase()}${multiple ? '…' : ''}`
-  return required ? text : `[${text}]`
-}
 
 /** Longer lists of values are part of the description instead. */
 const MAX_VALUES = 100

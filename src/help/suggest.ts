@@ -1,22 +1,14 @@
-import type {Node, UnknownCommand} from '../argv.ts'
-import {nearest} from '../lib/core/base/flag-words.ts'
+import type {Index, Node, UnknownCommand, UnknownLeadingFlag} from '../argv.ts'
+import {nearest, words} from '../lib/core/base/flag-words.ts'
+import {
+  COMMAND_ADVICE,
+  COMMAND_SYNONYMS,
+  findSynonyms,
+  hasWord,
+  isSameName,
+} from '../lib/core/base/synonyms.ts'
+import {suggestFlag} from '../lib/core/flags/suggest-flag.ts'
 import {guides} from './guides.ts'
-
-/**
- * Commands, and the words that other programs have for them. The first one that a topic has is
- * suggested.
- */
-const SYNONYMS = {
-  select: ['use', 'switch', 'set'],
-  put: ['set', 'write', 'upload'],
-  add: ['create', 'new', 'make'],
-  info: ['show', 'describe', 'inspect', 'status', 'get', 'current'],
-  edit: ['update', 'set', 'modify'],
-  get: ['read', 'download'],
-  publish: ['send', 'produce'],
-  subscribe: ['listen', 'consume'],
-  run: ['start'],
-}
 
 /** Aliases that are as well known as the names of their commands. */
 const WELL_KNOWN = ['pub', 'sub']
@@ -26,20 +18,95 @@ const MIN_ALIAS_LENGTH = 4
 
 const MAX_SUGGESTIONS = 3
 
-/** A hint with the commands that the user may mean; undefined if there is none. */
-export function suggest({word, topic, lead, isHelp}: UnknownCommand): string | undefined {
+/** We have these commands too, but for a message or a key. */
+const KUBECTL_VERBS = new Map([
+  ['get stream', 'info'],
+  ['get kv', 'ls'],
+  ['create kv', 'add'],
+])
+
+/** A hint with the commands or flags that the user may mean; undefined if there is none. */
+export function suggest(
+  error: UnknownCommand | UnknownLeadingFlag,
+  {root, globalFlags}: Index,
+): string | undefined {
+  if ('flag' in error) {
+    const flags = {
+      json: {type: 'boolean'},
+      version: {type: 'boolean'},
+      help: {type: 'boolean'},
+    } as const
+    return suggestFlag({name: error.flag.replace(/^-+/, '')}, {id: '', flags}, globalFlags)
+  }
+
+  const {word, topic, id, isHelp, isSecret} = error
   const guide = isHelp && Object.keys(guides).find((name) => name.startsWith(word))
   if (guide) return `did you mean: nats help ${guide}?`
 
-  const commands = suggestCommands(word, topic).map((command) => lead + command)
-  return commands.length > 0 ? `did you mean: ${commands.join(' or ')}?` : undefined
+  const advice = COMMAND_ADVICE.get(`${words(id)} ${word}`.trim())
+  if (advice) return advice
+
+  const commands = id ? suggestInTopic(error, root) : suggestFirstWords(error, root)
+  if (commands.length > 0) return `did you mean: nats ${commands.join(' or nats ')}?`
+  if (!id || isSecret) return undefined
+
+  const names = listVisible(topic).map(([name]) => name)
+  return `the commands of \`nats ${words(id)}\` are ${names.join(', ')}`
+}
+
+function suggestFirstWords({word, next = ''}: UnknownCommand, root: Node): string[] {
+  // `get streams`, as in kubectl, and `bucket ls`.
+  const command = findInTopic(next, word, root) ?? findInTopic(word, next, root)
+  const known = command ?? findByMeaning(word, root)
+  if (known) return [known]
+
+  // `delete ORDERS` lacks its topic.
+  const verbs = ['stream', 'consumer', 'kv'].flatMap((noun) => findInTopic(noun, word, root) ?? [])
+  return verbs.length > 1 ? verbs : suggestCommands(word, root)
+}
+
+function suggestInTopic({word, next = '', topic, id}: UnknownCommand, root: Node): string[] {
+  const inTopic = (command: string) => `${words(id)} ${command}`
+  const own = findByMeaning(word, topic)
+  if (own) return [inTopic(own)]
+
+  // `stream publish` and `stream consumers`.
+  const isBelow = findBelow(word, topic, 1).length > 0
+  const other =
+    findInTopic(word, next, root) ?? findInTopic(word, 'ls', root) ?? findByMeaning(word, root)
+  if (other && !isBelow && word.length > 2) return [other]
+
+  const similar = suggestCommands(word, topic)
+  if (similar.length > 0) return similar.map(inTopic)
+
+  // `stream ORDERS info` and `stream ORDERS`.
+  const verb = findByName(next || (/[A-Z]/.test(word) ? 'info' : ''), topic)
+  return verb ? [inTopic(`${verb} NAME`)] : []
+}
+
+/** The command for a noun and a verb, each of which may be a word of another program. */
+function findInTopic(noun: string, verb: string, root: Node): string | undefined {
+  const name = findByMeaning(noun, root) ?? ''
+  const topic = root.children[name]
+  if (!topic) return undefined
+
+  const isList = noun.endsWith('s') && hasWord('get show', verb)
+  const meant = isList ? 'ls' : (KUBECTL_VERBS.get(`${verb} ${name}`) ?? verb)
+  const command = findByMeaning(meant, topic)
+  return command && `${name} ${command}`
+}
+
+const findByMeaning = (word: string, topic: Node) =>
+  findByName(word, topic) ?? findSynonym(word, topic)
+
+/** Finds a name or alias, also in capitals or in the plural. */
+function findByName(word: string, topic: Node): string | undefined {
+  const alias = Object.entries(topic.names).find(([alias]) => isSameName(alias, word))
+  return listVisible(topic).find(([name]) => isSameName(name, alias?.[1] ?? word))?.[0]
 }
 
 /** The commands below a topic that an unknown word may stand for: `server doctor` for `doctor`. */
 function suggestCommands(word: string, topic: Node): string[] {
-  const synonym = findSynonym(word, topic)
-  if (synonym) return [synonym]
-
   const inSubtopics = findBelow(word, topic, 1)
   if (inSubtopics.length > MAX_SUGGESTIONS) return []
   if (inSubtopics.length > 0) return inSubtopics
@@ -53,10 +120,14 @@ function suggestCommands(word: string, topic: Node): string[] {
 
 const listVisible = ({children}: Node) => Object.entries(children).filter(([, {hidden}]) => !hidden)
 
-function findSynonym(word: string, {children}: Node): string | undefined {
-  return Object.entries(SYNONYMS).find(
-    ([name, synonyms]) => children[name] && synonyms.includes(word),
-  )?.[0]
+function findSynonym(word: string, topic: Node): string | undefined {
+  return findSynonyms(COMMAND_SYNONYMS, word).find((line) => hasCommand(topic, line.split(' ')))
+}
+
+/** Whether the words begin with the names of a command or topic. */
+function hasCommand({children}: Node, [name = '', ...rest]: string[]): boolean {
+  const child = children[name]
+  return child !== undefined && (!/^[a-z]/.test(rest[0] ?? '') || hasCommand(child, rest))
 }
 
 /** The commands and topics with this name, `depth` topics further down. */

@@ -1,5 +1,6 @@
 import {rmSync} from 'node:fs'
 import {NotFoundError} from '../../lib/core/base/errors.ts'
+import {didYouMean} from '../../lib/core/base/flag-words.ts'
 import {quote} from '../../lib/core/base/text.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
 import {Args, confirmation, examples} from '../../lib/core/flags/flags.ts'
@@ -15,9 +16,16 @@ export default class PluginsRm extends NatsCommand {
 
   async run() {
     const {args, flags} = await this.parse(PluginsRm)
-    const plugin = allPlugins(NatsCommand.program?.commands).find(({name}) => name === args.name)
+    const plugins = allPlugins(NatsCommand.program?.commands)
+    const plugin = plugins.find(({name}) => name === args.name)
     if (!plugin?.registered) {
-      const hint = plugin ? `it comes from PATH: ${plugin.command}` : '`nats plugins ls` lists them'
+      const near = didYouMean(
+        args.name,
+        plugins.map(({name}) => name),
+      )
+      const hint = plugin
+        ? `it comes from PATH: ${plugin.command}`
+        : (near ?? '`nats plugins ls` lists them')
       throw new NotFoundError(`no plugin ${quote(args.name)} is registered`, hint)
     }
     if (flags['dry-run']) {

@@ -1,4 +1,5 @@
 import {NotFoundError} from '../../lib/core/base/errors.ts'
+import {didYouMean} from '../../lib/core/base/flag-words.ts'
 import {quote} from '../../lib/core/base/text.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
 import {Args, examples, mayBeEmpty} from '../../lib/core/flags/flags.ts'
@@ -18,9 +19,17 @@ export default class PluginsRun extends RunsPlugin {
 
   async run() {
     const {args} = await this.parse(PluginsRun)
-    const plugin = allPlugins(NatsCommand.program?.commands).find(({name}) => name === args.name)
+    const plugins = allPlugins(NatsCommand.program?.commands)
+    const plugin = plugins.find(({name}) => name === args.name)
     if (!plugin) {
-      throw new NotFoundError(`no plugin ${quote(args.name)}`, '`nats plugins ls` lists them')
+      const near = didYouMean(
+        args.name,
+        plugins.map(({name}) => name),
+      )
+      throw new NotFoundError(
+        `no plugin ${quote(args.name)}`,
+        near ?? '`nats plugins ls` lists them',
+      )
     }
     await this.runPlugin([plugin.command, ...(args.arguments ?? [])])
   }

@@ -168,6 +168,10 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
     if (this.connections?.isUsed) {
       await (await import('./jetstream/explain.ts')).explainApiError(error, this.ctor)
     }
+    if (error instanceof UsageError) {
+      const {addUsage} = await import('./flags/parse-error.ts')
+      addUsage(error, this.ctor)
+    }
     const described = describeError(error)
     const system = this.connections?.unusedSystemContext
     if (system && described.exitCode === ExitCode.Auth) {
@@ -200,6 +204,7 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
 
     try {
       const parsed = await super.parse(acceptWords(options))
+      refuseSingleDash(this.argv, known, (parsed.flags as GlobalFlags).server)
       assignWords(options.args, parsed)
       refuseEmpty(parsed.raw, options.flags ?? {}, options.args ?? {})
       dropEmpty(parsed.flags, options.flags ?? {})
@@ -213,6 +218,9 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
         handleDifferences(this.ctor.id, parsed, this.warn)
       }
       refuseContradictions(parsed.flags, ...(this.constructor as typeof NatsCommand).contradictions)
+      if (parsed.flags.format === 'json' && 'decode' in known) {
+        this.warn('--format takes a template, and prints the word "json"; did you mean --json?')
+      }
       this.useFlags(parsed.flags as GlobalFlags)
       useColorScheme(
         () => this.globals.colors || process.env.NATS_COLOR || this.connections.colorScheme,
@@ -230,7 +238,8 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
       }
 
       const {toUsageError} = await import('./flags/parse-error.ts')
-      throw toUsageError(error as Error, this.ctor.id, this.argv, known)
+      const {explainSetting} = await import('./jetstream/hints/fields.ts')
+      throw toUsageError(error as Error, this.ctor, this.argv, explainSetting)
     }
   }
 
@@ -384,6 +393,14 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
     if (exit === false) this.warn(message)
     else throw new CliError(message, {exitCode: exit, hint: suggestions?.join('; ') ?? hint})
   }
+}
+
+/** oclif reads `-json` as `-j -s on`, which would connect to the host `on`. */
+function refuseSingleDash(argv: string[], flags: object, server?: string): void {
+  const word = argv.find(
+    (word) => word.startsWith('-') && word.slice(1) in flags && word.endsWith(`s${server}`),
+  )
+  if (server && word) throw new UsageError(`unknown flag '${word}'`)
 }
 
 function printResult(result: unknown, isJson: boolean): void {

@@ -181,7 +181,8 @@ describe('stream backup and restore', () => {
     const missing = await nats(['stream', 'backup', 'NOPE', join(parent, 'a')])
     expect(missing).toMatchObject({
       stdout: '',
-      stderr: 'nats: error: stream not found (10059): NOPE\n',
+      stderr:
+        'nats: error: stream not found (10059): NOPE\nnats: hint: `nats stream ls` lists the streams\n',
       code: 3,
     })
 

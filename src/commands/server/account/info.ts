@@ -1,4 +1,5 @@
 import {NotFoundError} from '../../../lib/core/base/errors.ts'
+import {didYouMean} from '../../../lib/core/base/flag-words.ts'
 import {NatsCommand} from '../../../lib/core/command.ts'
 import {Args, examples} from '../../../lib/core/flags/flags.ts'
 import {age, localTime, number} from '../../../lib/core/output/human.ts'
@@ -59,6 +60,14 @@ const ACCOUNT = {
   exports: [EXPORT],
 }
 
+async function suggestAccount(servers: Servers, name: string) {
+  const {answers} = await collectAnswers(servers, {kind: 'ACCOUNTZ'})
+  return didYouMean(
+    name,
+    answers.flatMap(({data}) => conform(data, {accounts: ['']}).accounts),
+  )
+}
+
 /**
  * Returns the response of the first server by name, preferably one with JetStream: others report
  * that the account has none.
@@ -67,7 +76,9 @@ async function readAccount(servers: Servers, name: string, select: ServerSelecti
   const question = {kind: 'ACCOUNTZ', options: {account: name}, select} as const
   const {answers, faults} = await collectAnswers(servers, question).catch((error) => {
     throw /does not exist/i.test(error.message)
-      ? new NotFoundError(`account ${name} does not exist`)
+      ? new NotFoundError(`account ${name} does not exist`, undefined, () =>
+          suggestAccount(servers, name),
+        )
       : error
   })
 

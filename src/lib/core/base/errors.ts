@@ -72,8 +72,12 @@ export class UsageError extends CliError {
 
 /** A missing context, stream, key, …: exit code 3. */
 export class NotFoundError extends CliError {
-  constructor(message: string, hint?: string) {
+  /** Asks the server for a better hint. It is only called if the error ends the command. */
+  readonly findHint?: () => Promise<string | undefined>
+
+  constructor(message: string, hint?: string, findHint?: () => Promise<string | undefined>) {
     super(message, {exitCode: ExitCode.NotFound, hint})
+    this.findHint = findHint
     this.name = 'NotFoundError'
   }
 }

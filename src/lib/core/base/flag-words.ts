@@ -68,7 +68,8 @@ export function nearest(word: string, known: string[]): string | undefined {
     .map((name) => ({name, distance: editDistance(word, name)}))
     .sort((a, b) => a.distance - b.distance)
   const [best] = ranked
-  if (best && best.distance <= Math.min(2, Math.floor(word.length / 2))) return best.name
+  const allowed = word.length > 4 ? 2 : Math.min(1, word.length - 1)
+  if (best && best.distance <= allowed) return best.name
   return word.length > 1 ? known.find((name) => name.startsWith(word)) : undefined
 }
 
@@ -79,13 +80,23 @@ export function nearestName(name: string, names: string[]): string | undefined {
   return names.find((other) => other.toLowerCase() === near)
 }
 
+/** The hint for a name that does not exist; undefined if none is similar. */
+export function didYouMean(name: string, names: string[] = []): string | undefined {
+  const near = nearestName(name, names)
+  return near && near !== name ? `did you mean ${near}?` : undefined
+}
+
+/** Two swapped letters count as one error. */
 function editDistance(a: string, b: string): number {
+  let earlier: number[] = []
   let row = Array.from({length: b.length + 1}, (_, i) => i)
-  for (const [i, letter] of [...a].entries()) {
+  for (let i = 0; i < a.length; i++) {
     const next = [i + 1]
-    for (const [j, other] of [...b].entries()) {
-      next.push(Math.min(row[j]! + (letter === other ? 0 : 1), row[j + 1]! + 1, next[j]! + 1))
+    for (let j = 0; j < b.length; j++) {
+      const swapped = a[i] === b[j - 1] && a[i - 1] === b[j] ? earlier[j - 1]! + 1 : Infinity
+      next.push(Math.min(row[j]! + (a[i] === b[j] ? 0 : 1), row[j + 1]! + 1, next[j]! + 1, swapped))
     }
+    earlier = row
     row = next
   }
   return row[b.length]!

@@ -337,16 +337,18 @@ export class YamlDocument {
    *
    * @param what the owner of the keys: `a stage`
    * @param others describes the known keys, if there are not too many
+   * @param findMeant finds a known key with the same meaning
    */
   checkKeys(
     entries: Map<string, YamlEntry>,
     known: readonly string[],
     what: string,
     others = joinWithAnd(known),
+    findMeant?: (key: string) => string | undefined,
   ): void {
     for (const {key, keyAt} of entries.values()) {
       if (known.includes(key)) continue
-      const near = nearest(key, [...known])
+      const near = findMeant?.(key) ?? nearest(key, [...known])
       const advice = near ? `did you mean ${near}?` : others && `it has ${others}`
       this.fault(keyAt, [`${what} has no ${quote(key)}`, advice].filter(Boolean).join('; '))
     }

@@ -25,6 +25,6 @@ export async function parseWords(
     dropEmpty(parsed.flags, flags)
     return {...parsed.args, ...parsed.flags}
   } catch (error) {
-    throw toUsageError(error as Error, command, words, flags)
+    throw toUsageError(error as Error, {id: command, flags, args}, words)
   }
 }

@@ -1,4 +1,5 @@
-import {CliError, ExitCode} from '../base/errors.ts'
+import {CliError, ExitCode, NotFoundError} from '../base/errors.ts'
+import {within} from '../base/timer.ts'
 import {SEE_LIMITS} from './account-limits.ts'
 import {ApiError, type FailedRequest, findFailedRequest, isOffline} from './api.ts'
 import {ErrorCode} from './error-codes.ts'
@@ -8,7 +9,7 @@ import {
   findPublishOutage,
   START_SERVERS,
 } from './hints/availability.ts'
-import {type Failure, inTime, type RunningCommand} from './hints/failure.ts'
+import {type Failure, ifSuccessful, inTime, type RunningCommand} from './hints/failure.ts'
 import {explainConsumerLimit, explainTier, suggestLimit} from './hints/limits.ts'
 import {explainOverlap, findOverlap, suggestConsumer, suggestStream} from './hints/names.ts'
 import {explainPlacement, explainResources, SERVER_IS_FULL} from './hints/placement.ts'
@@ -38,6 +39,9 @@ const HINTS: Record<number, FindHint> = {
   [ErrorCode.ConsumerInactiveThresholdExcess]: suggestLimit('inactive_threshold'),
 }
 
+/** The search for a similar name can take several requests. */
+const SEARCH_TIMEOUT_MS = 3000
+
 /** The hints for refused messages. */
 const PUBLISH_HINTS: Record<number, string> = {
   [ErrorCode.AccountResourcesExceeded]: `the storage of the account is full: remove messages, or raise its limit; ${SEE_LIMITS}`,
@@ -64,6 +68,11 @@ const NAMES =
 export async function explainApiError(error: unknown, command: RunningCommand = {}): Promise<void> {
   if (!(error instanceof CliError)) return
 
+  if (error instanceof NotFoundError && error.findHint) {
+    error.hint = (await ifSuccessful(within(SEARCH_TIMEOUT_MS, error.findHint()))) ?? error.hint
+    return
+  }
+
   const request = findFailedRequest(error)
   if (request) return explainRequest(error, request, command)
   if (error instanceof ApiError) {
@@ -80,7 +89,9 @@ export async function explainApiError(error: unknown, command: RunningCommand = 
 }
 
 async function explainRequest(error: CliError, request: FailedRequest, command: RunningCommand) {
-  const {api, subject = '', change, payload = {}} = request
+  const {subject = '', change, payload = {}} = request
+  // A reader has abandoned its requests by now.
+  const api = request.api.unaborted
   const [, kind, verb = '', stream = change?.stream ?? '', consumer = ''] =
     NAMES.exec(subject) ?? []
   const action = change?.action ?? (kind === 'CONSUMER' ? 'consumer' : verb.toLowerCase())

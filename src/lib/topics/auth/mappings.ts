@@ -1,4 +1,5 @@
 import {NotFoundError, UsageError} from '../../core/base/errors.ts'
+import {didYouMean} from '../../core/base/flag-words.ts'
 import {quote} from '../../core/base/text.ts'
 import {Args} from '../../core/flags/flags.ts'
 import {subjectMapping} from '../../core/message/subject-mapping.ts'
@@ -69,7 +70,10 @@ const findTargets = (mappings: Mappings, source: string): Mapping[] | undefined 
 export function listTargets(mappings: Mappings = {}, source: string): Mapping[] {
   const targets = findTargets(mappings, source)
   if (targets) return targets
-  throw new NotFoundError(`mapping not found: ${quote(source)}`)
+  throw new NotFoundError(
+    `mapping not found: ${quote(source)}`,
+    didYouMean(source, Object.keys(mappings)),
+  )
 }
 
 /** Servers read a missing weight as 100. */

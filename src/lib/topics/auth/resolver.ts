@@ -1,5 +1,6 @@
 import type {NatsConnection} from '@nats-io/nats-core'
 import {CliError, describeError, ExitCode, NotFoundError} from '../../core/base/errors.ts'
+import {didYouMean} from '../../core/base/flag-words.ts'
 import {isObject, tryJson} from '../../core/base/json.ts'
 import {quote} from '../../core/base/text.ts'
 import {IncompleteAnswer, MIN_SILENCE_MS, Requester} from '../../core/message/requester.ts'
@@ -141,7 +142,10 @@ export async function query(audience: Audience, wanted: string): Promise<Resolve
   }
 
   const hint = names.length > 0 ? `they have ${names.sort().join(', ')}` : undefined
-  throw new NotFoundError(`the servers have no account ${quote(wanted)}`, hint)
+  throw new NotFoundError(
+    `the servers have no account ${quote(wanted)}`,
+    didYouMean(wanted, names) ?? hint,
+  )
 }
 
 /**

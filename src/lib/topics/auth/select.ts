@@ -1,5 +1,6 @@
 import {join} from 'node:path'
 import {NotFoundError, UsageError} from '../../core/base/errors.ts'
+import {didYouMean} from '../../core/base/flag-words.ts'
 import {isObject, parseJson, toJson} from '../../core/base/json.ts'
 import {quote} from '../../core/base/text.ts'
 import {Args, textFlag} from '../../core/flags/flags.ts'
@@ -77,9 +78,13 @@ export function findOne<T>(
 
   const known = (found.length > 0 ? found : items).map(label).join(', ')
   if (found.length > 1) throw new UsageError(`several ${noun}s exist`, `give one of them: ${known}`)
+  const near = didYouMean(
+    wanted ?? '',
+    items.flatMap((item) => names(item)[0] ?? []),
+  )
   throw new NotFoundError(
     wanted === undefined ? `there is no ${noun}` : `${noun} not found: ${quote(wanted)}`,
-    known ? `existing: ${known}` : hint,
+    near ?? (known ? `existing: ${known}` : hint),
   )
 }
 

@@ -21,9 +21,12 @@ export function renderContext(
   const reference = (key: ReferenceKey) => {
     const value = context[key]
     if (value === '') return ''
-    const {state} = checkReference(key, value)
-    if (state === 'embedded') return 'embedded data'
-    return `${shownLocation(value, mayHoldSecret(key)).replace(MASK, '*')} (${state})`
+    const found = checkReference(key, value)
+    if (found.state === 'embedded') return 'embedded data'
+
+    const location = shownLocation(value, mayHoldSecret(key))
+    const reason = found.state === 'ERROR' ? `: ${found.reason.replace(`${location}: `, '')}` : ''
+    return `${location.replace(MASK, '*')} (${found.state})${reason}`
   }
 
   const lines: Array<[label: string, value: string]> = [

@@ -1,4 +1,5 @@
 import {CliError, ExitCode, isDenied, NotFoundError} from '../../core/base/errors.ts'
+import {nearestName} from '../../core/base/flag-words.ts'
 import type {Integer} from '../../core/base/integers.ts'
 import type {JetStreamApi} from '../../core/jetstream/api.ts'
 import {Bucket} from '../../core/jetstream/bucket/keys.ts'
@@ -81,14 +82,16 @@ const buildQuery = (bucket: Bucket, key: string, revision: Integer): MessageQuer
   revision > 0 ? {seq: revision} : {last_by_subj: bucket.subject(key)}
 
 function checkValue(
-  {name}: Bucket,
+  bucket: Bucket,
   entry: Entry | undefined,
   key: string,
   revision: Integer,
 ): Entry {
-  const notFound = `key not found: ${name} > ${key}`
+  const notFound = `key not found: ${bucket.name} > ${key}`
   if (entry?.key !== key) {
-    throw new NotFoundError(revision > 0 ? `${notFound} at revision ${revision}` : notFound)
+    throw revision > 0
+      ? new NotFoundError(`${notFound} at revision ${revision}`)
+      : noKey(bucket, key)
   }
 
   const {operation, marker} = entry
@@ -97,6 +100,25 @@ function checkValue(
   const removal = operation === 'DELETE' ? 'was deleted' : 'was purged'
   const reason = marker === 'MaxAge' ? 'expired' : removal
   throw new NotFoundError(`${notFound} ${reason} at revision ${entry.revision}`)
+}
+
+export const noKey = (bucket: Bucket, key: string): NotFoundError =>
+  new NotFoundError(
+    `key not found: ${bucket.name} > ${key}`,
+    `\`nats kv ls ${bucket.name}\` lists the keys`,
+    () => suggestKey(bucket, key),
+  )
+
+async function suggestKey(bucket: Bucket, key: string): Promise<string | undefined> {
+  if (!bucket.info) return undefined
+  const {listFewSubjects} = await import('../../core/jetstream/hints/names.ts')
+  const subjects = await listFewSubjects(bucket.api, bucket.info, bucket.subject('>'))
+  const near = nearestName(
+    key,
+    subjects.flatMap((subject) => bucket.keyOf(subject) ?? []),
+  )
+  const entry = near === undefined ? undefined : await newestEntry(bucket, near)
+  return entry?.operation === 'PUT' ? `did you mean ${near}?` : undefined
 }
 
 async function find(bucket: Bucket, query: MessageQuery): Promise<Entry | undefined> {

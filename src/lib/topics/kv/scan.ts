@@ -8,6 +8,7 @@ import type {ReadContext} from '../../core/jetstream/read/slice.ts'
 import {currentEnd, toSequenceRange} from '../../core/jetstream/read/start.ts'
 import type {Receiver} from '../../core/wire/receiver.ts'
 import {type Entry, frameEntry, isValue, keyFilter} from './entry.ts'
+import {noKey} from './read.ts'
 
 export type ScanOptions = ReadContext & {
   /** Keys, wildcards allowed; all if empty. */
@@ -49,7 +50,7 @@ export async function scanKeys(
 /** Replaces errors about a missing stream with errors about the bucket. */
 export function withBucketErrors<T>(bucket: Bucket, reading: Promise<T>): Promise<T> {
   return reading.catch((error) => {
-    if (isNotFound(error)) throw noBucket(KV, bucket.name)
+    if (isNotFound(error)) throw noBucket(KV, bucket.name, error)
     if (!(error instanceof NotFoundError)) throw error
     throw new NotFoundError(
       `the bucket ${bucket.name} is gone, it was deleted while it was read`,
@@ -110,7 +111,7 @@ export async function readHistory(
   }
 
   await readRevisions(bucket, [key], {message}, {warn})
-  if (!isFound) throw new NotFoundError(`key not found: ${bucket.name} > ${key}`)
+  if (!isFound) throw noKey(bucket, key)
 }
 
 /**

@@ -1,11 +1,17 @@
 import {posix} from 'node:path'
 import {CliError, ExitCode, NotFoundError, UsageError} from '../../core/base/errors.ts'
+import {nearestName} from '../../core/base/flag-words.ts'
 import {type Integer, isInteger} from '../../core/base/integers.ts'
 import {isObject, type Json, tryJson} from '../../core/base/json.ts'
 import {toObject} from '../../core/base/objects.ts'
 import {quote} from '../../core/base/text.ts'
 import {ifPermitted, type JetStreamApi} from '../../core/jetstream/api.ts'
-import {OBJECT, toStreamName, withBucketNotFound} from '../../core/jetstream/bucket/kind.ts'
+import {
+  bucketInfo,
+  OBJECT,
+  toStreamName,
+  withBucketNotFound,
+} from '../../core/jetstream/bucket/kind.ts'
 import type {Announcement} from '../../core/jetstream/loss/announcement.ts'
 import {purgeStream} from '../../core/jetstream/loss/requests.ts'
 import {getMessage} from '../../core/jetstream/read/get.ts'
@@ -150,11 +156,27 @@ export async function findMeta(
     throw new NotFoundError(
       `object not found: ${bucket} > ${name}`,
       `\`nats object ls ${bucket}\` lists them`,
+      () => suggestObject(api, bucket, name),
     )
   }
   if (!stored.meta) throw brokenMetadata(bucket, [stored])
   return {...stored, meta: stored.meta}
 }
+
+async function suggestObject(api: JetStreamApi, bucket: string, name: string) {
+  const {listFewSubjects} = await import('../../core/jetstream/hints/names.ts')
+  const info = await bucketInfo(api, OBJECT, bucket)
+  const subjects = await listFewSubjects(api, info, metaSubjects(bucket))
+  const near = nearestName(name, subjects.map(decodeName))
+  const stored = near === undefined ? undefined : await findStored(api, bucket, near)
+  return stored?.meta && !stored.meta.deleted
+    ? `did you mean ${quote(stored.meta.name)}?`
+    : undefined
+}
+
+/** The name of an object by the subject of its metadata. */
+const decodeName = (subject: string) =>
+  Buffer.from(subject.slice(subject.lastIndexOf('.') + 1), 'base64url').toString()
 
 /**
  * The error (9) for metadata that cannot be read.
@@ -166,9 +188,7 @@ export function brokenMetadata(
   broken: [StoredObject, ...StoredObject[]],
   result?: unknown,
 ): CliError {
-  const names = broken.map(({subject}) =>
-    quote(Buffer.from(subject.slice(subject.lastIndexOf('.') + 1), 'base64url').toString()),
-  )
+  const names = broken.map(({subject}) => quote(decodeName(subject)))
   return new CliError(`the metadata of ${names.join(', ')} in bucket ${bucket} cannot be read`, {
     exitCode: ExitCode.Partial,
     hint: `look at it: nats stream get ${toStreamName(OBJECT, bucket)} --last-for '${broken[0].subject}'`,

@@ -1,5 +1,6 @@
 import type {NatsConnection} from '@nats-io/nats-core'
 import {CliError, ExitCode, NotFoundError, UsageError} from '../../core/base/errors.ts'
+import {didYouMean} from '../../core/base/flag-words.ts'
 import {compareValues} from '../../core/base/integers.ts'
 import {tryJson} from '../../core/base/json.ts'
 import {copyObject} from '../../core/base/objects.ts'
@@ -94,7 +95,7 @@ export class Services {
     } catch (error) {
       if (!(error instanceof IncompleteAnswer)) throw error
       throw error.exitCode === ExitCode.NoResponders
-        ? notFound({name, id})
+        ? notFound({name, id}, this)
         : silent(subject, timeout)
     }
 
@@ -128,12 +129,25 @@ function readAnswer<T extends typeof INSTANCE>(text: string, model: T): T | unde
   return answer.name && answer.id ? answer : undefined
 }
 
-function notFound({name, id}: Whose): CliError {
+function notFound({name, id}: Whose, services: Services): CliError {
   if (name === undefined) return new NotFoundError('no service instances found')
   const what =
     id === undefined ? `there is no service ${name}` : `service ${name} has no instance ${id}`
   const command = id === undefined ? 'nats service list' : `nats service list ${name}`
-  return new NotFoundError(`no service instances found: ${what}`, `\`${command}\` lists them`)
+  return new NotFoundError(
+    `no service instances found: ${what}`,
+    `\`${command}\` lists them`,
+    async () => {
+      const {instances} = await services.all('PING', {})
+      const ids = instances.filter((one) => one.name === name).map((one) => one.id)
+      return (
+        didYouMean(
+          name,
+          instances.map((one) => one.name),
+        ) ?? didYouMean(id ?? '', ids)
+      )
+    },
+  )
 }
 
 const silent = (subject: string, timeout: number): CliError =>
@@ -181,6 +195,10 @@ export async function findEndpoint(services: Services, name: string, wanted: str
     const available = [...new Set(offered.map((endpoint) => endpoint.name))].join(', ')
     throw new NotFoundError(
       `service "${name}" has no endpoint "${wanted}" (available: ${available})`,
+      didYouMean(
+        wanted,
+        offered.map((endpoint) => endpoint.name),
+      ),
     )
   }
 

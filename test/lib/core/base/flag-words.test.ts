@@ -6,6 +6,7 @@ const words = ['stream', 'server', 'publish', 'pub', 'ls']
 test.each([
   ['steam', 'stream'],
   ['sevrer', 'server'],
+  ['pbu', 'pub'],
   ['pubs', 'pub'],
   ['publ', 'pub'],
   ['publi', 'publish'],

@@ -193,13 +193,21 @@ describe('explain', () => {
     ['STREAM.INFO.ORDER', 'stream not found (10059): ORDER', 'did you mean ORDERS?'],
     ['STREAM.PURGE.orders', 'stream not found (10059): orders', 'did you mean ORDERS?'],
     ['STREAM.MSG.GET.ORDRES', 'stream not found (10059): ORDRES', 'did you mean ORDERS?', {seq: 1}],
-    ['STREAM.INFO.RETURNS', 'stream not found (10059): RETURNS', undefined],
+    [
+      'STREAM.INFO.RETURNS',
+      'stream not found (10059): RETURNS',
+      '`nats stream ls` lists the streams',
+    ],
     [
       'CONSUMER.INFO.ORDERS.SHIPING',
       'consumer not found (10014): ORDERS > SHIPING',
       'did you mean SHIPPING?',
     ],
-    ['CONSUMER.INFO.ORDERS.BILLING', 'consumer not found (10014): ORDERS > BILLING', undefined],
+    [
+      'CONSUMER.INFO.ORDERS.BILLING',
+      'consumer not found (10014): ORDERS > BILLING',
+      '`nats consumer ls ORDERS` lists the consumers',
+    ],
     [
       'STREAM.CREATE.NEW',
       'subjects overlap with an existing stream (10065): orders.new is already stored by stream ORDERS',

@@ -1,6 +1,7 @@
 import {existsSync, lstatSync, readdirSync, readFileSync, rmSync} from 'node:fs'
 import {basename, dirname, join, normalize, resolve, sep} from 'node:path'
 import {CliError, describeError, ExitCode, NotFoundError} from '../../base/errors.ts'
+import {didYouMean} from '../../base/flag-words.ts'
 import {parsePlainJson} from '../../base/json.ts'
 import {quote, quoteForShell} from '../../base/text.ts'
 import {isMissing, makeFolder, readIfExists, replaceFile, withLock} from '../../os/files.ts'
@@ -165,7 +166,7 @@ export function notFound(name: string): NotFoundError {
     known.length > 0
       ? `known contexts: ${shown}`
       : `none is saved; save it: nats context add ${quoteForShell(name)}`
-  return new NotFoundError(`context not found: ${quote(name)}`, hint)
+  return new NotFoundError(`context not found: ${quote(name)}`, didYouMean(name, known) ?? hint)
 }
 
 /** The name of the selected context, which may no longer exist. */

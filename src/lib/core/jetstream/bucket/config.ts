@@ -1,38 +1,16 @@
 import {CliError, ExitCode} from '../../base/errors.ts'
 import type {Integer} from '../../base/integers.ts'
 import {ApiError, type JetStreamApi} from '../api.ts'
-import {
-  type Conversions,
-  changesByFlags,
-  checkConfig,
-  differences,
-  type Fields,
-} from '../config/fields.ts'
+import {type Conversions, changesByFlags, checkConfig, differences} from '../config/fields.ts'
 import {withoutServerMetadata} from '../config/metadata.ts'
-import {changeStream, checkTransforms, STREAM_FIELDS} from '../config/stream-fields.ts'
+import {changeStream, checkTransforms} from '../config/stream-fields.ts'
 import {ErrorCode} from '../error-codes.ts'
 import type {Announcement} from '../loss/announcement.ts'
 import {createStream, updateStream} from '../make-stream.ts'
 import {type StreamConfig, type StreamInfo, streamInfo} from '../streams.ts'
+import {BUCKET_FIELDS} from './fields.ts'
 import type {BucketOptions} from './flags.ts'
 import {type BucketKind, bucketInfo, toBucketName} from './kind.ts'
-
-/** The fields of a stream, with the flags that set them for a bucket. */
-export const BUCKET_FIELDS: Fields = {
-  ...STREAM_FIELDS,
-  max_msgs_per_subject: {...STREAM_FIELDS.max_msgs_per_subject, flag: 'history'},
-  max_age: {...STREAM_FIELDS.max_age, flag: 'ttl'},
-  max_bytes: {...STREAM_FIELDS.max_bytes, flag: 'max-bucket-size'},
-  max_msg_size: {...STREAM_FIELDS.max_msg_size, flag: 'max-value-size'},
-  // Older servers ignore subject transforms, and would keep the subjects of the source bucket.
-  sources: {...STREAM_FIELDS.sources, since: '2.10.0'},
-  compression: {...STREAM_FIELDS.compression, flag: 'compress'},
-  placement: {
-    kind: {fields: {cluster: {kind: 'text', flag: 'cluster'}, tags: {kind: 'texts', flag: 'tags'}}},
-  },
-  subject_delete_marker_ttl: {...STREAM_FIELDS.subject_delete_marker_ttl, flag: 'marker-ttl'},
-  allow_msg_ttl: {...STREAM_FIELDS.allow_msg_ttl, flag: 'marker-ttl'},
-}
 
 const CONVERSIONS: Conversions = {
   max_bytes: (size: Integer) => size || -1,

@@ -1,12 +1,13 @@
 import {forEachConcurrently} from '../../base/concurrent.ts'
-import {NotFoundError, UsageError} from '../../base/errors.ts'
+import {type CliError, NotFoundError, UsageError} from '../../base/errors.ts'
+import {didYouMean} from '../../base/flag-words.ts'
 import type {Integer} from '../../base/integers.ts'
 import {CONCURRENCY} from '../../base/limits.ts'
 import {quote} from '../../base/text.ts'
 import {confirmation, Flags} from '../../flags/flags.ts'
 import {pickName} from '../../output/ask.ts'
 import {isInputTerminal} from '../../output/terminal.ts'
-import {isNotFound, type JetStreamApi} from '../api.ts'
+import {findFailedRequest, isNotFound, type JetStreamApi} from '../api.ts'
 import {ErrorCode} from '../error-codes.ts'
 import type {Announcement} from '../loss/announcement.ts'
 import {purgeStream} from '../loss/requests.ts'
@@ -57,8 +58,30 @@ export const toStreamName = ({prefix}: BucketKind, bucket: string): string =>
 export const toBucketName = ({prefix}: BucketKind, stream: string): string | undefined =>
   stream.startsWith(prefix) ? stream.slice(prefix.length) : undefined
 
-export const noBucket = (kind: BucketKind, bucket: string): NotFoundError =>
-  new NotFoundError(`bucket not found: ${bucket}`, `\`nats ${kind.topic} ls\` lists the buckets`)
+/** @param cause the error "stream not found" */
+export function noBucket(kind: BucketKind, bucket: string, cause: CliError): NotFoundError {
+  const api = findFailedRequest(cause)?.api.unaborted
+  return new NotFoundError(
+    `bucket not found: ${bucket}`,
+    `\`nats ${kind.topic} ls\` lists the buckets, and \`nats ${kind.topic} add\` creates one`,
+    async () => api && suggestBucket(api, kind, bucket),
+  )
+}
+
+async function suggestBucket(api: JetStreamApi, kind: BucketKind, bucket: string) {
+  const streams = await streamNames(api)
+  const names = streams.flatMap((name) => toBucketName(kind, name) ?? [])
+  return didYouMean(bucket, names) ?? describeOtherKind(bucket, streams)
+}
+
+/** Streams, key-value buckets and object stores are mistaken for each other. */
+export function describeOtherKind(name: string, streams: string[]): string | undefined {
+  if (streams.includes(name)) return `${name} is a stream: nats stream info ${name}`
+  const kind = [KV, OBJECT].find(({prefix}) => streams.includes(prefix + name))
+  return (
+    kind && `${name} is a bucket of \`nats ${kind.topic}\`; its stream is ${kind.prefix}${name}`
+  )
+}
 
 /**
  * Configuration and state of a bucket.
@@ -80,7 +103,7 @@ export function withBucketNotFound<T>(
 ): Promise<T> {
   return work.catch((error) => {
     throw isNotFound(error) && error.errCode === ErrorCode.StreamNotFound
-      ? noBucket(kind, bucket)
+      ? noBucket(kind, bucket, error)
       : error
   })
 }

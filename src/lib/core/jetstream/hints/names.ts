@@ -1,21 +1,41 @@
-import {nearest} from '../../base/flag-words.ts'
-import {streamNames} from '../streams.ts'
+import {didYouMean} from '../../base/flag-words.ts'
+import type {JetStreamApi} from '../api.ts'
+import {describeOtherKind} from '../bucket/kind.ts'
+import {type StreamInfo, streamNames, streamSubjects} from '../streams.ts'
 import {type Failure, inTime} from './failure.ts'
 import {findFlag} from './settings.ts'
 import {readStreamConfig} from './size.ts'
 
-function didYouMean(name: string, names: string[] = []): string | undefined {
-  const near =
-    names.find((other) => other.toLowerCase() === name.toLowerCase()) ?? nearest(name, names)
-  return near && `did you mean ${near}?`
+export async function suggestStream({api, stream, consumer}: Failure) {
+  const names = await inTime(streamNames(api))
+  if (!names || names.includes(stream)) return undefined
+  if (names.includes(consumer)) return `the stream comes first: ${consumer} ${stream}`
+  return (
+    describeOtherKind(stream, names) ??
+    didYouMean(stream, names) ??
+    '`nats stream ls` lists the streams'
+  )
 }
-
-export const suggestStream = async ({api, stream}: Failure): Promise<string | undefined> =>
-  didYouMean(stream, await inTime(streamNames(api)))
 
 export async function suggestConsumer({api, stream, consumer}: Failure) {
   const names = await inTime(api.list<string>(`CONSUMER.NAMES.${stream}`, 'consumers'))
-  return didYouMean(consumer, names?.items)
+  return (
+    names &&
+    (didYouMean(consumer, names.items) ?? `\`nats consumer ls ${stream}\` lists the consumers`)
+  )
+}
+
+/** In larger buckets, a list of the names would cost too much for a hint. */
+const MAX_SUBJECTS = 2000
+
+/** The subjects of the keys or objects in a bucket, also of deleted ones; none if it is large. */
+export async function listFewSubjects(
+  api: JetStreamApi,
+  {config, state}: StreamInfo,
+  filter: string,
+): Promise<string[]> {
+  if (!state.num_subjects || state.num_subjects > MAX_SUBJECTS) return []
+  return (await streamSubjects(api, config.name, filter)).map(({name}) => name)
 }
 
 export type Overlap = {subject: string; owner: string}

@@ -1,5 +1,6 @@
 import {forEachConcurrently} from '../../../core/base/concurrent.ts'
 import {CliError, ExitCode, NotFoundError} from '../../../core/base/errors.ts'
+import {didYouMean} from '../../../core/base/flag-words.ts'
 import type {Json} from '../../../core/base/json.ts'
 import {CONCURRENCY} from '../../../core/base/limits.ts'
 import {joinWithAnd} from '../../../core/base/text.ts'
@@ -71,7 +72,10 @@ export async function readStored(
   const known = new Set(all.flatMap(forms))
   const unknown = names.find((name) => !known.has(name))
   if (unknown !== undefined) {
-    throw new NotFoundError(`there is no stream or bucket ${unknown}`, 'see: nats stream ls --all')
+    throw new NotFoundError(
+      `there is no stream or bucket ${unknown}`,
+      didYouMean(unknown, [...known]) ?? 'see: nats stream ls --all',
+    )
   }
 
   const found = listing.items

@@ -12,6 +12,7 @@ import {
   valueFaults,
 } from '../../../core/jetstream/config/fields.ts'
 import {expandDomain} from '../../../core/jetstream/config/source-domain.ts'
+import {findField} from '../../../core/jetstream/hints/fields.ts'
 import {checkSubject} from '../../../core/message/subject.ts'
 
 /**
@@ -91,7 +92,9 @@ export function readFields(
   const {document, dialect} = source
   const names = dialect(fields)
   const entries = document.entries(value, what)
-  document.checkKeys(entries, [...names.keys(), ...others], what, '')
+  document.checkKeys(entries, [...names.keys(), ...others], what, '', (key) =>
+    findKey(key, fields, names),
+  )
 
   const config: Json = {}
   for (const entry of entries.values()) {
@@ -114,6 +117,13 @@ export function readFields(
   }
 
   return config
+}
+
+/** The name that a format has for the setting that an unknown key stands for. */
+function findKey(key: string, fields: Fields, names: Map<string, string>): string | undefined {
+  const [field, inner] = findField(key, fields)?.split('.') ?? []
+  const [written] = [...names].findLast(([, name]) => name === field) ?? []
+  return written && inner ? `${inner} below ${written}` : written
 }
 
 const getNestedFields = ({kind}: Field): Fields =>

@@ -1,7 +1,7 @@
 import {Exit, ExitCode} from '../../../core/base/errors.ts'
 import {NatsCommand} from '../../../core/command.ts'
 import type {JetStreamApi} from '../../../core/jetstream/api.ts'
-import {BUCKET_FIELDS} from '../../../core/jetstream/bucket/config.ts'
+import {BUCKET_FIELDS} from '../../../core/jetstream/bucket/fields.ts'
 import {checkConfig, differences} from '../../../core/jetstream/config/fields.ts'
 import {STREAM_FIELDS} from '../../../core/jetstream/config/stream-fields.ts'
 import {

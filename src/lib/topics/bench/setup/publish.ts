@@ -1,4 +1,5 @@
 import {CliError, ExitCode, NotFoundError} from '../../../core/base/errors.ts'
+import {didYouMean} from '../../../core/base/flag-words.ts'
 import type {Integer} from '../../../core/base/integers.ts'
 import {isNotFound, JetStreamApi} from '../../../core/jetstream/api.ts'
 import {purgeStream} from '../../../core/jetstream/loss/requests.ts'
@@ -76,7 +77,7 @@ export async function checkPublishing({api, dryRun, info, ...check}: SetupCheck)
   const {name, create, persistAsync = false} = plan.stream
   const batch = (['atomic', 'fast'] as const).find((one) => check.plan.kind.endsWith(one))
   const wanted = newConfig(plan, await checkServer(api, plan, batch), persistAsync)
-  if (!info && !create) throw missingStream(name)
+  if (!info && !create) throw missingStream(api, name)
   if (!info) return dryRun.createStream(wanted)
 
   const {config} = info
@@ -111,10 +112,11 @@ function checkBatches(config: StreamConfig, batch: keyof typeof BATCHES | undefi
   })
 }
 
-const missingStream = (name: string) =>
+const missingStream = (api: JetStreamApi, name: string) =>
   new NotFoundError(
     `stream ${name} does not exist`,
     'create it with --create, or select another one with --stream',
+    async () => didYouMean(name, await streamNames(api)),
   )
 
 async function findOrCreate(
@@ -132,7 +134,7 @@ async function findOrCreate(
       : checkAccepts(found, plan, api)
   }
   if (create) return createStream(api, newConfig(plan, version, isAsync), announcement)
-  throw missingStream(name)
+  throw missingStream(api, name)
 }
 
 type NewConfig = StreamConfig & {subjects: string[]}

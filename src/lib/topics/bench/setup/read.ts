@@ -1,9 +1,11 @@
 import {CliError, NotFoundError} from '../../../core/base/errors.ts'
+import {didYouMean} from '../../../core/base/flag-words.ts'
+import type {JetStreamApi} from '../../../core/jetstream/api.ts'
 import {type ConsumerConfig, consumerInfo, isPush} from '../../../core/jetstream/consumers.ts'
 import {purgeStream} from '../../../core/jetstream/loss/requests.ts'
 import {readDirectMessage} from '../../../core/jetstream/read/direct-message.ts'
 import {checkFeatures} from '../../../core/jetstream/requirements.ts'
-import {type StreamInfo, streamInfo} from '../../../core/jetstream/streams.ts'
+import {type StreamInfo, streamInfo, streamNames} from '../../../core/jetstream/streams.ts'
 import {headerBlock} from '../../../core/wire/internals.ts'
 import {OWN_CONSUMER, type SettingsWith} from '../plan.ts'
 import type {SetupContext, WorkloadSetup} from '../workload/workload.ts'
@@ -19,23 +21,24 @@ import {ifExists} from './publish.ts'
 async function findStream({plan, api, announcement}: SetupContext<'stream'>): Promise<StreamInfo> {
   const {name, purge} = plan.stream
   const found = await ifExists(streamInfo(api, name))
-  if (!found) throw missingStream(name)
+  if (!found) throw missingStream(api, name)
 
   if (purge) await purgeStream(api, name, {}, announcement)
   return found
 }
 
-const missingStream = (name: string) =>
+const missingStream = (api: JetStreamApi, name: string) =>
   new NotFoundError(
     `stream ${name} does not exist`,
     `select another one with --stream, or create and fill it: nats bench js pub async SUBJECT --create --stream ${name}`,
+    async () => didYouMean(name, await streamNames(api)),
   )
 
 /** For a dry run: whether the stream exists, and the consumer exists or can be created. */
 export async function checkReading({api, dryRun, info, ...check}: SetupCheck): Promise<void> {
   const plan = check.plan as SettingsWith<'stream' | 'consumer'>
   const {name} = plan.stream
-  if (!info) throw missingStream(name)
+  if (!info) throw missingStream(api, name)
   if (check.plan.consumer?.name === undefined) return
 
   if (plan.consumer.name === OWN_CONSUMER) {
@@ -168,6 +171,8 @@ async function findConsumer({
     throw new NotFoundError(
       `consumer ${name} does not exist in stream ${stream}`,
       `omit --consumer to create one automatically, or run: nats consumer add ${stream} ${name} --pull`,
+      async () =>
+        didYouMean(name, (await api.list<string>(`CONSUMER.NAMES.${stream}`, 'consumers')).items),
     )
   }
 

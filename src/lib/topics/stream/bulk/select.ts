@@ -1,6 +1,7 @@
 import {existsSync} from 'node:fs'
 import {mapConcurrently} from '../../../core/base/concurrent.ts'
 import {NotFoundError, UsageError} from '../../../core/base/errors.ts'
+import {nearestName} from '../../../core/base/flag-words.ts'
 import {CONCURRENCY} from '../../../core/base/limits.ts'
 import {quote} from '../../../core/base/text.ts'
 import {Args} from '../../../core/flags/flags.ts'
@@ -117,7 +118,12 @@ export async function selectStreams(
       `Omitted ${counted(omitted, 'stream')} of buckets and object stores (--all includes them)`,
     )
   }
-  return findAll('stream', names, (name) => streamInfo(api, name))
+  return findAll(
+    'stream',
+    names,
+    (name) => streamInfo(api, name),
+    () => streamNames(api),
+  )
 }
 
 /**
@@ -131,14 +137,13 @@ export async function selectConsumers(
   words: string[],
 ): Promise<ConsumerInfo[]> {
   checkName('stream', stream)
-  const listing = words.some(isPattern)
-    ? await api.list<string>(`CONSUMER.NAMES.${stream}`, 'consumers')
-    : undefined
+  const list = async () => (await api.list<string>(`CONSUMER.NAMES.${stream}`, 'consumers')).items
+  const existing = words.some(isPattern) ? await list() : []
 
   // Clusters return an empty list for a stream that does not exist.
-  if (!listing?.items.length) await checkExists(api, stream)
-  const names = select('consumer', words, () => listing?.items ?? [])
-  return findAll('consumer', names, (name) => consumerInfo(api, stream, name))
+  if (existing.length === 0) await checkExists(api, stream)
+  const names = select('consumer', words, () => existing)
+  return findAll('consumer', names, (name) => consumerInfo(api, stream, name), list)
 }
 
 /**
@@ -183,6 +188,7 @@ async function findAll<T>(
   kind: Kind,
   names: string[],
   find: (name: string) => Promise<T>,
+  list: () => Promise<string[]>,
 ): Promise<T[]> {
   const found = await mapConcurrently(names, CONCURRENCY.requests, (name) => ifFound(find(name)))
   const missing = names.filter((_, i) => found[i] === undefined)
@@ -192,5 +198,12 @@ async function findAll<T>(
   throw new NotFoundError(
     `${kind}${missing.length === 1 ? '' : 's'} not found: ${missing.join(', ')}`,
     hint,
+    async () => {
+      const others = (await list()).filter((name) => !names.includes(name))
+      const near = new Set(missing.flatMap((name) => nearestName(name, others) ?? []))
+      return near.size > 0 && hint !== UNQUOTED
+        ? `did you mean ${[...near].join(', ')}?`
+        : undefined
+    },
   )
 }

@@ -1,0 +1,117 @@
+import {type FlagShape, flagTable, nearest, words} from '../base/flag-words.ts'
+import {
+  FLAG_ADVICE,
+  FLAG_SYNONYMS,
+  findSynonyms,
+  hasWord,
+  isSameName,
+  splitName,
+} from '../base/synonyms.ts'
+import {type Syntax, withUsage} from './syntax.ts'
+
+/** A flag that a command does not have. `name` is without dashes. */
+type UnknownFlag = {name: string; value?: string}
+
+/** Returns a hint if the name is that of a setting. */
+export type ExplainSetting = (name: string, command: Syntax) => string | undefined
+
+const MAX_SUGGESTIONS = 3
+const MAX_LISTED = 15
+
+/** Says what to type in place of a flag. Its meaning counts more than its spelling. */
+export function suggestFlag(
+  {name, value = ''}: UnknownFlag,
+  command: Syntax,
+  globals: {[name: string]: FlagShape},
+  explainSetting?: ExplainSetting,
+): string | undefined {
+  const own = listLongFlags(command.flags)
+  const all = [...own, ...listLongFlags(globals)]
+  const isFormat = hasWord('o output format', name) && hasWord('json yaml raw csv name', value)
+  if (isFormat) {
+    const hint =
+      offer(all.filter((flag) => isSameName(flag, value))) ??
+      suggestValue(value, command) ??
+      findAdvice(value, command)
+    if (hint) return hint
+  }
+
+  return (
+    offer(all.filter((flag) => isSameName(flag, name)).slice(0, 1)) ??
+    findAdvice(name, command) ??
+    explainSetting?.(name, command) ??
+    suggestArgument(name, command) ??
+    suggestSynonym(name, command, own) ??
+    suggestValue(name, command) ??
+    offer(own.filter((flag) => flag[2] === name.toLowerCase() && !isNegated(flag))) ??
+    suggestSynonym(name, command, all) ??
+    suggestSpelling(name, own, all)
+  )
+}
+
+/** The hint if no flag is similar: the flags that there are. */
+export function listFlags({id, flags = {}, commonFlags}: Syntax): string {
+  const help = `see: nats ${words(id)} --help`
+  const names = commonFlags ?? Object.keys(flags).filter((name) => !flags[name]?.hidden)
+  if (names.length === 0 || names.length > MAX_LISTED) return help
+  return `${commonFlags ? 'common' : 'its'} flags are --${names.join(', --')}; ${help}`
+}
+
+function listLongFlags(flags: Syntax['flags'] = {}): string[] {
+  return [...flagTable(flags)]
+    .filter(([written, {name}]) => written.startsWith('--') && !flags[name]?.hidden)
+    .map(([written]) => written)
+}
+
+const isNegated = (name: string) => splitName(name)[0] === 'no'
+
+function offer(flags: string[]): string | undefined {
+  if (flags.length === 0 || flags.length > MAX_SUGGESTIONS) return undefined
+  return `did you mean ${flags.join(' or ')}?`
+}
+
+const findAdvice = (name: string, {id}: Syntax) =>
+  FLAG_ADVICE.find(({commands, words}) => commands.test(id) && hasWord(words, name))?.advice
+
+/** `--ack explicit` for `--explicit` and `--ack-explicit`. */
+function suggestValue(name: string, {flags = {}}: Syntax): string | undefined {
+  const found = Object.entries(flags).flatMap(([flag, {options = []}]) =>
+    options
+      .filter((value) => value.length > 1 && hasWord(`${value} ${flag}-${value}`, name))
+      .map((value) => `--${flag} ${value}`),
+  )
+  return offer(found)
+}
+
+function suggestArgument(name: string, command: Syntax): string | undefined {
+  const arg = Object.keys(command.args ?? {}).find(
+    (arg) => isSameName(arg, name) || isSameName(`${arg}-name`, name),
+  )
+  return arg && withUsage(command, `give ${arg.toUpperCase()} as an argument, without a flag`)
+}
+
+function suggestSynonym(name: string, command: Syntax, flags: string[]): string | undefined {
+  for (const ours of findSynonyms(FLAG_SYNONYMS, name)) {
+    const [first = ''] = ours.split(' ')
+    if (flags.includes(first)) return offer([ours])
+    if (command.args?.[first.toLowerCase()]) return suggestArgument(first, command)
+  }
+}
+
+/** Corrects a typing error, or finds the flags with more or fewer words: `--sort` for `--sort-by`. */
+function suggestSpelling(name: string, own: string[], all: string[]): string | undefined {
+  // --no-force must not lead to --force.
+  const isCandidate = (flag: string) => isNegated(flag) === isNegated(name)
+  const near = nearest(
+    name,
+    all.filter(isCandidate).map((flag) => flag.slice(2)),
+  )
+  if (near) return offer([`--${near}`])
+
+  const includes = (long: string, short: string) =>
+    splitName(short).every((word) => splitName(long).includes(word))
+  return (
+    offer(own.filter((flag) => isCandidate(flag) && includes(flag, name))) ??
+    offer(all.filter((flag) => isCandidate(flag) && includes(name, flag)))
+  )
+}
