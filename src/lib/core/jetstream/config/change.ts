@@ -9,6 +9,7 @@ import {isInputTerminal, isOutputTerminal} from '../../output/terminal.ts'
 import {writeWarning} from '../../output/warning.ts'
 import {ApiError, type JetStreamApi} from '../api.ts'
 import {ErrorCode} from '../error-codes.ts'
+import {suggestFields} from '../hints/fields.ts'
 import {
   type Announcement,
   type Forecast,
@@ -187,7 +188,7 @@ async function editConfig<T extends Json, Info>(
 
     const known = unknownFields(before, fields)
     const unknown = unknownFields(config, fields).find((path) => !known.includes(path))
-    if (unknown) throw new UsageError(`unknown field: ${unknown}`)
+    if (unknown) throw new UsageError(`unknown field: ${unknown}`, suggestFields([unknown], fields))
 
     const whole = {
       ...config,
@@ -298,7 +299,7 @@ export function checkKnownFields({path, config}: ConfigFile, fields: Fields): vo
   if (unknown.length > 0) {
     throw new UsageError(
       `--config: ${path}: fields unknown to servers up to ${NEWEST}: ${unknown.join(', ')}`,
-      'correct or remove them; NATS_COMPAT=go would ignore them',
+      `${suggestFields(unknown, fields) ?? 'correct or remove them;'} NATS_COMPAT=go would ignore them`,
     )
   }
 }
