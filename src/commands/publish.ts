@@ -78,6 +78,8 @@ Without --jetstream nothing confirms that a stream has stored the messages: if a
       warn: this.warn,
       emit: this.jsonOutput ? (record: PublishRecord) => this.emit(record) : undefined,
     }
-    await store(api, composer, flags, {reporter, signal: this.interrupt})
+    const signal =
+      flags.count === Infinity ? this.changes.untilClosed(this.interrupt) : this.interrupt
+    await store(api, composer, flags, {reporter, signal})
   }
 }

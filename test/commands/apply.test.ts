@@ -24,7 +24,7 @@ const SECOND = 1e9
  * created.
  */
 const STREAMS: [since: string, config: object][] = [
-  ['2.9', {name: 'PLAIN', subjects: ['plain']}],
+  ['2.9', {name: 'PLAIN', subjects: ['plain', 'other']}],
   [
     '2.9',
     {

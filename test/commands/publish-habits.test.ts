@@ -22,6 +22,11 @@ describe('--count=-1', () => {
     expect(code).toBe(0)
   })
 
+  test('ends when its output is closed', async () => {
+    const line = 'nats pub orders.piped x -J --json --count=-1 --sleep 1ms | head -1'
+    expect(await nats.shell(`set -o pipefail; ${line}`)).toMatchObject({stderr: '', code: 0})
+  })
+
   test.each([
     ['--send-on newline', 'would repeat the first message'],
     ['--ndjson --atomic', 'would repeat the first message'],

@@ -183,4 +183,4 @@ export default class StreamAdd extends NatsCommand {
 }
 
 const describeFixed = ({storage, retention}: StreamConfig): string =>
-  `These cannot be changed later: ${storage} storage, and ${retention === 'workqueue' ? 'workqueue retention' : `no work queue (${retention} retention)`}`
+  `These cannot be changed later: the storage (${storage}), and whether it is a work queue (retention: ${retention})`

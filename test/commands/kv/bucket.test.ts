@@ -68,14 +68,8 @@ testRefusals('kv add', [
   [['X', '--max-bucket-size=-5'], '--max-bucket-size: "-5" is not a size'],
   [['X', '--metadata', 'novalue'], '--metadata: "novalue" is not KEY=VALUE'],
   [['X', '--storage', 'disk'], '--storage'],
-  [
-    ['X', '--republish-source', '>'],
-    '--republish-source and --republish-destination must be used together',
-  ],
-  [
-    ['X', '--republish-headers'],
-    '--republish-source and --republish-destination must be used together',
-  ],
+  [['X', '--republish-source', '>'], 'needs --republish-destination'],
+  [['X', '--republish-headers'], 'needs --republish-destination'],
   [['X', '--mirror', 'A', '--source', 'B'], '--mirror and --source contradict each other'],
   [['X', '--mirror-domain', 'hub'], '--mirror-domain needs --mirror'],
   [['X', '--mirror', 'a.b'], '"a.b" is not a valid bucket name'],

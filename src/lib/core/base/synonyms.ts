@@ -172,7 +172,7 @@ export const FLAG_ADVICE: {commands: RegExp; words: string; advice: string}[] = 
   {
     commands: /^consumer:next$/,
     words: 'f follow watch',
-    advice: '`nats consumer sub` keeps receiving messages',
+    advice: 'raise --count, or see `nats help consumer sub`',
   },
   {
     commands: /^(subscribe|events|(kv|object):watch)$/,

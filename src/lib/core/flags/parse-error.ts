@@ -33,7 +33,7 @@ const ARGUMENT_ADVICE: {[command: string]: string} = {
 }
 
 /** Commands check some arguments themselves, because a prompt or a flag can replace them. */
-const MISSING_ARGUMENT = /^(missing|required) argument |^no \w+ given$/
+const MISSING_ARGUMENT = /^(missing|required) argument |^no \w+ given$|cannot prompt for CONSUMER$/
 const INVALID_ARGUMENT = /^id: |^".*" is not a valid (stream|bucket) name$/
 
 /** Finds the position of the first unknown flag, and words after a secret, which errors must not print. */

@@ -73,6 +73,7 @@ function findOption(name: string, options: readonly string[], value: string): st
       'use --backoff linear with --backoff-min, --backoff-max and --backoff-steps, or list the delays as "backoff" in the file of --config',
     )
   }
+  if (name === 'storage' && value === 'disk') return 'file'
   if (name === 'compression' && value === 'true') return 's2'
   if (name === 'compression' && value === 'false') return 'none'
   return options.find((option) => simplify(option) === simplify(value))

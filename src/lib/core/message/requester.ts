@@ -174,7 +174,7 @@ function noResponders({subject}: Outgoing): CliError {
   return new IncompleteAnswer(`No responders are available on "${subject}"`, {
     exitCode: ExitCode.NoResponders,
     kind: 'no reply',
-    hint: 'nothing subscribes to that subject, at least where this connection can reach it',
+    hint: 'no subscriber of that subject can be reached; `nats reply SUBJECT TEXT` starts one',
   })
 }
 

@@ -14,8 +14,19 @@ export const MAX_SUBJECT_LENGTH = 4096
  */
 export function checkSubject(subject: string, what = 'subject', {wildcards = false} = {}): string {
   const wrong = problem(subject, wildcards)
-  if (wrong) throw new UsageError(`${what} ${quote(subject)} ${wrong}`)
+  if (wrong) {
+    throw new UsageError(`${what} ${quote(subject)} ${wrong}`, suggestSubject(subject, wildcards))
+  }
   return subject
+}
+
+function suggestSubject(subject: string, wildcards: boolean): string | undefined {
+  const similar = subject
+    .split(/[\s.]/)
+    .filter(Boolean)
+    .map((token) => (!wildcards && hasWildcard(token) ? 'NAME' : token))
+    .join('.')
+  return problem(similar, wildcards) ? undefined : `write it like ${quote(similar)}`
 }
 
 function problem(subject: string, wildcards: boolean): string | undefined {

@@ -14,8 +14,8 @@ const WILDCARDS: {[wildcard: string]: string} = {
 }
 /** A wildcard, a set such as `[a-z]`, or any other character. */
 const TOKEN = /\*\*\/?|\[[^\]/]+\]|./gsu
-/** Negation, alternatives, escapes, named sets, `..`, and the folder itself. */
-const UNSUPPORTED = /^!|\{.*,.*\}|\\|\[:|(^|\/)\.\.(\/|$)|^[./]+$/
+/** Negation, lists, escapes, named sets, `..`, and the folder itself. */
+const UNSUPPORTED = /^!|,|\\|\[:|(^|\/)\.\.(\/|$)|^[./]+$/
 
 /**
  * Compiles the patterns of --exclude, which are written as in .gitignore.

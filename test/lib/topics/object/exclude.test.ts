@@ -20,9 +20,18 @@ test.each([
   expect([...excluded, ...others].filter(compileExcludes([pattern], 'site'))).toEqual(excluded)
 })
 
-test.each(['!a', '*.{a,b}', '../a', '.', '[z-a]', 'site/a', './site/a', resolve('site/a')])(
-  'refuses %s',
-  (pattern) => expect(() => compileExcludes([pattern], 'site/')).toThrow('--exclude'),
+test.each([
+  '!a',
+  '*.{a,b}',
+  '*.a,*.b',
+  '../a',
+  '.',
+  '[z-a]',
+  'site/a',
+  './site/a',
+  resolve('site/a'),
+])('refuses %s', (pattern) =>
+  expect(() => compileExcludes([pattern], 'site/')).toThrow('--exclude'),
 )
 
 // Otherwise --delete would remove the objects of files that were not listed.

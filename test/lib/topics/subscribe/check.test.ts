@@ -1,4 +1,5 @@
 import {describe, expect, test} from 'vitest'
+import {dropRedundantFlags} from '../../../../src/lib/core/base/compat.ts'
 import {UsageError} from '../../../../src/lib/core/base/errors.ts'
 import {refuseContradictions} from '../../../../src/lib/core/flags/usage.ts'
 import {
@@ -64,7 +65,10 @@ describe('refused', () => {
     [['a'], {'start-sequence': 0}, '--start-sequence must be at least 1'],
     [[], {all: true}, 'no subject given'],
   ])('%j %j', (subjects, flags, message) => {
-    const refused = expect(() => checkRequest(subjects, flags))
+    const refused = expect(() => {
+      dropRedundantFlags('subscribe', flags, () => {})
+      checkRequest(subjects, flags)
+    })
     refused.toThrow(UsageError)
     refused.toThrow(message)
   })
