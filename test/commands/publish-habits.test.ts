@@ -79,7 +79,7 @@ test('a user who may not list streams gets the usual error for no responders', a
   const {stderr} = await nats.fails(
     'request ORDERS x --user u --password p',
     7,
-    'nothing subscribes',
+    'no subscriber',
   )
   expect(stderr).not.toContain('$JS.API')
 })

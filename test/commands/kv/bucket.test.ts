@@ -67,7 +67,7 @@ testRefusals('kv add', [
   [['X', '--max-bucket-size', '1X'], '--max-bucket-size: "1X" is not a size'],
   [['X', '--max-bucket-size=-5'], '--max-bucket-size: "-5" is not a size'],
   [['X', '--metadata', 'novalue'], '--metadata: "novalue" is not KEY=VALUE'],
-  [['X', '--storage', 'disk'], '--storage'],
+  [['X', '--storage', 'tape'], '--storage'],
   [['X', '--republish-source', '>'], 'needs --republish-destination'],
   [['X', '--republish-headers'], 'needs --republish-destination'],
   [['X', '--mirror', 'A', '--source', 'B'], '--mirror and --source contradict each other'],
