@@ -76,10 +76,6 @@ test.each(['reply a', 'service serve a', 'service request b c', 'trace a', 'sche
 test('a user who may not list streams gets the usual error for no responders', async () => {
   const config = 'authorization {users: [{user: u, password: p, permissions: {publish: ORDERS}}]}'
   const {nats} = await startServer({jetstream: true, config})
-  const {stderr} = await nats.fails(
-    'request ORDERS x --user u --password p',
-    7,
-    'no subscriber',
-  )
+  const {stderr} = await nats.fails('request ORDERS x --user u --password p', 7, 'no subscriber')
   expect(stderr).not.toContain('$JS.API')
 })

@@ -35,6 +35,7 @@ const LABELS: Record<SettingName, string> = {
   tlskey: 'Key',
   tlsca: 'CA',
   tlsfirst: 'TLS First',
+  'minimal-requests': 'Minimal Requests',
   'socks-proxy': 'SOCKS5 Proxy',
   'http-proxy': 'HTTP Proxy',
   timeout: 'Timeout',
@@ -67,7 +68,7 @@ export const showSettings = (settings: Settings): ShownSetting[] =>
 function shownValue(name: SettingName, settings: Settings): string | boolean | undefined {
   if (name === 'server') return settings.server.value.map(formatMaskedUrl).join(', ')
   if (name === 'timeout') return goDuration(settings.timeout.value)
-  if (name === 'tlsfirst') return settings.tlsfirst.value
+  if (name === 'tlsfirst' || name === 'minimal-requests') return settings[name]?.value
 
   const setting: Setting | undefined = settings[name]
   if (!setting) return undefined

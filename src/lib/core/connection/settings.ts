@@ -45,8 +45,14 @@ export const textSettings = {
   colors: {env: 'NATS_COLOR', key: 'color_scheme'},
 } as const satisfies {[flag: string]: {env?: string; key?: string}}
 
+/** The same for the settings that are on or off. */
+export const booleanSettings = {
+  tlsfirst: {key: 'tls_first'},
+  'minimal-requests': {env: 'NATS_MINIMAL_REQUESTS', key: 'minimal_requests'},
+} as const
+
 type TextSetting = keyof typeof textSettings
-export type SettingName = TextSetting | 'nsc' | 'tlsfirst'
+export type SettingName = TextSetting | 'nsc' | keyof typeof booleanSettings
 
 /** All connection settings, named like the flags. */
 export type Settings = {
@@ -56,6 +62,7 @@ export type Settings = {
   /** In milliseconds. */
   timeout: Setting<number>
   tlsfirst: Setting<boolean>
+  'minimal-requests'?: Setting<boolean>
   'connection-name': Setting
   trace: boolean
   /** A user in nsc: the older form of `creds` in contexts. */
@@ -129,7 +136,8 @@ export function resolveSettings(
     readOnly: findReadOnly(env, context),
     server: servers(texts.server),
     nsc: fromContext('nsc'),
-    tlsfirst: tlsFirst(flags, context),
+    tlsfirst: findBoolean('tlsfirst', flags, env, context) ?? {value: false, source: byDefault},
+    'minimal-requests': findBoolean('minimal-requests', flags, env, context),
     timeout: resolveTimeout(flags, env),
     'connection-name': check('connection-name', /^/, 'a name') ?? {
       value: `NATS CLI Version ${version}`,
@@ -217,12 +225,24 @@ export function resolveTimeout(flags: GivenFlags, env: NodeJS.ProcessEnv): Setti
   )
 }
 
-function tlsFirst({tlsfirst: flag}: GivenFlags, context?: NamedContext): Setting<boolean> {
+export const isOn = (variable: string): boolean => !/^(|0|false|no|off)$/i.test(variable)
+
+function findBoolean(
+  name: keyof typeof booleanSettings,
+  flags: GivenFlags,
+  env: NodeJS.ProcessEnv,
+  context?: NamedContext,
+): Setting<boolean> | undefined {
+  const flag = flags[name]
   if (typeof flag === 'boolean') {
-    return {value: flag, source: {from: 'flag', name: flag ? '--tlsfirst' : '--no-tlsfirst'}}
+    return {value: flag, source: {from: 'flag', name: flag ? `--${name}` : `--no-${name}`}}
   }
-  const saved = context?.context.tls_first === true
-  return {value: saved, source: saved ? {from: 'context', name: context?.name ?? ''} : byDefault}
+
+  const {env: variable = '', key}: {env?: string; key: string} = booleanSettings[name]
+  const text = env[variable]
+  if (text) return {value: isOn(text), source: {from: 'environment', name: variable}}
+  if (context?.context[key] !== true) return undefined
+  return {value: true, source: {from: 'context', name: context.name}}
 }
 
 /**
@@ -233,7 +253,7 @@ function findReadOnly(
   {NATS_READ_ONLY: value = ''}: NodeJS.ProcessEnv,
   context?: NamedContext,
 ): SettingSource | undefined {
-  if (!/^(|0|false|no|off)$/i.test(value)) return {from: 'environment', name: 'NATS_READ_ONLY'}
+  if (isOn(value)) return {from: 'environment', name: 'NATS_READ_ONLY'}
   return context?.context.read_only === true ? {from: 'context', name: context.name} : undefined
 }
 
@@ -241,7 +261,7 @@ function findReadOnly(
 export function describeSource({source}: {source: SettingSource}, setting: SettingName): string {
   const {from, name} = source
   if (from !== 'context') return name
-  const {key} = {nsc: {key: 'nsc'}, tlsfirst: {key: 'tls_first'}, ...textSettings}[setting] as {
+  const {key} = {nsc: {key: 'nsc'}, ...booleanSettings, ...textSettings}[setting] as {
     key?: string
   }
   return `context "${name}" (${source.key ?? key})`

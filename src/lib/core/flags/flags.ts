@@ -264,6 +264,13 @@ export const globalFlags = {
     'Subject prefix of the JetStream API (default $JS.API)',
   ),
   'js-event-prefix': connectionText('PREFIX', 'Subject prefix of JetStream events and advisories'),
+  'minimal-requests': boolean({
+    allowNo: true,
+    ...connection(
+      'Omit optional requests, which servers may log as violations. Gives up hints, cleanup and some checks for lost messages; reads may come from a replica that is behind',
+      'NATS_MINIMAL_REQUESTS',
+    ),
+  }),
   context: connectionText('NAME', 'Saved context to use, or a .json file', 'NATS_CONTEXT'),
   'no-context': boolean(connection('Ignore the selected context')),
   colors: custom<string>()({

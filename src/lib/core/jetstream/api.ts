@@ -8,6 +8,7 @@ import {MAX_SUBJECT_LENGTH} from '../message/subject.ts'
 import {goDuration} from '../output/human.ts'
 import {ErrorCode} from './error-codes.ts'
 import {collectPages, type Listing} from './pages.ts'
+import {type Need, Permissions} from './permissions.ts'
 import {sendRepeatedly} from './repeat.ts'
 
 /**
@@ -24,6 +25,8 @@ const IDEMPOTENT =
 const REPEATABLE =
   /^(STREAM\.(UPDATE|DELETE|PURGE|LIST)|CONSUMER\.(DURABLE\.CREATE|DELETE|PAUSE|LIST))(\.|$)/
 const DELETION = /^(STREAM|CONSUMER)\.DELETE\./
+/** The part of a subject before the names of streams and consumers. */
+const KIND = /^\w+(\.(MSG|DURABLE|LEADER|PEER))?(\.\w+)?/
 /** Time between two requests if the server reports a temporary error. */
 const PAUSE_MS = 100
 /**
@@ -54,7 +57,14 @@ export function withRequest<T>(error: T, request: FailedRequest): T {
 
 export const findFailedRequest = (error: CliError): FailedRequest | undefined => failed.get(error)
 
-type ApiOptions = {domain?: string; prefix?: string; timeout: number; signals?: AbortSignal[]}
+type ApiOptions = {
+  domain?: string
+  prefix?: string
+  timeout: number
+  signals?: AbortSignal[]
+  permissions?: Permissions
+  need?: Need
+}
 
 /** The JetStream API. JSON is passed on unchanged, so that fields of newer servers are kept. */
 export class JetStreamApi {
@@ -64,13 +74,24 @@ export class JetStreamApi {
   /** In milliseconds. */
   readonly timeout: number
   private readonly signals: AbortSignal[]
+  private readonly permissions: Permissions
+  private readonly need: Need
 
   /** @param options.prefix takes precedence over the domain */
-  constructor(connection: NatsConnection, {domain, prefix, timeout, signals = []}: ApiOptions) {
+  constructor(connection: NatsConnection, options: ApiOptions) {
+    const {domain, prefix, timeout, signals = []} = options
     this.connection = connection
     this.prefix = prefix || (domain ? `$JS.${domain}.API` : '$JS.API')
     this.timeout = timeout
     this.signals = signals
+    this.permissions = options.permissions ?? new Permissions()
+    this.need = options.need ?? 'required'
+  }
+
+  /** The API of the same command with other options, such as another prefix or timeout. */
+  with(changes: Partial<Omit<ApiOptions, 'domain'>>): JetStreamApi {
+    const {connection, prefix, timeout, signals, permissions, need} = this
+    return new JetStreamApi(connection, {prefix, timeout, signals, permissions, need, ...changes})
   }
 
   /**
@@ -78,19 +99,50 @@ export class JetStreamApi {
    * response: it throws the reason.
    */
   until(signal: AbortSignal): JetStreamApi {
-    const {connection, prefix, timeout, signals} = this
-    return new JetStreamApi(connection, {prefix, timeout, signals: [...signals, signal]})
+    return this.with({signals: [...this.signals, signal]})
   }
 
   /** The same API without the signals of `until`, for cleaning up. */
   get unaborted(): JetStreamApi {
-    const {connection, prefix, timeout} = this
-    return new JetStreamApi(connection, {prefix, timeout})
+    return this.with({signals: []})
   }
 
   /** Whether this may be the API of another domain or account. */
   get isForeign(): boolean {
     return this.prefix !== '$JS.API'
+  }
+
+  /** Whether --minimal-requests is set. */
+  get isMinimal(): boolean {
+    return this.permissions.isMinimal
+  }
+
+  /**
+   * Runs work for a warning, a hint or cleanup, which must use the API that it is given. Its
+   * requests are omitted with --minimal-requests, and after one of their kind was refused for any
+   * stream. A subject on which this command has had a response is never omitted.
+   *
+   * @returns undefined if a request was refused or omitted; a safety check must then say so
+   */
+  optional<T>(work: (api: JetStreamApi) => Promise<T>): Promise<T | undefined> {
+    return this.with({need: 'optional'}).ifPermitted(work)
+  }
+
+  /**
+   * Runs work that affects the result, but has an alternative. Its requests are also sent with
+   * --minimal-requests, and are omitted only after the same subject was refused.
+   *
+   * @returns undefined if a request was refused
+   */
+  ifPermitted<T>(work: (api: JetStreamApi) => Promise<T>): Promise<T | undefined> {
+    const api = this.need === 'required' ? this.with({need: 'ifPermitted'}) : this
+    return undefinedIf(this.isRefusal)(work(api))
+  }
+
+  /** Whether a request was not permitted or was omitted, or its subject is not imported. */
+  readonly isRefusal = (error: unknown): boolean => {
+    const isImported = this.isForeign && readDomain(this.prefix) === undefined
+    return isDenied(error) || (isImported && hasNoResponders(error))
   }
 
   /**
@@ -155,11 +207,15 @@ export class JetStreamApi {
       const options = {timeout: Math.max(1, remaining)}
       return this.connection.request(full, body, options).finally(() => this.throwIfAborted())
     }
-    try {
-      return await (canRepeat ? sendRepeatedly(this.connection, send, timeout) : send(timeout))
-    } catch (error) {
-      throw this.explain(error as Error, subject, timeout)
-    }
+    const {need, isRefusal} = this
+    const kind = `${this.prefix}.${KIND.exec(subject)?.[0]}`
+    return this.permissions.send({subject: full, kind, need, isRefusal}, async () => {
+      try {
+        return await (canRepeat ? sendRepeatedly(this.connection, send, timeout) : send(timeout))
+      } catch (error) {
+        throw this.explain(error as Error, subject, timeout)
+      }
+    })
   }
 
   /**
@@ -209,12 +265,19 @@ export class JetStreamApi {
 export const readDomain = (prefix: string): string | undefined =>
   /^\$JS\.([^.]+)\.API$/.exec(prefix)?.[1]
 
+/** Each command has its own settings, also where `nats shell` gives it a used connection. */
+const knownPermissions = new WeakMap<Settings, Permissions>()
+
 export function createApi(connection: NatsConnection, settings: Settings): JetStreamApi {
   const {'js-domain': domain, 'js-api-prefix': prefix, timeout} = settings
+  const permissions =
+    knownPermissions.get(settings) ?? new Permissions(settings['minimal-requests']?.value)
+  knownPermissions.set(settings, permissions)
   return new JetStreamApi(connection, {
     domain: domain?.value,
     prefix: prefix?.value,
     timeout: timeout.value,
+    permissions,
   })
 }
 
@@ -337,6 +400,11 @@ export const hasErrorCode = (error: unknown, ...codes: number[]): boolean =>
 
 export const isNotFound = (error: unknown): boolean =>
   error instanceof ApiError && error.code === 404
+
+const hasNoResponders = (error: unknown): boolean =>
+  error instanceof CliError &&
+  !(error instanceof ApiError) &&
+  error.exitCode === ExitCode.NoResponders
 
 const undefinedIf =
   (isExpected: (error: unknown) => boolean) =>

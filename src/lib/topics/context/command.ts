@@ -15,7 +15,7 @@ import {
   updateContext,
 } from '../../core/connection/context-store/store.ts'
 import {parseServers} from '../../core/connection/servers.ts'
-import {textSettings} from '../../core/connection/settings.ts'
+import {booleanSettings, isOn, textSettings} from '../../core/connection/settings.ts'
 import {Flags, mayBeEmpty} from '../../core/flags/flags.ts'
 import type {SchemaFlags} from '../../core/message/encoding.ts'
 import {pickName} from '../../core/output/ask.ts'
@@ -152,7 +152,7 @@ async function resolveSchemas(flags: SchemaFlags): Promise<SchemaFlags> {
 /** The flags and variables that are saved in a context. */
 const savedSettings: Record<string, {key?: string; env?: string}> = {
   ...textSettings,
-  tlsfirst: {key: 'tls_first'},
+  ...booleanSettings,
   nsc: {key: 'nsc'},
   description: {key: 'description'},
   decode: {key: 'decode'},
@@ -176,7 +176,7 @@ export function givenSettings(flags: Record<string, unknown>, env: NodeJS.Proces
     const fromVariable = variable && env[variable]
     if (flags[flag] === undefined && fromVariable) variables.push(variable)
     const value = flags[flag] ?? (fromVariable || undefined)
-    if (value !== undefined) settings[key] = value
+    if (value !== undefined) settings[key] = flag in booleanSettings ? isOn(String(value)) : value
   }
 
   return {settings, variables}

@@ -40,6 +40,8 @@ export const emptyContext = {
   read_only: false,
   /** The Go client ignores this, too. */
   http_proxy: '',
+  /** Whether optional requests are omitted. The Go client ignores this, too. */
+  minimal_requests: false,
 }
 
 /** The settings of a context. An object from a file may have unknown keys, which must be kept. */
@@ -55,13 +57,14 @@ export const contextKeys = Object.keys(emptyContext) as Array<keyof Context>
  */
 export function contextToText(context: Context): string {
   const whole = {...emptyContext, ...context}
-  const {decode, schema, import_path, read_only, http_proxy, ...settings} = whole
+  const {decode, schema, import_path, read_only, http_proxy, minimal_requests, ...settings} = whole
   const own = {
     decode: decode || undefined,
     schema: schema.length > 0 ? schema : undefined,
     import_path: import_path.length > 0 ? import_path : undefined,
     read_only: read_only || undefined,
     http_proxy: http_proxy || undefined,
+    minimal_requests: minimal_requests || undefined,
   }
 
   const text = JSON.stringify({...settings, ...own}, undefined, 2)
@@ -110,6 +113,7 @@ const TYPES: {[key: string]: string} = {
   import_path: 'a list of texts',
   tls_first: 'true or false',
   read_only: 'true or false',
+  minimal_requests: 'true or false',
 }
 
 const hasType = (key: keyof Context, value: unknown): boolean =>
