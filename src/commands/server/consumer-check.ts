@@ -40,7 +40,7 @@ export default class ServerConsumerCheck extends ReplicaCheck {
   readonly impact = 'reads'
   static override summary = 'Compare the replicas of consumers'
   static override description =
-    'Replicas that differ are an error (exit code 10). They may differ for a moment while messages are being delivered.'
+    'Replicas that differ are an error (exit code 10). After a difference, the servers are asked again for 3 seconds: a replica that keeps up with the traffic is in sync.'
   static override hidden = true
   static override examples = examples('--unsynced', '--stream ORDERS --consumer DISPATCH --csv')
   static override commonFlags = ['stream', 'consumer', 'unsynced', 'health']

@@ -21,7 +21,7 @@ export default class ServerStreamCheck extends ReplicaCheck {
   readonly impact = 'reads'
   static override summary = 'Compare the replicas of streams'
   static override description =
-    'Replicas that differ are an error (exit code 10). They may differ for a moment while messages are being stored.'
+    'Replicas that differ are an error (exit code 10). After a difference, the servers are asked again for 3 seconds: a replica that keeps up with the traffic is in sync.'
   static override hidden = true
   static override examples = examples('--unsynced', '--stream ORDERS --csv')
   static override commonFlags = ['stream', 'unsynced', 'health']

@@ -10,15 +10,15 @@ import {type Answer, type Fault, isFault, readAnswer} from '../../core/system-ap
 import {parseSeconds, sourceFlags} from '../../core/system-api/flags.ts'
 import {describeUnchecked, requireAllServers, type Servers} from '../../core/system-api/servers.ts'
 import {
-  ALL_REPLICAS,
   type Compared,
   compareReplicas,
+  type History,
   isInSync,
   markUnchecked,
   NOT_CHECKED,
-  type Replica,
-  readHealth,
-} from './replicas.ts'
+} from './replica-comparison.ts'
+import {sampleReplicas} from './replica-samples.ts'
+import {type Replica, type ReplicaReport, readHealth} from './replicas.ts'
 
 const seconds = valueFlag(
   'DURATION',
@@ -49,7 +49,7 @@ export type ReplicaFigure = (name: string) => Cell
 type CheckKind<R extends Replica> = {
   title: string
   /** Returns the replicas in a JSZ response. */
-  read: (answer: Answer) => R[]
+  read: (answer: Answer) => ReplicaReport<R>[]
   /** Figures that must be equal on all servers, with their labels. */
   compared: {[figure: string]: string}
   /** The cells are fields, figures or functions. */
@@ -66,6 +66,13 @@ export const formatPeers = ({peers}: Replica) =>
     .map(({name, current, offline}) => `${name}(current=${current},offline=${offline})`)
     .join(' ')
 
+const STALE_FIGURES =
+  'positions were not compared on servers before 2.10: a replica is in sync if its leader calls it current'
+const SINGLE_SAMPLE =
+  'recorded responses also differ because of traffic; confirm this on the running servers'
+
+const hasProblem = (replica: Compared) => !isInSync(replica) && replica.status !== NOT_CHECKED
+
 /** Base of the commands that compare replicas. */
 export abstract class ReplicaCheck extends NatsCommand {
   static override contradictions = [{stdin: ['archive', 'monitor', 'health'], csv: ['json']}]
@@ -79,33 +86,35 @@ export abstract class ReplicaCheck extends NatsCommand {
     const {expected, 'read-timeout': timeout, 'raft-group': raftGroup, csv} = flags
     if (timeout !== undefined) this.globals.timeout = `${timeout}ms`
     const servers = flags.stdin ? recordedServers : await this.servers(flags)
-    const names = new Set<string>()
-    const replicas: R[] = []
+    const isRecorded = flags.stdin || flags.archive !== undefined
+    const isSelected = ({replica}: ReplicaReport<R>) =>
+      isWanted(replica) && [undefined, replica.raft_group].includes(raftGroup)
+    const compare = (history: History, answered: Set<string>) => {
+      const group = compareReplicas(history, kind.compared)
+      return flags.monitor ? markUnchecked(group, answered) : group
+    }
 
-    const {faults, unchecked} = await servers.ask(
-      {kind: 'JSZ', options: ALL_REPLICAS, expect: expected},
-      (answer) => {
-        names.add(answer.server.name)
-        for (const replica of kind.read(answer)) {
-          if (isWanted(replica) && [undefined, replica.raft_group].includes(raftGroup)) {
-            replicas.push(replica)
-          }
-        }
-      },
-    )
-
+    const {histories, answered, faults, lost, unchecked} = await sampleReplicas(servers, {
+      read: (answer) => kind.read(answer).filter(isSelected),
+      expected,
+      needsAnother: (sample, names) =>
+        !isRecorded &&
+        compare([sample], names).some(
+          (replica) => names.has(replica.server) && hasProblem(replica),
+        ),
+    })
     const getHealth = flags.health ? await readHealth(servers) : () => undefined
 
-    const groups = compareReplicas(replicas, kind.compared)
-      .map((group) => (flags.monitor ? markUnchecked(group, names) : group))
+    const groups = histories
+      .map((history) => compare(history, answered))
       .map((group) => group.map((replica) => ({...replica, health: getHealth(replica)})))
     const differing = groups.filter((group) => !group.every(isInSync))
     const shown = (flags.unsynced ? differing : groups).flat() as (R & Compared)[]
 
     if (!csv) {
-      this.log(`Servers: ${number(names.size)}`)
-      if (expected && names.size < expected) {
-        this.log(`Warning: expected ${number(expected)} responses got ${number(names.size)}`)
+      this.log(`Servers: ${number(answered.size)}`)
+      if (expected && answered.size < expected) {
+        this.log(`Warning: expected ${number(expected)} responses got ${number(answered.size)}`)
       }
       this.log(`${kind.title}: ${number(groups.length)}`)
     }
@@ -114,7 +123,9 @@ export abstract class ReplicaCheck extends NatsCommand {
     if (!isEmpty) this.log(() => render(kind, shown, flags))
 
     for (const warning of describeUnchecked(unchecked)) this.warn(warning)
-    requireAllServers(shown, faults, names.size)
+    if (histories.flat(2).some(({mayBeStale}) => mayBeStale)) this.warn(STALE_FIGURES)
+    requireAllServers(shown, faults, answered.size)
+    requireAllServers(shown, lost)
 
     const partial = groups.filter((group) => group.some(({status}) => status === NOT_CHECKED))
     if (partial.length > 0) {
@@ -125,7 +136,8 @@ export abstract class ReplicaCheck extends NatsCommand {
     if (differing.length === 0) return shown
 
     const message = `${number(differing.length)} of ${number(groups.length)} are out of sync`
-    throw new CliError(message, {exitCode: ExitCode.Different, result: shown})
+    const hint = isRecorded ? SINGLE_SAMPLE : undefined
+    throw new CliError(message, {exitCode: ExitCode.Different, result: shown, hint})
   }
 }
 

@@ -1,0 +1,54 @@
+import {delay} from '../../core/base/timer.ts'
+import type {Answer, Fault} from '../../core/system-api/answer.ts'
+import type {Servers} from '../../core/system-api/servers.ts'
+import {groupReplicas, type History, type Sample} from './replica-comparison.ts'
+import {ALL_REPLICAS, type ReplicaReport} from './replicas.ts'
+
+/** Before each further sample. Most differences end at once, but a busy replica gets 3 seconds. */
+const PAUSES_MS = [100, 200, 400, 800, 1500]
+
+type Options = {
+  /** Returns the replicas to compare. */
+  read: (answer: Answer) => ReplicaReport[]
+  /** The number of servers. */
+  expected?: number
+  /** @param answered the names of the servers */
+  needsAnother: (sample: Sample, answered: Set<string>) => boolean
+}
+
+/** Reads the replicas from all servers, and again for some seconds while they differ. */
+export async function sampleReplicas(servers: Servers, {read, expected, needsAnother}: Options) {
+  const {samples, answered, faults, unchecked} = await readSamples(servers, read, expected)
+  const histories = new Map<string, History>([...samples].map(([key, sample]) => [key, [sample]]))
+  let lost: Fault[] = []
+
+  for (const pause of PAUSES_MS) {
+    const suspects = [...histories].filter(([, [newest]]) => needsAnother(newest, answered))
+    if (suspects.length === 0) break
+
+    await delay(pause)
+    // Servers that did not answer the first request are not waited for.
+    const later = await readSamples(servers, read, answered.size)
+    // An incomplete sample does not show which streams and consumers were deleted.
+    if (later.faults.length > 0 && faults.length === 0) lost = later.faults
+    if (lost.length > 0 || [...answered].some((name) => !later.answered.has(name))) break
+
+    for (const [key, history] of suspects) {
+      const sample = later.samples.get(key)
+      if (sample) history.unshift(sample)
+      else histories.delete(key)
+    }
+  }
+
+  return {histories: [...histories.values()], answered, faults, lost, unchecked}
+}
+
+async function readSamples(servers: Servers, read: Options['read'], expect?: number) {
+  const answered = new Set<string>()
+  const reports: ReplicaReport[][] = []
+  const outcome = await servers.ask({kind: 'JSZ', options: ALL_REPLICAS, expect}, (answer) => {
+    answered.add(answer.server.name)
+    reports.push(read(answer))
+  })
+  return {...outcome, answered, samples: groupReplicas(reports.flat())}
+}
