@@ -166,7 +166,9 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
 
     if (error instanceof Exit) return error.exitCode
     if (this.connections?.isUsed) {
-      await (await import('./jetstream/explain.ts')).explainApiError(error, this.ctor)
+      const {addDomainFlag, explainApiError} = await import('./jetstream/explain.ts')
+      await explainApiError(error, this.ctor)
+      addDomainFlag(error, this.globals['js-domain'])
     }
     if (error instanceof UsageError) {
       const {addUsage} = await import('./flags/parse-error.ts')

@@ -87,10 +87,12 @@ test('an origin in another domain is compared, and not a local stream with its n
   })
 
   await createAgain(atHub, 'EMPTY', 0)
-  expect((await leaf.nats('lint --check origin')).stdout).toContain(AHEAD)
+  expect((await leaf.nats('lint --check origin')).stdout).toContain(
+    'is at sequence 20, but its origin EMPTY in domain hub ends at 0',
+  )
   const screen = {cols: 160, rows: 24}
   const viewer = new Viewer(leaf.nats.inTerminal('browse', screen), screen)
-  await viewer.sees(/CRITICAL: is at sequence 20, but its origin EMPTY ends at 0/)
+  await viewer.sees(/CRITICAL: is at sequence 20, but its origin EMPTY in domain hub ends at 0/)
 })
 
 describe('deleting a stream', async () => {

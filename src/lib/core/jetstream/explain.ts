@@ -1,7 +1,9 @@
 import {CliError, ExitCode, NotFoundError} from '../base/errors.ts'
+import {quoteForShell} from '../base/text.ts'
 import {within} from '../base/timer.ts'
 import {SEE_LIMITS} from './account-limits.ts'
 import {ApiError, type FailedRequest, findFailedRequest, isOffline} from './api.ts'
+import {withDomain} from './domains.ts'
 import {ErrorCode} from './error-codes.ts'
 import {
   explainNoResponders,
@@ -91,7 +93,7 @@ export async function explainApiError(error: unknown, command: RunningCommand = 
 async function explainRequest(error: CliError, request: FailedRequest, command: RunningCommand) {
   const {subject = '', change, payload = {}} = request
   // A reader has abandoned its requests by now.
-  const api = request.api.unaborted
+  const api = request.api.unaborted.with({need: 'optional'})
   const [, kind, verb = '', stream = change?.stream ?? '', consumer = ''] =
     NAMES.exec(subject) ?? []
   const action = change?.action ?? (kind === 'CONSUMER' ? 'consumer' : verb.toLowerCase())
@@ -109,9 +111,11 @@ async function explainRequest(error: CliError, request: FailedRequest, command: 
 
 async function explainRefusal(error: ApiError, failure: Failure): Promise<void> {
   const {causeCode: code} = error
-  const {stream, consumer} = failure
-  if (ABOUT_STREAM.includes(code)) add(error, stream)
-  if (ABOUT_CONSUMER.includes(code) && consumer) add(error, `${stream} > ${consumer}`)
+  const {api, stream, consumer} = failure
+  if (ABOUT_STREAM.includes(code) && stream) add(error, withDomain(stream, api.prefix))
+  if (ABOUT_CONSUMER.includes(code) && consumer) {
+    add(error, withDomain(`${stream} > ${consumer}`, api.prefix))
+  }
 
   if (code === ErrorCode.StreamSubjectOverlap) {
     const overlap = await inTime(findOverlap(failure))
@@ -120,6 +124,18 @@ async function explainRefusal(error: ApiError, failure: Failure): Promise<void> 
   } else if (error.hint === undefined || code === ErrorCode.ClusterNotAvail) {
     error.hint = (await HINTS[code]?.(failure)) ?? error.hint
   }
+}
+
+const JETSTREAM_COMMAND =
+  /\bnats (?=(?:stream|consumer|kv|object|counter|dead-letters|backup|account|lint)\b)/g
+
+/** Without the flag, a command in a hint would act on a stream of the same name in another domain. */
+export function addDomainFlag(error: unknown, domain: string | undefined): void {
+  if (!domain || !(error instanceof CliError)) return
+  error.hint = error.hint?.replace(
+    JETSTREAM_COMMAND,
+    () => `nats --js-domain ${quoteForShell(domain)} `,
+  )
 }
 
 /** The error of a dry run may have the detail already. */

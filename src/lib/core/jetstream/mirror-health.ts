@@ -1,4 +1,5 @@
 import {isTime, localTime, number, serverClock} from '../output/human.ts'
+import {formatOrigin} from './domains.ts'
 import {critical, type HealthProblem} from './health.ts'
 import type {StreamInfo} from './streams.ts'
 
@@ -23,8 +24,8 @@ export function mirrorProblems(
   // A stream that has no leader reports an empty or old state.
   if (!origin || (origin.cluster?.name && !origin.cluster.leader)) return []
 
-  const {name} = origin.config
-  const created = `${name} was created at ${localTime(origin.created)}`
+  const name = formatOrigin({...mirror.config.mirror, name: origin.config.name})
+  const created = `${origin.config.name} was created at ${localTime(origin.created)}`
   if (isAhead(mirror, origin)) {
     const positions = `is at sequence ${number(mirror.state.last_seq)}, but its origin ${name} ends at ${number(origin.state.last_seq)}`
     const isNew = isBefore(mirror.state.last_ts, origin.created)

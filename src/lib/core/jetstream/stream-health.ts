@@ -2,6 +2,7 @@ import type {Integer} from '../base/integers.ts'
 import {age, bytes, counted, duration, isTime, serverClock} from '../output/human.ts'
 import {ApiError} from './api.ts'
 import {hasOnlyDeadLetters} from './dead-letters.ts'
+import {formatOrigin} from './domains.ts'
 import {clusterProblems, critical, type HealthProblem, warning} from './health.ts'
 import {mirrorProblems} from './mirror-health.ts'
 import type {StreamConfig, StreamInfo} from './streams.ts'
@@ -78,22 +79,22 @@ export function nearLimits({config, state}: StreamInfo): HealthProblem[] {
 function replication(info: StreamInfo): HealthProblem[] {
   const {mirror, sources, created} = info
   const hadTime = isTime(created) && serverClock(info) - Date.parse(created) > CONNECT_MS
-  return [...(mirror ? [mirror] : []), ...(sources ?? [])].flatMap(
-    ({name, error, lag = 0, active = -1}) => {
-      if (error) {
-        return [warning('mirrors', `cannot copy from ${name}: ${new ApiError(error).description}`)]
-      }
+  return [...(mirror ? [mirror] : []), ...(sources ?? [])].flatMap((source) => {
+    const {error, lag = 0, active = -1} = source
+    const name = formatOrigin(source)
+    if (error) {
+      return [warning('mirrors', `cannot copy from ${name}: ${new ApiError(error).description}`)]
+    }
 
-      const silent = Number(active) / 1e6
-      const behind = lag > 0 ? `, ${counted(lag, 'message')} behind` : ''
-      if (silent > STALLED_MS) {
-        return [warning('mirrors', `has not heard from ${name} for ${duration(silent)}${behind}`)]
-      }
+    const silent = Number(active) / 1e6
+    const behind = lag > 0 ? `, ${counted(lag, 'message')} behind` : ''
+    if (silent > STALLED_MS) {
+      return [warning('mirrors', `has not heard from ${name} for ${duration(silent)}${behind}`)]
+    }
 
-      const isUnheard = active < 0 && (lag > 0 || hadTime)
-      return isUnheard ? [warning('mirrors', `has never heard from ${name}${behind}`)] : []
-    },
-  )
+    const isUnheard = active < 0 && (lag > 0 || hadTime)
+    return isUnheard ? [warning('mirrors', `has never heard from ${name}${behind}`)] : []
+  })
 }
 
 function lost({state}: StreamInfo): HealthProblem[] {

@@ -5,6 +5,7 @@ import {quote} from '../../core/base/text.ts'
 import {parseCount, parseDuration} from '../../core/base/units.ts'
 import {count, Flags} from '../../core/flags/flags.ts'
 import type {ConsumerInfo} from '../../core/jetstream/consumers.ts'
+import {formatOrigin} from '../../core/jetstream/domains.ts'
 import type {StreamInfo} from '../../core/jetstream/streams.ts'
 import {counted, duration, isTime, number, serverClock} from '../../core/output/human.ts'
 import {checkPeers} from './replicas.ts'
@@ -172,7 +173,7 @@ function checkSources({mirror, sources}: StreamInfo, thresholds: StreamThreshold
 
   const own = Array.isArray(sources) ? sources : []
   const copied = mirror ? [mirror] : own
-  const followers = copied.map(readFollower)
+  const followers = copied.map((source) => readFollower({...source, name: formatOrigin(source)}))
   const {statuses: found, lagged, inactive} = checkFollowers('source', followers, {lag, silence})
 
   // The lag of a source that has never connected is not 0, but unknown.

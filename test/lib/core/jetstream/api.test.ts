@@ -196,7 +196,7 @@ describe('explain', () => {
     [
       'STREAM.INFO.RETURNS',
       'stream not found (10059): RETURNS',
-      '`nats stream ls` lists the streams',
+      '`nats stream ls` lists the streams of the domain hub; --js-domain selects another one',
     ],
     [
       'CONSUMER.INFO.ORDERS.SHIPING',

@@ -8,6 +8,7 @@ import {confirmation, Flags} from '../../flags/flags.ts'
 import {pickName} from '../../output/ask.ts'
 import {isInputTerminal} from '../../output/terminal.ts'
 import {findFailedRequest, isNotFound, type JetStreamApi} from '../api.ts'
+import {withDomain} from '../domains.ts'
 import {ErrorCode} from '../error-codes.ts'
 import type {Announcement} from '../loss/announcement.ts'
 import {purgeStream} from '../loss/requests.ts'
@@ -62,9 +63,9 @@ export const toBucketName = ({prefix}: BucketKind, stream: string): string | und
 export function noBucket(kind: BucketKind, bucket: string, cause: CliError): NotFoundError {
   const api = findFailedRequest(cause)?.api.unaborted
   return new NotFoundError(
-    `bucket not found: ${bucket}`,
+    `bucket not found: ${withDomain(bucket, api?.prefix)}`,
     `\`nats ${kind.topic} ls\` lists the buckets, and \`nats ${kind.topic} add\` creates one`,
-    async () => api && suggestBucket(api, kind, bucket),
+    async () => api?.optional((api) => suggestBucket(api, kind, bucket)),
   )
 }
 

@@ -1,6 +1,14 @@
 import {CliError, ExitCode} from '../../base/errors.ts'
-import {ApiError, isNotFound, isOffline, isTemporary, JetStreamApi, readDomain} from '../api.ts'
+import {
+  ApiError,
+  isNotFound,
+  isOffline,
+  isTemporary,
+  type JetStreamApi,
+  readDomain,
+} from '../api.ts'
 import type {ClusterInfo} from '../cluster-info.ts'
+import {getOwnDomain, suggestUnreachable, withDomain} from '../domains.ts'
 import {type Failure, inTime, TIMEOUT_MS} from './failure.ts'
 
 const SEE_SERVERS = 'To see which are down: nats server doctor'
@@ -16,11 +24,13 @@ type Response = {cluster?: ClusterInfo; streams?: string[] | null}
 /** The result of a request: its response, its error, or `silent`. */
 type Probe = Response | Error | 'silent'
 
-function probe({connection, prefix}: JetStreamApi, subject: string, payload?: object) {
-  const api = new JetStreamApi(connection, {prefix, timeout: TIMEOUT_MS})
-  return api.request<Response>(subject, payload).catch((error: Error): Probe => {
-    return error instanceof CliError && error.exitCode === ExitCode.Timeout ? 'silent' : error
-  })
+function probe(api: JetStreamApi, subject: string, payload?: object) {
+  return api
+    .with({timeout: TIMEOUT_MS})
+    .request<Response>(subject, payload)
+    .catch((error: Error): Probe => {
+      return error instanceof CliError && error.exitCode === ExitCode.Timeout ? 'silent' : error
+    })
 }
 
 const isResponse = (result: Probe): result is Response =>
@@ -40,6 +50,12 @@ function describeState(title: string, info: Probe): string | undefined {
   const isLeaderless = isResponse(info) ? info.cluster && !info.cluster.leader : isTemporary(info)
   if (!isLeaderless) return undefined
   return `${title} has no leader: wait for the election, which needs most of its servers. ${SEE_SERVERS}`
+}
+
+function describeSilence(api: JetStreamApi): string | undefined {
+  const domain = readDomain(api.prefix)
+  if (domain) return `${suggestUnreachable(domain)}, or raise --timeout if that is slow`
+  return api.isForeign ? undefined : SILENT_META_LEADER
 }
 
 /** A server alone has no elections, and no streams on other servers. */
@@ -63,8 +79,7 @@ export async function findOutage(failure: Failure): Promise<string | undefined> 
   ])
   if (isTemporary(names)) return NO_META_LEADER
   if (!isLinkFast) return undefined
-  // The link to another domain can be slow, too.
-  if (names === 'silent') return api.isForeign ? undefined : SILENT_META_LEADER
+  if (names === 'silent') return describeSilence(api)
   if (!stream) return undefined
 
   const [streamInfo, consumerInfo] = await Promise.all([
@@ -73,14 +88,15 @@ export async function findOutage(failure: Failure): Promise<string | undefined> 
   ])
   // Without the names, nothing shows that the cluster answers.
   if (!isResponse(names) && !isOffline(streamInfo)) return undefined
+  const title = withDomain(`stream ${stream}`, api.prefix)
   if (isNotFound(streamInfo)) {
     if (action === 'create') return NOT_CREATED
-    return ['restore', 'delete'].includes(action) ? undefined : `stream ${stream} does not exist`
+    return ['restore', 'delete'].includes(action) ? undefined : `${title} does not exist`
   }
 
   return (
-    describeState(`stream ${stream}`, streamInfo) ??
-    describeState(`consumer ${stream} > ${consumer}`, consumerInfo)
+    describeState(title, streamInfo) ??
+    describeState(withDomain(`consumer ${stream} > ${consumer}`, api.prefix), consumerInfo)
   )
 }
 
@@ -104,11 +120,12 @@ export async function explainNoResponders(failure: Failure): Promise<string | un
   }
 
   const account = await probe(api, 'INFO')
+  if (api.isRefusal(account)) return suggestUnreachable(domain)
   if (isResponse(account) || account instanceof ApiError) {
     return `the servers of the domain ${domain} answer other requests: they may be too old for this one`
   }
 
-  const {domain: own} = (api.connection.info ?? {}) as {domain?: string}
+  const own = getOwnDomain(api)
   const other = own && own !== domain ? `; this server has the domain ${own}` : ''
   return `no server of the domain ${domain} is connected: check --js-domain, and its leaf node connection${other}`
 }

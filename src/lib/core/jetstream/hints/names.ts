@@ -1,6 +1,7 @@
 import {didYouMean} from '../../base/flag-words.ts'
 import type {JetStreamApi} from '../api.ts'
 import {describeOtherKind} from '../bucket/kind.ts'
+import {getOwnDomain} from '../domains.ts'
 import {type StreamInfo, streamNames, streamSubjects} from '../streams.ts'
 import {type Failure, inTime} from './failure.ts'
 import {findFlag} from './settings.ts'
@@ -10,10 +11,13 @@ export async function suggestStream({api, stream, consumer}: Failure) {
   const names = await inTime(streamNames(api))
   if (!names || names.includes(stream)) return undefined
   if (names.includes(consumer)) return `the stream comes first: ${consumer} ${stream}`
+
+  const domain = api.isForeign ? undefined : getOwnDomain(api)
+  const others = domain ? ` of the domain ${domain}; --js-domain selects another one` : ''
   return (
     describeOtherKind(stream, names) ??
     didYouMean(stream, names) ??
-    '`nats stream ls` lists the streams'
+    `\`nats stream ls\` lists the streams${others}`
   )
 }
 

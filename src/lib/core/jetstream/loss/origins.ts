@@ -1,7 +1,8 @@
 import {CliError} from '../../base/errors.ts'
 import {least} from '../../base/integers.ts'
-import {ifFound, JetStreamApi} from '../api.ts'
+import {ifFound, type JetStreamApi} from '../api.ts'
 import {sameValue} from '../config/fields.ts'
+import {formatOrigin} from '../domains.ts'
 import {isSystemStream} from '../name.ts'
 import {
   isNamed,
@@ -59,7 +60,7 @@ export async function estimateOriginLoss(
     const estimate = async (found: CopyOrigin) => {
       const sources = added.filter((other) => isSame(other, source))
       const pushedOut = target ? await estimateCopies(api, target, sources, found) : NO_LOSS
-      return addLosses([pushedOut, attribute(await estimateAdded(found), source)])
+      return addLosses([pushedOut, attribute(await estimateAdded(found, source), source)])
     }
     losses.push(await examine(api, source, estimate))
   }
@@ -67,7 +68,7 @@ export async function estimateOriginLoss(
   for (const source of distinct(removed)) {
     losses.push(
       await examine(api, source, async (found) =>
-        attribute(await estimateRemoved(found, info), source),
+        attribute(await estimateRemoved(found, source, info), source),
       ),
     )
   }
@@ -91,9 +92,7 @@ async function examine(
   estimate: (found: CopyOrigin) => Promise<Loss>,
 ): Promise<Loss> {
   const timeout = Math.min(api.timeout, MAX_WAIT_MS)
-  const originApi = external?.api
-    ? new JetStreamApi(api.connection, {prefix: external.api, timeout})
-    : api
+  const originApi = external?.api ? api.with({prefix: external.api, timeout}) : api
 
   try {
     const origin = await ifFound(streamInfo(originApi, name))
@@ -102,7 +101,10 @@ async function examine(
     if (!(error instanceof CliError)) throw error
     // Buckets always have the retention policy `limits`.
     if (isSystemStream(name)) return NO_LOSS
-    return {...NO_LOSS, unchecked: `whether stream ${name} loses messages, as a work queue would`}
+    return {
+      ...NO_LOSS,
+      unchecked: `whether stream ${formatOrigin({name, external})} loses messages, as a work queue would`,
+    }
   }
 }
 
@@ -110,30 +112,31 @@ async function examine(
  * A stream that mirrors a work queue, or has it as a source, removes the messages from the work
  * queue.
  */
-async function estimateAdded({origin, originApi}: CopyOrigin): Promise<Loss> {
-  const {name, retention} = origin.config
-  if (retention === 'workqueue') {
+async function estimateAdded({origin, originApi}: CopyOrigin, source: StreamSource): Promise<Loss> {
+  const name = formatOrigin(source)
+  if (origin.config.retention === 'workqueue') {
     return atMost(origin.state.messages, `messages from work queue ${name}`)
   }
-  return estimateDead(originApi, origin)
+  return estimateDead(originApi, origin, name)
 }
 
 /** A stream with retention `interest` deletes what it kept only for the copy. */
 async function estimateRemoved(
   {origin, originApi}: CopyOrigin,
+  source: StreamSource,
   copy: StreamInfo | undefined,
 ): Promise<Loss> {
-  const {name, retention} = origin.config
-  if (retention !== 'interest') return NO_LOSS
-  const dead = await estimateDead(originApi, origin)
+  const name = formatOrigin(source)
+  if (origin.config.retention !== 'interest') return NO_LOSS
+  const dead = await estimateDead(originApi, origin, name)
   if (dead.messages > 0) return dead
 
   const states = [copy?.mirror ?? [], copy?.sources ?? []].flat()
-  const lag = states.find((state) => state.name === name)?.lag ?? 0
+  const lag = states.find((state) => isSame(state, source))?.lag ?? 0
   return atMost(least(lag, origin.state.messages), `messages of ${name} that are not copied yet`)
 }
 
-async function estimateDead(api: JetStreamApi, origin: StreamInfo): Promise<Loss> {
+async function estimateDead(api: JetStreamApi, origin: StreamInfo, name: string): Promise<Loss> {
   const {messages} = await estimateTemporaryConsumer(api, origin)
-  return atMost(messages, `messages of ${origin.config.name} that consumers gave up on`)
+  return atMost(messages, `messages of ${name} that consumers gave up on`)
 }

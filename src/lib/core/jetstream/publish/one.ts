@@ -6,12 +6,13 @@ import {delay} from '../../base/timer.ts'
 import {isRefusal} from '../../connection/flush.ts'
 import {watchLife} from '../../connection/watch.ts'
 import {createHeaderBlock, type Outgoing} from '../../message/outgoing.ts'
-import {goDuration} from '../../output/human.ts'
 import {encodedHeaders, headerBlock} from '../../wire/internals.ts'
 import {checkLiveness} from '../../wire/liveness.ts'
 import {isWrongSequence, type JetStreamApi} from '../api.ts'
+import {resolveSubject} from '../domains.ts'
 import {
   createSilentStreamError,
+  describeTimeout,
   findStreamBySubject,
   notPermitted,
   type PubAck,
@@ -97,7 +98,7 @@ async function requestAck(
 
     checkLiveness(connection)
     throw new UnknownOutcomeError(
-      `no acknowledgement within ${goDuration(timeout)}`,
+      describeTimeout(resolveSubject(api, message.subject).api),
       ExitCode.Timeout,
       hint,
     )

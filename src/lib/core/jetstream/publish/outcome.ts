@@ -2,8 +2,10 @@ import {CliError, describeError, ExitCode} from '../../base/errors.ts'
 import {type Integer, isInteger} from '../../base/integers.ts'
 import {isObject, tryJson} from '../../base/json.ts'
 import {covers} from '../../message/subject.ts'
+import {goDuration} from '../../output/human.ts'
 import type {Frame} from '../../wire/scanner.ts'
-import {ApiError, isTemporary, type JetStreamApi, withRequest} from '../api.ts'
+import {ApiError, isTemporary, type JetStreamApi, readDomain, withRequest} from '../api.ts'
+import {getOwnDomain, resolveSubject, suggestUnreachable, withDomain} from '../domains.ts'
 import {ErrorCode} from '../error-codes.ts'
 import type {StreamConfig} from '../streams.ts'
 
@@ -74,6 +76,16 @@ export class UnknownOutcomeError extends CliError {
   }
 }
 
+/** Why the outcome of a message is unknown after the timeout. */
+export function describeTimeout(api: JetStreamApi): string {
+  const domain = readDomain(api.prefix)
+  const from =
+    domain && domain !== getOwnDomain(api)
+      ? ` from the domain ${domain}, which may be unreachable`
+      : ''
+  return `no acknowledgement within ${goDuration(api.timeout)}${from}`
+}
+
 const ID_HINT =
   'messages with their own id (-H "Nats-Msg-Id:{{ID}}") are sent again, and stored once'
 
@@ -98,11 +110,20 @@ export function notPermitted(denial: Denial): CliError {
   return new CliError(message, {hint, exitCode, cause: denial})
 }
 
-const createNoStreamError = (subject: string): CliError =>
-  new CliError(`no response from stream: no stream stores "${subject}"`, {
-    exitCode: ExitCode.NoResponders,
-    hint: 'create one with `nats stream add`, or publish without --jetstream',
-  })
+const createNoResponseError = (reason: string, hint: string): CliError =>
+  new CliError(`no response from stream: ${reason}`, {exitCode: ExitCode.NoResponders, hint})
+
+function createNoStreamError(api: JetStreamApi, subject: string): CliError {
+  const create = 'create one with `nats stream add`, or publish without --jetstream'
+  // Messages also reach the streams of other domains, but only while those are connected.
+  const own = api.isForeign ? undefined : getOwnDomain(api)
+  return createNoResponseError(
+    withDomain(`no stream stores "${subject}"`, api.prefix),
+    own
+      ? `if its stream is outside the domain ${own}, check the leaf node connection; otherwise ${create}`
+      : create,
+  )
+}
 
 /** There were no responders, although a stream may store the subject. */
 export function createSilentStreamError(api: JetStreamApi, subject: string): CliError {
@@ -110,7 +131,7 @@ export function createSilentStreamError(api: JetStreamApi, subject: string): Cli
     exitCode: ExitCode.NoResponders,
     hint: 'it may be electing a leader; raise --timeout to wait longer, and check `nats stream info`',
   })
-  return withRequest(error, {api, subject, isMessage: true})
+  return withRequest(error, {...resolveSubject(api, subject), isMessage: true})
 }
 
 /** The stream that stores a subject, with the milliseconds for which it remembers message ids. */
@@ -129,7 +150,8 @@ const MAX_WAIT_MS = 1000
  *   none
  * @returns an error if there is none; undefined if it is unknown
  */
-export async function findStreamBySubject(api: JetStreamApi, subject: string, exists: boolean) {
+export async function findStreamBySubject(own: JetStreamApi, target: string, exists: boolean) {
+  const {api, subject} = resolveSubject(own, target)
   try {
     const {streams, missing} = await api.request<StreamPage>(
       'STREAM.LIST',
@@ -141,13 +163,19 @@ export async function findStreamBySubject(api: JetStreamApi, subject: string, ex
     if (!config && missing?.length) return undefined
     return config
       ? {duplicateWindow: Number(config.duplicate_window ?? 0) / 1e6, subjects: config.subjects}
-      : createNoStreamError(subject)
+      : createNoStreamError(api, subject)
   } catch (error) {
     const {exitCode} = error as CliError
     // A server that has just restarted may not reach the others yet.
-    if (exitCode === ExitCode.NoResponders) return exists ? undefined : (error as CliError)
-    if (exitCode === ExitCode.Auth && !exists) return createNoStreamError(subject)
-    return undefined
+    if (exists || (exitCode !== ExitCode.NoResponders && exitCode !== ExitCode.Auth)) {
+      return undefined
+    }
+
+    const domain = subject === target ? undefined : readDomain(api.prefix)
+    if (domain) {
+      return createNoResponseError(`nothing answers on "${target}"`, suggestUnreachable(domain))
+    }
+    return exitCode === ExitCode.Auth ? createNoStreamError(api, subject) : (error as CliError)
   }
 }
 

@@ -13,6 +13,7 @@ import {InFlight, type PendingMessage, PublishCondition} from './in-flight.ts'
 import {
   createSilentStreamError,
   type Denial,
+  describeTimeout,
   notPermitted,
   type PubAck,
   readOutcome,
@@ -302,10 +303,7 @@ export class StreamPublisher<T extends Outgoing = Outgoing> {
     }
 
     for (const message of inFlight.late(timeout)) {
-      const unknown = new UnknownOutcomeError(
-        `no acknowledgement within ${goDuration(timeout)}`,
-        ExitCode.Timeout,
-      )
+      const unknown = new UnknownOutcomeError(describeTimeout(this.api), ExitCode.Timeout)
       inFlight.hold(message, {unknown})
     }
 

@@ -1,6 +1,6 @@
 import {allInOrder} from '../../../core/base/concurrent.ts'
-import {isDenied} from '../../../core/base/errors.ts'
 import {Flags, readPattern, textFlag, withFallbacks} from '../../../core/flags/flags.ts'
+import type {JetStreamApi} from '../../../core/jetstream/api.ts'
 import {withErrorPrefix} from '../../../core/jetstream/api.ts'
 import {Bucket, readOperation} from '../../../core/jetstream/bucket/keys.ts'
 import {bucketInfo, checkBucket, KV} from '../../../core/jetstream/bucket/kind.ts'
@@ -151,7 +151,7 @@ export const message = defineCheck({
     return ready('Stream Message', async (target) => {
       const api = await target.jetstream()
       const [now, stored] = await allInOrder([
-        readServerClock(() => streamInfo(api, stream)),
+        readServerClock(api, stream),
         getMessage(api, stream, {last_by_subj: subject}),
       ])
       if (!stored) {
@@ -194,13 +194,9 @@ export const message = defineCheck({
 })
 
 /** Reads the clock of the server, or our own clock if that is not permitted. */
-async function readServerClock(info: () => Promise<{ts?: string}>): Promise<number> {
-  try {
-    return serverClock(await info())
-  } catch (error) {
-    if (!isDenied(error)) throw error
-    return Date.now()
-  }
+async function readServerClock(api: JetStreamApi, stream: string): Promise<number> {
+  const info = await api.optional((api) => streamInfo(api, stream))
+  return info ? serverClock(info) : Date.now()
 }
 
 function timeIn(body: string): number | undefined {

@@ -2,7 +2,7 @@ import {CliError} from '../../../core/base/errors.ts'
 import {maskUrls} from '../../../core/base/secrets.ts'
 import {shownLocation} from '../../../core/connection/location.ts'
 import {getServerInfo} from '../../../core/connection/servers.ts'
-import {ApiError, ifPermitted, type JetStreamApi} from '../../../core/jetstream/api.ts'
+import {ApiError, type JetStreamApi} from '../../../core/jetstream/api.ts'
 import {listDeadLetterStreams} from '../../../core/jetstream/dead-letter-streams.ts'
 import {limitReports, unrecorded} from '../../../core/jetstream/dead-letters.ts'
 import {ErrorCode} from '../../../core/jetstream/error-codes.ts'
@@ -125,7 +125,9 @@ async function lintStreams(
   }
 
   if (checks.includes('account')) {
-    for (const evidence of accountWarnings((await ifPermitted(accountInfo(api))) ?? {})) {
+    const account = await api.optional(accountInfo)
+    if (!account) unchecked.push('cannot check the limits of the account without its information')
+    for (const evidence of accountWarnings(account ?? {})) {
       const problem = {object: 'the account', evidence, fix: [['account', 'info']]}
       findings.push({...toFinding('account', problem, options), ways: [{text: FREE_ACCOUNT}]})
     }

@@ -2,6 +2,7 @@ import {toJson} from '../../../core/base/json.ts'
 import {formatNanoseconds} from '../../../core/base/units.ts'
 import {OBJECT, toBucketName} from '../../../core/jetstream/bucket/kind.ts'
 import {DUPLICATE_WINDOW} from '../../../core/jetstream/config/stream-fields.ts'
+import {formatOrigin} from '../../../core/jetstream/domains.ts'
 import {isNearLimit} from '../../../core/jetstream/stream-health.ts'
 import {covers, overlap} from '../../../core/message/subject.ts'
 import {bytes, counted, isTime, number, serverClock, span} from '../../../core/output/human.ts'
@@ -84,7 +85,12 @@ function doubled({config: {name, sources}}: LintedStream): LintViolation[] {
           ...left.flatMap((source) => ['--source', formatSource(source)]),
         ),
       ]
-      return [{evidence: `has two sources that copy ${covers(a, b) ? b : a} from ${one.name}`, fix}]
+      return [
+        {
+          evidence: `has two sources that copy ${covers(a, b) ? b : a} from ${formatOrigin(one)}`,
+          fix,
+        },
+      ]
     }
   }
   return []

@@ -1,7 +1,7 @@
 import {createLimiter, forEachConcurrently} from '../../../core/base/concurrent.ts'
 import {CliError} from '../../../core/base/errors.ts'
 import {CONCURRENCY} from '../../../core/base/limits.ts'
-import {JetStreamApi, readDomain} from '../../../core/jetstream/api.ts'
+import {type JetStreamApi, readDomain} from '../../../core/jetstream/api.ts'
 import {OBJECT, toBucketName} from '../../../core/jetstream/bucket/kind.ts'
 import {
   type ClusterInfo,
@@ -13,6 +13,7 @@ import {
   createListingLimiter,
   listReachableConsumers,
 } from '../../../core/jetstream/consumers.ts'
+import {formatOrigin, getOwnDomain} from '../../../core/jetstream/domains.ts'
 import {findOrigin} from '../../../core/jetstream/mirror-health.ts'
 import {type Listing, unreachable} from '../../../core/jetstream/pages.ts'
 import {observeStreams} from '../../../core/jetstream/progress/observe.ts'
@@ -89,7 +90,7 @@ export async function inspectStreams(
     unchecked: [],
   }
 
-  const domain = getDomain(api)
+  const domain = readDomain(api.prefix) ?? getOwnDomain(api) ?? ''
   const found: {sample: Sample; twins: Twin[]; orphans: Orphan[]; origin?: StreamInfo}[] = []
   const limitListing = createListingLimiter()
   const limitTask = createLimiter(CONCURRENCY.tasks)
@@ -100,7 +101,7 @@ export async function inspectStreams(
       count > 0 ? await limitListing(() => fetchConsumers(api, stream, seen), count) : []
     const sample = createSample(info, consumers)
     seen.consumers += consumers.filter(({config}) => !config.sourcing).length
-    const twins = await limitTask(() => findTwins(api, info, domain))
+    const twins = await limitTask(() => findTwins(api.with({need: 'ifPermitted'}), info, domain))
     const orphans = checks.includes('orphans')
       ? await limitTask(() => abandonedChunks(api, info, seen.unchecked))
       : []
@@ -110,7 +111,10 @@ export async function inspectStreams(
       ? (findOrigin(info, items) ?? (await readOrigin(api, info)))
       : undefined
     if (needsOrigin && !origin) {
-      seen.unchecked.push(`cannot compare mirror ${stream} with its origin ${mirror.name}`)
+      const reason = mirror.external?.api ? ', which may be unreachable' : ''
+      seen.unchecked.push(
+        `cannot compare mirror ${stream} with its origin ${formatOrigin(mirror)}${reason}`,
+      )
     }
     found.push({sample, twins, orphans, origin})
   })
@@ -146,12 +150,6 @@ async function fetchConsumers(
 /** The maximum time for an answer of another domain, in milliseconds. */
 const DOMAIN_TIMEOUT = 2000
 
-/** The domain of an API; '' without one. */
-function getDomain({prefix, connection}: JetStreamApi): string {
-  const {domain} = conform(connection.info as unknown, {domain: ''})
-  return readDomain(prefix) ?? domain
-}
-
 /** Finds streams of our domain with subjects that this stream copies from other domains. */
 async function findTwins(api: JetStreamApi, {config}: StreamInfo, ours: string): Promise<Twin[]> {
   const origins = [config.mirror, ...(config.sources ?? [])].map((origin) =>
@@ -163,7 +161,7 @@ async function findTwins(api: JetStreamApi, {config}: StreamInfo, ours: string):
       if (!domain || domain === ours || subject_transforms.length > 0) return []
 
       const timeout = Math.min(DOMAIN_TIMEOUT, api.timeout)
-      const other = new JetStreamApi(api.connection, {prefix: external.api, timeout})
+      const other = api.with({prefix: external.api, timeout})
       const subjects = filter_subject
         ? [filter_subject]
         : ((await streamInfo(other, origin)).config.subjects ?? [])
