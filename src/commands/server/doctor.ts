@@ -27,6 +27,7 @@ import {
   readWholeSystem,
   renderDiagnosis,
 } from '../../lib/topics/diagnosis/doctor.ts'
+import {addLeafConnections} from '../../lib/topics/diagnosis/leaf-nodes.ts'
 import {readOwnAccount} from '../../lib/topics/diagnosis/offline.ts'
 import {addSecondSample} from '../../lib/topics/diagnosis/progress.ts'
 import type {System} from '../../lib/topics/diagnosis/system.ts'
@@ -111,6 +112,7 @@ export default class ServerDoctor extends NatsCommand {
 
     const read = async (asked: Servers) => {
       const system = await readWholeSystem(asked)
+      if (checks.includes('leafnodes')) await addLeafConnections(system, servers)
       if (!flags.archive) await addSecondSample(system, servers, checks)
       return system
     }

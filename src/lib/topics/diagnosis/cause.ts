@@ -1,6 +1,9 @@
-import {joinWithAnd} from '../../core/base/text.ts'
 import type {Cause, Finding} from '../../core/output/findings.ts'
-import {number} from '../../core/output/human.ts'
+import {counted, number} from '../../core/output/human.ts'
+import {NO_ANSWER} from '../../core/system-api/answer.ts'
+import {CHECK_REMOTES} from './leaf-nodes.ts'
+import {describeSilent, UNKNOWN_SERVER} from './rules.ts'
+import {formatNames} from './status.ts'
 import {consumerTitle, formatMetaTitle, formatStreamTitle, type System} from './system.ts'
 
 /** With two lines for each, the block fits a screen of 24 lines. */
@@ -21,6 +24,11 @@ export function findCause(findings: Finding[], system: System): Cause | undefine
   if (down.length === 0) return undefined
 
   const names = down.map(({object}) => object)
+  const cutOff = findings.filter(({check}) => check === 'leafnodes')
+  if (cutOff.length > 0 && names.every((name) => name === UNKNOWN_SERVER)) {
+    return describeCutOff(cutOff, down)
+  }
+
   const incomplete = listIncompleteGroups(system)
   const effects = findings.filter((finding) => isEffect(finding, names, incomplete))
 
@@ -34,18 +42,43 @@ export function findCause(findings: Finding[], system: System): Cause | undefine
     ({check, object}) => check === 'health' && hasOutage && isRepeating(object),
   )
   const listed = effects.filter(({check}) => check !== 'members')
-  const lines = [...down, ...listed.slice(0, MAX_EFFECTS)].map(
-    ({check, object, evidence}) => `${object}: ${evidence}${CONSEQUENCES[check] ?? ''}`,
-  )
+  const lines = [...listSilent(down), ...listed.slice(0, MAX_EFFECTS).map(formatLine)]
   const more = Math.max(0, listed.length - MAX_EFFECTS) + repeated.length
   if (more > 0) lines.push(`and ${number(more)} more; --json lists all`)
 
   const isOne = names.length === 1
   return {
-    title: `${joinWithAnd(names)} ${isOne ? 'is' : 'are'} down`,
+    title: describeSilent(names),
     action: `start ${isOne ? 'it, or check its log' : 'them, or check their logs'} and network; restart no other server meanwhile`,
     findings: [...down, ...effects, ...repeated],
     lines,
+  }
+}
+
+const formatLine = ({check, object, evidence}: Finding): string =>
+  `${object}: ${evidence}${CONSEQUENCES[check] ?? ''}`
+
+/** A line for each server, and one for all whose names are unknown. */
+function listSilent(down: Finding[]): string[] {
+  const unknown = down.filter(
+    ({object, evidence}) => object === UNKNOWN_SERVER && evidence === NO_ANSWER,
+  )
+  if (unknown.length < 2) return down.map(formatLine)
+
+  const others = down.filter((finding) => !unknown.includes(finding))
+  return [...others.map(formatLine), `${counted(unknown.length, 'unknown server')} did not answer`]
+}
+
+/** A leaf node counts the servers of its hub for some minutes after it has lost the connection. */
+function describeCutOff(cutOff: Finding[], down: Finding[]): Cause {
+  const names = [...new Set(cutOff.map(({object}) => object))]
+  const subject =
+    names.length > 1 ? `leaf nodes ${formatNames(names)} are` : `leaf node ${names[0]} is`
+  return {
+    title: `${subject} not connected to the hub`,
+    action: CHECK_REMOTES,
+    findings: [...cutOff, ...down],
+    lines: [...cutOff.map(formatLine), ...listSilent(down)],
   }
 }
 

@@ -12,6 +12,7 @@ import {counted, number} from '../../core/output/human.ts'
 import type {Text} from '../../core/output/sanitize.ts'
 import type {Servers} from '../../core/system-api/servers.ts'
 import {findCause} from './cause.ts'
+import {CHECK_REMOTES, listUncheckedRemotes, missingRemotes} from './leaf-nodes.ts'
 import {ACCOUNT_RULES, RULES, type StreamRule} from './lint/rules.ts'
 import {offlineStreams} from './offline.ts'
 import {listUndecided} from './progress.ts'
@@ -68,6 +69,15 @@ export const CHECKS = {
     rules.missingRoutes,
   ),
   gateways: critical('Missing gateway connections', 'report gateways', rules.missingGateways),
+  leafnodes: {
+    ...critical(
+      'Leaf nodes that are not connected to their hub',
+      'report leafnodes',
+      missingRemotes,
+    ),
+    why: 'No messages pass between them. A remote that is disabled on purpose looks the same.',
+    action: CHECK_REMOTES,
+  },
   meta: critical(
     'JetStream without a leader: streams and consumers cannot be created or changed',
     'report jetstream',
@@ -269,7 +279,11 @@ export function diagnose(
   return {
     status: sorted[0]?.severity ?? 'ok',
     findings: sorted,
-    notes: [...notes, ...listUndecided(system, checks)],
+    notes: [
+      ...notes,
+      ...listUndecided(system, checks),
+      ...(checks.includes('leafnodes') ? listUncheckedRemotes(system) : []),
+    ],
     checks,
     servers,
     streams,

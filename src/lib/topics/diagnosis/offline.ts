@@ -2,12 +2,12 @@ import {forEachConcurrently} from '../../core/base/concurrent.ts'
 import {CliError} from '../../core/base/errors.ts'
 import {CONCURRENCY} from '../../core/base/limits.ts'
 import {ifFound, type JetStreamApi} from '../../core/jetstream/api.ts'
-import {type ClusterInfo, describeDown} from '../../core/jetstream/cluster-info.ts'
+import type {ClusterInfo} from '../../core/jetstream/cluster-info.ts'
 import {isUnreachable} from '../../core/jetstream/explain.ts'
 import {streamNames} from '../../core/jetstream/streams.ts'
 import type {Violation} from '../../core/output/findings.ts'
 import {userInfo} from '../../core/system-api/requests.ts'
-import {silentServers} from './rules.ts'
+import {describeSilent, mergeUnknown, silentServers} from './rules.ts'
 import {formatNames} from './status.ts'
 import type {OwnAccount, System} from './system.ts'
 
@@ -94,9 +94,9 @@ export function offlineStreams(system: System): Violation[] {
   if (down.length === 0) return []
 
   const {own} = system
-  const servers = formatNames(down)
+  const servers = formatNames(mergeUnknown(down))
   const account = own?.name ? `account ${own.name}` : 'your account'
-  const cause = `is offline while ${describeDown(down)}`
+  const cause = `is offline while ${describeSilent(down)}`
   const found = (own?.offline ?? []).map(({stream, consumer, consumers}) => ({
     object: `${consumer ? `${consumer} of ` : ''}${stream} in ${account}`,
     evidence:

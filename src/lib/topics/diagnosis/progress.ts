@@ -13,6 +13,7 @@ import {command, createLintSetup, formatFix} from './lint/setup.ts'
 import {
   consumerTitle,
   formatStreamTitle,
+  listDomainFlags,
   readSystem,
   type System,
   type SystemStream,
@@ -82,7 +83,10 @@ function listPossibleLosses(stream: SystemStream) {
     check: 'skipped' as const,
     object: consumerTitle(stream, consumer),
     evidence,
-    command: formatFix([command('consumer', 'info', [stream.name, consumer])]),
+    command: formatFix(
+      [command('consumer', 'info', [stream.name, consumer])],
+      listDomainFlags(stream),
+    ),
   }))
 }
 

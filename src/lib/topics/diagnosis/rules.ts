@@ -1,3 +1,4 @@
+import {joinWithAnd} from '../../core/base/text.ts'
 import {compareVersions} from '../../core/base/versions.ts'
 import {
   describeMove,
@@ -22,6 +23,7 @@ import {formatNames} from './status.ts'
 import {
   consumerTitle,
   formatStreamTitle,
+  listDomainFlags,
   type Peer,
   type RaftGroup,
   type System,
@@ -114,6 +116,21 @@ export const slowConsumers = (system: Servers): Violation[] =>
 export const openMonitoring = (system: Servers): Violation[] =>
   checkEachServer(system, ({openMonitoring: address}) => address && `serves them on ${address}`)
 
+export const UNKNOWN_SERVER = 'an unknown server'
+
+/** Counts the servers without a name: `N1`, `2 unknown servers`. */
+export function mergeUnknown(servers: string[]): string[] {
+  const named = servers.filter((name) => name !== UNKNOWN_SERVER)
+  const unknown = servers.length - named.length
+  return unknown > 1 ? [...named, counted(unknown, 'unknown server')] : servers
+}
+
+/** `N1 and 2 unknown servers are down or unreachable`: those may be behind a leaf node connection. */
+export function describeSilent(servers: string[]): string {
+  const state = servers.includes(UNKNOWN_SERVER) ? 'down or unreachable' : 'down'
+  return `${joinWithAnd(mergeUnknown(servers))} ${servers.length > 1 ? 'are' : 'is'} ${state}`
+}
+
 /**
  * Reports servers that did not answer. If a fault has no server name, it gets the name of a server
  * that is known to other servers and did not answer. Members of JetStream are reported for as long
@@ -143,16 +160,14 @@ export function silentServers({servers, faults, routes, gateways, meta}: System)
   const distinct = faults.filter(
     ({server}, i) => !server || faults.findIndex((other) => other.server === server) === i,
   )
-  const silent = distinct.map(
-    ({server: object = names.shift() ?? 'an unknown server', problem}) => {
-      const links = connected.filter((name) => name === object).length
-      return {
-        object,
-        evidence:
-          links > 0 ? `${problem}, though it is connected to ${counted(links, 'server')}` : problem,
-      }
-    },
-  )
+  const silent = distinct.map(({server: object = names.shift() ?? UNKNOWN_SERVER, problem}) => {
+    const links = connected.filter((name) => name === object).length
+    return {
+      object,
+      evidence:
+        links > 0 ? `${problem}, though it is connected to ${counted(links, 'server')}` : problem,
+    }
+  })
 
   const stopped = members
     .filter(({isOnline, isStopped}) => isStopped || !isOnline)
@@ -359,7 +374,7 @@ function problemsOfStream(
   const version = findVersion(system, stream)
   return problems.map((problem) => {
     const {consumer, evidence, severity, fix} = problem
-    const {command, ...ways} = advise(problem, setup, version)
+    const {command, ...ways} = advise(problem, setup, version, listDomainFlags(stream))
     const hasCommand = fix !== undefined || hasAdviser(check)
     return {
       command: hasCommand ? `${command} # as a user of account ${stream.account}` : undefined,

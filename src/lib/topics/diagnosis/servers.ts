@@ -81,6 +81,8 @@ const VARIABLES = {
   http_port: 0,
   https_port: 0,
   gateway: {gateways: [{name: ''}]},
+  leafnodes: 0,
+  leaf: {port: 0, remotes: [{local_account: '', urls: ['']}]},
   jetstream: {
     config: {store_dir: '', max_storage: 0, max_memory: 0},
     stats: {storage: 0, memory: 0, ha_assets: 0},
@@ -118,8 +120,20 @@ export type ServerFacts = {
   certificates: Certificate[]
   /** Other clusters that it should have a gateway connection to. */
   gateways: string[]
+  leaf: LeafFacts
   /** Absent without JetStream. */
   jetstream?: JetStreamFacts
+}
+
+export type LeafFacts = {
+  /** The hubs that it should connect to. Servers report the URLs as `host:port`, without logins. */
+  remotes: {account: string; urls: string[]}[]
+  /** Whether other leaf nodes can connect to it. */
+  isListening: boolean
+  /** The number of its leaf node connections, in both directions. */
+  count: number
+  /** Undefined if they were not listed. */
+  connections?: {account: string; port: number; is_spoke: boolean}[]
 }
 
 type JetStreamFacts = {
@@ -138,7 +152,7 @@ type JetStreamFacts = {
 /** @param answer must have just arrived, because its time is compared with our clock */
 export function readVariables({server, data, rtt}: Answer): ServerFacts {
   const variables = conform(data, VARIABLES)
-  const {cpu, http_host: host, jetstream} = variables
+  const {cpu, http_host: host, jetstream, leaf} = variables
   const {config, stats, meta} = jetstream
   const cores = variables.gomaxprocs || variables.cores || 1
   const port = variables.http_port || variables.https_port
@@ -169,6 +183,11 @@ export function readVariables({server, data, rtt}: Answer): ServerFacts {
     gateways: variables.gateway.gateways
       .map(({name}) => name)
       .filter((name) => name !== server.cluster),
+    leaf: {
+      remotes: leaf.remotes.map(({local_account: account, urls}) => ({account, urls})),
+      isListening: leaf.port !== 0,
+      count: variables.leafnodes,
+    },
     jetstream: server.jetstream
       ? {
           domain: server.domain,

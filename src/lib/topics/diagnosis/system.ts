@@ -42,6 +42,7 @@ export type RaftGroup = {
 export type SystemStream = RaftGroup & {
   name: string
   account: string
+  /** Only if the system has several domains, whose streams can have the same names. */
   domain?: string
   /**
    * The last sequence of each replica, and the time of that report, in milliseconds since the
@@ -188,7 +189,10 @@ export async function readSystem(ask: AskServers): Promise<System> {
   }
 
   const origins = findOrigins([...streams.values()])
+  const domains = new Set(servers.flatMap(({jetstream}) => jetstream?.domain ?? []))
   for (const stream of streams.values()) {
+    if (domains.size < 2) stream.domain = undefined
+    addAlerts(stream)
     stream.problems = findUrgentProblems(stream, origins.get(stream))
   }
   const faults = [missing, ...others].flat()
@@ -293,7 +297,6 @@ function addReplica(stream: SystemStream, server: ServerInfo, detail: typeof STR
       consumers: space(state.consumer_count, readInteger(config.max_consumers)),
       effect: effectOfLimits(config),
     }
-    stream.alerts = alertsIn(formatStreamTitle(stream), monitorStream(info).statuses)
   }
 
   for (const consumer of consumers) {
@@ -301,9 +304,6 @@ function addReplica(stream: SystemStream, server: ServerInfo, detail: typeof STR
     const info = readConsumer({ts: server.time, ...consumer})
     if (leads(server, cluster)) {
       stream.consumers.set(name, info)
-      stream.consumerAlerts.push(
-        ...alertsIn(consumerTitle(stream, name), monitorConsumer(info).statuses),
-      )
     } else if (!cluster.leader && !stream.consumers.has(name)) {
       // Of a consumer without a leader, only the name and the cluster are certain.
       stream.consumers.set(name, readConsumer({stream_name: stream.name, name, cluster}))
@@ -311,11 +311,25 @@ function addReplica(stream: SystemStream, server: ServerInfo, detail: typeof STR
   }
 }
 
+function addAlerts(stream: SystemStream): void {
+  const {info, consumers} = stream
+  if (info) stream.alerts = alertsIn(formatStreamTitle(stream), monitorStream(info).statuses)
+  stream.consumerAlerts = [...consumers]
+    .filter(([, {cluster}]) => !cluster?.name || cluster.leader)
+    .flatMap(([name, consumer]) =>
+      alertsIn(consumerTitle(stream, name), monitorConsumer(consumer).statuses),
+    )
+}
+
 export const formatMetaTitle = (domain: string): string =>
   domain ? `domain ${domain}` : 'JetStream'
 
-export const formatStreamTitle = ({name, account}: SystemStream): string =>
-  `${name} in account ${account}`
+export const formatStreamTitle = ({name, account, domain}: SystemStream): string =>
+  `${name} in account ${account}${domain ? ` of domain ${domain}` : ''}`
+
+/** The flags with which a suggested command reaches the stream. */
+export const listDomainFlags = ({domain}: SystemStream): string[] =>
+  domain ? ['--js-domain', domain] : []
 
 export const consumerTitle = (stream: SystemStream, consumer: string): string =>
   `${consumer} of ${formatStreamTitle(stream)}`
