@@ -65,6 +65,8 @@ export class Connections {
   target?: string
   /** The context that has the system account, if the command needs that and did not use it. */
   unusedSystemContext?: string
+  /** Whether one of the connections has the setting --minimal-requests. */
+  isMinimal = false
 
   constructor(flags: ConnectionFlags, options: Options) {
     this.flags = flags
@@ -105,14 +107,18 @@ export class Connections {
 
   /**
    * The settings of another context. The flags and variables of the command do not apply to it,
-   * except for the timeout, --trace and read-only mode.
+   * except for the timeout, --trace, --minimal-requests and read-only mode.
    *
    * @throws NotFoundError (3) if the context does not exist
    */
   loadSettings(name: string): Promise<Settings> {
-    const {timeout, trace} = this.flags
-    const {NATS_TIMEOUT, NATS_READ_ONLY} = process.env
-    return this.resolve({timeout, trace}, {NATS_TIMEOUT, NATS_READ_ONLY}, () => findContext(name))
+    const {timeout, trace, 'minimal-requests': minimal} = this.flags
+    const {NATS_TIMEOUT, NATS_READ_ONLY, NATS_MINIMAL_REQUESTS} = process.env
+    return this.resolve(
+      {timeout, trace, 'minimal-requests': minimal},
+      {NATS_TIMEOUT, NATS_READ_ONLY, NATS_MINIMAL_REQUESTS},
+      () => findContext(name),
+    )
   }
 
   private async resolve(
@@ -218,6 +224,7 @@ export class Connections {
   private async dial(settings: Settings | Promise<Settings>): Promise<NatsConnection> {
     const {events, pool, change} = this.options
     const resolved = await settings
+    if (resolved['minimal-requests']?.value) this.isMinimal = true
     const {describeTarget, refuseIfReadOnly} = await import('./target.ts')
     if (change) refuseIfReadOnly(resolved, change)
     if (this.resolved) this.target ??= describeTarget(await this.resolved)

@@ -119,6 +119,8 @@ async function describeUser(
   server: Server,
 ) {
   const sent = logins.get(server)?.sent.join(' and ') || 'nothing'
+  if (settings['minimal-requests']?.value) return {sent}
+
   try {
     const answer = await connection.request('$SYS.REQ.USER.INFO', '', {
       timeout: Math.min(settings.timeout.value, 1000),

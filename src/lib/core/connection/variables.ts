@@ -59,6 +59,7 @@ export function connectionVariables(settings: Settings): Variables {
     .map((server) => urlWithLogin(settings, server))
     .join(',')
   variables.NATS_TIMEOUT = goDuration(settings.timeout.value)
+  variables.NATS_MINIMAL_REQUESTS = settings['minimal-requests']?.value.toString()
   return variables
 }
 

@@ -20,7 +20,7 @@ export async function editContext(name: string, warn: (text: string) => void) {
   const shown = readContext(name)
   const edited = {file: `${name}.yaml`, text: contextToYaml(name, shown), what: `context "${name}"`}
   const read = (text: string) => {
-    const {context, leftOut} = contextFromYaml(text)
+    const {context, leftOut} = contextFromYaml(text, shown)
     const changed = contextKeys.filter(
       (key) => JSON.stringify(shown[key]) !== JSON.stringify(context[key]),
     )
@@ -87,8 +87,13 @@ export function contextToYaml(name: string, context: Context): string {
 /**
  * Parses an edited context. Errors never quote values. `leftOut` describes unknown keys without a
  * value.
+ *
+ * @param saved has the settings that the editor does not show
  */
-export function contextFromYaml(text: string): {context: Context; leftOut: string[]} {
+export function contextFromYaml(
+  text: string,
+  saved = emptyContext,
+): {context: Context; leftOut: string[]} {
   const lines = new LineCounter()
   const place = (offset: number, what: string) => `line ${lines.linePos(offset).line}: ${what}`
   const fault = (offset: number, what: string) => new CliError(place(offset, what))
@@ -106,7 +111,8 @@ export function contextFromYaml(text: string): {context: Context; leftOut: strin
   // After a colon, the message quotes the text, which may be a secret.
   if (error) throw fault(error.pos[0], `not YAML: ${error.message.split(': ', 1)[0]}`)
 
-  const context = {...emptyContext}
+  const {schema, import_path, read_only, minimal_requests} = saved
+  const context = {...emptyContext, schema, import_path, read_only, minimal_requests}
   const leftOut: string[] = []
   if (document.contents === null) return {context, leftOut}
   if (!isMap<Scalar, unknown>(document.contents)) {
@@ -150,7 +156,7 @@ function settingFrom(
 
   if (!isScalar(node) && !isNull) throw fault('must be one text')
   const value = isNull ? '' : String((node as {value: unknown}).value)
-  if (key !== 'tls_first') return value
+  if (typeof emptyContext[key] !== 'boolean') return value
   if (!/^(true|false|)$/.test(value)) throw fault('must be true or false')
   return value === 'true'
 }

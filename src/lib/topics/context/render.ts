@@ -31,6 +31,7 @@ export function renderContext(
 
   const lines: Array<[label: string, value: string]> = [
     ['Description', context.description],
+    ['Minimal Requests', context.minimal_requests ? 'true' : ''],
     ['Read-only', context.read_only ? 'true' : ''],
     ['Server URLs', maskUrls(context.url) || `${DEFAULT_SERVER} (default)`],
     ['SOCKS5 Proxy', maskUrls(context.socks_proxy)],

@@ -191,6 +191,9 @@ export class ShellSettings {
    */
   forPrograms(): {words: string[]; env: Variables} {
     const {words, env} = withoutSecrets(this.words, () => true)
+    const [minimal] = this.flags.get('minimal-requests') ?? []
+    if (minimal) env.NATS_MINIMAL_REQUESTS = String(!minimal.startsWith('--no-'))
+
     const {context} = this
     const added = [...this.flags].flatMap(([name, [written, value]]): [string, unknown][] => {
       const {env: variable, key} = findSettingNames(name)
