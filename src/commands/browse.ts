@@ -121,7 +121,8 @@ export default class Browse extends NatsCommand {
 
     this.shown.push(nc)
 
-    const api = createApi(nc, settings)
+    // Each refresh would repeat a refused request.
+    const api = createApi(nc, settings).with({need: 'ifPermitted'})
     const servers = this.serversOf(settings, new LiveServers(nc, api.timeout))
     const hasSystemLogin = Boolean(findSystemContext(settings) ?? withSystemLogin(settings))
     const outage = new OutageSummary(hasSystemLogin ? servers : undefined)
@@ -151,8 +152,9 @@ export default class Browse extends NatsCommand {
 
   /** @param context its name, unless it is the one in use */
   private shellFor(settings: Settings, context?: string): Shell {
-    const {timeout, colors} = this.globals
-    const given = context === undefined ? this.globals : {timeout, colors, context}
+    const {timeout, colors, 'minimal-requests': minimal} = this.globals
+    const given =
+      context === undefined ? this.globals : {timeout, colors, context, 'minimal-requests': minimal}
     const isNamed = given.context !== undefined || process.env.NATS_CONTEXT
     const selected = settings.context ? ['--context', settings.context] : ['--no-context']
     const flags = [...globalWords(given), ...(isNamed ? [] : selected)]

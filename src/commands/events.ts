@@ -121,7 +121,10 @@ export default class Events extends NatsCommand<Json> {
     const writer = await eventWriter(output, view)
     const work =
       stream === undefined
-        ? listen(await this.connect(), sources, writer, interrupt, log)
+        ? listen(await this.connect(), sources, writer, interrupt, {
+            ...log,
+            isMinimal: this.connections.isMinimal,
+          })
         : readStoredEvents(await this.jetstream(), {stream, since, ends}, writer, interrupt, log)
     await Promise.race([work, output.failed])
   }

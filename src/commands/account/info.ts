@@ -29,7 +29,10 @@ export default class AccountInfo extends NatsCommand {
       error: error.message,
     }))
 
-    const [identity, jetstream] = await Promise.all([identify(nc), asked])
+    const [identity, jetstream] = await Promise.all([
+      identify(nc, this.connections.isMinimal),
+      asked,
+    ])
 
     const head = identitySections(identity)
     if ('error' in jetstream) {

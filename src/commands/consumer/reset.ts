@@ -1,7 +1,7 @@
 import {type Integer, minus} from '../../lib/core/base/integers.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
 import {confirmation, examples, sequence} from '../../lib/core/flags/flags.ts'
-import {ifPermitted, type JetStreamApi} from '../../lib/core/jetstream/api.ts'
+import type {JetStreamApi} from '../../lib/core/jetstream/api.ts'
 import {pickBoth} from '../../lib/core/jetstream/consumers.ts'
 import {forecastLoss} from '../../lib/core/jetstream/loss/forecast.ts'
 import {resetConsumer} from '../../lib/core/jetstream/loss/requests.ts'
@@ -71,7 +71,7 @@ export default class ConsumerReset extends NatsCommand {
   }
 
   private async warnOfSkipped(api: JetStreamApi, title: string, stream: string, next: Integer) {
-    const last = (await ifPermitted(streamInfo(api, stream)))?.state.last_seq
+    const last = (await api.optional((api) => streamInfo(api, stream)))?.state.last_seq
     if (last === undefined || minus(next, last) <= 1) return
 
     const skipped = counted(minus(minus(next, last), 1), 'new message')

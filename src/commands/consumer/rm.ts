@@ -1,6 +1,6 @@
 import {UsageError} from '../../lib/core/base/errors.ts'
 import {confirmation, examples} from '../../lib/core/flags/flags.ts'
-import {ifAvailable, type JetStreamApi} from '../../lib/core/jetstream/api.ts'
+import {ifOnline, type JetStreamApi} from '../../lib/core/jetstream/api.ts'
 import {type ConsumerInfo, consumerInfo, pickBoth} from '../../lib/core/jetstream/consumers.ts'
 import {forecastDeletedConsumers} from '../../lib/core/jetstream/loss/forecast.ts'
 import {deleteConsumer} from '../../lib/core/jetstream/loss/requests.ts'
@@ -65,7 +65,9 @@ export default class ConsumerRm extends BulkCommand {
       pickOptions(flags),
     )
 
-    const shown = flags.force ? undefined : await ifAvailable(consumerInfo(api, stream, consumer))
+    const shown = flags.force
+      ? undefined
+      : await api.ifPermitted((api) => ifOnline(consumerInfo(api, stream, consumer)))
     const forecasts = [forecastDeletedConsumers(stream, await infoForRemoval(api, stream), 1)]
     const effect = `delete Consumer ${stream} > ${consumer}`
     return this.changeOne({effect, forecasts}, this.removal(api, stream, consumer, shown), flags)

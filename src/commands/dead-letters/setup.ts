@@ -9,7 +9,7 @@ import {
   withFallbacks,
 } from '../../lib/core/flags/flags.ts'
 import {describeReservation, fitMaxBytes} from '../../lib/core/jetstream/account-limits.ts'
-import {ApiError, ifPermitted} from '../../lib/core/jetstream/api.ts'
+import {ApiError} from '../../lib/core/jetstream/api.ts'
 import {newStream} from '../../lib/core/jetstream/config/stream-fields.ts'
 import {deadLetterStreams} from '../../lib/core/jetstream/dead-letter-streams.ts'
 import {
@@ -77,7 +77,7 @@ Any other stream with the same subjects works as well, for example one in a file
       {},
     )
 
-    const account = (await ifPermitted(accountInfo(api))) ?? {}
+    const account = (await api.ifPermitted(accountInfo)) ?? {}
     const create = async (replicas: number) => {
       const placed = {name: DEFAULT_STORE, num_replicas: replicas}
       const size = flags['max-bytes'] ?? fitMaxBytes(account, placed, SIZE)

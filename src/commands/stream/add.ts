@@ -10,7 +10,7 @@ import {
   textFlag,
   withGroups,
 } from '../../lib/core/flags/flags.ts'
-import {ifFound, ifPermitted} from '../../lib/core/jetstream/api.ts'
+import {ifFound} from '../../lib/core/jetstream/api.ts'
 import {
   type ConfigFile,
   checkKnownFields,
@@ -172,7 +172,8 @@ export default class StreamAdd extends NatsCommand {
   }
 
   private async checkFree(name: string): Promise<void> {
-    const exists = await ifPermitted(ifFound(streamInfo(await this.jetstream(), name)))
+    const api = await this.jetstream()
+    const exists = await api.optional((api) => ifFound(streamInfo(api, name)))
     if (exists) {
       throw new CliError(`stream name already in use: ${name}`, {
         exitCode: ExitCode.Conflict,

@@ -2,7 +2,6 @@ import {CliError} from '../../../lib/core/base/errors.ts'
 import {quoteForShell} from '../../../lib/core/base/text.ts'
 import {NatsCommand} from '../../../lib/core/command.ts'
 import {examples} from '../../../lib/core/flags/flags.ts'
-import {ifPermitted} from '../../../lib/core/jetstream/api.ts'
 import {consumerGroup, pickConsumerInfo} from '../../../lib/core/jetstream/consumers.ts'
 import {forecastMove} from '../../../lib/core/jetstream/loss/replicas.ts'
 import {evacuateConsumer} from '../../../lib/core/jetstream/loss/requests.ts'
@@ -39,7 +38,7 @@ export default class ConsumerClusterEvacuate extends NatsCommand {
 
     const hint = `a consumer can only move to another running server of its stream; move both: nats stream cluster evacuate ${quoteForShell(stream)} ${quoteForShell(peer)}`
     const own = listServers(info.cluster)
-    const parent = await ifPermitted(streamInfo(api, stream))
+    const parent = await api.safetyCheck((api) => streamInfo(api, stream))
     const available = listServers(parent?.cluster)
     if (!hasBegun && available.length > 0 && available.every((name) => own.includes(name))) {
       throw new CliError(`${group.title} is on all servers of its stream`, {hint})

@@ -122,10 +122,25 @@ export class JetStreamApi {
    * requests are omitted with --minimal-requests, and after one of their kind was refused for any
    * stream. A subject on which this command has had a response is never omitted.
    *
-   * @returns undefined if a request was refused or omitted; a safety check must then say so
+   * @returns undefined if a request was refused or omitted
    */
   optional<T>(work: (api: JetStreamApi) => Promise<T>): Promise<T | undefined> {
-    return this.with({need: 'optional'}).ifPermitted(work)
+    return this.asOptional.ifPermitted(work)
+  }
+
+  /** The API of `optional`, for callers that handle all errors. */
+  get asOptional(): JetStreamApi {
+    return this.with({need: 'optional'})
+  }
+
+  /**
+   * Like `optional`, for work that finds out what a change deletes. A refusal for one stream does
+   * not keep it from looking at another one.
+   *
+   * @returns undefined if it could not look, which the caller must say
+   */
+  safetyCheck<T>(work: (api: JetStreamApi) => Promise<T>): Promise<T | undefined> {
+    return this.with({need: 'safetyCheck'}).ifPermitted(work)
   }
 
   /**
@@ -141,8 +156,12 @@ export class JetStreamApi {
 
   /** Whether a request was not permitted or was omitted, or its subject is not imported. */
   readonly isRefusal = (error: unknown): boolean => {
-    const isImported = this.isForeign && readDomain(this.prefix) === undefined
-    return isDenied(error) || (isImported && hasNoResponders(error))
+    if (!this.isForeign || !hasNoResponders(error)) return isDenied(error)
+    if (readDomain(this.prefix) === undefined) return true
+
+    // An import can have the prefix of a domain, but a domain can also be unreachable.
+    const isOptional = this.need === 'optional' || this.need === 'safetyCheck'
+    return isOptional && this.permissions.hasAnswered(this.prefix)
   }
 
   /**
@@ -270,8 +289,7 @@ const knownPermissions = new WeakMap<Settings, Permissions>()
 
 export function createApi(connection: NatsConnection, settings: Settings): JetStreamApi {
   const {'js-domain': domain, 'js-api-prefix': prefix, timeout} = settings
-  const permissions =
-    knownPermissions.get(settings) ?? new Permissions(settings['minimal-requests']?.value)
+  const permissions = knownPermissions.get(settings) ?? new Permissions(settings)
   knownPermissions.set(settings, permissions)
   return new JetStreamApi(connection, {
     domain: domain?.value,
@@ -418,11 +436,8 @@ const undefinedIf =
 export const ifFound = undefinedIf(isNotFound)
 /** Resolves to undefined if the user lacks a permission. */
 export const ifPermitted = undefinedIf(isDenied)
-/**
- * Resolves to undefined if the user lacks a permission, or all servers of the stream or consumer
- * are down.
- */
-export const ifAvailable = undefinedIf((error) => isDenied(error) || isOffline(error))
+/** Resolves to undefined if all servers of the stream or consumer are down. */
+export const ifOnline = undefinedIf(isOffline)
 
 /**
  * Whether a message had a wrong expected sequence. 10164 means that another write to the subject is

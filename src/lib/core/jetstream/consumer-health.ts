@@ -9,6 +9,7 @@ import {
   listConsumersOfStreams,
 } from './consumers.ts'
 import {clusterProblems, critical, type HealthProblem, warning} from './health.ts'
+import {describeRefusal} from './permissions.ts'
 import type {StreamInfo} from './streams.ts'
 
 /**
@@ -37,11 +38,15 @@ export const consumerWarnings = (info: ConsumerInfo): string[] =>
  * the streams. A server that does not respond is the last problem.
  */
 export async function warningsOfAll(api: JetStreamApi, streams: StreamInfo[]): Promise<string[]> {
-  const {listings, failure} = await listConsumersOfStreams(api, streams)
+  const {listings, denied, failure} = await listConsumersOfStreams(api.asOptional, streams)
   const warnings = listings.flatMap((listing) => [
     ...listing.items.flatMap(consumerWarnings),
     ...describeMissingConsumers(listing.stream, listing),
   ])
+  if (denied.length > 0) {
+    const reason = describeRefusal(api, 'list them')
+    warnings.push(`not checked the consumers of ${counted(denied.length, 'stream')}: ${reason}`)
+  }
   return failure
     ? [...warnings, `cannot list all consumers: ${describeError(failure).message}`]
     : warnings

@@ -1,5 +1,4 @@
 import {createLimiter, type Limiter} from '../base/concurrent.ts'
-import {isDenied} from '../base/errors.ts'
 import type {Integer} from '../base/integers.ts'
 import {isObject, type Json} from '../base/json.ts'
 import {CONCURRENCY, MAX_LISTED_CONSUMERS} from '../base/limits.ts'
@@ -56,12 +55,8 @@ export async function consumerInfoIfPermitted(
   name: string,
 ): Promise<ConsumerInfo> {
   checkName('consumer', name)
-  try {
-    return await consumerInfo(api, stream, name)
-  } catch (error) {
-    if (isDenied(error)) return readConsumer({stream_name: stream, name})
-    throw error
-  }
+  const info = await api.ifPermitted((api) => consumerInfo(api, stream, name))
+  return info ?? readConsumer({stream_name: stream, name})
 }
 
 export const consumerGroup = (api: JetStreamApi, stream: string, name: string): RaftGroup => ({
@@ -130,7 +125,7 @@ export async function listConsumersOfStreams(api: JetStreamApi, streams: StreamI
     try {
       return {stream, ...(await listReachableConsumers(api, stream))}
     } catch (error) {
-      if (isDenied(error)) denied.push(stream)
+      if (api.isRefusal(error)) denied.push(stream)
       else if (!isNotFound(error)) failure ??= error as Error
       return undefined
     }

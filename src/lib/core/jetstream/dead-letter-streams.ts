@@ -1,6 +1,6 @@
-import {CliError, ExitCode, isDenied} from '../base/errors.ts'
+import {CliError, ExitCode} from '../base/errors.ts'
 import {overlap} from '../message/subject.ts'
-import {ifFound, ifPermitted, type JetStreamApi} from './api.ts'
+import {ifFound, type JetStreamApi} from './api.ts'
 import {DEAD_LETTER_SUBJECTS, DEFAULT_STORE, findMissingSubjects} from './dead-letters.ts'
 import {unreachable} from './pages.ts'
 import {listReachableStreams, type StreamInfo, streamInfo} from './streams.ts'
@@ -34,9 +34,9 @@ export async function deadLetterStreams(api: JetStreamApi): Promise<StreamInfo[]
     for (const store of stores) checkLeader(store)
     return stores
   } catch (error) {
-    if (!isDenied(error)) throw error
+    if (!api.isRefusal(error)) throw error
     // If it has all subjects, there can be no other stream with dead letters.
-    const store = await ifPermitted(ifFound(readStore(api, DEFAULT_STORE)))
+    const store = await api.ifPermitted((api) => ifFound(readStore(api, DEFAULT_STORE)))
     if (store && findMissingSubjects([store]).length === 0) return [store]
     throw error
   }

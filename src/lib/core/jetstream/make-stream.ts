@@ -3,7 +3,7 @@ import {type Integer, least} from '../base/integers.ts'
 import type {Json} from '../base/json.ts'
 import {parseNanoseconds} from '../base/units.ts'
 import {DEFAULT_MAX_BYTES, describeReservation, findTier, fitMaxBytes} from './account-limits.ts'
-import {ApiError, ifFound, ifPermitted, type JetStreamApi, withErrorPrefix} from './api.ts'
+import {ApiError, ifFound, type JetStreamApi, withErrorPrefix} from './api.ts'
 import {configNeeds, differences, type Fields} from './config/fields.ts'
 import {withoutServerMetadata} from './config/metadata.ts'
 import {defaultWindow, STREAM_FIELDS} from './config/stream-fields.ts'
@@ -39,12 +39,12 @@ export async function addRequiredLimit(
   config: StreamConfig,
   warn?: (text: string) => void,
 ): Promise<StreamConfig> {
-  const account = await ifPermitted(accountInfo(api))
+  const account = await api.ifPermitted(accountInfo)
   const isRequired = account && findTier(account, config).limits?.max_bytes_required
   if (!isRequired || Number(config.max_bytes ?? 0) > 0) return config
 
   // What the stream has reserved must not lower its own limit when the command is repeated.
-  const existing = await ifPermitted(ifFound(streamInfo(api, config.name)))
+  const existing = await api.ifPermitted((api) => ifFound(streamInfo(api, config.name)))
   const own = least(existing?.config.max_bytes ?? 0, DEFAULT_MAX_BYTES)
   const size = own > 0 ? own : fitMaxBytes(account, config, DEFAULT_MAX_BYTES)
   const warning = existing ? undefined : describeReservation(account, config, size)
@@ -126,7 +126,7 @@ async function sameExceptWindow(
   config: StreamConfig,
   error: ApiError,
 ): Promise<Json> {
-  const info = await ifPermitted(streamInfo(api, config.name))
+  const info = await api.ifPermitted((api) => streamInfo(api, config.name))
   if (!info) throw error
 
   const found = differences(withoutServerMetadata(info.config), config, STREAM_FIELDS)

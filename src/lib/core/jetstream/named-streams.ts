@@ -1,5 +1,4 @@
 import {mapConcurrently} from '../base/concurrent.ts'
-import {isDenied} from '../base/errors.ts'
 import {CONCURRENCY} from '../base/limits.ts'
 import {ifFound, type JetStreamApi} from './api.ts'
 import {KV, OBJECT} from './bucket/kind.ts'
@@ -17,7 +16,7 @@ export async function listAtLeast(
   try {
     return await listReachableStreams(api)
   } catch (error) {
-    if (!isDenied(error) || names.length === 0) throw error
+    if (!api.isRefusal(error) || names.length === 0) throw error
   }
 
   const found = await mapConcurrently(names, CONCURRENCY.requests, (name) => findNamed(api, name))
@@ -38,7 +37,7 @@ async function findNamed(api: JetStreamApi, name: string): Promise<StreamInfo[]>
       const info = await ifFound(streamInfo(api, stream))
       if (info) found.push(info)
     } catch (error) {
-      if (!isDenied(error)) throw error
+      if (!api.isRefusal(error)) throw error
       denial ??= error
     }
   }

@@ -1,8 +1,9 @@
 import {CliError, ExitCode} from '../base/errors.ts'
 import {within} from '../base/timer.ts'
+import type {Settings} from '../connection/settings.ts'
 
-/** How much a command needs a request: see `optional` and `ifPermitted` of `JetStreamApi`. */
-export type Need = 'required' | 'ifPermitted' | 'optional'
+/** How much a command needs a request: see the methods of `JetStreamApi` with these names. */
+export type Need = 'required' | 'ifPermitted' | 'safetyCheck' | 'optional'
 
 export type ApiRequest = {
   /** With the prefix of the API. */
@@ -13,8 +14,21 @@ export type ApiRequest = {
   isRefusal(error: unknown): boolean
 }
 
+/**
+ * Why a check could not look.
+ *
+ * @param action `list streams`
+ */
+export const describeRefusal = ({isMinimal}: {isMinimal: boolean}, action: string): string =>
+  isMinimal ? `--minimal-requests does not ${action}` : `not permitted to ${action}`
+
 /** A refusal takes one round trip, but a stream without a leader never responds. */
 const FIRST_RESPONSE_MS = 1000
+
+const LOGINS = ['user', 'token', 'creds', 'nsc', 'nkey', 'jwt', 'tlscert'] as const
+
+const hasLogin = (settings: Settings): boolean =>
+  LOGINS.some((name) => settings[name]) || settings.server.value.some(({user}) => user)
 
 /**
  * What one command has found out about the permissions of its user. The server logs each refused
@@ -23,14 +37,20 @@ const FIRST_RESPONSE_MS = 1000
 export class Permissions {
   /** Whether --minimal-requests is set. */
   readonly isMinimal: boolean
+  /**
+   * Concurrent requests for many streams would all be sent before the first one is refused. Waiting
+   * for it costs a round trip, which is saved without a login, where restrictions are rare.
+   */
+  private readonly waitsForFirst: boolean
   private readonly answered = new Set<string>()
   /** By subject, and by kind. */
   private readonly refused = new Map<string, Pick<CliError, 'message' | 'hint' | 'exitCode'>>()
   /** The first optional request of each kind. */
   private readonly first = new Map<string, Promise<unknown>>()
 
-  constructor(isMinimal = false) {
-    this.isMinimal = isMinimal
+  constructor(settings?: Settings) {
+    this.isMinimal = settings?.['minimal-requests']?.value ?? false
+    this.waitsForFirst = !settings || hasLogin(settings)
   }
 
   /** @throws CliError (4), or the error of the earlier refusal, if the request is not sent */
@@ -38,9 +58,8 @@ export class Permissions {
     const {subject, kind, need} = request
     if (need === 'required' || this.answered.has(subject)) return this.record(request, send())
 
-    // Concurrent requests for many streams would all be sent before the first one is refused.
     const first = this.first.get(kind)
-    if (need === 'optional' && first) await within(FIRST_RESPONSE_MS, first)
+    if (need === 'optional' && first && this.waitsForFirst) await within(FIRST_RESPONSE_MS, first)
     this.check(request)
 
     const response = this.record(request, send())
@@ -48,10 +67,19 @@ export class Permissions {
     return response
   }
 
+  /** Whether the API with this prefix has responded to anything. */
+  hasAnswered(prefix: string): boolean {
+    return [...this.answered].some((subject) => subject.startsWith(`${prefix}.`))
+  }
+
   private check({subject, kind, need}: ApiRequest): void {
-    const refusal = this.refused.get(need === 'optional' ? kind : subject)
+    const refusal = this.refused.get(subject)
     if (refusal) throw new CliError(refusal.message, refusal)
-    if (need === 'optional' && this.isMinimal) {
+
+    const similar = need === 'optional' && this.refused.get(kind)
+    if (similar) throw new CliError(`a similar request was refused: ${similar.message}`, similar)
+
+    if (need !== 'ifPermitted' && this.isMinimal) {
       throw new CliError(`--minimal-requests omits the request to "${subject}"`, {
         exitCode: ExitCode.Auth,
         hint: 'add --no-minimal-requests to send it',

@@ -1,4 +1,4 @@
-import {isDenied, NotFoundError, UsageError} from '../base/errors.ts'
+import {NotFoundError, UsageError} from '../base/errors.ts'
 import type {Integer} from '../base/integers.ts'
 import type {Json} from '../base/json.ts'
 import {parseCount} from '../base/units.ts'
@@ -99,11 +99,14 @@ async function find(
     checkName(kind, name)
     if (!canAsk && !mustExist) return {name}
     try {
-      return {name, answer: await api.request(`${infoSubject}.${name}`)}
+      const asking = mustExist ? api : api.asOptional
+      return {
+        name,
+        answer: await asking.ifPermitted((api) => api.request(`${infoSubject}.${name}`)),
+      }
     } catch (error) {
-      // The user may still be permitted to run the command, and offline streams and consumers can
-      // be deleted.
-      if (isDenied(error) || isOffline(error)) return {name}
+      // Offline streams and consumers can be deleted.
+      if (isOffline(error)) return {name}
       if (!canAsk || !isNotFound(error)) throw error
 
       const names = (await list()).sort()

@@ -3,6 +3,7 @@ import {bytes, counted} from '../output/human.ts'
 import {isNotFound, type JetStreamApi} from './api.ts'
 import type {Announcement} from './loss/announcement.ts'
 import {deleteStream} from './loss/requests.ts'
+import type {Need} from './permissions.ts'
 import {type StreamConfig, type StreamInfo, streamInfo} from './streams.ts'
 
 /** Short, because a stream without a leader never responds, and can be deleted nevertheless. */
@@ -18,8 +19,12 @@ export const describeContent = (info: StreamInfo | undefined): string =>
  *
  * @throws ApiError (3) if it does not exist
  */
-export function infoForRemoval(api: JetStreamApi, name: string): Promise<StreamInfo | undefined> {
-  return streamInfo(api, name, Math.min(api.timeout, MAX_WAIT_MS)).catch((error) => {
+export function infoForRemoval(
+  api: JetStreamApi,
+  name: string,
+  need: Need = 'safetyCheck',
+): Promise<StreamInfo | undefined> {
+  return streamInfo(api.with({need}), name, Math.min(api.timeout, MAX_WAIT_MS)).catch((error) => {
     if (isNotFound(error)) throw error
     return undefined
   })
@@ -38,7 +43,7 @@ export async function removeStream(
   shown: StreamInfo | undefined,
   announcement: Announcement,
 ): Promise<StreamInfo | undefined> {
-  const info = await infoForRemoval(api, name)
+  const info = await infoForRemoval(api, name, shown ? 'ifPermitted' : 'optional')
   if (shown && info) checkAsShown(shown, info)
   await deleteStream(api, name, announcement)
   return info

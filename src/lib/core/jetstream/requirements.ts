@@ -4,6 +4,7 @@ import {isObject, type Json} from '../base/json.ts'
 import {compareVersions} from '../base/versions.ts'
 import {getServerInfo} from '../connection/servers.ts'
 import type {JetStreamApi} from './api.ts'
+import type {Need} from './permissions.ts'
 
 /** A feature that older servers lack: its flag or name, and the version that introduced it. */
 export type Requirement = {what: string; version: string}
@@ -25,13 +26,19 @@ const LEVELS: [level: number, version: string][] = [
  * mixed cluster it can differ from that of the connected server. If both are of the same series,
  * this is the version of the connected server, otherwise the first version of the series.
  *
+ * @param need `ifPermitted` if a wrong version would delete messages
  * @throws as accountInfo; without access to the account information the connected server's version
  *   counts
  */
-export async function jetstreamVersion(api: JetStreamApi): Promise<string> {
+export async function jetstreamVersion(
+  api: JetStreamApi,
+  need: Need = 'optional',
+): Promise<string> {
   const connected = getServerInfo(api.connection).version
+  if (isAnsweredByConnected(api)) return connected
+
   try {
-    const info = await accountInfo(api)
+    const info = await accountInfo(api.with({need}))
     const level = info.api?.level ?? 0
     const before = info.reserved_memory === undefined ? '2.9.0' : '2.10.0'
     const version = LEVELS.find(([least]) => level >= least)?.[1] ?? before
@@ -42,9 +49,19 @@ export async function jetstreamVersion(api: JetStreamApi): Promise<string> {
   }
 }
 
+/** A server with a domain can pass the requests of an account on to another domain. */
+function isAnsweredByConnected({connection, isForeign}: JetStreamApi): boolean {
+  const {jetstream, cluster, domain} = (connection.info ?? {}) as Json
+  return Boolean(jetstream) && !cluster && !domain && !isForeign
+}
+
 /** Whether the servers that answer JetStream requests have this version or a newer one. */
-export async function isServerAtLeast(api: JetStreamApi, version: string): Promise<boolean> {
-  return compareVersions(await jetstreamVersion(api), version) >= 0
+export async function isServerAtLeast(
+  api: JetStreamApi,
+  version: string,
+  need?: Need,
+): Promise<boolean> {
+  return compareVersions(await jetstreamVersion(api, need), version) >= 0
 }
 
 /** `2.10` of `2.10.27`. */

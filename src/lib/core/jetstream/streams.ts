@@ -1,7 +1,7 @@
 import {CliError} from '../base/errors.ts'
 import {type Integer, readInteger} from '../base/integers.ts'
 import {isObject, type Json} from '../base/json.ts'
-import {ifPermitted, JetStreamApi, withErrorPrefix} from './api.ts'
+import {type JetStreamApi, withErrorPrefix} from './api.ts'
 import type {ClusterInfo} from './cluster-info.ts'
 import {checkName} from './name.ts'
 import {checkComplete, collectPages, describeMissing, type Listing} from './pages.ts'
@@ -167,7 +167,7 @@ export async function readOrigin(
   const prefix = mirror.external?.api || api.prefix
   const timeout = Math.min(api.timeout, MAX_ORIGIN_WAIT_MS)
   try {
-    return await streamInfo(new JetStreamApi(api.connection, {prefix, timeout}), mirror.name)
+    return await streamInfo(api.asOptional.with({prefix, timeout}), mirror.name)
   } catch (error) {
     if (!(error instanceof CliError)) throw error
     return undefined
@@ -191,7 +191,7 @@ export async function pickStreamInfo(
  * @throws ApiError (3)
  */
 export async function checkExists(api: JetStreamApi, name: string): Promise<void> {
-  await ifPermitted(api.request(`STREAM.INFO.${name}`))
+  await api.optional((api) => api.request(`STREAM.INFO.${name}`))
 }
 
 export const streamGroup = (api: JetStreamApi, name: string): RaftGroup => ({

@@ -94,13 +94,12 @@ export function accountWarnings(info: AccountInfo): string[] {
 type Identity = Awaited<ReturnType<typeof identify>>
 
 /** Requests the user of the connection. Servers before 2.10 do not report user and account. */
-export async function identify(nc: NatsConnection) {
+export async function identify(nc: NatsConnection, isMinimal: boolean) {
   const {user, account, account_name: name, expires, permissions} = await userInfo(nc)
+  // Without the account, the permissions are not known either.
+  const mayAsk = account ? !permissions : !isMinimal
   const isSystem =
-    account === '$SYS' ||
-    name === '$SYS' ||
-    name === 'SYS' ||
-    (!permissions && (await servesSystem(nc)))
+    account === '$SYS' || name === '$SYS' || name === 'SYS' || (mayAsk && (await servesSystem(nc)))
 
   const started = performance.now()
   await nc.flush()

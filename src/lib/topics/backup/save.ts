@@ -239,8 +239,10 @@ function watchLeader(api: JetStreamApi, stream: string, fail: (error: Error) => 
   let first: unknown
   const timer = setInterval(async () => {
     try {
-      const {cluster} = await api.request(`STREAM.INFO.${stream}`)
-      const leader = isObject(cluster) ? cluster.leader : undefined
+      const info = await api.optional((api) => api.request(`STREAM.INFO.${stream}`))
+      if (!info) return
+
+      const leader = isObject(info.cluster) ? info.cluster.leader : undefined
       first ??= leader
       if (leader !== first) fail(new TransferError('the stream leader changed'))
     } catch (error) {

@@ -4,7 +4,7 @@ import {after} from '../../core/base/timer.ts'
 import {closeConnection, openConnection} from '../../core/connection/connect.ts'
 import type {Settings} from '../../core/connection/settings.ts'
 import {watchLife} from '../../core/connection/watch.ts'
-import {JetStreamApi} from '../../core/jetstream/api.ts'
+import {createApi, type JetStreamApi} from '../../core/jetstream/api.ts'
 import {sendOperations} from '../../core/wire/connection.ts'
 import {inboxPrefix} from '../../core/wire/internals.ts'
 import type {Receiver} from '../../core/wire/receiver.ts'
@@ -159,13 +159,7 @@ export class BenchClient {
     this.connection = connection
     this.failed = failed
     this.fail = fail
-    const {'js-domain': domain, 'js-api-prefix': prefix, timeout} = settings
-
-    this.api = new JetStreamApi(connection, {
-      domain: domain?.value,
-      prefix: prefix?.value,
-      timeout: timeout.value,
-    })
+    this.api = createApi(connection, settings)
 
     this.stopWatching = watchLife(connection, {
       lost: () => {

@@ -10,6 +10,7 @@ import {
 } from '../../core/jetstream/consumers.ts'
 import {isUnreachable} from '../../core/jetstream/explain.ts'
 import {unreachable} from '../../core/jetstream/pages.ts'
+import {describeRefusal} from '../../core/jetstream/permissions.ts'
 import {createObserver} from '../../core/jetstream/progress/observe.ts'
 import {createSample, type Observation} from '../../core/jetstream/progress/sample.ts'
 import {readOrigin, type StreamInfo, streamInfo, streamNames} from '../../core/jetstream/streams.ts'
@@ -45,7 +46,7 @@ export type StreamSnapshot = {
   origin?: StreamInfo
   /** Messages per second. */
   rates?: {stored: number | undefined; delivered: number | undefined}
-  /** Why there is no information. */
+  /** Why there is no information, or none about the consumers. */
   problem?: string
   isOffline?: boolean
 }
@@ -150,9 +151,11 @@ async function readStream(
     const info = await ifFound(streamInfo(api, name, Math.min(api.timeout, MAX_WAIT_MS)))
     if (!info) return undefined
     const count = info.state.consumer_count
-    const consumers =
-      count > 0 ? await ifFound(limitListing(() => readConsumers(api, name), count)) : []
-    return {name, info, consumers: consumers ?? [], origin: await readOrigin(api, info)}
+    const list = async (api: JetStreamApi) =>
+      (await ifFound(limitListing(() => readConsumers(api, name), count))) ?? []
+    const consumers = count > 0 ? await api.optional(list) : []
+    const problem = consumers ? undefined : describeRefusal(api, 'list its consumers')
+    return {name, info, consumers: consumers ?? [], problem, origin: await readOrigin(api, info)}
   } catch (error) {
     if (!(error instanceof CliError)) throw error
     return {
@@ -180,6 +183,7 @@ export async function readConsumers(api: JetStreamApi, stream: string): Promise<
 export function findWorstProblem(stream: StreamSnapshot): Problem | undefined {
   const {info, consumers, observation, origin, problem} = stream
   if (!info) return {severity: 'critical', evidence: problem ?? ''}
+  if (problem) return {severity: 'warning', evidence: problem}
   const silent = consumers.find(({created}) => !created)
   if (silent) return {severity: 'critical', evidence: `${silent.name} cannot be reached`}
   const setup = createLintSetup(info, consumers, {observation, origin})

@@ -53,7 +53,7 @@ export async function addProblems(
 /** A user may be permitted to list the consumers of a stream, and nothing else. */
 async function readStream(api: JetStreamApi, name: string, warn: (text: string) => void) {
   try {
-    return [await streamInfo(api, name)]
+    return [await streamInfo(api.asOptional, name)]
   } catch (error) {
     if (!(error instanceof CliError)) throw error
     warn(`cannot check the backlog of ${name}: ${error.message}`)

@@ -1,5 +1,5 @@
 import {CliError} from '../../core/base/errors.ts'
-import {ifFound, ifPermitted, type JetStreamApi} from '../../core/jetstream/api.ts'
+import {ifFound, type JetStreamApi} from '../../core/jetstream/api.ts'
 import {newStream} from '../../core/jetstream/config/stream-fields.ts'
 import type {Announcement} from '../../core/jetstream/loss/announcement.ts'
 import {createStream} from '../../core/jetstream/make-stream.ts'
@@ -104,7 +104,7 @@ export class HeldMessages {
   }
 
   private async listSubjects(): Promise<Set<string>> {
-    const subjects = await ifPermitted(ifFound(streamSubjects(this.api, HELD_STREAM)))
+    const subjects = await this.api.ifPermitted((api) => ifFound(streamSubjects(api, HELD_STREAM)))
     return new Set(subjects?.map(({name}) => name))
   }
 

@@ -1,5 +1,5 @@
 import {CliError} from '../../core/base/errors.ts'
-import {ifPermitted, JetStreamApi, readDomain} from '../../core/jetstream/api.ts'
+import {type JetStreamApi, readDomain} from '../../core/jetstream/api.ts'
 import {accountInfo} from '../../core/jetstream/requirements.ts'
 import {type StreamConfig, streamInfo} from '../../core/jetstream/streams.ts'
 import type {Letter} from './letters.ts'
@@ -15,7 +15,7 @@ export async function findDomain(api: JetStreamApi): Promise<string | undefined>
   const named = readDomain(api.prefix)
   if (named !== undefined) return named
 
-  const imported = api.isForeign ? await ifPermitted(accountInfo(api)) : undefined
+  const imported = api.isForeign ? await api.ifPermitted(accountInfo) : undefined
   const {domain} = imported ?? (api.connection.info as {domain?: string} | undefined) ?? {}
   return domain || undefined
 }
@@ -37,8 +37,7 @@ export async function findOrigin(
     throw new CliError(`on a server without a domain, not in ${ours}`)
   }
 
-  const own =
-    domain === ours ? api : new JetStreamApi(api.connection, {domain, timeout: api.timeout})
+  const own = domain === ours ? api : api.with({prefix: `$JS.${domain}.API`})
   const {config, created} = await streamInfo(own, stream)
   return {api: own, config, created}
 }

@@ -20,14 +20,16 @@ export async function listen(
   sources: Source[],
   writer: EventWriter,
   interrupt: AbortSignal,
-  {notice, warn}: Log,
+  {notice, warn, isMinimal}: Log & {isMinimal: boolean},
 ): Promise<void> {
   let refused = 0
   const subjects = sources.map(([, subject]) => subject)
   const hooks = {
     ready() {
       for (const [what, subject] of sources) notice(`Listening for ${what} on ${subject}`)
-      if (subjects.every((subject) => subject.startsWith('$SYS.'))) void warnOutsiders(nc, warn)
+      if (!isMinimal && subjects.every((subject) => subject.startsWith('$SYS.'))) {
+        void warnOutsiders(nc, warn)
+      }
     },
     warn,
     refused(error: unknown) {

@@ -67,7 +67,7 @@ export async function readStreamForFilters(
 ): Promise<StreamConfig | undefined> {
   const known = ['>', ...listFilters(before)]
   if (listFilters(config).every((filter) => known.includes(filter))) return undefined
-  return (await ifSuccessful(streamInfo(api, stream)))?.config
+  return (await ifSuccessful(streamInfo(api.asOptional, stream)))?.config
 }
 
 const MAX_SHOWN_SUBJECTS = 5

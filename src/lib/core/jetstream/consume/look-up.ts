@@ -1,4 +1,4 @@
-import {CliError, ExitCode, isDenied, NotFoundError} from '../../base/errors.ts'
+import {CliError, ExitCode, NotFoundError} from '../../base/errors.ts'
 import {quoteForShell} from '../../base/text.ts'
 import {goDuration, number} from '../../output/human.ts'
 import {isNotFound, type JetStreamApi} from '../api.ts'
@@ -16,7 +16,7 @@ export type LookUp = {
   /** `ORDERS > DISPATCH` */
   name: string
   look(): Promise<ConsumerStatus>
-  /** Why the last status was `silent`. */
+  /** Why the last status was `silent` or `denied`. */
   error?: unknown
   /**
    * The error for a deleted consumer.
@@ -35,17 +35,15 @@ export function createConsumerLookup(
   {stream_name: stream, name: consumer}: ConsumerInfo,
 ): LookUp {
   const name = `${stream} > ${consumer}`
-  let isPermitted = true
+  const timeout = Math.min(api.timeout, MAX_WAIT_MS)
   const look = async (): Promise<ConsumerStatus> => {
-    if (!isPermitted) return 'denied'
-    return consumerInfo(api, stream, consumer, Math.min(api.timeout, MAX_WAIT_MS)).catch(
-      (error) => {
-        if (isNotFound(error)) return 'gone'
-        isPermitted &&= !isDenied(error)
-        lookUp.error = error
-        return isPermitted ? 'silent' : 'denied'
-      },
-    )
+    try {
+      return await consumerInfo(api.with({need: 'ifPermitted'}), stream, consumer, timeout)
+    } catch (error) {
+      if (isNotFound(error)) return 'gone'
+      lookUp.error = error
+      return api.isRefusal(error) ? 'denied' : 'silent'
+    }
   }
 
   const gone = (received = '') => new NotFoundError(`consumer ${name} was deleted${received}`)
@@ -65,7 +63,7 @@ export function createPolicyLookup(api: JetStreamApi): (reply: string) => Promis
     const key = `${stream}.${consumer}`
 
     const ask = () =>
-      consumerInfo(api, stream, consumer).then(
+      consumerInfo(api.asOptional, stream, consumer).then(
         ({config}) => config.ack_policy === 'none' || config.ack_policy === 'flow_control',
         () => false,
       )

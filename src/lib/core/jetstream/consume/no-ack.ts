@@ -1,5 +1,6 @@
-import {ifPermitted, type JetStreamApi} from '../api.ts'
+import type {JetStreamApi} from '../api.ts'
 import type {ConsumerInfo} from '../consumers.ts'
+import {describeRefusal} from '../permissions.ts'
 import {streamInfo} from '../streams.ts'
 
 /** For --no-ack: with the ack policy `none`, a delivery counts as an acknowledgement. */
@@ -9,7 +10,11 @@ export async function warnIfDeliveryDeletes(
   warn: (text: string) => void,
 ): Promise<void> {
   if (config.ack_policy !== 'none') return
-  const info = await ifPermitted(streamInfo(api, stream))
+  const info = await api.safetyCheck((api) => streamInfo(api, stream))
+  if (!info) {
+    const reason = describeRefusal(api, 'read the stream')
+    warn(`Consumer ${stream} > ${name}: not checked whether delivery deletes messages: ${reason}`)
+  }
   if (!info || info.config.retention === 'limits') return
 
   warn(

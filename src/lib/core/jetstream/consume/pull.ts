@@ -1,5 +1,5 @@
 import {createInbox, type Subscription} from '@nats-io/nats-core'
-import {CliError, ExitCode, failure, type NotFoundError} from '../../base/errors.ts'
+import {CliError, ExitCode, failure, isDenied, type NotFoundError} from '../../base/errors.ts'
 import {delay} from '../../base/timer.ts'
 import {compareVersions} from '../../base/versions.ts'
 import {whileConnected} from '../../connection/watch.ts'
@@ -234,12 +234,20 @@ export class Pull implements Listener {
     if (meaning === 'gone') throw this.gone()
     if (meaning === 'refused') throw this.refused(description, code)
     if (meaning === 'retry') {
+      if (code === 503) await this.checkImported()
       return this.retry(code === 503 ? 'has no leader' : `says: ${description}`)
     }
 
     this.waitLimit.contact()
     if (meaning === 'expired' && this.options.untilEmpty) return this.endIfEmpty()
     if (this.waitLimit.left <= NEAR_MS) throw await this.late()
+  }
+
+  /** @throws CliError (7) if nothing has responded on an imported API, as with a wrong prefix */
+  private async checkImported(): Promise<void> {
+    const {api, lookUp, received} = this
+    if (!api.isForeign || received > 0 || (await lookUp.look()) !== 'denied') return
+    if (!isDenied(lookUp.error)) throw lookUp.error
   }
 
   /**

@@ -11,7 +11,7 @@ import {inTime} from './failure.ts'
 async function findNamedStream(api: JetStreamApi, subject: string): Promise<string | undefined> {
   if (!isName(subject)) return undefined
 
-  const names = (await inTime(streamNames(api))) ?? []
+  const names = (await inTime(streamNames(api.asOptional))) ?? []
   if (names.includes(subject)) return subject
   return names.find((name) => name.toLowerCase() === subject.toLowerCase())
 }
@@ -26,7 +26,7 @@ export async function suggestStreamFlag(api: JetStreamApi, subject: string) {
 
 export async function suggestStreamSubjects(api: JetStreamApi, subject: string) {
   const stream = await findNamedStream(api, subject)
-  const info = stream && (await inTime(streamInfo(api, stream)))
+  const info = stream && (await inTime(streamInfo(api.asOptional, stream)))
   if (!info) return undefined
 
   const subjects = info.config.subjects ?? []

@@ -19,6 +19,7 @@ export const conflict = (message: string) => new CliError(message, {exitCode: Ex
  * Checks that the server still has the state for which a change was planned. The API has no
  * conditional requests, so call this immediately before the change.
  *
+ * @param estimating the API with which the loss was estimated
  * @returns the stream, unless it does not exist yet
  * @throws CliError (8) if another client changed the configuration; as checkAsAnnounced
  */
@@ -26,6 +27,7 @@ export async function checkUnchanged(
   api: JetStreamApi,
   operation: StreamOperation | ConsumerOperation,
   announced: Loss,
+  estimating = api,
 ): Promise<StreamInfo | undefined> {
   const {kind, stream, consumer, before} = operation
   const info = await ifFound(streamInfo(api, stream))
@@ -36,7 +38,7 @@ export async function checkUnchanged(
     throw conflict('it was changed meanwhile')
   }
 
-  checkAsAnnounced(await estimateLoss(api, operation, info), announced)
+  checkAsAnnounced(await estimateLoss(estimating, operation, info), announced)
   return info
 }
 

@@ -1,7 +1,8 @@
 import {CliError} from '../../base/errors.ts'
 import {shortList} from '../../output/human.ts'
-import {ifPermitted, JetStreamApi} from '../api.ts'
+import type {JetStreamApi} from '../api.ts'
 import {unreachable} from '../pages.ts'
+import {describeRefusal} from '../permissions.ts'
 import {listReachableStreams, type StreamInfo, type StreamSource} from '../streams.ts'
 import type {Forecast} from './announcement.ts'
 import {NO_LOSS} from './loss.ts'
@@ -11,10 +12,10 @@ const MAX_WAIT_MS = 1000
 
 /**
  * Names the mirrors and sources that copy from streams which are to be deleted. Those of other
- * accounts and domains are not seen, and a user who may not list streams sees none.
+ * accounts and domains are not seen.
  */
 export async function forecastCopiers(api: JetStreamApi, deleted: string[]): Promise<Forecast[]> {
-  const {streams, gap} = await listStreams(api)
+  const {streams, gap} = await listStreams(api.with({timeout: Math.min(api.timeout, MAX_WAIT_MS)}))
   const remaining = streams.filter(({config}) => !deleted.includes(config.name))
   const unchecked = gap && `which streams copy from it: ${gap}`
 
@@ -26,11 +27,10 @@ export async function forecastCopiers(api: JetStreamApi, deleted: string[]): Pro
   }))
 }
 
-async function listStreams({connection, prefix, timeout}: JetStreamApi) {
-  const api = new JetStreamApi(connection, {prefix, timeout: Math.min(timeout, MAX_WAIT_MS)})
+async function listStreams(api: JetStreamApi) {
   try {
-    const listing = await ifPermitted(listReachableStreams(api))
-    if (!listing) return {streams: []}
+    const listing = await api.safetyCheck((api) => listReachableStreams(api))
+    if (!listing) return {streams: [], gap: describeRefusal(api, 'list streams')}
 
     const names = unreachable(listing).map(([name]) => name)
     const gap = names.length > 0 ? `${formatNames(names)} cannot be reached` : undefined

@@ -39,8 +39,9 @@ export async function estimateCopies(
     }
   }
 
-  const effects = await estimatePublication(await readRoutes(api), copies)
-  return addLosses(
+  const routes = await readRoutes(api)
+  const effects = await estimatePublication(routes, copies)
+  const loss = addLosses(
     effects.map(({stream: {config}, loss}) => {
       if (config.name === target.config.name) {
         return atMost(loss.messages, `older messages for those of ${name}`)
@@ -49,4 +50,6 @@ export async function estimateCopies(
       return loss.messages > 0 ? {...lost, otherStreams: [config.name]} : lost
     }),
   )
+  const [gap] = routes.gaps
+  return gap ? {...loss, unchecked: `whether the copies push out older messages: ${gap}`} : loss
 }

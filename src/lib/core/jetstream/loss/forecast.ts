@@ -1,19 +1,14 @@
-import {ifFound, ifPermitted, type JetStreamApi} from '../api.ts'
+import {ifFound, type JetStreamApi} from '../api.ts'
 import {type ConsumerConfig, consumerInfo} from '../consumers.ts'
+import {describeRefusal} from '../permissions.ts'
 import {type StreamConfig, type StreamInfo, streamInfo} from '../streams.ts'
 import {type Forecast, toForecast} from './announcement.ts'
 import {checkAsAnnounced, checkUnchanged} from './check.ts'
 import {estimateDeletedConsumers, isTemporary} from './consumers.ts'
 import {estimateLoss} from './estimate.ts'
-import {type Loss, NO_LOSS} from './loss.ts'
+import {NO_LOSS} from './loss.ts'
 import type {Operation} from './operation.ts'
 import {estimateOriginLoss, listOrigins} from './origins.ts'
-
-/** A user may be permitted to make a change, but not to read the stream. */
-const DENIED: Loss = {
-  ...NO_LOSS,
-  unchecked: 'whether this deletes messages: not permitted to read the stream',
-}
 
 /**
  * Finds out what the server will remove because of an operation, for a command to announce.
@@ -27,14 +22,25 @@ export async function forecastLoss(
   operation: Operation,
   current?: StreamInfo,
 ): Promise<Forecast> {
-  const estimate = async (info?: StreamInfo) =>
-    estimateLoss(api, operation, info ?? (await ifFound(streamInfo(api, operation.stream))))
-  const loss = await ifPermitted(estimate(current))
-  if (!loss) return toForecast(title, operation, DENIED)
+  const isNewStream = operation.kind === 'stream' && operation.action === 'create'
+  const estimate = async (api: JetStreamApi, known?: StreamInfo) => {
+    const info = isNewStream
+      ? undefined
+      : (known ?? (await ifFound(streamInfo(api, operation.stream))))
+    return estimateLoss(api, operation, info)
+  }
+  const loss = await api.safetyCheck((api) => estimate(api, current))
+  if (!loss) {
+    const unchecked = `whether this deletes messages: ${describeRefusal(api, 'read the stream')}`
+    return toForecast(title, operation, {...NO_LOSS, unchecked})
+  }
 
   const recheck = async () => {
-    if (operation.action === 'reset') checkAsAnnounced(await estimate(), loss)
-    else await checkUnchanged(api, operation, loss)
+    const checking = api.with({need: 'safetyCheck'})
+    // The server itself refuses a stream that was created meanwhile.
+    if (operation.action === 'reset' || isNewStream) {
+      checkAsAnnounced(await estimate(checking), loss)
+    } else await checkUnchanged(api, operation, loss, checking)
   }
   return {...toForecast(title, operation, loss), recheck}
 }
@@ -50,7 +56,8 @@ export async function forecastNewStream(
   const title = `Stream ${config.name}`
   const operation = {kind: 'stream', stream: config.name, action: 'create', after: config} as const
   const isHarmless =
-    listOrigins(config).length === 0 || (await ifPermitted(ifFound(streamInfo(api, config.name))))
+    listOrigins(config).length === 0 ||
+    (await api.safetyCheck((api) => ifFound(streamInfo(api, config.name))))
   return isHarmless ? toForecast(title, operation, NO_LOSS) : forecastLoss(api, title, operation)
 }
 
@@ -67,7 +74,9 @@ export async function forecastSavedConsumer(
   const hasFilter = Boolean(config.filter_subject || config.filter_subjects?.length)
   if (!hasFilter && !isTemporary(config)) return toForecast(title, creation, NO_LOSS)
 
-  const existing = name ? await ifPermitted(ifFound(consumerInfo(api, stream, name))) : undefined
+  const existing = name
+    ? await api.ifPermitted((api) => ifFound(consumerInfo(api, stream, name)))
+    : undefined
   if (existing) {
     return forecastLoss(api, title, {
       ...subject,
@@ -110,6 +119,6 @@ export async function forecastDeletedStream(
   return toForecast(
     `Stream ${config.name}`,
     operation,
-    await estimateOriginLoss(api, operation, info),
+    await estimateOriginLoss(api.with({need: 'safetyCheck'}), operation, info),
   )
 }

@@ -3,7 +3,7 @@ import type {Integer} from '../../base/integers.ts'
 import {CONCURRENCY} from '../../base/limits.ts'
 import {commonPattern, hasWildcard, matcher} from '../../message/subject.ts'
 import type {Receiver} from '../../wire/receiver.ts'
-import {ifPermitted, type JetStreamApi} from '../api.ts'
+import type {JetStreamApi} from '../api.ts'
 import {readSlice} from '../read/reader.ts'
 import {isServerAtLeast} from '../requirements.ts'
 import {MAX_SUBJECTS, type StreamConfig, type StreamInfo, streamSubjects} from '../streams.ts'
@@ -312,6 +312,6 @@ async function countOldest(
     start: {sequence: state.first_seq},
     end: state.last_seq,
   }
-  await ifPermitted(readSlice(api, slice, {message}, {warn: () => {}}))
+  await api.ifPermitted((api) => readSlice(api, slice, {message}, {warn: () => {}}))
   return count + Math.ceil(Math.max(0, left) / smallest)
 }

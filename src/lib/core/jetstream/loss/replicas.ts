@@ -1,5 +1,5 @@
 import {CliError} from '../../base/errors.ts'
-import {ifPermitted, isNotFound, isOffline, type JetStreamApi} from '../api.ts'
+import {isNotFound, isOffline, type JetStreamApi} from '../api.ts'
 import {type ClusterInfo, listPeers} from '../cluster-info.ts'
 import {listReachableConsumers} from '../consumers.ts'
 import {type StreamInfo, streamInfo} from '../streams.ts'
@@ -57,7 +57,7 @@ export async function forecastMove(
   stream: string,
   info: StreamInfo | undefined,
 ): Promise<Forecast> {
-  const loss = info && (await ifPermitted(estimateMove(api, info)))
+  const loss = info && (await api.safetyCheck((api) => estimateMove(api, info)))
   const unknown = {...NO_LOSS, unchecked: 'whether this deletes messages that consumers gave up on'}
   return toForecast(`Stream ${stream}`, {stream, action: 'move'}, loss ?? unknown)
 }

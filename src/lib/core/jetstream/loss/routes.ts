@@ -1,7 +1,8 @@
 import {covers, overlap} from '../../message/subject.ts'
 import {SubjectIndex} from '../../message/subject-index.ts'
-import {ifFound, ifPermitted, type JetStreamApi} from '../api.ts'
+import {ifFound, type JetStreamApi} from '../api.ts'
 import {unreachable} from '../pages.ts'
+import {describeRefusal} from '../permissions.ts'
 import {
   listReachableStreams,
   type StreamConfig,
@@ -181,11 +182,11 @@ function hasPassed(destination: Destination | undefined, stream: StreamInfo): bo
  * @param names the streams to use if the user may not list streams
  */
 export async function readRoutes(api: JetStreamApi, names: string[] = []): Promise<Routes> {
-  const listing = await ifPermitted(listReachableStreams(api))
+  const listing = await api.ifPermitted((api) => listReachableStreams(api))
   if (!listing) {
     const named = await Promise.all(names.map((name) => ifFound(streamInfo(api, name))))
     const streams = named.filter((stream) => stream !== undefined)
-    return new Routes(api, streams, ['not permitted to list streams'])
+    return new Routes(api, streams, [describeRefusal(api, 'list streams')])
   }
 
   // Some servers list an unreachable stream, too, as if it were empty.

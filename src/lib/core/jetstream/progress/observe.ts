@@ -104,7 +104,7 @@ async function addDetails(
   limiters: Limiters,
 ): Promise<Observation> {
   const {config, state} = observation.info
-  const findNext = createNextFinder(api, observation.info, limiters.get)
+  const findNext = createNextFinder(api.asOptional, observation.info, limiters.get)
   const next = new Map<string, NextMessage>()
   const suspects = observation.consumers.filter((consumer) => mayBeBehind(observation, consumer))
   await forEachConcurrently(suspects, CONCURRENCY.requests, async (consumer) => {
@@ -115,7 +115,7 @@ async function addDetails(
 
   const listsSubjects = countStuck(observation) > 0 && (state.num_subjects ?? 0) <= MAX_SUBJECTS
   const subjects = listsSubjects
-    ? await ifPossible(limiters.scan(() => streamSubjects(api, config.name)))
+    ? await ifPossible(limiters.scan(() => streamSubjects(api.asOptional, config.name)))
     : undefined
   return {...observation, next, subjects}
 }

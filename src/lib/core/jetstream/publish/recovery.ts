@@ -224,7 +224,7 @@ async function findIds(
       (seq) => seq < before,
     )
     const messages = await Promise.all(
-      sequences.map((seq) => getMessage(api, stream, {seq})),
+      sequences.map((seq) => getMessage(api.asOptional, stream, {seq})),
     ).catch(() => undefined)
     if (!messages) break
 

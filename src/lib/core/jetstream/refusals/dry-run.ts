@@ -64,7 +64,7 @@ export class DryRun {
     this.room = room
   }
 
-  static async begin(api: JetStreamApi): Promise<DryRun> {
+  static async begin({asOptional: api}: JetStreamApi): Promise<DryRun> {
     const version = await jetstreamVersion(api)
     const readRoom = async () => {
       const account = await accountInfo(api)

@@ -1,6 +1,6 @@
 import {forEachConcurrently} from '../../../core/base/concurrent.ts'
 import {CONCURRENCY} from '../../../core/base/limits.ts'
-import {ifFound, ifPermitted, type JetStreamApi} from '../../../core/jetstream/api.ts'
+import {ifFound, type JetStreamApi} from '../../../core/jetstream/api.ts'
 import {estimateLoss} from '../../../core/jetstream/loss/estimate.ts'
 import {streamInfo, streamNames} from '../../../core/jetstream/streams.ts'
 import {isTemporaryStream, TEMPORARY} from '../perform/rehearse.ts'
@@ -12,13 +12,13 @@ const MIN_AGE_MS = 60_000
 
 /** Finds the temporary streams of runs that were killed, to delete them. */
 export async function findLeftovers(api: JetStreamApi, wanted: Wanted): Promise<Change[]> {
-  const names = (await ifPermitted(streamNames(api))) ?? []
+  const names = (await api.optional((api) => streamNames(api))) ?? []
   const found: Change[] = []
   await forEachConcurrently(
     names.filter((name) => name.startsWith(TEMPORARY) && !wanted.has(name)),
     CONCURRENCY.requests,
     async (stream) => {
-      const info = await ifFound(streamInfo(api, stream))
+      const info = await api.optional((api) => ifFound(streamInfo(api, stream)))
       if (!info || !isTemporaryStream(info.config)) return
 
       const age = (Date.parse(info.ts ?? '') || Date.now()) - Date.parse(info.created ?? '')

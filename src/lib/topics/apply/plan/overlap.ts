@@ -1,7 +1,7 @@
 import {forEachConcurrently} from '../../../core/base/concurrent.ts'
 import {CONCURRENCY} from '../../../core/base/limits.ts'
 import {joinWithAnd, quoteForShell} from '../../../core/base/text.ts'
-import {ifPermitted, type JetStreamApi} from '../../../core/jetstream/api.ts'
+import type {JetStreamApi} from '../../../core/jetstream/api.ts'
 import {listStoredSubjects, streamNames} from '../../../core/jetstream/streams.ts'
 import {overlap} from '../../../core/message/subject.ts'
 import {SubjectIndex} from '../../../core/message/subject-index.ts'
@@ -25,7 +25,9 @@ export async function findOverlaps(api: JetStreamApi, changes: Change[]): Promis
   }
 
   await forEachConcurrently(gained, CONCURRENCY.requests, async ({change, subject}) => {
-    const existing = (await ifPermitted(streamNames(api, subject))) ?? []
+    // The server refuses an overlap itself, but a stream that is created again is deleted by then.
+    const asking = change.action === 'recreate' ? api : api.asOptional
+    const existing = (await asking.ifPermitted((api) => streamNames(api, subject))) ?? []
     const owner = existing.find((name) => {
       const other = byName.get(name)
       const remaining = other && !other.forbidden ? listStoredSubjects(other.after) : [subject]

@@ -5,7 +5,7 @@ import {
   findTier,
   fitMaxBytes,
 } from '../../../core/jetstream/account-limits.ts'
-import {ifPermitted, type JetStreamApi} from '../../../core/jetstream/api.ts'
+import type {JetStreamApi} from '../../../core/jetstream/api.ts'
 import {accountInfo} from '../../../core/jetstream/requirements.ts'
 import type {StreamInfo} from '../../../core/jetstream/streams.ts'
 import type {Wanted} from '../read/read.ts'
@@ -28,7 +28,7 @@ export async function withRequiredLimits(
       (config.max_bytes === null || (config.max_bytes === undefined && !existing.has(name))),
   )
 
-  const account = open.length > 0 ? await ifPermitted(accountInfo(api)) : undefined
+  const account = open.length > 0 ? await api.ifPermitted(accountInfo) : undefined
   if (!account) return wanted
 
   const limited = new Map(wanted)

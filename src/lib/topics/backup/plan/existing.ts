@@ -5,7 +5,6 @@ import {getMessage} from '../../../core/jetstream/read/get.ts'
 import {type StreamInfo, streamInfo} from '../../../core/jetstream/streams.ts'
 import {counted, isTime} from '../../../core/output/human.ts'
 import type {BackupDescription} from '../folder.ts'
-import {ifAccessible} from './target.ts'
 
 /** A stream that has the name of one to restore. */
 export type ExistingStream = {
@@ -76,6 +75,6 @@ async function mayBePartial(
   if (isAfter(state.first_ts, backup)) return false
   if (state.last_seq < saved.last_seq) return true
 
-  const last = await ifAccessible(getMessage(api, config.name, {seq: saved.last_seq}))
+  const last = await api.ifPermitted((api) => getMessage(api, config.name, {seq: saved.last_seq}))
   return last !== undefined && isAfter(last.time, backup)
 }

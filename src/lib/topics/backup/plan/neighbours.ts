@@ -3,7 +3,6 @@ import {ifFound, type JetStreamApi} from '../../../core/jetstream/api.ts'
 import {listOrigins} from '../../../core/jetstream/loss/origins.ts'
 import {type StreamConfig, type StreamInfo, streamInfo} from '../../../core/jetstream/streams.ts'
 import type {BackupDescription} from '../folder.ts'
-import {ifAccessible} from './target.ts'
 
 // What a restored stream does to other streams and to subscribers.
 
@@ -17,7 +16,9 @@ export async function isolateCopy(api: JetStreamApi, config: StreamConfig, saved
 
   const consumed: string[] = []
   for (const {name, external} of listOrigins(config)) {
-    const origin = external?.api ? undefined : await ifAccessible(ifFound(streamInfo(api, name)))
+    const origin = external?.api
+      ? undefined
+      : await api.ifPermitted((api) => ifFound(streamInfo(api, name)))
     if (origin && origin.config.retention !== 'limits') consumed.push(name)
   }
   if (consumed.length > 0) {

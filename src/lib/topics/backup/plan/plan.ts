@@ -29,7 +29,7 @@ import {
   refuseLosingFailed,
 } from './losses.ts'
 import {describeFollowers, isolateCopy} from './neighbours.ts'
-import {checkReplicas, checkServer, checkSubjects, findOwnServer, ifAccessible} from './target.ts'
+import {checkReplicas, checkServer, checkSubjects, findOwnServer} from './target.ts'
 
 export type RestoreRequest = {
   folder: string
@@ -63,7 +63,7 @@ export type PlanOptions = {
 }
 
 export const listNeighbours = async (api: JetStreamApi): Promise<StreamInfo[] | undefined> =>
-  (await ifAccessible(listReachableStreams(api)))?.items
+  (await api.safetyCheck(listReachableStreams))?.items
 
 /**
  * Finds out what a restore does, before anything is sent. The quick checks come first, because

@@ -1,5 +1,5 @@
 import {mapConcurrently} from '../../../core/base/concurrent.ts'
-import {CliError, ExitCode, isDenied} from '../../../core/base/errors.ts'
+import {CliError, ExitCode} from '../../../core/base/errors.ts'
 import {CONCURRENCY} from '../../../core/base/limits.ts'
 import type {JetStreamApi} from '../../../core/jetstream/api.ts'
 import {ErrorCode} from '../../../core/jetstream/error-codes.ts'
@@ -47,7 +47,7 @@ export function checkReplicas(api: JetStreamApi, config: StreamConfig): string[]
 }
 
 export async function checkServer(api: JetStreamApi, folder: string): Promise<void> {
-  const info = await ifAccessible(accountInfo(api))
+  const info = await api.optional(accountInfo)
   if (!info || (info.api?.level ?? 0) >= NEW_ARCHIVE_LEVEL) return
 
   throw new CliError(`the backup in ${folder} needs nats-server 2.15, and the server is older`, {
@@ -60,7 +60,7 @@ export async function checkSubjects(api: JetStreamApi, config: StreamConfig): Pr
     listStoredSubjects(config),
     CONCURRENCY.requests,
     async (subject) => {
-      const names = await ifAccessible(streamNames(api, subject))
+      const names = await api.optional((api) => streamNames(api, subject))
       const owner = names?.find((name) => name !== config.name)
       return owner && `${subject} is already stored by stream ${owner}`
     },
@@ -76,12 +76,4 @@ export async function checkSubjects(api: JetStreamApi, config: StreamConfig): Pr
       hint: "give the restored stream other subjects, such as --subjects 'restored.>'; its messages keep theirs",
     },
   )
-}
-
-/** A user or an import of the API may allow only restores. Then the server decides. */
-export function ifAccessible<T>(request: Promise<T>): Promise<T | undefined> {
-  return request.catch((error) => {
-    if (isDenied(error) || error.exitCode === ExitCode.NoResponders) return undefined
-    throw error
-  })
 }

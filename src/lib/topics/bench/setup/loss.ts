@@ -1,11 +1,12 @@
-import {ifPermitted, type JetStreamApi} from '../../../core/jetstream/api.ts'
+import type {JetStreamApi} from '../../../core/jetstream/api.ts'
 import {KV, OBJECT, toStreamName} from '../../../core/jetstream/bucket/kind.ts'
 import {
   type Forecast,
   type LossPlan,
   toForecast,
 } from '../../../core/jetstream/loss/announcement.ts'
-import {exactly, isLoss} from '../../../core/jetstream/loss/loss.ts'
+import {exactly, isLoss, NO_LOSS} from '../../../core/jetstream/loss/loss.ts'
+import {describeRefusal} from '../../../core/jetstream/permissions.ts'
 import {type StreamInfo, streamInfo} from '../../../core/jetstream/streams.ts'
 import {counted} from '../../../core/output/human.ts'
 import {type BenchmarkPlan, kinds} from '../kinds/index.ts'
@@ -32,7 +33,10 @@ export async function forecastBenchmarks(
   const purged = new Map<string, StreamInfo>()
   for (const plan of plans) {
     const name = findStreamName(plan)
-    const info = name === undefined ? undefined : await ifPermitted(ifExists(streamInfo(api, name)))
+    const info =
+      name === undefined
+        ? undefined
+        : await api.ifPermitted((api) => ifExists(streamInfo(api, name)))
     if (info && (plan.stream?.purge || plan.bucket?.purge)) purged.set(describeStream(plan), info)
     if (
       isDryRun &&
@@ -42,7 +46,8 @@ export async function forecastBenchmarks(
     ) {
       forecasts.push(describePurge(info))
     }
-    forecasts.push(...((await ifPermitted(forecastWork(api, plan, info))) ?? []))
+    const effects = await api.safetyCheck((api) => forecastWork(api, plan, info))
+    forecasts.push(...(effects ?? [describeUnchecked(api, name)]))
   }
 
   const foreign = [...purged].filter(([, {config}]) => !isOwnStream(config))
@@ -79,23 +84,32 @@ const describeStream = ({stream, bucket}: BenchmarkPlan): string =>
 
 /** The jobs of a sweep have the same effects. */
 function distinct(forecasts: Forecast[]): Forecast[] {
-  const losses = forecasts.filter(({loss}) => isLoss(loss))
+  const losses = forecasts.filter(({loss}) => isLoss(loss) || loss.unchecked)
   return [...new Map(losses.map((one) => [[one.title, ...one.descriptions].join(), one])).values()]
 }
 
 const describePurge = ({config: {name}, state}: StreamInfo): Forecast =>
   toForecast(`Stream ${name}`, {stream: name, action: 'purge'}, exactly(state.messages))
 
-/** @param info the stream or bucket of the plan, if it exists */
+function describeUnchecked(api: JetStreamApi, stream = ''): Forecast {
+  const unchecked = `whether this deletes messages: ${describeRefusal(api, 'look at all streams')}`
+  return toForecast('Benchmark', {stream, action: 'update'}, {...NO_LOSS, unchecked})
+}
+
+/**
+ * @param info the stream or bucket of the plan, if it exists
+ * @returns undefined if the streams that store its subject are not known
+ */
 async function forecastWork(
   api: JetStreamApi,
   plan: BenchmarkPlan,
   info: StreamInfo | undefined,
-): Promise<Forecast[]> {
+): Promise<Forecast[] | undefined> {
   const {role} = kinds[plan.kind].clients
   if (role === 'publisher' || role === 'requester') {
     const subject = findPublishedSubjects(plan)
     const names = await findStoringStreams(api, subject)
+    if (!names) return api.connection.info?.jetstream || info ? undefined : []
     return names.length > 0
       ? (await loadEffects()).forecastPublishing(api, plan, subject, names)
       : []

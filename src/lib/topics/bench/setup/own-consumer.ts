@@ -58,7 +58,10 @@ export async function setUpOwnConsumer(
       isNew = false
     },
     async close() {
-      await removeConsumer(context, stream, name)
+      const isRemoved = await api.ifPermitted((api) =>
+        removeConsumer({...context, api}, stream, name).then(() => true),
+      )
+      if (!isRemoved) warn(`Not permitted to delete the consumer ${name} of this benchmark`)
       subscription.unsubscribe()
     },
   }

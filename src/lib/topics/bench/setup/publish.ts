@@ -1,7 +1,7 @@
 import {CliError, ExitCode, NotFoundError} from '../../../core/base/errors.ts'
 import {didYouMean} from '../../../core/base/flag-words.ts'
 import type {Integer} from '../../../core/base/integers.ts'
-import {isNotFound, JetStreamApi} from '../../../core/jetstream/api.ts'
+import {isNotFound, type JetStreamApi} from '../../../core/jetstream/api.ts'
 import {purgeStream} from '../../../core/jetstream/loss/requests.ts'
 import {createStream} from '../../../core/jetstream/make-stream.ts'
 import {
@@ -223,13 +223,13 @@ function checkSameStorage(
 /** Maximum time to look up streams. It is short, because JetStream may not respond at all. */
 const MAX_WAIT_MS = 500
 
-/** The streams that store a subject, as far as the user may know and JetStream responds. */
-export async function findStoringStreams(api: JetStreamApi, subject: string): Promise<string[]> {
-  const brief = new JetStreamApi(api.connection, {
-    prefix: api.prefix,
-    timeout: Math.min(MAX_WAIT_MS, api.timeout),
-  })
-  return streamNames(brief, subject).catch(() => [])
+/** The streams that store a subject, as far as JetStream responds; undefined after a refusal. */
+export function findStoringStreams(
+  api: JetStreamApi,
+  subject: string,
+): Promise<string[] | undefined> {
+  const brief = api.with({timeout: Math.min(MAX_WAIT_MS, api.timeout)})
+  return brief.safetyCheck((api) => streamNames(api, subject)).catch(() => [])
 }
 
 /**
@@ -248,7 +248,7 @@ export async function warnIfStored({
     plan.subjects === undefined && plan.way === undefined ? plan.subject : `${plan.subject}.>`
   const names = await findStoringStreams(api, subject)
 
-  if (names.length > 0) {
+  if (names?.length) {
     warn(`Stream ${names.join(', ')} stores messages on ${subject}, which affects the result`)
   }
 

@@ -1,8 +1,8 @@
 // Defaults that nobody asked for must not change a consumer that exists.
-import {CliError, ExitCode, isDenied} from '../../../core/base/errors.ts'
+import {CliError, ExitCode} from '../../../core/base/errors.ts'
 import {quoteForShell} from '../../../core/base/text.ts'
 import {parseDuration} from '../../../core/base/units.ts'
-import {hasErrorCode, ifAvailable, ifFound, type JetStreamApi} from '../../../core/jetstream/api.ts'
+import {hasErrorCode, ifFound, ifOnline, type JetStreamApi} from '../../../core/jetstream/api.ts'
 import {CONSUMER_FIELDS} from '../../../core/jetstream/config/consumer-fields.ts'
 import {type Difference, differences} from '../../../core/jetstream/config/fields.ts'
 import {withoutServerMetadata} from '../../../core/jetstream/config/metadata.ts'
@@ -54,7 +54,7 @@ export async function refuseChange(
 
   const canServerCompare = () => isServerAtLeast(api, '2.10.0')
   const existing = await ifFound(consumerInfo(api, stream, wanted.name)).catch(async (error) => {
-    if (!isDenied(error) || !(await canServerCompare())) throw error
+    if (!api.isRefusal(error) || !(await canServerCompare())) throw error
   })
   if (!existing) return wanted
 
@@ -90,7 +90,7 @@ async function isUsual(
 ): Promise<boolean> {
   if (field === 'max_ack_pending') return value === (await proposeMaxPending(place))
   if (field === 'inactive_threshold') {
-    const stream = await ifAvailable(streamInfo(place.api, place.stream))
+    const stream = await place.api.ifPermitted((api) => ifOnline(streamInfo(api, place.stream)))
     const limit = stream?.config.consumer_limits?.inactive_threshold
     return value === limit || (!config.durable_name && value === EPHEMERAL_THRESHOLD)
   }

@@ -1,5 +1,5 @@
 import {findTier} from '../../../core/jetstream/account-limits.ts'
-import {ifAvailable} from '../../../core/jetstream/api.ts'
+import {ifOnline} from '../../../core/jetstream/api.ts'
 import type {Objection} from '../../../core/jetstream/config/answers.ts'
 import {findUnlikelyInConsumer} from '../../../core/jetstream/config/plausibility.ts'
 import {listFilters, listReachableConsumers} from '../../../core/jetstream/consumers.ts'
@@ -51,12 +51,14 @@ export async function createConsumerCheck(name: string | undefined, place: Place
 
 /** Undefined if the stream cannot be read. */
 async function readFacts({api, stream: streamName}: Place, name: string | undefined) {
-  const stream = (await ifAvailable(streamInfo(api, streamName)))?.config
+  const stream = (await api.optional((api) => ifOnline(streamInfo(api, streamName))))?.config
   if (!stream) return undefined
 
-  const account = await ifSuccessful(accountInfo(api))
+  const account = await ifSuccessful(accountInfo(api.asOptional))
   const isQueue = stream.retention === 'workqueue'
-  const listing = isQueue ? await ifSuccessful(listReachableConsumers(api, streamName)) : undefined
+  const listing = isQueue
+    ? await ifSuccessful(listReachableConsumers(api.asOptional, streamName))
+    : undefined
   const others = (listing?.items ?? [])
     .filter((other) => other.name !== name && !other.config.sourcing)
     .map(({config}) => config)

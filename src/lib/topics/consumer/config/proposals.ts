@@ -1,6 +1,6 @@
 import {type Integer, least} from '../../../core/base/integers.ts'
 import {findTier} from '../../../core/jetstream/account-limits.ts'
-import {ifAvailable, ifPermitted, type JetStreamApi} from '../../../core/jetstream/api.ts'
+import {ifOnline, type JetStreamApi} from '../../../core/jetstream/api.ts'
 import {DEFAULT_MAX_PENDING} from '../../../core/jetstream/config/consumer-fields.ts'
 import {accountInfo} from '../../../core/jetstream/requirements.ts'
 import {streamInfo} from '../../../core/jetstream/streams.ts'
@@ -15,11 +15,11 @@ export type Place = {api: JetStreamApi; stream: string}
 export async function proposeMaxPending(place: Place | undefined): Promise<Integer> {
   if (!place) return DEFAULT_MAX_PENDING
 
-  const info = await ifAvailable(streamInfo(place.api, place.stream))
+  const info = await place.api.ifPermitted((api) => ifOnline(streamInfo(api, place.stream)))
   const ofStream = info?.config.consumer_limits?.max_ack_pending
   if (ofStream) return ofStream
 
-  const account = await ifPermitted(accountInfo(place.api))
+  const account = await place.api.optional(accountInfo)
   const ofAccount = (account && findTier(account, info?.config ?? {}).limits?.max_ack_pending) ?? 0
   return ofAccount > 0 ? least(ofAccount, DEFAULT_MAX_PENDING) : DEFAULT_MAX_PENDING
 }

@@ -1,6 +1,6 @@
 import {createLimiter, mapConcurrently} from '../../../core/base/concurrent.ts'
 import {CONCURRENCY} from '../../../core/base/limits.ts'
-import {ifFound, ifPermitted} from '../../../core/jetstream/api.ts'
+import {ifFound} from '../../../core/jetstream/api.ts'
 import {
   type ConsumerInfo,
   consumerInfo,
@@ -34,13 +34,13 @@ export class Consumers {
   private async readStream({api, key, stream}: CopyPlace, names: Set<string>): Promise<void> {
     if (stream.state.consumer_count === 0) return
     const {name} = stream.config
-    const listing = await ifPermitted(listReachableConsumers(api, name))
+    const listing = await api.ifPermitted((api) => listReachableConsumers(api, name))
     const [silent] = listing ? unreachable(listing) : []
     if (!listing) this.gaps.set(key, `not permitted to list the consumers of ${name}`)
     if (silent) this.gaps.set(key, `consumer ${name} > ${silent.join(' ')}`)
 
     const readOne = (consumer: string) =>
-      this.limit(() => ifPermitted(ifFound(consumerInfo(api, name, consumer))))
+      this.limit(() => api.ifPermitted((api) => ifFound(consumerInfo(api, name, consumer))))
     const index = new SubjectIndex<ConsumerInfo>()
     for (const consumer of listing?.items ?? (await Promise.all([...names].map(readOne)))) {
       if (!consumer) continue

@@ -1,6 +1,5 @@
 import {createHash} from 'node:crypto'
 import {type Integer, parseInteger} from '../../../core/base/integers.ts'
-import {ifPermitted} from '../../../core/jetstream/api.ts'
 import {listLocalSources, type Routes} from '../../../core/jetstream/loss/routes.ts'
 import {toReceived} from '../../../core/jetstream/read/direct-message.ts'
 import {getMessage} from '../../../core/jetstream/read/get.ts'
@@ -117,7 +116,7 @@ export async function findFirstPosition(routes: Routes, original: Original) {
     const {stream, sequence: seq} = first.source
     const isLocal = listLocalSources(first.config).some(({name}) => name === stream)
     const config = isLocal ? routes.stream(stream)?.config : undefined
-    const answer = config && (await ifPermitted(getMessage(routes.api, stream, {seq})))
+    const answer = config && (await routes.api.ifPermitted((api) => getMessage(api, stream, {seq})))
     if (!config || !answer) break
 
     // That stream may have been created again.

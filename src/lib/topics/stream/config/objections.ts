@@ -31,7 +31,7 @@ const DECIDED_BY: {[errCode: number]: keyof StreamOptions} = {
  */
 export async function createStreamCheck(name: string, api: JetStreamApi | undefined) {
   const version = api ? await jetstreamVersion(api) : '2.9.0'
-  const room = api && (await ifSuccessful(readRoom(api, version)))
+  const room = api && (await ifSuccessful(readRoom(api.asOptional, version)))
   const server = api?.isForeign ? undefined : api?.connection.info
   let freeSubjects: string[] = []
 
@@ -78,7 +78,7 @@ function checkRoom(room: AccountRoom | undefined, config: StreamConfig): ApiErro
 /** @throws the error of the server if another stream stores one of the subjects */
 async function refuseTaken(api: JetStreamApi, name: string, subjects: string[]): Promise<void> {
   for (const subject of subjects) {
-    const owners = await ifSuccessful(streamNames(api, subject))
+    const owners = await ifSuccessful(streamNames(api.asOptional, subject))
     if (!owners) return
 
     const owner = owners.find((other) => other !== name)

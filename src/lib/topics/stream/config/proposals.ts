@@ -1,7 +1,7 @@
 // What a new stream gets without a flag, where that depends on the server. Drafts have no `api`.
 import type {Integer} from '../../../core/base/integers.ts'
 import {DEFAULT_MAX_BYTES, findTier, fitMaxBytes} from '../../../core/jetstream/account-limits.ts'
-import {ifPermitted, type JetStreamApi} from '../../../core/jetstream/api.ts'
+import type {JetStreamApi} from '../../../core/jetstream/api.ts'
 import {defaultWindow} from '../../../core/jetstream/config/stream-fields.ts'
 import {accountInfo, isServerAtLeast} from '../../../core/jetstream/requirements.ts'
 import type {StreamOptions} from './flags.ts'
@@ -11,7 +11,7 @@ export async function proposeSize(
   api: JetStreamApi | undefined,
   {storage, replicas}: StreamOptions,
 ): Promise<string> {
-  const account = api && (await ifPermitted(accountInfo(api)))
+  const account = api && (await api.optional(accountInfo))
   const placed = {storage: storage?.startsWith('m') ? 'memory' : 'file', num_replicas: replicas}
   if (!account || !findTier(account, placed).limits?.max_bytes_required) return '-1'
 
