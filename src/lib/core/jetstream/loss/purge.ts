@@ -1,60 +1,109 @@
-import {greatest, type Integer, least, minus, plus} from '../../base/integers.ts'
-import {ifPermitted, type JetStreamApi} from '../api.ts'
+import {CliError, ExitCode} from '../../base/errors.ts'
+import {compareValues, greatest, type Integer, least, minus, plus} from '../../base/integers.ts'
+import type {JetStreamApi} from '../api.ts'
 import {getNextMessage} from '../read/get.ts'
 import {startOfLast} from '../read/last.ts'
 import {readSlice} from '../read/reader.ts'
 import {streamState} from '../read/start.ts'
 import {isServerAtLeast} from '../requirements.ts'
-import {type StreamInfo, streamSubjects} from '../streams.ts'
+import {readStreamInfo, type StreamInfo, streamSubjects} from '../streams.ts'
 import type {PurgeSelection} from './requests.ts'
 
-/** Changes a selection that an older server would misread. */
+/** A longer list of deleted sequences is too large for a response. */
+const MAX_LISTED_GAPS = 50_000
+
+const countGaps = ({state}: StreamInfo): Integer =>
+  minus(plus(minus(state.last_seq, state.first_seq), 1), state.messages)
+
+/**
+ * Changes a selection that an older server would misread in a stream with deleted messages.
+ *
+ * @throws CliError (4) if that needs messages that the user may not read
+ */
 export async function correctSelection(
   api: JetStreamApi,
   info: StreamInfo,
   selection: PurgeSelection,
 ): Promise<PurgeSelection> {
-  return correctSequence(api, info, await correctKeep(api, info, selection))
+  if (!(await isMisread(api, info, selection))) return selection
+
+  const seq =
+    (await findStartByGaps(api, info, selection)) ??
+    (await api.ifPermitted((api) => findStartByReading(api, info, selection)))
+  if (seq !== undefined) return {seq}
+
+  // With a sequence, the server may fail, but it deletes nothing else.
+  if (!selection.keep) return selection
+  throw new CliError(
+    `--keep needs the permission to read ${info.config.name}: this server misreads it in a stream with deleted messages`,
+    {
+      exitCode: ExitCode.Auth,
+      hint: 'nothing was deleted; request the permission, or update the server to 2.15',
+    },
+  )
 }
 
 /**
- * Moves `seq` to the next message. In a memory stream, server 2.9 refuses the sequence of a deleted
- * message, and 2.10 keeps a wrong first sequence if no message follows it.
+ * Without a filter, older servers keep the last sequences instead of the last messages. In a memory
+ * stream, 2.9 also refuses the sequence of a deleted message, and 2.10 keeps a wrong first sequence
+ * if no message follows it.
  */
-async function correctSequence(
+async function isMisread(
   api: JetStreamApi,
-  {config, state}: StreamInfo,
-  selection: PurgeSelection,
-): Promise<PurgeSelection> {
-  const {filter = '>', seq} = selection
-  if (!seq || filter !== '>' || seq > state.last_seq) return selection
-  if (config.storage !== 'memory' || (await isServerAtLeast(api, '2.15.0'))) return selection
+  info: StreamInfo,
+  {filter = '>', seq, keep}: PurgeSelection,
+): Promise<boolean> {
+  const {config, state, ts} = info
+  if (filter !== '>') return false
 
-  const next = await ifPermitted(findNext(api, config.name, seq, state.last_seq))
-  return {...selection, seq: next ?? seq}
+  const hasGaps = countGaps(info) > 0
+  const keepsSome = keep ? hasGaps && keep < state.messages : false
+  // File streams are right since 2.10, which is also the first version that reports its time.
+  if (config.storage !== 'memory') return keepsSome && !ts
+
+  const mayBeDeleted = seq ? (hasGaps || seq < state.first_seq) && seq <= state.last_seq : false
+  return (keepsSome || mayBeDeleted) && !(await isServerAtLeast(api, '2.15.0', 'ifPermitted'))
 }
 
-async function findNext(api: JetStreamApi, stream: string, from: Integer, last: Integer) {
-  const message = await getNextMessage(api, stream, [], from)
-  return least(message?.seq ?? Infinity, plus(last, 1))
+/** The first sequence to keep, if the server lists all deleted ones. This reads no message. */
+async function findStartByGaps(
+  api: JetStreamApi,
+  known: StreamInfo,
+  {seq, keep = 0}: PurgeSelection,
+): Promise<Integer | undefined> {
+  if (seq && seq <= known.state.first_seq) return known.state.first_seq
+  if (countGaps(known) > MAX_LISTED_GAPS) return undefined
+  const info = readStreamInfo(
+    await api.request(`STREAM.INFO.${known.config.name}`, {deleted_details: true}),
+  )
+  const gaps = (info.state.deleted ?? []).toSorted(compareValues)
+  // Server 2.9, which reports no time, never lists the last sequence of a memory stream.
+  const omitsLast = !info.ts && info.config.storage === 'memory'
+  if (omitsLast && gaps.length < countGaps(info)) gaps.push(info.state.last_seq)
+  if (gaps.length !== countGaps(info)) return undefined
+
+  if (seq) return gaps.reduce((start, gap) => (gap === start ? plus(start, 1) : start), seq)
+
+  let start = plus(minus(info.state.last_seq, keep), 1)
+  for (const gap of gaps.reverse()) {
+    if (gap >= start) start = minus(start, 1)
+  }
+  return start
 }
 
-/**
- * Replaces `keep` with a sequence where a server would keep too few messages. Without a filter,
- * older servers keep the last sequences instead, although some of their messages are deleted.
- */
-async function correctKeep(
+async function findStartByReading(
   api: JetStreamApi,
-  {config, state}: StreamInfo,
-  selection: PurgeSelection,
-): Promise<PurgeSelection> {
-  const {filter = '>', keep} = selection
-  const hasGaps = state.messages < plus(minus(state.last_seq, state.first_seq), 1)
-  if (!keep || filter !== '>' || keep >= state.messages || !hasGaps) return selection
-  if (await isServerAtLeast(api, '2.15.0')) return selection
+  {config: {name, storage}, state}: StreamInfo,
+  {seq, keep}: PurgeSelection,
+): Promise<Integer> {
+  const findNext = async (from: Integer) => {
+    const message = await getNextMessage(api, name, [], from)
+    return least(message?.seq ?? Infinity, plus(state.last_seq, 1))
+  }
+  if (seq) return findNext(seq)
 
-  const range = await streamState(api, config.name)
-  return {seq: await startOfLast(api, config.name, [], Number(keep), range)}
+  const start = await startOfLast(api, name, [], Number(keep), await streamState(api, name))
+  return storage === 'memory' ? findNext(start) : start
 }
 
 /** The number of messages that a purge deletes. */

@@ -1,11 +1,14 @@
-import {ifFound, ifPermitted, type JetStreamApi} from '../../../core/jetstream/api.ts'
+import {ifFound, type JetStreamApi} from '../../../core/jetstream/api.ts'
 import {type ConsumerConfig, consumerInfo, listFilters} from '../../../core/jetstream/consumers.ts'
+import {describeRefusal} from '../../../core/jetstream/permissions.ts'
 import {checkPosition} from '../../../core/jetstream/read/check-sequence.ts'
 import {findSequence} from '../../../core/jetstream/read/find-sequence.ts'
 import {canSearchByTime} from '../../../core/jetstream/read/find-time.ts'
 import {stateIfPermitted} from '../../../core/jetstream/read/method.ts'
 import {parseMicroseconds} from '../../../core/jetstream/read/position.ts'
-import {isWhole} from '../../../core/jetstream/read/start.ts'
+import {isWhole, type SequenceRange} from '../../../core/jetstream/read/start.ts'
+import {isServerAtLeast} from '../../../core/jetstream/requirements.ts'
+import {streamInfo} from '../../../core/jetstream/streams.ts'
 
 type Warn = (text: string) => void
 
@@ -23,6 +26,16 @@ export async function checkStart(
   if (sequence === undefined) return
   const state = await ifFound(stateIfPermitted(api, stream))
   checkPosition({sequence, flag: '--deliver'}, {stream, last: state?.lastSequence}, warn)
+}
+
+/** Server 2.9 crashes when it searches a memory stream with gaps for a time. */
+async function mayCrashServer(
+  api: JetStreamApi,
+  stream: string,
+  state: SequenceRange,
+): Promise<boolean> {
+  if (isWhole(state) || (await isServerAtLeast(api, '2.10.0'))) return false
+  return (await streamInfo(api, stream)).config.storage === 'memory'
 }
 
 /** Replaces the start time of a new consumer with a sequence, where the server would not find it. */
@@ -43,10 +56,22 @@ export async function correctStart(
   if (isWhole(state) && state.messages > 1 && filters.length <= 1) return config
 
   const name = config.name || config.durable_name
-  const existing = name ? await ifPermitted(ifFound(consumerInfo(api, stream, name))) : undefined
+  const existing = name
+    ? await api.ifPermitted((api) => ifFound(consumerInfo(api, stream, name)))
+    : undefined
   if (existing?.config.deliver_policy === 'by_start_time') return config
 
-  const sequence = await findSequence(api, stream, {time}, warn)
+  const find = (api: JetStreamApi) => findSequence(api, stream, {time}, warn)
+  const sequence = await ((await mayCrashServer(api, stream, state))
+    ? find(api)
+    : api.safetyCheck(find))
+  if (sequence === undefined) {
+    warn(
+      `WARNING: this server may start at another message than the first from ${start} on; to be sure, give --deliver a sequence (${describeRefusal(api, 'read the stream')})`,
+    )
+    return config
+  }
+
   warn(
     `The consumer starts at sequence ${sequence}, the first from ${start} on: given the time, the server could start at another message`,
   )
