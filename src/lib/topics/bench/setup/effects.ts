@@ -87,7 +87,8 @@ export async function forecastConsuming(
   name: string,
 ): Promise<Forecast> {
   const {config, state} = info
-  const existing = await ifExists(consumerInfo(api, config.name, name))
+  // The benchmark sends this request anyway.
+  const existing = await ifExists(consumerInfo(api.with({need: 'ifPermitted'}), config.name, name))
   const consumed = least(state.messages, Math.min(countMessages(plan), Number.MAX_SAFE_INTEGER))
 
   if (existing && name !== OWN_CONSUMER) {
