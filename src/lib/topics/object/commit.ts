@@ -52,13 +52,14 @@ export async function commit(
 
   const publish = () => publishOne(api, {subject, headers, data: Buffer.from(toJson(meta))})
   const current = async () => (await storedAt(api, bucket, subject))?.revision ?? 0
+  let unknown: UnknownOutcomeError | undefined
   for (let attempt = 1; ; attempt++) {
     try {
       const {seq} = await compareAndSet(expected, publish, current)
       return {subject, meta, revision: seq, time: new Date().toISOString()}
     } catch (error) {
-      const isUnknown = error instanceof UnknownOutcomeError
-      if (!isUnknown && (error as CliError).exitCode !== ExitCode.Conflict) throw error
+      if (error instanceof UnknownOutcomeError) unknown = error
+      else if ((error as CliError).exitCode !== ExitCode.Conflict) throw error
 
       const found = await findStored(api, bucket, name).catch(() => undefined)
       // It was stored, but the acknowledgement was lost.
@@ -66,11 +67,12 @@ export async function commit(
         return {...found, meta}
       }
 
-      if (isUnknown && (found?.revision ?? 0) === expected) {
+      // A replica that is behind does not show whether an earlier attempt has caused the conflict.
+      if (unknown && (found?.revision ?? 0) <= expected) {
         if (attempt < ATTEMPTS) continue
         const chunks = chunkSubject(bucket, nuid)
-        throw new UncommittedError(`${bucket} > ${name} may or may not be stored: ${error.why}`, {
-          exitCode: error.exitCode,
+        throw new UncommittedError(`${bucket} > ${name} may or may not be stored: ${unknown.why}`, {
+          exitCode: unknown.exitCode,
           hint: `its chunks are on ${chunks}: if \`nats object info\` does not show it, remove them with \`nats stream purge OBJ_${bucket} --subject '${chunks}'\``,
         })
       }
