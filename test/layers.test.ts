@@ -152,7 +152,7 @@ describe('requests that can remove something', () => {
   test('skip the announcement only for what this program created itself', () => {
     expect(containing(/Announcement\.(forOwnData|withoutLoss|make)\(/)).toEqual([
       'lib/core/changes.ts',
-      'lib/core/jetstream/read/ordered.ts',
+      'lib/core/jetstream/read/temporary.ts',
       'lib/topics/apply/follow.ts',
       'lib/topics/apply/perform/rehearse.ts',
       'lib/topics/backup/undo.ts',

@@ -18,7 +18,7 @@ import {describeContent} from '../../lib/core/jetstream/remove.ts'
 import {counted} from '../../lib/core/output/human.ts'
 import {checkMarker} from '../../lib/topics/kv/check.ts'
 import {checkKey} from '../../lib/topics/kv/entry.ts'
-import {checkHasValue} from '../../lib/topics/kv/read.ts'
+import {inspectKey} from '../../lib/topics/kv/removal.ts'
 import {deleteKey} from '../../lib/topics/kv/write.ts'
 
 export default class KvDel extends NatsCommand {
@@ -66,8 +66,8 @@ export default class KvDel extends NatsCommand {
     }
 
     const key = checkKey(args.key)
-    const bucket = await Bucket.open(await this.jetstream(), name)
-    const hasValue = await checkHasValue(bucket, key, this.notice)
+    const options = {isDryRun: flags['dry-run'], notice: this.notice}
+    const {bucket, hasValue} = await inspectKey(await this.jetstream(), name, key, options)
     if (flags['dry-run']) {
       checkMarker(bucket)
       return this.changes.preview(

@@ -2,14 +2,13 @@ import {UsageError} from '../../lib/core/base/errors.ts'
 import type {Integer} from '../../lib/core/base/integers.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
 import {confirmation, examples} from '../../lib/core/flags/flags.ts'
-import {ifPermitted} from '../../lib/core/jetstream/api.ts'
 import {bucketArg} from '../../lib/core/jetstream/bucket/flags.ts'
 import {Bucket} from '../../lib/core/jetstream/bucket/keys.ts'
 import type {LossFlags} from '../../lib/core/jetstream/loss/announcement.ts'
 import {counted} from '../../lib/core/output/human.ts'
 import {checkMarker, checkPurgeable} from '../../lib/topics/kv/check.ts'
 import {hasWildcards, patternArg, ttl} from '../../lib/topics/kv/entry.ts'
-import {checkHasValue} from '../../lib/topics/kv/read.ts'
+import {inspectKey} from '../../lib/topics/kv/removal.ts'
 import {
   checkAllowsTtl,
   countMatching,
@@ -36,13 +35,18 @@ export default class KvPurge extends NatsCommand {
       throw new UsageError('--ttl is for the marker of one key: a pattern leaves none')
     }
 
-    const bucket = await Bucket.open(await this.jetstream(), args.bucket)
-    return all ? this.purgeAll(bucket, key, flags) : this.purgeOne(bucket, key, flags)
+    if (!all) return this.purgeOne(args.bucket, key, flags)
+    return this.purgeAll(await Bucket.open(await this.jetstream(), args.bucket), key, flags)
   }
 
-  private async purgeOne(bucket: Bucket, key: string, flags: LossFlags & {ttl?: Integer}) {
-    const hasValue = await checkHasValue(bucket, key, this.notice)
-    const revisions = await ifPermitted(countMatching(bucket, key))
+  private async purgeOne(name: string, key: string, flags: LossFlags & {ttl?: Integer}) {
+    const options = {isDryRun: flags['dry-run'], notice: this.notice}
+    const {bucket, revisions, hasValue} = await inspectKey(
+      await this.jetstream(),
+      name,
+      key,
+      options,
+    )
     const count = revisions === undefined ? '' : ` (${counted(revisions, 'revision')})`
     const purged = `key ${bucket.name} > ${key} and its history${count}`
     const result = {bucket: bucket.name, key}
@@ -60,7 +64,7 @@ export default class KvPurge extends NatsCommand {
 
     const revision = await purgeKey(bucket, key, flags, announcement)
 
-    if (hasValue || revisions) this.changes.reportDeletion(`Purged ${purged}`)
+    if (hasValue) this.changes.reportDeletion(`Purged ${purged}`)
     return {...result, revision}
   }
 

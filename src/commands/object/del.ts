@@ -10,7 +10,7 @@ import {
   type FlagValues,
   withFallbacks,
 } from '../../lib/core/flags/flags.ts'
-import {ifPermitted, type JetStreamApi} from '../../lib/core/jetstream/api.ts'
+import type {JetStreamApi} from '../../lib/core/jetstream/api.ts'
 import {bucketArg} from '../../lib/core/jetstream/bucket/flags.ts'
 import {
   bucketForRemoval,
@@ -125,7 +125,7 @@ A killed upload leaves orphaned chunks; \`object info\` shows how many. --orphan
   }
 
   private async composeQuestion(api: JetStreamApi, bucket: string): Promise<string> {
-    const contents = await ifPermitted(readContents(api, bucket, this.warn))
+    const contents = await api.optional((api) => readContents(api, bucket, this.warn))
     const count = contents ? ` (${counted(contents.live.length, 'object')})` : ''
     return `Delete bucket ${bucket} and all its files${count}?`
   }
@@ -144,7 +144,7 @@ A killed upload leaves orphaned chunks; \`object info\` shows how many. --orphan
     // A user who may delete objects is not always permitted to read the state of the bucket.
     const info = this.jsonOutput
       ? undefined
-      : await bucketInfo(api, OBJECT, bucket).catch(() => undefined)
+      : await api.optional((api) => bucketInfo(api, OBJECT, bucket)).catch(() => undefined)
     if (info) this.log(renderObjectStoreInfo(info))
     return {bucket, name, revision, deleted: true}
   }

@@ -1,4 +1,4 @@
-import {isDenied, NotFoundError} from '../../lib/core/base/errors.ts'
+import {NotFoundError} from '../../lib/core/base/errors.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
 import {Args, examples} from '../../lib/core/flags/flags.ts'
 import {chosenBucketArg} from '../../lib/core/jetstream/bucket/flags.ts'
@@ -34,9 +34,10 @@ export default class ObjectInfo extends NatsCommand {
     }
 
     const info = await bucketInfo(api, OBJECT, bucket)
-    const {contents, orphans} = await findOrphans(api, bucket, this.warn).catch((error) => {
+    const found = findOrphans(api.with({need: 'optional'}), bucket, this.warn)
+    const {contents, orphans} = await found.catch((error) => {
       // Show the configuration even if the user is not permitted to read the objects.
-      if (!isDenied(error)) throw error
+      if (!api.isRefusal(error)) throw error
       this.warn(`The objects are not counted: ${error.message}`)
       return {contents: undefined, orphans: undefined}
     })

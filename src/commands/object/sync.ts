@@ -8,7 +8,7 @@ import type {LossFlags, LossPlan} from '../../lib/core/jetstream/loss/announceme
 import {refuseStdout} from '../../lib/core/os/files.ts'
 import {bytes, counted, shortList} from '../../lib/core/output/human.ts'
 import {isInputTerminal} from '../../lib/core/output/terminal.ts'
-import {readContents, refuseBroken} from '../../lib/topics/object/contents.ts'
+import {forDeletion, readContents, refuseBroken} from '../../lib/topics/object/contents.ts'
 import {compileExcludes} from '../../lib/topics/object/exclude.ts'
 import {
   carryOut,
@@ -66,7 +66,7 @@ Symbolic links are skipped. Objects whose names lead out of the folder are not d
 
     const api = await this.jetstream()
     const {warn, interrupt: signal} = this
-    const contents = await readContents(api, bucket, warn)
+    const contents = await readContents(deleting ? forDeletion(api) : api, bucket, warn)
     refuseBroken(bucket, contents, undefined)
 
     const objects = new Map(

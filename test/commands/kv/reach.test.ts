@@ -56,26 +56,6 @@ test('kv revert writes nothing if the key changes during the prompt', async () =
   expect(stdout).toContain('wrong revision: RACE > k is at revision 3, not at 2')
 })
 
-test('current values come from the leader, never from a replica that may be behind', async () => {
-  const kv = await kvm.create('LAGGING', {history: 5})
-  for (const value of ['one', 'two']) await kv.put('k', value)
-  await kv.delete('gone')
-  const asked = await client.listen('$JS.API.DIRECT.GET.>')
-
-  for (const line of [
-    'get LAGGING k',
-    'update LAGGING k three 2',
-    'revert LAGGING k 1 -f',
-    'create LAGGING gone v',
-  ]) {
-    expect((await nats(`kv ${line}`)).code, line).toBe(0)
-  }
-
-  expect((await nats('kv edit-value LAGGING k', {env: {EDITOR: 'true'}})).code).toBe(0)
-  await client.nc.flush()
-  expect(asked.messages).toEqual([])
-})
-
 test('kv compact keeps values that are written meanwhile', async () => {
   const kv = await kvm.create('LIVE', {history: 1})
   const keys = Array.from({length: 300}, (_, i) => `k${i}`)

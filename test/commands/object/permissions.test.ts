@@ -37,9 +37,9 @@ const as = (user: string, line: string, stdin?: string | Uint8Array) =>
 test.each([
   ['nochunks', 'object put OB --name new', '$O.OB.C.'],
   ['nometa', 'object put OB --name new', '$O.OB.M.bmV3'],
-  ['noget', 'object put OB --name new', '$JS.API.STREAM.MSG.GET.OBJ_OB'],
+  ['noread', 'object put OB --name new', '$JS.API.STREAM.MSG.GET.OBJ_OB'],
   ['noinbox', 'object put OB --name new', '_INBOX.'],
-  ['noget', 'object get OB x -O -', '$JS.API.STREAM.MSG.GET.OBJ_OB'],
+  ['noread', 'object get OB x -O -', '$JS.API.STREAM.MSG.GET.OBJ_OB'],
   ['noinbox', 'object get OB x -O -', '_INBOX.'],
   ['noinfo', 'object edit OB --ttl 1h', '$JS.API.STREAM.INFO.OBJ_OB'],
   ['noupdate', 'object edit OB --ttl 1h', '$JS.API.STREAM.UPDATE.OBJ_OB'],
@@ -48,7 +48,7 @@ test.each([
   ['noinfo', 'object ls', '$JS.API.STREAM.LIST'],
   ['noread', 'object ls OB', '$JS.API.CONSUMER.CREATE.OBJ_OB.'],
   ['noread', 'object watch OB', '$JS.API.CONSUMER.CREATE.OBJ_OB.'],
-  ['noget', 'object info OB x', '$JS.API.STREAM.MSG.GET.OBJ_OB'],
+  ['noread', 'object info OB x', '$JS.API.STREAM.MSG.GET.OBJ_OB'],
   ['nometa', 'object del OB x -f', '$O.OB.M.eA=='],
   ['nodelete', 'object del OB --whole -f', '$JS.API.STREAM.DELETE.OBJ_OB'],
   ['noinbox', 'object ls OB', '_INBOX.'],
@@ -68,7 +68,7 @@ test('an upload without the permission to write metadata leaves no chunks', asyn
 
 test('commands work without permissions that they do not need', async () => {
   await objects.create('LESS')
-  for (const user of ['nodirect', 'noinfo', 'nopurge']) {
+  for (const user of ['noget', 'nodirect', 'noinfo', 'nopurge']) {
     expect(await as(user, `object put LESS --name ${user}`, 'new')).toMatchObject({
       stderr: '',
       code: 0,

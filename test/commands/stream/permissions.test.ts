@@ -68,10 +68,7 @@ test.each([
 })
 
 test('reading warns if a missing permission makes the end of the stream less certain', async () => {
-  const {stderr} = await as('noget', 'stream cat S --raw --subject s.2')
-  expect(stderr).toContain(
-    `not permitted to publish to "$JS.API.STREAM.MSG.GET.S": Permissions Violation for Publish to "$JS.API.STREAM.MSG.GET.S": the end is where the consumer has no more\n`,
-  )
+  expect((await as('noget', 'stream cat S --raw --subject s.2')).stderr).toBe('')
   expect((await as('nolook', 'stream cat S --raw')).stderr).toContain(
     'STREAM.INFO.S": Permissions Violation for Publish to "$JS.API.STREAM.INFO.S": the end is where the consumer has no more\n',
   )

@@ -112,6 +112,9 @@ export const PAYLOAD_LIMITS =
 /** The hint for messages that are too large. */
 export const PAYLOAD_HINT = `maximum payload exceeded: raise ${PAYLOAD_LIMITS}`
 
+export const PERMISSION_HINT =
+  'request the permission, or use other credentials (--context, --creds, --user)'
+
 /** A reply subject: `_INBOX` or another prefix, a nuid, and possibly a token for each request. */
 const INBOX = /^_INBOX\.|\.[\dA-Z]{22}(\.|$)/i
 const MAX_LINE_LENGTH = 500
@@ -190,7 +193,7 @@ function describeExpected(error: Thrown): ErrorDescription | undefined {
       const hint =
         isSubscription && INBOX.test(subject)
           ? 'replies arrive there: set a prefix you may subscribe to with --inbox-prefix or in the context'
-          : 'request the permission, or use other credentials (--context, --creds, --user)'
+          : PERMISSION_HINT
       const action = isSubscription ? 'subscribe to' : 'publish to'
       // Scripts search for the sentence of the server. nats.js finds no subject in that for a reply.
       const sentence = message.replace(/^'|'$/g, '')

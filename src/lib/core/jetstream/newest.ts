@@ -1,9 +1,7 @@
-import {isDenied} from '../base/errors.ts'
 import {greatest, plus} from '../base/integers.ts'
 import type {Receiver} from '../wire/receiver.ts'
 import type {JetStreamApi} from './api.ts'
-import {toReceived} from './read/direct-message.ts'
-import {getMessage} from './read/get.ts'
+import {Getter} from './read/getter.ts'
 import type {Start} from './read/position.ts'
 import {readInSession} from './read/reader.ts'
 import {ReadSession} from './read/session.ts'
@@ -54,7 +52,7 @@ export async function readNewest(
       try {
         await session.retry(() => fetchMissing(session, filter, receiver, isKnown))
       } catch (error) {
-        if (!isDenied(error)) throw error
+        if (!api.isRefusal(error)) throw error
         session.warn(`${(error as Error).message}: what is overwritten all the time may be missing`)
       }
     }
@@ -74,7 +72,7 @@ async function readRounds(session: ReadSession, source: Source, receiver: Receiv
   for (let round = 0; ; round++) {
     const {position} = session
     const sequence = plus(greatest(position, end === 'pending' ? 0 : end), 1)
-    await session.retry(() => session.checkStream())
+    await Promise.all([session.retry(() => session.checkStream()), session.removeConsumers()])
     end = getEnd()
     if (getLastSequence(end) < sequence) return true
     if (round === ROUNDS) return end === 'pending'
@@ -85,14 +83,15 @@ async function readRounds(session: ReadSession, source: Source, receiver: Receiv
 }
 
 async function fetchMissing(
-  {api, stream}: ReadSession,
+  {api, stream, state}: ReadSession,
   filter: string,
   receiver: Receiver,
   isKnown: (subject: string) => boolean,
 ): Promise<void> {
+  const getter = new Getter({api, stream, state})
   const fetch = async (subject: string) => {
-    const message = await getMessage(api, stream, {last_by_subj: subject})
-    if (message) receiver.message(...toReceived(message))
+    const message = await getter.get({last_by_subj: subject})
+    if (message) receiver.message(message.frame, message.delivered)
   }
 
   for await (const page of subjectPages(api, stream, filter)) {

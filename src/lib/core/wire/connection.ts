@@ -127,6 +127,8 @@ export class Handler extends BaseHandler {
   flushing = 0
   /** A refused publication that the next flush reports. */
   refused: PermissionViolationError | undefined
+  /** Subjects whose refusal is handled by the code that publishes to them. */
+  readonly handledSubjects = new Set<string>()
   /** The last refusal that nats.js reported to a request or subscription. */
   private reported: Error | undefined
   /** The number of publications, and of those that the server has processed. */
@@ -258,7 +260,8 @@ export class Handler extends BaseHandler {
     if (
       status.type === 'error' &&
       status.error !== this.reported &&
-      status.error instanceof PermissionViolationError
+      status.error instanceof PermissionViolationError &&
+      !this.handledSubjects.has(status.error.subject)
     ) {
       this.refused = status.error
     }
@@ -301,6 +304,12 @@ export function isConfirmed(connection: NatsConnection): boolean {
 export function noteAnswer(connection: NatsConnection): void {
   const {protocol} = connection as Connection
   protocol.confirmed = protocol.sent
+}
+
+/** A refused publication to this subject causes no warning, and fails no flush. */
+export function expectRefusal(connection: NatsConnection, subject: string): void {
+  const {protocol} = connection as Connection
+  protocol.handledSubjects.add(subject)
 }
 
 /**

@@ -2,18 +2,18 @@ import {nuid} from '@nats-io/nats-core'
 import {CliError, ExitCode} from '../../core/base/errors.ts'
 import {type Integer, smallest} from '../../core/base/integers.ts'
 import {quote} from '../../core/base/text.ts'
-import {ApiError, ifPermitted} from '../../core/jetstream/api.ts'
-import {type Bucket, readOperation} from '../../core/jetstream/bucket/keys.ts'
+import {ApiError} from '../../core/jetstream/api.ts'
+import type {Bucket} from '../../core/jetstream/bucket/keys.ts'
 import {ErrorCode} from '../../core/jetstream/error-codes.ts'
 import {PublishCondition} from '../../core/jetstream/publish/in-flight.ts'
 import {UnknownOutcomeError} from '../../core/jetstream/publish/outcome.ts'
 import {StreamPublisher} from '../../core/jetstream/publish/stream-publisher.ts'
-import {getMessage, toMessage} from '../../core/jetstream/read/get.ts'
 import type {ReadContext} from '../../core/jetstream/read/slice.ts'
 import {encodeHeaders, type HeaderList} from '../../core/message/headers.ts'
 import type {Outgoing} from '../../core/message/outgoing.ts'
 import {counted, number} from '../../core/output/human.ts'
 import type {Receiver} from '../../core/wire/receiver.ts'
+import {newestEntry} from './read.ts'
 import {
   countedEntries,
   createEntryHeaders,
@@ -211,15 +211,12 @@ export class BucketImport {
 
   /** Skips an entry if its key has a value, and sends it again if the key was deleted. */
   private async resolveConflict(entry: Pending, conflict: CliError): Promise<void> {
-    const {api, stream} = this.bucket
     try {
       const hasValue = entry.isRetry || (await this.existing.hasAfterConflict(entry.key))
-      const last = hasValue
-        ? undefined
-        : await getMessage(api, stream, {last_by_subj: this.bucket.subject(entry.key)})
+      const last = hasValue ? undefined : await newestEntry(this.bucket, entry.key)
 
-      if (last && readOperation(toMessage(last).headers).operation !== 'PUT') {
-        await this.sendAgain(entry, last.seq)
+      if (last && last.operation !== 'PUT') {
+        await this.sendAgain(entry, last.revision)
       } else {
         this.skipped++
         this.settle(entry)
@@ -316,7 +313,9 @@ function existingKeys(bucket: Bucket, context: ReadContext) {
     }
 
     // Without the permission to read all keys, they are looked up one by one.
-    await ifPermitted(scanKeys(bucket, {message}, {...context, keys: [], headersOnly: true}))
+    await bucket.api.optional((api) =>
+      scanKeys({...bucket, api}, {message}, {...context, keys: [], headersOnly: true}),
+    )
     keys = found
     validUntil = performance.now() + VALIDITY_MS
     conflicts = 0

@@ -1,17 +1,16 @@
-import {CliError, ExitCode, isDenied, NotFoundError} from '../../core/base/errors.ts'
+import {CliError, ExitCode, NotFoundError} from '../../core/base/errors.ts'
 import {nearestName} from '../../core/base/flag-words.ts'
 import type {Integer} from '../../core/base/integers.ts'
 import type {JetStreamApi} from '../../core/jetstream/api.ts'
 import {Bucket} from '../../core/jetstream/bucket/keys.ts'
 import {KV, withBucketNotFound} from '../../core/jetstream/bucket/kind.ts'
-import {getDirect, toReceived} from '../../core/jetstream/read/direct-message.ts'
-import {getMessage, type MessageQuery} from '../../core/jetstream/read/get.ts'
+import {getDirect} from '../../core/jetstream/read/direct-message.ts'
+import type {MessageQuery} from '../../core/jetstream/read/get.ts'
+import {type Fetched, Getter, prepareGet} from '../../core/jetstream/read/getter.ts'
+import {toSequenceRange} from '../../core/jetstream/read/start.ts'
 import {type Entry, frameEntry} from './entry.ts'
 
-/**
- * The newest entry of a key, perhaps a delete marker. The leader is asked, because replicas may be
- * behind.
- */
+/** The newest entry of a key, perhaps a delete marker. */
 export const newestEntry = (bucket: Bucket, key: string) =>
   find(bucket, {last_by_subj: bucket.subject(key)})
 
@@ -43,39 +42,21 @@ export async function readShownValue(
   const assumed = Bucket.assume(api, name)
   const query = buildQuery(assumed, key, revision)
 
-  // Requested at the same time as the information about the bucket, which only matters for mirrors.
-  const early = find(assumed, query)
-  early.catch(() => {})
   try {
-    const bucket = await Bucket.open(api, name)
+    const {info, get} = await withBucketNotFound(KV, name, prepareGet(api, assumed.stream, query))
+    const bucket = info ? Bucket.of(api, info) : assumed
+    // A mirror has the subjects of its origin.
     if (bucket.prefix !== assumed.prefix) return await currentValue(bucket, key, revision)
-    return checkValue(bucket, await early, key, revision)
+    return checkValue(bucket, await readEntry(bucket, get()), key, revision)
   } catch (error) {
     if (!(error instanceof CliError) || error.exitCode !== ExitCode.Timeout) throw error
-    const found = await findDirect(assumed, query).catch(() => undefined)
+    const found = await readEntry(assumed, getDirect(api, assumed.stream, query)).catch(
+      () => undefined,
+    )
     if (!found) throw error
     warn(`${error.message}: this is what a replica has, and it may be old`)
     return checkValue(assumed, found, key, revision)
   }
-}
-
-/**
- * Whether a key that is to be deleted has a value. If not, this prints a notice instead of failing.
- * If the value cannot be read, the key is assumed to have one.
- */
-export async function checkHasValue(
-  bucket: Bucket,
-  key: string,
-  notice: (text: string) => void,
-): Promise<boolean> {
-  try {
-    await currentValue(bucket, key)
-  } catch (error) {
-    if (!(error instanceof NotFoundError)) return true
-    notice(error.message)
-    return false
-  }
-  return true
 }
 
 const buildQuery = (bucket: Bucket, key: string, revision: Integer): MessageQuery =>
@@ -109,33 +90,28 @@ export const noKey = (bucket: Bucket, key: string): NotFoundError =>
     () => suggestKey(bucket, key),
   )
 
+/** The key may be a deleted one: this user may lack the permission to get other keys. */
 async function suggestKey(bucket: Bucket, key: string): Promise<string | undefined> {
-  if (!bucket.info) return undefined
+  const {api, info} = bucket
+  if (!info) return undefined
   const {listFewSubjects} = await import('../../core/jetstream/hints/names.ts')
-  const subjects = await listFewSubjects(bucket.api, bucket.info, bucket.subject('>'))
-  const near = nearestName(
-    key,
-    subjects.flatMap((subject) => bucket.keyOf(subject) ?? []),
-  )
-  const entry = near === undefined ? undefined : await newestEntry(bucket, near)
-  return entry?.operation === 'PUT' ? `did you mean ${near}?` : undefined
+  const subjects = await api.optional((api) => listFewSubjects(api, info, bucket.subject('>')))
+  const near = nearestName(key, subjects?.flatMap((subject) => bucket.keyOf(subject) ?? []) ?? [])
+  return near && near !== key ? `did you mean ${near}?` : undefined
 }
 
-async function find(bucket: Bucket, query: MessageQuery): Promise<Entry | undefined> {
-  const {api, stream, name} = bucket
-  try {
-    const stored = await withBucketNotFound(KV, name, getMessage(api, stream, query))
-    return stored && frameEntry(bucket, ...toReceived(stored))
-  } catch (error) {
-    if (!isDenied(error)) throw error
-    // Some users are only permitted to read with direct gets.
-    return findDirect(bucket, query).catch(() => {
-      throw error
-    })
-  }
+/** A getter remembers which requests work, for commands that read many keys. */
+const getters = new WeakMap<Bucket, Getter>()
+
+function find(bucket: Bucket, query: MessageQuery): Promise<Entry | undefined> {
+  const {api, stream, info} = bucket
+  const getter =
+    getters.get(bucket) ?? new Getter({api, stream, state: info && toSequenceRange(info)})
+  getters.set(bucket, getter)
+  return readEntry(bucket, getter.get(query))
 }
 
-async function findDirect(bucket: Bucket, query: MessageQuery): Promise<Entry | undefined> {
-  const found = await getDirect(bucket.api, bucket.stream, query)
+async function readEntry(bucket: Bucket, getting: Promise<Fetched | undefined>) {
+  const found = await withBucketNotFound(KV, bucket.name, getting)
   return found && frameEntry(bucket, found.frame, found.delivered)
 }

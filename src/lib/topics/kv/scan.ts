@@ -1,5 +1,5 @@
 import {NotFoundError} from '../../core/base/errors.ts'
-import {ifPermitted, isNotFound} from '../../core/jetstream/api.ts'
+import {isNotFound} from '../../core/jetstream/api.ts'
 import type {Bucket} from '../../core/jetstream/bucket/keys.ts'
 import {KV, noBucket} from '../../core/jetstream/bucket/kind.ts'
 import {intercept, readNewest} from '../../core/jetstream/newest.ts'
@@ -68,7 +68,9 @@ export const countKeys = (
   bucket: Bucket,
   warn: (text: string) => void,
 ): Promise<number | undefined> =>
-  ifPermitted(scanKeys(bucket, {message() {}}, {keys: [], headersOnly: true, warn}))
+  bucket.api.optional((api) =>
+    scanKeys({...bucket, api}, {message() {}}, {keys: [], headersOnly: true, warn}),
+  )
 
 /**
  * Reads all revisions of some keys (wildcards allowed; all if empty) in order, as they were when

@@ -3,6 +3,7 @@ import {OBJECT, toStreamName, withBucketNotFound} from '../../core/jetstream/buc
 import type {Announcement} from '../../core/jetstream/loss/announcement.ts'
 import {readNewest} from '../../core/jetstream/newest.ts'
 import {writeMessages} from '../../core/jetstream/output.ts'
+import {Permissions} from '../../core/jetstream/permissions.ts'
 import {readSlice} from '../../core/jetstream/read/reader.ts'
 import type {ReadContext, Slice} from '../../core/jetstream/read/slice.ts'
 import {currentEnd} from '../../core/jetstream/read/start.ts'
@@ -59,6 +60,10 @@ export async function readContents(
     broken: all.filter((stored) => !isRead(stored)),
   }
 }
+
+/** For a list that decides what is deleted, the leader is asked even with --minimal-requests. */
+export const forDeletion = (api: JetStreamApi): JetStreamApi =>
+  api.isMinimal ? api.with({permissions: new Permissions()}) : api
 
 function readStored(
   bucket: string,
@@ -152,7 +157,7 @@ export async function removeOrphans(
   announcement: Announcement,
   warn: Warn,
 ): Promise<Orphan[]> {
-  const {orphans} = await findOrphans(api, bucket, warn)
+  const {orphans} = await findOrphans(forDeletion(api), bucket, warn)
   const unchanged = orphans.filter(({subject, newest}) =>
     found.some((before) => before.subject === subject && before.newest === newest),
   )

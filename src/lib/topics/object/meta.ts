@@ -5,7 +5,7 @@ import {type Integer, isInteger} from '../../core/base/integers.ts'
 import {isObject, type Json, tryJson} from '../../core/base/json.ts'
 import {toObject} from '../../core/base/objects.ts'
 import {quote} from '../../core/base/text.ts'
-import {ifPermitted, type JetStreamApi} from '../../core/jetstream/api.ts'
+import type {JetStreamApi} from '../../core/jetstream/api.ts'
 import {
   bucketInfo,
   OBJECT,
@@ -14,7 +14,8 @@ import {
 } from '../../core/jetstream/bucket/kind.ts'
 import type {Announcement} from '../../core/jetstream/loss/announcement.ts'
 import {purgeStream} from '../../core/jetstream/loss/requests.ts'
-import {getMessage} from '../../core/jetstream/read/get.ts'
+import {prepareGet} from '../../core/jetstream/read/getter.ts'
+import type {SequenceRange} from '../../core/jetstream/read/start.ts'
 import {streamSubjects} from '../../core/jetstream/streams.ts'
 import {withoutDrive, withSlashes} from '../../core/os/platform.ts'
 import {counted, number} from '../../core/output/human.ts'
@@ -44,7 +45,14 @@ export const MODIFIED = '_nats.mtime'
  * Metadata with the subject, sequence and time (RFC 3339) of its message. Clients store it on
  * different subjects.
  */
-export type StoredMeta = {subject: string; meta: ObjectMeta; revision: Integer; time: string}
+export type StoredMeta = {
+  subject: string
+  meta: ObjectMeta
+  revision: Integer
+  time: string
+  /** The state of the stream, which saves a request when the chunks are read. */
+  state?: SequenceRange
+}
 
 /** The same, without `meta` if it cannot be read. */
 export type StoredObject = Omit<StoredMeta, 'meta'> & {meta?: ObjectMeta}
@@ -104,7 +112,7 @@ export function readMeta(body: Uint8Array): ObjectMeta | undefined {
 }
 
 /**
- * The newest metadata of a name according to the leader; undefined if there is none.
+ * The newest metadata of a name; undefined if there is none.
  *
  * @throws NotFoundError (3) for a missing bucket
  */
@@ -122,22 +130,20 @@ export async function findStored(
   return other && !other.meta?.deleted ? other : (stored ?? other)
 }
 
-/** The newest metadata on a subject according to the leader; undefined if there is none. */
+/** The newest metadata on a subject; undefined if there is none. */
 export async function storedAt(
   api: JetStreamApi,
   bucket: string,
   subject: string,
 ): Promise<StoredObject | undefined> {
-  const query = {last_by_subj: subject}
-  const stored = await withBucketNotFound(
-    OBJECT,
-    bucket,
-    getMessage(api, toStreamName(OBJECT, bucket), query),
-  )
+  const prepared = prepareGet(api, toStreamName(OBJECT, bucket), {last_by_subj: subject})
+  const {state, get} = await withBucketNotFound(OBJECT, bucket, prepared)
+  const stored = await withBucketNotFound(OBJECT, bucket, get())
   if (!stored) return undefined
 
-  const meta = readMeta(Buffer.from(stored.data ?? '', 'base64'))
-  return {subject, meta: meta && {...meta, bucket}, revision: stored.seq, time: stored.time}
+  const {frame, delivered, time} = stored
+  const meta = readMeta(frame.body)
+  return {subject, meta: meta && {...meta, bucket}, revision: delivered.sequence, time, state}
 }
 
 /**
@@ -156,22 +162,20 @@ export async function findMeta(
     throw new NotFoundError(
       `object not found: ${bucket} > ${name}`,
       `\`nats object ls ${bucket}\` lists them`,
-      () => suggestObject(api, bucket, name),
+      () => api.optional((api) => suggestObject(api, bucket, name)),
     )
   }
   if (!stored.meta) throw brokenMetadata(bucket, [stored])
   return {...stored, meta: stored.meta}
 }
 
+/** The object may be a deleted one: this user may lack the permission to get other objects. */
 async function suggestObject(api: JetStreamApi, bucket: string, name: string) {
   const {listFewSubjects} = await import('../../core/jetstream/hints/names.ts')
   const info = await bucketInfo(api, OBJECT, bucket)
   const subjects = await listFewSubjects(api, info, metaSubjects(bucket))
   const near = nearestName(name, subjects.map(decodeName))
-  const stored = near === undefined ? undefined : await findStored(api, bucket, near)
-  return stored?.meta && !stored.meta.deleted
-    ? `did you mean ${quote(stored.meta.name)}?`
-    : undefined
+  return near && near !== name ? `did you mean ${quote(near)}?` : undefined
 }
 
 /** The name of an object by the subject of its metadata. */
@@ -269,7 +273,9 @@ export async function checkChunks(
   subject: string,
   chunks: number,
 ): Promise<void> {
-  const found = await ifPermitted(streamSubjects(api, toStreamName(OBJECT, bucket), subject))
+  const found = await api.ifPermitted((api) =>
+    streamSubjects(api, toStreamName(OBJECT, bucket), subject),
+  )
   const stored = found?.[0]?.messages ?? 0
   if (found && stored !== chunks) {
     throw new ChunksRemovedError(

@@ -107,7 +107,7 @@ export async function completeChunks(
 
 async function readChunks(
   api: JetStreamApi,
-  {meta, revision}: StoredMeta,
+  {meta, revision, state}: StoredMeta,
   after: Integer,
   receiver: Receiver,
   {signal, warn}: ReadHooks,
@@ -118,7 +118,7 @@ async function readChunks(
 
   const stream = toStreamName(OBJECT, meta.bucket)
   // The metadata is stored after the last chunk.
-  const range = {start: {sequence: plus(after, 1)}, end: revision}
+  const range = {start: {sequence: plus(after, 1)}, end: revision, state}
   await readSlice(api, {stream, subjects: [subject], ...range, headersOnly}, receiver, {
     warn,
     interrupt: signal,

@@ -1,6 +1,6 @@
 import type {Integer} from '../../core/base/integers.ts'
 import {readWallClock} from '../../core/base/timer.ts'
-import {ifPermitted, type JetStreamApi} from '../../core/jetstream/api.ts'
+import type {JetStreamApi} from '../../core/jetstream/api.ts'
 import type {Acknowledger} from '../../core/jetstream/consume/acknowledger.ts'
 import {type StreamConfig, streamInfo} from '../../core/jetstream/streams.ts'
 import {covers, overlap} from '../../core/message/subject.ts'
@@ -63,7 +63,7 @@ export class BackupSink implements MessageSink {
    * after a restore.
    */
   async useStream(api: JetStreamApi, stream: string): Promise<void> {
-    const info = await ifPermitted(streamInfo(api, stream))
+    const info = await api.ifPermitted((api) => streamInfo(api, stream))
     const {mirror: _, mirror_direct: __, sources: ___, ...config} = info?.config ?? this.config
     this.stream = stream
     this.config = {...config, name: stream, retention: 'limits', storage: 'file'}

@@ -8,6 +8,7 @@ import {generator} from '../../../support/random/random.ts'
 const NOTHING = Buffer.alloc(0)
 
 const stored = (sequence: number, subject = 'a.1', body = NOTHING): Fetched => ({
+  time: '',
   frame: createFrame(subject, NOTHING, body),
   delivered: {sequence, pending: 0, time: 0},
 })
@@ -43,7 +44,7 @@ async function read(
   const stream = knowsSize ? {messages: messages.length, bytes} : undefined
   const sequences = []
   for await (const batch of getBatches(
-    {get, isDirect: false, window: () => Infinity},
+    {get, window: () => Infinity},
     {subjects, first, last, stream},
   )) {
     sequences.push(...batch.map(({delivered}) => delivered.sequence))

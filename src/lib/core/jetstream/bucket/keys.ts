@@ -1,5 +1,5 @@
 import type {HeaderList} from '../../message/headers.ts'
-import {ifPermitted, type JetStreamApi} from '../api.ts'
+import type {JetStreamApi} from '../api.ts'
 import type {StreamConfig, StreamInfo} from '../streams.ts'
 import {bucketInfo, KV, toBucketName, toStreamName} from './kind.ts'
 
@@ -42,7 +42,7 @@ export const Bucket = {
    * @throws NotFoundError (3) if it does not exist; UsageError for an invalid name
    */
   open: async (api: JetStreamApi, name: string) =>
-    bucketWith(api, name, await ifPermitted(bucketInfo(api, KV, name))),
+    bucketWith(api, name, await api.ifPermitted((api) => bucketInfo(api, KV, name))),
   of: (api: JetStreamApi, info: StreamInfo): Bucket =>
     bucketWith(api, toBucketName(KV, info.config.name)!, info),
   /** Assumes an ordinary bucket, without looking it up. */

@@ -1,4 +1,5 @@
-import {CliError, ExitCode, isDenied} from '../../base/errors.ts'
+import type {NatsConnection} from '@nats-io/nats-core'
+import {CliError, ExitCode} from '../../base/errors.ts'
 import {plus} from '../../base/integers.ts'
 import {within} from '../../base/timer.ts'
 import {isRefusal} from '../../connection/flush.ts'
@@ -9,10 +10,14 @@ import type {Frame} from '../../wire/scanner.ts'
 import type {JetStreamApi} from '../api.ts'
 import type {Delivery} from '../consume/delivery.ts'
 import {isOutage} from '../outage.ts'
-import {BATCH, HEARTBEAT_MS, type Mode, OrderedConsumer, type OrderedReader} from './ordered.ts'
+import {mayEndWithGap, searchNewestSequence} from './last.ts'
+import {isBucket} from './method.ts'
+import {BATCH, type Mode, OrderedConsumer, type OrderedReader} from './ordered.ts'
 import type {Start} from './position.ts'
 import type {ReadSession} from './session.ts'
 import {isBehind, reachedEnd, type Slice} from './slice.ts'
+import {hasVersion, type SequenceRange} from './start.ts'
+import {HEARTBEAT_MS} from './temporary.ts'
 
 /**
  * A consumer is lost after this many missed heartbeats. The number doubles for each consumer that
@@ -28,6 +33,9 @@ const FIRST_CHECK_MS = 1000
 const SLOW_INACTIVE_MS = 120_000
 const MIN_BATCH = 8
 
+/** Connections on which an answer to flow control was refused. */
+const withoutFlowControl = new WeakSet<NatsConnection>()
+
 /** What one attempt passes on to the next. */
 type Plan = {
   mode: Mode
@@ -39,19 +47,21 @@ type Plan = {
   left: number
   /** Number of consecutive consumers that were lost before their first message. */
   lostEarly: number
-  /** Whether the consumer decides where the end is, because this user may not ask the leader. */
+  /** Whether the consumer decides where the end is, because the leader may not be asked. */
   trustsConsumer: boolean
   /**
    * Whether a pull consumer may replace a push consumer on a slow link, whether one has replaced
-   * it, or whether this user may not send pull requests.
+   * it, whether this user may not send pull requests, or may not answer flow control.
    */
-  fallback: 'push' | 'may pull' | 'pulls' | 'denied'
+  fallback: 'push' | 'may pull' | 'pulls' | 'denied' | 'must pull'
 }
 
 type Outcome =
   | {kind: 'done'}
   /** The plan has changed. */
   | {kind: 'again'}
+  /** The consumer does not start at the last message, or the stream has none on the subjects. */
+  | {kind: 'no last'; state: SequenceRange}
   /** Another consumer may succeed. */
   | {kind: 'lost'; error: unknown}
   | {kind: 'failed'; error: unknown}
@@ -59,33 +69,45 @@ type Outcome =
 /**
  * Reads with a temporary consumer. If that is lost, a new one continues after the last message. It
  * uses the faster push consumers, unless the deliver subject does not reach us (the API of another
- * account or domain), a push consumer fell silent, or the link is too slow for what it pushes.
+ * account or domain), a push consumer fell silent, the link is too slow for what it pushes, or the
+ * user may not answer flow control.
  */
 export async function readWithConsumers(session: ReadSession, slice: Slice, receiver: Receiver) {
+  const {api} = session
+  const isInterest = session.state?.retention === 'interest'
   const plan: Plan = {
-    mode: session.api.isForeign || slice.batch ? 'pull' : 'push',
+    mode: api.isForeign || slice.batch ? 'pull' : 'push',
     batch: slice.batch ?? BATCH,
     start: slice.start,
     left: Infinity,
     lostEarly: 0,
-    trustsConsumer: slice.end === 'pending',
+    trustsConsumer:
+      slice.end === 'pending' || (api.isMinimal && isCountRight(session, slice.start)),
     // An interest stream deletes messages between two consumers.
-    fallback: session.state?.retention === 'interest' ? 'push' : 'may pull',
+    fallback: isInterest ? 'push' : 'may pull',
   }
 
-  for (;;) {
+  for (let keepsInterest = false; ; ) {
     // The stream may limit the number of its consumers.
-    await session.removeConsumers()
+    if (!keepsInterest) await session.removeConsumers()
     session.signal.throwIfAborted()
 
-    const isSlow = getLink(session.api.connection).isSlow
-    if (isSlow && plan.mode === 'push' && plan.fallback === 'may pull') {
+    if (plan.mode === 'push' && plan.fallback === 'may pull' && prefersPull(session)) {
       plan.mode = 'pull'
       plan.fallback = 'pulls'
     }
 
     const outcome = await new Attempt(session, slice, receiver, plan).run()
     if (outcome.kind === 'done') return session.noteProgress()
+    keepsInterest = isInterest && outcome.kind === 'again'
+    if (outcome.kind === 'no last') {
+      await session.removeConsumers()
+      plan.start = {
+        sequence: await session.begin(() => searchNewestSequence(api, slice, outcome.state)),
+      }
+      // The sequence means nothing in a stream that replaces this one, so that must be checked.
+      session.hasBegun = true
+    }
     if (outcome.kind === 'lost') {
       // Without a limit of bytes, a run of large messages may have been too much for the server.
       const isUnlimited = 'lastPerSubject' in plan.start && plan.mode === 'pull'
@@ -99,6 +121,18 @@ export async function readWithConsumers(session: ReadSession, slice: Slice, rece
     plan.fallback = 'denied'
   }
 }
+
+/** Server 2.9 can count too few pending messages for a consumer that starts in the middle. */
+function isCountRight({api, state, position}: ReadSession, start: Start): boolean {
+  if ('lastPerSubject' in start || (position === 0 && !('time' in start))) return true
+  return state !== undefined && hasVersion(api, state, '2.10.0')
+}
+
+/** With --minimal-requests, streams are pulled and buckets are pushed, as in the Go client. */
+const prefersPull = ({api, stream}: ReadSession): boolean =>
+  getLink(api.connection).isSlow ||
+  withoutFlowControl.has(api.connection) ||
+  (api.isMinimal && !isBucket(stream))
 
 /**
  * Reads with one consumer. After its end, its requests fail and its consumer passes on nothing, so
@@ -116,6 +150,8 @@ class Attempt implements OrderedReader {
   private isOpen = false
   private isCheckingEnd = false
   private disagreements = 0
+  /** How many of the messages that a consumer on the leader had at first have not arrived. */
+  private outstanding = Infinity
 
   constructor(session: ReadSession, slice: Slice, receiver: Receiver, plan: Plan) {
     this.session = session
@@ -166,7 +202,12 @@ class Attempt implements OrderedReader {
 
   private async open(): Promise<void> {
     const {api, session, slice, plan, consumer} = this
-    const {pending, after, isUnused, bound} = await consumer.create()
+    const {pending, after, isUnused, bound, leader} = await consumer.create()
+    const {state} = session
+    const missesLast = 'last' in plan.start && session.position === 0 && isUnused && pending !== 1
+    if (missesLast && state && mayEndWithGap(state)) {
+      return this.end({kind: 'no last', state})
+    }
 
     // The last message of another stream could be behind the end, and nothing would be read.
     const needsSameStream = session.hasBegun || ('last' in plan.start && !session.isFollowing)
@@ -176,7 +217,7 @@ class Attempt implements OrderedReader {
     this.ended.signal.throwIfAborted()
 
     // Our subscription cannot reach the server of the consumer, or has not reached it yet.
-    if (plan.mode === 'push' && !bound && plan.fallback !== 'denied') {
+    if (plan.mode === 'push' && !bound && plan.fallback !== 'denied' && !api.isMinimal) {
       plan.mode = 'pull'
       plan.fallback = 'pulls'
       return this.end({kind: 'again'})
@@ -187,6 +228,8 @@ class Attempt implements OrderedReader {
       plan.start = {sequence: plus(after, 1)}
     }
     if (slice.end === 'pending' && isUnused) plan.left = Math.min(plan.left, pending)
+    const isOnLeader = session.state?.isSingle || (leader && leader === session.state?.leader)
+    if (isOnLeader && isUnused && isCountRight(session, plan.start)) this.outstanding = pending
 
     session.hasBegun = true
     this.isOpen = true
@@ -212,6 +255,7 @@ class Attempt implements OrderedReader {
     const {session, slice, plan} = this
     const {sequence} = delivery
     plan.lostEarly = 0
+    this.outstanding--
 
     let isDone = isBehind(slice, delivery)
     if (!isDone && sequence > session.position) {
@@ -249,11 +293,25 @@ class Attempt implements OrderedReader {
     this.end({kind: 'again'})
   }
 
+  flowRefused(error: Error): void {
+    const {api, plan} = this
+    if (plan.fallback === 'denied') {
+      this.error(error)
+      return
+    }
+
+    withoutFlowControl.add(api.connection)
+    plan.mode = 'pull'
+    plan.fallback = 'must pull'
+    // An interest stream has deleted the messages that are on their way, so they must arrive first.
+    if (this.session.state?.retention !== 'interest') this.slowed()
+  }
+
   error = (error: unknown): void => this.end({kind: 'failed', error})
 
   /**
-   * The consumer has no more messages. Its server may be behind the leader, so the leader decides
-   * whether this is the end.
+   * The consumer has no more messages. Its server may be behind the leader, and its count can be
+   * wrong after deletions. In these cases the leader decides whether this is the end.
    */
   private async checkEnd(): Promise<void> {
     const {api, session, slice, plan} = this
@@ -261,17 +319,22 @@ class Attempt implements OrderedReader {
       if (plan.left <= 0 || this.consumer.pending() === 0) this.end({kind: 'done'})
       return
     }
+    if (this.outstanding === 0 && this.consumer.pending() === 0) return this.end({kind: 'done'})
     if (this.isCheckingEnd) return
 
     const {position} = session
     this.isCheckingEnd = true
     try {
-      const isEnd = await reachedEnd(api, {...slice, start: plan.start}, position)
+      const isEnd = await reachedEnd(
+        {api, stream: slice.stream, state: session.state},
+        {...slice, start: plan.start},
+        position,
+      )
       if (position !== session.position) this.disagreements = 0
       else if (isEnd) this.end({kind: 'done'})
       else if (++this.disagreements > MAX_DISAGREEMENTS) this.lost('the consumer lacks messages')
     } catch (error) {
-      if (!isDenied(error)) throw error
+      if (!api.isRefusal(error)) throw error
       session.warn(`${(error as Error).message}: the end is where the consumer has no more`)
       plan.trustsConsumer = true
       this.idle()

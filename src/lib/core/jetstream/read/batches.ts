@@ -15,6 +15,8 @@ const DENSE = 1.25
 const STORAGE_OVERHEAD = 34
 const BASE64_GROWTH = 4 / 3
 
+type Gets = Pick<Getter, 'get' | 'window'>
+
 /** Sequences from `first` to `last`, on some subjects (wildcards allowed; all if empty). */
 export type Range = {
   subjects: string[]
@@ -31,7 +33,7 @@ export type Range = {
  * @param retry runs the requests of a batch, and may repeat them
  */
 export async function* getBatches(
-  getter: Getter,
+  getter: Gets,
   range: Range,
   retry: (work: () => Promise<void>) => Promise<void> = (work) => work(),
 ): AsyncGenerator<Fetched[]> {
@@ -68,7 +70,7 @@ type Section = {messages: Fetched[]; next: Integer; isComplete: boolean}
 class Cursor {
   /** The first sequence that was not read. */
   next: Integer
-  private readonly getter: Getter
+  private readonly getter: Gets
   private readonly subject: string
   private readonly last: Integer
   private readonly stream: Range['stream']
@@ -80,7 +82,7 @@ class Cursor {
   /** Average bytes of the responses for the last batch. */
   private size = 0
 
-  constructor(getter: Getter, subject: string, {first, last, stream}: Range) {
+  constructor(getter: Gets, subject: string, {first, last, stream}: Range) {
     this.getter = getter
     this.subject = subject
     this.next = first

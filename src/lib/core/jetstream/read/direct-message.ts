@@ -9,12 +9,19 @@ import type {MessageQuery, StoredMessage} from './get.ts'
 const ORIGIN = '\r\nNats-Stream: '
 const END = Buffer.from('\r\n\r\n')
 const NOTHING = Buffer.alloc(0)
+const BUCKET_SUBJECT = /^\$(KV|O)\./
 
-/**
- * A response to a direct get (ADR-31). `previous` is the sequence of the message before it in the
- * same batch.
- */
-export type DirectMessage = {frame: Frame; delivered: Delivered; previous: Integer}
+/** A response to a direct get (ADR-31). */
+export type DirectMessage = {
+  frame: Frame
+  delivered: Delivered
+  /** RFC 3339. */
+  time: string
+  /** The stream that has responded, which can be a mirror. */
+  stream: string
+  /** The sequence of the message before it in the same batch. */
+  previous: Integer
+}
 
 /**
  * Reads a response, in which the server adds headers to those of the message. Undefined if it is
@@ -42,6 +49,8 @@ export function readDirectMessage(
       pending: Number(field('Num-Pending')),
       ...parseTime(field('Time-Stamp')),
     },
+    time: field('Time-Stamp'),
+    stream: field('Stream'),
     previous: parseInteger(field('Last-Sequence')) ?? 0,
   }
 }
@@ -54,8 +63,8 @@ export function readDirectMessage(
  */
 export async function getDirect(api: JetStreamApi, stream: string, query: MessageQuery) {
   const subject = `DIRECT.GET.${stream}`
-  // With the subject of the message in that of the request, the server can check permissions.
-  const answer = await ('last_by_subj' in query
+  // Permissions for keys and objects expect their subject in that of the request.
+  const answer = await ('last_by_subj' in query && BUCKET_SUBJECT.test(query.last_by_subj)
     ? api.ask(`${subject}.${query.last_by_subj}`)
     : api.ask(subject, query))
   const headers = Buffer.from(headerBlock(answer) ?? [])

@@ -1,5 +1,5 @@
 import {createInbox} from '@nats-io/nats-core'
-import {CliError, ExitCode, failure, isDenied} from '../../base/errors.ts'
+import {CliError, ExitCode, failure} from '../../base/errors.ts'
 import {greatest, type Integer, plus} from '../../base/integers.ts'
 import {toJson} from '../../base/json.ts'
 import {delay} from '../../base/timer.ts'
@@ -12,10 +12,12 @@ import {tapSubscription} from '../../wire/tap.ts'
 import {Wait} from '../../wire/wait.ts'
 import {readStatus} from '../consume/status.ts'
 import {readDirectMessage} from './direct-message.ts'
-import {formatStartTime} from './position.ts'
+import {Getter} from './getter.ts'
+import {getNewestSequence} from './last.ts'
+import {formatStartTime, type Start} from './position.ts'
 import type {ReadSession} from './session.ts'
 import {isBehind, reachedEnd, type Slice} from './slice.ts'
-import {resolveStart} from './start.ts'
+import {streamState} from './start.ts'
 
 const BATCH = 1000
 /** Maximum bytes of a batch, because its messages may wait in memory. */
@@ -38,8 +40,9 @@ type Outcome = 'more' | 'all' | 'done' | CliError
  * @throws also CliError if the stream does not allow direct gets
  */
 export async function readDirect(session: ReadSession, given: Slice, receiver: Receiver) {
-  const {api, stream, signal} = session
-  const start = await session.begin(() => resolveStart(api, stream, given.subjects, given.start))
+  const {api, signal} = session
+  session.usesGets = true
+  const start = await session.begin(() => resolveStart(session, given))
   const slice = {...given, start}
   /** Whether a request gets only one response, as through an import with the type singleton. */
   let isSingle = false
@@ -65,6 +68,16 @@ export async function readDirect(session: ReadSession, given: Slice, receiver: R
   }
 
   await session.retry(() => session.checkStream())
+}
+
+/** Finds the last or next sequence. */
+async function resolveStart(session: ReadSession, {start, subjects}: Slice): Promise<Start> {
+  if (!('last' in start || 'new' in start)) return start
+
+  const {api, stream, state} = session
+  const newest =
+    'last' in start ? await getNewestSequence(new Getter(session), subjects, state) : undefined
+  return {sequence: newest ?? plus((state ?? (await streamState(api, stream))).lastSequence, 1)}
 }
 
 /** Resolves when the next request may be sent. */
@@ -97,9 +110,9 @@ async function isEnd(session: ReadSession, slice: Slice): Promise<boolean> {
   if (end === 'pending' || position >= end) return true
 
   try {
-    return await session.retry(() => reachedEnd(api, slice, position))
+    return await session.retry(() => reachedEnd(session, slice, position))
   } catch (error) {
-    if (!isDenied(error)) throw error
+    if (!api.isRefusal(error)) throw error
     warn(`${(error as Error).message}: the end is where the server that answers has no more`)
     return true
   }

@@ -2,6 +2,7 @@ import {half, type Integer, minus, plus, times} from '../../base/integers.ts'
 import type {Delivered} from '../../wire/receiver.ts'
 import type {JetStreamApi} from '../api.ts'
 import {isServerAtLeast} from '../requirements.ts'
+import {hasVersion, isWhole, type SequenceRange} from './start.ts'
 
 /** Finds the first message from a sequence on. */
 export type FindNext = (
@@ -12,8 +13,18 @@ export type FindNext = (
  * Whether a consumer can start at a time. With several filters, servers skip messages. Where
  * messages are deleted, 2.9 and 2.10 start too early or too late, and 2.9 crashes for a memory stream.
  */
-export const canSearchByTime = async (api: JetStreamApi, filters: string[]): Promise<boolean> =>
-  filters.length <= 1 && (await isServerAtLeast(api, '2.15.0'))
+export async function canSearchByTime(
+  api: JetStreamApi,
+  filters: string[],
+  state?: SequenceRange,
+): Promise<boolean> {
+  if (filters.length > 1) return false
+  if (!state) return isServerAtLeast(api, '2.15.0')
+
+  // In a memory stream of 2.10, a single message is found for any time.
+  const isEasy = isWhole(state) && state.messages > 1
+  return hasVersion(api, state, isEasy ? '2.10.0' : '2.15.0')
+}
 
 /**
  * Bisects a stream for the first sequence from which all messages were stored at `time` or later.

@@ -1,66 +1,225 @@
-import {type CliError, ExitCode, isDenied} from '../../base/errors.ts'
+import {CliError, ExitCode} from '../../base/errors.ts'
+import {type Integer, least, minus, plus, readInteger} from '../../base/integers.ts'
 import {getLink} from '../../wire/link.ts'
 import type {Delivered} from '../../wire/receiver.ts'
 import type {Frame} from '../../wire/scanner.ts'
-import {type JetStreamApi, readDomain} from '../api.ts'
-import {getDirect, toReceived} from './direct-message.ts'
+import type {JetStreamApi} from '../api.ts'
+import {readStreamInfo, type StreamInfo} from '../streams.ts'
+import {type DirectMessage, getDirect, toReceived} from './direct-message.ts'
 import {getMessage, type MessageQuery} from './get.ts'
+import {type SequenceRange, toSequenceRange} from './start.ts'
 
-/** A message that was read with a get, in the form of a received one. */
-export type Fetched = {frame: Frame; delivered: Delivered}
+/** How often a direct get is sent until it is certain that the stream itself has responded. */
+const DIRECT_ATTEMPTS = 8
+/** A longer list of deleted sequences is not requested. */
+const MAX_DELETED = 100_000
 
-/** Gets single messages of one stream. */
-export type Getter = {
-  /** Undefined if there is no such message. */
-  get(query: MessageQuery): Promise<Fetched | undefined>
-  /** Whether any replica may respond, which can lack the newest messages. */
-  isDirect: boolean
-  /** How many bytes of responses suit the link now. */
-  window(): number
-}
+/** A message that was read with a get, in the form of a received one. `time` is RFC 3339. */
+export type Fetched = {frame: Frame; delivered: Delivered; time: string}
+
+/** `state` is undefined if the user may not ask for it. */
+export type StreamSource = {api: JetStreamApi; stream: string; state?: SequenceRange}
+
+type DirectAnswer = {message?: DirectMessage; isCurrent: boolean}
+type SentGet = Promise<DirectMessage | undefined>
 
 /**
- * Finds a way in which this user may get messages: from the leader, or else with direct gets
- * (ADR-31).
+ * Gets single messages of a stream for keys, objects and readers.
  *
- * @returns undefined if there is none
+ * Most users may only send direct gets (ADR-31), to which any replica or mirror can respond. So a
+ * direct get comes first if the stream has one replica, and the leader is asked otherwise, or if a
+ * mirror has responded. A response that may be old is only used if the user may not ask the leader,
+ * or with --minimal-requests.
  */
-export async function openGetter(api: JetStreamApi, stream: string): Promise<Getter | undefined> {
-  const fromLeader = async (query: MessageQuery) => {
-    const stored = await getMessage(api, stream, query)
-    if (!stored) return undefined
-    const [frame, delivered] = toReceived(stored)
-    return {frame, delivered}
-  }
-  const fromReplica = (query: MessageQuery) => getDirect(api, stream, query)
-  const window = () => getLink(api.connection).receiveWindow
-  const first = {seq: 1, next_by_subj: '>'}
+export class Getter {
+  /** Whether a response came from a replica or mirror, which can lack the newest messages. */
+  mayBeBehind = false
+  private readonly source: StreamSource
+  private readonly needsCurrent: boolean
+  /** Direct gets have failed, or a mirror responds to them. */
+  private prefersLeader = false
+  private hasDirectAnswer = false
+  private findingNewest: Promise<Integer> | undefined
+  private first: Promise<unknown> | undefined
 
-  try {
-    await fromLeader(first)
-    return {get: fromLeader, isDirect: false, window}
-  } catch (error) {
-    if (!isForbidden(api, error)) throw error
+  /** @param options.needsCurrent fail if only a response that may be old is permitted */
+  constructor(source: StreamSource, {needsCurrent = false} = {}) {
+    this.needsCurrent = needsCurrent
+    this.source = source
   }
 
+  /** How many bytes of responses suit the link now. */
+  window(): number {
+    return getLink(this.source.api.connection).receiveWindow
+  }
+
+  /**
+   * @param sent the direct get for this query, if it was sent before the state was known
+   * @returns undefined if there is no such message
+   * @throws the refusal of the leader if direct gets are not possible either; as getMessage
+   */
+  get(query: MessageQuery, sent?: SentGet): Promise<Fetched | undefined> {
+    // Concurrent requests would all be sent before the first one is refused.
+    if (this.first) return this.first.then(() => this.fetch(query))
+
+    const message = this.fetch(query, sent)
+    this.first = Promise.allSettled([message])
+    return message
+  }
+
+  private async fetch(query: MessageQuery, sent?: SentGet): Promise<Fetched | undefined> {
+    const {api, stream, state} = this.source
+    const allowsDirect = state?.allowsDirect !== false
+    if (allowsDirect && !this.prefersLeader && (api.isMinimal || state?.isSingle)) {
+      const answer = await this.askDirect(query, sent).catch(ignoreUnavailable)
+      if (answer && (answer.isCurrent || api.isMinimal)) return this.accept(answer)
+      this.prefersLeader = true
+    }
+
+    try {
+      const stored = await unlessRefused(api, (api) => getMessage(api, stream, query))
+      if (!stored) return undefined
+      const [frame, delivered] = toReceived(stored)
+      return {frame, delivered, time: stored.time}
+    } catch (error) {
+      if (!api.isRefusal(error) || !allowsDirect || this.needsCurrent) throw error
+
+      const asked = this.askDirect(query, sent)
+      // If direct gets have worked before, their error is an outage and not a missing permission.
+      const answer = await (this.hasDirectAnswer ? asked : asked.catch(ignoreUnavailable))
+      if (!answer) throw error
+      return this.accept(answer)
+    }
+  }
+
+  private accept({message, isCurrent}: DirectAnswer): Fetched | undefined {
+    this.mayBeBehind ||= !isCurrent
+    return message
+  }
+
+  /** The server passes each direct get to the stream or to one of its mirrors, at random. */
+  private async askDirect(query: MessageQuery, sent?: SentGet): Promise<DirectAnswer> {
+    const {api, stream, state} = this.source
+    let message = await (sent ?? sendDirect(this.source, query))
+    this.hasDirectAnswer = true
+    if (!state?.isSingle || this.mayBeBehind) return {message, isCurrent: false}
+
+    const asksLeaderNext = !this.prefersLeader && !api.isMinimal
+    for (let attempt = 1; ; attempt++) {
+      const isCurrent = message ? message.stream === stream : await this.isMissing(query, state)
+      if (isCurrent || (message && asksLeaderNext) || attempt === DIRECT_ATTEMPTS) {
+        return {message, isCurrent}
+      }
+      message = await sendDirect(this.source, query)
+    }
+  }
+
+  /**
+   * Confirms a "not found", which does not say whether a mirror has sent it. The message after or
+   * before the missing one does, and only the stream itself reports its state.
+   */
+  private async isMissing(query: MessageQuery, state: SequenceRange): Promise<boolean> {
+    const {api, stream} = this.source
+    if ('last_by_subj' in query) {
+      const info = await api.ifPermitted((api) => infoWithSubject(api, stream, query.last_by_subj))
+      return info !== undefined && countSubject(info) === 0
+    }
+
+    const {seq, next_by_subj: subject} = query
+    if (seq > state.lastSequence) return true
+
+    // Servers find no last message on `>` if the last sequence is deleted.
+    if (
+      subject === '>' &&
+      minus(state.lastSequence, state.firstSequence) < plus(state.messages, MAX_DELETED)
+    ) {
+      this.findingNewest ??= findNewest(this.source, state.lastSequence).finally(() => {
+        this.findingNewest = undefined
+      })
+      return (await this.findingNewest) < seq
+    }
+
+    const wider = subject ? {last_by_subj: subject} : {seq, next_by_subj: '>'}
+    const neighbour = await sendDirect(this.source, wider).catch(ignoreUnavailable)
+    if (!neighbour) return this.isMissing(wider, state)
+
+    const {sequence} = neighbour.delivered
+    return neighbour.stream === stream && (subject ? sequence < seq : sequence > seq)
+  }
+}
+
+/** Returns undefined if this user may not get messages in any way. */
+export async function openGetter(source: StreamSource): Promise<Getter | undefined> {
+  const getter = new Getter(source)
   try {
-    await fromReplica(first)
-    return {get: fromReplica, isDirect: true, window}
+    await getter.get({seq: 1, next_by_subj: '>'})
+    return getter
   } catch (error) {
-    // Nothing responds if the stream does not allow direct gets.
-    if (isDenied(error) || hasNoResponders(error)) return undefined
-    throw error
+    if (!source.api.isRefusal(error)) throw error
+    return undefined
   }
 }
 
 /**
- * Whether a request failed because the user lacks the permission, or another account does not
- * export its subject.
+ * Requests the information about a stream together with a direct get, which saves a round trip for
+ * streams with one replica.
+ *
+ * @returns the information and the state if the user may ask for them, and a function that works
+ *   like `Getter.get`
  */
-export function isForbidden(api: JetStreamApi, error: unknown): boolean {
-  const isImported = api.isForeign && readDomain(api.prefix) === undefined
-  return isDenied(error) || (isImported && hasNoResponders(error))
+export async function prepareGet(api: JetStreamApi, stream: string, query: MessageQuery) {
+  // The users of a stream without direct gets may lack the permission for them.
+  const sent = api.isMinimal ? undefined : sendDirect({api, stream}, query)
+  const isNotFound = sent?.then((message) => !message).catch(() => false)
+
+  const subject = 'last_by_subj' in query ? query.last_by_subj : undefined
+  const info = await api.ifPermitted((api) => infoWithSubject(api, stream, subject))
+  const state = info && toSequenceRange(info)
+
+  const get = async () => {
+    // Without a leader, a replica can respond with its own state.
+    const isFromLeader = !state?.isClustered || state.leader !== undefined
+    const isUnknown = info && subject && isFromLeader && countSubject(info) === 0
+    if (isUnknown && state?.allowsDirect && (await isNotFound)) return undefined
+    return new Getter({api, stream, state}).get(query, sent)
+  }
+  return {info, state, get}
 }
 
-const hasNoResponders = (error: unknown): boolean =>
-  (error as CliError).exitCode === ExitCode.NoResponders
+/** The information about a stream, with the number of messages on a subject for `countSubject`. */
+export const infoWithSubject = async (api: JetStreamApi, stream: string, subject?: string) =>
+  readStreamInfo(await api.request(`STREAM.INFO.${stream}`, {subjects_filter: subject}))
+
+export const countSubject = ({state}: StreamInfo): Integer =>
+  Object.values(state.subjects ?? {})
+    .map(readInteger)
+    .reduce(plus, 0)
+
+/** The newest sequence up to `last` whose message is not deleted, or 0. */
+async function findNewest({api, stream}: StreamSource, last: Integer): Promise<Integer> {
+  const {state} = readStreamInfo(
+    await api.request(`STREAM.INFO.${stream}`, {deleted_details: true}),
+  )
+  const deleted = new Set(Array.isArray(state.deleted) ? state.deleted : [])
+  let newest = least(last, state.last_seq)
+  while (deleted.has(newest)) newest = minus(newest, 1)
+  return newest < state.first_seq ? 0 : newest
+}
+
+const sendDirect = ({api, stream}: StreamSource, query: MessageQuery): SentGet =>
+  unlessRefused(api, (api) => getDirect(api, stream, query))
+
+/** Like `api.ifPermitted`, but throws the refusal. */
+async function unlessRefused<T>(api: JetStreamApi, work: (api: JetStreamApi) => Promise<T>) {
+  const [result] = (await api.ifPermitted((api) => Promise.allSettled([work(api)])))!
+  if (result.status === 'rejected') throw result.reason
+  return result.value
+}
+
+/** A direct get is not permitted, the stream does not allow it, or its subject is too long. */
+const UNAVAILABLE: number[] = [ExitCode.Auth, ExitCode.NoResponders, ExitCode.Usage]
+
+function ignoreUnavailable(error: unknown): undefined {
+  if (!(error instanceof CliError) || !UNAVAILABLE.includes(error.exitCode)) throw error
+  return undefined
+}

@@ -3,8 +3,7 @@ import type {Integer} from '../../base/integers.ts'
 import {poll} from '../../base/retry.ts'
 import type {Delivered} from '../../wire/receiver.ts'
 import type {JetStreamApi} from '../api.ts'
-import {getMessage} from './get.ts'
-import {isForbidden} from './getter.ts'
+import {Getter} from './getter.ts'
 import {type SequenceRange, streamState} from './start.ts'
 
 /** How long a new leader may take to apply the messages that the old one has stored. */
@@ -43,8 +42,12 @@ export class StreamIdentity {
     if (sequence > this.newest.sequence) this.newest = {sequence, time: delivered.time}
   }
 
-  /** @throws StreamReplacedError; as JetStreamApi.request */
-  async check(api: JetStreamApi): Promise<void> {
+  /**
+   * @param comparesMessages also get a known message if the state looks right, which finds a stream
+   *   that went back and has grown again
+   * @throws StreamReplacedError; as JetStreamApi.request
+   */
+  async check(api: JetStreamApi, comparesMessages: boolean): Promise<void> {
     const {stream, newest, state: before} = this
     const state = await poll(() => streamState(api, stream), {
       ...CATCH_UP,
@@ -59,7 +62,7 @@ export class StreamIdentity {
     // New messages of another stream may have been read since the last check.
     const last = toLastMessage(before)
     for (const known of newest.sequence > last.sequence ? [last, newest] : [last]) {
-      if (!(await this.isReplaced(api, known, state))) continue
+      if (!(await this.isReplaced(api, known, state, comparesMessages))) continue
       throw new StreamReplacedError(`the stream ${stream} went back to an earlier sequence`)
     }
 
@@ -67,7 +70,12 @@ export class StreamIdentity {
     if (state.lastSequence > this.newest.sequence) this.newest = toLastMessage(state)
   }
 
-  private async isReplaced(api: JetStreamApi, known: SeenMessage, state: SequenceRange) {
+  private async isReplaced(
+    api: JetStreamApi,
+    known: SeenMessage,
+    state: SequenceRange,
+    comparesMessages: boolean,
+  ) {
     const {sequence, time} = known
     if (state.lastSequence < sequence) return true
 
@@ -75,15 +83,20 @@ export class StreamIdentity {
     if (state.messages === 0 || state.firstSequence > sequence) return false
     if (state.lastSequence === sequence && !isLater(state.lastTime)) return false
 
-    const stored = await this.get(api, sequence)
+    const looksRight = state.lastSequence > sequence && !isLater(state.firstTime)
+    if (looksRight && !comparesMessages) return false
+
+    const stored = await this.get(api, state, sequence)
     return isLater(stored ? Date.parse(stored.time) : state.firstTime)
   }
 
-  private async get(api: JetStreamApi, seq: Integer) {
+  private async get(api: JetStreamApi, state: SequenceRange, seq: Integer) {
     try {
-      return this.canGet ? await getMessage(api, this.stream, {seq}) : undefined
+      return this.canGet
+        ? await new Getter({api, stream: this.stream, state}).get({seq})
+        : undefined
     } catch (error) {
-      if (!isForbidden(api, error)) throw error
+      if (!api.isRefusal(error)) throw error
       this.canGet = false
       return undefined
     }

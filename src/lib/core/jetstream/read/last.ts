@@ -1,12 +1,10 @@
 import {greatest, half, type Integer, minus, plus, times} from '../../base/integers.ts'
 import type {JetStreamApi} from '../api.ts'
 import {getBatches} from './batches.ts'
-import {getMessage} from './get.ts'
-import {type Getter, isForbidden} from './getter.ts'
+import type {Getter} from './getter.ts'
 import {chooseGetter, replaceConsumer} from './method.ts'
-import {createConsumer, removeConsumer} from './ordered.ts'
-import type {Start} from './position.ts'
 import {isWhole, type SequenceRange} from './start.ts'
+import {createConsumer, removeConsumer} from './temporary.ts'
 
 /**
  * The sequence of the first of the newest `last` messages on the subjects; without subjects, of all
@@ -22,30 +20,46 @@ export async function startOfLast(
   if (last === 0 || (isWhole(state) && subjects.length === 0)) return before(state, last)
 
   // Reading the messages afterwards prints the same warnings.
-  const getter = await chooseGetter(api, stream, state.retention, () => {})
+  const getter = await chooseGetter({api, stream, state}, state.retention, () => {})
   if (getter) return walkBack(getter, subjects, last, state)
   try {
     return await search(api, {stream, subjects}, last, state)
   } catch (error) {
-    return walkBack(await replaceConsumer(api, stream, error), subjects, last, state)
+    return walkBack(await replaceConsumer({api, stream, state}, error), subjects, last, state)
   }
 }
 
 /**
- * The start for the newest message on the subjects. Servers look for it only at the last sequence,
- * even if that message is deleted.
+ * Whether the last sequence may be that of a deleted message. Servers then find no last message,
+ * or an earlier one.
  */
-export async function startOfNewest(
+export const mayEndWithGap = (state: SequenceRange): boolean =>
+  state.messages > 0 && !isWhole(state)
+
+/** The sequence of the newest message on the subjects, found with gets; undefined if there is none. */
+export async function getNewestSequence(
+  getter: Getter,
+  subjects: string[],
+  state: SequenceRange | undefined,
+): Promise<Integer | undefined> {
+  if (state && mayEndWithGap(state) && !(await getter.get({seq: state.lastSequence}))) {
+    return walkBack(getter, subjects, 1, state)
+  }
+
+  const filters = subjects.length > 0 ? subjects : ['>']
+  const newest = await Promise.all(filters.map((subject) => getter.get({last_by_subj: subject})))
+  return newest.map((message) => message?.delivered.sequence ?? 0).reduce(greatest) || undefined
+}
+
+/** The same with consumers. Without such a message, this is the next sequence. */
+export async function searchNewestSequence(
   api: JetStreamApi,
   {stream, subjects}: Source,
   state: SequenceRange,
-): Promise<Start> {
-  if (state.messages === 0 || isWhole(state)) return {last: true}
-
-  const last = await getMessage(api, stream, {seq: state.lastSequence}).catch((error) => {
-    if (!isForbidden(api, error)) throw error
-  })
-  return last ? {last: true} : {sequence: await startOfLast(api, stream, subjects, 1, state)}
+): Promise<Integer> {
+  const source = {stream, subjects}
+  const isEmpty = subjects.length > 0 && (await pendingFrom(api, source, 1)) === 0
+  return isEmpty ? plus(state.lastSequence, 1) : search(api, source, 1, state)
 }
 
 type Source = {stream: string; subjects: string[]}

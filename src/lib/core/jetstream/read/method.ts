@@ -1,44 +1,40 @@
-import {CliError, ExitCode} from '../../base/errors.ts'
+import {CliError, ExitCode, PERMISSION_HINT} from '../../base/errors.ts'
+import {isRefusal} from '../../connection/flush.ts'
 import type {JetStreamApi} from '../api.ts'
 import {jetstreamVersion, newerThan} from '../requirements.ts'
-import {type Getter, isForbidden, openGetter} from './getter.ts'
-import {allowsNoConsumer} from './ordered.ts'
+import {type Getter, openGetter, type StreamSource} from './getter.ts'
 import type {Slice} from './slice.ts'
-import {type SequenceRange, streamState} from './start.ts'
+import {hasVersion, type SequenceRange, streamState} from './start.ts'
+import {allowsNoConsumer} from './temporary.ts'
 
-/** The streams of buckets have the retention policy `limits` (ADR-8, ADR-20). */
-const BUCKET = /^(KV|OBJ)_/
+export const isBucket = (stream: string): boolean => /^(KV|OBJ)_/.test(stream)
 
 /** The state of a stream; undefined if this user may not ask for it. */
-export async function stateIfPermitted(
+export const stateIfPermitted = (
   api: JetStreamApi,
   stream: string,
-): Promise<SequenceRange | undefined> {
-  try {
-    return await streamState(api, stream)
-  } catch (error) {
-    if (isForbidden(api, error)) return undefined
-    throw error
-  }
-}
+): Promise<SequenceRange | undefined> => api.ifPermitted((api) => streamState(api, stream))
 
 /** Without a getter, a consumer is used. With `untilDrained`, it takes over from the getter. */
 type Method = {getter?: Getter; untilDrained?: boolean}
 
-/** @param state undefined if this user may not ask for it */
 export async function chooseMethod(
-  api: JetStreamApi,
-  {stream, end, retention: given}: Slice,
-  state: SequenceRange | undefined,
+  source: StreamSource,
+  {end, retention: given}: Slice,
   warn: (text: string) => void,
 ): Promise<Method> {
-  const retention = given ?? state?.retention ?? (BUCKET.test(stream) ? 'limits' : 'unknown')
-  const getter = await chooseGetter(api, stream, retention, warn)
+  const {api, stream, state} = source
+  // The streams of buckets have the retention policy `limits` (ADR-8, ADR-20).
+  const retention = given ?? state?.retention ?? (isBucket(stream) ? 'limits' : 'unknown')
+  const getter = await chooseGetter(source, retention, warn)
 
   // Only a consumer sees new messages that others acknowledge at once. It is harmless when the old
   // messages are gone, because a new one is only stored for consumers that wait for it.
   const isFollowing = getter !== undefined && retention === 'interest' && end === undefined
-  return {getter, untilDrained: isFollowing && (await keepsDeadMessages(api))}
+  return {
+    getter,
+    untilDrained: isFollowing && !api.isMinimal && (await keepsDeadMessages(api, state)),
+  }
 }
 
 /**
@@ -54,18 +50,18 @@ export async function chooseMethod(
  * @throws CliError (4) if the user may not get messages, and a consumer would delete dead ones
  */
 export async function chooseGetter(
-  api: JetStreamApi,
-  stream: string,
+  source: StreamSource,
   retention: string,
   warn: (text: string) => void,
 ): Promise<Getter | undefined> {
   if (retention === 'limits') return undefined
 
-  const getter = await openGetter(api, stream)
+  const getter = await openGetter(source)
   if (getter) return getter
 
+  const {api, stream, state} = source
   const denial = `not permitted to publish to "${api.prefix}.STREAM.MSG.GET.${stream}"`
-  const isRecent = retention !== 'workqueue' && (await keepsDeadMessages(api))
+  const isRecent = retention !== 'workqueue' && (await keepsDeadMessages(api, state))
   if (retention === 'unknown') {
     if (!isRecent) {
       warn(
@@ -86,7 +82,7 @@ export async function chooseGetter(
     retention === 'workqueue' ? 'a work queue allows no' : 'this server deletes dead messages for a'
   throw new CliError(denial, {
     exitCode: ExitCode.Auth,
-    hint: `${reason} temporary consumer: request the permission, or use other credentials (--context, --creds, --user)`,
+    hint: `${reason} temporary consumer: ${PERMISSION_HINT}`,
   })
 }
 
@@ -96,13 +92,9 @@ export async function chooseGetter(
  * @param error why the consumer failed
  * @throws that error, if it has another cause or the user may not get messages either
  */
-export async function replaceConsumer(
-  api: JetStreamApi,
-  stream: string,
-  error: unknown,
-): Promise<Getter> {
-  const isRefused = allowsNoConsumer(error) || isForbidden(api, error)
-  const getter = isRefused ? await openGetter(api, stream) : undefined
+export async function replaceConsumer(source: StreamSource, error: unknown): Promise<Getter> {
+  const isRefused = allowsNoConsumer(error) || source.api.isRefusal(error) || isRefusal(error)
+  const getter = isRefused ? await openGetter(source) : undefined
   if (!getter) throw error
   return getter
 }
@@ -110,8 +102,15 @@ export async function replaceConsumer(
 /**
  * Whether interest streams keep the messages that a consumer gave up on when other consumers come
  * and go.
+ *
+ * @param state can save the request for the version
  */
-export async function keepsDeadMessages(api: JetStreamApi): Promise<boolean> {
+export async function keepsDeadMessages(
+  api: JetStreamApi,
+  state?: SequenceRange,
+): Promise<boolean> {
+  if (state && hasVersion(api, state, '2.11.0')) return true
+
   // Only the series of the servers in another domain or account is known.
   const version = api.isForeign ? '2.11.0' : '2.10.27'
   return newerThan(await jetstreamVersion(api), [{what: 'dead messages', version}]).length === 0

@@ -1,27 +1,34 @@
-import {createInbox, nuid, type Subscription} from '@nats-io/nats-core'
-import {CliError, isDenied} from '../../base/errors.ts'
-import {type Integer, readInteger} from '../../base/integers.ts'
-import type {Json} from '../../base/json.ts'
+import {
+  createInbox,
+  nuid,
+  type PermissionViolationError,
+  type Subscription,
+} from '@nats-io/nats-core'
+import {CliError} from '../../base/errors.ts'
 import {within} from '../../base/timer.ts'
 import {watchLife} from '../../connection/watch.ts'
+import {expectRefusal} from '../../wire/connection.ts'
 import {inboxPrefix, isConnected} from '../../wire/internals.ts'
 import {getLink, type Link} from '../../wire/link.ts'
 import type {Receiver} from '../../wire/receiver.ts'
 import type {Frame} from '../../wire/scanner.ts'
 import {tapSubscription} from '../../wire/tap.ts'
 import {Wait} from '../../wire/wait.ts'
-import {ApiError, type JetStreamApi} from '../api.ts'
+import type {JetStreamApi} from '../api.ts'
 import {Delivery} from '../consume/delivery.ts'
 import {allowsByteLimit, type PullBody, PullRequests} from '../consume/request.ts'
 import {readStatus} from '../consume/status.ts'
-import {ErrorCode} from '../error-codes.ts'
 import {INTEREST} from '../interest.ts'
-import {Announcement} from '../loss/announcement.ts'
-import {deleteConsumer, sendConsumer} from '../loss/requests.ts'
-import {formatStartTime, type Start} from './position.ts'
-
-/** Heartbeat of idle consumers. */
-export const HEARTBEAT_MS = 1000
+import {
+  type CreatedConsumer,
+  createConsumer,
+  deliverPolicy,
+  HEARTBEAT_MS,
+  isAnswer,
+  REMOVE_MS,
+  type ReadOptions,
+  removeConsumer,
+} from './temporary.ts'
 
 /**
  * How messages are delivered: without requests, with requests for many, or with requests for one
@@ -46,8 +53,6 @@ const SINGLES = 100
 const KEEP_BEATS = 2
 /** How long to wait for the creation of a consumer before removing it. */
 const RELEASE_MS = 300
-/** How long to wait for the removal of a consumer. */
-const REMOVE_MS = 500
 const NO_RESPONDERS = 503
 
 /** Receives messages in the order of the stream. */
@@ -60,6 +65,8 @@ export interface OrderedReader extends Receiver<Delivery> {
   readonly canPull: boolean
   /** All pushed messages have arrived, and no more will: a pull consumer has to continue. */
   slowed(): void
+  /** This user may not answer flow control. `slowed` follows, unless the consumer is stopped. */
+  flowRefused(error: Error): void
   error(thrown: unknown): void
 }
 
@@ -104,8 +111,9 @@ export class OrderedConsumer {
   private stalled = 0
 
   /** Flow control to answer when the reader has caught up. */
-  private readonly unanswered: string[] = []
-  /** Flow control that is never answered, because each answer doubles what the server pushes. */
+  private unanswered: string | undefined
+  private answered: string | undefined
+  /** Flow control that is not answered: that is not permitted, or would push more into a slow link. */
   private withheld: string | undefined
   private isPaused = false
   private isStopped = false
@@ -131,7 +139,7 @@ export class OrderedConsumer {
     })
 
     this.stopWatching = watchLife(connection, {
-      refused: (error) => error.subject === this.requests?.subject && reader.error(error),
+      refused: (error) => this.handleRefusal(error),
     })
   }
 
@@ -155,7 +163,10 @@ export class OrderedConsumer {
     // Messages that it has delivered already are not pending.
     this.remaining = consumer.isUnused ? consumer.pending : Math.max(1, consumer.pending)
     this.batch = Math.min(options.batch, consumer.maxBatch)
-    if (mode !== 'push') this.requests = new PullRequests(api, options.stream, consumer.name, inbox)
+    if (mode !== 'push') {
+      this.requests = new PullRequests(api, options.stream, consumer.name, inbox)
+      expectRefusal(api.connection, this.requests.subject)
+    }
     return consumer
   }
 
@@ -275,7 +286,26 @@ export class OrderedConsumer {
   private handleFlowControl(answerTo: string, isNew: boolean): void {
     if (answerTo === this.withheld) this.reader.slowed()
     else if (isNew && this.link.isSlow && this.reader.canPull) this.withheld = answerTo
-    else this.unanswered.push(answerTo)
+    else this.unanswered = answerTo
+  }
+
+  private answerFlowControl(): void {
+    const {api, unanswered} = this
+    if (!unanswered) return
+
+    this.unanswered = undefined
+    this.answered = unanswered
+    expectRefusal(api.connection, unanswered)
+    api.connection.publish(unanswered)
+  }
+
+  private handleRefusal(error: PermissionViolationError): void {
+    if (error.subject === this.requests?.subject) {
+      this.reader.error(error)
+    } else if (error.subject === this.answered) {
+      this.withheld = error.subject
+      this.reader.flowRefused(error)
+    }
   }
 
   private chunk(): void {
@@ -302,7 +332,7 @@ export class OrderedConsumer {
   private refill(): void {
     if (this.isPaused || this.isStopped) return
 
-    for (const subject of this.unanswered.splice(0)) this.api.connection.publish(subject)
+    this.answerFlowControl()
     if (!this.requests) return
 
     const batch = this.limitsBytes ? this.batch : Math.min(this.batch, this.requests.fitting)
@@ -323,128 +353,4 @@ export class OrderedConsumer {
     const limit = this.limitsBytes ? {max_bytes: bytes} : {}
     requests.send({expires: EXPIRES_MS * 1e6, ...limit, ...body}, times)
   }
-}
-
-/** What to read with a temporary consumer. */
-type ReadOptions = {
-  stream: string
-  subjects: string[]
-  start: Start
-  headersOnly?: boolean
-  /** Maximum messages of a pull request. */
-  batch: number
-  /** Milliseconds without a request after which the server deletes the consumer. */
-  inactiveThreshold?: number
-}
-
-/**
- * `deliver` is the deliver subject of a push consumer with flow control (ADR-9); it is absent for a
- * pull consumer.
- */
-type ConsumerOptions = Omit<ReadOptions, 'batch'> & {name?: string; deliver?: string}
-
-type CreatedConsumer = {
-  name: string
-  pending: number
-  /** The consumer starts after this sequence. */
-  after: Integer
-  /** Otherwise it has delivered messages, because the request was repeated, and `after` has moved. */
-  isUnused: boolean
-  /** Whether its server has a subscription to the deliver subject. */
-  bound: boolean
-  /** Maximum number of messages of one pull request. */
-  maxBatch: number
-}
-
-/**
- * Creates a temporary consumer without acknowledgements. That can delete messages: ask
- * `chooseGetter` first.
- */
-export async function createConsumer(
-  api: JetStreamApi,
-  options: ConsumerOptions,
-): Promise<CreatedConsumer> {
-  const {stream, start, headersOnly, deliver, inactiveThreshold, name = nuid.next()} = options
-  // The server requires subjects for last_per_subject.
-  const subjects =
-    options.subjects.length === 0 && 'lastPerSubject' in start ? ['>'] : options.subjects
-
-  // With the filter in the subject of the request, the server can check permissions.
-  const single = subjects.length === 1 ? subjects[0] : undefined
-  const config = {
-    name,
-    ...deliverPolicy(start),
-    ...(single ? {filter_subject: single} : {}),
-    ...(subjects.length > 1 ? {filter_subjects: subjects} : {}),
-    ...(headersOnly ? {headers_only: true} : {}),
-    ...(deliver
-      ? {deliver_subject: deliver, flow_control: true, idle_heartbeat: HEARTBEAT_MS * 1e6}
-      : {}),
-    ...(inactiveThreshold ? {inactive_threshold: inactiveThreshold * 1e6} : {}),
-    ack_policy: 'none',
-    mem_storage: true,
-    // Without this, a stream with a limit for pending acknowledgements would apply it to the
-    // consumer, and then reject the consumer because of its ack policy. Replicas are omitted
-    // because the stream can prescribe them.
-    max_ack_pending: -1,
-  }
-
-  const info = await sendConsumer(api, stream, config, Announcement.forOwnData(stream))
-  return {
-    name,
-    pending: Number(readInteger(info.num_pending)),
-    after: readInteger(info.delivered?.stream_seq),
-    isUnused: !info.delivered?.consumer_seq,
-    bound: info.push_bound === true,
-    maxBatch: Number(info.config.max_batch || Infinity),
-  }
-}
-
-/**
- * Errors that mean that the stream allows no consumer for reading: a work queue requires
- * acknowledgements (10084 for pull consumers, 10098 for push consumers), or the stream or account
- * has its maximum number of consumers (10026).
- */
-const NO_CONSUMER: number[] = [
-  ErrorCode.MaximumConsumersLimit,
-  ErrorCode.ConsumerPullRequiresAck,
-  ErrorCode.ConsumerWQRequiresExplicitAck,
-]
-
-/** Whether the server would reject every consumer for reading. */
-export const allowsNoConsumer = (error: unknown) =>
-  error instanceof ApiError && NO_CONSUMER.includes(error.errCode)
-
-/**
- * Removes a consumer. Returns false without a response; the consumer may still exist, and is then
- * deleted when inactive.
- */
-export async function removeConsumer(
-  api: JetStreamApi,
-  stream: string,
-  name: string,
-): Promise<boolean> {
-  const request = deleteConsumer(
-    api.unaborted,
-    stream,
-    name,
-    Announcement.forOwnData(stream),
-    Math.min(api.timeout, REMOVE_MS),
-  )
-  return request.then(() => true, isAnswer)
-}
-
-/** Whether an error is a response of the server. */
-const isAnswer = (error: unknown): boolean => error instanceof ApiError || isDenied(error)
-
-/** The fields of a consumer configuration for a start. */
-export function deliverPolicy(start: Start): Json {
-  if ('lastPerSubject' in start) return {deliver_policy: 'last_per_subject'}
-  if ('last' in start) return {deliver_policy: 'last'}
-  if ('new' in start) return {deliver_policy: 'new'}
-  if ('time' in start) {
-    return {deliver_policy: 'by_start_time', opt_start_time: formatStartTime(start.time)}
-  }
-  if (start.sequence <= 1) return {deliver_policy: 'all'}
-  return {deliver_policy: 'by_start_sequence', opt_start_seq: start.sequence}
 }

@@ -3,12 +3,10 @@ import type {Receiver} from '../../wire/receiver.ts'
 import type {JetStreamApi} from '../api.ts'
 import {readWithConsumers} from './attempt.ts'
 import {canSearchByTime, type FindNext, findTime} from './find-time.ts'
-import {getNextMessage} from './get.ts'
-import {isForbidden} from './getter.ts'
+import {Getter} from './getter.ts'
 import {StreamReplacedError} from './identity.ts'
-import {startOfNewest} from './last.ts'
 import {chooseMethod, replaceConsumer} from './method.ts'
-import {parseMicroseconds, type Start} from './position.ts'
+import type {Start} from './position.ts'
 import {ReadSession} from './session.ts'
 import type {ReadContext, Slice} from './slice.ts'
 import {walk} from './walk.ts'
@@ -74,15 +72,10 @@ export async function readInSession(
   }
 
   if ('sequence' in start) skipTo(minus(start.sequence, 1))
-  if ('last' in start && state) {
-    const newest = await session.begin(() => startOfNewest(api, slice, state))
-    if ('sequence' in newest) {
-      // The sequence means nothing in a stream that replaces this one, so that must be checked.
-      session.hasBegun = true
-      return readInSession(session, {...slice, start: newest}, receiver, method)
-    }
-  }
-  if ('time' in start && !(await session.begin(() => canSearchByTime(api, slice.subjects)))) {
+  if (
+    'time' in start &&
+    !(await session.begin(() => canSearchByTime(api, slice.subjects, state)))
+  ) {
     const sequence = await session.begin(() => startOfTime(session, slice, start.time))
     session.hasBegun = true
     return readInSession(session, {...slice, start: {sequence}}, receiver, method)
@@ -105,10 +98,8 @@ export async function readInSession(
 /** The first sequence from a time on. It uses gets, or else a consumer for each step. */
 async function startOfTime(session: ReadSession, {subjects}: Slice, time: number) {
   const {api, stream, state, signal} = session
-  const getNext: FindNext = async (sequence) => {
-    const message = await getNextMessage(api, stream, [], sequence)
-    return message && {sequence: message.seq, time: parseMicroseconds(message.time)!}
-  }
+  const getter = new Getter(session, {needsCurrent: true})
+  const getNext: FindNext = async (seq) => (await getter.get({seq, next_by_subj: '>'}))?.delivered
 
   const readNext: FindNext = async (sequence) => {
     let next: Awaited<ReturnType<FindNext>>
@@ -126,17 +117,18 @@ async function startOfTime(session: ReadSession, {subjects}: Slice, time: number
   }
 
   try {
-    return await findTime(getNext, time, state?.lastSequence)
+    return await findTime(api.isMinimal ? readNext : getNext, time, state?.lastSequence)
   } catch (error) {
-    if (!isForbidden(api, error)) throw error
+    if (!api.isRefusal(error)) throw error
     return findTime(readNext, time, state?.lastSequence)
   }
 }
 
 /** Uses a temporary consumer, or gets where that could delete messages or is not permitted. */
 async function readWithBestMethod(session: ReadSession, slice: Slice, receiver: Receiver) {
-  const {api, stream, state, warn} = session
-  const {getter, untilDrained} = await session.begin(() => chooseMethod(api, slice, state, warn))
+  const {getter, untilDrained} = await session.begin(() =>
+    chooseMethod(session, slice, session.warn),
+  )
 
   let rest = slice
   if (getter) {
@@ -149,6 +141,6 @@ async function readWithBestMethod(session: ReadSession, slice: Slice, receiver: 
   try {
     await readWithConsumers(session, rest, receiver)
   } catch (error) {
-    await walk(session, await replaceConsumer(api, stream, error), rest, receiver)
+    await walk(session, await replaceConsumer(session, error), rest, receiver)
   }
 }

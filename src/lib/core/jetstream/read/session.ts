@@ -10,9 +10,10 @@ import {isNotFound, type JetStreamApi} from '../api.ts'
 import {createDisconnectedError, Outage} from '../outage.ts'
 import {StreamIdentity, StreamReplacedError} from './identity.ts'
 import {stateIfPermitted} from './method.ts'
-import {allowsNoConsumer, type OrderedConsumer} from './ordered.ts'
+import type {OrderedConsumer} from './ordered.ts'
 import type {ReadContext, Slice} from './slice.ts'
 import type {SequenceRange} from './start.ts'
+import {allowsNoConsumer} from './temporary.ts'
 
 const RETRY_MS = 250
 const RECONNECT_POLL_MS = 50
@@ -42,12 +43,15 @@ export class ReadSession {
   isSatisfied = false
   /** Whether the stream has been available, so that an error is probably temporary. */
   hasBegun: boolean
+  /** Whether it reads with gets, which do not fail if the stream is replaced between two of them. */
+  usesGets = false
   /** Temporary consumers that may still exist. */
   readonly consumers = new Set<OrderedConsumer>()
   private readonly ended = new AbortController()
   private readonly outage: Outage
   /** Undefined if the user may not ask for the state of the stream. */
   private identity: StreamIdentity | undefined
+  private hadOutage = false
   private checkedAt = performance.now()
 
   private constructor(api: JetStreamApi, {stream, warn, isFollowing, resumes}: SessionOptions) {
@@ -123,7 +127,8 @@ export class ReadSession {
   async checkStream(api = this.api): Promise<void> {
     this.checkedAt = performance.now()
     try {
-      await this.identity?.check(api)
+      // A consumer ends with its stream, and its user may lack the permission for gets.
+      await this.identity?.check(api, this.usesGets || (this.hadOutage && !api.isMinimal))
     } catch (error) {
       // The permissions of a user can change.
       if (!isDenied(error)) throw error
@@ -180,6 +185,7 @@ export class ReadSession {
 
     const isRepeated = outage.cause !== undefined
     this.hasBegun = true
+    this.hadOutage = true
     outage.report(error)
     checkLiveness(api.connection)
     if (isRepeated) await delay(RETRY_MS, signal)

@@ -1,8 +1,7 @@
 import {greatest, type Integer, plus} from '../../base/integers.ts'
 import type {Delivered} from '../../wire/receiver.ts'
-import type {JetStreamApi} from '../api.ts'
-import {getMessage, getNextMessage} from './get.ts'
-import {parseMicroseconds, type Start} from './position.ts'
+import {Getter, type StreamSource} from './getter.ts'
+import type {Start} from './position.ts'
 import {isAfterLast, type SequenceRange, streamState} from './start.ts'
 
 /** A part of a stream. */
@@ -46,26 +45,30 @@ export const getLastSequence = (end: Slice['end']): Integer =>
   typeof end === 'string' ? Infinity : (end ?? Infinity)
 
 /**
- * Asks the leader whether the slice has no messages after `position`, the last sequence that was
- * read, or 0.
+ * Whether the slice has no messages after `position`, the last sequence that was read, or 0.
+ *
+ * @throws a refusal if this user can only ask a replica that may be behind
  */
 export async function reachedEnd(
-  api: JetStreamApi,
+  {api, stream, state}: StreamSource,
   slice: Slice,
   position: Integer,
 ): Promise<boolean> {
-  const {stream, start} = slice
+  const {start} = slice
+  const getter = new Getter({api, stream, state}, {needsCurrent: true})
   const subjects = slice.subjects.length > 0 ? slice.subjects : ['>']
   if (position === 0 && 'time' in start) {
     if (isAfterLast(start.time, await streamState(api, stream))) return true
-    const newest = await Promise.all(
-      subjects.map((subject) => getMessage(api, stream, {last_by_subj: subject})),
-    )
-    return newest.every((message) => !message || parseMicroseconds(message.time)! < start.time)
+    const newest = await Promise.all(subjects.map((subject) => getter.get({last_by_subj: subject})))
+    return newest.every((message) => !message || message.delivered.time < start.time)
   }
 
   const seq =
     position > 0 ? plus(position, 1) : greatest(1, 'sequence' in start ? start.sequence : 1)
-  const next = await getNextMessage(api, stream, subjects, seq)
-  return !next || next.seq > getLastSequence(slice.end)
+  const next = await Promise.all(
+    subjects.map((subject) => getter.get({seq, next_by_subj: subject})),
+  )
+  return next.every(
+    (message) => !message || message.delivered.sequence > getLastSequence(slice.end),
+  )
 }

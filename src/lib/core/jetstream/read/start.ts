@@ -1,9 +1,8 @@
-import {isDenied} from '../../base/errors.ts'
-import {greatest, type Integer, minus, plus, readInteger} from '../../base/integers.ts'
+import {type Integer, minus, plus, readInteger} from '../../base/integers.ts'
 import {isObject, type Json} from '../../base/json.ts'
+import {compareVersions} from '../../base/versions.ts'
+import {getServerInfo} from '../../connection/servers.ts'
 import type {JetStreamApi} from '../api.ts'
-import {getMessage} from './get.ts'
-import type {Start} from './position.ts'
 
 /**
  * The state of a stream, and the settings that affect reading. Times are in milliseconds since the
@@ -22,7 +21,13 @@ export type SequenceRange = {
   time: number
   retention: string
   replicas: number
+  /** Whether only one server has the stream, also while it is moved or scaled. */
+  isSingle: boolean
   isClustered: boolean
+  /** The name of its server, if that is known. */
+  leader?: string
+  /** For `hasVersion`. Before 2.11, only the series is known. */
+  version: string
   allowsDirect: boolean
   /** Whether it limits the inactive threshold of its consumers. */
   limitsInactivity: boolean
@@ -31,6 +36,13 @@ export type SequenceRange = {
 /** Whether no message between the first and the last sequence is deleted. */
 export const isWhole = ({messages, firstSequence, lastSequence}: SequenceRange): boolean =>
   messages === minus(plus(lastSequence, 1), firstSequence)
+
+/**
+ * Whether the server of a stream certainly has this version or a newer one. Server 2.10 keeps the
+ * version in a configuration that was copied from a newer one, so our own server must agree.
+ */
+export const hasVersion = (api: JetStreamApi, state: SequenceRange, version: string): boolean =>
+  [state, getServerInfo(api.connection)].every((own) => compareVersions(own.version, version) >= 0)
 
 /** Whether a time is certainly after the last message: `lastTime` lacks the microseconds. */
 export const isAfterLast = (time: number, {lastTime}: SequenceRange): boolean =>
@@ -44,6 +56,8 @@ export function toSequenceRange({config, state, cluster, created, ts}: Json): Se
   const {messages, bytes, first_seq, first_ts, last_seq, last_ts} = isObject(state) ? state : {}
   const {retention = 'limits', num_replicas = 1, allow_direct} = isObject(config) ? config : {}
   const limits = isObject(config) ? config.consumer_limits : undefined
+  const {leader, replicas: followers} = isObject(cluster) ? cluster : {}
+  const metadata = isObject(config) && isObject(config.metadata) ? config.metadata : {}
   const readTime = (text: unknown) => Date.parse(String(text)) || 0
   return {
     messages: readInteger(messages),
@@ -57,6 +71,9 @@ export function toSequenceRange({config, state, cluster, created, ts}: Json): Se
     time: readTime(ts) || Math.max(readTime(last_ts), readTime(created)),
     retention: String(retention),
     replicas: Number(num_replicas),
+    isSingle: Number(num_replicas) === 1 && !followers,
+    leader: leader ? String(leader) : undefined,
+    version: String(metadata['_nats.ver'] ?? (ts ? '2.10.0' : '2.9.0')),
     isClustered: isObject(cluster) && Boolean(cluster.name),
     allowsDirect: allow_direct === true,
     limitsInactivity: isObject(limits) && Boolean(limits.inactive_threshold),
@@ -72,26 +89,8 @@ export async function currentEnd(api: JetStreamApi, stream: string, warn: (text:
     const state = await streamState(api, stream)
     return {state, end: state.lastSequence}
   } catch (error) {
-    if (!isDenied(error)) throw error
+    if (!api.isRefusal(error)) throw error
     warn(`${(error as Error).message}: the end is where the consumer has no more`)
     return {end: 'pending' as const}
   }
-}
-
-/** Finds the last or next sequence, for reading without a consumer. */
-export async function resolveStart(
-  api: JetStreamApi,
-  stream: string,
-  subjects: string[],
-  start: Start,
-) {
-  if (!('last' in start || 'new' in start)) return start
-
-  const selected = subjects.length > 0 ? subjects : ['>']
-  const filters = 'new' in start ? [] : selected
-  const last = await Promise.all(
-    filters.map((subject) => getMessage(api, stream, {last_by_subj: subject})),
-  )
-  const sequence = last.reduce<Integer>((newest, message) => greatest(newest, message?.seq ?? 0), 0)
-  return {sequence: sequence || plus((await streamState(api, stream)).lastSequence, 1)}
 }

@@ -8,6 +8,7 @@ import {getBatches} from './batches.ts'
 import {createFrame} from './direct-message.ts'
 import {findTime} from './find-time.ts'
 import type {Fetched, Getter} from './getter.ts'
+import {getNewestSequence} from './last.ts'
 import type {ReadSession} from './session.ts'
 import {getLastSequence, isBehind, type Slice} from './slice.ts'
 
@@ -46,8 +47,11 @@ class Walker {
 
   async run(untilDrained: boolean): Promise<Integer | undefined> {
     const {session, getter, slice} = this
+    const end = getLastSequence(slice.end)
+    const isEndKnown = !session.hasBegun && end === session.state?.lastSequence
     session.hasBegun = true
-    const last = least(await this.findLast(), getLastSequence(slice.end))
+    session.usesGets = true
+    const last = isEndKnown ? end : least(await this.findLast(), end)
     const first = await session.retry(() => this.findFirst(last))
     if (slice.end === undefined) return this.follow(first, last, untilDrained)
 
@@ -56,7 +60,7 @@ class Walker {
     await session.retry(() => session.checkStream())
 
     const isShort = !this.isOver && session.position < last
-    if (getter.isDirect && isShort && session.state?.replicas !== 1) {
+    if (getter.mayBeBehind && isShort) {
       session.warn(
         `${slice.stream} was read with direct gets: the end is where a replica has no more`,
       )
@@ -74,7 +78,7 @@ class Walker {
 
       await this.read(next, last)
       // A replica that is behind has the rest later.
-      next = greatest(next, plus(getter.isDirect ? session.position : last, 1))
+      next = greatest(next, plus(getter.mayBeBehind ? session.position : last, 1))
       if (this.isOver) return undefined
 
       if (round === 0) {
@@ -172,12 +176,13 @@ class Walker {
 
   private async findFirst(last: Integer): Promise<Integer> {
     const {start, subjects} = this.slice
-    const {position} = this.session
+    const {position, state} = this.session
     if (position > 0 || 'sequence' in start) return plus(position, 1)
     if ('time' in start) return findTime((seq) => this.findNext(seq), start.time, last)
     if ('lastPerSubject' in start) return 1
-    const newest = 'last' in start ? (await this.findNewest(subjects)).reduce(greatest) : 0
-    return newest || plus(last, 1)
+    const newest =
+      'last' in start ? await getNewestSequence(this.getter, subjects, state) : undefined
+    return newest ?? plus(last, 1)
   }
 
   private async findNext(seq: Integer) {

@@ -1,4 +1,4 @@
-import {isDenied, UsageError} from '../../../core/base/errors.ts'
+import {UsageError} from '../../../core/base/errors.ts'
 import {isNotFound, type JetStreamApi} from '../../../core/jetstream/api.ts'
 import {warnIfDeliveryDeletes} from '../../../core/jetstream/consume/no-ack.ts'
 import {Pull} from '../../../core/jetstream/consume/pull.ts'
@@ -11,7 +11,7 @@ import {
 } from '../../../core/jetstream/consumers.ts'
 import {Announcement} from '../../../core/jetstream/loss/announcement.ts'
 import {sendConsumer} from '../../../core/jetstream/loss/requests.ts'
-import {deliverPolicy} from '../../../core/jetstream/read/ordered.ts'
+import {deliverPolicy} from '../../../core/jetstream/read/temporary.ts'
 import {counted} from '../../../core/output/human.ts'
 import {isSummary, STARTS, type SubscribeFlags} from '../flags.ts'
 import type {Intake} from './intake.ts'
@@ -186,12 +186,14 @@ function endWhenEmpty(
   let before = intake.received
   let empty = 0
   const checkEmpty = async () => {
-    const isEmpty = await consumerInfo(api, stream_name, name).then(
-      ({num_pending: pending}) => !pending,
-      // If the user is not permitted to read it, the consumer counts as empty when no more messages
-      // arrive. `Push` reports a deleted one.
-      isDenied,
-    )
+    const isEmpty = await api
+      .ifPermitted((api) => consumerInfo(api, stream_name, name))
+      .then(
+        // If the user is not permitted to read it, the consumer counts as empty when no more messages
+        // arrive. `Push` reports a deleted one.
+        (info) => !info?.num_pending,
+        () => false,
+      )
     empty = isEmpty && intake.received === before ? empty + 1 : 0
     before = intake.received
 

@@ -1,4 +1,3 @@
-import {isDenied} from '../../../core/base/errors.ts'
 import type {JetStreamApi} from '../../../core/jetstream/api.ts'
 import {checkName} from '../../../core/jetstream/name.ts'
 import {streamInfo} from '../../../core/jetstream/streams.ts'
@@ -79,11 +78,6 @@ async function describe(
 
 /** The subjects of a stream, if this user may see them. */
 async function fetchSubjects(api: JetStreamApi, stream: string): Promise<string[]> {
-  try {
-    const {subjects} = (await streamInfo(api, stream)).config
-    return subjects?.length ? subjects : ['>']
-  } catch (error) {
-    if (isDenied(error)) return ['>']
-    throw error
-  }
+  const info = await api.ifPermitted((api) => streamInfo(api, stream))
+  return info?.config.subjects?.length ? info.config.subjects : ['>']
 }

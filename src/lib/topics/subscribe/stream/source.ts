@@ -2,9 +2,10 @@ import {NotFoundError, UsageError} from '../../../core/base/errors.ts'
 import type {JetStreamApi} from '../../../core/jetstream/api.ts'
 import {checkName} from '../../../core/jetstream/name.ts'
 import {checkSequence} from '../../../core/jetstream/read/check-sequence.ts'
+import {stateIfPermitted} from '../../../core/jetstream/read/method.ts'
 import type {Start} from '../../../core/jetstream/read/position.ts'
 import type {Slice} from '../../../core/jetstream/read/slice.ts'
-import {currentEnd} from '../../../core/jetstream/read/start.ts'
+import {currentEnd, hasVersion} from '../../../core/jetstream/read/start.ts'
 import {checkFeatures} from '../../../core/jetstream/requirements.ts'
 import {streamNames} from '../../../core/jetstream/streams.ts'
 import {duration, goDuration} from '../../../core/output/human.ts'
@@ -56,16 +57,20 @@ export async function planSlice(
   flags: SubscribeFlags,
   warn: (text: string) => void,
 ): Promise<Slice> {
-  await checkFeatures(api, [
+  const features = [
     ...(subjects.length > 1 ? [{what: 'several subjects', version: '2.10.0'}] : []),
     ...(flags.direct ? [{what: '--direct', version: '2.11.0'}] : []),
-  ])
+  ]
+  // The state has the version of the server, without the permission for the account's information.
+  const state = features.length > 0 ? await stateIfPermitted(api, stream) : undefined
+  const uncertain = features.filter(({version}) => !state || !hasVersion(api, state, version))
+  await checkFeatures(api, uncertain)
 
   const sequence = flags['start-sequence']
   if (sequence && sequence > 1) await checkSequence(api, stream, '--start-sequence', sequence, warn)
 
   const headersOnly = flags['headers-only'] || flags['subjects-only']
-  const slice = {stream, subjects, start: readStart(flags), headersOnly}
+  const slice = {stream, subjects, start: readStart(flags), headersOnly, state}
   return flags['terminate-at-end'] ? {...slice, ...(await currentEnd(api, stream, warn))} : slice
 }
 

@@ -1,0 +1,170 @@
+import {nuid} from '@nats-io/nats-core'
+import {isDenied} from '../../base/errors.ts'
+import {type Integer, readInteger} from '../../base/integers.ts'
+import type {Json} from '../../base/json.ts'
+import {ApiError, hasErrorCode, type JetStreamApi} from '../api.ts'
+import {ErrorCode} from '../error-codes.ts'
+import {Announcement} from '../loss/announcement.ts'
+import {deleteConsumer, sendConsumer} from '../loss/requests.ts'
+import {formatStartTime, type Start} from './position.ts'
+
+/** How long to wait for the removal of a consumer. */
+export const REMOVE_MS = 500
+/** Heartbeat of idle consumers. */
+export const HEARTBEAT_MS = 1000
+
+/** What to read with a temporary consumer. */
+export type ReadOptions = {
+  stream: string
+  subjects: string[]
+  start: Start
+  headersOnly?: boolean
+  /** Maximum messages of a pull request. */
+  batch: number
+  /** Milliseconds without a request after which the server deletes the consumer. */
+  inactiveThreshold?: number
+  /** Only benchmarks set it. */
+  retention?: string
+}
+
+/**
+ * `deliver` is the deliver subject of a push consumer with flow control (ADR-9); it is absent for a
+ * pull consumer.
+ */
+type ConsumerOptions = Omit<ReadOptions, 'batch'> & {name?: string; deliver?: string}
+
+export type CreatedConsumer = {
+  name: string
+  pending: number
+  /** The consumer starts after this sequence. */
+  after: Integer
+  /** Otherwise it has delivered messages, because the request was repeated, and `after` has moved. */
+  isUnused: boolean
+  /** Whether its server has a subscription to the deliver subject. */
+  bound: boolean
+  /** Maximum number of messages of one pull request. */
+  maxBatch: number
+  /** The name of its server in a cluster. */
+  leader?: string
+}
+
+/**
+ * Creates a temporary consumer without acknowledgements. That can delete messages: ask
+ * `chooseGetter` first.
+ */
+export async function createConsumer(
+  api: JetStreamApi,
+  options: ConsumerOptions,
+): Promise<CreatedConsumer> {
+  if (options.subjects.length > 0) return requestConsumer(api, options)
+
+  const filtered = {...options, subjects: ['>']}
+  // The server requires subjects for last_per_subject.
+  if ('lastPerSubject' in options.start) return requestConsumer(api, filtered)
+
+  // The filter is a part of the request's subject, and a user may be permitted only one form. The
+  // Go client sends `>`, except in benchmarks.
+  const [usual, other] = options.retention ? [options, filtered] : [filtered, options]
+  try {
+    return await requestConsumer(api, usual)
+  } catch (error) {
+    // Server 2.9 allows no filter on a mirror whose origin is missing.
+    if (!api.isRefusal(error) && !hasErrorCode(error, ErrorCode.ConsumerFilterNotSubset)) {
+      throw error
+    }
+    return requestConsumer(api, other)
+  }
+}
+
+async function requestConsumer(
+  api: JetStreamApi,
+  options: ConsumerOptions,
+): Promise<CreatedConsumer> {
+  const {
+    stream,
+    subjects,
+    start,
+    headersOnly,
+    deliver,
+    inactiveThreshold,
+    name = nuid.next(),
+  } = options
+
+  // With the filter in the subject of the request, the server can check permissions.
+  const single = subjects.length === 1 ? subjects[0] : undefined
+  const config = {
+    name,
+    ...deliverPolicy(start),
+    ...(single ? {filter_subject: single} : {}),
+    ...(subjects.length > 1 ? {filter_subjects: subjects} : {}),
+    ...(headersOnly ? {headers_only: true} : {}),
+    ...(deliver
+      ? {deliver_subject: deliver, flow_control: true, idle_heartbeat: HEARTBEAT_MS * 1e6}
+      : {}),
+    ...(inactiveThreshold ? {inactive_threshold: inactiveThreshold * 1e6} : {}),
+    ack_policy: 'none',
+    mem_storage: true,
+    // Without this, a stream with a limit for pending acknowledgements would apply it to the
+    // consumer, and then reject the consumer because of its ack policy. Replicas are omitted
+    // because the stream can prescribe them.
+    max_ack_pending: -1,
+  }
+
+  const info = await sendConsumer(api, stream, config, Announcement.forOwnData(stream))
+  return {
+    name,
+    pending: Number(readInteger(info.num_pending)),
+    after: readInteger(info.delivered?.stream_seq),
+    isUnused: !info.delivered?.consumer_seq,
+    bound: info.push_bound === true,
+    maxBatch: Number(info.config.max_batch || Infinity),
+    leader: info.cluster?.leader,
+  }
+}
+
+/**
+ * Errors that mean that the stream allows no consumer for reading: a work queue requires
+ * acknowledgements (10084 for pull consumers, 10098 for push consumers), or the stream or account
+ * has its maximum number of consumers (10026).
+ */
+const NO_CONSUMER: number[] = [
+  ErrorCode.MaximumConsumersLimit,
+  ErrorCode.ConsumerPullRequiresAck,
+  ErrorCode.ConsumerWQRequiresExplicitAck,
+]
+
+/** Whether the server would reject every consumer for reading. */
+export const allowsNoConsumer = (error: unknown) =>
+  error instanceof ApiError && NO_CONSUMER.includes(error.errCode)
+
+/**
+ * Removes a consumer. Returns false without a response; the consumer may still exist, and is then
+ * deleted when inactive.
+ */
+export async function removeConsumer(
+  api: JetStreamApi,
+  stream: string,
+  name: string,
+): Promise<boolean> {
+  const timeout = Math.min(api.timeout, REMOVE_MS)
+  const remove = (api: JetStreamApi) =>
+    deleteConsumer(api, stream, name, Announcement.forOwnData(stream), timeout)
+  // --minimal-requests does not omit this, because the number of consumers can be limited.
+  const request = api.isMinimal ? remove(api.unaborted) : api.unaborted.optional(remove)
+  return request.then(() => true, isAnswer)
+}
+
+/** Whether an error is a response of the server. */
+export const isAnswer = (error: unknown): boolean => error instanceof ApiError || isDenied(error)
+
+/** The fields of a consumer configuration for a start. */
+export function deliverPolicy(start: Start): Json {
+  if ('lastPerSubject' in start) return {deliver_policy: 'last_per_subject'}
+  if ('last' in start) return {deliver_policy: 'last'}
+  if ('new' in start) return {deliver_policy: 'new'}
+  if ('time' in start) {
+    return {deliver_policy: 'by_start_time', opt_start_time: formatStartTime(start.time)}
+  }
+  if (start.sequence <= 1) return {deliver_policy: 'all'}
+  return {deliver_policy: 'by_start_sequence', opt_start_seq: start.sequence}
+}

@@ -1,0 +1,50 @@
+import {NotFoundError} from '../../core/base/errors.ts'
+import type {Integer} from '../../core/base/integers.ts'
+import type {JetStreamApi} from '../../core/jetstream/api.ts'
+import {Bucket} from '../../core/jetstream/bucket/keys.ts'
+import {KV, withBucketNotFound} from '../../core/jetstream/bucket/kind.ts'
+import {countSubject, infoWithSubject} from '../../core/jetstream/read/getter.ts'
+import {currentValue, noKey} from './read.ts'
+import {countMatching} from './write.ts'
+
+/** `revisions` is undefined if the user may not read the state of the bucket. */
+type CountedKey = {bucket: Bucket; revisions?: Integer}
+
+/**
+ * Looks up a key that is to be deleted, and prints a notice if it has no value. A writer may lack
+ * the permission to get values, so only a dry run notices that a key is deleted already.
+ *
+ * @throws as Bucket.open
+ */
+export async function inspectKey(
+  api: JetStreamApi,
+  name: string,
+  key: string,
+  {isDryRun, notice}: {isDryRun?: boolean; notice: (text: string) => void},
+): Promise<CountedKey & {hasValue: boolean}> {
+  const {bucket, revisions} = await countRevisions(api, name, key)
+  try {
+    if (revisions === 0) throw noKey(bucket, key)
+    if (isDryRun) await api.optional((api) => currentValue({...bucket, api}, key))
+    return {bucket, revisions, hasValue: true}
+  } catch (error) {
+    if (!(error instanceof NotFoundError)) throw error
+    const hint = await error.findHint?.().catch(() => undefined)
+    notice(hint ? `${error.message}; ${hint}` : error.message)
+    return {bucket, revisions, hasValue: false}
+  }
+}
+
+async function countRevisions(api: JetStreamApi, name: string, key: string): Promise<CountedKey> {
+  const assumed = Bucket.assume(api, name)
+  const request = api.ifPermitted((api) =>
+    infoWithSubject(api, assumed.stream, assumed.subject(key)),
+  )
+  const info = await withBucketNotFound(KV, name, request)
+  if (!info) return {bucket: assumed}
+
+  const bucket = Bucket.of(api, info)
+  // A mirror has the subjects of its origin.
+  const isCounted = bucket.prefix === assumed.prefix
+  return {bucket, revisions: isCounted ? countSubject(info) : await countMatching(bucket, key)}
+}
