@@ -13,7 +13,7 @@ const USERS = {
   push: [...CONSUMERS, ...api('CONSUMER.CREATE.*.*'), '$JS.FC.>'],
   stuck: CONSUMERS,
   noflow: api('>'),
-  unfiltered: [...api('CONSUMER.CREATE.*.*'), '$JS.FC.>'],
+  unfiltered: [...api('STREAM.INFO.*', 'CONSUMER.CREATE.*.*', 'CONSUMER.DELETE.>'), '$JS.FC.>'],
   direct: [...WRITES, ...api('DIRECT.GET.>')],
   leader: [...WRITES, ...api('STREAM.MSG.GET.*')],
   writer: WRITES,
@@ -144,6 +144,43 @@ test.each([
       const line = `sub --stream ${retention} ${selection} -T --raw`
       expect(await run(user, line), line).toMatchObject({stdout, code: 0, refused: []})
     }
+  },
+)
+
+test('a refused filter is not tried again for further consumers', async () => {
+  await admin.createStream('GAP')
+  await admin.storeNumbers('gap.a', 5)
+  await admin.api('STREAM.MSG.DELETE.GAP', {seq: 4})
+  expect(await run('unfiltered', 'stream cat GAP --last 2 --raw')).toMatchObject({
+    stdout: '2\n4\n',
+    refused: [expect.stringContaining('CONSUMER.CREATE')],
+  })
+})
+
+test.each([['DIRECT.GET.KV_B.>'], ['STREAM.MSG.GET.KV_B']])(
+  'kv get works if only %s is imported under the prefix of a domain',
+  async (request) => {
+    const subject = `$JS.API.${request}`
+    const accounts = {
+      SHOP: {
+        jetstream: 'enabled',
+        users: [{user: 'admin', password: 'p'}],
+        exports: [{service: subject}],
+      },
+      PARTNER: {
+        users: [{user: 'direct', password: 'p'}],
+        imports: [{service: {account: 'SHOP', subject}, to: `$JS.shop.API.${request}`}],
+      },
+    }
+    const shop = await startServer({
+      jetstream: true,
+      config: `accounts: ${JSON.stringify(accounts)}`,
+    })
+    await as('admin', shop).each(['kv add B', 'kv put B k v'])
+    expect(await as('direct', shop)('kv get B k --raw --js-domain shop')).toMatchObject({
+      stdout: 'v',
+      code: 0,
+    })
   },
 )
 

@@ -34,7 +34,7 @@ export default class ObjectInfo extends NatsCommand {
     }
 
     const info = await bucketInfo(api, OBJECT, bucket)
-    const found = findOrphans(api.with({need: 'optional'}), bucket, this.warn)
+    const found = findOrphans(api.asOptional, bucket, this.warn)
     const {contents, orphans} = await found.catch((error) => {
       // Show the configuration even if the user is not permitted to read the objects.
       if (!api.isRefusal(error)) throw error

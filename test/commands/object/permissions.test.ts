@@ -104,7 +104,7 @@ test('commands work without permissions that they do not need', async () => {
     'objects are not counted: not permitted to publish to "$JS.API.CONSUMER.CREATE',
   )
   expect((await as('noinfo', 'object del LESS --whole -f')).stderr).toMatch(
-    /^\S+ \[\S+] Deleted bucket LESS\n$/,
+    /not checked which streams copy from it.*\n\S+ \[\S+] Deleted bucket LESS\n$/,
   )
 })
 

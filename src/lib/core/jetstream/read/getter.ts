@@ -82,7 +82,7 @@ export class Getter {
       const [frame, delivered] = toReceived(stored)
       return {frame, delivered, time: stored.time}
     } catch (error) {
-      if (!api.isRefusal(error) || !allowsDirect || this.needsCurrent) throw error
+      if (!mayBeRefusal(api, error) || !allowsDirect || this.needsCurrent) throw error
 
       const asked = this.askDirect(query, sent)
       // If direct gets have worked before, their error is an outage and not a missing permission.
@@ -173,7 +173,12 @@ export async function prepareGet(api: JetStreamApi, stream: string, query: Messa
   const isNotFound = sent?.then((message) => !message).catch(() => false)
 
   const subject = 'last_by_subj' in query ? query.last_by_subj : undefined
-  const info = await api.ifPermitted((api) => infoWithSubject(api, stream, subject))
+  const info = await api
+    .ifPermitted((api) => infoWithSubject(api, stream, subject))
+    .catch((error) => {
+      if (!mayBeRefusal(api, error)) throw error
+      return undefined
+    })
   const state = info && toSequenceRange(info)
 
   const get = async () => {
@@ -215,6 +220,10 @@ async function unlessRefused<T>(api: JetStreamApi, work: (api: JetStreamApi) => 
   if (result.status === 'rejected') throw result.reason
   return result.value
 }
+
+/** An import can have the prefix of a domain. If a domain is unreachable, the next request fails too. */
+const mayBeRefusal = (api: JetStreamApi, error: unknown): boolean =>
+  api.isRefusal(error) || (api.isForeign && (error as CliError).exitCode === ExitCode.NoResponders)
 
 /** A direct get is not permitted, the stream does not allow it, or its subject is too long. */
 const UNAVAILABLE: number[] = [ExitCode.Auth, ExitCode.NoResponders, ExitCode.Usage]

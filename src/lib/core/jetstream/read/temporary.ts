@@ -1,4 +1,4 @@
-import {nuid} from '@nats-io/nats-core'
+import {type NatsConnection, nuid} from '@nats-io/nats-core'
 import {isDenied} from '../../base/errors.ts'
 import {type Integer, readInteger} from '../../base/integers.ts'
 import type {Json} from '../../base/json.ts'
@@ -12,6 +12,9 @@ import {formatStartTime, type Start} from './position.ts'
 export const REMOVE_MS = 500
 /** Heartbeat of idle consumers. */
 export const HEARTBEAT_MS = 1000
+
+/** Connections on which a consumer with the filter `>` was refused. */
+const withoutFilter = new WeakSet<NatsConnection>()
 
 /** What to read with a temporary consumer. */
 export type ReadOptions = {
@@ -64,7 +67,8 @@ export async function createConsumer(
 
   // The filter is a part of the request's subject, and a user may be permitted only one form. The
   // Go client sends `>`, except in benchmarks.
-  const [usual, other] = options.retention ? [options, filtered] : [filtered, options]
+  const omitsFilter = options.retention !== undefined || withoutFilter.has(api.connection)
+  const [usual, other] = omitsFilter ? [options, filtered] : [filtered, options]
   try {
     return await requestConsumer(api, usual)
   } catch (error) {
@@ -72,6 +76,7 @@ export async function createConsumer(
     if (!api.isRefusal(error) && !hasErrorCode(error, ErrorCode.ConsumerFilterNotSubset)) {
       throw error
     }
+    withoutFilter.add(api.connection)
     return requestConsumer(api, other)
   }
 }
