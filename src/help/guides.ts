@@ -50,6 +50,7 @@ export const guides: {[name: string]: Guide} = {
   'bench-plans': {page: 'reference/bench-plans.md', summary: 'Files for several benchmarks'},
   servers: {page: 'guides/servers.md', summary: 'Operate servers and clusters', about: 'server'},
   accounts: {page: 'guides/auth.md', summary: 'Accounts, users and auth callout', about: 'auth'},
+  permissions: {page: 'guides/permissions.md', summary: 'The subjects to grant for common roles'},
   migrating: {page: 'guides/migrating.md', summary: 'Move from the Go client'},
   compatibility: {
     page: 'reference/compatibility.md',

@@ -262,7 +262,7 @@ describe('a missing permission', () => {
     const server = await startServer({config})
     const args = ['-s', server.url, '--user', 'app', '--password', 'pw']
     const refused =
-      'nats: error: not permitted to publish to "no.pub": Permissions Violation for Publish to "no.pub"\nnats: hint: request the permission, or use other credentials (--context, --creds, --user)\n'
+      'nats: error: not permitted to publish to "no.pub": Permissions Violation for Publish to "no.pub"\nnats: hint: request the permission (`nats help permissions`), or use other credentials (--context, --creds, --user)\n'
 
     expect(await nats(['pub', 'no.pub', 'x', ...args])).toMatchObject({
       code: 4,

@@ -113,7 +113,7 @@ export const PAYLOAD_LIMITS =
 export const PAYLOAD_HINT = `maximum payload exceeded: raise ${PAYLOAD_LIMITS}`
 
 export const PERMISSION_HINT =
-  'request the permission, or use other credentials (--context, --creds, --user)'
+  'request the permission (`nats help permissions`), or use other credentials (--context, --creds, --user)'
 
 /** A reply subject: `_INBOX` or another prefix, a nuid, and possibly a token for each request. */
 const INBOX = /^_INBOX\.|\.[\dA-Z]{22}(\.|$)/i
