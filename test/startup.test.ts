@@ -97,18 +97,18 @@ describe('the program files that a command loads', () => {
 
   test.each([
     ['context ls', 265],
-    ['pub startup hello', 460],
-    ['stream info ORDERS', 460],
-    ['stream state ORDERS', 460],
+    ['pub startup hello', 465],
+    ['stream info ORDERS', 465],
+    ['stream state ORDERS', 465],
     ['consumer info ORDERS C', 460],
     ['consumer state ORDERS C', 460],
-    ['stream ls', 500],
-    ['stream report', 530],
+    ['stream ls', 505],
+    ['stream report', 535],
     ['consumer ls ORDERS', 520],
     ['consumer report ORDERS', 530],
     ['account info', 460],
     // Without the workloads of other kinds of benchmarks.
-    ['bench pub startup --msgs 1', 820],
+    ['bench pub startup --msgs 1', 830],
   ])('%s: at most %i KiB', async (line, limit) => {
     const size = await measureCode(line)
     expect(size).toBeLessThanOrEqual(limit)

@@ -167,7 +167,7 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
     if (error instanceof Exit) return error.exitCode
     if (this.connections?.isUsed) {
       const {addDomainFlag, explainApiError} = await import('./jetstream/explain.ts')
-      await explainApiError(error, this.ctor)
+      await explainApiError(error, this.ctor, this.connections.isMinimal)
       addDomainFlag(error, this.globals['js-domain'])
     }
     if (error instanceof UsageError) {

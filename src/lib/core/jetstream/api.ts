@@ -434,8 +434,6 @@ const undefinedIf =
 
 /** Resolves to undefined if the stream, consumer or message does not exist. */
 export const ifFound = undefinedIf(isNotFound)
-/** Resolves to undefined if the user lacks a permission. */
-export const ifPermitted = undefinedIf(isDenied)
 /** Resolves to undefined if all servers of the stream or consumer are down. */
 export const ifOnline = undefinedIf(isOffline)
 

@@ -66,11 +66,17 @@ const NAMES =
  * lacks. The server's description and error code stay unchanged, because scripts search for them.
  *
  * @param command hints only name its flags
+ * @param isMinimal whether --minimal-requests is set
  */
-export async function explainApiError(error: unknown, command: RunningCommand = {}): Promise<void> {
+export async function explainApiError(
+  error: unknown,
+  command: RunningCommand = {},
+  isMinimal = false,
+): Promise<void> {
   if (!(error instanceof CliError)) return
 
   if (error instanceof NotFoundError && error.findHint) {
+    if (isMinimal) return
     error.hint = (await ifSuccessful(within(SEARCH_TIMEOUT_MS, error.findHint()))) ?? error.hint
     return
   }
@@ -85,7 +91,7 @@ export async function explainApiError(error: unknown, command: RunningCommand = 
   // An error that repeats the hint of its cause gets the better one as well.
   const {cause} = error
   if (cause instanceof CliError && cause.hint === error.hint) {
-    await explainApiError(cause, command)
+    await explainApiError(cause, command, isMinimal)
     error.hint = cause.hint
   }
 }
@@ -93,7 +99,7 @@ export async function explainApiError(error: unknown, command: RunningCommand = 
 async function explainRequest(error: CliError, request: FailedRequest, command: RunningCommand) {
   const {subject = '', change, payload = {}} = request
   // A reader has abandoned its requests by now.
-  const api = request.api.unaborted.with({need: 'optional'})
+  const api = request.api.unaborted.asOptional
   const [, kind, verb = '', stream = change?.stream ?? '', consumer = ''] =
     NAMES.exec(subject) ?? []
   const action = change?.action ?? (kind === 'CONSUMER' ? 'consumer' : verb.toLowerCase())

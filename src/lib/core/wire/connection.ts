@@ -131,6 +131,8 @@ export class Handler extends BaseHandler {
   readonly handledSubjects = new Set<string>()
   /** The last refusal that nats.js reported to a request or subscription. */
   private reported: Error | undefined
+  /** The subjects of requests that failed because their inbox was refused. */
+  private readonly abandoned: string[] = []
   /** The number of publications, and of those that the server has processed. */
   sent = 0
   confirmed = 0
@@ -153,6 +155,11 @@ export class Handler extends BaseHandler {
     for (const owner of [this.subscriptions, this.muxSubscriptions]) {
       const handle = owner.handleError.bind(owner) as (...args: unknown[]) => boolean
       owner.handleError = (...args: unknown[]) => {
+        const isInboxRefused = args[0] === true
+        if (isInboxRefused) {
+          this.abandoned.push(...this.muxSubscriptions.all().map((one) => one.requestSubject))
+        }
+
         const isReported = handle(...args)
         if (isReported) this.reported = args.at(-1) as Error
         return isReported
@@ -263,6 +270,12 @@ export class Handler extends BaseHandler {
       status.error instanceof PermissionViolationError &&
       !this.handledSubjects.has(status.error.subject)
     ) {
+      // The server can refuse both the inbox and the subject of a request, which fails only once.
+      const index = this.abandoned.indexOf(status.error.subject)
+      if (index >= 0) {
+        this.abandoned.splice(index, 1)
+        return
+      }
       this.refused = status.error
     }
 

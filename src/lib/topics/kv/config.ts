@@ -175,7 +175,9 @@ export function renderKvInfo(info: StreamInfo): string {
           originRows(
             'Source Bucket',
             source,
-            states?.find(({name}) => name === source.name),
+            states?.find(
+              ({name, external}) => name === source.name && external?.api === source.external?.api,
+            ),
           ),
         ),
       },

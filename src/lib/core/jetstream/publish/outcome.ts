@@ -153,7 +153,7 @@ const MAX_WAIT_MS = 1000
 export async function findStreamBySubject(own: JetStreamApi, target: string, exists: boolean) {
   const {api, subject} = resolveSubject(own, target)
   try {
-    const {streams, missing} = await api.request<StreamPage>(
+    const {streams, missing} = await api.asOptional.request<StreamPage>(
       'STREAM.LIST',
       {subject},
       Math.min(api.timeout, MAX_WAIT_MS),

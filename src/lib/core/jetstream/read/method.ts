@@ -113,5 +113,8 @@ export async function keepsDeadMessages(
 
   // Only the series of the servers in another domain or account is known.
   const version = api.isForeign ? '2.11.0' : '2.10.27'
-  return newerThan(await jetstreamVersion(api), [{what: 'dead messages', version}]).length === 0
+  return (
+    newerThan(await jetstreamVersion(api, 'ifPermitted'), [{what: 'dead messages', version}])
+      .length === 0
+  )
 }

@@ -164,7 +164,7 @@ async function readVersion(api: JetStreamApi): Promise<string> {
  */
 async function findUnrecorded(api: JetStreamApi, reports: string[], unchecked: string[]) {
   try {
-    const {stores, unreachable} = await listDeadLetterStreams(api)
+    const {stores, unreachable} = await listDeadLetterStreams(api.asOptional)
     const configs = stores.map(({config}) => config)
     // A stream that cannot be reached is reported anyway, and may keep the dead letters.
     return unreachable.length > 0 ? undefined : unrecorded(reports, configs)
@@ -240,6 +240,7 @@ const CONNECTION = [
   'server',
   ...LOCATIONS,
   'tlsfirst',
+  'minimal-requests',
   'js-domain',
   'js-api-prefix',
 ]
