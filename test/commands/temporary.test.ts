@@ -17,7 +17,8 @@ const refused = new Set<string>()
  */
 async function forward(request: Msg): Promise<void> {
   const subject = request.subject.slice('busy.'.length)
-  if (!refused.has(subject)) {
+  // Direct gets need no leader.
+  if (!refused.has(subject) && !subject.startsWith('DIRECT.GET.')) {
     refused.add(subject)
     request.respond('{"error": {"code": 503, "err_code": 10008, "description": "unavailable"}}')
     return

@@ -50,6 +50,9 @@ test('stream report shows all streams if consumers cannot be listed', async () =
   connection.subscribe('half.STREAM.LIST', {
     callback: (_error, request) => void request.respond(JSON.stringify({streams, total: 1})),
   })
+  connection.subscribe('half.CONSUMER.LIST.*', {
+    callback: (_error, request) => void request.respond('not JSON'),
+  })
   await connection.flush()
 
   const {stdout, stderr, code} = await nats('stream report --js-api-prefix half')

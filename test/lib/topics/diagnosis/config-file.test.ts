@@ -66,7 +66,7 @@ F:5:44: a check of kind stream has the property stream
 F:5:57: a check of kind stream has no "streem"; did you mean stream?
 F:5:83: msgs-critical: "many" is not a count; give a whole number from 0 up, for example 1000 or 10k
 F:6:70: mem-warn is above mem-critical: the warning would come after the alert
-F:7:67: subject "a b" contains white space
+F:7:67: subject "a b" contains white space; write it like "a.b"
 F:9:5: two checks are called "f"; give one another name
 F:10:5: a check has a name`))
 
