@@ -17,6 +17,7 @@ const USERS = {
   direct: [...WRITES, ...api('DIRECT.GET.>')],
   leader: [...WRITES, ...api('STREAM.MSG.GET.*')],
   writer: WRITES,
+  getter: api('STREAM.MSG.GET.*'),
   onekey: api('STREAM.INFO.*', 'DIRECT.GET.KV_B.$KV.B.colur', 'DIRECT.GET.OBJ_B.$O.B.M.Y29sdXI='),
 }
 type User = keyof typeof USERS
@@ -147,6 +148,14 @@ test.each([
   },
 )
 
+test('a stream whose last message is deleted is read without its state', async () => {
+  await admin.createStream('TAIL')
+  await admin.storeNumbers('tail.a', 4)
+  await admin.api('STREAM.MSG.DELETE.TAIL', {seq: 4})
+  expect((await as('getter')('stream cat TAIL --raw')).stdout).toBe('0\n1\n2\n')
+  expect((await as('getter')('sub --stream TAIL --last -T --raw')).stdout).toBe('2\n')
+})
+
 test('a refused filter is not tried again for further consumers', async () => {
   await admin.createStream('GAP')
   await admin.storeNumbers('gap.a', 5)
@@ -157,32 +166,40 @@ test('a refused filter is not tried again for further consumers', async () => {
   })
 })
 
-test.each([['DIRECT.GET.KV_B.>'], ['STREAM.MSG.GET.KV_B']])(
+/** Runs commands in an account that imports one request for the bucket B. */
+async function importOnly(request: string, prefix: string) {
+  const subject = `$JS.API.${request}`
+  const accounts = {
+    SHOP: {
+      jetstream: 'enabled',
+      users: [{user: 'admin', password: 'p'}],
+      exports: [{service: subject}],
+    },
+    PARTNER: {
+      users: [{user: 'direct', password: 'p'}],
+      imports: [{service: {account: 'SHOP', subject}, to: `${prefix}.${request}`}],
+    },
+  }
+  const shop = await startServer({
+    jetstream: true,
+    config: `accounts: ${JSON.stringify(accounts)}`,
+  })
+  await as('admin', shop).each(['kv add B', 'kv put B k v'])
+  return as('direct', shop)
+}
+
+test.each(['DIRECT.GET.KV_B.>', 'STREAM.MSG.GET.KV_B'])(
   'kv get works if only %s is imported under the prefix of a domain',
   async (request) => {
-    const subject = `$JS.API.${request}`
-    const accounts = {
-      SHOP: {
-        jetstream: 'enabled',
-        users: [{user: 'admin', password: 'p'}],
-        exports: [{service: subject}],
-      },
-      PARTNER: {
-        users: [{user: 'direct', password: 'p'}],
-        imports: [{service: {account: 'SHOP', subject}, to: `$JS.shop.API.${request}`}],
-      },
-    }
-    const shop = await startServer({
-      jetstream: true,
-      config: `accounts: ${JSON.stringify(accounts)}`,
-    })
-    await as('admin', shop).each(['kv add B', 'kv put B k v'])
-    expect(await as('direct', shop)('kv get B k --raw --js-domain shop')).toMatchObject({
-      stdout: 'v',
-      code: 0,
-    })
+    const partner = await importOnly(request, '$JS.shop.API')
+    expect(await partner('kv get B k --raw --js-domain shop')).toMatchObject({stdout: 'v', code: 0})
   },
 )
+
+test('keys are listed if only gets are imported', async () => {
+  const partner = await importOnly('STREAM.MSG.GET.KV_B', 'shop')
+  expect(await partner('kv ls B --js-api-prefix shop')).toMatchObject({stdout: 'k\n', code: 0})
+})
 
 test('readers cause no violation while the stream grows', async () => {
   await as('admin').each(['kv add BUSY --history 64', 'kv put BUSY a 1'])

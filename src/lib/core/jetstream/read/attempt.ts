@@ -128,6 +128,13 @@ function isCountRight({api, state, position}: ReadSession, start: Start): boolea
   return state !== undefined && hasVersion(api, state, '2.10.0')
 }
 
+/** Whether the state of the stream shows that a slice has more messages. */
+function hasUnread({stream, state, position}: ReadSession, {subjects, start}: Slice): boolean {
+  if (!state || state.messages === 0 || 'time' in start) return false
+  const isAll = (subject: string) => isBucket(stream) && /^\$\w+\.[^.]+\.(M\.)?>$/.test(subject)
+  return subjects.every(isAll) && position < state.lastSequence
+}
+
 /** With --minimal-requests, streams are pulled and buckets are pushed, as in the Go client. */
 const prefersPull = ({api, stream}: ReadSession): boolean =>
   getLink(api.connection).isSlow ||
@@ -149,6 +156,8 @@ class Attempt implements OrderedReader {
   private resolve: (outcome: Outcome) => void = () => {}
   private isOpen = false
   private isCheckingEnd = false
+  /** Whether the user may not check the end with gets. */
+  private wasRefused = false
   private disagreements = 0
   /** How many of the messages that a consumer on the leader had at first have not arrived. */
   private outstanding = Infinity
@@ -186,8 +195,9 @@ class Attempt implements OrderedReader {
     session.signal.addEventListener('abort', abort)
 
     this.open().catch((error) => {
-      const kind = session.hasBegun || isOutage(error) ? 'lost' : 'failed'
-      this.end({kind, error})
+      const needsGets = session.usesGets && api.isRefusal(error)
+      const isTemporary = (session.hasBegun && !needsGets) || isOutage(error)
+      this.end({kind: isTemporary ? 'lost' : 'failed', error})
     })
 
     try {
@@ -230,6 +240,8 @@ class Attempt implements OrderedReader {
     if (slice.end === 'pending' && isUnused) plan.left = Math.min(plan.left, pending)
     const isOnLeader = session.state?.isSingle || (leader && leader === session.state?.leader)
     if (isOnLeader && isUnused && isCountRight(session, plan.start)) this.outstanding = pending
+    // A follower that is catching up reports too few pending messages.
+    if (!isOnLeader && hasUnread(session, slice)) plan.trustsConsumer = false
 
     session.hasBegun = true
     this.isOpen = true
@@ -316,8 +328,9 @@ class Attempt implements OrderedReader {
   private async checkEnd(): Promise<void> {
     const {api, session, slice, plan} = this
     if (plan.trustsConsumer) {
-      if (plan.left <= 0 || this.consumer.pending() === 0) this.end({kind: 'done'})
-      return
+      if (plan.left <= 0 || this.consumer.pending() === 0) return this.end({kind: 'done'})
+      // Server 2.9 counts deleted messages as pending, so only a get shows the end.
+      if (!api.isMinimal || this.wasRefused) return
     }
     if (this.outstanding === 0 && this.consumer.pending() === 0) return this.end({kind: 'done'})
     if (this.isCheckingEnd) return
@@ -337,6 +350,7 @@ class Attempt implements OrderedReader {
       if (!api.isRefusal(error)) throw error
       session.warn(`${(error as Error).message}: the end is where the consumer has no more`)
       plan.trustsConsumer = true
+      this.wasRefused = true
       this.idle()
     } finally {
       this.isCheckingEnd = false

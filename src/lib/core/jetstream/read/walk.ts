@@ -156,22 +156,30 @@ class Walker {
 
   /** The last sequence of each subject, or 0. */
   private findNewest(subjects: string[]): Promise<Integer[]> {
-    return mapConcurrently(
-      subjects.length > 0 ? subjects : ['>'],
-      CONCURRENCY.requests,
-      async (subject) => {
-        const message = await this.getter.get({last_by_subj: subject})
-        return message?.delivered.sequence ?? 0
-      },
-    )
+    return mapConcurrently(subjects, CONCURRENCY.requests, async (subject) => {
+      const message = await this.getter.get({last_by_subj: subject})
+      return message?.delivered.sequence ?? 0
+    })
   }
 
   private findLast(): Promise<Integer> {
     const {session, slice} = this
     return session.retry(async () => {
       await session.checkStream()
-      return session.state?.lastSequence ?? (await this.findNewest(slice.subjects)).reduce(greatest)
+      if (session.state) return session.state.lastSequence
+
+      const filters = slice.subjects.length > 0 ? slice.subjects : ['>']
+      const search = (filter: string) => this.searchLast(filter)
+      return (await mapConcurrently(filters, CONCURRENCY.requests, search)).reduce(greatest)
     })
+  }
+
+  /** If the last message is deleted, servers find no last message for a filter, or an earlier one. */
+  private async searchLast(filter: string): Promise<Integer> {
+    const [newest = 0] = await this.findNewest([filter])
+    const findNext = (seq: Integer) => this.findNext(seq, filter)
+    if (!(await findNext(plus(newest, 1)))) return newest
+    return minus(await findTime(findNext, Infinity), 1)
   }
 
   private async findFirst(last: Integer): Promise<Integer> {
@@ -180,13 +188,14 @@ class Walker {
     if (position > 0 || 'sequence' in start) return plus(position, 1)
     if ('time' in start) return findTime((seq) => this.findNext(seq), start.time, last)
     if ('lastPerSubject' in start) return 1
+    if ('last' in start && !state) return greatest(1, last)
     const newest =
       'last' in start ? await getNewestSequence(this.getter, subjects, state) : undefined
     return newest ?? plus(last, 1)
   }
 
-  private async findNext(seq: Integer) {
-    return (await this.getter.get({seq, next_by_subj: '>'}))?.delivered
+  private async findNext(seq: Integer, filter = '>') {
+    return (await this.getter.get({seq, next_by_subj: filter}))?.delivered
   }
 }
 
