@@ -1,5 +1,6 @@
 import {CliError} from '../../lib/core/base/errors.ts'
 import type {Integer} from '../../lib/core/base/integers.ts'
+import {toRequirement} from '../../lib/core/base/server-versions.ts'
 import {Args, confirmation, examples} from '../../lib/core/flags/flags.ts'
 import type {JetStreamApi} from '../../lib/core/jetstream/api.ts'
 import {pickBoth} from '../../lib/core/jetstream/consumers.ts'
@@ -74,7 +75,7 @@ export default class ConsumerPause extends BulkCommand {
     const inAnHour = dateTime(new Date(Date.now() + HOUR))
     const answer =
       given ?? (await askText('Pause until (time or duration)', 'the argument UNTIL', inAnHour))
-    await checkFeatures(api, [{what: 'pausing a consumer', version: '2.11.0'}])
+    await checkFeatures(api, [toRequirement('pausing a consumer', 'consumerPause')])
     return endOfPause(answer)
   }
 

@@ -1,4 +1,5 @@
 import {type Integer, minus} from '../../lib/core/base/integers.ts'
+import {toRequirement} from '../../lib/core/base/server-versions.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
 import {confirmation, examples, sequence} from '../../lib/core/flags/flags.ts'
 import type {JetStreamApi} from '../../lib/core/jetstream/api.ts'
@@ -44,7 +45,7 @@ export default class ConsumerReset extends NatsCommand {
       select: !flags.force,
       mustExist: true,
     })
-    await checkFeatures(api, [{what: 'the reset of a consumer', version: '2.14.0'}])
+    await checkFeatures(api, [toRequirement('the reset of a consumer', 'consumerReset')])
     const title = `Consumer ${stream} > ${consumer}`
     const next = flags.from
       ? await findSequence(api, stream, flags.from, this.warn)

@@ -10,7 +10,7 @@ import {
   explainNoReplacement,
   finishEvacuation,
 } from '../../../lib/core/jetstream/move/evacuate.ts'
-import {MOVE_VERSION, moveFlags, peerArg} from '../../../lib/core/jetstream/move/flags.ts'
+import {moveFlags, peerArg} from '../../../lib/core/jetstream/move/flags.ts'
 import {isLeaving, listServers, pickPeer} from '../../../lib/core/jetstream/move/peers.ts'
 import {consumerArgs, offerAll, pickOptions} from '../../../lib/core/jetstream/pick.ts'
 import {requireServer} from '../../../lib/core/jetstream/requirements.ts'
@@ -28,7 +28,7 @@ export default class ConsumerClusterEvacuate extends NatsCommand {
   async run(): Promise<{stream: string; consumer: string} & Evacuated> {
     const {args, flags} = await this.parse(ConsumerClusterEvacuate)
     const api = await this.jetstream()
-    await requireServer(api, 'evacuating a consumer', MOVE_VERSION)
+    await requireServer(api, 'evacuating a consumer', 'moveControl')
 
     const {stream, consumer, info} = await pickConsumerInfo(api, args, pickOptions(flags))
     const group = consumerGroup(api, stream, consumer)

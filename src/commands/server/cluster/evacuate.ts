@@ -2,7 +2,7 @@ import {NatsCommand} from '../../../lib/core/command.ts'
 import {Args, examples} from '../../../lib/core/flags/flags.ts'
 import {ALL_STREAMS} from '../../../lib/core/jetstream/loss/announcement.ts'
 import {evacuateServer} from '../../../lib/core/jetstream/loss/requests.ts'
-import {MOVE_VERSION, moveFlags} from '../../../lib/core/jetstream/move/flags.ts'
+import {moveFlags} from '../../../lib/core/jetstream/move/flags.ts'
 import {requireVersion} from '../../../lib/core/jetstream/requirements.ts'
 import {counted} from '../../../lib/core/output/human.ts'
 import {readNamedDomain, selectDomain} from '../../../lib/core/system-api/domain.ts'
@@ -49,7 +49,7 @@ export default class ServerClusterEvacuate extends NatsCommand {
 
     const {answers} = await collectAnswers(servers, {kind: 'JSZ'})
     const leader = answers.find(isMetaLeader) ?? answers[0]
-    if (leader) requireVersion(leader.server.ver, 'evacuating a server', MOVE_VERSION)
+    if (leader) requireVersion(leader.server.ver, 'evacuating a server', 'moveControl')
     const group = toMetaGroup(answers)
     const member = await pickMember(group, args.server)
     const {name: server, peer} = member

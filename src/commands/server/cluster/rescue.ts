@@ -1,9 +1,9 @@
 import {CliError, ExitCode, UsageError} from '../../../lib/core/base/errors.ts'
+import {firstVersion} from '../../../lib/core/base/server-versions.ts'
 import {NatsCommand} from '../../../lib/core/command.ts'
 import {confirmation, examples, valueFlag} from '../../../lib/core/flags/flags.ts'
 import {ALL_STREAMS} from '../../../lib/core/jetstream/loss/announcement.ts'
 import {NO_LOSS} from '../../../lib/core/jetstream/loss/loss.ts'
-import {MOVE_VERSION} from '../../../lib/core/jetstream/move/flags.ts'
 import {askText} from '../../../lib/core/output/ask.ts'
 import {inDomain, readNamedDomain} from '../../../lib/core/system-api/domain.ts'
 import {
@@ -53,7 +53,9 @@ export default class ServerClusterRescue extends NatsCommand {
 
     const views = await readSettledViews(servers)
     for (const {server, version} of views.filter((view) => !canBeRescued(view))) {
-      this.warn(`WARNING: ${server} (${version}) is left out: it needs nats-server ${MOVE_VERSION}`)
+      this.warn(
+        `WARNING: ${server} (${version}) is left out: it needs nats-server ${firstVersion('moveControl')}`,
+      )
     }
 
     const current = findWorkingLeader(views)

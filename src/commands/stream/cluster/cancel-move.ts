@@ -6,7 +6,7 @@ import {describeMove} from '../../../lib/core/jetstream/cluster-info.ts'
 import type {Forecast} from '../../../lib/core/jetstream/loss/announcement.ts'
 import {forecastLoss} from '../../../lib/core/jetstream/loss/forecast.ts'
 import {cancelMove} from '../../../lib/core/jetstream/loss/requests.ts'
-import {MOVE_VERSION, moveFlags} from '../../../lib/core/jetstream/move/flags.ts'
+import {moveFlags} from '../../../lib/core/jetstream/move/flags.ts'
 import {waitForMove} from '../../../lib/core/jetstream/move/wait.ts'
 import {offerAll, pickOptions, pickStream, streamArg} from '../../../lib/core/jetstream/pick.ts'
 import {requireServer} from '../../../lib/core/jetstream/requirements.ts'
@@ -37,7 +37,7 @@ export default class StreamClusterCancelMove extends NatsCommand {
   async run(): Promise<Cancelled> {
     const {args, flags} = await this.parse(StreamClusterCancelMove)
     const api = await this.jetstream()
-    await requireServer(api, 'cancelling a move', MOVE_VERSION)
+    await requireServer(api, 'cancelling a move', 'moveControl')
 
     const stream = await pickStream(api, args.stream, pickOptions(flags))
     const info = await streamInfo(api, stream).catch((error) => {

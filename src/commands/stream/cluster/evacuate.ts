@@ -8,7 +8,7 @@ import {
   explainNoReplacement,
   finishEvacuation,
 } from '../../../lib/core/jetstream/move/evacuate.ts'
-import {MOVE_VERSION, moveFlags, peerArg} from '../../../lib/core/jetstream/move/flags.ts'
+import {moveFlags, peerArg} from '../../../lib/core/jetstream/move/flags.ts'
 import {isLeaving, listServers, pickPeer} from '../../../lib/core/jetstream/move/peers.ts'
 import {offerAll, pickOptions, streamArg} from '../../../lib/core/jetstream/pick.ts'
 import {requireServer} from '../../../lib/core/jetstream/requirements.ts'
@@ -26,7 +26,7 @@ export default class StreamClusterEvacuate extends NatsCommand {
   async run(): Promise<{stream: string} & Evacuated> {
     const {args, flags} = await this.parse(StreamClusterEvacuate)
     const api = await this.jetstream()
-    await requireServer(api, 'evacuating a stream', MOVE_VERSION)
+    await requireServer(api, 'evacuating a stream', 'moveControl')
 
     const info = await pickStreamInfo(api, args.stream, pickOptions(flags))
     const {name: stream, num_replicas: replicas} = info.config

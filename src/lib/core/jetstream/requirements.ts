@@ -1,30 +1,26 @@
 import {CliError, ExitCode, isDenied} from '../base/errors.ts'
 import type {Integer} from '../base/integers.ts'
 import {isObject, type Json} from '../base/json.ts'
-import {compareVersions} from '../base/versions.ts'
+import {
+  type Behaviour,
+  findLevelVersion,
+  firstVersion,
+  inferOldVersion,
+  isSameLevel,
+  meetsRequirement,
+  type Requirement,
+  serverHas,
+} from '../base/server-versions.ts'
 import {getServerInfo} from '../connection/servers.ts'
 import type {JetStreamApi} from './api.ts'
 import type {Need} from './permissions.ts'
 
-/** A feature that older servers lack: its flag or name, and the version that introduced it. */
-export type Requirement = {what: string; version: string}
-
-/**
- * The server versions that introduced the levels of the JetStream API (ADR-44); the first stands
- * for servers newer than any known here.
- */
-const LEVELS: [level: number, version: string][] = [
-  [6, '2.16.0'],
-  [5, '2.15.0'],
-  [4, '2.14.0'],
-  [2, '2.12.0'],
-  [1, '2.11.0'],
-]
+export type {Requirement}
 
 /**
  * The version of the servers that answer JetStream requests: with a domain, an API prefix or a
- * mixed cluster it can differ from that of the connected server. If both are of the same series,
- * this is the version of the connected server, otherwise the first version of the series.
+ * mixed cluster it can differ from that of the connected server. If both have the same series and
+ * API level, this is the version of the connected server, otherwise the first one with that level.
  *
  * @param need `ifPermitted` if a wrong version would delete messages
  * @throws as accountInfo; without access to the account information the connected server's version
@@ -39,10 +35,9 @@ export async function jetstreamVersion(
 
   try {
     const info = await accountInfo(api.with({need}))
-    const level = info.api?.level ?? 0
-    const before = info.reserved_memory === undefined ? '2.9.0' : '2.10.0'
-    const version = LEVELS.find(([least]) => level >= least)?.[1] ?? before
-    return getSeries(version) === getSeries(connected) ? connected : version
+    const version =
+      findLevelVersion(info.api?.level ?? 0) ?? inferOldVersion(info.reserved_memory !== undefined)
+    return isSameLevel(version, connected) ? connected : version
   } catch (error) {
     if (isDenied(error) || (error as CliError).exitCode === ExitCode.NoResponders) return connected
     throw error
@@ -55,17 +50,14 @@ function isAnsweredByConnected({connection, isForeign}: JetStreamApi): boolean {
   return Boolean(jetstream) && !cluster && !domain && !isForeign
 }
 
-/** Whether the servers that answer JetStream requests have this version or a newer one. */
-export async function isServerAtLeast(
+/** Whether the servers that answer JetStream requests have a behaviour. */
+export async function jetstreamHas(
   api: JetStreamApi,
-  version: string,
+  behaviour: Behaviour,
   need?: Need,
 ): Promise<boolean> {
-  return compareVersions(await jetstreamVersion(api, need), version) >= 0
+  return serverHas(await jetstreamVersion(api, need), behaviour)
 }
-
-/** `2.10` of `2.10.27`. */
-const getSeries = (version: string): string => version.split('.', 2).join('.')
 
 /**
  * Refuses features that the JetStream servers lack, because old servers silently drop unknown
@@ -86,16 +78,16 @@ export async function checkFeatures(api: JetStreamApi, requirements: Requirement
 export async function requireServer(
   api: JetStreamApi,
   action: string,
-  version: string,
+  behaviour: Behaviour,
 ): Promise<void> {
-  requireVersion(await jetstreamVersion(api), action, version)
+  requireVersion(await jetstreamVersion(api), action, behaviour)
 }
 
 /** As requireServer, for a known version. */
-export function requireVersion(server: string, action: string, version: string): void {
-  if (compareVersions(server, version) >= 0) return
+export function requireVersion(server: string, action: string, behaviour: Behaviour): void {
+  if (serverHas(server, behaviour)) return
   throw new CliError(
-    `${action} needs nats-server ${version}; the server has version ${server.replace(/\.0$/, '')}`,
+    `${action} needs nats-server ${firstVersion(behaviour)}; the server has version ${server.replace(/\.0$/, '')}`,
     {
       hint: 'update the servers; nothing was changed',
     },
@@ -121,7 +113,7 @@ export function checkVersion(server: string, requirements: Requirement[]): void 
  */
 export const newerThan = (server: string, requirements: Requirement[]): string[] =>
   requirements
-    .filter(({version}) => compareVersions(server, version) < 0)
+    .filter((requirement) => !meetsRequirement(server, requirement))
     .map(({what, version}) => `${what} (${version})`)
 
 /**

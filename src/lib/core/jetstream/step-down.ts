@@ -1,5 +1,6 @@
 import {CliError, ExitCode, NotFoundError} from '../base/errors.ts'
 import {poll} from '../base/retry.ts'
+import {toRequirement} from '../base/server-versions.ts'
 import {delay} from '../base/timer.ts'
 import {isNotFound, type JetStreamApi} from './api.ts'
 import {type ClusterInfo, listPeers} from './cluster-info.ts'
@@ -44,7 +45,7 @@ export async function stepDown(
   },
 ): Promise<string> {
   const {preferred, flag = '--preferred', placement = {}, notice} = options
-  if (preferred) await checkFeatures(api, [{what: flag, version: '2.11.0'}])
+  if (preferred) await checkFeatures(api, [toRequirement(flag, 'preferredLeader')])
   const cluster = await group.cluster()
   const peers = listPeers(cluster)
   if (!cluster || peers.length === 0) throw new CliError(`${group.title} is not clustered`)

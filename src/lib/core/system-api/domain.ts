@@ -1,13 +1,10 @@
 import {UsageError} from '../base/errors.ts'
-import {compareVersions} from '../base/versions.ts'
+import {firstVersion, serverHas} from '../base/server-versions.ts'
 import {getServerInfo} from '../connection/servers.ts'
 import {describeSource, type Settings} from '../connection/settings.ts'
 import {type JetStreamApi, readDomain} from '../jetstream/api.ts'
 import {findMetaGroup} from './meta.ts'
 import {askOne, collectAnswers, type Servers} from './servers.ts'
-
-/** Before this version, the system account only has the API of the connected server's domain. */
-const DOMAIN_VERSION = '2.15'
 
 /**
  * The JetStream domain that the settings name, if any.
@@ -47,9 +44,9 @@ export async function selectDomain(
   if (named !== undefined) {
     const selected = inDomain(servers, named)
     const {server} = await askOne(selected, {kind: 'JSZ'})
-    if (compareVersions(server.ver, DOMAIN_VERSION) >= 0) return selected
+    if (serverHas(server.ver, 'systemDomains')) return selected
     throw new UsageError(
-      `a JetStream domain in the system account needs nats-server ${DOMAIN_VERSION}; ${server.name} has version ${server.ver}`,
+      `a JetStream domain in the system account needs nats-server ${firstVersion('systemDomains')}; ${server.name} has version ${server.ver}`,
       'remove --js-domain, and connect to a server of the intended cluster',
     )
   }

@@ -1,5 +1,5 @@
+import {sortVersions} from '../../core/base/server-versions.ts'
 import {joinWithAnd} from '../../core/base/text.ts'
-import {compareVersions} from '../../core/base/versions.ts'
 import {
   describeMove,
   isMoveProgressing,
@@ -358,7 +358,7 @@ export function wrongFolders({servers, routes, meta}: System): Violation[] {
 /** The oldest version among the servers of a stream. */
 function findVersion({servers}: Servers, {members}: SystemStream): string {
   const own = servers.filter(({name}) => members.some((member) => member.name === name))
-  return own.map(({version}) => version).sort(compareVersions)[0] ?? '0'
+  return sortVersions(own.map(({version}) => version))[0] ?? '0'
 }
 
 /** The problems that a check of `lint` finds in a stream and its consumers. */

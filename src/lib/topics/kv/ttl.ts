@@ -1,7 +1,7 @@
 import {CliError, ExitCode} from '../../core/base/errors.ts'
 import type {Integer} from '../../core/base/integers.ts'
 import {Bucket} from '../../core/jetstream/bucket/keys.ts'
-import {isServerAtLeast} from '../../core/jetstream/requirements.ts'
+import {jetstreamHas} from '../../core/jetstream/requirements.ts'
 import {findTtl} from '../../core/message/ttl.ts'
 import {span} from '../../core/output/human.ts'
 import type {Receiver} from '../../core/wire/receiver.ts'
@@ -24,7 +24,7 @@ export async function findEffectiveTtl(bucket: Bucket, ttl: Integer, notice: Log
   notice(
     `Servers since 2.12 raise the TTL to ${span(least)}, the marker TTL of bucket ${bucket.name}`,
   )
-  return Number((await isServerAtLeast(bucket.api, '2.12.0')) ? least : ttl)
+  return Number((await jetstreamHas(bucket.api, 'raisesTtlToMarker')) ? least : ttl)
 }
 
 /**

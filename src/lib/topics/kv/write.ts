@@ -118,8 +118,8 @@ export function purgeKey(
 }
 
 async function createNoTtlError({api, name}: Bucket): Promise<CliError> {
-  const {isServerAtLeast} = await import('../../core/jetstream/requirements.ts')
-  const hint = (await isServerAtLeast(api, '2.11.0').catch(() => true))
+  const {jetstreamHas} = await import('../../core/jetstream/requirements.ts')
+  const hint = (await jetstreamHas(api, 'messageTtl').catch(() => true))
     ? `allow it: nats kv edit ${name} --marker-ttl 1h`
     : `that needs nats-server 2.11: update the server, or omit the TTL`
   return new CliError(`bucket ${name} takes no TTL for single keys`, {hint})

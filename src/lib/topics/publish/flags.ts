@@ -1,4 +1,5 @@
 import {UsageError} from '../../core/base/errors.ts'
+import {toRequirement} from '../../core/base/server-versions.ts'
 import {toRfc3339} from '../../core/base/units.ts'
 import {
   durationFlag,
@@ -137,16 +138,17 @@ export function publishNeeds(
   const headers = new Map(withSchedule(given, flags, 0))
   const schedule = headers.get('Nats-Schedule')
   const needs: Requirement[] = []
-  if (flags.atomic) needs.push({what: '--atomic', version: '2.12.0'})
+  if (flags.atomic) needs.push(toRequirement('--atomic', 'atomicBatch'))
 
-  if (schedule?.startsWith('@at ')) needs.push({what: 'a scheduled message', version: '2.12.0'})
-  else if (schedule !== undefined) needs.push({what: 'a schedule that repeats', version: '2.14.0'})
+  if (schedule?.startsWith('@at ')) needs.push(toRequirement('a scheduled message', 'schedules'))
+  else if (schedule !== undefined)
+    needs.push(toRequirement('a schedule that repeats', 'repeatingSchedules'))
 
   if (headers.has('Nats-Schedule-Source')) {
-    needs.push({what: '--schedule-source', version: '2.14.0'})
+    needs.push(toRequirement('--schedule-source', 'scheduleSource'))
   }
 
-  if (headers.has('Nats-TTL')) needs.push({what: 'Nats-TTL', version: '2.11.0'})
+  if (headers.has('Nats-TTL')) needs.push(toRequirement('Nats-TTL', 'messageTtl'))
   return needs
 }
 

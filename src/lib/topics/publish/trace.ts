@@ -2,7 +2,7 @@ import {createInbox, type NatsConnection} from '@nats-io/nats-core'
 import {CliError, ExitCode, failure} from '../../core/base/errors.ts'
 import type {Integer} from '../../core/base/integers.ts'
 import {tryJson} from '../../core/base/json.ts'
-import {compareVersions} from '../../core/base/versions.ts'
+import {firstVersion, serverHas} from '../../core/base/server-versions.ts'
 import {encodeHeaders, type HeaderList} from '../../core/message/headers.ts'
 import type {Outgoing} from '../../core/message/outgoing.ts'
 import {duration, goDuration} from '../../core/output/human.ts'
@@ -11,7 +11,6 @@ import {conform} from '../../core/system-api/conform.ts'
 import {encodedHeaders, inboxPrefix} from '../../core/wire/internals.ts'
 import {Wait} from '../../core/wire/wait.ts'
 
-const FIRST_VERSION = '2.11.0'
 /**
  * In a dry run, missing reports count as lost after this many times the time that the previous ones
  * took.
@@ -20,7 +19,7 @@ const SILENCE_FACTOR = 10
 const MIN_SILENCE_MS = 300
 
 export const canTrace = ({info}: NatsConnection): boolean =>
-  compareVersions(info?.version ?? '', FIRST_VERSION) >= 0
+  serverHas(info?.version ?? '', 'tracing')
 
 /**
  * Publishes a traced message (ADR-41), and returns the reports of the servers on its route in
@@ -37,7 +36,7 @@ export async function traceMessage(
   const {version = ''} = nc.info ?? {}
   if (!canTrace(nc)) {
     throw new CliError(`the server, version ${version}, cannot trace messages: nothing was sent`, {
-      hint: `servers from ${FIRST_VERSION} on can: connect to one of those`,
+      hint: `servers from ${firstVersion('tracing')} on can: connect to one of those`,
     })
   }
 

@@ -1,6 +1,6 @@
 import type {Msg, NatsConnection} from '@nats-io/nats-core'
 import type {KeyPair} from '@nats-io/nkeys'
-import {compareVersions} from '../../core/base/versions.ts'
+import {serverHas} from '../../core/base/server-versions.ts'
 import {closeConnection, openConnection} from '../../core/connection/connect.ts'
 import {resolveSettings} from '../../core/connection/settings.ts'
 import {
@@ -27,7 +27,7 @@ export class AnyLogin {
   /** Undefined for a server before 2.10, which has no auth callout. */
   static async createFor(binary: string): Promise<AnyLogin | undefined> {
     const version = await serverVersion(binary)
-    return version && compareVersions(version, '2.10.0') >= 0 ? new AnyLogin() : undefined
+    return version && serverHas(version, 'authCallout') ? new AnyLogin() : undefined
   }
 
   get publicKey(): string {

@@ -1,5 +1,5 @@
 import {type Integer, readInteger} from '../../core/base/integers.ts'
-import {compareVersions} from '../../core/base/versions.ts'
+import {serverHas} from '../../core/base/server-versions.ts'
 import type {Answer} from '../../core/system-api/answer.ts'
 import {conform, integers, pick, texts} from '../../core/system-api/conform.ts'
 import type {Servers} from '../../core/system-api/servers.ts'
@@ -137,7 +137,7 @@ export const consumerReplicas = (
       }
       // A follower on server 2.9 reports the position that it had when it started or last led.
       const mayBeStale =
-        replica.leader !== place.server && compareVersions(answer.server.ver, '2.10.0') < 0
+        replica.leader !== place.server && !serverHas(answer.server.ver, 'followersReportPosition')
       const irrelevant = listIrrelevant(consumer, stream)
       return {replica, scope, figures, irrelevant, mayBeStale}
     }),

@@ -1,7 +1,6 @@
 import {CliError, ExitCode} from '../../core/base/errors.ts'
 import {poll} from '../../core/base/retry.ts'
-import {compareVersions} from '../../core/base/versions.ts'
-import {MOVE_VERSION} from '../../core/jetstream/move/flags.ts'
+import {serverHas, sortVersions} from '../../core/base/server-versions.ts'
 import {requireVersion} from '../../core/jetstream/requirements.ts'
 import type {Span} from '../../core/output/sanitize.ts'
 import {withStatusLine} from '../../core/output/status-line.ts'
@@ -30,8 +29,7 @@ export type MetaView = {
   rescuing: boolean
 }
 
-export const canBeRescued = ({version}: MetaView): boolean =>
-  compareVersions(version, MOVE_VERSION) >= 0
+export const canBeRescued = ({version}: MetaView): boolean => serverHas(version, 'moveControl')
 
 /**
  * The views of all running servers, sorted by name.
@@ -43,11 +41,8 @@ async function readViews(servers: Servers, maxSilence?: number): Promise<MetaVie
   const enabled = answers.filter(({server}) => server.jetstream)
   refuseSeveralDomains(enabled)
 
-  const newest = enabled
-    .map(({server}) => server.ver)
-    .sort(compareVersions)
-    .at(-1)
-  if (newest) requireVersion(newest, 'rescuing a cluster', MOVE_VERSION)
+  const newest = sortVersions(enabled.map(({server}) => server.ver)).at(-1)
+  if (newest) requireVersion(newest, 'rescuing a cluster', 'moveControl')
 
   const views = enabled.filter(({data}) => data.meta_cluster).map(toView)
   if (views.length > 0) return views.sort((a, b) => a.server.localeCompare(b.server))

@@ -2,6 +2,7 @@ import {CliError, ExitCode, NotFoundError, UsageError} from '../../core/base/err
 import {type Integer, toInteger} from '../../core/base/integers.ts'
 import {isObject, tryJson} from '../../core/base/json.ts'
 import {toObject} from '../../core/base/objects.ts'
+import {toRequirement} from '../../core/base/server-versions.ts'
 import {quote} from '../../core/base/text.ts'
 import {Args, filterFlag} from '../../core/flags/flags.ts'
 import type {JetStreamApi} from '../../core/jetstream/api.ts'
@@ -116,7 +117,7 @@ export async function counterStream(
   subject?: string,
   name?: string,
 ): Promise<StreamInfo> {
-  await checkFeatures(api, [{what: 'counters', version: '2.12.0'}])
+  await checkFeatures(api, [toRequirement('counters', 'counters')])
   const [stream, other] = name === undefined ? await streamNames(api, subject) : [name]
   if (stream === undefined) {
     const {suggestStreamSubjects} = await import('../../core/jetstream/hints/subjects.ts')

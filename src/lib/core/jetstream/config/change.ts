@@ -1,6 +1,6 @@
 import {CliError, ExitCode, UsageError} from '../../base/errors.ts'
 import {isObject, type Json} from '../../base/json.ts'
-import {compareVersions} from '../../base/versions.ts'
+import {isNewerThanKnown, NEWEST_SERIES} from '../../base/server-versions.ts'
 import {parseDocument} from '../../documents/json-file.ts'
 import {Flags, force, globalFlags, textFlag} from '../../flags/flags.ts'
 import {readNamedFile} from '../../os/files.ts'
@@ -288,8 +288,6 @@ export function readConfigFile(path: string, fields: Fields): ConfigFile {
   }
 }
 
-/** The newest server series whose fields are all known here. */
-const NEWEST = '2.15'
 /** "invalid JSON": the error of servers 2.12 and newer for an unknown field. */
 const INVALID_JSON = ErrorCode.InvalidJSON
 
@@ -298,7 +296,7 @@ export function checkKnownFields({path, config}: ConfigFile, fields: Fields): vo
   const unknown = unknownFields(config, fields)
   if (unknown.length > 0) {
     throw new UsageError(
-      `--config: ${path}: fields unknown to servers up to ${NEWEST}: ${unknown.join(', ')}`,
+      `--config: ${path}: fields unknown to servers up to ${NEWEST_SERIES}: ${unknown.join(', ')}`,
       `${suggestFields(unknown, fields) ?? 'correct or remove them;'} NATS_COMPAT=go would ignore them`,
     )
   }
@@ -319,7 +317,7 @@ export async function withFile<T>(
   if (!file) return work()
 
   const version = await jetstreamVersion(api)
-  if (compareVersions(version, `${NEWEST}.999`) <= 0) {
+  if (!isNewerThanKnown(version)) {
     checkKnownFields(file, fields)
   }
 

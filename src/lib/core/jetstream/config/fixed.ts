@@ -1,17 +1,12 @@
 import {readInteger} from '../../base/integers.ts'
 import type {Json} from '../../base/json.ts'
-import {compareVersions} from '../../base/versions.ts'
+import {type Behaviour, serverHas} from '../../base/server-versions.ts'
 import {type Difference, isZero} from './fields.ts'
 
 /** @param after the wanted configuration */
 type Rule =
   | true
-  | ((
-      old: unknown,
-      fresh: unknown,
-      isOlderThan: (version: string) => boolean,
-      after: Json,
-    ) => boolean)
+  | ((old: unknown, fresh: unknown, has: (behaviour: Behaviour) => boolean, after: Json) => boolean)
 const cannotDisable: Rule = (old) => old === true
 const isWorkQueue = (value: unknown) => value === 'workqueue'
 
@@ -19,17 +14,18 @@ const isWorkQueue = (value: unknown) => value === 'workqueue'
 const FIXED: {stream: {[field: string]: Rule}; consumer: {[field: string]: Rule}} = {
   stream: {
     storage: true,
-    retention: (old, fresh, isOlder) => isWorkQueue(old) || isWorkQueue(fresh) || isOlder('2.10.0'),
-    max_consumers: (_old, _fresh, isOlder) => isOlder('2.12.4'),
+    retention: (old, fresh, has) =>
+      isWorkQueue(old) || isWorkQueue(fresh) || !has('changesRetention'),
+    max_consumers: (_old, _fresh, has) => !has('changesMaxConsumers'),
     // A mirror can only become an ordinary stream.
-    mirror: (_old, _fresh, isOlder, {mirror}) => !isZero(mirror) || isOlder('2.12.0'),
+    mirror: (_old, _fresh, has, {mirror}) => !isZero(mirror) || !has('promotesMirror'),
     // Servers accept a higher sequence, and remove all messages below it at their next start.
     first_seq: (old, fresh) => readInteger(fresh) > readInteger(old),
-    republish: (_old, _fresh, isOlder) => isOlder('2.10.0'),
+    republish: (_old, _fresh, has) => !has('changesRepublish'),
     persist_mode: true,
     allow_msg_counter: true,
-    allow_msg_ttl: (old, _fresh, isOlder) =>
-      old === true || (!isOlder('2.11.0') && isOlder('2.11.2')),
+    allow_msg_ttl: (old, _fresh, has) =>
+      old === true || (has('messageTtl') && !has('enablesTtlLater')),
     allow_msg_schedules: cannotDisable,
     deny_delete: cannotDisable,
     deny_purge: cannotDisable,
@@ -45,7 +41,7 @@ const FIXED: {stream: {[field: string]: Rule}; consumer: {[field: string]: Rule}
     flow_control: true,
     idle_heartbeat: true,
     durable_name: true,
-    mem_storage: (_old, _fresh, isOlder) => !isOlder('2.14.4'),
+    mem_storage: (_old, _fresh, has) => has('refusesConsumerStorageChange'),
     // A push consumer can get another subject, but not become a pull consumer.
     deliver_subject: (old, fresh) => !old || !fresh,
   },
@@ -63,6 +59,6 @@ export function isFixed(
   after: Json,
 ): boolean {
   const rule = FIXED[kind][field.split('.', 1)[0]!]
-  const isOlder = (other: string) => compareVersions(version, other) < 0
-  return typeof rule === 'function' ? rule(old, fresh, isOlder, after) : rule === true
+  const has = (behaviour: Behaviour) => serverHas(version, behaviour)
+  return typeof rule === 'function' ? rule(old, fresh, has, after) : rule === true
 }

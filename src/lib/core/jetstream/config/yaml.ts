@@ -2,8 +2,8 @@ import {isMap, LineCounter, stringify} from 'yaml'
 import {UsageError} from '../../base/errors.ts'
 import {isInteger, toInteger} from '../../base/integers.ts'
 import type {Json} from '../../base/json.ts'
+import {knowsField} from '../../base/server-versions.ts'
 import {formatNanoseconds} from '../../base/units.ts'
-import {compareVersions} from '../../base/versions.ts'
 import {parseYaml} from '../../documents/yaml.ts'
 import {
   convertFields,
@@ -27,7 +27,7 @@ export function configToYaml(
   fields: Fields,
   {server, about}: {server: string; about: About},
 ): string {
-  const isSupported = ({since = '0.0.0'}: Field) => compareVersions(server, since) >= 0
+  const isSupported = (field: Field) => knowsField(server, field)
   const known = Object.entries(fields).filter(
     ([name, field]) => isSupported(field) || name in config,
   )

@@ -1,7 +1,7 @@
 import {createInbox, type Subscription} from '@nats-io/nats-core'
 import {CliError, ExitCode, failure, isDenied, type NotFoundError} from '../../base/errors.ts'
+import {serverHas} from '../../base/server-versions.ts'
 import {delay} from '../../base/timer.ts'
-import {compareVersions} from '../../base/versions.ts'
 import {whileConnected} from '../../connection/watch.ts'
 import {bytes, number} from '../../output/human.ts'
 import {inboxPrefix, isConnected} from '../../wire/internals.ts'
@@ -153,7 +153,8 @@ export class Pull implements Listener {
     const {api, info, options} = this
     const {max_payload: maxPayload, version} = api.connection.info!
     // If a redelivery does not fit into a request, server 2.9 repeats another message instead.
-    const limitsBytes = allowsByteLimit(info.config) && compareVersions(version, '2.10.0') >= 0
+    const limitsBytes =
+      allowsByteLimit(info.config) && serverHas(version, 'redeliversWithByteLimit')
     const window = limitsBytes ? this.requests!.window : undefined
     const fitting = limitsBytes ? Infinity : this.requests!.fitting
     const {body, times, maxSilence} = planRequest(info.config, {

@@ -1,4 +1,4 @@
-import {compareVersions} from '../../base/versions.ts'
+import {serverHas} from '../../base/server-versions.ts'
 import {findStorageKind, findTier} from '../account-limits.ts'
 import type {AccountInfo} from '../requirements.ts'
 import type {StreamConfig} from '../streams.ts'
@@ -24,9 +24,8 @@ export function findReservable(
   const limit = Number(tier.limits?.[`max_${kind}`] ?? -1)
   if (limit < 0) return Infinity
 
-  const isOlder = (other: string) => compareVersions(version, other) < 0
   // Since 2.10, the limit of a tier is for one replica.
-  const countsReplicas = tier === account || isOlder('2.10.0')
+  const countsReplicas = tier === account || !serverHas(version, 'limitsPerReplica')
   const count = (one?: StreamConfig) => (countsReplicas ? readReplicas(one) : 1)
   const others = streams.filter(
     (one) =>
@@ -36,10 +35,12 @@ export function findReservable(
     limit - others.reduce((sum, one) => sum + readSize(one) * countCopies(one), 0)
 
   const exact = Math.floor(findFree(count) / count(config))
-  if (isOlder('2.10.0') || !isOlder('2.15.0')) return Math.max(0, exact)
+  if (!serverHas(version, 'limitsPerReplica') || serverHas(version, 'countsOwnReplicas')) {
+    return Math.max(0, exact)
+  }
 
   // Server 2.10 counts other streams with the replicas of this one, and what this one adds once.
   const before = streams.find(({name}) => name === config.name)
   const old = findFree(() => count(config)) - readSize(before) * (count(before) - 1)
-  return Math.max(0, isOlder('2.11.0') ? old : Math.min(old, exact))
+  return Math.max(0, serverHas(version, 'mayCountOtherReplicas') ? Math.min(old, exact) : old)
 }

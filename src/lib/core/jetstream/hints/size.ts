@@ -1,4 +1,4 @@
-import {compareVersions} from '../../base/versions.ts'
+import {serverHas} from '../../base/server-versions.ts'
 import {bytes} from '../../output/human.ts'
 import {findStorageKind, findTier, lacksTier, SEE_LIMITS} from '../account-limits.ts'
 import {type AccountInfo, accountInfo, jetstreamVersion} from '../requirements.ts'
@@ -69,8 +69,8 @@ const METADATA_BYTES = 64 * 1024
 const countsFiles = (failure: Failure, config: StreamConfig, version: string): boolean =>
   isRestore(failure) &&
   Number(config.max_bytes) > 0 &&
-  compareVersions(version, '2.10.0') >= 0 &&
-  compareVersions(version, '2.15.0') < 0
+  serverHas(version, 'checksRestoreSize') &&
+  !serverHas(version, 'reservesRestoreOnce')
 
 /** A value for a flag that is at most 1% below `size`, and not below `least`. */
 function formatSize(size: number, least: number): string {

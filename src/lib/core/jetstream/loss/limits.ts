@@ -2,14 +2,12 @@ import {half, type Integer, isInteger, least, minus, plus} from '../../base/inte
 import type {JetStreamApi} from '../api.ts'
 import {sameValue} from '../config/fields.ts'
 import {getMessage} from '../read/get.ts'
-import {isServerAtLeast} from '../requirements.ts'
+import {jetstreamHas} from '../requirements.ts'
 import {MAX_SUBJECTS, type StreamConfig, type StreamInfo, streamSubjects} from '../streams.ts'
 import {atMost, exactly, type Loss, mergeLosses, whenInactive} from './loss.ts'
 import {estimateMove} from './retention.ts'
 import {estimateOldTtls} from './ttl.ts'
 
-/** The first release that was tested and deletes nothing because of a limit with `discard: new`. */
-export const KEEPS_WITH_DISCARD_NEW = '2.10.27'
 /** Messages that expire within this time (ms) of planning are announced, too. */
 const EXPIRING_SOON = 10 * 60_000
 
@@ -71,7 +69,7 @@ const isMoved = (before: StreamConfig, after: StreamConfig): boolean =>
 
 /** Whether `max_msgs` and `max_bytes` delete stored messages. */
 export async function discardsOld(api: JetStreamApi, {discard}: StreamConfig): Promise<boolean> {
-  return discard !== 'new' || !(await isServerAtLeast(api, KEEPS_WITH_DISCARD_NEW))
+  return discard !== 'new' || !(await jetstreamHas(api, 'keepsWithDiscardNew'))
 }
 
 const isExceeded = (limit: Integer | undefined, value: Integer) =>

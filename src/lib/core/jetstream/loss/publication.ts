@@ -5,9 +5,8 @@ import {commonPattern, hasWildcard, matcher} from '../../message/subject.ts'
 import type {Receiver} from '../../wire/receiver.ts'
 import type {JetStreamApi} from '../api.ts'
 import {readSlice} from '../read/reader.ts'
-import {isServerAtLeast} from '../requirements.ts'
+import {jetstreamHas} from '../requirements.ts'
 import {MAX_SUBJECTS, type StreamConfig, type StreamInfo, streamSubjects} from '../streams.ts'
-import {KEEPS_WITH_DISCARD_NEW} from './limits.ts'
 import {type Loss, NO_LOSS} from './loss.ts'
 import type {Routes} from './routes.ts'
 
@@ -184,7 +183,7 @@ async function estimateEffect(
  * overhead.
  */
 async function overfills(api: JetStreamApi): Promise<boolean> {
-  return !(await isServerAtLeast(api, KEEPS_WITH_DISCARD_NEW))
+  return !(await jetstreamHas(api, 'keepsWithDiscardNew'))
 }
 
 function toLoss(messages: number, isExact: boolean): Loss {

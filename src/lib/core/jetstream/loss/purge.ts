@@ -5,7 +5,7 @@ import {getNextMessage} from '../read/get.ts'
 import {startOfLast} from '../read/last.ts'
 import {readSlice} from '../read/reader.ts'
 import {streamState} from '../read/start.ts'
-import {isServerAtLeast} from '../requirements.ts'
+import {jetstreamHas} from '../requirements.ts'
 import {readStreamInfo, type StreamInfo, streamSubjects} from '../streams.ts'
 import type {PurgeSelection} from './requests.ts'
 
@@ -62,7 +62,9 @@ async function isMisread(
   if (config.storage !== 'memory') return keepsSome && !ts
 
   const mayBeDeleted = seq ? (hasGaps || seq < state.first_seq) && seq <= state.last_seq : false
-  return (keepsSome || mayBeDeleted) && !(await isServerAtLeast(api, '2.15.0', 'ifPermitted'))
+  return (
+    (keepsSome || mayBeDeleted) && !(await jetstreamHas(api, 'purgesMemoryWithGaps', 'ifPermitted'))
+  )
 }
 
 /** The first sequence to keep, if the server lists all deleted ones. This reads no message. */

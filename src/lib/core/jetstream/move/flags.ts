@@ -1,8 +1,5 @@
 import {Args, confirmation, durationFlag} from '../../flags/flags.ts'
 
-/** The version that can evacuate servers, cancel moves and rescue a cluster. */
-export const MOVE_VERSION = '2.15'
-
 export const peerArg = Args.string({
   description: 'Name or peer id of the server to leave; prompts in a terminal if omitted',
 })

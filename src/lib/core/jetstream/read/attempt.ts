@@ -16,7 +16,7 @@ import {BATCH, type Mode, OrderedConsumer, type OrderedReader} from './ordered.t
 import type {Start} from './position.ts'
 import type {ReadSession} from './session.ts'
 import {isBehind, reachedEnd, type Slice} from './slice.ts'
-import {hasVersion, type SequenceRange} from './start.ts'
+import {type SequenceRange, streamServerHas} from './start.ts'
 import {HEARTBEAT_MS} from './temporary.ts'
 
 /**
@@ -125,7 +125,7 @@ export async function readWithConsumers(session: ReadSession, slice: Slice, rece
 /** Server 2.9 can count too few pending messages for a consumer that starts in the middle. */
 function isCountRight({api, state, position}: ReadSession, start: Start): boolean {
   if ('lastPerSubject' in start || (position === 0 && !('time' in start))) return true
-  return state !== undefined && hasVersion(api, state, '2.10.0')
+  return state !== undefined && streamServerHas(api, state, 'countsPendingFromMiddle')
 }
 
 /** Whether the state of the stream shows that a slice has more messages. */

@@ -1,8 +1,8 @@
 import {half, type Integer, minus, plus, times} from '../../base/integers.ts'
 import type {Delivered} from '../../wire/receiver.ts'
 import type {JetStreamApi} from '../api.ts'
-import {isServerAtLeast} from '../requirements.ts'
-import {hasVersion, isWhole, type SequenceRange} from './start.ts'
+import {jetstreamHas} from '../requirements.ts'
+import {isWhole, type SequenceRange, streamServerHas} from './start.ts'
 
 /** Finds the first message from a sequence on. */
 export type FindNext = (
@@ -19,11 +19,11 @@ export async function canSearchByTime(
   state?: SequenceRange,
 ): Promise<boolean> {
   if (filters.length > 1) return false
-  if (!state) return isServerAtLeast(api, '2.15.0')
+  if (!state) return jetstreamHas(api, 'searchesByTimeWithGaps')
 
   // In a memory stream of 2.10, a single message is found for any time.
   const isEasy = isWhole(state) && state.messages > 1
-  return hasVersion(api, state, isEasy ? '2.10.0' : '2.15.0')
+  return streamServerHas(api, state, isEasy ? 'searchesByTime' : 'searchesByTimeWithGaps')
 }
 
 /**

@@ -1,10 +1,11 @@
 import {CliError, ExitCode, PERMISSION_HINT} from '../../base/errors.ts'
+import {getSeries, serverHas} from '../../base/server-versions.ts'
 import {isRefusal} from '../../connection/flush.ts'
 import type {JetStreamApi} from '../api.ts'
-import {jetstreamVersion, newerThan} from '../requirements.ts'
+import {jetstreamVersion} from '../requirements.ts'
 import {type Getter, openGetter, type StreamSource} from './getter.ts'
 import type {Slice} from './slice.ts'
-import {hasVersion, type SequenceRange, streamState} from './start.ts'
+import {type SequenceRange, streamServerHas, streamState} from './start.ts'
 import {allowsNoConsumer} from './temporary.ts'
 
 export const isBucket = (stream: string): boolean => /^(KV|OBJ)_/.test(stream)
@@ -109,12 +110,9 @@ export async function keepsDeadMessages(
   api: JetStreamApi,
   state?: SequenceRange,
 ): Promise<boolean> {
-  if (state && hasVersion(api, state, '2.11.0')) return true
+  if (state && streamServerHas(api, state, 'keepsDeadMessages')) return true
 
+  const version = await jetstreamVersion(api, 'ifPermitted')
   // Only the series of the servers in another domain or account is known.
-  const version = api.isForeign ? '2.11.0' : '2.10.27'
-  return (
-    newerThan(await jetstreamVersion(api, 'ifPermitted'), [{what: 'dead messages', version}])
-      .length === 0
-  )
+  return serverHas(api.isForeign ? getSeries(version) : version, 'keepsDeadMessages')
 }

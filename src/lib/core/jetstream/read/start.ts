@@ -1,6 +1,6 @@
 import {type Integer, minus, plus, readInteger} from '../../base/integers.ts'
 import {isObject, type Json} from '../../base/json.ts'
-import {compareVersions} from '../../base/versions.ts'
+import {type Behaviour, inferOldVersion, serverHas} from '../../base/server-versions.ts'
 import {getServerInfo} from '../../connection/servers.ts'
 import type {JetStreamApi} from '../api.ts'
 
@@ -26,7 +26,7 @@ export type SequenceRange = {
   isClustered: boolean
   /** The name of its server, if that is known. */
   leader?: string
-  /** For `hasVersion`. Before 2.11, only the series is known. */
+  /** For `streamServerHas`. Before 2.11, only the series is known. */
   version: string
   allowsDirect: boolean
   /** Whether it limits the inactive threshold of its consumers. */
@@ -41,8 +41,12 @@ export const isWhole = ({messages, firstSequence, lastSequence}: SequenceRange):
  * Whether the server of a stream certainly has this version or a newer one. Server 2.10 keeps the
  * version in a configuration that was copied from a newer one, so our own server must agree.
  */
-export const hasVersion = (api: JetStreamApi, state: SequenceRange, version: string): boolean =>
-  [state, getServerInfo(api.connection)].every((own) => compareVersions(own.version, version) >= 0)
+export const streamServerHas = (
+  api: JetStreamApi,
+  state: SequenceRange,
+  behaviour: Behaviour,
+): boolean =>
+  [state, getServerInfo(api.connection)].every((own) => serverHas(own.version, behaviour))
 
 /** Whether a time is certainly after the last message: `lastTime` lacks the microseconds. */
 export const isAfterLast = (time: number, {lastTime}: SequenceRange): boolean =>
@@ -73,7 +77,7 @@ export function toSequenceRange({config, state, cluster, created, ts}: Json): Se
     replicas: Number(num_replicas),
     isSingle: Number(num_replicas) === 1 && !followers,
     leader: leader ? String(leader) : undefined,
-    version: String(metadata['_nats.ver'] ?? (ts ? '2.10.0' : '2.9.0')),
+    version: String(metadata['_nats.ver'] ?? inferOldVersion(Boolean(ts))),
     isClustered: isObject(cluster) && Boolean(cluster.name),
     allowsDirect: allow_direct === true,
     limitsInactivity: isObject(limits) && Boolean(limits.inactive_threshold),

@@ -132,8 +132,8 @@ const COMMON_RULES: Rule<ConsumerRequest>[] = [
 
 /** What servers refuse in the configuration of a consumer (`checkConsumerCfg`, `addConsumer`). */
 export const CONSUMER_RULES: RulesByVersion<ConsumerRequest> = {
-  '2.9.0': COMMON_RULES,
-  '2.15.0': [
+  always: COMMON_RULES,
+  refusesPushPriorityGroups: [
     [
       ErrorCode.ConsumerPushWithPriorityGroup,
       'priority groups can not be used with push consumers',
@@ -144,7 +144,7 @@ export const CONSUMER_RULES: RulesByVersion<ConsumerRequest> = {
 
 /** What only servers before 2.10 refuse. */
 export const OLD_CONSUMER_RULES: RulesByVersion<ConsumerRequest> = {
-  '2.9.0': [
+  always: [
     [
       ErrorCode.ConsumerFilterNotSubset,
       'consumer filter subject is not a valid subset of the interest subjects',

@@ -1,6 +1,6 @@
 import {CliError, ExitCode, isDenied} from '../../base/errors.ts'
 import type {Json} from '../../base/json.ts'
-import {compareVersions} from '../../base/versions.ts'
+import {serverHas} from '../../base/server-versions.ts'
 import {overlap} from '../../message/subject.ts'
 import {counted} from '../../output/human.ts'
 import {writeWarning} from '../../output/warning.ts'
@@ -60,7 +60,7 @@ export class DryRun {
   private constructor(api: JetStreamApi, version: string, room: AccountRoom | undefined) {
     this.api = api
     this.version = version
-    this.isOld = compareVersions(version, '2.10.0') < 0
+    this.isOld = !serverHas(version, 'revisedConsumerChecks')
     this.room = room
   }
 
@@ -128,7 +128,11 @@ export class DryRun {
         // A cluster does not count restored consumers.
         if (!this.api.connection.info?.cluster) this.checkConsumerCount(config, consumers)
         // Server 2.9 does not look at the size of the archive.
-        await this.place(config, undefined, this.isOld ? undefined : size)
+        await this.place(
+          config,
+          undefined,
+          serverHas(this.version, 'checksRestoreSize') ? size : undefined,
+        )
       },
     )
   }

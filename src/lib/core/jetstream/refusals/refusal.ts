@@ -1,11 +1,11 @@
-import {compareVersions} from '../../base/versions.ts'
+import {type Behaviour, serverHas} from '../../base/server-versions.ts'
 import {ApiError} from '../api.ts'
 
 /** The code and the description with which servers refuse a request, if it breaks the rule. */
 export type Rule<T> = [errCode: number, description: string, isBroken: (request: T) => unknown]
 
-/** Rules by the first server version that is known to have them. */
-export type RulesByVersion<T> = {[since: string]: Rule<T>[]}
+/** Rules by the behaviour of the servers that have them. */
+export type RulesByVersion<T> = {[key in Behaviour | 'always']?: Rule<T>[]}
 
 /** The error that a server would send. It has the same exit code. */
 export function toRefusal(errCode: number, description: string, hint?: string): ApiError {
@@ -21,7 +21,9 @@ export const listRefusals = <T>(
   version: string,
 ): ApiError[] =>
   Object.entries(rules)
-    .flatMap(([since, list]) => (compareVersions(version, since) >= 0 ? list : []))
+    .flatMap(([key, list]) =>
+      key === 'always' || serverHas(version, key as Behaviour) ? list : [],
+    )
     .filter(([, , isBroken]) => isBroken(request))
     .map(([errCode, description]) => toRefusal(errCode, description))
 

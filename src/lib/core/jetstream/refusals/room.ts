@@ -1,4 +1,4 @@
-import {compareVersions} from '../../base/versions.ts'
+import {serverHas} from '../../base/server-versions.ts'
 import {bytes, counted} from '../../output/human.ts'
 import {findStorageKind, findTier, lacksTier, SEE_LIMITS} from '../account-limits.ts'
 import {ErrorCode} from '../error-codes.ts'
@@ -115,7 +115,8 @@ export class AccountRoom {
     // Without tiers, each replica counts. Server 2.10 counts only those of the other streams.
     const isTiered = tier !== this.account
     const countReplicas = (one: StreamConfig) => (isTiered ? 1 : one.num_replicas || 1)
-    const countsOwn = this.isOlder('2.10.0') || !this.isOlder('2.15.0')
+    const countsOwn =
+      !serverHas(this.version, 'limitsPerReplica') || serverHas(this.version, 'countsOwnReplicas')
     const own = Math.max(Number(config.max_bytes ?? 0), size.reserved)
     const needed = own * (countsOwn ? countReplicas(config) : 1)
     const free = limit - sum((one) => Math.max(Number(one.max_bytes ?? 0), 0) * countReplicas(one))
@@ -125,9 +126,5 @@ export class AccountRoom {
     const used = Number(tier[kind] ?? 0) + sum((one) => this.restored.get(one) ?? 0)
     const unused = limit * (isTiered ? config.num_replicas || 1 : 1) - used
     if (size.stored > unused) throw refuse(size.stored, unused)
-  }
-
-  private isOlder(version: string): boolean {
-    return compareVersions(this.version, version) < 0
   }
 }

@@ -51,13 +51,10 @@ const COMMON_RULES: Rule<StreamConfig>[] = [
     (one) => one.deny_purge && one.allow_rollup_hdrs,
   ),
   invalid(
-    'counter stream cannot use discard new, message TTLs or schedules, and needs limits retention',
+    'counter stream cannot use discard new or message TTLs, and needs limits retention',
     (one) =>
       one.allow_msg_counter &&
-      (one.discard === 'new' ||
-        one.allow_msg_ttl ||
-        one.allow_msg_schedules ||
-        (one.retention ?? 'limits') !== 'limits'),
+      (one.discard === 'new' || one.allow_msg_ttl || (one.retention ?? 'limits') !== 'limits'),
   ),
   invalid(
     'discard new per subject requires discard new policy, and max msgs per subject > 0',
@@ -122,19 +119,25 @@ const COMMON_RULES: Rule<StreamConfig>[] = [
 
 /** What servers refuse in the configuration of a stream (`checkStreamCfg`). */
 export const STREAM_RULES: RulesByVersion<StreamConfig> = {
-  '2.9.0': COMMON_RULES,
-  '2.10.27': [
+  always: COMMON_RULES,
+  refusesApiSubjects: [
     invalid(
       'subjects that overlap with the jetstream or system api require no-ack to be true',
       ({subjects, no_ack}) => !no_ack && subjects?.some(storesApi),
     ),
+  ],
+  refusesDuplicateSources: [
     [
       ErrorCode.SourceDuplicateDetected,
       'duplicate source configuration detected',
       ({sources}) => hasPair(sources ?? [], (one, other) => sameValue(one, other)),
     ],
   ],
-  '2.15.0': [
+  refusesScheduleConflicts: [
+    invalid(
+      'counter stream cannot use message schedules',
+      (one) => one.allow_msg_schedules && one.allow_msg_counter,
+    ),
     invalid(
       'message scheduling cannot use discard new',
       (one) => one.allow_msg_schedules && one.discard === 'new',

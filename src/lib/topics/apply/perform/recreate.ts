@@ -10,7 +10,7 @@ import {checkUnchanged, conflict, isSameConfig} from '../../../core/jetstream/lo
 import {deleteConsumer, deleteStream} from '../../../core/jetstream/loss/requests.ts'
 import {createStream, updateStream} from '../../../core/jetstream/make-stream.ts'
 import {unreachable} from '../../../core/jetstream/pages.ts'
-import {isServerAtLeast} from '../../../core/jetstream/requirements.ts'
+import {jetstreamHas} from '../../../core/jetstream/requirements.ts'
 import {
   type StreamConfig,
   type StreamInfo,
@@ -60,7 +60,8 @@ export async function recreateStream(
 
   const pairs = await collectConsumers(api, name, changes)
   await accepted(rehearse(api, before, after, defined(pairs.map((pair) => pair.after))))
-  const canContinue = (await isServerAtLeast(api, '2.10.0')) && !change.fixed.includes('first_seq')
+  const canContinue =
+    (await jetstreamHas(api, 'firstSequence')) && !change.fixed.includes('first_seq')
   const {state} = (await checkUnchanged(api, change, change))!
 
   // What others changed during the rehearsal would be lost.

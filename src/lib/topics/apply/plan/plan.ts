@@ -2,6 +2,7 @@ import {forEachConcurrently} from '../../../core/base/concurrent.ts'
 import {CliError, UsageError} from '../../../core/base/errors.ts'
 import type {Json} from '../../../core/base/json.ts'
 import {CONCURRENCY} from '../../../core/base/limits.ts'
+import {toRequirement} from '../../../core/base/server-versions.ts'
 import {ifFound, type JetStreamApi} from '../../../core/jetstream/api.ts'
 import {KV} from '../../../core/jetstream/bucket/kind.ts'
 import {type Difference, differences} from '../../../core/jetstream/config/fields.ts'
@@ -65,7 +66,7 @@ export async function planChanges(
   }
 
   const version = await jetstreamVersion(api)
-  if (set !== undefined) checkVersion(version, [{what: '--set', version: '2.10.0'}])
+  if (set !== undefined) checkVersion(version, [toRequirement('--set', 'metadata')])
   const streams = new Map<string, StreamInfo>()
   await forEachConcurrently(wanted.keys(), CONCURRENCY.requests, async (name) => {
     const info = await ifFound(streamInfo(api, name))

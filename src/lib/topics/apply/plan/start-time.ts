@@ -1,6 +1,6 @@
 import {CliError} from '../../../core/base/errors.ts'
 import type {Json} from '../../../core/base/json.ts'
-import {compareVersions} from '../../../core/base/versions.ts'
+import {serverHas} from '../../../core/base/server-versions.ts'
 import {isWhole, toSequenceRange} from '../../../core/jetstream/read/start.ts'
 import type {StreamInfo} from '../../../core/jetstream/streams.ts'
 
@@ -16,7 +16,7 @@ export function checkStartTime(
   consumer: string,
   {opt_start_time: time}: Json,
 ): void {
-  if (compareVersions(version, '2.10.0') >= 0 || stream.config.storage !== 'memory') return
+  if (serverHas(version, 'searchesByTime') || stream.config.storage !== 'memory') return
 
   const state = toSequenceRange(stream)
   const needsSearch = state.messages > 0 && Date.parse(String(time)) > state.firstTime

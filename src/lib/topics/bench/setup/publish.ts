@@ -1,6 +1,7 @@
 import {CliError, ExitCode, NotFoundError} from '../../../core/base/errors.ts'
 import {didYouMean} from '../../../core/base/flag-words.ts'
 import type {Integer} from '../../../core/base/integers.ts'
+import {toRequirement} from '../../../core/base/server-versions.ts'
 import {isNotFound, type JetStreamApi} from '../../../core/jetstream/api.ts'
 import {purgeStream} from '../../../core/jetstream/loss/requests.ts'
 import {createStream} from '../../../core/jetstream/make-stream.ts'
@@ -43,8 +44,8 @@ export async function ifExists<T>(request: Promise<T>): Promise<T | undefined> {
   }
 }
 
-const ATOMIC: Requirement = {what: 'an atomic batch', version: '2.12.0'}
-const FAST: Requirement = {what: 'a fast batch', version: '2.14.0'}
+const ATOMIC: Requirement = toRequirement('an atomic batch', 'atomicBatch')
+const FAST: Requirement = toRequirement('a fast batch', 'fastBatch')
 
 const BATCHES = {
   atomic: {needs: ATOMIC, field: 'allow_atomic', flag: '--allow-atomic'},
@@ -100,7 +101,7 @@ async function checkServer(
   const version = await jetstreamVersion(api)
   checkVersion(version, [
     ...(batch ? [BATCHES[batch].needs] : []),
-    ...(plan.stream.persistAsync ? [{what: '--persistasync', version: '2.12.0'}] : []),
+    ...(plan.stream.persistAsync ? [toRequirement('--persistasync', 'persistMode')] : []),
   ])
   return version
 }

@@ -1,5 +1,6 @@
 import {CliError, NotFoundError} from '../../../core/base/errors.ts'
 import {didYouMean} from '../../../core/base/flag-words.ts'
+import {toRequirement} from '../../../core/base/server-versions.ts'
 import type {JetStreamApi} from '../../../core/jetstream/api.ts'
 import {type ConsumerConfig, consumerInfo, isPush} from '../../../core/jetstream/consumers.ts'
 import {purgeStream} from '../../../core/jetstream/loss/requests.ts'
@@ -107,7 +108,7 @@ function collectFacts({config, state}: StreamInfo): GetFacts {
  */
 export async function setUpBatchGetting(context: SetupContext<'stream'>): Promise<WorkloadSetup> {
   const {plan, api} = context
-  await checkFeatures(api, [{what: 'a batched direct get', version: '2.11.0'}])
+  await checkFeatures(api, [toRequirement('a batched direct get', 'batchedGet')])
   const info = await findStream(context)
   const {name} = info.config
   const facts = collectFacts(info)

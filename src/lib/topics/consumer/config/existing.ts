@@ -13,7 +13,7 @@ import {
 } from '../../../core/jetstream/consumers.ts'
 import {ErrorCode} from '../../../core/jetstream/error-codes.ts'
 import type {Announcement} from '../../../core/jetstream/loss/announcement.ts'
-import {isServerAtLeast} from '../../../core/jetstream/requirements.ts'
+import {jetstreamHas} from '../../../core/jetstream/requirements.ts'
 import {streamInfo} from '../../../core/jetstream/streams.ts'
 import {putConsumer} from './build.ts'
 import type {ConsumerOptions} from './flags.ts'
@@ -52,7 +52,7 @@ export async function refuseChange(
   const {api, stream} = place
   if (!wanted.name) return wanted
 
-  const canServerCompare = () => isServerAtLeast(api, '2.10.0')
+  const canServerCompare = () => jetstreamHas(api, 'consumerActions')
   const existing = await ifFound(consumerInfo(api, stream, wanted.name)).catch(async (error) => {
     if (!api.isRefusal(error) || !(await canServerCompare())) throw error
   })

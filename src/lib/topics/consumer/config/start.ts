@@ -7,7 +7,7 @@ import {canSearchByTime} from '../../../core/jetstream/read/find-time.ts'
 import {stateIfPermitted} from '../../../core/jetstream/read/method.ts'
 import {parseMicroseconds} from '../../../core/jetstream/read/position.ts'
 import {isWhole, type SequenceRange} from '../../../core/jetstream/read/start.ts'
-import {isServerAtLeast} from '../../../core/jetstream/requirements.ts'
+import {jetstreamHas} from '../../../core/jetstream/requirements.ts'
 import {streamInfo} from '../../../core/jetstream/streams.ts'
 
 type Warn = (text: string) => void
@@ -34,7 +34,7 @@ async function mayCrashServer(
   stream: string,
   state: SequenceRange,
 ): Promise<boolean> {
-  if (isWhole(state) || (await isServerAtLeast(api, '2.10.0'))) return false
+  if (isWhole(state) || (await jetstreamHas(api, 'searchesByTime'))) return false
   return (await streamInfo(api, stream)).config.storage === 'memory'
 }
 

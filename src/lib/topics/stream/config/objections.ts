@@ -1,3 +1,4 @@
+import {OLDEST_VERSION} from '../../../core/base/server-versions.ts'
 import {ApiError, type JetStreamApi} from '../../../core/jetstream/api.ts'
 import type {Objection} from '../../../core/jetstream/config/answers.ts'
 import {checkConfig, sameValue} from '../../../core/jetstream/config/fields.ts'
@@ -30,7 +31,7 @@ const DECIDED_BY: {[errCode: number]: keyof StreamOptions} = {
  * @param api undefined for a draft
  */
 export async function createStreamCheck(name: string, api: JetStreamApi | undefined) {
-  const version = api ? await jetstreamVersion(api) : '2.9.0'
+  const version = api ? await jetstreamVersion(api) : OLDEST_VERSION
   const room = api && (await ifSuccessful(readRoom(api.asOptional, version)))
   const server = api?.isForeign ? undefined : api?.connection.info
   let freeSubjects: string[] = []

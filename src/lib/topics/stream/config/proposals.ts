@@ -3,7 +3,7 @@ import type {Integer} from '../../../core/base/integers.ts'
 import {DEFAULT_MAX_BYTES, findTier, fitMaxBytes} from '../../../core/jetstream/account-limits.ts'
 import type {JetStreamApi} from '../../../core/jetstream/api.ts'
 import {defaultWindow} from '../../../core/jetstream/config/stream-fields.ts'
-import {accountInfo, isServerAtLeast} from '../../../core/jetstream/requirements.ts'
+import {accountInfo, jetstreamHas} from '../../../core/jetstream/requirements.ts'
 import type {StreamOptions} from './flags.ts'
 
 /** The answer for --max-bytes: no limit, unless the account requires one. */
@@ -25,6 +25,8 @@ export async function proposeWindow(
   {source, subjects, 'max-age': age}: StreamOptions,
 ): Promise<Integer> {
   const hasOnlySources = source && !subjects
-  if (hasOnlySources && (!api || (await isServerAtLeast(api, '2.11.0')))) return 0
+  if (hasOnlySources && (!api || (await jetstreamHas(api, 'sourcesWithoutDuplicateWindow')))) {
+    return 0
+  }
   return defaultWindow({max_age: age})
 }

@@ -1,11 +1,12 @@
 import {NotFoundError, UsageError} from '../../../core/base/errors.ts'
+import {toRequirement} from '../../../core/base/server-versions.ts'
 import type {JetStreamApi} from '../../../core/jetstream/api.ts'
 import {checkName} from '../../../core/jetstream/name.ts'
 import {checkSequence} from '../../../core/jetstream/read/check-sequence.ts'
 import {stateIfPermitted} from '../../../core/jetstream/read/method.ts'
 import type {Start} from '../../../core/jetstream/read/position.ts'
 import type {Slice} from '../../../core/jetstream/read/slice.ts'
-import {currentEnd, hasVersion} from '../../../core/jetstream/read/start.ts'
+import {currentEnd, streamServerHas} from '../../../core/jetstream/read/start.ts'
 import {checkFeatures} from '../../../core/jetstream/requirements.ts'
 import {streamNames} from '../../../core/jetstream/streams.ts'
 import {duration, goDuration} from '../../../core/output/human.ts'
@@ -58,13 +59,16 @@ export async function planSlice(
   warn: (text: string) => void,
 ): Promise<Slice> {
   const features = [
-    ...(subjects.length > 1 ? [{what: 'several subjects', version: '2.10.0'}] : []),
-    ...(flags.direct ? [{what: '--direct', version: '2.11.0'}] : []),
+    ...(subjects.length > 1 ? [{what: 'several subjects', needs: 'severalFilters'} as const] : []),
+    ...(flags.direct ? [{what: '--direct', needs: 'batchedGet'} as const] : []),
   ]
   // The state has the version of the server, without the permission for the account's information.
   const state = features.length > 0 ? await stateIfPermitted(api, stream) : undefined
-  const uncertain = features.filter(({version}) => !state || !hasVersion(api, state, version))
-  await checkFeatures(api, uncertain)
+  const uncertain = features.filter(({needs}) => !state || !streamServerHas(api, state, needs))
+  await checkFeatures(
+    api,
+    uncertain.map(({what, needs}) => toRequirement(what, needs)),
+  )
 
   const sequence = flags['start-sequence']
   if (sequence && sequence > 1) await checkSequence(api, stream, '--start-sequence', sequence, warn)

@@ -1,4 +1,4 @@
-import {compareVersions} from '../../../../core/base/versions.ts'
+import {type Behaviour, serverHas} from '../../../../core/base/server-versions.ts'
 import type {Finding} from '../../../../core/output/findings.ts'
 import {findPullStart} from '../consumer-rules.ts'
 import type {LintFinding, StreamRule} from '../rules.ts'
@@ -47,7 +47,7 @@ function forConsumer(
 /** For a rule that has no command for some of its problems. */
 const withoutFix = (text: string): Adviser => ({ways: ({problem}) => [!problem.fix && way(text)]})
 
-const canLimitConsumers = ({isAtLeast}: Situation) => isAtLeast(streamWays.CONSUMER_LIMIT_VERSION)
+const canLimitConsumers = ({has}: Situation) => has('changesMaxConsumers')
 
 const ADVISERS: {[check in StreamRule]?: Adviser} = {
   blocked: forConsumer(consumerWays.endBlocked, showWaiting),
@@ -100,8 +100,8 @@ export function advise(
   version: string,
   flags: string[] = [],
 ): Advice & {command: string} {
-  const isAtLeast = (wanted: string) => compareVersions(version, wanted) >= 0
-  const situation = {...setup, problem, isAtLeast}
+  const has = (behaviour: Behaviour) => serverHas(version, behaviour)
+  const situation = {...setup, problem, has}
   const adviser = ADVISERS[problem.check]
   const format = (fix: string[][]) => formatFix(fix.map(toBucketCommand), flags)
 

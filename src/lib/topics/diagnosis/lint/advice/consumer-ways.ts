@@ -12,8 +12,6 @@ import {findBucketKind} from './bucket.ts'
 import {keepLonger} from './stream-ways.ts'
 import {type ConsumerSituation, type Ways, way} from './way.ts'
 
-const RESET_VERSION = '2.14.0'
-
 const onConsumer = ({stream, consumer}: ConsumerSituation, verb: string, ...flags: string[]) =>
   command('consumer', verb, [stream.config.name, consumer.name], ...flags)
 
@@ -21,12 +19,12 @@ const onConsumer = ({stream, consumer}: ConsumerSituation, verb: string, ...flag
 export function resetTo(situation: ConsumerSituation, sequence: Integer): string[] | undefined {
   const {deliver_policy: policy, opt_start_seq: start} = situation.consumer.config
   const isAllowed = policy === 'all' || (policy === 'by_start_sequence' && sequence >= start)
-  if (!isAllowed || !situation.isAtLeast(RESET_VERSION)) return undefined
+  if (!isAllowed || !situation.has('consumerReset')) return undefined
   return onConsumer(situation, 'reset', '--sequence', String(sequence))
 }
 
 export function endBlocked(situation: ConsumerSituation): Ways {
-  const {stream, consumer, isAtLeast} = situation
+  const {stream, consumer, has} = situation
   const limit = consumer.config.max_ack_pending
   const wanted = greatest(MAX_ACK_PENDING, times(2, greatest(limit, consumer.num_ack_pending)))
   const allowed = stream.config.consumer_limits.max_ack_pending
@@ -41,7 +39,7 @@ export function endBlocked(situation: ConsumerSituation): Ways {
           : 'delivers more, until it reaches the new limit',
         onConsumer(situation, 'edit', '--max-pending', String(higher)),
       ),
-    isAtLeast(RESET_VERSION) &&
+    has('consumerReset') &&
       way('delivers them again now; some may be processed twice', onConsumer(situation, 'reset')),
   ]
 }
@@ -94,8 +92,8 @@ const findLastDelivery = ({consumer}: ConsumerSituation) =>
   consumer.delivered.last_active || consumer.created
 
 /** With another deliver policy, the server refuses a position before the start, or any position. */
-const canRewind = ({consumer, isAtLeast}: ConsumerSituation) =>
-  isAtLeast(RESET_VERSION) && consumer.config.deliver_policy === 'all'
+const canRewind = ({consumer, has}: ConsumerSituation) =>
+  has('consumerReset') && consumer.config.deliver_policy === 'all'
 
 const rewind = (situation: ConsumerSituation, ...flags: string[]) =>
   onConsumer(situation, 'reset', '--from', findLastDelivery(situation), ...flags)

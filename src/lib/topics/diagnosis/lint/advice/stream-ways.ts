@@ -6,9 +6,6 @@ import {command, type LintedStream} from '../setup.ts'
 import {findBucketKind} from './bucket.ts'
 import {type Situation, type Ways, way} from './way.ts'
 
-/** Older servers refuse to change the maximum number of consumers. */
-export const CONSUMER_LIMIT_VERSION = '2.12.4'
-
 const UNITS = [
   ['GiB', 2n ** 30n],
   ['MiB', 2n ** 20n],
@@ -72,9 +69,9 @@ function makeRoom({config, state}: LintedStream): Ways {
   return [keep > 0 && !config.deny_purge && way('deletes the older half, read or not', purge)]
 }
 
-function allowConsumers({stream, isAtLeast}: Situation): Ways {
+function allowConsumers({stream, has}: Situation): Ways {
   const limit = double(stream.config.max_consumers, stream.state.consumer_count)
-  const fix = isAtLeast(CONSUMER_LIMIT_VERSION) && edit(stream, ['--max-consumers', String(limit)])
+  const fix = has('changesMaxConsumers') && edit(stream, ['--max-consumers', String(limit)])
   return [
     fix ? way('more consumers need more memory', fix) : false,
     way('remove consumers that are not needed; `nats consumer report` shows their activity'),
@@ -89,10 +86,10 @@ export const endDeadLetters = ({stream}: Situation): Ways => {
   ]
 }
 
-export const endStuckMove = ({stream, problem, isAtLeast}: Situation): Ways => [
+export const endStuckMove = ({stream, problem, has}: Situation): Ways => [
   way('start the server that it waits for, or read its log'),
   !problem.consumer &&
-    isAtLeast('2.15.0') &&
+    has('moveControl') &&
     way('it stays on its old servers', [
       'stream',
       ...command('cluster', 'cancel-move', [stream.config.name]),

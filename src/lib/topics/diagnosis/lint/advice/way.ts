@@ -1,3 +1,4 @@
+import type {Behaviour} from '../../../../core/base/server-versions.ts'
 import type {Consumer, LintSetup, LintViolation} from '../setup.ts'
 
 /** One way to end a problem. */
@@ -11,8 +12,8 @@ export type Way = {
 /** A problem, with the facts that its advice depends on. */
 export type Situation = LintSetup & {
   problem: LintViolation
-  /** Whether the servers of the stream have this version, or a newer one. */
-  isAtLeast: (version: string) => boolean
+  /** Whether the servers of the stream have a behaviour. */
+  has: (behaviour: Behaviour) => boolean
 }
 
 export type ConsumerSituation = Situation & {consumer: Consumer}

@@ -1,0 +1,146 @@
+import {compareVersions, parseVersion} from './versions.ts'
+
+/**
+ * What differs between versions of nats-server, with the first version that has it. A fix that
+ * reached several series has a first version for each, in ascending order; later series have it
+ * from their start. The first version of a configuration field is `since` in its table of fields.
+ */
+const BEHAVIOURS = {
+  // Features
+  authCallout: ['2.10.0'],
+  consumerActions: ['2.10.0'],
+  firstSequence: ['2.10.0'],
+  metadata: ['2.10.0'],
+  severalFilters: ['2.10.0'],
+  batchedGet: ['2.11.0'],
+  consumerPause: ['2.11.0'],
+  messageTtl: ['2.11.0'],
+  preferredLeader: ['2.11.0'],
+  tracing: ['2.11.0'],
+  atomicBatch: ['2.12.0'],
+  counters: ['2.12.0'],
+  persistMode: ['2.12.0'],
+  schedules: ['2.12.0'],
+  snapshotWindow: ['2.12.5'],
+  consumerReset: ['2.14.0'],
+  fastBatch: ['2.14.0'],
+  repeatingSchedules: ['2.14.0'],
+  scheduleSource: ['2.14.0'],
+  /** Evacuating servers, cancelling moves and rescuing a cluster. */
+  moveControl: ['2.15'],
+  /** The system account has the API of other domains than that of the connected server. */
+  systemDomains: ['2.15'],
+
+  // Updates
+  changesRepublish: ['2.10.0'],
+  changesRetention: ['2.10.0'],
+  enablesTtlLater: ['2.11.2'],
+  promotesMirror: ['2.12.0'],
+  changesMaxConsumers: ['2.12.5'],
+  refusesConsumerStorageChange: ['2.14.4'],
+
+  // Checks of a configuration
+  /** Allows any filter, a change of it and a backoff without a limit; checks updates, too. */
+  revisedConsumerChecks: ['2.10.0'],
+  refusesApiSubjects: ['2.10.27'],
+  refusesDuplicateSources: ['2.10.27'],
+  refusesPushPriorityGroups: ['2.11.7'],
+  /** Schedules with `discard: new`, or with counters. */
+  refusesScheduleConflicts: ['2.12.10', '2.14.2'],
+
+  // Limits of an account
+  /** The limit of a tier is for one replica. Without tiers, see `countsOwnReplicas`. */
+  limitsPerReplica: ['2.10.0'],
+  /** Before, other streams count with the replicas of the requested one. */
+  mayCountOtherReplicas: ['2.11.0'],
+  /** Without tiers, each replica of the requested stream counts, as before `limitsPerReplica`. */
+  countsOwnReplicas: ['2.12.9', '2.14.1'],
+  checksRestoreSize: ['2.10.0'],
+  /** A restore needs no room for its files in addition to the size limit of the stream. */
+  reservesRestoreOnce: ['2.15.0'],
+
+  // Stored messages
+  /** Deletes nothing because of a limit with `discard: new`. Earlier releases were not tested. */
+  keepsWithDiscardNew: ['2.10.27'],
+  /** An interest stream keeps what a consumer gave up on when other consumers come and go. */
+  keepsDeadMessages: ['2.10.27'],
+  /** Raises the TTL of a message to the marker TTL, unless a subject has only one message. */
+  raisesTtlToMarker: ['2.11.2'],
+  sourcesWithoutDuplicateWindow: ['2.14.0'],
+  purgesMemoryWithGaps: ['2.15.0'],
+
+  // Reading
+  countsPendingFromMiddle: ['2.10.0'],
+  followersReportPosition: ['2.10.0'],
+  redeliversWithByteLimit: ['2.10.0'],
+  /** Finds a time in a stream without gaps, and does not crash in one with gaps. */
+  searchesByTime: ['2.10.0'],
+  searchesByTimeWithGaps: ['2.15.0'],
+} as const satisfies {[name: string]: readonly [string, ...string[]]}
+
+export type Behaviour = keyof typeof BEHAVIOURS
+
+export const OLDEST_VERSION = '2.9.0'
+/** The newest series whose fields are all known here. */
+export const NEWEST_SERIES = '2.15'
+
+/**
+ * The versions that introduced the levels of the JetStream API (ADR-44); the first stands for
+ * servers newer than any known here.
+ */
+const LEVELS: [level: number, version: string][] = [
+  [6, '2.16.0'],
+  [5, '2.15.0'],
+  [4, '2.14.0'],
+  [3, '2.12.5'],
+  [2, '2.12.0'],
+  [1, '2.11.0'],
+]
+
+/** `2.10` of `2.10.27`. */
+export const getSeries = (version: string): string => parseVersion(version).slice(0, 2).join('.')
+
+const isAtLeast = (version: string, first: string): boolean => compareVersions(version, first) >= 0
+
+export function serverHas(version: string, behaviour: Behaviour): boolean {
+  const firsts: readonly string[] = BEHAVIOURS[behaviour]
+  const own = firsts.find((first) => getSeries(first) === getSeries(version))
+  return isAtLeast(version, own ?? firsts.at(-1)!)
+}
+
+/** The version from which all servers have a behaviour. */
+export const firstVersion = (behaviour: Behaviour): string => BEHAVIOURS[behaviour].at(-1)!
+
+/** A feature that older servers lack: its flag or name, and the version that introduced it. */
+export type Requirement = {what: string; version: string}
+
+export const toRequirement = (what: string, behaviour: Behaviour): Requirement => ({
+  what,
+  version: firstVersion(behaviour),
+})
+
+export const meetsRequirement = (server: string, {version}: Requirement): boolean =>
+  isAtLeast(server, version)
+
+export const knowsField = (server: string, {since}: {since?: string}): boolean =>
+  since === undefined || isAtLeast(server, since)
+
+export const isNewerThanKnown = (version: string): boolean =>
+  !isAtLeast(NEWEST_SERIES, getSeries(version))
+
+/** The oldest first. */
+export const sortVersions = (versions: string[]): string[] => versions.toSorted(compareVersions)
+
+/** The first version of a server without API levels, by whether it sent a field that 2.10 added. */
+export const inferOldVersion = (hasNewField: boolean): string =>
+  hasNewField ? '2.10.0' : OLDEST_VERSION
+
+/** The first version with a level of the JetStream API. */
+export const findLevelVersion = (level: number): string | undefined =>
+  LEVELS.find(([least]) => level >= least)?.[1]
+
+/** Whether two versions are of one series and have the same API level. */
+export function isSameLevel(one: string, other: string): boolean {
+  const findLevel = (version: string) => LEVELS.find(([, first]) => isAtLeast(version, first))
+  return getSeries(one) === getSeries(other) && findLevel(one) === findLevel(other)
+}
