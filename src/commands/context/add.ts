@@ -5,13 +5,12 @@ export default class ContextAdd extends ContextCommand {
   readonly impact = 'writes'
   static override summary = 'Create or update a context'
   static override description =
-    'Saves the given connection flags and the NATS_… variables in the environment. Paths of files become absolute. Other settings of an existing context are kept; an empty value ("") clears a setting. --timeout, --connection-name and --trace are not saved.'
+    'Saves the given connection flags and the NATS_… variables in the environment. Paths of files become absolute. Other settings of an existing context are kept; an empty value ("") clears a setting. If a variable or a new login replaces a setting, it shows that, and asks in a terminal. --timeout, --connection-name and --trace are not saved.'
   static override aliases = ['create', 'save']
   static override examples = examples(
     'local --server nats://127.0.0.1:4222 --description "my machine" --select',
     'prod --server tls://nats.example.net --user ops --password "$SECRET"',
     'prod --creds prod.creds --embed',
-    'prod --read-only',
   )
   static override args = {name: Args.string({description: 'Name of the context', required: true})}
   static override commonFlags = ['server', 'creds', 'embed', 'select', 'read-only']

@@ -19,6 +19,6 @@ export default class ContextCopy extends ContextCommand {
 
   async run() {
     const {args, flags} = await this.parse(ContextCopy)
-    return this.save(args.name, flags, args.source)
+    return this.save(args.name, flags, {source: args.source})
   }
 }

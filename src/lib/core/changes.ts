@@ -1,5 +1,6 @@
 import {CliError, Exit, ExitCode} from './base/errors.ts'
 import type {Announcement, LossFlags, LossPlan} from './jetstream/loss/announcement.ts'
+import type {Replacement} from './output/replaced.ts'
 import {styled, type Text} from './output/sanitize.ts'
 import {continueWithoutOutput, writeError} from './output/stdout.ts'
 import {isInputTerminal, isOutputTerminal} from './output/terminal.ts'
@@ -18,7 +19,8 @@ type CommandOutput = {
  *
  * - Before: `show` what will change, or `preview` it for --dry-run.
  * - Ask: `confirmLoss` to delete or edit on a server, `announceLoss` where a loss is only a side
- *   effect, `confirm` for anything else. A command that does not ask calls `begin`.
+ *   effect, `confirmReplacement` to save over something that exists, `confirm` for anything else.
+ *   A command that does not ask calls `begin`.
  * - After: `reportDeletion`, or `logDeletion` if the line is the result.
  */
 export class Changes {
@@ -71,6 +73,28 @@ export class Changes {
   }
 
   /**
+   * Shows the old and new values of the saved settings that a command replaces. If the user did not
+   * name all of them, a terminal asks. A script only gets the warning.
+   */
+  async confirmReplacement(replacement: Replacement, flags: {force?: boolean}): Promise<void> {
+    if (await this.showReplacement(replacement)) {
+      await this.confirm('Replace these settings?', flags)
+    }
+  }
+
+  /**
+   * Like `confirmReplacement`, without the question.
+   *
+   * @returns whether the user should be asked
+   */
+  async showReplacement(replacement?: Replacement): Promise<boolean> {
+    if (!replacement?.settings.length) return false
+    const {describeReplacement, needsConfirmation} = await import('./output/replaced.ts')
+    this.output.warn(this.withTarget(describeReplacement(replacement)))
+    return needsConfirmation(replacement)
+  }
+
+  /**
    * For a command that was asked to delete or edit something: reports what the server removes as a
    * consequence, and asks. Without a terminal, --force is required.
    *
@@ -82,12 +106,16 @@ export class Changes {
 
   /**
    * Reports what the server will remove because of a change. If there is something, a terminal
-   * asks, and a script gets a warning.
+   * asks, and a script gets a warning. A `replacement` is confirmed with the same question.
    *
    * @throws as Announcement.make
    */
-  async announceLoss(plan: LossPlan, flags: LossFlags): Promise<Announcement> {
+  async announceLoss(
+    {replacement, ...plan}: LossPlan & {replacement?: Replacement},
+    flags: LossFlags,
+  ): Promise<Announcement> {
     if (!flags['dry-run']) this.begin()
+    if (await this.showReplacement(replacement)) plan.asks ??= 'on a terminal'
     const {Announcement} = await import('./jetstream/loss/announcement.ts')
     return Announcement.make(plan, flags, {
       log: (text) => this.output.log(text),

@@ -54,7 +54,7 @@ export function refuseIfReadOnly({readOnly}: Settings, action: string): void {
 
   const exitCode = ExitCode.Auth
   if (readOnly.from === 'context') {
-    const unlock = `nats context add ${quoteForShell(readOnly.name)} --no-read-only`
+    const unlock = `nats context edit ${quoteForShell(readOnly.name)} --no-read-only`
     const hint = `use another context, or allow changes: ${unlock}`
     throw new CliError(`context "${readOnly.name}" is read-only, and ${action}`, {exitCode, hint})
   }

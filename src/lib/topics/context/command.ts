@@ -9,6 +9,7 @@ import {
   contextNames,
   contextPath,
   readContext,
+  readIfSaved,
   type SavedContext,
   selectContext,
   selectedContext,
@@ -16,14 +17,16 @@ import {
 } from '../../core/connection/context-store/store.ts'
 import {parseServers} from '../../core/connection/servers.ts'
 import {booleanSettings, isOn, textSettings} from '../../core/connection/settings.ts'
-import {Flags, mayBeEmpty} from '../../core/flags/flags.ts'
+import {Flags, force, mayBeEmpty} from '../../core/flags/flags.ts'
 import type {SchemaFlags} from '../../core/message/encoding.ts'
 import {pickName} from '../../core/output/ask.ts'
+import {describeSetting} from '../../core/output/replaced.ts'
 import {isErrorTerminal, isInputTerminal} from '../../core/output/terminal.ts'
 import {tryConnection} from './check.ts'
 import {removeOverruled} from './logins.ts'
 import {embedFiles, withAbsolutePaths} from './references.ts'
 import {type ConnectionResult, type MaskedContext, maskedContext, renderContext} from './render.ts'
+import {listReplaced} from './replaced.ts'
 
 const paths = (helpValue: string, summary: string) =>
   Flags.string({
@@ -66,6 +69,7 @@ export const saveFlags = {
     summary:
       'Save the contents of credentials, nkey, JWT and seed files instead of their paths (not TLS files)',
   }),
+  force,
 }
 
 /** The base of commands that show a context. */
@@ -95,33 +99,50 @@ export abstract class ContextCommand extends NatsCommand {
   protected async save(
     name: string,
     flags: Record<string, unknown> &
-      SchemaFlags & {embed?: boolean; select?: boolean; timeout?: string; trace?: boolean},
-    source?: string,
+      SchemaFlags & {
+        embed?: boolean
+        force?: boolean
+        select?: boolean
+        timeout?: string
+        trace?: boolean
+      },
+    {source, env = process.env}: {source?: string; env?: NodeJS.ProcessEnv} = {},
   ): Promise<MaskedContext> {
-    const given = givenSettings({...flags, ...(await resolveSchemas(flags))}, process.env)
+    const given = givenSettings({...flags, ...(await resolveSchemas(flags))}, env)
     given.settings = withAbsolutePaths(given.settings)
     const {url} = given.settings
     if (url) parseServers(url, given.variables.includes('NATS_URL') ? 'NATS_URL' : '--server')
     const copied = source === undefined ? undefined : readContext(source)
 
-    let removed: string[] = []
-    const {context} = await updateContext(name, (existing) => {
+    const merge = (existing: Context | undefined) => {
       if (copied && existing) {
         throw new CliError(`context "${name}" already exists`, {
           exitCode: ExitCode.Conflict,
           hint: 'choose another name, or check it with `nats context info` and remove it first with `nats context rm`',
         })
       }
+      return mergeSettings(copied ?? existing, given, givenSettings(flags, {}))
+    }
 
-      const before = copied ?? existing
-      const fromFlags = givenSettings(flags, {})
-      const sources = [fromFlags, given].map(({settings}) => readLogin(settings, before))
-      const result = removeOverruled(withGiven(before, given), [...sources, before ?? {}])
-      removed = result.removed
-      return flags.embed ? embedFiles(result.context) : result.context
+    // The question comes before the lock, for which other commands would wait.
+    const title = copied ? `the copy "${name}"` : `context "${name}"`
+    let merged = merge(readIfSaved(name))
+    const hint =
+      given.variables.length > 0
+        ? `To save only the flags, unset ${given.variables.join(', ')}`
+        : undefined
+    await this.changes.confirmReplacement({title, settings: merged.replaced, hint}, flags)
+
+    const shown = merged.replaced.map(describeSetting)
+    const {context} = await updateContext(name, (existing) => {
+      merged = merge(existing)
+      return flags.embed ? embedFiles(merged.context) : merged.context
     })
 
-    for (const text of removed) this.warn(`WARNING: removed ${text}`)
+    // Another command may have saved the context meanwhile.
+    const unseen = merged.replaced.filter((setting) => !shown.includes(describeSetting(setting)))
+    await this.changes.showReplacement({title, settings: unseen})
+    for (const text of merged.removed) this.warn(`WARNING: removed ${text}`)
 
     if (given.variables.length > 0) {
       this.warn(`WARNING: saved from the environment: ${given.variables.join(', ')}`)
@@ -194,6 +215,14 @@ export const withGiven = (context: Context | undefined, {settings}: Given): Cont
   ...context,
   ...readLogin(settings, context),
 })
+
+/** Like `withGiven`, but also removes overruled logins, and lists what no flag has named. */
+function mergeSettings(before: Context | undefined, given: Given, fromFlags: Given) {
+  const named = readLogin(fromFlags.settings, before)
+  const sources = [named, readLogin(given.settings, before), before ?? {}]
+  const {context, removed} = removeOverruled(withGiven(before, given), sources)
+  return {context, removed, replaced: before ? listReplaced(before, context, named) : []}
+}
 
 /** Notes about variables that take precedence over the selected context. */
 export function overrides(env: NodeJS.ProcessEnv): string[] {

@@ -95,7 +95,7 @@ export function maskedContext(
   }
 }
 
-function maskedValue(key: keyof Context, value: Context[keyof Context]) {
+export function maskedValue(key: keyof Context, value: Context[keyof Context]) {
   if (typeof value !== 'string' || value === '') return value
   if (key === 'token' || key === 'password') return MASK
   if (key === 'url' || key.endsWith('_proxy')) return maskUrls(value)

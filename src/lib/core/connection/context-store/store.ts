@@ -68,7 +68,7 @@ export function readContext(name: string): Context {
   return context
 }
 
-function readIfSaved(name: string): Context | undefined {
+export function readIfSaved(name: string): Context | undefined {
   const path = contextPath(name)
   const text = reading(`context "${name}"`, () => readIfExists(path))
   return text === undefined ? undefined : contextFromText(text, name, path)

@@ -1,0 +1,26 @@
+import {MASK} from '../../core/base/secrets.ts'
+import {type Context, contextKeys} from '../../core/connection/context-store/context.ts'
+import type {ReplacedSetting} from '../../core/output/replaced.ts'
+import {maskedValue} from './render.ts'
+
+/**
+ * The settings that variables or a new login replace.
+ *
+ * @param named the settings of the flags
+ */
+export function listReplaced(
+  before: Context,
+  after: Context,
+  named: Partial<Context>,
+): ReplacedSetting[] {
+  // An empty URL stands for the default server.
+  const saved = contextKeys.filter((key) => before[key] || key === 'url')
+  return saved
+    .filter((key) => !(key in named) && before[key] !== after[key])
+    .map((key) => ({name: key, old: show(before, key), new: show(after, key)}))
+}
+
+function show(context: Context, key: keyof Context): string {
+  const isToken = key === 'user' && context.user && !context.password
+  return isToken ? MASK : String(maskedValue(key, context[key]))
+}
