@@ -11,19 +11,9 @@ import {
 } from '../../lib/core/jetstream/config/change.ts'
 import {CONSUMER_FIELDS} from '../../lib/core/jetstream/config/consumer-fields.ts'
 import {checkConfig} from '../../lib/core/jetstream/config/fields.ts'
-import {
-  findUnlikelyInConsumer,
-  readStreamForFilters,
-  toWarnings,
-} from '../../lib/core/jetstream/config/plausibility.ts'
-import {
-  type ConsumerConfig,
-  type ConsumerInfo,
-  consumerInfo,
-} from '../../lib/core/jetstream/consumers.ts'
-import {ifSuccessful} from '../../lib/core/jetstream/hints/failure.ts'
+import {findUnlikelyInConsumer, toWarnings} from '../../lib/core/jetstream/config/plausibility.ts'
+import type {ConsumerConfig, ConsumerInfo} from '../../lib/core/jetstream/consumers.ts'
 import type {LossFlags, LossRecord} from '../../lib/core/jetstream/loss/announcement.ts'
-import {forecastSavedConsumer} from '../../lib/core/jetstream/loss/forecast.ts'
 import {all, pickStream, streamArg} from '../../lib/core/jetstream/pick.ts'
 import {DryRun} from '../../lib/core/jetstream/refusals/dry-run.ts'
 import {writeNamedFile} from '../../lib/core/os/files.ts'
@@ -39,6 +29,7 @@ import {
 import {fromFlags, type NewConsumer} from '../../lib/topics/consumer/config/from-flags.ts'
 import type {Place} from '../../lib/topics/consumer/config/proposals.ts'
 import {checkAnswers} from '../../lib/topics/consumer/config/questions.ts'
+import {announceConsumer} from '../../lib/topics/consumer/config/replace.ts'
 import {checkStart, correctStart} from '../../lib/topics/consumer/config/start.ts'
 import {renderConsumerInfo} from '../../lib/topics/consumer/info.ts'
 import {consumerAdvice} from '../../lib/topics/diagnosis/lint/rules.ts'
@@ -47,7 +38,7 @@ export default class ConsumerAdd extends NatsCommand {
   readonly impact = 'writes'
   static override summary = 'Create a consumer'
   static override description =
-    'In a terminal it prompts for missing settings. With --defaults, or without a terminal, they get their defaults. --config reads a file; flags override it. An existing consumer is updated, as far as the server allows, but defaults only replace its settings with --defaults.'
+    'In a terminal it prompts for missing settings. With --defaults, or without a terminal, they get their defaults. --config reads a file; flags override it. An existing consumer is updated, as far as the server allows, and settings without a flag are reset: it shows them, and asks in a terminal.'
   static override aliases = ['consumer:create', 'consumer:new']
   static override examples = [
     'nats consumer add ORDERS DISPATCH --pull --defaults',
@@ -75,6 +66,10 @@ export default class ConsumerAdd extends NatsCommand {
       summary: 'Validate and show the configuration without creating the consumer',
     }),
     ...lossFlags,
+    force: {
+      ...lossFlags.force,
+      summary: 'Skip the confirmation if this replaces settings or deletes messages',
+    },
   })
   static override contradictions = [contradictions, {'dry-run': ['output']}]
 
@@ -112,13 +107,13 @@ export default class ConsumerAdd extends NatsCommand {
       return config
     }
 
-    if (!command) return this.save(place, wanted, file, flags)
-
-    const existing =
-      config.name && (await ifSuccessful(consumerInfo(place.api, place.stream, config.name)))
-    const showCommand = () => this.notice(`Equivalent command:\n${command}`)
-    const info = await this.save(place, wanted, file, flags).finally(showCommand)
-    this.notice(`Consumer ${place.stream} > ${info.name} was ${existing ? 'updated' : 'created'}`)
+    const saving = this.save(place, wanted, file, flags, given)
+    const {info, exists, isChanged} = await saving.finally(() => {
+      if (command) this.notice(`Equivalent command:\n${command}`)
+    })
+    if (command || isChanged) {
+      this.notice(`Consumer ${place.stream} > ${info.name} was ${exists ? 'updated' : 'created'}`)
+    }
     return info
   }
 
@@ -127,7 +122,8 @@ export default class ConsumerAdd extends NatsCommand {
     {config, assumesDefaults}: NewConsumer,
     file: ConfigFile | undefined,
     flags: ConsumerOptions & LossFlags,
-  ): Promise<ConsumerInfo> {
+    given: Set<string>,
+  ) {
     const {api, stream} = place
     if (!file || flags.deliver) await checkStart(api, stream, config, this.warn)
     let corrected = await correctStart(api, stream, config, this.warn)
@@ -142,15 +138,8 @@ export default class ConsumerAdd extends NatsCommand {
       )
     }
 
-    const [forecast, parent] = await Promise.all([
-      forecastSavedConsumer(api, stream, corrected),
-      readStreamForFilters(api, stream, corrected),
-    ])
-    toWarnings(forecast.title, findUnlikelyInConsumer(corrected, parent)).forEach(this.warn)
-    const announcement = await this.changes.announceLoss(
-      {effect: `save ${forecast.title}`, forecasts: [forecast]},
-      flags,
-    )
+    const request = {config: corrected, given, file: file?.config, onlyCreates: assumesDefaults}
+    const {announcement, ...outcome} = await announceConsumer(this.changes, place, request, flags)
 
     const put = assumesDefaults ? createOnly : putConsumer
     const create = () =>
@@ -159,7 +148,7 @@ export default class ConsumerAdd extends NatsCommand {
 
     this.log(renderConsumerInfo(info))
     for (const advice of consumerAdvice(info)) this.notice(advice)
-    return info
+    return {info, ...outcome}
   }
 
   private async pickPlace(name: string | undefined, all: boolean): Promise<Place> {

@@ -1,17 +1,12 @@
 import {UsageError} from '../../lib/core/base/errors.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
 import {Args, examples, lossFlags, withGroups} from '../../lib/core/flags/flags.ts'
+import {namesOfGiven} from '../../lib/core/flags/usage.ts'
 import {withErrorPrefix} from '../../lib/core/jetstream/api.ts'
 import {CONSUMER_FIELDS} from '../../lib/core/jetstream/config/consumer-fields.ts'
 import {checkConfig} from '../../lib/core/jetstream/config/fields.ts'
 import {withoutServerMetadata} from '../../lib/core/jetstream/config/metadata.ts'
-import {
-  findUnlikelyInConsumer,
-  readStreamForFilters,
-  toWarnings,
-} from '../../lib/core/jetstream/config/plausibility.ts'
 import {pickConsumerInfo} from '../../lib/core/jetstream/consumers.ts'
-import {forecastSavedConsumer} from '../../lib/core/jetstream/loss/forecast.ts'
 import {all} from '../../lib/core/jetstream/pick.ts'
 import {DryRun} from '../../lib/core/jetstream/refusals/dry-run.ts'
 import {buildConsumer, named, putConsumer} from '../../lib/topics/consumer/config/build.ts'
@@ -20,6 +15,7 @@ import {
   consumerGroups,
   contradictions,
 } from '../../lib/topics/consumer/config/flags.ts'
+import {announceConsumer} from '../../lib/topics/consumer/config/replace.ts'
 import {checkStart, correctStart} from '../../lib/topics/consumer/config/start.ts'
 import {renderConsumerInfo} from '../../lib/topics/consumer/info.ts'
 
@@ -36,11 +32,19 @@ export default class ConsumerCopy extends NatsCommand {
     destination: Args.string({required: true, description: 'Name of the new consumer'}),
   }
   static override commonFlags = ['filter', 'deliver', 'wait', 'max-deliver']
-  static override flags = withGroups(consumerGroups, {all, ...consumerFlags, ...lossFlags})
+  static override flags = withGroups(consumerGroups, {
+    all,
+    ...consumerFlags,
+    ...lossFlags,
+    force: {
+      ...lossFlags.force,
+      summary: 'Skip the confirmation if this replaces settings or deletes messages',
+    },
+  })
   static override contradictions = [contradictions]
 
   async run() {
-    const {args, flags} = await this.parse(ConsumerCopy)
+    const {args, flags, raw} = await this.parse(ConsumerCopy)
     if (args.source === args.destination) {
       throw new UsageError('source and destination are the same consumer')
     }
@@ -60,13 +64,11 @@ export default class ConsumerCopy extends NatsCommand {
     const corrected = await correctStart(api, stream, config, this.warn)
     if (flags['dry-run']) await (await DryRun.begin(api)).saveConsumer(stream, corrected)
 
-    const [forecast, parent] = await Promise.all([
-      forecastSavedConsumer(api, stream, corrected),
-      readStreamForFilters(api, stream, corrected),
-    ])
-    toWarnings(forecast.title, findUnlikelyInConsumer(corrected, parent)).forEach(this.warn)
-    const announcement = await this.changes.announceLoss(
-      {effect: `save ${forecast.title}`, forecasts: [forecast]},
+    const request = {config: corrected, given: namesOfGiven(raw)}
+    const {announcement, isChanged} = await announceConsumer(
+      this.changes,
+      {api, stream},
+      request,
       flags,
     )
 
@@ -76,6 +78,7 @@ export default class ConsumerCopy extends NatsCommand {
     )
 
     this.log(renderConsumerInfo(info))
+    if (isChanged) this.notice(`Consumer ${stream} > ${info.name} was updated`)
     return info
   }
 }

@@ -302,7 +302,7 @@ export function findFieldKind([name, ...deeper]: string[], fields: Fields): Fiel
   return deeper.length > 0 ? findFieldKind(deeper, fieldsIn(field)) : field?.kind
 }
 
-function renderValue(kind: FieldKind | undefined, value: unknown): string {
+export function renderValue(kind: FieldKind | undefined, value: unknown): string {
   const text = (nanoseconds: unknown) =>
     isInteger(nanoseconds) ? goDuration(Number(nanoseconds) / 1e6) : nanoseconds
   if (kind === 'duration') return String(text(value))

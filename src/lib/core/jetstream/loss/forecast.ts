@@ -1,5 +1,5 @@
 import {ifFound, type JetStreamApi} from '../api.ts'
-import {type ConsumerConfig, consumerInfo} from '../consumers.ts'
+import type {ConsumerConfig, ConsumerInfo} from '../consumers.ts'
 import {describeRefusal} from '../permissions.ts'
 import {type StreamConfig, type StreamInfo, streamInfo} from '../streams.ts'
 import {type Forecast, toForecast} from './announcement.ts'
@@ -61,22 +61,23 @@ export async function forecastNewStream(
   return isHarmless ? toForecast(title, operation, NO_LOSS) : forecastLoss(api, title, operation)
 }
 
+/** Whether saving a consumer with this configuration can make the server delete messages. */
+export const mayCauseLoss = (config: ConsumerConfig): boolean =>
+  Boolean(config.filter_subject || config.filter_subjects?.length) || isTemporary(config)
+
 /** Creating a consumer that exists updates it. */
 export async function forecastSavedConsumer(
   api: JetStreamApi,
   stream: string,
   config: ConsumerConfig,
+  existing: ConsumerInfo | undefined,
 ): Promise<Forecast> {
   const name = config.name || config.durable_name
   const title = `Consumer ${stream} > ${name ?? '(ephemeral)'}`
   const subject = {kind: 'consumer', stream, consumer: name ?? ''} as const
   const creation = {...subject, action: 'create', after: config} as const
-  const hasFilter = Boolean(config.filter_subject || config.filter_subjects?.length)
-  if (!hasFilter && !isTemporary(config)) return toForecast(title, creation, NO_LOSS)
+  if (!mayCauseLoss(config)) return toForecast(title, creation, NO_LOSS)
 
-  const existing = name
-    ? await api.ifPermitted((api) => ifFound(consumerInfo(api, stream, name)))
-    : undefined
   if (existing) {
     return forecastLoss(api, title, {
       ...subject,

@@ -33,6 +33,9 @@ const CHOSEN_BY_SERVER = [
 /** The default inactive threshold of an ephemeral consumer, in nanoseconds. */
 const EPHEMERAL_THRESHOLD = 5e9
 
+/** The default of --pinned-ttl, in nanoseconds. */
+const PINNED_TTL = 120e9
+
 /** How far the clocks of client and server may differ, in milliseconds. */
 const CLOCK_TOLERANCE = 60_000
 
@@ -60,10 +63,8 @@ export async function refuseChange(
 
   const config = keepRelativeTimes(wanted, existing, options)
   const leavesToServer = !options['dry-run'] && (await canServerCompare())
-  const mayBeDefault = async ({field, old, new: fresh}: Difference) =>
-    fresh === undefined &&
-    CHOSEN_BY_SERVER.includes(field) &&
-    (leavesToServer || isUsual(place, field, old, config))
+  const mayBeDefault = async (difference: Difference) =>
+    leavesToServer ? isLeftToServer(difference) : isServerDefault(place, difference, config)
 
   const present = {...withoutServerMetadata(existing.config), name: existing.name}
   const fields: string[] = []
@@ -81,20 +82,26 @@ export async function refuseChange(
   )
 }
 
-/** Whether the server chooses this value for a field, as far as its users can see its limits. */
-async function isUsual(
+const isLeftToServer = ({field, new: fresh}: Difference): boolean =>
+  fresh === undefined && CHOSEN_BY_SERVER.includes(field)
+
+/** Whether the server chooses the old value again, as far as its users can see its limits. */
+export async function isServerDefault(
   place: Place,
-  field: string,
-  value: unknown,
+  difference: Difference,
   config: ConsumerConfig,
 ): Promise<boolean> {
+  if (!isLeftToServer(difference)) return false
+
+  const {field, old: value} = difference
+  if (field === 'priority_timeout') return value === PINNED_TTL
   if (field === 'max_ack_pending') return value === (await proposeMaxPending(place))
   if (field === 'inactive_threshold') {
     const stream = await place.api.ifPermitted((api) => ifOnline(streamInfo(api, place.stream)))
     const limit = stream?.config.consumer_limits?.inactive_threshold
     return value === limit || (!config.durable_name && value === EPHEMERAL_THRESHOLD)
   }
-  return ['priority_timeout', 'pause_until'].includes(field) || config.ack_policy === 'flow_control'
+  return field === 'pause_until' || config.ack_policy === 'flow_control'
 }
 
 /** Like `putConsumer`, but servers since 2.10 refuse any difference from an existing consumer. */
