@@ -28,15 +28,27 @@ test("warns that it undoes a colleague's revocation, and asks in a terminal", as
 })
 
 test('neither warns nor asks about changes of its own store', async () => {
-  const {options, file, run, push} = await startOperator()
+  const {options, run, push} = await startOperator()
   await run('auth account edit APP --revoke app --connections 5', push('APP'))
   await run('auth account edit APP --rm-revocation app', 'auth account edit APP --connections 9')
   const {code, stdout} = await nats.shownInTerminal(push('APP'), options)
   expect({code, stdout}).toEqual({code: 0, stdout: expect.not.stringMatching(/WARNING|Replace/)})
+})
 
-  // As if nsc had made the edit.
-  await run('auth account edit APP --connections 3')
+test('shows what a push from a fresh checkout removes', async () => {
+  const {options, file, run, push} = await startOperator()
+  await run('auth account keys add APP packer --pub-allow parcels', push('APP'))
+  await run(
+    'auth account keys rm APP --key packer --force',
+    'auth account edit APP --connections 3',
+  )
   rmSync(file('lineage'), {recursive: true})
+
+  const {code, stderr} = await nats(push('APP'), options)
+  expect(code).toBe(0)
+  expect(stderr).toContain('the push removes the role packer')
+  expect(stderr).toContain('the push changes limits.conn: -1 → 3')
+  expect(stderr).not.toContain('another store')
   expect(await nats(push('APP'), options)).toMatchObject(QUIET)
 })
 

@@ -15,6 +15,7 @@ import {AccountCommand} from '../../../lib/topics/auth/command.ts'
 import {refuseExisting, writeCredentials} from '../../../lib/topics/auth/files.ts'
 import {tagFlag, withTags} from '../../../lib/topics/auth/flags.ts'
 import {renderUser, storedUser} from '../../../lib/topics/auth/render.ts'
+import {compareCredentials} from '../../../lib/topics/auth/replaced.ts'
 import {accountArg, findRole, operatorFlag} from '../../../lib/topics/auth/select.ts'
 import {
   applyUserFlags,
@@ -77,7 +78,10 @@ export default class AuthUserAdd extends AccountCommand {
       {...limits, ...withTags([], flags.tags)},
       role?.key,
     )
-    if (flags.credential !== undefined) writeCredentials(flags.credential, user, flags)
+    if (flags.credential !== undefined) {
+      await this.changes.showReplacement(compareCredentials(flags.credential, user))
+      writeCredentials(flags.credential, user, flags)
+    }
 
     if (flags.credential !== '-') this.log(renderUser(user))
     return storedUser(user)

@@ -4,6 +4,7 @@ import {Args, durationFlag, examples, override} from '../../../lib/core/flags/fl
 import {changeUser, userJwtUntil} from '../../../lib/topics/auth/change-user.ts'
 import {writeCredentials} from '../../../lib/topics/auth/files.ts'
 import {shownTime} from '../../../lib/topics/auth/render.ts'
+import {listReplacedCredentials} from '../../../lib/topics/auth/replaced.ts'
 import {chooseUser, operatorFlag, userArgs} from '../../../lib/topics/auth/select.ts'
 import {isRevoked} from '../../../lib/topics/auth/store.ts'
 
@@ -43,6 +44,12 @@ export default class AuthUserCredential extends NatsCommand {
       throw new CliError(`user ${name} expired at ${shownTime(claims.exp)}`, {
         hint: 'set another expiry: --expire 8h',
       })
+    }
+
+    const replaced = flags.force ? args.file : undefined
+    const hasExpiry = expire !== undefined
+    for (const replacement of listReplacedCredentials(chosen, replaced, {hasExpiry})) {
+      await this.changes.confirmReplacement(replacement, flags)
     }
 
     // The user is signed again if the account no longer has the key that signed it.

@@ -1,10 +1,11 @@
 import {UsageError} from '../../../lib/core/base/errors.ts'
 import {NatsCommand} from '../../../lib/core/command.ts'
-import {examples, textFlag, withGroups} from '../../../lib/core/flags/flags.ts'
+import {examples, force, textFlag, withGroups} from '../../../lib/core/flags/flags.ts'
 import {changeUser} from '../../../lib/topics/auth/change-user.ts'
 import {writeCredentials} from '../../../lib/topics/auth/files.ts'
 import {tagFlag, withTags} from '../../../lib/topics/auth/flags.ts'
 import {renderUser, storedUser} from '../../../lib/topics/auth/render.ts'
+import {listReplacedCredentials} from '../../../lib/topics/auth/replaced.ts'
 import {chooseUser, operatorFlag, userArgs} from '../../../lib/topics/auth/select.ts'
 import {findUserRole} from '../../../lib/topics/auth/store.ts'
 import {
@@ -32,6 +33,7 @@ export default class AuthUserEdit extends NatsCommand {
     tags: tagFlag('Tag to add'),
     'no-tags': tagFlag('Tag to remove'),
     credential: textFlag('FILE', 'Write a credentials file, replacing an existing one'),
+    force,
   })
 
   async run() {
@@ -44,6 +46,10 @@ export default class AuthUserEdit extends NatsCommand {
         `the permissions of user ${user.name} come from the role ${role.role}`,
         'create a user without --key, or another role',
       )
+    }
+
+    for (const replacement of listReplacedCredentials(user, flags.credential)) {
+      await this.changes.confirmReplacement(replacement, flags)
     }
 
     const changed = await changeUser(

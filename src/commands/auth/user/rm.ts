@@ -1,14 +1,25 @@
+import {UsageError} from '../../../lib/core/base/errors.ts'
 import {copyDeeply} from '../../../lib/core/base/objects.ts'
+import {nameProblem} from '../../../lib/core/connection/context-store/context.ts'
 import {confirmation, examples, Flags} from '../../../lib/core/flags/flags.ts'
+import {readIfExists} from '../../../lib/core/os/files.ts'
 import {compareAccess} from '../../../lib/topics/auth/access/compare.ts'
 import {announceEdit} from '../../../lib/topics/auth/access/effect.ts'
 import {changeAccount} from '../../../lib/topics/auth/change.ts'
 import {removeUser} from '../../../lib/topics/auth/change-user.ts'
 import {AccountCommand} from '../../../lib/topics/auth/command.ts'
 import {kindOfKey} from '../../../lib/topics/auth/nkeys.ts'
+import {findUserInFile} from '../../../lib/topics/auth/replaced.ts'
 import {addRevocation} from '../../../lib/topics/auth/revocations.ts'
 import {chooseUser, operatorFlag, userArgs} from '../../../lib/topics/auth/select.ts'
-import {listUsers, type User} from '../../../lib/topics/auth/store.ts'
+import {
+  type Account,
+  credsFile,
+  ignoreBroken,
+  listUsers,
+  type User,
+  userFile,
+} from '../../../lib/topics/auth/store.ts'
 
 export default class AuthUserRm extends AccountCommand {
   readonly impact = 'deletes'
@@ -26,22 +37,26 @@ export default class AuthUserRm extends AccountCommand {
 
   async run() {
     const {args, flags, account} = await this.parseAccount(AuthUserRm)
-    const given = args.name
-    const isKey = flags.revoke && given !== undefined && kindOfKey(given) === 'user'
-    const isUnknown = isKey && !listUsers(account).some(({claims}) => claims.sub === given)
-    const {user, name, key} = isUnknown
-      ? {user: undefined, name: given, key: given}
-      : identify(await chooseUser(args, flags.operator))
+    const {user, file, name, key} =
+      findTarget(account, args.name, flags.revoke) ??
+      identify(await chooseUser(args, flags.operator))
+    const revoke = `nats auth account edit ${account.name} --revoke ${key || 'PUBLIC_KEY'}`
+    if (flags.revoke && !key) {
+      throw new UsageError(
+        `--revoke: the public key of user ${name} is unknown, because ${file} is damaged`,
+        `remove the user without --revoke, find the key with \`nats auth explain CREDENTIALS\`, then: ${revoke}`,
+      )
+    }
 
     const result = {
       name,
       public_key: key,
-      removed: user !== undefined,
+      removed: file !== undefined,
       revoked: flags.revoke ?? false,
     }
 
     const also = flags.revoke ? ', and revoke it' : ''
-    const effect = user
+    const effect = file
       ? `remove user ${name} of account ${account.name}${also}`
       : `revoke user ${name}`
     if (flags['dry-run']) return this.changes.preview(effect, result)
@@ -51,17 +66,21 @@ export default class AuthUserRm extends AccountCommand {
       const claims = copyDeeply(account.claims) as typeof account.claims
       if (flags.revoke) addRevocation(claims.nats, account, key)
       announceEdit(compareAccess({before: {...user, account: {...account, claims}}}))
+    } else if (file && !flags.revoke) {
+      this.warn(
+        `WARNING: the file of user ${name} is damaged, but its credentials may still work; revoke them, then push the account:\n  ${revoke}`,
+      )
     }
 
     await this.changes.confirm(
-      user ? `Remove the user ${name} of account ${account.name}?` : `Revoke the user ${name}?`,
+      file ? `Remove the user ${name} of account ${account.name}?` : `Revoke the user ${name}?`,
       flags,
     )
 
     if (flags.revoke) await changeAccount(account, ({nats}) => addRevocation(nats, account, key))
-    if (user) await removeUser(user)
+    if (file) await removeUser({name, file, account})
 
-    this.log(user ? `Removed user ${name} of account ${account.name}` : `Revoked user ${name}`)
+    this.log(file ? `Removed user ${name} of account ${account.name}` : `Revoked user ${name}`)
     if (flags.revoke) {
       this.notice(`push the revocation to the servers: nats auth account push ${account.name}`)
     }
@@ -70,4 +89,29 @@ export default class AuthUserRm extends AccountCommand {
   }
 }
 
-const identify = (user: User) => ({user, name: user.name, key: user.claims.sub})
+/** A damaged file has no `user`, and its `key` may be empty. A key to revoke needs no `file`. */
+type Target = {name: string; key: string; file?: string; user?: User}
+
+const identify = (user: User): Target => ({
+  user,
+  file: user.file,
+  name: user.name,
+  key: user.claims.sub,
+})
+
+/** Finds a user although its file, or that of another user, is damaged. */
+function findTarget(account: Account, name?: string, revokes = false): Target | undefined {
+  if (name === undefined) return undefined
+  const users = listUsers(account, ignoreBroken)
+  const user =
+    users.find((one) => one.name === name) ?? users.find((one) => one.claims.sub === name)
+  if (user) return identify(user)
+  if (revokes && kindOfKey(name) === 'user') return {name, key: name}
+
+  const file = userFile(account, name)
+  const isDamaged = !nameProblem(name) && readIfExists(file) !== undefined && !findUserInFile(file)
+  if (!isDamaged) return undefined
+
+  const copy = findUserInFile(credsFile(account.operator.name, account.name, name))
+  return {name, file, key: copy?.name === name ? copy.sub : ''}
+}

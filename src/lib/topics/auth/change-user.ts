@@ -7,6 +7,7 @@ import {readIfExists, writeOwnFile} from '../../core/os/files.ts'
 import {writeWarning} from '../../core/output/warning.ts'
 import {compareAccess} from './access/compare.ts'
 import {announceEdit} from './access/effect.ts'
+import {findUnreachedCredentials} from './access/unreached.ts'
 import {changing, refuseTaken, resigned} from './change.ts'
 import type {UserLimits} from './claims.ts'
 import {credentials} from './files.ts'
@@ -114,6 +115,7 @@ export async function changeUser(
 
     const after = {...changed, account}
     announceEdit(compareAccess({before: saved, after}), isCleared ? saved.claims.sub : undefined)
+    announceEdit(findUnreachedCredentials(saved, after))
     if (isBearerRefused(after)) warnAboutBearer(account)
     return after
   })
@@ -142,7 +144,7 @@ export const userJwtUntil = (user: User, exp: number) =>
   signUser({...user.claims, exp}, user.account, userSigner(user))
 
 /** Removes a user. Its key is kept, to identify the user later. */
-export const removeUser = (user: User): Promise<void> =>
+export const removeUser = (user: Pick<User, 'name' | 'file' | 'account'>): Promise<void> =>
   changing(user.account.operator.name, () => {
     rmSync(user.file, {force: true})
     rmSync(credsFile(user.account.operator.name, user.account.name, user.name), {force: true})

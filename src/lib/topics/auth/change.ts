@@ -9,6 +9,7 @@ import {nscFolder} from '../../core/connection/nsc-folders.ts'
 import {readIfExists, withLock, writeOwnFile} from '../../core/os/files.ts'
 import {compareAccess} from './access/compare.ts'
 import {announceEdit} from './access/effect.ts'
+import {findUnreachedUsers} from './access/unreached.ts'
 import {checkNumbers, UNLIMITED} from './account-limits.ts'
 import type {AccountClaims, Claims, OperatorClaims, Type} from './claims.ts'
 import {withTags} from './flags.ts'
@@ -262,6 +263,7 @@ export async function changeAccount(
 
     const after = {...changed, operator}
     announceEdit(compareAccess({before: saved, after}), cleared)
+    announceEdit(findUnreachedUsers(saved, after))
     recordEdit(saved, after)
     return after
   })

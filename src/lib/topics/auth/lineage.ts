@@ -29,8 +29,7 @@ export function recordEdit(before: Account, after: Account): void {
   writeOwnFile(lineageFile(after), versions.slice(-MAX_VERSIONS).join('\n'))
 }
 
-/** Whether an account was edited from this JWT; undefined if that is not known. */
-export function descendsFrom(account: Account, jwt: string): boolean | undefined {
-  const versions = readLineage(account)
-  return versions.length > 0 ? versions.includes(hash(jwt)) : undefined
+/** Whether an account is known to have been edited from this JWT. */
+export function descendsFrom(account: Account, jwt: string): boolean {
+  return readLineage(account).includes(hash(jwt))
 }

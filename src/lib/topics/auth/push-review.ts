@@ -2,28 +2,48 @@ import {describeError, ExitCode} from '../../core/base/errors.ts'
 import {conform} from '../../core/system-api/conform.ts'
 import {collectAnswers, type Servers} from '../../core/system-api/servers.ts'
 import {compareAccess} from './access/compare.ts'
-import {describeGains} from './access/effect.ts'
+import {describeGains, without} from './access/effect.ts'
 import {describeDifferences} from './differences.ts'
 import {descendsFrom} from './lineage.ts'
 import type {ResolvedAccount, Update} from './resolver.ts'
+import {listSigningKeys} from './select.ts'
 import type {Account} from './store.ts'
 
 // What servers do not say about a push: they store any version, signed by any key.
 
 /**
  * The warnings about what a push takes back from the version on the servers. There are none if the
- * store's version was edited from that one, because each edit has shown its effects.
+ * store's version was edited from that one, because each edit has shown its effects. Otherwise
+ * nothing tells whose changes the differences are: nsc or git may have brought the user's own.
  */
 export function describeTakenBack(account: Account, pushed: ResolvedAccount): string[] {
   const isOwn = descendsFrom(account, pushed.jwt)
   if (isOwn || describeDifferences(pushed.claims, account.claims).length === 0) return []
 
-  const gains = describeGains(compareAccess({before: {...account, ...pushed}, after: account}))
-  if (isOwn === undefined && gains.length === 0) return []
+  const before = {...account, ...pushed}
   const pull = `nats auth account pull ${account.name} --save`
   return [
-    `WARNING: the version of account ${account.name} on the servers may have changes from another store, which this push takes back; to start from that version: ${pull}`,
-    ...gains,
+    `WARNING: the push replaces a different version of account ${account.name} on the servers; if that has changes to keep, start from it: ${pull}`,
+    ...describeGains(compareAccess({before, after: account})),
+    ...listRemoved(before, account).map(
+      (what) => `WARNING: account ${account.name}: the push removes ${what}`,
+    ),
+  ]
+}
+
+function listRemoved(before: Account, after: Account): string[] {
+  const kept = listSigningKeys(after).map(({key}) => key)
+  const keys = listSigningKeys(before)
+    .filter(({key}) => !kept.includes(key))
+    .map(({key, role}) => (role ? `the role ${role}` : `the signing key ${key}`))
+  const listSubjects = ({claims: {nats}}: Account) => [
+    ...(nats.exports ?? []).map(({subject}) => `the export of ${subject}`),
+    ...(nats.imports ?? []).map(({subject, account}) => `the import of ${subject} from ${account}`),
+    ...Object.keys(nats.mappings ?? {}).map((subject) => `the mapping of ${subject}`),
+  ]
+  return [
+    ...keys.map((key) => `${key}, whose users can then no longer log in`),
+    ...without(listSubjects(before), listSubjects(after)),
   ]
 }
 

@@ -5,7 +5,7 @@ import {type Effect, implied} from './effect.ts'
 import {compareUserLimits, compareValidity} from './limits.ts'
 import {comparePermissions} from './permissions.ts'
 
-const isSigned = ({claims, account}: User) => listUserSigners(account).includes(claims.iss)
+export const isSigned = ({claims, account}: User) => listUserSigners(account).includes(claims.iss)
 
 export function compareUsers(before: User, after: User): Effect[] {
   const old = applyToUser(before)
