@@ -30,7 +30,10 @@ describe.each(['2.9', '2.10', 'newest'] as const)('without a terminal, on %s', a
     await nats.fails(line, 8, `nats consumer edit S ${name}`)
     await nats.fails(`${line} --dry-run`, 8, 'already exists')
     expect((await nats.json(`consumer info S ${name}`)).config).toEqual(config)
-    expect((await nats.json(`${line} --defaults`)).config).not.toEqual(config)
+
+    const {code, stdout, stderr} = await nats(`${line} --defaults --json`)
+    expect({code, stderr}).toEqual({code: 0, stderr: expect.stringContaining('replaces settings')})
+    expect(JSON.parse(stdout).config).not.toEqual(config)
   })
 
   test('defaults do not change a stream', async () => {
