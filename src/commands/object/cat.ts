@@ -2,7 +2,8 @@ import type {Integer} from '../../lib/core/base/integers.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
 import {Args, examples} from '../../lib/core/flags/flags.ts'
 import {bucketArg, ignoreDigest} from '../../lib/core/jetstream/bucket/flags.ts'
-import {findObject, type ObjectMeta} from '../../lib/topics/object/meta.ts'
+import {findObject} from '../../lib/topics/object/find.ts'
+import type {ObjectMeta} from '../../lib/topics/object/meta.ts'
 import {type ChunkSink, readObject, writeOutput} from '../../lib/topics/object/read.ts'
 
 export default class ObjectCat extends NatsCommand<ObjectMeta & {revision: Integer}> {
@@ -25,7 +26,7 @@ export default class ObjectCat extends NatsCommand<ObjectMeta & {revision: Integ
 
     const read = async (sink: ChunkSink) => {
       for (const name of args.name) {
-        const found = await findObject(api, args.bucket, name)
+        const found = await findObject(api, args.bucket, name, {mayBePath: true})
         await readObject(api, found, sink, {ignoreDigest: flags['ignore-digest']}, {signal, warn})
         this.emit({...found.meta, revision: found.revision})
       }

@@ -35,7 +35,7 @@ import {
   refuseBroken,
   removeOrphans,
 } from '../../lib/topics/object/contents.ts'
-import {findMeta} from '../../lib/topics/object/meta.ts'
+import {findMeta} from '../../lib/topics/object/find.ts'
 import {orphanedChunks, renderObjectStoreInfo} from '../../lib/topics/object/render.ts'
 
 export default class ObjectDel extends NatsCommand {

@@ -5,8 +5,8 @@ import {bucketArg, ignoreDigest, progress} from '../../lib/core/jetstream/bucket
 import {removeAbandoned} from '../../lib/core/os/partial-file.ts'
 import {bytes, duration} from '../../lib/core/output/human.ts'
 import {Progress} from '../../lib/core/output/progress.ts'
+import {findObject} from '../../lib/topics/object/find.ts'
 import {findTarget, getFile} from '../../lib/topics/object/get.ts'
-import {findObject} from '../../lib/topics/object/meta.ts'
 import {readObject, writeOutput} from '../../lib/topics/object/read.ts'
 
 export default class ObjectGet extends NatsCommand {
@@ -55,7 +55,7 @@ With --continue an interrupted download is kept in FILE.ID.part and resumed the 
 
     const target = isStdout ? undefined : findTarget(args.file, output)
     const api = await this.jetstream()
-    const found = await findObject(api, bucket, args.file)
+    const found = await findObject(api, bucket, args.file, {mayBePath: true})
     const options = {ignoreDigest: flags['ignore-digest'], resume}
     const {warn, interrupt: signal} = this
     if (!target) return writeOutput((sink) => readObject(api, found, sink, options, {signal, warn}))

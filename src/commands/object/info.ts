@@ -5,7 +5,7 @@ import {chosenBucketArg} from '../../lib/core/jetstream/bucket/flags.ts'
 import {bucketInfo, OBJECT, pickBucket} from '../../lib/core/jetstream/bucket/kind.ts'
 import {streamWarnings} from '../../lib/core/jetstream/stream-health.ts'
 import {findOrphans, refuseBroken} from '../../lib/topics/object/contents.ts'
-import {findMeta} from '../../lib/topics/object/meta.ts'
+import {findMeta} from '../../lib/topics/object/find.ts'
 import {renderObject, renderObjectStoreInfo} from '../../lib/topics/object/render.ts'
 
 export default class ObjectInfo extends NatsCommand {
@@ -25,7 +25,7 @@ export default class ObjectInfo extends NatsCommand {
     const bucket = await pickBucket(api, OBJECT, args.bucket)
 
     if (args.file !== undefined) {
-      const stored = await findMeta(api, bucket, args.file)
+      const stored = await findMeta(api, bucket, args.file, {mayBePath: true})
       if (stored.meta.deleted) {
         throw new NotFoundError(`object not found: ${bucket} > ${args.file} is deleted`)
       }

@@ -57,7 +57,7 @@ Symbolic links are skipped. Objects whose names lead out of the folder are not d
   async run() {
     const {args, flags} = await this.parse(ObjectSync)
     this.changes.begin()
-    const {down, delete: deleting, 'dry-run': isDry} = flags
+    const {down, 'dry-run': isDry} = flags
     const bucket = args.bucket
     if (down) refuseStdout(args.dir, 'a folder')
     const folder = resolve(args.dir)
@@ -66,8 +66,12 @@ Symbolic links are skipped. Objects whose names lead out of the folder are not d
 
     const api = await this.jetstream()
     const {warn, interrupt: signal} = this
-    const contents = await readContents(deleting ? forDeletion(api) : api, bucket, warn)
-    refuseBroken(bucket, contents, undefined)
+    const contents = await readContents(flags.delete ? forDeletion(api) : api, bucket, warn)
+    if (!down) refuseBroken(bucket, contents, undefined)
+
+    // Any file could belong to an object whose metadata cannot be read.
+    const deleting = flags.delete && contents.broken.length === 0
+    if (flags.delete && !deleting) warn('Nothing is deleted, because some objects cannot be read')
 
     const objects = new Map(
       [...contents.deleted, ...contents.live]
@@ -124,6 +128,7 @@ Symbolic links are skipped. Objects whose names lead out of the folder are not d
     }
 
     this.log(summarize(done, {failed, unchanged: plan.unchanged, isDry, down}))
+    refuseBroken(bucket, contents, undefined)
     if (failed > 0) {
       throw new CliError(`${failed} of ${plan.actions.length} failed`, {exitCode: ExitCode.Partial})
     }

@@ -73,12 +73,8 @@ test.each([
   ['a size that is a text', {size: '12'}],
   ['a size below 0', {size: -1}],
   ['half a chunk', {chunks: 1.5}],
-  ['headers that are a list', {headers: ['A']}],
-  ['a header without a list', {headers: {A: 'b'}}],
-  ['options that are a text', {options: 'none'}],
   ['a link that is a text', {options: {link: 'x'}}],
   ['a link to a number', {options: {link: {bucket: 5}}}],
-  ['a digest that is a number', {digest: 5}],
   ['a flag that is a text', {deleted: 'no'}],
 ])('metadata with %s is reported, and the other objects are listed', async (what, meta) => {
   const bucket = `ODD${what.replaceAll(' ', '_')}`
@@ -92,6 +88,48 @@ test.each([
   await nats.fails(`object del ${bucket} odd -f`, 9, error)
   await nats.fails(`object cat ${bucket} odd`, 9, error)
 })
+
+test.each([
+  [
+    'a header without a list',
+    {headers: {A: 'b', C: [1], D: null}},
+    {headers: {A: ['b'], C: ['1']}},
+  ],
+  ['headers that are a list', {headers: ['A']}, {}],
+  ['numbers for texts', {description: 1, metadata: {a: 2}}, {description: '1', metadata: {a: '2'}}],
+  ['options that are a text', {options: 'none'}, {}],
+])('an object with %s can be listed, read and deleted', async (what, fields, shown) => {
+  const bucket = what.replaceAll(' ', '_')
+  const store = await objm.create(bucket)
+  const {nuid, size, chunks, digest} = await store.putBlob({name: 'a'}, Buffer.from('content'))
+  await write(bucket, 'a', {nuid, size, chunks, digest, ...fields})
+
+  expect(await nats.json(`object ls ${bucket}`)).toMatchObject([{name: 'a', ...shown}])
+  expect(await nats(`object info ${bucket} a`)).toMatchObject({stderr: '', code: 0})
+  expect(await nats(`object cat ${bucket} a`)).toMatchObject({stdout: 'content', code: 0})
+  expect((await nats(`object del ${bucket} a -f`)).code).toBe(0)
+  expect(await subjectsOf(bucket)).toEqual([metaSubject(bucket, 'a')])
+})
+
+test.each([
+  ['SMALL', 'any.subject', 0],
+  ['LARGE', 'YS50eHQ', 5001],
+])(
+  'an object on an unusual subject of bucket %s is found by its name',
+  async (bucket, token, others) => {
+    await objm.create(bucket)
+    const subject = `$O.${bucket}.M.${token}`
+    await client.store([
+      ...Array.from({length: others}, (_, i) => ({subject: `$O.${bucket}.C.${i}`, body: ''})),
+      {subject, body: '{"name":"a.txt"}'},
+    ])
+
+    expect(await nats.json(`object info ${bucket} a.txt`)).toMatchObject({name: 'a.txt'})
+    await nats.fails(`object info ${bucket} b.txt`, 3, 'object not found')
+    expect((await nats(`object del ${bucket} a.txt -f`)).code).toBe(0)
+    await nats.fails(`object info ${bucket} a.txt`, 3, 'object not found')
+  },
+)
 
 test('metadata can have null for missing values', async () => {
   await objm.create('NULLS')

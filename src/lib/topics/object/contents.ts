@@ -70,10 +70,9 @@ function readStored(
   {subject, body}: Frame,
   {sequence, time}: Delivered,
 ): StoredObject {
-  const meta = readMeta(body)
   return {
     subject,
-    meta: meta && {...meta, bucket},
+    meta: readMeta(body, bucket),
     revision: sequence,
     time: new Date(time).toISOString(),
   }

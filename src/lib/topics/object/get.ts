@@ -11,7 +11,8 @@ import {partialPath} from '../../core/os/partial-file.ts'
 import {findNullDevice, nameFault, renameFile} from '../../core/os/platform.ts'
 import {bytes} from '../../core/output/human.ts'
 import {OutputClosed, writeFully} from '../../core/output/stdout.ts'
-import {findObject, getChunkSubject, MODIFIED, type ObjectMeta, type StoredMeta} from './meta.ts'
+import {findObject} from './find.ts'
+import {getChunkSubject, MODIFIED, type ObjectMeta, type StoredMeta} from './meta.ts'
 import {
   type ChunkSink,
   CorruptError,

@@ -1,17 +1,11 @@
 import {posix} from 'node:path'
-import {CliError, ExitCode, NotFoundError, UsageError} from '../../core/base/errors.ts'
-import {nearestName} from '../../core/base/flag-words.ts'
+import {CliError, ExitCode, UsageError} from '../../core/base/errors.ts'
 import {type Integer, isInteger} from '../../core/base/integers.ts'
-import {isObject, type Json, tryJson} from '../../core/base/json.ts'
+import {isObject, type Json, toJson, tryJson} from '../../core/base/json.ts'
 import {toObject} from '../../core/base/objects.ts'
 import {quote} from '../../core/base/text.ts'
 import type {JetStreamApi} from '../../core/jetstream/api.ts'
-import {
-  bucketInfo,
-  OBJECT,
-  toStreamName,
-  withBucketNotFound,
-} from '../../core/jetstream/bucket/kind.ts'
+import {OBJECT, toStreamName, withBucketNotFound} from '../../core/jetstream/bucket/kind.ts'
 import type {Announcement} from '../../core/jetstream/loss/announcement.ts'
 import {purgeStream} from '../../core/jetstream/loss/requests.ts'
 import {prepareGet} from '../../core/jetstream/read/getter.ts'
@@ -76,35 +70,50 @@ export const chunkSubject = (bucket: string, nuid: string): string => `$O.${buck
 
 const isText = (value: unknown) => typeof value === 'string'
 const isCount = (value: unknown) => isInteger(value) && value >= 0
-const isMap = (test: (value: unknown) => boolean) => (value: unknown) =>
-  isObject(value) && Object.values(value).every(test)
 const isMissing = (value: unknown) => value === undefined || value === null
 const isLink = (link: unknown) =>
   isObject(link) && isText(link.bucket) && (isMissing(link.name) || isText(link.name))
 
+/** The fields that say what the content of an object is. */
 const CHECKS: {[field: string]: (value: unknown) => boolean} = {
-  description: isText,
-  bucket: isText,
   nuid: isText,
-  digest: isText,
   size: isCount,
   chunks: isCount,
-  headers: isMap((values) => Array.isArray(values) && values.every(isText)),
-  metadata: isMap(isText),
   options: (options) => isObject(options) && (isMissing(options.link) || isLink(options.link)),
   deleted: (deleted) => typeof deleted === 'boolean',
 }
 
+const toText = (value: unknown) => (isText(value) ? value : toJson(value))
+const listGiven = (object: Json) => Object.entries(object).filter(([, value]) => value !== null)
+const convertMap = (map: unknown, convert: (value: unknown) => unknown) =>
+  isObject(map) ? toObject(listGiven(map).map(([key, value]) => [key, convert(value)])) : undefined
+
+/** Some clients store these fields as they are given, such as a header without a list in Python. */
+const CONVERSIONS: {[field: string]: (value: unknown) => unknown} = {
+  description: toText,
+  digest: toText,
+  headers: (headers) => convertMap(headers, (values) => [values].flat().map(toText)),
+  metadata: (metadata) => convertMap(metadata, toText),
+  options: (options) => (isObject(options) ? options : undefined),
+}
+
 /**
- * Reads the metadata of any client; some write null for absent fields. Returns undefined if it is
- * invalid.
+ * Reads the metadata of any client; some write null for absent fields. Returns undefined if a field
+ * that reading needs is invalid.
+ *
+ * @param bucket replaces the stored name, which is another one in a copied stream
  */
-export function readMeta(body: Uint8Array): ObjectMeta | undefined {
+export function readMeta(body: Uint8Array, bucket: string): ObjectMeta | undefined {
   const value = tryJson(Buffer.from(body).toString())
   if (!isObject(value) || typeof value.name !== 'string') return undefined
 
-  const given = Object.entries(value).filter(([, field]) => field !== null)
-  const meta = toObject([...Object.entries({bucket: '', nuid: '', size: 0, chunks: 0}), ...given])
+  const defaults = Object.entries({bucket, nuid: '', size: 0, chunks: 0})
+  const meta = toObject([...defaults, ...listGiven(value)])
+  meta.bucket = bucket
+  for (const [field, convert] of Object.entries(CONVERSIONS)) {
+    if (meta[field] !== undefined) meta[field] = convert(meta[field])
+  }
+
   const isValid = Object.entries(CHECKS).every(
     ([field, test]) => meta[field] === undefined || test(meta[field]),
   )
@@ -142,44 +151,12 @@ export async function storedAt(
   if (!stored) return undefined
 
   const {frame, delivered, time} = stored
-  const meta = readMeta(frame.body)
-  return {subject, meta: meta && {...meta, bucket}, revision: delivered.sequence, time, state}
-}
-
-/**
- * The metadata of an object, also of a deleted one.
- *
- * @throws NotFoundError (3) if the bucket or object does not exist; CliError (9) for broken
- *   metadata
- */
-export async function findMeta(
-  api: JetStreamApi,
-  bucket: string,
-  name: string,
-): Promise<StoredMeta> {
-  const stored = await findStored(api, bucket, name)
-  if (!stored) {
-    throw new NotFoundError(
-      `object not found: ${bucket} > ${name}`,
-      `\`nats object ls ${bucket}\` lists them`,
-      () => api.optional((api) => suggestObject(api, bucket, name)),
-    )
-  }
-  if (!stored.meta) throw brokenMetadata(bucket, [stored])
-  return {...stored, meta: stored.meta}
-}
-
-/** The object may be a deleted one: this user may lack the permission to get other objects. */
-async function suggestObject(api: JetStreamApi, bucket: string, name: string) {
-  const {listFewSubjects} = await import('../../core/jetstream/hints/names.ts')
-  const info = await bucketInfo(api, OBJECT, bucket)
-  const subjects = await listFewSubjects(api, info, metaSubjects(bucket))
-  const near = nearestName(name, subjects.map(decodeName))
-  return near && near !== name ? `did you mean ${quote(near)}?` : undefined
+  const meta = readMeta(frame.body, bucket)
+  return {subject, meta, revision: delivered.sequence, time, state}
 }
 
 /** The name of an object by the subject of its metadata. */
-const decodeName = (subject: string) =>
+export const decodeName = (subject: string) =>
   Buffer.from(subject.slice(subject.lastIndexOf('.') + 1), 'base64url').toString()
 
 /**
@@ -282,47 +259,6 @@ export async function checkChunks(
       `${number(stored)} of ${counted(chunks, 'chunk')} are left: others were removed during the upload`,
     )
   }
-}
-
-const MAX_LINKS = 8
-
-/**
- * Finds an object to read it: follows links, and refuses deleted objects.
- *
- * @throws NotFoundError (3) if the bucket or object does not exist or is deleted; CliError for a
- *   link to a bucket, or a cycle of links
- */
-export async function findObject(
-  api: JetStreamApi,
-  bucket: string,
-  name: string,
-): Promise<StoredMeta> {
-  let at = {bucket, name}
-  let suffix = ''
-  for (let links = 0; links <= MAX_LINKS; links++) {
-    const here = `${at.bucket} > ${at.name}`
-    const stored = await findMeta(api, at.bucket, at.name).catch((error) => {
-      if (error instanceof NotFoundError) error.message += suffix
-      throw error
-    })
-    const {deleted, options} = stored.meta
-    if (deleted) throw new NotFoundError(`object not found: ${here} is deleted${suffix}`)
-
-    const link = options?.link
-    if (!link?.bucket) return stored
-    if (!link.name) {
-      throw new CliError(`${here} is a link to the bucket ${link.bucket}, and no object`, {
-        hint: `\`nats object ls ${link.bucket}\` lists what is in there`,
-      })
-    }
-
-    suffix = `, to which ${bucket} > ${name} is a link`
-    at = {bucket: link.bucket, name: link.name}
-  }
-
-  throw new CliError(`${bucket} > ${name} is a link to a link, and so on, without an end`, {
-    exitCode: ExitCode.Partial,
-  })
 }
 
 /** In bytes. In base64, the name must fit into a protocol line together with a reply subject. */

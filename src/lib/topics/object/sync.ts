@@ -13,14 +13,8 @@ import {isPartial} from '../../core/os/partial-file.ts'
 import {fileKey, nameFault} from '../../core/os/platform.ts'
 import {bytes} from '../../core/output/human.ts'
 import type {IsExcluded} from './exclude.ts'
-import {
-  checkObjectName,
-  findObject,
-  MODIFIED,
-  type ObjectMeta,
-  readDigest,
-  type StoredMeta,
-} from './meta.ts'
+import {findObject} from './find.ts'
+import {checkObjectName, MODIFIED, type ObjectMeta, readDigest, type StoredMeta} from './meta.ts'
 
 export const isFolder = (path: string): boolean => statIfExists(path)?.isDirectory() ?? false
 

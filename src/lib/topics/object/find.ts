@@ -1,0 +1,142 @@
+import {CliError, ExitCode, NotFoundError} from '../../core/base/errors.ts'
+import {nearestName} from '../../core/base/flag-words.ts'
+import {quote} from '../../core/base/text.ts'
+import type {JetStreamApi} from '../../core/jetstream/api.ts'
+import {bucketInfo, OBJECT} from '../../core/jetstream/bucket/kind.ts'
+import {
+  brokenMetadata,
+  decodeName,
+  findStored,
+  metaSubject,
+  metaSubjects,
+  nameOfFile,
+  type StoredMeta,
+  type StoredObject,
+  storedAt,
+} from './meta.ts'
+
+type FindOptions = {
+  /** Also try the name that `object put` gives to a file with this path: `a.txt` for `./a.txt`. */
+  mayBePath?: boolean
+}
+
+/** In larger buckets, reading all metadata would make each request for a missing object slow. */
+const MAX_SEARCHED_SUBJECTS = 5000
+
+const exists = (stored: StoredObject | undefined) => stored !== undefined && !stored.meta?.deleted
+
+async function findByName(
+  api: JetStreamApi,
+  bucket: string,
+  name: string,
+  {mayBePath}: FindOptions,
+) {
+  const stored = await findStored(api, bucket, name)
+  if (exists(stored)) return stored
+
+  const listed = await api.optional((api) => findOnOtherSubject(api, bucket, name))
+  if (listed || !mayBePath || nameOfFile(name) === name) return listed ?? stored
+
+  return (await api.ifPermitted((api) => findStored(api, bucket, nameOfFile(name)))) ?? stored
+}
+
+/** `object ls` shows the name in the metadata, whatever subject a client has derived from it. */
+async function findOnOtherSubject(api: JetStreamApi, bucket: string, name: string) {
+  const isWanted = (stored?: StoredObject) => exists(stored) && stored?.meta?.name === name
+  const {state} = await bucketInfo(api, OBJECT, bucket)
+  if ((state.num_subjects ?? 0) <= MAX_SEARCHED_SUBJECTS) {
+    const {readContents} = await import('./contents.ts')
+    return (await readContents(api, bucket, () => {})).live.findLast(isWanted)
+  }
+
+  for (const subject of listOtherSubjects(bucket, name)) {
+    const stored = await storedAt(api, bucket, subject)
+    if (isWanted(stored)) return stored
+  }
+}
+
+/** The name without padding, in standard base64, and with its dots and spaces replaced. */
+function listOtherSubjects(bucket: string, name: string): string[] {
+  const usual = metaSubject(bucket, name)
+  return [
+    usual.replace(/=+$/, ''),
+    `$O.${bucket}.M.${Buffer.from(name).toString('base64')}`,
+    metaSubject(bucket, name.replaceAll(/[. ]/g, '_')),
+  ].filter((subject) => subject !== usual)
+}
+
+/**
+ * The metadata of an object, also of a deleted one.
+ *
+ * @throws NotFoundError (3) if the bucket or object does not exist; CliError (9) for broken
+ *   metadata
+ */
+export async function findMeta(
+  api: JetStreamApi,
+  bucket: string,
+  name: string,
+  options: FindOptions = {},
+): Promise<StoredMeta> {
+  const stored = await findByName(api, bucket, name, options)
+  if (!stored) {
+    throw new NotFoundError(
+      `object not found: ${bucket} > ${name}`,
+      `\`nats object ls ${bucket}\` lists them`,
+      () => api.optional((api) => suggestObject(api, bucket, name)),
+    )
+  }
+  if (!stored.meta) throw brokenMetadata(bucket, [stored])
+  return {...stored, meta: stored.meta}
+}
+
+/** The object may be a deleted one: this user may lack the permission to get other objects. */
+async function suggestObject(api: JetStreamApi, bucket: string, name: string) {
+  const {listFewSubjects} = await import('../../core/jetstream/hints/names.ts')
+  const info = await bucketInfo(api, OBJECT, bucket)
+  const subjects = await listFewSubjects(api, info, metaSubjects(bucket))
+  const near = nearestName(nameOfFile(name), subjects.map(decodeName))
+  return near && near !== name ? `did you mean ${quote(near)}?` : undefined
+}
+
+const MAX_LINKS = 8
+
+/**
+ * Finds an object to read it: follows links, and refuses deleted objects.
+ *
+ * @throws NotFoundError (3) if the bucket or object does not exist or is deleted; CliError for a
+ *   link to a bucket, or a cycle of links
+ */
+export async function findObject(
+  api: JetStreamApi,
+  bucket: string,
+  name: string,
+  {mayBePath}: FindOptions = {},
+): Promise<StoredMeta> {
+  let at = {bucket, name}
+  let suffix = ''
+  for (let links = 0; links <= MAX_LINKS; links++) {
+    const here = `${at.bucket} > ${at.name}`
+    const found = findMeta(api, at.bucket, at.name, {mayBePath: mayBePath && links === 0})
+    const stored = await found.catch((error) => {
+      if (error instanceof NotFoundError) error.message += suffix
+      throw error
+    })
+    const {deleted, options} = stored.meta
+    if (deleted) throw new NotFoundError(`object not found: ${here} is deleted${suffix}`)
+
+    const link = options?.link
+    if (!link?.bucket) return stored
+    if (!link.name) {
+      throw new CliError(`${here} is a link to the bucket ${link.bucket}, and no object`, {
+        hint: `\`nats object ls ${link.bucket}\` lists what is in there`,
+      })
+    }
+
+    suffix = `, to which ${bucket} > ${name} is a link`
+    at = {bucket: link.bucket, name: link.name}
+  }
+
+  throw new CliError(`${bucket} > ${name} is a link to a link, and so on, without an end`, {
+    exitCode: ExitCode.Partial,
+  })
+}
