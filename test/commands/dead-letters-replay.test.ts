@@ -366,6 +366,21 @@ describe.each([
     expect(await read('W')).toEqual(['w.a 1', 'w.a 2'])
   })
 
+  test.each(['workqueue', 'interest'])(
+    'a terminated message is not called possibly published: %s',
+    async (retention) => {
+      const {addStream, addConsumer, read, countLetters} = fixture
+      await addStream('W', {retention})
+      await addConsumer('W', 'C', {max_deliver: 5})
+      await client.store([{subject: 'w.a', body: '1'}])
+      await nats('consumer next W C --term')
+      await until(async () => (await countLetters()) === 1 && (await read('W')).length === 0)
+
+      const {stdout} = await nats.fails(`${REPLAY} --json`, 9, '1 message not published')
+      expect(JSON.parse(stdout)).toMatchObject({remaining: [{published: 'no'}]})
+    },
+  )
+
   test('a message is not called unpublished if an earlier run has deleted its original', async () => {
     const {addDead, read, countLetters} = fixture
     await addDead({retention: 'workqueue'})

@@ -6,7 +6,7 @@ import {streamState} from '../../../core/jetstream/read/start.ts'
 import type {Receiver} from '../../../core/wire/receiver.ts'
 import {toStored} from '../../stream/messages.ts'
 import {groupBy} from '../group.ts'
-import {CLOCK_MS, type Letter, type Warn} from '../letters.ts'
+import {CLOCK_MS, type Letter, messageKey, type Warn} from '../letters.ts'
 import {GONE} from '../messages.ts'
 import {findDomain, findOrigin, type LetterOrigin} from '../origin.ts'
 import {parseId} from './copies.ts'
@@ -26,12 +26,15 @@ export async function addPublished(api: JetStreamApi, found: Found, warn: Warn):
 
   for (const letters of groupBy(gone, ({domain, stream}) => `${domain} ${stream}`).values()) {
     const origin = await findOrigin(api, await findDomain(api), letters[0])
-    const mayBePublished = origin.config.retention !== 'limits'
-    const published = mayBePublished ? await findCopies(origin, letters, warn) : []
+    const deletesOriginals = origin.config.retention !== 'limits'
+    const published = deletesOriginals ? await findCopies(origin, letters, warn) : []
     originals.push(...published)
 
     const resolved = new Set(published.flatMap((original) => original.letters))
+    // The server itself deletes a terminated message, unless another consumer still needs it.
+    const kept = new Set(letters.filter(({cause}) => cause !== 'terminated').map(messageKey))
     for (const letter of letters.filter((one) => !resolved.has(one))) {
+      const mayBePublished = deletesOriginals && kept.has(messageKey(letter))
       missing.push({letter, problem: GONE, mayBePublished})
     }
   }
