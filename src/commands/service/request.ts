@@ -1,11 +1,12 @@
 import {Args, Flags, mayBeEmpty, withGroups} from '../../lib/core/flags/flags.ts'
 import {checkName} from '../../lib/core/jetstream/name.ts'
+import {readServiceError} from '../../lib/core/message/service-error.ts'
 import {
   RequestCommand,
   requestFlags,
   requestGroups,
 } from '../../lib/topics/publish/request-command.ts'
-import {findEndpoint, readServiceError, Services} from '../../lib/topics/service/services.ts'
+import {findEndpoint, Services} from '../../lib/topics/service/services.ts'
 
 export default class ServiceRequest extends RequestCommand {
   readonly impact = 'writes'

@@ -31,6 +31,7 @@ import {
   Requester,
   type RequestOptions,
 } from '../../core/message/requester.ts'
+import {readServiceError} from '../../core/message/service-error.ts'
 import {openStdin} from '../../core/message/stdin.ts'
 import {counted, goDuration, number} from '../../core/output/human.ts'
 import {write} from '../../core/output/stdout.ts'
@@ -156,7 +157,8 @@ export abstract class RequestCommand extends NatsCommand<MessageRecord & {rtt: n
         if (translation && !(await this.translated(reply, translation))) untranslated++
         decoder?.apply(reply.message)
         this.show(reply, requests, isExact)
-        wrong ??= fault?.(reply.message)
+        if (fault) wrong ??= fault(reply.message)
+        else if (raw) this.warnOfServiceError(reply)
       }
       if (wrong) throw wrong
     }
@@ -192,6 +194,12 @@ export abstract class RequestCommand extends NatsCommand<MessageRecord & {rtt: n
     if (untranslated > 0) {
       throw new CliError(`--translate failed for ${untranslated} of the replies`)
     }
+  }
+
+  /** The error is in the headers, which --raw does not print. */
+  private warnOfServiceError({message}: Reply): void {
+    const error = readServiceError(message)
+    if (error) this.warn(`WARNING: ${error.message}`)
   }
 
   /** Replaces the body with the output of the program. Returns false if it fails. */

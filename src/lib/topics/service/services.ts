@@ -5,7 +5,6 @@ import {compareValues} from '../../core/base/integers.ts'
 import {tryJson} from '../../core/base/json.ts'
 import {copyObject} from '../../core/base/objects.ts'
 import {quote} from '../../core/base/text.ts'
-import type {HeaderList, Message} from '../../core/message/headers.ts'
 import {
   IncompleteAnswer,
   MIN_SILENCE_MS,
@@ -223,15 +222,3 @@ export async function findEndpoint(services: Services, name: string, wanted: str
   // Members of a queue group share the requests.
   return {subject, instances: found.length, replies: groups.size + alone.length}
 }
-
-/** The error in a response (ADR-32), if any. */
-export function readServiceError({headers = []}: Message): IncompleteAnswer | undefined {
-  const code = readHeader(headers, 'Nats-Service-Error-Code')
-  const description = readHeader(headers, 'Nats-Service-Error')
-  if (code === undefined && description === undefined) return undefined
-  const what = [code && ` ${code}`, description && `: ${description}`].filter(Boolean).join('')
-  return new IncompleteAnswer(`the service answered with error${what}`, {exitCode: ExitCode.Failed})
-}
-
-const readHeader = (headers: HeaderList, wanted: string): string | undefined =>
-  headers.find(([name]) => name.toLowerCase() === wanted.toLowerCase())?.[1]
