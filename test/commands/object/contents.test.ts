@@ -124,10 +124,12 @@ test.each([
       {subject, body: '{"name":"a.txt"}'},
     ])
 
-    expect(await nats.json(`object info ${bucket} a.txt`)).toMatchObject({name: 'a.txt'})
-    await nats.fails(`object info ${bucket} b.txt`, 3, 'object not found')
+    expect(await nats.json(`object cat ${bucket} a.txt --ignore-digest`)).toMatchObject({
+      name: 'a.txt',
+    })
+    await nats.fails(`object cat ${bucket} b.txt`, 3, 'object not found')
     expect((await nats(`object del ${bucket} a.txt -f`)).code).toBe(0)
-    await nats.fails(`object info ${bucket} a.txt`, 3, 'object not found')
+    await nats.fails(`object cat ${bucket} a.txt`, 3, 'object not found')
   },
 )
 
