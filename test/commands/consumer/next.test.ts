@@ -59,7 +59,11 @@ test('next waits again when its client is unpinned', async () => {
   await running.waitFor('stdout', /first\n/)
   await nats('consumer unpin ORDERS UNPIN g1 -f')
   await client.store([{subject: 'orders.pin', body: 'second'}])
-  expect(await running.done).toMatchObject({stdout: 'first\nsecond\n', stderr: '', code: 0})
+  expect(await running.done).toMatchObject({
+    stdout: 'first\nsecond\n',
+    stderr: expect.stringMatching(/^.*stays pinned.*\n$/),
+    code: 0,
+  })
 })
 
 test('next reports that the consumer was deleted', async () => {

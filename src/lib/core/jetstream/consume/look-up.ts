@@ -8,6 +8,7 @@ import {SHORT_TOKENS} from './delivery.ts'
 
 /** Short, because messages may arrive while the program waits for the response. */
 const MAX_WAIT_MS = 1000
+const DEFAULT_PIN_MS = 120_000
 
 /** The consumer, or why there is no information: deleted, no response, not permitted. */
 export type ConsumerStatus = ConsumerInfo | 'gone' | 'silent' | 'denied'
@@ -101,7 +102,27 @@ function explainDelay(info: Late['info']): string {
     return 'the consumer has delivered all there is; --timeout waits longer'
   }
 
+  const [group] = info.config.priority_groups ?? []
+  if (info.priority_groups?.some((state) => state.group === group && state.pinned_client_id)) {
+    return `only the pinned client gets messages; if it has ended: ${suggestUnpin(info)}`
+  }
+
   return 'raise --timeout to wait longer'
+}
+
+function suggestUnpin({stream_name: stream, name, config}: ConsumerInfo): string {
+  const [group = 'GROUP'] = config.priority_groups ?? []
+  return `nats consumer unpin ${[stream, name, group].map(quoteForShell).join(' ')}`
+}
+
+/**
+ * The warning of a client that ends while it is pinned (ADR-42). It does not unpin itself: that
+ * request needs another permission, and removes the pin of whichever client has it by then.
+ */
+export function describeKeptPin(info: ConsumerInfo): string {
+  const {stream_name: stream, name, config} = info
+  const time = goDuration(Number(config.priority_timeout ?? 0) / 1e6 || DEFAULT_PIN_MS)
+  return `WARNING: ${stream} > ${name} stays pinned to this client, so others get no messages for up to ${time}; release it: ${suggestUnpin(info)}`
 }
 
 /** A hint for a consumer that has no messages because of its filters; otherwise undefined. */

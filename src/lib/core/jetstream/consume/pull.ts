@@ -14,7 +14,13 @@ import type {JetStreamApi} from '../api.ts'
 import type {ConsumerInfo} from '../consumers.ts'
 import {createDisconnectedError, Outage} from '../outage.ts'
 import {Delivery} from './delivery.ts'
-import {createConsumerLookup, explainFilters, type LookUp, lateError} from './look-up.ts'
+import {
+  createConsumerLookup,
+  describeKeptPin,
+  explainFilters,
+  type LookUp,
+  lateError,
+} from './look-up.ts'
 import {allowsByteLimit, PullRequests, planRequest, readPin} from './request.ts'
 import {type PullStatus, readStatus} from './status.ts'
 
@@ -68,6 +74,7 @@ export class Pull implements Listener {
   /** `received` when the consumer last had no more messages. */
   private receivedWhenEmpty = -1
   private over = false
+  private isDeleted = false
   private end: (how: Outcome) => void = () => {}
   private readonly failure = failure()
 
@@ -109,6 +116,7 @@ export class Pull implements Listener {
       this.over = true
       this.sid = -1
       if (!connection.isClosed()) this.subscription?.unsubscribe()
+      if (this.requests?.pin && !this.isDeleted) this.options.warn(describeKeptPin(this.info))
     }
   }
 
@@ -311,6 +319,7 @@ export class Pull implements Listener {
   }
 
   private gone(): NotFoundError {
+    this.isDeleted = true
     const {received, options} = this
     const all = options.count === Infinity ? '' : `of ${number(options.count)} `
     return this.lookUp.gone(
