@@ -4,14 +4,15 @@ import {bucketArg} from '../../lib/core/jetstream/bucket/flags.ts'
 import {Bucket} from '../../lib/core/jetstream/bucket/keys.ts'
 import {encodeFlags} from '../../lib/core/message/encoding.ts'
 import {newKeyArg, ttl, valueArg} from '../../lib/topics/kv/entry.ts'
-import {findEffectiveTtl} from '../../lib/topics/kv/ttl.ts'
-import {createValue, encodeValue, readValue} from '../../lib/topics/kv/write.ts'
+import {isLiteral, readValue} from '../../lib/topics/kv/input.ts'
+import {createExpiringValue} from '../../lib/topics/kv/ttl.ts'
+import {createValue, encodeValue} from '../../lib/topics/kv/write.ts'
 
 export default class KvCreate extends NatsCommand {
   readonly impact = 'writes'
   static override summary = 'Create a key, and fail if it exists'
   static override description =
-    'A deleted or expired key can be created again. If the key has a value, the exit code is 8 and the error shows its revision. The TTL applies to this value only, not to later values of the key. In a bucket with a history greater than 1, servers since 2.12 raise it to at least the marker TTL of the bucket.'
+    'A deleted or expired key can be created again. If the key has a value, the exit code is 8 and the error shows its revision. The TTL applies to this value only, not to later values of the key. In a bucket with a history greater than 1, servers since 2.11.2 raise it to at least the marker TTL of the bucket.'
   static override examples = examples(
     'CONFIG app.lock host-1',
     'CONFIG app.session token --ttl 30s',
@@ -25,13 +26,14 @@ export default class KvCreate extends NatsCommand {
     const {key} = args
     const encoder = await this.codecs.encoder(flags)
     const bucket = await Bucket.open(await this.jetstream(), args.bucket)
-    if (flags.ttl) await findEffectiveTtl(bucket, flags.ttl, this.notice)
 
-    const given = await readValue(bucket, args.value, this.warn)
+    const given = await readValue(bucket, args, this.warn)
     const {value, headers} = encodeValue(bucket, key, given, encoder)
-    const revision = await createValue(bucket, key, value, {ttl: flags.ttl, headers})
+    const revision = flags.ttl
+      ? await createExpiringValue(bucket, key, value, {ttl: flags.ttl, headers}, this.warn)
+      : (await createValue(bucket, key, value, {headers})).revision
 
-    if (args.value) this.log(args.value)
+    if (isLiteral(args.value)) this.log(args.value)
     return {bucket: bucket.name, key, revision}
   }
 }

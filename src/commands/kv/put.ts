@@ -3,16 +3,17 @@ import {examples} from '../../lib/core/flags/flags.ts'
 import {bucketArg} from '../../lib/core/jetstream/bucket/flags.ts'
 import {Bucket} from '../../lib/core/jetstream/bucket/keys.ts'
 import {encodeFlags} from '../../lib/core/message/encoding.ts'
-import {newKeyArg, RENEWAL_NOTE, ttl, valueArg} from '../../lib/topics/kv/entry.ts'
+import {possibleKeyArg, RENEWAL_NOTE, ttl, valueArg} from '../../lib/topics/kv/entry.ts'
+import {checkWritableKey, isLiteral, readValue} from '../../lib/topics/kv/input.ts'
 import {putExpiringValue} from '../../lib/topics/kv/ttl.ts'
-import {encodeValue, putValue, readValue} from '../../lib/topics/kv/write.ts'
+import {encodeValue, putValue} from '../../lib/topics/kv/write.ts'
 
 export default class KvPut extends NatsCommand {
   readonly impact = 'writes'
   static override summary = 'Set a value'
   static override description = RENEWAL_NOTE
   static override examples = examples('CONFIG app.theme dark', 'CONFIG app.order < order.json')
-  static override args = {bucket: bucketArg, key: newKeyArg, value: valueArg}
+  static override args = {bucket: bucketArg, key: possibleKeyArg, value: valueArg}
   static override flags = {ttl: ttl('Let the key expire'), ...encodeFlags}
 
   async run() {
@@ -20,16 +21,16 @@ export default class KvPut extends NatsCommand {
     const {key} = args
     const encoder = await this.codecs.encoder(flags)
     const bucket = await Bucket.open(await this.jetstream(), args.bucket)
+    await checkWritableKey(bucket, key)
 
-    const given = await readValue(bucket, args.value, this.warn)
+    const given = await readValue(bucket, args, this.warn)
     const {value, headers} = encodeValue(bucket, key, given, encoder)
     const options = {headers}
-    const log = {notice: this.notice, warn: this.warn}
     const revision = flags.ttl
-      ? await putExpiringValue(bucket, key, value, {...options, ttl: flags.ttl}, log)
+      ? await putExpiringValue(bucket, key, value, {...options, ttl: flags.ttl}, this.warn)
       : await putValue(bucket, key, value, options)
 
-    if (args.value) this.log(args.value)
+    if (isLiteral(args.value)) this.log(args.value)
     return {bucket: bucket.name, key, revision}
   }
 }

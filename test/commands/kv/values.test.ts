@@ -37,8 +37,6 @@ test('values cannot control a terminal', async () => {
 testRefusals('kv put', [
   [['B', 'a b', 'v'], '"a b" is not a valid key'],
   [['B', 'a..b', 'v'], '"a..b" is not a valid key'],
-  [['B', 'kéy', 'v'], 'is not a valid key'],
-  [['B', 'a"b', 'v'], 'is not a valid key'],
   [['B', '.a', 'v'], 'is not a valid key'],
   [['B', 'a.*', 'v'], 'is not a valid key'],
   [['B', '', 'v'], 'the argument KEY is empty'],

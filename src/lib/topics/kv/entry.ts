@@ -13,13 +13,16 @@ import {dateTime} from '../../core/output/human.ts'
 import type {Delivered} from '../../core/wire/receiver.ts'
 import {type Frame, hasBytes} from '../../core/wire/scanner.ts'
 
+/** Whether all clients accept a key (ADR-8). */
+export const isStandardKey = (key: string): boolean => /^[-/=\w]+(\.[-/=\w]+)*$/.test(key)
+
 /**
- * Checks a key to be written (ADR-8).
+ * Checks a key to be created.
  *
  * @throws UsageError
  */
 export function checkNewKey(key: string): string {
-  if (/^[-/=\w]+(\.[-/=\w]+)*$/.test(key)) return key
+  if (isStandardKey(key)) return key
   throw new UsageError(
     `${quote(key)} is not a valid key`,
     'a key has letters, digits and -/_=, and single dots between',
@@ -34,6 +37,10 @@ export function checkNewKey(key: string): string {
  */
 export const checkKey = (key: string): string =>
   checkSubject(refusePartialWildcards(key, 'key'), 'key')
+
+/** Checks a key that may exist. `checkWritableKey` decides on one like `user:42` later. */
+const checkPossibleKey = (key: string): string =>
+  key.split('.').every((token) => /^[^\s*>]+$/.test(token)) ? checkKey(key) : checkNewKey(key)
 
 /** Like `checkKey`, but allows wildcards: `orders.*`. */
 export const checkPattern = (key: string) =>
@@ -50,6 +57,7 @@ const checked = (check: (key: string) => string, description: string) =>
   })
 
 export const newKeyArg = checked(checkNewKey, 'Key')
+export const possibleKeyArg = checked(checkPossibleKey, 'Key')
 export const keyArg = checked(checkKey, 'Key')
 export const patternArg = checked(checkPattern, 'Key, or a pattern with wildcards')
 export const patternsArg = Args.string({
@@ -57,11 +65,9 @@ export const patternsArg = Args.string({
   description: 'Only these keys (wildcards allowed)',
 })
 
-/** The value to write; '' if it is to be read from stdin. */
 export const valueArg = Args.string({
   ...mayBeEmpty,
   description: "Value; read from stdin if missing, - or ''",
-  parse: async (input) => (input === '-' ? '' : input),
 })
 
 export const ttl = (what: string) =>

@@ -1,30 +1,67 @@
 import {CliError, ExitCode} from '../../core/base/errors.ts'
 import type {Integer} from '../../core/base/integers.ts'
+import {quoteForShell} from '../../core/base/text.ts'
 import {Bucket} from '../../core/jetstream/bucket/keys.ts'
 import {jetstreamHas} from '../../core/jetstream/requirements.ts'
+import {encodeHeaders} from '../../core/message/headers.ts'
 import {findTtl} from '../../core/message/ttl.ts'
 import {span} from '../../core/output/human.ts'
 import type {Receiver} from '../../core/wire/receiver.ts'
-import {isValue} from './entry.ts'
+import {type Entry, frameEntry, isValue} from './entry.ts'
 import {readRevisions} from './scan.ts'
-import {putValue, type WriteOptions} from './write.ts'
+import {createValue, putValue, type WriteOptions} from './write.ts'
 
 /** Maximum number of attempts if others change the key during each one. */
 const MAX_ATTEMPTS = 20
 const SECOND = 1e9
 
-type Log = {notice(text: string): void; warn(text: string): void}
+type Warn = (text: string) => void
+type ExpiringOptions = WriteOptions & {ttl: Integer}
 
-/** The TTL that the server uses, in nanoseconds. Prints a notice if it is not the given one. */
-export async function findEffectiveTtl(bucket: Bucket, ttl: Integer, notice: Log['notice']) {
-  const {subject_delete_marker_ttl: least = 0, max_msgs_per_subject: history = 1} =
+const roundUp = (ttl: Integer) => Math.ceil(Number(ttl) / SECOND) * SECOND
+const getMaxAge = ({info}: Bucket) => Number(info?.config.max_age ?? 0) || Infinity
+
+/** After how many nanoseconds the server removes a revision with this TTL, or without one. */
+const getLifetime = (bucket: Bucket, ttl: number | undefined) =>
+  ttl === Infinity ? ttl : Math.min(ttl ?? Infinity, getMaxAge(bucket))
+
+/** The same for a new value, whose TTL the server may raise. */
+async function findNewLifetime(bucket: Bucket, ttl: Integer): Promise<number> {
+  const {subject_delete_marker_ttl: markerTtl = 0, max_msgs_per_subject: history = 1} =
     bucket.info?.config ?? {}
-  if (ttl >= least || history === 1) return Math.ceil(Number(ttl) / SECOND) * SECOND
+  const least = Math.floor(Number(markerTtl) / SECOND) * SECOND
+  const isRaised =
+    roundUp(ttl) < least && history !== 1 && (await jetstreamHas(bucket.api, 'raisesTtlToMarker'))
+  return getLifetime(bucket, isRaised ? least : roundUp(ttl))
+}
 
-  notice(
-    `Servers since 2.12 raise the TTL to ${span(least)}, the marker TTL of bucket ${bucket.name}`,
-  )
-  return Number((await jetstreamHas(bucket.api, 'raisesTtlToMarker')) ? least : ttl)
+/** Whether a revision is still stored when a new value with this lifetime expires. */
+function outlasts(bucket: Bucket, {created, headers}: Entry, lifetime: number): boolean {
+  if (bucket.info?.config.max_msgs_per_subject === 1) return false
+
+  const now = Date.parse(bucket.info?.ts ?? '') || Date.now()
+  const age = Math.max(0, now - created) * 1e6
+  const block = encodeHeaders(headers ?? [])
+  return getLifetime(bucket, block && findTtl(Buffer.from(block))) - age > lifetime
+}
+
+/**
+ * Creates a key that expires.
+ *
+ * @throws as createValue
+ */
+export async function createExpiringValue(
+  bucket: Bucket,
+  key: string,
+  value: Uint8Array,
+  options: ExpiringOptions,
+  warn: Warn,
+): Promise<Integer> {
+  const {ttl} = options
+  const lifetime = await findNewLifetime(bucket, ttl)
+  const {revision, marker} = await createValue(bucket, key, value, options)
+  warnOfExpiry(bucket, key, {ttl, lifetime, markers: marker ? [marker] : []}, warn)
+  return revision
 }
 
 /**
@@ -37,8 +74,8 @@ export async function putExpiringValue(
   opened: Bucket,
   key: string,
   value: Uint8Array,
-  options: WriteOptions & {ttl: Integer},
-  log: Log,
+  options: ExpiringOptions,
+  warn: Warn,
 ): Promise<Integer> {
   const {api, name, info} = opened
   if (info?.config.mirror) {
@@ -49,21 +86,27 @@ export async function putExpiringValue(
       },
     )
   }
+
+  const {ttl} = options
+  const lifetime = await findNewLifetime(opened, ttl)
   // Without `allow_msg_ttl`, the value is refused.
   if (info && (info.config.max_msgs_per_subject === 1 || !info.config.allow_msg_ttl)) {
-    return putValue(opened, key, value, options)
+    const revision = await putValue(opened, key, value, options)
+    warnOfExpiry(opened, key, {ttl, lifetime, markers: []}, warn)
+    return revision
   }
 
-  const ttl = await findEffectiveTtl(opened, options.ttl, log.notice)
   for (let attempt = 1; ; attempt++) {
     const bucket = attempt === 1 ? opened : await Bucket.open(api, name)
-    const {newest, returning} = await checkHistory(bucket, key, ttl, log.warn)
+    const {newest, returning, markers} = await checkHistory(bucket, key, lifetime, warn)
     const {expected = newest} = options
     // A wrong revision is the error that scripts expect.
     if (returning !== undefined && expected === newest) throw createRefusal(name, key, returning)
 
     try {
-      return await putValue(bucket, key, value, {...options, expected})
+      const revision = await putValue(bucket, key, value, {...options, expected})
+      warnOfExpiry(bucket, key, {ttl, lifetime, markers}, warn)
+      return revision
     } catch (error) {
       const isChanged = error instanceof CliError && error.exitCode === ExitCode.Conflict
       if (!isChanged || options.expected !== undefined || attempt === MAX_ATTEMPTS) throw error
@@ -71,26 +114,74 @@ export async function putExpiringValue(
   }
 }
 
-/** The newest revision of a key, and the value that it would have after a new one has expired. */
-async function checkHistory(bucket: Bucket, key: string, ttl: number, warn: Log['warn']) {
-  const maxAge = Number(bucket.info?.config.max_age ?? 0) || Infinity
-  let newest: Integer = 0
+/**
+ * The newest revision of a key, the value that it would have after a new one has expired, and the
+ * markers that stay in its history.
+ */
+async function checkHistory(bucket: Bucket, key: string, lifetime: number, warn: Warn) {
+  const entries: Entry[] = []
   let returning: Integer | undefined
-  const message: Receiver['message'] = (frame, {sequence}) => {
-    newest = sequence
-    const own = findTtl(frame.headers)
-    const lifetime = own === Infinity ? own : Math.min(own ?? Infinity, maxAge)
-    if (lifetime > ttl) returning = isValue(frame) ? sequence : undefined
+  const message: Receiver['message'] = (frame, delivered) => {
+    const entry = frameEntry(bucket, frame, delivered)
+    if (entry) entries.push(entry)
+    if (getLifetime(bucket, findTtl(frame.headers)) > lifetime) {
+      returning = isValue(frame) ? delivered.sequence : undefined
+    }
+  }
+  await readRevisions(bucket, [key], {message}, {warn})
+
+  const isFull = entries.length === bucket.info?.config.max_msgs_per_subject
+  const markers = entries.slice(isFull ? 1 : 0).filter(({operation}) => operation !== 'PUT')
+  return {newest: entries.at(-1)?.revision ?? 0, returning, markers}
+}
+
+type Expiry = {
+  /** As asked for, in nanoseconds. */
+  ttl: Integer
+  lifetime: number
+  /** The older delete and purge markers of the key. */
+  markers: Entry[]
+}
+
+/** Warns if a new value will not expire as asked, or if watchers will not learn of it. */
+function warnOfExpiry(bucket: Bucket, key: string, expiry: Expiry, warn: Warn): void {
+  const {name, info} = bucket
+  const {ttl, lifetime, markers} = expiry
+  if (!info || info.config.mirror) {
+    const reason = info ? 'the bucket is a mirror' : 'you may not read the settings of the bucket'
+    warn(`WARNING: not checked whether ${name} > ${key} expires as asked: ${reason}`)
+    return
   }
 
-  await readRevisions(bucket, [key], {message}, {warn})
-  return {newest, returning}
+  if (lifetime !== Number(ttl)) {
+    warn(
+      `WARNING: ${name} > ${key} expires after ${span(lifetime)}, not ${span(ttl)}: ${explainLifetime(bucket, expiry)}`,
+    )
+  }
+
+  const unnoticed = `WARNING: watchers will not learn that ${name} > ${key} has expired`
+  if (!info.config.subject_delete_marker_ttl) {
+    warn(
+      `${unnoticed}: the bucket has no marker TTL; set one: nats kv edit ${name} --marker-ttl 1s`,
+    )
+  } else if (markers.some((marker) => outlasts(bucket, marker, lifetime))) {
+    // The server writes a marker only when it removes the last revision of a key.
+    warn(`${unnoticed}: the marker of an earlier deletion lasts longer; ${suggestPurge(name, key)}`)
+  }
 }
+
+function explainLifetime({name}: Bucket, {ttl, lifetime}: Expiry): string {
+  if (lifetime < ttl) return 'the TTL of the bucket applies to all keys'
+  if (lifetime <= roundUp(ttl)) return 'a TTL has whole seconds'
+  return `in a bucket with a history, the server raises a TTL to the marker TTL; lower that: nats kv edit ${name} --marker-ttl 1s`
+}
+
+/** The marker of `kv del`, or of a purge without a TTL, would hide the expiry from watchers. */
+const suggestPurge = (bucket: string, key: string) =>
+  `use a bucket with --history 1, or check the revisions with \`nats kv history ${bucket} ${quoteForShell(key)}\` and delete them before you set the key: nats kv purge ${bucket} ${quoteForShell(key)} --ttl 1s`
 
 const createRefusal = (bucket: string, key: string, revision: Integer) =>
   new CliError(
     `revision ${revision} of ${bucket} > ${key} would come back when the new value expires`,
-    {
-      hint: `use a bucket with --history 1, or delete the key first; see its revisions: nats kv history ${bucket} ${key}`,
-    },
+    {hint: suggestPurge(bucket, key)},
   )

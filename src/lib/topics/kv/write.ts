@@ -1,6 +1,5 @@
 import {CliError, ExitCode} from '../../core/base/errors.ts'
 import {type Integer, plus} from '../../core/base/integers.ts'
-import {getServerInfo} from '../../core/connection/servers.ts'
 import {ApiError, isWrongSequence} from '../../core/jetstream/api.ts'
 import {type Bucket, type KeyOperation, operationHeaders} from '../../core/jetstream/bucket/keys.ts'
 import {KV, purgeSubjects, toBucketName} from '../../core/jetstream/bucket/kind.ts'
@@ -8,11 +7,8 @@ import {ErrorCode} from '../../core/jetstream/error-codes.ts'
 import type {Announcement} from '../../core/jetstream/loss/announcement.ts'
 import {compareAndSet, publishOne} from '../../core/jetstream/publish/one.ts'
 import {streamSubjects} from '../../core/jetstream/streams.ts'
-import {warnOfFileBody} from '../../core/message/body-notes.ts'
 import type {BodyEncoder} from '../../core/message/encoding.ts'
 import type {HeaderList} from '../../core/message/headers.ts'
-import {openStdin, readBody} from '../../core/message/stdin.ts'
-import {isInputTerminal} from '../../core/output/terminal.ts'
 import type {Entry} from './entry.ts'
 import {newestEntry} from './read.ts'
 
@@ -68,6 +64,7 @@ const MAX_CREATE_RETRIES = 20
 /**
  * Sets the value of a key that has none, such as a new, deleted or expired key.
  *
+ * @returns its revision, and the marker that the key had before
  * @throws ConflictError (8) if it has a value; as putValue
  */
 export async function createValue(
@@ -76,10 +73,11 @@ export async function createValue(
   value: Uint8Array,
   {ttl, headers}: Pick<WriteOptions, 'ttl' | 'headers'>,
 ) {
-  let expected: Integer = 0
+  let marker: Entry | undefined
   for (let attempt = 1; ; attempt++) {
     try {
-      return await putValue(bucket, key, value, {ttl, headers, expected})
+      const expected = marker?.revision ?? 0
+      return {revision: await putValue(bucket, key, value, {ttl, headers, expected}), marker}
     } catch (error) {
       if (!(error instanceof ConflictError)) throw error
 
@@ -94,7 +92,7 @@ export async function createValue(
         )
       }
 
-      expected = found
+      marker = newest
     }
   }
 }
@@ -117,10 +115,12 @@ export function purgeKey(
   return write(bucket, key, 'PURGE', EMPTY, {ttl})
 }
 
-async function createNoTtlError({api, name}: Bucket): Promise<CliError> {
+async function createNoTtlError({api, name, info}: Bucket): Promise<CliError> {
   const {jetstreamHas} = await import('../../core/jetstream/requirements.ts')
+  // With a history, no key can expire sooner than the marker TTL.
+  const markerTtl = info?.config.max_msgs_per_subject === 1 ? '1h' : '1s'
   const hint = (await jetstreamHas(api, 'messageTtl').catch(() => true))
-    ? `allow it: nats kv edit ${name} --marker-ttl 1h`
+    ? `allow it: nats kv edit ${name} --marker-ttl ${markerTtl}`
     : `that needs nats-server 2.11: update the server, or omit the TTL`
   return new CliError(`bucket ${name} takes no TTL for single keys`, {hint})
 }
@@ -172,23 +172,6 @@ async function write(
       `wrong revision: ${name} > ${key} ${state}, not at ${expected}`,
     )
   }
-}
-
-/**
- * Returns the value from the command line, or reads stdin if it is missing or empty, as the Go
- * client does.
- *
- * @throws CliError if the input is larger than the server accepts
- */
-export async function readValue(
-  bucket: Bucket,
-  given: string | undefined,
-  warn: (text: string) => void,
-) {
-  warnOfFileBody(given, 'stdin', warn)
-  if (given) return Buffer.from(given)
-  if (isInputTerminal()) warn('Reading the value from stdin: Ctrl-D ends it')
-  return readBody(openStdin(), getServerInfo(bucket.api.connection).max_payload)
 }
 
 /** The number of revisions of the matching keys. */

@@ -1,0 +1,56 @@
+import {fstatSync} from 'node:fs'
+import {quoteForShell} from '../../core/base/text.ts'
+import {getServerInfo} from '../../core/connection/servers.ts'
+import type {Bucket} from '../../core/jetstream/bucket/keys.ts'
+import {warnOfFileBody} from '../../core/message/body-notes.ts'
+import {openStdin, readBody} from '../../core/message/stdin.ts'
+import {counted} from '../../core/output/human.ts'
+import {isInputTerminal} from '../../core/output/terminal.ts'
+import {checkNewKey, isStandardKey} from './entry.ts'
+import {newestEntry} from './read.ts'
+
+type Arguments = {key: string; value?: string}
+
+/** @throws UsageError for a key like `user:42`, unless another client has stored it */
+export async function checkWritableKey(bucket: Bucket, key: string): Promise<void> {
+  if (isStandardKey(key)) return
+  const entry = await bucket.api.ifPermitted((api) => newestEntry({...bucket, api}, key))
+  if (!entry) checkNewKey(key)
+}
+
+/** Whether the argument is the value itself. The Go client reads stdin for an empty one, too. */
+export const isLiteral = (value: string | undefined): value is string =>
+  Boolean(value) && value !== '-'
+
+/**
+ * Returns the value from the command line or from stdin.
+ *
+ * @throws CliError if the input is larger than the server accepts
+ */
+export async function readValue(bucket: Bucket, args: Arguments, warn: (text: string) => void) {
+  warnOfFileBody(args.value, 'stdin', warn)
+  if (isLiteral(args.value)) return Buffer.from(args.value)
+
+  if (isInputTerminal()) warn('Reading the value from stdin: Ctrl-D ends it')
+  const input = await readBody(openStdin(), getServerInfo(bucket.api.connection).max_payload)
+  const warning = describeUnlikelyInput(bucket, args, input.length)
+  if (warning) warn(`WARNING: ${warning}`)
+  return input
+}
+
+function describeUnlikelyInput({name}: Bucket, {key, value}: Arguments, size: number) {
+  // Neither /dev/null nor a terminal is the output of a failed program, or the input of a loop.
+  if (value === '' && fstatSync(0).isCharacterDevice()) return undefined
+
+  const forEmpty = "'' < /dev/null for an empty value"
+  if (size > 0) {
+    if (value !== '') return undefined
+    return `the argument is empty, so the value for ${name} > ${key} was read from stdin (${counted(size, 'byte')}); use - for stdin, or ${forEmpty}`
+  }
+
+  const pair = value === undefined ? /^([^=]+)=([^=].*)$/.exec(key)?.slice(1) : undefined
+  const hint = pair
+    ? `key and value are separate arguments: ${pair.map(quoteForShell).join(' ')}`
+    : `use ${forEmpty} without this warning`
+  return `stdin was empty, and so is the value for ${name} > ${key}; ${hint}`
+}
