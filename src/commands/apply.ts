@@ -73,7 +73,7 @@ export default class Apply extends NatsCommand {
       change.action === 'recreate' && !change.forbidden && !flags.recreate
     const possible = planned.filter((change) => !needsRecreate(change))
     const refused = planned.filter(needsRecreate)
-    if (flags['dry-run'] && possible.length > 0) await foreseeProblems(api, possible)
+    if (flags['dry-run']) await foreseeProblems(api, possible)
 
     const preview = {changes: planned.map(toRecord), dry_run: flags['dry-run']}
     if (planned.length === 0) {

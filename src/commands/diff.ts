@@ -8,6 +8,7 @@ import {
   nameOfContext,
   needSet,
 } from '../lib/topics/apply/flags.ts'
+import {foreseeProblems} from '../lib/topics/apply/perform/foresee.ts'
 import {planChanges} from '../lib/topics/apply/plan/plan.ts'
 import {readManifests} from '../lib/topics/apply/read/read.ts'
 import {renderMarkdown} from '../lib/topics/apply/report/markdown.ts'
@@ -19,7 +20,7 @@ export default class Diff extends NatsCommand {
   readonly impact = 'reads'
   static override summary = 'Compare files with streams, consumers and buckets'
   static override description =
-    'Shows what `nats apply` would change. The exit code is 0 if nothing would change, and 10 otherwise.'
+    'Shows what `nats apply` would change, and marks what a dry run finds to be not possible. The exit code is 0 if nothing would change, and 10 otherwise.'
   static override examples = examples(
     '-f nats/',
     '-f base.yaml -f prod.yaml',
@@ -48,7 +49,9 @@ export default class Diff extends NatsCommand {
       notice: this.notice,
     })
 
-    const changes = await planChanges(await this.jetstream(), wanted, {...flags, warn: this.warn})
+    const api = await this.jetstream()
+    const changes = await planChanges(api, wanted, {...flags, warn: this.warn})
+    await foreseeProblems(api, changes)
     const result = {changes: changes.map(toRecord)}
     if (flags.format === 'markdown') this.log(renderMarkdown(changes))
     else this.log(changes.length > 0 ? await renderPlan(changes) : 'No changes')

@@ -23,3 +23,28 @@ test('changes replicas and placement in two updates', async () => {
     expect(await nats('diff -f a.yaml', {cwd})).toMatchObject({code: 0, stdout: 'No changes\n'})
   }
 })
+
+test.each(['2.10', 'newest'] as const)(
+  'changes replicas and consumers in one run on %s',
+  async (version) => {
+    const {nats} = await startCluster(3, {version})
+    const cwd = temporaryFolder()
+
+    for (const fields of [
+      'name: A, consumers: [{name: OLD, replicas: 1}]',
+      'name: A, replicas: 3, consumers: [{name: NEW}, {name: OLD, replicas: 3}]',
+      'name: A, replicas: 1, consumers: [{name: LAST}, {name: OLD, replicas: 1}]',
+      'name: Q, retention: workqueue, consumers: [{name: C, replicas: 1}]',
+      'name: Q, replicas: 3, consumers: [{name: C, replicas: 3}]',
+      'name: Q, replicas: 1, consumers: [{name: C, replicas: 1}]',
+    ]) {
+      writeFileSync(join(cwd, 'a.yaml'), `streams: [{${fields}}]`)
+      expect
+        .soft(await nats('apply -f a.yaml --yes', {cwd}), fields)
+        .toMatchObject({code: 0, stderr: ''})
+      expect
+        .soft(await nats('diff -f a.yaml', {cwd}), fields)
+        .toMatchObject({stdout: 'No changes\n'})
+    }
+  },
+)

@@ -1,13 +1,11 @@
-import {forEachConcurrently} from '../../../core/base/concurrent.ts'
 import {describeError, ExitCode} from '../../../core/base/errors.ts'
-import {CONCURRENCY} from '../../../core/base/limits.ts'
 import {joinWithAnd} from '../../../core/base/text.ts'
 import {ApiError, type JetStreamApi} from '../../../core/jetstream/api.ts'
 import type {Announcement} from '../../../core/jetstream/loss/announcement.ts'
 import {formatAssetTitle} from '../config/defaults.ts'
-import type {Change, ConsumerChange} from '../plan/change.ts'
-import {inOrder, type Ordered} from './order.ts'
-import {isReconfiguring, perform} from './perform.ts'
+import {type Change, type ConsumerChange, isScaled} from '../plan/change.ts'
+import {canBePostponed, type Ordered, tryInOrder} from './order.ts'
+import {isReconfiguring, perform, retryWhileScaling} from './perform.ts'
 import {DeletedError} from './recreate.ts'
 
 /**
@@ -20,6 +18,8 @@ export type ApplyOutcome = {
   error?: string
   /** Whether another run can succeed. */
   isTemporary?: boolean
+  /** Whether it can succeed after other changes of this run. */
+  isPostponed?: boolean
   /** A file for `apply`, if a stream was deleted and could not be restored. */
   deleted?: unknown
 }
@@ -37,12 +37,13 @@ type Options = {
 export async function applyChanges(
   api: JetStreamApi,
   changes: Change[],
-  {announcement, interrupt, report}: Options,
+  options: Options,
 ): Promise<ApplyOutcome[]> {
-  const running = new Map<Change, Promise<ApplyOutcome>>()
+  const {interrupt, report} = options
+  const outcomes = new Map<Change, ApplyOutcome>()
   const apply = async (one: Ordered): Promise<ApplyOutcome> => {
     const {change, needed} = one
-    const earlier = await Promise.all(needed.map((other) => running.get(other)!))
+    const earlier = needed.map((other) => outcomes.get(other)!)
     const released = earlier
       .filter((outcome) => hasReleased(outcome, change))
       .map((outcome) => outcome.change)
@@ -52,7 +53,7 @@ export async function applyChanges(
     const obstacle = obstacleTo(change, earlier, interrupt.aborted && released.length === 0)
     const outcome: ApplyOutcome = obstacle
       ? {change, status: 'skipped', ...obstacle}
-      : await attempt(api, one, changes, announcement)
+      : await attempt(api, one, changes, options)
     if (outcome.status === 'done' || released.length === 0) return outcome
     return {
       ...outcome,
@@ -60,21 +61,17 @@ export async function applyChanges(
     }
   }
 
-  const run = async (one: Ordered) => {
-    const outcome = apply(one)
-    running.set(one.change, outcome)
-    report(await outcome)
-  }
+  const ordered = await tryInOrder(changes, async (one) => {
+    const outcome = await apply(one)
+    outcomes.set(one.change, outcome)
+    if (outcome.isPostponed) return 'postponed'
+    report(outcome)
+    return 'finished'
+  })
 
-  const ordered = inOrder(changes)
-  const isValue = ({change}: Ordered) => change.kind === 'key'
-  await forEachConcurrently(
-    ordered.filter((one) => !isValue(one)),
-    CONCURRENCY.tasks,
-    run,
-  )
-  await forEachConcurrently(ordered.filter(isValue), CONCURRENCY.requests, run)
-  return Promise.all(ordered.map(({change}) => running.get(change)!))
+  const all = ordered.map((change) => outcomes.get(change)!)
+  for (const outcome of all) if (outcome.isPostponed) report(outcome)
+  return all
 }
 
 const hasReleased = ({status, change: other}: ApplyOutcome, change: Change): boolean =>
@@ -91,12 +88,17 @@ function obstacleTo(
   {forbidden, problem}: Change,
   earlier: ApplyOutcome[],
   isInterrupted: boolean,
-): Pick<ApplyOutcome, 'error' | 'isTemporary'> | undefined {
+): Pick<ApplyOutcome, 'error' | 'isTemporary' | 'isPostponed'> | undefined {
   if (forbidden) return {error: `${forbidden} is set`}
   if (problem !== undefined) return {error: problem}
   if (isInterrupted) return {error: 'interrupted', isTemporary: true}
   const missing = earlier.find(({status, change}) => status !== 'done' && !change.forbidden)
-  return missing && {error: `it needs ${formatAssetTitle(missing.change)}`}
+  return (
+    missing && {
+      error: `it needs ${formatAssetTitle(missing.change)}`,
+      isPostponed: missing.isPostponed,
+    }
+  )
 }
 
 /**
@@ -107,20 +109,18 @@ async function attempt(
   api: JetStreamApi,
   {change, needed}: Ordered,
   changes: Change[],
-  announcement: Announcement,
+  {announcement, interrupt}: Options,
 ): Promise<ApplyOutcome> {
-  const isIncluded = change.kind === 'consumer' && needed.some(isRecreated)
+  const isIncluded = change.kind === 'consumer' && needed.some(recreatesStream)
   if (isIncluded) return {change, status: 'done'}
 
   const isInner = (other: Change): other is ConsumerChange =>
     other.kind === 'consumer' && other.stream === change.stream && !other.forbidden
+  const inner = change.action === 'recreate' ? changes.filter(isInner) : []
+  const work = () => perform(api, change, inner, announcement)
+  const followsScaling = change.kind === 'consumer' && needed.some(isScaled)
   try {
-    await perform(
-      api,
-      change,
-      change.action === 'recreate' ? changes.filter(isInner) : [],
-      announcement,
-    )
+    await (followsScaling ? retryWhileScaling(work, interrupt) : work())
     return {change, status: 'done'}
   } catch (error) {
     const deleted = error instanceof DeletedError ? error.result : undefined
@@ -129,12 +129,14 @@ async function attempt(
       status: 'failed',
       error: describeError(error).message,
       isTemporary: isTemporary(error),
+      isPostponed: canBePostponed(error),
       deleted,
     }
   }
 }
 
-const isRecreated = ({action, forbidden}: Change): boolean => action === 'recreate' && !forbidden
+const recreatesStream = ({kind, action, forbidden}: Change): boolean =>
+  kind === 'stream' && action === 'recreate' && !forbidden
 
 const TEMPORARY: number[] = [
   ExitCode.Conflict,

@@ -3,26 +3,33 @@ import {ApiError, type JetStreamApi} from '../../../core/jetstream/api.ts'
 import {DryRun} from '../../../core/jetstream/refusals/dry-run.ts'
 import {formatAssetTitle} from '../config/defaults.ts'
 import type {Change, ConsumerChange, StreamChange} from '../plan/change.ts'
-import {inOrder} from './order.ts'
+import {canBePostponed, type Ordered, tryInOrder} from './order.ts'
 import {toRehearsed} from './rehearse.ts'
 
-/** For a dry run: adds a `problem` to the changes that would fail, in the order of a real run. */
+/** Adds a `problem` to the changes that would fail, in the order of a real run. */
 export async function foreseeProblems(api: JetStreamApi, changes: Change[]): Promise<void> {
+  if (changes.every(({kind}) => kind === 'key')) return
+
+  const open = new Set(changes.filter(({forbidden, problem}) => !forbidden && !problem))
   const dryRun = await DryRun.begin(api)
-  for (const {change, needed} of inOrder(changes)) {
-    if (change.forbidden || change.problem) continue
+  const check = async ({change, needed}: Ordered) => {
+    if (!open.has(change)) return 'finished'
 
     const failed = needed.find(({problem, forbidden}) => problem && !forbidden)
+    change.problem = failed && `it needs ${formatAssetTitle(failed)}`
+    if (failed) return 'postponed'
     try {
-      if (failed) change.problem = `it needs ${formatAssetTitle(failed)}`
-      else if (change.kind === 'stream') await checkStream(dryRun, change)
-      else if (change.kind === 'consumer') await checkConsumer(dryRun, change)
+      if (change.kind === 'stream') await checkStream(dryRun, change)
+      if (change.kind === 'consumer') await checkConsumer(dryRun, change)
+      return 'finished'
     } catch (error) {
       if (!(error instanceof CliError) || api.connection.isClosed()) throw error
       change.problem =
         error instanceof ApiError ? `${error.description} (${error.errCode})` : error.message
+      return canBePostponed(error) ? 'postponed' : 'finished'
     }
   }
+  await tryInOrder(changes, check, 1)
 }
 
 async function checkStream(dryRun: DryRun, change: StreamChange): Promise<void> {

@@ -1,53 +1,107 @@
-import {type Change, isStreamChange} from '../plan/change.ts'
-import {createReleaseFinder, listOriginStreams} from '../plan/relations.ts'
+import {forEachConcurrently} from '../../../core/base/concurrent.ts'
+import {CONCURRENCY} from '../../../core/base/limits.ts'
+import {ApiError} from '../../../core/jetstream/api.ts'
+import {ErrorCode} from '../../../core/jetstream/error-codes.ts'
+import type {Change} from '../plan/change.ts'
+import {findNeeds, releasesRoom} from './needs.ts'
+import {RehearsalError} from './recreate.ts'
+import {NO_ROOM} from './rehearse.ts'
 
 /** A change, and the earlier changes that it must wait for. */
 export type Ordered = {change: Change; needed: Change[]}
 
+/** Tries a change. `postponed`: nothing was changed, and it may succeed after other changes. */
+type Attempt = (one: Ordered) => Promise<'finished' | 'postponed'>
+
 /**
- * Sorts changes so that each follows those that it needs. If changes need each other, the first of
- * them goes first.
+ * Tries each change after those that it needs. Only the server knows all limits, so postponed
+ * changes are tried again for as long as others finish.
+ *
+ * @returns the changes in the order of their first attempts
  */
-export function inOrder(changes: Change[]): Ordered[] {
-  const ordered: Ordered[] = []
-  const done = new Set<Change>()
-  const begun = new Set<Change>()
-  const neededBy = dependencies(changes)
-
-  const visit = (change: Change) => {
-    if (begun.has(change)) return
-    begun.add(change)
-    const needed = neededBy(change)
-    for (const other of needed) visit(other)
-    ordered.push({change, needed: needed.filter((other) => done.has(other))})
-    done.add(change)
+export async function tryInOrder(
+  changes: Change[],
+  attempt: Attempt,
+  concurrency = Infinity,
+): Promise<Change[]> {
+  const stages = toStages(changes).filter(({length}) => length > 0)
+  let postponed: Ordered[] = []
+  for (const stage of stages) {
+    const hasKeys = stage[0]!.change.kind === 'key'
+    const limit = Math.min(concurrency, hasKeys ? CONCURRENCY.requests : CONCURRENCY.tasks)
+    let open = [...postponed, ...stage]
+    postponed = await tryEach(open, attempt, limit)
+    while (postponed.length < open.length) {
+      open = postponed
+      postponed = await tryEach(open, attempt, 1)
+    }
   }
-
-  for (const change of changes) visit(change)
-  return ordered
+  return stages.flat().map(({change}) => change)
 }
 
-function dependencies(changes: Change[]): (change: Change) => Change[] {
-  const streams = changes.filter(isStreamChange)
-  const byName = new Map(streams.map((change) => [change.stream, change]))
-  const deleted = streams.filter(({action}) => action === 'delete')
-  const releasing = createReleaseFinder(streams)
-
-  return (change) => {
-    if (change.kind !== 'stream') return [byName.get(change.stream) ?? []].flat()
-    // Mirrors are deleted before their origins.
-    if (change.action === 'delete') {
-      return deleted.filter(({before}) => listOriginStreams(before).includes(change.stream))
-    }
-
-    // Do not wait for an origin that needs a subject of this stream: an origin may be missing at
-    // first, but a subject must be free.
-    const origins = listOriginStreams(change.after)
-      .flatMap((name) => byName.get(name) ?? [])
-      .filter(
-        (other) =>
-          other !== change && other.action !== 'delete' && !releasing(other).includes(change),
-      )
-    return [...origins, ...releasing(change)]
+/** Returns the changes that were postponed. */
+async function tryEach(list: Ordered[], attempt: Attempt, limit: number): Promise<Ordered[]> {
+  const running = new Map<Change, Promise<void>>()
+  const postponed = new Set<Ordered>()
+  const run = async (one: Ordered) => {
+    await Promise.all(one.needed.map((other) => running.get(other)))
+    if ((await attempt(one)) === 'postponed') postponed.add(one)
   }
+
+  await forEachConcurrently(list, limit, (one) => {
+    const finished = run(one)
+    running.set(one.change, finished)
+    return finished
+  })
+  return list.filter((one) => postponed.has(one))
+}
+
+const CAUSED_BY_OTHERS: number[] = [
+  ...NO_ROOM,
+  ErrorCode.MaximumConsumersLimit,
+  ErrorCode.MaximumStreamsLimit,
+  ErrorCode.MirrorMaxMessageSizeTooBig,
+  ErrorCode.SourceMaxMessageSizeTooBig,
+]
+
+/** Whether the change of another stream or consumer can remove the cause of an error. */
+export function canBePostponed(error: unknown): boolean {
+  if (error instanceof RehearsalError) return true
+  if (!(error instanceof ApiError)) return false
+  // The codes of these descriptions also have other causes.
+  return (
+    CAUSED_BY_OTHERS.includes(error.errCode) ||
+    /detected cycle|insufficient storage/.test(error.description)
+  )
+}
+
+/**
+ * Whether a change comes before those that only use up room. Creating something again needs room
+ * for a temporary stream, and a subject that moves is not stored until its new stream has it.
+ */
+const isEarly = (change: Change): boolean =>
+  releasesRoom(change) ||
+  change.action === 'recreate' ||
+  (change.kind === 'stream' && change.previousOwners !== undefined)
+
+/**
+ * Sorts changes into the early ones, the other streams and consumers, and the keys. Each follows
+ * those that it needs, unless they need each other.
+ */
+function toStages(changes: Change[]): Ordered[][] {
+  const needs = findNeeds(changes)
+  const begun = new Set<Change>()
+  const sorted = new Set<Change>()
+
+  const sort = (change: Change): Ordered[] => {
+    if (begun.has(change)) return []
+    begun.add(change)
+    const earlier = needs.get(change)!.flatMap(sort)
+    const needed = needs.get(change)!.filter((other) => sorted.has(other))
+    sorted.add(change)
+    return [...earlier, {change, needed}]
+  }
+
+  const configs = changes.filter(({kind}) => kind !== 'key')
+  return [configs.filter(isEarly), configs, changes].map((stage) => stage.flatMap(sort))
 }

@@ -53,6 +53,20 @@ export async function perform(
   }
 }
 
+/** Repeats the change of a consumer while the new replicas of its stream have not joined yet. */
+export const retryWhileScaling = (
+  work: () => Promise<void>,
+  interrupt: AbortSignal,
+): Promise<void> =>
+  retry(work, {
+    timeout: RECONFIGURING_MS,
+    interval: 250,
+    shouldRetry: (error) =>
+      !interrupt.aborted &&
+      error instanceof ApiError &&
+      error.errCode === ErrorCode.InsufficientResources,
+  })
+
 async function performOnStream(
   api: JetStreamApi,
   change: StreamChange,

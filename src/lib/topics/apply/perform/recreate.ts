@@ -2,7 +2,7 @@ import {isDeepStrictEqual} from 'node:util'
 import {CliError, describeError, ExitCode} from '../../../core/base/errors.ts'
 import {greatest, type Integer, plus} from '../../../core/base/integers.ts'
 import type {Json} from '../../../core/base/json.ts'
-import {ifFound, type JetStreamApi} from '../../../core/jetstream/api.ts'
+import {ApiError, ifFound, type JetStreamApi} from '../../../core/jetstream/api.ts'
 import {withoutServerMetadata} from '../../../core/jetstream/config/metadata.ts'
 import {type ConsumerConfig, listReachableConsumers} from '../../../core/jetstream/consumers.ts'
 import type {Announcement} from '../../../core/jetstream/loss/announcement.ts'
@@ -32,6 +32,9 @@ type Pair = {name: string; before?: ConsumerConfig; after?: ConsumerConfig}
 
 /** A stream was deleted and could not be restored. The result is a file for `apply`. */
 export class DeletedError extends CliError {}
+
+/** The server refused the configuration under a temporary name, so nothing was deleted. */
+export class RehearsalError extends CliError {}
 
 /**
  * Deletes a stream and creates it again with other settings and all its consumers. Nothing is
@@ -214,7 +217,8 @@ export async function recreateConsumer(
 const accepted = (rehearsal: Promise<void>): Promise<void> =>
   rehearsal.catch((error) => {
     const {message, hint, exitCode} = describeError(error)
-    throw new CliError(
+    const Failure = error instanceof ApiError ? RehearsalError : CliError
+    throw new Failure(
       `not deleted, because the new configuration could not be created under a temporary name: ${message}`,
       {hint, exitCode},
     )

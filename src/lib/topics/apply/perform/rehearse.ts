@@ -13,7 +13,7 @@ import {putConsumer} from '../../consumer/config/build.ts'
 import {remove} from './retry.ts'
 
 /** Errors for exceeded limits of the account or server. */
-const NO_ROOM: number[] = [
+export const NO_ROOM: number[] = [
   ErrorCode.AccountResourcesExceeded,
   ErrorCode.InsufficientResources,
   ErrorCode.MemoryResourcesExceeded,

@@ -26,7 +26,7 @@ export type StreamChange = Planned &
     previousOwners?: string[]
   }
 
-export type ConsumerChange = Planned & ConsumerOperation
+export type ConsumerChange = Planned & ConsumerOperation & {isInWorkQueue?: boolean}
 
 export type KeyChange = Planned & {
   kind: 'key'
@@ -42,6 +42,10 @@ export type KeyChange = Planned & {
 }
 
 export const isStreamChange = (change: Change): change is StreamChange => change.kind === 'stream'
+
+/** Whether a change gives a stream another number of replicas. */
+export const isScaled = (change: Change): boolean =>
+  change.kind === 'stream' && change.differences.some(({field}) => field === 'num_replicas')
 
 /** The name of a bucket, object store or stream, without the prefix of the stream. */
 const ownName = (stream: string): string =>

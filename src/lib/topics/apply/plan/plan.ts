@@ -90,7 +90,8 @@ export async function planChanges(
         checkStartTime(version, info, consumer, compared.after)
       }
 
-      const change = {...compared, ...(await estimateLoss(api, compared, info))}
+      const change: Change = {...compared, ...(await estimateLoss(api, compared, info))}
+      if (change.kind === 'consumer') change.isInWorkQueue = parent?.retention === 'workqueue'
       changes.push({...change, forbidden: forbiddenBy(change, ownOrInherited(change, own, wanted))})
     },
   )

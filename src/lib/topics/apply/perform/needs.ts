@@ -1,0 +1,126 @@
+import {type ConsumerConfig, listFilters} from '../../../core/jetstream/consumers.ts'
+import {exceeds} from '../../../core/jetstream/refusals/refusal.ts'
+import type {StreamConfig} from '../../../core/jetstream/streams.ts'
+import {
+  type Change,
+  type ConsumerChange,
+  isScaled,
+  isStreamChange,
+  type StreamChange,
+} from '../plan/change.ts'
+import {createReleaseFinder, listOriginStreams} from '../plan/relations.ts'
+
+/** For each change, the changes that must be applied before it. */
+export type Needs = Map<Change, Change[]>
+
+export function findNeeds(changes: Change[]): Needs {
+  const needs: Needs = new Map(changes.map((change) => [change, []]))
+  const streams = new Map(changes.filter(isStreamChange).map((change) => [change.stream, change]))
+  const releasing = createReleaseFinder([...streams.values()])
+  for (const change of streams.values()) needs.set(change, releasing(change))
+
+  for (const [name, consumers] of groupConsumers(changes)) {
+    const stream = streams.get(name)
+    // A stream is created again together with its consumers.
+    if (stream?.action === 'recreate' && !stream.forbidden) continue
+    addQueueNeeds(needs, consumers)
+    if (stream) needs.get(stream)!.push(...consumers.filter((one) => precedes(one, stream)))
+  }
+
+  // Servers insist on the order above, so the usual order only applies where it agrees with that.
+  for (const change of changes) {
+    for (const other of listUsuallyEarlier(change, streams)) {
+      if (!dependsOn(needs, other, change)) needs.get(change)!.push(other)
+    }
+  }
+  return needs
+}
+
+/** Whether a change gives back storage that the account has reserved, or leaves a tier. */
+export function releasesRoom(change: Change): boolean {
+  if (change.kind !== 'stream' || !change.before) return false
+  const size = Math.max(0, Number(change.after?.max_bytes ?? 0))
+  return !change.after || isScaled(change) || size < Number(change.before.max_bytes)
+}
+
+function groupConsumers(changes: Change[]): Map<string, ConsumerChange[]> {
+  const groups = new Map<string, ConsumerChange[]>()
+  for (const change of changes) {
+    if (change.kind !== 'consumer') continue
+    if (!groups.has(change.stream)) groups.set(change.stream, [])
+    groups.get(change.stream)!.push(change)
+  }
+  return groups
+}
+
+/** In a work queue, a subject belongs to one consumer at a time. */
+function addQueueNeeds(needs: Needs, consumers: ConsumerChange[]): void {
+  const toSubjects = (config?: ConsumerConfig) => config && {subjects: listFilters(config)}
+  const filters = consumers.map((change) => ({
+    change,
+    before: toSubjects(change.before),
+    after: toSubjects(change.after),
+  }))
+  const releasing = createReleaseFinder(filters)
+  for (const one of filters.filter(({change}) => change.isInWorkQueue)) {
+    needs.set(
+      one.change,
+      releasing(one).map(({change}) => change),
+    )
+  }
+}
+
+const LIMITED_FIELDS = ['max_ack_pending', 'inactive_threshold'] as const
+
+/** Whether the update of a stream has to wait for the change of one of its consumers. */
+function precedes({action, before, after}: ConsumerChange, stream: StreamChange): boolean {
+  if (!before || stream.action !== 'update') return false
+  if (after && !fits(after, stream.before)) return false
+  // A deleted consumer could not be created again until the new replicas have joined.
+  if (action === 'recreate' && isScaled(stream)) return true
+  if (!fitsReplicas(before, stream.after)) return true
+  if (!stream.differences.some(({field}) => field.startsWith('consumer_limits'))) return false
+
+  // Server 2.10 also compares consumers with a limit that is not set.
+  return LIMITED_FIELDS.some((field) => {
+    const limit = stream.after.consumer_limits?.[field] ?? 0
+    return (before[field] ?? 0) > limit && (after?.[field] ?? 0) <= limit
+  })
+}
+
+/** Whether a stream accepts a consumer as it is. Without a value, it would get the limit. */
+const fits = (consumer: ConsumerConfig, stream: StreamConfig): boolean =>
+  fitsReplicas(consumer, stream) &&
+  !LIMITED_FIELDS.some((field) =>
+    exceeds(consumer[field] || Infinity, stream.consumer_limits?.[field]),
+  )
+
+function fitsReplicas({num_replicas: own}: ConsumerConfig, stream: StreamConfig): boolean {
+  const replicas = stream.num_replicas || 1
+  return !own || own === replicas || (own < replicas && stream.retention === 'limits')
+}
+
+/** Streams come before their consumers, keys, mirrors and sources, and are deleted after them. */
+function listUsuallyEarlier(change: Change, streams: Map<string, StreamChange>): Change[] {
+  if (change.kind !== 'stream') return [streams.get(change.stream) ?? []].flat()
+  if (change.action === 'delete') {
+    return [...streams.values()].filter(
+      ({action, before}) =>
+        action === 'delete' && listOriginStreams(before).includes(change.stream),
+    )
+  }
+
+  // An origin may be missing at first, and may need the room that this update releases.
+  const isUrgent = change.action === 'update' && releasesRoom(change)
+  return listOriginStreams(change.after)
+    .flatMap((name) => streams.get(name) ?? [])
+    .filter(({action}) => (isUrgent ? action === 'recreate' : action !== 'delete'))
+}
+
+function dependsOn(needs: Needs, change: Change, other: Change): boolean {
+  const reached = new Set([change])
+  for (const one of reached) {
+    for (const needed of needs.get(one)!) reached.add(needed)
+  }
+  return reached.has(other)
+}
