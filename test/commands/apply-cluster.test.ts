@@ -39,12 +39,11 @@ test.each(['2.10', 'newest'] as const)(
       'name: Q, replicas: 1, consumers: [{name: C, replicas: 1}]',
     ]) {
       writeFileSync(join(cwd, 'a.yaml'), `streams: [{${fields}}]`)
-      expect
-        .soft(await nats('apply -f a.yaml --yes', {cwd}), fields)
-        .toMatchObject({code: 0, stderr: ''})
-      expect
-        .soft(await nats('diff -f a.yaml', {cwd}), fields)
-        .toMatchObject({stdout: 'No changes\n'})
+      expect(await nats('apply -f a.yaml --yes', {cwd}), fields).toMatchObject({
+        code: 0,
+        stderr: '',
+      })
+      expect(await nats('diff -f a.yaml', {cwd}), fields).toMatchObject({stdout: 'No changes\n'})
     }
   },
 )

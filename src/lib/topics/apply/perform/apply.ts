@@ -3,9 +3,10 @@ import {joinWithAnd} from '../../../core/base/text.ts'
 import {ApiError, type JetStreamApi} from '../../../core/jetstream/api.ts'
 import type {Announcement} from '../../../core/jetstream/loss/announcement.ts'
 import {formatAssetTitle} from '../config/defaults.ts'
-import {type Change, type ConsumerChange, isScaled} from '../plan/change.ts'
+import {type Change, type ConsumerChange, isScaled, isStreamChange} from '../plan/change.ts'
+import {fitsReplicas} from './needs.ts'
 import {canBePostponed, type Ordered, tryInOrder} from './order.ts'
-import {isReconfiguring, perform, retryWhileScaling} from './perform.ts'
+import {isReconfiguring, perform, performAfterScaling} from './perform.ts'
 import {DeletedError} from './recreate.ts'
 
 /**
@@ -109,7 +110,7 @@ async function attempt(
   api: JetStreamApi,
   {change, needed}: Ordered,
   changes: Change[],
-  {announcement, interrupt}: Options,
+  options: Options,
 ): Promise<ApplyOutcome> {
   const isIncluded = change.kind === 'consumer' && needed.some(recreatesStream)
   if (isIncluded) return {change, status: 'done'}
@@ -117,10 +118,13 @@ async function attempt(
   const isInner = (other: Change): other is ConsumerChange =>
     other.kind === 'consumer' && other.stream === change.stream && !other.forbidden
   const inner = change.action === 'recreate' ? changes.filter(isInner) : []
-  const work = () => perform(api, change, inner, announcement)
-  const followsScaling = change.kind === 'consumer' && needed.some(isScaled)
+  const scaled = needed.filter(isStreamChange).find((one) => isScaled(one) && !one.forbidden)?.after
   try {
-    await (followsScaling ? retryWhileScaling(work, interrupt) : work())
+    if (change.kind === 'consumer' && scaled && fitsReplicas(change.after ?? {}, scaled)) {
+      await performAfterScaling(api, change, scaled.num_replicas, options)
+    } else {
+      await perform(api, change, inner, options.announcement)
+    }
     return {change, status: 'done'}
   } catch (error) {
     const deleted = error instanceof DeletedError ? error.result : undefined

@@ -95,7 +95,8 @@ const fits = (consumer: ConsumerConfig, stream: StreamConfig): boolean =>
     exceeds(consumer[field] || Infinity, stream.consumer_limits?.[field]),
   )
 
-function fitsReplicas({num_replicas: own}: ConsumerConfig, stream: StreamConfig): boolean {
+/** Only a stream with limits retention can have more replicas than its consumer. */
+export function fitsReplicas({num_replicas: own}: ConsumerConfig, stream: StreamConfig): boolean {
   const replicas = stream.num_replicas || 1
   return !own || own === replicas || (own < replicas && stream.retention === 'limits')
 }

@@ -53,19 +53,35 @@ export async function perform(
   }
 }
 
-/** Repeats the change of a consumer while the new replicas of its stream have not joined yet. */
-export const retryWhileScaling = (
-  work: () => Promise<void>,
-  interrupt: AbortSignal,
-): Promise<void> =>
-  retry(work, {
-    timeout: RECONFIGURING_MS,
-    interval: 250,
-    shouldRetry: (error) =>
-      !interrupt.aborted &&
-      error instanceof ApiError &&
-      error.errCode === ErrorCode.InsufficientResources,
+/** How servers refuse a consumer while the new replicas of its stream have not joined yet. */
+const NOT_SCALED_YET: number[] = [
+  ErrorCode.InsufficientResources,
+  ErrorCode.ConsumerReplicasExceedsStream,
+  ErrorCode.ConsumerReplicasShouldMatchStream,
+]
+
+/** Applies the change of a consumer whose stream has just got this number of replicas. */
+export async function performAfterScaling(
+  api: JetStreamApi,
+  change: ConsumerChange,
+  replicas: number | undefined,
+  {announcement, interrupt}: {announcement: Announcement; interrupt: AbortSignal},
+): Promise<void> {
+  const performWhenScaled = (one: ConsumerChange) =>
+    retry(() => perform(api, one, [], announcement), {
+      timeout: RECONFIGURING_MS,
+      interval: 250,
+      shouldRetry: (error) =>
+        !interrupt.aborted && error instanceof ApiError && NOT_SCALED_YET.includes(error.errCode),
+    })
+
+  await performWhenScaled(change).catch((error) => {
+    const isChanged = describeError(error).exitCode === ExitCode.Conflict
+    if (!isChanged || change.action === 'create' || !change.before.num_replicas) throw error
+    // Servers can write the new number into a consumer that has a number of its own.
+    return performWhenScaled({...change, before: {...change.before, num_replicas: replicas}})
   })
+}
 
 async function performOnStream(
   api: JetStreamApi,
