@@ -11,6 +11,9 @@ export type ConsumerRequest = {
   others: ConsumerConfig[]
 }
 
+/** The fields of consumers for which a stream can have `consumer_limits`. */
+export const LIMITED_FIELDS = ['max_ack_pending', 'inactive_threshold'] as const
+
 const isQueue = ({retention}: StreamConfig): boolean => retention === 'workqueue'
 
 const sharesSubjects = (one: ConsumerConfig, other: ConsumerConfig): boolean =>
@@ -103,9 +106,22 @@ const COMMON_RULES: Rule<ConsumerRequest>[] = [
       (policy === 'by_start_time') !== Boolean(time),
   ],
   [
-    ErrorCode.ConsumerCreateDurableAndNameMismatch,
-    'Consumer Durable and Name have to be equal if both are provided',
+    ErrorCode.ConsumerInvalidPolicy,
+    'consumer delivery policy is deliver last per subject, but optional filter subject is not set',
+    ({config}) =>
+      config.deliver_policy === 'last_per_subject' &&
+      !config.filter_subject &&
+      !config.filter_subjects?.length,
+  ],
+  [
+    ErrorCode.ConsumerDurableNameNotMatchSubject,
+    'consumer name in subject does not match durable name in request',
     ({config: {name, durable_name: durable}}) => name && durable && name !== durable,
+  ],
+  [
+    ErrorCode.ConsumerPriorityPolicyWithoutGroup,
+    'Setting PriorityPolicy requires at least one PriorityGroup to be set',
+    ({config}) => (config.priority_policy || 'none') !== 'none' && !config.priority_groups?.length,
   ],
   [
     ErrorCode.ConsumerInvalidGroupName,

@@ -30,7 +30,7 @@ import {
   streamInfo,
   streamNames,
 } from '../streams.ts'
-import {CONSUMER_RULES, OLD_CONSUMER_RULES} from './consumer-rules.ts'
+import {CONSUMER_RULES, LIMITED_FIELDS, OLD_CONSUMER_RULES} from './consumer-rules.ts'
 import {checkOrigins} from './origins.ts'
 import {checkRules, exceeds, toRefusal} from './refusal.ts'
 import {AccountRoom, isLimited, type RestoredSize} from './room.ts'
@@ -44,6 +44,8 @@ type PlannedStream = {config: StreamConfig; consumers: Map<string, ConsumerConfi
 /**
  * Finds out what servers would refuse, with requests that only read. Real runs leave that to the
  * server. Each accepted change counts for the following ones, so check them one after the other.
+ *
+ * It covers common mistakes, and is not meant to become a copy of the server: do not add rules.
  *
  * The methods throw the error of the real run: an ApiError, or a CliError for an old server.
  */
@@ -113,6 +115,7 @@ export class DryRun {
       this.checkStream(after, before, fields)
       const fixed = this.findFixed('stream', before, after, STREAM_FIELDS)
       if (fixed) throw toRefusal(INVALID_STREAM, `${fixed} cannot be changed`)
+      await this.checkConsumerLimits(before, after)
       await this.place(after, before)
     })
   }
@@ -224,7 +227,8 @@ export class DryRun {
     await checkOrigins(config, async (name) => this.planned.get(name) ?? this.findStream(name))
     this.room?.take(config, !before, size)
     this.planned.set(config.name, config)
-    if (!before) this.parents.set(config.name, {config, consumers: new Map()})
+    const consumers = before ? this.parents.get(config.name)?.consumers : new Map()
+    if (consumers) this.parents.set(config.name, {config, consumers})
   }
 
   private async listOwners(subject: string): Promise<string[]> {
@@ -272,6 +276,24 @@ export class DryRun {
       const description = `consumer max ack pending exceeds system limit of ${limit}`
       throw toRefusal(ErrorCode.ConsumerMaxPendingAckExcess, description)
     }
+  }
+
+  private async checkConsumerLimits(before: StreamConfig, after: StreamConfig): Promise<void> {
+    const {consumer_limits: old = {}} = before
+    const {consumer_limits: limits = {}} = after
+    const ignoresUnset = serverHas(this.version, 'mayIgnoreUnsetConsumerLimits')
+    const fields = LIMITED_FIELDS.filter((field) => !ignoresUnset || Number(limits[field]) > 0)
+    if (fields.every((field) => (limits[field] ?? 0) === (old[field] ?? 0))) return
+
+    const parent = await this.findParent(after.name)
+    const names = [...(parent?.consumers ?? [])]
+      .filter(([, config]) => fields.some((field) => (config[field] ?? 0) > (limits[field] ?? 0)))
+      .map(([name]) => name)
+    if (names.length === 0) return
+    throw toRefusal(
+      ErrorCode.StreamUpdate,
+      `change to limits violates consumers: ${names.join(', ')}`,
+    )
   }
 
   private checkConsumerCount(stream: StreamConfig, count: number): void {

@@ -1,4 +1,5 @@
 import {type ConsumerConfig, listFilters} from '../../../core/jetstream/consumers.ts'
+import {LIMITED_FIELDS} from '../../../core/jetstream/refusals/consumer-rules.ts'
 import {exceeds} from '../../../core/jetstream/refusals/refusal.ts'
 import type {StreamConfig} from '../../../core/jetstream/streams.ts'
 import {
@@ -69,8 +70,6 @@ function addQueueNeeds(needs: Needs, consumers: ConsumerChange[]): void {
     )
   }
 }
-
-const LIMITED_FIELDS = ['max_ack_pending', 'inactive_threshold'] as const
 
 /** Whether the update of a stream has to wait for the change of one of its consumers. */
 function precedes({action, before, after}: ConsumerChange, stream: StreamChange): boolean {
