@@ -2,11 +2,12 @@ import {CliError, ExitCode, UsageError} from '../base/errors.ts'
 import {type Integer, least} from '../base/integers.ts'
 import type {Json} from '../base/json.ts'
 import {parseNanoseconds} from '../base/units.ts'
-import {DEFAULT_MAX_BYTES, describeReservation, findTier, fitMaxBytes} from './account-limits.ts'
+import {findTier} from './account-limits.ts'
 import {ApiError, ifFound, type JetStreamApi, withErrorPrefix} from './api.ts'
 import {configNeeds, differences, type Fields} from './config/fields.ts'
 import {withoutServerMetadata} from './config/metadata.ts'
 import {defaultWindow, STREAM_FIELDS} from './config/stream-fields.ts'
+import {chooseMaxBytes, DEFAULT_MAX_BYTES} from './default-size.ts'
 import {ErrorCode} from './error-codes.ts'
 import type {Announcement} from './loss/announcement.ts'
 import {deleteStream, sendNewStream, sendStreamUpdate} from './loss/requests.ts'
@@ -46,9 +47,10 @@ export async function addRequiredLimit(
   // What the stream has reserved must not lower its own limit when the command is repeated.
   const existing = await api.ifPermitted((api) => ifFound(streamInfo(api, config.name)))
   const own = least(existing?.config.max_bytes ?? 0, DEFAULT_MAX_BYTES)
-  const size = own > 0 ? own : fitMaxBytes(account, config, DEFAULT_MAX_BYTES)
-  const warning = existing ? undefined : describeReservation(account, config, size)
-  if (warning) warn?.(warning)
+  if (own > 0) return {...config, max_bytes: own}
+
+  const {size, warning} = await chooseMaxBytes(api, account, config)
+  if (warning && !existing) warn?.(warning)
   return {...config, max_bytes: size}
 }
 

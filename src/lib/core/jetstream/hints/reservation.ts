@@ -1,10 +1,9 @@
 import {serverHas} from '../../base/server-versions.ts'
-import {findStorageKind, findTier} from '../account-limits.ts'
+import {findStorageKind, findStorageLimit, findTier, type Placed} from '../account-limits.ts'
 import type {AccountInfo} from '../requirements.ts'
-import type {StreamConfig} from '../streams.ts'
 
-const readSize = (config?: StreamConfig): number => Math.max(0, Number(config?.max_bytes ?? 0))
-const readReplicas = (config?: StreamConfig): number => config?.num_replicas || 1
+const readSize = (config?: Placed): number => Math.max(0, Number(config?.max_bytes ?? 0))
+const readReplicas = (config?: Placed): number => config?.num_replicas || 1
 
 /**
  * The largest `max_bytes` that the storage limit of the account leaves for a stream
@@ -16,22 +15,21 @@ const readReplicas = (config?: StreamConfig): number => config?.num_replicas || 
 export function findReservable(
   account: AccountInfo,
   version: string,
-  config: StreamConfig,
-  streams: StreamConfig[],
+  config: Placed,
+  streams: Placed[],
 ): number {
   const tier = findTier(account, config)
   const kind = findStorageKind(config)
-  const limit = Number(tier.limits?.[`max_${kind}`] ?? -1)
-  if (limit < 0) return Infinity
+  const limit = findStorageLimit(account, config)
 
   // Since 2.10, the limit of a tier is for one replica.
   const countsReplicas = tier === account || !serverHas(version, 'limitsPerReplica')
-  const count = (one?: StreamConfig) => (countsReplicas ? readReplicas(one) : 1)
+  const count = (one?: Placed) => (countsReplicas ? readReplicas(one) : 1)
   const others = streams.filter(
     (one) =>
       one.name !== config.name && findTier(account, one) === tier && findStorageKind(one) === kind,
   )
-  const findFree = (countCopies: (one: StreamConfig) => number) =>
+  const findFree = (countCopies: (one: Placed) => number) =>
     limit - others.reduce((sum, one) => sum + readSize(one) * countCopies(one), 0)
 
   const exact = Math.floor(findFree(count) / count(config))

@@ -1,6 +1,13 @@
 import {serverHas} from '../../base/server-versions.ts'
 import {bytes} from '../../output/human.ts'
-import {findStorageKind, findTier, lacksTier, SEE_LIMITS} from '../account-limits.ts'
+import {
+  findStorageKind,
+  findStorageLimit,
+  findTier,
+  findUnused,
+  lacksTier,
+  SEE_LIMITS,
+} from '../account-limits.ts'
 import {type AccountInfo, accountInfo, jetstreamVersion} from '../requirements.ts'
 import {listReachableStreams, type StreamConfig} from '../streams.ts'
 import {either, type Failure, ifSuccessful, isRestore, isUpdate} from './failure.ts'
@@ -40,7 +47,7 @@ async function findRoom(failure: Failure, config: StreamConfig): Promise<Room | 
 
   const {limits} = findTier(account, config)
   const kind = findStorageKind(config)
-  const isLimited = Number(limits?.[`max_${kind}`] ?? -1) >= 0
+  const isLimited = findStorageLimit(account, config) < Infinity
   const [version, listing] =
     isLimited || isUpdate(failure)
       ? ((await ifSuccessful(Promise.all([jetstreamVersion(api), listReachableStreams(api)]))) ??
@@ -145,18 +152,14 @@ function explainUnknown(failure: Failure, isShort: boolean, wanted: number): str
 
 /** The reservations of the account leave enough, so it is the stored data, or the server. */
 function explainUsage(failure: Failure, config: StreamConfig, {account, stored}: Room): string {
-  const tier = findTier(account, config)
-  const kind = findStorageKind(config)
   const storage = config.storage ?? 'file'
-  const limit = Number(tier.limits?.[`max_${kind}`] ?? -1)
-  const replicas = config.num_replicas || 1
-  const unused = (limit * (tier === account ? 1 : replicas) - Number(tier[kind] ?? 0)) / replicas
-  if (isRestore(failure) && limit >= 0 && stored > unused) {
+  const unused = findUnused(account, config) / (config.num_replicas || 1)
+  if (isRestore(failure) && stored > unused) {
     return `the backup has ${bytes(stored)}, and the account has ${bytes(Math.max(0, unused))} of ${storage} storage left: remove messages, or raise its limit; ${SEE_LIMITS}`
   }
 
   // The files of a backup can be larger than its messages.
-  if (isRestore(failure) && limit >= 0) return explainUnknown(failure, true, 0)
+  if (isRestore(failure) && unused < Infinity) return explainUnknown(failure, true, 0)
 
   const flag = Number(config.max_bytes) > 0 && findFlag(failure, 'max_bytes')
   const remedy = either(

@@ -1,7 +1,14 @@
-import {serverHas} from '../../base/server-versions.ts'
 import {bytes, counted} from '../../output/human.ts'
-import {findStorageKind, findTier, lacksTier, SEE_LIMITS} from '../account-limits.ts'
+import {
+  findStorageKind,
+  findStorageLimit,
+  findTier,
+  findUnused,
+  lacksTier,
+  SEE_LIMITS,
+} from '../account-limits.ts'
 import {ErrorCode} from '../error-codes.ts'
+import {findReservable} from '../hints/reservation.ts'
 import {type AccountInfo, listTiers, type Usage} from '../requirements.ts'
 import type {StreamConfig} from '../streams.ts'
 import {exceeds, toRefusal} from './refusal.ts'
@@ -67,6 +74,8 @@ export class AccountRoom {
       throw toRefusal(ErrorCode.MaximumStreamsLimit, 'maximum number of streams reached', hint)
     }
 
+    // Questions check the same new stream after each answer.
+    if (isNew) this.release(config.name)
     this.checkSettings(config)
     const kind = findStorageKind(config)
     const alike = others.filter((other) => findStorageKind(other) === kind)
@@ -97,34 +106,24 @@ export class AccountRoom {
   /** @param others the streams of the same tier and storage */
   private checkBytes(config: StreamConfig, others: StreamConfig[], size: RestoredSize): void {
     const kind = findStorageKind(config)
-    const tier = findTier(this.account, config)
-    const limit = Number(tier.limits?.[`max_${kind}`] ?? -1)
-    if (limit < 0) return
-
-    const refuse = (needed: number, free: number) =>
+    const limit = findStorageLimit(this.account, config)
+    const each = exceeds(config.num_replicas, 1) ? ' for each replica' : ''
+    const refuse = (needed: number, free: number, scope = '') =>
       toRefusal(
         kind === 'memory' ? ErrorCode.MemoryResourcesExceeded : ErrorCode.StorageResourcesExceeded,
         `insufficient ${kind} resources available`,
         limit === 0
           ? `the account allows no ${config.storage ?? 'file'} storage: choose another one`
-          : `it needs ${bytes(needed)}, and ${bytes(Math.max(free, 0))} of ${bytes(limit)} are free; ${SEE_LIMITS}`,
+          : `it needs ${bytes(needed)}, and ${bytes(Math.max(free, 0))} of ${bytes(limit)} are free${scope}; ${SEE_LIMITS}`,
       )
-    const sum = (count: (other: StreamConfig) => number) =>
-      others.reduce((total, other) => total + count(other), 0)
 
-    // Without tiers, each replica counts. Server 2.10 counts only those of the other streams.
-    const isTiered = tier !== this.account
-    const countReplicas = (one: StreamConfig) => (isTiered ? 1 : one.num_replicas || 1)
-    const countsOwn =
-      !serverHas(this.version, 'limitsPerReplica') || serverHas(this.version, 'countsOwnReplicas')
-    const own = Math.max(Number(config.max_bytes ?? 0), size.reserved)
-    const needed = own * (countsOwn ? countReplicas(config) : 1)
-    const free = limit - sum((one) => Math.max(Number(one.max_bytes ?? 0), 0) * countReplicas(one))
-    if (needed > free) throw refuse(needed, free)
+    const needed = Math.max(Number(config.max_bytes ?? 0), size.reserved)
+    const free = findReservable(this.account, this.version, config, [...this.streams.values()])
+    if (needed > free) throw refuse(needed, free, each)
     if (size.stored === 0) return
 
-    const used = Number(tier[kind] ?? 0) + sum((one) => this.restored.get(one) ?? 0)
-    const unused = limit * (isTiered ? config.num_replicas || 1 : 1) - used
+    const restored = others.reduce((sum, one) => sum + (this.restored.get(one) ?? 0), 0)
+    const unused = findUnused(this.account, config) - restored
     if (size.stored > unused) throw refuse(size.stored, unused)
   }
 }

@@ -1,4 +1,4 @@
-import {findStorageKind, findTier, lacksTier} from '../account-limits.ts'
+import {findUnused, lacksTier} from '../account-limits.ts'
 import type {JetStreamApi} from '../api.ts'
 import {ErrorCode} from '../error-codes.ts'
 import {accountInfo} from '../requirements.ts'
@@ -30,13 +30,5 @@ export async function findFreeBytes(
 
   const account = await look('the limits of the account', accountInfo(api.asOptional))
   if (!account || lacksTier(account, config)) return Infinity
-
-  const tier = findTier(account, config)
-  const kind = findStorageKind(config)
-  const limit = Number(tier.limits?.[`max_${kind}`] ?? -1)
-  if (limit < 0) return Infinity
-
-  // The usage includes all replicas, and so does the limit of an account without tiers.
-  const replicas = config.num_replicas || 1
-  return (limit * (tier === account ? 1 : replicas) - Number(tier[kind] ?? 0)) / replicas
+  return findUnused(account, config) / (config.num_replicas || 1)
 }

@@ -1,11 +1,7 @@
 import {greatest, least} from '../../../core/base/integers.ts'
-import {
-  DEFAULT_MAX_BYTES,
-  describeReservation,
-  findTier,
-  fitMaxBytes,
-} from '../../../core/jetstream/account-limits.ts'
+import {findTier} from '../../../core/jetstream/account-limits.ts'
 import type {JetStreamApi} from '../../../core/jetstream/api.ts'
+import {chooseMaxBytes, DEFAULT_MAX_BYTES} from '../../../core/jetstream/default-size.ts'
 import {accountInfo} from '../../../core/jetstream/requirements.ts'
 import type {StreamInfo} from '../../../core/jetstream/streams.ts'
 import type {Wanted} from '../read/read.ts'
@@ -42,11 +38,13 @@ export async function withRequiredLimits(
 
     // What the stream has reserved must not lower its own limit at the next run.
     const own = existing.get(name)?.config.max_bytes ?? 0
-    const fitting = greatest(
-      fitMaxBytes(account, placed, DEFAULT_MAX_BYTES),
-      least(own, DEFAULT_MAX_BYTES),
+    const {size, warning} = await chooseMaxBytes(
+      api,
+      account,
+      {...placed, name},
+      {setting: 'max_bytes'},
     )
-    const warning = describeReservation(account, {...placed, name}, fitting, 'max_bytes')
+    const fitting = greatest(size, least(own, DEFAULT_MAX_BYTES))
     if (warning && own <= 0) warn(warning)
     limited.set(name, {...stream, config: {...stream.config, max_bytes: fitting}})
   }

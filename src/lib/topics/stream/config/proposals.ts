@@ -1,8 +1,9 @@
 // What a new stream gets without a flag, where that depends on the server. Drafts have no `api`.
 import type {Integer} from '../../../core/base/integers.ts'
-import {DEFAULT_MAX_BYTES, findTier, fitMaxBytes} from '../../../core/jetstream/account-limits.ts'
+import {findTier} from '../../../core/jetstream/account-limits.ts'
 import type {JetStreamApi} from '../../../core/jetstream/api.ts'
 import {defaultWindow} from '../../../core/jetstream/config/stream-fields.ts'
+import {chooseMaxBytes, DEFAULT_MAX_BYTES} from '../../../core/jetstream/default-size.ts'
 import {accountInfo, jetstreamHas} from '../../../core/jetstream/requirements.ts'
 import type {StreamOptions} from './flags.ts'
 
@@ -15,7 +16,7 @@ export async function proposeSize(
   const placed = {storage: storage?.startsWith('m') ? 'memory' : 'file', num_replicas: replicas}
   if (!account || !findTier(account, placed).limits?.max_bytes_required) return '-1'
 
-  const size = fitMaxBytes(account, placed, DEFAULT_MAX_BYTES)
+  const {size} = await chooseMaxBytes(api, account, placed)
   return size === DEFAULT_MAX_BYTES ? '256MB' : String(size)
 }
 
