@@ -51,7 +51,8 @@ export default class Diff extends NatsCommand {
 
     const api = await this.jetstream()
     const changes = await planChanges(api, wanted, {...flags, warn: this.warn})
-    await foreseeProblems(api, changes)
+    // The plan has marked the subjects that are taken.
+    await foreseeProblems(api, changes, {checksOwners: false})
     const result = {changes: changes.map(toRecord)}
     if (flags.format === 'markdown') this.log(renderMarkdown(changes))
     else this.log(changes.length > 0 ? await renderPlan(changes) : 'No changes')

@@ -50,6 +50,8 @@ type PlannedStream = {config: StreamConfig; consumers: Map<string, ConsumerConfi
  * The methods throw the error of the real run: an ApiError, or a CliError for an old server.
  */
 export class DryRun {
+  /** Whether to ask which existing streams store a new subject. */
+  checksOwners = true
   private readonly api: JetStreamApi
   private readonly version: string
   /** Before 2.10. */
@@ -232,7 +234,9 @@ export class DryRun {
   }
 
   private async listOwners(subject: string): Promise<string[]> {
-    const existing = await look(`which stream stores ${subject}`, streamNames(this.api, subject))
+    const existing = this.checksOwners
+      ? await look(`which stream stores ${subject}`, streamNames(this.api, subject))
+      : []
     const planned = [...this.planned.values()].filter((config) =>
       listStoredSubjects(config).some((one) => overlap(one, subject)),
     )

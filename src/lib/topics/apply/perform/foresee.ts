@@ -7,11 +7,16 @@ import {canBePostponed, type Ordered, tryInOrder} from './order.ts'
 import {toRehearsed} from './rehearse.ts'
 
 /** Adds a `problem` to the changes that would fail, in the order of a real run. */
-export async function foreseeProblems(api: JetStreamApi, changes: Change[]): Promise<void> {
+export async function foreseeProblems(
+  api: JetStreamApi,
+  changes: Change[],
+  {checksOwners = true} = {},
+): Promise<void> {
   if (changes.every(({kind}) => kind === 'key')) return
 
   const open = new Set(changes.filter(({forbidden, problem}) => !forbidden && !problem))
   const dryRun = await DryRun.begin(api)
+  dryRun.checksOwners = checksOwners
   const check = async ({change, needed}: Ordered) => {
     if (!open.has(change)) return 'finished'
 
@@ -40,7 +45,8 @@ async function checkStream(dryRun: DryRun, change: StreamChange): Promise<void> 
     dryRun.deleteStream(temporary.name)
   }
 
-  if (change.action !== 'create') dryRun.deleteStream(change.stream)
+  // For a new stream, this saves a request: the plan has found that it does not exist.
+  dryRun.deleteStream(change.stream)
   if (change.action !== 'delete') await dryRun.createStream({...change.after, sealed: false})
 }
 
