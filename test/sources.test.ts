@@ -31,6 +31,15 @@ test('comments are no wider than the code, which the formatter limits', () => {
   expect(tooWide).toEqual([])
 })
 
+test('only the table of server behaviours compares the versions of servers', () => {
+  // The others choose a release to install, and compare versions of this program.
+  const comparing = /base.(server-)?versions\.ts|server-run.find\.ts|compare.outdated\.ts/
+  expect(lines(/\b(compareVersions|parseVersion)\b/, comparing)).toEqual([])
+
+  const tables = /server-versions\.ts|(stream-|consumer-|bucket.)fields\.ts/
+  expect(lines(/['"`]2\.\d+[.\d]*['"`]/, tables)).toEqual([])
+})
+
 test('values are assigned one by one, and no statement returns void', () => {
   expect(lines(/^\s*;(\[|\(\{)|\breturn void /)).toEqual([])
 })

@@ -56,6 +56,26 @@ jobs:
       - run: npm ci && npm run install:executable -- --dir "$RUNNER_TEMP/bin"
       - run: NATS_PROGRAM="$RUNNER_TEMP/bin/nats" npm test -- test/sessions
 
+  # The series that Debian lacks. 2.12.4 is the last release with API level 2.
+  servers:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 15
+    strategy:
+      fail-fast: false
+      matrix:
+        server: ["2.11.17", "2.12.4", "2.12.15", "2.14.5"]
+    steps:
+      - uses: actions/checkout@v4.2.2
+      - uses: actions/setup-node@v4.4.0
+        with:
+          node-version: "24.24.0"
+      - run: npm ci && npm run build
+      - run: |
+          NATS_SERVER_BIN=$(node bin/nats.js server install --version ${{ matrix.server }} --json | jq -er .path)
+          export NATS_SERVER_BIN
+          npm test -- test/commands/every-server.test.ts
+        shell: bash
+
   # Known vulnerabilities in the bundled packages.
   audit:
     runs-on: ubuntu-24.04

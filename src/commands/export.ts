@@ -4,6 +4,7 @@ import {NatsCommand} from '../lib/core/command.ts'
 import {Args, examples, Flags, force, textFlag, withFallbacks} from '../lib/core/flags/flags.ts'
 import {makeFolder, replaceFile} from '../lib/core/os/files.ts'
 import {isInputTerminal} from '../lib/core/output/terminal.ts'
+import {describeUnknown} from '../lib/topics/apply/export/essential.ts'
 import {chooseExportFormat, splitIntoFiles} from '../lib/topics/apply/export/export-files.ts'
 import {
   describeRemoved,
@@ -63,6 +64,7 @@ export default class Export extends NatsCommand {
     const options = {prefix: api.prefix, findProtection: keepProtection(replaced)}
     const format = chooseExportFormat(flags.format ?? 'nats', all, this.warn, options)
 
+    for (const warning of found.flatMap(describeUnknown)) this.warn(warning)
     const whole = format.describe(found)
     if (output === undefined) {
       this.log(() => whole.toYaml().trimEnd())

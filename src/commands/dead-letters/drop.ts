@@ -39,7 +39,7 @@ export default class DeadLettersDrop extends NatsCommand {
   readonly impact = 'deletes'
   static override summary = 'Delete dead letters without publishing their messages'
   static override description =
-    'The messages stay in their streams, unless --messages is given. Work queues keep them forever, although no consumer receives them.'
+    'The messages stay in their streams, unless --messages is given. A work queue can keep them, although no consumer receives them.'
   static override aliases = ['dead-letters:rm']
   static override examples = examples(
     '12 13 --force',

@@ -49,7 +49,7 @@ export default class DeadLettersReplay extends NatsCommand {
   static override description =
     `Publishes each message to its subject, with its headers and a new Nats-Msg-Id, reads the copy back, and then removes its dead letters. Headers that instruct the server, such as Nats-TTL, are omitted. All consumers of the subject receive the copy, not only the one that gave up: the question and --dry-run name them, and the older messages that limits delete.
 
-Work queues and interest streams would keep the original forever, so it is deleted. With --to, interest streams keep it for their other consumers. If the copy only fits without the original, the stream DEAD_LETTERS_HELD keeps the message in between.
+In work queues and interest streams, the original is deleted. With --to, interest streams keep it for their other consumers. If the copy only fits without the original, the stream DEAD_LETTERS_HELD keeps the message in between.
 
 Nothing is published if a stream would drop a copy, or delete unprocessed messages for it. Messages that are no longer stored, or for which a stream has no room, are skipped, and the exit code is 9.`
   static override examples = examples(

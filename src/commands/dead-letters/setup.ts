@@ -25,6 +25,7 @@ import {accountInfo} from '../../lib/core/jetstream/requirements.ts'
 import type {StreamInfo} from '../../lib/core/jetstream/streams.ts'
 import {covers} from '../../lib/core/message/subject.ts'
 import {counted} from '../../lib/core/output/human.ts'
+import {describeReplicatedLoss} from '../../lib/topics/dead-letters/replicated.ts'
 
 const MONTH = 30 * 86_400 * 1e9
 const SIZE = 64 * 2 ** 20
@@ -33,7 +34,7 @@ export default class DeadLettersSetup extends NatsCommand {
   readonly impact = 'writes'
   static override summary = 'Create the stream that keeps dead letters'
   static override description =
-    `Creates the stream DEAD_LETTERS. It stores the advisories that servers publish when a consumer gives up on a message, from now on. The messages themselves stay in their streams.
+    `Creates the stream DEAD_LETTERS. It stores the advisories that servers publish when a consumer gives up on a message, from now on. The messages themselves are not copied: with several replicas, interest streams soon delete them, and so do work queues before nats-server 2.12.5.
 
 Any other stream with the same subjects works as well, for example one in a file for \`nats apply\`. If there is one, nothing is changed. It is an error if that stream would lose dead letters, for example with interest retention.`
   static override examples = examples('', '--max-age 90d --max-bytes 1GiB')
@@ -52,7 +53,9 @@ Any other stream with the same subjects works as well, for example one in a file
     const {flags} = await this.parse(DeadLettersSetup)
     const api = await this.jetstream()
 
-    const stores = await deadLetterStreams(api)
+    const [stores, loss] = await Promise.all([deadLetterStreams(api), describeReplicatedLoss(api)])
+    if (loss) this.warn(loss)
+
     const [existing] = stores
     if (existing) {
       for (const store of stores) checkStore(store)

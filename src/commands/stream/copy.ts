@@ -44,7 +44,7 @@ export default class StreamCopy extends NatsCommand {
     const source = await pickStreamInfo(api, args.source, {all: flags.all})
     const {sealed: _, ...base} = withoutServerMetadata(source.config)
     const config = buildStream({...base, name: args.destination}, flags)
-    checkConfig(config, STREAM_FIELDS)
+    checkConfig(config, STREAM_FIELDS, base)
     toWarnings(`Stream ${config.name}`, findUnlikelyInStream(config)).forEach(this.warn)
     if (flags['dry-run']) await (await DryRun.begin(api)).createStream(config)
 

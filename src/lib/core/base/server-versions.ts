@@ -26,6 +26,7 @@ const BEHAVIOURS = {
   fastBatch: ['2.14.0'],
   repeatingSchedules: ['2.14.0'],
   scheduleSource: ['2.14.0'],
+  newArchive: ['2.15'],
   /** Evacuating servers, cancelling moves and rescuing a cluster. */
   moveControl: ['2.15'],
   /** The system account has the API of other domains than that of the connected server. */
@@ -38,6 +39,7 @@ const BEHAVIOURS = {
   promotesMirror: ['2.12.0'],
   changesMaxConsumers: ['2.12.5'],
   refusesConsumerStorageChange: ['2.14.4'],
+  refusesReplicasWithoutCluster: ['2.15.0'],
 
   // Checks of a configuration
   /** Allows any filter, a change of it and a backoff without a limit; checks updates, too. */
@@ -62,8 +64,10 @@ const BEHAVIOURS = {
   // Stored messages
   /** Deletes nothing because of a limit with `discard: new`. Earlier releases were not tested. */
   keepsWithDiscardNew: ['2.10.27'],
-  /** An interest stream keeps what a consumer gave up on when other consumers come and go. */
+  /** Other consumers that come and go do not make an interest stream delete dead messages. */
   keepsDeadMessages: ['2.10.27'],
+  /** An interest stream with several replicas deletes them in every version. */
+  replicatedQueueKeepsDeadMessages: ['2.12.5'],
   /** Raises the TTL of a message to the marker TTL, unless a subject has only one message. */
   raisesTtlToMarker: ['2.11.2'],
   sourcesWithoutDuplicateWindow: ['2.14.0'],
@@ -75,6 +79,8 @@ const BEHAVIOURS = {
   redeliversWithByteLimit: ['2.10.0'],
   /** Finds a time in a stream without gaps, and does not crash in one with gaps. */
   searchesByTime: ['2.10.0'],
+  /** In a batched direct get, `Nats-Num-Pending` leaves out the message that carries it. */
+  pendingExcludesOwn: ['2.12.0'],
   searchesByTimeWithGaps: ['2.15.0'],
 } as const satisfies {[name: string]: readonly [string, ...string[]]}
 

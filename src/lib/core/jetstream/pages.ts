@@ -9,7 +9,7 @@ export type Listing<T> = {
   items: T[]
   /** Names of items whose leader did not respond. */
   missing: string[]
-  /** Names of items that the server cannot serve, with the reason (since server 2.12). */
+  /** Names of items that the server cannot serve, with the reason (since server 2.11.9). */
   offline: {[name: string]: string}
 }
 

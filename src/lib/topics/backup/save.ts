@@ -4,9 +4,11 @@ import {CliError, ExitCode, failure} from '../../core/base/errors.ts'
 import type {Integer} from '../../core/base/integers.ts'
 import {isObject} from '../../core/base/json.ts'
 import {retry} from '../../core/base/retry.ts'
+import {firstVersion} from '../../core/base/server-versions.ts'
 import {watchLife} from '../../core/connection/watch.ts'
 import {ApiError, isNotFound, type JetStreamApi} from '../../core/jetstream/api.ts'
 import {readStatus} from '../../core/jetstream/consume/status.ts'
+import {jetstreamHas} from '../../core/jetstream/requirements.ts'
 import {readStreamInfo, streamInfo} from '../../core/jetstream/streams.ts'
 import {bytes, duration, goDuration} from '../../core/output/human.ts'
 import {inboxPrefix} from '../../core/wire/internals.ts'
@@ -32,7 +34,7 @@ const GIVE_UP_MS = 60_000
 const PAUSE_MS = 250
 /** A server aborts a backup if no chunk is acknowledged for 5 s. This one takes 2 s at 256 kbit/s. */
 const CHUNK_BYTES = 64 * 1024
-/** Maximum unacknowledged data in flight. */
+/** Maximum unacknowledged data in flight, and the default of all servers. */
 const WINDOW_BYTES = 8 * 1024 * 1024
 /** Checking all messages can take very long. */
 const CHECK_MS = 7 * 24 * 3600 * 1000
@@ -167,13 +169,13 @@ async function takeSnapshot(
   options: SaveOptions,
   hooks: SaveHooks,
 ) {
-  const {consumers, check, chunkSize = CHUNK_BYTES, windowSize = chooseWindow(api)} = options
+  const {consumers, check, chunkSize = CHUNK_BYTES} = options
   const request = {
     deliver_subject: createInbox(inboxPrefix(api.connection)),
     no_consumers: consumers ? undefined : true,
     jsck: check || undefined,
     chunk_size: chunkSize,
-    window_size: windowSize,
+    window_size: await chooseWindow(api, options, hooks),
   }
 
   const file = await open(path, 'w')
@@ -224,9 +226,23 @@ async function takeSnapshot(
  * The window of a snapshot cannot change later. So it is small only if the link has proved slow,
  * at the latest when the server has disconnected the first attempt.
  */
-function chooseWindow({connection}: JetStreamApi): number {
-  const {isSlow, receiveWindow} = getLink(connection)
-  return isSlow ? Math.min(WINDOW_BYTES, receiveWindow) : WINDOW_BYTES
+async function chooseWindow(
+  api: JetStreamApi,
+  {windowSize}: SaveOptions,
+  hooks: SaveHooks,
+): Promise<number | undefined> {
+  const {isSlow, receiveWindow} = getLink(api.connection)
+  const size = windowSize ?? (isSlow ? Math.min(WINDOW_BYTES, receiveWindow) : WINDOW_BYTES)
+  // Some servers refuse a request with a field that they do not know.
+  if (size === WINDOW_BYTES) return undefined
+  if (await jetstreamHas(api, 'snapshotWindow')) return size
+
+  if (windowSize !== undefined) {
+    hooks.warn(
+      `WARNING: --window-size needs nats-server ${firstVersion('snapshotWindow')}; this server uses ${bytes(WINDOW_BYTES)}`,
+    )
+  }
+  return undefined
 }
 
 /**

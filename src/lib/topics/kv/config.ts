@@ -59,7 +59,10 @@ const kvFlags = {
 export const editFlags = {
   ...bucketFlags,
   ...kvFlags,
-  'no-mirror': Flags.boolean({allowNo: true, summary: 'Stop mirroring and keep the keys'}),
+  'no-mirror': Flags.boolean({
+    allowNo: true,
+    summary: 'Stop mirroring and keep the keys (nats-server 2.12)',
+  }),
 }
 
 export const addFlags = {

@@ -140,9 +140,11 @@ export function publishNeeds(
   const needs: Requirement[] = []
   if (flags.atomic) needs.push(toRequirement('--atomic', 'atomicBatch'))
 
-  if (schedule?.startsWith('@at ')) needs.push(toRequirement('a scheduled message', 'schedules'))
-  else if (schedule !== undefined)
+  if (schedule?.startsWith('@at ')) {
+    needs.push(toRequirement('a scheduled message', 'schedules'))
+  } else if (schedule !== undefined) {
     needs.push(toRequirement('a schedule that repeats', 'repeatingSchedules'))
+  }
 
   if (headers.has('Nats-Schedule-Source')) {
     needs.push(toRequirement('--schedule-source', 'scheduleSource'))

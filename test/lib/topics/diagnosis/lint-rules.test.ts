@@ -336,6 +336,12 @@ const FOUND: [StreamRule, Change, evidence: string, ...fix: string[]][] = [
     'stream edit S --max-bytes 8GiB --discard new',
   ],
   ['replicas', {config: {num_replicas: 1}}, 'is only on N1', 'stream edit S --replicas 3'],
+  [
+    'single-server',
+    {config: {num_replicas: 3}, cluster: {leader: 'N1'}},
+    'has 3 replicas, and its server is not in a cluster',
+    'stream edit S --replicas 1',
+  ],
   ['even-replicas', {config: {num_replicas: 4}}, 'has 4 replicas', 'stream edit S --replicas 3'],
   [
     'max-deliver',
@@ -568,6 +574,7 @@ const HEALTHY: [StreamRule, Change][] = [
   ['limits', {config: {max_age: 0, name: 'OBJ_FILES'}}],
   ['replicas', {config: {num_replicas: 1}, cluster: {leader: 'N1'}}],
   ['replicas', {config: {num_replicas: 1, storage: 'memory'}}],
+  ['single-server', {cluster: {name: 'N1', leader: 'N1', replicas: [{name: 'N2'}]}}],
   ['even-replicas', {config: {num_replicas: 5}}],
   ['max-deliver', {config: {retention: 'workqueue'}}],
   ['max-deliver', {consumers: [{config: {max_deliver: -1}}]}],

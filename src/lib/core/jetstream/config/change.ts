@@ -125,7 +125,7 @@ export async function changeConfig<T extends Json, Info>(
   const {title, before, fields, identity, build, update} = subject
   const change = async (edited: T): Promise<Info | undefined> => {
     const config = build(edited)
-    checkConfig(config, fields)
+    checkConfig(config, fields, before)
 
     const changes = differences(before, config, fields)
     if (changes.length === 0) {
@@ -194,7 +194,7 @@ async function editConfig<T extends Json, Info>(
       ...config,
       metadata: {...serverMetadata(before), ...(config.metadata as object | undefined)},
     }
-    checkConfig(whole, fields)
+    checkConfig(whole, fields, before)
     return whole as Json as T
   }
 

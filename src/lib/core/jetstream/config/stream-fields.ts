@@ -18,7 +18,7 @@ export function defaultWindow({mirror, max_age: age}: Json): Integer {
 
 /**
  * The duplicate window that the server chooses if the configuration has none. For a stream with
- * sources it is 0 since 2.11, so that duplicates are not detected.
+ * sources it is 0 since 2.14, so that duplicates are not detected.
  */
 const unsetWindow = (config: Json) => (isZero(config.sources) ? defaultWindow(config) : 0)
 

@@ -4,6 +4,7 @@ import {plus} from '../../base/integers.ts'
 import {within} from '../../base/timer.ts'
 import {isRefusal} from '../../connection/flush.ts'
 import {watchLife} from '../../connection/watch.ts'
+import {covers} from '../../message/subject.ts'
 import {getLink} from '../../wire/link.ts'
 import type {Receiver} from '../../wire/receiver.ts'
 import type {Frame} from '../../wire/scanner.ts'
@@ -32,6 +33,7 @@ const FIRST_CHECK_MS = 1000
 /** On a slow link, the messages of a pull request can take longer than the usual 5 s. */
 const SLOW_INACTIVE_MS = 120_000
 const MIN_BATCH = 8
+const DISCARD: Receiver = {message() {}}
 
 /** Connections on which an answer to flow control was refused. */
 const withoutFlowControl = new WeakSet<NatsConnection>()
@@ -39,6 +41,7 @@ const withoutFlowControl = new WeakSet<NatsConnection>()
 /** What one attempt passes on to the next. */
 type Plan = {
   mode: Mode
+  isWanted: (frame: Frame) => boolean
   /** Maximum messages of a pull request. */
   batch: number
   /** Where to start, unless a message was read. */
@@ -77,6 +80,7 @@ export async function readWithConsumers(session: ReadSession, slice: Slice, rece
   const isInterest = session.state?.retention === 'interest'
   const plan: Plan = {
     mode: api.isForeign || slice.batch ? 'pull' : 'push',
+    isWanted: createFilter(session, slice),
     batch: slice.batch ?? BATCH,
     start: slice.start,
     left: Infinity,
@@ -120,6 +124,14 @@ export async function readWithConsumers(session: ReadSession, slice: Slice, rece
     plan.mode = 'push'
     plan.fallback = 'denied'
   }
+}
+
+/** Server 2.9 ignores several filters, and delivers all messages. */
+function createFilter({api, state}: ReadSession, {subjects}: Slice): Plan['isWanted'] {
+  if (subjects.length <= 1 || (state && streamServerHas(api, state, 'severalFilters'))) {
+    return () => true
+  }
+  return ({subject}) => subjects.some((filter) => covers(filter, subject))
 }
 
 /** Server 2.9 can count too few pending messages for a consumer that starts in the middle. */
@@ -272,7 +284,7 @@ class Attempt implements OrderedReader {
     let isDone = isBehind(slice, delivery)
     if (!isDone && sequence > session.position) {
       plan.left--
-      isDone = session.deliver(this.receiver, frame, delivery)
+      isDone = session.deliver(plan.isWanted(frame) ? this.receiver : DISCARD, frame, delivery)
     }
 
     if (isDone || sequence === slice.end) this.end({kind: 'done'})

@@ -2,7 +2,9 @@ import {createInbox} from '@nats-io/nats-core'
 import {CliError, ExitCode, failure} from '../../base/errors.ts'
 import {greatest, type Integer, plus} from '../../base/integers.ts'
 import {toJson} from '../../base/json.ts'
+import {serverHas} from '../../base/server-versions.ts'
 import {delay} from '../../base/timer.ts'
+import {getServerInfo} from '../../connection/servers.ts'
 import {whileConnected} from '../../connection/watch.ts'
 import {inboxPrefix} from '../../wire/internals.ts'
 import {getLink} from '../../wire/link.ts'
@@ -126,6 +128,8 @@ class Batch implements Listener {
   private readonly slice: Slice
   private readonly receiver: Receiver
   private readonly isSingle: boolean
+  /** Whether the number of pending messages includes the one that carries it. */
+  private readonly countsOwn: boolean
   private readonly failure = failure()
   private resolve = () => {}
   private outcome: Outcome | undefined
@@ -140,6 +144,8 @@ class Batch implements Listener {
     this.slice = slice
     this.receiver = receiver
     this.isSingle = isSingle
+    const {version} = session.state ?? getServerInfo(session.api.connection)
+    this.countsOwn = !('lastPerSubject' in slice.start) && !serverHas(version, 'pendingExcludesOwn')
     this.silence = new Wait(session.api.connection)
   }
 
@@ -190,6 +196,7 @@ class Batch implements Listener {
     }
 
     const {delivered} = answer
+    if (this.countsOwn && delivered.pending > 0) delivered.pending--
     this.previous = delivered.sequence
     const isDone = isBehind(slice, delivered) || session.deliver(receiver, answer.frame, delivered)
     if (isDone) this.end('done')

@@ -1,7 +1,8 @@
 import {greatest, half, type Integer, minus, plus, times} from '../../base/integers.ts'
+import {serverHas} from '../../base/server-versions.ts'
 import type {JetStreamApi} from '../api.ts'
 import {getBatches} from './batches.ts'
-import type {Getter} from './getter.ts'
+import {Getter} from './getter.ts'
 import {chooseGetter, replaceConsumer} from './method.ts'
 import {isWhole, type SequenceRange} from './start.ts'
 import {createConsumer, removeConsumer} from './temporary.ts'
@@ -18,6 +19,11 @@ export async function startOfLast(
   state: SequenceRange,
 ): Promise<Integer> {
   if (last === 0 || (isWhole(state) && subjects.length === 0)) return before(state, last)
+
+  // The consumers of server 2.9 would count the messages on all subjects.
+  if (subjects.length > 1 && !serverHas(state.version, 'severalFilters')) {
+    return walkBack(new Getter({api, stream, state}), subjects, last, state)
+  }
 
   // Reading the messages afterwards prints the same warnings.
   const getter = await chooseGetter({api, stream, state}, state.retention, () => {})

@@ -102,7 +102,7 @@ export async function replaceConsumer(source: StreamSource, error: unknown): Pro
 
 /**
  * Whether interest streams keep the messages that a consumer gave up on when other consumers come
- * and go.
+ * and go. With several replicas they lose them anyway, whether or not they are read.
  *
  * @param state can save the request for the version
  */

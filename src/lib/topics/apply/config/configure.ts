@@ -6,6 +6,7 @@ import {changeConsumer} from '../../../core/jetstream/config/consumer-fields.ts'
 import {changeFields} from '../../../core/jetstream/config/exclusions.ts'
 import {differences, type Fields, isZero} from '../../../core/jetstream/config/fields.ts'
 import {ownMetadata, serverMetadata} from '../../../core/jetstream/config/metadata.ts'
+import {withoutUnknownFields} from '../../../core/jetstream/config/newer.ts'
 import {
   changeStream,
   defaultWindow,
@@ -83,10 +84,13 @@ function changedStream(
 
 /**
  * Keeps the values on the server where the new ones mean the same, because servers compare some
- * values as text.
+ * values as text. That also keeps the fields of newer servers, which a file cannot have.
  */
 function withEqual(before: Json, config: Json, fields: Fields): Json {
-  const differing = differences(before, config, fields).map(({field}) => field.split('.', 1)[0])
+  const known = (one: Json) => withoutUnknownFields(one, fields)
+  const differing = differences(known(before), known(config), fields).map(
+    ({field}) => field.split('.', 1)[0],
+  )
   const kept = Object.entries(before).filter(([name]) => !differing.includes(name))
   return {...config, ...Object.fromEntries(kept)}
 }

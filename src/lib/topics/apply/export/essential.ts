@@ -1,11 +1,13 @@
 import {isObject, type Json} from '../../../core/base/json.ts'
 import {differences, isZero, sameValue, unsetValue} from '../../../core/jetstream/config/fields.ts'
 import {ownMetadata} from '../../../core/jetstream/config/metadata.ts'
+import {withoutUnknownSettings} from '../../../core/jetstream/config/newer.ts'
 import {emptyValue} from '../../../core/jetstream/config/yaml.ts'
 import type {StreamConfig} from '../../../core/jetstream/streams.ts'
 import {configure, SET} from '../config/configure.ts'
-import {type Asset, getAssetFields, newConfig} from '../config/defaults.ts'
+import {type Asset, formatAssetTitle, getAssetFields, newConfig} from '../config/defaults.ts'
 import {PREVENT_DELETE} from '../plan/protection.ts'
+import type {StoredAsset} from './stored.ts'
 
 type Options = {
   /** The configuration of the stream of a consumer. */
@@ -55,8 +57,26 @@ export function essential(asset: Asset, config: Json, options: Options = {}): Js
   if (isObject(config.mirror) && !config.mirror.external) delete given.mirror_direct
   const order = Object.keys(fields)
   return Object.fromEntries(
-    Object.entries(given)
+    Object.entries(withoutUnknownSettings(given, fields))
       .filter(([name]) => name !== 'name' && name !== 'durable_name')
       .sort(([a], [b]) => order.indexOf(a) - order.indexOf(b)),
   )
+}
+
+/** Warnings about the settings of a newer server, which `essential` leaves out. */
+export function describeUnknown({config, consumers}: StoredAsset): string[] {
+  const describe = (asset: Asset, whole: Json) => {
+    const known = withoutUnknownSettings(whole, getAssetFields(asset))
+    const names = differences(whole, known)
+      .map(({field}) => field)
+      .join(', ')
+    if (!names) return []
+    return [
+      `WARNING: ${formatAssetTitle(asset)}: settings that this version of nats does not know are not exported, in: ${names}; update nats to export them`,
+    ]
+  }
+  return [
+    ...describe({stream: config.name}, config),
+    ...consumers.flatMap((one) => describe({stream: config.name, consumer: one.name}, one.config)),
+  ]
 }

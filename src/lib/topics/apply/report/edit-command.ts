@@ -28,7 +28,7 @@ export abstract class BucketEditCommand extends NatsCommand {
     after: StreamConfig,
     flags: LossFlags,
   ): Promise<Announcement> {
-    checkConfig(after, BUCKET_FIELDS)
+    checkConfig(after, BUCKET_FIELDS, before)
     const update = {kind: 'stream', stream: before.name, action: 'update', before, after} as const
     const forecast = await forecastLoss(api, formatAssetTitle(update), update)
     if (!flags['dry-run']) {

@@ -1,9 +1,11 @@
 import {mapConcurrently} from '../../../core/base/concurrent.ts'
 import {CliError, ExitCode} from '../../../core/base/errors.ts'
 import {CONCURRENCY} from '../../../core/base/limits.ts'
+import {findLevelVersion, OLDEST_VERSION, serverHas} from '../../../core/base/server-versions.ts'
 import type {JetStreamApi} from '../../../core/jetstream/api.ts'
 import {ErrorCode} from '../../../core/jetstream/error-codes.ts'
 import {accountInfo} from '../../../core/jetstream/requirements.ts'
+import {findOwnServer, isSingleServer} from '../../../core/jetstream/single-server.ts'
 import {
   listStoredSubjects,
   type StreamConfig,
@@ -12,16 +14,8 @@ import {
 
 // Checks of the servers that a stream is restored on.
 
-/** The API level of nats-server 2.15, which introduced the new archive. */
-const NEW_ARCHIVE_LEVEL = 5
-
 export const REPLICAS_HINT =
   'nothing was restored; restore with fewer replicas, such as --replicas 1'
-
-/** What the connected server says about itself, if it is the one that answers the API. */
-export function findOwnServer({connection, prefix}: JetStreamApi) {
-  return prefix === '$JS.API' && connection.info?.jetstream ? connection.info : undefined
-}
 
 /**
  * Only the system account can count the servers of a cluster, which refuses before it gets data.
@@ -33,7 +27,7 @@ export function checkReplicas(api: JetStreamApi, config: StreamConfig): string[]
   const server = findOwnServer(api)
   const {name, num_replicas: replicas = 1} = config
   if (!server || replicas <= 1) return []
-  if (!server.cluster) {
+  if (isSingleServer(api)) {
     throw new CliError(`Stream ${name} has ${replicas} replicas, and the server is not clustered`, {
       hint: REPLICAS_HINT,
     })
@@ -48,7 +42,8 @@ export function checkReplicas(api: JetStreamApi, config: StreamConfig): string[]
 
 export async function checkServer(api: JetStreamApi, folder: string): Promise<void> {
   const info = await api.optional(accountInfo)
-  if (!info || (info.api?.level ?? 0) >= NEW_ARCHIVE_LEVEL) return
+  const version = findLevelVersion(info?.api?.level ?? 0) ?? OLDEST_VERSION
+  if (!info || serverHas(version, 'newArchive')) return
 
   throw new CliError(`the backup in ${folder} needs nats-server 2.15, and the server is older`, {
     hint: 'update the server, or publish the messages again: nats stream cat ./FOLDER --json | nats publish --ndjson --jetstream',

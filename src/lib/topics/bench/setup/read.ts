@@ -24,6 +24,9 @@ async function findStream({plan, api, announcement}: SetupContext<'stream'>): Pr
   const found = await ifExists(streamInfo(api, name))
   if (!found) throw missingStream(api, name)
 
+  if ((plan.consumer?.filter?.length ?? 0) > 1) {
+    await checkFeatures(api, [toRequirement('several filters', 'severalFilters')])
+  }
   if (purge) await purgeStream(api, name, {}, announcement)
   return found
 }

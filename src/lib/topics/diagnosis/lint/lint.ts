@@ -67,6 +67,15 @@ type Options = {
 
 const FREE_ACCOUNT = 'remove streams or lower their limits, or ask the operator for higher limits'
 
+const isUnsupported = ({evidence}: Violation) => evidence.startsWith('is offline: unsupported')
+
+/** The texts for a stream or consumer that is offline although its servers are running. */
+const UNSUPPORTED = {
+  title: 'Streams and consumers that need a newer server',
+  why: 'The server does not load them, because it lacks some of their settings.',
+  ways: [{text: 'update nats-server to the version that created them, or a newer one'}],
+}
+
 /** Checks the streams of the account or, in a system account, which has none, the servers. */
 export async function lint(
   api: JetStreamApi,
@@ -120,7 +129,11 @@ async function lintStreams(
 
   if (checks.includes('leader')) {
     for (const problem of silent) {
-      findings.push(toFinding('leader', {...problem, fix: [['server', 'doctor']]}, options))
+      findings.push(
+        isUnsupported(problem)
+          ? {...toFinding('leader', problem, options), ...UNSUPPORTED}
+          : toFinding('leader', {...problem, fix: [['server', 'doctor']]}, options),
+      )
     }
   }
 
@@ -226,8 +239,11 @@ export function renderReport(report: LintReport, isComplete: boolean): Promise<T
   ])
 
   return renderFindings(
-    findings,
-    Object.fromEntries(named),
+    findings.map((one) => (isUnsupported(one) ? {...one, check: 'unsupported'} : one)),
+    {
+      unsupported: {...UNSUPPORTED, title: `${UNSUPPORTED.title} (leader)`},
+      ...Object.fromEntries(named),
+    },
     [...objects, counted(checks.length, 'check')].join(', '),
     {isComplete},
   )

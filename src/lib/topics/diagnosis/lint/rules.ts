@@ -68,9 +68,9 @@ export function findProblems(
   checks: StreamRule[],
   {idle = Infinity} = {},
 ): LintFinding[] {
-  // The configuration of a sealed stream is final.
+  // The configuration of a sealed stream is final, except for its replicas.
   const useful = setup.stream.config.sealed
-    ? checks.filter((check) => check in STATE_RULES)
+    ? checks.filter((check) => check in STATE_RULES || check === 'single-server')
     : checks
   const found = useful.flatMap((check) => {
     const {find, severity} = RULES[check]

@@ -54,7 +54,7 @@ export const STREAM = {
     last_seq: 0,
     last_ts: '',
   },
-  cluster: {name: '', leader: ''},
+  cluster: {name: '', leader: '', replicas: [{name: ''}]},
 }
 export type LintedStream = typeof STREAM
 

@@ -37,6 +37,10 @@ const checkStream = (
       : []
   })
 
+/** A single leaf node uses its own name as that of its cluster. */
+const isSingle = ({name, leader, replicas}: LintedStream['cluster']): boolean =>
+  replicas.length === 0 && (!name || name === leader)
+
 const listConsumedSubjects = (consumer: Consumer) => {
   const filters = listFilters(consumer)
   return filters.length > 0 ? filters : ['>']
@@ -172,6 +176,16 @@ export const STREAM_RULES = {
     'They are processed twice. Each subject should reach a stream in only one way.',
     (setup) => [...doubled(setup.stream), ...twice(setup)],
   ),
+  'single-server': rule(
+    'critical',
+    'Streams with several replicas on a single server',
+    'The server does not load them at its next start. Change them before it restarts.',
+    ({stream: {config, cluster}}) => {
+      if (config.num_replicas <= 1 || !isSingle(cluster)) return []
+      const evidence = `has ${config.num_replicas} replicas, and its server is not in a cluster`
+      return [{evidence, fix: [command('stream', 'edit', [config.name], '--replicas', '1')]}]
+    },
+  ),
   /** Buckets are meant to keep the last value of each key. */
   limits: checkStream(
     'Streams without a limit on age, size or number of messages',
@@ -198,15 +212,17 @@ export const STREAM_RULES = {
     'Streams with a single replica in a cluster',
     'They are unavailable while the server is down, and its disk has the only copy.',
     ({config, cluster}) => {
-      if (!cluster.name || config.storage !== 'file' || config.num_replicas !== 1) return
+      if (isSingle(cluster) || config.storage !== 'file' || config.num_replicas !== 1) return
       return [`is only on ${cluster.leader || 'one server'}`, '--replicas', '3']
     },
   ),
   'even-replicas': checkStream(
     'Streams with an even number of replicas',
     'They tolerate no more failures than with one replica less, and cost more.',
-    ({config: {num_replicas: count}}) =>
-      count > 0 && count % 2 === 0 ? [`has ${count} replicas`, '--replicas', '3'] : undefined,
+    ({config: {num_replicas: count}, cluster}) =>
+      count > 0 && count % 2 === 0 && !isSingle(cluster)
+        ? [`has ${count} replicas`, '--replicas', '3']
+        : undefined,
   ),
   ephemerals: checkStream(
     'Streams with many abandoned ephemeral consumers',

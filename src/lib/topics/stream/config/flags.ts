@@ -145,7 +145,9 @@ export const addFlags = withFallbacks(newStreamFlags, {
 export const editOnlyFlags = {
   'add-subject': repeatable('SUBJECTS', 'Store these subjects as well'),
   'remove-subject': repeatable('SUBJECTS', 'Stop storing these subjects; their messages are kept'),
-  'no-mirror': Flags.boolean({summary: 'Stop mirroring and become a regular stream'}),
+  'no-mirror': Flags.boolean({
+    summary: 'Stop mirroring and become a regular stream (nats-server 2.12)',
+  }),
   'no-transform': Flags.boolean({summary: 'Remove the subject transform'}),
   'no-republish': Flags.boolean({summary: 'Stop republishing'}),
 }

@@ -1,0 +1,161 @@
+import {describe, expect, test} from 'vitest'
+import {temporaryFolder} from '../support/lifetime.ts'
+import {startVersionProxy} from '../support/proxies/version.ts'
+import {nats as program} from '../support/run/cli.ts'
+import {connectTo} from '../support/servers/client.ts'
+import {startCluster, startLeafNode, startServer} from '../support/servers/server.ts'
+
+const ADD = 'stream add S --subjects s.* --defaults'
+const FILL = ['a', 'b', 'c'].map((name) => `publish s.${name} ${name} --jetstream`)
+
+async function imitate(...args: Parameters<typeof startVersionProxy>) {
+  const {url, requests} = await startVersionProxy(...args)
+  const sent = (subject: string) => requests.filter((text) => text.includes(subject)).join('')
+  return {nats: program.on(() => url), sent}
+}
+
+describe.each(['2.9', '2.10'] as const)('several replicas on a single server %s', (version) => {
+  test('are refused, also on a leaf node and in another domain', async () => {
+    const {hub, leaf} = await startLeafNode({jetstream: true, version})
+    for (const {nats} of [hub, leaf]) {
+      await nats.each([ADD, 'kv add K'])
+      await nats.fails('stream edit S --replicas 3 --force', 1, '(10074)')
+      await nats.fails('stream edit S --replicas 3 --dry-run', 1, '(10074)')
+      await nats.fails('stream add T --subjects t --replicas 3 --defaults', 1, '(10074)')
+      await nats.fails('kv edit K --replicas 2', 1, '--replicas 1')
+    }
+    await hub.nats.fails('stream edit S --replicas 3 --force --js-domain leaf', 1, '(10074)')
+    expect((await leaf.nats.json('stream info S')).config.num_replicas).toBe(1)
+    expect((await leaf.nats('lint S')).stdout).not.toContain('--replicas')
+  })
+
+  test('are found by lint, whose fix saves the stream', async () => {
+    const {leaf} = await startLeafNode({jetstream: true, version})
+    const {nats} = leaf
+    await nats(ADD)
+    const {config} = await nats.json('stream info S')
+    const {api} = await connectTo(leaf.url)
+    await api('STREAM.UPDATE.S', {...config, num_replicas: 3})
+
+    for (const {stdout} of await nats.each(['lint', 'lint S'])) {
+      expect(stdout).toContain('nats stream edit S --replicas 1')
+    }
+    await nats('stream edit S --replicas 1 --force')
+    await leaf.restart()
+    expect((await nats('stream info S')).code).toBe(0)
+  })
+})
+
+test.each([
+  ['2.10', 'INTEREST, QUEUE'],
+  ['newest', 'INTEREST'],
+] as const)('in a cluster of %s, dead-letters setup warns of %s', async (version, names) => {
+  const {nats, url} = await startCluster(3, {version})
+  const {createStream} = await connectTo(url)
+  await createStream('ONE', {retention: 'interest'})
+  expect((await nats('dead-letters setup')).stderr).toBe('')
+
+  await createStream('INTEREST', {retention: 'interest', num_replicas: 3})
+  await createStream('QUEUE', {retention: 'workqueue', num_replicas: 3})
+  const {code, stderr} = await nats('dead-letters setup')
+  expect(stderr).toContain(`This affects ${names}. Use limits retention`)
+  expect(code).toBe(0)
+})
+
+test('a cluster that announces no servers can still get more replicas', async () => {
+  const {nats} = await startCluster(3, {version: '2.10', args: ['--no_advertise']})
+  await nats(ADD)
+  expect(await nats('stream edit S --replicas 3 --force')).toMatchObject({code: 0})
+})
+
+test('a backup sends a window only to a server that knows it', async () => {
+  const server = await startServer({jetstream: true})
+  await server.nats(ADD)
+  for (const [version, flag, isSent, warns] of [
+    ['2.12.4', '', false, false],
+    ['2.12.4', '--window-size 1M', false, true],
+    ['2.12.5', '--window-size 1M', true, false],
+  ] as const) {
+    const {nats, sent} = await imitate(server, version)
+    const {code, stderr} = await nats(`backup stream S saved ${flag}`, {cwd: temporaryFolder()})
+    expect(code).toBe(0)
+    expect(sent('SNAPSHOT').includes('window_size')).toBe(isSent)
+    expect(stderr.includes('needs nats-server 2.12.5')).toBe(warns)
+  }
+})
+
+test('a restore of settings that the server lacks is refused', async () => {
+  const edit = 'stream edit S --compression s2 --force'
+  const newer = await startServer({jetstream: true, version: '2.10'})
+  const {nats} = await startServer({jetstream: true, version: '2.9'})
+  const options = {cwd: temporaryFolder()}
+  await newer.nats.each([ADD, 'backup stream S plain', edit, 'backup stream S saved'], options)
+  await nats.fails('backup restore stream saved', 1, '--compression (2.10.0)', options)
+  expect((await nats('backup restore stream plain', options)).code).toBe(0)
+})
+
+test('several subjects select messages on 2.9, which ignores them', async () => {
+  const {nats} = await startServer({jetstream: true, version: '2.9'})
+  await nats.each([ADD, ...FILL])
+  const line = 'stream cat S --raw --subject s.a --subject s.b'
+  expect((await nats(line)).stdout).toBe('a\nb\n')
+  expect((await nats(`${line} --last 1`)).stdout).toBe('b\n')
+  expect((await nats(`${line} --last 2`)).stdout).toBe('a\nb\n')
+  await nats.fails('bench js ordered --stream S --filter s.a --filter s.b', 1, '(2.10.0)')
+  await nats.fails('bench js fetch --stream S --filter s.a --filter s.b', 1, '(2.10.0)')
+})
+
+test('--no-mirror names the version that it needs', async () => {
+  const {nats} = await startServer({jetstream: true, version: '2.10'})
+  await nats.each(['kv add K', 'kv add M --mirror K'])
+  await nats.fails('kv edit M --no-mirror --force', 1, 'nats-server 2.12')
+})
+
+test('direct gets show the same pending messages on 2.11', async () => {
+  const server = await startServer({jetstream: true})
+  await server.nats.each([ADD, ...FILL])
+  const older = await imitate(server, '2.11.17', (text) =>
+    text.replace(/(?<=Nats-Sequence.*Num-Pending: )\d/s, (count) => String(Number(count) + 1)),
+  )
+  for (const {nats} of [server, older]) {
+    const {stdout} = await nats('subscribe --stream S --direct --all --count 3 --json')
+    expect(stdout.match(/(?<="pending":)\d/g)).toEqual(['2', '1', '0'])
+  }
+})
+
+test('lint does not blame stopped servers for a stream that is too new', async () => {
+  const offline = '"missing":["NEW"],"offline":{"NEW":"unsupported - config error"}'
+  const {nats} = await imitate(await startServer({jetstream: true}), '2.11.17', (text) =>
+    text.replace('stream_list_response",', `$&${offline},`),
+  )
+  const {stdout} = await nats('lint')
+  expect(stdout).toContain('update nats-server')
+  expect(stdout).not.toMatch(/doctor|are down|are online/)
+})
+
+test('the settings of a newer server block neither edits nor the apply of an export', async () => {
+  const server = await startServer({jetstream: true})
+  await server.nats.each([
+    `${ADD} --compression s2 --republish-source s.a --republish-destination out`,
+    'kv add K --compress',
+  ])
+  const known = '"compression":"s2"'
+  const newer = '"compression":"zstd","tier":"cold"'
+  const {nats, sent} = await imitate(
+    server,
+    '2.16.0',
+    (text) => text.replaceAll(known, newer).replace('"dest":"out"', '$&,"delay":1'),
+    (text) => text.replace(newer, known).replace(',"delay":1', ''),
+  )
+
+  const options = {cwd: temporaryFolder()}
+  const {stderr} = await nats('export --output all.yaml', options)
+  expect(stderr).toContain('compression, tier, republish.delay')
+  expect(await nats('apply -f all.yaml --yes', options)).toMatchObject({code: 0})
+  expect(sent('STREAM.UPDATE')).toBe('')
+
+  expect(await nats('stream edit S --description new --force')).toMatchObject({code: 0})
+  expect(await nats('kv edit K --history 2')).toMatchObject({code: 0})
+  expect(sent('STREAM.UPDATE.S')).toContain(newer)
+  expect(sent('STREAM.UPDATE.KV_K')).toContain(newer)
+})
