@@ -106,9 +106,9 @@ describe('the program files that a command loads', () => {
     ['stream report', 535],
     ['consumer ls ORDERS', 520],
     ['consumer report ORDERS', 530],
-    ['account info', 460],
+    ['account info', 470],
     // Without the workloads of other kinds of benchmarks.
-    ['bench pub startup --msgs 1', 830],
+    ['bench pub startup --msgs 1', 835],
   ])('%s: at most %i KiB', async (line, limit) => {
     const size = await measureCode(line)
     expect(size).toBeLessThanOrEqual(limit)

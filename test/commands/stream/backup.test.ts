@@ -55,7 +55,10 @@ describe.each(Object.keys(SERVERS) as ServerVersion[])('on server %s', (version)
       '--window-size',
       '40k',
     ])
-    expect(backup).toMatchObject({stderr: '', code: 0})
+    expect(backup).toMatchObject({
+      stderr: version === 'newest' ? '' : expect.stringContaining('--window-size needs'),
+      code: 0,
+    })
     expect(backup.stdout).toMatch(
       /^Starting backup of Stream "ORDERS" with \d+ KiB\n\n done! \[\d+ KiB in .*s; .*\/s\]\n\nReceived \d+ KiB compressed data in \d+ chunks for stream "ORDERS" in [\d.]+m?s, \d+ KiB uncompressed\n$/,
     )

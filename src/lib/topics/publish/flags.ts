@@ -1,5 +1,4 @@
 import {UsageError} from '../../core/base/errors.ts'
-import {toRequirement} from '../../core/base/server-versions.ts'
 import {toRfc3339} from '../../core/base/units.ts'
 import {
   durationFlag,
@@ -14,7 +13,6 @@ import {
   withGroups,
 } from '../../core/flags/flags.ts'
 import type {Contradictions} from '../../core/flags/usage.ts'
-import type {Requirement} from '../../core/jetstream/requirements.ts'
 import type {NumberedOutgoing} from '../../core/message/composer.ts'
 import {encodeFlags} from '../../core/message/encoding.ts'
 import {type HeaderList, parseHeaders} from '../../core/message/headers.ts'
@@ -46,7 +44,7 @@ const scheduleFlags = {
   'schedule-ttl': positiveDuration({summary: 'Maximum age of the published message'}),
 }
 
-type ScheduleFlags = FlagValues<typeof scheduleFlags>
+export type ScheduleFlags = FlagValues<typeof scheduleFlags>
 
 const NAMES = Object.keys(scheduleFlags) as (keyof ScheduleFlags)[]
 const WHEN = ['schedule-at', 'schedule-after', 'schedule-every', 'schedule-cron'] as const
@@ -128,30 +126,6 @@ function pattern(flags: ScheduleFlags, now: number): string | undefined {
   }
 
   return `@at ${time}`
-}
-
-/** The server versions that these flags and headers require. Older servers silently ignore them. */
-export function publishNeeds(
-  flags: ScheduleFlags & {atomic?: boolean},
-  given: HeaderList,
-): Requirement[] {
-  const headers = new Map(withSchedule(given, flags, 0))
-  const schedule = headers.get('Nats-Schedule')
-  const needs: Requirement[] = []
-  if (flags.atomic) needs.push(toRequirement('--atomic', 'atomicBatch'))
-
-  if (schedule?.startsWith('@at ')) {
-    needs.push(toRequirement('a scheduled message', 'schedules'))
-  } else if (schedule !== undefined) {
-    needs.push(toRequirement('a schedule that repeats', 'repeatingSchedules'))
-  }
-
-  if (headers.has('Nats-Schedule-Source')) {
-    needs.push(toRequirement('--schedule-source', 'scheduleSource'))
-  }
-
-  if (headers.has('Nats-TTL')) needs.push(toRequirement('Nats-TTL', 'messageTtl'))
-  return needs
 }
 
 const factor = valueFlag('FACTOR', 'a factor; give for example 1x, 2x or 0.5x', (text) => {

@@ -18,10 +18,10 @@ import {
   hasPauses,
   MAX_LOGGED_MESSAGES,
   type PublishFlags,
-  publishNeeds,
   waitBefore,
   withSchedule,
 } from './flags.ts'
+import {publishNeeds} from './needs.ts'
 import {Refusals, type Unit} from './refusals.ts'
 
 /** The JSON of a message: its acknowledgement, or why it is not stored. */

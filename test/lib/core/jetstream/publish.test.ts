@@ -6,7 +6,8 @@ import {
   UnknownOutcomeError,
 } from '../../../../src/lib/core/jetstream/publish/outcome.ts'
 import {Frame} from '../../../../src/lib/core/wire/scanner.ts'
-import {publishNeeds, withSchedule} from '../../../../src/lib/topics/publish/flags.ts'
+import {withSchedule} from '../../../../src/lib/topics/publish/flags.ts'
+import {publishNeeds} from '../../../../src/lib/topics/publish/needs.ts'
 import {Refusals} from '../../../../src/lib/topics/publish/refusals.ts'
 import {connectAsCommand} from '../../../support/servers/connection.ts'
 import {startServer} from '../../../support/servers/server.ts'
