@@ -58,7 +58,7 @@ export default class ConsumerCopy extends NatsCommand {
       named(withoutServerMetadata(source.config), args.destination, flags.ephemeral),
       flags,
     )
-    checkConfig(config, CONSUMER_FIELDS)
+    checkConfig(config, CONSUMER_FIELDS, source.config)
 
     if (flags.deliver) await checkStart(api, stream, config, this.warn)
     const corrected = await correctStart(api, stream, config, this.warn)

@@ -8,7 +8,6 @@ import {
   sizeLimit,
   withFallbacks,
 } from '../../lib/core/flags/flags.ts'
-import {describeReservation, fitMaxBytes} from '../../lib/core/jetstream/account-limits.ts'
 import {ApiError} from '../../lib/core/jetstream/api.ts'
 import {newStream} from '../../lib/core/jetstream/config/stream-fields.ts'
 import {deadLetterStreams} from '../../lib/core/jetstream/dead-letter-streams.ts'
@@ -19,6 +18,7 @@ import {
   findMissingSubjects,
   findStoreDefect,
 } from '../../lib/core/jetstream/dead-letters.ts'
+import {chooseMaxBytes} from '../../lib/core/jetstream/default-size.ts'
 import {ErrorCode} from '../../lib/core/jetstream/error-codes.ts'
 import {createStream} from '../../lib/core/jetstream/make-stream.ts'
 import {accountInfo} from '../../lib/core/jetstream/requirements.ts'
@@ -83,7 +83,10 @@ Any other stream with the same subjects works as well, for example one in a file
     const account = (await api.ifPermitted(accountInfo)) ?? {}
     const create = async (replicas: number) => {
       const placed = {name: DEFAULT_STORE, num_replicas: replicas}
-      const size = flags['max-bytes'] ?? fitMaxBytes(account, placed, SIZE)
+      const {size, warning} =
+        flags['max-bytes'] === undefined
+          ? await chooseMaxBytes(api, account, placed, {wanted: SIZE})
+          : {size: flags['max-bytes']}
       const created = await createStream(
         api,
         {
@@ -97,8 +100,7 @@ Any other stream with the same subjects works as well, for example one in a file
         announcement,
       )
 
-      const warning = describeReservation(account, placed, size)
-      if (warning && flags['max-bytes'] === undefined) this.warn(warning)
+      if (warning) this.warn(warning)
       return created
     }
 

@@ -55,6 +55,8 @@ const BEHAVIOURS = {
   limitsPerReplica: ['2.10.0'],
   /** Before, other streams count with the replicas of the requested one. */
   mayCountOtherReplicas: ['2.11.0'],
+  /** Before, a change of `consumer_limits` takes a missing one for 0. Not known for 2.11 to 2.14. */
+  mayIgnoreUnsetConsumerLimits: ['2.11.0'],
   /** Without tiers, each replica of the requested stream counts, as before `limitsPerReplica`. */
   countsOwnReplicas: ['2.12.9', '2.14.1'],
   checksRestoreSize: ['2.10.0'],

@@ -27,6 +27,7 @@ export const ErrorCode = {
   StorageResourcesExceeded: 10047,
   StreamInvalidConfig: 10052,
   StreamMessageExceedsMaximum: 10054,
+  StreamMirrorNotUpdatable: 10055,
   StreamNameExist: 10058,
   StreamNotFound: 10059,
   StreamNotMatch: 10060,

@@ -1,18 +1,20 @@
 import {CliError, ExitCode, UsageError} from '../base/errors.ts'
 import {type Integer, least} from '../base/integers.ts'
 import type {Json} from '../base/json.ts'
+import {firstVersion} from '../base/server-versions.ts'
 import {parseNanoseconds} from '../base/units.ts'
 import {findTier} from './account-limits.ts'
-import {ApiError, ifFound, type JetStreamApi, withErrorPrefix} from './api.ts'
+import {ApiError, hasErrorCode, ifFound, type JetStreamApi, withErrorPrefix} from './api.ts'
 import {configNeeds, differences, type Fields} from './config/fields.ts'
 import {withoutServerMetadata} from './config/metadata.ts'
-import {defaultWindow, STREAM_FIELDS} from './config/stream-fields.ts'
+import {defaultWindow, deriveStream, STREAM_FIELDS} from './config/stream-fields.ts'
 import {chooseMaxBytes, DEFAULT_MAX_BYTES} from './default-size.ts'
 import {ErrorCode} from './error-codes.ts'
 import type {Announcement} from './loss/announcement.ts'
 import {deleteStream, sendNewStream, sendStreamUpdate} from './loss/requests.ts'
 import {checkName} from './name.ts'
 import {accountInfo, checkFeatures, ignored} from './requirements.ts'
+import {checkReplicaChange} from './single-server.ts'
 import {readStreamInfo, type StreamConfig, type StreamInfo, streamInfo} from './streams.ts'
 
 const TOO_OLD = 'the server is too old for this: update it, or omit it'
@@ -85,8 +87,9 @@ export async function createStream(
     sendNewStream(api, whole, announcement).catch(async (error) => {
       if (!(error instanceof ApiError)) throw error
       // Server 2.9 takes even the same sources for another configuration.
-      if (requestWindow && config.sources?.length && error.errCode === ErrorCode.StreamNameExist) {
-        return sameExceptWindow(api, whole, error)
+      if (config.sources?.length && error.errCode === ErrorCode.StreamNameExist) {
+        const acceptsAnyWindow = requestWindow || config.duplicate_window === undefined
+        return findSameStream(api, whole, error, acceptsAnyWindow)
       }
 
       const window = needsWindow ? longestWindow(error) : undefined
@@ -118,21 +121,26 @@ export async function createStream(
 }
 
 /**
- * Returns the existing stream if only its duplicate window differs, because other clients do not
- * request one.
+ * Returns the existing stream if it has this configuration.
  *
+ * @param acceptsAnyWindow clients and server versions have different default duplicate windows
  * @throws the given error
  */
-async function sameExceptWindow(
+async function findSameStream(
   api: JetStreamApi,
   config: StreamConfig,
   error: ApiError,
+  acceptsAnyWindow: boolean,
 ): Promise<Json> {
   const info = await api.ifPermitted((api) => streamInfo(api, config.name))
   if (!info) throw error
 
-  const found = differences(withoutServerMetadata(info.config), config, STREAM_FIELDS)
-  if (found.some(({field}) => field !== 'duplicate_window')) throw error
+  const found = differences(
+    withoutServerMetadata(info.config),
+    deriveStream(config, info.config),
+    STREAM_FIELDS,
+  )
+  if (found.some(({field}) => field !== 'duplicate_window' || !acceptsAnyWindow)) throw error
   return info
 }
 
@@ -162,7 +170,14 @@ export async function updateStream(
   checkFirstSequence(before, config)
   const needs = configNeeds(config, fields, before)
   await checkFeatures(api, needs)
-  const request = sendStreamUpdate(api, withoutServerMetadata(config), announcement)
+  const request = checkReplicaChange(api, before, config, announcement)
+    .then(() => sendStreamUpdate(api, withoutServerMetadata(config), announcement))
+    .catch((error) => {
+      if (hasErrorCode(error, ErrorCode.StreamMirrorNotUpdatable) && !config.mirror) {
+        error.hint = `a mirror can only stop mirroring on nats-server ${firstVersion('promotesMirror')} or newer; update the server`
+      }
+      throw error
+    })
   const info = readStreamInfo(
     await withErrorPrefix(`could not edit Stream ${config.name}`, request),
   )

@@ -90,7 +90,7 @@ export async function updateBucket(
   config: StreamConfig,
   announcement: Announcement,
 ): Promise<StreamInfo> {
-  checkConfig(config, BUCKET_FIELDS)
+  checkConfig(config, BUCKET_FIELDS, before.config)
   if (differences(before.config, config, BUCKET_FIELDS).length === 0) return before
   return withCluster(
     api,

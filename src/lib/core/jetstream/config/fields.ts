@@ -67,7 +67,7 @@ type Convert = (value: unknown, kind: FieldKind | undefined) => unknown
 
 /**
  * Converts all values of a configuration, except objects with fields of their own, whose values are
- * converted instead.
+ * converted instead. A field that is converted to undefined is removed.
  */
 export function convertFields(config: Json, fields: Fields, convert: Convert): Json {
   const convertValue: Convert = (value, kind) => {
@@ -79,7 +79,9 @@ export function convertFields(config: Json, fields: Fields, convert: Convert): J
     return convert(value, kind)
   }
   return toObject(
-    Object.entries(config).map(([name, value]) => [name, convertValue(value, fields[name]?.kind)]),
+    Object.entries(config)
+      .map(([name, value]) => [name, convertValue(value, fields[name]?.kind)] as const)
+      .filter(([, value]) => value !== undefined),
   )
 }
 
@@ -140,9 +142,13 @@ export function configFaults(config: Json, fields: Fields, path = ''): string[] 
   })
 }
 
-/** @throws UsageError that lists all invalid fields */
-export function checkConfig(config: Json, fields: Fields): void {
-  const faults = configFaults(config, fields)
+/**
+ * @param before from the server, whose values are valid even if they are not known here
+ * @throws UsageError that lists all invalid fields
+ */
+export function checkConfig(config: Json, fields: Fields, before?: Json): void {
+  const accepted = before ? configFaults(before, fields) : []
+  const faults = configFaults(config, fields).filter((fault) => !accepted.includes(fault))
   if (faults.length > 0) {
     throw new UsageError(`the configuration is not valid: ${faults.join('; ')}`)
   }

@@ -23,6 +23,7 @@ import {type ConsumerConfig, listReachableConsumers} from '../consumers.ts'
 import {ErrorCode} from '../error-codes.ts'
 import {checkFirstSequence} from '../make-stream.ts'
 import {accountInfo, checkVersion, jetstreamVersion} from '../requirements.ts'
+import {isSingleServer} from '../single-server.ts'
 import {
   listReachableStreams,
   listStoredSubjects,
@@ -196,7 +197,7 @@ export class DryRun {
     checkRules(STREAM_RULES, config, this.version)
     const server = this.api.isForeign ? undefined : this.api.connection.info
     if (!server?.jetstream || !exceeds(config.num_replicas, before?.num_replicas || 1)) return
-    if (!server.cluster) {
+    if (isSingleServer(this.api)) {
       throw toRefusal(
         ErrorCode.StreamReplicasNotSupported,
         'replicas > 1 not supported in non-clustered mode',
