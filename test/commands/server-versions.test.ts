@@ -89,9 +89,26 @@ test('a restore of settings that the server lacks is refused', async () => {
   const newer = await startServer({jetstream: true, version: '2.10'})
   const {nats} = await startServer({jetstream: true, version: '2.9'})
   const options = {cwd: temporaryFolder()}
-  await newer.nats.each([ADD, 'backup stream S plain', edit, 'backup stream S saved'], options)
+  await newer.nats.each(
+    [`${ADD} --metadata a=b`, 'backup stream S plain', edit, 'backup stream S saved'],
+    options,
+  )
   await nats.fails('backup restore stream saved', 1, '--compression (2.10.0)', options)
-  expect((await nats('backup restore stream plain', options)).code).toBe(0)
+  expect(await nats('backup restore stream plain', options)).toMatchObject({
+    code: 0,
+    stderr: expect.stringContaining('metadata is left out'),
+  })
+})
+
+test('an update of a restored consumer does not blame the version', async () => {
+  const {nats} = await startServer({jetstream: true})
+  const add = 'consumer add S C --pull --defaults --filter s.a'
+  const lines = [ADD, add, 'stream backup S saved', 'stream rm S -f', 'stream restore saved']
+  await nats.each(lines, {cwd: temporaryFolder()})
+  expect(await nats(`${add} --filter s.b`)).toMatchObject({
+    code: 0,
+    stdout: expect.stringContaining('s.b'),
+  })
 })
 
 test('several subjects select messages on 2.9, which ignores them', async () => {

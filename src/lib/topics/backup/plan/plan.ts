@@ -2,14 +2,11 @@ import {statSync} from 'node:fs'
 import {CliError} from '../../../core/base/errors.ts'
 import type {Integer} from '../../../core/base/integers.ts'
 import type {JetStreamApi} from '../../../core/jetstream/api.ts'
-import {configNeeds} from '../../../core/jetstream/config/fields.ts'
-import {STREAM_FIELDS} from '../../../core/jetstream/config/stream-fields.ts'
 import type {Forecast} from '../../../core/jetstream/loss/announcement.ts'
 import {forecastNewStream} from '../../../core/jetstream/loss/forecast.ts'
 import {discardsOld, isLower} from '../../../core/jetstream/loss/limits.ts'
 import type {DryRun} from '../../../core/jetstream/refusals/dry-run.ts'
 import type {RestoredSize} from '../../../core/jetstream/refusals/room.ts'
-import {checkFeatures} from '../../../core/jetstream/requirements.ts'
 import {findOwnServer} from '../../../core/jetstream/single-server.ts'
 import {
   listReachableStreams,
@@ -33,7 +30,7 @@ import {
   refuseLosingFailed,
 } from './losses.ts'
 import {describeFollowers, isolateCopy} from './neighbours.ts'
-import {checkReplicas, checkServer, checkSubjects} from './target.ts'
+import {checkReplicas, checkServer, checkSettings, checkSubjects} from './target.ts'
 
 export type RestoreRequest = {
   folder: string
@@ -91,8 +88,7 @@ export async function planRestore(
   const backup = {...request.backup, config}
 
   if (isNew) await checkServer(api, folder)
-  // A server can accept settings that it lacks, and then not load the stream at its next start.
-  await checkFeatures(api, configNeeds(config, STREAM_FIELDS))
+  notes.push(...(await checkSettings(api, config)))
   notes.push(...checkReplicas(api, config))
   await checkSubjects(api, config)
 

@@ -3,8 +3,10 @@ import {CliError, ExitCode} from '../../../core/base/errors.ts'
 import {CONCURRENCY} from '../../../core/base/limits.ts'
 import {findLevelVersion, OLDEST_VERSION, serverHas} from '../../../core/base/server-versions.ts'
 import type {JetStreamApi} from '../../../core/jetstream/api.ts'
+import {configNeeds} from '../../../core/jetstream/config/fields.ts'
+import {STREAM_FIELDS} from '../../../core/jetstream/config/stream-fields.ts'
 import {ErrorCode} from '../../../core/jetstream/error-codes.ts'
-import {accountInfo} from '../../../core/jetstream/requirements.ts'
+import {accountInfo, checkFeatures, jetstreamHas} from '../../../core/jetstream/requirements.ts'
 import {findOwnServer, isSingleServer} from '../../../core/jetstream/single-server.ts'
 import {
   listStoredSubjects,
@@ -71,4 +73,24 @@ export async function checkSubjects(api: JetStreamApi, config: StreamConfig): Pr
       hint: "give the restored stream other subjects, such as --subjects 'restored.>'; its messages keep theirs",
     },
   )
+}
+
+/**
+ * A server can accept settings that it lacks, and then not load the stream at its next start.
+ *
+ * @returns a note about metadata, which server 2.9 only drops
+ */
+export async function checkSettings(api: JetStreamApi, config: StreamConfig): Promise<string[]> {
+  const {metadata, ...settings} = config
+  await checkFeatures(api, configNeeds(settings, STREAM_FIELDS)).catch((error) => {
+    if (error instanceof CliError && error.exitCode === ExitCode.Failed) {
+      error.hint =
+        'nothing was restored; update the server, or give a configuration without these settings with `nats stream restore --config FILE`'
+    }
+    throw error
+  })
+
+  const hasMetadata = configNeeds({metadata}, STREAM_FIELDS).length > 0
+  if (!hasMetadata || (await jetstreamHas(api, 'metadata'))) return []
+  return ['its metadata is left out, because the server is too old for it']
 }

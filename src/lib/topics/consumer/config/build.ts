@@ -180,8 +180,14 @@ export async function putConsumer(
 
   const saved = await sendConsumer(api, stream, {...config, name}, announcement, action)
   const info = await pauseUntilAsWanted(api, saved, config, action)
-  const missing = ignored(needs, configNeeds(info.config, CONSUMER_FIELDS))
+  const findMissing = (one: ConsumerInfo) =>
+    ignored(needs, configNeeds(one.config, CONSUMER_FIELDS))
+  const missing = findMissing(info)
   if (missing.length === 0) return info
+
+  // The response to the first update of a restored consumer has its old configuration.
+  const current = await api.ifPermitted((api) => consumerInfo(api, stream, name))
+  if (current && findMissing(current).length === 0) return current
 
   throw new CliError(
     `consumer ${stream} > ${name} was saved, but the server ignored ${missing.join(', ')}`,

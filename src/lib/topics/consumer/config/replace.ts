@@ -133,6 +133,8 @@ function isNamed({field, new: fresh}: Difference, {config, given, file = {}}: Re
   const [name = field, entry] = field.split('.')
   if (entry !== undefined && fresh === undefined) return false
 
+  if (name === 'ack_wait' && config.ack_policy === 'none') return true
+
   const cause = name === 'ack_wait' && config.backoff?.length ? 'backoff' : name
   const flags = [CONSUMER_FIELDS[cause]?.flag, ...(OTHER_FLAGS[cause] ?? [])]
   return cause in file || flags.some((flag) => flag !== undefined && given.has(flag))
