@@ -163,6 +163,8 @@ test.each([
     if (!link.hasStalled()) return
     expect(totals.latency?.max, kind).toBeGreaterThan(0.99 * ms * 1000)
     if (waits && hasRate(kind) && ms > 1000) expect(totals.not_sent, kind).toBeGreaterThan(0)
+    // More than a tenth of the messages were due early in the stall, whether they were sent or not.
+    if (hasRate(kind) && ms > 1000) expect(totals.latency?.p90, kind).toBeGreaterThan(500_000)
   }),
 )
 

@@ -220,14 +220,16 @@ export class LocalGroup implements ClientGroup {
       this.events.failed(member.client, failure)
     }
 
-    run.finish()
+    const {plan} = this.options
+    const sends = splitsMessages(plan, member.role)
+    const unsent = run.finish(!client.isConnected || (sends && Boolean(plan.sleep)))
     if (member.role === 'publisher') this.events.published(member.client, tally.messages)
     const reconnects = client.reconnects - before
-    const of = describeLatency(this.options.plan, member.role)
-    const sends = splitsMessages(this.options.plan, member.role)
+    const of = describeLatency(plan, member.role)
     return () => ({
       ...tally.report(member, of, reconnects),
       ...(sends && tally.balance(run.due)),
+      unsent,
       failure,
     })
   }

@@ -7,11 +7,12 @@ import {watchLife} from '../../core/connection/watch.ts'
 import {createApi, type JetStreamApi} from '../../core/jetstream/api.ts'
 import {sendOperations} from '../../core/wire/connection.ts'
 import {inboxPrefix} from '../../core/wire/internals.ts'
+import {getLink} from '../../core/wire/link.ts'
 import type {Receiver} from '../../core/wire/receiver.ts'
 import {tapSubscription} from '../../core/wire/tap.ts'
 import {clock, Pace, whenAborted} from './clock.ts'
 import type {RunTime, Share} from './plan.ts'
-import type {Tally} from './tally.ts'
+import type {Tally, Unsent} from './tally.ts'
 
 /**
  * Maximum time to close a connection. All counted messages have been sent, and ^C should end a
@@ -120,11 +121,16 @@ export class ClientRun {
     })
   }
 
-  /** Ends the measured time, unless the workload ended it after its last message. */
-  finish(): void {
+  /** Ends the measured time. Returns the messages of the schedule that remain. */
+  finish(wasWaiting: boolean): Unsent | undefined {
     this.cancelTimer()
     this.closeSchedule()
-    this.tally.ended ||= clock()
+    const {tally, pace, due} = this
+    tally.stop(wasWaiting)
+    if (!pace || due <= tally.sent) return undefined
+
+    const getWait = (index: number) => clock() - pace.due(index)
+    return {count: due - tally.sent, longest: getWait(tally.sent), shortest: getWait(due)}
   }
 }
 
@@ -201,6 +207,26 @@ export class BenchClient {
     if (!this.isConnected) {
       await Promise.race([this.reconnected, ...(run ? [whenAborted(run.signal)] : [])])
     }
+  }
+
+  /**
+   * Resolves at the end of a run that receives. When the time is up, the next message or a PONG
+   * shows whether the server was hanging or had nothing to deliver.
+   */
+  async whenReceived(run: ClientRun): Promise<void> {
+    await Promise.race([run.completed, whenAborted(run.signal)])
+    if (!run.isOver || run.cancelled.aborted || !this.isConnected) return
+    run.tally.onCount = run.completed.resolve
+    // A server that continues may answer the first PING before it delivers again.
+    const answered = this.connection.flush().then(() => this.connection.flush())
+    await run.settle(Promise.race([run.completed, answered]))
+  }
+
+  /** How many more messages of a size the link can take, if `open` ones are unanswered. */
+  countRoom(size: number, open: number): number {
+    const {sendWindow, oldestPing} = getLink(this.connection)
+    // PINGs follow the data. If all are answered, the messages do not wait for the link.
+    return Math.ceil(sendWindow / size) - (oldestPing ? open : 0)
   }
 
   send(operations: Buffer): void {

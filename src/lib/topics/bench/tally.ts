@@ -6,6 +6,7 @@ import {
 } from 'hdr-histogram-js'
 import {describeError, type ErrorDescription} from '../../core/base/errors.ts'
 import {largest, smallest} from '../../core/base/integers.ts'
+import {clock} from './clock.ts'
 import type {ClientRecord} from './delivery/records.ts'
 import type {GroupMember} from './plan.ts'
 
@@ -80,7 +81,11 @@ export type ClientReport = GroupMember &
     errorMessages: [message: string, count: number][]
     failure?: ErrorDescription
     record?: ClientRecord
+    unsent?: Unsent
   }
+
+/** Scheduled messages that were never sent, and the milliseconds that they had waited at the end. */
+export type Unsent = {count: number; longest: number; shortest: number}
 
 /** An unfinished message counts less than 1. */
 const MAX_PARTIAL = 0.999
@@ -107,6 +112,8 @@ export class Tally {
   ended = 0
   /** For `js pubsub`: which messages were acknowledged or received. */
   recorder: {toRecord(): ClientRecord} | undefined
+  onCount: (() => void) | undefined
+  private retriesAtCount = 0
   private errors = 0
   private readonly errorMessages = new Map<string, number>()
   private readonly counters: Float64Array
@@ -118,10 +125,20 @@ export class Tally {
     counters[cell] = counters[cell + counters.length / 2] = 0
   }
 
-  did(messages: number, bytes: number): void {
+  /** Counts messages. The measured time ends with the last call, see `stop`. */
+  did(messages: number, bytes: number, now = clock()): void {
     this.messages += messages
     this.bytes += bytes
+    this.ended = now
+    this.retriesAtCount = this.retries
     this.counters[this.cell] = this.messages
+    this.onCount?.()
+  }
+
+  /** The time after the last message only counts if the client was kept from further ones. */
+  stop(wasWaiting: boolean): void {
+    const wasTrying = this.unanswered > 0 || this.retries > this.retriesAtCount
+    if (wasWaiting || wasTrying || this.ended === 0) this.ended = clock()
   }
 
   /** For clients that send some messages again: the first `count` messages have been sent. */
@@ -137,6 +154,7 @@ export class Tally {
   failed(count: number, error: unknown): void {
     const {counters, errorMessages} = this
     this.errors += count
+    this.ended = clock()
     counters[this.cell + counters.length / 2] = this.errors
     const {message} = describeError(error)
     const kind =
@@ -200,10 +218,10 @@ export class Latencies {
   /** Why there is no summary, although latencies were recorded. */
   problem: string | undefined
 
-  record(milliseconds: number): void {
+  record(milliseconds: number, times = 1): void {
     if (milliseconds !== this.latest) this.flush()
     this.latest = milliseconds
-    this.times++
+    this.times += times
   }
 
   /** Adds the latest value to the histogram. `record` and `summary` do that if necessary. */
@@ -303,4 +321,24 @@ export function mergeLatencies(latencies: (LatencyStats | undefined)[]): Latency
   // The extremes of encoded histograms are not exact.
   const extremes = {min: smallest(all.map(({min}) => min)), max: largest(all.map(({max}) => max))}
   return summary && withinExtremes({...summary, ...extremes})
+}
+
+/** The waits of unsent messages are recorded as this many different values at most. */
+const UNSENT_STEPS = 1000
+
+/** Returns the latencies of a client, including those that unsent messages would have at least. */
+export function includeUnsent({latency, messages}: ClientReport, unsent: Unsent[]) {
+  if (!latency || unsent.length === 0) return latency
+
+  const waits = new Latencies()
+  for (const {count, longest, shortest} of unsent) {
+    // Some kinds have one latency for a batch of messages.
+    const values = Math.ceil(count * Math.min(1, latency.count / messages))
+    const step = Math.ceil(values / UNSENT_STEPS)
+    for (let i = 0; i < values; i += step) {
+      const wait = longest - ((longest - shortest) * i) / values
+      waits.record(Math.max(wait, latency.min / 1000), Math.min(step, values - i))
+    }
+  }
+  return mergeLatencies([latency, waits.summary(latency.of)])
 }

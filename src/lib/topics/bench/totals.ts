@@ -8,7 +8,7 @@ import type {StoredMessages} from './delivery/stored.ts'
 import {type BenchmarkPlan, kinds, measuresLoss} from './kinds/index.ts'
 import type {AgentFacts, BenchmarkResult, ClientResult, Run, Spread, Timeline} from './result.ts'
 import {assignRoles, countExpectedMessages, getMeasuredClients} from './shares.ts'
-import {type ClientReport, mergeLatencies, type Totals} from './tally.ts'
+import {type ClientReport, includeUnsent, mergeLatencies, type Totals} from './tally.ts'
 import type {WorkloadSetup} from './workload/workload.ts'
 
 export const sum = (values: number[]) => values.reduce((total, value) => total + value, 0)
@@ -72,7 +72,12 @@ export function combineRun(
   const hosts = new Map(
     agents.flatMap(({clients, host}) => clients.map((client) => [client, host])),
   )
-  const clients = reports.flatMap((report) => report.clients).sort((a, b) => a.client - b.client)
+  const all = reports.flatMap((report) => report.clients).sort((a, b) => a.client - b.client)
+  const clients = all.map((report): ClientReport => {
+    const senders = report.role === 'subscriber' ? all : [report]
+    const unsent = senders.flatMap((sender) => sender.unsent ?? [])
+    return {...report, latency: includeUnsent(report, unsent)}
+  })
   const measured = clients.filter(({role}) => role === getMeasuredClients(kind).role)
   const publishers =
     kinds[kind].subscribers && clients.filter((client) => !measured.includes(client))

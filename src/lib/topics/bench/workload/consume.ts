@@ -1,14 +1,14 @@
-import {CliError, NotFoundError} from '../../../core/base/errors.ts'
+import {NotFoundError} from '../../../core/base/errors.ts'
 import {Delivery} from '../../../core/jetstream/consume/delivery.ts'
-import {type PullStatus, readStatus} from '../../../core/jetstream/consume/status.ts'
+import type {PullStatus} from '../../../core/jetstream/consume/status.ts'
 import {readSlice} from '../../../core/jetstream/read/reader.ts'
 import type {Slice} from '../../../core/jetstream/read/slice.ts'
 import type {Receiver} from '../../../core/wire/receiver.ts'
 import type {Frame} from '../../../core/wire/scanner.ts'
 import type {ClientRun} from '../client.ts'
-import {clock, sleep, whenAborted} from '../clock.ts'
+import {clock, sleep} from '../clock.ts'
 import {Acks, PullInbox} from './pull-requests.ts'
-import {type Workload, type WorkloadOptions, withPeriodicCheck} from './workload.ts'
+import {type Workload, type WorkloadOptions, whileConnected, withPeriodicCheck} from './workload.ts'
 
 const RETRY_MS = 250
 
@@ -70,17 +70,11 @@ class Puller implements Workload, Receiver<void> {
   private readonly inbox: PullInbox
   private readonly acks: Acks
   private readonly delayed: DelayedQueue<Delayed> | undefined
-  /** No requests before this time. */
-  private waitUntil = 0
   /** The start of the current fetch, and its number of messages. */
   private fetchStart = 0
   private fetched = 0
-  private reconnects = 0
-  /** Whether the current chunk has responses. */
-  private hasResponse = false
-  /** Messages that are not counted yet, and their bytes. */
-  private messages = 0
-  private bytes = 0
+  /** When the current chunk arrived; 0 before its first response. */
+  private chunkTime = 0
 
   constructor(options: WorkloadOptions<'stream' | 'consumer' | 'batch'>, fetches: boolean) {
     const {plan, client} = options
@@ -95,7 +89,9 @@ class Puller implements Workload, Receiver<void> {
     this.acks = new Acks(client, {
       coversAll: acks === 'all',
       confirmsEach: doubleAck,
-      onConfirmed: (messages, bytes) => doubleAck && client.run?.tally.did(messages, bytes),
+      // The measured time includes the confirmation, even if the messages are counted already.
+      onConfirmed: (messages, bytes) =>
+        client.run?.tally.did(doubleAck ? messages : 0, doubleAck ? bytes : 0),
     })
     this.delayed = plan.sleep
       ? new DelayedQueue(plan.sleep, (message) => this.handleDelayed(message))
@@ -103,18 +99,18 @@ class Puller implements Workload, Receiver<void> {
   }
 
   async work(run: ClientRun): Promise<void> {
-    this.reconnects = this.options.client.reconnects
-    this.waitUntil = 0
+    const check = whileConnected(this.options.client, (isNew) => this.check(isNew))
     this.inbox.open()
-    await withPeriodicCheck(() => this.check(), this.pull(run))
+    await withPeriodicCheck(check, this.pull(run))
     this.acks.reset()
   }
 
   private async pull(run: ClientRun): Promise<void> {
     this.request()
-    await Promise.race([run.completed, whenAborted(run.signal)])
+    await this.options.client.whenReceived(run)
     for (const {reply} of this.delayed?.items.splice(0) ?? []) this.reject(reply.toString())
     await run.settle(this.inbox.close())
+    this.endFetch(run, run.tally.ended)
     await run.settle(this.acks.confirmed())
   }
 
@@ -122,7 +118,7 @@ class Puller implements Workload, Receiver<void> {
     const {inbox, batch, options, delayed} = this
     const {client, plan, pool} = options
     const {run} = client
-    if (!run || run.isOver || !client.isConnected || clock() < this.waitUntil) return
+    if (!run || run.isOver || !inbox.canAsk) return
 
     const held = inbox.expected + (delayed?.items.length ?? 0)
     if (held > (this.fetches ? 0 : batch / 2)) return
@@ -142,18 +138,17 @@ class Puller implements Workload, Receiver<void> {
     const {delivery, delayed, inbox} = this
     const {run} = this.options.client
 
-    const isCurrent = run !== undefined && inbox.has(frame)
     if (!delivery.read(frame)) {
-      if (isCurrent) this.handleStatus(readStatus(frame, inbox.batch))
+      if (run) this.handleStatus(inbox.takeStatus(frame))
       return
     }
 
-    if (!isCurrent) {
+    if (!run || !inbox.has(frame) || (delayed && run.isOver)) {
       this.reject(frame.reply)
       return
     }
 
-    this.hasResponse = true
+    this.chunkTime ||= clock()
     this.fetched++
     inbox.tookMessage(frame)
     const {chunk, replyStart, replyEnd} = frame
@@ -193,15 +188,14 @@ class Puller implements Workload, Receiver<void> {
     sequence: number,
     bytes: number,
   ): void {
-    this.messages++
-    this.bytes += bytes
+    // With --doubleack, a message counts after the server's confirmation.
+    if (!this.confirmsEach) this.options.client.run?.tally.did(1, bytes, this.chunkTime || clock())
     if (this.acknowledges) this.acks.add(chunk, replyStart, replyEnd, sequence, bytes)
   }
 
   private handleDelayed({reply, sequence, bytes}: Delayed): void {
     this.handle(reply, 0, reply.length, sequence, bytes)
-    this.count()
-    this.request()
+    this.acknowledgeAndRequest()
   }
 
   /** Lets the server deliver a message again, perhaps to another client. */
@@ -213,31 +207,23 @@ class Puller implements Workload, Receiver<void> {
   }
 
   chunk(): void {
-    if (!this.hasResponse) return
-    this.hasResponse = false
+    if (this.chunkTime === 0) return
+    this.chunkTime = 0
     if (!this.options.client.run) return
     this.inbox.renew()
-    this.count()
+    this.acknowledgeAndRequest()
+  }
+
+  private acknowledgeAndRequest(): void {
+    this.acks.send()
+    if (this.inbox.expected === 0) this.endFetch(this.options.client.currentRun, clock())
     this.request()
   }
 
-  /**
-   * Acknowledges and counts messages. With --doubleack, they are counted after the server's
-   * confirmation.
-   */
-  private count(): void {
-    const {messages, bytes} = this
-    const {tally} = this.options.client.currentRun
-    if (messages > 0) {
-      this.messages = 0
-      this.bytes = 0
-      this.acks.send()
-      if (!this.confirmsEach) tally.did(messages, bytes)
-    }
-
-    if (!this.fetches || this.fetchStart === 0 || this.inbox.expected > 0) return
+  private endFetch({tally}: ClientRun, end: number): void {
+    if (!this.fetches || this.fetchStart === 0 || end < this.fetchStart) return
     // The latency of a fetch without messages would only be its timeout.
-    if (this.fetched > 0) tally.latencies.record(clock() - this.fetchStart)
+    if (this.fetched > 0) tally.latencies.record(end - this.fetchStart)
     this.fetchStart = 0
   }
 
@@ -245,42 +231,29 @@ class Puller implements Workload, Receiver<void> {
     if (!status) return
 
     const {client, plan, pool, facts} = this.options
-    const {meaning, description, code} = status
-    const consumer = `consumer ${plan.stream.name} > ${facts.consumer!.name}`
-    this.hasResponse = true
-    this.inbox.tookStatus()
-    if (meaning === 'alive') return
-
-    if (meaning === 'gone') {
+    this.chunkTime ||= clock()
+    if (status.meaning === 'gone') {
+      const consumer = `consumer ${plan.stream.name} > ${facts.consumer!.name}`
       client.fail(new NotFoundError(`${consumer} was deleted`))
-    } else if (meaning === 'refused') {
-      client.fail(new CliError(`${consumer} rejected a request: ${description} (${code})`))
-    } else if (meaning === 'retry') {
-      this.waitUntil = clock() + RETRY_MS
-      this.abandonRequests()
+    } else if (status.meaning === 'retry') {
+      this.abandonRequests(RETRY_MS)
     } else {
       pool.giveBack(this.inbox.end(status))
     }
   }
 
-  private abandonRequests(): void {
+  private abandonRequests(pause = 0): void {
     const {pool, client} = this.options
     pool.giveBack(this.inbox.expected)
     this.fetchStart = 0
-    this.inbox.open()
+    this.inbox.open(pause)
     client.currentRun.tally.retries++
   }
 
-  private check(): void {
+  private check(isNew: boolean): void {
     const {acks, inbox} = this
-    const {client} = this.options
-    const {run, reconnects, isConnected} = client
-    if (!run || !isConnected) return
-
-    const isNew = reconnects !== this.reconnects
-    this.reconnects = reconnects
     acks.resend(isNew)
-    if (run.isOver || !inbox.isOpen) return
+    if (this.options.client.currentRun.isOver || !inbox.isOpen) return
 
     if (isNew || inbox.isLost()) this.abandonRequests()
     this.request()
@@ -299,42 +272,31 @@ export function readOrdered({plan, client, facts, warn}: WorkloadOptions<'stream
     retention: facts.retention,
   }
   return {
-    async work({tally, share, signal}) {
+    async work(run) {
+      const {tally, share, signal} = run
+      const over = new AbortController()
+      void client.whenReceived(run).then(() => over.abort())
       let received = 0
-      let messages = 0
-      let bytes = 0
+      let now = 0
 
-      const add = (size: number) => {
-        messages++
-        bytes += size
-      }
-
-      const count = () => {
-        if (messages === tally.messages) return
-        tally.ended = clock()
-        tally.did(messages - tally.messages, bytes - tally.bytes)
-      }
-
-      const addDelayed = (size: number) => {
-        add(size)
-        count()
-      }
-
-      const delayed = plan.sleep ? new DelayedQueue(plan.sleep, addDelayed) : undefined
+      const count = (size: number) => tally.did(1, size)
+      const delayed = plan.sleep ? new DelayedQueue(plan.sleep, count) : undefined
       const receiver = {
         message({headersStart, end}: {headersStart: number; end: number}) {
+          now ||= clock()
           if (delayed) delayed.add(end - headersStart, signal)
-          else add(end - headersStart)
-          if (++received < share.count) return false
-          count()
-          return true
+          else tally.did(1, end - headersStart, now)
+          return ++received >= share.count
         },
-        chunk: count,
+        chunk() {
+          now = 0
+        },
         get busy() {
           return delayed?.busy
         },
       }
-      if (share.count > 0) await readSlice(client.api, slice, receiver, {warn, interrupt: signal})
+      const interrupt = over.signal
+      if (share.count > 0) await readSlice(client.api, slice, receiver, {warn, interrupt})
       await delayed?.busy
     },
   }

@@ -10,11 +10,11 @@ import type {BenchClient, ClientRun} from '../client.ts'
 import {clock, pause} from '../clock.ts'
 import type {BenchmarkSettings} from '../plan.ts'
 import {createFrames, type FrameTemplate, SendTimes} from './messages.ts'
-import {withPeriodicCheck} from './workload.ts'
+import {whileConnected, withPeriodicCheck} from './workload.ts'
 
 const NUMBER_DIGITS = 10
 const RETRY_DELAY_MS = 100
-const MAX_IN_FLIGHT_BYTES = 64 * 1024 * 1024
+export const MAX_IN_FLIGHT_BYTES = 64 * 1024 * 1024
 const MAX_WRITE_BYTES = 1024 * 1024
 
 /**
@@ -71,7 +71,6 @@ export class Exchange implements Receiver<void> {
   private window = 1
   private maxWrite = 1
   private hasAnswer = false
-  private reconnects = 0
   /** When the current chunk arrived, and how many answers it has. */
   private chunkTime = 0
   private answers = 0
@@ -124,8 +123,8 @@ export class Exchange implements Receiver<void> {
     this.dialogue = dialogue
     this.window = Math.min(options.window, Math.max(1, Math.floor(MAX_IN_FLIGHT_BYTES / bytes)))
     this.maxWrite = Math.max(1, Math.floor(MAX_WRITE_BYTES / bytes))
-    this.reconnects = client.reconnects
-    await withPeriodicCheck(() => this.check(), this.work(run))
+    const check = whileConnected(client, (isNew) => this.check(run, isNew))
+    await withPeriodicCheck(check, this.work(run))
     inFlight.reset()
   }
 
@@ -175,6 +174,9 @@ export class Exchange implements Receiver<void> {
     const {inFlight, window, client} = this
     return Math.min(
       window - inFlight.waiting,
+      window === 1
+        ? 1
+        : client.countRoom(this.dialogue.bytes + this.reply.length, inFlight.waiting),
       inFlight.room,
       client.currentRun.share.count - inFlight.next,
     )
@@ -222,7 +224,7 @@ export class Exchange implements Receiver<void> {
     this.hasAnswer = true
     if (typeof verdict === 'number') {
       tally.latencies.record(this.chunkTime - inFlight.begunAt(index))
-      tally.did(1, verdict)
+      tally.did(1, verdict, this.chunkTime)
     } else {
       tally.failed(1, verdict)
     }
@@ -244,14 +246,9 @@ export class Exchange implements Receiver<void> {
    * Repeats late messages, and after a reconnect all unanswered ones. Gives up on a message after
    * `maxWait`.
    */
-  private check(): void {
+  private check(run: ClientRun, isNew: boolean): void {
     const {client, inFlight, plan} = this
-    const {run, connection, api, isConnected} = client
-    if (!run || !isConnected) return
-
-    const isNew = client.reconnects !== this.reconnects
-    this.reconnects = client.reconnects
-
+    const {connection, api} = client
     const now = clock()
     const maxWait = getMaxWait(plan)
     for (let i = inFlight.oldest; i < inFlight.next; i++) {

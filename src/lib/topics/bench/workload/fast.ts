@@ -5,10 +5,11 @@ import {ErrorCode} from '../../../core/jetstream/error-codes.ts'
 import {writeDigits} from '../../../core/wire/frames.ts'
 import {checkLiveness} from '../../../core/wire/liveness.ts'
 import type {Frame} from '../../../core/wire/scanner.ts'
+import {isOverdue} from '../../../core/wire/wait.ts'
 import type {BenchClient, ClientRun} from '../client.ts'
 import {clock, pause} from '../clock.ts'
 import type {BenchmarkSettings} from '../plan.ts'
-import {getMaxWait} from './exchange.ts'
+import {getMaxWait, MAX_IN_FLIGHT_BYTES} from './exchange.ts'
 import {createFrames, createTemplate, type FrameTemplate} from './messages.ts'
 import {getBody, type Workload, type WorkloadOptions, withPeriodicCheck} from './workload.ts'
 
@@ -28,7 +29,6 @@ const LATE_MS = 1000
 const MAX_FLOW = 65_535
 /** "batch publish ID unknown", after a restart, or if the answer to the last message was lost */
 const UNKNOWN_BATCH_ERROR = ErrorCode.BatchPublishUnknownBatchID
-const MAX_IN_FLIGHT_BYTES = 64 * 1024 * 1024
 const ACKS_PER_SECOND = 4
 /** Messages per write: the next ones are prepared while these are sent. */
 const MAX_WRITE = 250
@@ -228,6 +228,7 @@ class FastPublisher {
   private async send(batch: Batch): Promise<number> {
     const {plan, client} = this
     const {run} = batch
+    let arrived = 0
 
     while (!batch.hasEnded && !run.isExpired) {
       if (!this.checkProgress(batch)) break
@@ -243,7 +244,17 @@ class FastPublisher {
         continue
       }
 
-      this.writeDue(batch, due)
+      const open = batch.sent - Math.max(batch.stored, arrived)
+      const fitting = client.countRoom(this.frames.size, open)
+      if (fitting < 1) {
+        await run.settle(client.connection.flush())
+        arrived = batch.sent
+        batch.answeredAt = clock()
+        run.tally.reached((arrived - batch.stored) / MAX_FLOW)
+        continue
+      }
+
+      this.writeDue(batch, Math.min(due, fitting))
       if (plan.sleep && !run.isOver) await pause(plan.sleep, run.signal)
     }
 
@@ -286,7 +297,8 @@ class FastPublisher {
     if (clock() - batch.answeredAt > getMaxWait(this.plan)) return false
 
     const hasReconnected = client.reconnects !== batch.reconnects
-    if (hasReconnected || clock() - Math.max(batch.askedAt, batch.answeredAt) > LATE_MS) {
+    const silence = clock() - Math.max(batch.askedAt, batch.answeredAt)
+    if (hasReconnected || isOverdue(client.connection, silence, LATE_MS)) {
       batch.reconnects = client.reconnects
       this.requestAck(batch)
     }

@@ -4,6 +4,7 @@ import {ApiError} from '../../../core/jetstream/api.ts'
 import {ErrorCode} from '../../../core/jetstream/error-codes.ts'
 import type {StoredMessage} from '../../../core/jetstream/read/get.ts'
 import {readDigits, writePadded} from '../../../core/wire/frames.ts'
+import {getLink} from '../../../core/wire/link.ts'
 import {checkLiveness} from '../../../core/wire/liveness.ts'
 import {type Frame, hasBytes} from '../../../core/wire/scanner.ts'
 import {isOverdue} from '../../../core/wire/wait.ts'
@@ -12,7 +13,7 @@ import {clock, sleep} from '../clock.ts'
 import type {GetFacts} from '../setup/read.ts'
 import {Exchange, type ReplyVerdict} from './exchange.ts'
 import {isNoResponders} from './messages.ts'
-import {type Workload, type WorkloadOptions, withPeriodicCheck} from './workload.ts'
+import {type Workload, type WorkloadOptions, whileConnected, withPeriodicCheck} from './workload.ts'
 
 /** Digits of the largest exact number. */
 const DIGITS = 16
@@ -86,8 +87,6 @@ const readSequence = ({headers}: Frame): number => {
   return Number(/\d+/.exec(text.slice(text.lastIndexOf('\r\nNats-Sequence: ')))?.[0])
 }
 
-/** Maximum size of a batch, in addition to one message of any size. */
-const BATCH_BYTES = 8 * 1024 * 1024
 const RETRY_MS = 250
 
 /**
@@ -154,7 +153,7 @@ export function getInBatches({plan, client, facts}: WorkloadOptions<'stream' | '
       seq,
       next_by_subj: filter,
       batch,
-      max_bytes: BATCH_BYTES + connection.info!.max_payload,
+      max_bytes: getLink(connection).receiveWindow,
     }
     messages = 0
     bytes = 0
@@ -202,15 +201,11 @@ export function getInBatches({plan, client, facts}: WorkloadOptions<'stream' | '
 
   return {
     async work(run) {
-      let {reconnects} = client
-      const check = () => {
-        if (!client.isConnected) return
-        const isNew = client.reconnects !== reconnects
+      const check = whileConnected(client, (isNew) => {
         const isLate = isOverdue(connection, clock() - answeredAt, api.timeout)
         if (isLate && !isNew) checkLiveness(connection)
         if (isLate || isNew) end('again')
-        reconnects = client.reconnects
-      }
+      })
 
       run.cancelled.addEventListener('abort', () => end('again'), {once: true})
       if (available > 0) await withPeriodicCheck(check, getAll(run))

@@ -56,8 +56,6 @@ const DIGITS = 10
 const RETRY_DELAY_MS = 100
 /** A header block ends with two line breaks. */
 const BLOCK_END = 4
-/** After this many bytes of a batch, the client waits until the server has received them. */
-const MAX_UNCONFIRMED_BYTES = 8 * 1024 * 1024
 /** "atomic publish batch is incomplete", after a restart or with a new leader */
 const INCOMPLETE_ERROR = ErrorCode.AtomicPublishIncompleteBatch
 
@@ -158,7 +156,7 @@ export function publishAtomic(options: WorkloadOptions<'batch'>): Workload {
       client.send(frames.make(begin + sent, some))
       sent += some
       tally.sentUpTo(done + sent)
-      unconfirmed += some * frames.size
+      unconfirmed += some
       sentAt = clock()
     }
 
@@ -172,11 +170,12 @@ export function publishAtomic(options: WorkloadOptions<'batch'>): Workload {
         continue
       }
 
+      const room = Math.max(1, client.countRoom(middle.frames.size, unconfirmed))
       if (sent === count - 1) write(commit.frames, 1)
       else if (sent === 0) write(first.frames, 1)
-      else write(middle.frames, Math.min(count - 1 - sent, due, middle.frames.perBlock))
+      else write(middle.frames, Math.min(count - 1 - sent, due, room, middle.frames.perBlock))
 
-      if (unconfirmed < MAX_UNCONFIRMED_BYTES) continue
+      if (sent === count || client.countRoom(middle.frames.size, unconfirmed) > 0) continue
       unconfirmed = 0
       await run.settle(connection.flush())
       tally.reached(sent / count)

@@ -1,9 +1,9 @@
-import {CliError, isDenied} from '../../../core/base/errors.ts'
+import {isDenied} from '../../../core/base/errors.ts'
 import type {Integer} from '../../../core/base/integers.ts'
 import {poll} from '../../../core/base/retry.ts'
 import {ApiError, ifFound} from '../../../core/jetstream/api.ts'
 import {Delivery} from '../../../core/jetstream/consume/delivery.ts'
-import {type PullStatus, readStatus} from '../../../core/jetstream/consume/status.ts'
+import type {PullStatus} from '../../../core/jetstream/consume/status.ts'
 import {consumerInfo} from '../../../core/jetstream/consumers.ts'
 import {ErrorCode} from '../../../core/jetstream/error-codes.ts'
 import type {Receiver} from '../../../core/wire/receiver.ts'
@@ -14,7 +14,7 @@ import {SubscriberRecorder} from '../delivery/records.ts'
 import {getSubscriberConsumer} from '../plan.ts'
 import {isStamp, readIndex, readPublisher, readTime, runNumber} from './messages.ts'
 import {Acks, PullInbox} from './pull-requests.ts'
-import {type Workload, type WorkloadOptions, withPeriodicCheck} from './workload.ts'
+import {type Workload, type WorkloadOptions, whileConnected, withPeriodicCheck} from './workload.ts'
 
 export type StreamSubscriberOptions = WorkloadOptions<'subject' | 'stream' | 'batch'>
 
@@ -35,14 +35,8 @@ export class StreamSubscriber implements Workload, Receiver<void> {
   private readonly acks: Acks
   private recorder = new SubscriberRecorder()
   private runNumber = 0
-  private reconnects = 0
-  /** No requests before this time. */
-  private waitUntil = 0
   /** When the current chunk arrived; 0 before its first frame. */
   private chunkTime = 0
-  /** The new messages of the current chunk, and their bytes. */
-  private messages = 0
-  private bytes = 0
 
   constructor(options: StreamSubscriberOptions) {
     const {plan, client, facts, member} = options
@@ -64,14 +58,14 @@ export class StreamSubscriber implements Workload, Receiver<void> {
     const {inbox, recorder} = this
     const {tally, cancelled} = run
     const finished = new AbortController()
-    this.reconnects = this.options.client.reconnects
+    const check = whileConnected(this.options.client, (isNew) => this.check(isNew))
     inbox.open()
     this.request()
 
     try {
       const stopped = whenAborted(cancelled).then(() => sleep(STOP_MS, finished.signal))
       const over = Promise.race([this.waitUntilDrained(run, finished.signal), stopped])
-      await withPeriodicCheck(() => this.check(), over)
+      await withPeriodicCheck(check, over)
     } finally {
       finished.abort()
     }
@@ -136,7 +130,7 @@ export class StreamSubscriber implements Workload, Receiver<void> {
 
     this.chunkTime ||= clock()
     if (!delivery.read(frame)) {
-      if (inbox.has(frame)) this.handleStatus(readStatus(frame, inbox.batch))
+      this.handleStatus(inbox.takeStatus(frame))
       return
     }
 
@@ -155,27 +149,20 @@ export class StreamSubscriber implements Workload, Receiver<void> {
     if (delivery.deliveries > 1 || !(isNew || isNewSequence)) tally.redelivered++
     if (isNew) {
       tally.latencies.record(this.chunkTime - readTime(chunk, start))
-      this.messages++
-      this.bytes += end - headersStart
+      tally.did(1, end - headersStart, this.chunkTime)
     } else if (isNewSequence) {
       tally.duplicates++
     }
   }
 
   chunk(): void {
-    const {chunkTime, messages, bytes} = this
+    const {chunkTime} = this
     const {run} = this.options.client
     this.chunkTime = 0
-    this.messages = 0
-    this.bytes = 0
     if (!run || chunkTime === 0) return
 
-    if (messages > 0) {
-      run.tally.did(messages, bytes)
-      run.tally.ended = chunkTime
-      this.recorder.pauses.record(chunkTime - run.tally.started)
-    }
-
+    const {started, ended} = run.tally
+    if (ended === chunkTime) this.recorder.pauses.record(ended - started)
     this.acks.send()
     this.inbox.renew()
     this.request()
@@ -184,34 +171,18 @@ export class StreamSubscriber implements Workload, Receiver<void> {
   private handleStatus(status: PullStatus | undefined): void {
     if (!status) return
 
-    const {client, plan} = this.options
-    const {meaning, description, code} = status
-    this.inbox.tookStatus()
-    if (meaning === 'refused') {
-      const consumer = `consumer ${plan.stream.name} > ${this.consumer}`
-      client.fail(new CliError(`${consumer} rejected a request: ${description} (${code})`))
-    } else if (meaning === 'retry' || meaning === 'gone') {
-      // The coordinator creates a missing consumer again.
-      this.waitUntil = clock() + RETRY_MS
-      this.inbox.open()
-    } else if (meaning !== 'alive') {
-      this.inbox.end(status)
-    }
+    // The coordinator creates a missing consumer again.
+    if (status.meaning === 'retry' || status.meaning === 'gone') this.inbox.open(RETRY_MS)
+    else this.inbox.end(status)
   }
 
   private request(): void {
     const {inbox} = this
-    const {client, plan} = this.options
-    if (!inbox.isOpen || !client.isConnected || clock() < this.waitUntil) return
-    if (inbox.expected <= plan.batch / 2) inbox.ask(plan.batch - inbox.expected)
+    const {plan} = this.options
+    if (inbox.canAsk && inbox.expected <= plan.batch / 2) inbox.ask(plan.batch - inbox.expected)
   }
 
-  private check(): void {
-    const {reconnects, isConnected} = this.options.client
-    if (!isConnected) return
-
-    const isNew = reconnects !== this.reconnects
-    this.reconnects = reconnects
+  private check(isNew: boolean): void {
     this.acks.resend(isNew)
     if (isNew || this.inbox.isLost()) this.inbox.open()
     this.request()

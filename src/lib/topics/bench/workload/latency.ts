@@ -4,7 +4,7 @@ import {goDuration} from '../../../core/output/human.ts'
 import {sendNow} from '../../../core/wire/connection.ts'
 import type {Frame} from '../../../core/wire/scanner.ts'
 import {BenchClient, type ClientRun} from '../client.ts'
-import {clock, pause, whenAborted} from '../clock.ts'
+import {clock, pause} from '../clock.ts'
 import {Exchange, type ReplyVerdict} from './exchange.ts'
 import {
   checkSize,
@@ -16,6 +16,7 @@ import {
   runNumber,
   writeMark,
 } from './messages.ts'
+import {waitForLate} from './pubsub.ts'
 import {getBody, type Workload, type WorkloadOptions, withPeriodicCheck} from './workload.ts'
 
 const NEVER = new AbortController().signal
@@ -53,8 +54,7 @@ export function serve(options: WorkloadOptions<'subject'>): Workload {
     if (messages === 0) return
 
     if (tally.messages === 0) tally.started = first
-    tally.did(messages, messages * body.length)
-    tally.ended = last
+    tally.did(messages, messages * body.length, last)
     if (pool.isEmpty) run.completed.resolve()
   }
 
@@ -98,7 +98,7 @@ export function serve(options: WorkloadOptions<'subject'>): Workload {
     prepare: count,
     async work(run) {
       // The server decides how many requests each client receives, so all clients end together.
-      const over = Promise.race([run.completed, whenAborted(run.signal)])
+      const over = client.whenReceived(run)
       await withPeriodicCheck(() => pool.isEmpty && run.completed.resolve(), over)
       await client.connection.flush().catch(() => {})
       answered = 0
@@ -135,12 +135,7 @@ function judgeReply(frame: Frame, bytes: number): ReplyVerdict {
 /** Maximum number of unanswered requests: a slow answer must not delay the next requests. */
 const MAX_REQUESTS = 4096
 const MAX_BLOCK = 64
-/**
- * Messages through another server that do not arrive within this time after the last one are lost.
- */
-const LOSS_TIMEOUT_MS = 2000
 const RETRY_INTERVAL_MS = 50
-const CHECK_INTERVAL_MS = 20
 
 /** `bench latency`: sends requests or messages to itself, each when it is due. */
 export async function measureLatency(options: WorkloadOptions): Promise<Workload> {
@@ -157,7 +152,6 @@ async function measureDelivery(
   const {plan, client, member, id} = options
   const {connection, api} = client
   let run = 0
-  let sent = 0
   let now = 0
   let received = new ReceivedNumbers()
   let isReached = false
@@ -180,17 +174,17 @@ async function measureDelivery(
       const index = client.run && markedIndex(chunk, start, end, run)
       if (!client.run || index === undefined) return
       const {tally, pace} = client.run
-      if (now === 0) now = clock()
-      if (received.add(index)) tally.latencies.record(now - pace!.due(index))
-      else tally.duplicates++
+      if (!received.add(index)) {
+        tally.duplicates++
+        return
+      }
+
+      now ||= clock()
+      tally.latencies.record(now - pace!.due(index))
+      tally.did(1, bytes, now)
     },
     chunk() {
-      if (!client.run || now === 0) return
       now = 0
-      const {tally} = client.run
-      const more = received.count - tally.messages
-      tally.did(more, more * bytes)
-      tally.ended = clock()
     },
   })
 
@@ -223,19 +217,22 @@ async function measureDelivery(
   async function send(current: ClientRun): Promise<void> {
     const {share, pace, tally} = current
     const isCurrent = () => client.run === current && !connection.isClosed()
-    while (sent < share.count && !current.isOver && isCurrent()) {
+    const isMissing = () => tally.messages < tally.sent && isCurrent()
+    while (tally.sent < share.count && !current.isOver && isCurrent()) {
+      const {sent} = tally
       await pace!.exactly(sent)
       if (current.isOver) break
-      const count = Math.min(pace!.count() - sent, share.count - sent, frames.perBlock)
+      const room = client.isConnected ? client.countRoom(frames.size, tally.unanswered) : Infinity
+      if (room < 1) await delay(1)
+      const count = Math.min(pace!.count() - sent, share.count - sent, frames.perBlock, room)
       if (count < 1) continue
       if (client.isConnected) client.send(frames.make(share.first + sent, count))
       else tally.lost += count
-      sent += count
-      tally.sent = sent
+      tally.sent += count
     }
 
     // Messages arrive before the PONG, or were lost with the connection.
-    while (received.count < sent && isCurrent()) {
+    while (isMissing()) {
       const isConfirmed = await connection.flush().then(
         () => true,
         () => false,
@@ -244,26 +241,16 @@ async function measureDelivery(
       await client.whenConnected()
     }
 
-    if (receiver?.isConnected && received.count < sent) {
-      await receiver.connection.flush().catch(() => {})
-    }
-
-    const confirmed = clock()
-    const isQuiet = () => clock() - Math.max(confirmed, tally.ended) > LOSS_TIMEOUT_MS
-    while (receiver && received.count < sent && isCurrent() && !isQuiet()) {
-      await delay(CHECK_INTERVAL_MS)
-    }
+    if (receiver) await waitForLate(receiver, current, isMissing)
 
     // What an interrupted run has stopped waiting for may still arrive.
-    if (isCurrent()) tally.lost = sent - received.count
+    if (isCurrent() && !current.isExpired) tally.lost = tally.sent - tally.messages
   }
 
   if (receiver) await untilReached(receiver)
   return {
     prepare({number}) {
       run = runNumber(id, number)
-      sent = 0
-      now = 0
       received = new ReceivedNumbers()
     },
     work: (current) => current.settle(send(current)),

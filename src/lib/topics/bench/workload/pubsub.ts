@@ -3,7 +3,7 @@ import {delay} from '../../../core/base/timer.ts'
 import {getLink} from '../../../core/wire/link.ts'
 import type {Frame} from '../../../core/wire/scanner.ts'
 import type {BenchClient, ClientRun} from '../client.ts'
-import {clock, pause, whenAborted} from '../clock.ts'
+import {clock, pause} from '../clock.ts'
 import {type BenchmarkSettings, getSubjectFilter} from '../plan.ts'
 import {
   createFrames,
@@ -24,6 +24,15 @@ import {getBody, type Workload, type WorkloadOptions} from './workload.ts'
  * lost.
  */
 const LOSS_TIMEOUT_MS = 2000
+
+/** Waits for missing messages, until they count as lost. */
+export async function waitForLate(client: BenchClient, run: ClientRun, isMissing: () => boolean) {
+  // On a slow link, the messages that the server has for this client arrive before the PONG.
+  if (isMissing() && client.isConnected) await client.connection.flush().catch(() => {})
+  const start = clock()
+  const isQuiet = () => clock() - Math.max(start, run.tally.ended) > LOSS_TIMEOUT_MS
+  while (isMissing() && !isQuiet() && !run.isExpired) await delay(20)
+}
 
 /** `bench pubsub`: each message has a stamp, and each subscriber expects all messages once. */
 export function publishOrSubscribe(options: WorkloadOptions<'subject'>): Workload {
@@ -50,9 +59,6 @@ export function publishOrSubscribe(options: WorkloadOptions<'subject'>): Workloa
 function checkingSubscriber({plan, client, id}: WorkloadOptions<'subject'>): Workload {
   let run = 0
   let now = 0
-  let messages = 0
-  let bytes = 0
-  let last = 0
 
   /** The received messages of each publisher. */
   let received = new Map<number, ReceivedNumbers>()
@@ -78,38 +84,24 @@ function checkingSubscriber({plan, client, id}: WorkloadOptions<'subject'>): Wor
         return
       }
 
-      messages++
-      bytes += end - headersStart
+      tally.did(1, end - headersStart, now)
       tally.latencies.record(now - readTime(chunk, start))
     },
     chunk() {
-      if (!client.run || now === 0) return
-      const {tally, completed} = client.run
-      last = tally.ended = now
       now = 0
-      tally.did(messages - tally.messages, bytes - tally.bytes)
-      if (published && missing() === 0) completed.resolve()
+      if (published && missing() === 0) client.run?.completed.resolve()
     },
   })
 
   /** Waits for messages that are still on their way, when the publishers are done. */
   async function waitForRest(current: ClientRun): Promise<void> {
     published = await current.published
-    // On a slow link, the messages that the server has for this client arrive before the PONG.
-    if (missing() > 0 && client.isConnected) await client.connection.flush().catch(() => {})
-    last = Math.max(last, clock())
-    while (missing() > 0 && clock() - last < LOSS_TIMEOUT_MS && !current.isExpired) {
-      await delay(20)
-    }
+    await waitForLate(client, current, () => missing() > 0)
   }
 
   return {
     prepare({number}) {
       run = runNumber(id, number)
-      now = 0
-      messages = 0
-      bytes = 0
-      last = 0
       received = new Map()
       published = undefined
     },
@@ -152,10 +144,6 @@ function chooseMaxBlock({sleep, rate, messages}: BenchmarkSettings): number | un
 /** On a slow link, full groups would take much longer than the run, and show no progress. */
 const chooseGroupBytes = ({connection}: BenchClient): number =>
   Math.min(GROUP_BYTES, getLink(connection).sendWindow / WINDOW)
-
-/** A rate that is too high must not fill the memory with messages that delay the end of the run. */
-const chooseMaxUnconfirmed = ({connection}: BenchClient): number =>
-  Math.max(WINDOW * GROUP_BYTES, getLink(connection).sendWindow)
 
 const isFull = (group: Group, bytes: number, now: number): boolean =>
   group.size >= bytes || now - group.since >= GROUP_MS
@@ -204,13 +192,7 @@ function publisher(
     let group: Group | undefined
 
     const isWindowFull = () =>
-      unconfirmed.length >= window || tally.unanswered * frames.size > chooseMaxUnconfirmed(client)
-
-    const waitForRoom = async () => {
-      while (unconfirmed.length > 0 && !run.isExpired && isWindowFull()) {
-        await run.settle(unconfirmed.shift()!)
-      }
-    }
+      unconfirmed.length >= window || client.countRoom(frames.size, tally.unanswered) < 1
 
     const endGroup = () => {
       if (group) unconfirmed.push(confirm(run, group))
@@ -240,7 +222,9 @@ function publisher(
       tally.sent = sent
       if (pace || pauseMs || isFull(group, groupBytes, now)) endGroup()
 
-      if (isWindowFull()) await waitForRoom()
+      while (unconfirmed.length > 0 && isWindowFull() && !run.isExpired) {
+        await run.settle(unconfirmed.shift()!)
+      }
 
       if (pauseMs) {
         await pause(pauseMs, signal)
@@ -259,30 +243,20 @@ function publisher(
 
 /** `bench sub`: a run starts with the first message. */
 export function subscribe({plan, client}: WorkloadOptions<'subject'>): Workload {
-  let messages = 0
-  let bytes = 0
+  let now = 0
   client.receive(getSubjectFilter(plan), {
     message({headersStart, end}: Frame) {
-      if (!client.run || messages >= client.run.share.count) return
-      messages++
-      bytes += end - headersStart
+      if (!client.run) return
+      const {tally, share, completed} = client.run
+      now ||= clock()
+      if (tally.messages === 0) tally.started = now
+      if (tally.messages < share.count) tally.did(1, end - headersStart, now)
+      if (tally.messages >= share.count) completed.resolve()
     },
     chunk() {
-      if (!client.run || messages === client.run.tally.messages) return
-      const {tally, share, completed} = client.run
-      const now = clock()
-      if (tally.messages === 0) tally.started = now
-      tally.ended = now
-      tally.did(messages - tally.messages, bytes - tally.bytes)
-      if (messages >= share.count) completed.resolve()
+      now = 0
     },
   })
 
-  return {
-    prepare() {
-      messages = 0
-      bytes = 0
-    },
-    work: (run) => Promise.race([run.completed, whenAborted(run.signal)]),
-  }
+  return {work: (run) => client.whenReceived(run)}
 }

@@ -1,6 +1,7 @@
 import {createInbox, type Subscription} from '@nats-io/nats-core'
+import {CliError} from '../../../core/base/errors.ts'
 import {PullRequests, planRequest, readPin} from '../../../core/jetstream/consume/request.ts'
-import type {PullStatus} from '../../../core/jetstream/consume/status.ts'
+import {type PullStatus, readStatus} from '../../../core/jetstream/consume/status.ts'
 import type {ConsumerConfig} from '../../../core/jetstream/consumers.ts'
 import {inboxPrefix} from '../../../core/wire/internals.ts'
 import {checkLiveness} from '../../../core/wire/liveness.ts'
@@ -16,6 +17,9 @@ import type {WorkloadOptions} from './workload.ts'
  * new subscription replaces the old one, so that late messages are recognized.
  */
 export class PullInbox {
+  isOpen = false
+  /** No requests before this time. */
+  private waitUntil = 0
   private readonly options: WorkloadOptions<'stream'>
   private readonly consumer: ConsumerConfig
   private readonly receiver: Receiver<void>
@@ -46,7 +50,8 @@ export class PullInbox {
     return this.requests
   }
 
-  open(): void {
+  /** @param pause milliseconds before the next request */
+  open(pause = 0): void {
     const {plan, client} = this.options
     this.subscription?.drain().catch(() => {})
     const inbox = createInbox(inboxPrefix(client.connection))
@@ -59,12 +64,10 @@ export class PullInbox {
     )
     this.subscription = client.receive(`${inbox}.*`, this.receiver)
     this.sid = this.subscription.getID()
+    this.isOpen = true
+    this.waitUntil = clock() + pause
     this.asked = this.answered = 0
     this.heardAt = Infinity
-  }
-
-  get batch(): number | undefined {
-    return this.requests?.batch
   }
 
   /** Whether a frame is a response to the current requests. */
@@ -72,13 +75,13 @@ export class PullInbox {
     return sid === this.sid
   }
 
-  get isOpen(): boolean {
-    return this.sid !== -1
+  get canAsk(): boolean {
+    return this.isOpen && this.options.client.isConnected && clock() >= this.waitUntil
   }
 
   /** Resolves when no more messages arrive. */
   async close(): Promise<void> {
-    this.sid = -1
+    this.isOpen = false
     this.heardAt = Infinity
     if (this.expected > 0) await this.subscription?.drain()
     else this.subscription?.unsubscribe()
@@ -91,6 +94,7 @@ export class PullInbox {
       wanted,
       left: Infinity,
       maxPayload: client.connection.info!.max_payload,
+      window: this.openRequests.window,
       single: this.isSingle,
     }
 
@@ -109,8 +113,20 @@ export class PullInbox {
     if (this.consumer.priority_policy === 'pinned_client') requests.pin ??= readPin(frame)
   }
 
-  tookStatus(): void {
+  /** Reads a frame that is no message. Returns its status if that ends a current request. */
+  takeStatus(frame: Frame): PullStatus | undefined {
+    const status = this.isOpen && this.has(frame) && readStatus(frame, this.requests?.batch)
+    if (!status) return undefined
+
     this.answered++
+    this.renew()
+    const {meaning, description, code} = status
+    if (meaning !== 'refused') return meaning === 'alive' ? undefined : status
+
+    const {client, plan} = this.options
+    const consumer = `consumer ${plan.stream.name} > ${this.consumer.name}`
+    client.fail(new CliError(`${consumer} rejected a request: ${description} (${code})`))
+    return undefined
   }
 
   /** Ends a request. Returns the number of messages that it did not deliver. */
@@ -227,7 +243,7 @@ export class Acks {
   resend(all: boolean): void {
     const now = clock()
     for (const batch of this.unconfirmed.values()) {
-      if (!all && now - batch.sent < LATE_MS) continue
+      if (!all && !isOverdue(this.client.connection, now - batch.sent, LATE_MS)) continue
       batch.sent = now
       this.client.send(batch.operations)
     }

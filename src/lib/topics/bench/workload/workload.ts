@@ -64,6 +64,16 @@ export async function withPeriodicCheck(check: () => void, work: Promise<unknown
   }
 }
 
+/** Returns a check that only runs while connected, and learns whether the connection is new. */
+export function whileConnected(client: BenchClient, check: (isNew: boolean) => void): () => void {
+  let {reconnects} = client
+  return () => {
+    if (!client.run || !client.isConnected) return
+    check(client.reconnects !== reconnects)
+    reconnects = client.reconnects
+  }
+}
+
 /**
  * The number of messages that clients share, also in several threads. A client takes some of them,
  * and gives back those that it did not receive.
