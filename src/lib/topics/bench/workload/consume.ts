@@ -62,7 +62,6 @@ export const fetchMessages = (
  */
 class Puller implements Workload, Receiver<void> {
   private readonly options: WorkloadOptions<'stream' | 'consumer' | 'batch'>
-  private readonly batch: number
   private readonly fetches: boolean
   private readonly acknowledges: boolean
   private readonly confirmsEach: boolean
@@ -81,7 +80,6 @@ class Puller implements Workload, Receiver<void> {
     const {acks, doubleAck = false} = plan.consumer
     this.options = options
     this.inbox = new PullInbox(options, this)
-    this.batch = plan.batch
     this.fetches = fetches
     this.acknowledges = acks !== 'none'
     this.confirmsEach = doubleAck && this.acknowledges
@@ -115,15 +113,15 @@ class Puller implements Workload, Receiver<void> {
   }
 
   private request(): void {
-    const {inbox, batch, options, delayed} = this
+    const {inbox, options, delayed} = this
     const {client, plan, pool} = options
     const {run} = client
     if (!run || run.isOver || !inbox.canAsk) return
 
     const held = inbox.expected + (delayed?.items.length ?? 0)
-    if (held > (this.fetches ? 0 : batch / 2)) return
+    if (held > (this.fetches ? 0 : plan.batch / 2)) return
 
-    const wanted = pool.take(batch - held, plan.clients)
+    const wanted = pool.take(plan.batch - held, plan.clients)
     if (wanted === 0) {
       if (held === 0) run.completed.resolve()
       return

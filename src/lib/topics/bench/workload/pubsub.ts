@@ -194,6 +194,12 @@ function publisher(
     const isWindowFull = () =>
       unconfirmed.length >= window || client.countRoom(frames.size, tally.unanswered) < 1
 
+    const waitForRoom = async () => {
+      while (unconfirmed.length > 0 && !run.isExpired && isWindowFull()) {
+        await run.settle(unconfirmed.shift()!)
+      }
+    }
+
     const endGroup = () => {
       if (group) unconfirmed.push(confirm(run, group))
       group = undefined
@@ -222,9 +228,7 @@ function publisher(
       tally.sent = sent
       if (pace || pauseMs || isFull(group, groupBytes, now)) endGroup()
 
-      while (unconfirmed.length > 0 && isWindowFull() && !run.isExpired) {
-        await run.settle(unconfirmed.shift()!)
-      }
+      if (isWindowFull()) await waitForRoom()
 
       if (pauseMs) {
         await pause(pauseMs, signal)

@@ -33,6 +33,8 @@ export class PullInbox {
   private isSingle = false
   /** Without a response for this time, the requests count as lost. */
   private maxSilence = 0
+  /** The batch of the last request, unless the window limited it, which grows for large messages. */
+  private fullBatch: number | undefined
   private heardAt = Infinity
 
   constructor(options: WorkloadOptions<'stream'>, receiver: Receiver<void>) {
@@ -99,6 +101,7 @@ export class PullInbox {
     }
 
     const {body, times, maxSilence} = planRequest(this.consumer, wish, plan.batch)
+    this.fullBatch = body.max_bytes === wish.window ? undefined : body.batch
     this.maxSilence = maxSilence
     this.heardAt = clock()
     this.asked += times
@@ -115,7 +118,7 @@ export class PullInbox {
 
   /** Reads a frame that is no message. Returns its status if that ends a current request. */
   takeStatus(frame: Frame): PullStatus | undefined {
-    const status = this.isOpen && this.has(frame) && readStatus(frame, this.requests?.batch)
+    const status = this.isOpen && this.has(frame) && readStatus(frame, this.fullBatch)
     if (!status) return undefined
 
     this.answered++
