@@ -23,6 +23,7 @@ const CLOSE_MS = 200
 const SETTLE_MS = 300
 /** With a rate, the last message is due when the time is up. It may be sent this much later. */
 const LAST_MESSAGE_MS = 100
+const MAX_WINDOW_BYTES = 16 * 1024 * 1024
 
 export class ClientRun {
   readonly tally: Tally
@@ -222,11 +223,18 @@ export class BenchClient {
     await run.settle(Promise.race([run.completed, answered]))
   }
 
+  /** Raises a window of the link to the bytes of one second of this run, for very fast links. */
+  widen(window: number): number {
+    const {bytes = 0, started = 0} = this.run?.tally ?? {}
+    const perSecond = Math.floor((1000 * bytes) / Math.max(100, clock() - started))
+    return Math.max(window, Math.min(perSecond, MAX_WINDOW_BYTES))
+  }
+
   /** How many more messages of a size the link can take, if `open` ones are unanswered. */
   countRoom(size: number, open: number): number {
     const {sendWindow, oldestPing} = getLink(this.connection)
     // PINGs follow the data. If all are answered, the messages do not wait for the link.
-    return Math.ceil(sendWindow / size) - (oldestPing ? open : 0)
+    return Math.ceil(this.widen(sendWindow) / size) - (oldestPing ? open : 0)
   }
 
   send(operations: Buffer): void {

@@ -1,3 +1,4 @@
+import {setImmediate as nextTurn} from 'node:timers/promises'
 import {delay} from '../../core/base/timer.ts'
 
 /**
@@ -69,8 +70,6 @@ export function alignClock(ms: number): void {
 
 /** The maximum delay of a Node timer. */
 const COARSE_MS = 2.5
-
-const nextTurn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve))
 
 /** Waits until `time`, accurate to a few microseconds. The last milliseconds are busy waiting. */
 export async function until(time: number, signal: AbortSignal): Promise<void> {

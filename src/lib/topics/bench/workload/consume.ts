@@ -41,17 +41,14 @@ class DelayedQueue<T> {
   }
 }
 
+type PullerOptions = WorkloadOptions<'stream' | 'consumer' | 'batch'>
 type Delayed = {reply: Buffer; sequence: number; bytes: number}
 
 /** `bench js consume`: requests more messages when half of --batch has arrived. */
-export const consumeMessages = (
-  options: WorkloadOptions<'stream' | 'consumer' | 'batch'>,
-): Workload => new Puller(options, false)
+export const consumeMessages = (options: PullerOptions): Workload => new Puller(options, false)
 
 /** `bench js fetch`: requests more messages when all have arrived. */
-export const fetchMessages = (
-  options: WorkloadOptions<'stream' | 'consumer' | 'batch'>,
-): Workload => new Puller(options, true)
+export const fetchMessages = (options: PullerOptions): Workload => new Puller(options, true)
 
 /**
  * Takes messages from a durable consumer that all clients share.
@@ -61,7 +58,7 @@ export const fetchMessages = (
  * unevenly.
  */
 class Puller implements Workload, Receiver<void> {
-  private readonly options: WorkloadOptions<'stream' | 'consumer' | 'batch'>
+  private readonly options: PullerOptions
   private readonly fetches: boolean
   private readonly acknowledges: boolean
   private readonly confirmsEach: boolean
@@ -75,7 +72,7 @@ class Puller implements Workload, Receiver<void> {
   /** When the current chunk arrived; 0 before its first response. */
   private chunkTime = 0
 
-  constructor(options: WorkloadOptions<'stream' | 'consumer' | 'batch'>, fetches: boolean) {
+  constructor(options: PullerOptions, fetches: boolean) {
     const {plan, client} = options
     const {acks, doubleAck = false} = plan.consumer
     this.options = options

@@ -71,9 +71,8 @@ export class Exchange implements Receiver<void> {
   private window = 1
   private maxWrite = 1
   private hasAnswer = false
-  /** When the current chunk arrived, and how many answers it has. */
+  /** When the current chunk arrived; 0 before its first answer. */
   private chunkTime = 0
-  private answers = 0
   private wake: () => void = () => {}
 
   constructor(client: BenchClient, plan: BenchmarkSettings, options: BenchExchangeOptions) {
@@ -211,8 +210,7 @@ export class Exchange implements Receiver<void> {
     if (!client.run || index === undefined) return
 
     const {tally} = client.run
-    if (this.answers === 0) this.chunkTime = clock()
-    this.answers++
+    this.chunkTime ||= clock()
 
     const verdict = this.dialogue.judge(frame, index, this.chunkTime)
     if (verdict === 'again') {
@@ -233,8 +231,8 @@ export class Exchange implements Receiver<void> {
   }
 
   chunk(): void {
-    if (this.answers === 0) return
-    this.answers = 0
+    if (this.chunkTime === 0) return
+    this.chunkTime = 0
     this.refill()
 
     // Update the histogram while the server works on the next messages.

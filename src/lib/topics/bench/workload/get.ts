@@ -153,7 +153,7 @@ export function getInBatches({plan, client, facts}: WorkloadOptions<'stream' | '
       seq,
       next_by_subj: filter,
       batch,
-      max_bytes: getLink(connection).receiveWindow,
+      max_bytes: client.widen(getLink(connection).receiveWindow),
     }
     messages = 0
     bytes = 0

@@ -19,10 +19,7 @@ import {
 } from './messages.ts'
 import {getBody, type Workload, type WorkloadOptions} from './workload.ts'
 
-/**
- * When everything is published, messages that do not arrive within this time after the last one are
- * lost.
- */
+/** Messages that do not arrive within this time after the last one are lost. */
 const LOSS_TIMEOUT_MS = 2000
 
 /** Waits for missing messages, until they count as lost. */

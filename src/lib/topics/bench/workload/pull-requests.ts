@@ -96,7 +96,7 @@ export class PullInbox {
       wanted,
       left: Infinity,
       maxPayload: client.connection.info!.max_payload,
-      window: this.openRequests.window,
+      window: client.widen(this.openRequests.window),
       single: this.isSingle,
     }
 
