@@ -33,7 +33,7 @@ export class PullInbox {
   private isSingle = false
   /** Without a response for this time, the requests count as lost. */
   private maxSilence = 0
-  /** The batch of the last request, unless the window limited it, which grows for large messages. */
+  /** The batch of the last request, if it asked for all bytes that the consumer allows. */
   private fullBatch: number | undefined
   private heardAt = Infinity
 
@@ -101,7 +101,7 @@ export class PullInbox {
     }
 
     const {body, times, maxSilence} = planRequest(this.consumer, wish, plan.batch)
-    this.fullBatch = body.max_bytes === wish.window ? undefined : body.batch
+    this.fullBatch = body.max_bytes === Number(this.consumer.max_bytes) ? body.batch : undefined
     this.maxSilence = maxSilence
     this.heardAt = clock()
     this.asked += times
