@@ -23,7 +23,7 @@ test.each<[line: string, stdout: RegExp]>([
   ['consumer add S C --pull --defaults --output -', /^\{.*\}\n$/s],
   ['stream report --dot -', /digraph/],
   ['export --output -', /name: S/],
-  ['bench pub a --msgs 1 --csv -', /#RunID/],
+  ['bench pub a --msgs 1 --csv -', /^#RunID/],
 ])('%s writes to stdout', async (line, wanted) => {
   const {stdout, code} = await nats(line, options)
   expect(code).toBe(0)
@@ -35,6 +35,7 @@ test.each([
   'auth user edit app APP --tags b --credential - --json',
   'auth operator backup ACME - --json',
   'stream add T --subjects t --defaults --output - --json',
+  'bench pub a --csv - --json',
   'audit gather --output -',
   'backup stream S -',
   'backup account - --force',

@@ -51,7 +51,7 @@ export default class BenchCompare extends NatsCommand {
     const {args, flags} = await this.parse(BenchCompare)
     this.changes.begin()
     const assertions = (flags.assert ?? []).map(parseAssertion)
-    const reports = openReports({html: flags.html}, this.warn)
+    const reports = openReports({html: flags.html}, this.warn, this.jsonOutput)
     if (args.files.filter((file) => file === '-').length > 1) {
       throw new UsageError('stdin (-) can be given only once')
     }
@@ -68,7 +68,7 @@ export default class BenchCompare extends NatsCommand {
 
     const warnings = groups.flatMap((group) => listComparisonWarnings(group, isSingle))
     for (const warning of warnings) this.warn(warning)
-    this.log(() => join(groups.map(renderGroup), '\n\n'))
+    this.logBeside(reports, () => join(groups.map(renderGroup), '\n\n'))
     const checked = checkAll(groups, assertions)
     const found = checked.map(({text: _, ...finding}) => finding)
     const comparison = {groups: toComparisonJson(groups), assertions: found, warnings}

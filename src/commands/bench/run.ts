@@ -1,7 +1,7 @@
 import {describeError, Exit, ExitCode} from '../../lib/core/base/errors.ts'
 import {Args, examples, Flags, force, textFlag} from '../../lib/core/flags/flags.ts'
 import {reportForecasts} from '../../lib/core/jetstream/loss/announcement.ts'
-import {addLosses, isLoss, type Loss} from '../../lib/core/jetstream/loss/loss.ts'
+import {addLosses} from '../../lib/core/jetstream/loss/loss.ts'
 import {BenchCommand} from '../../lib/topics/bench/command.ts'
 import {forReport, groupResults} from '../../lib/topics/bench/compare/compare.ts'
 import {agentFlags} from '../../lib/topics/bench/flags.ts'
@@ -35,7 +35,7 @@ export default class BenchRun extends BenchCommand {
   }
   static override flags = {
     'dry-run': Flags.boolean({
-      summary: 'Show the jobs without running them; the exit code is 10 if they delete messages',
+      summary: 'Show the jobs without running them; the exit code is 10 if they delete your data',
     }),
     html: textFlag('FILE', 'Save a report with charts as a single HTML page'),
     force,
@@ -56,7 +56,7 @@ export default class BenchRun extends BenchCommand {
     const plan = await loadPlan(args.plan, this.interrupt)
     const stages = selectStages(plan.stages, flags.stage)
     checkStreams(stages)
-    const reports = openReports({html: flags.html}, this.warn)
+    const reports = openReports({html: flags.html}, this.warn, this.jsonOutput)
     const plans = stages.flatMap(({jobs}) => jobs.map((job) => job.plan))
     if (flags['dry-run']) {
       this.log(() => renderPlanFile({...plan, stages}))
@@ -70,7 +70,7 @@ export default class BenchRun extends BenchCommand {
         /** Number of messages that would be deleted. */
         messages: loss?.messages,
       }
-      if (loss && isLoss(loss)) throw new Exit(ExitCode.Different, result)
+      if (loss?.isForeign) throw new Exit(ExitCode.Different, result)
       return result
     }
 
@@ -79,12 +79,10 @@ export default class BenchRun extends BenchCommand {
     const announcement = await this.announcePlans(plans, flags)
 
     const {results, failure} = await runStages(stages, {...host, announcement}, this.notice)
-    for (const {name, warnings} of results) {
-      for (const warning of warnings) this.warn(`${name}: ${warning}`)
-    }
+    for (const result of results) this.warnAbout(result)
 
     if (results.length > 0) {
-      this.log(() => renderResults(results))
+      this.logBeside(reports, () => renderResults(results))
       const groups = groupResults([results.map((result) => ({file: args.plan, result}))])
       for (const saved of await reports.write(forReport(groups, true), results)) this.notice(saved)
     }
@@ -94,7 +92,7 @@ export default class BenchRun extends BenchCommand {
   }
 
   /** Undefined without a server, which is not needed to look at a plan. */
-  private async previewLoss(plans: BenchmarkPlan[]): Promise<Loss | undefined> {
+  private async previewLoss(plans: BenchmarkPlan[]) {
     try {
       await this.connect()
     } catch (error) {
@@ -104,8 +102,10 @@ export default class BenchRun extends BenchCommand {
       return undefined
     }
 
-    const {forecasts = []} = (await this.forecastPlans(plans, {'dry-run': true})).plan
+    const {plan, hasForeignLoss} = await this.forecastPlans(plans, {'dry-run': true})
+    const {forecasts = []} = plan
     reportForecasts(forecasts, {warn: this.warn, notice: this.notice})
-    return addLosses(forecasts.map(({loss}) => loss))
+    const {messages} = addLosses(forecasts.map(({loss}) => loss))
+    return {messages, isForeign: hasForeignLoss}
   }
 }

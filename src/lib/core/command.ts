@@ -35,7 +35,7 @@ import {
 import type {JetStreamApi} from './jetstream/api.ts'
 import {Interruption} from './os/signals.ts'
 import type {Text} from './output/sanitize.ts'
-import {useColorScheme} from './output/sanitize.ts'
+import {styled, useColorScheme} from './output/sanitize.ts'
 import {
   checkOutput,
   finishOutput,
@@ -43,6 +43,7 @@ import {
   OutputClosed,
   watchOutput,
   write,
+  writeError,
 } from './output/stdout.ts'
 import {writeWarning} from './output/warning.ts'
 import type {AskedAs, ServerSource, Servers} from './system-api/servers.ts'
@@ -362,6 +363,12 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
     if (this.jsonOutput) return
     write(typeof result === 'function' ? result() : result)
     if (!(result instanceof Uint8Array)) write('\n')
+  }
+
+  /** Like `log`, but on stderr if the command writes a file to stdout. */
+  protected logBeside({usesStdout}: {usesStdout: boolean}, render: () => Text): void {
+    if (usesStdout) writeError(styled`${render()}\n`)
+    else this.log(render)
   }
 
   /** Prints a result as a line of JSON with --json. For commands that stream. */

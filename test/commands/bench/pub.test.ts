@@ -43,7 +43,7 @@ describe('counts', () => {
     await client.createStream('COUNTS', {subjects: ['counts.>']})
     const {run, stderr} = await bench(nats, 'pub counts.a --msgs 30000 --clients 3 --size 100')
     expect(run.messages).toBe(30_000)
-    expect(stderr).toMatch(/^\S+ Stream COUNTS stores messages on counts.a/)
+    expect(stderr).toMatch(/^\S+ WARNING: Stream COUNTS stores messages on counts.a/)
     // The stream stores them later than the server receives them.
     await until(async () => (await client.api('STREAM.INFO.COUNTS')).state.messages === 30_000)
   })

@@ -17,7 +17,13 @@ import {dirname, join, resolve} from 'node:path'
 import {decodeText} from '../base/decode-text.ts'
 import {CliError, ExitCode, UsageError} from '../base/errors.ts'
 import {quote} from '../base/text.ts'
-import {findNullDevice, renameFile, retryWhileLocked} from './platform.ts'
+import {
+  findNullDevice,
+  isClosed,
+  renameFile,
+  retryWhileLocked,
+  writeToDescriptor,
+} from './platform.ts'
 
 export {decodeText}
 
@@ -55,7 +61,7 @@ export function readIfExists(path: string): string | undefined {
 export function replaceFile(path: string, text: string | Uint8Array, mode = 0o600): void {
   const stream = streamAt(path)
   if (stream !== undefined) {
-    writeFileSync(stream, text)
+    writeToStream(stream, text)
     return
   }
 
@@ -70,6 +76,16 @@ export function replaceFile(path: string, text: string | Uint8Array, mode = 0o60
     // Errors name the file that the user knows, or its missing folder.
     if (failed.path === temporary) failed.path = failed.code === 'ENOENT' ? dirname(target) : path
     throw error
+  }
+}
+
+/** The reader of stdout may exit early (`| head -1`). That does not change the exit code. */
+function writeToStream(stream: string | number, text: string | Uint8Array): void {
+  try {
+    if (typeof stream === 'number') writeToDescriptor(stream, Buffer.from(text))
+    else writeFileSync(stream, text)
+  } catch (error) {
+    if (stream !== 1 || !isClosed(error)) throw error
   }
 }
 

@@ -1,4 +1,4 @@
-import {renameSync} from 'node:fs'
+import {renameSync, writeSync} from 'node:fs'
 import {isAbsolute, join} from 'node:path'
 import {CliError} from '../base/errors.ts'
 
@@ -181,4 +181,22 @@ export function compileWildcards(name: string, platform = SYSTEM): RegExp | unde
     .replaceAll('?', '.')
     .replaceAll('*', '.*')
   return new RegExp(`^${source}$`, 'i')
+}
+
+/** Whether an error means that the reader of a pipe has exited. On Windows this is EOF. */
+export const isClosed = (error: unknown) =>
+  ['EPIPE', 'EOF'].includes((error as NodeJS.ErrnoException).code ?? '')
+
+/** Blocks until all bytes are written. */
+export function writeToDescriptor(fd: number, bytes: Uint8Array): void {
+  let offset = 0
+  while (offset < bytes.length) {
+    try {
+      offset += writeSync(fd, bytes, offset)
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== 'EAGAIN') throw error
+      // Another process made the pipe non-blocking, and it is full.
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 2)
+    }
+  }
 }

@@ -1,15 +1,10 @@
-import {writeSync} from 'node:fs'
 import {type ErrorDescription, failure} from '../base/errors.ts'
-import {isWindows} from '../os/platform.ts'
+import {isClosed, isWindows, writeToDescriptor} from '../os/platform.ts'
 import {clearLine, gate, styled, styles, type Text} from './sanitize.ts'
 import {screen} from './terminal.ts'
 
 /** The reader of stdout has exited (`| head -1`): the command ends quietly. */
 export class OutputClosed extends Error {}
-
-/** Whether an error means that the reader has exited. On Windows this is EOF. */
-export const isClosed = (error: unknown) =>
-  ['EPIPE', 'EOF'].includes((error as NodeJS.ErrnoException).code ?? '')
 
 let fail: (error: unknown) => void = () => {}
 
@@ -151,16 +146,10 @@ export function writeFully(fd: number, bytes: Uint8Array): void {
     return
   }
 
-  let offset = 0
-  while (offset < bytes.length) {
-    try {
-      offset += writeSync(fd, bytes, offset)
-    } catch (error) {
-      if (isClosed(error)) throw new OutputClosed()
-      if ((error as NodeJS.ErrnoException).code !== 'EAGAIN') throw error
-      // Another process made the pipe non-blocking, and it is full.
-      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 2)
-    }
+  try {
+    writeToDescriptor(fd, bytes)
+  } catch (error) {
+    throw isClosed(error) ? new OutputClosed() : error
   }
 }
 

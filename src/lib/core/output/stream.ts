@@ -1,8 +1,9 @@
 import type {Writable} from 'node:stream'
+import {isClosed} from '../os/platform.ts'
 import {classifyOutput, openPipe} from './pipes.ts'
 import {ReaderProbe} from './reader-probe.ts'
 import {sanitize} from './sanitize.ts'
-import {isClosed, OutputClosed, writeFully} from './stdout.ts'
+import {OutputClosed, writeFully} from './stdout.ts'
 import {isOutputTerminal} from './terminal.ts'
 
 const BLOCK_BYTES = 256 * 1024

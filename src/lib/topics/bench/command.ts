@@ -6,6 +6,7 @@ import {globalFlags} from '../../core/flags/flags.ts'
 import type {Announcement, LossFlags} from '../../core/jetstream/loss/announcement.ts'
 import {counted, duration, number} from '../../core/output/human.ts'
 import {RateBar} from '../../core/output/progress.ts'
+import {listAgentFaults} from './compare/outdated.ts'
 import {createPlan, unusedFlags} from './create-plan.ts'
 import type {BenchmarkObserver, EngineEnvironment} from './engine.ts'
 import {type BenchOptions, readPayload} from './flags.ts'
@@ -47,26 +48,24 @@ export abstract class BenchCommand extends NatsCommand {
     const plan = createPlan(kind, options, payload?.length)
     const unused = unusedFlags(kind, options).map((flag) => `--${flag}`)
     if (unused.length > 0) this.warn(`Ignored without --create: ${unused.join(', ')}`)
-    const {csv, hgrm, histogram, html} = options
-    const reports = openReports({csv, hgrm, histogram, html}, this.warn)
+    const reports = openReports(options, this.warn, this.jsonOutput)
     const {runBench} = await import('./engine.ts')
     const host = await this.host(options)
     host.agents?.checkClients(assignRoles(plan).length)
 
     const announcement = await this.announcePlans([plan], options)
-    for (const line of startLines(plan)) this.notice(line)
     if (options.progress !== false) this.progress = await progressView(plan)
     const observer = {
       ...this.progress,
-      gathered: (agents: AgentFacts[]) => this.reportAgents(agents),
+      gathered: (agents: AgentFacts[]) => this.reportStart(plan, agents),
     }
     const {result, failure} = await runBench(
       {plan, payload, words},
       {...host, announcement, observer},
     )
-    for (const warning of result.warnings) this.warn(warning)
+    this.warnAbout(result)
     const {renderResult} = await import('./report/text.ts')
-    this.log(() => renderResult(result))
+    this.logBeside(reports, () => renderResult(result))
     for (const saved of await reports.write(labelled([result]), result)) this.notice(saved)
     if (failure) throw failure
     return result
@@ -119,7 +118,14 @@ export abstract class BenchCommand extends NatsCommand {
     })
   }
 
-  private reportAgents(agents: AgentFacts[]): void {
+  protected warnAbout(result: BenchmarkResult): void {
+    for (const warning of [...listAgentFaults(result), ...result.warnings]) {
+      this.warn(result.name === undefined ? warning : `${result.name}: ${warning}`)
+    }
+  }
+
+  private reportStart(plan: BenchmarkPlan, agents: AgentFacts[]): void {
+    for (const line of startLines(plan)) this.notice(line)
     for (const {host, clients, clock_offset: offset, uncertainty} of agents) {
       const clock = `${duration(Math.abs(offset))} ${offset < 0 ? 'behind' : 'ahead'}`
       this.notice(
@@ -133,6 +139,7 @@ export abstract class BenchCommand extends NatsCommand {
     const api = await this.jetstream()
     const {forecastBenchmarks} = await import('./setup/loss.ts')
     const forecast = await forecastBenchmarks(api, plans, isDry)
+    for (const warning of forecast.warnings) this.warn(warning)
     if (!isDry) return forecast
 
     const {checkBenchmarks} = await import('./setup/check.ts')

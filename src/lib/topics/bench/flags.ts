@@ -9,6 +9,7 @@ import {
   durationFlag,
   Flags,
   type FlagValues,
+  force,
   header,
   lossFlags,
   nanoseconds,
@@ -116,6 +117,7 @@ export const payload = {
   payload: textFlag('FILE', 'Use this file as the body of each message'),
   header,
   ...lossFlags,
+  force,
 }
 export const multisubject = Flags.boolean({
   summary: 'Use many subjects: SUBJECT.000, SUBJECT.001 and so on',

@@ -333,7 +333,11 @@ function planText(name: string, jobs: Job[]): string {
 
 function readOldForm(words: string[], globals: Record<string, FlagShape>) {
   const old = flagTable(OLD_FLAGS)
-  const global = flagTable({...globals, json: {type: 'boolean', char: 'j'}})
+  const global = flagTable({
+    ...globals,
+    json: {type: 'boolean', char: 'j'},
+    force: {type: 'boolean', char: 'f'},
+  })
 
   const given: Given = new Map()
   const subjects: string[] = []

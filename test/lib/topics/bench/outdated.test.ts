@@ -79,3 +79,12 @@ test.each([
   result.environment = {...result.environment, threads: 0}
   expect(listKnownFaults(result)).toHaveLength(count)
 })
+
+test.each([
+  ['0.3.0', [expect.stringContaining('agent load1: nats 0.3.0 counted the delay')]],
+  ['98.0.0', []],
+])('an agent of version %s has the faults of that version', (nats, faults) => {
+  const result = resultOf('99.0.0', {rate: 50})
+  result.agents = [{host: 'load1', environment: {...result.environment, nats}} as AgentFacts]
+  expect(listKnownFaults(result)).toEqual(faults)
+})

@@ -1,6 +1,5 @@
 import {UsageError} from '../../../core/base/errors.ts'
-import {toJson, tryJson} from '../../../core/base/json.ts'
-import type {ConsumerConfig} from '../../../core/jetstream/consumers.ts'
+import {isObject, toJson, tryJson} from '../../../core/base/json.ts'
 import {isName} from '../../../core/jetstream/name.ts'
 import {createPlan} from '../create-plan.ts'
 import {MAX_PAYLOAD} from '../flags.ts'
@@ -145,10 +144,7 @@ function checkClients(plan: BenchmarkPlan, clients: unknown): number[] {
 
 const isFlag = (value: unknown) => typeof value === 'boolean'
 const isCount = (value: unknown) => isWhole(value)
-const isObject = (value: unknown) =>
-  typeof value === 'object' && value !== null && !Array.isArray(value)
-const isConsumer = (value: unknown) =>
-  isObject(value) && isName(String((value as ConsumerConfig).name ?? ''))
+const isConsumer = (value: unknown) => isObject(value) && isName(String(value.name ?? ''))
 
 const FACTS: {[fact in keyof WorkloadFacts]-?: (value: unknown) => boolean} = {
   available: isCount,
@@ -169,10 +165,9 @@ const FACTS: {[fact in keyof WorkloadFacts]-?: (value: unknown) => boolean} = {
  */
 export function checkFacts(kind: BenchKindName, facts: unknown): WorkloadFacts {
   if (!isObject(facts)) throw new UsageError('the facts are missing')
-  const given = facts as {[fact: string]: unknown}
   for (const [fact, isValid] of Object.entries(FACTS)) {
-    const isUsed = fact in given || kinds[kind].facts?.includes(fact as keyof WorkloadFacts)
-    if (isUsed && !isValid(given[fact])) throw new UsageError(`the facts are invalid: ${fact}`)
+    const isUsed = fact in facts || kinds[kind].facts?.includes(fact as keyof WorkloadFacts)
+    if (isUsed && !isValid(facts[fact])) throw new UsageError(`the facts are invalid: ${fact}`)
   }
-  return given
+  return facts
 }

@@ -52,7 +52,19 @@ const KNOWN_FAULTS: KnownFault[] = [
 
 /** Why a result of an earlier version is wrong. */
 export function listKnownFaults(result: BenchmarkResult): string[] {
-  const version = result.environment.nats
+  return [...listFaults(result, result.environment.nats), ...listAgentFaults(result)]
+}
+
+/** Agents measure with their own version. */
+export function listAgentFaults(result: BenchmarkResult): string[] {
+  return (result.agents ?? [])
+    .filter(({environment}) => environment.nats !== result.environment.nats)
+    .flatMap(({host, environment}) =>
+      listFaults(result, environment.nats).map((fault) => `agent ${host}: ${fault}`),
+    )
+}
+
+function listFaults(result: BenchmarkResult, version: string): string[] {
   return KNOWN_FAULTS.filter(({fixedIn}) => compareVersions(version, fixedIn) < 0)
     .filter(({applies}) => applies(result))
     .map(({text}) => `nats ${version} ${text}; repeat the benchmark`)

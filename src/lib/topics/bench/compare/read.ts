@@ -1,4 +1,5 @@
 import {CliError} from '../../../core/base/errors.ts'
+import {isObject} from '../../../core/base/json.ts'
 import {parseDocument} from '../../../core/documents/json-file.ts'
 import {inputName, readInputText} from '../../../core/message/stdin.ts'
 import {KINDS} from '../kinds/index.ts'
@@ -49,21 +50,13 @@ const is =
       : `${at || 'it'} is ${value === undefined ? 'missing' : `not ${wanted}`}`
 
 const text = is('a text', (value) => typeof value === 'string')
-const count = is(
-  'a number from 0 up',
-  (value) => typeof value === 'number' && value >= 0 && Number.isFinite(value),
-)
-const number = is('a number', (value) => typeof value === 'number' && Number.isFinite(value))
+const isNumber = (value: unknown): value is number => Number.isFinite(value)
+const count = is('a number from 0 up', (value) => isNumber(value) && value >= 0)
+const number = is('a number', isNumber)
 const truth = is('true or false', (value) => typeof value === 'boolean')
-const record = is(
-  'an object',
-  (value) => typeof value === 'object' && value !== null && !Array.isArray(value),
-)
+const record = is('an object', isObject)
 const array = is('an array', Array.isArray)
-const positive = is(
-  'a number above 0',
-  (value) => typeof value === 'number' && value > 0 && Number.isFinite(value),
-)
+const positive = is('a number above 0', (value) => isNumber(value) && value > 0)
 const time = is('a time', (value) => typeof value === 'string' && !Number.isNaN(Date.parse(value)))
 const histogram = is('an HdrHistogram', (value) => {
   try {

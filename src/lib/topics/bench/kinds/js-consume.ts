@@ -2,21 +2,18 @@ import {batch, consumer, createBenchFlags, expectedSize, readStream, sleep} from
 import {type BenchmarkKind, FROM_START} from './kind.ts'
 import {getBatchSize, planConsumer, planStream} from './settings.ts'
 
+export const createConsumerFlags = (batchSummary: string) =>
+  createBenchFlags(
+    {...readStream, ...consumer, ...batch(batchSummary), ...sleep, ...expectedSize},
+    {size: undefined},
+  )
+
 export const jsConsume: BenchmarkKind<'stream' | 'consumer' | 'batch'> = {
   title: 'JetStream durable consumer (callback)',
   clients: {role: 'consumer', share: 'pool'},
   timed: `${FROM_START} the last message, acknowledgements included where they are asked for.`,
   args: {},
-  flags: createBenchFlags(
-    {
-      ...readStream,
-      ...consumer,
-      ...batch('Maximum messages requested by a client at a time'),
-      ...sleep,
-      ...expectedSize,
-    },
-    {size: undefined},
-  ),
+  flags: createConsumerFlags('Maximum messages requested by a client at a time'),
   receives: true,
   settings: (options) => ({
     stream: planStream(options),

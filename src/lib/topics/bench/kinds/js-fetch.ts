@@ -1,30 +1,11 @@
-import {batch, consumer, createBenchFlags, expectedSize, readStream, sleep} from '../flags.ts'
-import {type BenchmarkKind, FROM_START} from './kind.ts'
-import {getBatchSize, planConsumer, planStream} from './settings.ts'
+import {createConsumerFlags, jsConsume} from './js-consume.ts'
+import {FROM_START} from './kind.ts'
 
-export const jsFetch: BenchmarkKind<'stream' | 'consumer' | 'batch'> = {
+export const jsFetch: typeof jsConsume = {
+  ...jsConsume,
   title: 'JetStream durable consumer (fetch)',
   clients: {role: 'consumer', share: 'pool', latencyOf: 'fetch'},
   timed: `${FROM_START} the last message, acknowledgements included where they are asked for. The latency is that of a whole fetch.`,
-  args: {},
-  flags: createBenchFlags(
-    {
-      ...readStream,
-      ...consumer,
-      ...batch('Messages per fetch'),
-      ...sleep,
-      ...expectedSize,
-    },
-    {size: undefined},
-  ),
-  receives: true,
-  settings: (options) => ({
-    stream: planStream(options),
-    consumer: planConsumer(options),
-    batch: getBatchSize(options),
-  }),
-  countsDuplicates: () => true,
-  setUp: async (context) => (await import('../setup/read.ts')).setUpConsumer(context),
-  facts: ['consumer'],
+  flags: createConsumerFlags('Messages per fetch'),
   workload: async (options) => (await import('../workload/consume.ts')).fetchMessages(options),
 }

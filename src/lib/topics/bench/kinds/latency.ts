@@ -31,7 +31,6 @@ export const latency: BenchmarkKind<'subject'> = {
   // A request without a reply is an error.
   measuresLoss: ({way}) => way !== 'request',
   minSize: ({request}) => (request ? 0 : MARK_BYTES),
-  setUp: async (context) => (await import('../setup/publish.ts')).warnIfStored(context),
   workload: async (options) => (await import('../workload/latency.ts')).measureLatency(options),
 }
 

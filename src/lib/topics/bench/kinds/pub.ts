@@ -7,6 +7,5 @@ export const pub: BenchmarkKind<'subject'> = {
   timed: `${FROM_START} the PONG behind the last message: a message counts when the server has received it. The latency is that of a PING behind some blocks of messages (with a rate: from when the first of them was due) to its PONG.`,
   args: subjectArg('Subject to publish to'),
   flags: createBenchFlags(publish),
-  setUp: async (context) => (await import('../setup/publish.ts')).warnIfStored(context),
   workload: async (options) => (await import('../workload/pubsub.ts')).publish(options),
 }

@@ -18,6 +18,5 @@ export const pubsub: BenchmarkKind<'subject'> = {
   }),
   measuresLoss: () => true,
   minSize: () => STAMP_BYTES,
-  setUp: async (context) => (await import('../setup/publish.ts')).warnIfStored(context),
   workload: async (options) => (await import('../workload/pubsub.ts')).publishOrSubscribe(options),
 }

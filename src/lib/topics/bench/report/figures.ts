@@ -59,37 +59,17 @@ const time = (
   over?: 'min' | 'max',
 ): Definition => ({head, unit: 'latency', more: 'worse', of: (run) => run.latency?.[name], over})
 
-type FaultName =
-  | 'errors'
-  | 'lost'
-  | 'not_sent'
-  | 'unanswered'
-  | 'duplicates'
-  | 'redelivered'
-  | 'retries'
-  | 'reconnects'
-
-const fault = (head: string, name: FaultName): Definition => ({
+const fault = (head: string, of: Definition['of']): Definition => ({
   head,
   unit: 'count',
   more: 'worse',
-  of: (run) => run[name],
+  of,
   over: 'sum',
 })
 
 /** The totals of a run with subscribers leave out what happened to its publishers. */
-const faultOfAll = (head: string, name: 'errors' | 'retries' | 'reconnects'): Definition => ({
-  ...fault(head, name),
-  of: (run) => run[name] + (run.publishers?.[name] ?? 0),
-})
-
-const deliveryFault = (head: string, name: 'out_of_order' | 'unknown'): Definition => ({
-  head,
-  unit: 'count',
-  more: 'worse',
-  of: (run) => run.delivery?.[name],
-  over: 'sum',
-})
+const faultOfAll = (head: string, name: 'errors' | 'retries' | 'reconnects'): Definition =>
+  fault(head, (run) => run[name] + (run.publishers?.[name] ?? 0))
 
 const longestPause = (head: string, name: 'ack_pauses' | 'delivery_pauses'): Definition => ({
   head,
@@ -110,21 +90,17 @@ export const FIGURES = {
   sent: {head: 'Sent', unit: 'count', of: (run) => (run.publishers ?? run).sent},
   seconds: {head: 'Seconds', unit: 'seconds', of: (run) => run.seconds},
   errors: faultOfAll('Errors', 'errors'),
-  lost: fault('Lost', 'lost'),
-  not_sent: {
-    ...fault('Not Sent', 'not_sent'),
-    of: (run) => (run.publishers ?? run).not_sent,
-  },
-  unanswered: {
-    ...fault('Unanswered', 'unanswered'),
-    of: (run) => sumMeasured([run.unanswered, run.publishers ? run.publishers.unanswered : 0]),
-  },
-  duplicates: fault('Duplicates', 'duplicates'),
-  redelivered: fault('Redelivered', 'redelivered'),
+  lost: fault('Lost', (run) => run.lost),
+  not_sent: fault('Not Sent', (run) => (run.publishers ?? run).not_sent),
+  unanswered: fault('Unanswered', (run) =>
+    sumMeasured([run.unanswered, run.publishers ? run.publishers.unanswered : 0]),
+  ),
+  duplicates: fault('Duplicates', (run) => run.duplicates),
+  redelivered: fault('Redelivered', (run) => run.redelivered),
   retries: faultOfAll('Retries', 'retries'),
   reconnects: faultOfAll('Reconnects', 'reconnects'),
-  out_of_order: deliveryFault('Out of Order', 'out_of_order'),
-  unknown: deliveryFault('Unknown Outcome', 'unknown'),
+  out_of_order: fault('Out of Order', (run) => run.delivery?.out_of_order),
+  unknown: fault('Unknown Outcome', (run) => run.delivery?.unknown),
   ack_pause: longestPause('Ack Pause', 'ack_pauses'),
   delivery_pause: longestPause('Delivery Pause', 'delivery_pauses'),
   min: time('Min', 'min', 'min'),
@@ -138,6 +114,9 @@ export const FIGURES = {
 } satisfies Record<string, Definition>
 
 export type FigureName = keyof typeof FIGURES
+
+/** The messages that did not succeed, in the order of all tables. */
+export const FAILURES: FigureName[] = ['errors', 'lost', 'not_sent', 'unanswered']
 
 export const figure = (name: FigureName): Definition => FIGURES[name]
 

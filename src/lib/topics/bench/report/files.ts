@@ -2,7 +2,13 @@ import {accessSync, constants, lstatSync, realpathSync, statSync} from 'node:fs'
 import {basename, dirname, join, resolve} from 'node:path'
 import {CliError, UsageError} from '../../../core/base/errors.ts'
 import {quote} from '../../../core/base/text.ts'
-import {followLink, replaceFile, statIfExists, watchReplacement} from '../../../core/os/files.ts'
+import {
+  followLink,
+  replaceFile,
+  statIfExists,
+  streamAt,
+  watchReplacement,
+} from '../../../core/os/files.ts'
 import {renderCsv} from '../../../core/output/csv.ts'
 import type {ClientRole} from '../plan.ts'
 import type {BenchmarkResult, Run} from '../result.ts'
@@ -36,6 +42,8 @@ type Format = keyof typeof REPORTS
 export type ReportPaths = {[format in Format]?: string | undefined}
 
 export type Reports = {
+  /** Whether a report is written to stdout, which must then have nothing else. */
+  usesStdout: boolean
   /**
    * Writes each file completely or not at all. Returns a sentence about each.
    *
@@ -48,13 +56,18 @@ export type Reports = {
 
 /** Reports are readable for all users that the umask allows. */
 const MODE = 0o666
+const STDOUT = '-'
 
 /**
  * Checks that reports can be written, before a benchmark runs. Existing files are not changed yet.
  *
  * @throws UsageError that names the flag and the file
  */
-export function openReports(paths: ReportPaths, warn: (text: string) => void): Reports {
+export function openReports(
+  paths: ReportPaths,
+  warn: (text: string) => void,
+  isJson = false,
+): Reports {
   const files = (Object.keys(REPORTS) as Format[]).flatMap((format) => {
     const path = paths[format]
     return path === undefined ? [] : [{format, path, target: checkTarget(`--${format}`, path)}]
@@ -63,7 +76,7 @@ export function openReports(paths: ReportPaths, warn: (text: string) => void): R
   for (const [i, {format, target, path}] of files.entries()) {
     const other = files
       .slice(0, i)
-      .find((earlier) => earlier.target === target && isReplaced(target))
+      .find((earlier) => earlier.target === target && (target === STDOUT || isReplaced(target)))
     if (other) {
       throw new UsageError(
         `--${other.format} and --${format} write to the same file: ${quote(path)}`,
@@ -71,7 +84,16 @@ export function openReports(paths: ReportPaths, warn: (text: string) => void): R
     }
   }
 
+  const printed = files.find(({target}) => target === STDOUT)
+  if (printed && isJson) {
+    throw new UsageError(
+      `--json and --${printed.format} would both write to stdout`,
+      'give a file name',
+    )
+  }
+
   return {
+    usesStdout: printed !== undefined,
     async write(results, json, warnings) {
       const saved: string[] = []
       for (const {format, path} of files) {
@@ -93,7 +115,7 @@ export function openReports(paths: ReportPaths, warn: (text: string) => void): R
         }
 
         reportReplaced()
-        saved.push(`Saved ${title} ${path}`)
+        if (format !== printed?.format) saved.push(`Saved ${title} ${path}`)
       }
       return saved
     },
@@ -107,6 +129,7 @@ function checkTarget(flag: string, path: string): string {
 
   const absolute = resolve(path)
   try {
+    if (streamAt(path) === 1) return STDOUT
     if (path.endsWith('/') || statIfExists(path)?.isDirectory()) throw cannot('it is a folder')
     const target = followLink(absolute)
     const folder = dirname(target)

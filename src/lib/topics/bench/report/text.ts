@@ -12,6 +12,7 @@ import {spread, sum} from '../totals.ts'
 import {listDeliveryRows} from './delivery.ts'
 import {
   createPercentileReader,
+  FAILURES,
   figure,
   formatCell,
   isUnmeasured,
@@ -101,10 +102,7 @@ function renderRuns(result: BenchmarkResult): Text {
     'p50',
     'p99',
     'p999',
-    'errors',
-    'lost',
-    'not_sent',
-    'unanswered',
+    ...FAILURES,
     'ack_pause',
     'delivery_pause',
   ])

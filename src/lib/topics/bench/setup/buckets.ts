@@ -1,3 +1,4 @@
+import {ifFound} from '../../../core/jetstream/api.ts'
 import {applyBucketOptions, createBucket} from '../../../core/jetstream/bucket/config.ts'
 import {
   type BucketKind,
@@ -7,13 +8,17 @@ import {
   toStreamName,
 } from '../../../core/jetstream/bucket/kind.ts'
 import {purgeStream} from '../../../core/jetstream/loss/requests.ts'
-import {type StreamConfig, type StreamInfo, subjectPages} from '../../../core/jetstream/streams.ts'
+import {
+  type StreamConfig,
+  type StreamInfo,
+  streamInfo,
+  subjectPages,
+} from '../../../core/jetstream/streams.ts'
 import {newObjectConfig} from '../../object/config.ts'
 import {metaSubject, metaSubjects} from '../../object/meta.ts'
 import type {BucketPlan} from '../plan.ts'
 import type {SetupContext, WorkloadSetup} from '../workload/workload.ts'
 import type {SetupCheck} from './check-context.ts'
-import {ifExists} from './publish.ts'
 import {BUCKET_DESCRIPTION, isCreatedByBenchmark, reconfigure} from './reconfigure.ts'
 
 const toBucketOptions = ({storage, replicas, maxBytes}: BucketPlan) => ({
@@ -53,21 +58,20 @@ async function setUpPutting(
 ): Promise<WorkloadSetup> {
   const {plan, api, announcement} = context
   const config = toConfig(kind, plan.bucket)
-  const {name, purge} = plan.bucket
-  const found = await ifExists(bucketInfo(api, kind, name))
+  const found = await ifFound(streamInfo(api, config.name))
   const info = found
     ? await adapt(found, config, context)
     : await createBucket(api, kind, config, announcement)
 
-  if (purge) await purgeStream(api, info.config.name, {}, announcement)
+  if (plan.bucket.purge) await purgeStream(api, info.config.name, {}, announcement)
   return {facts: collectFacts(info, 0), stream: info.config}
 }
 
-const FIELDS = {
-  storage: 'storage',
-  replicas: 'num_replicas',
-  history: 'max_msgs_per_subject',
-  maxbytes: 'max_bytes',
+const SETTINGS = {
+  storage: {field: 'storage', title: 'storage'},
+  replicas: {field: 'num_replicas', title: 'replicas'},
+  history: {field: 'max_msgs_per_subject', title: 'history'},
+  maxbytes: {field: 'max_bytes', title: 'maximum bytes'},
 }
 
 /** Applies the given flags to the bucket of an earlier benchmark. Other buckets are not changed. */
@@ -78,7 +82,7 @@ async function adapt(
 ): Promise<StreamInfo> {
   const {name, given = []} = context.plan.bucket
   const changes = given
-    .map((flag) => FIELDS[flag])
+    .map((flag) => SETTINGS[flag].field)
     .filter((field) => wanted[field] !== found.config[field])
     .map((field) => [field, wanted[field]])
   const isChanged = changes.length > 0 && isCreatedByBenchmark(found.config)
@@ -96,17 +100,10 @@ async function adapt(
   return info
 }
 
-const COMPARED = {
-  storage: 'storage',
-  num_replicas: 'replicas',
-  max_msgs_per_subject: 'history',
-  max_bytes: 'maximum bytes',
-}
-
 const listDifferences = (existing: StreamConfig, wanted: StreamConfig): string[] =>
-  Object.entries(COMPARED)
-    .filter(([field]) => wanted[field] !== undefined && wanted[field] !== existing[field])
-    .map(([field, title]) => `${title} ${existing[field]}`)
+  Object.values(SETTINGS)
+    .filter(({field}) => wanted[field] !== undefined && wanted[field] !== existing[field])
+    .map(({field, title}) => `${title} ${existing[field]}`)
 
 /** A key-value bucket (ADR-8). */
 const newKvConfig = ({name, history = 1}: BucketPlan): StreamConfig => ({

@@ -1,5 +1,5 @@
 import {CliError, ExitCode} from '../../../core/base/errors.ts'
-import type {JetStreamApi} from '../../../core/jetstream/api.ts'
+import {ifFound, type JetStreamApi} from '../../../core/jetstream/api.ts'
 import {DryRun, look} from '../../../core/jetstream/refusals/dry-run.ts'
 import {checkDeletable} from '../../../core/jetstream/remove.ts'
 import {type StreamInfo, streamInfo} from '../../../core/jetstream/streams.ts'
@@ -8,7 +8,7 @@ import {type BenchmarkPlan, kinds} from '../kinds/index.ts'
 import {checkBucket} from './buckets.ts'
 import type {SetupCheck} from './check-context.ts'
 import {findStreamName} from './loss.ts'
-import {checkPublishing, ifExists} from './publish.ts'
+import {checkPublishing} from './publish.ts'
 import {checkSubscribable} from './pubsub.ts'
 import {checkReading} from './read.ts'
 
@@ -27,7 +27,7 @@ export async function checkBenchmarks(api: JetStreamApi, plans: BenchmarkPlan[])
 
     seen.add(name)
     dryRun ??= await DryRun.begin(api)
-    const read = ifExists(streamInfo(api, name)).then((info) => ({info}))
+    const read = ifFound(streamInfo(api, name)).then((info) => ({info}))
     const found = await look(`Stream ${name}`, read)
     if (found) await checkBenchmark({api, dryRun, plan, info: found.info})
   }

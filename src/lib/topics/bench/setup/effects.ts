@@ -1,19 +1,19 @@
 import {type Integer, least, plus} from '../../../core/base/integers.ts'
-import type {JetStreamApi} from '../../../core/jetstream/api.ts'
+import {ifFound, type JetStreamApi} from '../../../core/jetstream/api.ts'
 import {OBJECT} from '../../../core/jetstream/bucket/kind.ts'
 import {consumerInfo} from '../../../core/jetstream/consumers.ts'
 import {type Forecast, toForecast} from '../../../core/jetstream/loss/announcement.ts'
 import {estimateTemporaryConsumer} from '../../../core/jetstream/loss/consumers.ts'
 import {atMost, type Loss, NO_LOSS} from '../../../core/jetstream/loss/loss.ts'
 import {estimatePublication} from '../../../core/jetstream/loss/publication.ts'
-import {readRoutes} from '../../../core/jetstream/loss/routes.ts'
+import type {Routes} from '../../../core/jetstream/loss/routes.ts'
 import {type StreamInfo, streamSubjects} from '../../../core/jetstream/streams.ts'
 import {encodeHeaders, parseHeaders} from '../../../core/message/headers.ts'
 import {counted} from '../../../core/output/human.ts'
 import {metaSubjects} from '../../object/meta.ts'
 import type {BenchmarkPlan} from '../kinds/index.ts'
 import {OWN_CONSUMER} from '../plan.ts'
-import {ifExists, isOwnStream} from './publish.ts'
+import {isOwnStream} from './publish.ts'
 
 /** Bytes of the headers that a benchmark adds, such as the ID of a message or batch. */
 const OWN_HEADER_BYTES = 128
@@ -25,17 +25,15 @@ const describe = ({config: {name}}: StreamInfo, loss: Loss): Forecast =>
 const countMessages = ({messages, warmup, repeat}: BenchmarkPlan): number =>
   messages === undefined || warmup ? Infinity : messages * repeat
 
-/** @param names the streams that store the subject */
 export async function forecastPublishing(
-  api: JetStreamApi,
+  routes: Routes,
   plan: BenchmarkPlan,
   subject: string,
-  names: string[],
 ): Promise<Forecast[]> {
   const headers = encodeHeaders(parseHeaders(plan.headers))?.length ?? 0
   const size = plan.size + headers + (plan.stream ? OWN_HEADER_BYTES : 0)
   const publication = {subject, messages: countMessages(plan), size}
-  const effects = await estimatePublication(await readRoutes(api, names), [publication])
+  const effects = await estimatePublication(routes, [publication])
   return effects
     .filter(({stream}) => !isOwnStream(stream.config))
     .map(({stream, loss}) => describe(stream, loss))
@@ -88,7 +86,7 @@ export async function forecastConsuming(
 ): Promise<Forecast> {
   const {config, state} = info
   // The benchmark sends this request anyway.
-  const existing = await ifExists(consumerInfo(api.with({need: 'ifPermitted'}), config.name, name))
+  const existing = await ifFound(consumerInfo(api.with({need: 'ifPermitted'}), config.name, name))
   const consumed = least(state.messages, Math.min(countMessages(plan), Number.MAX_SAFE_INTEGER))
 
   if (existing && name !== OWN_CONSUMER) {

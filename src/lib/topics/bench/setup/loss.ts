@@ -1,4 +1,4 @@
-import type {JetStreamApi} from '../../../core/jetstream/api.ts'
+import {ifFound, type JetStreamApi} from '../../../core/jetstream/api.ts'
 import {KV, OBJECT, toStreamName} from '../../../core/jetstream/bucket/kind.ts'
 import {
   type Forecast,
@@ -6,12 +6,19 @@ import {
   toForecast,
 } from '../../../core/jetstream/loss/announcement.ts'
 import {exactly, isLoss, NO_LOSS} from '../../../core/jetstream/loss/loss.ts'
+import type {Routes} from '../../../core/jetstream/loss/routes.ts'
 import {describeRefusal} from '../../../core/jetstream/permissions.ts'
-import {type StreamInfo, streamInfo} from '../../../core/jetstream/streams.ts'
+import {type StreamInfo, streamInfo, streamNames} from '../../../core/jetstream/streams.ts'
 import {counted} from '../../../core/output/human.ts'
 import {type BenchmarkPlan, kinds} from '../kinds/index.ts'
-import {findStoringStreams, ifExists, isOwnStream} from './publish.ts'
+import {isOwnStream} from './publish.ts'
 import {findFixedSetting, isCreatedByBenchmark} from './reconfigure.ts'
+
+/** Maximum time to look up streams. It is short, because JetStream may not respond at all. */
+const MAX_WAIT_MS = 500
+
+/** The streams that store the subject of a benchmark. What the user may not see is undefined. */
+type Storing = {names?: string[]; routes?: Routes}
 
 /** Most benchmarks do not need this. */
 const loadEffects = () => import('./effects.ts')
@@ -29,50 +36,89 @@ export async function forecastBenchmarks(
   plans: BenchmarkPlan[],
   isDryRun = false,
 ) {
+  const streams = plans.flatMap((one) => findStreamName(one) ?? [])
   const forecasts: Forecast[] = []
+  const emptied: Forecast[] = []
   const purged = new Map<string, StreamInfo>()
+  const writes: ReturnType<typeof listWrites> = []
   for (const plan of plans) {
     const name = findStreamName(plan)
-    const info =
-      name === undefined
-        ? undefined
-        : await api.ifPermitted((api) => ifExists(streamInfo(api, name)))
+    const info = name ? await api.ifPermitted((api) => ifFound(streamInfo(api, name))) : undefined
     if (info && (plan.stream?.purge || plan.bucket?.purge)) purged.set(describeStream(plan), info)
-    if (
-      isDryRun &&
-      info &&
-      isCreatedByBenchmark(info.config) &&
-      findFixedSetting(plan, info.config)
-    ) {
-      forecasts.push(describePurge(info))
+    if (info && isCreatedByBenchmark(info.config) && findFixedSetting(plan, info.config)) {
+      emptied.push(describePurge(info))
     }
-    const effects = await api.safetyCheck((api) => forecastWork(api, plan, info))
+
+    const storing = await findStoring(api, plan)
+    const effects = await api.safetyCheck((api) => forecastWork(api, plan, info, storing))
     forecasts.push(...(effects ?? [describeUnchecked(api, name)]))
+    writes.push(...listWrites(plan, plans, storing))
   }
 
   const foreign = [...purged].filter(([, {config}]) => !isOwnStream(config))
   const own = [...purged].filter(([, {config, state}]) => isOwnStream(config) && state.messages > 0)
-  if (isDryRun) forecasts.push(...own.map(([, info]) => describePurge(info)))
+  emptied.push(...own.map(([, info]) => describePurge(info)))
   const isPurged = ({stream}: Forecast) => foreign.some(([, {config}]) => config.name === stream)
+  const losses = [
+    ...foreign.map(([, info]) => describePurge(info)),
+    ...distinct(forecasts).filter((forecast) => !isPurged(forecast)),
+  ]
   const plan: LossPlan = {
     effect: 'run the benchmark',
-    streams: plans.flatMap((one) => findStreamName(one) ?? []),
-    forecasts: [
-      ...foreign.map(([, info]) => describePurge(info)),
-      ...distinct(forecasts).filter((forecast) => !isPurged(forecast)),
-    ],
+    streams,
+    forecasts: isDryRun ? [...losses, ...distinct(emptied)] : losses,
   }
 
   if (foreign.length > 0) {
     plan.asks = 'always'
     plan.question = `Purge ${foreign.map(([what]) => what).join(' and ')}, which was not created by a benchmark?`
+  } else if (writes.some(({isForeign}) => isForeign)) {
+    plan.asks = 'on a terminal'
   }
 
   return {
     plan,
+    hasForeignLoss: losses.some(({loss}) => isLoss(loss)),
+    warnings: new Set(writes.map(({warning}) => warning)),
     ownPurges: own.map(([what, {state}]) => `${counted(state.messages, 'message')} from ${what}`),
   }
 }
+
+async function findStoring(api: JetStreamApi, plan: BenchmarkPlan): Promise<Storing> {
+  if (!isPublishing(plan)) return {}
+  const subject = findPublishedSubjects(plan)
+  const brief = api.with({timeout: Math.min(MAX_WAIT_MS, api.timeout)})
+  const names = await brief.safetyCheck((api) => streamNames(api, subject)).catch(() => [])
+  if (!names?.length) return {names}
+
+  const {readRoutes} = await import('../../../core/jetstream/loss/routes.ts')
+  return {names, routes: await api.safetyCheck((api) => readRoutes(api, names))}
+}
+
+/** Describes the streams that store the messages of a benchmark, although it does not name them. */
+function listWrites(plan: BenchmarkPlan, all: BenchmarkPlan[], {names = [], routes}: Storing) {
+  // The set-up refuses a subject that only other streams store.
+  if (!isPublishing(plan) || (plan.stream && !names.includes(plan.stream.name))) return []
+
+  const subject = findPublishedSubjects(plan)
+  const created = all
+    .slice(0, all.indexOf(plan))
+    .flatMap((one) =>
+      one.stream?.create && findPublishedSubjects(one) === subject ? one.stream.name : [],
+    )
+  const others = [...names, ...created].filter((name) => name !== plan.stream?.name)
+  return others.map((name) => {
+    const isForeign =
+      !created.includes(name) && !isOwnStream(routes?.stream(name)?.config ?? {name})
+    const warning = isForeign
+      ? `WARNING: Stream ${name} stores messages on ${subject}: the benchmark writes test messages into it, which its consumers receive; use another subject to avoid that`
+      : `Stream ${name} stores messages on ${subject}, which affects the result`
+    return {isForeign, warning}
+  })
+}
+
+const isPublishing = ({kind}: BenchmarkPlan): boolean =>
+  ['publisher', 'requester'].includes(kinds[kind].clients.role)
 
 export function findStreamName({kind, stream, bucket}: BenchmarkPlan): string | undefined {
   if (!bucket) return stream?.name
@@ -104,17 +150,17 @@ async function forecastWork(
   api: JetStreamApi,
   plan: BenchmarkPlan,
   info: StreamInfo | undefined,
+  {names, routes}: Storing,
 ): Promise<Forecast[] | undefined> {
-  const {role} = kinds[plan.kind].clients
-  if (role === 'publisher' || role === 'requester') {
-    const subject = findPublishedSubjects(plan)
-    const names = await findStoringStreams(api, subject)
-    if (!names) return api.connection.info?.jetstream || info ? undefined : []
-    return names.length > 0
-      ? (await loadEffects()).forecastPublishing(api, plan, subject, names)
-      : []
+  if (routes) {
+    return (await loadEffects()).forecastPublishing(routes, plan, findPublishedSubjects(plan))
+  }
+  if (isPublishing(plan)) {
+    const mayBeStored = names ? names.length > 0 : api.connection.info?.jetstream || info
+    return mayBeStored ? undefined : []
   }
 
+  const {role} = kinds[plan.kind].clients
   if (!info || isOwnStream(info.config) || info.state.messages === 0) return []
   if (role === 'putter') return [await (await loadEffects()).forecastPutting(api, plan, info)]
   // Without the name of a consumer, the benchmark reads as `stream cat` does.

@@ -1,6 +1,6 @@
 import {createInbox} from '@nats-io/nats-core'
 import {describeError, ExitCode} from '../../../core/base/errors.ts'
-import {ApiError, type JetStreamApi} from '../../../core/jetstream/api.ts'
+import {ApiError, ifFound, type JetStreamApi} from '../../../core/jetstream/api.ts'
 import {
   type ConsumerConfig,
   type ConsumerInfo,
@@ -11,7 +11,6 @@ import {deleteConsumer, sendConsumer} from '../../../core/jetstream/loss/request
 import {inboxPrefix} from '../../../core/wire/internals.ts'
 import {OWN_CONSUMER, type SettingsWith} from '../plan.ts'
 import type {SetupContext, WorkloadSetup} from '../workload/workload.ts'
-import {ifExists} from './publish.ts'
 
 /** The default of the server, in milliseconds. */
 const MAX_ACK_WAIT_MS = 30_000
@@ -76,7 +75,7 @@ async function createUnused(
   const {api} = context
   for (let number = 1; ; number++) {
     const name = number === 1 ? OWN_CONSUMER : `${OWN_CONSUMER}-${number}`
-    const found = await ifExists(consumerInfoIfPermitted(api, stream, name))
+    const found = await ifFound(consumerInfoIfPermitted(api, stream, name))
     if (found && (await isInUse(api, found))) continue
 
     // A benchmark that was killed left it behind.
@@ -133,7 +132,7 @@ export async function createConsumer(
 }
 
 export const removeConsumer = ({api, announcement}: SetupContext, stream: string, name: string) =>
-  ifExists(deleteConsumer(api, stream, name, announcement))
+  ifFound(deleteConsumer(api, stream, name, announcement))
 
 export function createConsumerConfig({
   consumer,

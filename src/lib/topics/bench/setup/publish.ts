@@ -2,7 +2,7 @@ import {CliError, ExitCode, NotFoundError} from '../../../core/base/errors.ts'
 import {didYouMean} from '../../../core/base/flag-words.ts'
 import type {Integer} from '../../../core/base/integers.ts'
 import {toRequirement} from '../../../core/base/server-versions.ts'
-import {isNotFound, type JetStreamApi} from '../../../core/jetstream/api.ts'
+import {ifFound, type JetStreamApi} from '../../../core/jetstream/api.ts'
 import {purgeStream} from '../../../core/jetstream/loss/requests.ts'
 import {createStream} from '../../../core/jetstream/make-stream.ts'
 import {
@@ -29,20 +29,11 @@ import {
 } from './reconfigure.ts'
 
 const OWN_STREAMS = ['benchstream', 'KV_benchbucket']
+const CREATE_HINT = 'create it with --create, or select another one with --stream'
 
 /** Whether a stream is meant for benchmarks. It is then purged without confirmation. */
 export const isOwnStream = (config: StreamConfig): boolean =>
   OWN_STREAMS.includes(config.name) || isCreatedByBenchmark(config)
-
-/** Resolves to undefined if the requested stream, consumer or bucket does not exist. */
-export async function ifExists<T>(request: Promise<T>): Promise<T | undefined> {
-  try {
-    return await request
-  } catch (error) {
-    if (isNotFound(error) || error instanceof NotFoundError) return undefined
-    throw error
-  }
-}
 
 const ATOMIC: Requirement = toRequirement('an atomic batch', 'atomicBatch')
 const FAST: Requirement = toRequirement('a fast batch', 'fastBatch')
@@ -113,11 +104,9 @@ function checkBatches(config: StreamConfig, batch: keyof typeof BATCHES | undefi
   })
 }
 
-const missingStream = (api: JetStreamApi, name: string) =>
-  new NotFoundError(
-    `stream ${name} does not exist`,
-    'create it with --create, or select another one with --stream',
-    async () => didYouMean(name, await streamNames(api)),
+export const missingStream = (api: JetStreamApi, name: string, hint = CREATE_HINT) =>
+  new NotFoundError(`stream ${name} does not exist`, hint, async () =>
+    didYouMean(name, await streamNames(api)),
   )
 
 async function findOrCreate(
@@ -126,16 +115,16 @@ async function findOrCreate(
 ): Promise<StreamInfo> {
   const {plan, api, announcement} = context
   const {name, create, persistAsync} = plan.stream
-  const found = await ifExists(streamInfo(api, name))
+  const found = await ifFound(streamInfo(api, name))
   const staysAsync = found?.config.persist_mode === 'async' && !findFixedSetting(plan, found.config)
-  const isAsync = persistAsync || staysAsync
-  if (found) {
-    return create
-      ? adapt(found, newConfig(plan, version, isAsync), context)
-      : checkAccepts(found, plan, api)
-  }
-  if (create) return createStream(api, newConfig(plan, version, isAsync), announcement)
-  throw missingStream(api, name)
+  const wanted = newConfig(plan, version, persistAsync || staysAsync)
+  if (!found && !create) throw missingStream(api, name)
+  if (!found) return createStream(api, wanted, announcement)
+  if (create && isOwnStream(found.config)) return adapt(found, wanted, context)
+
+  if (create) checkSameStorage(found.config, wanted)
+  await checkReached(found.config, plan, probeByRequest(api))
+  return found
 }
 
 type NewConfig = StreamConfig & {subjects: string[]}
@@ -170,20 +159,15 @@ function newConfig(
   }
 }
 
-/** Updates an existing stream for --create. Only streams that a benchmark created are changed. */
+/** Updates the stream of an earlier benchmark for --create. */
 async function adapt(
   found: StreamInfo,
   wanted: NewConfig,
   context: SetupContext<'subject' | 'stream'>,
 ): Promise<StreamInfo> {
-  const {plan, api, warn} = context
+  const {plan, warn} = context
   const before = found.config
   const {name, subjects = []} = before
-  if (!isOwnStream(before)) {
-    checkSameStorage(before, wanted)
-    return checkAccepts(found, plan, api)
-  }
-
   const all = accepts(before, plan) ? subjects : [...subjects, ...wanted.subjects]
   if (wanted.persist_mode === 'async' && !plan.stream.persistAsync) {
     warn(
@@ -198,15 +182,6 @@ async function adapt(
   return reconfigure(found, {...wanted, ...kept, subjects: all}, `stream ${name}`, context)
 }
 
-async function checkAccepts(
-  found: StreamInfo,
-  plan: SettingsWith<'subject'>,
-  api: JetStreamApi,
-): Promise<StreamInfo> {
-  await checkReached(found.config, plan, probeByRequest(api))
-  return found
-}
-
 function checkSameStorage(
   {name, storage, num_replicas: replicas}: StreamConfig,
   wanted: StreamConfig,
@@ -219,39 +194,4 @@ function checkSameStorage(
       hint: `omit --create to use it unchanged, or create another one with --stream NAME`,
     },
   )
-}
-
-/** Maximum time to look up streams. It is short, because JetStream may not respond at all. */
-const MAX_WAIT_MS = 500
-
-/** The streams that store a subject, as far as JetStream responds; undefined after a refusal. */
-export function findStoringStreams(
-  api: JetStreamApi,
-  subject: string,
-): Promise<string[] | undefined> {
-  const brief = api.with({timeout: Math.min(MAX_WAIT_MS, api.timeout)})
-  return brief.safetyCheck((api) => streamNames(api, subject)).catch(() => [])
-}
-
-/**
- * Warns if a stream stores the messages of a Core NATS benchmark, which slows it down and fills the
- * stream.
- */
-export async function warnIfStored({
-  plan,
-  api,
-  warn,
-}: SetupContext<'subject'>): Promise<WorkloadSetup> {
-  const {jetstream} = api.connection.info as {jetstream?: boolean}
-  if (!jetstream || plan.way === 'request') return {facts: {}}
-
-  const subject =
-    plan.subjects === undefined && plan.way === undefined ? plan.subject : `${plan.subject}.>`
-  const names = await findStoringStreams(api, subject)
-
-  if (names?.length) {
-    warn(`Stream ${names.join(', ')} stores messages on ${subject}, which affects the result`)
-  }
-
-  return {facts: {}}
 }

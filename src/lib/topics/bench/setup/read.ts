@@ -1,18 +1,18 @@
 import {CliError, NotFoundError} from '../../../core/base/errors.ts'
 import {didYouMean} from '../../../core/base/flag-words.ts'
 import {toRequirement} from '../../../core/base/server-versions.ts'
-import type {JetStreamApi} from '../../../core/jetstream/api.ts'
+import {ifFound} from '../../../core/jetstream/api.ts'
 import {type ConsumerConfig, consumerInfo, isPush} from '../../../core/jetstream/consumers.ts'
 import {purgeStream} from '../../../core/jetstream/loss/requests.ts'
 import {readDirectMessage} from '../../../core/jetstream/read/direct-message.ts'
 import {checkFeatures} from '../../../core/jetstream/requirements.ts'
-import {type StreamInfo, streamInfo, streamNames} from '../../../core/jetstream/streams.ts'
+import {type StreamInfo, streamInfo} from '../../../core/jetstream/streams.ts'
 import {headerBlock} from '../../../core/wire/internals.ts'
 import {OWN_CONSUMER, type SettingsWith} from '../plan.ts'
 import type {SetupContext, WorkloadSetup} from '../workload/workload.ts'
 import type {SetupCheck} from './check-context.ts'
 import {createConsumerConfig, setUpOwnConsumer} from './own-consumer.ts'
-import {ifExists} from './publish.ts'
+import {missingStream} from './publish.ts'
 
 /**
  * Finds the stream, and purges it with --purge.
@@ -21,8 +21,8 @@ import {ifExists} from './publish.ts'
  */
 async function findStream({plan, api, announcement}: SetupContext<'stream'>): Promise<StreamInfo> {
   const {name, purge} = plan.stream
-  const found = await ifExists(streamInfo(api, name))
-  if (!found) throw missingStream(api, name)
+  const found = await ifFound(streamInfo(api, name))
+  if (!found) throw missingStream(api, name, suggestFilling(name))
 
   if ((plan.consumer?.filter?.length ?? 0) > 1) {
     await checkFeatures(api, [toRequirement('several filters', 'severalFilters')])
@@ -31,18 +31,14 @@ async function findStream({plan, api, announcement}: SetupContext<'stream'>): Pr
   return found
 }
 
-const missingStream = (api: JetStreamApi, name: string) =>
-  new NotFoundError(
-    `stream ${name} does not exist`,
-    `select another one with --stream, or create and fill it: nats bench js pub async SUBJECT --create --stream ${name}`,
-    async () => didYouMean(name, await streamNames(api)),
-  )
+const suggestFilling = (name: string) =>
+  `select another one with --stream, or create and fill it: nats bench js pub async SUBJECT --create --stream ${name}`
 
 /** For a dry run: whether the stream exists, and the consumer exists or can be created. */
 export async function checkReading({api, dryRun, info, ...check}: SetupCheck): Promise<void> {
   const plan = check.plan as SettingsWith<'stream' | 'consumer'>
   const {name} = plan.stream
-  if (!info) throw missingStream(api, name)
+  if (!info) throw missingStream(api, name, suggestFilling(name))
   if (check.plan.consumer?.name === undefined) return
 
   if (plan.consumer.name === OWN_CONSUMER) {
@@ -71,14 +67,15 @@ export async function setUpReading(context: SetupContext<'stream'>): Promise<Wor
 /** `js get sync` */
 export async function setUpGetting(context: SetupContext<'stream'>): Promise<WorkloadSetup> {
   const info = await findStream(context)
-  const facts = collectFacts(info)
-  return {
-    facts,
-    stream: info.config,
-    available: facts.messages,
-    where: `in stream ${info.config.name}`,
-  }
+  return toGetSetup(info, collectFacts(info))
 }
+
+const toGetSetup = ({config}: StreamInfo, facts: GetFacts, filter?: string): WorkloadSetup => ({
+  facts,
+  stream: config,
+  available: facts.messages,
+  where: `${filter ? `on ${filter} ` : ''}in stream ${config.name}`,
+})
 
 export type GetFacts = {
   /** Sequence of the first message. */
@@ -138,12 +135,7 @@ export async function setUpBatchGetting(context: SetupContext<'stream'>): Promis
     if (first) facts.first = Number(first.delivered.sequence)
   }
 
-  return {
-    facts,
-    stream: info.config,
-    available: facts.messages,
-    where: `on ${filter} in stream ${name}`,
-  }
+  return toGetSetup(info, facts, filter)
 }
 
 /**
@@ -170,7 +162,7 @@ async function findConsumer({
   const stream = plan.stream.name
   const name = plan.consumer.name!
   const {acks} = plan.consumer
-  const found = await ifExists(consumerInfo(api, stream, name))
+  const found = await ifFound(consumerInfo(api, stream, name))
   if (!found) {
     throw new NotFoundError(
       `consumer ${name} does not exist in stream ${stream}`,

@@ -5,6 +5,7 @@ import type {BenchmarkResult, Environment, Run} from '../../result.ts'
 import type {Totals} from '../../tally.ts'
 import {
   createPercentileReader,
+  FAILURES,
   type FigureName,
   figure,
   formatCell,
@@ -36,23 +37,18 @@ const FAULTS: FigureName[] = [
 ]
 const COLUMNS: FigureName[] = [
   ...(['rate', 'byte_rate', 'p50', 'p90', 'p99', 'p999', 'max'] as const),
-  ...(['errors', 'lost', 'not_sent', 'unanswered', 'duplicates', 'redelivered'] as const),
+  ...([...FAILURES, 'duplicates', 'redelivered'] as const),
   ...(['out_of_order', 'unknown', 'ack_pause', 'delivery_pause'] as const),
 ]
 const CLIENT_COLUMNS: FigureName[] = [
-  ...([
-    'messages',
-    'rate',
-    'byte_rate',
-    'seconds',
-    'p50',
-    'p99',
-    'errors',
-    'lost',
-    'not_sent',
-    'unanswered',
-    'duplicates',
-  ] as const),
+  'messages',
+  'rate',
+  'byte_rate',
+  'seconds',
+  'p50',
+  'p99',
+  ...FAILURES,
+  'duplicates',
 ]
 
 const seconds = (run: Run) => formatCell('seconds', run.seconds)

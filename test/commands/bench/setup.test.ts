@@ -1,0 +1,72 @@
+import {describe, expect, test} from 'vitest'
+import {connectTo, until} from '../../support/servers/client.ts'
+import {startServer} from '../../support/servers/server.ts'
+
+const {nats, url} = await startServer({jetstream: true})
+const client = await connectTo(url)
+await client.createStream('ORDERS', {subjects: ['orders.>']})
+await nats.each(['bench js pub sync own --create --msgs 5'])
+
+const countOrders = async () => (await client.api('STREAM.INFO.ORDERS')).state.messages
+const plan = (...jobs: string[]) =>
+  `bench run '{stages: [${jobs.map((job, i) => `{name: s${i}, jobs: [{${job}, msgs: 5}]}`)}]}'`
+
+describe('a stream that the user did not name', () => {
+  test.each([
+    'bench orders.a --pub 1 --sub 1',
+    'bench pub orders --multisubject',
+    'bench latency orders',
+    'bench service request orders.a',
+    plan('kind: pub, subject: orders.a'),
+  ])('gets nothing if the user declines: %s', async (line) => {
+    const running = nats.inTerminal(line)
+    await running.waitFor('stdout', /WARNING: Stream ORDERS.*Really run the benchmark/s)
+    running.write('n\r')
+    const {code, stdout} = await running.whole()
+    expect(code).toBe(1)
+    expect(stdout).not.toContain('Starting')
+    expect(await countOrders()).toBe(0)
+  })
+
+  test('gets the messages of a script, after a warning', async () => {
+    const {code, stderr} = await nats('bench pub orders.a --msgs 5')
+    expect(code).toBe(0)
+    expect(stderr).toMatch(/WARNING: Stream ORDERS .* writes test messages into it.*Starting/s)
+    await until(async () => (await countOrders()) === 5)
+  })
+
+  test.each([
+    'bench orders.a --pub 1 --force',
+    'bench js pub sync orders.a --stream ORDERS',
+    'bench pub own',
+  ])('there is no question for %s', async (line) => {
+    expect((await nats.inTerminal(`${line} --msgs 5`).whole()).code).toBe(0)
+  })
+
+  test('is reported if an earlier stage creates it', async () => {
+    const create = 'kind: js pub sync, subject: new, stream: NEW, create: true'
+    const {stderr} = await nats(`${plan(create, 'kind: pub, subject: new')} --dry-run`)
+    expect(stderr).toMatch(/^\S+ Stream NEW stores messages on new, which affects the result\n$/)
+  })
+})
+
+test.each([
+  ['subject: own, purge: true', 0],
+  ['subject: own, create: true, storage: memory', 0],
+  ['subject: orders.a, stream: ORDERS, purge: true', 10],
+])('the dry run of a plan with %s exits with %i', async (fields, wanted) => {
+  await client.store([{subject: 'orders.a'}])
+  const {code, stderr} = await nats(`${plan(`kind: js pub sync, ${fields}`)} --dry-run`)
+  expect(stderr).toMatch(/deletes \d+ message/)
+  expect(code).toBe(wanted)
+})
+
+test.each([
+  ['js pub sync orders.a', 7],
+  ['js consume --stream MISSING', 3],
+  ['kv get --bucket MISSING', 3],
+])('bench %s fails before it starts', async (line, wanted) => {
+  const {code, stderr} = await nats(`bench ${line}`)
+  expect(code).toBe(wanted)
+  expect(stderr).not.toMatch(/Starting|WARNING/)
+})
