@@ -19,7 +19,7 @@ import {DryRun} from '../../lib/core/jetstream/refusals/dry-run.ts'
 import {writeNamedFile} from '../../lib/core/os/files.ts'
 import {describeDefaults} from '../../lib/core/output/ask.ts'
 import {buildConsumer, named, putConsumer} from '../../lib/topics/consumer/config/build.ts'
-import {createOnly, refuseChange} from '../../lib/topics/consumer/config/existing.ts'
+import {createOnly, refuseChange, tryToCreate} from '../../lib/topics/consumer/config/existing.ts'
 import {
   addFlags,
   type ConsumerOptions,
@@ -119,7 +119,7 @@ export default class ConsumerAdd extends NatsCommand {
 
   private async save(
     place: Place,
-    {config, assumesDefaults}: NewConsumer,
+    {config, command, assumesDefaults}: NewConsumer,
     file: ConfigFile | undefined,
     flags: ConsumerOptions & LossFlags,
     given: Set<string>,
@@ -138,13 +138,20 @@ export default class ConsumerAdd extends NatsCommand {
       )
     }
 
-    const request = {config: corrected, given, file: file?.config, onlyCreates: assumesDefaults}
+    const send = <T>(work: () => Promise<T>) =>
+      withFile(api, file, CONSUMER_FIELDS, () =>
+        withErrorPrefix('Consumer creation failed', work()),
+      )
+    // After prompts, the command reports whether the consumer existed.
+    const looksFirst = assumesDefaults || command || flags['dry-run']
+    const created = looksFirst ? undefined : await send(() => tryToCreate(place, corrected))
+
+    const onlyCreates = assumesDefaults || created !== undefined
+    const request = {config: corrected, given, file: file?.config, onlyCreates}
     const {announcement, ...outcome} = await announceConsumer(this.changes, place, request, flags)
 
     const put = assumesDefaults ? createOnly : putConsumer
-    const create = () =>
-      withErrorPrefix('Consumer creation failed', put(api, stream, corrected, announcement))
-    const info = await withFile(api, file, CONSUMER_FIELDS, create)
+    const info = created ?? (await send(() => put(api, stream, corrected, announcement)))
 
     this.log(renderConsumerInfo(info))
     for (const advice of consumerAdvice(info)) this.notice(advice)

@@ -1,6 +1,7 @@
 import {NatsCommand} from '../../lib/core/command.ts'
 import {examples, withGroups} from '../../lib/core/flags/flags.ts'
 import {namesOfGiven} from '../../lib/core/flags/usage.ts'
+import {ifFound, type JetStreamApi} from '../../lib/core/jetstream/api.ts'
 import {
   CONSUMER,
   changeConfig,
@@ -18,7 +19,9 @@ import {
 } from '../../lib/core/jetstream/config/plausibility.ts'
 import {type ConsumerInfo, pickConsumerInfo} from '../../lib/core/jetstream/consumers.ts'
 import {forecastLoss} from '../../lib/core/jetstream/loss/forecast.ts'
+import {isName} from '../../lib/core/jetstream/name.ts'
 import {all, consumerArgs} from '../../lib/core/jetstream/pick.ts'
+import {type StreamInfo, streamInfo} from '../../lib/core/jetstream/streams.ts'
 import {buildConsumer, putConsumer} from '../../lib/topics/consumer/config/build.ts'
 import {
   aboutField,
@@ -52,7 +55,11 @@ export default class ConsumerEdit extends NatsCommand {
     const {args, flags, raw} = await this.parse(ConsumerEdit)
     const file = flags.config ? await readConfigFile(flags.config, CONSUMER_FIELDS) : undefined
     const api = await this.jetstream()
+    const interactive = wantsEditor(namesOfGiven(raw), flags.interactive)
+    // The stream is requested with the consumer. After an editor or a list, it would be outdated.
+    const early = !interactive && args.consumer ? requestStream(api, args.stream) : undefined
     const {stream, consumer, info: present} = await pickConsumerInfo(api, args, {all: flags.all})
+    const current = stream === args.stream && consumer === args.consumer ? early : undefined
     const {config: before} = present
     const title = `Consumer ${stream} > ${consumer}`
 
@@ -65,28 +72,23 @@ export default class ConsumerEdit extends NatsCommand {
         identity: CONSUMER,
         about: aboutField,
         findWarnings: async (after) => {
-          const parent = await readStreamForFilters(api, stream, after, before)
+          const parent =
+            (await current)?.config ?? (await readStreamForFilters(api, stream, after, before))
           const known = findUnlikelyInConsumer(before, parent)
           return toWarnings(title, findUnlikelyInConsumer(after, parent), known)
         },
-        forecast: (after) =>
-          forecastLoss(api, title, {
-            kind: 'consumer',
-            stream,
-            consumer,
-            action: 'update',
-            before,
-            after,
-          }),
+        forecast: async (after) =>
+          forecastLoss(
+            api,
+            title,
+            {kind: 'consumer', stream, consumer, action: 'update', before, after},
+            await current,
+          ),
         check: (dryRun, after) => dryRun.saveConsumer(stream, after),
         build: (config) => buildConsumer(config, flags),
         update: (config, announcement) => putConsumer(api, stream, config, announcement, 'update'),
       },
-      {
-        file,
-        interactive: wantsEditor(namesOfGiven(raw), flags.interactive),
-        'dry-run': flags['dry-run'],
-      },
+      {file, interactive, 'dry-run': flags['dry-run']},
       {
         announce: (text) => this.changes.show(text, flags),
         warn: (text) => this.warn(this.changes.withTarget(text)),
@@ -99,4 +101,12 @@ export default class ConsumerEdit extends NatsCommand {
     this.log(renderConsumerInfo(info))
     return info
   }
+}
+
+/** Its error only counts if the result is needed. */
+function requestStream(api: JetStreamApi, name = ''): Promise<StreamInfo | undefined> | undefined {
+  if (!isName(name)) return undefined
+  const request = api.safetyCheck((api) => ifFound(streamInfo(api, name)))
+  request.catch(() => {})
+  return request
 }

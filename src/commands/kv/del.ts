@@ -53,13 +53,7 @@ export default class KvDel extends NatsCommand {
         flags,
       )
 
-      const removed = await removeBucket(
-        api,
-        KV,
-        name,
-        flags.force ? undefined : shown,
-        announcement,
-      )
+      const removed = await removeBucket(api, KV, name, {shown, force: flags.force}, announcement)
 
       this.changes.reportDeletion(`Deleted bucket ${name}${describeContent(removed)}`)
       return removedBucket(name, removed)

@@ -109,7 +109,7 @@ A killed upload leaves orphaned chunks; \`object info\` shows how many. --orphan
         api,
         OBJECT,
         bucket,
-        flags.force ? undefined : shown,
+        {shown, force: flags.force},
         announcement,
       )
 

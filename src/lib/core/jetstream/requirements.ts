@@ -45,7 +45,7 @@ export async function jetstreamVersion(
 }
 
 /** A server with a domain can pass the requests of an account on to another domain. */
-function isAnsweredByConnected({connection, isForeign}: JetStreamApi): boolean {
+export function isAnsweredByConnected({connection, isForeign}: JetStreamApi): boolean {
   const {jetstream, cluster, domain} = (connection.info ?? {}) as Json
   return Boolean(jetstream) && !cluster && !domain && !isForeign
 }

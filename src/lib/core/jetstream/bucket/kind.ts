@@ -11,7 +11,7 @@ import {findFailedRequest, isNotFound, type JetStreamApi} from '../api.ts'
 import {withDomain} from '../domains.ts'
 import {ErrorCode} from '../error-codes.ts'
 import type {Announcement} from '../loss/announcement.ts'
-import {purgeStream} from '../loss/requests.ts'
+import {deleteStream, purgeStream} from '../loss/requests.ts'
 import {infoForRemoval, removeStream} from '../remove.ts'
 import {type StreamInfo, streamInfo, streamNames} from '../streams.ts'
 
@@ -170,18 +170,20 @@ export const bucketForRemoval = (api: JetStreamApi, kind: BucketKind, bucket: st
  *
  * @throws NotFoundError (3) if there is no such bucket
  */
-export const removeBucket = (
+export function removeBucket(
   api: JetStreamApi,
   kind: BucketKind,
   bucket: string,
-  shown: StreamInfo | undefined,
+  {shown, force}: {shown: StreamInfo | undefined; force?: boolean},
   announcement: Announcement,
-) =>
-  withBucketNotFound(
-    kind,
-    bucket,
-    removeStream(api, toStreamName(kind, bucket), shown, announcement),
-  )
+): Promise<StreamInfo | undefined> {
+  const stream = toStreamName(kind, bucket)
+  // Without a question, the information is still current.
+  const removal = force
+    ? deleteStream(api, stream, announcement).then(() => shown)
+    : removeStream(api, stream, shown, announcement)
+  return withBucketNotFound(kind, bucket, removal)
+}
 
 /** The JSON output of commands that delete a bucket. */
 export const removedBucket = (bucket: string, info: StreamInfo | undefined) => ({

@@ -224,7 +224,11 @@ class Attempt implements OrderedReader {
 
   private async open(): Promise<void> {
     const {api, session, slice, plan, consumer} = this
-    const {pending, after, isUnused, bound, leader} = await consumer.create()
+    const creating = consumer.create()
+    const firstCheck = session.isFollowing && !session.hasBegun && session.checkStream(api)
+    // An error of the consumer comes first.
+    if (firstCheck) firstCheck.catch(() => {})
+    const {pending, after, isUnused, bound, leader} = await creating
     const {state} = session
     const missesLast = 'last' in plan.start && session.position === 0 && isUnused && pending !== 1
     if (missesLast && state && mayEndWithGap(state)) {
@@ -235,7 +239,7 @@ class Attempt implements OrderedReader {
     const needsSameStream = session.hasBegun || ('last' in plan.start && !session.isFollowing)
     // The consumer must exist first: if the stream is replaced later, the consumer ends with it.
     if (needsSameStream) await session.checkStream(api)
-    else if (session.isFollowing) await this.checkFirst()
+    else if (firstCheck) await this.finishFirstCheck(firstCheck)
     this.ended.signal.throwIfAborted()
 
     // Our subscription cannot reach the server of the consumer, or has not reached it yet.
@@ -262,11 +266,14 @@ class Attempt implements OrderedReader {
     if (consumer.pending() === 0) this.idle()
   }
 
-  /** No message of another stream was read before, so a late result is early enough. */
-  private async checkFirst(): Promise<void> {
-    const checked = this.session.checkStream(this.api)
-    await within(FIRST_CHECK_MS + getLink(this.api.connection).roundTrip, checked)
-    checked.catch((error) => this.end({kind: 'lost', error}))
+  /**
+   * The server can respond to the first check before it creates the consumer, so another one
+   * follows. No message of another stream was read before, so a late result is early enough.
+   */
+  private async finishFirstCheck(check: Promise<void>): Promise<void> {
+    const {api, session} = this
+    await within(FIRST_CHECK_MS + getLink(api.connection).roundTrip, check)
+    check.then(() => session.checkStream(api)).catch((error) => this.end({kind: 'lost', error}))
   }
 
   private end(outcome: Outcome): void {

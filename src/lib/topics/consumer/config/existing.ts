@@ -2,7 +2,13 @@
 import {CliError, ExitCode} from '../../../core/base/errors.ts'
 import {quoteForShell} from '../../../core/base/text.ts'
 import {parseDuration} from '../../../core/base/units.ts'
-import {hasErrorCode, ifFound, ifOnline, type JetStreamApi} from '../../../core/jetstream/api.ts'
+import {
+  ApiError,
+  hasErrorCode,
+  ifFound,
+  ifOnline,
+  type JetStreamApi,
+} from '../../../core/jetstream/api.ts'
 import {CONSUMER_FIELDS} from '../../../core/jetstream/config/consumer-fields.ts'
 import {type Difference, differences} from '../../../core/jetstream/config/fields.ts'
 import {withoutServerMetadata} from '../../../core/jetstream/config/metadata.ts'
@@ -12,8 +18,10 @@ import {
   consumerInfo,
 } from '../../../core/jetstream/consumers.ts'
 import {ErrorCode} from '../../../core/jetstream/error-codes.ts'
-import type {Announcement} from '../../../core/jetstream/loss/announcement.ts'
-import {jetstreamHas} from '../../../core/jetstream/requirements.ts'
+import {Announcement} from '../../../core/jetstream/loss/announcement.ts'
+import {mayCauseLoss} from '../../../core/jetstream/loss/forecast.ts'
+import {NO_LOSS} from '../../../core/jetstream/loss/loss.ts'
+import {isAnsweredByConnected, jetstreamHas} from '../../../core/jetstream/requirements.ts'
 import {streamInfo} from '../../../core/jetstream/streams.ts'
 import {putConsumer} from './build.ts'
 import type {ConsumerOptions} from './flags.ts'
@@ -117,6 +125,27 @@ export function createOnly(
     }
     throw error
   })
+}
+
+/**
+ * Saves the round trip of looking for an existing consumer, where the server is known to refuse a
+ * change of it.
+ *
+ * @returns undefined if nothing was saved
+ */
+export async function tryToCreate(
+  {api, stream}: Place,
+  config: ConsumerConfig,
+): Promise<ConsumerInfo | undefined> {
+  if (mayCauseLoss(config) || !isAnsweredByConnected(api)) return undefined
+  if (!(await jetstreamHas(api, 'consumerActions'))) return undefined
+
+  try {
+    return await createOnly(api, stream, config, Announcement.withoutLoss([{...NO_LOSS, stream}]))
+  } catch (error) {
+    if (!(error instanceof ApiError)) throw error
+    return undefined
+  }
 }
 
 /** `--deliver 1h` and `--pause 1h` mean another time in each run, and yet the same consumer. */
