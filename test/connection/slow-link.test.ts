@@ -18,6 +18,10 @@ const config = `
 const server = await startServer({jetstream: true, config})
 const client = await connectTo(server.url)
 
+/** Matches a stderr that has nothing but the reason for a long wait. */
+const explains = (reason: string) =>
+  expect.stringMatching(`^(\\S+ Still waiting after the timeout of 4s: ${reason}.*\n)+$`)
+
 async function fill(name: string, count: number, bytes: number, to = client): Promise<string> {
   const bodies = Array.from({length: count}, () => randomBytes(bytes / 2).toString('hex'))
   await to.createStream(name)
@@ -86,7 +90,7 @@ test('a websocket frame may take longer than the timeout', async () => {
 
   const flags = `-s ${url.replace('nats', 'ws')} --timeout 4s`
   const {stdout, stderr, code} = await web.nats(`stream cat WEB --raw ${flags}`)
-  expect({code, stderr}).toEqual({code: 0, stderr: ''})
+  expect({code, stderr}).toEqual({code: 0, stderr: explains('data from the server')})
   expect(stdout === all).toBe(true)
 })
 
@@ -117,9 +121,9 @@ test('one message may take longer than the timeout, in each direction', async ()
   await server.nats('kv add VALUES')
 
   const put = await server.nats('kv put VALUES a', {...options, stdin: value})
-  expect(put).toMatchObject({code: 0, stderr: ''})
+  expect(put).toMatchObject({code: 0, stderr: explains('the data may still be on its way')})
   const get = await server.nats('kv get VALUES a --raw', options)
-  expect(get).toMatchObject({code: 0, stderr: ''})
+  expect(get).toMatchObject({code: 0, stderr: explains('data from the server')})
   expect(get.stdout === value).toBe(true)
 })
 

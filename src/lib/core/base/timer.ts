@@ -1,5 +1,8 @@
 /** The maximum of Node's timers: 24.8 days. Longer ones fire after 1 ms. */
 export const MAX_TIMER_MS = 2 ** 31 - 1
+/** A timer that is this late shows that the process was suspended or busy. */
+const LATE_MS = 10
+const MAX_CATCH_UP_MS = 1000
 
 /** Like `Date.now()`, with fractions of a millisecond. */
 export function readWallClock(): number {
@@ -31,6 +34,35 @@ export function after(ms: number, act: () => void): () => void {
 }
 
 /**
+ * Like `after`, for the time limit of a response. When a suspended process continues, timers run
+ * before sockets are read. So a late timer first leaves time to read what has arrived.
+ */
+export function setDeadline(ms: number, act: () => void): () => void {
+  const end = performance.now() + ms
+  let cancel = after(ms, () => {
+    const lateBy = performance.now() - end
+    if (lateBy < LATE_MS) act()
+    else cancel = after(Math.min(LATE_MS + lateBy / 4, MAX_CATCH_UP_MS), act)
+  })
+  return () => cancel()
+}
+
+/**
+ * Like `setInterval`, for a check whether responses are late. It skips a check that is late itself
+ * (see `setDeadline`), but never two in a row.
+ */
+export function setCheckInterval(check: () => void, ms: number): NodeJS.Timeout {
+  let last = performance.now()
+  let skips = false
+  return setInterval(() => {
+    const now = performance.now()
+    skips = !skips && now - last >= 2 * ms
+    last = now
+    if (!skips) check()
+  }, ms)
+}
+
+/**
  * Waits for any number of milliseconds.
  *
  * @throws the reason of `signal` when it is aborted
@@ -55,7 +87,7 @@ export function delay(ms: number, signal?: AbortSignal): Promise<void> {
 /** Waits for work, but at most `ms` milliseconds. Returns undefined if the work is late. */
 export function within<T>(ms: number, work: Promise<T>): Promise<T | undefined> {
   return new Promise((resolve, reject) => {
-    const cancel = after(ms, () => resolve(undefined))
+    const cancel = setDeadline(ms, () => resolve(undefined))
     work.then(resolve, reject).finally(cancel)
   })
 }

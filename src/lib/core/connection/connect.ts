@@ -1,7 +1,7 @@
 import type {Authenticator, NatsConnection, Status} from '@nats-io/nats-core'
 import {CliError} from '../base/errors.ts'
 import {within} from '../base/timer.ts'
-import {counted, duration} from '../output/human.ts'
+import {counted, duration, goDuration} from '../output/human.ts'
 import {Client, type ClientOptions} from '../wire/client.ts'
 import {isConfirmed} from '../wire/connection.ts'
 import {isFromServer} from '../wire/fault.ts'
@@ -122,6 +122,8 @@ async function follow(client: Client, prepared: Prepared, events: ConnectionEven
 
   handler.watcher = {
     status: reporter(client, shown, events),
+    delayed: (reason) =>
+      events.warn(`Still waiting after the timeout of ${goDuration(prepared.timeout)}: ${reason}`),
     // Reported before the subscriptions end, which a command could mistake for the end of its work.
     closed(error) {
       if (!error) return

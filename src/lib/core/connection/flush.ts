@@ -1,6 +1,6 @@
 import type {NatsConnection, PermissionViolationError} from '@nats-io/nats-core'
 import {CliError, ExitCode} from '../base/errors.ts'
-import {goDuration} from '../output/human.ts'
+import {waitedTime} from '../output/human.ts'
 import {Wait} from '../wire/wait.ts'
 
 /**
@@ -9,8 +9,9 @@ import {Wait} from '../wire/wait.ts'
  */
 export async function flushWithin(connection: NatsConnection, timeout: number): Promise<void> {
   const flushed = connection.flush().then(() => true)
+  const wait = new Wait(connection)
   try {
-    if (await new Wait(connection).within(timeout, flushed)) return
+    if (await wait.within(timeout, flushed)) return
   } catch (cause) {
     if (cause instanceof CliError || isRefusal(cause)) throw cause
     throw new CliError('the connection was lost before the server answered', {
@@ -19,7 +20,7 @@ export async function flushWithin(connection: NatsConnection, timeout: number): 
     })
   }
 
-  throw new CliError(`no answer from the server within ${goDuration(timeout)}`, {
+  throw new CliError(`no answer from the server within ${waitedTime(timeout, wait.start)}`, {
     exitCode: ExitCode.Timeout,
     hint: 'raise --timeout to wait longer',
   })

@@ -1,5 +1,6 @@
 import type {NatsConnection} from '@nats-io/nats-core'
 import {isConnected, listSockets, removeSubscriptions} from '../wire/internals.ts'
+import {getLink} from '../wire/link.ts'
 import {type ConnectionEvents, closeConnection, openConnection} from './connect.ts'
 import type {Settings} from './settings.ts'
 
@@ -30,6 +31,7 @@ export class ConnectionPool {
       const connection = await known.connection
       if (isConnected(connection)) {
         known.events = events
+        getLink(connection).forgetDelay()
         return connection
       }
       this.pooled.delete(key)

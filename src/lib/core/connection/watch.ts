@@ -5,6 +5,7 @@ import type {
   Status,
 } from '@nats-io/nats-core'
 import {CliError, ExitCode, failure} from '../base/errors.ts'
+import {setCheckInterval} from '../base/timer.ts'
 
 export type LifeEvents = {
   /** Disconnected; nats.js reconnects. */
@@ -65,7 +66,7 @@ export async function whileConnected(
     fail(new CliError('the connection was closed', {exitCode: ExitCode.Unreachable}))
   const stopWatching = watchLife(connection, {...events, closed})
   const runCheck = async () => check?.()
-  const timer = check && setInterval(() => runCheck().catch(fail), interval)
+  const timer = check && setCheckInterval(() => runCheck().catch(fail), interval)
   let end = () => {}
   const interrupted = new Promise<void>((resolve) => {
     end = resolve

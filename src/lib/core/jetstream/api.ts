@@ -5,7 +5,7 @@ import {quote} from '../base/text.ts'
 import {delay} from '../base/timer.ts'
 import type {Settings} from '../connection/settings.ts'
 import {MAX_SUBJECT_LENGTH} from '../message/subject.ts'
-import {goDuration} from '../output/human.ts'
+import {waitedTime} from '../output/human.ts'
 import {ErrorCode} from './error-codes.ts'
 import {collectPages, type Listing} from './pages.ts'
 import {type Need, Permissions} from './permissions.ts'
@@ -229,10 +229,11 @@ export class JetStreamApi {
     const {need, isRefusal} = this
     const kind = `${this.prefix}.${KIND.exec(subject)?.[0]}`
     return this.permissions.send({subject: full, kind, need, isRefusal}, async () => {
+      const started = performance.now()
       try {
         return await (canRepeat ? sendRepeatedly(this.connection, send, timeout) : send(timeout))
       } catch (error) {
-        throw this.explain(error as Error, subject, timeout)
+        throw this.explain(error as Error, subject, waitedTime(timeout, started))
       }
     })
   }
@@ -250,7 +251,7 @@ export class JetStreamApi {
     for (const signal of this.signals) signal.throwIfAborted()
   }
 
-  private explain(error: Error, subject: string, timeout: number): Error {
+  private explain(error: Error, subject: string, waited: string): Error {
     const cause = (error.cause as Error | undefined) ?? error
     const names = [error.name, cause.name]
     if (names.includes('PermissionViolationError')) {
@@ -270,7 +271,7 @@ export class JetStreamApi {
     }
     if (names.includes('TimeoutError')) {
       return unanswered(
-        `no answer to ${this.prefix}.${subject} within ${goDuration(timeout)}`,
+        `no answer to ${this.prefix}.${subject} within ${waited}`,
         ExitCode.Timeout,
         'raise --timeout to wait longer',
       )

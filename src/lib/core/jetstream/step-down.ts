@@ -2,6 +2,7 @@ import {CliError, ExitCode, NotFoundError} from '../base/errors.ts'
 import {poll} from '../base/retry.ts'
 import {toRequirement} from '../base/server-versions.ts'
 import {delay} from '../base/timer.ts'
+import {explainIfLate} from '../wire/wait.ts'
 import {isNotFound, type JetStreamApi} from './api.ts'
 import {type ClusterInfo, listPeers} from './cluster-info.ts'
 import {checkFeatures} from './requirements.ts'
@@ -69,7 +70,8 @@ export async function stepDown(
 
   await delay(POLL_MS)
   const timeout = Math.max(api.timeout, 5000)
-  const leader = await poll(findNewLeader, {timeout, interval: POLL_MS, until: Boolean})
+  const elected = poll(findNewLeader, {timeout, interval: POLL_MS, until: Boolean})
+  const leader = await explainIfLate(api.connection, 'an election can take longer', elected)
   if (leader) return leader
 
   throw new CliError(`${group.title} has no new leader yet`, {

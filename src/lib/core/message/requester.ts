@@ -1,7 +1,7 @@
 import {createInbox, type NatsConnection, type Subscription} from '@nats-io/nats-core'
 import {CliError, ExitCode} from '../base/errors.ts'
 import {isRefusal} from '../connection/flush.ts'
-import {goDuration, number} from '../output/human.ts'
+import {goDuration, number, waitedTime} from '../output/human.ts'
 import {encodedHeaders, inboxPrefix} from '../wire/internals.ts'
 import {checkLiveness} from '../wire/liveness.ts'
 import {Wait} from '../wire/wait.ts'
@@ -101,9 +101,10 @@ export class Requester {
       this.lastSubject = request.subject
 
       let lastRtt = 0
-      let isLate = false
+      /** Set when the time is over. */
+      let waited: string | undefined
       const end = () => {
-        isLate = true
+        waited ??= waitedTime(timeout, started)
         wake()
       }
       const cancelTimeout = new Wait(this.nc).after(timeout, end)
@@ -128,10 +129,10 @@ export class Requester {
         }
 
         if (failure) throw failure
-        if (isLate) {
+        if (waited) {
           if (received > 0 && wanted === 0 && !untilEmpty) return
           if (received === 0) checkLiveness(this.nc)
-          throw incomplete(request, options, received)
+          throw incomplete(request, options, received, waited)
         }
 
         if (gap !== undefined && received > 0) {
@@ -178,10 +179,15 @@ function noResponders({subject}: Outgoing): CliError {
   })
 }
 
-function incomplete({subject}: Outgoing, options: RequestOptions, received: number): CliError {
-  const {replies, untilEmpty, timeout, gap} = options
+function incomplete(
+  {subject}: Outgoing,
+  options: RequestOptions,
+  received: number,
+  waited: string,
+): CliError {
+  const {replies, untilEmpty, gap} = options
   if (received === 0) {
-    return new IncompleteAnswer(`no reply on "${subject}" within ${goDuration(timeout)}`, {
+    return new IncompleteAnswer(`no reply on "${subject}" within ${waited}`, {
       exitCode: ExitCode.Timeout,
       kind: 'no reply',
       hint: 'raise --timeout to wait longer',
@@ -191,10 +197,7 @@ function incomplete({subject}: Outgoing, options: RequestOptions, received: numb
   const missing = untilEmpty
     ? `${received === 1 ? '1 reply' : `${number(received)} replies`} but none that is empty`
     : `only ${number(received)} of ${number(replies)} replies`
-  const limits =
-    gap === undefined
-      ? goDuration(timeout)
-      : `${goDuration(timeout)}, or ${goDuration(gap)} after the last`
+  const limits = gap === undefined ? waited : `${waited}, or ${goDuration(gap)} after the last`
 
   return new IncompleteAnswer(`${missing} came on "${subject}" within ${limits}`, {
     exitCode: ExitCode.Partial,

@@ -99,6 +99,21 @@ export function goDuration(milliseconds: number): string {
     : `${Math.floor(minutes / 60)}h${minutes % 60}m${seconds}`
 }
 
+/** Timers and the last round trip may add this much to a timeout. */
+const WAIT_TOLERANCE_MS = 500
+
+/**
+ * The time for the error of a wait that has just ended: its timeout, or the real time if that was
+ * noticeably longer.
+ *
+ * @param start the `performance.now()` at which the wait began
+ */
+export function waitedTime(timeout: number, start: number): string {
+  const elapsed = performance.now() - start
+  const isLonger = elapsed >= timeout + WAIT_TOLERANCE_MS
+  return goDuration(isLonger ? 100 * Math.round(elapsed / 100) : timeout)
+}
+
 const decimals = (value: number, digits: number) => String(Number(value.toFixed(digits)))
 
 /** Formats nanoseconds, the unit of servers, like `duration`. */

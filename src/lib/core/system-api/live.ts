@@ -4,7 +4,7 @@ import {toJson} from '../base/json.ts'
 import {CONCURRENCY} from '../base/limits.ts'
 import {isRefusal} from '../connection/flush.ts'
 import {MIN_SILENCE_MS, SILENCE_FACTOR} from '../message/requester.ts'
-import {goDuration} from '../output/human.ts'
+import {waitedTime} from '../output/human.ts'
 import {inboxPrefix} from '../wire/internals.ts'
 import {checkLiveness} from '../wire/liveness.ts'
 import {Wait} from '../wire/wait.ts'
@@ -325,7 +325,7 @@ class Broadcast {
 
     checkLiveness(this.nc)
     return new CliError(
-      `no server answered on ${getRequestSubject(this.question.kind)} within ${goDuration(this.timeout)}`,
+      `no server answered on ${getRequestSubject(this.question.kind)} within ${waitedTime(this.timeout, this.started)}`,
       {
         exitCode: ExitCode.Timeout,
         hint: 'raise --timeout to wait longer',

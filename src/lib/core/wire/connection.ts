@@ -19,6 +19,7 @@ import {
   type SubscriptionImpl,
   TimeoutError,
 } from '@nats-io/nats-core/internal'
+import {setDeadline} from '../base/timer.ts'
 import {Link} from './link.ts'
 import {watchPongs} from './liveness.ts'
 import {Probe} from './probe.ts'
@@ -34,6 +35,8 @@ import {Wait} from './wait.ts'
 /** Gets events at once, while nats.js puts them in a queue. */
 export type Watcher = {
   status(status: Status): void
+  /** A wait continues after the timeout. */
+  delayed(reason: string): void
   /** The connection ends for good. Called before its subscriptions end. */
   closed(error?: Error): void
 }
@@ -148,6 +151,7 @@ export class Handler extends BaseHandler {
       isReceiving: () => this.tap.isReceiving,
       ping: () => this.ping(),
       probe: () => new Probe((this.transport as Transport).route),
+      delayed: (reason: string) => this.watcher?.delayed(reason),
     }
     this.link = new Link(peer, connection.options.timeout!)
     this.expectPong = watchPongs(this.link, () => this.disconnect())
@@ -174,7 +178,20 @@ export class Handler extends BaseHandler {
     const dialed = super.dial(server)
     // nats.js forgets the limits of the server, which publishing needs while disconnected.
     this.info = info
+    this.replaceDialTimer()
     return dialed
+  }
+
+  /** The timer of nats.js ignores what has arrived while the process was suspended. */
+  private replaceDialTimer(): void {
+    const timer = this.raceTimer!
+    const transport = this.transport as Transport
+    timer.cancel()
+    timer.cancel = setDeadline(this.link.timeout, () => {
+      const error = new TimeoutError()
+      this.connectError?.(error)
+      transport.abort(error)
+    })
   }
 
   override request(request: Request): Request {

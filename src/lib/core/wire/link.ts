@@ -16,6 +16,8 @@ const SAMPLE_BYTES = 32 * 1024
 const SLOW_MS = 1000
 /** 50 Mbit/s: from here on, the 32 MiB that a consumer pushes arrive within the write deadline. */
 const FAST_RATE = 6400
+/** On a slow link many waits are long, and one notice in this time explains them all. */
+const NOTICE_INTERVAL_MS = 30_000
 
 /** Times are those of `performance.now()`. */
 export type Ping = {
@@ -37,6 +39,7 @@ type Peer = {
   isReceiving(): boolean
   ping(): void
   probe(): Probe
+  delayed(reason: string): void
 }
 
 /**
@@ -72,6 +75,7 @@ export class Link {
   private watchers = 0
   /** Checks the server during the present silence. */
   private probe: Probe | undefined
+  private explainedAt = -Infinity
 
   constructor(peer: Peer, timeout: number) {
     this.peer = peer
@@ -205,20 +209,42 @@ export class Link {
   /** Whether the server has sent nothing for the timeout, although something waits since `start`. */
   isSilent(start: number): boolean {
     const {timeout, uploadTime} = this
-    const now = performance.now()
-    if (this.peer.isPaused()) this.activeAt = now
-    const waitsSince = Math.min(start, this.oldestPing?.sentAt ?? start)
-    const silence = now - Math.max(waitsSince, this.activeAt)
-
-    // A stuck server must not get all the time that a large message may need.
-    if (uploadTime > 2 * timeout && silence >= timeout / 4) this.probe ??= this.peer.probe()
+    this.probeIfSilent(start)
+    const silence = this.measureSilence(start)
     if (silence < timeout) return false
     return silence >= uploadTime || this.probe?.isUnanswered(timeout / 2) === true
+  }
+
+  /** A stuck server must not get all the time that a large message may need. */
+  probeIfSilent(start: number): void {
+    const {timeout, peer} = this
+    if (this.uploadTime <= timeout || !peer.isConnected()) return
+    if (this.measureSilence(start) >= timeout / 4) this.probe ??= peer.probe()
+  }
+
+  /** Tells the user why a wait continues after the timeout. */
+  explainDelay(reason: string): void {
+    const now = performance.now()
+    if (now - this.explainedAt < NOTICE_INTERVAL_MS) return
+    this.explainedAt = now
+    this.peer.delayed(reason)
+  }
+
+  /** To be called when another command takes over the connection. */
+  forgetDelay(): void {
+    this.explainedAt = -Infinity
   }
 
   endProbe(): void {
     this.probe?.close()
     this.probe = undefined
+  }
+
+  private measureSilence(start: number): number {
+    const now = performance.now()
+    if (this.peer.isPaused()) this.activeAt = now
+    const waitsSince = Math.min(start, this.oldestPing?.sentAt ?? start)
+    return now - Math.max(waitsSince, this.activeAt)
   }
 
   private checkSpeed(): void {

@@ -67,6 +67,8 @@ export class Transport implements NatsTransport {
   verifiesClients?: boolean
   /** OCSP response of the server. */
   staple?: Buffer
+  /** Rejects `connect`, in any stage. */
+  abort: (error: Error) => void = () => {}
   private owner!: TransportOwner
   /** Received before nats.js starts reading. */
   private early: Buffer[] | undefined = []
@@ -79,13 +81,19 @@ export class Transport implements NatsTransport {
     this.resolveClosed = resolve
   })
 
-  async connect(
+  connect(
     address: Parameters<TransportOwner['dial']>[1],
     options: ConnectionOptions,
   ): Promise<void> {
     this.owner = (options as {owner?: TransportOwner}).owner!
     this.route = this.owner.dial(this, address)
+    return new Promise((resolve, reject) => {
+      this.abort = reject
+      this.passStages().then(resolve, reject)
+    })
+  }
 
+  private async passStages(): Promise<void> {
     const {server, tls, proxy, passed} = this.route
     try {
       if (proxy) await this.openProxy(proxy)

@@ -16,6 +16,7 @@ import {Progress} from '../../core/output/progress.ts'
 import type {Text} from '../../core/output/sanitize.ts'
 import {flush} from '../../core/output/stdout.ts'
 import {checkLiveness} from '../../core/wire/liveness.ts'
+import {explainIfLate} from '../../core/wire/wait.ts'
 import {renderStreamInfo} from '../stream/info.ts'
 import {ArchiveSource} from './archive/source.ts'
 import type {BackupDescription} from './folder.ts'
@@ -191,7 +192,12 @@ async function finish(
   const timer = setInterval(findStream, api.timeout)
   try {
     upload.end()
-    const info = await Promise.race([found, upload.concluded, upload.failed])
+    const ended = Promise.race([found, upload.concluded, upload.failed])
+    const info = await explainIfLate(
+      api.connection,
+      'the server has not finished the restore',
+      ended,
+    )
     const verdict = upload.verdict()
     if (info) return info
     if (verdict instanceof Error) throw verdict

@@ -10,7 +10,7 @@ import {ApiError, isNotFound, type JetStreamApi} from '../../core/jetstream/api.
 import {readStatus} from '../../core/jetstream/consume/status.ts'
 import {jetstreamHas} from '../../core/jetstream/requirements.ts'
 import {readStreamInfo, streamInfo} from '../../core/jetstream/streams.ts'
-import {bytes, duration, goDuration} from '../../core/output/human.ts'
+import {bytes, duration, waitedTime} from '../../core/output/human.ts'
 import {inboxPrefix} from '../../core/wire/internals.ts'
 import {getLink} from '../../core/wire/link.ts'
 import {checkLiveness} from '../../core/wire/liveness.ts'
@@ -366,7 +366,7 @@ function startDownload({connection, timeout}: JetStreamApi, file: FileHandle, ho
       wait.restart()
       cancelTimeout = wait.after(timeout, () => {
         checkLiveness(connection)
-        fail(new TransferError(`no data received for ${goDuration(timeout)}`))
+        fail(new TransferError(`no data received for ${waitedTime(timeout, wait.start)}`))
       })
     },
     /** Resolves when the file is no longer used. */

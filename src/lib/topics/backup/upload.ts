@@ -4,7 +4,7 @@ import {isObject, type Json, tryJson} from '../../core/base/json.ts'
 import {watchLife} from '../../core/connection/watch.ts'
 import {ApiError, type JetStreamApi} from '../../core/jetstream/api.ts'
 import {INTEREST} from '../../core/jetstream/interest.ts'
-import {goDuration} from '../../core/output/human.ts'
+import {waitedTime} from '../../core/output/human.ts'
 import {inboxPrefix} from '../../core/wire/internals.ts'
 import {getLink} from '../../core/wire/link.ts'
 import {checkLiveness} from '../../core/wire/liveness.ts'
@@ -158,7 +158,7 @@ export function startUpload({connection, timeout}: JetStreamApi, subject: string
     wait.restart()
     cancelTimeout = wait.after(timeout, () => {
       checkLiveness(connection)
-      const message = `the server accepted no data for ${goDuration(timeout)}`
+      const message = `the server accepted no data for ${waitedTime(timeout, wait.start)}`
       fail(
         new CliError(message, {exitCode: ExitCode.Timeout, hint: 'raise --timeout to wait longer'}),
       )

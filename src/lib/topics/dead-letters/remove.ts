@@ -10,6 +10,7 @@ import {isOutage} from '../../core/jetstream/outage.ts'
 import {getMessage} from '../../core/jetstream/read/get.ts'
 import {type StreamInfo, streamInfo} from '../../core/jetstream/streams.ts'
 import {checkLiveness} from '../../core/wire/liveness.ts'
+import {explainIfLate} from '../../core/wire/wait.ts'
 import {CLOCK_MS, type Letter, readLetters} from './letters.ts'
 import type {LetterOrigin} from './origin.ts'
 
@@ -94,12 +95,13 @@ export async function removeMessage(
     await removeOnce(target, announcement)
   }
 
-  return retry(attempt, {
+  const removed = retry(attempt, {
     timeout: ELECTION_MS + RETRY_TIMEOUTS * api.timeout,
     interval: RETRY_MS,
     shouldRetry: (error) =>
       storedBefore !== undefined && isOutage(error) && !api.connection.isClosed(),
   })
+  return explainIfLate(api.connection, `${stream} may be electing a leader`, removed)
 }
 
 async function removeOnce(

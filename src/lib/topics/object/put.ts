@@ -6,6 +6,7 @@ import {ELECTION_MS, type JetStreamApi} from '../../core/jetstream/api.ts'
 import type {Announcement} from '../../core/jetstream/loss/announcement.ts'
 import {SupersededError, UnknownOutcomeError} from '../../core/jetstream/publish/outcome.ts'
 import {bytes, number} from '../../core/output/human.ts'
+import {explainIfLate} from '../../core/wire/wait.ts'
 import {commit, UncommittedError} from './commit.ts'
 import {
   ChunksRemovedError,
@@ -171,7 +172,9 @@ async function removeReplaced(
 
   if (!subject) return
   try {
-    await removeChunks(api, bucket, subject, announcement, Math.max(api.timeout, ELECTION_MS))
+    const limit = Math.max(api.timeout, ELECTION_MS)
+    const removed = removeChunks(api, bucket, subject, announcement, limit)
+    await explainIfLate(api.connection, 'the replaced object is not removed yet', removed)
   } catch (error) {
     const {message, hint} = error as CliError
     throw new CliError(

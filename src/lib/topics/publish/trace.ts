@@ -5,7 +5,7 @@ import {tryJson} from '../../core/base/json.ts'
 import {firstVersion, serverHas} from '../../core/base/server-versions.ts'
 import {encodeHeaders, type HeaderList} from '../../core/message/headers.ts'
 import type {Outgoing} from '../../core/message/outgoing.ts'
-import {duration, goDuration} from '../../core/output/human.ts'
+import {duration, waitedTime} from '../../core/output/human.ts'
 import {type Row, renderRecord} from '../../core/output/record.ts'
 import {conform} from '../../core/system-api/conform.ts'
 import {encodedHeaders, inboxPrefix} from '../../core/wire/internals.ts'
@@ -43,6 +43,7 @@ export async function traceMessage(
   const inbox = createInbox(inboxPrefix(nc))
   const refused = failure()
   let count = 0
+  let started = 0
   let onHop: (hop: Hop) => void = () => {}
 
   const subscription = nc.subscribe(`${inbox}.*`, {
@@ -58,7 +59,7 @@ export async function traceMessage(
     count++
     const only: HeaderList = deliver && !isDryRun ? [] : [['Nats-Trace-Only', 'true']]
     const block = encodeHeaders([...headers, ['Nats-Trace-Dest', `${inbox}.${count}`], ...only])
-    const started = performance.now()
+    started = performance.now()
     const hops: Hop[] = []
     let cancel = () => {}
 
@@ -92,10 +93,13 @@ export async function traceMessage(
     if (!nc.isClosed()) subscription.unsubscribe()
   }
 
-  throw new CliError(`the server did not report the message within ${goDuration(timeout)}`, {
-    exitCode: ExitCode.Timeout,
-    hint: 'raise --timeout to wait longer',
-  })
+  throw new CliError(
+    `the server did not report the message within ${waitedTime(timeout, started)}`,
+    {
+      exitCode: ExitCode.Timeout,
+      hint: 'raise --timeout to wait longer',
+    },
+  )
 }
 
 function isComplete(hops: Hop[]): boolean {

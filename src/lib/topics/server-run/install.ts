@@ -5,6 +5,7 @@ import {join} from 'node:path'
 import {text} from 'node:stream/consumers'
 import {pipeline} from 'node:stream/promises'
 import {CliError, ExitCode, NotFoundError} from '../../core/base/errors.ts'
+import {setDeadline} from '../../core/base/timer.ts'
 import {fetchVerified} from '../../core/connection/fetch.ts'
 import {archiver, renameFile, SYSTEM} from '../../core/os/platform.ts'
 import {fetchPackage, type Suite} from './apt.ts'
@@ -138,12 +139,16 @@ async function releaseVersion(
   }
 
   const url = `${base}/latest`
+  const late = new AbortController()
+  const cancel = setDeadline(timeout, () => late.abort())
   const response = await fetchVerified(url, {
     redirect: 'manual',
-    signal: AbortSignal.timeout(timeout),
-  }).catch((error) => {
-    throw unreachable(url, error, timeout)
+    signal: late.signal,
   })
+    .finally(cancel)
+    .catch((error) => {
+      throw unreachable(url, error, timeout)
+    })
 
   const tag = /\/v(\d[^/]*)$/.exec(response.headers.get('location') ?? '')?.[1]
   if (tag) return tag
@@ -224,7 +229,8 @@ async function download(url: string, file: string, timeout: number): Promise<str
  */
 async function* body(url: string, timeout: number): AsyncGenerator<Uint8Array> {
   const stall = new AbortController()
-  const timer = setTimeout(() => stall.abort(), timeout)
+  const watch = () => setDeadline(timeout, () => stall.abort())
+  let cancel = watch()
   try {
     const response = await fetchVerified(url, {signal: stall.signal})
     if (response.status === 404) throw new NotFoundError(`${url} does not exist`)
@@ -233,13 +239,14 @@ async function* body(url: string, timeout: number): AsyncGenerator<Uint8Array> {
     }
 
     for await (const chunk of response.body as unknown as AsyncIterable<Uint8Array>) {
-      timer.refresh()
+      cancel()
+      cancel = watch()
       yield chunk
     }
   } catch (error) {
     throw unreachable(url, error, timeout)
   } finally {
-    clearTimeout(timer)
+    cancel()
   }
 }
 

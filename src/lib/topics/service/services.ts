@@ -11,7 +11,7 @@ import {
   Requester,
   SILENCE_FACTOR,
 } from '../../core/message/requester.ts'
-import {goDuration} from '../../core/output/human.ts'
+import {waitedTime} from '../../core/output/human.ts'
 import {conform, integers, texts} from '../../core/system-api/conform.ts'
 import {SERVICE_GROUP} from './service.ts'
 
@@ -75,6 +75,7 @@ export class Services {
       silenceFactor: SILENCE_FACTOR,
     }
 
+    const started = performance.now()
     const known = new Set<string>()
     const faults: string[] = []
     try {
@@ -95,7 +96,7 @@ export class Services {
       if (!(error instanceof IncompleteAnswer)) throw error
       throw error.exitCode === ExitCode.NoResponders
         ? notFound({name, id}, this)
-        : silent(subject, timeout)
+        : silent(subject, waitedTime(timeout, started))
     }
 
     if (known.size === 0) throw new CliError(`no service answered: ${faults.join('; ')}`)
@@ -149,8 +150,8 @@ function notFound({name, id}: Whose, services: Services): CliError {
   )
 }
 
-const silent = (subject: string, timeout: number): CliError =>
-  new CliError(`no service answered on "${subject}" within ${goDuration(timeout)}`, {
+const silent = (subject: string, waited: string): CliError =>
+  new CliError(`no service answered on "${subject}" within ${waited}`, {
     exitCode: ExitCode.Timeout,
     hint: 'an instance hangs, or another client subscribes to all subjects; raise --timeout to wait longer',
   })

@@ -1,6 +1,6 @@
 import {deferred, type NatsConnection, type Subscription} from '@nats-io/nats-core'
 import {CliError, ExitCode} from '../../core/base/errors.ts'
-import {after, delay} from '../../core/base/timer.ts'
+import {delay, setDeadline} from '../../core/base/timer.ts'
 import {watchLife} from '../../core/connection/watch.ts'
 import {matcher} from '../../core/message/subject.ts'
 import {duration} from '../../core/output/human.ts'
@@ -307,6 +307,6 @@ export class ReceptionLimits {
   private endAfterSilence(wait: number): void {
     const left = this.isPaused() ? wait : this.lastMessage + wait - performance.now()
     if (left <= 0) this.finish()
-    else this.cancelWait = after(left, () => this.endAfterSilence(wait))
+    else this.cancelWait = setDeadline(left, () => this.endAfterSilence(wait))
   }
 }

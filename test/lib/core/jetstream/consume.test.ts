@@ -126,7 +126,7 @@ describe('lateError', () => {
     lateError({
       received,
       count: 5,
-      timeout: 5000,
+      time: '5s',
       info: typeof info === 'object' ? readConsumer({...info}) : (info as 'silent' | 'denied'),
     })
 

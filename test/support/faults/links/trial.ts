@@ -99,7 +99,8 @@ export class LinkTrial {
   private expectNoTrouble(): void {
     const {proxy, isCut, load} = this
     expect(this.error?.message, 'the error').toBeUndefined()
-    if (!isCut) expect(this.warnings, 'warnings').toEqual([])
+    const warnings = this.warnings.filter(({text}) => !text.startsWith('Still waiting after'))
+    if (!isCut) expect(warnings, 'warnings').toEqual([])
     expect(proxy.connections, 'connections').toBe(isCut ? 2 : 1)
 
     // Gets need a third more for base64, and fetch some messages twice.

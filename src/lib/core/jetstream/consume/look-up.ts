@@ -77,13 +77,13 @@ export function createPolicyLookup(api: JetStreamApi): (reply: string) => Promis
 type Late = {
   received: number
   count: number
-  timeout: number
+  /** How long none has arrived: `5s` */
+  time: string
   info: Exclude<ConsumerStatus, 'gone'>
 }
 
-/** The error if messages did not arrive within `timeout` milliseconds, with the probable reason. */
-export function lateError({received, count, timeout, info}: Late): CliError {
-  const time = goDuration(timeout)
+/** The error if messages did not arrive in time, with the probable reason. */
+export function lateError({received, count, time, info}: Late): CliError {
   const message =
     received > 0
       ? `only ${number(received)} of ${number(count)} messages came, and none for ${time}`

@@ -3,13 +3,14 @@ import {CliError, ExitCode, failure, isDenied, type NotFoundError} from '../../b
 import {serverHas} from '../../base/server-versions.ts'
 import {delay} from '../../base/timer.ts'
 import {whileConnected} from '../../connection/watch.ts'
-import {bytes, number} from '../../output/human.ts'
+import {bytes, number, waitedTime} from '../../output/human.ts'
 import {inboxPrefix, isConnected} from '../../wire/internals.ts'
+import {getLink} from '../../wire/link.ts'
 import {checkLiveness} from '../../wire/liveness.ts'
 import type {Listener, Receiver} from '../../wire/receiver.ts'
 import type {Frame} from '../../wire/scanner.ts'
 import {tapSubscription} from '../../wire/tap.ts'
-import {Wait} from '../../wire/wait.ts'
+import {NOTICE_MS, Wait} from '../../wire/wait.ts'
 import type {JetStreamApi} from '../api.ts'
 import type {ConsumerInfo} from '../consumers.ts'
 import {createDisconnectedError, Outage} from '../outage.ts'
@@ -129,7 +130,15 @@ export class Pull implements Listener {
     } else if (this.silence.exceeds(this.maxSilence)) {
       checkLiveness(connection)
       this.end('lost')
+    } else if (this.isRequestOverdue) {
+      getLink(connection).explainDelay(
+        'the consumer may have sent messages that are still on their way',
+      )
     }
+  }
+
+  private get isRequestOverdue(): boolean {
+    return this.maxSilence < Infinity && this.waitLimit.left < -NOTICE_MS && !this.receiver.busy
   }
 
   private async receiveAll(): Promise<void> {
@@ -300,10 +309,11 @@ export class Pull implements Listener {
 
   private async late(): Promise<CliError> {
     const {received, options} = this
+    const time = waitedTime(options.timeout, this.waitLimit.since)
     const info = await this.lookUp.look()
     if (info === 'gone') return this.gone()
 
-    const error = lateError({...options, received, info})
+    const error = lateError({...options, received, time, info})
     if (received === 0) error.hint = (await explainFilters(this.api, info)) ?? error.hint
     return error
   }
@@ -333,7 +343,8 @@ export class Pull implements Listener {
  */
 export class WaitLimit {
   private readonly timeout: number
-  private since = performance.now()
+  /** When the present wait began. */
+  since = performance.now()
   private hasResponded = false
   private outage: number | undefined
 

@@ -11,8 +11,8 @@ import {checkLiveness} from '../../wire/liveness.ts'
 import {isWrongSequence, type JetStreamApi} from '../api.ts'
 import {resolveSubject} from '../domains.ts'
 import {
+  AckTimeoutError,
   createSilentStreamError,
-  describeTimeout,
   findStreamBySubject,
   notPermitted,
   type PubAck,
@@ -66,6 +66,7 @@ async function requestAck(
   hint?: string,
 ): Promise<PublishOutcome> {
   const {connection, timeout} = api
+  const started = performance.now()
   let stopWatching = () => {}
 
   // nats.js keeps waiting for the response after the connection is lost.
@@ -97,11 +98,7 @@ async function requestAck(
     if (cause.name !== 'TimeoutError') throw error
 
     checkLiveness(connection)
-    throw new UnknownOutcomeError(
-      describeTimeout(resolveSubject(api, message.subject).api),
-      ExitCode.Timeout,
-      hint,
-    )
+    throw new AckTimeoutError(resolveSubject(api, message.subject).api, started, hint)
   } finally {
     stopWatching()
   }

@@ -2,7 +2,7 @@ import {CliError, describeError, ExitCode} from '../../base/errors.ts'
 import {type Integer, isInteger} from '../../base/integers.ts'
 import {isObject, tryJson} from '../../base/json.ts'
 import {covers} from '../../message/subject.ts'
-import {goDuration} from '../../output/human.ts'
+import {waitedTime} from '../../output/human.ts'
 import type {Frame} from '../../wire/scanner.ts'
 import {ApiError, isTemporary, type JetStreamApi, readDomain, withRequest} from '../api.ts'
 import {getOwnDomain, resolveSubject, suggestUnreachable, withDomain} from '../domains.ts'
@@ -76,14 +76,20 @@ export class UnknownOutcomeError extends CliError {
   }
 }
 
-/** Why the outcome of a message is unknown after the timeout. */
-export function describeTimeout(api: JetStreamApi): string {
+/** No acknowledgement has arrived since the `performance.now()` of `start`. */
+export class AckTimeoutError extends UnknownOutcomeError {
+  constructor(api: JetStreamApi, start: number, hint?: string) {
+    super(describeTimeout(api, start), ExitCode.Timeout, hint)
+  }
+}
+
+function describeTimeout(api: JetStreamApi, start: number): string {
   const domain = readDomain(api.prefix)
   const from =
     domain && domain !== getOwnDomain(api)
       ? ` from the domain ${domain}, which may be unreachable`
       : ''
-  return `no acknowledgement within ${goDuration(api.timeout)}${from}`
+  return `no acknowledgement within ${waitedTime(api.timeout, start)}${from}`
 }
 
 const ID_HINT =

@@ -2,6 +2,7 @@ import {CliError} from '../../base/errors.ts'
 import {type Integer, plus} from '../../base/integers.ts'
 import type {Outgoing} from '../../message/outgoing.ts'
 import {getLink} from '../../wire/link.ts'
+import {explainIfLate} from '../../wire/wait.ts'
 import {ELECTION_MS, type JetStreamApi} from '../api.ts'
 import {getMessage, toMessage} from '../read/get.ts'
 import {
@@ -11,6 +12,7 @@ import {
   type PublishCondition,
 } from './in-flight.ts'
 import {
+  AckTimeoutError,
   type PubAck,
   type StreamLookup,
   SUPERSEDED_HINT,
@@ -67,7 +69,9 @@ export function createRecovery<T extends Outgoing>(options: RecoveryOptions<T>) 
     extendTime()
 
     try {
-      await resend()
+      const [oldest] = inFlight
+      const reason = 'the stream does not answer, and may be electing a leader'
+      await explainIfLate(api.connection, reason, resend(), oldest?.firstSent)
     } finally {
       isRunning = false
     }
@@ -139,6 +143,10 @@ export function createRecovery<T extends Outgoing>(options: RecoveryOptions<T>) 
   async function refuseSome(): Promise<void> {
     const inTime = isInTime()
     for (const message of inFlight) {
+      // The error must include the time of the recovery.
+      if (message.unknown instanceof AckTimeoutError) {
+        message.unknown = new AckTimeoutError(api, message.firstSent)
+      }
       const {unknown, id, error} = message
       const isSuperseded = wasOvertaken(message)
       if (inTime && retry() && !isSuperseded && (!unknown || id)) continue

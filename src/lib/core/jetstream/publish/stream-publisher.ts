@@ -1,5 +1,6 @@
 import {nuid} from '@nats-io/nats-core'
 import {CliError, ExitCode} from '../../base/errors.ts'
+import {setCheckInterval} from '../../base/timer.ts'
 import {isRefusal} from '../../connection/flush.ts'
 import {getServerInfo} from '../../connection/servers.ts'
 import {watchLife} from '../../connection/watch.ts'
@@ -11,9 +12,9 @@ import {tapSubscription} from '../../wire/tap.ts'
 import type {JetStreamApi} from '../api.ts'
 import {InFlight, type PendingMessage, PublishCondition} from './in-flight.ts'
 import {
+  AckTimeoutError,
   createSilentStreamError,
   type Denial,
-  describeTimeout,
   notPermitted,
   type PubAck,
   readOutcome,
@@ -108,7 +109,7 @@ export class StreamPublisher<T extends Outgoing = Outgoing> {
       error: (thrown) => (isRefusal(thrown) ? this.denied(thrown) : this.condition.fail(thrown)),
     })
 
-    const timer = setInterval(() => this.tick(), TICK_MS)
+    const timer = setCheckInterval(() => this.tick(), TICK_MS)
     this.cleanups.push(
       watchLife(connection, {
         lost: () => this.lost(),
@@ -303,7 +304,7 @@ export class StreamPublisher<T extends Outgoing = Outgoing> {
     }
 
     for (const message of inFlight.late(timeout)) {
-      const unknown = new UnknownOutcomeError(describeTimeout(this.api), ExitCode.Timeout)
+      const unknown = new AckTimeoutError(this.api, message.firstSent)
       inFlight.hold(message, {unknown})
     }
 

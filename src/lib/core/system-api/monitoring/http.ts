@@ -2,8 +2,8 @@ import {get as getPlain, type IncomingMessage} from 'node:http'
 import {get as getSecure} from 'node:https'
 import type {ConnectionOptions} from 'node:tls'
 import {CliError, ExitCode} from '../../base/errors.ts'
-import {after} from '../../base/timer.ts'
-import {bytes, goDuration} from '../../output/human.ts'
+import {setDeadline} from '../../base/timer.ts'
+import {bytes, waitedTime} from '../../output/human.ts'
 import {withoutInsecureVariable} from '../../wire/insecure-variable.ts'
 
 /** Enough for the details of 100,000 consumers, and less than the longest string of Node. */
@@ -29,7 +29,8 @@ export async function getPage(
   {timeout, tls, signal}: HttpOptions,
 ): Promise<{status: number; text: string}> {
   const late = new AbortController()
-  const cancel = after(timeout, () => late.abort())
+  const started = performance.now()
+  const cancel = setDeadline(timeout, () => late.abort())
   const stop = () => late.abort()
   signal.addEventListener('abort', stop)
 
@@ -44,7 +45,7 @@ export async function getPage(
   } catch (error) {
     if (error instanceof AddressError) throw error
     if (late.signal.aborted) {
-      throw new AddressError(`it did not answer within ${goDuration(timeout)}`, {
+      throw new AddressError(`it did not answer within ${waitedTime(timeout, started)}`, {
         exitCode: ExitCode.Timeout,
       })
     }

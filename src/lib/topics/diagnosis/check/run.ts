@@ -3,7 +3,7 @@ import type {Interfaces} from '@oclif/core'
 import {forEachConcurrently} from '../../../core/base/concurrent.ts'
 import {describeError} from '../../../core/base/errors.ts'
 import {CONCURRENCY} from '../../../core/base/limits.ts'
-import {after} from '../../../core/base/timer.ts'
+import {setDeadline} from '../../../core/base/timer.ts'
 import {closeConnection, openConnection} from '../../../core/connection/connect.ts'
 import {resolveSystemContext} from '../../../core/connection/context-store/partner.ts'
 import {withSystemLogin} from '../../../core/connection/local-login.ts'
@@ -52,7 +52,7 @@ async function runCheck(
   const {timeout} = target
   const outcome = await new Promise<Outcome>((resolve) => {
     const late = () => resolve(failed('critical', `no result within ${goDuration(timeout)}`))
-    const cancel = after(timeout + SLACK_MS, late)
+    const cancel = setDeadline(timeout + SLACK_MS, late)
     look(target)
       .then((verdict) => resolve({...verdict, isReached: true}))
       .catch((error) => resolve(explained(error, target)))
