@@ -50,6 +50,16 @@ test('a response that arrives while the command is suspended counts', async () =
   }
 })
 
+test('a reader says why it continues after a request has timed out', async () => {
+  const {url} = await startProxy(server, (socket, upstream) => {
+    upstream.pipe(socket)
+    splitOperations(socket, (line, bytes) => /CONSUMER\.CREATE/.test(line) || upstream.write(bytes))
+  })
+  const running = nats.start(`stream cat JOBS -s ${url} --timeout 2s`)
+  await running.waitFor('stderr', /\n/)
+  expect(running.stderr()).toMatch(/Still waiting after the timeout of 2s: no answer to .*CREATE/)
+})
+
 test('a large message on a dead link explains the wait, and fails with the real time', async () => {
   const {url} = await startProxy(server, (socket, upstream) => {
     let isDead = false

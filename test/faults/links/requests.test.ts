@@ -102,7 +102,8 @@ const unanswered = (name: string, direction: Direction): LinkScenario => ({
     }
     const outcome = await trial.run(work, {mayFail: true})
 
-    expect(trial.warnings, 'warnings').toEqual([])
+    for (const {text} of trial.warnings) expect(text).toMatch(/^Still waiting after the timeout/)
+    if (outcome!.ms > outcome!.timeout + 500) expect(trial.warnings, 'warnings').not.toEqual([])
     expect(outcome?.exitCode).toBe(ExitCode.Timeout)
     // Each look at the server waits behind up to three messages.
     const limit = 3 * (outcome!.timeout + link.rtt + 3 * messageMs)

@@ -70,7 +70,7 @@ export function createRecovery<T extends Outgoing>(options: RecoveryOptions<T>) 
 
     try {
       const [oldest] = inFlight
-      const reason = 'the stream does not answer, and may be electing a leader'
+      const reason = 'messages are sent again if the connection or the stream recovers'
       await explainIfLate(api.connection, reason, resend(), oldest?.firstSent)
     } finally {
       isRunning = false

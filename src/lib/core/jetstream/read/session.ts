@@ -3,6 +3,7 @@ import type {Integer} from '../../base/integers.ts'
 import {delay} from '../../base/timer.ts'
 import {whileConnected} from '../../connection/watch.ts'
 import {isConnected} from '../../wire/internals.ts'
+import {getLink} from '../../wire/link.ts'
 import {checkLiveness} from '../../wire/liveness.ts'
 import type {Delivered, Receiver} from '../../wire/receiver.ts'
 import type {Frame} from '../../wire/scanner.ts'
@@ -187,6 +188,10 @@ export class ReadSession {
     this.hasBegun = true
     this.hadOutage = true
     outage.report(error)
+    const {message, cause} = error as Error & {cause?: Error}
+    if (!isRepeated && cause?.name === 'TimeoutError') {
+      getLink(api.connection).explainDelay(`${message}; trying again`)
+    }
     checkLiveness(api.connection)
     if (isRepeated) await delay(RETRY_MS, signal)
 

@@ -150,8 +150,8 @@ async function createOrFind(
   const first = next > 1 && !config.mirror ? {first_seq: greatest(next, config.first_seq ?? 0)} : {}
   const deadline = createDeadline(api)
   const create = () => createStream(api, {...config, ...first, sealed: false}, announcement)
-  await retryUntil(deadline, create).catch(async (error) => {
-    const found = await retryUntil(deadline, () => ifFound(streamInfo(api, config.name)))
+  await retryUntil(api, deadline, create).catch(async (error) => {
+    const found = await retryUntil(api, deadline, () => ifFound(streamInfo(api, config.name)))
     // Another client could have created the stream.
     if (
       !found ||
@@ -163,7 +163,7 @@ async function createOrFind(
 
   // The server needs first_seq only to create the stream.
   if (first.first_seq || config.sealed) {
-    await retryUntil(deadline, () =>
+    await retryUntil(api, deadline, () =>
       updateStream(api, {...config, sealed: false}, config, announcement),
     )
   }
@@ -182,7 +182,7 @@ async function createConsumers(
     if (!after) continue
 
     const create = (config: Json) =>
-      retryUntil(deadline, () => putConsumer(api, stream, config, announcement))
+      retryUntil(api, deadline, () => putConsumer(api, stream, config, announcement))
     await create(after).catch(async (error) => {
       const restored = before && (await create(before).catch(() => undefined))
       const result = restored ? 'has its old configuration' : 'is deleted'

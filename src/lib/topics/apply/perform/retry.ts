@@ -1,5 +1,6 @@
 import {retry} from '../../../core/base/retry.ts'
 import {ifFound, type JetStreamApi} from '../../../core/jetstream/api.ts'
+import {explainIfLate} from '../../../core/wire/wait.ts'
 
 const ATTEMPTS = 3
 const FIRST_WAIT_MS = 50
@@ -16,13 +17,19 @@ export const createDeadline = (api: JetStreamApi): number => Date.now() + 2 * ap
  *
  * @throws the last error
  */
-export const retryUntil = <T>(deadline: number, act: () => Promise<T>): Promise<T> =>
-  retry(act, {
+export function retryUntil<T>(
+  api: JetStreamApi,
+  deadline: number,
+  act: () => Promise<T>,
+): Promise<T> {
+  const done = retry(act, {
     timeout: deadline - Date.now(),
     interval: (attempts) => Math.min(FIRST_WAIT_MS * attempts, MAX_WAIT_MS),
     minAttempts: ATTEMPTS,
   })
+  return explainIfLate(api.connection, 'trying again, so that no change is left half done', done)
+}
 
 /** Deletes a stream or consumer, until the server confirms that it does not exist. */
 export const remove = (api: JetStreamApi, request: () => Promise<unknown>): Promise<unknown> =>
-  retryUntil(createDeadline(api), () => ifFound(request()))
+  retryUntil(api, createDeadline(api), () => ifFound(request()))

@@ -10,7 +10,7 @@ import {withSystemLogin} from '../../../core/connection/local-login.ts'
 import type {Settings} from '../../../core/connection/settings.ts'
 import {isSystemUser} from '../../../core/connection/system-user.ts'
 import {createApi, type JetStreamApi} from '../../../core/jetstream/api.ts'
-import {goDuration} from '../../../core/output/human.ts'
+import {waitedTime} from '../../../core/output/human.ts'
 import type {Servers} from '../../../core/system-api/servers.ts'
 import type {CheckStatus, CheckVerdict, Level} from '../status.ts'
 
@@ -51,7 +51,8 @@ async function runCheck(
   const started = performance.now()
   const {timeout} = target
   const outcome = await new Promise<Outcome>((resolve) => {
-    const late = () => resolve(failed('critical', `no result within ${goDuration(timeout)}`))
+    const late = () =>
+      resolve(failed('critical', `no result within ${waitedTime(timeout, started)}`))
     const cancel = setDeadline(timeout + SLACK_MS, late)
     look(target)
       .then((verdict) => resolve({...verdict, isReached: true}))
