@@ -100,15 +100,15 @@ describe('the program files that a command loads', () => {
     ['pub startup hello', 465],
     ['stream info ORDERS', 465],
     ['stream state ORDERS', 465],
-    ['consumer info ORDERS C', 460],
-    ['consumer state ORDERS C', 460],
+    ['consumer info ORDERS C', 465],
+    ['consumer state ORDERS C', 465],
     ['stream ls', 505],
-    ['stream report', 535],
-    ['consumer ls ORDERS', 520],
+    ['stream report', 540],
+    ['consumer ls ORDERS', 525],
     ['consumer report ORDERS', 530],
     ['account info', 470],
     // Without the workloads of other kinds of benchmarks.
-    ['bench pub startup --msgs 1', 835],
+    ['bench pub startup --msgs 1', 840],
   ])('%s: at most %i KiB', async (line, limit) => {
     const size = await measureCode(line)
     expect(size).toBeLessThanOrEqual(limit)

@@ -1,4 +1,5 @@
 import {expect, test} from 'vitest'
+import {startCountingProxy} from '../../support/proxies/round-trips.ts'
 import {connectTo, until} from '../../support/servers/client.ts'
 import {startCluster} from '../../support/servers/server.ts'
 
@@ -14,6 +15,19 @@ const revisions = (text: string): number[] =>
     .split('\n')
     .slice(0, -1)
     .map((line) => JSON.parse(line).revision)
+
+test('kv get asks the leader in its first round trip after the login', async () => {
+  await client.createStream('KV_GET', {
+    subjects: ['$KV.GET.>'],
+    allow_direct: true,
+    ...replicated(1),
+  })
+  await client.store([{subject: '$KV.GET.k', body: 'value'}])
+  const {url, requests} = await startCountingProxy(await leaderOf('GET'))
+  expect((await cluster.nats('kv get GET k --raw', {env: {NATS_URL: url}})).stdout).toBe('value')
+  expect(requests[1]).toContain('$JS.API.STREAM.MSG.GET.KV_GET')
+  expect(requests).toHaveLength(2)
+})
 
 test('kv ls lists each key once while all are overwritten', async () => {
   await client.createStream('KV_LIST', {subjects: ['$KV.LIST.>'], ...replicated(1)})

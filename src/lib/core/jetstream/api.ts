@@ -74,7 +74,7 @@ export class JetStreamApi {
   /** In milliseconds. */
   readonly timeout: number
   private readonly signals: AbortSignal[]
-  private readonly permissions: Permissions
+  readonly permissions: Permissions
   private readonly need: Need
 
   /** @param options.prefix takes precedence over the domain */

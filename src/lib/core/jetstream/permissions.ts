@@ -37,11 +37,8 @@ const hasLogin = (settings: Settings): boolean =>
 export class Permissions {
   /** Whether --minimal-requests is set. */
   readonly isMinimal: boolean
-  /**
-   * Concurrent requests for many streams would all be sent before the first one is refused. Waiting
-   * for it costs a round trip, which is saved without a login, where restrictions are rare.
-   */
-  private readonly waitsForFirst: boolean
+  /** Without a login, restrictions are rare, and no round trip is spent to avoid a refusal. */
+  readonly hasLogin: boolean
   private readonly answered = new Set<string>()
   /** By subject, and by kind. */
   private readonly refused = new Map<string, Pick<CliError, 'message' | 'hint' | 'exitCode'>>()
@@ -50,7 +47,7 @@ export class Permissions {
 
   constructor(settings?: Settings) {
     this.isMinimal = settings?.['minimal-requests']?.value ?? false
-    this.waitsForFirst = !settings || hasLogin(settings)
+    this.hasLogin = !settings || hasLogin(settings)
   }
 
   /** @throws CliError (4), or the error of the earlier refusal, if the request is not sent */
@@ -58,8 +55,9 @@ export class Permissions {
     const {subject, kind, need} = request
     if (need === 'required' || this.answered.has(subject)) return this.record(request, send())
 
+    // Concurrent requests for many streams would all be sent before the first one is refused.
     const first = this.first.get(kind)
-    if (need === 'optional' && first && this.waitsForFirst) await within(FIRST_RESPONSE_MS, first)
+    if (need === 'optional' && first && this.hasLogin) await within(FIRST_RESPONSE_MS, first)
     this.check(request)
 
     const response = this.record(request, send())

@@ -8,7 +8,7 @@ import type {JetStreamApi} from '../../core/jetstream/api.ts'
 import {OBJECT, toStreamName, withBucketNotFound} from '../../core/jetstream/bucket/kind.ts'
 import type {Announcement} from '../../core/jetstream/loss/announcement.ts'
 import {purgeStream} from '../../core/jetstream/loss/requests.ts'
-import {prepareGet} from '../../core/jetstream/read/getter.ts'
+import {type Fetched, Getter, prepareGet} from '../../core/jetstream/read/getter.ts'
 import type {SequenceRange} from '../../core/jetstream/read/start.ts'
 import {streamSubjects} from '../../core/jetstream/streams.ts'
 import {withoutDrive, withSlashes} from '../../core/os/platform.ts'
@@ -148,11 +148,23 @@ export async function storedAt(
   const prepared = prepareGet(api, toStreamName(OBJECT, bucket), {last_by_subj: subject})
   const {state, get} = await withBucketNotFound(OBJECT, bucket, prepared)
   const stored = await withBucketNotFound(OBJECT, bucket, get())
-  if (!stored) return undefined
+  return stored && {...toStored(bucket, subject, stored), state}
+}
 
-  const {frame, delivered, time} = stored
-  const meta = readMeta(frame.body, bucket)
-  return {subject, meta, revision: delivered.sequence, time, state}
+/** Like `findStored` for ASCII names, with a single request. It suits commands that send many. */
+export async function findStoredAtLeader(
+  api: JetStreamApi,
+  bucket: string,
+  name: string,
+): Promise<StoredObject | undefined> {
+  const subject = metaSubject(bucket, name)
+  const getter = new Getter({api, stream: toStreamName(OBJECT, bucket)})
+  const stored = await withBucketNotFound(OBJECT, bucket, getter.get({last_by_subj: subject}))
+  return stored && toStored(bucket, subject, stored)
+}
+
+function toStored(bucket: string, subject: string, {frame, delivered, time}: Fetched) {
+  return {subject, meta: readMeta(frame.body, bucket), revision: delivered.sequence, time}
 }
 
 /** The name of an object by the subject of its metadata. */

@@ -6,7 +6,7 @@ import type {Frame} from '../../wire/scanner.ts'
 import type {JetStreamApi} from '../api.ts'
 import {readStreamInfo, type StreamInfo} from '../streams.ts'
 import {type DirectMessage, getDirect, toReceived} from './direct-message.ts'
-import {getMessage, type MessageQuery} from './get.ts'
+import {getMessage, type MessageQuery, type StoredMessage} from './get.ts'
 import {type SequenceRange, toSequenceRange} from './start.ts'
 
 /** How often a direct get is sent until it is certain that the stream itself has responded. */
@@ -22,6 +22,7 @@ export type StreamSource = {api: JetStreamApi; stream: string; state?: SequenceR
 
 type DirectAnswer = {message?: DirectMessage; isCurrent: boolean}
 type SentGet = Promise<DirectMessage | undefined>
+type SentGets = {direct?: SentGet; leader?: Promise<StoredMessage | undefined>}
 
 /**
  * Gets single messages of a stream for keys, objects and readers.
@@ -54,11 +55,11 @@ export class Getter {
   }
 
   /**
-   * @param sent the direct get for this query, if it was sent before the state was known
+   * @param sent the gets for this query that were sent before the state was known
    * @returns undefined if there is no such message
    * @throws the refusal of the leader if direct gets are not possible either; as getMessage
    */
-  get(query: MessageQuery, sent?: SentGet): Promise<Fetched | undefined> {
+  get(query: MessageQuery, sent?: SentGets): Promise<Fetched | undefined> {
     // Concurrent requests would all be sent before the first one is refused.
     if (this.first) return this.first.then(() => this.fetch(query))
 
@@ -67,24 +68,24 @@ export class Getter {
     return message
   }
 
-  private async fetch(query: MessageQuery, sent?: SentGet): Promise<Fetched | undefined> {
-    const {api, stream, state} = this.source
+  private async fetch(query: MessageQuery, sent?: SentGets): Promise<Fetched | undefined> {
+    const {api, state} = this.source
     const allowsDirect = state?.allowsDirect !== false
     if (allowsDirect && !this.prefersLeader && (api.isMinimal || state?.isSingle)) {
-      const answer = await this.askDirect(query, sent).catch(ignoreUnavailable)
+      const answer = await this.askDirect(query, sent?.direct).catch(ignoreUnavailable)
       if (answer && (answer.isCurrent || api.isMinimal)) return this.accept(answer)
       this.prefersLeader = true
     }
 
     try {
-      const stored = await unlessRefused(api, (api) => getMessage(api, stream, query))
+      const stored = await (sent?.leader ?? askLeader(this.source, query))
       if (!stored) return undefined
       const [frame, delivered] = toReceived(stored)
       return {frame, delivered, time: stored.time}
     } catch (error) {
       if (!mayBeRefusal(api, error) || !allowsDirect || this.needsCurrent) throw error
 
-      const asked = this.askDirect(query, sent)
+      const asked = this.askDirect(query, sent?.direct)
       // If direct gets have worked before, their error is an outage and not a missing permission.
       const answer = await (this.hasDirectAnswer ? asked : asked.catch(ignoreUnavailable))
       if (!answer) throw error
@@ -161,24 +162,28 @@ export async function openGetter(source: StreamSource): Promise<Getter | undefin
 }
 
 /**
- * Requests the information about a stream together with a direct get, which saves a round trip for
- * streams with one replica.
+ * Requests the information about a stream together with the gets that it may need, which saves a
+ * round trip.
  *
  * @returns the information and the state if the user may ask for them, and a function that works
  *   like `Getter.get`
  */
 export async function prepareGet(api: JetStreamApi, stream: string, query: MessageQuery) {
   // The users of a stream without direct gets may lack the permission for them.
-  const sent = api.isMinimal ? undefined : sendDirect({api, stream}, query)
-  const isNotFound = sent?.then((message) => !message).catch(() => false)
+  const direct = api.isMinimal ? undefined : sendDirect({api, stream}, query)
+  const isNotFound = direct?.then((message) => !message).catch(() => false)
 
   const subject = 'last_by_subj' in query ? query.last_by_subj : undefined
-  const info = await api
+  const reading = api
     .ifPermitted((api) => infoWithSubject(api, stream, subject))
     .catch((error) => {
       if (!mayBeRefusal(api, error)) throw error
       return undefined
     })
+  const leader = asksLeaderEarly(api) ? askLeader({api, stream}, query) : undefined
+  leader?.catch(() => {})
+
+  const info = await reading
   const state = info && toSequenceRange(info)
 
   const get = async () => {
@@ -186,10 +191,17 @@ export async function prepareGet(api: JetStreamApi, stream: string, query: Messa
     const isFromLeader = !state?.isClustered || state.leader !== undefined
     const isUnknown = info && subject && isFromLeader && countSubject(info) === 0
     if (isUnknown && state?.allowsDirect && (await isNotFound)) return undefined
-    return new Getter({api, stream, state}).get(query, sent)
+    return new Getter({api, stream, state}).get(query, {direct, leader})
   }
   return {info, state, get}
 }
+
+/** Only streams in a cluster need the leader, and many users with a login may not ask it. */
+const asksLeaderEarly = ({connection, permissions, isMinimal}: JetStreamApi): boolean =>
+  Boolean(connection.info?.cluster) &&
+  !connection.info?.auth_required &&
+  !permissions.hasLogin &&
+  !isMinimal
 
 /** The information about a stream, with the number of messages on a subject for `countSubject`. */
 export const infoWithSubject = async (api: JetStreamApi, stream: string, subject?: string) =>
@@ -213,6 +225,9 @@ async function findNewest({api, stream}: StreamSource, last: Integer): Promise<I
 
 const sendDirect = ({api, stream}: StreamSource, query: MessageQuery): SentGet =>
   unlessRefused(api, (api) => getDirect(api, stream, query))
+
+const askLeader = ({api, stream}: StreamSource, query: MessageQuery) =>
+  unlessRefused(api, (api) => getMessage(api, stream, query))
 
 /** Like `api.ifPermitted`, but throws the refusal. */
 async function unlessRefused<T>(api: JetStreamApi, work: (api: JetStreamApi) => Promise<T>) {

@@ -5,7 +5,7 @@ import {decodeHeaders} from '../../../core/message/headers.ts'
 import {type FrameMessage, writeDigits} from '../../../core/wire/frames.ts'
 import type {Frame} from '../../../core/wire/scanner.ts'
 import {findMeta} from '../../object/find.ts'
-import {findStored} from '../../object/meta.ts'
+import {findStoredAtLeader} from '../../object/meta.ts'
 import {putObject} from '../../object/put.ts'
 import {readObject} from '../../object/read.ts'
 import type {BlockPool, UploadBlock, UploadSource} from '../../object/source.ts'
@@ -151,7 +151,7 @@ export function putObjects(options: WorkloadOptions<'bucket'>): Workload {
   // the plan.
   const announcement = Announcement.forOwnData(toStreamName(OBJECT, bucketName))
   return forObjects(options, createKeyChooser(options), async ({cancelled, tally}, name) => {
-    const before = await findStored(client.api, bucketName, name)
+    const before = await findStoredAtLeader(client.api, bucketName, name)
     await putObject(
       client.api,
       source,

@@ -1,3 +1,4 @@
+import {setCheckInterval} from '../../../core/base/timer.ts'
 import type {Settings} from '../../../core/connection/settings.ts'
 import type {JetStreamApi} from '../../../core/jetstream/api.ts'
 import type {ConsumerConfig} from '../../../core/jetstream/consumers.ts'
@@ -56,7 +57,7 @@ const CHECK_INTERVAL_MS = 50
 
 /** Waits for `work`, and calls `check` regularly until then. */
 export async function withPeriodicCheck(check: () => void, work: Promise<unknown>): Promise<void> {
-  const timer = setInterval(check, CHECK_INTERVAL_MS)
+  const timer = setCheckInterval(check, CHECK_INTERVAL_MS)
   try {
     await work
   } finally {

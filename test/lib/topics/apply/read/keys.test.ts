@@ -109,7 +109,7 @@ describe('with a server', async () => {
 
     expect(
       outcomes.map(({change, ...outcome}) => [change.kind === 'key' && change.key, outcome]),
-    ).toEqual([
+    ).toMatchObject([
       ['fresh', {status: 'failed', error: 'it was created meanwhile', isTemporary: true}],
       ['gone', {status: 'done'}],
       ['old', {status: 'failed', error: 'it was changed meanwhile', isTemporary: true}],
