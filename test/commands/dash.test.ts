@@ -35,7 +35,6 @@ test.each([
   'auth user edit app APP --tags b --credential - --json',
   'auth operator backup ACME - --json',
   'stream add T --subjects t --defaults --output - --json',
-  'bench pub a --csv - --json',
   'audit gather --output -',
   'backup stream S -',
   'backup account - --force',

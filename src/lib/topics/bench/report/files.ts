@@ -86,14 +86,11 @@ export function openReports(
 
   const printed = files.find(({target}) => target === STDOUT)
   if (printed && isJson) {
-    throw new UsageError(
-      `--json and --${printed.format} would both write to stdout`,
-      'give a file name',
-    )
+    warn(`WARNING: --json and --${printed.format} both write to stdout; give a file name`)
   }
 
   return {
-    usesStdout: printed !== undefined,
+    usesStdout: printed !== undefined && !isJson,
     async write(results, json, warnings) {
       const saved: string[] = []
       for (const {format, path} of files) {
