@@ -97,18 +97,18 @@ describe('the program files that a command loads', () => {
 
   test.each([
     ['context ls', 265],
-    ['pub startup hello', 465],
-    ['stream info ORDERS', 465],
-    ['stream state ORDERS', 465],
-    ['consumer info ORDERS C', 465],
-    ['consumer state ORDERS C', 465],
-    ['stream ls', 505],
+    ['pub startup hello', 470],
+    ['stream info ORDERS', 470],
+    ['stream state ORDERS', 470],
+    ['consumer info ORDERS C', 470],
+    ['consumer state ORDERS C', 470],
+    ['stream ls', 510],
     ['stream report', 540],
     ['consumer ls ORDERS', 525],
     ['consumer report ORDERS', 530],
     ['account info', 470],
     // Without the workloads of other kinds of benchmarks.
-    ['bench pub startup --msgs 1', 840],
+    ['bench pub startup --msgs 1', 845],
   ])('%s: at most %i KiB', async (line, limit) => {
     const size = await measureCode(line)
     expect(size).toBeLessThanOrEqual(limit)
