@@ -5,10 +5,12 @@ import {temporaryFolder} from './support/lifetime.ts'
 import {readCodeBlocks} from './support/pages/code-blocks.ts'
 import {likeExpected, readSteps} from './support/pages/transcript.ts'
 import {ROOT} from './support/program/build.ts'
+import {nats} from './support/run/cli.ts'
 import {startServer} from './support/servers/server.ts'
 import {installedServer} from './support/servers/versions.ts'
 
 const README = readFileSync(join(ROOT, 'README.md'), 'utf8')
+const [SETUP = [], FIRST_USE = []] = readCodeBlocks(README)
 const SHOP = join(ROOT, 'scripts', 'demo', 'shop')
 
 /** Runs the demo until an order has failed, on one server. Then somebody edits the files. */
@@ -25,11 +27,28 @@ const PREPARATION = `set -e
 
 test('the README shows how to try, install and test the program', () => {
   const {scripts} = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'))
-  const names = readCodeBlocks(README).flatMap((lines) =>
-    lines.map((line) => /^npm ci && npm (?:run )?(\S+)/.exec(line)?.[1]),
-  )
+  const names = SETUP.map((line) => /^npm ci && npm (?:run )?(\S+)/.exec(line)?.[1])
   expect(names).toEqual(['demo', 'install:executable', 'test'])
   expect(Object.keys(scripts)).toEqual(expect.arrayContaining(names))
+})
+
+test('the first commands in the README work', async () => {
+  const [start, subscribe = '', ...others] = FIRST_USE
+  const cwd = temporaryFolder()
+  // A user sees that the subscriber is ready before typing the next line.
+  const typed = [
+    'set -e',
+    subscribe.replace(/&$/, '2> log &'),
+    'until grep -qs Subscribing log; do sleep 0.1; done',
+    ...others,
+    'wait',
+  ]
+  writeFileSync(join(cwd, 'typed'), typed.join('\n'))
+
+  const env = {NATS_SERVER_BIN: installedServer('newest')}
+  const {stdout, stderr, code} = await nats.shell(`${start} typed`, {cwd, env})
+  expect(code, stderr).toBe(0)
+  expect(stdout.split('\n')).toEqual(expect.arrayContaining(['Hello', 'Order 1', 'dark']))
 })
 
 test('the session in the README shows the real output', async () => {
