@@ -6,7 +6,7 @@ ARG TARGETARCH
 COPY nats_*_${TARGETARCH}.deb /tmp/
 # Group 0 may write to the home folder, because that is the group of a container that runs with another user ID.
 RUN apt-get update && \
-    apt-get install --yes --no-install-recommends ca-certificates jq /tmp/nats_*.deb && \
+    apt-get install --yes --no-install-recommends ca-certificates curl jq wget /tmp/nats_*.deb && \
     rm -rf /var/lib/apt/lists/* /tmp/nats_*.deb && \
     useradd --create-home --uid 1000 --shell /bin/bash nats && \
     chgrp 0 /home/nats && \

@@ -29,8 +29,14 @@ runs:
         log="$RUNNER_TEMP/nats-server.log"
         # shellcheck disable=SC2086 # these are several words
         nohup nats server run --install $SERVER_FLAGS > "$log" 2>&1 &
-        until url=$(grep -om 1 'nats://[^ ]*' "$log"); do
+        until url=$(grep -om 1 -E '(nats|tls)://[^ ]*' "$log"); do
           kill -0 $! || { cat "$log"; exit 1; }
+          if [ "$SECONDS" -ge 120 ]; then
+            echo 'error: the server did not start within 2 minutes'
+            cat "$log"
+            kill $!
+            exit 1
+          fi
           sleep 0.1
         done
         echo "NATS_URL=$url" >> "$GITHUB_ENV"

@@ -44,9 +44,10 @@ find_system() {
 # download URL FILE
 download() {
   if command -v curl >/dev/null; then
-    curl --fail --silent --show-error --location --retry 3 --output "$2" "$1"
+    curl --fail --silent --show-error --location --retry 3 \
+      --connect-timeout 30 --speed-time 60 --output "$2" "$1"
   elif command -v wget >/dev/null; then
-    wget -q -O "$2" "$1"
+    wget -q -T 60 -O "$2" "$1"
   else
     fail 'curl or wget is needed'
   fi || fail "cannot download $1"

@@ -28,8 +28,11 @@ export function canStartServer() {
 /**
  * Compiles twice: the first executable records which functions short commands call on a temporary
  * server, and the second has them in one place. This saves a tenth of the start.
+ *
+ * @param {string} output
+ * @param {(step: string) => void} onStep called before each step after the first
  */
-export function compileOptimized(output) {
+export function compileOptimized(output, onStep = () => {}) {
   // Bun records the order only on Linux.
   if (SYSTEM !== 'linux') return compile(output)
 
@@ -39,9 +42,11 @@ export function compileOptimized(output) {
 
   try {
     compile(recorder, '--record')
+    onStep('Recording the start of common commands')
     const record = [process.execPath, join(root, 'scripts', 'record-start.mjs'), recorder, records]
     runNats('server', 'exec', '--jetstream', '--install', '--', ...record)
 
+    onStep('Compiling again for a faster start')
     const files = readdirSync(records).sort()
     compile(output, ...files.map((name) => join(records, name)))
   } finally {

@@ -29,23 +29,31 @@ function readFlags() {
   }
 }
 
+function reportStep(step) {
+  console.error(`[${Math.round(process.uptime())}s] ${step}`)
+}
+
 async function buildExecutable(output) {
   // These modules need the dependencies.
   const {fetchBun} = await import('./bun.mjs')
   const {canStartServer, compile, compileOptimized} = await import('./compile.mjs')
   // The download comes first, so that the last line on the screen says what is happening.
   fetchBun()
-  console.error('Compiling the executable. This takes a few minutes.')
+  reportStep('Building the program')
   execFileSync(process.execPath, [join(root, 'scripts', 'build.mjs')], {stdio: 'inherit'})
 
-  if (SYSTEM !== 'linux' || canStartServer()) {
-    compileOptimized(output)
+  if (SYSTEM === 'linux') reportStep('Looking for nats-server')
+  const canOptimize = SYSTEM !== 'linux' || canStartServer()
+  reportStep('Compiling the executable. This takes a few minutes.')
+  if (canOptimize) {
+    compileOptimized(output, reportStep)
   } else {
     console.error(
       'No nats-server is available to optimize the executable. It will work, but start a tenth slower.',
     )
     compile(output)
   }
+  reportStep('Checking the executable')
   execFileSync(output, ['--version'])
 }
 

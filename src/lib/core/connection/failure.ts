@@ -256,6 +256,13 @@ function explainTls(attempt: Attempt): Explanation | undefined {
   if (code === 'CERT_NOT_YET_VALID') {
     return ['the server certificate is not valid yet', 'check the clocks of both machines']
   }
+  // Only the runtime of the executable checks this.
+  if (/KEY_USAGE_BIT_INCORRECT/.test(code + message)) {
+    return [
+      'the server certificate lacks the key usage digitalSignature',
+      'issue it again with that key usage, or use the npm package of nats, which accepts it',
+    ]
+  }
   // Node refuses some of these before verify.ts sees them, with an error that has no code of its own.
   if (/too weak$/.test(message)) {
     return [`the server certificate is refused: ${message}`, 'replace it on the server']
