@@ -418,9 +418,9 @@ describe.each([
       // The first request checks the permission.
       const proxy = await startDroppingProxy({port}, new RegExp(`MSG.DELETE.${stream} `), 2)
 
-      expect(await nats.json(`${REPLAY} -s ${proxy.url} --timeout 3s`)).toMatchObject({
-        published: 2,
-      })
+      const {stdout, stderr, code} = await nats(`${REPLAY} -s ${proxy.url} --timeout 3s --json`)
+      expect([code, JSON.parse(stdout).published]).toEqual([0, 2])
+      expect(stderr).toMatch(/^(\S+ Still waiting after the timeout of 3s: .*\n)?$/)
       expect([await read('W'), await countLetters()]).toEqual([['w.a 1', 'w.a 2'], 0])
     },
   )

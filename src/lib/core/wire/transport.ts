@@ -4,6 +4,7 @@ import type {DetailedPeerCertificate} from 'node:tls'
 import type {ConnectionOptions, Transport as NatsTransport} from '@nats-io/nats-core/internal'
 import {version} from '@nats-io/transport-node/package.json'
 import {parsePlainJson} from '../base/json.ts'
+import {MAX_TIMER_MS} from '../base/timer.ts'
 import {resolveWithBun, tryAddresses} from './bun-connect.ts'
 import {BunSocket} from './bun-socket.ts'
 import {ClosedByPeer, checkInfo, ServerFault} from './fault.ts'
@@ -264,14 +265,15 @@ export class Transport implements NatsTransport {
   }
 
   private async openSocks({host, port, user, password}: ProxyServer): Promise<void> {
-    const {server, timeout} = this.route
+    const {server} = this.route
     const {default: socks} = await import('socks')
     await socks.SocksClient.createConnection({
       command: 'connect',
       proxy: {host, port, type: 5, userId: user, password},
       destination: {host: server.host, port: server.port},
       existing_socket: this.socket as Socket,
-      timeout,
+      // The deadline of the connection must come first, because it has the right exit code.
+      timeout: MAX_TIMER_MS,
     })
   }
 

@@ -142,10 +142,12 @@ export function createRecovery<T extends Outgoing>(options: RecoveryOptions<T>) 
   /** Refuses what must not be sent again, or everything when there is no time left. */
   async function refuseSome(): Promise<void> {
     const inTime = isInTime()
+    // One error for all, so that they are reported as one range. It includes the time of the recovery.
+    let timedOut: AckTimeoutError | undefined
     for (const message of inFlight) {
-      // The error must include the time of the recovery.
       if (message.unknown instanceof AckTimeoutError) {
-        message.unknown = new AckTimeoutError(api, message.firstSent)
+        timedOut ??= new AckTimeoutError(api, message.firstSent)
+        message.unknown = timedOut
       }
       const {unknown, id, error} = message
       const isSuperseded = wasOvertaken(message)
