@@ -143,7 +143,10 @@ export const COMMANDS: Record<string, [args: string[], more?: Case][]> = {
     [['--control-context', SLY]],
   ],
   'bench:js:consume': [[['--stream', STREAM, '--msgs', '1']], [['--stream', STREAM, ...FAULT]]],
-  'bench:js:fetch': [[['--stream', STREAM, '--msgs', '1']], [['--consumer', `no${SLY}`]]],
+  'bench:js:fetch': [
+    [['--stream', STREAM, '--msgs', '1']],
+    [['--stream', STREAM, '--consumer', `no${SLY}`]],
+  ],
   'bench:js:get:batch': [
     [['--stream', STREAM, '--msgs', '1', '--filter', `s.${SLY}`]],
     [['--stream', SLY]],
