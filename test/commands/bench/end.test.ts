@@ -63,7 +63,7 @@ test('on a limited link, --duration agrees with --msgs, and little is queued', a
     expect.soft(timed.rate / counted.rate, kind).toBeLessThan(2)
   }
   await Promise.all(Object.keys(WORDS).map(compare))
-}, 120_000)
+})
 
 // sums.test.ts has the stalls of the kinds that send.
 test.each(['--duration 1s', '--msgs 20'])(
