@@ -222,7 +222,7 @@ export class Link {
     if (this.measureSilence(start) >= timeout / 4) this.probe ??= peer.probe()
   }
 
-  /** Tells the user why a wait continues after the timeout. */
+  /** Reports why a wait continues after the timeout. */
   explainDelay(reason: string): void {
     const now = performance.now()
     if (now - this.explainedAt < NOTICE_INTERVAL_MS) return

@@ -22,7 +22,7 @@ export const NOTICE_MS = 250
  *    which a distant link can use up by itself.
  * 3. Neither helps a server that sends nothing for `--timeout`, or a lost connection.
  *
- * A wait that outlasts `--timeout` tells the user why.
+ * A wait that takes longer than `--timeout` prints the reason.
  */
 export class Wait {
   private readonly link: Link

@@ -14,7 +14,7 @@ import type {Account} from './store.ts'
 /**
  * The warnings about what a push takes back from the version on the servers. There are none if the
  * store's version was edited from that one, because each edit has shown its effects. Otherwise
- * nothing tells whose changes the differences are: nsc or git may have brought the user's own.
+ * the author of the differences is unknown: the user may have made them with nsc or git.
  */
 export function describeTakenBack(account: Account, pushed: ResolvedAccount): string[] {
   const isOwn = descendsFrom(account, pushed.jwt)

@@ -6,26 +6,11 @@ import {BUCKET_FIELDS} from '../bucket/fields.ts'
 import {CONSUMER_FIELDS} from '../config/consumer-fields.ts'
 import type {Fields} from '../config/fields.ts'
 import {isFixed} from '../config/fixed.ts'
+import {INDIRECT_FLAGS} from '../config/indirect-flags.ts'
 import {STREAM_FIELDS} from '../config/stream-fields.ts'
 
 /** A field (`placement.tags`), and the flags that set it. */
 type Setting = {path: string; flags: string[]}
-
-const GROUP_FLAGS = ['pinned-groups', 'overflow-groups', 'prioritized-groups']
-
-/** Flags that the tables of fields lack, because their value is not that of the field. */
-const INDIRECT_FLAGS: {[path: string]: string[]} = {
-  no_ack: ['ack'],
-  durable_name: ['ephemeral'],
-  filter_subject: ['filter'],
-  filter_subjects: ['filter'],
-  deliver_policy: ['deliver'],
-  opt_start_seq: ['deliver'],
-  opt_start_time: ['deliver'],
-  backoff: ['backoff'],
-  priority_policy: GROUP_FLAGS,
-  priority_groups: GROUP_FLAGS,
-}
 
 /** Fields that have a command of their own. */
 const COMMANDS: {[topicAndPath: string]: string} = {

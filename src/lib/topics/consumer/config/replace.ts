@@ -5,6 +5,7 @@ import type {Changes} from '../../../core/changes.ts'
 import {ifFound, type JetStreamApi} from '../../../core/jetstream/api.ts'
 import {CONSUMER_FIELDS} from '../../../core/jetstream/config/consumer-fields.ts'
 import {type Difference, differences} from '../../../core/jetstream/config/fields.ts'
+import {INDIRECT_FLAGS} from '../../../core/jetstream/config/indirect-flags.ts'
 import {withoutServerMetadata} from '../../../core/jetstream/config/metadata.ts'
 import {
   findUnlikelyInConsumer,
@@ -33,20 +34,6 @@ type Request = {
   file?: Json
   /** Whether an existing consumer is known to stay as it is. */
   onlyCreates?: boolean
-}
-
-const GROUP_FLAGS = ['pinned-groups', 'overflow-groups', 'prioritized-groups']
-
-/** The flags that set a field, if CONSUMER_FIELDS has none. */
-const OTHER_FLAGS: {[field: string]: string[]} = {
-  filter_subject: ['filter'],
-  filter_subjects: ['filter'],
-  deliver_policy: ['deliver'],
-  opt_start_seq: ['deliver'],
-  opt_start_time: ['deliver'],
-  backoff: ['backoff'],
-  priority_policy: GROUP_FLAGS,
-  priority_groups: GROUP_FLAGS,
 }
 
 /**
@@ -136,6 +123,6 @@ function isNamed({field, new: fresh}: Difference, {config, given, file = {}}: Re
   if (name === 'ack_wait' && config.ack_policy === 'none') return true
 
   const cause = name === 'ack_wait' && config.backoff?.length ? 'backoff' : name
-  const flags = [CONSUMER_FIELDS[cause]?.flag, ...(OTHER_FLAGS[cause] ?? [])]
+  const flags = [CONSUMER_FIELDS[cause]?.flag, ...(INDIRECT_FLAGS[cause] ?? [])]
   return cause in file || flags.some((flag) => flag !== undefined && given.has(flag))
 }
