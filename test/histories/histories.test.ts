@@ -52,7 +52,9 @@ test.each(batches)(
     for (const record of records.slice(0, INSPECTED)) alarms.push(...(await inspect(app, record)))
 
     expect(alarms.filter(({stream}) => !records.some(({name}) => name === stream))).toEqual([])
-    const failures = records.flatMap((record) => {
+    const complete = records.filter((record) => !record.hasUnseenRedelivery)
+    expect(complete.length).toBeGreaterThan(count / 2)
+    const failures = complete.flatMap((record) => {
       const own = alarms.filter(({stream}) => stream === record.name)
       const notes = doctor.notes.filter(({stream}) => stream === record.name)
       if (HISTORY_LOG) appendFileSync(HISTORY_LOG, `${summarize(version, record, own, notes)}\n`)

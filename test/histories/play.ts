@@ -198,6 +198,7 @@ export class Player {
     const {nc} = this.client
     const message = await this.pull(consumer.plan.name)
     consumer.passed = consumer.lost.length
+    if (!message && consumer.unacknowledged.size > 0) this.record.hasUnseenRedelivery = true
     if (!message?.reply) return false
 
     // The subject of an acknowledgement has two more tokens in its newer form.
@@ -215,7 +216,10 @@ export class Player {
     return true
   }
 
-  /** Server 2.9 can drop an expired request without a response, which only its info shows. */
+  /**
+   * Server 2.9 can drop an expired request without a response, which only its info shows. A
+   * redelivery that it had chosen for the request is counted, but not sent.
+   */
   private async pull(consumer: string): Promise<Msg | undefined> {
     const {nc, api} = this.client
     const path = `${this.record.name}.${consumer}`

@@ -60,6 +60,8 @@ export class StreamRecord {
   hasRace = false
   /** A purge has moved consumers past stored messages. */
   hasPurgeSkipped = false
+  /** The server may have counted a redelivery that it did not send, so the record is incomplete. */
+  hasUnseenRedelivery = false
 
   constructor(history: History, version: ServerVersion) {
     this.history = history

@@ -11,11 +11,18 @@ const STARTS = {
   by_start_time: {opt_start_time: '2020-01-01T00:00:00Z'},
 }
 
+async function readLastSequence(httpUrl?: string): Promise<number | undefined> {
+  const response = await fetch(`${httpUrl}/jsz?streams=true`)
+  const {account_details: accounts} = JSON.parse(await response.text())
+  return accounts?.[0]?.stream_detail?.[0]?.state.last_seq
+}
+
 // With replicas, servers report the position that a consumer has stored, which can lack its start.
 test.each(['newest', '2.10', '2.9'] as const)(
   'replicated consumers that begin on a full stream miss only what it deletes later, on server %s',
   async (version) => {
-    const {url, nats} = await startCluster(3, {version})
+    const cluster = await startCluster(3, {version, http: true})
+    const {url, nats} = cluster
     const client = await connectTo(url)
     const listSkipped = async (): Promise<string[]> => {
       const {findings} = await nats.json('lint --check skipped --fail-on never')
@@ -24,6 +31,8 @@ test.each(['newest', '2.10', '2.9'] as const)(
 
     await client.createStream('S', {num_replicas: 3, max_msgs: 10})
     await client.storeNumbers('s.a', 30)
+    // Each replica of a consumer takes its start from the messages that its own server has.
+    for (const {httpUrl} of cluster) await expect.poll(() => readLastSequence(httpUrl)).toBe(30)
     for (const [policy, start] of Object.entries(STARTS)) {
       const config = {
         durable_name: policy,
