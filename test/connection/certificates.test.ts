@@ -104,6 +104,13 @@ describe('SHA-1', () => {
   })
 })
 
+test('a certificate without digitalSignature works, or the executable says why not', async () => {
+  const publish = await serve(await root.issue('server', {hosts, bits: 2048, canSign: false}))
+  expect(await publish()).toMatchObject(
+    process.env.NATS_PROGRAM ? refused('lacks the key usage digitalSignature') : ACCEPTED,
+  )
+})
+
 test('authorities may be sent in any order, and with others', async () => {
   const upper = await certificateAuthority('Upper', {parent: root})
   const lower = await certificateAuthority('Lower', {parent: upper})

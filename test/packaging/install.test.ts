@@ -16,6 +16,7 @@ import {join} from 'node:path'
 import {expect, test} from 'vitest'
 import {parse} from 'yaml'
 import {KEPT} from '../../src/lib/core/connection/context-store/store.ts'
+import {certificateAuthority, tlsConfig} from '../support/fixtures/certs.ts'
 import {atEnd, temporaryFolder} from '../support/lifetime.ts'
 import {ROOT} from '../support/program/build.ts'
 import {nats, startProgram} from '../support/run/cli.ts'
@@ -163,45 +164,54 @@ test.each([
   expect({stdout, code, exists: existsSync(path)}).toEqual({stdout: '', code: 1, exists: false})
 })
 
-test('the action installs nats, and starts a server for later steps', async () => {
-  const temporary = temporaryFolder()
-  const paths = join(temporary, 'paths')
-  const variables = join(temporary, 'variables')
-  const {runs} = parse(readFileSync(join(ROOT, 'action.yml'), 'utf8'))
+test.each(['nats', 'tls'])(
+  'the action installs nats, and starts a %s:// server',
+  async (scheme) => {
+    const temporary = temporaryFolder()
+    const paths = join(temporary, 'paths')
+    const variables = join(temporary, 'variables')
+    const {runs} = parse(readFileSync(join(ROOT, 'action.yml'), 'utf8'))
+    const authority = await certificateAuthority()
+    const config = join(temporary, 'server.conf')
+    writeFileSync(config, tlsConfig(await authority.issue('server'), {timeout: 60}))
+    const hasTls = scheme === 'tls'
 
-  const env = {
-    RUNNER_TEMP: temporary,
-    GITHUB_ACTION_PATH: ROOT,
-    GITHUB_PATH: paths,
-    GITHUB_ENV: variables,
-    NATS_RELEASES: await serveReleases(),
-    NATS_SERVER_BIN: installedServer('newest'),
-    SERVER_FLAGS: '--jetstream --port 0',
-  }
+    const env = {
+      RUNNER_TEMP: temporary,
+      GITHUB_ACTION_PATH: ROOT,
+      GITHUB_PATH: paths,
+      GITHUB_ENV: variables,
+      NATS_RELEASES: await serveReleases(),
+      NATS_SERVER_BIN: installedServer('newest'),
+      SERVER_FLAGS: `--jetstream --port 0 ${hasTls ? `--config ${config}` : ''}`,
+    }
 
-  const runStep = async (index: number, path = process.env.PATH) => {
-    const args = [
-      '--noprofile',
-      '--norc',
-      '-eo',
-      'pipefail',
-      '-c',
-      `${runs.steps[index].run}\necho "background: $!"`,
-    ]
+    const runStep = async (index: number, path = process.env.PATH) => {
+      const args = [
+        '--noprofile',
+        '--norc',
+        '-eo',
+        'pipefail',
+        '-c',
+        `${runs.steps[index].run}\necho "background: $!"`,
+      ]
 
-    const {stdout, stderr, code} = await startProgram('bash', args, {
-      env: {...env, PATH: path},
-    }).whole()
-    expect(code, stderr).toBe(0)
-    return stdout
-  }
+      const {stdout, stderr, code} = await startProgram('bash', args, {
+        env: {...env, PATH: path},
+      }).whole()
+      expect(code, stderr).toBe(0)
+      return stdout
+    }
 
-  await runStep(0)
-  const folder = readFileSync(paths, 'utf8').trim()
-  const started = await runStep(1, `${folder}:${process.env.PATH}`)
-  const server = Number(started.match(/background: (\d+)/)![1])
-  atEnd(() => process.kill(server, 'SIGINT'))
+    await runStep(0)
+    const folder = readFileSync(paths, 'utf8').trim()
+    const started = await runStep(1, `${folder}:${process.env.PATH}`)
+    const server = Number(started.match(/background: (\d+)/)![1])
+    atEnd(() => process.kill(server, 'SIGINT'))
 
-  const [, url] = readFileSync(variables, 'utf8').match(/^NATS_URL=(nats:\S+)\n$/)!
-  expect((await nats(`account info --server ${url} --json`)).code).toBe(0)
-})
+    const [, url] = readFileSync(variables, 'utf8').match(/^NATS_URL=(\S+)\n$/)!
+    expect(url).toContain(`${scheme}://`)
+    const trust = hasTls ? `--tlsca ${authority.ca}` : ''
+    expect((await nats(`account info --server ${url} --json ${trust}`)).code).toBe(0)
+  },
+)
