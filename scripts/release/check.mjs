@@ -1,6 +1,6 @@
 // Checks that a tag can be released, before anything is built, and prints its release notes:
 //
-//   npm run release -- check v0.4.0
+//   npm run release -- check v0.5.0
 import {runScript} from '../run-script.mjs'
 import {readRelease} from './version.mjs'
 

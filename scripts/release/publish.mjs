@@ -1,8 +1,8 @@
 // Publishes packages/ as a release on GitHub and as an image on ghcr.io, with GH_TOKEN,
 // GITHUB_ACTOR and GITHUB_REPOSITORY. A prerelease does not become `latest`.
 //
-//   npm run release -- publish v0.4.0
-//   npm run release -- publish v0.4.0 --mirror FOLDER      only to a folder with the layout of GitHub's downloads
+//   npm run release -- publish v0.5.0
+//   npm run release -- publish v0.5.0 --mirror FOLDER      only to a folder with the layout of GitHub's downloads
 import {execFileSync} from 'node:child_process'
 import {cpSync, readdirSync, readFileSync, rmSync, writeFileSync} from 'node:fs'
 import {join, posix} from 'node:path'

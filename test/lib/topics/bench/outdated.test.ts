@@ -25,6 +25,8 @@ test.each<[version: string, plan: Plan, fault: string]>([
   ['0.3.0', {kind: 'js pub atomic', rate: 10, batch: 1}, 'its own timer'],
   ['0.3.0', {kind: 'js pub fast', rate: 10}, 'its own timer'],
   ['0.3.0', {kind: 'js pub fast', sleep: 10}, 'its own timer'],
+  ['0.4.0', {kind: 'js consume', duration: 1000, messages: undefined}, 'too low a rate'],
+  ['0.4.0', {kind: 'js fetch', duration: 1000, messages: 2000}, 'too low a rate'],
 ])('a result of %s with %j is wrong', (version, plan, fault) => {
   expect(listKnownFaults(resultOf(version, plan))).toEqual([expect.stringContaining(fault)])
 })
@@ -38,6 +40,8 @@ test.each<[version: string, plan: Plan]>([
   ['0.3.0', {kind: 'js pub sync', rate: 10}],
   ['0.3.0', {kind: 'js pub async', rate: 10, batch: 1}],
   ['0.3.0', {sleep: 10}],
+  ['0.4.0', {kind: 'js consume', duration: 1000}],
+  ['0.5.0', {kind: 'js consume', duration: 1000, messages: undefined}],
   ['0.4.0', {kind: 'js pubsub', rate: 10, duration: 1000, messages: undefined}],
 ])('a result of %s with %j is right', (version, plan) => {
   expect(listKnownFaults(resultOf(version, plan))).toEqual([])
@@ -87,4 +91,15 @@ test.each([
   const result = resultOf('99.0.0', {rate: 50})
   result.agents = [{host: 'load1', environment: {...result.environment, nats}} as AgentFacts]
   expect(listKnownFaults(result)).toEqual(faults)
+})
+
+test.each([
+  {version: '0.4.0', rate: 10, notSent: 5, count: 1},
+  {version: '0.4.0', rate: 10, notSent: 0, count: 0},
+  {version: '0.4.0', rate: undefined, notSent: 5, count: 0},
+  {version: '0.5.0', rate: 10, notSent: 5, count: 0},
+])('unsent messages are missing from the latencies or not: %j', (row) => {
+  const result = resultOf(row.version, {rate: row.rate})
+  Object.assign(result.runs[0]!, {not_sent: row.notSent, latency: {count: 1000}})
+  expect(listKnownFaults(result)).toHaveLength(row.count)
 })

@@ -6,7 +6,7 @@ import {countExpectedMessages} from '../shares.ts'
 type KnownFault = {
   /** The first version without the fault. */
   fixedIn: string
-  applies(result: BenchmarkResult): boolean
+  applies(result: BenchmarkResult, version: string): boolean
   /** Follows the name and version of the program. */
   text: string
 }
@@ -48,6 +48,16 @@ const KNOWN_FAULTS: KnownFault[] = [
     applies: hasTimerInLatency,
     text: 'counted the delay of its own timer as latency',
   },
+  {
+    fixedIn: '0.5.0',
+    applies: hasLastPullInTime,
+    text: 'reported too low a rate with --duration, most of all on a slow link',
+  },
+  {
+    fixedIn: '0.5.0',
+    applies: ({plan, runs}) => Boolean(plan.rate) && runs.some(hasUnsentMessages),
+    text: 'left unsent messages out of the latencies',
+  },
 ]
 
 /** Why a result of an earlier version is wrong. */
@@ -66,7 +76,7 @@ export function listAgentFaults(result: BenchmarkResult): string[] {
 
 function listFaults(result: BenchmarkResult, version: string): string[] {
   return KNOWN_FAULTS.filter(({fixedIn}) => compareVersions(version, fixedIn) < 0)
-    .filter(({applies}) => applies(result))
+    .filter(({applies}) => applies(result, version))
     .map(({text}) => `nats ${version} ${text}; repeat the benchmark`)
 }
 
@@ -85,11 +95,21 @@ function hasThreadsInExecutable({environment, agents = [], runs}: BenchmarkResul
 }
 
 /** Only kinds with a latency wait for answers, and none is missing if all --msgs are done. */
-function couldDropAnswers({plan, runs}: BenchmarkResult): boolean {
-  if (!plan.duration || !kinds[plan.kind].clients.latencyOf) return false
+function couldDropAnswers(result: BenchmarkResult): boolean {
+  return Boolean(kinds[result.plan.kind].clients.latencyOf) && hasEndedByDuration(result)
+}
 
+function hasLastPullInTime(result: BenchmarkResult, version: string): boolean {
+  const isPulling = ['js consume', 'js fetch'].includes(result.plan.kind)
+  return version === '0.4.0' && isPulling && hasEndedByDuration(result)
+}
+
+const hasUnsentMessages = (run: BenchmarkResult['runs'][number]): boolean =>
+  Boolean(run.latency && (run.publishers ?? run).not_sent)
+
+function hasEndedByDuration({plan, runs}: BenchmarkResult): boolean {
   const expected = countExpectedMessages(plan) ?? Infinity
-  return runs.some(({messages}) => messages < expected)
+  return Boolean(plan.duration) && runs.some(({messages}) => messages < expected)
 }
 
 function hasTimerInLatency({plan}: BenchmarkResult): boolean {
