@@ -26,8 +26,8 @@ export function canStartServer() {
 }
 
 /**
- * Compiles twice: the first executable records which functions short commands call on a temporary
- * server, and the second has them in one place. This saves a tenth of the start.
+ * Compiles twice: a small executable records which functions short commands call on a temporary
+ * server, and the complete one has them in one place. This saves a tenth of the start.
  *
  * @param {string} output
  * @param {(step: string) => void} onStep called before each step after the first
@@ -41,12 +41,12 @@ export function compileOptimized(output, onStep = () => {}) {
   const records = join(folder, 'records')
 
   try {
-    compile(recorder, '--record')
+    compile(recorder, '--record', '--small')
     onStep('Recording the start of common commands')
     const record = [process.execPath, join(root, 'scripts', 'record-start.mjs'), recorder, records]
     runNats('server', 'exec', '--jetstream', '--install', '--', ...record)
 
-    onStep('Compiling again for a faster start')
+    onStep('Compiling the final executable')
     const files = readdirSync(records).sort()
     compile(output, ...files.map((name) => join(records, name)))
   } finally {

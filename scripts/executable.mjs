@@ -2,10 +2,12 @@
 //
 //   bun scripts/executable.mjs packages/nats
 //   bun scripts/executable.mjs recorder --record          record which functions a command calls (see record-start.mjs)
+//   bun scripts/executable.mjs recorder --record --small  only the commands of start-commands.mjs, in half the time
 //   bun scripts/executable.mjs packages/nats RECORDS…     place the recorded functions together, to start faster
 import {readdirSync, readFileSync, realpathSync} from 'node:fs'
 import {dirname, join, relative} from 'node:path'
 import {slim} from './slim.mjs'
+import {isStartCommand} from './start-commands.mjs'
 
 const root = join(import.meta.dirname, '..')
 const source = join(root, 'src')
@@ -13,6 +15,7 @@ const build = dirname(realpathSync(join(root, 'dist', 'commands')))
 const [outfile, ...options] = process.argv.slice(2)
 // Bun records only on Linux.
 const isRecorder = options[0] === '--record' && process.platform === 'linux'
+const isSmall = options.includes('--small')
 const {version} = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
 
 /**
@@ -30,6 +33,7 @@ function renderImportCommand() {
   const cases = files
     .filter((file) => file.endsWith('.ts'))
     .map((file) => `commands/${file.replaceAll('\\', '/').slice(0, -3)}`)
+    .filter((name) => !isSmall || isStartCommand(name))
     .sort()
     .map((name) => `case '${name}': return import('./${name}.ts')`)
   return `function importCommand(name: string): unknown { switch (name) {\n${cases.join('\n')}\n} }`
@@ -46,8 +50,9 @@ const commandImports = {
   },
 }
 
+const workers = isSmall ? [] : [join(source, 'lib', 'topics', 'bench', 'thread.ts')]
 const {success, logs} = await Bun.build({
-  entrypoints: [join(source, 'executable.ts'), join(source, 'lib', 'topics', 'bench', 'thread.ts')],
+  entrypoints: [join(source, 'executable.ts'), ...workers],
   root: source,
   target: 'bun',
   minify: {syntax: true, whitespace: true},
@@ -61,7 +66,7 @@ const {success, logs} = await Bun.build({
     outfile,
     aot: true,
     aotRecordOrder: isRecorder,
-    aotOrder: options.filter((option) => option !== '--record'),
+    aotOrder: options.filter((option) => !option.startsWith('--')),
     trim: {remove: UNUSED.trim().split(/\s+/), locales: ['en']},
     assets: ['index.json', 'index', 'guides', 'help', 'shapes'].map((name) => join(build, name)),
     // Files of the current folder must not run code.

@@ -44,7 +44,7 @@ async function buildExecutable(output) {
 
   if (SYSTEM === 'linux') reportStep('Looking for nats-server')
   const canOptimize = SYSTEM !== 'linux' || canStartServer()
-  reportStep('Compiling the executable. This takes a few minutes.')
+  reportStep('Compiling the executable. This can take a few minutes.')
   if (canOptimize) {
     compileOptimized(output, reportStep)
   } else {
