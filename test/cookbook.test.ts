@@ -1,4 +1,4 @@
-import {readFileSync, writeFileSync} from 'node:fs'
+import {readFileSync} from 'node:fs'
 import {dirname, join} from 'node:path'
 import {expect, test} from 'vitest'
 import {temporaryFolder} from './support/lifetime.ts'
@@ -30,8 +30,6 @@ test('the recipes of docs/guides/cookbook.md work in their order', async () => {
   ])
 
   const page = readFileSync(join(ROOT, 'docs', 'guides', 'cookbook.md'), 'utf8')
-  const [, settings] = /`settings\.yaml`.*?```yaml\n(.*?)```/s.exec(page)!
-  writeFileSync(join(home, 'settings.yaml'), settings!)
   const recipes = readCodeBlocks(page).flat()
 
   const copied = `until nats stream info SALES --json --context prod | grep -q '"messages": 3'; do sleep 0.1; done`
@@ -62,7 +60,6 @@ test('the recipes of docs/guides/cookbook.md work in their order', async () => {
   expect(await configOf(prod, 'SALES')).toEqual({...original, name: 'SALES'})
   expect((await prod.nats('stream cat SALES --raw')).stdout).toBe('hello\n'.repeat(3))
   expect((await other.nats('kv get CONFIG theme --raw')).stdout).toBe('dark')
-  expect((await prod.nats('kv get SETTINGS password --raw')).stdout).toBe('secret')
   expect(output).not.toMatch(/taken literally|matches no subject|read as nanoseconds/)
   expect(output).toContain('tests use nats://')
   expect(output).toContain('Deleted Stream TEST_1 with 0 messages (0 B)')

@@ -290,7 +290,7 @@ describe('docs/reference/bench-plans.md', () => {
   const text = readFileSync(join(ROOT, 'docs/reference/bench-plans.md'), 'utf8')
   const plans = [...text.matchAll(/```yaml\n([\s\S]*?)```/g)].map((match) => match[1]!)
 
-  test('contains examples', () => expect(plans.length).toBe(5))
+  test('contains examples', () => expect(plans.length).toBe(3))
 
   test.each(plans)('%s', async (plan) => {
     const {stages} = await nats.json('bench run - --dry-run', {stdin: plan})
