@@ -21,7 +21,7 @@ test.each<[line: string, stdout: RegExp]>([
   ['auth operator backup ACME -', /^\{.*\}\n?$/s],
   ['stream add T --subjects t --defaults --output -', /^\{.*\}\n$/s],
   ['consumer add S C --pull --defaults --output -', /^\{.*\}\n$/s],
-  ['stream report --dot -', /digraph/],
+  ['stream report --dot -', /^digraph.*\}\n$/s],
   ['export --output -', /name: S/],
   ['bench pub a --msgs 1 --csv -', /^#RunID/],
 ])('%s writes to stdout', async (line, wanted) => {

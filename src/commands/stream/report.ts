@@ -8,7 +8,7 @@ import {isSystemStream} from '../../lib/core/jetstream/name.ts'
 import {checkComplete, describeMissing} from '../../lib/core/jetstream/pages.ts'
 import {streamWarnings} from '../../lib/core/jetstream/stream-health.ts'
 import {listReachableStreams} from '../../lib/core/jetstream/streams.ts'
-import {writeNamedFile} from '../../lib/core/os/files.ts'
+import {streamAt, writeNamedFile} from '../../lib/core/os/files.ts'
 import {shortList} from '../../lib/core/output/human.ts'
 import {join, styled, type Text} from '../../lib/core/output/sanitize.ts'
 import {csvAndWatch} from '../../lib/core/system-api/flags.ts'
@@ -66,8 +66,13 @@ export default class StreamReport extends NatsCommand {
 
     const {text, result, warnings, unreachable} = await round()
     if (flags.dot) writeNamedFile(flags.dot, toDot(result.replication), this.warn)
-    if (flags.csv) this.log(renderReportCsv(result.streams).trimEnd())
-    else if (result.streams.length > 0 || unreachable.length === 0) this.log(text)
+    const usesStdout = !this.jsonOutput && flags.dot !== undefined && streamAt(flags.dot) === 1
+    if (flags.csv) {
+      if (usesStdout) this.warn('WARNING: --csv and --dot both write to stdout; give a file name')
+      this.log(renderReportCsv(result.streams).trimEnd())
+    } else if (result.streams.length > 0 || unreachable.length === 0) {
+      this.logBeside({usesStdout}, text)
+    }
 
     for (const warning of warnings) this.notice(warning)
     checkComplete(unreachable, result)
