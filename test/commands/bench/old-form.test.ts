@@ -19,8 +19,8 @@ async function run(line: string) {
 }
 
 test('the old form runs the equivalent command, and shows it', async () => {
-  const both = await run('bench old.a --pub 2 --sub 2 --msgs 1000 --size 64')
-  expect(both.shown).toBe('pubsub old.a --clients 2 --subscribers 2 --msgs 1000 --size 64')
+  const both = await run('bench old.a --pub 2 --sub 2 --msgs 1000 --size 64 -f')
+  expect(both.shown).toBe('pubsub old.a --clients 2 --subscribers 2 --msgs 1000 --size 64 --force')
   expect(both.result).toMatchObject({
     plan: {kind: 'pubsub', subject: 'old.a', clients: 2, subscribers: 2, messages: 1000, size: 64},
     runs: [{messages: 2000, lost: 0}],

@@ -56,9 +56,10 @@ const DEFAULTS = ['progress', 'ack']
 
 const shapes = (names: string[], shape: FlagShape) =>
   Object.fromEntries(names.map((name) => [name, shape]))
-const OLD_FLAGS = {
+const OLD_FLAGS: Record<string, FlagShape> = {
   ...shapes(VALUES, {type: 'option'}),
   ...shapes([...SWITCHES, ...DEFAULTS], {type: 'boolean', allowNo: true}),
+  force: {type: 'boolean', char: 'f'},
 }
 
 /**
@@ -73,6 +74,7 @@ const GENERAL = [
   'request',
   'reply',
   'csv',
+  'force',
   'progress',
   'jstimeout',
   'nodelete',
@@ -162,22 +164,19 @@ export function translateOldForm(
     )
   }
 
-  const report: Fields = []
-  if (given.has('csv')) report.push(['csv', String(given.get('csv'))])
+  const common: Fields = []
+  if (given.has('csv')) common.push(['csv', String(given.get('csv'))])
+  if (given.has('force')) common.push(['force', true])
 
   // Plans do not show progress.
   if (given.has('progress') && !isPlan) {
-    report.push([given.get('progress') ? 'progress' : 'no-progress', true])
+    common.push([given.get('progress') ? 'progress' : 'no-progress', true])
   }
 
   const timeout = given.get('jstimeout') ? ['--timeout', String(given.get('jstimeout'))] : []
 
-  const line = [
-    'bench',
-    ...(isPlan ? ['run', planText(subject, jobs)] : toCommandWords(jobs[0]!)),
-    ...asFlags(report),
-  ]
-
+  const command = isPlan ? ['run', planText(subject, jobs)] : toCommandWords(jobs[0]!)
+  const line = ['bench', ...command, ...asFlags(common)]
   const unused = [...given.keys()].filter((name) => !used.has(name)).map((name) => `--${name}`)
   return {
     argv: [...leading, ...line, ...passed, ...timeout],
@@ -197,13 +196,8 @@ function createJobs(subject: string, given: Given): Job[] {
 
   const job = (kind: BenchKindName, clients: string | undefined, about: Fields = []): Job[] => {
     if (clients === undefined) return []
-    return [
-      {
-        kind,
-        subject: WITHOUT_SUBJECT.includes(kind) ? undefined : subject,
-        fields: [['clients', clients], ...about],
-      },
-    ]
+    const own = WITHOUT_SUBJECT.includes(kind) ? undefined : subject
+    return [{kind, subject: own, fields: [['clients', clients], ...about]}]
   }
 
   if (is('request')) return job('service request', pub)
@@ -333,11 +327,7 @@ function planText(name: string, jobs: Job[]): string {
 
 function readOldForm(words: string[], globals: Record<string, FlagShape>) {
   const old = flagTable(OLD_FLAGS)
-  const global = flagTable({
-    ...globals,
-    json: {type: 'boolean', char: 'j'},
-    force: {type: 'boolean', char: 'f'},
-  })
+  const global = flagTable({...globals, json: {type: 'boolean', char: 'j'}})
 
   const given: Given = new Map()
   const subjects: string[] = []
