@@ -159,11 +159,17 @@ export function explainIfLate<T>(
  * message. Unlike `Wait`, it always sends a PING first.
  *
  * @param age milliseconds since the message was sent
+ * @param waited milliseconds since its first attempt, for the notice about `--timeout`
  */
-export function isOverdue(nc: NatsConnection, age: number, ms: number): boolean {
+export function isOverdue(nc: NatsConnection, age: number, ms: number, waited = age): boolean {
   if (age <= ms) return false
 
   const link = getLink(nc)
   const start = performance.now() - age
-  return link.hasCaughtUp(start + ms) || link.isSilent(start) || !link.peer.isConnected()
+  if (link.hasCaughtUp(start + ms) || link.isSilent(start) || !link.peer.isConnected()) return true
+
+  if (age >= ms + NOTICE_MS && waited >= link.timeout + NOTICE_MS) {
+    link.explainDelay('the link or the server is slow')
+  }
+  return false
 }

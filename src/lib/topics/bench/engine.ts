@@ -6,6 +6,7 @@ import type {Settings} from '../../core/connection/settings.ts'
 import type {JetStreamApi} from '../../core/jetstream/api.ts'
 import type {Announcement} from '../../core/jetstream/loss/announcement.ts'
 import {goDuration} from '../../core/output/human.ts'
+import {getLink} from '../../core/wire/link.ts'
 import type {Agents} from './agent/agents.ts'
 import {
   type ClientGroup,
@@ -305,9 +306,8 @@ class Bench {
       }
 
       const current = counters.reduce((total, count) => total + count, 0)
-      const idleLimit = this.idleLimit(current)
       if (current !== activity) [activity, activeAt] = [current, Math.max(start, now)]
-      else if (now - activeAt > idleLimit) this.stop({idle: goDuration(Math.round(idleLimit))})
+      else this.checkIdle(now - activeAt, current > 0)
 
       await sleep(CHECK_INTERVAL_MS, finished.signal)
     }
@@ -333,13 +333,20 @@ class Bench {
     }
   }
 
-  /** How long a run may go on without progress, in milliseconds. */
-  private idleLimit(activity: number): number {
+  /** Reports `idle` milliseconds without progress after --timeout, and stops the run in the end. */
+  private checkIdle(idle: number, hasBegun: boolean): void {
     const {kind, idleTimeout, rate, sleep: pause = 0} = this.options.plan
     const {isEndless, waitsForFirst} = kinds[kind]
-    if (isEndless) return Infinity
-    const interval = Math.max(pause, rate ? 1000 / rate : 0)
-    return (waitsForFirst && activity === 0 ? FIRST_MESSAGE : 1) * idleTimeout + 2 * interval
+    if (isEndless || this.ending) return
+
+    const link = getLink(this.host.connection)
+    const pauses = 2 * Math.max(pause, rate ? 1000 / rate : 0)
+    const limit = (waitsForFirst && !hasBegun ? FIRST_MESSAGE : 1) * idleTimeout + pauses
+    if (idle > limit) {
+      this.stop({idle: goDuration(Math.round(limit))})
+    } else if (idle > link.timeout + pauses && !waitsForFirst) {
+      link.explainDelay(`a benchmark waits for ${goDuration(idleTimeout)} (--idle-timeout)`)
+    }
   }
 
   /** Informs the subscribers in this benchmark when all publishers are done or lost. */

@@ -271,13 +271,10 @@ function explainFailure(
     const expected = countExpectedMessages(plan)
     const of = expected ? ` of ${number(expected)}` : ''
     const message = `nothing happened for ${ending.idle} after ${number(done)}${of} messages`
-    const cause = open > 0 ? 'the server or service responds' : 'there are --msgs messages'
     return {
       message: [message, ...unanswered].join('; '),
       exitCode: ExitCode.Timeout,
-      hint: runs.some(({delivery}) => delivery)
-        ? 'check that the stream has a leader, or increase --idle-timeout'
-        : `check that ${cause}, or increase --idle-timeout`,
+      hint: `check that ${suggestIdleCheck(plan, open)}, or increase --idle-timeout`,
     }
   }
 
@@ -290,6 +287,12 @@ function explainFailure(
     ...unanswered,
   ]
   return faults.length > 0 ? {message: faults.join('; '), exitCode: ExitCode.Partial} : undefined
+}
+
+function suggestIdleCheck({kind, messages}: BenchmarkPlan, unanswered: number): string {
+  if (kind === 'js pubsub') return 'the stream has a leader'
+  if (kind === 'sub' && messages) return 'there are --msgs messages'
+  return unanswered > 0 ? 'the server or service responds' : 'the server responds and has messages'
 }
 
 /** Returns an error if fewer messages were available than planned. */
