@@ -1,6 +1,7 @@
 import {availableParallelism} from 'node:os'
 import {join} from 'node:path'
 import {Worker} from 'node:worker_threads'
+import {within} from '../../core/base/timer.ts'
 import {
   type ClientGroup,
   type GroupEvents,
@@ -10,7 +11,7 @@ import {
   RemoteGroup,
   startAll,
 } from './client-group.ts'
-import {compareClock, sleep} from './clock.ts'
+import {compareClock} from './clock.ts'
 import type {BenchmarkSettings, RunTime} from './plan.ts'
 import type {RunOrder} from './shares.ts'
 import type {ThreadOrder} from './thread.ts'
@@ -116,10 +117,7 @@ class ThreadGroup extends RemoteGroup<ThreadOrder> implements ClientGroup {
   }
 
   async close(): Promise<void> {
-    const closed = new AbortController()
-    const closing = this.ask('closed', {say: 'close'}).catch(() => {})
-    await Promise.race([closing, sleep(CLOSE_MS, closed.signal)])
-    closed.abort()
+    await within(CLOSE_MS, this.ask('closed', {say: 'close'})).catch(() => {})
     await this.worker.terminate()
   }
 }

@@ -71,18 +71,12 @@ function forKeys(
 
   const make: Dialogue['make'] = (index, count) => {
     key = keyOf(index)
-    const digits = countDigits(key)
+    const digits = String(key).length
     makers[digits] ??= newMaker(digits)
     return makers[digits](index, count)
   }
 
   return {work: (run) => exchange.run(run, {make, judge, bytes: plan.size})}
-}
-
-function countDigits(value: number): number {
-  let digits = 1
-  for (let limit = 10; limit <= value; limit *= 10) digits++
-  return digits
 }
 
 export function putKeys(options: WorkloadOptions<'bucket'>): Workload {
@@ -174,17 +168,14 @@ export function putObjects(options: WorkloadOptions<'bucket'>): Workload {
 export function getObjects(options: WorkloadOptions<'bucket'>): Workload {
   const {plan, client, warn, facts} = options
   const sink = {write() {}, busy: undefined}
-  return forObjects(
-    options,
-    createKeyChooser(options, facts.values),
-    async ({cancelled, tally}, name) => {
-      const stored = await findMeta(client.api, plan.bucket.name, name)
-      const size = Number(stored.meta.size)
-      const progress = (read: number) => tally.reached(size > 0 ? read / size : 0)
-      await readObject(client.api, stored, sink, {}, {signal: cancelled, warn, progress})
-      return size
-    },
-  )
+  const keyOf = createKeyChooser(options, facts.values)
+  return forObjects(options, keyOf, async ({cancelled, tally}, name) => {
+    const stored = await findMeta(client.api, plan.bucket.name, name)
+    const size = Number(stored.meta.size)
+    const progress = (read: number) => tally.reached(size > 0 ? read / size : 0)
+    await readObject(client.api, stored, sink, {}, {signal: cancelled, warn, progress})
+    return size
+  })
 }
 
 /**
