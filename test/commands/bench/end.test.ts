@@ -5,6 +5,7 @@ import {KINDS} from '../../../src/lib/topics/bench/kinds/index.ts'
 import {startSlowProxy} from '../../support/proxies/slow.ts'
 import {startStallingProxy} from '../../support/proxies/stall.ts'
 import {bench} from '../../support/run/bench.ts'
+import {connectTo} from '../../support/servers/client.ts'
 import {startServer} from '../../support/servers/server.ts'
 
 const server = await startServer({jetstream: true})
@@ -33,7 +34,10 @@ const WORDS: Record<string, string> = {
   'object put': `--bucket PUT ${SIZE}`,
   'object get': '--bucket GET',
 }
+/** The kinds that get their load from others. */
+const LISTENERS = ['sub', 'service serve']
 
+const {nc} = await connectTo(server.url)
 await Promise.all([
   bench(nats, `js pub async ${toStream('read')} --msgs 500`),
   bench(nats, `js pub async ${toStream('fetch')} --msgs 500`),
@@ -49,8 +53,26 @@ async function measure(kind: string, {url}: {url: string}, end: string) {
   return run
 }
 
-test('each kind that causes its own load is tested', () => {
-  expect([...Object.keys(WORDS), 'sub', 'service serve'].sort()).toEqual([...KINDS].sort())
+let subjects = 0
+
+/** Runs a listener, for which the server has 40 messages at once: 5 seconds of the limited link. */
+async function listen(kind: string, {url}: {url: string}, end: string) {
+  const subject = `listen.${subjects++}`
+  // With --json, nothing would say when the run begins.
+  const words = `bench ${kind} ${subject} ${end} --timeout 60s --csv -`
+  const running = nats.start(words, {env: {NATS_URL: url}})
+  await running.waitFor('stderr', /Starting/)
+  for (let i = 0; i < 40; i++) nc.publish(subject, new Uint8Array(16 * 1024), {reply: 'reply'})
+
+  const {stdout, code, stderr} = await running.done
+  expect(code, `${kind}: ${stderr}`).toBe(0)
+  const [heads, cells] = stdout.split('\n').map((line) => line.split(','))
+  const read = (head: string) => Number(cells![heads!.indexOf(head)])
+  return {messages: read('MsgCount'), rate: read('MsgsPerSec'), seconds: read('DurationSecs')}
+}
+
+test('each kind is tested', () => {
+  expect([...Object.keys(WORDS), ...LISTENERS].sort()).toEqual([...KINDS].sort())
 })
 
 test('on a limited link, --duration agrees with --msgs, and little is queued', async () => {
@@ -81,3 +103,55 @@ test.each(['--duration 1s', '--msgs 20'])(
     await Promise.all(['js ordered', 'js consume', 'js fetch'].map(check))
   },
 )
+
+test('in a short run, no kind queues seconds of data', async () => {
+  const link = await startSlowProxy(server, LINK_BYTES)
+  const check = async (kind: string) => {
+    const {bytes} = await measure(kind, link, '--duration 200ms')
+    expect.soft(bytes / LINK_BYTES, kind).toBeLessThan(2)
+  }
+  await Promise.all(['pub', 'latency', 'js pub async', 'js get batch'].map(check))
+})
+
+test('on a limited link, --duration agrees with --msgs for listeners', async () => {
+  const link = await startSlowProxy(server, LINK_BYTES)
+  const compare = async (kind: string) => {
+    const [timed, counted] = await Promise.all([
+      listen(kind, link, '--duration 4s'),
+      listen(kind, link, '--msgs 30'),
+    ])
+    expect.soft(timed.rate / counted.rate, kind).toBeGreaterThan(0.5)
+    expect.soft(timed.rate / counted.rate, kind).toBeLessThan(2)
+  }
+  await Promise.all(LISTENERS.map(compare))
+})
+
+test('a stall is in the time of listeners, at the end as in the middle', async () => {
+  const check = async (kind: string, end: string) => {
+    const link = await startStallingProxy(server, {pattern: /^MSG listen\./, at: 9, ms: 6000})
+    const {seconds, messages} = await listen(kind, link, end)
+    expect(messages, `${kind} ${end}`).toBeGreaterThanOrEqual(9)
+    // The time begins when the first message is read, which a busy machine delays.
+    expect(seconds, `${kind} ${end}`).toBeGreaterThan(4)
+  }
+  await Promise.all(
+    LISTENERS.flatMap((kind) => [check(kind, '--duration 3s'), check(kind, '--msgs 20')]),
+  )
+})
+
+test('a reader whose server hangs says why it waits, and what to check', async () => {
+  const {url} = await startStallingProxy(server, {pattern: /^MSG read /, at: 9})
+  const words = 'js consume --stream read --msgs 20 --timeout 3s --idle-timeout 5s'
+  const {code, stderr} = await bench(nats, words, {env: {NATS_URL: url}})
+  expect(code).toBe(6)
+  expect(stderr).toContain('after the timeout of 3s: a benchmark waits for 5s (--idle-timeout)')
+  expect(stderr).toContain('hint: check that the server responds and has messages')
+})
+
+test('a message that needs longer than --timeout on its link is reported', async () => {
+  const {url} = await startSlowProxy(server, LINK_BYTES)
+  const words = 'service request service --size 640KiB --msgs 1 --timeout 3s'
+  const {run, stderr} = await bench(nats, words, {env: {NATS_URL: url}})
+  expect(run).toMatchObject({messages: 1})
+  expect(stderr).toContain('after the timeout of 3s: the link or the server is slow')
+})

@@ -60,8 +60,8 @@ export class Link {
   /** Bytes for the server, and those that it is known to have. */
   sent = 0
   private confirmed = 0
-  private readonly upload = new Window()
-  private readonly download = new Window()
+  readonly upload = new Window()
+  readonly download = new Window()
   /** Unanswered PINGs, from the oldest. */
   private pings: Ping[] = []
   private lastPing = createPing()
@@ -90,6 +90,11 @@ export class Link {
   /** How many bytes a transfer may request at a time. */
   get receiveWindow(): number {
     return this.download.size(this.roundTrip)
+  }
+
+  /** Bytes that may still be on their way to the server. */
+  get unconfirmed(): number {
+    return this.sent - this.confirmed
   }
 
   get oldestPing(): Ping | undefined {
@@ -180,7 +185,7 @@ export class Link {
    * @returns undefined if too little data is on its way to matter
    */
   findConfirmation(): Ping | undefined {
-    if (this.sent - this.confirmed < SMALL_BYTES) return undefined
+    if (this.unconfirmed < SMALL_BYTES) return undefined
     return this.bytesAfterPing < SMALL_BYTES ? this.pings.at(-1) : this.nextPing
   }
 

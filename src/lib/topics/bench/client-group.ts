@@ -204,11 +204,12 @@ export class LocalGroup implements ClientGroup {
     {member, client, workload}: RunningClient,
     time: RunTime,
   ): Promise<() => ClientReport> {
+    const {plan} = this.options
     const run = client.currentRun
     const {tally, cancelled} = run
     const before = client.reconnects
     let failure: ErrorDescription | undefined
-    run.begin(time)
+    run.begin(time, plan.clients)
 
     try {
       // The run may have been cancelled before its start.
@@ -220,7 +221,6 @@ export class LocalGroup implements ClientGroup {
       this.events.failed(member.client, failure)
     }
 
-    const {plan} = this.options
     const sends = splitsMessages(plan, member.role)
     const unsent = run.finish(!client.isConnected || (sends && Boolean(plan.sleep)))
     if (member.role === 'publisher') this.events.published(member.client, tally.messages)

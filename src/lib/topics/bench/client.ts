@@ -23,7 +23,12 @@ const CLOSE_MS = 200
 const SETTLE_MS = 300
 /** With a rate, the last message is due when the time is up. It may be sent this much later. */
 const LAST_MESSAGE_MS = 100
+const MIN_WINDOW_BYTES = 16 * 1024
 const MAX_WINDOW_BYTES = 16 * 1024 * 1024
+/** In bytes per millisecond: 1 Mbit/s. The clients assume that they share at least this. */
+const ASSUMED_RATE = 125
+/** The data of this time, and of a few round trips, keeps a link busy until the end of a run. */
+const RESERVE_MS = 200
 
 export class ClientRun {
   readonly tally: Tally
@@ -35,11 +40,13 @@ export class ClientRun {
   /** Resolves to the number of messages that each publisher sent, when all are done. */
   readonly published: Promise<Map<number, number>>
   pace: Pace | undefined
+  endsAt = Infinity
+  /** The number of clients in the benchmark. */
+  clients = 1
   readonly completed = deferred<void>()
   private readonly end = new AbortController()
   private cancelledAt = Infinity
   private cancelTimer = () => {}
-  private isTimed = false
   private dueAtEnd: number | undefined
 
   constructor(options: Pick<ClientRun, 'tally' | 'share' | 'number' | 'cancelled' | 'published'>) {
@@ -48,18 +55,21 @@ export class ClientRun {
     this.number = options.number
     this.cancelled = options.cancelled
     this.published = options.published
-    this.cancelled.addEventListener('abort', () => this.cancel(), {once: true})
+    this.cancelled.addEventListener('abort', () => {
+      this.cancelledAt = clock()
+      this.end.abort()
+    })
   }
 
-  begin({start, duration}: RunTime): void {
+  begin({start, duration}: RunTime, clients: number): void {
     const {share, tally, signal} = this
+    this.clients = clients
     if (share.rate) this.pace = new Pace(start, share.rate, share.phase ?? 1, signal)
     tally.started ||= start
     signal.addEventListener('abort', () => this.closeSchedule(), {once: true})
     if (duration !== undefined) {
-      const end = start + duration + (share.rate ? LAST_MESSAGE_MS : 0)
-      this.isTimed = true
-      this.cancelTimer = after(Math.max(0, end - clock()), () => this.end.abort())
+      this.endsAt = start + duration + (share.rate ? LAST_MESSAGE_MS : 0)
+      this.cancelTimer = after(Math.max(0, this.endsAt - clock()), () => this.end.abort())
     }
   }
 
@@ -72,16 +82,11 @@ export class ClientRun {
 
     const {count} = this.share
     if (this.pace) return Math.min(count, this.pace.count())
-    return this.isTimed || count === Infinity ? 0 : count
+    return this.endsAt < Infinity || count === Infinity ? 0 : count
   }
 
   private closeSchedule(): void {
     this.dueAtEnd = this.due
-  }
-
-  private cancel(): void {
-    this.cancelledAt = clock()
-    this.end.abort()
   }
 
   /** Aborted when the run is interrupted or its time is up. */
@@ -223,18 +228,29 @@ export class BenchClient {
     await run.settle(Promise.race([run.completed, answered]))
   }
 
-  /** Raises a window of the link to the bytes of one second of this run, for very fast links. */
-  widen(window: number): number {
-    const {bytes = 0, started = 0} = this.run?.tally ?? {}
-    const perSecond = Math.floor((1000 * bytes) / Math.max(100, clock() - started))
-    return Math.max(window, Math.min(perSecond, MAX_WINDOW_BYTES))
+  /** The bytes that may be in flight: not much more than the link carries until the time is up. */
+  chooseWindow(direction: 'upload' | 'download'): number {
+    const {roundTrip, [direction]: window} = getLink(this.connection)
+    const {tally, clients = 1, endsAt = Infinity} = this.run ?? {}
+    const {bytes = 0, messages = 0, started = 0} = tally ?? {}
+    const now = clock()
+    const rate = Math.max(ASSUMED_RATE / clients, window.rate, bytes / Math.max(100, now - started))
+    const carried = rate * (Math.max(0, endsAt - now) + RESERVE_MS + 3 * roundTrip)
+
+    // A pull request must fit a message. Very fast links need more than other transfers get.
+    const least = MIN_WINDOW_BYTES + bytes / Math.max(1, messages)
+    const most = Math.max(window.size(roundTrip), Math.min(1000 * rate, MAX_WINDOW_BYTES))
+    return Math.floor(Math.min(Math.max(least, carried), most))
   }
 
   /** How many more messages of a size the link can take, if `open` ones are unanswered. */
-  countRoom(size: number, open: number): number {
-    const {sendWindow, oldestPing} = getLink(this.connection)
-    // PINGs follow the data. If all are answered, the messages do not wait for the link.
-    return Math.ceil(this.widen(sendWindow) / size) - (oldestPing ? open : 0)
+  countSendable(size: number, open: number): number {
+    const link = getLink(this.connection)
+    const queued = Math.min(open, Math.floor(link.unconfirmed / size))
+    const sendable = Math.ceil(this.chooseWindow('upload') / size) - queued
+    // The PONG shows whether the messages wait for the link, or only for their answers.
+    if (sendable < 1 && !link.oldestPing) link.peer.ping()
+    return sendable
   }
 
   send(operations: Buffer): void {

@@ -219,7 +219,7 @@ describe('messages in flight', () => {
   test('are found by their numbers until they are answered', () => {
     const all = new SendTimes(4)
     for (let i = 0; i < 4; i++) all.add(10 + i, 20 + i)
-    expect([all.waiting, all.room, all.has(3), all.has(4), all.has(-1)]).toEqual([
+    expect([all.waiting, all.free, all.has(3), all.has(4), all.has(-1)]).toEqual([
       4,
       4,
       true,
@@ -235,7 +235,7 @@ describe('messages in flight', () => {
     expect([all.oldest, all.waiting, all.has(1), all.find(1)]).toEqual([0, 3, false, undefined])
     all.remove(0)
     all.advance()
-    expect([all.oldest, all.room]).toEqual([2, 6])
+    expect([all.oldest, all.free]).toEqual([2, 6])
   })
 
   /** Sends and answers a message. Returns its number. */

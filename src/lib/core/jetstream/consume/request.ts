@@ -132,7 +132,7 @@ export class PullRequests {
   private readonly inbox: string
   private sent = 0
   /** The window is at least this large, because a message did not fit into a smaller one. */
-  private minWindow = 0
+  minWindow = 0
   /** Whether a message has arrived since the last request or status. */
   private hasTaken = false
   /** Average bytes of the recent messages. */

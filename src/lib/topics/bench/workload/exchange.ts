@@ -142,7 +142,7 @@ export class Exchange implements Receiver<void> {
 
       if (run.isOver) break
       this.send()
-      if (!pace || this.room < 1 || !client.isConnected) await this.change(signal)
+      if (!pace || this.sendable < 1 || !client.isConnected) await this.change(signal)
     }
 
     while (!run.isOver && (inFlight.next < share.count || inFlight.waiting > 0)) {
@@ -169,19 +169,17 @@ export class Exchange implements Receiver<void> {
     signal?.removeEventListener('abort', this.wake)
   }
 
-  private get room(): number {
-    const {inFlight, window, client} = this
+  private get sendable(): number {
+    const {inFlight, window, client, dialogue, reply} = this
     return Math.min(
       window - inFlight.waiting,
-      window === 1
-        ? 1
-        : client.countRoom(this.dialogue.bytes + this.reply.length, inFlight.waiting),
-      inFlight.room,
+      window === 1 ? 1 : client.countSendable(dialogue.bytes + reply.length, inFlight.waiting),
+      inFlight.free,
       client.currentRun.share.count - inFlight.next,
     )
   }
 
-  /** Sends the messages that are due, if there is room for them. */
+  /** Sends the messages that are due, as far as the window allows. */
   private send(): void {
     const {inFlight, client, dialogue, maxWrite, plan} = this
     const {run} = client
@@ -191,7 +189,7 @@ export class Exchange implements Receiver<void> {
     const from = inFlight.next
     const unpaced = plan.sleep ? 1 : Infinity
     const wanted = pace ? pace.count() - from : unpaced
-    const due = Math.min(this.room, wanted)
+    const due = Math.min(this.sendable, wanted)
     if (due < 1) return
 
     const now = clock()
@@ -252,8 +250,9 @@ export class Exchange implements Receiver<void> {
     for (let i = inFlight.oldest; i < inFlight.next; i++) {
       if (!inFlight.has(i)) continue
 
-      const isLate = isOverdue(connection, now - inFlight.lastSent(i), api.timeout)
-      if (isOverdue(connection, now - inFlight.firstSent(i), maxWait)) {
+      const waited = now - inFlight.firstSent(i)
+      const isLate = isOverdue(connection, now - inFlight.lastSent(i), api.timeout, waited)
+      if (isOverdue(connection, waited, maxWait)) {
         run.tally.failed(1, new Error(`no answer within ${goDuration(maxWait)}`))
         inFlight.remove(i, false)
       } else if (isNew || isLate) {

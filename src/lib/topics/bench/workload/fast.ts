@@ -236,16 +236,16 @@ class FastPublisher {
 
       const pace = run.isOver ? undefined : run.pace
       const next = batch.done + batch.sent
-      const room = this.countRoom(batch)
-      const due = pace ? Math.min(room, pace.count() - next) : room
+      const allowed = this.countAllowed(batch)
+      const due = pace ? Math.min(allowed, pace.count() - next) : allowed
       if (due < 1 || !client.isConnected) {
-        const isEarly = pace && room > 0 && client.isConnected
+        const isEarly = pace && allowed > 0 && client.isConnected
         await (isEarly ? pace.roughly(next) : this.waitForAnswer())
         continue
       }
 
       const open = batch.sent - Math.max(batch.stored, arrived)
-      const fitting = client.countRoom(this.frames.size, open)
+      const fitting = client.countSendable(this.frames.size, open)
       if (fitting < 1) {
         await run.settle(client.connection.flush())
         arrived = batch.sent
@@ -321,7 +321,7 @@ class FastPublisher {
   }
 
   /** Returns the most messages that the next write may contain. */
-  private countRoom({run, count, sent, stored, flow}: Batch): number {
+  private countAllowed({run, count, sent, stored, flow}: Batch): number {
     const {outstandingAcks = 1} = this.plan
     // When the run is over, only the message that ends the batch remains.
     const left = run.isOver ? Number(this.reply.operation !== FINAL) : count - sent

@@ -4,7 +4,6 @@ import {ApiError} from '../../../core/jetstream/api.ts'
 import {ErrorCode} from '../../../core/jetstream/error-codes.ts'
 import type {StoredMessage} from '../../../core/jetstream/read/get.ts'
 import {readDigits, writePadded} from '../../../core/wire/frames.ts'
-import {getLink} from '../../../core/wire/link.ts'
 import {checkLiveness} from '../../../core/wire/liveness.ts'
 import {type Frame, hasBytes} from '../../../core/wire/scanner.ts'
 import {isOverdue} from '../../../core/wire/wait.ts'
@@ -149,12 +148,7 @@ export function getInBatches({plan, client, facts}: WorkloadOptions<'stream' | '
   })
 
   function get(seq: number, batch: number): Promise<End> {
-    const body = {
-      seq,
-      next_by_subj: filter,
-      batch,
-      max_bytes: client.widen(getLink(connection).receiveWindow),
-    }
+    const body = {seq, next_by_subj: filter, batch, max_bytes: client.chooseWindow('download')}
     messages = 0
     bytes = 0
     answeredAt = clock()

@@ -170,12 +170,12 @@ export function publishAtomic(options: WorkloadOptions<'batch'>): Workload {
         continue
       }
 
-      const room = Math.max(1, client.countRoom(middle.frames.size, unconfirmed))
+      const most = Math.max(1, client.countSendable(middle.frames.size, unconfirmed))
       if (sent === count - 1) write(commit.frames, 1)
       else if (sent === 0) write(first.frames, 1)
-      else write(middle.frames, Math.min(count - 1 - sent, due, room, middle.frames.perBlock))
+      else write(middle.frames, Math.min(count - 1 - sent, due, most, middle.frames.perBlock))
 
-      if (sent === count || client.countRoom(middle.frames.size, unconfirmed) > 0) continue
+      if (sent === count || client.countSendable(middle.frames.size, unconfirmed) > 0) continue
       unconfirmed = 0
       await run.settle(connection.flush())
       tally.reached(sent / count)

@@ -139,17 +139,11 @@ const RETRY_INTERVAL_MS = 50
 
 /** `bench latency`: sends requests or messages to itself, each when it is due. */
 export async function measureLatency(options: WorkloadOptions): Promise<Workload> {
-  const {plan, receiving, warn} = options
+  const {plan, client, member, id, receiving, warn} = options
   if (plan.way === 'request') return request(options, MAX_REQUESTS)
-  return measureDelivery(options, receiving && (await BenchClient.open(receiving, warn)))
-}
 
-/** @param receiver receives the messages from another server */
-async function measureDelivery(
-  options: WorkloadOptions,
-  receiver?: BenchClient,
-): Promise<Workload> {
-  const {plan, client, member, id} = options
+  /** Receives the messages from another server. */
+  const receiver = receiving && (await BenchClient.open(receiving, warn))
   const {connection, api} = client
   let run = 0
   let now = 0
@@ -222,9 +216,11 @@ async function measureDelivery(
       const {sent} = tally
       await pace!.exactly(sent)
       if (current.isOver) break
-      const room = client.isConnected ? client.countRoom(frames.size, tally.unanswered) : Infinity
-      if (room < 1) await delay(1)
-      const count = Math.min(pace!.count() - sent, share.count - sent, frames.perBlock, room)
+      const most = client.isConnected
+        ? client.countSendable(frames.size, tally.unanswered)
+        : Infinity
+      if (most < 1) await delay(1)
+      const count = Math.min(pace!.count() - sent, share.count - sent, frames.perBlock, most)
       if (count < 1) continue
       if (client.isConnected) client.send(frames.make(share.first + sent, count))
       else tally.lost += count

@@ -242,7 +242,7 @@ export class SendTimes {
   }
 
   /** The number of messages that still fit into memory. */
-  get room(): number {
+  get free(): number {
     return this.oldest + this.mask + 1 - this.next
   }
 

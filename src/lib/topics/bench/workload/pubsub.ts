@@ -1,6 +1,5 @@
 import {setImmediate as nextTurn} from 'node:timers/promises'
 import {delay} from '../../../core/base/timer.ts'
-import {getLink} from '../../../core/wire/link.ts'
 import type {Frame} from '../../../core/wire/scanner.ts'
 import type {BenchClient, ClientRun} from '../client.ts'
 import {clock, pause} from '../clock.ts'
@@ -138,10 +137,6 @@ function chooseMaxBlock({sleep, rate, messages}: BenchmarkSettings): number | un
   return rate ? Math.ceil((rate * GROUP_MS) / 1000) : messages
 }
 
-/** On a slow link, full groups would take much longer than the run, and show no progress. */
-const chooseGroupBytes = ({connection}: BenchClient): number =>
-  Math.min(GROUP_BYTES, getLink(connection).sendWindow / WINDOW)
-
 const isFull = (group: Group, bytes: number, now: number): boolean =>
   group.size >= bytes || now - group.since >= GROUP_MS
 
@@ -188,13 +183,9 @@ function publisher(
     const unconfirmed: Promise<void>[] = []
     let group: Group | undefined
 
-    const isWindowFull = () =>
-      unconfirmed.length >= window || client.countRoom(frames.size, tally.unanswered) < 1
-
-    const waitForRoom = async () => {
-      while (unconfirmed.length > 0 && !run.isExpired && isWindowFull()) {
-        await run.settle(unconfirmed.shift()!)
-      }
+    const mustWait = () => {
+      if (unconfirmed.length === 0 || run.isExpired) return false
+      return unconfirmed.length >= window || client.countSendable(frames.size, tally.unanswered) < 1
     }
 
     const endGroup = () => {
@@ -215,9 +206,10 @@ function publisher(
         continue
       }
 
-      const groupBytes = chooseGroupBytes(client)
-      const room = Math.min(frames.perBlock, Math.ceil(groupBytes / frames.size))
-      const count = Math.min(room, share.count - sent, due)
+      // On a slow link, full groups would take much longer than the run, and show no progress.
+      const groupBytes = Math.min(GROUP_BYTES, client.chooseWindow('upload') / WINDOW)
+      const most = Math.min(frames.perBlock, Math.ceil(groupBytes / frames.size))
+      const count = Math.min(most, share.count - sent, due)
       const now = clock()
       group ??= {count: 0, blocks: [], size: 0, since: pace ? pace.latencyStart(sent) : now}
       write(group, share.first + sent, count)
@@ -225,7 +217,7 @@ function publisher(
       tally.sent = sent
       if (pace || pauseMs || isFull(group, groupBytes, now)) endGroup()
 
-      if (isWindowFull()) await waitForRoom()
+      while (mustWait()) await run.settle(unconfirmed.shift()!)
 
       if (pauseMs) {
         await pause(pauseMs, signal)

@@ -96,7 +96,7 @@ export class PullInbox {
       wanted,
       left: Infinity,
       maxPayload: client.connection.info!.max_payload,
-      window: client.widen(this.openRequests.window),
+      window: Math.max(client.chooseWindow('download'), this.openRequests.minWindow),
       single: this.isSingle,
     }
 
