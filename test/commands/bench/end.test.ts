@@ -84,7 +84,13 @@ test('on a limited link, --duration agrees with --msgs, and little is queued', a
     expect.soft(timed.rate / counted.rate, kind).toBeGreaterThan(0.5)
     expect.soft(timed.rate / counted.rate, kind).toBeLessThan(2)
   }
-  await Promise.all(Object.keys(WORDS).map(compare))
+
+  // If all kinds started at once, the processor would limit their first runs more than the link.
+  const remaining = Object.keys(WORDS).values()
+  const compareRemaining = async () => {
+    for (const kind of remaining) await compare(kind)
+  }
+  await Promise.all(Array.from({length: 5}, compareRemaining))
 })
 
 // sums.test.ts has the stalls of the kinds that send.

@@ -146,8 +146,9 @@ describe('after a restart of the server, continues', () => {
   })
 
   test('service serve', async () => {
-    const running = nats.start('bench service serve f.serve --clients 2 --json')
-    await subscribed(server, 'f.serve', 2)
+    // Clients in threads can answer long before the run begins, and only its reconnects count.
+    const running = nats.start('bench service serve f.serve --json')
+    await subscribed(server, 'f.serve')
     const answered = await counter('f.answers')
     const sender = setInterval(() => client.nc.publish('f.serve', 'x', {reply: 'f.answers'}), 10)
     onTestFinished(() => clearInterval(sender))
