@@ -14,7 +14,7 @@ import {
   needSet,
 } from '../lib/topics/apply/flags.ts'
 import {type ApplyOutcome, applyChanges} from '../lib/topics/apply/perform/apply.ts'
-import {foreseeProblems} from '../lib/topics/apply/perform/foresee.ts'
+import {predictProblems} from '../lib/topics/apply/perform/predict.ts'
 import type {Change} from '../lib/topics/apply/plan/change.ts'
 import {planChanges} from '../lib/topics/apply/plan/plan.ts'
 import {readManifests} from '../lib/topics/apply/read/read.ts'
@@ -73,7 +73,7 @@ export default class Apply extends NatsCommand {
       change.action === 'recreate' && !change.forbidden && !flags.recreate
     const possible = planned.filter((change) => !needsRecreate(change))
     const refused = planned.filter(needsRecreate)
-    if (flags['dry-run']) await foreseeProblems(api, possible)
+    if (flags['dry-run']) await predictProblems(api, possible)
 
     const preview = {changes: planned.map(toRecord), dry_run: flags['dry-run']}
     if (planned.length === 0) {

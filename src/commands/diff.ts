@@ -8,7 +8,7 @@ import {
   nameOfContext,
   needSet,
 } from '../lib/topics/apply/flags.ts'
-import {foreseeProblems} from '../lib/topics/apply/perform/foresee.ts'
+import {predictProblems} from '../lib/topics/apply/perform/predict.ts'
 import {planChanges} from '../lib/topics/apply/plan/plan.ts'
 import {readManifests} from '../lib/topics/apply/read/read.ts'
 import {renderMarkdown} from '../lib/topics/apply/report/markdown.ts'
@@ -52,7 +52,7 @@ export default class Diff extends NatsCommand {
     const api = await this.jetstream()
     const changes = await planChanges(api, wanted, {...flags, warn: this.warn})
     // The plan has marked the subjects that are taken.
-    await foreseeProblems(api, changes, {checksOwners: false})
+    await predictProblems(api, changes, {checksOwners: false})
     const result = {changes: changes.map(toRecord)}
     if (flags.format === 'markdown') this.log(renderMarkdown(changes))
     else this.log(changes.length > 0 ? await renderPlan(changes) : 'No changes')

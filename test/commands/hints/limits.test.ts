@@ -92,8 +92,8 @@ describe.each(['newest', '2.10', '2.9'] as const)('hints of server %s', async (v
   test('name the limit for each stream, also in a dry run', async () => {
     const nats = as('required')
     const line = 'stream add A --subjects a --max-bytes 3MB --defaults'
-    const foreseen = await readHint(nats, `${line} --dry-run`)
-    expect(await followHint(nats, line)).toBe(foreseen)
+    const predicted = await readHint(nats, `${line} --dry-run`)
+    expect(await followHint(nats, line)).toBe(predicted)
   })
 
   test('tell the limit of the server from that of the account', async () => {

@@ -38,7 +38,7 @@ export function findNeeds(changes: Change[]): Needs {
 }
 
 /** Whether a change gives back storage that the account has reserved, or leaves a tier. */
-export function releasesRoom(change: Change): boolean {
+export function releasesStorage(change: Change): boolean {
   if (change.kind !== 'stream' || !change.before) return false
   const size = Math.max(0, Number(change.after?.max_bytes ?? 0))
   return !change.after || isScaled(change) || size < Number(change.before.max_bytes)
@@ -111,7 +111,7 @@ function listUsuallyEarlier(change: Change, streams: Map<string, StreamChange>):
   }
 
   // An origin may be missing at first, and may need the room that this update releases.
-  const isUrgent = change.action === 'update' && releasesRoom(change)
+  const isUrgent = change.action === 'update' && releasesStorage(change)
   return listOriginStreams(change.after)
     .flatMap((name) => streams.get(name) ?? [])
     .filter(({action}) => (isUrgent ? action === 'recreate' : action !== 'delete'))

@@ -3,7 +3,7 @@ import {CONCURRENCY} from '../../../core/base/limits.ts'
 import {ApiError} from '../../../core/jetstream/api.ts'
 import {ErrorCode} from '../../../core/jetstream/error-codes.ts'
 import type {Change} from '../plan/change.ts'
-import {findNeeds, releasesRoom} from './needs.ts'
+import {findNeeds, releasesStorage} from './needs.ts'
 import {RehearsalError} from './recreate.ts'
 import {NO_ROOM} from './rehearse.ts'
 
@@ -80,7 +80,7 @@ export function canBePostponed(error: unknown): boolean {
  * for a temporary stream, and a subject that moves is not stored until its new stream has it.
  */
 const isEarly = (change: Change): boolean =>
-  releasesRoom(change) ||
+  releasesStorage(change) ||
   change.action === 'recreate' ||
   (change.kind === 'stream' && change.previousOwners !== undefined)
 

@@ -66,14 +66,14 @@ describe.each(['2.9', '2.10', 'newest', 'cluster'] as const)('server: %s', (serv
     subject: string,
     payload: object,
   ) {
-    const foreseen = await check(await DryRun.begin(api)).catch(
+    const predicted = await check(await DryRun.begin(api)).catch(
       (error: ApiError) => error.errCode ?? error,
     )
     const response = await client.nc.request(`$JS.API.${subject}`, JSON.stringify(payload), {
       timeout: 10_000,
     })
     const {error} = response.json<{error?: {err_code: number; description: string}}>()
-    expect(foreseen, error?.description).toBe(error?.err_code)
+    expect(predicted, error?.description).toBe(error?.err_code)
     return !error
   }
 

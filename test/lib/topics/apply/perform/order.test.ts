@@ -3,7 +3,7 @@ import {join} from 'node:path'
 import {beforeAll, beforeEach, describe, expect, test} from 'vitest'
 import {JetStreamApi} from '../../../../../src/lib/core/jetstream/api.ts'
 import {streamNames} from '../../../../../src/lib/core/jetstream/streams.ts'
-import {foreseeProblems} from '../../../../../src/lib/topics/apply/perform/foresee.ts'
+import {predictProblems} from '../../../../../src/lib/topics/apply/perform/predict.ts'
 import {planChanges} from '../../../../../src/lib/topics/apply/plan/plan.ts'
 import {readManifests} from '../../../../../src/lib/topics/apply/read/read.ts'
 import {renderChange} from '../../../../../src/lib/topics/apply/report/render.ts'
@@ -104,15 +104,15 @@ describe.each(['2.10', 'newest'] as const)('with nats-server %s', (version) => {
     const plan = () => planChanges(api, wanted, {set: 'all', prune: true})
 
     const checked = await plan()
-    await foreseeProblems(api, checked)
+    await predictProblems(api, checked)
     const outcomes = await applyPlanned(api, await plan())
     return {
-      foreseen: checked.flatMap(({problem}) => problem ?? []),
+      predicted: checked.flatMap(({problem}) => problem ?? []),
       failed: outcomes.flatMap(({error}) => error ?? []),
       remaining: (await plan()).map(renderChange),
     }
   }
-  const COMPLETE = {foreseen: [], failed: [], remaining: []}
+  const COMPLETE = {predicted: [], failed: [], remaining: []}
 
   test('one run leads from each random file to the next', async () => {
     const {below} = generator(1)
@@ -173,15 +173,15 @@ describe.each(['2.10', 'newest'] as const)('with nats-server %s', (version) => {
 
   test('consumers of a work queue cannot exchange subjects', async () => {
     await apply(queue(worker('A', 'a'), worker('B', 'b')))
-    const {foreseen, failed} = await apply(queue(worker('A', 'b'), worker('B', 'a')))
+    const {predicted, failed} = await apply(queue(worker('A', 'b'), worker('B', 'a')))
     const errors = [expect.stringContaining('10100'), 'it needs consumer Q > B']
-    expect([foreseen.sort(), failed]).toEqual([errors, errors])
+    expect([predicted.sort(), failed]).toEqual([errors, errors])
   })
 
   test('a stream that fits in no order fails, and the others are created', async () => {
     const large = {name: 'A', max_bytes: 9 * MIB, consumers: [{name: 'C'}]}
     const errors = [expect.stringContaining('10028'), 'it needs stream A']
-    expect(await apply([large, {name: 'B'}])).toMatchObject({foreseen: errors, failed: errors})
+    expect(await apply([large, {name: 'B'}])).toMatchObject({predicted: errors, failed: errors})
     expect(await streamNames(api)).toEqual(['B'])
   })
 })

@@ -7,7 +7,7 @@ import {canBePostponed, type Ordered, tryInOrder} from './order.ts'
 import {toRehearsed} from './rehearse.ts'
 
 /** Adds a `problem` to the changes that would fail, in the order of a real run. */
-export async function foreseeProblems(
+export async function predictProblems(
   api: JetStreamApi,
   changes: Change[],
   {checksOwners = true} = {},
