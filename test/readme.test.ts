@@ -10,7 +10,7 @@ import {startServer} from './support/servers/server.ts'
 import {installedServer} from './support/servers/versions.ts'
 
 const README = readFileSync(join(ROOT, 'README.md'), 'utf8')
-const [SETUP = [], FIRST_USE = []] = readCodeBlocks(README)
+const [SETUP = [], [START] = [], FIRST_USE = []] = readCodeBlocks(README)
 const SHOP = join(ROOT, 'scripts', 'demo', 'shop')
 
 /** Runs the demo until an order has failed, on one server. Then somebody edits the files. */
@@ -33,9 +33,9 @@ test('the README shows how to try, install and test the program', () => {
 })
 
 test('the first commands in the README work', async () => {
-  const [start, subscribe = '', ...others] = FIRST_USE
+  const [subscribe = '', ...others] = FIRST_USE
   const cwd = temporaryFolder()
-  // A user sees that the subscriber is ready before typing the next line.
+  // On a busy machine, the subscriber needs more than the second that the README waits.
   const typed = [
     'set -e',
     subscribe.replace(/&$/, '2> log &'),
@@ -46,7 +46,7 @@ test('the first commands in the README work', async () => {
   writeFileSync(join(cwd, 'typed'), typed.join('\n'))
 
   const env = {NATS_SERVER_BIN: installedServer('newest')}
-  const {stdout, stderr, code} = await nats.shell(`${start} typed`, {cwd, env})
+  const {stdout, stderr, code} = await nats.shell(`${START} typed`, {cwd, env})
   expect(code, stderr).toBe(0)
   expect(stdout.split('\n')).toEqual(expect.arrayContaining(['Hello', 'Order 1', 'dark']))
 })
