@@ -27,10 +27,14 @@ runs:
         SERVER_FLAGS: ${{ inputs.server }}
       run: |
         log="$RUNNER_TEMP/nats-server.log"
+        # Errors and notices have URLs too. Only stdout shows that the server is ready.
+        ready="$RUNNER_TEMP/nats-server.out"
+        : > "$ready"
         # shellcheck disable=SC2086 # these are several words
-        nohup nats server run --install $SERVER_FLAGS > "$log" 2>&1 &
-        until url=$(grep -om 1 -E '(nats|tls)://[^ ]*' "$log"); do
-          kill -0 $! || { cat "$log"; exit 1; }
+        nohup nats server run --install $SERVER_FLAGS > "$ready" 2> "$log" &
+        url='(nats|tls)://[^"[:space:]]+'
+        until [[ $(cat "$ready") =~ $url ]]; do
+          kill -0 $! 2> /dev/null || { cat "$log"; exit 1; }
           if [ "$SECONDS" -ge 120 ]; then
             echo 'error: the server did not start within 2 minutes'
             cat "$log"
@@ -39,4 +43,4 @@ runs:
           fi
           sleep 0.1
         done
-        echo "NATS_URL=$url" >> "$GITHUB_ENV"
+        echo "NATS_URL=${BASH_REMATCH[0]}" >> "$GITHUB_ENV"

@@ -215,3 +215,21 @@ test.each(['nats', 'tls'])(
     expect((await nats(`account info --server ${url} --json ${trust}`)).code).toBe(0)
   },
 )
+
+test('the action fails if the server does not start, although the error has a URL', async () => {
+  const cwd = temporaryFolder()
+  const {runs} = parse(readFileSync(join(ROOT, 'action.yml'), 'utf8'))
+  writeFileSync(join(cwd, 'step'), runs.steps[1].run)
+  writeFileSync(join(cwd, 'server.conf'), 'cluster {port: -1, routes: ["nats://127.0.0.1:abc"]}')
+  const env = {
+    RUNNER_TEMP: cwd,
+    GITHUB_ENV: join(cwd, 'variables'),
+    NATS_SERVER_BIN: installedServer('newest'),
+    SERVER_FLAGS: '--port 0 --config server.conf',
+  }
+
+  const {stdout, stderr, code} = await nats.shell('bash -eo pipefail step', {cwd, env})
+  expect({code, stderr}).toEqual({code: 1, stderr: ''})
+  expect(stdout).toContain('nats://127.0.0.1:abc')
+  expect(existsSync(env.GITHUB_ENV)).toBe(false)
+})
