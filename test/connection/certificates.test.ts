@@ -104,10 +104,14 @@ describe('SHA-1', () => {
   })
 })
 
-test('a certificate without digitalSignature works, or the executable says why not', async () => {
-  const publish = await serve(await root.issue('server', {hosts, bits: 2048, canSign: false}))
-  expect(await publish()).toMatchObject(
-    process.env.NATS_PROGRAM ? refused('lacks the key usage digitalSignature') : ACCEPTED,
+test('a client certificate without digitalSignature works, or the executable says why not', async () => {
+  const server = await startServer({config: tlsConfig(await root.issue('server'))})
+  const {cert, key} = await root.issue('client', {keyUsage: 'keyEncipherment'})
+  const result = await server.nats(
+    `pub a b -q --tlsca ${root.ca} --tlscert ${cert} --tlskey ${key}`,
+  )
+  expect(result).toMatchObject(
+    process.env.NATS_PROGRAM ? {...refused('lacks the key usage'), code: 2} : ACCEPTED,
   )
 })
 
@@ -178,6 +182,21 @@ describe('NATS, monitoring ports and downloads', () => {
     for (const result of await connectAll(await root.issue('server', {hash: 'sha1'}))) {
       expect(result).toMatchObject(WEAK)
     }
+  })
+
+  // For a download, the runtime of the executable does not report the cause.
+  const WRONG_USAGE = [refused('digitalSignature'), refused('digitalSignature'), {code: 5}]
+
+  test('refuse a wrong key usage', async () => {
+    const results = await connectAll(await root.issue('server', {keyUsage: 'nonRepudiation'}))
+    expect(results).toMatchObject(WRONG_USAGE)
+  })
+
+  test('accept keyEncipherment alone, except in the executable', async () => {
+    const certificate = await root.issue('server', {bits: 2048, keyUsage: 'keyEncipherment'})
+    expect(await connectAll(certificate)).toMatchObject(
+      process.env.NATS_PROGRAM ? WRONG_USAGE : [{code: 0}, {code: 0}, {code: 3}],
+    )
   })
 
   test('warn once about a common name', async () => {

@@ -6,6 +6,7 @@ import {ProxyRefusal} from '../wire/http-proxy.ts'
 import {type ConnectStage, formatUrl, isWebSocket, type Server} from '../wire/server.ts'
 import {NoTlsOffered} from '../wire/transport.ts'
 import type {Login} from './auth.ts'
+import {explainInvalidCertificate} from './invalid-certificate.ts'
 import {findProxy} from './proxy.ts'
 import {describeSource, type Settings} from './settings.ts'
 
@@ -250,23 +251,8 @@ function explainTls(attempt: Attempt): Explanation | undefined {
     return ['the server does not support TLS', explainTlsRequired(attempt)]
   }
 
-  if (code === 'CERT_HAS_EXPIRED') {
-    return ['the server certificate has expired', 'renew it on the server']
-  }
-  if (code === 'CERT_NOT_YET_VALID') {
-    return ['the server certificate is not valid yet', 'check the clocks of both machines']
-  }
-  // Only the runtime of the executable checks this.
-  if (/KEY_USAGE_BIT_INCORRECT/.test(code + message)) {
-    return [
-      'the server certificate lacks the key usage digitalSignature',
-      'issue it again with that key usage, or use the npm package of nats, which accepts it',
-    ]
-  }
-  // Node refuses some of these before verify.ts sees them, with an error that has no code of its own.
-  if (/too weak$/.test(message)) {
-    return [`the server certificate is refused: ${message}`, 'replace it on the server']
-  }
+  const invalid = explainInvalidCertificate(error)
+  if (invalid) return invalid
   if (UNKNOWN_CA.test(code)) {
     return [
       'the server certificate is signed by an unknown authority',

@@ -60,7 +60,15 @@ async function check(
     try {
       createSecureContext(options)
       return true
-    } catch {
+    } catch (error) {
+      // Only the runtime of the executable checks this.
+      if (tlscert && String(error).includes('KEY_USAGE_BIT_INCORRECT')) {
+        fail(
+          tlscert,
+          'tlscert',
+          'lacks the key usage digitalSignature; issue it again with that usage',
+        )
+      }
       return false
     }
   }

@@ -3,6 +3,7 @@ import {get as getSecure} from 'node:https'
 import type {ConnectionOptions} from 'node:tls'
 import {CliError, ExitCode} from '../../base/errors.ts'
 import {setDeadline} from '../../base/timer.ts'
+import {explainInvalidCertificate} from '../../connection/invalid-certificate.ts'
 import {bytes, waitedTime} from '../../output/human.ts'
 import {withoutInsecureVariable} from '../../wire/insecure-variable.ts'
 
@@ -77,6 +78,8 @@ const FAILURES: {[code: string]: string} = {
 }
 
 function describeFailure({code = '', message}: NodeJS.ErrnoException): string {
+  const invalid = explainInvalidCertificate({code, message})
+  if (invalid) return invalid.join('; ')
   if (code.startsWith('HPE_')) return 'it does not speak HTTP; give the monitoring port'
   if (/SELF_SIGNED|UNABLE_TO_(VERIFY|GET)/.test(code)) {
     return `${message}; give the authority with --tlsca`
