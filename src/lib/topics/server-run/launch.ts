@@ -219,7 +219,7 @@ export const serverFlags = {
   'no-restart': Flags.boolean({summary: 'Do not restart a server that crashes or is killed'}),
   apply: repeatable(
     'PATH',
-    'Enable JetStream and apply this file or folder as `nats apply` does, again whenever it changes',
+    'Apply this file or folder, again whenever it changes. Without --config, it enables JetStream',
   ),
   'http-port': portFlag({summary: 'Port for HTTP monitoring, 0 for a free one'}),
   name: textFlag('NAME', 'Name of the server, or NAME-1, NAME-2, … in a cluster'),
