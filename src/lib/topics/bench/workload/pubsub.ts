@@ -236,18 +236,24 @@ function publisher(
 
 /** `bench sub`: a run starts with the first message. */
 export function subscribe({plan, client}: WorkloadOptions<'subject'>): Workload {
-  let now = 0
+  // Updating the tally for each message would take a tenth more processor time.
+  let messages = 0
+  let bytes = 0
   client.receive(getSubjectFilter(plan), {
     message({headersStart, end}: Frame) {
-      if (!client.run) return
-      const {tally, share, completed} = client.run
-      now ||= clock()
-      if (tally.messages === 0) tally.started = now
-      if (tally.messages < share.count) tally.did(1, end - headersStart, now)
-      if (tally.messages >= share.count) completed.resolve()
+      const {run} = client
+      if (!run || run.tally.messages + messages >= run.share.count) return
+      messages++
+      bytes += end - headersStart
     },
     chunk() {
-      now = 0
+      if (!client.run || messages === 0) return
+      const {tally, share, completed} = client.run
+      const now = clock()
+      if (tally.messages === 0) tally.started = now
+      tally.did(messages, bytes, now)
+      messages = bytes = 0
+      if (tally.messages >= share.count) completed.resolve()
     },
   })
 
