@@ -164,8 +164,10 @@ class Puller implements Workload, Receiver<void> {
   /** Whether this client already has a redelivered message. Then another message is needed. */
   private isDuplicate({tally}: ClientRun, sequence: number): boolean {
     tally.redelivered++
-    const isQueued = this.delayed?.items.some((message) => message.sequence === sequence)
-    if (!isQueued && !this.acks.has(sequence)) return false
+    const isKnown =
+      this.acks.has(sequence) ||
+      this.delayed?.items.some((message) => message.sequence === sequence)
+    if (!isKnown) return false
 
     tally.duplicates++
     this.options.pool.giveBack(1)
