@@ -1,5 +1,7 @@
 import {describe, expect, test} from 'vitest'
 import {temporaryFolder} from '../support/lifetime.ts'
+import {splitOperations} from '../support/proxies/operations.ts'
+import {startProxy} from '../support/proxies/proxy.ts'
 import {startVersionProxy} from '../support/proxies/version.ts'
 import {nats as program} from '../support/run/cli.ts'
 import {connectTo} from '../support/servers/client.ts'
@@ -82,6 +84,36 @@ test('a backup sends a window only to a server that knows it', async () => {
     expect(sent('SNAPSHOT').includes('window_size')).toBe(isSent)
     expect(stderr.includes('needs nats-server 2.12.5')).toBe(warns)
   }
+})
+
+describe.each([
+  ['does not respond', undefined],
+  ['is missing', {code: 503, err_code: 10008, description: 'temporarily unavailable'}],
+])('if the meta leader %s', (_, error) => {
+  test.each([
+    ['2.12.4', false],
+    ['2.12.5', true],
+  ])('a backup goes by the version of the connected server, %s', async (version, isSent) => {
+    const {leaf} = await startLeafNode({jetstream: true})
+    await leaf.nats.each([ADD])
+    const {nc} = await connectTo(leaf.url)
+    const meta = nc.subscribe('meta', {
+      callback: (_, request) => void (error && request.respond(JSON.stringify({error}))),
+    })
+    await nc.flush()
+    const redirected = await startProxy(leaf, (client, upstream) => {
+      splitOperations(client, (_, bytes) => {
+        upstream.write(bytes.toString().replace('$JS.API.INFO', 'meta'))
+      })
+      upstream.pipe(client)
+    })
+
+    const {nats, sent} = await imitate({port: Number(new URL(redirected.url).port)}, version)
+    const line = 'backup stream S saved --window-size 1M --timeout 3s'
+    expect(await nats(line, {cwd: temporaryFolder()})).toMatchObject({code: 0})
+    expect(meta.getReceived()).toBeGreaterThan(0)
+    expect(sent('SNAPSHOT').includes('window_size')).toBe(isSent)
+  })
 })
 
 test('a restore of settings that the server lacks is refused', async () => {

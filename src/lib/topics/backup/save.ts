@@ -4,11 +4,12 @@ import {CliError, ExitCode, failure} from '../../core/base/errors.ts'
 import type {Integer} from '../../core/base/integers.ts'
 import {isObject} from '../../core/base/json.ts'
 import {retry} from '../../core/base/retry.ts'
-import {firstVersion} from '../../core/base/server-versions.ts'
+import {firstVersion, serverHas} from '../../core/base/server-versions.ts'
+import {getServerInfo} from '../../core/connection/servers.ts'
 import {watchLife} from '../../core/connection/watch.ts'
 import {ApiError, isNotFound, type JetStreamApi} from '../../core/jetstream/api.ts'
 import {readStatus} from '../../core/jetstream/consume/status.ts'
-import {jetstreamHas} from '../../core/jetstream/requirements.ts'
+import {jetstreamVersion} from '../../core/jetstream/requirements.ts'
 import {readStreamInfo, streamInfo} from '../../core/jetstream/streams.ts'
 import {bytes, duration, waitedTime} from '../../core/output/human.ts'
 import {inboxPrefix} from '../../core/wire/internals.ts'
@@ -235,7 +236,11 @@ async function chooseWindow(
   const size = windowSize ?? (isSlow ? Math.min(WINDOW_BYTES, receiveWindow) : WINDOW_BYTES)
   // Some servers refuse a request with a field that they do not know.
   if (size === WINDOW_BYTES) return undefined
-  if (await jetstreamHas(api, 'snapshotWindow')) return size
+
+  // Only the meta leader reports the version, and a snapshot works without one.
+  const connected = getServerInfo(api.connection).version
+  const version = await jetstreamVersion(api).catch(() => connected)
+  if (serverHas(version, 'snapshotWindow')) return size
 
   if (windowSize !== undefined) {
     hooks.warn(
