@@ -109,11 +109,37 @@ describe.each([
     })
 
     const {nats, sent} = await imitate({port: Number(new URL(redirected.url).port)}, version)
-    const line = 'backup stream S saved --window-size 1M --timeout 3s'
+    const line = 'backup stream S saved --window-size 1M --timeout 1h'
     expect(await nats(line, {cwd: temporaryFolder()})).toMatchObject({code: 0})
     expect(meta.getReceived()).toBeGreaterThan(0)
     expect(sent('SNAPSHOT').includes('window_size')).toBe(isSent)
   })
+})
+
+test.each([
+  ["failed to get consumer state for 'S > C'", true],
+  ['input/output error', false],
+])('a backup that is aborted with "%s" warns of the window once', async (reason, hasHint) => {
+  const server = await startServer({jetstream: true})
+  await server.nats(ADD)
+  const status = `NATS/1.0 500 ${reason}\r\n\r\n`
+  const aborting = await startProxy(server, (client, upstream) => {
+    client.pipe(upstream)
+    splitOperations(upstream, (line, bytes) => {
+      // A short snapshot ends with an empty message.
+      const target = /^MSG (.+?) +0$/.exec(line)?.[1]
+      const abort = `HMSG ${target} ${status.length} ${status.length}\r\n${status}\r\n`
+      client.write(target ? abort : bytes)
+    })
+  })
+
+  const {nats} = await imitate({port: Number(new URL(aborting.url).port)}, '2.12.4')
+  const line = 'backup stream S saved --window-size 1M'
+  const {code, stderr} = await nats(line, {cwd: temporaryFolder()})
+  expect(stderr.match(/Restarting the backup/g)).toHaveLength(2)
+  expect(stderr.match(/--window-size needs/g)).toHaveLength(1)
+  expect(stderr.includes('--no-consumers')).toBe(hasHint)
+  expect(code).toBe(1)
 })
 
 test('a restore of settings that the server lacks is refused', async () => {

@@ -4,12 +4,9 @@ import {CliError, ExitCode, failure} from '../../core/base/errors.ts'
 import type {Integer} from '../../core/base/integers.ts'
 import {isObject} from '../../core/base/json.ts'
 import {retry} from '../../core/base/retry.ts'
-import {firstVersion, serverHas} from '../../core/base/server-versions.ts'
-import {getServerInfo} from '../../core/connection/servers.ts'
 import {watchLife} from '../../core/connection/watch.ts'
 import {ApiError, isNotFound, type JetStreamApi} from '../../core/jetstream/api.ts'
 import {readStatus} from '../../core/jetstream/consume/status.ts'
-import {jetstreamVersion} from '../../core/jetstream/requirements.ts'
 import {readStreamInfo, streamInfo} from '../../core/jetstream/streams.ts'
 import {bytes, duration, waitedTime} from '../../core/output/human.ts'
 import {inboxPrefix} from '../../core/wire/internals.ts'
@@ -27,6 +24,7 @@ import {
   NEW_ARCHIVE,
   PendingBackup,
 } from './folder.ts'
+import {createWindowChooser, WINDOW_BYTES} from './window.ts'
 
 /** Maximum number of attempts: an interrupted snapshot starts again from the beginning. */
 const ATTEMPTS = 3
@@ -35,12 +33,12 @@ const GIVE_UP_MS = 60_000
 const PAUSE_MS = 250
 /** A server aborts a backup if no chunk is acknowledged for 5 s. This one takes 2 s at 256 kbit/s. */
 const CHUNK_BYTES = 64 * 1024
-/** Maximum unacknowledged data in flight, and the default of all servers. */
-const WINDOW_BYTES = 8 * 1024 * 1024
 /** Checking all messages can take very long. */
 const CHECK_MS = 7 * 24 * 3600 * 1000
 const SLOW_HINT =
   'the link may be too slow for the 8 MiB that older servers send at once: raise `write_deadline` of the server, or run the backup closer to it'
+const CONSUMER_HINT =
+  'the consumer may be offline or have no leader: try again, or omit the consumers with --no-consumers'
 
 /**
  * `tar` is stream.tar.s2 for both formats, which the scripts around the older commands expect.
@@ -89,14 +87,16 @@ export async function saveStream(
 ): Promise<Saved> {
   const started = performance.now()
   const backup = new PendingBackup(folder)
+  const chooseWindow = createWindowChooser(api, options.windowSize, hooks.warn)
   try {
     for (let attempt = 1; ; attempt++) {
       try {
+        const windowSize = await chooseWindow()
         const {description, chunks, meter} = await takeSnapshot(
           api,
           stream,
           backup.partialPath,
-          options,
+          {...options, windowSize},
           hooks,
         )
         const hasNewName = options.naming === 'by-format' && (await isNewFormat(backup.partialPath))
@@ -115,7 +115,7 @@ export async function saveStream(
         }
       } catch (error) {
         if (!(error instanceof TransferError)) throw error
-        if (getLink(api.connection).isSlow) error.hint = SLOW_HINT
+        if (getLink(api.connection).isSlow) error.hint ??= SLOW_HINT
         if (attempt === ATTEMPTS) throw error
         hooks.warn(`Restarting the backup of ${stream}: ${error.message}`)
         await untilReachable(api, stream)
@@ -170,13 +170,13 @@ async function takeSnapshot(
   options: SaveOptions,
   hooks: SaveHooks,
 ) {
-  const {consumers, check, chunkSize = CHUNK_BYTES} = options
+  const {consumers, check, chunkSize = CHUNK_BYTES, windowSize} = options
   const request = {
     deliver_subject: createInbox(inboxPrefix(api.connection)),
     no_consumers: consumers ? undefined : true,
     jsck: check || undefined,
     chunk_size: chunkSize,
-    window_size: await chooseWindow(api, options, hooks),
+    window_size: windowSize,
   }
 
   const file = await open(path, 'w')
@@ -221,33 +221,6 @@ async function takeSnapshot(
     await download.stop()
     await file.close()
   }
-}
-
-/**
- * The window of a snapshot cannot change later. So it is small only if the link has proved slow,
- * at the latest when the server has disconnected the first attempt.
- */
-async function chooseWindow(
-  api: JetStreamApi,
-  {windowSize}: SaveOptions,
-  hooks: SaveHooks,
-): Promise<number | undefined> {
-  const {isSlow, receiveWindow} = getLink(api.connection)
-  const size = windowSize ?? (isSlow ? Math.min(WINDOW_BYTES, receiveWindow) : WINDOW_BYTES)
-  // Some servers refuse a request with a field that they do not know.
-  if (size === WINDOW_BYTES) return undefined
-
-  // Only the meta leader reports the version, and a snapshot works without one.
-  const connected = getServerInfo(api.connection).version
-  const version = await jetstreamVersion(api).catch(() => connected)
-  if (serverHas(version, 'snapshotWindow')) return size
-
-  if (windowSize !== undefined) {
-    hooks.warn(
-      `WARNING: --window-size needs nats-server ${firstVersion('snapshotWindow')}; this server uses ${bytes(WINDOW_BYTES)}`,
-    )
-  }
-  return undefined
 }
 
 /**
@@ -350,7 +323,10 @@ function startDownload({connection, timeout}: JetStreamApi, file: FileHandle, ho
 
       const {code = 0, description} = readStatus(frame) ?? {}
       if (code >= 300) {
-        throw new TransferError(`the server aborted the backup: ${description || code}`)
+        const hint = description?.includes('failed to get consumer state')
+          ? CONSUMER_HINT
+          : undefined
+        throw new TransferError(`the server aborted the backup: ${description || code}`, {hint})
       }
 
       isComplete = true

@@ -24,7 +24,9 @@ export abstract class BackupStreamCommand extends NatsCommand {
     check: Flags.boolean({summary: 'Check all messages for corruption first'}),
     consumers: Flags.boolean({allowNo: true, default: true, summary: 'Include the consumers'}),
     'chunk-size': bytesFlag({summary: 'Chunk size, from 1k to 1M (default 64k)'}),
-    'window-size': bytesFlag({summary: 'Maximum unacknowledged data in flight (default 8M)'}),
+    'window-size': bytesFlag({
+      summary: 'Maximum unacknowledged data in flight (default 8M; nats-server 2.12.5)',
+    }),
   }
 
   async run() {
