@@ -150,7 +150,7 @@ test('a reader whose server hangs says why it waits, and what to check', async (
   const words = 'js consume --stream read --msgs 20 --timeout 3s --idle-timeout 5s'
   const {code, stderr} = await bench(nats, words, {env: {NATS_URL: url}})
   expect(code).toBe(6)
-  expect(stderr).toContain('after the timeout of 3s: a benchmark waits for 5s (--idle-timeout)')
+  expect(stderr).toContain('after the timeout of 3s: a benchmark waits up to 5s (--idle-timeout)')
   expect(stderr).toContain('hint: check that the server responds and has messages')
 })
 

@@ -345,7 +345,7 @@ class Bench {
     if (idle > limit) {
       this.stop({idle: goDuration(Math.round(limit))})
     } else if (idle > link.timeout + pauses && !waitsForFirst) {
-      link.explainDelay(`a benchmark waits for ${goDuration(idleTimeout)} (--idle-timeout)`)
+      link.explainDelay(`a benchmark waits up to ${goDuration(idleTimeout)} (--idle-timeout)`)
     }
   }
 

@@ -1,5 +1,6 @@
 import {setImmediate as nextTurn} from 'node:timers/promises'
 import {delay} from '../../../core/base/timer.ts'
+import {getLink} from '../../../core/wire/link.ts'
 import type {Frame} from '../../../core/wire/scanner.ts'
 import type {BenchClient, ClientRun} from '../client.ts'
 import {clock, pause} from '../clock.ts'
@@ -137,6 +138,10 @@ function chooseMaxBlock({sleep, rate, messages}: BenchmarkSettings): number | un
   return rate ? Math.ceil((rate * GROUP_MS) / 1000) : messages
 }
 
+/** More unconfirmed bytes would raise the latency, but not the rate. */
+const chooseMaxUnconfirmed = ({connection}: BenchClient): number =>
+  Math.max(WINDOW * GROUP_BYTES, getLink(connection).sendWindow)
+
 const isFull = (group: Group, bytes: number, now: number): boolean =>
   group.size >= bytes || now - group.since >= GROUP_MS
 
@@ -185,6 +190,7 @@ function publisher(
 
     const mustWait = () => {
       if (unconfirmed.length === 0 || run.isExpired) return false
+      if (tally.unanswered * frames.size > chooseMaxUnconfirmed(client)) return true
       return unconfirmed.length >= window || client.countSendable(frames.size, tally.unanswered) < 1
     }
 
