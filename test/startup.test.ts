@@ -97,18 +97,18 @@ describe('the program files that a command loads', () => {
 
   test.each([
     ['context ls', 265],
-    ['pub startup hello', 470],
-    ['stream info ORDERS', 470],
-    ['stream state ORDERS', 470],
-    ['consumer info ORDERS C', 470],
-    ['consumer state ORDERS C', 470],
-    ['stream ls', 510],
-    ['stream report', 540],
-    ['consumer ls ORDERS', 525],
-    ['consumer report ORDERS', 530],
-    ['account info', 470],
+    ['pub startup hello', 475],
+    ['stream info ORDERS', 475],
+    ['stream state ORDERS', 475],
+    ['consumer info ORDERS C', 475],
+    ['consumer state ORDERS C', 475],
+    ['stream ls', 515],
+    ['stream report', 545],
+    ['consumer ls ORDERS', 530],
+    ['consumer report ORDERS', 535],
+    ['account info', 475],
     // Without the workloads of other kinds of benchmarks.
-    ['bench pub startup --msgs 1', 845],
+    ['bench pub startup --msgs 1', 850],
   ])('%s: at most %i KiB', async (line, limit) => {
     const size = await measureCode(line)
     expect(size).toBeLessThanOrEqual(limit)

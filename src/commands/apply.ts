@@ -81,7 +81,7 @@ export default class Apply extends NatsCommand {
       return preview
     }
 
-    this.log(await renderPlan(planned))
+    this.changes.showOnStdout(await renderPlan(planned))
     if (flags['dry-run']) {
       const failing = refused.length + possible.filter((one) => one.forbidden || one.problem).length
       if (failing === 0) throw new Exit(ExitCode.Different, preview)
@@ -155,7 +155,7 @@ export default class Apply extends NatsCommand {
       await this.changes.confirm(
         `${formatAssetTitle(change)}: ${describeLoss(change, change)[0]}. Continue?`,
         {},
-        missing,
+        {flag: missing},
       )
     }
   }

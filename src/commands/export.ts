@@ -3,7 +3,6 @@ import {join} from 'node:path'
 import {NatsCommand} from '../lib/core/command.ts'
 import {Args, examples, Flags, force, textFlag, withFallbacks} from '../lib/core/flags/flags.ts'
 import {makeFolder, replaceFile} from '../lib/core/os/files.ts'
-import {isInputTerminal} from '../lib/core/output/terminal.ts'
 import {describeUnknown} from '../lib/topics/apply/export/essential.ts'
 import {chooseExportFormat, splitIntoFiles} from '../lib/topics/apply/export/export-files.ts'
 import {
@@ -82,8 +81,10 @@ export default class Export extends NatsCommand {
         `Replace ${edited.join(', ')} with comments, variables or formatting of its own?`,
         flags,
       )
-    } else if (incomplete.length > 0 && isInputTerminal()) {
-      await this.changes.confirm(`Really replace ${incomplete.join(', ')}?`, flags)
+    } else if (incomplete.length > 0) {
+      await this.changes.confirm(`Really replace ${incomplete.join(', ')}?`, flags, {
+        kind: 'optional',
+      })
     }
 
     if (isFolder) makeFolder(output)

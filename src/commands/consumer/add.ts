@@ -38,7 +38,7 @@ export default class ConsumerAdd extends NatsCommand {
   readonly impact = 'writes'
   static override summary = 'Create a consumer'
   static override description =
-    'In a terminal it prompts for missing settings. With --defaults, or without a terminal, they get their defaults. --config reads a file; flags override it. An existing consumer is updated, as far as the server allows, and settings without a flag are reset: it shows them, and asks in a terminal.'
+    'In a terminal it prompts for missing settings. With --defaults, with CI set or without a terminal, they get their defaults. --config reads a file; flags override it. An existing consumer is updated, as far as the server allows, and settings without a flag are reset: it shows them, and asks in a terminal.'
   static override aliases = ['consumer:create', 'consumer:new']
   static override examples = [
     'nats consumer add ORDERS DISPATCH --pull --defaults',

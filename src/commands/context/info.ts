@@ -5,7 +5,7 @@ import {
   selectedContext,
 } from '../../lib/core/connection/context-store/store.ts'
 import {Args, examples, Flags} from '../../lib/core/flags/flags.ts'
-import {isInputTerminal} from '../../lib/core/output/terminal.ts'
+import {shouldAsk} from '../../lib/core/output/questions.ts'
 import {connectionFailure, tryConnection} from '../../lib/topics/context/check.ts'
 import {ContextCommand, pickContext} from '../../lib/topics/context/command.ts'
 
@@ -35,7 +35,7 @@ export default class ContextInfo extends ContextCommand {
   }
 
   private async pick(): Promise<string> {
-    if (isInputTerminal()) return pickContext('Which context to show?')
+    if (shouldAsk('required')) return pickContext('Which context to show?')
     throw new NotFoundError(
       'no context is selected and no name was given',
       'give a name, or select one: nats context select NAME',

@@ -53,7 +53,8 @@ ${TTL_NOTE}`
     const expected = (await newestEntry(bucket, key))?.revision ?? 0
 
     if (!flags.force) {
-      this.log(`Revision: ${args.revision}\n\n${shownValue(decodeEntry(old, decoder).value)}\n`)
+      const shown = shownValue(decodeEntry(old, decoder).value)
+      this.changes.showOnStdout(`Revision: ${args.revision}\n\n${shown}\n`)
     }
 
     await this.changes.confirm(`Really revert to revision ${args.revision}`, flags)

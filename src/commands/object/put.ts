@@ -17,7 +17,7 @@ import {type HeaderList, parseHeaders} from '../../lib/core/message/headers.ts'
 import {openStdin, readsStdin} from '../../lib/core/message/stdin.ts'
 import {bytes as formatBytes} from '../../lib/core/output/human.ts'
 import {Progress} from '../../lib/core/output/progress.ts'
-import {isInputTerminal} from '../../lib/core/output/terminal.ts'
+import {shouldAsk} from '../../lib/core/output/questions.ts'
 import {checkObjectName, findStored, nameOfFile} from '../../lib/topics/object/meta.ts'
 import {checkChunkSize, putObject} from '../../lib/topics/object/put.ts'
 import {renderObject} from '../../lib/topics/object/render.ts'
@@ -69,12 +69,14 @@ An existing object is replaced atomically. If two uploads use one name at the sa
       const chunkSize = checkChunkSize(api, flags['chunk-size'])
       const before = await findStored(api, bucket, name)
       const old = before?.meta && !before.meta.deleted ? {...before, meta: before.meta} : undefined
-      if (old && !flags.force && isInputTerminal()) this.log(`${renderObject(old)}\n`)
+      if (old && !flags.force && shouldAsk('required')) {
+        this.changes.showOnStdout(`${renderObject(old)}\n`)
+      }
       const plan: LossPlan = {
         effect: `store ${bucket} > ${name}`,
         question: `Replace existing file ${bucket} > ${name}?`,
         streams: [toStreamName(OBJECT, bucket)],
-        asks: old && 'always',
+        asks: old && 'required',
       }
       const announcement = await this.changes.announceLoss(plan, flags)
 

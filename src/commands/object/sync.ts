@@ -7,7 +7,7 @@ import {OBJECT, toStreamName} from '../../lib/core/jetstream/bucket/kind.ts'
 import type {LossFlags, LossPlan} from '../../lib/core/jetstream/loss/announcement.ts'
 import {refuseStdout} from '../../lib/core/os/files.ts'
 import {bytes, counted, shortList} from '../../lib/core/output/human.ts'
-import {isInputTerminal} from '../../lib/core/output/terminal.ts'
+import {shouldAsk} from '../../lib/core/output/questions.ts'
 import {forDeletion, readContents, refuseBroken} from '../../lib/topics/object/contents.ts'
 import {compileExcludes} from '../../lib/topics/object/exclude.ts'
 import {
@@ -148,23 +148,24 @@ Symbolic links are skipped. Objects whose names lead out of the folder are not d
     const deletions = actions.filter(({action}) => action === 'delete')
     if (deletions.length === 0 || flags.force) return {}
 
-    if (isInputTerminal()) {
+    const isEverything = unchanged + actions.length === deletions.length
+    const asks = isEverything ? 'required' : 'optional'
+    if (shouldAsk(asks)) {
       const lines = deletions.map(({name, size}) => `delete ${name} (${bytes(size)})`)
       this.changes.show(shortList(lines).join('\n'), flags)
     }
 
-    const isEverything = unchanged + actions.length === deletions.length
     if (isEverything) {
       const except = flags.exclude ? ' (apart from what is excluded)' : ''
       return {
         question: `Delete everything in ${place}, as the other side is empty${except}?`,
-        asks: 'always',
+        asks,
       }
     }
 
     return {
       question: `Delete ${counted(deletions.length, noun)} in ${place}?`,
-      asks: 'on a terminal',
+      asks,
     }
   }
 }

@@ -15,7 +15,7 @@ import {
 } from '../../lib/core/flags/flags.ts'
 import {writeOwnFile} from '../../lib/core/os/files.ts'
 import {askChoice, askText} from '../../lib/core/output/ask.ts'
-import {isErrorTerminal, isInputTerminal} from '../../lib/core/output/terminal.ts'
+import {shouldAsk} from '../../lib/core/output/questions.ts'
 import {
   basics,
   type TemplateName,
@@ -137,7 +137,7 @@ export default class ServerGenerate extends NatsCommand {
     const usual = names.find((name) => name === selectedOperator()) ?? names[0]
     if (usual === undefined) return undefined
 
-    if (flags.force || !isInputTerminal() || !isErrorTerminal()) {
+    if (flags.force || !shouldAsk('optional', {needsStderr: true})) {
       this.notice(
         `Creating a new operator; to use the one in the store, give --operator ${quoteForShell(usual)}`,
       )

@@ -7,7 +7,7 @@ import {checkSubject, MAX_SUBJECT_LENGTH} from '../../lib/core/message/subject.t
 import {subjectMapping} from '../../lib/core/message/subject-mapping.ts'
 import {askText} from '../../lib/core/output/ask.ts'
 import {number} from '../../lib/core/output/human.ts'
-import {isInputTerminal} from '../../lib/core/output/terminal.ts'
+import {shouldAsk} from '../../lib/core/output/questions.ts'
 
 export default class ServerMappings extends NatsCommand<{subject: string; mapped?: string}> {
   static override aliases = ['server:mapping']
@@ -52,7 +52,7 @@ export default class ServerMappings extends NatsCommand<{subject: string; mapped
 
     let count = 0
     let failed = 0
-    for await (const subject of isInputTerminal() ? asked() : linesOfStdin()) {
+    for await (const subject of shouldAsk('required') ? asked() : linesOfStdin()) {
       count++
       let mapped: string | undefined
       try {
@@ -66,7 +66,7 @@ export default class ServerMappings extends NatsCommand<{subject: string; mapped
       this.emit({subject, mapped})
     }
 
-    if (failed === 0 || isInputTerminal()) return
+    if (failed === 0 || shouldAsk('required')) return
     const exitCode = failed < count ? ExitCode.Partial : ExitCode.Failed
     throw new CliError(`${number(failed)} of ${number(count)} subjects could not be mapped`, {
       exitCode,

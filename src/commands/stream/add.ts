@@ -45,7 +45,7 @@ export default class StreamAdd extends NatsCommand {
   readonly impact = 'writes'
   static override summary = 'Create a stream'
   static override description =
-    'In a terminal it prompts for missing settings and then prints the equivalent command. With --defaults, or without a terminal, they get their defaults. --config reads a file; flags override it.'
+    'In a terminal it prompts for missing settings and then prints the equivalent command. With --defaults, with CI set or without a terminal, they get their defaults. --config reads a file; flags override it.'
   static override aliases = ['stream:create', 'stream:new']
   static override examples = examples(
     'ORDERS --subjects "orders.>" --defaults',

@@ -1,9 +1,10 @@
 import {CliError, Exit, ExitCode} from './base/errors.ts'
 import type {Announcement, LossFlags, LossPlan} from './jetstream/loss/announcement.ts'
+import {type QuestionKind, shouldAsk} from './output/questions.ts'
 import type {Replacement} from './output/replaced.ts'
 import {styled, type Text} from './output/sanitize.ts'
-import {continueWithoutOutput, writeError} from './output/stdout.ts'
-import {isInputTerminal, isOutputTerminal} from './output/terminal.ts'
+import {continueWithoutOutput, keepForPrompt, writeError} from './output/stdout.ts'
+import {isOutputTerminal} from './output/terminal.ts'
 
 type CommandOutput = {
   log(text: Text): void
@@ -19,7 +20,7 @@ type CommandOutput = {
  *
  * - Before: `show` what will change, or `preview` it for --dry-run.
  * - Ask: `confirmLoss` to delete or edit on a server, `announceLoss` where a loss is only a side
- *   effect, `confirmReplacement` to save over something that exists, `confirm` for anything else.
+ *   effect, `confirmReplacements` to save over something that exists, `confirm` for anything else.
  *   A command that does not ask calls `begin`.
  * - After: `reportDeletion`, or `logDeletion` if the line is the result.
  */
@@ -56,42 +57,65 @@ export class Changes {
    */
   show(text: Text, {force, 'dry-run': isDry}: {force?: boolean; 'dry-run'?: boolean}): void {
     if (!isDry) this.begin()
-    const isAsking = !force && !isDry && isInputTerminal()
-    const isSeen = isOutputTerminal() && !this.output.isJson()
-    if (isAsking && !isSeen) writeError(styled`${text}\n`)
+    const isAsking = !force && !isDry && shouldAsk('required')
+    if (isAsking && !this.isStdoutSeen()) writeError(styled`${text}\n`)
     else this.output.log(text)
   }
 
-  /** Asks for confirmation. Without a terminal, --force is required, or `flag` instead. */
-  async confirm(question: string, {force}: {force?: boolean}, flag = '--force'): Promise<void> {
+  /** Like `show`, for text that scripts read from stdout. */
+  showOnStdout(text: Text): void {
+    this.output.log(text)
+    if (!this.isStdoutSeen()) keepForPrompt(styled`${text}\n`)
+  }
+
+  private isStdoutSeen(): boolean {
+    return isOutputTerminal() && !this.output.isJson()
+  }
+
+  /**
+   * Asks for confirmation. Without a terminal, a required question needs --force, or `flag` instead.
+   *
+   * @returns whether it has asked
+   */
+  async confirm(
+    question: string,
+    {force}: {force?: boolean},
+    {kind = 'required', flag = '--force'}: {kind?: QuestionKind; flag?: string} = {},
+  ): Promise<boolean> {
     this.begin()
-    if (force) return
-    const {askYes} = await import('./output/ask.ts')
-    if (!(await askYes(this.withTarget(question), flag))) {
-      throw new CliError('aborted, nothing changed')
-    }
+    if (force || (kind !== 'required' && !shouldAsk(kind))) return false
+
+    const text = this.withTarget(question)
+    const isConfirmed =
+      kind === 'timed'
+        ? await (await import('./output/ask-timed.ts')).askTimed(text, flag, this.output.warn)
+        : await (await import('./output/ask.ts')).askYes(text, flag)
+    if (!isConfirmed) throw new CliError('aborted, nothing changed')
+    return true
   }
 
   /**
    * Shows the old and new values of the saved settings that a command replaces. If the user did not
-   * name all of them, a terminal asks. A script only gets the warning.
+   * name all of them, a terminal asks once. A script only gets the warnings.
    */
-  async confirmReplacement(replacement: Replacement, flags: {force?: boolean}): Promise<void> {
-    if (await this.showReplacement(replacement)) {
-      await this.confirm('Replace these settings?', flags)
+  async confirmReplacements(replacements: Replacement[], flags: {force?: boolean}): Promise<void> {
+    let hasUnnamed = false
+    for (const replacement of replacements) {
+      if (await this.showReplacement(replacement)) hasUnnamed = true
     }
+    if (hasUnnamed) await this.confirm('Replace these settings?', flags, {kind: 'timed'})
   }
 
   /**
-   * Like `confirmReplacement`, without the question.
+   * Like `confirmReplacements`, without the question.
    *
-   * @returns whether the user should be asked
+   * @returns whether it replaces a setting that the user did not name
    */
   async showReplacement(replacement?: Replacement): Promise<boolean> {
     if (!replacement?.settings.length) return false
-    const {describeReplacement, needsConfirmation} = await import('./output/replaced.ts')
+    const {describeReplacement, hasUnnamed} = await import('./output/replaced.ts')
     this.output.warn(this.withTarget(describeReplacement(replacement)))
-    return needsConfirmation(replacement)
+    return hasUnnamed(replacement)
   }
 
   /**
@@ -101,7 +125,7 @@ export class Changes {
    * @throws as Announcement.make
    */
   confirmLoss(plan: LossPlan, flags: LossFlags): Promise<Announcement> {
-    return this.announceLoss({...plan, asks: 'always'}, flags)
+    return this.announceLoss({...plan, asks: 'required'}, flags)
   }
 
   /**
@@ -115,13 +139,13 @@ export class Changes {
     flags: LossFlags,
   ): Promise<Announcement> {
     if (!flags['dry-run']) this.begin()
-    if (await this.showReplacement(replacement)) plan.asks ??= 'on a terminal'
+    if (await this.showReplacement(replacement)) plan.asks ??= 'timed'
     const {Announcement} = await import('./jetstream/loss/announcement.ts')
     return Announcement.make(plan, flags, {
       log: (text) => this.output.log(text),
       notice: this.output.notice,
       warn: (text) => this.output.warn(this.withTarget(text)),
-      confirm: (question) => this.confirm(question, flags, plan.flag),
+      confirm: (question, kind) => this.confirm(question, flags, {kind, flag: plan.flag}),
     })
   }
 

@@ -17,7 +17,8 @@ test("warns that it undoes a colleague's revocation, and asks in a terminal", as
 
   await old.fails(push('--all --dry-run'), 10, undone)
   const asking = nats.inTerminal(push('APP'), old.options)
-  await asking.waitFor('stdout', /Replace the servers' version of account APP\?/)
+  await asking.waitFor('stdout', /Replace the servers' version of account APP\?.*y\/N/s)
+  expect(asking.stdout()).not.toContain('continues')
   asking.write('n\r')
   expect(await asking.done).toMatchObject({code: 1})
   expect(await codes(`rtt --no-context --server ${server.url} --creds leaver.creds`)).toEqual([4])
@@ -43,6 +44,12 @@ test('shows what a push from a fresh checkout removes', async () => {
     'auth account edit APP --connections 3',
   )
   rmSync(file('lineage'), {recursive: true})
+
+  const asking = nats.inTerminal(push('APP'), {...options, cols: 200})
+  await asking.waitFor('stdout', /y\/N/)
+  expect(asking.stdout()).toContain('continues after 15 s')
+  asking.write('n\r')
+  expect(await asking.done).toMatchObject({code: 1})
 
   const {code, stderr} = await nats(push('APP'), options)
   expect(code).toBe(0)

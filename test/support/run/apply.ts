@@ -3,7 +3,7 @@ import {Announcement} from '../../../src/lib/core/jetstream/loss/announcement.ts
 import {applyChanges} from '../../../src/lib/topics/apply/perform/apply.ts'
 import type {Change} from '../../../src/lib/topics/apply/plan/change.ts'
 
-const silent = {log() {}, notice() {}, warn() {}, async confirm() {}}
+const silent = {log() {}, notice() {}, warn() {}, confirm: async () => false}
 
 /** Applies changes as `nats apply` does after all confirmations. */
 export async function applyPlanned(api: JetStreamApi, changes: Change[]) {

@@ -252,7 +252,7 @@ function atHome(
 // Without NODE_EXTRA_CA_CERTS, because Node reads these certificates at each start, which takes 40
 // of 106 ms.
 const NOT_PASSED_ON =
-  /^(NATS_|NSC_|NKEYS_|XDG_|NO_COLOR|FORCE_COLOR|EDITOR|VISUAL|NODE_EXTRA_CA_CERTS)/
+  /^(NATS_|NSC_|NKEYS_|XDG_|NO_COLOR|FORCE_COLOR|CI$|EDITOR|VISUAL|NODE_EXTRA_CA_CERTS)/
 const PASSED_ON = Object.fromEntries(
   Object.entries(process.env).filter(([name]) => !NOT_PASSED_ON.test(name)),
 )

@@ -8,7 +8,7 @@ import {
   withGroups,
 } from '../../../lib/core/flags/flags.ts'
 import {askText, askYes, describeDefaults} from '../../../lib/core/output/ask.ts'
-import {isInputTerminal} from '../../../lib/core/output/terminal.ts'
+import {shouldAsk} from '../../../lib/core/output/questions.ts'
 import {
   accountContradictions,
   accountFlags,
@@ -62,7 +62,7 @@ export default class AuthAccountAdd extends NatsCommand {
       flags['js-tier'] !== undefined ||
       flags['js-disk'] !== undefined ||
       flags['js-memory'] !== undefined
-    const asks = !isGiven && isInputTerminal()
+    const asks = !isGiven && shouldAsk('optional')
     const jetstream = asks ? await askYes('Allow JetStream?', '--defaults') : flags.jetstream
     const claims = {iss: '', sub: '', nats: {type: 'account' as const, limits: UNLIMITED}}
     applyAccountFlags(claims, {...flags, jetstream})

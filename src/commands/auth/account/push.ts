@@ -1,10 +1,10 @@
 import {CliError, ExitCode, UsageError} from '../../../lib/core/base/errors.ts'
 import {confirmation, examples, Flags} from '../../../lib/core/flags/flags.ts'
 import {counted} from '../../../lib/core/output/human.ts'
-import {isInputTerminal} from '../../../lib/core/output/terminal.ts'
 import {describeDifferences} from '../../../lib/topics/auth/differences.ts'
 import {
   checkSigner,
+  choosePushQuestion,
   describeTakenBack,
   findTrustedKeys,
   listDistrusting,
@@ -85,9 +85,10 @@ export default class AuthAccountPush extends ResolverCommand {
         `Replace a newer version of account ${account.name}, of ${shownTime(before.claims.iat)}?`,
         flags,
       )
-    } else if (warnings.length > 0 && isInputTerminal()) {
+    } else if (warnings.length > 0) {
       // A script is only warned: its own changes look the same if nsc or git brought them.
-      await this.changes.confirm(`Replace the servers' version of account ${account.name}?`, flags)
+      const question = `Replace the servers' version of account ${account.name}?`
+      await this.changes.confirm(question, flags, {kind: choosePushQuestion(account, before)})
     }
   }
 

@@ -1,7 +1,7 @@
 import {NatsCommand} from '../../../lib/core/command.ts'
 import {Args, examples} from '../../../lib/core/flags/flags.ts'
 import {pickName} from '../../../lib/core/output/ask.ts'
-import {isInputTerminal} from '../../../lib/core/output/terminal.ts'
+import {shouldAsk} from '../../../lib/core/output/questions.ts'
 import {chooseOperator, selectOperator} from '../../../lib/topics/auth/select.ts'
 import {operators} from '../../../lib/topics/auth/store.ts'
 
@@ -16,7 +16,7 @@ export default class AuthOperatorSelect extends NatsCommand {
   async run() {
     const {args} = await this.parse(AuthOperatorSelect)
     const names = operators().map(({name}) => name)
-    const choose = args.name === undefined && names.length > 1 && isInputTerminal()
+    const choose = args.name === undefined && names.length > 1 && shouldAsk('optional')
 
     const {name} = await chooseOperator(
       choose ? await pickName('Which operator?', names) : args.name,

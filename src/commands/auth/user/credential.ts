@@ -48,9 +48,8 @@ export default class AuthUserCredential extends NatsCommand {
 
     const replaced = flags.force ? args.file : undefined
     const hasExpiry = expire !== undefined
-    for (const replacement of listReplacedCredentials(chosen, replaced, {hasExpiry})) {
-      await this.changes.confirmReplacement(replacement, flags)
-    }
+    const replacements = listReplacedCredentials(chosen, replaced, {hasExpiry})
+    await this.changes.confirmReplacements(replacements, flags)
 
     // The user is signed again if the account no longer has the key that signed it.
     const user = await changeUser(chosen, () => {})

@@ -48,9 +48,8 @@ export default class AuthUserEdit extends NatsCommand {
       )
     }
 
-    for (const replacement of listReplacedCredentials(user, flags.credential)) {
-      await this.changes.confirmReplacement(replacement, flags)
-    }
+    const replacements = listReplacedCredentials(user, flags.credential)
+    await this.changes.confirmReplacements(replacements, flags)
 
     const changed = await changeUser(
       user,

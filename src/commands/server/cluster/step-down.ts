@@ -1,7 +1,6 @@
 import {NatsCommand} from '../../../lib/core/command.ts'
 import {examples, filterFlag, force} from '../../../lib/core/flags/flags.ts'
 import {stepDown} from '../../../lib/core/jetstream/step-down.ts'
-import {isInputTerminal} from '../../../lib/core/output/terminal.ts'
 import {readNamedDomain, selectDomain} from '../../../lib/core/system-api/domain.ts'
 import {tagsFlag} from '../../../lib/core/system-api/flags.ts'
 import {metaLeadership, readMetaGroup} from '../../../lib/core/system-api/meta.ts'
@@ -30,9 +29,8 @@ export default class ServerClusterStepDown extends NatsCommand {
     const servers = await selectDomain(system, api, domain)
 
     const {name: cluster, leader: previous, running} = await readMetaGroup(servers)
-    if (isInputTerminal()) {
-      await this.changes.confirm(`Really make the meta leader ${previous} step down?`, flags)
-    }
+    const question = `Really make the meta leader ${previous} step down?`
+    await this.changes.confirm(question, flags, {kind: 'optional'})
 
     const leader = await stepDown(api, metaLeadership(servers, running.length), {
       preferred: flags.host,

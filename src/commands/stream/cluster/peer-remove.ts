@@ -11,7 +11,7 @@ import {offerAll, pickOptions, pickStream, streamArg} from '../../../lib/core/je
 import {streamInfo} from '../../../lib/core/jetstream/streams.ts'
 import {pickName} from '../../../lib/core/output/ask.ts'
 import {counted} from '../../../lib/core/output/human.ts'
-import {isInputTerminal} from '../../../lib/core/output/terminal.ts'
+import {shouldAsk} from '../../../lib/core/output/questions.ts'
 
 type Removed = Partial<LossRecord> & {
   stream: string
@@ -65,7 +65,7 @@ export default class StreamClusterPeerRemove extends NatsCommand {
       effect: `remove peer "${peer}" from Stream ${stream}`,
       question: `Really remove peer ${peer} from Stream ${stream}?`,
       forecasts: [forecast],
-      asks: 'on a terminal',
+      asks: 'optional',
       result,
     }
 
@@ -82,7 +82,7 @@ export default class StreamClusterPeerRemove extends NatsCommand {
   }
 
   private async pickPeer(stream: string): Promise<string> {
-    if (!isInputTerminal()) {
+    if (!shouldAsk('required')) {
       throw new UsageError(
         'missing argument PEER',
         'pass the name of the server that holds the replica',

@@ -4,7 +4,7 @@ import type {Json} from '../base/json.ts'
 import {parseCount} from '../base/units.ts'
 import {Args, Flags} from '../flags/flags.ts'
 import {askText, pickName, pickOtherName} from '../output/ask.ts'
-import {isInputTerminal} from '../output/terminal.ts'
+import {shouldAsk} from '../output/questions.ts'
 import {isNotFound, isOffline, type JetStreamApi} from './api.ts'
 import {checkName, isSystemStream} from './name.ts'
 
@@ -93,7 +93,7 @@ async function find(
   api: JetStreamApi,
   list: () => Promise<string[]>,
 ): Promise<Found> {
-  const canAsk = select && isInputTerminal()
+  const canAsk = select && shouldAsk(name ? 'optional' : 'required')
   const title = kind === 'stream' ? 'Stream' : 'Consumer'
   if (name) {
     checkName(kind, name)

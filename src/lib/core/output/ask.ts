@@ -1,20 +1,21 @@
 import {UsageError} from '../base/errors.ts'
+import {describeSkipping, shouldAsk} from './questions.ts'
 import {sanitize} from './sanitize.ts'
 import {writeError} from './stdout.ts'
-import {isInputTerminal} from './terminal.ts'
 
 /**
- * Runs a prompt of inquirer on stderr. inquirer writes to the terminal itself, so all texts must be
+ * Runs a prompt of inquirer. inquirer writes to the terminal itself, so all texts must be
  * sanitized. After Ctrl+Z and `fg`, Node leaves the input paused, which would end the program.
  */
-async function prompt<T>(
+export async function prompt<T>(
   ask: (context: {input: NodeJS.ReadableStream; output: NodeJS.WritableStream}) => Promise<T>,
   input: NodeJS.ReadableStream = process.stdin,
 ): Promise<T> {
+  const {openPromptOutput} = await import('./prompt-output.ts')
   const resume = () => setImmediate(() => input.resume())
   process.on('SIGCONT', resume)
   try {
-    return await ask({input, output: process.stderr})
+    return await ask({input, output: openPromptOutput()})
   } finally {
     process.off('SIGCONT', resume)
   }
@@ -24,7 +25,7 @@ async function prompt<T>(
 export type AnswerCheck = (answer: string) => string | undefined
 
 function needTerminal(question: string, flag: string): void {
-  if (isInputTerminal()) return
+  if (shouldAsk('required')) return
   throw new UsageError(
     `not a terminal: cannot prompt for "${question}"`,
     flag === '--force' ? 'pass --force to skip the confirmation' : `pass ${flag} instead`,
@@ -33,7 +34,7 @@ function needTerminal(question: string, flag: string): void {
 
 /** Without a terminal, reports all missing settings at once. */
 export function needAnswers(missing: string[]): void {
-  if (missing.length === 0 || isInputTerminal()) return
+  if (missing.length === 0 || shouldAsk('required')) return
   throw new UsageError(
     `not a terminal: cannot prompt for ${missing.join(', ')}`,
     `pass ${missing.join(' and ')}`,
@@ -42,7 +43,7 @@ export function needAnswers(missing: string[]): void {
 
 /** The notice of an `add` that could not prompt. */
 export const describeDefaults = (consequence: string): string =>
-  `Not a terminal, so missing settings get their defaults. ${consequence}`
+  `${describeSkipping()}, so missing settings get their defaults. ${consequence}`
 
 /** Reports the UsageError that `read` throws for an answer. */
 export const checkWith =

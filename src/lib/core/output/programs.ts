@@ -8,6 +8,7 @@ import {CliError, describeError, UsageError} from '../base/errors.ts'
 import {defaultEditor, isWindows, shellCommand} from '../os/platform.ts'
 import {IGNORES_HANGUP} from '../os/signals.ts'
 import {askYes} from './ask.ts'
+import {shouldAsk} from './questions.ts'
 import {writeError} from './stdout.ts'
 import {isErrorTerminal, isInputTerminal, isOutputTerminal} from './terminal.ts'
 
@@ -64,7 +65,7 @@ export async function editText<T, R>(
 }
 
 async function wantsAnotherTry(fault: string): Promise<boolean> {
-  if (!isInputTerminal() || !isErrorTerminal()) return false
+  if (!shouldAsk('optional', {needsStderr: true})) return false
   writeError(`${fault}\n`)
   return askYes('Edit again?', 'EDITOR', true)
 }

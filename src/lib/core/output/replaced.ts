@@ -1,5 +1,4 @@
 import {isSecretName, MASK, maskSecrets} from '../base/secrets.ts'
-import {isErrorTerminal, isInputTerminal} from './terminal.ts'
 
 /** A saved setting that gets another value. An empty or missing value means that it is not set. */
 export type ReplacedSetting = {
@@ -28,11 +27,8 @@ export function describeSetting({name, old, new: fresh}: ReplacedSetting): strin
   return `${name}: ${show(old)} → ${show(fresh)}`
 }
 
-const hasUnnamed = ({settings}: Replacement): boolean => settings.some(({isNamed}) => !isNamed)
-
-/** A script that runs in a terminal and redirects stderr must not wait at a hidden question. */
-export const needsConfirmation = (replacement: Replacement): boolean =>
-  hasUnnamed(replacement) && isInputTerminal() && isErrorTerminal()
+export const hasUnnamed = ({settings}: Replacement): boolean =>
+  settings.some(({isNamed}) => !isNamed)
 
 export function describeReplacement(replacement: Replacement): string {
   const {title, settings, hint} = replacement

@@ -1,7 +1,7 @@
 import {type ErrorDescription, failure} from '../base/errors.ts'
 import {isClosed, isWindows, writeToDescriptor} from '../os/platform.ts'
 import {clearLine, gate, styled, styles, type Text} from './sanitize.ts'
-import {screen} from './terminal.ts'
+import {isErrorTerminal, isTerminal, screen} from './terminal.ts'
 
 /** The reader of stdout has exited (`| head -1`): the command ends quietly. */
 export class OutputClosed extends Error {}
@@ -22,6 +22,7 @@ export function watchOutput(): Promise<never> {
   const watched = failure()
   ignored = undefined
   unfinished = []
+  takeUnseen()
   fail = watched.fail
   return watched.failed
 }
@@ -127,11 +128,30 @@ export function clearProgress(): void {
   writeError(clearLine)
 }
 
+/** Limits the memory of commands that run for long and never ask. */
+const MAX_UNSEEN_LENGTH = 256 * 1024
+const unseen: Text[] = []
+let unseenLength = 0
+
+/** If stderr is redirected, the next prompt shows this text on the terminal. */
+export function keepForPrompt(text: Text): void {
+  if (isErrorTerminal() || !isTerminal(0)) return
+  while (unseenLength > MAX_UNSEEN_LENGTH) unseenLength -= String(unseen.shift()).length
+  unseen.push(text)
+  unseenLength += String(text).length
+}
+
+export function takeUnseen(): Text[] {
+  unseenLength = 0
+  return unseen.splice(0)
+}
+
 /** Writes to stderr immediately, after the buffered output for stdout. Errors are ignored. */
 export function writeError(text: Text): void {
   clearProgress()
   prepare()
   flushOrFail()
+  keepForPrompt(text)
   try {
     writeFully(2, Buffer.concat([...gate(text, screen(2))]))
   } catch {}

@@ -2,7 +2,7 @@ import {CliError, ExitCode, NotFoundError, UsageError} from '../base/errors.ts'
 import type {PeerInfo} from '../jetstream/cluster-info.ts'
 import type {RaftGroup} from '../jetstream/step-down.ts'
 import {pickName} from '../output/ask.ts'
-import {isInputTerminal} from '../output/terminal.ts'
+import {shouldAsk} from '../output/questions.ts'
 import type {Answer} from './answer.ts'
 import {conform} from './conform.ts'
 import {collectAnswers, type Servers} from './servers.ts'
@@ -87,7 +87,7 @@ export async function pickMember(
   const members = [{name: group.leader, peer: group.peer}, ...group.replicas]
   const names = members.map(({name}) => name)
   const hint = `its servers are ${names.join(', ')}`
-  if (given === undefined && !isInputTerminal()) {
+  if (given === undefined && !shouldAsk('required')) {
     throw new UsageError('missing argument SERVER', hint)
   }
 

@@ -29,6 +29,9 @@ export function recordEdit(before: Account, after: Account): void {
   writeOwnFile(lineageFile(after), versions.slice(-MAX_VERSIONS).join('\n'))
 }
 
+/** Whether the stored version of an account was written by an edit on this machine. */
+export const isEditedHere = (account: Account): boolean => readLineage(account).length > 0
+
 /** Whether an account is known to have been edited from this JWT. */
 export function descendsFrom(account: Account, jwt: string): boolean {
   return readLineage(account).includes(hash(jwt))

@@ -1,10 +1,11 @@
 import {describeError, ExitCode} from '../../core/base/errors.ts'
+import type {QuestionKind} from '../../core/output/questions.ts'
 import {conform} from '../../core/system-api/conform.ts'
 import {collectAnswers, type Servers} from '../../core/system-api/servers.ts'
 import {compareAccess} from './access/compare.ts'
 import {describeGains, without} from './access/effect.ts'
 import {describeDifferences} from './differences.ts'
-import {descendsFrom} from './lineage.ts'
+import {descendsFrom, isEditedHere} from './lineage.ts'
 import type {ResolvedAccount, Update} from './resolver.ts'
 import {listSigningKeys} from './select.ts'
 import type {Account} from './store.ts'
@@ -24,12 +25,22 @@ export function describeTakenBack(account: Account, pushed: ResolvedAccount): st
   const pull = `nats auth account pull ${account.name} --save`
   return [
     `WARNING: the push replaces a different version of account ${account.name} on the servers; if that has changes to keep, start from it: ${pull}`,
-    ...describeGains(compareAccess({before, after: account})),
+    ...listGains(account, pushed),
     ...listRemoved(before, account).map(
       (what) => `WARNING: account ${account.name}: the push removes ${what}`,
     ),
   ]
 }
+
+/**
+ * How to ask about those warnings. A push of a version from nsc or git that grants no access is
+ * what deployment scripts do, so its question must not wait.
+ */
+export const choosePushQuestion = (account: Account, pushed: ResolvedAccount): QuestionKind =>
+  isEditedHere(account) || listGains(account, pushed).length > 0 ? 'optional' : 'timed'
+
+const listGains = (account: Account, pushed: ResolvedAccount): string[] =>
+  describeGains(compareAccess({before: {...account, ...pushed}, after: account}))
 
 function listRemoved(before: Account, after: Account): string[] {
   const kept = listSigningKeys(after).map(({key}) => key)

@@ -7,7 +7,7 @@ import {Args, textFlag} from '../../core/flags/flags.ts'
 import {readIfExists, writeOwnFile} from '../../core/os/files.ts'
 import {configFolder} from '../../core/os/platform.ts'
 import {pickName} from '../../core/output/ask.ts'
-import {isErrorTerminal, isInputTerminal} from '../../core/output/terminal.ts'
+import {shouldAsk} from '../../core/output/questions.ts'
 import type {Role} from './claims.ts'
 import {kindOfKey} from './nkeys.ts'
 import {
@@ -103,7 +103,7 @@ const find = <T extends Named>(items: T[], wanted: string, noun: string, hint?: 
  */
 async function pick<T extends Named>(items: T[], type: string, hint = 'give its name'): Promise<T> {
   const names = items.map(({name}) => name)
-  if (!isInputTerminal() || !isErrorTerminal()) {
+  if (!shouldAsk('required', {needsStderr: true})) {
     throw new UsageError(`several ${type}s exist: ${names.join(', ')}`, hint)
   }
   return find(items, await pickName(`Which ${type}?`, names), type)

@@ -20,8 +20,8 @@ import {booleanSettings, isOn, textSettings} from '../../core/connection/setting
 import {Flags, force, mayBeEmpty} from '../../core/flags/flags.ts'
 import type {SchemaFlags} from '../../core/message/encoding.ts'
 import {pickName} from '../../core/output/ask.ts'
+import {shouldAsk} from '../../core/output/questions.ts'
 import {describeSetting} from '../../core/output/replaced.ts'
-import {isErrorTerminal, isInputTerminal} from '../../core/output/terminal.ts'
 import {tryConnection} from './check.ts'
 import {removeOverruled} from './logins.ts'
 import {embedFiles, withAbsolutePaths} from './references.ts'
@@ -131,7 +131,7 @@ export abstract class ContextCommand extends NatsCommand {
       given.variables.length > 0
         ? `To save only the flags, unset ${given.variables.join(', ')}`
         : undefined
-    await this.changes.confirmReplacement({title, settings: merged.replaced, hint}, flags)
+    await this.changes.confirmReplacements([{title, settings: merged.replaced, hint}], flags)
 
     const shown = merged.replaced.map(describeSetting)
     const {context} = await updateContext(name, (existing) => {
@@ -246,7 +246,7 @@ export async function pickContext(question: string): Promise<string> {
   if (names.length === 0) {
     throw new NotFoundError('no context is saved', 'save one: nats context add NAME --server URL')
   }
-  if (!isInputTerminal() || !isErrorTerminal()) {
+  if (!shouldAsk('required', {needsStderr: true})) {
     throw new UsageError(`required argument 'name' not provided`, 'see: nats context ls --names')
   }
 

@@ -12,7 +12,7 @@ import {
   valueFlag,
 } from '../../core/flags/flags.ts'
 import {makeFolder} from '../../core/os/files.ts'
-import {isInputTerminal} from '../../core/output/terminal.ts'
+import {shouldAsk} from '../../core/output/questions.ts'
 import {startCluster} from './cluster.ts'
 import {isolateEnvironment} from './environment.ts'
 import {cacheFolder, findServer} from './find.ts'
@@ -135,7 +135,7 @@ export abstract class LaunchCommand<Line extends object = never> extends NatsCom
     if (found) return found
 
     if (!flags.install && process.env.NATS_SERVER_INSTALL !== '1') {
-      if (!isInputTerminal()) {
+      if (!shouldAsk('required')) {
         throw new UsageError(
           `no nats-server found in PATH or ${cacheFolder()}`,
           'install it with --install, NATS_SERVER_INSTALL=1 or `nats server install`, ' +

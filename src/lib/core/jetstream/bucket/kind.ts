@@ -6,7 +6,7 @@ import {CONCURRENCY} from '../../base/limits.ts'
 import {quote} from '../../base/text.ts'
 import {confirmation, Flags} from '../../flags/flags.ts'
 import {pickName} from '../../output/ask.ts'
-import {isInputTerminal} from '../../output/terminal.ts'
+import {shouldAsk} from '../../output/questions.ts'
 import {findFailedRequest, isNotFound, type JetStreamApi} from '../api.ts'
 import {withDomain} from '../domains.ts'
 import {ErrorCode} from '../error-codes.ts'
@@ -124,7 +124,7 @@ export async function pickBucket(
   name: string | undefined,
 ): Promise<string> {
   if (name !== undefined) return name
-  if (!isInputTerminal()) {
+  if (!shouldAsk('required')) {
     throw new UsageError('no bucket given', `name the bucket; \`nats ${kind.topic} ls\` lists them`)
   }
   const names = await bucketNames(api, kind)

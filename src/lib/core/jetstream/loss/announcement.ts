@@ -1,6 +1,6 @@
 import {Exit, ExitCode} from '../../base/errors.ts'
 import type {Integer} from '../../base/integers.ts'
-import {isInputTerminal} from '../../output/terminal.ts'
+import type {QuestionKind} from '../../output/questions.ts'
 import {addLosses, isLoss, type Loss} from './loss.ts'
 import {describeLoss} from './operation.ts'
 
@@ -34,11 +34,8 @@ export type LossPlan = {
   forecasts?: Forecast[]
   /** Default: `Really EFFECT?` */
   question?: string
-  /**
-   * When to ask. Default: on a terminal, if a forecast has a loss. `always` needs --force without a
-   * terminal.
-   */
-  asks?: 'always' | 'on a terminal'
+  /** Default: no question. If a forecast has a loss, it is `optional`, unless it is `required`. */
+  asks?: QuestionKind
   /** The flag that answers the question, unless it is --force. */
   flag?: string
   /** The JSON output of --dry-run, besides the loss if there is one. */
@@ -51,8 +48,8 @@ type Reporter = {
   log(text: string): void
   notice(text: string): void
   warn(text: string): void
-  /** Returns at once with --force, and throws if the user declines or cannot be asked. */
-  confirm(question: string): Promise<void>
+  /** Returns whether it has asked, and throws if the user declines or cannot be asked. */
+  confirm(question: string, kind: QuestionKind): Promise<boolean>
 }
 
 /** For requests that affect a whole server or account. This is not a valid name. */
@@ -111,10 +108,9 @@ export class Announcement {
       throw new Exit(ExitCode.Different, {...record, ...plan.result, dry_run: true})
     }
 
-    const isAsking =
-      asks === 'always' || (isInputTerminal() && (asks !== undefined || isLoss(loss)))
-    if (isAsking && !flags.force) {
-      await reporter.confirm(question)
+    // Nothing is deleted because a question went unanswered.
+    const kind = isLoss(loss) && asks !== 'required' ? 'optional' : asks
+    if (kind && (await reporter.confirm(question, kind))) {
       for (const {recheck} of forecasts) await recheck?.()
     }
     return new Announcement([...streams, ...forecasts.map(({stream}) => stream)])

@@ -1,7 +1,7 @@
 import {createHash} from 'node:crypto'
 import {CliError, NotFoundError, UsageError} from '../../base/errors.ts'
 import {pickName} from '../../output/ask.ts'
-import {isInputTerminal} from '../../output/terminal.ts'
+import {shouldAsk} from '../../output/questions.ts'
 import {type ClusterInfo, listPeers} from '../cluster-info.ts'
 
 const DIGITS = '0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz'
@@ -41,7 +41,7 @@ export async function pickPeer(
   const names = listServers(cluster)
   const hint = `its servers are ${names.join(', ')}`
   if (given === undefined) {
-    if (!isInputTerminal()) throw new UsageError('missing argument PEER', hint)
+    if (!shouldAsk('required')) throw new UsageError('missing argument PEER', hint)
     return pickName('Select a Peer', names)
   }
 

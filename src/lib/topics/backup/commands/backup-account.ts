@@ -98,10 +98,10 @@ export abstract class BackupAccountCommand extends NatsCommand {
   private logTotals(target: string, items: StreamInfo[]): void {
     const total = (of: (info: StreamInfo) => Integer) =>
       items.reduce((sum, info) => plus(sum, of(info)), 0 as Integer)
-    this.log(`Performing backup of all streams to ${target}\n`)
-    this.log(`    Streams: ${number(items.length)}`)
-    this.log(`       Size: ${bytes(total(({state}) => state.bytes))}`)
-    this.log(`  Consumers: ${number(total(({state}) => state.consumer_count))}\n`)
+    this.changes.showOnStdout(`Performing backup of all streams to ${target}\n`)
+    this.changes.showOnStdout(`    Streams: ${number(items.length)}`)
+    this.changes.showOnStdout(`       Size: ${bytes(total(({state}) => state.bytes))}`)
+    this.changes.showOnStdout(`  Consumers: ${number(total(({state}) => state.consumer_count))}\n`)
   }
 
   /**

@@ -70,10 +70,10 @@ export async function forecastBenchmarks(
   }
 
   if (foreign.length > 0) {
-    plan.asks = 'always'
+    plan.asks = 'required'
     plan.question = `Purge ${foreign.map(([what]) => what).join(' and ')}, which was not created by a benchmark?`
   } else if (writes.some(({isForeign}) => isForeign)) {
-    plan.asks = 'on a terminal'
+    plan.asks = 'timed'
   }
 
   return {

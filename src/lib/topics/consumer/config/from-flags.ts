@@ -1,7 +1,7 @@
 import {durationFlags, equivalentCommand} from '../../../core/jetstream/config/command-line.ts'
 import {CONSUMER_FIELDS} from '../../../core/jetstream/config/consumer-fields.ts'
 import type {ConsumerConfig} from '../../../core/jetstream/consumers.ts'
-import {isInputTerminal} from '../../../core/output/terminal.ts'
+import {shouldAsk} from '../../../core/output/questions.ts'
 import {applyOptions, buildConsumer, named, newConsumer} from './build.ts'
 import type {ConsumerOptions} from './flags.ts'
 import type {Place} from './proposals.ts'
@@ -13,7 +13,7 @@ export type NewConsumer = {
   config: ConsumerConfig
   /** The equivalent command, if a setting was asked for. */
   command?: string
-  /** Whether settings got their defaults only because there is no terminal. */
+  /** Whether settings got their defaults only because nobody was asked. */
   assumesDefaults?: boolean
 }
 
@@ -29,15 +29,17 @@ export async function fromFlags(
   place: Place | undefined,
 ): Promise<NewConsumer> {
   const name = consumer ?? (flags.ephemeral ? undefined : await askName())
-  const hasQuestions = listOpenQuestions(flags, given).length > 0
-  const asks = hasQuestions && isInputTerminal()
-  const options = asks ? await askConsumer(name, flags, given, place) : flags
+  const settled = {...flags, defaults: flags.defaults || !shouldAsk('optional')}
+  const open = listOpenQuestions(settled, given)
+  const assumesDefaults = listOpenQuestions(flags, given).length > open.length
+  const asks = open.length > 0
+  const options = asks ? await askConsumer(name, settled, given, place) : flags
 
   const now = new Date()
   const unnamed = buildConsumer(newConsumer(options), options, now)
   const config = name ? named(unnamed, name, flags.ephemeral) : unnamed
   const hasPrompted = asks || name !== consumer
-  if (!place || !hasPrompted) return {config, assumesDefaults: hasQuestions && !asks}
+  if (!place || !hasPrompted) return {config, assumesDefaults}
 
   const build = (chosen: ConsumerOptions) => applyOptions(newConsumer(chosen), chosen, now)
   const words = ['consumer', 'add', place.stream]
@@ -45,5 +47,6 @@ export async function fromFlags(
   if (options.ephemeral) words.push('--ephemeral')
   if (options.pull) words.push('--pull')
   // Without `fields`: the default of a field can be another one in this stream or account.
-  return {config, command: equivalentCommand(words, options, {build, durations: DURATIONS})}
+  const command = equivalentCommand(words, options, {build, durations: DURATIONS})
+  return {config, command, assumesDefaults}
 }

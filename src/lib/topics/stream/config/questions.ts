@@ -18,8 +18,8 @@ import {
   needAnswers,
 } from '../../../core/output/ask.ts'
 import {goDuration} from '../../../core/output/human.ts'
+import {shouldAsk} from '../../../core/output/questions.ts'
 import {writeError} from '../../../core/output/stdout.ts'
-import {isInputTerminal} from '../../../core/output/terminal.ts'
 import {newStreamFlags, parseSource, type StreamOptions} from './flags.ts'
 import {proposeSize, proposeWindow} from './proposals.ts'
 
@@ -161,7 +161,7 @@ const checkStreamName: AnswerCheck = (answer) => {
 
 /**
  * Prompts for the name of a new stream and all missing settings; with `defaults` only for those
- * without a default. Without a terminal, the defaults are assumed.
+ * without a default. Without a terminal, and in CI, the defaults are assumed.
  *
  * @param checkFree throws if the name is in use, before the other questions
  * @returns the name, the options with the answers, and whether anything was asked
@@ -174,7 +174,9 @@ export async function askStream(
 ): Promise<{name: string; options: StreamOptions; asked: boolean; assumesDefaults?: boolean}> {
   const isOpen = ({option, when}: Question, options: StreamOptions) =>
     options[option] === undefined && when?.(options) !== false
-  const questions = QUESTIONS(openApi).filter(({option}) => !defaults || option === 'subjects')
+  const asksAll = !defaults && shouldAsk('optional')
+  const all = QUESTIONS(openApi)
+  const questions = all.filter(({option}) => asksAll || option === 'subjects')
   const listOpen = (options: StreamOptions) =>
     questions.filter((question) => isOpen(question, options))
   const open = listOpen(given).map(({option}) => option)
@@ -182,11 +184,9 @@ export async function askStream(
     ...(name === undefined ? ['STREAM'] : []),
     ...(open.includes('subjects') ? ['--subjects'] : []),
   ])
-  if (name !== undefined && !isInputTerminal()) {
-    return {name, options: given, asked: false, assumesDefaults: open.length > 0}
-  }
+  const assumesDefaults = !defaults && all.filter((one) => isOpen(one, given)).length > open.length
 
-  const asksOrigins = !defaults && Boolean(given.mirror ?? given.source)
+  const asksOrigins = asksAll && Boolean(given.mirror ?? given.source)
   const asked = open.length > 0 || name === undefined || asksOrigins
   if (asked) writeError('Press ENTER for the default, ? for help\n')
 
@@ -218,7 +218,7 @@ export async function askStream(
     options.source = sources
   }
 
-  return {name: stream, options, asked}
+  return {name: stream, options, asked, assumesDefaults}
 }
 
 /**
