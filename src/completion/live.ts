@@ -12,7 +12,8 @@ import {Bucket} from '../lib/core/jetstream/bucket/keys.ts'
 import {bucketNames, KV, OBJECT} from '../lib/core/jetstream/bucket/kind.ts'
 import {listPeers} from '../lib/core/jetstream/cluster-info.ts'
 import {consumerInfo} from '../lib/core/jetstream/consumers.ts'
-import {streamInfo, streamNames, subjectPages} from '../lib/core/jetstream/streams.ts'
+import {streamInfo, streamNames} from '../lib/core/jetstream/streams.ts'
+import {listUnlessHarmful} from '../lib/core/jetstream/subjects.ts'
 import {makeFolder, writeWhole} from '../lib/core/os/files.ts'
 import {ownCache, renameFile} from '../lib/core/os/platform.ts'
 import type {Answer} from '../lib/core/system-api/answer.ts'
@@ -154,7 +155,7 @@ const lists: Record<LiveKind, List> = {
     // Listing the subjects of all streams is expensive for the server.
     if (!stream && filter === '>') return
     for (const name of stream ? [stream] : await streamNames(api, filter)) {
-      for await (const subjects of subjectPages(api, name, filter)) subjects.forEach(add)
+      for (const subject of (await listUnlessHarmful(api, name, filter)) ?? []) add(subject.name)
     }
   },
   'kv bucket': async (api, _, add) => (await bucketNames(api, KV)).forEach(add),

@@ -179,7 +179,7 @@ describe.each(['2.9', '2.10', 'newest'] as const)(
     test('cannot purge where the server is wrong, and has too many gaps to list', async () => {
       await admin.createStream('MANY', {storage: 'memory', max_msgs_per_subject: 1})
       await admin.store([{subject: 'many.a'}, {subject: 'many.b'}])
-      await as('admin', 'pub many.c x --jetstream --count 50002 --quiet')
+      await as('admin', 'pub many.c x --jetstream --count 150000 --quiet')
 
       const {code} = await as('janitor', 'stream purge MANY --keep 2 -f')
       expect(code).toBe(version === 'newest' ? 0 : 4)

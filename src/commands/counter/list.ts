@@ -1,7 +1,7 @@
 import {CliError, ExitCode, UsageError} from '../../lib/core/base/errors.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
 import {Args, examples} from '../../lib/core/flags/flags.ts'
-import {streamSubjects} from '../../lib/core/jetstream/streams.ts'
+import {listSubjects} from '../../lib/core/jetstream/subjects.ts'
 import {checkSubject, refusePartialWildcards} from '../../lib/core/message/subject.ts'
 import {counterStream, stream} from '../../lib/topics/stream/counter.ts'
 
@@ -27,7 +27,7 @@ export default class CounterList extends NatsCommand {
     const api = await this.jetstream()
     const {config} = await counterStream(api, subject, flags.stream)
 
-    const names = (await streamSubjects(api, config.name, subject)).map(({name}) => name).sort()
+    const names = (await listSubjects(api, config.name, subject)).map(({name}) => name).sort()
 
     if (names.length === 0) {
       throw new CliError('no counters found', {exitCode: ExitCode.NotFound, result: names})

@@ -5,17 +5,12 @@ import {confirmation, examples} from '../../lib/core/flags/flags.ts'
 import {bucketArg} from '../../lib/core/jetstream/bucket/flags.ts'
 import {Bucket} from '../../lib/core/jetstream/bucket/keys.ts'
 import type {LossFlags} from '../../lib/core/jetstream/loss/announcement.ts'
+import {countMessages} from '../../lib/core/jetstream/subjects.ts'
 import {counted} from '../../lib/core/output/human.ts'
 import {checkMarker, checkPurgeable} from '../../lib/topics/kv/check.ts'
 import {hasWildcards, patternArg, ttl} from '../../lib/topics/kv/entry.ts'
 import {inspectKey} from '../../lib/topics/kv/removal.ts'
-import {
-  checkAllowsTtl,
-  countMatching,
-  purgeKey,
-  purgeMatching,
-  refuseMirror,
-} from '../../lib/topics/kv/write.ts'
+import {checkAllowsTtl, purgeKey, purgeMatching, refuseMirror} from '../../lib/topics/kv/write.ts'
 
 export default class KvPurge extends NatsCommand {
   readonly impact = 'deletes'
@@ -73,7 +68,8 @@ export default class KvPurge extends NatsCommand {
     const describe = (count: Integer) => `${counted(count, 'revision')} of keys that match ${key}`
     if (flags['dry-run']) {
       checkPurgeable(bucket)
-      const purged = await countMatching(bucket, key)
+      const stream = bucket.info ?? bucket.stream
+      const purged = await countMessages(bucket.api, stream, bucket.subject(key), this.warn)
       return this.changes.preview(
         `purge ${describe(purged)}`,
         {bucket: bucket.name, key, purged},

@@ -25,7 +25,7 @@ export default class ObjectInfo extends NatsCommand {
     const bucket = await pickBucket(api, OBJECT, args.bucket)
 
     if (args.file !== undefined) {
-      const stored = await findMeta(api, bucket, args.file, {mayBePath: true, avoidsListing: true})
+      const stored = await findMeta(api, bucket, args.file, {mayBePath: true})
       if (stored.meta.deleted) {
         throw new NotFoundError(`object not found: ${bucket} > ${args.file} is deleted`)
       }

@@ -4,6 +4,8 @@ import {examples, Flags, force} from '../../lib/core/flags/flags.ts'
 import type {JetStreamApi} from '../../lib/core/jetstream/api.ts'
 import {all, streamArg} from '../../lib/core/jetstream/pick.ts'
 import {readSlice} from '../../lib/core/jetstream/read/reader.ts'
+import {toSequenceRange} from '../../lib/core/jetstream/read/start.ts'
+import {canListDeleted, mayCrossLeaf} from '../../lib/core/jetstream/response-size.ts'
 import {pickStreamInfo, type StreamInfo} from '../../lib/core/jetstream/streams.ts'
 import {counted, number} from '../../lib/core/output/human.ts'
 import {Progress} from '../../lib/core/output/progress.ts'
@@ -35,17 +37,20 @@ export default class StreamGaps extends NatsCommand {
     const api = await this.jetstream()
     const info = await pickStreamInfo(api, args.stream, {all: flags.all, select: !flags.force})
     const stream = info.config.name
-    const needsReading = (info.state.num_deleted ?? 0) > MAX_LISTED
-    if (needsReading) {
+    const {num_deleted: deleted = 0, last_seq: last} = info.state
+    if (deleted > MAX_LISTED) {
       this.notice(
         `WARNING: finding the gaps requires reading all ${number(info.state.messages)} messages of ${stream}`,
       )
       await this.changes.confirm(`Really read all of Stream ${stream}?`, flags)
     }
 
-    const gaps = needsReading
-      ? await this.readGaps(api, info, flags.progress)
-      : await listGaps(api, info)
+    const isTooLarge =
+      mayCrossLeaf(api, toSequenceRange(info)) && !canListDeleted(api, deleted, last)
+    const gaps =
+      deleted > MAX_LISTED || isTooLarge
+        ? await this.readGaps(api, info, flags.progress)
+        : await listGaps(api, info)
 
     const title = `${counted(gaps.length, 'gap')} found in Stream ${stream}`
     const rows = () => gaps.map((gap) => gap.map((sequence) => number(sequence)))

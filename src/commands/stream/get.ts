@@ -11,7 +11,8 @@ import {
 } from '../../lib/core/flags/flags.ts'
 import {ErrorCode} from '../../lib/core/jetstream/error-codes.ts'
 import {all, askSequence, pickStream} from '../../lib/core/jetstream/pick.ts'
-import {getMessage, toMessage, withMessage} from '../../lib/core/jetstream/read/get.ts'
+import {getMessage} from '../../lib/core/jetstream/read/get.ts'
+import {toMessage, withMessage} from '../../lib/core/jetstream/read/stored-message.ts'
 import {Translation} from '../../lib/core/message/program.ts'
 import {renderItem} from '../../lib/topics/stream/messages.ts'
 

@@ -2,6 +2,7 @@ import {NotFoundError, UsageError} from '../../lib/core/base/errors.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
 import {confirmation, examples, sequenceArg} from '../../lib/core/flags/flags.ts'
 import {ApiError} from '../../lib/core/jetstream/api.ts'
+import {ErrorCode} from '../../lib/core/jetstream/error-codes.ts'
 import {deleteMessage} from '../../lib/core/jetstream/loss/requests.ts'
 import {
   askSequence,
@@ -10,6 +11,7 @@ import {
   pickStream,
   streamArg,
 } from '../../lib/core/jetstream/pick.ts'
+import {getMessage} from '../../lib/core/jetstream/read/get.ts'
 import {checkDeletable} from '../../lib/core/jetstream/remove.ts'
 import {streamInfo} from '../../lib/core/jetstream/streams.ts'
 
@@ -33,7 +35,9 @@ export default class StreamRmm extends NatsCommand {
     const effect = `delete message ${seq} of Stream ${stream}`
     if (flags['dry-run']) {
       checkDeletable([(await streamInfo(api, stream)).config])
-      await api.request(`STREAM.MSG.GET.${stream}`, {seq})
+      if (!(await getMessage(api, stream, {seq}))) {
+        throw new NotFoundError(`no message found (${ErrorCode.NoMessageFound})`)
+      }
       return this.changes.preview(effect, result)
     }
     const question = `Really remove message ${seq} from Stream ${stream}?`

@@ -2,7 +2,7 @@ import {compareValues} from '../../lib/core/base/integers.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
 import {Args, examples, Flags} from '../../lib/core/flags/flags.ts'
 import {all, pickStream, streamArg} from '../../lib/core/jetstream/pick.ts'
-import {streamSubjects} from '../../lib/core/jetstream/streams.ts'
+import {listSubjects} from '../../lib/core/jetstream/subjects.ts'
 import {number} from '../../lib/core/output/human.ts'
 import {styled} from '../../lib/core/output/sanitize.ts'
 import {columns} from '../../lib/core/output/terminal.ts'
@@ -32,7 +32,7 @@ export default class StreamSubjects extends NatsCommand {
     const {args, flags} = await this.parse(StreamSubjects)
     const api = await this.jetstream()
     const stream = await pickStream(api, args.stream, {all: flags.all})
-    const subjects = await streamSubjects(api, stream, args.filter)
+    const subjects = await listSubjects(api, stream, args.filter)
     const byMessages = flags.sort === 'messages' || flags.sort === 'count'
     subjects.sort(
       (a, b) => (byMessages && compareValues(a.messages, b.messages)) || (a.name < b.name ? -1 : 1),

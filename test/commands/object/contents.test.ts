@@ -112,26 +112,20 @@ test.each([
 })
 
 test.each([
-  ['SMALL', 'any.subject', 0],
-  ['LARGE', 'YS50eHQ', 5001],
-])(
-  'an object on an unusual subject of bucket %s is found by its name',
-  async (bucket, token, others) => {
-    await objm.create(bucket)
-    const subject = `$O.${bucket}.M.${token}`
-    await client.store([
-      ...Array.from({length: others}, (_, i) => ({subject: `$O.${bucket}.C.${i}`, body: ''})),
-      {subject, body: '{"name":"a.txt"}'},
-    ])
+  ['UNDERSCORES', btoa('a_txt')],
+  ['UNPADDED', 'YS50eHQ'],
+])('an object on an unusual subject of bucket %s is found by its name', async (bucket, token) => {
+  await objm.create(bucket)
+  const subject = `$O.${bucket}.M.${token}`
+  await client.store([{subject, body: '{"name":"a.txt"}'}])
 
-    expect(await nats.json(`object cat ${bucket} a.txt --ignore-digest`)).toMatchObject({
-      name: 'a.txt',
-    })
-    await nats.fails(`object cat ${bucket} b.txt`, 3, 'object not found')
-    expect((await nats(`object del ${bucket} a.txt -f`)).code).toBe(0)
-    await nats.fails(`object cat ${bucket} a.txt`, 3, 'object not found')
-  },
-)
+  expect(await nats.json(`object cat ${bucket} a.txt --ignore-digest`)).toMatchObject({
+    name: 'a.txt',
+  })
+  await nats.fails(`object cat ${bucket} b.txt`, 3, 'object not found')
+  expect((await nats(`object del ${bucket} a.txt -f`)).code).toBe(0)
+  await nats.fails(`object cat ${bucket} a.txt`, 3, 'object not found')
+})
 
 test('metadata can have null for missing values', async () => {
   await objm.create('NULLS')

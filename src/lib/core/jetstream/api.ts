@@ -19,11 +19,11 @@ import {sendRepeatedly} from './repeat.ts'
 const IDEMPOTENT =
   /^(INFO|STREAM\.(INFO|NAMES|CREATE|MSG\.GET)|CONSUMER\.(INFO|NAMES|CREATE)|DIRECT\.GET)(\.|$)/
 /**
- * Other requests that have the same result when they are repeated. They are repeated only after a
- * temporary error.
+ * Requests that have the same result when they are repeated. They are repeated after a temporary
+ * error, also if they are not sent again for lack of a response.
  */
 const REPEATABLE =
-  /^(STREAM\.(UPDATE|DELETE|PURGE|LIST)|CONSUMER\.(DURABLE\.CREATE|DELETE|PAUSE|LIST))(\.|$)/
+  /^(STREAM\.(UPDATE|DELETE|PURGE|LIST|INFO|MSG\.GET)|CONSUMER\.(DURABLE\.CREATE|DELETE|PAUSE|LIST))(\.|$)/
 const DELETION = /^(STREAM|CONSUMER)\.DELETE\./
 /** The part of a subject before the names of streams and consumers. */
 const KIND = /^\w+(\.(MSG|DURABLE|LEADER|PEER))?(\.\w+)?/

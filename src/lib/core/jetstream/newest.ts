@@ -7,12 +7,13 @@ import {readInSession} from './read/reader.ts'
 import {ReadSession} from './read/session.ts'
 import {getLastSequence, type ReadContext, type Slice} from './read/slice.ts'
 import {currentEnd} from './read/start.ts'
-import {subjectPages} from './streams.ts'
+import {listUnlessHarmful} from './subjects.ts'
 
 /** How often to read newly stored messages before missing subjects are fetched one by one. */
 const ROUNDS = 3
 /** Concurrent requests for single messages. */
 const FETCHES = 100
+const MAY_BE_MISSING = 'what is overwritten all the time may be missing'
 
 type Source = Pick<Slice, 'stream' | 'subjects' | 'headersOnly' | 'state'>
 
@@ -53,7 +54,7 @@ export async function readNewest(
         await session.retry(() => fetchMissing(session, filter, receiver, isKnown))
       } catch (error) {
         if (!api.isRefusal(error)) throw error
-        session.warn(`${(error as Error).message}: what is overwritten all the time may be missing`)
+        session.warn(`${(error as Error).message}: ${MAY_BE_MISSING}`)
       }
     }
   })
@@ -83,7 +84,7 @@ async function readRounds(session: ReadSession, source: Source, receiver: Receiv
 }
 
 async function fetchMissing(
-  {api, stream, state}: ReadSession,
+  {api, stream, state, warn}: ReadSession,
   filter: string,
   receiver: Receiver,
   isKnown: (subject: string) => boolean,
@@ -94,12 +95,15 @@ async function fetchMissing(
     if (message) receiver.message(message.frame, message.delivered)
   }
 
-  for await (const page of subjectPages(api, stream, filter)) {
-    const missing = page.filter((subject) => !isKnown(subject))
-    while (missing.length > 0) {
-      await Promise.all(missing.splice(0, FETCHES).map(fetch))
-      receiver.chunk?.()
-      await receiver.busy
-    }
+  const subjects = await listUnlessHarmful(api, stream, filter)
+  if (!subjects) {
+    return warn(`${stream} has too many subjects to list through a leaf node: ${MAY_BE_MISSING}`)
+  }
+
+  const missing = subjects.map(({name}) => name).filter((subject) => !isKnown(subject))
+  while (missing.length > 0) {
+    await Promise.all(missing.splice(0, FETCHES).map(fetch))
+    receiver.chunk?.()
+    await receiver.busy
   }
 }

@@ -4,7 +4,7 @@ import {isObject, type Json} from '../base/json.ts'
 import {type JetStreamApi, withErrorPrefix} from './api.ts'
 import type {ClusterInfo} from './cluster-info.ts'
 import {checkName} from './name.ts'
-import {checkComplete, collectPages, describeMissing, type Listing} from './pages.ts'
+import {checkComplete, describeMissing, type Listing} from './pages.ts'
 import {findStream, type PickOptions} from './pick.ts'
 import type {RaftGroup} from './step-down.ts'
 
@@ -235,63 +235,4 @@ export async function listReachableStreams(
     api.list<Json>('STREAM.LIST', 'streams', {subject}),
   )
   return {...listing, items: listing.items.filter(isObject).map(readStreamInfo)}
-}
-
-/** The maximum number of subjects whose messages are counted for a forecast. */
-export const MAX_SUBJECTS = 100_000
-
-export type Subject = {name: string; messages: Integer}
-
-/**
- * The subjects of a stream with their message counts. The server returns up to 100,000 at a time.
- */
-export async function streamSubjects(
-  api: JetStreamApi,
-  name: string,
-  filter = '>',
-): Promise<Subject[]> {
-  checkName('stream', name)
-  const {items} = await collectPages<Subject>(async (offset) => {
-    const {state, total, limit} = await api.request(`STREAM.INFO.${name}`, {
-      offset,
-      subjects_filter: filter,
-    })
-    const subjects = isObject(state) && isObject(state.subjects) ? state.subjects : {}
-    const list = Object.entries(subjects).map(([name, messages]) => ({
-      name,
-      messages: readInteger(messages),
-    }))
-    return {total, limit, offset, subjects: list}
-  }, 'subjects')
-  return items
-}
-
-/** The names of subjects page by page, to limit memory. */
-export async function* subjectPages(
-  api: JetStreamApi,
-  name: string,
-  filter: string,
-): AsyncGenerator<string[]> {
-  let before = 0
-  for (let offset = 0; ; ) {
-    const {state, total, limit} = await api.request(`STREAM.INFO.${name}`, {
-      offset,
-      subjects_filter: filter,
-    })
-    const count = Number(readInteger(total))
-    const subjects = isObject(state) && isObject(state.subjects) ? Object.keys(state.subjects) : []
-
-    if (count < before) {
-      // Subjects are sorted. After deletions, others may have moved to a page that was read
-      // already.
-      offset = Math.max(0, offset - (before - count))
-      before = count
-      continue
-    }
-
-    before = count
-    if (subjects.length > 0) yield subjects
-    offset += Number(readInteger(limit)) || subjects.length
-    if (subjects.length === 0 || offset >= count) return
-  }
 }

@@ -11,7 +11,8 @@ import {
   toStreamName,
 } from '../../core/jetstream/bucket/kind.ts'
 import {limit} from '../../core/jetstream/config/metadata.ts'
-import {getMessage, toMessage} from '../../core/jetstream/read/get.ts'
+import {getMessage} from '../../core/jetstream/read/get.ts'
+import {toMessage} from '../../core/jetstream/read/stored-message.ts'
 import type {StreamInfo} from '../../core/jetstream/streams.ts'
 import {age, bytes, dateTime, number, serverClock, span} from '../../core/output/human.ts'
 import {join, type Text} from '../../core/output/sanitize.ts'

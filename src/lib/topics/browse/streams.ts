@@ -3,7 +3,8 @@ import type {Decoder} from '../../core/codecs/decoder.ts'
 import type {JetStreamApi} from '../../core/jetstream/api.ts'
 import {hasOnlyDeadLetters} from '../../core/jetstream/dead-letters.ts'
 import {isSystemStream} from '../../core/jetstream/name.ts'
-import {type StreamInfo, streamInfo, streamSubjects} from '../../core/jetstream/streams.ts'
+import {type StreamInfo, streamInfo} from '../../core/jetstream/streams.ts'
+import {listSubjects} from '../../core/jetstream/subjects.ts'
 import {number, bytes as size} from '../../core/output/human.ts'
 import {renderStreamInfo} from '../stream/info.ts'
 import {consumerList} from './consumers.ts'
@@ -129,7 +130,7 @@ const subjectList = (api: JetStreamApi, decoder: Decoder, stream: string): ListS
     head: ['Subject', 'Messages'],
     orders: {name: undefined, messages: ({messages}) => messages},
     name: ({name}) => name,
-    read: () => streamSubjects(api, stream),
+    read: () => listSubjects(api, stream),
     item: ({name, messages}) => ({
       cells: [name, number(messages)],
       open: () => createPage(name, () => new MessageView(api, decoder, stream, {subjects: [name]})),

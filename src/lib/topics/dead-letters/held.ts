@@ -4,8 +4,10 @@ import {newStream} from '../../core/jetstream/config/stream-fields.ts'
 import type {Announcement} from '../../core/jetstream/loss/announcement.ts'
 import {createStream} from '../../core/jetstream/make-stream.ts'
 import {publishOne} from '../../core/jetstream/publish/one.ts'
-import {getMessage, toMessage} from '../../core/jetstream/read/get.ts'
-import {streamInfo, streamSubjects} from '../../core/jetstream/streams.ts'
+import {getMessage} from '../../core/jetstream/read/get.ts'
+import {toMessage} from '../../core/jetstream/read/stored-message.ts'
+import {streamInfo} from '../../core/jetstream/streams.ts'
+import {listSubjects} from '../../core/jetstream/subjects.ts'
 import {decodeHeaders, encodeHeaders, type HeaderList} from '../../core/message/headers.ts'
 import type {StreamMessage} from '../stream/messages.ts'
 import type {Letter} from './letters.ts'
@@ -104,7 +106,7 @@ export class HeldMessages {
   }
 
   private async listSubjects(): Promise<Set<string>> {
-    const subjects = await this.api.ifPermitted((api) => ifFound(streamSubjects(api, HELD_STREAM)))
+    const subjects = await this.api.ifPermitted((api) => ifFound(listSubjects(api, HELD_STREAM)))
     return new Set(subjects?.map(({name}) => name))
   }
 

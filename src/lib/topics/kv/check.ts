@@ -6,7 +6,8 @@ import {storedSize} from '../../core/jetstream/loss/publication.ts'
 import {look} from '../../core/jetstream/refusals/dry-run.ts'
 import {checkWritable, findFreeBytes} from '../../core/jetstream/refusals/writes.ts'
 import {checkDeletable} from '../../core/jetstream/remove.ts'
-import {MAX_SUBJECTS, type StreamConfig, streamSubjects} from '../../core/jetstream/streams.ts'
+import type {StreamConfig} from '../../core/jetstream/streams.ts'
+import {findSubjects, MAX_SUBJECTS} from '../../core/jetstream/subjects.ts'
 import {encodeHeaders} from '../../core/message/headers.ts'
 import {bytes} from '../../core/output/human.ts'
 import type {NewEntry} from './record.ts'
@@ -87,14 +88,14 @@ export class ImportCheck {
   }
 
   private async countReplaced(stored: Integer): Promise<Integer> {
-    const {api, stream, info} = this.bucket
-    if (stored === 0 || this.hasUncounted || Number(info?.state.num_subjects) > MAX_SUBJECTS) {
-      return stored
-    }
+    const {api, info} = this.bucket
+    if (stored === 0 || this.hasUncounted || !info) return stored
 
-    const history = Number(info?.config.max_msgs_per_subject)
-    const subjects = await look('which keys exist', streamSubjects(api, stream))
-    const counts = new Map(subjects?.map(({name, messages}) => [name, Number(messages)]))
+    const subjects = await look('which keys exist', findSubjects(api, info))
+    if (!subjects) return stored
+
+    const history = Number(info.config.max_msgs_per_subject)
+    const counts = new Map(subjects.map(({name, messages}) => [name, Number(messages)]))
     return [...this.revisions].reduce<Integer>((sum, [key, added]) => {
       const old = counts.get(this.bucket.subject(key)) ?? 0
       const excess = old + added - (history > 0 ? history : Number.MAX_SAFE_INTEGER)

@@ -1,10 +1,12 @@
+import {CliError} from '../../core/base/errors.ts'
 import {greatest, type Integer, minus, plus} from '../../core/base/integers.ts'
 import type {Bucket} from '../../core/jetstream/bucket/keys.ts'
 import {KV, purgeSubjects, withBucketNotFound} from '../../core/jetstream/bucket/kind.ts'
 import type {Announcement} from '../../core/jetstream/loss/announcement.ts'
 import {readSlice} from '../../core/jetstream/read/reader.ts'
 import {currentEnd} from '../../core/jetstream/read/start.ts'
-import {streamSubjects} from '../../core/jetstream/streams.ts'
+import {requestSubjects} from '../../core/jetstream/subject-list.ts'
+import {readSubjects} from '../../core/jetstream/subjects.ts'
 import type {Receiver} from '../../core/wire/receiver.ts'
 import {frameEntry} from './entry.ts'
 import {refuseMirror} from './write.ts'
@@ -57,7 +59,14 @@ async function countRevisions(
   deleted: {filter: string}[],
   kept: Set<string>,
 ): Promise<Integer[]> {
-  const subjects = await streamSubjects(bucket.api, bucket.stream, bucket.subject('>'))
+  if (deleted.length === 0) return []
+
+  const filter = bucket.subject('>')
+  const list = await requestSubjects(bucket.api, bucket.info ?? bucket.stream, filter)
+  // The same permissions were needed to find the deleted keys.
+  const subjects = list.subjects ?? (await readSubjects(bucket.api, list.info, filter))
+  if (!subjects) throw new CliError(`cannot count the revisions in bucket ${bucket.name}`)
+
   const counts = new Map(subjects.map(({name, messages}) => [name, messages]))
   return deleted.map(({filter}) =>
     greatest(0, minus(counts.get(filter) ?? 0, kept.has(filter) ? 1 : 0)),

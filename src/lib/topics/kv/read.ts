@@ -4,10 +4,10 @@ import type {Integer} from '../../core/base/integers.ts'
 import type {JetStreamApi} from '../../core/jetstream/api.ts'
 import {Bucket} from '../../core/jetstream/bucket/keys.ts'
 import {KV, withBucketNotFound} from '../../core/jetstream/bucket/kind.ts'
-import {getDirect} from '../../core/jetstream/read/direct-message.ts'
-import type {MessageQuery} from '../../core/jetstream/read/get.ts'
+import {getFromReplica} from '../../core/jetstream/read/get.ts'
 import {type Fetched, Getter, prepareGet} from '../../core/jetstream/read/getter.ts'
 import {toSequenceRange} from '../../core/jetstream/read/start.ts'
+import type {MessageQuery} from '../../core/jetstream/read/stored-message.ts'
 import {type Entry, frameEntry} from './entry.ts'
 
 /** The newest entry of a key, perhaps a delete marker. */
@@ -50,7 +50,7 @@ export async function readShownValue(
     return checkValue(bucket, await readEntry(bucket, get()), key, revision)
   } catch (error) {
     if (!(error instanceof CliError) || error.exitCode !== ExitCode.Timeout) throw error
-    const found = await readEntry(assumed, getDirect(api, assumed.stream, query)).catch(
+    const found = await readEntry(assumed, getFromReplica(api, assumed.stream, query)).catch(
       () => undefined,
     )
     if (!found) throw error

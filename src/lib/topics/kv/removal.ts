@@ -5,7 +5,6 @@ import {Bucket} from '../../core/jetstream/bucket/keys.ts'
 import {KV, withBucketNotFound} from '../../core/jetstream/bucket/kind.ts'
 import {countSubject, infoWithSubject} from '../../core/jetstream/read/getter.ts'
 import {currentValue, noKey} from './read.ts'
-import {countMatching} from './write.ts'
 
 /** `revisions` is undefined if the user may not read the state of the bucket. */
 type CountedKey = {bucket: Bucket; revisions?: Integer}
@@ -46,5 +45,6 @@ async function countRevisions(api: JetStreamApi, name: string, key: string): Pro
   const bucket = Bucket.of(api, info)
   // A mirror has the subjects of its origin.
   const isCounted = bucket.prefix === assumed.prefix
-  return {bucket, revisions: isCounted ? countSubject(info) : await countMatching(bucket, key)}
+  const counted = isCounted ? info : await infoWithSubject(api, bucket.stream, bucket.subject(key))
+  return {bucket, revisions: countSubject(counted)}
 }

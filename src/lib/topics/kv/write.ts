@@ -1,12 +1,11 @@
 import {CliError, ExitCode} from '../../core/base/errors.ts'
-import {type Integer, plus} from '../../core/base/integers.ts'
+import type {Integer} from '../../core/base/integers.ts'
 import {ApiError, isWrongSequence} from '../../core/jetstream/api.ts'
 import {type Bucket, type KeyOperation, operationHeaders} from '../../core/jetstream/bucket/keys.ts'
 import {KV, purgeSubjects, toBucketName} from '../../core/jetstream/bucket/kind.ts'
 import {ErrorCode} from '../../core/jetstream/error-codes.ts'
 import type {Announcement} from '../../core/jetstream/loss/announcement.ts'
 import {compareAndSet, publishOne} from '../../core/jetstream/publish/one.ts'
-import {streamSubjects} from '../../core/jetstream/streams.ts'
 import type {BodyEncoder} from '../../core/message/encoding.ts'
 import type {HeaderList} from '../../core/message/headers.ts'
 import type {Entry} from './entry.ts'
@@ -172,12 +171,6 @@ async function write(
       `wrong revision: ${name} > ${key} ${state}, not at ${expected}`,
     )
   }
-}
-
-/** The number of revisions of the matching keys. */
-export async function countMatching(bucket: Bucket, pattern: string): Promise<Integer> {
-  const subjects = await streamSubjects(bucket.api, bucket.stream, bucket.subject(pattern))
-  return subjects.reduce<Integer>((sum, {messages}) => plus(sum, messages), 0)
 }
 
 /**

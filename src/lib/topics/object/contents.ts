@@ -1,3 +1,4 @@
+import {CliError, ExitCode, PERMISSION_HINT} from '../../core/base/errors.ts'
 import type {JetStreamApi} from '../../core/jetstream/api.ts'
 import {OBJECT, toStreamName, withBucketNotFound} from '../../core/jetstream/bucket/kind.ts'
 import type {Announcement} from '../../core/jetstream/loss/announcement.ts'
@@ -7,7 +8,8 @@ import {Permissions} from '../../core/jetstream/permissions.ts'
 import {readSlice} from '../../core/jetstream/read/reader.ts'
 import type {ReadContext, Slice} from '../../core/jetstream/read/slice.ts'
 import {currentEnd} from '../../core/jetstream/read/start.ts'
-import {streamSubjects} from '../../core/jetstream/streams.ts'
+import {requestSubjects, type SubjectList} from '../../core/jetstream/subject-list.ts'
+import {readSubjects} from '../../core/jetstream/subjects.ts'
 import {decodeHeaders, omittedSize} from '../../core/message/headers.ts'
 import type {OutputStream} from '../../core/output/stream.ts'
 import type {Delivered, Receiver} from '../../core/wire/receiver.ts'
@@ -114,14 +116,22 @@ export async function findOrphans(api: JetStreamApi, bucket: string, warn: Warn)
   const stream = toStreamName(OBJECT, bucket)
   // Chunks are listed before the metadata. Otherwise, those of an upload that completes meanwhile
   // would seem to have no object.
-  const subjects = await withBucketNotFound(
-    OBJECT,
-    bucket,
-    streamSubjects(api, stream, chunkSubject(bucket, '*')),
-  )
+  const filter = chunkSubject(bucket, '*')
+  const list = await withBucketNotFound(OBJECT, bucket, requestSubjects(api, stream, filter))
 
   const contents = await readContents(api, bucket, warn)
   if (contents.broken.length > 0) return {contents, orphans: []}
+  if (!list.subjects && explainsState(contents, list)) return {contents, orphans: []}
+
+  // This ends at the last sequence from before the metadata was read.
+  const subjects =
+    list.subjects ?? (await readSubjects(api, list.info, filter, {lastPerSubject: true}))
+  if (!subjects) {
+    throw new CliError(`not permitted to read the chunks of bucket ${bucket}`, {
+      exitCode: ExitCode.Auth,
+      hint: PERMISSION_HINT,
+    })
+  }
 
   const owned = new Set(contents.live.map(({meta}) => chunkSubject(bucket, meta.nuid)))
   const orphans: Orphan[] = []
@@ -142,6 +152,13 @@ export async function findOrphans(api: JetStreamApi, bucket: string, warn: Warn)
   }
 
   return {contents, orphans}
+}
+
+/** Whether the objects account for all subjects and messages of the stream. */
+function explainsState({live, deleted}: Contents, {info, total}: SubjectList): boolean {
+  const chunks = live.map(({meta}) => Number(meta.chunks)).filter((count) => count > 0)
+  const messages = chunks.reduce((sum, count) => sum + count, live.length + deleted.length)
+  return total === chunks.length && info.state.messages === messages
 }
 
 /**

@@ -2,8 +2,8 @@ import {CliError, ExitCode, NotFoundError} from '../../core/base/errors.ts'
 import {nearestName} from '../../core/base/flag-words.ts'
 import {quote} from '../../core/base/text.ts'
 import type {JetStreamApi} from '../../core/jetstream/api.ts'
-import {bucketInfo, OBJECT} from '../../core/jetstream/bucket/kind.ts'
-import {streamSubjects} from '../../core/jetstream/streams.ts'
+import {bucketInfo, OBJECT, toStreamName} from '../../core/jetstream/bucket/kind.ts'
+import {requestSubjects} from '../../core/jetstream/subject-list.ts'
 import {
   brokenMetadata,
   decodeName,
@@ -19,12 +19,7 @@ import {
 type FindOptions = {
   /** Also try the name that `object put` gives to a file with this path: `a.txt` for `./a.txt`. */
   mayBePath?: boolean
-  /** For commands that need only the permission to get the metadata of one object. */
-  avoidsListing?: boolean
 }
-
-/** In larger buckets, reading all metadata would make each request for a missing object slow. */
-const MAX_SEARCHED_SUBJECTS = 5000
 
 const exists = (stored: StoredObject | undefined) => stored !== undefined && !stored.meta?.deleted
 
@@ -32,33 +27,23 @@ async function findByName(
   api: JetStreamApi,
   bucket: string,
   name: string,
-  {mayBePath, avoidsListing = false}: FindOptions,
+  {mayBePath}: FindOptions,
 ) {
   const stored = await findStored(api, bucket, name)
   if (exists(stored)) return stored
 
-  const listed = await api.optional((api) => findOnOtherSubject(api, bucket, name, avoidsListing))
+  const listed = await api.optional((api) => findOnOtherSubject(api, bucket, name))
   if (listed || !mayBePath || nameOfFile(name) === name) return listed ?? stored
 
   return (await api.ifPermitted((api) => findStored(api, bucket, nameOfFile(name)))) ?? stored
 }
 
 /** `object ls` shows the name in the metadata, whatever subject a client has derived from it. */
-async function findOnOtherSubject(
-  api: JetStreamApi,
-  bucket: string,
-  name: string,
-  avoidsListing: boolean,
-) {
+async function findOnOtherSubject(api: JetStreamApi, bucket: string, name: string) {
   const isWanted = (stored?: StoredObject) => exists(stored) && stored?.meta?.name === name
-  const {config, state} = await bucketInfo(api, OBJECT, bucket)
-  if (!avoidsListing && (state.num_subjects ?? 0) <= MAX_SEARCHED_SUBJECTS) {
-    const {readContents} = await import('./contents.ts')
-    return (await readContents(api, bucket, () => {})).live.findLast(isWanted)
-  }
-
   for (const subject of listOtherSubjects(bucket, name)) {
-    if ((await streamSubjects(api, config.name, subject)).length === 0) continue
+    const {total} = await requestSubjects(api, toStreamName(OBJECT, bucket), subject)
+    if (total === 0) continue
     const stored = await storedAt(api, bucket, subject)
     if (isWanted(stored)) return stored
   }

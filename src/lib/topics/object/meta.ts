@@ -10,7 +10,7 @@ import type {Announcement} from '../../core/jetstream/loss/announcement.ts'
 import {purgeStream} from '../../core/jetstream/loss/requests.ts'
 import {type Fetched, Getter, prepareGet} from '../../core/jetstream/read/getter.ts'
 import type {SequenceRange} from '../../core/jetstream/read/start.ts'
-import {streamSubjects} from '../../core/jetstream/streams.ts'
+import {requestSubjects} from '../../core/jetstream/subject-list.ts'
 import {withoutDrive, withSlashes} from '../../core/os/platform.ts'
 import {counted, number} from '../../core/output/human.ts'
 
@@ -263,9 +263,9 @@ export async function checkChunks(
   chunks: number,
 ): Promise<void> {
   const found = await api.ifPermitted((api) =>
-    streamSubjects(api, toStreamName(OBJECT, bucket), subject),
+    requestSubjects(api, toStreamName(OBJECT, bucket), subject),
   )
-  const stored = found?.[0]?.messages ?? 0
+  const stored = found?.subjects?.[0]?.messages ?? 0
   if (found && stored !== chunks) {
     throw new ChunksRemovedError(
       `${number(stored)} of ${counted(chunks, 'chunk')} are left: others were removed during the upload`,

@@ -4,7 +4,6 @@ import {count, Flags, type FlagValues, textFlag} from '../../core/flags/flags.ts
 import type {Contradictions} from '../../core/flags/usage.ts'
 import type {JetStreamApi} from '../../core/jetstream/api.ts'
 import {checkPosition} from '../../core/jetstream/read/check-sequence.ts'
-import type {StoredMessage} from '../../core/jetstream/read/get.ts'
 import {startOfLast} from '../../core/jetstream/read/last.ts'
 import {stateIfPermitted} from '../../core/jetstream/read/method.ts'
 import {type Position, positionFlag} from '../../core/jetstream/read/position.ts'
@@ -15,6 +14,7 @@ import {
   type SequenceRange,
   streamState,
 } from '../../core/jetstream/read/start.ts'
+import type {StoredMessage} from '../../core/jetstream/read/stored-message.ts'
 import {decodeHeaders, type HeaderList, type Message} from '../../core/message/headers.ts'
 import {
   encodeRecord,

@@ -1,7 +1,8 @@
 import {compareValues} from '../../core/base/integers.ts'
 import {peerNames} from '../../core/jetstream/cluster-info.ts'
 import {apiLevel, emptyColumns} from '../../core/jetstream/config/metadata.ts'
-import type {SourceState, StreamInfo, Subject} from '../../core/jetstream/streams.ts'
+import type {SourceState, StreamInfo} from '../../core/jetstream/streams.ts'
+import type {Subject} from '../../core/jetstream/subject-list.ts'
 import {renderCsv} from '../../core/output/csv.ts'
 import {
   age,

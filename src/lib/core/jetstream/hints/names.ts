@@ -2,7 +2,8 @@ import {didYouMean} from '../../base/flag-words.ts'
 import type {JetStreamApi} from '../api.ts'
 import {describeOtherKind} from '../bucket/kind.ts'
 import {getOwnDomain} from '../domains.ts'
-import {type StreamInfo, streamNames, streamSubjects} from '../streams.ts'
+import {type StreamInfo, streamNames} from '../streams.ts'
+import {requestSubjects} from '../subject-list.ts'
 import {type Failure, inTime} from './failure.ts'
 import {findFlag} from './settings.ts'
 import {readStreamConfig} from './size.ts'
@@ -35,11 +36,13 @@ const MAX_SUBJECTS = 2000
 /** The subjects of the keys or objects in a bucket, also of deleted ones; none if it is large. */
 export async function listFewSubjects(
   api: JetStreamApi,
-  {config, state}: StreamInfo,
+  info: StreamInfo,
   filter: string,
 ): Promise<string[]> {
-  if (!state.num_subjects || state.num_subjects > MAX_SUBJECTS) return []
-  return (await streamSubjects(api, config.name, filter)).map(({name}) => name)
+  const count = info.state.num_subjects
+  if (!count || count > MAX_SUBJECTS) return []
+  const {subjects = []} = await requestSubjects(api, info, filter)
+  return subjects.map(({name}) => name)
 }
 
 export type Overlap = {subject: string; owner: string}

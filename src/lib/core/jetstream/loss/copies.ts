@@ -1,5 +1,6 @@
 import type {JetStreamApi} from '../api.ts'
-import {MAX_SUBJECTS, type StreamInfo, type StreamSource, streamSubjects} from '../streams.ts'
+import type {StreamInfo, StreamSource} from '../streams.ts'
+import {findSubjects} from '../subjects.ts'
 import {addLosses, atMost, type Loss, NO_LOSS} from './loss.ts'
 import {estimatePublication, type Publication} from './publication.ts'
 import {listTransforms, readRoutes, SOURCE_HEADER_BYTES} from './routes.ts'
@@ -24,9 +25,8 @@ export async function estimateCopies(
   if (origin.state.messages === 0) return NO_LOSS
 
   const {name} = origin.config
-  const {messages, bytes, num_subjects: subjects = 0} = origin.state
-  const counts =
-    subjects > MAX_SUBJECTS ? [{name: '>', messages}] : await streamSubjects(originApi, name)
+  const {messages, bytes} = origin.state
+  const counts = (await findSubjects(originApi, origin)) ?? [{name: '>', messages}]
   const size = Math.ceil(Number(bytes) / Number(messages)) + SOURCE_HEADER_BYTES
 
   const copies: Publication[] = []

@@ -3,7 +3,8 @@ import type {JetStreamApi} from '../api.ts'
 import {sameValue} from '../config/fields.ts'
 import {getMessage} from '../read/get.ts'
 import {jetstreamHas} from '../requirements.ts'
-import {MAX_SUBJECTS, type StreamConfig, type StreamInfo, streamSubjects} from '../streams.ts'
+import type {StreamConfig, StreamInfo} from '../streams.ts'
+import {findSubjects} from '../subjects.ts'
 import {atMost, exactly, type Loss, mergeLosses, whenInactive} from './loss.ts'
 import {estimateMove} from './retention.ts'
 import {estimateOldTtls} from './ttl.ts'
@@ -43,7 +44,10 @@ export async function estimateNewLimits(
   // start.
   if (isLower(after.max_msgs_per_subject, config.max_msgs_per_subject)) {
     const excess = await countAboveLimit(api, info, after.max_msgs_per_subject)
-    found.push(excess === undefined ? atMost(messages, 'older messages') : exactly(excess))
+    const unchecked = 'how many messages each subject has: there are too many subjects'
+    found.push(
+      excess === undefined ? {...atMost(messages, 'older messages'), unchecked} : exactly(excess),
+    )
   }
 
   if (isLower(after.max_age, config.max_age)) {
@@ -87,15 +91,17 @@ export const isLower = (
  */
 async function countAboveLimit(
   api: JetStreamApi,
-  {config, state}: StreamInfo,
+  info: StreamInfo,
   limit: Integer,
 ): Promise<Integer | undefined> {
+  const {state} = info
   const subjects = Number(state.num_subjects ?? 0)
   if (isInteger(state.num_subjects) && minus(state.messages, subjects) < limit) return 0
-  if (subjects > MAX_SUBJECTS) return undefined
-  const counts = await streamSubjects(api, config.name)
+  if (limit === 1 && subjects > 0) return minus(state.messages, subjects)
+
+  const counts = await findSubjects(api, info)
   return counts
-    .filter(({messages}) => messages > limit)
+    ?.filter(({messages}) => messages > limit)
     .reduce<Integer>((sum, {messages}) => plus(sum, minus(messages, limit)), 0)
 }
 

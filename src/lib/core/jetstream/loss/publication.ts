@@ -6,7 +6,8 @@ import type {Receiver} from '../../wire/receiver.ts'
 import type {JetStreamApi} from '../api.ts'
 import {readSlice} from '../read/reader.ts'
 import {jetstreamHas} from '../requirements.ts'
-import {MAX_SUBJECTS, type StreamConfig, type StreamInfo, streamSubjects} from '../streams.ts'
+import type {StreamConfig, StreamInfo} from '../streams.ts'
+import {findSubjects} from '../subjects.ts'
 import {type Loss, NO_LOSS} from './loss.ts'
 import type {Routes} from './routes.ts'
 
@@ -225,12 +226,14 @@ async function applySubjectLimit(
   if (limit <= 0) return effect
 
   const subjects = [...added.keys()]
-  if (subjects.some(hasWildcard)) {
-    const deleted = await countReplaceable(api, stream, subjects, all.messages)
+  const counts = await countBySubject(api, stream, subjects)
+  if (!counts || subjects.some(hasWildcard)) {
+    const deleted = counts
+      ? countReplaceable(config, counts, subjects, all.messages)
+      : Math.min(all.messages, Number(stream.state.messages))
     return {...effect, isReached: deleted > 0, deleted, isExact: false}
   }
 
-  const counts = await countMessages(api, stream, subjects)
   const kept: Amount[] = []
   effect.growth = 0
 
@@ -253,18 +256,15 @@ async function applySubjectLimit(
  * The number of existing messages that a limit for each subject can delete, if the subjects have
  * wildcards.
  */
-async function countReplaceable(
-  api: JetStreamApi,
-  stream: StreamInfo,
+function countReplaceable(
+  config: StreamConfig,
+  counts: Map<string, number>,
   patterns: string[],
   added: number,
 ) {
-  const {config, state} = stream
-  if (Number(state.num_subjects ?? 0) > MAX_SUBJECTS) return Math.min(added, Number(state.messages))
-
   const matches = matcher(patterns)
   let replaceable = 0
-  for (const [subject, count] of await countMessages(api, stream, patterns)) {
+  for (const [subject, count] of counts) {
     if (matches(subject)) {
       replaceable += Math.min(count, excess(count + added, config.max_msgs_per_subject))
     }
@@ -274,13 +274,15 @@ async function countReplaceable(
 
 /**
  * The number of messages on each subject that matches one of the patterns, and possibly on others.
+ * Undefined if there are too many subjects to count.
  */
-async function countMessages(api: JetStreamApi, {config, state}: StreamInfo, patterns: string[]) {
-  if (state.messages === 0) return new Map<string, number>()
+async function countBySubject(api: JetStreamApi, stream: StreamInfo, patterns: string[]) {
+  if (stream.state.messages === 0) return new Map<string, number>()
   const filters = patterns.length > MAX_REQUESTS ? [commonPattern(patterns)] : patterns
   const lists = await mapConcurrently(filters, CONCURRENCY.scans, (filter) =>
-    streamSubjects(api, config.name, filter),
+    findSubjects(api, stream, filter),
   )
+  if (!lists.every((list) => list !== undefined)) return undefined
   return new Map(lists.flat().map(({name, messages}) => [name, Number(messages)]))
 }
 

@@ -6,11 +6,10 @@ import {startOfLast} from '../read/last.ts'
 import {readSlice} from '../read/reader.ts'
 import {streamState} from '../read/start.ts'
 import {jetstreamHas} from '../requirements.ts'
-import {readStreamInfo, type StreamInfo, streamSubjects} from '../streams.ts'
+import {canListDeleted} from '../response-size.ts'
+import {readStreamInfo, type StreamInfo} from '../streams.ts'
+import {countMessages} from '../subjects.ts'
 import type {PurgeSelection} from './requests.ts'
-
-/** A longer list of deleted sequences is too large for a response. */
-const MAX_LISTED_GAPS = 50_000
 
 const countGaps = ({state}: StreamInfo): Integer =>
   minus(plus(minus(state.last_seq, state.first_seq), 1), state.messages)
@@ -74,7 +73,7 @@ async function findStartByGaps(
   {seq, keep = 0}: PurgeSelection,
 ): Promise<Integer | undefined> {
   if (seq && seq <= known.state.first_seq) return known.state.first_seq
-  if (countGaps(known) > MAX_LISTED_GAPS) return undefined
+  if (!canListDeleted(api, countGaps(known), known.state.last_seq)) return undefined
   const info = readStreamInfo(
     await api.request(`STREAM.INFO.${known.config.name}`, {deleted_details: true}),
   )
@@ -116,9 +115,8 @@ export async function countPurged(
   warn: (text: string) => void,
 ): Promise<Integer> {
   if (seq !== undefined) return countUntil(api, info, {subject, end: minus(seq, 1)}, warn)
-  const matching =
-    subject === undefined ? [info.state] : await streamSubjects(api, info.config.name, subject)
-  const count = matching.reduce<Integer>((sum, {messages}) => plus(sum, messages), 0)
+  const count =
+    subject === undefined ? info.state.messages : await countMessages(api, info, subject, warn)
   return greatest(0, minus(count, keep))
 }
 

@@ -1,8 +1,10 @@
-import {type Integer, plus} from '../../base/integers.ts'
+import type {Integer} from '../../base/integers.ts'
 import {matcher} from '../../message/subject.ts'
 import type {JetStreamApi} from '../api.ts'
 import {listFilters, listReachableConsumers} from '../consumers.ts'
-import {MAX_SUBJECTS, type StreamInfo, streamSubjects} from '../streams.ts'
+import type {StreamInfo} from '../streams.ts'
+import {sumMessages} from '../subject-list.ts'
+import {findSubjects} from '../subjects.ts'
 import {atMost, type Loss, mergeLosses, NO_LOSS} from './loss.ts'
 
 // Messages that interest streams and work queues keep only until a server checks them again.
@@ -13,14 +15,12 @@ export const GIVEN_UP = 'messages that consumers gave up on'
 /** The number of messages on some subjects; all messages if there are too many subjects to count. */
 export async function countSelected(
   api: JetStreamApi,
-  {config, state}: StreamInfo,
+  info: StreamInfo,
   selects: (subject: string) => boolean,
 ): Promise<Integer> {
-  if (state.messages === 0 || Number(state.num_subjects) > MAX_SUBJECTS) return state.messages
-  const subjects = await streamSubjects(api, config.name)
-  return subjects
-    .filter(({name}) => selects(name))
-    .reduce<Integer>((sum, {messages}) => plus(sum, messages), 0)
+  const {messages} = info.state
+  const subjects = messages > 0 ? await findSubjects(api, info) : []
+  return subjects ? sumMessages(subjects.filter(({name}) => selects(name))) : messages
 }
 
 /**

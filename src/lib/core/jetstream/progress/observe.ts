@@ -13,7 +13,8 @@ import {serverClock} from '../../output/human.ts'
 import {isNotFound, type JetStreamApi} from '../api.ts'
 import {createListingLimiter, listReachableConsumers} from '../consumers.ts'
 import {getMessage} from '../read/get.ts'
-import {type StreamInfo, streamInfo, streamSubjects} from '../streams.ts'
+import {type StreamInfo, streamInfo} from '../streams.ts'
+import {requestSubjects} from '../subject-list.ts'
 import {mayBeBehind} from './behind.ts'
 import {needsSecondSample} from './problems.ts'
 import {
@@ -103,7 +104,7 @@ async function addDetails(
   observation: Observation,
   limiters: Limiters,
 ): Promise<Observation> {
-  const {config, state} = observation.info
+  const {state} = observation.info
   const findNext = createNextFinder(api.asOptional, observation.info, limiters.get)
   const next = new Map<string, NextMessage>()
   const suspects = observation.consumers.filter((consumer) => mayBeBehind(observation, consumer))
@@ -114,10 +115,10 @@ async function addDetails(
   })
 
   const listsSubjects = countStuck(observation) > 0 && (state.num_subjects ?? 0) <= MAX_SUBJECTS
-  const subjects = listsSubjects
-    ? await ifPossible(limiters.scan(() => streamSubjects(api.asOptional, config.name)))
+  const list = listsSubjects
+    ? await ifPossible(limiters.scan(() => requestSubjects(api.asOptional, observation.info)))
     : undefined
-  return {...observation, next, subjects}
+  return {...observation, next, subjects: list?.subjects}
 }
 
 /**

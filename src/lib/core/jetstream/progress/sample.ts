@@ -1,7 +1,8 @@
 import {type Integer, minus, plus} from '../../base/integers.ts'
 import {isTime, serverClock} from '../../output/human.ts'
 import type {ConsumerInfo} from '../consumers.ts'
-import type {StreamInfo, Subject} from '../streams.ts'
+import type {StreamInfo} from '../streams.ts'
+import type {Subject} from '../subject-list.ts'
 
 /** The time between two samples. */
 export const INTERVAL_MS = 2000

@@ -4,7 +4,8 @@ import type {Outgoing} from '../../message/outgoing.ts'
 import {getLink} from '../../wire/link.ts'
 import {explainIfLate} from '../../wire/wait.ts'
 import {ELECTION_MS, type JetStreamApi} from '../api.ts'
-import {getMessage, toMessage} from '../read/get.ts'
+import {getMessage} from '../read/get.ts'
+import {toMessage} from '../read/stored-message.ts'
 import {
   getMessageId,
   type InFlight,

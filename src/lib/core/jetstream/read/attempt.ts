@@ -12,12 +12,11 @@ import type {JetStreamApi} from '../api.ts'
 import type {Delivery} from '../consume/delivery.ts'
 import {isOutage} from '../outage.ts'
 import {mayEndWithGap, searchNewestSequence} from './last.ts'
-import {isBucket} from './method.ts'
 import {BATCH, type Mode, OrderedConsumer, type OrderedReader} from './ordered.ts'
 import type {Start} from './position.ts'
 import type {ReadSession} from './session.ts'
 import {isBehind, reachedEnd, type Slice} from './slice.ts'
-import {type SequenceRange, streamServerHas} from './start.ts'
+import {isBucket, type SequenceRange, streamServerHas} from './start.ts'
 import {HEARTBEAT_MS} from './temporary.ts'
 
 /**

@@ -2,6 +2,7 @@ import {forEachConcurrently} from '../../base/concurrent.ts'
 import {compareValues, type Integer, least, minus, plus} from '../../base/integers.ts'
 import {CONCURRENCY, MAX_REQUESTED_BYTES} from '../../base/limits.ts'
 import type {Fetched, Getter} from './getter.ts'
+import {BASE64_GROWTH} from './stored-message.ts'
 
 /** Each batch has this many times the sections of the one before, because many readers stop early. */
 const GROWTH = 4
@@ -13,7 +14,6 @@ const MAX_SECTION_MESSAGES = 16
 const DENSE = 1.25
 /** The most bytes that a stream counts for a message besides its subject, headers and body. */
 const STORAGE_OVERHEAD = 34
-const BASE64_GROWTH = 4 / 3
 
 type Gets = Pick<Getter, 'get' | 'window'>
 

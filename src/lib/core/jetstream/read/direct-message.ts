@@ -4,7 +4,7 @@ import {headerBlock} from '../../wire/internals.ts'
 import type {Delivered} from '../../wire/receiver.ts'
 import {Frame} from '../../wire/scanner.ts'
 import type {JetStreamApi} from '../api.ts'
-import type {MessageQuery, StoredMessage} from './get.ts'
+import type {MessageQuery, StoredMessage} from './stored-message.ts'
 
 const ORIGIN = '\r\nNats-Stream: '
 const END = Buffer.from('\r\n\r\n')
@@ -62,11 +62,7 @@ export function readDirectMessage(
  * @throws CliError (7) if there is no such stream, or it does not allow direct gets
  */
 export async function getDirect(api: JetStreamApi, stream: string, query: MessageQuery) {
-  const subject = `DIRECT.GET.${stream}`
-  // Permissions for keys and objects expect their subject in that of the request.
-  const answer = await ('last_by_subj' in query && BUCKET_SUBJECT.test(query.last_by_subj)
-    ? api.ask(`${subject}.${query.last_by_subj}`)
-    : api.ask(subject, query))
+  const answer = await askDirect(api, stream, query)
   const headers = Buffer.from(headerBlock(answer) ?? [])
   const message = readDirectMessage({headers, body: Buffer.from(answer.data)})
   if (message) return message
@@ -74,6 +70,41 @@ export async function getDirect(api: JetStreamApi, stream: string, query: Messag
   const {code = 0, description = 'it makes no sense'} = answer.headers ?? {}
   if (code === 404) return undefined
   throw new CliError(`stream ${stream} refuses a direct get: ${description} (${code})`)
+}
+
+const earlySizes = new WeakMap<MessageQuery, Promise<number | undefined>>()
+
+/** Sends the request of the next `getDirectSize` for this query now, which saves a round trip. */
+export function prepareDirectSize(api: JetStreamApi, stream: string, query: MessageQuery): void {
+  const size = api.ifPermitted((api) => getDirectSize(api, stream, query))
+  earlySizes.set(
+    query,
+    size.catch(() => undefined),
+  )
+}
+
+/**
+ * The size of a message's body. The response has no headers (since server 2.12), so it is never above
+ * `max_payload`. It is 0 if there is no such message, and undefined if the server is too old.
+ */
+export async function getDirectSize(
+  api: JetStreamApi,
+  stream: string,
+  query: MessageQuery,
+): Promise<number | undefined> {
+  const early = earlySizes.get(query)
+  if (earlySizes.delete(query)) return early
+
+  const {headers, data} = await askDirect(api, stream, query, {no_hdr: true})
+  return headers?.code && headers.code !== 404 ? undefined : data.length
+}
+
+function askDirect(api: JetStreamApi, stream: string, query: MessageQuery, options?: object) {
+  const subject = `DIRECT.GET.${stream}`
+  // Permissions for keys and objects expect their subject in that of the request.
+  return 'last_by_subj' in query && BUCKET_SUBJECT.test(query.last_by_subj)
+    ? api.ask(`${subject}.${query.last_by_subj}`, options)
+    : api.ask(subject, {...query, ...options})
 }
 
 /** Creates a frame, as if the message had been received by a subscription. */
@@ -99,7 +130,7 @@ export const toReceived = ({
 ]
 
 /** Keeps the fractions of a millisecond, unlike Date.parse. */
-function parseTime(text: string): Pick<Delivered, 'time' | 'nanoseconds'> {
+export function parseTime(text: string): Pick<Delivered, 'time' | 'nanoseconds'> {
   const [fraction = '', digits = ''] = /\.(\d+)/.exec(text) ?? []
   const padded = digits.padEnd(9, '0')
   const time = Date.parse(text.replace(fraction, '')) + Number(padded.slice(0, 6)) / 1000

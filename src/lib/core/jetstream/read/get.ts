@@ -1,33 +1,48 @@
 import type {Integer} from '../../base/integers.ts'
-import {parseJson} from '../../base/json.ts'
-import {decodeHeaders, type Message} from '../../message/headers.ts'
-import {ApiError, type JetStreamApi} from '../api.ts'
-import {ErrorCode} from '../error-codes.ts'
+import type {JetStreamApi} from '../api.ts'
+import {mayCrossLeaf} from '../response-size.ts'
+import {getDirect} from './direct-message.ts'
+import type {SequenceRange} from './start.ts'
+import {type MessageQuery, requestMessage} from './stored-message.ts'
 
-/** The response to STREAM.MSG.GET. `hdrs` and `data` are base64, and absent if they are empty. */
-export type StoredMessage = {
-  subject: string
-  seq: Integer
-  hdrs?: string
-  data?: string
-  time: string
+const OBJECT_METADATA = /^\$O\.[^.]+\.M\./
+
+/** Whether the size of a message has to be known before it is requested. */
+export function needsSize(api: JetStreamApi, query: MessageQuery, state?: SequenceRange): boolean {
+  const isSmall = 'last_by_subj' in query && OBJECT_METADATA.test(query.last_by_subj)
+  return !isSmall && mayCrossLeaf(api, state)
 }
 
 /**
- * A message by its sequence, the next one on a subject from a sequence on, or the last one on a
- * subject.
+ * Gets a message as the leader of a stream has it; undefined if there is none.
+ *
+ * @param state can save a request
  */
-export type MessageQuery = {seq: Integer; next_by_subj?: string} | {last_by_subj: string}
+export async function getMessage(
+  api: JetStreamApi,
+  stream: string,
+  query: MessageQuery,
+  state?: SequenceRange,
+) {
+  if (!needsSize(api, query, state)) return requestMessage(api, stream, query)
+  const {LeafGetter} = await import('./leaf-getter.ts')
+  return new LeafGetter(api, stream, state).fromLeader(query)
+}
 
-/** Gets a message from the leader of a stream; undefined if there is none. */
-export async function getMessage(api: JetStreamApi, stream: string, query: MessageQuery) {
-  try {
-    const {message} = await api.request<{message: StoredMessage}>(`STREAM.MSG.GET.${stream}`, query)
-    return message
-  } catch (error) {
-    if (error instanceof ApiError && error.errCode === ErrorCode.NoMessageFound) return undefined
-    throw error
-  }
+/**
+ * Gets a message from any replica or mirror, which may be behind the leader.
+ *
+ * @throws as getDirect
+ */
+export async function getFromReplica(
+  api: JetStreamApi,
+  stream: string,
+  query: MessageQuery,
+  state?: SequenceRange,
+) {
+  if (!needsSize(api, query, state)) return getDirect(api, stream, query)
+  const {LeafGetter} = await import('./leaf-getter.ts')
+  return new LeafGetter(api, stream, state).fromReplica(query)
 }
 
 /** The first message on one of the subjects from a sequence on; without subjects, on any. */
@@ -45,19 +60,4 @@ export async function getNextMessage(
     (first, one) => (!first || (one && one.seq < first.seq) ? one : first),
     undefined,
   )
-}
-
-export function toMessage({subject, hdrs, data}: StoredMessage): Message {
-  const message: Message = {subject, data: Buffer.from(data ?? '', 'base64')}
-  if (hdrs) message.headers = decodeHeaders(Buffer.from(hdrs, 'base64'))
-  return message
-}
-
-/** Replaces the body, and adds the decoded one if there is one. */
-export function withMessage(
-  stored: StoredMessage,
-  {data, decoded}: Message,
-): StoredMessage & {decoded?: unknown} {
-  const body = Buffer.from(data).toString('base64')
-  return {...stored, data: body, ...(decoded !== undefined && {decoded: parseJson(decoded)})}
 }

@@ -4,15 +4,16 @@ import {getLink} from '../../wire/link.ts'
 import type {Delivered} from '../../wire/receiver.ts'
 import type {Frame} from '../../wire/scanner.ts'
 import type {JetStreamApi} from '../api.ts'
+import {canListDeleted} from '../response-size.ts'
 import {readStreamInfo, type StreamInfo} from '../streams.ts'
-import {type DirectMessage, getDirect, toReceived} from './direct-message.ts'
-import {getMessage, type MessageQuery, type StoredMessage} from './get.ts'
+import {countSubjects} from '../subject-list.ts'
+import {type DirectMessage, prepareDirectSize, toReceived} from './direct-message.ts'
+import {getFromReplica, getMessage, needsSize} from './get.ts'
 import {type SequenceRange, toSequenceRange} from './start.ts'
+import type {MessageQuery, StoredMessage} from './stored-message.ts'
 
 /** How often a direct get is sent until it is certain that the stream itself has responded. */
 const DIRECT_ATTEMPTS = 8
-/** A longer list of deleted sequences is not requested. */
-const MAX_DELETED = 100_000
 
 /** A message that was read with a get, in the form of a received one. `time` is RFC 3339. */
 export type Fetched = {frame: Frame; delivered: Delivered; time: string}
@@ -122,18 +123,16 @@ export class Getter {
   private async isMissing(query: MessageQuery, state: SequenceRange): Promise<boolean> {
     const {api, stream} = this.source
     if ('last_by_subj' in query) {
-      const info = await api.ifPermitted((api) => infoWithSubject(api, stream, query.last_by_subj))
-      return info !== undefined && countSubject(info) === 0
+      const counted = await api.ifPermitted((api) => countSubjects(api, stream, query.last_by_subj))
+      return counted?.total === 0
     }
 
     const {seq, next_by_subj: subject} = query
     if (seq > state.lastSequence) return true
 
     // Servers find no last message on `>` if the last sequence is deleted.
-    if (
-      subject === '>' &&
-      minus(state.lastSequence, state.firstSequence) < plus(state.messages, MAX_DELETED)
-    ) {
+    const deleted = minus(minus(state.lastSequence, state.firstSequence), state.messages)
+    if (subject === '>' && canListDeleted(api, deleted, state.lastSequence)) {
       this.findingNewest ??= findNewest(this.source, state.lastSequence).finally(() => {
         this.findingNewest = undefined
       })
@@ -170,7 +169,9 @@ export async function openGetter(source: StreamSource): Promise<Getter | undefin
  */
 export async function prepareGet(api: JetStreamApi, stream: string, query: MessageQuery) {
   // The users of a stream without direct gets may lack the permission for them.
-  const direct = api.isMinimal ? undefined : sendDirect({api, stream}, query)
+  const isEarly = !api.isMinimal && !needsSize(api, query)
+  const direct = isEarly ? sendDirect({api, stream}, query) : undefined
+  if (!isEarly && !api.isMinimal) prepareDirectSize(api, stream, query)
   const isNotFound = direct?.then((message) => !message).catch(() => false)
 
   const subject = 'last_by_subj' in query ? query.last_by_subj : undefined
@@ -180,7 +181,7 @@ export async function prepareGet(api: JetStreamApi, stream: string, query: Messa
       if (!mayBeRefusal(api, error)) throw error
       return undefined
     })
-  const leader = asksLeaderEarly(api) ? askLeader({api, stream}, query) : undefined
+  const leader = isEarly && asksLeaderEarly(api) ? askLeader({api, stream}, query) : undefined
   leader?.catch(() => {})
 
   const info = await reading
@@ -197,11 +198,8 @@ export async function prepareGet(api: JetStreamApi, stream: string, query: Messa
 }
 
 /** Only streams in a cluster need the leader, and many users with a login may not ask it. */
-const asksLeaderEarly = ({connection, permissions, isMinimal}: JetStreamApi): boolean =>
-  Boolean(connection.info?.cluster) &&
-  !connection.info?.auth_required &&
-  !permissions.hasLogin &&
-  !isMinimal
+const asksLeaderEarly = ({connection, permissions}: JetStreamApi): boolean =>
+  Boolean(connection.info?.cluster) && !connection.info?.auth_required && !permissions.hasLogin
 
 /** The information about a stream, with the number of messages on a subject for `countSubject`. */
 export const infoWithSubject = async (api: JetStreamApi, stream: string, subject?: string) =>
@@ -223,11 +221,11 @@ async function findNewest({api, stream}: StreamSource, last: Integer): Promise<I
   return newest < state.first_seq ? 0 : newest
 }
 
-const sendDirect = ({api, stream}: StreamSource, query: MessageQuery): SentGet =>
-  unlessRefused(api, (api) => getDirect(api, stream, query))
+const sendDirect = ({api, stream, state}: StreamSource, query: MessageQuery): SentGet =>
+  unlessRefused(api, (api) => getFromReplica(api, stream, query, state))
 
-const askLeader = ({api, stream}: StreamSource, query: MessageQuery) =>
-  unlessRefused(api, (api) => getMessage(api, stream, query))
+const askLeader = ({api, stream, state}: StreamSource, query: MessageQuery) =>
+  unlessRefused(api, (api) => getMessage(api, stream, query, state))
 
 /** Like `api.ifPermitted`, but throws the refusal. */
 async function unlessRefused<T>(api: JetStreamApi, work: (api: JetStreamApi) => Promise<T>) {

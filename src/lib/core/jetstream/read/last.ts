@@ -5,7 +5,7 @@ import {getBatches} from './batches.ts'
 import {Getter} from './getter.ts'
 import {chooseGetter, replaceConsumer} from './method.ts'
 import {isWhole, type SequenceRange} from './start.ts'
-import {createConsumer, removeConsumer} from './temporary.ts'
+import {countPending} from './temporary.ts'
 
 /**
  * The sequence of the first of the newest `last` messages on the subjects; without subjects, of all
@@ -64,7 +64,7 @@ export async function searchNewestSequence(
   state: SequenceRange,
 ): Promise<Integer> {
   const source = {stream, subjects}
-  const isEmpty = subjects.length > 0 && (await pendingFrom(api, source, 1)) === 0
+  const isEmpty = subjects.length > 0 && (await countPending(api, source, 1)) === 0
   return isEmpty ? plus(state.lastSequence, 1) : search(api, source, 1, state)
 }
 
@@ -87,7 +87,7 @@ async function search(
   const end = plus(state.lastSequence, 1)
   // The difference does not contain messages that are stored during the search.
   const countFrom = async (sequence: Integer) =>
-    (await pendingFrom(api, source, sequence)) - (await pendingFrom(api, source, end))
+    (await countPending(api, source, sequence)) - (await countPending(api, source, end))
 
   // Goes back in growing steps, and then halves the last one.
   let tooFew = end
@@ -109,13 +109,6 @@ async function search(
   }
 
   return enough
-}
-
-/** The number of messages from a sequence on. */
-async function pendingFrom(api: JetStreamApi, source: Source, sequence: Integer): Promise<number> {
-  const {name, pending} = await createConsumer(api, {...source, start: {sequence}})
-  await removeConsumer(api, source.stream, name)
-  return pending
 }
 
 /** `startOfLast` with gets: reads the messages before the end, in growing steps. */

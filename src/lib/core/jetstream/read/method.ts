@@ -5,10 +5,8 @@ import type {JetStreamApi} from '../api.ts'
 import {jetstreamVersion} from '../requirements.ts'
 import {type Getter, openGetter, type StreamSource} from './getter.ts'
 import type {Slice} from './slice.ts'
-import {type SequenceRange, streamServerHas, streamState} from './start.ts'
+import {isBucket, type SequenceRange, streamServerHas, streamState} from './start.ts'
 import {allowsNoConsumer} from './temporary.ts'
-
-export const isBucket = (stream: string): boolean => /^(KV|OBJ)_/.test(stream)
 
 /** The state of a stream; undefined if this user may not ask for it. */
 export const stateIfPermitted = (

@@ -9,6 +9,7 @@ import type {Delivered, Receiver} from '../../wire/receiver.ts'
 import type {Frame} from '../../wire/scanner.ts'
 import {isNotFound, type JetStreamApi} from '../api.ts'
 import {createDisconnectedError, Outage} from '../outage.ts'
+import {LargeResponseError} from '../response-size.ts'
 import {StreamIdentity, StreamReplacedError} from './identity.ts'
 import {stateIfPermitted} from './method.ts'
 import type {OrderedConsumer} from './ordered.ts'
@@ -53,6 +54,8 @@ export class ReadSession {
   /** Undefined if the user may not ask for the state of the stream. */
   private identity: StreamIdentity | undefined
   private hadOutage = false
+  /** The position at the last request whose response may have been too large. */
+  private unansweredAt: Integer | undefined
   private checkedAt = performance.now()
 
   private constructor(api: JetStreamApi, {stream, warn, isFollowing, resumes}: SessionOptions) {
@@ -183,6 +186,11 @@ export class ReadSession {
       throw new NotFoundError(message, this.describeProgress())
     }
     if (isFinal(error)) throw error
+    if (error instanceof LargeResponseError) {
+      // The first response may have been lost for another reason.
+      if (this.unansweredAt === this.position) throw error
+      this.unansweredAt = this.position
+    }
 
     const isRepeated = outage.cause !== undefined
     this.hasBegun = true

@@ -24,14 +24,19 @@ export type SequenceRange = {
   /** Whether only one server has the stream, also while it is moved or scaled. */
   isSingle: boolean
   isClustered: boolean
+  cluster?: string
   /** The name of its server, if that is known. */
   leader?: string
   /** For `streamServerHas`. Before 2.11, only the series is known. */
   version: string
   allowsDirect: boolean
+  /** Infinity without a limit. */
+  maxMessageSize: number
   /** Whether it limits the inactive threshold of its consumers. */
   limitsInactivity: boolean
 }
+
+export const isBucket = (stream: string): boolean => /^(KV|OBJ)_/.test(stream)
 
 /** Whether no message between the first and the last sequence is deleted. */
 export const isWhole = ({messages, firstSequence, lastSequence}: SequenceRange): boolean =>
@@ -60,7 +65,8 @@ export function toSequenceRange({config, state, cluster, created, ts}: Json): Se
   const {messages, bytes, first_seq, first_ts, last_seq, last_ts} = isObject(state) ? state : {}
   const {retention = 'limits', num_replicas = 1, allow_direct} = isObject(config) ? config : {}
   const limits = isObject(config) ? config.consumer_limits : undefined
-  const {leader, replicas: followers} = isObject(cluster) ? cluster : {}
+  const maxSize = isObject(config) ? Number(config.max_msg_size) : 0
+  const {name, leader, replicas: followers} = isObject(cluster) ? cluster : {}
   const metadata = isObject(config) && isObject(config.metadata) ? config.metadata : {}
   const readTime = (text: unknown) => Date.parse(String(text)) || 0
   return {
@@ -78,8 +84,10 @@ export function toSequenceRange({config, state, cluster, created, ts}: Json): Se
     isSingle: Number(num_replicas) === 1 && !followers,
     leader: leader ? String(leader) : undefined,
     version: String(metadata['_nats.ver'] ?? inferOldVersion(Boolean(ts))),
-    isClustered: isObject(cluster) && Boolean(cluster.name),
+    isClustered: Boolean(name),
+    cluster: name ? String(name) : undefined,
     allowsDirect: allow_direct === true,
+    maxMessageSize: maxSize > 0 ? maxSize : Infinity,
     limitsInactivity: isObject(limits) && Boolean(limits.inactive_threshold),
   }
 }

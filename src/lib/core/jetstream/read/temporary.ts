@@ -142,6 +142,30 @@ const NO_CONSUMER: number[] = [
 export const allowsNoConsumer = (error: unknown) =>
   error instanceof ApiError && NO_CONSUMER.includes(error.errCode)
 
+/** Like `api.ifPermitted`, and also undefined if the stream allows no consumer. */
+export async function ifConsumerAllowed<T>(
+  api: JetStreamApi,
+  work: (api: JetStreamApi) => Promise<T>,
+): Promise<T | undefined> {
+  try {
+    return await api.ifPermitted(work)
+  } catch (error) {
+    if (!allowsNoConsumer(error)) throw error
+    return undefined
+  }
+}
+
+/** The number of messages from a sequence on. */
+export async function countPending(
+  api: JetStreamApi,
+  source: Pick<ReadOptions, 'stream' | 'subjects'>,
+  sequence: Integer,
+): Promise<number> {
+  const {name, pending} = await createConsumer(api, {...source, start: {sequence}})
+  await removeConsumer(api, source.stream, name)
+  return pending
+}
+
 /**
  * Removes a consumer. Returns false without a response; the consumer may still exist, and is then
  * deleted when inactive.

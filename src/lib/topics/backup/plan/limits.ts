@@ -1,5 +1,6 @@
 import {atMost, exactly, type Loss} from '../../../core/jetstream/loss/loss.ts'
-import {MAX_SUBJECTS, type StreamConfig, type StreamState} from '../../../core/jetstream/streams.ts'
+import type {StreamConfig, StreamState} from '../../../core/jetstream/streams.ts'
+import {MAX_SUBJECTS} from '../../../core/jetstream/subjects.ts'
 import type {ArchivedMessage} from '../archive/format.ts'
 import {MessageTotals} from '../archive/totals.ts'
 

@@ -8,12 +8,8 @@ import {
   toStreamName,
 } from '../../../core/jetstream/bucket/kind.ts'
 import {purgeStream} from '../../../core/jetstream/loss/requests.ts'
-import {
-  type StreamConfig,
-  type StreamInfo,
-  streamInfo,
-  subjectPages,
-} from '../../../core/jetstream/streams.ts'
+import {type StreamConfig, type StreamInfo, streamInfo} from '../../../core/jetstream/streams.ts'
+import {listSubjects} from '../../../core/jetstream/subjects.ts'
 import {newObjectConfig} from '../../object/config.ts'
 import {metaSubject, metaSubjects} from '../../object/meta.ts'
 import type {BucketPlan} from '../plan.ts'
@@ -153,10 +149,8 @@ async function setUpGetting(
   const stream = info.config
   if (plan.messages !== undefined && !plan.warmup) return {facts: collectFacts(info, 0), stream}
 
-  const present = new Set<string>()
-  for await (const subjects of subjectPages(api, stream.name, all)) {
-    for (const subject of subjects) present.add(subject)
-  }
+  const subjects = await listSubjects(api, info, all)
+  const present = new Set(subjects.map(({name}) => name))
 
   // Clients that put without a number of messages take turns with the names, so the last names can
   // have gaps.

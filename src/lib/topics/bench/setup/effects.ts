@@ -7,7 +7,8 @@ import {estimateTemporaryConsumer} from '../../../core/jetstream/loss/consumers.
 import {atMost, type Loss, NO_LOSS} from '../../../core/jetstream/loss/loss.ts'
 import {estimatePublication} from '../../../core/jetstream/loss/publication.ts'
 import type {Routes} from '../../../core/jetstream/loss/routes.ts'
-import {type StreamInfo, streamSubjects} from '../../../core/jetstream/streams.ts'
+import type {StreamInfo} from '../../../core/jetstream/streams.ts'
+import {listSubjects} from '../../../core/jetstream/subjects.ts'
 import {encodeHeaders, parseHeaders} from '../../../core/message/headers.ts'
 import {counted} from '../../../core/output/human.ts'
 import {metaSubjects} from '../../object/meta.ts'
@@ -63,7 +64,7 @@ async function estimateOverwritten(
   const isUsed = (name: string) => /^(0|[1-9]\d*)$/.test(name) && Number(name) < count
   const lastToken = (subject: string) => subject.slice(subject.lastIndexOf('.') + 1)
   if (config.name.startsWith(OBJECT.prefix)) {
-    const objects = await streamSubjects(api, config.name, metaSubjects(bucket))
+    const objects = await listSubjects(api, info, metaSubjects(bucket))
     const {length} = objects.filter(({name}) =>
       isUsed(Buffer.from(lastToken(name), 'base64url').toString()),
     )
@@ -72,7 +73,7 @@ async function estimateOverwritten(
       : NO_LOSS
   }
 
-  const subjects = await streamSubjects(api, config.name, `$KV.${bucket}.*`)
+  const subjects = await listSubjects(api, info, `$KV.${bucket}.*`)
   const keys = subjects.filter(({name}) => isUsed(lastToken(name)))
   const revisions = keys.reduce<Integer>((sum, {messages}) => plus(sum, messages), 0)
   return atMost(revisions, `revisions of ${counted(keys.length, 'key')} that it overwrites`)

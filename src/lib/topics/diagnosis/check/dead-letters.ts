@@ -3,7 +3,8 @@ import {textFlag} from '../../../core/flags/flags.ts'
 import {deadLetterStreams} from '../../../core/jetstream/dead-letter-streams.ts'
 import {DEAD_LETTER_SUBJECTS, findStoreDefect} from '../../../core/jetstream/dead-letters.ts'
 import {checkName} from '../../../core/jetstream/name.ts'
-import {type StreamInfo, streamSubjects} from '../../../core/jetstream/streams.ts'
+import type {StreamInfo} from '../../../core/jetstream/streams.ts'
+import {listSubjects} from '../../../core/jetstream/subjects.ts'
 import {overlap} from '../../../core/message/subject.ts'
 import {counted} from '../../../core/output/human.ts'
 import {alertFlags, compareWithLimits, countLimit, criticalUnless, readLimits} from '../status.ts'
@@ -33,10 +34,10 @@ export const deadLetters = defineCheck({
       if (problem) return {statuses: [criticalUnless(false, problem)], measures: []}
 
       let count: Integer = 0
-      for (const {config} of stores) {
+      for (const store of stores) {
         for (const filter of filters) {
           // The server counts the messages of each subject, so that no message is read.
-          for (const {messages} of await streamSubjects(api, config.name, filter)) {
+          for (const {messages} of await listSubjects(api, store, filter)) {
             count = plus(count, messages)
           }
         }

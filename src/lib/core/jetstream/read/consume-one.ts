@@ -1,0 +1,67 @@
+import {CliError} from '../../base/errors.ts'
+import {parseInteger} from '../../base/integers.ts'
+import {headerBlock} from '../../wire/internals.ts'
+import type {JetStreamApi} from '../api.ts'
+import {SHORT_TOKENS} from '../consume/delivery.ts'
+import {createFrame, type DirectMessage, parseTime} from './direct-message.ts'
+import type {MessageQuery} from './stored-message.ts'
+import {createConsumer, removeConsumer} from './temporary.ts'
+
+/**
+ * Gets a message with a temporary consumer, which adds nothing to its size. Only for the retention
+ * policy `limits`.
+ */
+export async function consumeOne(
+  api: JetStreamApi,
+  stream: string,
+  query: MessageQuery,
+): Promise<DirectMessage | undefined> {
+  const isLast = 'last_by_subj' in query
+  const subject = isLast ? query.last_by_subj : query.next_by_subj
+  const {name, pending} = await createConsumer(api, {
+    stream,
+    subjects: subject ? [subject] : [],
+    start: isLast ? {last: true} : {sequence: query.seq},
+  })
+
+  try {
+    const message = pending > 0 ? await pull(api, stream, name) : undefined
+    const isOther = !isLast && !subject && message?.delivered.sequence !== query.seq
+    return isOther ? undefined : message
+  } finally {
+    await removeConsumer(api, stream, name)
+  }
+}
+
+async function pull(
+  {connection, prefix, timeout}: JetStreamApi,
+  stream: string,
+  consumer: string,
+): Promise<DirectMessage> {
+  // The message keeps its own subject, by which the shared inbox would not find the request.
+  const message = await connection.request(
+    `${prefix}.CONSUMER.MSG.NEXT.${stream}.${consumer}`,
+    '',
+    {timeout, noMux: true},
+  )
+  if (!message.reply) throw new CliError(`the consumer failed: ${message.headers?.description}`)
+
+  const tokens = message.reply.split('.')
+  const [sequence = '', , nanoseconds = ''] = tokens.slice(tokens.length === SHORT_TOKENS ? 5 : 7)
+  const time = formatTime(nanoseconds)
+  const headers = Buffer.from(headerBlock(message) ?? [])
+  return {
+    frame: createFrame(message.subject, headers, Buffer.from(message.data)),
+    delivered: {sequence: parseInteger(sequence) ?? 0, pending: 0, ...parseTime(time)},
+    time,
+    stream,
+    previous: 0,
+  }
+}
+
+/** RFC 3339, as the server writes it. */
+function formatTime(nanoseconds: string): string {
+  const date = new Date(1000 * Number(nanoseconds.slice(0, -9)))
+  const fraction = `.${nanoseconds.slice(-9)}`.replace(/\.?0+$/, '')
+  return date.toISOString().replace('.000', fraction)
+}

@@ -1,0 +1,58 @@
+import type {Integer} from '../../base/integers.ts'
+import {parseJson} from '../../base/json.ts'
+import {decodeHeaders, type Message} from '../../message/headers.ts'
+import {ApiError, type JetStreamApi} from '../api.ts'
+import {ErrorCode} from '../error-codes.ts'
+import {requestLarge} from '../response-size.ts'
+
+/** The response to STREAM.MSG.GET. `hdrs` and `data` are base64, and absent if they are empty. */
+export type StoredMessage = {
+  subject: string
+  seq: Integer
+  hdrs?: string
+  data?: string
+  time: string
+}
+
+/**
+ * A message by its sequence, the next one on a subject from a sequence on, or the last one on a
+ * subject.
+ */
+export type MessageQuery = {seq: Integer; next_by_subj?: string} | {last_by_subj: string}
+
+export const BASE64_GROWTH = 4 / 3
+
+/** Sends STREAM.MSG.GET; undefined if there is no such message. Commands use `getMessage`. */
+export async function requestMessage(
+  api: JetStreamApi,
+  stream: string,
+  query: MessageQuery,
+  {mayBeLarge = false} = {},
+): Promise<StoredMessage | undefined> {
+  type Response = {message: StoredMessage}
+  const subject = `STREAM.MSG.GET.${stream}`
+  try {
+    const {message} = await (mayBeLarge
+      ? requestLarge<Response>(api, subject, query, 'allow direct gets for this stream and user')
+      : api.request<Response>(subject, query))
+    return message
+  } catch (error) {
+    if (error instanceof ApiError && error.errCode === ErrorCode.NoMessageFound) return undefined
+    throw error
+  }
+}
+
+export function toMessage({subject, hdrs, data}: StoredMessage): Message {
+  const message: Message = {subject, data: Buffer.from(data ?? '', 'base64')}
+  if (hdrs) message.headers = decodeHeaders(Buffer.from(hdrs, 'base64'))
+  return message
+}
+
+/** Replaces the body, and adds the decoded one if there is one. */
+export function withMessage(
+  stored: StoredMessage,
+  {data, decoded}: Message,
+): StoredMessage & {decoded?: unknown} {
+  const body = Buffer.from(data).toString('base64')
+  return {...stored, data: body, ...(decoded !== undefined && {decoded: parseJson(decoded)})}
+}
