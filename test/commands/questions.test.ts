@@ -185,7 +185,7 @@ describe('with stderr in a file', () => {
     })
   })
 
-  testOnLinux('a command without a controlling terminal asks on that of stdin', async () => {
+  testOnLinux('setsid', 'a question needs no controlling terminal', async () => {
     const terminal = (await prepare([STREAM])).start('setsid -w nats stream rm @ >log 2>&1')
     await terminal.waitFor('stdout', /y\/N/)
     terminal.write('y\r')
