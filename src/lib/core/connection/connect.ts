@@ -122,6 +122,7 @@ async function follow(client: Client, prepared: Prepared, events: ConnectionEven
 
   handler.watcher = {
     status: reporter(client, shown, events),
+    warn: (text) => events.warn(text),
     delayed: (reason) =>
       events.warn(`Still waiting after the timeout of ${goDuration(prepared.timeout)}: ${reason}`),
     // Reported before the subscriptions end, which a command could mistake for the end of its work.

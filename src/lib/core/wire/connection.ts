@@ -37,6 +37,7 @@ export type Watcher = {
   status(status: Status): void
   /** A wait continues after the timeout. */
   delayed(reason: string): void
+  warn(text: string): void
   /** The connection ends for good. Called before its subscriptions end. */
   closed(error?: Error): void
 }
@@ -84,18 +85,46 @@ export class Connection extends BaseConnection {
   }
 
   /** Its timeout is that of a `Wait`, and not the timer of nats.js. */
-  override request(subject: string, payload?: Payload, options?: RequestOptions): Promise<Msg> {
+  override request(
+    subject: string,
+    payload?: Payload,
+    options?: RequestOptions,
+    prepare?: (request: RequestOne) => void,
+  ): Promise<Msg> {
     const {protocol} = this
     const answer = super.request(subject, payload, options)
     const request = protocol.newRequest as RequestOne | undefined
     protocol.newRequest = undefined
     if (!request) return answer
 
+    prepare?.(request)
     request.timer.cancel()
     const timeout = options?.timeout ?? REQUEST_MS
     const cancel = new Wait(this).after(timeout, () => request.cancel(new TimeoutError()))
     answer.then(cancel, cancel)
     return protocol.confirmedBy(answer)
+  }
+
+  /** A request that can have several responses. `read` gets each, until it chooses the result. */
+  requestAmong<T>(
+    subject: string,
+    payload: Payload,
+    options: RequestOptions,
+    read: (message: Msg, choose: (result: T) => void) => void,
+  ): Promise<T> {
+    return new Promise((resolve, reject) => {
+      const prepare = (request: RequestOne) => {
+        const end = request.resolver.bind(request)
+        request.resolver = (error, message) => {
+          if (error) return end(error, message)
+          read(message, (result) => {
+            end(null, message)
+            resolve(result)
+          })
+        }
+      }
+      this.request(subject, payload, options, prepare).catch(reject)
+    })
   }
 
   /** Also rejects if the server refused a publication that was sent before it. */

@@ -69,7 +69,11 @@ export class HeldMessages {
       [TIME, String(Math.floor(time))],
       [HEADERS, encodeHeaders(message.headers)?.toString('base64') ?? ''],
     ]
-    const {seq} = await publishOne(this.api, {subject, headers, data: message.data})
+    const {seq} = await publishOne(
+      this.api,
+      {subject, headers, data: message.data},
+      {isInDomain: true},
+    )
 
     const stored = await getMessage(this.api, HELD_STREAM, {seq})
     if (stored?.subject !== subject || Buffer.compare(toMessage(stored).data, message.data) !== 0) {

@@ -145,7 +145,7 @@ async function write(
   if (expected !== undefined) headers.push(revisionHeader(expected))
   if (ttl) headers.push(['Nats-TTL', `${(BigInt(ttl) + 999_999_999n) / 1_000_000_000n}s`])
   const message = {subject: bucket.targetSubject(key), headers, data}
-  const publish = () => publishOne(api, message, `nats kv history ${name} ${key}`)
+  const publish = () => publishOne(api, message, {statusCommand: `nats kv history ${name} ${key}`})
 
   let newest: Entry | undefined
   const revision = async () => {

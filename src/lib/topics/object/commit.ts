@@ -50,7 +50,8 @@ export async function commit(
     ['Nats-Expected-Last-Subject-Sequence', String(expected)],
   ]
 
-  const publish = () => publishOne(api, {subject, headers, data: Buffer.from(toJson(meta))})
+  const message = {subject, headers, data: Buffer.from(toJson(meta))}
+  const publish = () => publishOne(api, message, {isInDomain: true})
   const current = async () => (await storedAt(api, bucket, subject))?.revision ?? 0
   let unknown: UnknownOutcomeError | undefined
   for (let attempt = 1; ; attempt++) {

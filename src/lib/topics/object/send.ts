@@ -51,6 +51,7 @@ export function chunkSender(
 
   const publisher = new StreamPublisher<Chunk>(api, {
     signal,
+    isInDomain: true,
     onStored({number, block}, ack) {
       if (--block.pieces === 0) blocks.giveBack(block)
       early.set(number, ack!.seq)

@@ -96,7 +96,7 @@ export async function addTo(api: JetStreamApi, subject: string, amount: Integer)
   const ack = await publishOne(
     api,
     {subject, headers, data: Buffer.alloc(0)},
-    `nats counter get ${subject}`,
+    {statusCommand: `nats counter get ${subject}`},
   )
 
   const value = readInteger((ack as {val?: unknown}).val)

@@ -5,7 +5,7 @@ import type {HeaderList} from '../../message/headers.ts'
 import type {Outgoing} from '../../message/outgoing.ts'
 import {getLink, type Link} from '../../wire/link.ts'
 import {Wait} from '../../wire/wait.ts'
-import type {PubAck, UnknownOutcomeError} from './outcome.ts'
+import type {PubAck, PublishOutcome, UnknownOutcomeError} from './outcome.ts'
 
 /** The message id, by which a stream recognizes duplicates. Servers ignore an empty one. */
 export const getMessageId = ({headers}: {headers?: HeaderList}): string | undefined =>
@@ -33,6 +33,8 @@ export type PendingMessage<T> = {
   error?: CliError
   /** Held because the stream is about to store another message with the same id. */
   isKnown?: boolean
+  /** The responses to its last attempt, if several streams may respond. */
+  responses?: PublishOutcome[]
 }
 
 /**

@@ -1,4 +1,4 @@
-import type {MsgHdrs} from '@nats-io/nats-core'
+import type {Msg, MsgHdrs} from '@nats-io/nats-core'
 import {CliError, ExitCode} from '../../base/errors.ts'
 import type {Integer} from '../../base/integers.ts'
 import {retry} from '../../base/retry.ts'
@@ -6,10 +6,12 @@ import {delay} from '../../base/timer.ts'
 import {isRefusal} from '../../connection/flush.ts'
 import {watchLife} from '../../connection/watch.ts'
 import {createHeaderBlock, type Outgoing} from '../../message/outgoing.ts'
+import type {Connection} from '../../wire/connection.ts'
 import {encodedHeaders, headerBlock} from '../../wire/internals.ts'
 import {checkLiveness} from '../../wire/liveness.ts'
 import {isWrongSequence, type JetStreamApi} from '../api.ts'
 import {resolveSubject} from '../domains.ts'
+import {getIntendedStream, type IntendedStream} from './intended.ts'
 import {
   AckTimeoutError,
   createSilentStreamError,
@@ -24,25 +26,32 @@ import {
 const MIN_PAUSE_MS = 50
 const MAX_PAUSE_MS = 500
 
+type Options = {
+  /** For the hint of an UnknownOutcomeError: shows whether the message is stored. */
+  statusCommand?: string
+  /** See `getIntendedStream`. */
+  isInDomain?: boolean
+}
+
 /**
  * Stores one message. The request is repeated while the stream is unavailable, but not if there was
  * no response, which could store the message twice.
  *
- * @param statusCommand for the hint of an UnknownOutcomeError: shows whether the message is stored
  * @throws ApiError if the stream refuses it; UnknownOutcomeError without an acknowledgement;
  *   CliError if it was not stored
  */
 export async function publishOne(
   api: JetStreamApi,
   message: Outgoing,
-  statusCommand?: string,
+  {statusCommand, isInDomain}: Options = {},
 ): Promise<PubAck> {
   const headers = encodedHeaders(createHeaderBlock(message, api.connection.info!.max_payload))
   const hint = statusCommand && `check what is stored: ${statusCommand}`
+  const intended = getIntendedStream(api, isInDomain)
   const end = performance.now() + api.timeout
 
   for (let pause = MIN_PAUSE_MS; ; pause = Math.min(2 * pause, MAX_PAUSE_MS)) {
-    const outcome = await requestAck(api, message, headers, hint)
+    const outcome = await requestAck(api, message, intended, headers, hint)
     if (outcome.kind === 'stored') return outcome.ack
     if (outcome.kind === 'refused') throw outcome.error
     if (outcome.kind !== 'unavailable') {
@@ -62,6 +71,7 @@ export async function publishOne(
 async function requestAck(
   api: JetStreamApi,
   message: Outgoing,
+  intended: IntendedStream | undefined,
   headers?: MsgHdrs,
   hint?: string,
 ): Promise<PublishOutcome> {
@@ -82,15 +92,21 @@ async function requestAck(
     stopWatching = watchLife(connection, {lost: fail, closed: fail})
   })
 
-  try {
-    const reply = await Promise.race([
-      connection.request(message.subject, message.data, {headers, timeout}),
-      lost,
-    ])
-    return readOutcome({
+  const {subject, data} = message
+  const responses: PublishOutcome[] = []
+  const read = (reply: Msg, choose: (outcome: PublishOutcome) => void) => {
+    const outcome = readOutcome({
       body: Buffer.from(reply.data),
       headers: Buffer.from(headerBlock(reply) ?? ''),
     })
+    responses.push(outcome)
+    if (intended) void intended.choose(subject, responses, choose)
+    else choose(outcome)
+  }
+
+  try {
+    const request = (connection as Connection).requestAmong(subject, data, {headers, timeout}, read)
+    return await Promise.race([request, lost])
   } catch (error) {
     const cause = ((error as Error).cause ?? error) as Error
     if (isRefusal(cause)) throw notPermitted(cause)

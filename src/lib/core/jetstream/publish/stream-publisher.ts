@@ -11,12 +11,14 @@ import type {Frame} from '../../wire/scanner.ts'
 import {tapSubscription} from '../../wire/tap.ts'
 import type {JetStreamApi} from '../api.ts'
 import {InFlight, type PendingMessage, PublishCondition} from './in-flight.ts'
+import {getIntendedStream, type IntendedStream} from './intended.ts'
 import {
   AckTimeoutError,
   createSilentStreamError,
   type Denial,
   notPermitted,
   type PubAck,
+  type PublishOutcome,
   readOutcome,
   type StreamLookup,
   type SubjectStream,
@@ -44,6 +46,8 @@ type StreamPublisherOptions<T> = {
   outOfOrder?: boolean
   /** The stream that stores all messages, if it is known. */
   stream?: SubjectStream
+  /** See `getIntendedStream`. */
+  isInDomain?: boolean
   /** Ends the waiting in `ready` and `answeredAll`. */
   signal?: AbortSignal
 }
@@ -67,6 +71,7 @@ export class StreamPublisher<T extends Outgoing = Outgoing> {
   private readonly inbox: string
   private readonly inFlight: InFlight<T>
   private readonly streams: StreamLookup
+  private readonly intended: IntendedStream | undefined
   private readonly condition = new PublishCondition()
   private readonly recovery: ReturnType<typeof createRecovery>
   private readonly cleanups: (() => void)[] = []
@@ -87,6 +92,7 @@ export class StreamPublisher<T extends Outgoing = Outgoing> {
     this.options = options
     this.inFlight = new InFlight(connection)
     this.streams = streamLookup(api, options.stream)
+    this.intended = getIntendedStream(api, options.isInDomain)
 
     const {retry = () => true, outOfOrder = false} = options
     this.recovery = createRecovery({
@@ -204,7 +210,9 @@ export class StreamPublisher<T extends Outgoing = Outgoing> {
     for (const cleanup of this.cleanups) cleanup()
   }
 
-  private publish({number, item, block}: PendingMessage<T>): void {
+  private publish(message: PendingMessage<T>): void {
+    const {number, item, block} = message
+    if (this.intended) message.responses = []
     const {connection} = this.api
     connection.publish(item.subject, item.data, {
       headers: encodedHeaders(block),
@@ -222,11 +230,27 @@ export class StreamPublisher<T extends Outgoing = Outgoing> {
 
   private answered(number: number, frame: Frame): void {
     this.heard = true
-    const {inFlight, options} = this
+    const {inFlight, intended} = this
     const message = inFlight.get(number)
-    if (!message) return
-
     const outcome = readOutcome(frame)
+    if (!message) {
+      intended?.noteLate(outcome)
+    } else if (intended && message.responses) {
+      message.responses.push(outcome)
+      const lookup = intended.choose(message.item.subject, message.responses, (chosen) => {
+        if (inFlight.has(message)) this.settle(message, chosen)
+      })
+      lookup?.then(
+        () => this.wake(),
+        (error) => this.condition.fail(error),
+      )
+    } else {
+      this.settle(message, outcome)
+    }
+  }
+
+  private settle(message: PendingMessage<T>, outcome: PublishOutcome): void {
+    const {inFlight, options} = this
     if (outcome.kind === 'unavailable') {
       if (this.streams.get(message.item.subject) instanceof CliError) this.refuse(message)
       else inFlight.hold(message, {error: outcome.error})
