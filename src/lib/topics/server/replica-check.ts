@@ -127,7 +127,9 @@ export abstract class ReplicaCheck extends NatsCommand {
     requireAllServers(shown, faults, answered.size)
     requireAllServers(shown, lost)
 
-    const partial = groups.filter((group) => group.some(({status}) => status === NOT_CHECKED))
+    const partial = groups.filter((group) =>
+      group.some(({status, server}) => status === NOT_CHECKED && !answered.has(server)),
+    )
     if (partial.length > 0) {
       const message = `${number(partial.length)} of ${number(groups.length)} have replicas that were not checked`
       throw new CliError(message, {exitCode: ExitCode.Partial, result: shown})

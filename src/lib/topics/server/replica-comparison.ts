@@ -43,6 +43,10 @@ export function compareReplicas(history: History, labels: {[figure: string]: str
   const [sample] = history
   const model = sample.find(({replica}) => replica.server === replica.leader) ?? sample[0]
   const leaders = new Set(sample.map(({replica}) => replica.leader).filter(Boolean))
+  const members = new Set([...leaders, ...model.replica.peers.map(({name}) => name)])
+  const absent = [...members].filter((name) => !findReport(sample, name))
+  const isAlone =
+    absent.length > 0 && sample.every(({replica}) => replica.server === model.replica.server)
 
   const compare = ({replica, figures, irrelevant, mayBeStale}: ReplicaReport): Compared => {
     const pairs = listPairs(history, replica.server, model.replica.server)
@@ -59,7 +63,7 @@ export function compareReplicas(history: History, labels: {[figure: string]: str
         : []),
     ]
 
-    const status = problems.join(', ') || 'IN SYNC'
+    const status = problems.join(', ') || (isAlone ? NOT_CHECKED : 'IN SYNC')
     if (differing.length === 0) return {...replica, status}
 
     const differences = differing.map((name) => [
@@ -69,15 +73,13 @@ export function compareReplicas(history: History, labels: {[figure: string]: str
     return {...replica, status, differences: Object.fromEntries(differences)}
   }
 
-  const missing = model.replica.peers
-    .filter(({name}) => !findReport(sample, name))
-    .map(({name}) => ({
-      ...model.replica,
-      server: name,
-      peers: [],
-      state: undefined,
-      status: 'MISSING',
-    }))
+  const missing = absent.map((name) => ({
+    ...model.replica,
+    server: name,
+    peers: [],
+    state: undefined,
+    status: 'MISSING',
+  }))
   return [...sample.map(compare), ...missing].sort((a, b) => (a.server < b.server ? -1 : 1))
 }
 
@@ -141,18 +143,11 @@ function hasFixedOffset(name: string, pairs: Pair[]): boolean {
   )
 }
 
-/**
- * For monitoring ports: a replica on a server that was not asked is not missing, and one that was
- * compared with no other is not known to be in sync.
- */
-export function markUnchecked(group: Compared[], answered: Set<string>): Compared[] {
-  const seen = group.filter(({server}) => answered.has(server))
-  const isAlone = seen.length === 1 && group.length > 1
-  return group.map((replica) => {
-    const isUnchecked = !seen.includes(replica) || (isAlone && replica.status === 'IN SYNC')
-    return isUnchecked ? {...replica, status: NOT_CHECKED} : replica
-  })
-}
+/** For monitoring ports: a replica on a server that was not asked is not missing. */
+export const markUnchecked = (group: Compared[], answered: Set<string>): Compared[] =>
+  group.map((replica) =>
+    answered.has(replica.server) ? replica : {...replica, status: NOT_CHECKED},
+  )
 
 /** In percent, with two decimals; 100 if the expected value is 0. */
 function difference(value: Integer = 0, expected: Integer = 0): number {

@@ -53,12 +53,15 @@ const ACCOUNT = {name: '', id: '', stream_detail: [STREAM]}
 /** Options of JSZ that return all replicas. */
 export const ALL_REPLICAS = {accounts: true, streams: true, consumer: true, raft: true}
 
+const hasGroup = ({cluster, stream_raft_group}: typeof STREAM): boolean =>
+  Boolean(stream_raft_group || cluster.raft_group) || cluster.replicas.length > 0
+
 const streamsIn = ({server, data}: Answer) =>
   conform(data.account_details, [ACCOUNT]).flatMap(
     ({name: account, id: account_id, stream_detail}) =>
       stream_detail.map((stream) => ({
         stream,
-        scope: data.meta_cluster ? server.domain : server.id,
+        scope: data.meta_cluster || hasGroup(stream) ? server.domain : server.id,
         place: {
           domain: server.domain || undefined,
           account,
