@@ -1,4 +1,5 @@
 import {fstatSync} from 'node:fs'
+import {followsGoClient} from '../../core/base/compat.ts'
 import {quoteForShell} from '../../core/base/text.ts'
 import {getServerInfo} from '../../core/connection/servers.ts'
 import type {Bucket} from '../../core/jetstream/bucket/keys.ts'
@@ -44,7 +45,7 @@ function describeUnlikelyInput({name}: Bucket, {key, value}: Arguments, size: nu
 
   const forEmpty = "'' < /dev/null for an empty value"
   if (size > 0) {
-    if (value !== '') return undefined
+    if (value !== '' || followsGoClient()) return undefined
     return `the argument is empty, so the value for ${name} > ${key} was read from stdin (${counted(size, 'byte')}); use - for stdin, or ${forEmpty}`
   }
 
