@@ -31,7 +31,12 @@ import {addLeafConnections} from '../../lib/topics/diagnosis/leaf-nodes.ts'
 import {readOwnAccount} from '../../lib/topics/diagnosis/offline.ts'
 import {addSecondSample} from '../../lib/topics/diagnosis/progress.ts'
 import type {System} from '../../lib/topics/diagnosis/system.ts'
-import {completeDiagnosis, readMonitoredSystem} from '../../lib/topics/diagnosis/unchecked.ts'
+import {
+  addAddresses,
+  addUnchecked,
+  omitTooLarge,
+  readMonitoredSystem,
+} from '../../lib/topics/diagnosis/unchecked.ts'
 
 const NAMES = Object.keys(CHECKS) as CheckName[]
 const TWO_WEEKS_MS = 14 * 86_400_000
@@ -119,6 +124,7 @@ export default class ServerDoctor extends NatsCommand {
     const {system, unchecked} = flags.monitor
       ? await readMonitoredSystem(servers, read)
       : {system: await read(servers), unchecked: []}
+    const omitted = omitTooLarge(system)
     if (isConnected && checks.includes('offline')) {
       system.own = await this.readAccount(system, others)
     }
@@ -126,9 +132,10 @@ export default class ServerDoctor extends NatsCommand {
     // A check that is asked for by name counts, even if it is only advice otherwise.
     const countsAdvice = flags.check !== undefined
     const found = diagnose(system, checks, {usage: usage / 100, expiry}, {countsAdvice})
+    const complete = addUnchecked(found, [...unchecked, ...omitted])
     const diagnosis = flags.monitor
-      ? completeDiagnosis(found, unchecked, flags.monitor)
-      : addContexts(found, others)
+      ? addAddresses(complete, flags.monitor)
+      : addContexts(complete, others)
 
     this.log(await renderDiagnosis(diagnosis, system))
     if (diagnosis.status === 'ok') return diagnosis

@@ -1,5 +1,6 @@
 import {MASK, maskSecrets} from '../base/secrets.ts'
 import type {Traffic} from '../wire/connection.ts'
+import {decompressResponse} from './compressed.ts'
 import {parseProxy} from './proxy.ts'
 import type {Settings} from './settings.ts'
 
@@ -38,9 +39,10 @@ export function traceTraffic(settings: Settings, trace: (text: string) => void):
         .replaceAll('\r\n', '\n')
       const request = requests.get(subject) ?? subject
       const payload = data.subarray(headers)
+      const isCompressed = request.startsWith('$SYS.') && /^Content-Encoding: gzip$/m.test(header)
       const body = isDirectGet(request)
         ? formatSize(payload)
-        : withoutValue(request, formatBody(payload))
+        : withoutValue(request, formatBody(isCompressed ? decompressResponse(payload) : payload))
       show('<<<', request, [header, body].filter((part) => part !== '').join('\n'))
     },
   }

@@ -81,6 +81,11 @@ export const isFault = (read: Answer | Fault): read is Fault => 'problem' in rea
 /** The problems of a server that hangs, and of a server that has stopped. */
 export const NO_ANSWER = 'it did not answer'
 export const STOPPED = 'it is gone'
+/** Asking this server again may disconnect a leaf node again. */
+export const MAY_BE_TOO_LARGE =
+  'its answer did not arrive, and may be too large for a leaf node connection (max_payload)'
+
+export const mayBeTooLarge = ({problem}: Fault): boolean => problem === MAY_BE_TOO_LARGE
 
 /** Archives have this in place of the name of a server that is not known. */
 export const UNNAMED = 'a server'

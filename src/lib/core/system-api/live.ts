@@ -1,4 +1,5 @@
 import {createInbox, type Msg, type NatsConnection} from '@nats-io/nats-core'
+import {createLimiter} from '../base/concurrent.ts'
 import {CliError, ExitCode} from '../base/errors.ts'
 import {toJson} from '../base/json.ts'
 import {CONCURRENCY} from '../base/limits.ts'
@@ -8,17 +9,26 @@ import {waitedTime} from '../output/human.ts'
 import {inboxPrefix} from '../wire/internals.ts'
 import {checkLiveness} from '../wire/liveness.ts'
 import {Wait} from '../wire/wait.ts'
-import {type Answer, type Fault, isFault, NO_ANSWER, readAnswer, type ServerInfo} from './answer.ts'
-import {Census} from './census.ts'
-import {isFirstPage, type PageOptions, planNextPage} from './paging.ts'
-import {askServer} from './requests.ts'
 import {
-  describeFaults,
+  type Answer,
+  type Fault,
+  isFault,
+  mayBeTooLarge,
+  NO_ANSWER,
+  type ServerInfo,
+} from './answer.ts'
+import {Census} from './census.ts'
+import {Details} from './details.ts'
+import {chooseHeaders, explainSilence, readResponse} from './large.ts'
+import {isFirstPage, type PageOptions, planNextPage} from './paging.ts'
+import {askServer, requestByName, requestFrom} from './requests.ts'
+import {
   getRequestSubject,
   isSelected,
   KINDS,
   noSuchServer,
   noSystemAccount,
+  noUsableAnswer,
   type Question,
   type RequestOutcome,
   type ServerSelection,
@@ -36,6 +46,8 @@ export class LiveServers implements Servers {
   private readonly nc: NatsConnection
   private readonly timeout: number
   private readonly accounts = new Map<string, string>()
+  /** See `Details.of`. */
+  private readonly lost = new Set<string>()
 
   /** @param timeout for the first response, in milliseconds */
   constructor(nc: NatsConnection, timeout: number) {
@@ -46,7 +58,44 @@ export class LiveServers implements Servers {
   async ask(question: Question, read: (answer: Answer) => void): Promise<RequestOutcome> {
     const translated = await withAccountId(this, question, this.accounts)
     if (question.server) return this.askOne(question.server, translated, read)
-    return new Broadcast(this.nc, this.timeout, translated, read).run()
+
+    const details = Details.of(this.nc, translated, this.lost)
+    if (details) return this.askWithDetails(details, read)
+    return new Broadcast(this.nc, this.timeout, translated, (answer) => read(answer)).run()
+  }
+
+  private async askWithDetails(details: Details, read: (answer: Answer) => void) {
+    const limit = createLimiter(CONCURRENCY.servers)
+    /** The work on the last page of each server, which begins after that on its earlier pages. */
+    const lastPages = new Map<string, Promise<Fault | undefined>>()
+    let isAnswered = false
+
+    const readPage = async (outline: Answer, page: PageOptions) => {
+      const answer = await details.add(outline, page, (options) =>
+        broadcast.askAgain(outline.server, options),
+      )
+      if (isFault(answer)) return answer
+      isAnswered = true
+      read(answer)
+      return undefined
+    }
+    const broadcast: Broadcast = new Broadcast(
+      this.nc,
+      this.timeout,
+      details.outline,
+      (outline, page) => {
+        const earlier = Promise.resolve(lastPages.get(outline.server.id))
+        const work = earlier.then((fault) => fault ?? limit(() => readPage(outline, page)))
+        work.catch((error) => broadcast.end(error))
+        lastPages.set(outline.server.id, work)
+      },
+    )
+
+    const outcome = await broadcast.run()
+    const failed = (await Promise.all(lastPages.values())).flatMap((fault) => fault ?? [])
+    const faults = [...outcome.faults, ...failed]
+    if (!isAnswered && failed.length > 0) throw noUsableAnswer(faults)
+    return {...outcome, faults}
   }
 
   private async askOne(
@@ -55,7 +104,7 @@ export class LiveServers implements Servers {
     read: (answer: Answer) => void,
   ): Promise<RequestOutcome> {
     const faults: Fault[] = []
-    for await (const answer of askServer(this.nc, server, question, this.timeout)) {
+    for await (const answer of askServer(this.nc, server, question, this.timeout, this.lost)) {
       if (isFault(answer)) faults.push(answer)
       else read(answer)
     }
@@ -72,7 +121,7 @@ class Broadcast {
   private readonly nc: NatsConnection
   private readonly timeout: number
   private readonly question: Question
-  private readonly read: (answer: Answer) => void
+  private readonly read: (answer: Answer, page: PageOptions) => void
   private readonly inbox: string
   private readonly started = performance.now()
   /** Servers that answered the PING, by id. */
@@ -82,6 +131,8 @@ class Broadcast {
   private readonly done = new Set<string>()
   /** Ids of servers with a first page. */
   private readonly begun = new Set<string>()
+  /** The page that each server was last asked for, by its id. */
+  private readonly nextPages = new Map<string, PageOptions>()
   /** Page and start time of each request, by the last token of its reply subject. */
   private readonly requests = new Map<string, {page: PageOptions; sent: number}>()
   /** Servers that get a separate request, and how many of them were sent one. */
@@ -93,14 +144,14 @@ class Broadcast {
   /** Requests without responders, by the last token of their reply subject. */
   private readonly withoutResponders = new Set<string>()
   private isOver = false
-  private end: (error?: unknown) => void = () => {}
+  end: (error?: unknown) => void = () => {}
   private cancel = () => {}
 
   constructor(
     nc: NatsConnection,
     timeout: number,
     question: Question,
-    read: (answer: Answer) => void,
+    read: (answer: Answer, page: PageOptions) => void,
   ) {
     this.nc = nc
     this.timeout = timeout
@@ -159,6 +210,13 @@ class Broadcast {
     return this.outcome()
   }
 
+  /** Sends other options to a server that has answered, on a subject that is known to be permitted. */
+  askAgain(server: ServerInfo, options: object): Promise<Answer | Fault> {
+    const question = {kind: this.question.kind, options}
+    const ask = this.requests.has(server.id) ? requestFrom : requestByName
+    return ask(this.nc, server, question, this.timeout)
+  }
+
   /** A server reports a permission violation before it answers the flush. */
   private readonly checkPermission = () =>
     void this.nc.flush().catch((error) => isRefusal(error) && this.end(error))
@@ -170,7 +228,10 @@ class Broadcast {
     token = String(this.requests.size),
   ): void {
     this.requests.set(token, {page, sent: performance.now()})
-    this.nc.publish(subject, toJson({...options, ...page}), {reply: `${this.inbox}.${token}`})
+    this.nc.publish(subject, toJson({...options, ...page}), {
+      reply: `${this.inbox}.${token}`,
+      headers: chooseHeaders(this.nc, this.question),
+    })
   }
 
   private askAll(): void {
@@ -191,6 +252,14 @@ class Broadcast {
     }
   }
 
+  private askForPage({id, name}: ServerInfo, page: PageOptions): void {
+    const {kind, options = {}} = this.question
+    this.nextPages.set(id, page)
+    // Only the system account, in which servers answer the PING, has a subject for each server.
+    if (this.known.size > 0) this.request(`$SYS.REQ.SERVER.${id}.${kind}`, options, page)
+    else this.request(getRequestSubject(kind), withSelection(options, {name}), page)
+  }
+
   private take(message: Msg): void {
     if (this.isOver) return
 
@@ -202,7 +271,7 @@ class Broadcast {
       this.takeNoResponders(token)
     } else {
       this.last = now - this.started
-      const answer = readAnswer(message.string(), now - sent)
+      const answer = readResponse(message, now - sent)
       if (token === PING_REPLY) this.takePing(answer)
       else this.takeAnswer(answer, page)
     }
@@ -235,18 +304,20 @@ class Broadcast {
     }
 
     const {server, data} = answer
-    const {select = {}, kind, options = {}} = this.question
+    const {select = {}} = this.question
     if (!isSelected(server, select)) return
     // Ignore duplicates.
     if (this.done.has(server.id) || (isFirstPage(page) && this.begun.has(server.id))) return
+    // The request was for a server with a similar name.
+    if (!isFirstPage(page) && this.nextPages.get(server.id) !== page) return
 
     this.begun.add(server.id)
     const {isUsed, next, problem} = planNextPage(this.question, data, page)
-    if (next) this.request(`$SYS.REQ.SERVER.${server.id}.${kind}`, options, next)
+    if (next) this.askForPage(server, next)
     else this.done.add(server.id)
 
     if (problem) this.faults.push({server: server.name, problem})
-    if (isUsed) this.read(answer)
+    if (isUsed) this.read(answer, page)
   }
 
   private isComplete(): boolean {
@@ -282,10 +353,7 @@ class Broadcast {
     if (this.begun.size === 0) throw this.failure(select)
     if (this.done.size >= expect) return {faults, active}
 
-    const silent = this.missing(select).map(({id, name}) => ({
-      server: name,
-      problem: this.begun.has(id) ? 'its answer is incomplete' : NO_ANSWER,
-    }))
+    const silent = this.listSilent(select)
     const unknown = faults.filter(
       ({server}) => ![...known.values()].some(({name}) => name === server),
     ).length
@@ -305,12 +373,18 @@ class Broadcast {
     return {faults: [...faults, ...silent, ...absent], active}
   }
 
+  private listSilent(select: ServerSelection): Fault[] {
+    return this.missing(select).map((server) => {
+      const problem = explainSilence(this.nc, server, this.question)
+      const isIncomplete = problem === NO_ANSWER && this.begun.has(server.id)
+      return {server: server.name, problem: isIncomplete ? 'its answer is incomplete' : problem}
+    })
+  }
+
   /** The error when no server responded. */
   private failure(select: ServerSelection): CliError {
     const known = [...this.known.values()]
-    if (this.faults.length > 0) {
-      return new CliError(`no server could answer: ${describeFaults(this.faults)}`)
-    }
+    if (this.faults.length > 0) return noUsableAnswer(this.faults)
     if (this.withoutResponders.has('0') && known.length > 0) {
       return new CliError(`the servers are too old for ${this.question.kind}`)
     }
@@ -324,6 +398,8 @@ class Broadcast {
     }
 
     checkLiveness(this.nc)
+    const silent = this.listSilent(select)
+    if (silent.some(mayBeTooLarge)) return noUsableAnswer(silent)
     return new CliError(
       `no server answered on ${getRequestSubject(this.question.kind)} within ${waitedTime(this.timeout, this.started)}`,
       {

@@ -1,59 +1,131 @@
 import type {NatsConnection} from '@nats-io/nats-core'
 import {CliError, describeError, ExitCode} from '../base/errors.ts'
 import {isObject, type Json, parseJson, parsePlainJson, toJson} from '../base/json.ts'
+import type {Connection} from '../wire/connection.ts'
 import {
   type Answer,
   type Fault,
   isFault,
+  mayBeTooLarge,
   NO_ANSWER,
-  readAnswer,
   type ServerInfo,
   STOPPED,
 } from './answer.ts'
 import {conform} from './conform.ts'
+import {Details} from './details.ts'
+import {chooseHeaders, explainSilence, readResponse} from './large.ts'
 import {type PageOptions, planNextPage} from './paging.ts'
-import type {Question} from './servers.ts'
+import {getRequestSubject, type Question, withSelection} from './servers.ts'
 
 /**
  * Requests monitoring data from one server, page by page to limit memory. A server that is too old
  * for the request yields nothing.
  *
  * @param timeout for each response, in milliseconds
+ * @param lost see `Details.of`
  * @returns the responses; no more follow after a fault
  */
 export async function* askServer(
   nc: NatsConnection,
-  {id, name}: ServerInfo,
+  server: ServerInfo,
   question: Question,
   timeout: number,
+  lost = new Set<string>(),
 ) {
-  const ask = async (kind: string, options: object) => {
-    const reply = await nc.request(`$SYS.REQ.SERVER.${id}.${kind}`, toJson(options), {timeout})
-    return readAnswer(reply.string())
-  }
+  const ask = (options: object) => requestFrom(nc, server, {...question, options}, timeout)
+  const details = Details.of(nc, question, lost)
+  const {options} = details?.outline ?? question
 
-  const {kind, options = {}} = question
   for (let page: PageOptions | undefined = {}; page; ) {
-    let answer: Answer | Fault
-    try {
-      answer = await ask(kind, {...options, ...page})
-    } catch (error) {
-      const problem = describeFailure(error as Error)
-      // An old server has no responder for a new endpoint, but does answer VARZ.
-      const isOld = problem === STOPPED && (await ask('VARZ', {}).then(Boolean, () => false))
-      if (!isOld) yield {server: name, problem}
-      return
-    }
-
+    const answer = await ask({...options, ...page})
     if (isFault(answer)) {
-      yield {...answer, server: name}
+      // An old server has no responder for a new endpoint, but does answer VARZ.
+      const isOld =
+        answer.problem === STOPPED &&
+        !isFault(await requestFrom(nc, server, {kind: 'VARZ'}, timeout))
+      if (!isOld) yield answer
       return
     }
 
     const {isUsed, next, problem} = planNextPage(question, answer.data, page)
-    if (isUsed) yield answer
-    if (problem) yield {server: name, problem}
+    if (isUsed) {
+      const whole = details ? await details.add(answer, page, ask) : answer
+      yield whole
+      if (isFault(whole)) return
+    }
+    if (problem) yield {server: server.name, problem}
     page = next
+  }
+}
+
+/**
+ * Sends one request on the subject of a server.
+ *
+ * @throws as nats.js if there is no response, unless that may have been too large
+ */
+export async function sendRequest(
+  nc: NatsConnection,
+  server: ServerInfo,
+  question: Question,
+  timeout: number,
+): Promise<Answer | Fault> {
+  const subject = `$SYS.REQ.SERVER.${server.id}.${question.kind}`
+  const headers = chooseHeaders(nc, question)
+  try {
+    return readResponse(
+      await nc.request(subject, toJson(question.options ?? {}), {timeout, headers}),
+    )
+  } catch (error) {
+    const fault = {server: server.name, problem: explainSilence(nc, server, question)}
+    if ((error as Error).name === 'TimeoutError' && mayBeTooLarge(fault)) return fault
+    throw error
+  }
+}
+
+/** As `sendRequest`, but every failure is a fault. */
+export async function requestFrom(
+  nc: NatsConnection,
+  server: ServerInfo,
+  question: Question,
+  timeout: number,
+): Promise<Answer | Fault> {
+  const answer = await sendRequest(nc, server, question, timeout).catch((error: Error) => ({
+    problem: describeFailure(error),
+  }))
+  return isFault(answer) ? {...answer, server: server.name} : answer
+}
+
+/**
+ * As `requestFrom`, on the subject of all servers, which is the only one that some users have.
+ * Names need not be unique, and older servers also match a part of theirs.
+ */
+export async function requestByName(
+  nc: NatsConnection,
+  server: ServerInfo,
+  question: Question,
+  timeout: number,
+): Promise<Answer | Fault> {
+  const {name, id} = server
+  const body = toJson(withSelection(question.options ?? {}, {name}))
+  const options = {timeout, headers: chooseHeaders(nc, question)}
+  try {
+    return await (nc as Connection).requestAmong<Answer | Fault>(
+      getRequestSubject(question.kind),
+      body,
+      options,
+      (message, choose) => {
+        const answer = readResponse(message)
+        if (!isFault(answer)) {
+          if (answer.server.id === id) choose(answer)
+        } else if ((answer.server ?? name) === name) choose({...answer, server: name})
+      },
+    )
+  } catch (error) {
+    const problem = describeFailure(error as Error)
+    return {
+      server: name,
+      problem: problem === NO_ANSWER ? explainSilence(nc, server, question) : problem,
+    }
   }
 }
 

@@ -2,7 +2,14 @@ import {forEachConcurrently} from '../base/concurrent.ts'
 import {CliError, ExitCode, NotFoundError, UsageError} from '../base/errors.ts'
 import {CONCURRENCY} from '../base/limits.ts'
 import {counted} from '../output/human.ts'
-import {type Answer, type Fault, NO_ANSWER, type ServerInfo, UNNAMED} from './answer.ts'
+import {
+  type Answer,
+  type Fault,
+  mayBeTooLarge,
+  NO_ANSWER,
+  type ServerInfo,
+  UNNAMED,
+} from './answer.ts'
 import {conform} from './conform.ts'
 
 /**
@@ -154,6 +161,17 @@ function describeMissing(faults: Fault[], answered: number | undefined): string 
 export function requireAllServers<T>(result: T, faults: Fault[], answered?: number): T {
   if (faults.length === 0) return result
   throw new CliError(describeMissing(faults, answered), {exitCode: ExitCode.Partial, result})
+}
+
+/** The error for a request that has only faults. */
+export function noUsableAnswer(faults: Fault[]): CliError {
+  const isSilent = faults.every((fault) => mayBeTooLarge(fault) || fault.problem === NO_ANSWER)
+  return new CliError(`no server could answer: ${describeFaults(faults)}`, {
+    exitCode: isSilent ? ExitCode.Timeout : ExitCode.Failed,
+    hint: faults.some(mayBeTooLarge)
+      ? 'connect to that server itself, or ask for fewer details'
+      : undefined,
+  })
 }
 
 export const noSystemAccount = (): CliError =>

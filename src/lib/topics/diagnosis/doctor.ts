@@ -243,7 +243,7 @@ export type Diagnosis = {
   servers: number
   streams: number
   accounts: number
-  /** With `--monitor`: servers for which no address answered, and what only they can tell. */
+  /** Servers without a working `--monitor` address or with too large a response, and what only they can tell. */
   not_checked?: string[]
 }
 

@@ -7,6 +7,7 @@ import {countBacklog, INTERVAL_MS, type Sample} from '../../core/jetstream/progr
 import {isQuiet, mayBeStuck} from '../../core/jetstream/progress/stuck.ts'
 import {NOT_CHECKED, type Note} from '../../core/output/findings.ts'
 import {counted} from '../../core/output/human.ts'
+import {mayBeTooLarge} from '../../core/system-api/answer.ts'
 import type {Servers} from '../../core/system-api/servers.ts'
 import {findProblems, PROGRESS_RULES} from './lint/rules.ts'
 import {command, createLintSetup, formatFix} from './lint/setup.ts'
@@ -39,7 +40,7 @@ export async function addSecondSample(system: System, servers: Servers, checks: 
     const sample = toSample(stream)
     return sample && needsSecondSample(sample)
   })
-  if (suspects.length === 0) return
+  if (suspects.length === 0 || system.faults.some(mayBeTooLarge)) return
 
   await delay(INTERVAL_MS)
   const later = await readStreams(servers, system.servers.length)

@@ -1,5 +1,5 @@
 import {quoteForShell} from '../../core/base/text.ts'
-import type {Fault} from '../../core/system-api/answer.ts'
+import {type Fault, MAY_BE_TOO_LARGE, mayBeTooLarge} from '../../core/system-api/answer.ts'
 import {parseAddresses, showAddress} from '../../core/system-api/monitoring/addresses.ts'
 import type {Servers} from '../../core/system-api/servers.ts'
 import type {Diagnosis} from './doctor.ts'
@@ -32,10 +32,29 @@ export async function readMonitoredSystem(
   system.faults.push(...faults)
   if (others.size === 0) return {system, unchecked: []}
 
-  const answered = new Set(system.servers.map(({name}) => name))
+  return {system, unchecked: [...others, ...omitUnseen(system, others)]}
+}
+
+/**
+ * A server whose response was too large is not down. Its other responses may have been lost with
+ * the leaf node connection.
+ *
+ * @returns what was not checked
+ */
+export function omitTooLarge(system: System): string[] {
+  const names = new Set(system.faults.filter(mayBeTooLarge).flatMap(({server}) => server ?? []))
+  if (names.size === 0) return []
+
+  system.faults = system.faults.filter(({server = ''}) => !names.has(server))
+  return [...[...names].map((name) => `${name}: ${MAY_BE_TOO_LARGE}`), ...omitUnseen(system, names)]
+}
+
+/** Leaves out what only the other servers can tell, and returns its names. */
+function omitUnseen(system: System, others: Set<string>): string[] {
+  const answered = new Set(system.servers.map(({name}) => name).filter((name) => !others.has(name)))
   const isLedElsewhere = ({leader, members}: RaftGroup) =>
     !leader && members.some((member) => member.leader && !answered.has(member.leader))
-  const unchecked = [...others]
+  const unchecked: string[] = []
 
   for (const [domain, group] of system.meta) {
     if (!isLedElsewhere(group)) continue
@@ -52,19 +71,18 @@ export async function readMonitoredSystem(
   }
 
   for (const group of [...system.meta.values(), ...system.streams]) group.isPartlySeen = true
-  return {system, unchecked}
+  return unchecked
 }
 
-/**
- * Adds what was not checked, which is at least a warning, and the addresses that suggested commands need.
- *
- * @param monitor the values of --monitor
- */
-export function completeDiagnosis(
-  diagnosis: Diagnosis,
-  unchecked: string[],
-  monitor: string[],
-): Diagnosis {
+/** Adds what was not checked, which is at least a warning. */
+export function addUnchecked(diagnosis: Diagnosis, unchecked: string[]): Diagnosis {
+  if (unchecked.length === 0) return diagnosis
+  const status = diagnosis.status === 'ok' ? 'warning' : diagnosis.status
+  return {...diagnosis, status, not_checked: unchecked}
+}
+
+/** Adds the values of --monitor to the suggested commands. */
+export function addAddresses(diagnosis: Diagnosis, monitor: string[]): Diagnosis {
   const addresses = quoteForShell(parseAddresses(monitor).map(showAddress).join(','))
   const addFlag = <T extends {command: string}>(item: T): T =>
     item.command.startsWith('nats server ')
@@ -73,10 +91,8 @@ export function completeDiagnosis(
 
   return {
     ...diagnosis,
-    status: diagnosis.status === 'ok' && unchecked.length > 0 ? 'warning' : diagnosis.status,
     findings: diagnosis.findings.map(addFlag),
     notes: diagnosis.notes.map(addFlag),
-    ...(unchecked.length > 0 && {not_checked: unchecked}),
   }
 }
 

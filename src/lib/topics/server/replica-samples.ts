@@ -1,5 +1,5 @@
 import {delay} from '../../core/base/timer.ts'
-import type {Answer, Fault} from '../../core/system-api/answer.ts'
+import {type Answer, type Fault, mayBeTooLarge} from '../../core/system-api/answer.ts'
 import type {Servers} from '../../core/system-api/servers.ts'
 import {groupReplicas, type History, type Sample} from './replica-comparison.ts'
 import {ALL_REPLICAS, type ReplicaReport} from './replicas.ts'
@@ -24,7 +24,7 @@ export async function sampleReplicas(servers: Servers, {read, expected, needsAno
 
   for (const pause of PAUSES_MS) {
     const suspects = [...histories].filter(([, [newest]]) => needsAnother(newest, answered))
-    if (suspects.length === 0) break
+    if (suspects.length === 0 || faults.some(mayBeTooLarge)) break
 
     await delay(pause)
     // Servers that did not answer the first request are not waited for.

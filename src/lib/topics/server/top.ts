@@ -1,23 +1,23 @@
 import {lookupService} from 'node:dns/promises'
 import type {NatsConnection} from '@nats-io/nats-core'
 import {allInOrder} from '../../core/base/concurrent.ts'
-import {CliError} from '../../core/base/errors.ts'
 import {type Integer, perSecond} from '../../core/base/integers.ts'
-import {toJson} from '../../core/base/json.ts'
 import {delay} from '../../core/base/timer.ts'
 import {parseNanoseconds} from '../../core/base/units.ts'
 import {renderCsv} from '../../core/output/csv.ts'
 import {dateTime, number} from '../../core/output/human.ts'
 import {type Span, styled} from '../../core/output/sanitize.ts'
 import {renderTable} from '../../core/output/table.ts'
-import {type Answer, isFault, readAnswer, type ServerInfo} from '../../core/system-api/answer.ts'
+import {type Answer, isFault, type ServerInfo} from '../../core/system-api/answer.ts'
 import {conform, integers, pick, texts} from '../../core/system-api/conform.ts'
+import {Details} from '../../core/system-api/details.ts'
+import {sendRequest} from '../../core/system-api/requests.ts'
 import {
   askOne,
   byNameOrId,
   collectAnswers,
-  describeFaults,
   noSuchServer,
+  noUsableAnswer,
   type Question,
   type Servers,
 } from '../../core/system-api/servers.ts'
@@ -63,22 +63,26 @@ type TopSource = {
   noteSilence?(): void
 }
 
-export const createSystemSource = (
+export function createSystemSource(
   servers: Servers,
   nc: NatsConnection,
   timeout: number,
-): TopSource => ({
-  find: (wanted) => findServer(servers, wanted),
-  async ask({kind, server, options = {}}, maxWait) {
-    const reply = await nc.request(`$SYS.REQ.SERVER.${server.id}.${kind}`, toJson(options), {
-      timeout: Math.min(timeout, maxWait),
-    })
-    const answer = readAnswer(reply.string())
-    if (isFault(answer)) throw new CliError(describeFaults([answer]))
-    return answer
-  },
-  noteSilence: () => checkLiveness(nc),
-})
+): TopSource {
+  const lost = new Set<string>()
+  return {
+    find: (wanted) => findServer(servers, wanted),
+    async ask(question, maxWait) {
+      const send = (options?: object) =>
+        sendRequest(nc, question.server, {...question, options}, Math.min(timeout, maxWait))
+      const details = Details.of(nc, question, lost)
+      const first = await send((details?.outline ?? question).options)
+      const answer = details && !isFault(first) ? await details.add(first, {}, send) : first
+      if (isFault(answer)) throw noUsableAnswer([answer])
+      return answer
+    },
+    noteSilence: () => checkLiveness(nc),
+  }
+}
 
 /** @param servers those of --monitor */
 export const createPortSource = (servers: Servers): TopSource => ({

@@ -6,6 +6,8 @@ import {
   type Answer,
   type Fault,
   isFault,
+  MAY_BE_TOO_LARGE,
+  mayBeTooLarge,
   NO_ANSWER,
   type ServerInfo,
   STOPPED,
@@ -83,9 +85,11 @@ async function planSteps(
   const {scope, pageSize, cpuDuration} = settings
   let unanswered = 0
   let isOver = false
+  /** The same list for one account could disconnect a leaf node again. */
+  const tooLarge = new Set<Question['kind']>()
 
   const miss = (fault: Fault, artifact: string) => {
-    unanswered = fault.problem === NO_ANSWER ? unanswered + 1 : 0
+    unanswered = fault.problem === NO_ANSWER || mayBeTooLarge(fault) ? unanswered + 1 : 0
     isOver = fault.problem === STOPPED || unanswered === MAX_UNANSWERED
     problems.push({...fault, ...(isOver ? {silent: true} : {artifact})})
   }
@@ -96,12 +100,19 @@ async function planSteps(
     take: (answer: Answer) => Promise<unknown>,
   ) => {
     if (isOver) return
+    if (tooLarge.has(question.kind)) {
+      notes.add(`${server.name} was not asked for ${question.kind} again: ${MAY_BE_TOO_LARGE}`)
+      return
+    }
 
     const maxWait = question.kind === 'PROFILEZ' ? timeout + cpuDuration : timeout
     let isKnown = false
     for await (const answer of askServer(nc, server, question, maxWait)) {
       isKnown = true
-      if (isFault(answer)) return miss(answer, artifact)
+      if (isFault(answer)) {
+        if (mayBeTooLarge(answer)) tooLarge.add(question.kind)
+        return miss(answer, artifact)
+      }
       unanswered = 0
       await take(answer)
     }
