@@ -85,7 +85,7 @@ test('commands work without permissions that they do not need', async () => {
     stderr: '',
     code: 0,
   })
-  expect(await as('nochunks', 'object put LESS --name empty', '')).toMatchObject({
+  expect(await as('nochunks', 'object put LESS /dev/null --name empty', '')).toMatchObject({
     stderr: '',
     code: 0,
   })

@@ -93,6 +93,7 @@ export async function putObject(
   for (let attempt = 1; ; attempt++) {
     try {
       const stored = await putOnce(api, source, {...object, chunkSize}, hooks, remaining)
+      warnOfEmptyPipe(source, stored.meta, hooks.warn)
       for (const subject of remaining) {
         await removeChunks(api, object.bucket, subject, hooks.announcement)
       }
@@ -104,6 +105,14 @@ export async function putObject(
       hooks.warn(`Starting over with ${source.what}: ${(error as Error).message}`)
     }
   }
+}
+
+/** A pipe is also empty if the program that writes to it has failed. */
+function warnOfEmptyPipe(source: UploadSource, meta: ObjectMeta, warn: PutHooks['warn']): void {
+  if (meta.size > 0 || source.size !== undefined || source.what === '/dev/null') return
+  warn(
+    `WARNING: ${source.what} was empty, and so is the object ${meta.bucket} > ${meta.name}; name an empty file to avoid this warning`,
+  )
 }
 
 async function putOnce(

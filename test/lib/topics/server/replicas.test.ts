@@ -46,7 +46,7 @@ test.each([
     [replica('a', 'a', 5), replica('b', 'b', 5)],
     ['a SEVERAL LEADERS', 'b SEVERAL LEADERS'],
   ],
-  ['one is missing', [replica('a', 'a', 5, ['b'])], ['a IN SYNC', 'b MISSING']],
+  ['one is missing', [replica('a', 'a', 5, ['b'])], ['a NOT CHECKED', 'b MISSING']],
 ])('%s', (_, replicas, wanted) => expect(statuses(...replicas)).toEqual(wanted))
 
 test.each([
