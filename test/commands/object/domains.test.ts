@@ -19,7 +19,9 @@ describe.each(['2.9', '2.10', 'newest'] as const)('streams in two domains on %s'
   let hub: TestServer
   let leaf: TestServer
   beforeAll(async () => {
-    ;({hub, leaf} = await startLeafNode({jetstream: true, version}))
+    const servers = await startLeafNode({jetstream: true, version})
+    hub = servers.hub
+    leaf = servers.leaf
   })
 
   const onHub = (line: string, stdin?: string) => leaf.nats(`${line} --js-domain hub`, {cwd, stdin})

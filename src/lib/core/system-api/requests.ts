@@ -1,6 +1,6 @@
 import type {NatsConnection} from '@nats-io/nats-core'
 import {CliError, describeError, ExitCode} from '../base/errors.ts'
-import {isObject, type Json, parseJson, parsePlainJson, toJson} from '../base/json.ts'
+import {isObject, type Json, parseJson, toJson} from '../base/json.ts'
 import type {Connection} from '../wire/connection.ts'
 import {
   type Answer,
@@ -163,36 +163,4 @@ export async function commandServer(
   }
 
   return answer
-}
-
-export type SubjectPermissions = {allow?: string[] | null; deny?: string[] | null}
-
-export type Permissions = {
-  publish?: SubjectPermissions | null
-  subscribe?: SubjectPermissions | null
-  /** Maximum number of responses to a request, and for how many nanoseconds. */
-  responses?: {max?: number; ttl?: number} | null
-}
-
-type UserInfo = {
-  user?: string
-  account?: string
-  account_name?: string
-  expires?: number
-  permissions?: Permissions | null
-}
-
-/**
- * The user of a connection; empty if the server does not support this (before 2.10) or does not
- * permit it.
- */
-export async function userInfo(nc: NatsConnection): Promise<UserInfo> {
-  try {
-    const answer = parsePlainJson(
-      (await nc.request('$SYS.REQ.USER.INFO', '', {timeout: 1000})).string(),
-    )
-    return isObject(answer) && isObject(answer.data) ? (answer.data as UserInfo) : {}
-  } catch {
-    return {}
-  }
 }

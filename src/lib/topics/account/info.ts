@@ -9,7 +9,7 @@ import {
   type Permissions,
   type SubjectPermissions,
   userInfo,
-} from '../../core/system-api/requests.ts'
+} from '../../core/system-api/user-info.ts'
 import {getPeerAddress, getSecurity} from '../../core/wire/internals.ts'
 
 export function accountSections(info: AccountInfo, maxPayload: number): Section[] {

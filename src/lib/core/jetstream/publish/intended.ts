@@ -76,7 +76,10 @@ export class IntendedStream {
     settle: (outcome: PublishOutcome) => void,
   ): Promise<void> | undefined {
     const own = KEY.test(subject) ? responses[0] : this.findOwn(responses)
-    if (own) return void settle(own)
+    if (own) {
+      settle(own)
+      return undefined
+    }
 
     const survey = this.survey(subject)
     if (survey instanceof Promise) return survey.then(() => this.choose(subject, responses, settle))

@@ -19,8 +19,9 @@ import {
   type Metadata,
 } from '../../../core/system-api/archive-format.ts'
 import {conform} from '../../../core/system-api/conform.ts'
-import {askServer, userInfo} from '../../../core/system-api/requests.ts'
+import {askServer} from '../../../core/system-api/requests.ts'
 import {KINDS, type Question} from '../../../core/system-api/servers.ts'
+import {userInfo} from '../../../core/system-api/user-info.ts'
 import {type ArchiveFile, withoutNames} from './archive-file.ts'
 import {type GatherSettings, type Scope, selectProfiles} from './gather-settings.ts'
 import {SubscriptionPages} from './subscription-pages.ts'

@@ -1,0 +1,34 @@
+import type {NatsConnection} from '@nats-io/nats-core'
+import {isObject, parsePlainJson} from '../base/json.ts'
+
+export type SubjectPermissions = {allow?: string[] | null; deny?: string[] | null}
+
+export type Permissions = {
+  publish?: SubjectPermissions | null
+  subscribe?: SubjectPermissions | null
+  /** Maximum number of responses to a request, and for how many nanoseconds. */
+  responses?: {max?: number; ttl?: number} | null
+}
+
+type UserInfo = {
+  user?: string
+  account?: string
+  account_name?: string
+  expires?: number
+  permissions?: Permissions | null
+}
+
+/**
+ * The user of a connection; empty if the server does not support this (before 2.10) or does not
+ * permit it.
+ */
+export async function userInfo(nc: NatsConnection): Promise<UserInfo> {
+  try {
+    const answer = parsePlainJson(
+      (await nc.request('$SYS.REQ.USER.INFO', '', {timeout: 1000})).string(),
+    )
+    return isObject(answer) && isObject(answer.data) ? (answer.data as UserInfo) : {}
+  } catch {
+    return {}
+  }
+}
