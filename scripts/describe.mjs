@@ -17,7 +17,7 @@ export async function describeCommands(root, commands) {
   const isGlobal = (name) => name in anyCommand.baseFlags && name !== 'json'
   const select = (flags, wanted) =>
     Object.fromEntries(Object.entries(flags).filter(([name]) => wanted(name)))
-  const globalFlags = select(manifest[0].flags, isGlobal)
+  const globalFlags = select(addFacts(manifest[0].flags, anyCommand), isGlobal)
 
   const {guides} = await importSource(root, 'src/help/guides.ts')
   const index = {
@@ -43,7 +43,7 @@ export async function describeCommands(root, commands) {
       )
     }
 
-    const own = select(flags, (name) => !isGlobal(name))
+    const own = select(addFacts(flags, load(command)), (name) => !isGlobal(name))
     files[`help/${id.replaceAll(':', '/')}.json`] = {
       id,
       aliases,
@@ -70,6 +70,17 @@ export async function describeCommands(root, commands) {
   }
 
   return texts
+}
+
+/** Adds what help, completion and the shell need, and oclif's manifest leaves out. */
+function addFacts(flags, command) {
+  const declared = {...command.baseFlags, ...command.flags}
+  return Object.fromEntries(
+    Object.entries(flags).map(([name, flag]) => {
+      const {hiddenAliases, onlySkipsQuestion, variable, fallback} = declared[name] ?? {}
+      return [name, {...flag, hiddenAliases, onlySkipsQuestion, variable, fallback}]
+    }),
+  )
 }
 
 /** The files that src/read-index.ts reads. */

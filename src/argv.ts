@@ -1,13 +1,23 @@
 import {UsageError} from './lib/core/base/errors.ts'
 import {
   type FlagShape,
+  type FlagTable,
   flagTable,
-  flagWord,
   isSecretFlag,
   shownFlag,
   words,
 } from './lib/core/base/flag-words.ts'
 import {quote} from './lib/core/base/text.ts'
+import {
+  HELP_FLAGS,
+  isFlagToken,
+  isSwitchedOn,
+  looksLikeFlag,
+  readToken,
+  readTokens,
+  type SwitchToken,
+  type Token,
+} from './lib/core/flags/tokens.ts'
 
 /** A node with an `id` is a command, one with children is a topic; some are both. */
 export type Node = {
@@ -58,7 +68,14 @@ const HELP_LLM = '--help-llm'
 const SHORT_HELP = '-h'
 
 /** These flags identify the old form of `bench`. */
-const OLD_BENCH = /^--(pub|sub|request|reply|js|kv)(=|$)/
+const OLD_BENCH = ['--pub', '--sub', '--request', '--reply', '--js', '--kv']
+
+/** The switches that are read before the flags of the command are known. */
+const BUILT_IN = flagTable({
+  ...HELP_FLAGS,
+  json: {type: 'boolean', char: 'j'},
+  version: {type: 'boolean'},
+})
 
 /**
  * The words before the arguments of a command: its names, with global flags before and between
@@ -79,8 +96,6 @@ type Start = {
   rest: string[]
 }
 
-type GlobalFlags = Map<string, FlagShape & {name: string}>
-
 /**
  * Finds the command of a command line. As in the Go client, global flags may appear anywhere,
  * commands and topics have aliases, and `help` equals `--help`.
@@ -96,12 +111,15 @@ export function interpret(argv: string[], index: Index): Request {
   const builtIn = id === '' ? interpretBuiltIn(argv, start, index.guides) : undefined
   if (builtIn) return builtIn
 
-  const ownFlags = rest.includes('--') ? rest.slice(0, rest.indexOf('--')) : rest
+  const tokens = [...readTokens(rest, BUILT_IN)]
   const isOldBench =
-    id === 'bench' && !continuesSecret(start) && ownFlags.some((flag) => OLD_BENCH.test(flag))
+    id === 'bench' &&
+    !continuesSecret(start) &&
+    tokens.some((token) => token.kind === 'unknown' && OLD_BENCH.includes(token.written))
 
   if (word !== undefined && !node.id && !isOldBench) {
-    if (isFlag(word)) throw new UnknownLeadingFlag(word, id)
+    const [first] = tokens
+    if (first && 'written' in first) throw new UnknownLeadingFlag(first.written, id)
     const unknown = new UnknownCommand(word, start)
     if (id) throw unknown
     return {kind: 'plugin', leading, argv: help ? [word, '--help'] : rest, unknown}
@@ -112,10 +130,13 @@ export function interpret(argv: string[], index: Index): Request {
     return {kind: 'run', id: RUN_PLUGIN, argv: [...leading, '--', ...rest]}
   }
 
-  if (help || ownFlags.some(isHelpFlag) || endsWithShortHelp(rest)) {
-    if ([...leading, ...ownFlags].some(isJson)) return {kind: 'help as JSON', id}
-    if (argv.includes(HELP_LLM)) return {kind: 'help as Markdown', id}
-    const isComplete = help === 'help' || argv.includes('--help')
+  if (help || tokens.some((token) => asksForHelp(token, rest))) {
+    if (wantsJson([...leading, ...rest])) return {kind: 'help as JSON', id}
+    const asked = argv
+      .flatMap((word) => readBuiltIn([word]))
+      .flatMap(({written, isOn}) => (isOn ? written : []))
+    if (asked.includes(HELP_LLM)) return {kind: 'help as Markdown', id}
+    const isComplete = help === 'help' || asked.includes('--help')
     return {kind: isComplete ? 'help' : 'short help', id}
   }
   if (isOldBench) return {kind: 'old bench', leading, argv: rest}
@@ -134,60 +155,66 @@ export function readAsPlugin(argv: string[], index: Index): {leading: string[]; 
 function interpretBuiltIn(argv: string[], start: Start, guides: string[]): Request | undefined {
   const {leading, help, rest} = start
   const [word] = rest
-  if (word === '--version') return {kind: 'version'}
+  if (isSwitchedOn(readBuiltIn(rest.slice(0, 1)), 'version')) return {kind: 'version'}
   if (!help || word === undefined) return undefined
 
   if (word === 'flags') {
-    return argv.some(isJson) ? {kind: 'help as JSON', id: ''} : {kind: 'help', id: CONNECTION_FLAGS}
+    return wantsJson(argv) ? {kind: 'help as JSON', id: ''} : {kind: 'help', id: CONNECTION_FLAGS}
   }
 
   if (word === GUIDES) return {kind: 'help', id: GUIDES}
   if (!guides.includes(word)) return undefined
-  if (rest.length > 1 || leading.some(isJson)) {
+  if (rest.length > 1 || wantsJson(leading)) {
     throw new UsageError(`the guide ${word} takes no arguments or flags`, `run: nats help ${word}`)
   }
   return {kind: 'guide', name: word}
 }
 
 /** Reads words until one belongs to the command, or is unknown. */
-function readStart(argv: string[], root: Node, globals: GlobalFlags): Start {
+function readStart(argv: string[], root: Node, globals: FlagTable): Start {
   let start: Start = {node: root, id: '', leading: [], rest: argv}
   for (;;) {
-    const next = readHelp(start) ?? readFlag(start, globals) ?? readName(start)
+    const next = readBuiltInWord(start) ?? readFlag(start, globals) ?? readName(start)
     if (!next) return start
     start = next
   }
 }
 
-/** Reads `help`, `-h`, `--help` or `--help-llm`. */
-function readHelp(start: Start): Start | undefined {
+/** Reads `help`, or a switch of `BUILT_IN`. */
+function readBuiltInWord(start: Start): Start | undefined {
+  const {node, id, leading} = start
   const [word = '', ...rest] = start.rest
-  const isHelp = isHelpFlag(word) || word === SHORT_HELP || (word === 'help' && start.id === '')
-  return isHelp ? {...start, help: word, rest} : undefined
+  if (word === 'help' && id === '') return {...start, help: word, rest}
+
+  const [token] = readBuiltIn([word])
+  if (!token) return undefined
+
+  const {name} = token.flag
+  if (name === 'json') {
+    return node.id ? undefined : {...start, leading: [...leading, word], lastFlag: name, rest}
+  }
+  if (name === 'version' && (token.isOn || id !== '')) return undefined
+  return token.isOn ? {...start, help: token.written, rest} : {...start, rest}
 }
 
 /** Reads a global flag with its value. */
-function readFlag(start: Start, globals: GlobalFlags): Start | undefined {
+function readFlag(start: Start, globals: FlagTable): Start | undefined {
   const {node, leading, rest} = start
-  const [word = ''] = rest
-  if (!isFlag(word)) return undefined
+  const token = readToken(rest, globals)
   // The remaining words are arguments: `nats context -- -`.
-  if (word === '--' && !node.id) return {...start, rest: rest.slice(1)}
+  if (token.kind === '--' && !node.id) return {...start, rest: rest.slice(1)}
+  if (!isFlagToken(token)) return undefined
 
-  const {written, attached} = flagWord(word)
-  const flag = isJson(word) && !node.id ? JSON_FLAG : globals.get(written)
-  if (!flag) return undefined
-
-  const length = flag.type === 'option' && !attached ? 2 : 1
-  if (rest.length < length) {
+  const {flag, end} = token
+  if (rest.length < end) {
     throw new UsageError(`--${flag.name} needs a value`, 'see: nats help flags')
   }
 
   return {
     ...start,
-    leading: [...leading, ...rest.slice(0, length)],
+    leading: [...leading, ...rest.slice(0, end)],
     lastFlag: flag.name,
-    rest: rest.slice(length),
+    rest: rest.slice(end),
   }
 }
 
@@ -211,17 +238,27 @@ function readName(start: Start): Start | undefined {
   )
 }
 
-const isHelpFlag = (word: string) => word === '--help' || word === HELP_LLM
+/** Whether a token is a switch that has its word to itself. Others may be values: `-high`. */
+const isWholeSwitch = (token: Token, argv: string[]): token is SwitchToken =>
+  token.kind === 'switch' && token.rest === undefined && argv[token.at]!.startsWith(token.written)
+
+const readBuiltIn = (argv: string[]) =>
+  [...readTokens(argv, BUILT_IN)].filter((token) => isWholeSwitch(token, argv))
+
+export const wantsJson = (argv: string[]) => isSwitchedOn(readBuiltIn(argv), 'json')
+
+/** Whether a word is --json, on or off. */
+export const isJson = (word: string) => readBuiltIn([word])[0]?.flag.name === 'json'
 
 /**
  * After arguments, -h asks for help only as the last word. Before a value it is rather a mistake
  * for -H, which must fail, and after a flag it can be the value of that.
  */
-function endsWithShortHelp(rest: string[]): boolean {
-  return rest.at(-1) === SHORT_HELP && !isFlag(rest.at(-2) ?? '') && !rest.includes('--')
+function asksForHelp(token: Token, rest: string[]): boolean {
+  if (!isWholeSwitch(token, rest) || !token.isOn || !(token.flag.name in HELP_FLAGS)) return false
+  if (token.written !== SHORT_HELP) return true
+  return token.end === rest.length && !looksLikeFlag(rest.at(-2) ?? '')
 }
-
-const isFlag = (word: string) => word.startsWith('-') && word !== '-'
 
 /**
  * Whether the next word may be the rest of a secret that contains a space but is not in quotes. It
@@ -230,11 +267,6 @@ const isFlag = (word: string) => word.startsWith('-') && word !== '-'
 const continuesSecret = ({lastFlag = '', rest: [word = '']}: Start) =>
   isSecretFlag(lastFlag) &&
   (['user', 'password', 'token', 'seed', 'jwt'].includes(lastFlag) || word.includes('@'))
-
-/** Not a global flag: every command declares it. */
-const JSON_FLAG = {name: 'json', type: 'boolean'} as const
-
-export const isJson = (word: string) => word === '--json' || word === '-j'
 
 /** Ignores inherited properties such as `constructor`. */
 export function own<T>(table: Record<string, T>, name: string): T | undefined {
@@ -273,8 +305,7 @@ export class UnknownCommand extends UsageError {
 export class UnknownLeadingFlag extends UsageError {
   readonly flag: string
 
-  constructor(word: string, topic: string) {
-    const flag = flagWord(word).written
+  constructor(flag: string, topic: string) {
     super(
       `unknown flag '${shownFlag(flag)}'${topic ? ` before a command of ${topic}` : ''}`,
       'put the flags of a command after its name',

@@ -7,6 +7,7 @@ import {
   readAsPlugin,
   UnknownCommand,
   UnknownLeadingFlag,
+  wantsJson,
 } from './argv.ts'
 import {chooseExitCode, type Ending} from './lib/core/base/compat.ts'
 import {describeError, ExitCode} from './lib/core/base/errors.ts'
@@ -215,6 +216,6 @@ async function print(text: Text): Promise<number> {
 }
 
 function showVersion(argv: string[]): Promise<number> {
-  const text = argv.some(isJson) ? JSON.stringify({version: VERSION}, null, 2) : `v${VERSION}`
+  const text = wantsJson(argv) ? JSON.stringify({version: VERSION}, null, 2) : `v${VERSION}`
   return print(`${text}\n`)
 }

@@ -96,19 +96,19 @@ describe('the program files that a command loads', () => {
   })
 
   test.each([
-    ['context ls', 265],
-    ['pub startup hello', 475],
-    ['stream info ORDERS', 475],
-    ['stream state ORDERS', 475],
-    ['consumer info ORDERS C', 475],
-    ['consumer state ORDERS C', 475],
-    ['stream ls', 515],
-    ['stream report', 545],
-    ['consumer ls ORDERS', 530],
-    ['consumer report ORDERS', 535],
+    ['context ls', 275],
+    ['pub startup hello', 485],
+    ['stream info ORDERS', 485],
+    ['stream state ORDERS', 485],
+    ['consumer info ORDERS C', 485],
+    ['consumer state ORDERS C', 485],
+    ['stream ls', 525],
+    ['stream report', 555],
+    ['consumer ls ORDERS', 540],
+    ['consumer report ORDERS', 545],
     ['account info', 475],
     // Without the workloads of other kinds of benchmarks.
-    ['bench pub startup --msgs 1', 850],
+    ['bench pub startup --msgs 1', 860],
   ])('%s: at most %i KiB', async (line, limit) => {
     const size = await measureCode(line)
     expect(size).toBeLessThanOrEqual(limit)

@@ -2,6 +2,8 @@ import {describe, expect, test} from 'vitest'
 import type {UsageError} from '../src/lib/core/base/errors.ts'
 import {type FlagShape, flagTable} from '../src/lib/core/base/flag-words.ts'
 import {COMMAND_SYNONYMS, FLAG_SYNONYMS} from '../src/lib/core/base/synonyms.ts'
+import {flagTableWithAliases} from '../src/lib/core/flags/aliases.ts'
+import type {DeclaredFlags} from '../src/lib/core/flags/facts.ts'
 import {BUCKET_FIELDS} from '../src/lib/core/jetstream/bucket/fields.ts'
 import {CONSUMER_FIELDS} from '../src/lib/core/jetstream/config/consumer-fields.ts'
 import type {Fields} from '../src/lib/core/jetstream/config/fields.ts'
@@ -16,9 +18,15 @@ const classes = new Map(commandClasses)
 const tables = new Map(commands.map((command) => [typed(command), toTable(command.flags)]))
 const hasFlag = (command: string, name?: string) => tables.get(command)!.has(`--${name}`)
 
-/** The flag itself if the command has it, otherwise the first line of the hint. */
+const findAlias = (command: string, name: string) =>
+  flagTableWithAliases(classes.get(command)!.flags as DeclaredFlags).get(`--${name}`)?.name
+
+/** The flag if the command accepts the name, otherwise the first line of the hint. */
 async function tryFlag(command: string, name: string): Promise<string> {
   if (hasFlag(command, name)) return `--${name}`
+  const flag = findAlias(command, name)
+  if (flag) return `--${flag}`
+
   const error = await parseWith(classes.get(command)!, [`--${name}`]).catch((error) => error)
   return (error as UsageError).hint!.split('\n')[0]!.replace(/^did you mean (.*)\?$/, '$1')
 }
@@ -55,6 +63,15 @@ describe.each([
         if (hasFlag(command, flag)) expect.soft(table.get(answer)?.name, name).toBe(flag)
         else expect.soft(answer, name).toMatch(ANSWER)
       }
+    }
+  })
+
+  test.each(verbs)('%s accepts the name of a field in place of its flag', (verb) => {
+    const command = `${topic} ${verb}`
+    for (const {path, flag} of listFields(fields)) {
+      if (!hasFlag(command, flag) || (path === 'allow_msg_ttl' && topic === 'kv')) continue
+      expect.soft(findAlias(command, path), path).toBe(flag)
+      expect.soft(findAlias(command, path.replace(/[_.]/g, '-')), path).toBe(flag)
     }
   })
 

@@ -87,6 +87,9 @@ export default class Events extends NatsCommand<Json> {
     ),
   )
   static override contradictions = [{stream: CHOICE, short: ['json', 'cloudevent']}]
+  static override redundantFlags = [
+    {flags: ['short'], beside: ['json', 'cloudevent'], why: '--short only shortens text'},
+  ]
 
   /**
    * Events are printed as published; a body that is not JSON is a string. `--cloudevent` wraps each

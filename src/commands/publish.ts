@@ -1,3 +1,4 @@
+import {followsGoClient, type GoClient} from '../lib/core/base/compat.ts'
 import {NatsCommand} from '../lib/core/command.ts'
 import {Args, mayBeEmpty} from '../lib/core/flags/flags.ts'
 import type {Composer} from '../lib/core/message/composer.ts'
@@ -39,6 +40,7 @@ Without --jetstream nothing confirms that a stream has stored the messages: if a
   static override commonFlags = ['header', 'reply', 'count', 'sleep', 'jetstream', 'send-on']
   static override flags = publishFlags
   static override contradictions = [contradictions]
+  static override goClient: GoClient = {times: ['schedule-at']}
 
   /**
    * `elapsed` is in nanoseconds. With `--jetstream`, each message has a line with its
@@ -46,6 +48,7 @@ Without --jetstream nothing confirms that a stream has stored the messages: if a
    */
   async run() {
     const {args, flags} = await this.parse(Publish)
+    if (flags.count === 0 && followsGoClient()) flags.count = 1
     const storing = checkPublish(args, flags)
     const composer = await createComposer(args, flags, this.codecs, this.warn)
     if (storing) {

@@ -1,3 +1,4 @@
+import type {GoClient} from '../lib/core/base/compat.ts'
 import {NatsCommand} from '../lib/core/command.ts'
 import {
   Args,
@@ -8,6 +9,7 @@ import {
   Flags,
   header,
   mayBeEmpty,
+  withFallback,
 } from '../lib/core/flags/flags.ts'
 import {warnOfFileBody} from '../lib/core/message/body-notes.ts'
 import {encodeFlags} from '../lib/core/message/encoding.ts'
@@ -47,10 +49,12 @@ Members of the same queue group share the requests.`
   }
   static override commonFlags = ['echo', 'command', 'queue', 'header', 'count']
   static override flags = {
-    echo: Flags.boolean({
-      summary:
-        'Reply with the body and headers of the request (default without a body and --command)',
-    }),
+    echo: withFallback(
+      'without a body and --command',
+      Flags.boolean({
+        summary: 'Reply with the body and headers of the request',
+      }),
+    ),
     command: Flags.string({
       ...emptyIsNone,
       helpValue: 'COMMAND',
@@ -69,6 +73,7 @@ Members of the same queue group share the requests.`
     count: count({summary: 'Stop after this many replies; 0 for no limit', default: 0}),
   }
   static override contradictions = [{command: ['echo']}]
+  static override goClient: GoClient = {drains: true}
 
   /** One line per request. */
   async run() {

@@ -1,3 +1,4 @@
+import type {GoClient} from '../lib/core/base/compat.ts'
 import {
   Args,
   count,
@@ -54,6 +55,7 @@ The exit code is 7 without responders, 6 without a reply within --timeout, and 9
       {replies: '1', 'reply-timeout': '300ms'},
     ),
   )
+  static override goClient: GoClient = {successes: ['no reply']}
 
   /** `rtt` is the time until the reply. */
   async run() {

@@ -6,12 +6,14 @@ import {openDelivery} from '../lib/topics/subscribe/delivery.ts'
 import {
   checkRequest,
   contradictions,
+  listIgnored,
   readsStream,
   subscribeFlags,
 } from '../lib/topics/subscribe/flags.ts'
 import type {Host} from '../lib/topics/subscribe/host.ts'
 import {explainTimeout} from '../lib/topics/subscribe/limits.ts'
 import {receiveFromStream, receiveFromSubjects} from '../lib/topics/subscribe/receive.ts'
+import {redundantFlags} from '../lib/topics/subscribe/redundant.ts'
 import type {MessageLine} from '../lib/topics/subscribe/writers.ts'
 
 export default class Subscribe extends NatsCommand<MessageLine> {
@@ -46,6 +48,7 @@ ${COMMAND_HELP}`
   static override commonFlags = ['queue', 'count', 'raw', 'stream', 'since', 'all', 'json']
   static override flags = subscribeFlags
   static override contradictions = contradictions
+  static override redundantFlags = redundantFlags
 
   /**
    * `--headers-only` omits the body, `--subjects-only` also the headers. Reports and the result of
@@ -56,7 +59,7 @@ ${COMMAND_HELP}`
     const {subjects = []} = args
     const host = this.createHost()
     checkRequest(subjects, flags)
-    warnOfUnlikelySubjects([...subjects, ...(flags['ignore-subject'] ?? [])], this.warn)
+    warnOfUnlikelySubjects([...subjects, ...listIgnored(flags)], this.warn)
     explainTimeout(this.globals.timeout, flags, this.notice)
 
     const delivery = await openDelivery(host, subjects, flags)

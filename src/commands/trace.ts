@@ -1,3 +1,4 @@
+import type {GoClient} from '../lib/core/base/compat.ts'
 import {CliError, ExitCode, UsageError} from '../lib/core/base/errors.ts'
 import {NatsCommand} from '../lib/core/command.ts'
 import {Args, examples, Flags, header, mayBeEmpty} from '../lib/core/flags/flags.ts'
@@ -31,6 +32,7 @@ export default class Trace extends NatsCommand {
     }),
     header,
   }
+  static override goClient: GoClient = {successes: [ExitCode.NoResponders]}
 
   /** Also printed with exit codes 4 and 7. Times are those of each server's clock. */
   async run() {

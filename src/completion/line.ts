@@ -1,7 +1,8 @@
 import {type Node, own} from '../argv.ts'
 import type {Arg, Command, Flag} from '../help/declarations.ts'
-import {flagTable, flagWord} from '../lib/core/base/flag-words.ts'
+import {type FlagTable, flagTable} from '../lib/core/base/flag-words.ts'
 import {flagTableWithAliases} from '../lib/core/flags/aliases.ts'
+import {readTokens, type Token} from '../lib/core/flags/tokens.ts'
 
 /**
  * Arguments (`stream`) and flags (`--context`) with their values; those of switches are booleans.
@@ -38,9 +39,7 @@ type ReadHelp = (name: string) => unknown
  * @param words the words after the program's name; the last one may be empty
  */
 export function readLine(words: string[], root: Node, help: ReadHelp): CommandLine {
-  const reader = new LineReader(root, help)
-  for (const word of words.slice(0, -1)) reader.read(word)
-  return reader.finish(words.at(-1) ?? '')
+  return new LineReader(root, help).read(words.length > 0 ? words : [''])
 }
 
 class LineReader {
@@ -52,12 +51,10 @@ class LineReader {
   private command: Command | undefined
   private flags: Record<string, Flag>
   /** The flags by the ways to write them. */
-  private table: ReturnType<typeof flagTable>
+  private table: FlagTable
 
   private readonly given: GivenWords = {}
   private argumentCount = 0
-  /** A flag whose value is the next word. */
-  private openFlag: Flag | undefined
   /** Whether `--` was read. */
   private onlyArguments = false
 
@@ -70,22 +67,25 @@ class LineReader {
     this.table = flagTable(this.flags)
   }
 
-  /** Reads a word before the one at the cursor. */
-  read(word: string): void {
-    if (this.openFlag) {
-      this.addValue(`--${this.openFlag.name}`, word)
-      this.openFlag = undefined
-    } else if (this.onlyArguments || !isFlag(word)) {
-      this.readNameOrArgument(word)
-    } else if (word === '--') {
-      this.onlyArguments = true
-    } else {
-      this.readFlag(word)
+  read(words: string[]): CommandLine {
+    let atCursor: Token | undefined
+    for (const token of readTokens(words, {get: (written) => this.table.get(written)})) {
+      if (token.end < words.length) this.add(token)
+      else if (token.end === words.length) atCursor = token
     }
+    return this.finish(words.at(-1) ?? '', atCursor)
   }
 
-  /** Reads the word at the cursor. */
-  finish(word: string): CommandLine {
+  /** Adds a token before the word at the cursor. */
+  private add(token: Token): void {
+    if (token.kind === '--') this.onlyArguments = true
+    if (token.kind === 'argument') this.readNameOrArgument(token.value)
+    if (token.kind === 'switch') this.addValue(`--${token.flag.name}`, token.isOn)
+    if (token.kind === 'option') this.addValue(`--${token.flag.name}`, token.value ?? '')
+  }
+
+  /** Reads the word at the cursor, with the token that it ends. */
+  private finish(word: string, token?: Token): CommandLine {
     const line = {
       node: this.node,
       command: this.command,
@@ -97,29 +97,14 @@ class LineReader {
       isCommand: false,
     }
 
-    if (this.openFlag) return {...line, declared: toDeclared(this.openFlag)}
-    if (this.onlyArguments) return {...line, declared: this.nextArgument()}
-    if (!word.startsWith('-')) {
-      return {...line, isCommand: this.argumentCount === 0, declared: this.nextArgument()}
+    if (token?.kind === 'option') {
+      const {flag, value = ''} = token
+      const lead = word.slice(0, word.length - value.length)
+      return {...line, word: value, lead, declared: toDeclared(this.flags[flag.name]!)}
     }
-
-    const {written, attached} = flagWord(word)
-    const flag = attached ? this.table.get(written) : undefined
-    if (flag?.type !== 'option') return {...line, isFlag: true}
-
-    const {lead, value} = splitAttached(word)
-    return {...line, word: value, lead, declared: toDeclared(this.flags[flag.name]!)}
-  }
-
-  private readFlag(word: string): void {
-    const {written, attached} = flagWord(word)
-    const flag = this.table.get(written)
-    if (!flag) return
-
-    const name = `--${flag.name}`
-    if (flag.type === 'boolean') this.addValue(name, written !== `--no-${flag.name}`)
-    else if (attached) this.addValue(name, splitAttached(word).value)
-    else this.openFlag = this.flags[flag.name]
+    if (this.onlyArguments) return {...line, declared: this.nextArgument()}
+    if (word.startsWith('-')) return {...line, isFlag: true}
+    return {...line, isCommand: this.argumentCount === 0, declared: this.nextArgument()}
   }
 
   private readNameOrArgument(word: string): void {
@@ -158,12 +143,4 @@ class LineReader {
   }
 }
 
-const isFlag = (word: string) => word.length > 1 && word.startsWith('-')
-
 const toDeclared = (flag: Flag) => ({...flag, name: `--${flag.name}`})
-
-/** Splits a flag with a value in the same word, after `--context=` or `-s`. */
-function splitAttached(word: string): {lead: string; value: string} {
-  const at = word.startsWith('--') ? word.indexOf('=') + 1 : 2
-  return {lead: word.slice(0, at), value: word.slice(at)}
-}

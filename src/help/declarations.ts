@@ -13,6 +13,8 @@ export type Flag = {
   summary?: string
   hidden?: boolean
   multiple?: boolean
+  variable?: string
+  fallback?: string
   default?: unknown
 }
 export type Arg = {

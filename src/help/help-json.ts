@@ -196,12 +196,8 @@ const describeFlags = (flags: Flag[], impacts: ImpactOfFlags = {}, group?: strin
       value: type === 'option' ? (helpValue ?? (options ? undefined : 'VALUE')) : undefined,
       values: options,
       repeatable: multiple || undefined,
-      // oclif knows neither defaults of boolean flags nor environment variables, so they are part
-      // of the summary.
-      default:
-        toOptionalText(flag.default) ??
-        (type === 'boolean' ? summary.match(/ \(default (.*)\)/)?.[1] : undefined),
-      env: summary.match(/ \[env: (\w+)/)?.[1],
+      default: toOptionalText(flag.default) ?? flag.fallback,
+      env: flag.variable,
       impact: impacts[name],
       group,
       description: summary,

@@ -1,5 +1,6 @@
 import {beforeAll, expect, test, vi} from 'vitest'
 import {chooseExitCode} from '../../src/lib/core/base/compat.ts'
+import {commandClasses} from '../support/program/classes.ts'
 import {connectTo} from '../support/servers/client.ts'
 import {startServer} from '../support/servers/server.ts'
 
@@ -113,7 +114,8 @@ test.each([
   ['server:doctor', 2, 2],
 ])('%s maps %i to %i', (command, exitCode, expected) => {
   vi.stubEnv('NATS_COMPAT', 'go')
-  const code = chooseExitCode({command, exitCode})
+  const {goClient} = new Map(commandClasses).get(command.replaceAll(':', ' '))!
+  const code = chooseExitCode({goClient, exitCode})
   vi.unstubAllEnvs()
   expect(code).toBe(expected)
 })

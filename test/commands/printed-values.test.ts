@@ -122,7 +122,6 @@ test.each([
   ['stream edit S --max-age 604800000', 'or 7d if it is milliseconds'],
   ['stream edit S --max-age 1000000000', 'write 1s if it is nanoseconds'],
   ['stream edit S --max-msgs 1,5', 'is not a count'],
-  ['stream edit S --allow-msg-ttl false', 'omit --allow-msg-ttl'],
   ["consumer add S E --pull --backoff '1m0s, 2m0s'", '--backoff-min'],
   ['consumer add S E --pull --wait unlimited', 'is not a duration'],
 ])('%s is refused', async (line, text) => {
@@ -130,6 +129,16 @@ test.each([
 })
 
 test('a valid command line keeps its meaning', async () => {
-  const info = await nats.json('consumer add S --pull true --description unlimited --defaults')
-  expect(info.config).toMatchObject({name: 'true', description: 'unlimited'})
+  const {stdout, stderr} = await nats(
+    'consumer add S --pull true --description unlimited --defaults --json',
+  )
+  expect(JSON.parse(stdout).config).toMatchObject({name: 'true', description: 'unlimited'})
+  expect(stderr).toContain('write --pull=true')
+})
+
+test('false is not ignored for a setting that cannot be turned off', async () => {
+  await nats.json('stream add TTL --subjects ttl --defaults --allow-msg-ttl true')
+  const {code, stderr} = await nats('stream edit TTL --allow-msg-ttl false -f')
+  expect(code).not.toBe(0)
+  expect(stderr).toMatch(/can ?not be (disabled|changed|turned off)/)
 })

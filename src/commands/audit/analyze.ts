@@ -1,4 +1,5 @@
 import {existsSync} from 'node:fs'
+import type {GoClient} from '../../lib/core/base/compat.ts'
 import {CliError, Exit, ExitCode, UsageError} from '../../lib/core/base/errors.ts'
 import {toJson} from '../../lib/core/base/json.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
@@ -52,6 +53,7 @@ export default class AuditAnalyze extends NatsCommand {
       summary: 'Show the number of servers, accounts, streams and leaf nodes in the archive',
     }),
   }
+  static override goClient: GoClient = {successes: [ExitCode.Different, ExitCode.Partial]}
 
   /** The report has the format of the Go client. Also printed with exit codes 9 and 10. */
   async run() {

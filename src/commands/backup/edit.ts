@@ -1,3 +1,4 @@
+import type {GoClient} from '../../lib/core/base/compat.ts'
 import {UsageError} from '../../lib/core/base/errors.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
 import {Args, examples, withGroups} from '../../lib/core/flags/flags.ts'
@@ -48,6 +49,7 @@ A message must pass all kinds of filters. Repeated values of one flag are altern
   static override commonFlags = ['subject', 'exclude-subject', 'after', 'before', 'dry-run']
   static override flags = withGroups(GROUPS, {...editFlags, progress: progressFlag})
   static override contradictions = [{'kv-compact': ['last-per-subject'] as const}]
+  static override goClient: GoClient = {times: ['after', 'before']}
 
   async run() {
     const {args, flags} = await this.parse(BackupEdit)

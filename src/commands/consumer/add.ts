@@ -1,3 +1,4 @@
+import type {GoClient} from '../../lib/core/base/compat.ts'
 import {toJson} from '../../lib/core/base/json.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
 import {Args, Flags, lossFlags, textFlag, withGroups} from '../../lib/core/flags/flags.ts'
@@ -10,6 +11,7 @@ import {
   withFile,
 } from '../../lib/core/jetstream/config/change.ts'
 import {CONSUMER_FIELDS} from '../../lib/core/jetstream/config/consumer-fields.ts'
+import {withFieldNames} from '../../lib/core/jetstream/config/field-names.ts'
 import {checkConfig} from '../../lib/core/jetstream/config/fields.ts'
 import {findUnlikelyInConsumer, toWarnings} from '../../lib/core/jetstream/config/plausibility.ts'
 import type {ConsumerConfig, ConsumerInfo} from '../../lib/core/jetstream/consumers.ts'
@@ -51,27 +53,36 @@ export default class ConsumerAdd extends NatsCommand {
     consumer: Args.string({description: 'Name of the consumer'}),
   }
   static override commonFlags = ['pull', 'filter', 'deliver', 'wait', 'max-deliver', 'defaults']
-  static override flags = withGroups(consumerGroups, {
-    all,
-    ...addFlags,
-    config: textFlag(
-      'FILE',
-      'Read the configuration from JSON, as `consumer info --json` prints it',
-    ),
-    defaults: Flags.boolean({
-      summary: 'Do not prompt; use the defaults for settings without a flag',
+  static override flags = withFieldNames(
+    CONSUMER_FIELDS,
+    withGroups(consumerGroups, {
+      all,
+      ...addFlags,
+      config: textFlag(
+        'FILE',
+        'Read the configuration from JSON, as `consumer info --json` prints it',
+      ),
+      defaults: Flags.boolean({
+        summary: 'Do not prompt; use the defaults for settings without a flag',
+      }),
+      output: textFlag(
+        'FILE',
+        'Write the configuration to a file instead of creating the consumer',
+      ),
+      validate: Flags.boolean({
+        summary: 'Validate and show the configuration without creating the consumer',
+      }),
+      ...lossFlags,
+      force: {
+        ...lossFlags.force,
+        summary: 'Skip the confirmation if this replaces settings or deletes messages',
+      },
     }),
-    output: textFlag('FILE', 'Write the configuration to a file instead of creating the consumer'),
-    validate: Flags.boolean({
-      summary: 'Validate and show the configuration without creating the consumer',
-    }),
-    ...lossFlags,
-    force: {
-      ...lossFlags.force,
-      summary: 'Skip the confirmation if this replaces settings or deletes messages',
-    },
-  })
+  )
+  static override takesPrintedValues = true
   static override contradictions = [contradictions, {'dry-run': ['output']}]
+  static override argumentAdvice = {invalid: 'give a subject with --filter'}
+  static override goClient: GoClient = {times: ['deliver', 'pause']}
 
   async run(): Promise<ConsumerConfig | ConsumerInfo | (LossRecord & {dry_run: true})> {
     const {args, flags, raw} = await this.parse(ConsumerAdd)

@@ -1,9 +1,11 @@
+import type {GoClient} from '../../lib/core/base/compat.ts'
 import {UsageError} from '../../lib/core/base/errors.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
 import {Args, examples, lossFlags, withGroups} from '../../lib/core/flags/flags.ts'
 import {namesOfGiven} from '../../lib/core/flags/usage.ts'
 import {withErrorPrefix} from '../../lib/core/jetstream/api.ts'
 import {CONSUMER_FIELDS} from '../../lib/core/jetstream/config/consumer-fields.ts'
+import {withFieldNames} from '../../lib/core/jetstream/config/field-names.ts'
 import {checkConfig} from '../../lib/core/jetstream/config/fields.ts'
 import {withoutServerMetadata} from '../../lib/core/jetstream/config/metadata.ts'
 import {pickConsumerInfo} from '../../lib/core/jetstream/consumers.ts'
@@ -32,16 +34,21 @@ export default class ConsumerCopy extends NatsCommand {
     destination: Args.string({required: true, description: 'Name of the new consumer'}),
   }
   static override commonFlags = ['filter', 'deliver', 'wait', 'max-deliver']
-  static override flags = withGroups(consumerGroups, {
-    all,
-    ...consumerFlags,
-    ...lossFlags,
-    force: {
-      ...lossFlags.force,
-      summary: 'Skip the confirmation if this replaces settings or deletes messages',
-    },
-  })
+  static override flags = withFieldNames(
+    CONSUMER_FIELDS,
+    withGroups(consumerGroups, {
+      all,
+      ...consumerFlags,
+      ...lossFlags,
+      force: {
+        ...lossFlags.force,
+        summary: 'Skip the confirmation if this replaces settings or deletes messages',
+      },
+    }),
+  )
+  static override takesPrintedValues = true
   static override contradictions = [contradictions]
+  static override goClient: GoClient = {times: ['deliver', 'pause']}
 
   async run() {
     const {args, flags, raw} = await this.parse(ConsumerCopy)

@@ -12,6 +12,7 @@ import {
   wantsEditor,
 } from '../../lib/core/jetstream/config/change.ts'
 import {CONSUMER_FIELDS} from '../../lib/core/jetstream/config/consumer-fields.ts'
+import {withFieldNames} from '../../lib/core/jetstream/config/field-names.ts'
 import {
   findUnlikelyInConsumer,
   readStreamForFilters,
@@ -44,11 +45,15 @@ export default class ConsumerEdit extends NatsCommand {
   )
   static override args = consumerArgs
   static override commonFlags = ['wait', 'max-deliver', 'max-pending', 'filter', 'interactive']
-  static override flags = withGroups(consumerGroups, {
-    all,
-    ...editableFlags,
-    ...changeFlags('consumer'),
-  })
+  static override flags = withFieldNames(
+    CONSUMER_FIELDS,
+    withGroups(consumerGroups, {
+      all,
+      ...editableFlags,
+      ...changeFlags('consumer'),
+    }),
+  )
+  static override takesPrintedValues = true
   static override contradictions = [contradictions, {interactive: ['config']}]
 
   async run(): Promise<ConsumerInfo | EditPreview> {

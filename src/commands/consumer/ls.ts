@@ -33,6 +33,9 @@ export default class ConsumerLs extends NatsCommand {
     }),
     'no-select': noSelect,
   }
+  static override argumentAdvice = {
+    invalid: '`nats consumer info STREAM CONSUMER` shows one consumer',
+  }
 
   /** Names, or objects with --all-streams. With --unhealthy, the objects include `problems`. */
   async run() {

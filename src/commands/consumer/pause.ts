@@ -1,3 +1,4 @@
+import type {GoClient} from '../../lib/core/base/compat.ts'
 import {CliError} from '../../lib/core/base/errors.ts'
 import type {Integer} from '../../lib/core/base/integers.ts'
 import {toRequirement} from '../../lib/core/base/server-versions.ts'
@@ -41,6 +42,7 @@ export default class ConsumerPause extends BulkCommand {
     }),
   }
   static override flags = {all: offerAll, ...confirmation}
+  static override goClient: GoClient = {times: ['consumer', 'until']}
 
   /** With several names or a pattern, an array of these objects. */
   async run(): Promise<Paused | Paused[]> {

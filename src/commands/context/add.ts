@@ -15,6 +15,7 @@ export default class ContextAdd extends ContextCommand {
   static override args = {name: Args.string({description: 'Name of the context', required: true})}
   static override commonFlags = ['server', 'creds', 'embed', 'select', 'read-only']
   static override flags = saveFlags
+  static override argumentAdvice = {invalid: 'give the address with --server'}
 
   async run() {
     const {args, flags} = await this.parse(ContextAdd)

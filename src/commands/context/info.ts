@@ -1,3 +1,4 @@
+import type {GoClient} from '../../lib/core/base/compat.ts'
 import {NotFoundError} from '../../lib/core/base/errors.ts'
 import {
   contextPath,
@@ -20,6 +21,12 @@ export default class ContextInfo extends ContextCommand {
     name: Args.string({description: 'Context to show (default: the selected one)'}),
   }
   static override flags = {connect: Flags.boolean({summary: 'Connect with the context'})}
+  static override goClient: GoClient = {
+    difference: {
+      flags: ['json'],
+      text: '--json shows passwords and tokens as ***; the file at "path" has them',
+    },
+  }
 
   /** `--connect` adds `connection`. */
   async run() {

@@ -1,3 +1,4 @@
+import type {GoClient} from '../../lib/core/base/compat.ts'
 import {maskUrls} from '../../lib/core/base/secrets.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
 import {READ_ONLY} from '../../lib/core/connection/context-store/context.ts'
@@ -20,6 +21,12 @@ export default class ContextLs extends NatsCommand {
       summary: 'Print NAME:DESCRIPTION lines for the completion of a shell',
       hidden: true,
     }),
+  }
+  static override goClient: GoClient = {
+    difference: {
+      flags: ['json'],
+      text: '--json shows passwords and tokens as ***; the file at "path" has them',
+    },
   }
 
   /** Contexts have the format of their files; secrets are `***`. */

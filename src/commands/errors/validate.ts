@@ -1,4 +1,4 @@
-import {CliError, UsageError} from '../../lib/core/base/errors.ts'
+import {CliError, MissingArgument, UsageError} from '../../lib/core/base/errors.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
 import {Args, examples} from '../../lib/core/flags/flags.ts'
 import {inputName, readInputText} from '../../lib/core/message/stdin.ts'
@@ -17,7 +17,7 @@ export default class ErrorsValidate extends NatsCommand {
     const {args, flags} = await this.parse(ErrorsValidate)
     const file = args.file ?? flags.errors
     if (file === undefined) {
-      throw new UsageError('no file given', 'name it: nats errors validate errors.json')
+      throw new MissingArgument('no file given', 'name it: nats errors validate errors.json')
     }
     if (args.file !== undefined && flags.errors !== undefined) {
       throw new UsageError('the file is given twice, as FILE and by --errors')

@@ -1,8 +1,11 @@
 import {NatsCommand} from '../../lib/core/command.ts'
 import {examples, withGroups} from '../../lib/core/flags/flags.ts'
+import {needFlag} from '../../lib/core/flags/redundant.ts'
 import {createBucket} from '../../lib/core/jetstream/bucket/config.ts'
+import {BUCKET_FIELDS} from '../../lib/core/jetstream/bucket/fields.ts'
 import {bucketArg} from '../../lib/core/jetstream/bucket/flags.ts'
 import {KV} from '../../lib/core/jetstream/bucket/kind.ts'
+import {withFieldNames} from '../../lib/core/jetstream/config/field-names.ts'
 import type {Difference} from '../../lib/core/jetstream/config/fields.ts'
 import {forecastNewStream} from '../../lib/core/jetstream/loss/forecast.ts'
 import type {StreamInfo} from '../../lib/core/jetstream/streams.ts'
@@ -22,7 +25,22 @@ export default class KvAdd extends NatsCommand {
   )
   static override args = {bucket: bucketArg}
   static override commonFlags = ['history', 'ttl', 'max-bucket-size', 'replicas', 'storage']
-  static override flags = withGroups(kvGroups, addFlags)
+  static override flags = withFieldNames(BUCKET_FIELDS, withGroups(kvGroups, addFlags))
+  static override takesPrintedValues = true
+  static override argumentAdvice = {invalid: '`nats kv put BUCKET KEY VALUE` adds a key'}
+  static override redundantFlags = [
+    {flags: ['source'], beside: ['mirror'], why: 'a mirror copies only one bucket'},
+    {
+      flags: ['mirror-domain'],
+      needs: needFlag('mirror'),
+      why: 'it says where the mirrored bucket is',
+    },
+    {
+      flags: ['republish-source', 'republish-headers'],
+      needs: needFlag('republish-destination'),
+      why: 'nothing is republished without a destination',
+    },
+  ]
 
   /** With exit code 8, `differences` lists the settings that differ. */
   async run(): Promise<

@@ -19,6 +19,7 @@ export default class KvCreate extends NatsCommand {
   )
   static override args = {bucket: bucketArg, key: newKeyArg, value: valueArg}
   static override flags = {ttl: ttl('Let the key expire'), ...encodeFlags}
+  static override argumentAdvice = {missing: '`nats kv add BUCKET` creates a bucket'}
 
   /** Also printed with exit code 8: `revision` is then the existing one. */
   async run() {

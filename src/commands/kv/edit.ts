@@ -1,9 +1,11 @@
 import {confirmation, examples, withGroups} from '../../lib/core/flags/flags.ts'
 import type {JetStreamApi} from '../../lib/core/jetstream/api.ts'
 import {updateBucket} from '../../lib/core/jetstream/bucket/config.ts'
+import {BUCKET_FIELDS} from '../../lib/core/jetstream/bucket/fields.ts'
 import {bucketArg} from '../../lib/core/jetstream/bucket/flags.ts'
 import {bucketInfo, KV, toBucketName} from '../../lib/core/jetstream/bucket/kind.ts'
 import type {EditPreview} from '../../lib/core/jetstream/config/change.ts'
+import {withFieldNames} from '../../lib/core/jetstream/config/field-names.ts'
 import type {Announcement} from '../../lib/core/jetstream/loss/announcement.ts'
 import type {StreamInfo} from '../../lib/core/jetstream/streams.ts'
 import {counted} from '../../lib/core/output/human.ts'
@@ -19,7 +21,11 @@ export default class KvEdit extends BucketEditCommand {
   static override examples = examples('CONFIG --history 10 --ttl 30d')
   static override args = {bucket: bucketArg}
   static override commonFlags = ['history', 'ttl', 'max-bucket-size', 'replicas', 'dry-run']
-  static override flags = withGroups(kvGroups, {...editFlags, ...confirmation})
+  static override flags = withFieldNames(
+    BUCKET_FIELDS,
+    withGroups(kvGroups, {...editFlags, ...confirmation}),
+  )
+  static override takesPrintedValues = true
 
   async run(): Promise<({bucket: string} & StreamInfo) | (EditPreview & {dry_run: true})> {
     const {args, flags} = await this.parse(KvEdit)

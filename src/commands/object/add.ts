@@ -1,8 +1,10 @@
 import {NatsCommand} from '../../lib/core/command.ts'
 import {examples} from '../../lib/core/flags/flags.ts'
 import {createBucket} from '../../lib/core/jetstream/bucket/config.ts'
+import {BUCKET_FIELDS} from '../../lib/core/jetstream/bucket/fields.ts'
 import {bucketArg, newBucketFlags} from '../../lib/core/jetstream/bucket/flags.ts'
 import {OBJECT} from '../../lib/core/jetstream/bucket/kind.ts'
+import {withFieldNames} from '../../lib/core/jetstream/config/field-names.ts'
 import type {Difference} from '../../lib/core/jetstream/config/fields.ts'
 import {forecastNewStream} from '../../lib/core/jetstream/loss/forecast.ts'
 import type {StreamInfo} from '../../lib/core/jetstream/streams.ts'
@@ -19,7 +21,9 @@ export default class ObjectAdd extends NatsCommand {
     'ASSETS --compress --description "Files of the site"',
   )
   static override args = {bucket: bucketArg}
-  static override flags = newBucketFlags
+  static override flags = withFieldNames(BUCKET_FIELDS, newBucketFlags)
+  static override takesPrintedValues = true
+  static override argumentAdvice = {invalid: '`nats object put BUCKET FILE` adds a file'}
 
   async run(): Promise<
     ({bucket: string} & StreamInfo) | {bucket: string; differences: Difference[]}

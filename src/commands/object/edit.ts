@@ -1,8 +1,10 @@
 import {confirmation, examples} from '../../lib/core/flags/flags.ts'
 import {applyBucketOptions, updateBucket} from '../../lib/core/jetstream/bucket/config.ts'
+import {BUCKET_FIELDS} from '../../lib/core/jetstream/bucket/fields.ts'
 import {bucketArg, bucketFlags} from '../../lib/core/jetstream/bucket/flags.ts'
 import {bucketInfo, OBJECT} from '../../lib/core/jetstream/bucket/kind.ts'
 import type {EditPreview} from '../../lib/core/jetstream/config/change.ts'
+import {withFieldNames} from '../../lib/core/jetstream/config/field-names.ts'
 import type {StreamInfo} from '../../lib/core/jetstream/streams.ts'
 import {BucketEditCommand} from '../../lib/topics/apply/report/edit-command.ts'
 import {renderObjectStoreInfo} from '../../lib/topics/object/render.ts'
@@ -14,7 +16,8 @@ export default class ObjectEdit extends BucketEditCommand {
     'Only the given settings change. If that deletes objects, it reports that, and asks on a terminal.'
   static override examples = examples('FILES --ttl 90d --description "Reports"')
   static override args = {bucket: bucketArg}
-  static override flags = {...bucketFlags, ...confirmation}
+  static override flags = withFieldNames(BUCKET_FIELDS, {...bucketFlags, ...confirmation})
+  static override takesPrintedValues = true
 
   async run(): Promise<({bucket: string} & StreamInfo) | (EditPreview & {dry_run: true})> {
     const {args, flags} = await this.parse(ObjectEdit)

@@ -39,6 +39,7 @@ With --continue an interrupted download is kept in FILE.ID.part and resumed the 
     progress,
     force: {...force, summary: 'Replace an existing file without asking'},
   }
+  static override argumentAdvice = {invalid: 'name the file to write with --output'}
 
   /** `elapsed` is in nanoseconds. */
   async run() {

@@ -1,3 +1,4 @@
+import type {GoClient} from '../../lib/core/base/compat.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
 import {parseDocument} from '../../lib/core/documents/json-file.ts'
 import {Args} from '../../lib/core/flags/flags.ts'
@@ -19,6 +20,7 @@ export default class SchemaValidate extends NatsCommand {
     schema: Args.string({required: true, description: 'Message type, or its last part'}),
     file: Args.string({required: true, description: 'File with the document; - for stdin'}),
   }
+  static override goClient: GoClient = {successes: ['finding']}
 
   /** Each fault is `/path/to/field: problem`. With exit code 1 the array is not empty. */
   async run() {

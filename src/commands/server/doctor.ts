@@ -1,3 +1,4 @@
+import type {GoClient} from '../../lib/core/base/compat.ts'
 import {Exit, UsageError} from '../../lib/core/base/errors.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
 import {
@@ -87,6 +88,7 @@ export default class ServerDoctor extends NatsCommand {
     ),
     ...sourceFlags,
   }
+  static override goClient: GoClient = {isCheck: true}
 
   /** The worst findings come first. */
   async run() {

@@ -1,3 +1,5 @@
+import type {GoClient} from '../../lib/core/base/compat.ts'
+import {ExitCode} from '../../lib/core/base/errors.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
 import {countArg, examples, Flags} from '../../lib/core/flags/flags.ts'
 import {number} from '../../lib/core/output/human.ts'
@@ -43,6 +45,7 @@ export default class ServerList extends NatsCommand {
     ...sourceFlags,
   }
   static override contradictions = [{csv: ['json']}]
+  static override goClient: GoClient = {successes: [ExitCode.Partial]}
 
   /** Each server's `STATSZ` response. With `--archive` or `--monitor` it is composed of other responses. */
   async run() {

@@ -1,3 +1,4 @@
+import type {GoClient} from '../../lib/core/base/compat.ts'
 import {CliError, ExitCode} from '../../lib/core/base/errors.ts'
 import {quote} from '../../lib/core/base/text.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
@@ -11,6 +12,7 @@ import {shouldAsk} from '../../lib/core/output/questions.ts'
 
 export default class ServerMappings extends NatsCommand<{subject: string; mapped?: string}> {
   static override aliases = ['server:mapping']
+  static override goClient: GoClient = {successes: ['finding']}
 
   readonly impact = 'reads'
   static override summary = 'Test a subject mapping'

@@ -1,6 +1,6 @@
 import {UsageError} from '../../lib/core/base/errors.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
-import {Flags, valueFlag, withFallbacks} from '../../lib/core/flags/flags.ts'
+import {Flags, valueFlag, withFallbacks, withVariable} from '../../lib/core/flags/flags.ts'
 import {askSecret} from '../../lib/core/output/ask.ts'
 import {
   findPasswordProblem,
@@ -28,11 +28,14 @@ export default class ServerPasswd extends NatsCommand {
   ]
   static override flags = withFallbacks(
     {
-      pass: Flags.string({
-        char: 'p',
-        helpValue: 'PASSWORD',
-        summary: 'Password, 10 characters to 72 bytes, or - to read it from stdin [env: PASSWORD]',
-      }),
+      pass: withVariable(
+        'PASSWORD',
+        Flags.string({
+          char: 'p',
+          helpValue: 'PASSWORD',
+          summary: 'Password, 10 characters to 72 bytes, or - to read it from stdin',
+        }),
+      ),
       cost: cost({
         char: 'c',
         summary: 'Bcrypt cost, 4 to 31: each step doubles the time for a login',

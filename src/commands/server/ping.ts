@@ -1,3 +1,4 @@
+import type {GoClient} from '../../lib/core/base/compat.ts'
 import {CliError, ExitCode, UsageError} from '../../lib/core/base/errors.ts'
 import {delay} from '../../lib/core/base/timer.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
@@ -27,6 +28,7 @@ export default class ServerPing extends NatsCommand {
     graph: Flags.boolean({summary: 'Plot the round trip times'}),
     id: Flags.boolean({summary: 'Show server ids'}),
   }
+  static override goClient: GoClient = {successes: [ExitCode.Partial]}
 
   /** Times are in nanoseconds. */
   async run() {

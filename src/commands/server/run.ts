@@ -2,6 +2,7 @@ import {once} from 'node:events'
 import {mkdtemp, writeFile} from 'node:fs/promises'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
+import type {GoClient} from '../../lib/core/base/compat.ts'
 import {CliError} from '../../lib/core/base/errors.ts'
 import {examples, port, textFlag, withFallbacks} from '../../lib/core/flags/flags.ts'
 import type {Operator} from '../../lib/topics/auth/store.ts'
@@ -70,6 +71,7 @@ export default class ServerRun extends LaunchCommand<
     {operator: ['config', 'context'] as const},
     {'no-restart': ['restart-delay'] as const},
   ]
+  static override goClient: GoClient = {drains: true}
 
   /** Printed once clients can connect. */
   async run() {

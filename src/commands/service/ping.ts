@@ -1,3 +1,5 @@
+import type {GoClient} from '../../lib/core/base/compat.ts'
+import {ExitCode} from '../../lib/core/base/errors.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
 import {Args, examples} from '../../lib/core/flags/flags.ts'
 import {checkName} from '../../lib/core/jetstream/name.ts'
@@ -11,6 +13,7 @@ export default class ServicePing extends NatsCommand {
   static override summary = 'Ping service instances'
   static override examples = examples('', 'orders')
   static override args = {service: Args.string({description: 'Only the instances of this service'})}
+  static override goClient: GoClient = {successes: [ExitCode.NotFound]}
 
   /** `rtt` is in nanoseconds. */
   async run() {

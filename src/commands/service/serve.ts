@@ -7,6 +7,7 @@ import {
   filterFlag,
   header,
   mayBeEmpty,
+  withFallback,
 } from '../../lib/core/flags/flags.ts'
 import {warnOfFileBody} from '../../lib/core/message/body-notes.ts'
 import {encodeFlags} from '../../lib/core/message/encoding.ts'
@@ -42,10 +43,12 @@ Instances with the same name share the requests. Headers of the reply identify t
       default: ['echo'],
       summary: 'Name of an endpoint (repeatable)',
     }),
-    echo: Flags.boolean({
-      summary:
-        'Reply with the body and headers of the request (default without a body and --command)',
-    }),
+    echo: withFallback(
+      'without a body and --command',
+      Flags.boolean({
+        summary: 'Reply with the body and headers of the request',
+      }),
+    ),
     command: filterFlag('COMMAND', 'Reply with the output of this command'),
     sleep: durationFlag({helpValue: 'MAX', summary: 'Maximum random delay before each reply'}),
     header,

@@ -18,6 +18,7 @@ import {
   withFile,
 } from '../../lib/core/jetstream/config/change.ts'
 import {durationFlags, equivalentCommand} from '../../lib/core/jetstream/config/command-line.ts'
+import {withFieldNames} from '../../lib/core/jetstream/config/field-names.ts'
 import {checkConfig} from '../../lib/core/jetstream/config/fields.ts'
 import {findUnlikelyInStream, toWarnings} from '../../lib/core/jetstream/config/plausibility.ts'
 import {newStream, STREAM_FIELDS} from '../../lib/core/jetstream/config/stream-fields.ts'
@@ -56,26 +57,32 @@ export default class StreamAdd extends NatsCommand {
   static override commonFlags = [
     'subjects',
     'storage',
-
     'max-age',
     'max-bytes',
     'replicas',
     'defaults',
   ]
-  static override flags = withGroups(streamGroups, {
-    ...addFlags,
-    all: ignoredAll,
-    config: textFlag(
-      'FILE',
-      'Read the configuration from a JSON file, such as the output of `stream info --json`',
-    ),
-    defaults: Flags.boolean({summary: 'Use defaults for missing settings instead of prompting'}),
-    output: textFlag('FILE', 'Write the configuration to a file instead of creating the stream'),
-    validate: Flags.boolean({
-      summary: 'Validate and print the configuration instead of creating the stream',
+  static override flags = withFieldNames(
+    STREAM_FIELDS,
+    withGroups(streamGroups, {
+      ...addFlags,
+      all: ignoredAll,
+      config: textFlag(
+        'FILE',
+        'Read the configuration from a JSON file, such as the output of `stream info --json`',
+      ),
+      defaults: Flags.boolean({summary: 'Use defaults for missing settings instead of prompting'}),
+      output: textFlag('FILE', 'Write the configuration to a file instead of creating the stream'),
+      validate: Flags.boolean({
+        summary: 'Validate and print the configuration instead of creating the stream',
+      }),
+      ...lossFlags,
     }),
-    ...lossFlags,
-  })
+  )
+  static override takesPrintedValues = true
+  static override argumentAdvice = {
+    invalid: "give subjects with --subjects 'a.*,b.>', and a file with --config",
+  }
   static override contradictions = [contradictions, {'dry-run': ['output']}]
 
   async run() {

@@ -1,6 +1,7 @@
 import {UsageError} from '../../lib/core/base/errors.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
 import {Args, examples, lossFlags, withGroups} from '../../lib/core/flags/flags.ts'
+import {withFieldNames} from '../../lib/core/jetstream/config/field-names.ts'
 import {checkConfig} from '../../lib/core/jetstream/config/fields.ts'
 import {withoutServerMetadata} from '../../lib/core/jetstream/config/metadata.ts'
 import {findUnlikelyInStream, toWarnings} from '../../lib/core/jetstream/config/plausibility.ts'
@@ -31,7 +32,11 @@ export default class StreamCopy extends NatsCommand {
     destination: Args.string({required: true, description: 'Name of the new stream'}),
   }
   static override commonFlags = ['subjects', 'storage', 'replicas', 'max-age', 'max-bytes']
-  static override flags = withGroups(streamGroups, {all, ...newStreamFlags, ...lossFlags})
+  static override flags = withFieldNames(
+    STREAM_FIELDS,
+    withGroups(streamGroups, {all, ...newStreamFlags, ...lossFlags}),
+  )
+  static override takesPrintedValues = true
   static override contradictions = [contradictions]
 
   async run() {

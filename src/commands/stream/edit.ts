@@ -10,6 +10,7 @@ import {
   STREAM,
   wantsEditor,
 } from '../../lib/core/jetstream/config/change.ts'
+import {withFieldNames} from '../../lib/core/jetstream/config/field-names.ts'
 import {findUnlikelyInStream, toWarnings} from '../../lib/core/jetstream/config/plausibility.ts'
 import {STREAM_FIELDS} from '../../lib/core/jetstream/config/stream-fields.ts'
 import {forecastLoss} from '../../lib/core/jetstream/loss/forecast.ts'
@@ -48,12 +49,16 @@ export default class StreamEdit extends NatsCommand {
     'interactive',
     'dry-run',
   ]
-  static override flags = withGroups(streamGroups, {
-    all,
-    ...streamFlags,
-    ...editOnlyFlags,
-    ...changeFlags('stream'),
-  })
+  static override flags = withFieldNames(
+    STREAM_FIELDS,
+    withGroups(streamGroups, {
+      all,
+      ...streamFlags,
+      ...editOnlyFlags,
+      ...changeFlags('stream'),
+    }),
+  )
+  static override takesPrintedValues = true
   static override contradictions = [contradictions, {interactive: ['config']}]
 
   async run(): Promise<StreamInfo | EditPreview> {

@@ -1,3 +1,4 @@
+import type {GoClient} from '../../lib/core/base/compat.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
 import {count, examples, Flags, ignoredAll, withGroups} from '../../lib/core/flags/flags.ts'
 import {checkComplete} from '../../lib/core/jetstream/pages.ts'
@@ -22,6 +23,9 @@ export default class StreamFind extends NatsCommand {
     'api-level': count({summary: 'Only streams that require at least this JetStream API level'}),
     names: Flags.boolean({char: 'n', summary: 'Print only stream names'}),
   })
+  static override goClient: GoClient = {
+    difference: {flags: ['invert', 'expression'], text: '--invert also inverts --expression'},
+  }
 
   async run() {
     const {flags} = await this.parse(StreamFind)

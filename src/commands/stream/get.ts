@@ -39,6 +39,9 @@ export default class StreamGet extends NatsCommand {
     ...decodeFlags,
   }
   static override contradictions = [{translate: ['decode', 'schema'], raw: ['json']} as const]
+  static override argumentAdvice = {
+    invalid: '--last-for SUBJECT gets the last message of a subject',
+  }
 
   async run() {
     const {args, flags} = await this.parse(StreamGet)

@@ -1,4 +1,4 @@
-import {CliError, UsageError} from '../../lib/core/base/errors.ts'
+import {CliError, MissingArgument, UsageError} from '../../lib/core/base/errors.ts'
 import {expression, PRINT_CONTRADICTIONS, printFlags} from '../../lib/core/codecs/flags.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
 import {Args, count, examples, Flags, textFlag, withGroups} from '../../lib/core/flags/flags.ts'
@@ -80,7 +80,7 @@ The exit code is 1 if nothing matches.`
     const {limit = Infinity, around = 0} = flags
     const hasPattern = pattern !== undefined || flags['json-path'] !== undefined
     if (!hasPattern && flags.expression === undefined) {
-      throw new UsageError(
+      throw new MissingArgument(
         "required argument 'pattern' not provided",
         'pass a pattern, --json-path or --expression',
       )

@@ -19,6 +19,7 @@ export default class StreamLs extends NatsCommand {
     subject: filterFlag('SUBJECT', 'Only streams that store this subject'),
     names: Flags.boolean({char: 'n', summary: 'Print only stream names'}),
   }
+  static override argumentAdvice = {invalid: '`nats stream info STREAM` shows one stream'}
 
   async run() {
     const {flags} = await this.parse(StreamLs)

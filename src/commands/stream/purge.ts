@@ -55,6 +55,7 @@ export default class StreamPurge extends BulkCommand {
     keep: sequence({helpValue: 'MESSAGES', summary: 'Keep this many of the newest messages'}),
   }
   static override contradictions = [{seq: ['keep', 'before'], before: ['keep']}]
+  static override argumentAdvice = {invalid: 'give a subject with --subject'}
 
   /** With several names or a pattern, an array of these objects. */
   async run(): Promise<Purged | Purged[]> {

@@ -4,9 +4,9 @@ import {Command} from '@oclif/core/command'
 import {
   checkCompatVariable,
   chooseExitCode,
-  dropRedundantFlags,
   type Ending,
   followsGoClient,
+  type GoClient,
 } from './base/compat.ts'
 import {
   CliError,
@@ -24,14 +24,11 @@ import {type Impact, type ImpactOfFlags, resolveImpact} from './connection/impac
 import type {Settings} from './connection/settings.ts'
 import {globalFlags} from './flags/flags.ts'
 import {config} from './flags/oclif-config.ts'
-import {acceptWords, assignWords} from './flags/repeated-argument.ts'
-import {
-  type Contradictions,
-  dropEmpty,
-  namesOfGiven,
-  refuseContradictions,
-  refuseEmpty,
-} from './flags/usage.ts'
+import {parseWords} from './flags/parse-words.ts'
+import {dropRedundantFlags, type RedundantFlags} from './flags/redundant.ts'
+import type {ArgumentAdvice} from './flags/syntax.ts'
+import type {Token} from './flags/tokens.ts'
+import {type Contradictions, refuseContradictions} from './flags/usage.ts'
 import type {JetStreamApi} from './jetstream/api.ts'
 import {Interruption} from './os/signals.ts'
 import type {Text} from './output/sanitize.ts'
@@ -97,6 +94,17 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
   /** The meaning of exit codes that differ from the general ones. */
   static exitCodes?: {[code: number]: string}
 
+  /** Flags that have no effect beside or without others. */
+  static redundantFlags: readonly RedundantFlags[] = []
+
+  /** For NATS_COMPAT=go. */
+  static goClient: GoClient = {}
+
+  static argumentAdvice?: ArgumentAdvice
+
+  /** Whether its flags take values as `info` and --json print them: `unlimited`, `1,000`. */
+  static takesPrintedValues = false
+
   protected static program?: RunningProgram
 
   /** Read-only contexts refuse to connect, unless this is `reads`. */
@@ -104,6 +112,7 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
   readonly impactOfFlags?: ImpactOfFlags
 
   protected globals: GlobalFlags = {}
+  protected tokens: Token[] = []
   /** Set once the flags are read. */
   protected connections!: Connections
   protected readonly interruption = new Interruption()
@@ -123,6 +132,10 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
     this.warn = this.warn.bind(this)
   }
 
+  protected override get ctor(): typeof NatsCommand {
+    return this.constructor as typeof NatsCommand
+  }
+
   /**
    * Runs the command `id` (`context:add`) with its arguments. Never throws.
    */
@@ -132,6 +145,7 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
     const Class = this as unknown as new (argv: string[], config: Config) => NatsCommand
     const command = new Class(argv, config)
     const {interruption} = command
+    const {goClient} = command.ctor
     const forced = interruption.listen()
     const closed = watchOutput()
     try {
@@ -139,10 +153,10 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
       const running = command.run().finally(finishOutput)
       printResult(await Promise.race([running, forced, closed]), command.jsonOutput)
       checkOutput()
-      return {command: id, exitCode: ExitCode.Done, signalCode: interruption.exitCode}
+      return {goClient, exitCode: ExitCode.Done, signalCode: interruption.exitCode}
     } catch (error) {
       const exitCode = await command.fail(error)
-      return {command: id, exitCode, kind: (error as CliError | undefined)?.kind}
+      return {goClient, exitCode, kind: (error as CliError | undefined)?.kind}
     } finally {
       await command.connections?.close(interruption.closeTimeout, interruption.isInterrupted)
     }
@@ -182,7 +196,11 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
     }
 
     const exitCode = this.toExitCode(described)
-    const ending = {exitCode, command: this.ctor.id, kind: (error as CliError | undefined)?.kind}
+    const ending = {
+      exitCode,
+      goClient: this.ctor.goClient,
+      kind: (error as CliError | undefined)?.kind,
+    }
     const label = chooseExitCode(ending) === ExitCode.Done ? 'warning:' : 'error:'
     const {printError} = await import('./output/stdout.ts')
     await printError(described, this.globals.trace, label)
@@ -193,61 +211,34 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
     return exitCode
   }
 
+  /** `options` is the class of this command, or one that it inherits its flags from. */
   protected override async parse<
     F extends Interfaces.OutputFlags<Loose>,
     B extends Interfaces.OutputFlags<Loose>,
     A extends Interfaces.OutputArgs<Loose>,
   >(options: Interfaces.Input<F, B, A>): Promise<Interfaces.ParserOutput<F, B, A>> {
-    const known = {...globalFlags, ...options.flags}
-    // oclif would read a missing argument from stdin, which may belong to the command or to a
-    // surrounding shell loop.
-    for (const arg of Object.values(options.args ?? {})) {
-      ;(arg as {ignoreStdin?: boolean}).ignoreStdin = true
+    const command = this.ctor
+    const parsed = await parseWords(this.argv, command, () => import('./jetstream/hints/fields.ts'))
+    const {flags, tokens, warnings} = parsed
+    this.tokens = tokens
+    warnings.forEach(this.warn)
+
+    dropRedundantFlags(command.redundantFlags, flags, this.warn)
+    if (followsGoClient()) {
+      const {warnOfDifferences} = await import('./flags/go-differences.ts')
+      warnOfDifferences(command.goClient, parsed, this.warn)
+    }
+    refuseContradictions(flags, ...command.contradictions)
+    if (flags.format === 'json' && options.flags?.decode) {
+      this.warn('--format takes a template, and prints the word "json"; did you mean --json?')
     }
 
-    try {
-      const parsed = await super.parse(acceptWords(options))
-      refuseSingleDash(this.argv, known, (parsed.flags as GlobalFlags).server)
-      assignWords(options.args, parsed)
-      refuseEmpty(parsed.raw, options.flags ?? {}, options.args ?? {})
-      dropEmpty(parsed.flags, options.flags ?? {})
-      if (Object.values(known).some((flag) => flag.deprecated || flag.deprecateAliases)) {
-        const {describeDeprecated} = await import('./flags/deprecated.ts')
-        describeDeprecated(known, namesOfGiven(parsed.raw), this.argv).forEach(this.warn)
-      }
-      dropRedundantFlags(this.ctor.id, parsed.flags, this.warn)
-      if (followsGoClient()) {
-        const {handleDifferences} = await import('./flags/go-differences.ts')
-        handleDifferences(this.ctor.id, parsed, this.warn)
-      }
-      refuseContradictions(parsed.flags, ...(this.constructor as typeof NatsCommand).contradictions)
-      if (parsed.flags.format === 'json' && 'decode' in known) {
-        this.warn('--format takes a template, and prints the word "json"; did you mean --json?')
-      }
-      this.useFlags(parsed.flags as GlobalFlags)
-      useColorScheme(
-        () => this.globals.colors || process.env.NATS_COLOR || this.connections.colorScheme,
-      )
-      return parsed
-    } catch (error) {
-      // Hidden aliases are tried last, so that they cannot change the meaning of a valid command
-      // line.
-      const {replaceAliases} = await import('./flags/aliases.ts')
-      const {replacePrintedValues} = await import('./flags/printed-values.ts')
-      const replaced = replacePrintedValues(this.ctor.id, replaceAliases(this.argv, known), known)
-      if (replaced.some((word, i) => word !== this.argv[i])) {
-        this.argv = replaced
-        return this.parse(options)
-      }
-
-      const {toUsageError} = await import('./flags/parse-error.ts')
-      const {explainSetting} = await import('./jetstream/hints/fields.ts')
-      throw toUsageError(error as Error, this.ctor, this.argv, explainSetting)
-    }
+    this.useFlags(flags as GlobalFlags)
+    useColorScheme(
+      () => this.globals.colors || process.env.NATS_COLOR || this.connections.colorScheme,
+    )
+    return parsed as Interfaces.ParserOutput<Loose, Loose, Loose>
   }
-
-  /** `parse` does this. */
-  protected override warnIfFlagDeprecated(): void {}
 
   private useFlags(flags: GlobalFlags): void {
     const impact = resolveImpact(this, flags)
@@ -402,14 +393,6 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
     if (exit === false) this.warn(message)
     else throw new CliError(message, {exitCode: exit, hint: suggestions?.join('; ') ?? hint})
   }
-}
-
-/** oclif reads `-json` as `-j -s on`, which would connect to the host `on`. */
-function refuseSingleDash(argv: string[], flags: object, server?: string): void {
-  const word = argv.find(
-    (word) => word.startsWith('-') && word.slice(1) in flags && word.endsWith(`s${server}`),
-  )
-  if (server && word) throw new UsageError(`unknown flag '${word}'`)
 }
 
 function printResult(result: unknown, isJson: boolean): void {

@@ -1,5 +1,6 @@
 import {type Index, interpret} from '../../../src/argv.ts'
-import {flagTable, flagWord} from '../../../src/lib/core/base/flag-words.ts'
+import {flagTable} from '../../../src/lib/core/base/flag-words.ts'
+import {readTokens} from '../../../src/lib/core/flags/tokens.ts'
 import {commands, globalFlags, index} from '../program/build.ts'
 import {splitWords} from '../run/shell-words.ts'
 
@@ -46,19 +47,13 @@ export function findFault(words: string[]): string | undefined {
   const flags = {...globalFlags, ...command.flags}
   const table = flagTable(flags as Parameters<typeof flagTable>[0])
   let count = 0
-  for (let i = 0; i < argv.length && argv[i] !== '--'; i++) {
-    const word = argv[i]!
-    if (!/^-[^\d]/.test(word)) {
-      count++
-      continue
-    }
+  for (const token of readTokens(argv, table)) {
+    if (token.kind === '--') break
+    if (token.kind === 'unknown') return `${id} has no flag ${token.written}`
+    if (token.kind === 'argument') count++
+    if (token.kind !== 'option') continue
 
-    const {written, attached} = flagWord(word)
-    const flag = table.get(written)
-    if (!flag) return `${id} has no flag ${written}`
-    if (flag.type !== 'option') continue
-
-    const value = attached ? word.slice(written.length).replace(/^=/, '') : argv[++i]
+    const {flag, written, value} = token
     const {options} = flags[flag.name]!
     if (value !== undefined && options && !options.includes(value)) {
       return `${written} has no value ${value}`

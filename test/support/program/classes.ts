@@ -1,5 +1,6 @@
 import {createRequire} from 'node:module'
 import {join} from 'node:path'
+import type {GoClient} from '../../../src/lib/core/base/compat.ts'
 import {config} from '../../../src/lib/core/flags/oclif-config.ts'
 import {BUILD, commands, typed} from './build.ts'
 
@@ -18,6 +19,7 @@ type Declared = {
 export type CommandClass = {
   id: string
   prototype: object
+  goClient: GoClient
   args?: Record<string, Declared>
   flags?: Record<string, Declared>
 }

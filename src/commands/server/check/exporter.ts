@@ -1,3 +1,4 @@
+import type {GoClient} from '../../../lib/core/base/compat.ts'
 import {type ErrorDescription, ExitCode, UsageError} from '../../../lib/core/base/errors.ts'
 import {NatsCommand} from '../../../lib/core/command.ts'
 import {examples, Flags, port, textFlag, withFallbacks} from '../../../lib/core/flags/flags.ts'
@@ -36,6 +37,7 @@ export default class ServerCheckExporter extends NatsCommand<{url: string}> {
     },
     {port: '8080', host: 'all addresses'},
   )
+  static override goClient: GoClient = {isCheck: true}
 
   /**
    * Returns the exit code for `unknown` if the command line or file is invalid, like all checks: in

@@ -1,3 +1,4 @@
+import type {GoClient} from '../../../lib/core/base/compat.ts'
 import {CliError, ExitCode} from '../../../lib/core/base/errors.ts'
 import {countArg, examples, Flags} from '../../../lib/core/flags/flags.ts'
 import {counted} from '../../../lib/core/output/human.ts'
@@ -76,6 +77,7 @@ export default class ServerReportDowngrade extends ReportCommand {
     archive: reportFlags.archive,
     monitor: reportFlags.monitor,
   }
+  static override goClient: GoClient = {successes: [ExitCode.Different, ExitCode.Partial]}
 
   /** `assets` has both streams and consumers. */
   async run() {

@@ -1,4 +1,4 @@
-import {Args, examples, Flags, filterFlag} from '../../../lib/core/flags/flags.ts'
+import {Args, examples, Flags, filterFlag, withFallback} from '../../../lib/core/flags/flags.ts'
 import type {Gatewayz} from '../../../lib/topics/server/answers.ts'
 import {requestFlags, ServerRequest, wait} from '../../../lib/topics/server/request.ts'
 
@@ -20,10 +20,13 @@ export default class ServerRequestGateways extends ServerRequest<Gatewayz> {
     ...requestFlags,
     'filter-account': filterFlag('ACCOUNT', 'Include the subject interest of this account'),
     accounts: Flags.boolean({summary: 'Include the subject interest of all accounts'}),
-    subscriptions: Flags.boolean({
-      allowNo: true,
-      summary: 'Include the subscriptions of these accounts (default true)',
-    }),
+    subscriptions: withFallback(
+      'true',
+      Flags.boolean({
+        allowNo: true,
+        summary: 'Include the subscriptions of these accounts',
+      }),
+    ),
   }
   static override contradictions = [
     {

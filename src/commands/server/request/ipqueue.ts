@@ -1,4 +1,4 @@
-import {examples, Flags, filterFlag} from '../../../lib/core/flags/flags.ts'
+import {examples, Flags, filterFlag, withFallback} from '../../../lib/core/flags/flags.ts'
 import type {Ipqueuesz} from '../../../lib/topics/server/answers.ts'
 import {requestFlags, ServerRequest} from '../../../lib/topics/server/request.ts'
 
@@ -9,7 +9,7 @@ export default class ServerRequestIpqueue extends ServerRequest<Ipqueuesz> {
   static override examples = examples('--no-all', '--filter "JetStream API queue"')
   static override flags = {
     ...requestFlags,
-    all: Flags.boolean({allowNo: true, summary: 'Include empty queues (default true)'}),
+    all: withFallback('true', Flags.boolean({allowNo: true, summary: 'Include empty queues'})),
     filter: filterFlag('TEXT', 'Only queues with this text in their name'),
   }
   static override contradictions = [{archive: ['limit', 'offset', 'all', 'no-all', 'filter']}]

@@ -1,4 +1,4 @@
-import {examples, Flags, filterFlag} from '../../../lib/core/flags/flags.ts'
+import {examples, Flags, filterFlag, withFallback} from '../../../lib/core/flags/flags.ts'
 import type {Healthz} from '../../../lib/topics/server/answers.ts'
 import {requestFlags, ServerRequest, wait} from '../../../lib/topics/server/request.ts'
 
@@ -24,10 +24,13 @@ export default class ServerRequestJetstreamHealth extends ServerRequest<Healthz>
     account: filterFlag('ACCOUNT', 'Check only this account'),
     stream: filterFlag('STREAM', 'Check only this stream; needs --account'),
     consumer: filterFlag('CONSUMER', 'Check only this consumer; needs --stream'),
-    details: Flags.boolean({
-      allowNo: true,
-      summary: 'Report all problems instead of only the first (default true)',
-    }),
+    details: withFallback(
+      'true',
+      Flags.boolean({
+        allowNo: true,
+        summary: 'Report all problems instead of only the first',
+      }),
+    ),
   }
   static override contradictions = [
     {archive: ['limit', 'offset', 'js-enabled', 'server-only', 'account', 'details', 'no-details']},

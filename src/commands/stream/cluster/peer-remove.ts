@@ -1,4 +1,4 @@
-import {CliError, NotFoundError, UsageError} from '../../../lib/core/base/errors.ts'
+import {CliError, MissingArgument, NotFoundError} from '../../../lib/core/base/errors.ts'
 import {quoteForShell} from '../../../lib/core/base/text.ts'
 import {NatsCommand} from '../../../lib/core/command.ts'
 import {Args, confirmation, examples, override, yes} from '../../../lib/core/flags/flags.ts'
@@ -83,7 +83,7 @@ export default class StreamClusterPeerRemove extends NatsCommand {
 
   private async pickPeer(stream: string): Promise<string> {
     if (!shouldAsk('required')) {
-      throw new UsageError(
+      throw new MissingArgument(
         'missing argument PEER',
         'pass the name of the server that holds the replica',
       )

@@ -70,6 +70,12 @@ export class UsageError extends CliError {
   }
 }
 
+/** Its hint gets the usage line of the command. */
+export class MissingArgument extends UsageError {}
+
+/** Its hint gets the usage line and the `argumentAdvice` of the command. */
+export class InvalidArgument extends UsageError {}
+
 /** A missing context, stream, key, …: exit code 3. */
 export class NotFoundError extends CliError {
   /** Asks the server for a better hint. It is only called if the error ends the command. */

@@ -6,31 +6,35 @@ export type FlagShape = {
   type: 'boolean' | 'option'
   char?: string
   aliases?: string[]
+  charAliases?: string[]
   allowNo?: boolean
 }
 
-/** Flags by their written form: `--server`, `-s`, `--no-tlsfirst`. */
-export function flagTable(flags: {
-  [name: string]: FlagShape
-}): Map<string, FlagShape & {name: string}> {
-  const table = new Map<string, FlagShape & {name: string}>()
-  for (const [name, flag] of Object.entries(flags)) {
-    for (const long of [name, ...(flag.aliases ?? [])]) {
-      table.set(`--${long}`, {...flag, name})
-      if (flag.allowNo) table.set(`--no-${long}`, {...flag, name})
-    }
-    if (flag.char) table.set(`-${flag.char}`, {...flag, name})
-  }
-  return table
+/** One way to write a flag. */
+export type FlagForm = {
+  name: string
+  type: FlagShape['type']
+  /** `--no-ack` */
+  isNegated?: boolean
+  isHiddenAlias?: boolean
 }
 
-/** Splits a flag word into the flag and whether a value is attached. */
-export function flagWord(word: string): {written: string; attached: boolean} {
-  if (/^-[^-]./.test(word)) return {written: word.slice(0, 2), attached: true}
+export type FlagTable = Map<string, FlagForm>
 
-  const equals = word.indexOf('=')
-  if (equals < 0) return {written: word, attached: false}
-  return {written: word.slice(0, equals), attached: true}
+/** Flags by their written form: `--server`, `-s`, `--no-tlsfirst`. */
+export function flagTable(flags: {[name: string]: FlagShape}): FlagTable {
+  const table: FlagTable = new Map()
+  for (const name in flags) {
+    const {type, char, aliases, charAliases, allowNo} = flags[name]!
+    const form = {name, type}
+    for (const long of [name].concat(aliases ?? [])) {
+      table.set(`--${long}`, form)
+      if (allowNo) table.set(`--no-${long}`, {name, type, isNegated: true})
+    }
+    if (char) table.set(`-${char}`, form)
+    if (charAliases) for (const other of charAliases) table.set(`-${other}`, form)
+  }
+  return table
 }
 
 /**

@@ -6,6 +6,7 @@ import type {Doubt} from '../expression/assumptions.ts'
 import {Condition} from '../expression/condition.ts'
 import {PRINTED} from '../expression/evaluate.ts'
 import {HEADERS, HeaderFields} from '../expression/headers.ts'
+import {parseExpression, usesName} from '../expression/parse.ts'
 import {
   NIL,
   NUMBER,
@@ -140,9 +141,7 @@ export class MessageFilter {
         objectType(decoder ? {...fields, decoded: decoder.type} : fields),
       )
     } catch (error) {
-      if (decoder || !/^--expression: unknown name decoded\n/.test((error as Error).message)) {
-        throw error
-      }
+      if (decoder || !usesDecoded(source)) throw error
       throw new UsageError(
         '--expression: "decoded" needs a format',
         'add --decode json, or another format',
@@ -244,5 +243,14 @@ export function openFilter(
   return {
     matches: (message, place) => filter.matches(new MessageScope(message, place)),
     finish: () => filter.finish(),
+  }
+}
+
+/** False for an expression with a syntax error, which is reported first. */
+function usesDecoded(source: string): boolean {
+  try {
+    return usesName(parseExpression(source), 'decoded')
+  } catch {
+    return false
   }
 }

@@ -1,5 +1,5 @@
 import type {Interfaces} from '@oclif/core'
-import {flagWord} from '../base/flag-words.ts'
+import {isFlagToken, type Token} from './tokens.ts'
 
 const withDashes = (name: string) =>
   name.startsWith('-') ? name : `${name.length === 1 ? '-' : '--'}${name}`
@@ -7,23 +7,16 @@ const withDashes = (name: string) =>
 /**
  * The warnings for `deprecated` and `deprecateAliases`. oclif's own would also warn of a default,
  * and miss `--alias=value`.
- *
- * @param given the names of the flags on the command line
  */
-export function describeDeprecated(
-  flags: Interfaces.FlagInput,
-  given: Set<string>,
-  argv: string[],
-): string[] {
-  return [...given].flatMap((name) => {
+export function describeDeprecated(flags: Interfaces.FlagInput, tokens: Token[]): string[] {
+  const warnings = tokens.filter(isFlagToken).flatMap(({flag: {name}, written}) => {
     const {deprecated, deprecateAliases, aliases = [], charAliases = []} = flags[name] ?? {}
-    if (deprecated) return [describe(name, deprecated === true ? {} : deprecated)]
-    if (!deprecateAliases) return []
+    if (deprecated) return describe(name, deprecated === true ? {} : deprecated)
 
-    return [...aliases, ...charAliases]
-      .filter((alias) => argv.some((word) => flagWord(word).written === withDashes(alias)))
-      .map((alias) => describe(alias, {to: name}))
+    const isAlias = [...aliases, ...charAliases].map(withDashes).includes(written)
+    return deprecateAliases && isAlias ? describe(written, {to: name}) : []
   })
+  return [...new Set(warnings)]
 }
 
 function describe(name: string, {message, to, version}: Interfaces.Deprecation): string {

@@ -1,10 +1,11 @@
 import type {Interfaces} from '@oclif/core'
 import {custom as customArg} from '@oclif/core/args'
 import {boolean, custom, string} from '@oclif/core/flags'
-import {UsageError} from '../base/errors.ts'
+import {InvalidArgument, UsageError} from '../base/errors.ts'
 import {type Integer, MAX_INT64, MAX_UINT64} from '../base/integers.ts'
 import {quote} from '../base/text.ts'
 import {parseBytes, parseCount, parseDuration, parseNanoseconds} from '../base/units.ts'
+import type {FlagFacts} from './facts.ts'
 
 export * as Args from '@oclif/core/args'
 export * as Flags from '@oclif/core/flags'
@@ -28,6 +29,22 @@ export const mayBeEmpty = {mayBeEmpty: true}
 /** Spread into a flag that counts as not given if its value is empty. */
 export const emptyIsNone = {emptyIsNone: true}
 
+export const withFacts = <F extends object>(flag: F, facts: FlagFacts): F => ({...flag, ...facts})
+
+/** Names the environment variable that is read without a flag. */
+export const withVariable = <F extends {summary?: string}>(
+  variable: string,
+  flag: F,
+  value = '',
+): F => ({
+  ...flag,
+  variable,
+  summary: `${flag.summary} [env: ${variable}${value && `=${value}`}]`,
+})
+
+const DURATION = {quantity: 'duration'} as const
+const NUMBER = {quantity: 'number'} as const
+
 type Named = {name: string}
 
 /**
@@ -38,22 +55,25 @@ const reading =
   <T>(dashes: '--' | '', wanted: string, read: (text: string) => T | undefined) =>
   async (input: string, _context: unknown, options: unknown): Promise<T> => {
     const value = read(input)
-    if (value === undefined) throw unreadable(`${dashes}${(options as Named).name}`, input, wanted)
-    return value
+    if (value !== undefined) return value
+    const error = unreadable(`${dashes}${(options as Named).name}`, input, wanted)
+    throw dashes ? error : new InvalidArgument(error.detail)
   }
 
 export const valueFlag = (
   helpValue: string,
   wanted: string,
   read: (text: string) => number | undefined,
-) => custom<number>({helpValue, parse: reading('--', wanted, read)})
+  facts?: FlagFacts,
+) => custom<number>({...facts, helpValue, parse: reading('--', wanted, read)})
 
 /** A flag for whole numbers of any size. */
 const integerFlag = (
   helpValue: string,
   wanted: string,
   read: (text: string) => Integer | undefined,
-) => custom<Integer>({helpValue, parse: reading('--', wanted, read)})
+  facts: FlagFacts,
+) => custom<Integer>({...facts, helpValue, parse: reading('--', wanted, read)})
 
 function unreadable(where: string, input: string, wanted: string): UsageError {
   return new UsageError(`${where}: ${quote(input)} is not ${wanted}`)
@@ -79,10 +99,16 @@ const parseSequence = upTo(MAX_UINT64, parseCount)
 export const readNanoseconds = upTo(MAX_INT64, parseNanoseconds)
 
 /** A duration in milliseconds. */
-export const durationFlag = valueFlag('DURATION', A_DURATION, upTo(Infinity, parseDuration))
+export const durationFlag = valueFlag(
+  'DURATION',
+  A_DURATION,
+  upTo(Infinity, parseDuration),
+  DURATION,
+)
 
 /** Refuses 0 and less with the words of the Go client. */
 export const positiveDuration = custom<number>({
+  ...DURATION,
   helpValue: 'DURATION',
   async parse(input, _context, {name}) {
     const value = parseDuration(input)
@@ -97,16 +123,17 @@ export const bytesFlag = valueFlag(
   'BYTES',
   A_SIZE,
   upTo(Number.MAX_SAFE_INTEGER, parseBytes) as typeof parseNumber,
+  NUMBER,
 )
 
 /** A duration in nanoseconds, like the server's. */
-export const nanoseconds = integerFlag('DURATION', A_DURATION, readNanoseconds)
+export const nanoseconds = integerFlag('DURATION', A_DURATION, readNanoseconds, DURATION)
 
 /** A whole number from 0; accepts `10k` and `1M`. */
-export const count = valueFlag('COUNT', A_COUNT, parseNumber)
+export const count = valueFlag('COUNT', A_COUNT, parseNumber, NUMBER)
 
 /** A stream sequence, exact to 64 bits. */
-export const sequence = integerFlag('SEQUENCE', A_SEQUENCE, parseSequence)
+export const sequence = integerFlag('SEQUENCE', A_SEQUENCE, parseSequence, NUMBER)
 
 export const countArg = customArg<number>({parse: reading('', A_COUNT, parseNumber)})
 
@@ -126,15 +153,23 @@ export const aboutFlag = (flag: {summary?: string} | undefined): string | undefi
  */
 const fallback = (value: string) => ({defaultHelp: async () => value})
 
+/** The same for a switch. oclif shows defaults of options only. */
+export const withFallback = <F extends {summary?: string}>(value: string, flag: F): F => ({
+  ...flag,
+  fallback: value,
+  summary: `${flag.summary} (default ${value})`,
+})
+
 export function withFallbacks<F extends Interfaces.FlagInput>(
   flags: F,
   fallbacks: {[name in keyof F]?: string},
 ): F {
   const entries = Object.entries(fallbacks).map(([name, value = '']) => {
-    const {summary, type} = flags[name]!
-    // oclif shows defaults of options only.
-    const own = type === 'boolean' ? {summary: `${summary} (default ${value})`} : fallback(value)
-    return [name, {...flags[name], ...own}]
+    const flag = flags[name]!
+    return [
+      name,
+      flag.type === 'boolean' ? withFallback(value, flag) : {...flag, ...fallback(value)},
+    ]
   })
   return {...flags, ...Object.fromEntries(entries)}
 }
@@ -164,13 +199,12 @@ export const header = string({
   summary: 'Header to send; can be given more than once',
 })
 
-/**
- * Spread into a flag `force` that overrides no refusal, so that it can be given as -y or --yes
- * (aliases.ts).
- */
-const onlySkipsQuestion = {onlySkipsQuestion: true}
+export const force = withFacts(boolean({char: 'f', summary: 'Skip the confirmation'}), {
+  onlySkipsQuestion: true,
+  isNoSetting: true,
+})
 
-export const force = boolean({...onlySkipsQuestion, char: 'f', summary: 'Skip the confirmation'})
+export const dryRunFlag = (summary: string) => withFacts(boolean({summary}), {isNoSetting: true})
 
 /**
  * A flag `force` that overrides a refusal, such as that to replace a file. --yes does not stand for
@@ -196,26 +230,27 @@ export const ignoredAll = boolean({
  */
 export const confirmation = {
   force,
-  'dry-run': boolean({summary: 'Show what would change; the exit code is 10 if anything would'}),
+  'dry-run': dryRunFlag('Show what would change; the exit code is 10 if anything would'),
 }
 
 /** Flags of a command that deletes something only in some configurations: see `announceLoss`. */
 export const lossFlags = {
   force: {...force, summary: 'Skip the confirmation if this deletes messages'},
-  'dry-run': boolean({
-    summary: 'Show what this would delete, and change nothing; the exit code is 10',
-  }),
+  'dry-run': dryRunFlag('Show what this would delete, and change nothing; the exit code is 10'),
 }
 
 /** For commands that run other commands. */
-export const readOnly = boolean({
-  summary: 'Refuse commands that write or delete, in every context [env: NATS_READ_ONLY]',
-})
+export const readOnly = withVariable(
+  'NATS_READ_ONLY',
+  boolean({
+    summary: 'Refuse commands that write or delete, in every context',
+  }),
+)
 
-const connection = (summary: string, env?: string) => ({
-  summary: env ? `${summary} [env: ${env}]` : summary,
-  helpGroup: 'CONNECTION',
-})
+function connection(summary: string, env?: string) {
+  const help = {summary, helpGroup: 'CONNECTION'}
+  return env ? withVariable(env, help) : help
+}
 const connectionText = (helpValue: string, summary: string, env?: string) =>
   custom<string>()({helpValue, ...connection(summary, env)})
 
@@ -297,13 +332,20 @@ export const readSizeLimit = (none: -1 | 0) => orUnlimited(none, parseBytes)
 export const readDurationLimit = (text: string): Integer | undefined =>
   text === '-1s' ? 0 : orUnlimited(0, parseNanoseconds)(text.replaceAll(' ', ''))
 
-type LimitOptions = {summary: string; helpValue?: string; aliases?: string[]; meaning?: string}
+type LimitOptions = FlagFacts & {
+  summary: string
+  helpValue?: string
+  aliases?: string[]
+  meaning?: string
+}
 
 /** A flag that accepts -1; its help explains what that means. */
 const limitFlag =
   (define: ReturnType<typeof integerFlag>) =>
-  ({summary, meaning = 'no limit', ...options}: LimitOptions) =>
-    define({...options, summary: `${summary} (-1 for ${meaning})`})
+  ({summary, meaning, ...options}: LimitOptions) =>
+    withFacts(define({...options, summary: `${summary} (-1 for ${meaning ?? 'no limit'})`}), {
+      canBeUnlimited: meaning === undefined,
+    })
 
 /**
  * A limit on a number.
@@ -311,15 +353,15 @@ const limitFlag =
  * @param none the API's value for no limit, or for the server's default
  */
 export const limit = (none: -1 | 0) =>
-  limitFlag(integerFlag('COUNT', A_COUNT + LIMIT, readLimit(none)))
+  limitFlag(integerFlag('COUNT', A_COUNT + LIMIT, readLimit(none), NUMBER))
 
 /** A limit in bytes. */
 export const sizeLimit = (none: -1 | 0) =>
-  limitFlag(integerFlag('BYTES', A_SIZE + LIMIT, readSizeLimit(none)))
+  limitFlag(integerFlag('BYTES', A_SIZE + LIMIT, readSizeLimit(none), NUMBER))
 
 /** A limit in nanoseconds; no limit is 0 in the API. */
 export const durationLimit = limitFlag(
-  integerFlag('DURATION', A_DURATION + LIMIT, readDurationLimit),
+  integerFlag('DURATION', A_DURATION + LIMIT, readDurationLimit, DURATION),
 )
 
 /** A TCP port, or 0 for a free one. */
@@ -387,7 +429,7 @@ export function metadataMap(values: string[]): Record<string, string> {
   )
 }
 
-type TextOptions = {
+type TextOptions = FlagFacts & {
   char?: 'S' | 'O'
   aliases?: string[]
   emptyIsNone?: boolean

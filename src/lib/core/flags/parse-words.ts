@@ -1,30 +1,144 @@
 import type {Interfaces} from '@oclif/core'
 import {parse} from '@oclif/core/parser'
-import {toUsageError} from './parse-error.ts'
+import {UsageError} from '../base/errors.ts'
+import {type FlagTable, flagTable} from '../base/flag-words.ts'
+import {flagTableWithAliases} from './aliases.ts'
+import type {DeclaredFlags} from './facts.ts'
+import {toOclifInput, unescapeValue} from './oclif-input.ts'
+import {acceptWords, assignWords} from './repeated-argument.ts'
+import type {ExplainSetting} from './suggest-flag.ts'
+import type {Syntax} from './syntax.ts'
+import {
+  HELP_FLAGS,
+  hasStrayValue,
+  type OptionToken,
+  readToken,
+  readTokens,
+  type Token,
+} from './tokens.ts'
 import {dropEmpty, refuseEmpty} from './usage.ts'
 
-type Declared = {flags: Interfaces.FlagInput; args: Interfaces.ArgInput}
+type Declaration = Omit<Syntax, 'flags' | 'args'> & {
+  flags?: Interfaces.FlagInput
+  baseFlags?: Interfaces.FlagInput
+  args?: Interfaces.ArgInput
+  strict?: boolean
+  takesPrintedValues?: boolean
+}
+
+export type ParsedLine = Interfaces.ParserOutput & {tokens: Token[]; warnings: string[]}
 
 /**
- * Parses a command line from another machine, with the same rules as for a command.
+ * Splits a command line, and lets oclif parse the values.
  *
- * @param command its name, for errors
- * @returns the values of flags and arguments by their names
- * @throws UsageError
+ * @param loadHints only called for a line that is refused
+ * @throws UsageError, with secrets masked
  */
 export async function parseWords(
-  command: string,
   words: string[],
-  {flags, args}: Declared,
-): Promise<object> {
-  // oclif would read a missing argument from stdin.
-  const declared = Object.entries(args).map(([name, arg]) => [name, {...arg, ignoreStdin: true}])
+  command: Declaration,
+  loadHints?: () => Promise<{explainSetting: ExplainSetting}>,
+): Promise<ParsedLine> {
+  const flags = {...command.baseFlags, ...command.flags}
+  const table = flagTableWithAliases(flags)
+  let tokens = [...readTokens(words, table)].filter((token) => !isHelpOff(token))
+  const warnings: string[] = []
+
   try {
-    const parsed = await parse(words, {flags, args: Object.fromEntries(declared)})
-    refuseEmpty(parsed.raw, flags, args)
-    dropEmpty(parsed.flags, flags)
-    return {...parsed.args, ...parsed.flags}
+    for (const token of tokens) checkToken(token, words, flags, table)
+    if (command.takesPrintedValues) {
+      const {readPrintedValues} = await import('./printed-values.ts')
+      const {length} = Object.keys(command.args ?? {})
+      tokens = readPrintedValues(tokens, flags, length, (text) => warnings.push(text))
+    }
+
+    warnings.push(...tokens.flatMap((token) => checkValue(token, flags) ?? []))
+    if (Object.values(flags).some((flag) => flag.deprecated || flag.deprecateAliases)) {
+      const {describeDeprecated} = await import('./deprecated.ts')
+      warnings.push(...describeDeprecated(flags, tokens))
+    }
+    return {...(await parseValues(tokens, command, flags)), tokens, warnings}
   } catch (error) {
-    throw toUsageError(error as Error, {id: command, flags, args}, words)
+    const {toUsageError} = await import('./parse-error.ts')
+    const hints = await loadHints?.()
+    throw toUsageError(error as Error, command, {words, tokens, table}, hints?.explainSetting)
   }
+}
+
+async function parseValues(
+  tokens: Token[],
+  {args = {}, flags: ownFlags = {}, strict}: Declaration,
+  allFlags: Interfaces.FlagInput,
+): Promise<Interfaces.ParserOutput> {
+  // oclif would read a missing argument from stdin, which may belong to the command or to a
+  // surrounding shell loop.
+  for (const arg of Object.values(args)) arg.ignoreStdin = true
+
+  const {words, flags} = toOclifInput(tokens, allFlags)
+  const parsed = await parse(words, acceptWords({flags, args, strict}))
+  for (const token of parsed.raw) {
+    if (token.type === 'flag') token.input = unescapeValue(token.input)
+  }
+
+  assignWords(args, parsed)
+  refuseEmpty(parsed.raw, ownFlags, args)
+  dropEmpty(parsed.flags, ownFlags)
+  return parsed
+}
+
+/** `--help=false` */
+function isHelpOff(token: Token): boolean {
+  if (token.kind !== 'unknown') return false
+  const help = readToken([token.word], flagTable(HELP_FLAGS))
+  return help.kind === 'switch' && !help.isOn
+}
+
+/** @throws UsageError for an option without a value, or an unknown flag, which `toUsageError` names */
+function checkToken(token: Token, words: string[], flags: DeclaredFlags, table: FlagTable): void {
+  if (token.kind === 'unknown') throw new UsageError('unknown flag')
+  if (token.kind !== 'option') return
+
+  // `-json` is `-j -s on`, which would connect to the host `on`.
+  if (token.written === '-s' && token.end === token.at + 1 && table.has(`-${words[token.at]}`)) {
+    throw new UsageError('unknown flag')
+  }
+  if (hasValue(token, table)) return
+
+  const {name, isHiddenAlias} = token.flag
+  const flag = isHiddenAlias ? token.written : `--${name}`
+  const values = flags[name]?.options?.join(', ')
+  throw new UsageError(
+    `Flag ${flag} expects ${values ? `one of these values: ${values}` : 'a value'}`,
+    `write ${flag} VALUE${values ? '' : `, or ${flag}=VALUE if it begins with a dash`}`,
+  )
+}
+
+/** A flag after an option means that the value is missing, as with an unset shell variable. */
+function hasValue({value, at, end}: OptionToken, table: FlagTable): boolean {
+  if (value === undefined) return false
+  if (end === at + 1) return true
+
+  const flag = table.get(value.startsWith('--') ? value : value.slice(0, 2))
+  return !flag || flag.isHiddenAlias === true
+}
+
+/**
+ * Returns a warning if a value is probably not read as it is meant. The value may be a secret.
+ *
+ * @throws UsageError for a stray value of a short switch or hidden alias
+ */
+function checkValue(token: Token, flags: DeclaredFlags): string | undefined {
+  if (
+    token.kind === 'option' &&
+    flags[token.flag.name]?.isOneSubject &&
+    token.value?.includes(',')
+  ) {
+    return `WARNING: ${token.written} takes one subject, and the comma is part of it; repeat the flag for each subject`
+  }
+  if (token.kind !== 'switch' || !hasStrayValue(token)) return undefined
+
+  const {written, flag} = token
+  const rule = `${written} takes only =true or =false`
+  if (flag.isHiddenAlias || !written.startsWith('--')) throw new UsageError(rule)
+  return `WARNING: ${rule}; this is read as ${written}, with the text after = as a separate argument`
 }

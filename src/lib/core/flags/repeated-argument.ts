@@ -15,8 +15,7 @@ export function acceptWords<O extends {args?: object}>(options: O): O {
   const args = (options.args ?? {}) as Args
   if (findRepeatedPosition(args) < 0) return options
   const single = Object.entries(args).map(([name, arg]) => [name, {...arg, multiple: false}])
-  // A spread would omit the options that a command inherits.
-  return Object.assign(Object.create(options), {strict: false, args: Object.fromEntries(single)})
+  return {...options, strict: false, args: Object.fromEntries(single)}
 }
 
 type Parsed = {args: object; raw: {type: string; input: string}[]}

@@ -1,16 +1,23 @@
-import {expandExamples, type FlagShape, words} from '../base/flag-words.ts'
+import {expandExamples, words} from '../base/flag-words.ts'
+import type {DeclaredFlags} from './facts.ts'
 
 type Arg = {required?: boolean; multiple?: boolean; hidden?: boolean}
+
+/** Hints for errors about arguments. */
+export type ArgumentAdvice = {
+  /** What a surplus or invalid argument is probably meant for. */
+  invalid?: string
+  missing?: string
+}
 
 /** The parts of a command's declaration that hints need. `flags` lacks the global flags. */
 export type Syntax = {
   id: string
   args?: {[name: string]: Arg}
-  flags?: {
-    [name: string]: FlagShape & {hidden?: boolean; multiple?: boolean; options?: readonly string[]}
-  }
+  flags?: DeclaredFlags
   examples?: unknown[]
   commonFlags?: string[]
+  argumentAdvice?: ArgumentAdvice
 }
 
 /** The usage line of a command. */

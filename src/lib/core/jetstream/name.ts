@@ -1,4 +1,4 @@
-import {UsageError} from '../base/errors.ts'
+import {InvalidArgument, UsageError} from '../base/errors.ts'
 import {quote} from '../base/text.ts'
 
 /** Names are tokens of subjects and names of folders. */
@@ -16,7 +16,8 @@ export function checkName(
   name: string,
 ): void {
   if (isName(name)) return
-  throw new UsageError(
+  const Refusal = kind === 'stream' ? InvalidArgument : UsageError
+  throw new Refusal(
     `${quote(name)} is not a valid ${kind} name`,
     `a name has no spaces, dots, slashes, * or >, and at most ${MAX_LENGTH} bytes`,
   )

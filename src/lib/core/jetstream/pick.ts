@@ -1,4 +1,4 @@
-import {NotFoundError, UsageError} from '../base/errors.ts'
+import {MissingArgument, NotFoundError} from '../base/errors.ts'
 import type {Integer} from '../base/integers.ts'
 import type {Json} from '../base/json.ts'
 import {parseCount} from '../base/units.ts'
@@ -119,7 +119,7 @@ async function find(
   }
 
   if (!canAsk) {
-    throw new UsageError(
+    throw new MissingArgument(
       `missing argument ${kind.toUpperCase()}`,
       `pass a ${kind} name; \`nats ${kind} ls\` lists them`,
     )

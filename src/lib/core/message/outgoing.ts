@@ -4,10 +4,12 @@ import {encodeHeaders, type HeaderList} from './headers.ts'
 
 export type Outgoing = {subject: string; headers?: HeaderList; data: Uint8Array}
 
+export class MessageTooLarge extends CliError {}
+
 /**
  * The header block of a message, if it has headers.
  *
- * @throws CliError when the message, its headers included, is larger than `limit` bytes
+ * @throws MessageTooLarge when the message, its headers included, is larger than `limit` bytes
  */
 export function createHeaderBlock({headers, data}: Outgoing, limit: number): Buffer | undefined {
   const block = encodeHeaders(headers)
@@ -15,7 +17,7 @@ export function createHeaderBlock({headers, data}: Outgoing, limit: number): Buf
   if (size <= limit) return block
 
   const what = block ? 'the message with its headers' : 'the message'
-  throw new CliError(
+  throw new MessageTooLarge(
     `${what} is ${number(size)} bytes, and the server takes at most ${number(limit)} (${bytes(limit)})`,
     {hint: PAYLOAD_HINT},
   )

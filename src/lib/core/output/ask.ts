@@ -33,9 +33,9 @@ function needTerminal(question: string, flag: string): void {
 }
 
 /** Without a terminal, reports all missing settings at once. */
-export function needAnswers(missing: string[]): void {
+export function needAnswers(missing: string[], Refusal = UsageError): void {
   if (missing.length === 0 || shouldAsk('required')) return
-  throw new UsageError(
+  throw new Refusal(
     `not a terminal: cannot prompt for ${missing.join(', ')}`,
     `pass ${missing.join(' and ')}`,
   )

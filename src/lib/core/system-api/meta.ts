@@ -1,4 +1,4 @@
-import {CliError, ExitCode, NotFoundError, UsageError} from '../base/errors.ts'
+import {CliError, ExitCode, MissingArgument, NotFoundError} from '../base/errors.ts'
 import type {PeerInfo} from '../jetstream/cluster-info.ts'
 import type {RaftGroup} from '../jetstream/step-down.ts'
 import {pickName} from '../output/ask.ts'
@@ -88,7 +88,7 @@ export async function pickMember(
   const names = members.map(({name}) => name)
   const hint = `its servers are ${names.join(', ')}`
   if (given === undefined && !shouldAsk('required')) {
-    throw new UsageError('missing argument SERVER', hint)
+    throw new MissingArgument('missing argument SERVER', hint)
   }
 
   const wanted = given ?? (await pickName('Select a Server', names.toSorted()))

@@ -1,8 +1,9 @@
+import type {GoClient} from '../../core/base/compat.ts'
 import {UsageError} from '../../core/base/errors.ts'
-import {type FlagShape, flagTable, flagWord} from '../../core/base/flag-words.ts'
 import {quoteForShell} from '../../core/base/text.ts'
 import {NatsCommand} from '../../core/command.ts'
 import {globalFlags} from '../../core/flags/flags.ts'
+import {isFlagToken, type Token, toTypedWords} from '../../core/flags/tokens.ts'
 import type {Announcement, LossFlags} from '../../core/jetstream/loss/announcement.ts'
 import {counted, duration, number} from '../../core/output/human.ts'
 import {RateBar} from '../../core/output/progress.ts'
@@ -29,6 +30,13 @@ const GRACE_MS = 10_000
  * The base of benchmark commands: creates a plan from the flags, runs it and reports the result.
  */
 export abstract class BenchCommand extends NatsCommand {
+  static override goClient: GoClient = {
+    difference: {
+      flags: ['csv'],
+      text: '--csv counts each request and synchronous message once, not twice',
+    },
+  }
+
   private progress: ProgressView | undefined
 
   /** Clears the progress bar before it prints the warning. */
@@ -81,7 +89,7 @@ export abstract class BenchCommand extends NatsCommand {
     ])
 
     const {version} = this.config
-    const command = commandLine(this.ctor.id, this.argv, globalFlags)
+    const command = commandLine(this.ctor.id, this.argv, this.tokens)
     return {
       settings,
       connection,
@@ -183,22 +191,9 @@ export abstract class KindCommand extends BenchCommand {
  *
  * @param id such as `bench:js:consume`
  */
-export function commandLine(
-  id: string,
-  argv: string[],
-  globals: {[name: string]: FlagShape},
-): string {
-  const table = flagTable(globals)
-  const words = ['nats', ...id.split(':')]
-  const remaining = argv.values()
-  for (const word of remaining) {
-    const {written, attached} = flagWord(word)
-    const flag = table.get(written)
-    if (!flag) words.push(quoteForShell(word))
-    else if (flag.type === 'option' && !attached) remaining.next()
-  }
-
-  return words.join(' ')
+export function commandLine(id: string, argv: string[], tokens: Token[]): string {
+  const own = tokens.filter((token) => !(isFlagToken(token) && token.flag.name in globalFlags))
+  return ['nats', ...id.split(':'), ...toTypedWords(own, argv).map(quoteForShell)].join(' ')
 }
 
 const MAX_LINES = 20

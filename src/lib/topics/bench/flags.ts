@@ -88,7 +88,9 @@ export const limitFlags = {
     Number.MAX_SAFE_INTEGER,
     'RATE',
   ),
-  subjects: repeatable('PATTERN', 'Allow only these subjects, also for streams and buckets'),
+  subjects: repeatable('PATTERN', 'Allow only these subjects, also for streams and buckets', {
+    isOneSubject: true,
+  }),
 }
 
 const run = {
@@ -161,7 +163,9 @@ export const readStream = {...stream, ...purge('stream')}
 export const batch = (summary: string) => ({batch: positiveCount('a batch', summary, 100_000)})
 
 export const filter = {
-  filter: repeatable('SUBJECT', 'Only messages on this subject (wildcards allowed)'),
+  filter: repeatable('SUBJECT', 'Only messages on this subject (wildcards allowed)', {
+    isOneSubject: true,
+  }),
 }
 export const consumer = {
   ...filter,

@@ -1,13 +1,8 @@
 import {UsageError} from '../../core/base/errors.ts'
-import {
-  type FlagShape,
-  flagTable,
-  flagWord,
-  nearest,
-  shownFlag,
-} from '../../core/base/flag-words.ts'
+import {type FlagShape, flagTable, nearest, shownFlag} from '../../core/base/flag-words.ts'
 import {quote, quoteForShell} from '../../core/base/text.ts'
 import {parseBytes} from '../../core/base/units.ts'
+import {HELP_FLAGS, hasStrayValue, readTokens, toTypedWords} from '../../core/flags/tokens.ts'
 import type {BenchKindName} from './kinds/index.ts'
 import {STAMP_BYTES} from './plan.ts'
 
@@ -326,35 +321,36 @@ function planText(name: string, jobs: Job[]): string {
 }
 
 function readOldForm(words: string[], globals: Record<string, FlagShape>) {
-  const old = flagTable(OLD_FLAGS)
-  const global = flagTable({...globals, json: {type: 'boolean', char: 'j'}})
+  const table = flagTable({
+    ...OLD_FLAGS,
+    ...globals,
+    ...HELP_FLAGS,
+    json: {type: 'boolean', char: 'j'},
+  })
 
   const given: Given = new Map()
   const subjects: string[] = []
   const passed: string[] = []
-  const remaining = words.values()
-  for (const word of remaining) {
-    if (!word.startsWith('-') || word === '-') {
-      subjects.push(word)
+  for (const token of readTokens(words, table)) {
+    if (token.kind === 'argument') {
+      subjects.push(token.value)
       continue
     }
 
-    const {written, attached} = flagWord(word)
-    const flag = old.get(written) ?? global.get(written)
-    if (!flag) throw unknownFlag(written, [...old.keys(), ...global.keys()])
+    const word = words[token.at] ?? ''
+    if (token.kind === 'unknown') throw unknownFlag(token.written, [...table.keys()])
+    // `-js` is neither --js nor meant as `-j -s`.
+    if (token.kind === '--' || table.has(`-${word}`)) throw unknownFlag(word, [...table.keys()])
 
-    const takesNext = flag.type === 'option' && !attached
-    const next = takesNext ? remaining.next().value : undefined
-    if (takesNext && next === undefined) throw new UsageError(`${written} needs a value`)
-    if (global.has(written)) {
-      passed.push(word, ...(next === undefined ? [] : [next]))
-    } else if (flag.type === 'option') {
-      given.set(flag.name, next ?? word.slice(word.indexOf('=') + 1))
-    } else if (attached) {
-      throw new UsageError(`${written} takes no value`)
-    } else {
-      setSwitch(given, flag.name, !written.startsWith('--no-'))
+    const {flag, written, value = ''} = token
+    if (token.end > words.length) throw new UsageError(`${written} needs a value`)
+    if (token.kind === 'switch' && hasStrayValue(token)) {
+      throw new UsageError(`${written} takes only =true or =false`)
     }
+
+    if (!(flag.name in OLD_FLAGS)) passed.push(...toTypedWords([token], words))
+    else if (token.kind === 'option') given.set(flag.name, value)
+    else setSwitch(given, flag.name, token.isOn)
   }
 
   return {given, subject: requireOneSubject(subjects), passed}

@@ -36,5 +36,7 @@ export function toAgentWords(kind: BenchKindName, given: GivenFlag[]): string[] 
  */
 export async function readWords(kind: BenchKindName, words: string[]): Promise<BenchOptions> {
   const {parseWords} = await import('../../core/flags/parse-words.ts')
-  return parseWords(`bench ${kind}`, words, {flags: flagsForAgents(kind), args: kinds[kind].args})
+  const command = {id: `bench ${kind}`, flags: flagsForAgents(kind), args: kinds[kind].args}
+  const {args, flags} = await parseWords(words, command)
+  return {...args, ...flags}
 }

@@ -1,5 +1,5 @@
 import {resolve} from 'node:path'
-import {CliError, ExitCode, NotFoundError, UsageError} from '../../core/base/errors.ts'
+import {CliError, ExitCode, MissingArgument, NotFoundError} from '../../core/base/errors.ts'
 import {quote} from '../../core/base/text.ts'
 import {parseDecode} from '../../core/codecs/kind.ts'
 import {resolveSchemaFlag} from '../../core/codecs/schema-flag.ts'
@@ -247,7 +247,10 @@ export async function pickContext(question: string): Promise<string> {
     throw new NotFoundError('no context is saved', 'save one: nats context add NAME --server URL')
   }
   if (!shouldAsk('required', {needsStderr: true})) {
-    throw new UsageError(`required argument 'name' not provided`, 'see: nats context ls --names')
+    throw new MissingArgument(
+      `required argument 'name' not provided`,
+      'see: nats context ls --names',
+    )
   }
 
   const selected = selectedContext()

@@ -23,7 +23,9 @@ import {countEach} from './problems.ts'
 
 /** Filters of all commands that select dead letters. */
 const filterFlags = {
-  subject: repeatable('SUBJECT', 'Only messages on this subject (wildcards allowed)'),
+  subject: repeatable('SUBJECT', 'Only messages on this subject (wildcards allowed)', {
+    isOneSubject: true,
+  }),
   expression: textFlag(
     'EXPRESSION',
     'Only dead letters for which this expression is true, for example: cause == "terminated" and data contains "acme"',

@@ -10,7 +10,7 @@ import {UnknownOutcomeError} from '../../core/jetstream/publish/outcome.ts'
 import {StreamPublisher} from '../../core/jetstream/publish/stream-publisher.ts'
 import type {ReadContext} from '../../core/jetstream/read/slice.ts'
 import {encodeHeaders, type HeaderList} from '../../core/message/headers.ts'
-import type {Outgoing} from '../../core/message/outgoing.ts'
+import {MessageTooLarge, type Outgoing} from '../../core/message/outgoing.ts'
 import {counted, number} from '../../core/output/human.ts'
 import type {Receiver} from '../../core/wire/receiver.ts'
 import {newestEntry} from './read.ts'
@@ -199,7 +199,7 @@ export class BucketImport {
     }
 
     const isEntryError =
-      error instanceof ApiError ? ENTRY_ERRORS.has(error.errCode) : isTooLarge(error)
+      error instanceof ApiError ? ENTRY_ERRORS.has(error.errCode) : error instanceof MessageTooLarge
     if (!isEntryError) this.fail(line, error)
   }
 
@@ -286,10 +286,6 @@ export class BucketImport {
     })
   }
 }
-
-/** Whether the publisher refused a message that is larger than the server accepts. */
-const isTooLarge = ({exitCode, message}: CliError) =>
-  exitCode === ExitCode.Failed && / the server takes at most /.test(message)
 
 /** After this number of conflicts, all keys are read at once instead of one by one. */
 const MAX_LOOKUPS = 500

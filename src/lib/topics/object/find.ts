@@ -16,6 +16,8 @@ import {
   storedAt,
 } from './meta.ts'
 
+export class ObjectNotFound extends NotFoundError {}
+
 type FindOptions = {
   /** Also try the name that `object put` gives to a file with this path: `a.txt` for `./a.txt`. */
   mayBePath?: boolean
@@ -73,7 +75,7 @@ export async function findMeta(
 ): Promise<StoredMeta> {
   const stored = await findByName(api, bucket, name, options)
   if (!stored) {
-    throw new NotFoundError(
+    throw new ObjectNotFound(
       `object not found: ${bucket} > ${name}`,
       `\`nats object ls ${bucket}\` lists them`,
       () => api.optional((api) => suggestObject(api, bucket, name)),
@@ -116,7 +118,7 @@ export async function findObject(
       throw error
     })
     const {deleted, options} = stored.meta
-    if (deleted) throw new NotFoundError(`object not found: ${here} is deleted${suffix}`)
+    if (deleted) throw new ObjectNotFound(`object not found: ${here} is deleted${suffix}`)
 
     const link = options?.link
     if (!link?.bucket) return stored

@@ -1,4 +1,4 @@
-import {UsageError} from '../../core/base/errors.ts'
+import {MissingArgument, UsageError} from '../../core/base/errors.ts'
 import {toRfc3339} from '../../core/base/units.ts'
 import {
   durationFlag,
@@ -232,7 +232,7 @@ export function checkPublish(
   flags: PublishFlags,
 ): boolean {
   if (args.subject === undefined && !flags.ndjson) {
-    throw new UsageError("required argument 'subject' not provided")
+    throw new MissingArgument("required argument 'subject' not provided")
   }
   if (args.body !== undefined && flags.ndjson) {
     throw new UsageError(

@@ -10,6 +10,8 @@ import {
   repeatable,
   textFlag,
   valueFlag,
+  withFacts,
+  withVariable,
 } from '../../core/flags/flags.ts'
 import {makeFolder} from '../../core/os/files.ts'
 import {shouldAsk} from '../../core/output/questions.ts'
@@ -134,7 +136,7 @@ export abstract class LaunchCommand<Line extends object = never> extends NatsCom
     const found = await findServer(flags.binary)
     if (found) return found
 
-    if (!flags.install && process.env.NATS_SERVER_INSTALL !== '1') {
+    if (!(flags.install ?? process.env.NATS_SERVER_INSTALL === '1')) {
       if (!shouldAsk('required')) {
         throw new UsageError(
           `no nats-server found in PATH or ${cacheFolder()}`,
@@ -223,8 +225,12 @@ export const serverFlags = {
   ),
   'http-port': portFlag({summary: 'Port for HTTP monitoring, 0 for a free one'}),
   name: textFlag('NAME', 'Name of the server, or NAME-1, NAME-2, … in a cluster'),
-  binary: textFlag('FILE', 'Path of nats-server [env: NATS_SERVER_BIN]'),
-  install: Flags.boolean({
-    summary: 'Install nats-server without asking if it is missing [env: NATS_SERVER_INSTALL=1]',
-  }),
+  binary: withVariable('NATS_SERVER_BIN', textFlag('FILE', 'Path of nats-server')),
+  install: withVariable(
+    'NATS_SERVER_INSTALL',
+    withFacts(Flags.boolean({summary: 'Install nats-server without asking if it is missing'}), {
+      canBeOff: true,
+    }),
+    '1',
+  ),
 }

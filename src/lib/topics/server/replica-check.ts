@@ -1,3 +1,4 @@
+import type {GoClient} from '../../core/base/compat.ts'
 import {CliError, ExitCode} from '../../core/base/errors.ts'
 import type {Integer} from '../../core/base/integers.ts'
 import {NatsCommand} from '../../core/command.ts'
@@ -75,6 +76,8 @@ const hasProblem = (replica: Compared) => !isInSync(replica) && replica.status !
 
 /** Base of the commands that compare replicas. */
 export abstract class ReplicaCheck extends NatsCommand {
+  static override goClient: GoClient = {successes: [ExitCode.Different, ExitCode.Partial]}
+
   static override contradictions = [{stdin: ['archive', 'monitor', 'health'], csv: ['json']}]
 
   /** @param isWanted whether the flags select a replica */

@@ -1,4 +1,5 @@
-import {refuseNoConnections} from '../../core/base/compat.ts'
+import {type GoClient, refuseNoConnections} from '../../core/base/compat.ts'
+import {ExitCode} from '../../core/base/errors.ts'
 import {type Integer, isInteger, largest, plus} from '../../core/base/integers.ts'
 import {parseNanoseconds} from '../../core/base/units.ts'
 import {NatsCommand} from '../../core/command.ts'
@@ -64,6 +65,8 @@ export type ServerReport<T = unknown> = {
 
 /** Base of the commands that report on servers. */
 export abstract class ReportCommand extends NatsCommand {
+  static override goClient: GoClient = {successes: [ExitCode.Partial]}
+
   /** The account as which the servers are asked. */
   protected readonly account: AskedAs = 'either'
 

@@ -1,3 +1,5 @@
+import type {GoClient} from '../../core/base/compat.ts'
+import {ExitCode} from '../../core/base/errors.ts'
 import {parseJson, toJson} from '../../core/base/json.ts'
 import {NatsCommand} from '../../core/command.ts'
 import {count, countArg, type FlagValues, filterFlag} from '../../core/flags/flags.ts'
@@ -60,6 +62,8 @@ type Request = {
 
 /** Base of the commands of `server request`, which print the response of each server. */
 export abstract class ServerRequest<Data> extends NatsCommand<ServerAnswer<Data>> {
+  static override goClient: GoClient = {successes: [ExitCode.Partial, ExitCode.NotFound]}
+
   /** Prints each response unchanged, on one line, as it arrives. */
   protected async request(
     kind: EndpointKind,

@@ -1,17 +1,20 @@
-import {type FlagShape, flagTable, flagWord} from '../../core/base/flag-words.ts'
+import {flagTable} from '../../core/base/flag-words.ts'
 import type {RunningProgram, Topic} from '../../core/command.ts'
 import {flagTableWithAliases} from '../../core/flags/aliases.ts'
+import type {DeclaredFlags} from '../../core/flags/facts.ts'
 import {globalFlags} from '../../core/flags/flags.ts'
+import {readTokens, type Token} from '../../core/flags/tokens.ts'
 
 /** What a command declares, from its help file. */
 type Declaration = {
   args?: {[name: string]: {multiple?: boolean}}
-  flags?: {[name: string]: FlagShape}
+  flags?: DeclaredFlags
 }
 
 export type FoundCommand = {
   /** `kv:put` */
   id: string
+  tokens: Token[]
   /** The names of the arguments, by the positions of their words. */
   args: Map<number, string>
   /** Whether the command has all flags, and an argument for each other word. */
@@ -26,24 +29,14 @@ export function findCommand(
   let node: Pick<Topic, 'id' | 'children'> & {names?: {[alias: string]: string}} = commands
   let declared: Declaration = {}
   let flags = flagTable(globalFlags)
-  let onlyArguments = false
-  let fits = true
+  const tokens: Token[] = []
   const positions: number[] = []
 
-  for (let at = 0; at < words.length; at++) {
-    const word = words[at] ?? ''
-    if (!onlyArguments && word === '--') {
-      onlyArguments = true
-      continue
-    }
+  for (const token of readTokens(words, {get: (written) => flags.get(written)})) {
+    tokens.push(token)
+    if (token.kind !== 'argument') continue
 
-    if (!onlyArguments && /^-\D/.test(word)) {
-      const {written, attached} = flagWord(word)
-      fits &&= flags.has(written)
-      if (flags.get(written)?.type === 'option' && !attached) at++
-      continue
-    }
-
+    const {value: word, at} = token
     const name = own(node.names, word) ?? word
     const child: Topic | undefined = positions.length === 0 ? own(node.children, name) : undefined
     if (!child) {
@@ -55,11 +48,7 @@ export function findCommand(
     if (child.id === undefined) continue
 
     declared = JSON.parse(readFile(`help/${child.id.replaceAll(':', '/')}.json`))
-    // Help files do not say whether -y stands for --force. If it does not, the command refuses it.
-    const force = declared.flags?.force && {
-      force: {...declared.flags.force, onlySkipsQuestion: true},
-    }
-    flags = flagTableWithAliases({...globalFlags, ...declared.flags, ...force})
+    flags = flagTableWithAliases({...globalFlags, ...declared.flags})
   }
 
   if (node.id === undefined) return undefined
@@ -73,7 +62,8 @@ export function findCommand(
     if (name !== undefined) args.set(at, name)
   }
 
-  return {id: node.id, args, fits: fits && args.size === positions.length}
+  const hasAllFlags = tokens.every(({kind}) => kind !== 'unknown')
+  return {id: node.id, tokens, args, fits: hasAllFlags && args.size === positions.length}
 }
 
 const own = <T>(table: {[name: string]: T} = {}, name: string): T | undefined =>

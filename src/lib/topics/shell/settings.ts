@@ -1,5 +1,5 @@
 import {UsageError} from '../../core/base/errors.ts'
-import {type FlagShape, flagTable, flagWord, shownFlag} from '../../core/base/flag-words.ts'
+import {flagTable, shownFlag} from '../../core/base/flag-words.ts'
 import {isSecretName, MASK, maskSecrets, maskUrls} from '../../core/base/secrets.ts'
 import {quoteForShell} from '../../core/base/text.ts'
 import {type Context, emptyContext, READ_ONLY} from '../../core/connection/context-store/context.ts'
@@ -13,6 +13,13 @@ import {
 import {resolveSettings, type Settings, textSettings} from '../../core/connection/settings.ts'
 import {nameServer} from '../../core/connection/target.ts'
 import {globalFlags} from '../../core/flags/flags.ts'
+import {
+  hasStrayValue,
+  isFlagToken,
+  looksLikeFlag,
+  readTokens,
+  toTypedWords,
+} from '../../core/flags/tokens.ts'
 import {readIfExists} from '../../core/os/files.ts'
 
 const FLAGS = flagTable(globalFlags)
@@ -31,7 +38,7 @@ const contextFlags = Object.keys(globalFlags).filter(
 )
 
 /** A flag as it was written, and its value. */
-type FlagWords = [written: string] | [written: string, value: string]
+type GivenFlag = {written: string; value: string | boolean}
 
 /**
  * The settings of a shell: global flags for all commands, and the context as it was when the shell
@@ -39,15 +46,15 @@ type FlagWords = [written: string] | [written: string, value: string]
  * completion and other programs find it.
  */
 export class ShellSettings {
-  /** Global flags by their names, as words. */
-  private flags: Map<string, FlagWords>
+  /** Global flags by their names. */
+  private flags: Map<string, GivenFlag>
   /** The selected context and the file of the one in use, when they were last read. */
   private seen: {selected?: string; text?: string}
 
   /** @throws any error of the context in use */
   constructor(words: string[]) {
     this.flags = readFlags(words)
-    const [, name] = this.flags.get('context') ?? []
+    const name = getContextName(this.flags)
     setVariables(
       keepContext(contextInUse({context: name, 'no-context': this.flags.has('no-context')})),
     )
@@ -95,10 +102,7 @@ export class ShellSettings {
 
   /** @throws UsageError for an invalid setting */
   private resolve(): Settings {
-    const given = [...this.flags].map(([name, [written, value]]) => [
-      name,
-      value ?? !written.startsWith('--no-'),
-    ])
+    const given = [...this.flags].map(([name, {value}]) => [name, value])
     return resolveSettings(Object.fromEntries(given), process.env, this.context)
   }
 
@@ -115,7 +119,7 @@ export class ShellSettings {
         this.flags.delete(flag)
         delete process.env[findSettingNames(flag).env ?? '']
       }
-      this.flags.set('context', ['--context', name])
+      this.flags.set('context', {written: '--context', value: name})
     })
     this.seen = this.readState()
   }
@@ -128,13 +132,13 @@ export class ShellSettings {
   set(words: string[]): void {
     const added = readFlags(words)
     this.change(() => {
-      const [, name] = added.get('context') ?? []
+      const name = getContextName(added)
       if (name !== undefined) this.use(name)
-      if (added.has('no-context')) {
+      if (added.get('no-context')?.value) {
         setVariables(keepContext(undefined))
         this.flags.delete('context')
       }
-      for (const [flag, written] of added) this.flags.set(flag, written)
+      for (const [flag, given] of added) this.flags.set(flag, given)
     })
   }
 
@@ -144,7 +148,7 @@ export class ShellSettings {
    * @throws UsageError for an unknown one
    */
   unset(names: string[]): void {
-    const flags = names.map((name) => find('unset', name.startsWith('-') ? name : `--${name}`).name)
+    const flags = names.map(findName)
     if (flags.length === 0) throw new UsageError('unset needs the name of a flag', 'see: set')
     this.change(() => {
       for (const flag of flags) this.flags.delete(flag)
@@ -171,15 +175,15 @@ export class ShellSettings {
 
   /** The flags for commands in this process. */
   get words(): string[] {
-    return [...this.flags].flatMap(([name, written]) =>
-      /^(no-)?context$/.test(name) ? [] : written,
+    return [...this.flags].flatMap(([name, given]) =>
+      /^(no-)?context$/.test(name) ? [] : toWords(given),
     )
   }
 
   /** The flags without secrets. */
   get shown(): string[] {
-    return [...this.flags].map(([name, [flag, value]]) => {
-      if (value === undefined) return flag
+    return [...this.flags].map(([name, {written: flag, value}]) => {
+      if (typeof value === 'boolean') return flag
       const isSecret = isSecretName(name) || (name === 'user' && !this.flags.has('password'))
       return `${flag} ${isSecret ? MASK : quoteForShell(maskValue(name, value))}`
     })
@@ -191,13 +195,13 @@ export class ShellSettings {
    */
   forPrograms(): {words: string[]; env: Variables} {
     const {words, env} = withoutSecrets(this.words, () => true)
-    const [minimal] = this.flags.get('minimal-requests') ?? []
-    if (minimal) env.NATS_MINIMAL_REQUESTS = String(!minimal.startsWith('--no-'))
+    const minimal = this.flags.get('minimal-requests')
+    if (minimal) env.NATS_MINIMAL_REQUESTS = String(minimal.value)
 
     const {context} = this
-    const added = [...this.flags].flatMap(([name, [written, value]]): [string, unknown][] => {
+    const added = [...this.flags].flatMap(([name, {value}]): [string, unknown][] => {
       const {env: variable, key} = findSettingNames(name)
-      return key && !variable ? [[key, value ?? !written.startsWith('--no-')]] : []
+      return key && !variable ? [[key, value]] : []
     })
     if (added.length === 0) return {words, env}
 
@@ -214,40 +218,48 @@ export function withoutSecrets(
   isMoved = (name: string, value: string) =>
     isSecretName(name) || name === 'user' || maskValue(name, value) !== value,
 ): {words: string[]; env: Variables} {
-  const words: string[] = []
+  const words: string[][] = argv.map((word) => [word])
   const env: Variables = {}
-  for (let i = 0; i < argv.length; i++) {
-    const word = argv[i]!
-    if (word === '--') return {words: words.concat(argv.slice(i)), env}
+  const tokens = [...readTokens(argv, FLAGS)]
+  for (const [i, token] of tokens.entries()) {
+    if (token.kind !== 'option') continue
 
-    const {written, attached} = flagWord(word)
-    const flag = word.startsWith('-') ? FLAGS.get(written) : undefined
-    const value = attached ? word.slice(written.length).replace(/^=/, '') : argv[i + 1]
-    const {env: variable} = findSettingNames(flag?.name ?? '')
-
-    if (!flag || !variable || value === undefined || !isMoved(flag.name, value)) {
-      words.push(word)
-      continue
-    }
+    const {flag, value, at, end} = token
+    const {env: variable} = findSettingNames(flag.name)
+    if (!variable || value === undefined || !isMoved(flag.name, value)) continue
 
     env[variable] = value
-    if (!attached) i++
+    words.fill([], at, end)
+    // Of `-js URL`, -j stays.
+    const before = tokens.slice(0, i).filter((other) => other.at === at)
+    words[at] = toTypedWords(before, argv)
   }
 
-  return {words, env}
+  return {words: words.flat(), env}
 }
 
 /** Addresses can have a login even without a scheme: `user:password@host`. */
 const maskValue = (flag: string, value: string): string =>
   flag === 'server' || flag.endsWith('-proxy') ? maskUrls(value) : maskSecrets(value)
 
-function find(action: string, written: string): FlagShape & {name: string} {
-  const flag = FLAGS.get(written)
-  if (flag) return flag
-  throw new UsageError(
+const notGlobal = (action: string, written: string) =>
+  new UsageError(
     `${action}: ${shownFlag(written)} is not a flag that all commands have`,
     'see: help flags',
   )
+
+function findName(word: string): string {
+  const written = word.startsWith('-') ? word : `--${word}`
+  const flag = FLAGS.get(written)
+  if (!flag) throw notGlobal('unset', written)
+  return flag.name
+}
+
+const getContextName = (flags: Map<string, GivenFlag>) => flags.get('context')?.value.toString()
+
+function toWords({written, value}: GivenFlag): string[] {
+  if (typeof value === 'boolean') return [written]
+  return looksLikeFlag(value) ? [`${written}=${value}`] : [written, value]
 }
 
 /**
@@ -255,20 +267,23 @@ function find(action: string, written: string): FlagShape & {name: string} {
  *
  * @throws UsageError
  */
-function readFlags(words: string[]): Map<string, FlagWords> {
-  const flags = new Map<string, FlagWords>()
-  for (let i = 0; i < words.length; i++) {
-    const word = words[i]!
-    const {written, attached} = flagWord(word)
-    const flag = find('set', written)
-    const isOption = flag.type === 'option'
+function readFlags(words: string[]): Map<string, GivenFlag> {
+  const flags = new Map<string, GivenFlag>()
+  for (const token of readTokens(words, FLAGS)) {
+    const word = words[token.at] ?? ''
+    // `-json` would set the server `on`. What follows = may be a secret.
+    if (!isFlagToken(token) || FLAGS.has(`-${word}`)) {
+      throw notGlobal('set', token.kind === 'unknown' ? token.written : word.replace(/=.*/s, ''))
+    }
 
-    let value: string | undefined
-    if (attached) value = word.slice(written.length).replace(/^=/, '')
-    else if (isOption) value = words[++i]
-
-    if (isOption && value === undefined) throw new UsageError(`set: ${written} needs a value`)
-    flags.set(flag.name, value === undefined ? [written] : [written, value])
+    const {flag, written, value} = token
+    if (token.kind === 'option') {
+      if (value === undefined) throw new UsageError(`set: ${written} needs a value`)
+      flags.set(flag.name, {written, value})
+    } else {
+      if (hasStrayValue(token)) throw new UsageError(`set: ${written} takes only =true or =false`)
+      flags.set(flag.name, {written: value ? `${written}=${value}` : written, value: token.isOn})
+    }
   }
   return flags
 }

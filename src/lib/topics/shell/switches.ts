@@ -1,5 +1,7 @@
-import {flagWord} from '../../core/base/flag-words.ts'
+import {flagTable} from '../../core/base/flag-words.ts'
 import type {RunningProgram} from '../../core/command.ts'
+import {globalFlags} from '../../core/flags/flags.ts'
+import {isSwitchedOn, readTokens} from '../../core/flags/tokens.ts'
 import {findCommand} from './find-command.ts'
 import {listWrittenCommands, withoutProgram} from './syntax.ts'
 
@@ -12,13 +14,13 @@ const SELECTING = ['context:select', 'context:previous', 'context:unselect']
 export function isSwitch(words: string[], program: RunningProgram): boolean {
   const [name, ...args] = words
   if (name === 'use') return true
-  if (name === 'set') return !areHarmless(args.filter((word) => word.startsWith('-')))
+  if (name === 'set') return !areHarmless(listFlags(args))
   if (name === 'unset') return !areHarmless(args)
 
   // Finding the command reads a file, which would slow down every line.
   if (!words.some((word) => (program.commands.names[word] ?? word) === 'context')) return false
-  const {id = ''} = findCommand(words, program) ?? {}
-  return SELECTING.includes(id) || (id.startsWith('context:') && args.includes('--select'))
+  const {id = '', tokens = []} = findCommand(words, program) ?? {}
+  return SELECTING.includes(id) || (id.startsWith('context:') && isSwitchedOn(tokens, 'select'))
 }
 
 /** Whether a line has such a command, even if the line cannot be run. */
@@ -27,7 +29,11 @@ export function hasSwitch(line: string, program: RunningProgram): boolean {
   return commands.some((words) => isSwitch(withoutProgram(words), program))
 }
 
+const listFlags = (words: string[]): string[] =>
+  [...readTokens(words, flagTable(globalFlags))].flatMap((token) =>
+    'written' in token ? token.written : [],
+  )
+
 /** `set staging` has no flag, and is probably meant as `use`. */
 const areHarmless = (flags: string[]): boolean =>
-  flags.length > 0 &&
-  flags.every((flag) => HARMLESS.includes(flagWord(flag).written.replace(/^-+/, '')))
+  flags.length > 0 && flags.every((flag) => HARMLESS.includes(flag.replace(/^-+/, '')))

@@ -1,6 +1,6 @@
 import {type Integer, least} from '../../core/base/integers.ts'
 import type {Printing} from '../../core/codecs/printing.ts'
-import {count, Flags, type FlagValues, textFlag} from '../../core/flags/flags.ts'
+import {count, Flags, type FlagValues, textFlag, withFacts} from '../../core/flags/flags.ts'
 import type {Contradictions} from '../../core/flags/usage.ts'
 import type {JetStreamApi} from '../../core/jetstream/api.ts'
 import {checkPosition} from '../../core/jetstream/read/check-sequence.ts'
@@ -115,12 +115,15 @@ export const consumerFlag = textFlag(
 )
 
 export const rangeFlags = {
-  subject: Flags.string({
-    helpValue: 'SUBJECT',
-    multiple: true,
-    multipleNonGreedy: true,
-    summary: 'Only messages on this subject (wildcards allowed, repeatable)',
-  }),
+  subject: withFacts(
+    Flags.string({
+      helpValue: 'SUBJECT',
+      multiple: true,
+      multipleNonGreedy: true,
+      summary: 'Only messages on this subject (wildcards allowed, repeatable)',
+    }),
+    {isOneSubject: true},
+  ),
   from: positionFlag({
     summary:
       'Start at this sequence or time: 1042, 2026-11-21T21:16:59Z, "2026-11-21 21:16", 2h (ago)',

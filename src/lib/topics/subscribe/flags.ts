@@ -1,4 +1,4 @@
-import {UsageError} from '../../core/base/errors.ts'
+import {MissingArgument, UsageError} from '../../core/base/errors.ts'
 import {expression, printFlags} from '../../core/codecs/flags.ts'
 import {
   count,
@@ -7,6 +7,7 @@ import {
   Flags,
   type FlagValues,
   sequence,
+  splitList,
   textFlag,
   withFallbacks,
   withGroups,
@@ -39,10 +40,11 @@ const flags = {
   trigger: textFlag('COMMAND', 'Run this shell command once the server has the subscription'),
   'ignore-subject': Flags.string({
     char: 'I',
-    helpValue: 'SUBJECT',
+    helpValue: 'SUBJECTS',
     multiple: true,
     multipleNonGreedy: true,
-    summary: 'Ignore messages on this subject (wildcards allowed, repeatable)',
+    summary:
+      'Ignore messages on these subjects, separated by commas (wildcards allowed, repeatable)',
   }),
   expression,
   inbox: Flags.boolean({char: 'i', summary: 'Subscribe to a new inbox subject'}),
@@ -220,6 +222,9 @@ export const contradictions = [
   atMostOne(STARTS),
 ]
 
+export const listIgnored = ({'ignore-subject': values}: SubscribeFlags): string[] =>
+  values ? splitList('--ignore-subject', values) : []
+
 /**
  * Checks the command line before connecting.
  *
@@ -227,7 +232,7 @@ export const contradictions = [
  */
 export function checkRequest(subjects: string[], flags: SubscribeFlags): void {
   for (const subject of subjects) checkSubject(subject, 'subject', {wildcards: true})
-  for (const subject of flags['ignore-subject'] ?? []) {
+  for (const subject of listIgnored(flags)) {
     checkSubject(subject, '--ignore-subject:', {wildcards: true})
   }
 
@@ -238,7 +243,7 @@ export function checkRequest(subjects: string[], flags: SubscribeFlags): void {
   checkStream(subjects, flags)
   const [first] = subjects
   if (first === undefined && !flags.inbox && flags.stream === undefined) {
-    throw new UsageError('no subject given', 'give one or more, or --inbox')
+    throw new MissingArgument('no subject given', 'give one or more, or --inbox')
   }
   if (first !== undefined && flags.inbox) {
     throw new UsageError(

@@ -1,4 +1,4 @@
-import type {SubscribeFlags} from './flags.ts'
+import {listIgnored, type SubscribeFlags} from './flags.ts'
 import type {Host} from './host.ts'
 import type {LimitOptions} from './reception.ts'
 
@@ -20,8 +20,8 @@ export async function planLimits(
   {connections, interrupt}: Host,
   flags: SubscribeFlags,
 ): Promise<LimitOptions> {
-  const {expect, count = expect ?? 0, 'ignore-subject': ignore = []} = flags
-  const limits: LimitOptions = {ignore, count, wait: flags.wait}
+  const {expect, count = expect ?? 0} = flags
+  const limits: LimitOptions = {ignore: listIgnored(flags), count, wait: flags.wait}
 
   if (expect) {
     limits.tally = {received: 0}

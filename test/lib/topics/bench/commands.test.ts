@@ -1,5 +1,7 @@
 import {expect, test} from 'vitest'
+import {flagTable} from '../../../../src/lib/core/base/flag-words.ts'
 import {globalFlags} from '../../../../src/lib/core/flags/flags.ts'
+import {readTokens} from '../../../../src/lib/core/flags/tokens.ts'
 import {commandLine} from '../../../../src/lib/topics/bench/command.ts'
 import {KINDS, kinds} from '../../../../src/lib/topics/bench/kinds/index.ts'
 import {commands} from '../../../support/program/build.ts'
@@ -32,7 +34,8 @@ test('the command line omits connection flags', () => {
     '-H',
     'A:1',
   ]
-  expect(commandLine('bench:js:pub:async', argv, globalFlags)).toBe(
+  const tokens = [...readTokens(argv, flagTable({...globalFlags, ...kinds['js pub async'].flags}))]
+  expect(commandLine('bench:js:pub:async', argv, tokens)).toBe(
     "nats bench js pub async 'x y' --size 1k -H A:1",
   )
 })

@@ -149,7 +149,7 @@ describe('the old form of bench', () => {
     ['--pub 1', 'the subject is missing', 'see: nats bench --help'],
     ['foo bar --pub 1', 'there is more than one subject', 'see: nats bench --help'],
     ['foo --pub', '--pub needs a value', undefined],
-    ['foo --pub 1 --js=true', '--js takes no value', undefined],
+    ['foo --pub 1 --js=on', '--js takes only =true or =false', undefined],
     [
       'foo --pub 1 --warmup 5',
       'unknown flag "--warmup" in the old form of bench',

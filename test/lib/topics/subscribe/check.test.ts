@@ -1,6 +1,6 @@
 import {describe, expect, test} from 'vitest'
-import {dropRedundantFlags} from '../../../../src/lib/core/base/compat.ts'
 import {UsageError} from '../../../../src/lib/core/base/errors.ts'
+import {dropRedundantFlags} from '../../../../src/lib/core/flags/redundant.ts'
 import {refuseContradictions} from '../../../../src/lib/core/flags/usage.ts'
 import {
   checkRequest,
@@ -8,6 +8,7 @@ import {
   readsStream,
   type SubscribeFlags,
 } from '../../../../src/lib/topics/subscribe/flags.ts'
+import {redundantFlags} from '../../../../src/lib/topics/subscribe/redundant.ts'
 
 type Flags = Parameters<typeof checkRequest>[1]
 
@@ -66,7 +67,7 @@ describe('refused', () => {
     [[], {all: true}, 'no subject given'],
   ])('%j %j', (subjects, flags, message) => {
     const refused = expect(() => {
-      dropRedundantFlags('subscribe', flags, () => {})
+      dropRedundantFlags(redundantFlags, flags, () => {})
       checkRequest(subjects, flags)
     })
     refused.toThrow(UsageError)

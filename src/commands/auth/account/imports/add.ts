@@ -1,4 +1,4 @@
-import {UsageError} from '../../../../lib/core/base/errors.ts'
+import {MissingArgument} from '../../../../lib/core/base/errors.ts'
 import {Args, examples, Flags, textFlag} from '../../../../lib/core/flags/flags.ts'
 import {checkSubject} from '../../../../lib/core/message/subject.ts'
 import {askText} from '../../../../lib/core/output/ask.ts'
@@ -48,7 +48,7 @@ export default class AuthAccountImportsAdd extends AccountCommand {
     const {name = allowed?.name, subject = allowed?.subject} = args
     if (name === undefined || subject === undefined) {
       const missing = name === undefined ? 'name' : 'subject'
-      throw new UsageError(
+      throw new MissingArgument(
         `required argument '${missing}' not provided`,
         'give NAME and SUBJECT, or --activation',
       )

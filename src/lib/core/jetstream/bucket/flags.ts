@@ -9,6 +9,7 @@ import {
   mayBeEmpty,
   repeatable,
   sizeLimit,
+  withFacts,
   withFallbacks,
 } from '../../flags/flags.ts'
 import {checkBucket} from './kind.ts'
@@ -29,7 +30,7 @@ export const bucketFlags = {
     helpValue: 'TEXT',
     summary: "Description of the bucket; '' removes it",
   }),
-  ttl: durationLimit({summary: 'Maximum age of values'}),
+  ttl: durationLimit({summary: 'Maximum age of values', isLifetime: true}),
   replicas: count({summary: 'Number of replicas'}),
   'max-bucket-size': sizeLimit(-1)({summary: 'Maximum size of the bucket'}),
   tags: repeatable('TAG', 'Placement: only on servers with this tag', {
@@ -37,17 +38,22 @@ export const bucketFlags = {
     aliases: ['tag'],
   }),
   cluster: filterFlag('NAME', 'Placement: in this cluster'),
-  compress: Flags.boolean({allowNo: true, summary: 'Compress the data on disk'}),
+  compress: withFacts(Flags.boolean({allowNo: true, summary: 'Compress the data on disk'}), {
+    spellings: {s2: 'true', none: 'false'},
+  }),
   metadata: repeatable('KEY=VALUE', 'Replace the metadata'),
 }
 
 export const newBucketFlags = withFallbacks(
   {
     ...bucketFlags,
-    storage: Flags.string({
-      options: ['file', 'f', 'memory', 'm'],
-      summary: 'Storage of the bucket',
-    }),
+    storage: withFacts(
+      Flags.string({
+        options: ['file', 'f', 'memory', 'm'],
+        summary: 'Storage of the bucket',
+      }),
+      {spellings: {disk: 'file'}},
+    ),
   },
   {replicas: '1', storage: 'file'},
 )

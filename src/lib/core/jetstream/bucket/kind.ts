@@ -1,5 +1,11 @@
 import {forEachConcurrently} from '../../base/concurrent.ts'
-import {type CliError, NotFoundError, UsageError} from '../../base/errors.ts'
+import {
+  type CliError,
+  InvalidArgument,
+  MissingArgument,
+  NotFoundError,
+  UsageError,
+} from '../../base/errors.ts'
 import {didYouMean} from '../../base/flag-words.ts'
 import type {Integer} from '../../base/integers.ts'
 import {CONCURRENCY} from '../../base/limits.ts'
@@ -41,7 +47,7 @@ export const OBJECT: BucketKind = {
 /** @throws UsageError for an invalid bucket name (ADR-8, ADR-20) */
 export function checkBucket(name: string): string {
   if (/^[\w-]+$/.test(name)) return name
-  throw new UsageError(
+  throw new InvalidArgument(
     `${quote(name)} is not a valid bucket name`,
     'a name has letters, digits, _ and - only',
   )
@@ -125,7 +131,10 @@ export async function pickBucket(
 ): Promise<string> {
   if (name !== undefined) return name
   if (!shouldAsk('required')) {
-    throw new UsageError('no bucket given', `name the bucket; \`nats ${kind.topic} ls\` lists them`)
+    throw new MissingArgument(
+      'no bucket given',
+      `name the bucket; \`nats ${kind.topic} ls\` lists them`,
+    )
   }
   const names = await bucketNames(api, kind)
   if (names.length === 0) throw new NotFoundError(`there are no ${kind.title} buckets`)

@@ -2,7 +2,7 @@ import {CliError, ExitCode, UsageError} from '../../base/errors.ts'
 import {isObject, type Json} from '../../base/json.ts'
 import {isNewerThanKnown, NEWEST_SERIES} from '../../base/server-versions.ts'
 import {parseDocument} from '../../documents/json-file.ts'
-import {Flags, force, globalFlags, textFlag} from '../../flags/flags.ts'
+import {dryRunFlag, Flags, force, globalFlags, textFlag} from '../../flags/flags.ts'
 import {readNamedFile} from '../../os/files.ts'
 import type {Text} from '../../output/sanitize.ts'
 import {isInputTerminal, isOutputTerminal} from '../../output/terminal.ts'
@@ -51,7 +51,7 @@ export const changeFlags = (kind: 'stream' | 'consumer') => ({
     summary:
       'Edit the configuration as YAML in $VISUAL, $EDITOR or vi (the default in a terminal without other flags)',
   }),
-  'dry-run': Flags.boolean({summary: 'Show the differences without applying them'}),
+  'dry-run': dryRunFlag('Show the differences without applying them'),
   force,
 })
 

@@ -1,5 +1,5 @@
 import {createHash} from 'node:crypto'
-import {CliError, NotFoundError, UsageError} from '../../base/errors.ts'
+import {CliError, MissingArgument, NotFoundError} from '../../base/errors.ts'
 import {pickName} from '../../output/ask.ts'
 import {shouldAsk} from '../../output/questions.ts'
 import {type ClusterInfo, listPeers} from '../cluster-info.ts'
@@ -41,7 +41,7 @@ export async function pickPeer(
   const names = listServers(cluster)
   const hint = `its servers are ${names.join(', ')}`
   if (given === undefined) {
-    if (!shouldAsk('required')) throw new UsageError('missing argument PEER', hint)
+    if (!shouldAsk('required')) throw new MissingArgument('missing argument PEER', hint)
     return pickName('Select a Peer', names)
   }
 

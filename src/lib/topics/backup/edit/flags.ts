@@ -14,8 +14,10 @@ export const editFlags = {
   'last-seq': sequence({summary: 'Keep messages up to and including this sequence'}),
   after: textFlag('TIME', `Keep messages from this time on: ${A_TIME}`),
   before: textFlag('TIME', `Keep messages before this time: ${A_TIME}`),
-  subject: repeatable('SUBJECT', 'Keep messages on this subject, which may have wildcards'),
-  'exclude-subject': repeatable('SUBJECT', 'Drop messages on this subject'),
+  subject: repeatable('SUBJECT', 'Keep messages on this subject, which may have wildcards', {
+    isOneSubject: true,
+  }),
+  'exclude-subject': repeatable('SUBJECT', 'Drop messages on this subject', {isOneSubject: true}),
   header: repeatable('NAME[:VALUE]', 'Keep messages with this header'),
   'exclude-header': repeatable('NAME[:VALUE]', 'Drop messages with this header'),
   'payload-match': repeatable('REGEX', 'Keep messages whose body matches this regular expression'),

@@ -1,10 +1,9 @@
-import {NotFoundError} from '../../../core/base/errors.ts'
 import {OBJECT, toStreamName} from '../../../core/jetstream/bucket/kind.ts'
 import {Announcement} from '../../../core/jetstream/loss/announcement.ts'
 import {decodeHeaders} from '../../../core/message/headers.ts'
 import {type FrameMessage, writeDigits} from '../../../core/wire/frames.ts'
 import type {Frame} from '../../../core/wire/scanner.ts'
-import {findMeta} from '../../object/find.ts'
+import {findMeta, ObjectNotFound} from '../../object/find.ts'
 import {findStoredAtLeader} from '../../object/meta.ts'
 import {putObject} from '../../object/put.ts'
 import {readObject} from '../../object/read.ts'
@@ -214,8 +213,7 @@ function forObjects(
           tally.did(1, bytes)
         } catch (error) {
           if (run.cancelled.aborted) break
-          const isMissing =
-            error instanceof NotFoundError && error.message.startsWith('object not found')
+          const isMissing = error instanceof ObjectNotFound
           tally.failed(1, isMissing ? new Error('object not found') : error)
         }
       }

@@ -12,10 +12,13 @@ import {
   repeatable,
   sizeLimit,
   textFlag,
+  withFacts,
   withFallbacks,
 } from '../../../core/flags/flags.ts'
 import {atMostOne, type Contradictions} from '../../../core/flags/usage.ts'
+import {nameField} from '../../../core/jetstream/config/field-names.ts'
 import type {Field} from '../../../core/jetstream/config/fields.ts'
+import {refuseDelays, translateRate, translateStart} from './field-values.ts'
 
 const unlimited = limit(-1)
 const orDefault = limit(0)
@@ -33,10 +36,13 @@ const percent = Flags.custom<number>({
 export const editableFlags = {
   ...withFallbacks(
     {
-      backoff: Flags.string({
-        options: ['linear', 'none'],
-        summary: 'Backoff policy for redeliveries',
-      }),
+      backoff: withFacts(
+        Flags.string({
+          options: ['linear', 'none'],
+          summary: 'Backoff policy for redeliveries',
+        }),
+        {translate: refuseDelays},
+      ),
       'backoff-steps': count({summary: 'Number of steps of a linear backoff'}),
       'backoff-min': nanoseconds({summary: 'Shortest delay of a linear backoff'}),
       'backoff-max': nanoseconds({summary: 'Longest delay of a linear backoff'}),
@@ -48,7 +54,9 @@ export const editableFlags = {
     helpValue: 'TEXT',
     summary: "Description of the consumer; '' removes it",
   }),
-  filter: repeatable('SUBJECTS', 'Filter subjects: one, or a comma-separated list; > for all'),
+  filter: repeatable('SUBJECTS', 'Filter subjects: one, or a comma-separated list; > for all', {
+    hiddenAliases: ['filter_subject', 'filter_subjects'].flatMap(nameField),
+  }),
   'headers-only': Flags.boolean({allowNo: true, summary: 'Deliver headers without bodies'}),
   'max-deliver': unlimited({summary: 'Maximum number of deliveries of a message'}),
   'max-pending': unlimited({
@@ -64,9 +72,12 @@ export const editableFlags = {
     summary: 'Ack wait: redeliver messages not acknowledged within this time',
     meaning: 'the server default',
   }),
-  'inactive-threshold': nanoseconds({
-    summary: 'Inactive threshold: delete the consumer when unused for this long',
-  }),
+  'inactive-threshold': withFacts(
+    nanoseconds({
+      summary: 'Inactive threshold: delete the consumer when unused for this long',
+    }),
+    {isLifetime: true},
+  ),
   replicas: count({summary: "Number of replicas; 0 to use the stream's"}),
   metadata: repeatable('KEY=VALUE', 'Metadata, replacing the existing metadata'),
 }
@@ -78,12 +89,21 @@ export const consumerFlags = {
     options: ['none', 'all', 'explicit', 'flow_control'],
     summary: 'Ack policy: which messages need an acknowledgement',
   }),
-  bps: limit(0)({summary: 'Rate limit of a push consumer, in bits per second'}),
-  deliver: Flags.string({
-    helpValue: 'POLICY',
-    summary:
-      'Deliver policy: start with all, new, last or the last of each subject (subject), or at a sequence, a time, or a duration ago',
+  bps: limit(0)({
+    summary: 'Rate limit of a push consumer, in bits per second',
+    translate: translateRate,
   }),
+  deliver: withFacts(
+    Flags.string({
+      helpValue: 'POLICY',
+      summary:
+        'Deliver policy: start with all, new, last or the last of each subject (subject), or at a sequence, a time, or a duration ago',
+    }),
+    {
+      hiddenAliases: ['deliver_policy', 'opt_start_seq', 'opt_start_time'].flatMap(nameField),
+      translate: translateStart,
+    },
+  ),
   'deliver-group': textFlag('GROUP', 'Deliver group: queue group of a push consumer'),
   ephemeral: Flags.boolean({summary: 'Create an ephemeral consumer, deleted when inactive'}),
   'flow-control': Flags.boolean({summary: 'Flow control of a push consumer; needs --heartbeat'}),

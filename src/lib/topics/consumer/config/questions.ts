@@ -1,3 +1,4 @@
+import {MissingArgument} from '../../../core/base/errors.ts'
 import {readDurationLimit, readLimit, readNanoseconds} from '../../../core/flags/flags.ts'
 import {collectAnswers} from '../../../core/jetstream/config/answers.ts'
 import {checkName} from '../../../core/jetstream/name.ts'
@@ -143,7 +144,8 @@ export const listOpenQuestions = (
 export function checkAnswers(names: string[], options: ConsumerOptions): void {
   const hasMode = options.pull || options.target
   if (hasMode) dropModeFlags({}, options)
-  needAnswers(hasMode ? names : [...names, '--pull (or --target SUBJECT)'])
+  if (hasMode) needAnswers(names, MissingArgument)
+  else needAnswers([...names, '--pull (or --target SUBJECT)'])
 }
 
 /** Prompts for the settings without a flag. */

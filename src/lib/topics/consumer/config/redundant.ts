@@ -1,7 +1,7 @@
 // Flags that have no effect on a consumer. Both functions throw as `dropOrRefuse` does.
 
-import {dropOrRefuse} from '../../../core/base/compat.ts'
 import {UsageError} from '../../../core/base/errors.ts'
+import {dropOrRefuse} from '../../../core/flags/redundant.ts'
 import {type ConsumerConfig, isPush} from '../../../core/jetstream/consumers.ts'
 import {writeWarning} from '../../../core/output/warning.ts'
 import {type ConsumerOptions, PULL_ONLY, PUSH_ONLY} from './flags.ts'

@@ -8,7 +8,9 @@ import {
   type FlagValues,
   textFlag,
   valueFlag,
+  withFallback,
   withFallbacks,
+  withVariable,
 } from '../../../core/flags/flags.ts'
 import {readNamedFile} from '../../../core/os/files.ts'
 import {goDuration} from '../../../core/output/human.ts'
@@ -76,8 +78,7 @@ function readPageSize(text: string): number | undefined {
   return typeof value === 'number' && value > 0 ? value : undefined
 }
 
-const part = (summary: string) =>
-  Flags.boolean({allowNo: true, summary: `${summary} (default true)`})
+const part = (summary: string) => withFallback('true', Flags.boolean({allowNo: true, summary}))
 
 const profileFlag = (summary: string) =>
   Flags.string({
@@ -112,9 +113,9 @@ export const settingsFlags = withFallbacks(
     )({
       summary: 'Subscriptions to request from a server at once',
     }),
-    config: textFlag(
-      'FILE',
-      `Read settings from a JSON file; flags override it [env: ${CONFIG_VARIABLE}]`,
+    config: withVariable(
+      CONFIG_VARIABLE,
+      textFlag('FILE', 'Read settings from a JSON file; flags override it'),
     ),
   },
   {

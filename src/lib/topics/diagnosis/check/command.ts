@@ -1,4 +1,5 @@
 import type {Interfaces} from '@oclif/core'
+import type {GoClient} from '../../../core/base/compat.ts'
 import {CliError, type ErrorDescription, Exit, UsageError} from '../../../core/base/errors.ts'
 import {toJson} from '../../../core/base/json.ts'
 import {quote} from '../../../core/base/text.ts'
@@ -115,6 +116,8 @@ const RETRY_MS = 500
  * of their level.
  */
 export abstract class CheckCommand extends NatsCommand {
+  static override goClient: GoClient = {isCheck: true}
+
   static override exitCodes = {
     0: 'OK',
     1: 'warning',

@@ -1,3 +1,4 @@
+import type {DeclaredFlag} from '../../../core/flags/facts.ts'
 import type {Check} from './run.ts'
 
 /** A flag of a check, or a property in its configuration file. */
@@ -36,12 +37,12 @@ export function describeZeroThreshold(
   if (value !== 0 || text === '-1' || !THRESHOLD.test(name)) return undefined
 
   // 0 is the usual way to do without a threshold that is required or has a default.
-  const flag = check.flags[name] as {required?: boolean; defaultHelp?: unknown; helpValue?: string}
+  const flag = check.flags[name] as DeclaredFlag & {defaultHelp?: unknown}
   if (!isWaiting && (flag.required || flag.defaultHelp)) return undefined
 
   const effect = isWaiting ? ', so --wait does not wait for it' : ''
   const general =
-    flag.helpValue === 'DURATION'
+    flag.quantity === 'duration'
       ? 'give a duration above 0'
       : `to alert at 1 or more, use --${name} 1`
   return `--${name} 0 turns this threshold off${effect}; ${ADVICE[name] ?? general}`

@@ -2,6 +2,7 @@ import {ExitCode, NotFoundError, UsageError} from '../../../core/base/errors.ts'
 import {isObject} from '../../../core/base/json.ts'
 import {quote} from '../../../core/base/text.ts'
 import {parseDocument} from '../../../core/documents/json-file.ts'
+import type {FlagFacts} from '../../../core/flags/facts.ts'
 import {
   aboutFlag,
   count,
@@ -17,8 +18,10 @@ import {
   sizeLimit,
   splitList,
   textFlag,
+  withFacts,
   withFallbacks,
 } from '../../../core/flags/flags.ts'
+import {simplify} from '../../../core/flags/printed-values.ts'
 import type {Contradictions} from '../../../core/flags/usage.ts'
 import {
   type Conversions,
@@ -41,6 +44,15 @@ const size = sizeLimit(-1)
 
 const either = (summary: string) => Flags.boolean({allowNo: true, summary})
 
+/** `stream info` prints two settings as "New Per Subject". */
+const translateDiscard: FlagFacts['translate'] = (token) => {
+  if (simplify(token.value) !== 'newpersubject') return undefined
+  return [
+    {...token, value: 'new'},
+    {...token, kind: 'switch', flag: {name: 'discard-per-subject', type: 'boolean'}, isOn: true},
+  ]
+}
+
 /** Settings that can be changed later: flags of `stream edit`, `add` and `copy`. */
 export const streamFlags = {
   subjects: repeatable('SUBJECTS', 'Subjects to store, separated by commas'),
@@ -49,27 +61,33 @@ export const streamFlags = {
     helpValue: 'TEXT',
     summary: "Description; '' removes it",
   }),
-  compression: Flags.string({options: ['none', 's2'], summary: 'Compression of stored messages'}),
+  compression: withFacts(
+    Flags.string({options: ['none', 's2'], summary: 'Compression of stored messages'}),
+    {spellings: {true: 's2', false: 'none'}},
+  ),
   replicas: count({summary: 'Number of replicas'}),
   tag: repeatable('TAG', 'Place the stream on servers with this tag', {
     aliases: ['tags'],
     ...emptyIsNone,
   }),
   cluster: filterFlag('NAME', 'Place the stream in this cluster'),
-  ack: either('Acknowledge published messages'),
+  ack: withFacts(either('Acknowledge published messages'), {hiddenAliases: ['no_ack']}),
   retention: Flags.string({
     options: ['limits', 'interest', 'workqueue', 'workq', 'work'],
     summary:
       'Retention policy: keep messages up to the limits, while consumers need them, or until acknowledged once (work queue)',
   }),
-  discard: Flags.string({
-    options: ['new', 'old'],
-    summary: 'Discard policy at a limit: reject new messages or delete old ones',
-  }),
+  discard: withFacts(
+    Flags.string({
+      options: ['new', 'old'],
+      summary: 'Discard policy at a limit: reject new messages or delete old ones',
+    }),
+    {translate: translateDiscard},
+  ),
   'discard-per-subject': either(
     'With --discard new, also reject messages above --max-msgs-per-subject',
   ),
-  'max-age': durationLimit({summary: 'Maximum age of a message'}),
+  'max-age': durationLimit({summary: 'Maximum age of a message', isLifetime: true}),
   'max-bytes': size({summary: 'Maximum size of the stream'}),
   'max-consumers': maximum({summary: 'Maximum number of consumers'}),
   'max-msg-size': size({summary: 'Maximum size of a message'}),
@@ -110,6 +128,7 @@ export const streamFlags = {
   'limit-consumer-inactive': durationLimit({
     helpValue: 'THRESHOLD',
     summary: 'Maximum inactive threshold of consumers',
+    isLifetime: true,
   }),
   'limit-consumer-max-pending': maximum({
     helpValue: 'PENDING',
@@ -120,7 +139,10 @@ export const streamFlags = {
 /** All settings of a new stream: flags of `stream copy` and `add`. */
 export const newStreamFlags = {
   ...streamFlags,
-  storage: Flags.string({options: ['file', 'f', 'memory', 'm'], summary: 'Storage type'}),
+  storage: withFacts(
+    Flags.string({options: ['file', 'f', 'memory', 'm'], summary: 'Storage type'}),
+    {spellings: {disk: 'file'}},
+  ),
   'first-sequence': sequence({summary: 'Sequence of the first message'}),
   'persist-mode': Flags.string({
     options: ['default', 'async'],

@@ -1,0 +1,52 @@
+import type {Interfaces} from '@oclif/core'
+import type {FlagFacts} from './facts.ts'
+import {isFlagToken, isSwitchedOn, looksLikeFlag, type Token} from './tokens.ts'
+
+/** oclif refuses a value that looks like a flag, even after `=`. No process gets this in a word. */
+const ESCAPE = '\0'
+
+export const unescapeValue = (text: string): string =>
+  text.startsWith(`${ESCAPE}-`) ? text.slice(1) : text
+
+/** Writes tokens as words that have only one reading, and declares the flags for these words. */
+export function toOclifInput(
+  tokens: Token[],
+  declared: Interfaces.FlagInput,
+): {words: string[]; flags: Interfaces.FlagInput} {
+  // oclif takes time for each flag that it knows.
+  const given = tokens.filter(isFlagToken).map(({flag}) => flag.name)
+  const flags: Interfaces.FlagInput = {}
+  for (const name in declared) {
+    const flag = declared[name]!
+    const isChecked = flag.required || flag.exactlyOne || flag.atLeastOne
+    const hasValue = given.includes(name) || flag.default !== undefined || flag.env
+    if (hasValue || isChecked) flags[name] = flag
+  }
+
+  function writeSwitch(name: string): string[] {
+    if (isSwitchedOn(tokens, name)) return [`--${name}`]
+
+    const flag = declared[name] as Interfaces.BooleanFlag<unknown> & FlagFacts
+    // Commands expect `false` from no other switch, so it counts as not given.
+    if (!flag.allowNo && !flag.canBeOff && !flag.default && !flag.env) return []
+    flags[name] = {...flag, allowNo: true}
+    return [`--no-${name}`]
+  }
+
+  function writeOption(name: string, value = ''): string {
+    const flag = declared[name] as Interfaces.OptionFlag<unknown>
+    if (!looksLikeFlag(value) || flag.options) return `--${name}=${value}`
+
+    const parse: typeof flag.parse = (text, ...rest) => flag.parse(unescapeValue(text), ...rest)
+    flags[name] = {...flag, parse}
+    return `--${name}=${ESCAPE}${value}`
+  }
+
+  const words = tokens.flatMap((token) => {
+    if (token.kind === 'switch') return writeSwitch(token.flag.name)
+    if (token.kind === 'option') return writeOption(token.flag.name, token.value)
+    if (token.kind === 'unknown') return token.word
+    return token.kind === 'argument' ? token.value : '--'
+  })
+  return {words, flags}
+}

@@ -1,0 +1,56 @@
+// Values of fields that differ from those of their flags.
+import {UsageError} from '../../../core/base/errors.ts'
+import {times} from '../../../core/base/integers.ts'
+import {quote} from '../../../core/base/text.ts'
+import {parseBytes, toRfc3339} from '../../../core/base/units.ts'
+import type {FlagFacts} from '../../../core/flags/facts.ts'
+import {simplify} from '../../../core/flags/printed-values.ts'
+import type {Token} from '../../../core/flags/tokens.ts'
+
+type Translate = FlagFacts['translate']
+
+export const refuseDelays: Translate = ({value}) => {
+  if (!/^\[?\d/.test(value)) return undefined
+  throw new UsageError(
+    '--backoff takes linear or none, not delays',
+    'use --backoff linear with --backoff-min, --backoff-max and --backoff-steps, or list the delays as "backoff" in the file of --config',
+  )
+}
+
+/** `consumer info` prints bytes, and the flag takes bits. */
+export const translateRate: Translate = (token) => {
+  const [, size] = /^(.*) \/ second$/.exec(token.value) ?? []
+  const bytes = size === undefined ? undefined : parseBytes(size)
+  return bytes === undefined ? undefined : [{...token, value: String(times(8, bytes))}]
+}
+
+const STARTS = [
+  {
+    policy: 'by_start_sequence',
+    flag: '--opt-start-seq',
+    wanted: 'a sequence; give a whole number from 1 up',
+    isValid: (text: string) => /^[1-9]\d*$/.test(text),
+  },
+  {
+    policy: 'by_start_time',
+    flag: '--opt-start-time',
+    wanted: 'a time, such as 2026-01-02T03:04:05Z',
+    isValid: (text: string) => !/^\d+$/.test(text) && toRfc3339(text) !== undefined,
+  },
+]
+
+/** --deliver stands for three fields, and derives the policy from a sequence or a time. */
+export const translateStart: Translate = (token, line) => {
+  const {written, value} = token
+  for (const {policy, flag, wanted, isValid} of STARTS) {
+    const isStart = (one: Token) =>
+      one.kind === 'option' && simplify(one.written) === simplify(flag)
+    if (isStart(token)) {
+      if (!isValid(value)) throw new UsageError(`${written}: ${quote(value)} is not ${wanted}`)
+    } else if (line.some(isStart)) {
+      if (simplify(value) === simplify(policy)) return []
+      throw new UsageError(`${written} and ${flag} contradict each other`, 'give one of them')
+    }
+  }
+  return undefined
+}
