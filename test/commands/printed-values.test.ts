@@ -1,4 +1,5 @@
 // Each value that `info`, --json and `export` print for a setting is accepted by its flag.
+
 import {expect, test} from 'vitest'
 import type {Json} from '../../src/lib/core/base/json.ts'
 import {formatNanoseconds} from '../../src/lib/core/base/units.ts'
@@ -8,6 +9,7 @@ import {STREAM_FIELDS} from '../../src/lib/core/jetstream/config/stream-fields.t
 import {bytes, number, span} from '../../src/lib/core/output/human.ts'
 import {PUSH_ONLY} from '../../src/lib/topics/consumer/config/flags.ts'
 import {words} from '../../src/lib/topics/consumer/info.ts'
+import {commandClasses, parseWith} from '../support/program/classes.ts'
 import {startServer} from '../support/servers/server.ts'
 
 const {nats} = await startServer({jetstream: true})
@@ -141,4 +143,11 @@ test('false is not ignored for a setting that cannot be turned off', async () =>
   const {code, stderr} = await nats('stream edit TTL --allow-msg-ttl false -f')
   expect(code).not.toBe(0)
   expect(stderr).toMatch(/can ?not be (disabled|changed|turned off)/)
+})
+
+test('false is the value of a switch that would contradict another flag', async () => {
+  const Class = new Map(commandClasses).get('consumer edit')!
+  const {args, flags} = await parseWith(Class, 'S --config c.json --interactive false'.split(' '))
+  expect(args).toEqual({stream: 'S'})
+  expect(flags.interactive).toBe(false)
 })

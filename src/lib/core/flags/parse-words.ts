@@ -48,8 +48,7 @@ export async function parseWords(
     for (const token of tokens) checkToken(token, words, flags, table)
     if (command.takesPrintedValues) {
       const {readPrintedValues} = await import('./printed-values.ts')
-      const {length} = Object.keys(command.args ?? {})
-      tokens = readPrintedValues(tokens, flags, length, (text) => warnings.push(text))
+      tokens = readPrintedValues(tokens, flags, command, (text) => warnings.push(text))
     }
 
     warnings.push(...tokens.flatMap((token) => checkValue(token, flags) ?? []))

@@ -1,22 +1,23 @@
 // The values of settings as `info`, --json and `export` print them: `WorkQueue`, `unlimited`, `1,000`.
+
 import {UsageError} from '../base/errors.ts'
 import {quote} from '../base/text.ts'
 import {formatNanoseconds} from '../base/units.ts'
 import type {DeclaredFlag, DeclaredFlags} from './facts.ts'
-import {isFlagToken, type OptionToken, setSwitch, type Token} from './tokens.ts'
+import type {Syntax} from './syntax.ts'
+import {hasStrayValue, isFlagToken, type OptionToken, setSwitch, type Token} from './tokens.ts'
 
 const SECOND = 1_000_000_000n
 
 /**
  * Replaces printed values with those that the flags declare.
  *
- * @param maxArguments how many the command has
  * @throws UsageError that says what to type for a printed value that has no certain replacement
  */
 export function readPrintedValues(
   given: Token[],
   flags: DeclaredFlags,
-  maxArguments: number,
+  command: Syntax,
   warn: (text: string) => void,
 ): Token[] {
   const tokens = given.flatMap((token) =>
@@ -24,10 +25,10 @@ export function readPrintedValues(
   )
 
   // In `kv add --compress true`, true is the name of the bucket. It is the value of the switch only
-  // if there are too many arguments, or if the line has other values or names of a configuration.
+  // if the line is invalid otherwise, or has other values or names of a configuration.
   const takesNextWords =
-    tokens.filter(({kind}) => kind === 'argument').length > maxArguments ||
-    tokens.some((token, i) => token !== given[i] || isWrittenAsField(token))
+    isInvalid(tokens, command) ||
+    tokens.some((token, i) => token !== given[i] || isWrittenAsField(token, flags))
 
   const joined: Token[] = []
   for (const token of tokens) {
@@ -50,9 +51,22 @@ export function readPrintedValues(
   return joined
 }
 
-const isWrittenAsField = (token: Token) =>
-  (isFlagToken(token) && token.flag.isHiddenAlias) ||
-  (token.kind === 'switch' && token.value !== undefined)
+function isInvalid(tokens: Token[], {args = {}, contradictions = []}: Syntax): boolean {
+  const isGiven = (name: string) =>
+    tokens.some((token) => isFlagToken(token) && token.flag.name === name && !token.flag.isNegated)
+  return (
+    tokens.filter(({kind}) => kind === 'argument').length > Object.keys(args).length ||
+    contradictions
+      .flatMap((table) => Object.entries(table))
+      .some(([name, others]) => isGiven(name) && others?.some(isGiven))
+  )
+}
+
+function isWrittenAsField(token: Token, flags: DeclaredFlags): boolean {
+  if (isFlagToken(token) && token.flag.isHiddenAlias) return true
+  if (token.kind !== 'switch' || token.value === undefined) return false
+  return !hasStrayValue(token) || readSwitch(flags[token.flag.name]!, token.value) !== undefined
+}
 
 /** A value without what differs between its printed forms. */
 export const simplify = (value: string): string =>

@@ -16,6 +16,7 @@ export type Syntax = {
   args?: {[name: string]: Arg}
   flags?: DeclaredFlags
   examples?: unknown[]
+  contradictions?: readonly {[flag: string]: readonly string[] | undefined}[]
   commonFlags?: string[]
   argumentAdvice?: ArgumentAdvice
 }
