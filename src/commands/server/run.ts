@@ -13,7 +13,6 @@ import {
 } from '../../lib/topics/server-run/contexts.ts'
 import {
   describeProcess,
-  describeStorage,
   LaunchCommand,
   launch,
   serverFlags,
@@ -129,9 +128,7 @@ export default class ServerRun extends LaunchCommand<
       }
 
       if (!system && config === undefined) this.notice(NO_SYSTEM_USER)
-      this.notice(
-        `Ready for clients in another terminal. Stop with Ctrl+C; ${describeStorage(flags)}`,
-      )
+      this.notice(`Ready for clients in another terminal. Stop with Ctrl+C; ${servers.storage}`)
       this.log(url)
       this.emit({url, servers: servers.servers.map(serverRecord), binary, ...saved})
       if (interrupt.aborted) return

@@ -68,12 +68,16 @@ async function startMember(options: ServerOptions & {name: string}): Promise<Clu
   return {...server, name: options.name, options: {...options, port: server.port}}
 }
 
+const DEFAULT_NAME = 'local'
+
+export const nameMember = (index: number, base = DEFAULT_NAME): string => `${base}-${index + 1}`
+
 async function memberOptions(size: number, {findPorts, ...options}: ClusterOptions) {
   const routes = (await (findPorts ?? freePorts)(size)).map((port) => `nats://127.0.0.1:${port}`)
   const others = (await findPorts?.(2 * size)) ?? []
-  const base = options.name ?? 'local'
+  const base = options.name ?? DEFAULT_NAME
   return routes.map((route, index) => {
-    const name = `${base}-${index + 1}`
+    const name = nameMember(index, base)
     return {
       ...options,
       name,

@@ -19,6 +19,7 @@ import {startCluster} from './cluster.ts'
 import {isolateEnvironment} from './environment.ts'
 import {cacheFolder, findServer} from './find.ts'
 import {type ServerOptions, startServer} from './start.ts'
+import {chooseStore} from './store.ts'
 import {type RestartPolicy, Supervisor} from './supervise.ts'
 
 const RESTART_DELAY_MS = 2000
@@ -31,11 +32,11 @@ type LaunchOptions = Pick<
 > & {
   /** Whether crashed servers are restarted without --restart-delay. */
   restartsByDefault: boolean
-  /** Reports that a server has ended or was restarted. */
+  /** Reports the folder of the data, and that a server has ended or was restarted. */
   warn(text: string): void
 }
 
-/** @throws UsageError for an unusable folder; CliError when a server does not start */
+/** @throws UsageError for an unusable folder; CliError if it is in use, or a server does not start */
 export async function launch(
   binary: string,
   flags: ServerFlags & {port?: number},
@@ -50,7 +51,9 @@ export async function launch(
   if (storeDir !== undefined) await checkAccess('--store-dir', async () => makeFolder(storeDir))
 
   const {port, 'http-port': httpPort} = flags
-  const options = {binary, port, httpPort, name, config, jetstream, storeDir, ...more}
+  const given = {binary, port, httpPort, name, config, jetstream, storeDir}
+  const {storage, ...store} = await chooseStore({...given, cluster}, warn)
+  const options = {...given, ...store, ...more}
   const servers = cluster
     ? await startCluster(cluster, options)
     : [{...(await startServer(options)), name}]
@@ -62,6 +65,7 @@ export async function launch(
     /** Separated by commas. */
     url: servers.map(({url}) => url).join(','),
     isConfigured: config !== undefined,
+    storage,
     /** As they were first started. */
     servers,
     supervisors,
@@ -87,19 +91,6 @@ export const describeProcess = ({
   pid: number
   url: string
 }): string => `${name}: process ID ${pid}, ${url}`
-
-/** What becomes of the JetStream data when the servers of `launch` stop. */
-export function describeStorage(flags: ServerFlags): string {
-  const {config, 'store-dir': storeDir} = flags
-  if (storeDir !== undefined) return `the data is kept in ${storeDir}`
-  if (config !== undefined && !flags.jetstream && !flags.cluster) {
-    return `the data is kept only if ${config} sets store_dir`
-  }
-
-  return flags.jetstream || flags.cluster || flags.apply
-    ? 'the data is then deleted (--store-dir FOLDER keeps it)'
-    : 'no data is kept (streams and buckets need --jetstream)'
-}
 
 /**
  * Creates a receiver for the log that shows the wanted lines with the name of the server, without
@@ -208,9 +199,9 @@ export const serverFlags = {
   jetstream: Flags.boolean({summary: 'Enable JetStream'}),
   'store-dir': textFlag(
     'FOLDER',
-    'Folder for JetStream data (default: a temporary one, removed at the end)',
+    'Folder for JetStream data (default: the store_dir of --config, or a temporary one)',
   ),
-  config: textFlag('FILE', 'Configuration file of nats-server'),
+  config: textFlag('FILE', 'Configuration file of nats-server, whose store_dir is used'),
   cluster: clusterSize({
     summary: `Start a cluster of N servers (2 to ${MAX_SERVERS}), with JetStream`,
   }),

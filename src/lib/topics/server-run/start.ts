@@ -7,6 +7,7 @@ import {CliError, isOutOfFiles} from '../../core/base/errors.ts'
 import {parsePlainJson} from '../../core/base/json.ts'
 import {poll} from '../../core/base/retry.ts'
 import {background} from '../../core/os/platform.ts'
+import {renderInclude, type StoreSetting} from './configured-store.ts'
 import {guard} from './processes.ts'
 
 export type ServerOptions = {
@@ -30,6 +31,8 @@ export type ServerOptions = {
   jetstream?: boolean
   /** Folder for JetStream data (default: a temporary folder, removed with the server). */
   storeDir?: string
+  /** That of the configuration file, if it has one. */
+  storeSetting?: StoreSetting
   args?: string[]
   /** Receives each line of the log, and the server's name. */
   onLog?: (line: string, name?: string) => void
@@ -109,7 +112,8 @@ function renderSystemConfig({
 const removeFolder = (folder: string) => rm(folder, {recursive: true, force: true, maxRetries: 3})
 
 async function startProcess(options: ServerOptions, folder: string): Promise<LocalServer> {
-  const child = spawn(options.binary, serverArguments(options, folder), {
+  const config = await overrideStore(options, folder)
+  const child = spawn(options.binary, serverArguments({...options, config}, folder), {
     stdio: ['ignore', 'pipe', 'pipe'],
     // Ctrl+C must not reach the server, which stops after its clients.
     ...background(),
@@ -184,6 +188,21 @@ async function startProcess(options: ServerOptions, folder: string): Promise<Loc
   }
 }
 
+/**
+ * The server refuses --store_dir if its configuration has a folder, too. So it gets a file that
+ * includes the configuration, and then sets the folder again.
+ *
+ * @returns the configuration file to start with
+ */
+async function overrideStore({config, storeDir, storeSetting}: ServerOptions, folder: string) {
+  if (!config || !storeDir || !storeSetting) return config
+
+  const file = join(folder, 'store.conf')
+  const text = `${renderInclude(config, folder)}\n${storeSetting.replace(storeDir)}\n`
+  await writeFile(file, text, {mode: 0o600})
+  return file
+}
+
 const systemConfig = (folder: string) => join(folder, 'system.conf')
 
 function serverArguments(options: ServerOptions, folder: string): string[] {
@@ -198,7 +217,8 @@ function serverArguments(options: ServerOptions, folder: string): string[] {
   if (options.name !== undefined) args.push('--server_name', options.name)
 
   if (options.jetstream || options.storeDir !== undefined) {
-    args.push('--jetstream', '--store_dir', options.storeDir ?? join(folder, 'store'))
+    args.push('--jetstream')
+    if (!options.storeSetting) args.push('--store_dir', options.storeDir ?? join(folder, 'store'))
   }
 
   return [...args, ...(options.args ?? [])]

@@ -1,0 +1,84 @@
+import {join, resolve} from 'node:path'
+import {CliError, ExitCode} from '../../core/base/errors.ts'
+import {poll} from '../../core/base/retry.ts'
+import {nameMember} from './cluster.ts'
+import {type ConfiguredStore, readConfiguredStore} from './configured-store.ts'
+import type {ServerOptions} from './start.ts'
+import {findStoreUser} from './store-users.ts'
+
+/** A script may just have told the previous server to stop. */
+const STOPPING_MS = 1000
+
+type Warn = (text: string) => void
+type Request = Pick<ServerOptions, 'binary' | 'config' | 'jetstream' | 'name' | 'storeDir'> & {
+  cluster?: number
+}
+
+type Store = Pick<ServerOptions, 'storeDir' | 'storeSetting'> & {
+  /** What becomes of the data when the servers stop. */
+  storage: string
+}
+
+/**
+ * Chooses the folder for JetStream data: --store-dir, that of the configuration, or a temporary one.
+ *
+ * @throws CliError (8) if a running server uses it
+ */
+export async function chooseStore(request: Request, warn: Warn): Promise<Store> {
+  const {config, cluster, jetstream, storeDir: given} = request
+  const configured = readStore(config, warn)
+  const storeSetting = configured?.setting
+  const isEnabled = jetstream || cluster || configured?.isEnabled
+  const storeDir = given ?? (isEnabled ? storeSetting?.folder : undefined)
+
+  if (storeDir) {
+    await refuseUsed(storeDir, request, warn)
+    if (given === undefined) {
+      warn(
+        `Using the JetStream data in ${resolve(storeDir)}, the store_dir of ${config}: changes are permanent (--store-dir FOLDER uses another)`,
+      )
+    }
+    // A single server takes the folder from the file, and whether JetStream is on.
+    const passed = cluster ? storeDir : given
+    return {storeDir: passed, storeSetting, storage: `the data is kept in ${storeDir}`}
+  }
+
+  if (isEnabled) {
+    return {storeSetting, storage: 'the data is then deleted (--store-dir FOLDER keeps it)'}
+  }
+  if (!configured) return {storage: `the data is kept only if ${config} sets store_dir`}
+  return {storage: 'no data is kept (streams and buckets need --jetstream)'}
+}
+
+/** @returns undefined if the file is not understood */
+function readStore(config: string | undefined, warn: Warn): ConfiguredStore | undefined {
+  if (config === undefined) return {isEnabled: false}
+
+  // For the server, these are its temporary folder.
+  const env = {...process.env, TMPDIR: '', TMP: ''}
+  try {
+    return readConfiguredStore(config, {env, locate: (path) => path})
+  } catch (error) {
+    warn(`not checked whether ${config} sets store_dir: ${(error as Error).message}`)
+    return undefined
+  }
+}
+
+async function refuseUsed(folder: string, {binary, cluster, name}: Request, warn: Warn) {
+  const folders = cluster
+    ? Array.from({length: cluster}, (_, index) => join(folder, nameMember(index, name)))
+    : [folder]
+  const pid = await poll(() => findStoreUser(folders, binary), {
+    timeout: STOPPING_MS,
+    interval: 100,
+    until: (user) => user === undefined,
+  }).catch((error: Error) => {
+    warn(`not checked whether a running server uses ${folder}: ${error.message}`)
+  })
+  if (pid === undefined) return
+
+  throw new CliError(`a running server (process ID ${pid}) uses the data in ${resolve(folder)}`, {
+    exitCode: ExitCode.Conflict,
+    hint: 'stop that server, or pass another folder with --store-dir',
+  })
+}
