@@ -6,6 +6,8 @@ import {parsePlainJson} from '../../core/base/json.ts'
 import {poll} from '../../core/base/retry.ts'
 import {type LocalServer, type ServerOptions, startServer} from './start.ts'
 
+class ClusterNotFormed extends CliError {}
+
 /**
  * A leader of version 2.10 may never discover the last member until all restart, so each attempt
  * gets this much more time.
@@ -57,7 +59,8 @@ export async function startCluster(
       await Promise.all(started.map((server) => server.stop('SIGKILL')))
       // Another program may use one of the route ports now.
       const canRetry =
-        error instanceof CliError && /route.*already in use|formed no/.test(error.message)
+        error instanceof ClusterNotFormed ||
+        (error instanceof CliError && /route.*already in use/.test(error.message))
       if (!canRetry || attempt === MAX_ATTEMPTS) throw error
     }
   }
@@ -119,7 +122,7 @@ async function clusterFormed(
   const isFormed = async () => (await hasLeader(servers)) && (await isRouted(servers))
   if (await poll(isFormed, {timeout: within, interval: 50, until: Boolean, signal})) return
 
-  throw new CliError(
+  throw new ClusterNotFormed(
     `the ${servers.length} servers formed no JetStream cluster within ${within / 1000} seconds`,
   )
 }
