@@ -11,7 +11,7 @@ import {
   pickStream,
   streamArg,
 } from '../../lib/core/jetstream/pick.ts'
-import {getMessage} from '../../lib/core/jetstream/read/get.ts'
+import {hasMessage} from '../../lib/core/jetstream/read/get.ts'
 import {checkDeletable} from '../../lib/core/jetstream/remove.ts'
 import {streamInfo} from '../../lib/core/jetstream/streams.ts'
 
@@ -34,8 +34,9 @@ export default class StreamRmm extends NatsCommand {
     const result = {stream, seq, deleted: true}
     const effect = `delete message ${seq} of Stream ${stream}`
     if (flags['dry-run']) {
-      checkDeletable([(await streamInfo(api, stream)).config])
-      if (!(await getMessage(api, stream, {seq}))) {
+      const info = await streamInfo(api, stream)
+      checkDeletable([info.config])
+      if (!(await hasMessage(api, info, seq))) {
         throw new NotFoundError(`no message found (${ErrorCode.NoMessageFound})`)
       }
       return this.changes.preview(effect, result)

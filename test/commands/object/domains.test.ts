@@ -62,6 +62,14 @@ describe.each(['2.9', '2.10', 'newest'] as const)('streams in two domains on %s'
     expect((await onHub('object del ROOMY dir/big -f')).code).toBe(0)
   })
 
+  test('errors of a bucket in the hub do not count for that of the leaf node', async () => {
+    await addBoth('object add NEAR', {hubFlags: ' --max-bucket-size 1k'})
+    for (let i = 0; i < 4; i++) {
+      expect((await leaf.nats('object put NEAR dir/big -f', {cwd})).code).toBe(0)
+    }
+    expect(sha256((await leaf.nats('object cat NEAR dir/big')).raw)).toBe(sha256(data))
+  })
+
   test('a mirror still writes to its origin', async () => {
     await onHub('object add ORIGIN')
     const mirror = {name: 'OBJ_ORIGIN', external: {api: '$JS.hub.API'}}

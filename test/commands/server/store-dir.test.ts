@@ -127,6 +127,8 @@ describe('the folder of a running server', () => {
     const {pid} = server.child
     const stderr = expect.stringContaining(`(process ID ${pid}) uses the data in ${cwd}/data`)
     expect(await exec()).toMatchObject({code: 8, stderr})
+    expect((await exec('--store-dir data/jetstream')).code).toBe(8)
+    expect((await exec('--cluster 2')).code).toBe(8)
     expect(hasBucket('data')).toBe(false)
     expect((await exec('--store-dir other')).code).toBe(0)
 

@@ -58,6 +58,13 @@ for (const bucket of ['FILES', 'LEFT']) {
 }
 await client.store([{subject: '$O.LEFT.C.ORPHAN', body: 'x'}])
 
+await client.createStream('UNEVEN')
+await client.store(
+  names
+    .slice(0, 200)
+    .map((name, i) => ({subject: `uneven.${name.padEnd(i < 180 ? 600 : 0, 'x')}`})),
+)
+
 const VIEWER = '--user viewer --password p'
 
 describe('a list of subjects above max_payload', () => {
@@ -73,6 +80,7 @@ describe('a list of subjects above max_payload', () => {
     ['stream purge ORDERS --subject orders.* --dry-run', 10, ' 1 message'],
     ['stream purge JOBS --subject jobs.*.* --dry-run', 10, '6,000 messages'],
     ['stream edit ORDERS --max-msgs-per-subject 2 --dry-run', 10, ' 1 message'],
+    ['stream subjects UNEVEN', 0, '200 Subjects'],
     ['stream subjects ORDERS', 0, '3,001 Subjects'],
     [`stream purge ORDERS --subject orders.*.* --dry-run ${VIEWER}`, 10, 'were not counted'],
     [`stream edit ORDERS --max-msgs-per-subject 2 --dry-run ${VIEWER}`, 10, 'not checked'],
@@ -128,12 +136,14 @@ describe('a message that is above max_payload in base64', () => {
     const message = {subject, body: 'x'.repeat(55_000), headers: {Kind: 'large'}}
     await client.store([message, message, message, {subject: `${subject}.b`}])
     await client.api(`STREAM.MSG.DELETE.${name}`, {seq: 2})
+    await hub.nats(`stream edit ${name} --max-msg-size 100 --force`)
 
     for (const line of [
       `stream get ${name} 1 --json`,
       `stream get ${name} 2 --json`,
       `stream get ${name} --last-for ${subject} --json`,
       `stream rmm ${name} 1 --dry-run`,
+      `stream rmm ${name} 2 --dry-run`,
       `stream cat ${name}`,
     ]) {
       const {stdout, code} = await hub.nats(line)
@@ -147,6 +157,7 @@ describe('a message that is above max_payload in base64', () => {
     await client.createStream('CLOSED', {retention: 'workqueue'})
     await client.store([{subject: 'closed.a'}, {subject: 'closed.a', body: 'x'.repeat(55_000)}])
 
+    expect((await nats('stream rmm CLOSED 2 --dry-run')).code).toBe(10)
     const {stderr, code} = await nats('stream cat CLOSED --timeout 3s')
     expect(stderr).toContain('allow direct gets')
     expect(code).toBe(6)

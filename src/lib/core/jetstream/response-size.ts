@@ -16,9 +16,12 @@ const RESERVED_SHARE = 1 / 16
 const getMaxPayload = ({connection}: JetStreamApi): number =>
   connection.info?.max_payload ?? DEFAULT_MAX_PAYLOAD
 
-/** Whether a response with a list or body of this many bytes stays below `max_payload`. */
+/** The bytes of the largest list or body with which a response stays below `max_payload`. */
+export const getResponseLimit = (api: JetStreamApi): number =>
+  getMaxPayload(api) * (1 - RESERVED_SHARE)
+
 export const fitsResponse = (api: JetStreamApi, size: Integer): boolean =>
-  size <= getMaxPayload(api) * (1 - RESERVED_SHARE)
+  size <= getResponseLimit(api)
 
 /** Whether `deleted_details` can list this many sequences. */
 export const canListDeleted = (api: JetStreamApi, count: Integer, last: Integer): boolean =>

@@ -5,15 +5,13 @@ import type {JetStreamApi} from './api.ts'
 import {checkName} from './name.ts'
 import {collectPages} from './pages.ts'
 import {toSequenceRange} from './read/start.ts'
-import {fitsResponse, mayCrossLeaf, requestLarge} from './response-size.ts'
+import {fitsResponse, getResponseLimit, mayCrossLeaf, requestLarge} from './response-size.ts'
 import {readStreamInfo, type StreamInfo} from './streams.ts'
 
 // The server lists up to 100,000 subjects in a response, and a request can only skip the first ones.
 
 /** With this offset, the server counts the subjects and lists none. */
 const AFTER_LAST = 2 ** 31 - 1
-/** The subjects in the first sample. They fit into a response whatever their length is. */
-const FIRST_SAMPLE = 200
 /** Each sample has this many times the subjects of the one before. */
 const SAMPLE_GROWTH = 4
 /** How much longer than those of a sample the other subjects are assumed to be. */
@@ -55,9 +53,11 @@ export async function requestSubjects(
   if (page.total <= page.subjects.length) return page
   if (isSmall(api, page.info)) return listFrom(0)
 
-  for (let count = FIRST_SAMPLE; ; count *= SAMPLE_GROWTH) {
+  // The first sample fits whatever the length of its subjects is.
+  const first = Math.ceil(getResponseLimit(api) / MAX_SUBJECT_LENGTH)
+  for (let count = first; ; count *= SAMPLE_GROWTH) {
     const offset = Math.max(0, page.total - count)
-    page = await listFrom(offset)
+    page = readPage(await requestUnknownSize(api, page.info, filter, offset))
     if (offset === 0 && page.subjects.length >= page.total) return page
     if (offset === 0 || !fitsResponse(api, estimateSize(page))) {
       return {info: page.info, total: page.total}
@@ -81,16 +81,25 @@ export async function requestAllSubjects(
   info: StreamInfo,
   filter: string,
 ): Promise<Subject[]> {
-  const subject = `STREAM.INFO.${info.config.name}`
   const {items} = await collectPages<Subject>(async (offset) => {
-    const payload = {offset, subjects_filter: filter}
-    const answer = await (mayCrossLeaf(api, toSequenceRange(info))
-      ? requestLarge(api, subject, payload, 'select fewer subjects')
-      : api.request(subject, payload))
+    const answer = await requestUnknownSize(api, info, filter, offset)
     const {total, subjects} = readPage(answer)
     return {total, limit: answer.limit, offset, subjects}
   }, 'subjects')
   return items
+}
+
+function requestUnknownSize(
+  api: JetStreamApi,
+  info: StreamInfo,
+  filter: string,
+  offset: number,
+): Promise<Json> {
+  const subject = `STREAM.INFO.${info.config.name}`
+  const payload = {offset, subjects_filter: filter}
+  return mayCrossLeaf(api, toSequenceRange(info))
+    ? requestLarge(api, subject, payload, 'select fewer subjects')
+    : api.request(subject, payload)
 }
 
 /** The size of a stream includes the subject of each message. */

@@ -1,4 +1,4 @@
-import {join, resolve} from 'node:path'
+import {basename, dirname, join, resolve} from 'node:path'
 import {CliError, ExitCode} from '../../core/base/errors.ts'
 import {poll} from '../../core/base/retry.ts'
 import {nameMember} from './cluster.ts'
@@ -67,7 +67,11 @@ function readStore(config: string | undefined, warn: Warn): ConfiguredStore | un
 async function refuseUsed(folder: string, {binary, cluster, name}: Request, warn: Warn) {
   const folders = cluster
     ? Array.from({length: cluster}, (_, index) => join(folder, nameMember(index, name)))
-    : [folder]
+    : []
+  folders.push(folder)
+  // Servers log this subfolder as their store. A server that is started on it moves the streams.
+  if (basename(resolve(folder)) === 'jetstream') folders.push(dirname(resolve(folder)))
+
   const pid = await poll(() => findStoreUser(folders, binary), {
     timeout: STOPPING_MS,
     interval: 100,

@@ -1,3 +1,4 @@
+import {delay} from '../../base/timer.ts'
 import {covers} from '../../message/subject.ts'
 import type {Connection} from '../../wire/connection.ts'
 import {hasErrorCode, type JetStreamApi, readDomain} from '../api.ts'
@@ -18,6 +19,9 @@ type Survey = {
   /** The other domains that have acknowledged messages. */
   others: Set<string>
 }
+
+/** A refusal does not name its domain, and can arrive before the local stream has stored. */
+const LOCAL_ACK_MS = 250
 
 /** Servers keep the subjects of keys within one domain. */
 const KEY = /(^|\.)\$KV\./
@@ -68,7 +72,7 @@ export class IntendedStream {
   /**
    * Calls `settle` if one of the responses to a message counts.
    *
-   * @returns a promise if it has to look at the streams first
+   * @returns a promise if it has to wait, or to look at the streams first
    */
   choose(
     subject: string,
@@ -79,6 +83,13 @@ export class IntendedStream {
     if (own) {
       settle(own)
       return undefined
+    }
+
+    const refusal = this.isLocal && responses.find(({kind}) => kind !== 'stored')
+    if (refusal) {
+      return delay(LOCAL_ACK_MS).then(() => {
+        if (!this.findOwn(responses)) settle(refusal)
+      })
     }
 
     const survey = this.survey(subject)
@@ -104,9 +115,12 @@ export class IntendedStream {
       return own
     }
 
-    // The stream of the connected server responds before those behind a leaf node connection.
-    const isLocal = this.domain === (getOwnDomain(this.api) ?? '')
-    return responses.find((outcome) => outcome.kind !== 'stored' && (isLocal || isEmpty(outcome)))
+    const isOnly = this.isLocal && this.domain === ''
+    return responses.find((outcome) => outcome.kind !== 'stored' && (isOnly || isEmpty(outcome)))
+  }
+
+  private get isLocal(): boolean {
+    return this.domain === (getOwnDomain(this.api) ?? '')
   }
 
   private chooseOther(subject: string, responses: PublishOutcome[], survey: Survey) {

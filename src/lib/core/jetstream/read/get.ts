@@ -1,8 +1,9 @@
 import type {Integer} from '../../base/integers.ts'
 import type {JetStreamApi} from '../api.ts'
-import {mayCrossLeaf} from '../response-size.ts'
+import {canListDeleted, mayCrossLeaf} from '../response-size.ts'
+import {readStreamInfo, type StreamInfo} from '../streams.ts'
 import {getDirect} from './direct-message.ts'
-import type {SequenceRange} from './start.ts'
+import {type SequenceRange, toSequenceRange} from './start.ts'
 import {type MessageQuery, requestMessage} from './stored-message.ts'
 
 const OBJECT_METADATA = /^\$O\.[^.]+\.M\./
@@ -60,4 +61,23 @@ export async function getNextMessage(
     (first, one) => (!first || (one && one.seq < first.seq) ? one : first),
     undefined,
   )
+}
+
+/** Whether a sequence has a message. If that may be too large, the state of the stream decides. */
+export async function hasMessage(
+  api: JetStreamApi,
+  info: StreamInfo,
+  seq: Integer,
+): Promise<boolean> {
+  const {name} = info.config
+  const range = toSequenceRange(info)
+  if (
+    !mayCrossLeaf(api, range) ||
+    !canListDeleted(api, info.state.num_deleted ?? 0, range.lastSequence)
+  ) {
+    return (await getMessage(api, name, {seq}, range)) !== undefined
+  }
+
+  const {state} = readStreamInfo(await api.request(`STREAM.INFO.${name}`, {deleted_details: true}))
+  return seq >= state.first_seq && seq <= state.last_seq && !state.deleted?.includes(seq)
 }

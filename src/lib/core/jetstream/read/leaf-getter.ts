@@ -1,6 +1,6 @@
 import {createLimiter, type Limiter} from '../../base/concurrent.ts'
 import {describeError, ExitCode} from '../../base/errors.ts'
-import {type Integer, least, plus} from '../../base/integers.ts'
+import {type Integer, plus} from '../../base/integers.ts'
 import {isTemporary, type JetStreamApi} from '../api.ts'
 import type {Permissions} from '../permissions.ts'
 import {fitsResponse, LargeResponseError, mayCrossLeaf} from '../response-size.ts'
@@ -67,11 +67,8 @@ export class LeafGetter {
 
   /** Like `requestMessage`. */
   async fromLeader(query: MessageQuery): Promise<StoredMessage | undefined> {
-    const {api, stream, known} = this
-    if (!this.state) {
-      known.state ??= this.attempt((api) => streamState(api.unaborted, stream))
-      this.state = await known.state
-    }
+    const {api, stream} = this
+    this.state ??= await this.readState()
     if (!this.mayBeLarge(query, BASE64_GROWTH)) return requestMessage(api, stream, query)
 
     const size = await this.ifDirect((api) => getDirectSize(api, stream, query))
@@ -85,14 +82,27 @@ export class LeafGetter {
     return this.confirm(query, message)
   }
 
+  /** Undefined if the user may not ask for it, or it is not imported. */
+  private async readState(): Promise<SequenceRange | undefined> {
+    const {api, stream, known} = this
+    known.state ??= api.unaborted.safetyCheck((api) => streamState(api, stream))
+    try {
+      return await known.state
+    } catch (error) {
+      if (describeError(error).exitCode === ExitCode.NoResponders) return undefined
+      known.state = undefined
+      throw error
+    }
+  }
+
   private mayBeLarge(query: MessageQuery, growth: number): boolean {
     const {api, state} = this
     if (!state) return true
     if (!mayCrossLeaf(api, state)) return false
 
     const isNewer = 'seq' in query && query.seq > state.lastSequence
-    const largest = least(isNewer ? Infinity : state.bytes, state.maxMessageSize)
-    return !fitsResponse(api, Number(largest) * growth)
+    // `max_msg_size` proves nothing, because it may have been lowered.
+    return isNewer || !fitsResponse(api, Number(state.bytes) * growth)
   }
 
   private fitsBase64(size: number): boolean {

@@ -30,8 +30,6 @@ export type SequenceRange = {
   /** For `streamServerHas`. Before 2.11, only the series is known. */
   version: string
   allowsDirect: boolean
-  /** Infinity without a limit. */
-  maxMessageSize: number
   /** Whether it limits the inactive threshold of its consumers. */
   limitsInactivity: boolean
 }
@@ -65,7 +63,6 @@ export function toSequenceRange({config, state, cluster, created, ts}: Json): Se
   const {messages, bytes, first_seq, first_ts, last_seq, last_ts} = isObject(state) ? state : {}
   const {retention = 'limits', num_replicas = 1, allow_direct} = isObject(config) ? config : {}
   const limits = isObject(config) ? config.consumer_limits : undefined
-  const maxSize = isObject(config) ? Number(config.max_msg_size) : 0
   const {name, leader, replicas: followers} = isObject(cluster) ? cluster : {}
   const metadata = isObject(config) && isObject(config.metadata) ? config.metadata : {}
   const readTime = (text: unknown) => Date.parse(String(text)) || 0
@@ -87,7 +84,6 @@ export function toSequenceRange({config, state, cluster, created, ts}: Json): Se
     isClustered: Boolean(name),
     cluster: name ? String(name) : undefined,
     allowsDirect: allow_direct === true,
-    maxMessageSize: maxSize > 0 ? maxSize : Infinity,
     limitsInactivity: isObject(limits) && Boolean(limits.inactive_threshold),
   }
 }
