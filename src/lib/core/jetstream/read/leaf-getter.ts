@@ -42,6 +42,8 @@ export class LeafGetter {
   private readonly stream: string
   private readonly known: Known
   private state: SequenceRange | undefined
+  /** Otherwise, messages may have been stored since. */
+  private isStateNew = false
 
   constructor(api: JetStreamApi, stream: string, state?: SequenceRange) {
     this.api = api
@@ -85,6 +87,7 @@ export class LeafGetter {
   /** Undefined if the user may not ask for it, or it is not imported. */
   private async readState(): Promise<SequenceRange | undefined> {
     const {api, stream, known} = this
+    this.isStateNew = known.state === undefined
     known.state ??= api.unaborted.safetyCheck((api) => streamState(api, stream))
     try {
       return await known.state
@@ -100,7 +103,7 @@ export class LeafGetter {
     if (!state) return true
     if (!mayCrossLeaf(api, state)) return false
 
-    const isNewer = 'seq' in query && query.seq > state.lastSequence
+    const isNewer = !this.isStateNew && 'seq' in query && query.seq > state.lastSequence
     // `max_msg_size` proves nothing, because it may have been lowered.
     return isNewer || !fitsResponse(api, Number(state.bytes) * growth)
   }

@@ -7,7 +7,7 @@ import {getLink} from '../../wire/link.ts'
 import {checkLiveness} from '../../wire/liveness.ts'
 import type {Delivered, Receiver} from '../../wire/receiver.ts'
 import type {Frame} from '../../wire/scanner.ts'
-import {isNotFound, type JetStreamApi} from '../api.ts'
+import {ELECTION_MS, isNotFound, type JetStreamApi} from '../api.ts'
 import {createDisconnectedError, Outage} from '../outage.ts'
 import {LargeResponseError} from '../response-size.ts'
 import {StreamIdentity, StreamReplacedError} from './identity.ts'
@@ -54,8 +54,8 @@ export class ReadSession {
   /** Undefined if the user may not ask for the state of the stream. */
   private identity: StreamIdentity | undefined
   private hadOutage = false
-  /** The position at the last request whose response may have been too large. */
-  private unansweredAt: Integer | undefined
+  /** The last request whose response may have been too large. */
+  private unanswered: {position: Integer; time: number} | undefined
   private checkedAt = performance.now()
 
   private constructor(api: JetStreamApi, {stream, warn, isFollowing, resumes}: SessionOptions) {
@@ -186,11 +186,7 @@ export class ReadSession {
       throw new NotFoundError(message, this.describeProgress())
     }
     if (isFinal(error)) throw error
-    if (error instanceof LargeResponseError) {
-      // The first response may have been lost for another reason.
-      if (this.unansweredAt === this.position) throw error
-      this.unansweredAt = this.position
-    }
+    if (error instanceof LargeResponseError && this.isUnansweredAgain()) throw error
 
     const isRepeated = outage.cause !== undefined
     this.hasBegun = true
@@ -214,6 +210,14 @@ export class ReadSession {
       if (await consumer.remove()) this.consumers.delete(consumer)
     }
     await Promise.all([...this.consumers].map(remove))
+  }
+
+  /** A single response may have been lost for another reason than its size. */
+  private isUnansweredAgain(): boolean {
+    const {unanswered: last, position, api} = this
+    const time = performance.now()
+    this.unanswered = {position, time}
+    return last?.position === position && time - last.time < 2 * api.timeout + ELECTION_MS
   }
 
   private describeProgress(): string {
