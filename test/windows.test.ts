@@ -41,7 +41,7 @@ describe.runIf(isWindows)('on Windows (npm run test:windows)', () => {
     const options = {home: temporaryFolder(), env: {NATS_URL: undefined}}
     await nats('context add prod -s one', options)
     await nats.fails('context add PROD -s other', 8, 'the same file as context "prod"', options)
-    await nats.fails('context rm PROD --force', 3, 'known contexts: prod', options)
+    await nats.fails('context rm PROD --force', 3, 'did you mean prod?', options)
     expect(await nats.json('context select PROD', options)).toMatchObject({
       name: 'PROD',
       url: 'one',
