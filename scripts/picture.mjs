@@ -100,7 +100,7 @@ const clients = TRAFFIC.map((line) =>
 )
 
 const command = `stty cols ${SIZE.cols} rows ${SIZE.rows}; exec '${process.execPath}' '${bin}' browse`
-const browse = spawn('script', ['-qefc', command, '/dev/null'], {
+const browse = spawn(process.execPath, [join(ROOT, 'scripts', 'terminal.cjs'), command], {
   env: {...process.env, TERM: 'xterm-256color'},
 })
 const terminal = new xterm.Terminal({...SIZE, allowProposedApi: true})

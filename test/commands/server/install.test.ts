@@ -10,7 +10,7 @@ import {freePorts} from '../../support/servers/server.ts'
 
 const release = await packRelease()
 const path = temporaryFolder()
-for (const name of ['tar', 'gzip', 'sh', 'bash', 'script', 'stty']) {
+for (const name of ['tar', 'gzip', 'sh', 'bash', 'stty']) {
   const found = ['/usr/bin', '/bin'].map((folder) => join(folder, name)).find(existsSync)!
   await symlink(found, join(path, name))
 }

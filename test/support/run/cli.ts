@@ -50,8 +50,8 @@ export type Nats = {
   /** Starts a command, which is killed at the end of the test. */
   start(words: Words, options?: Options): Running
   /**
-   * Starts a command in a terminal (`script`). `stdout()` contains stdout and stderr, `write()`
-   * types. `cols` and `rows` set the size.
+   * Starts a command in a terminal. `stdout()` contains stdout and stderr, `write()` types.
+   * `cols` and `rows` set the size.
    */
   inTerminal(words: Words, options?: TerminalOptions): Running
   /** Runs a command in a terminal without typing. */
