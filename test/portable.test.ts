@@ -2,20 +2,34 @@ import {readdirSync, readFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {expect, test} from 'vitest'
 
-/** What macOS lacks or does differently, and what to use instead. */
-const GNU_ONLY: [pattern: RegExp, instead: string][] = [
-  [/\bsed -i(?!\.)/, 'sed -i.old'],
-  [/\bsed .*'s\/[^']*\/[^']*\\n/, 'perl -pe'],
-  [/\bstat -c/, 'ls -ld'],
-  [/\bwc -[clw]\b(?![^|]*\| xargs)/, 'wc -l | xargs, because macOS pads the number'],
-  [/\bod -/, 'hex, which the tests put on the PATH'],
-  [/\bscript(', \['| )-q\w/, 'wrapInTerminal'],
-  [/\b(readlink -f|date -d|grep -P|base64 -w|head -n -|xargs -[rd]|mktemp -p|truncate -s)/, 'perl'],
-  [/\| (tac|sha256sum|md5sum)\b|(?<![-\w] ?)\btimeout \d+ \w/, 'perl'],
-  [/\bmapfile\b|\bwait -n|\bdeclare -A/, 'what bash 3.2 has'],
-  [/\/bin\/(true|false)\b(?<!\/usr\/bin\/\w+)/, '/usr/bin/true'],
+/** What the programs of macOS and its bash 3.2 lack or do differently. */
+const NOT_PORTABLE: [pattern: RegExp, example: string, instead: string][] = [
+  [/\bsed -i(?!\.)/, 'sed -i s/a/b/', 'sed -i.old s/a/b/'],
+  [/\bsed .*'s\/[^']*\/[^']*\\n/, "sed 's/a/\\n/'", 'perl -pe'],
+  [/\bsed .*[{;][pqd]}/, 'sed -n "2{p;q}"', 'sed -n "2{p;q;}"'],
+  [/\bstat -c/, 'stat -c %a', 'ls -ld'],
+  [/\bwc -[clw]\b(?![^|]*\| xargs)/, 'wc -l', 'wc -l | xargs, because macOS pads the number'],
+  [/\bod -/, 'od -An', 'hex, which the tests put on the PATH'],
+  [/\bscript(', \['| (\/dev\/null )?)-q/, 'script -qefc', 'wrapInTerminal'],
+  [/\bhead -[cn] ?(-|0\b|\d+[kKMG])/, 'head -c -3', 'head -c 3 with a positive number, or perl'],
+  [/(?<!-)\bseq -s/, 'seq -s, 3', 'seq 3 | paste -s -d , -'],
+  [/\bpaste -s(?![^|)]* -(?!\w))/, 'paste -s -d ,', 'paste -s -d , -'],
+  [/\btouch -d (?!\d{4}-)/, 'touch -d yesterday', 'touch -d 2023-11-14T22:13:20Z'],
+  [/\| (head|tail|cut|tr|wc|sed|cat) --\w/, 'ls | head --lines 1', 'ls | head -n 1'],
+  [/\b(readlink -f|date -d|grep -o?P|base64 -w|xargs -[rd])/, 'grep -oP a', 'perl'],
+  [/\b(mktemp -p|truncate -s|du -s?b|sed -z|find .* -printf)/, 'du -sb', 'perl'],
+  [/\| (tac|shuf|sha256sum|md5sum)\b|\b(nproc|stdbuf)\b/, 'ls | tac', 'perl'],
+  [/(?<![-\w] ?)\btimeout \d+ \w/, 'timeout 5 nats', 'the flag --timeout 5 of nats'],
+  [/\bsleep inf/, 'sleep infinity', 'sleep 1000'],
+  [/\/bin\/(true|false)\b(?<!\/usr\/bin\/\w+)/, '/bin/true', '/usr/bin/true'],
+  [/\b(mapfile|readarray|coproc|wait -n|(declare|local) -[An])\b/, 'wait -n', 'a loop'],
+  [/\$\{?(BASHPID|EPOCH\w+)/, '$EPOCHSECONDS', '$$ or date +%s'],
+  [/\$\{\w+(,,|\^\^|@Q|\[-1\])}/, `\${name,,}`, 'tr, printf %q or a positive index'],
+  [/ (\|&|&>>) /, 'nats |& cat', 'nats 2>&1 | cat'],
+  [/\{(0\d+\.\.\d+|\d+\.\.\d+\.\.\d+)}/, '{01..10}', '{1..10} or seq -w'],
+  [/(\bprintf | \$)'[^']*\\u[\da-f]{4}/i, "printf '\\ufeff'", "bytes: printf '\\357\\273\\277'"],
 ]
-const LINUX_ONLY = /\/proc\/|\/dev\/full|\bunshare\b/
+const LINUX_ONLY = /\/proc\/|\/dev\/full|\b(unshare|setsid)\b/
 
 const root = join(import.meta.dirname, '..')
 const list = (folder: string) =>
@@ -29,15 +43,23 @@ const files = [
   ...list('src/commands'),
   'docs/guides/cookbook.md',
   'docs/guides/quick-start.md',
+  'install.sh',
+  '.ci/run',
+  '.ci/elsewhere',
 ]
-  .filter((file) => !/portable\.test\.ts$|run\/terminal\.ts$/.test(file))
+  .filter((file) => !file.endsWith('portable.test.ts'))
   .map((file) => ({file, text: readFileSync(join(root, file), 'utf8')}))
+
+test.each(NOT_PORTABLE)('%s finds %s, and allows what it advises', (pattern, example, instead) => {
+  expect(example).toMatch(pattern)
+  expect(instead).not.toMatch(pattern)
+})
 
 test('tests and examples use only tools that macOS has too', () => {
   const found = files.flatMap(({file, text}) =>
     text.split('\n').flatMap((line, i) => {
-      const rules = GNU_ONLY.filter(([pattern]) => pattern.test(line))
-      return rules.map(([, instead]) => `${file}:${i + 1}: use ${instead}`)
+      const rules = NOT_PORTABLE.filter(([pattern]) => pattern.test(line))
+      return rules.map(([, , instead]) => `${file}:${i + 1}: use ${instead}`)
     }),
   )
   expect(found).toEqual([])

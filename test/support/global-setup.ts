@@ -1,4 +1,4 @@
-import {existsSync, mkdtempSync, rmSync, statfsSync} from 'node:fs'
+import {existsSync, mkdtempSync, realpathSync, rmSync, statfsSync} from 'node:fs'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 import type {TestProject} from 'vitest/node'
@@ -25,7 +25,8 @@ function temporaryBase(): string {
 }
 
 export default function setup({provide, config}: TestProject): () => void {
-  const folder = mkdtempSync(join(temporaryBase(), 'nats-test-'))
+  // On macOS, the path leads through a link, which a command does not see in its current folder.
+  const folder = mkdtempSync(join(realpathSync(temporaryBase()), 'nats-test-'))
   const watch = guard({folder})
   provide('folder', folder)
   provide('update', config.snapshotOptions.updateSnapshot === 'all')
