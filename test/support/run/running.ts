@@ -25,6 +25,9 @@ const TIMEOUT = 100_000
 
 const CHECK_DELAY_MS = 10
 
+/** Wine itself sometimes prints this for a command that succeeds, in spite of WINEDEBUG. */
+const WINE_LOG = /^wine client error:\w+: sendmsg: Socket operation on non-socket\n/gm
+
 /** A running command, killed at the end of the test. */
 export class Running {
   readonly done: Promise<Result>
@@ -76,7 +79,7 @@ export class Running {
   }
 
   stdout = () => Buffer.concat(this.output.stdout).toString()
-  stderr = () => Buffer.concat(this.output.stderr).toString()
+  stderr = () => Buffer.concat(this.output.stderr).toString().replace(WINE_LOG, '')
   write = (text: string | Uint8Array) => this.child.stdin!.write(text)
   end = () => this.child.stdin!.end()
 
