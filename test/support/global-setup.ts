@@ -19,6 +19,8 @@ const MEMORY = '/dev/shm'
 const MEMORY_NEEDED = 4 * 2 ** 30
 
 function temporaryBase(): string {
+  // The paths in TMPDIR of macOS are so long that help wraps them, and errors shorten them.
+  if (process.platform === 'darwin') return '/tmp'
   if (!existsSync(MEMORY)) return tmpdir()
   const {bavail, bsize} = statfsSync(MEMORY)
   return bavail * bsize >= MEMORY_NEEDED ? MEMORY : tmpdir()
@@ -26,7 +28,7 @@ function temporaryBase(): string {
 
 export default function setup({provide, config}: TestProject): () => void {
   // On macOS, the path leads through a link, which a command does not see in its current folder.
-  const folder = mkdtempSync(join(realpathSync(temporaryBase()), 'nats-test-'))
+  const folder = mkdtempSync(join(realpathSync(temporaryBase()), 'nats-'))
   const watch = guard({folder})
   provide('folder', folder)
   provide('update', config.snapshotOptions.updateSnapshot === 'all')
