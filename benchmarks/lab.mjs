@@ -17,7 +17,7 @@ import {join} from 'node:path'
 import {performance} from 'node:perf_hooks'
 import {setTimeout as sleep} from 'node:timers/promises'
 import {connect} from '@nats-io/transport-node'
-import {spawnOnLeash} from '../scripts/leash.mjs'
+import {spawnOnLeash} from '../scripts/demo/leash.mjs'
 import {BIN, commandFor, compileOnce, IS_COMPILED} from './runtime.mjs'
 
 export {BIN}

@@ -1,4 +1,4 @@
-import {runNamed} from '../scripts/run-named.mjs'
+import {runNamed} from '../scripts/lib/run-named.mjs'
 
 runNamed('npm run bench -- NAME [ARGUMENTS]', import.meta.dirname, {
   startup: ['startup.mjs', 'the start of short commands'],

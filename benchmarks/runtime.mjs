@@ -1,8 +1,8 @@
 // Chooses how the measured programs run: compiled like the executable, or on Node with RUNTIME=node.
 import {execFileSync} from 'node:child_process'
 import {basename, join, resolve} from 'node:path'
-import {fetchBun} from '../scripts/bun.mjs'
-import {compileOptimized} from '../scripts/compile.mjs'
+import {fetchBun} from '../scripts/build/bun.mjs'
+import {compileOptimized} from '../scripts/build/compile.mjs'
 
 export const BIN = join(import.meta.dirname, '..', 'bin', 'nats.js')
 export const IS_COMPILED = process.env.RUNTIME !== 'node'

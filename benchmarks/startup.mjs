@@ -5,7 +5,7 @@
 import {execFileSync, spawnSync} from 'node:child_process'
 import {resolve} from 'node:path'
 import {performance} from 'node:perf_hooks'
-import {newestNode} from '../scripts/newest-node.mjs'
+import {newestNode} from '../scripts/build/newest-node.mjs'
 import {BIN, compileExecutable, folder as home, median, startServer} from './lab.mjs'
 import {commandFor} from './runtime.mjs'
 

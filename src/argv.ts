@@ -31,7 +31,7 @@ export type Node = {
 }
 
 /**
- * Content of index.json, which scripts/describe.mjs writes: everything that is needed to find a
+ * Content of index.json, which scripts/build/describe.mjs writes: everything that is needed to find a
  * command.
  */
 export type Index = {

@@ -1,7 +1,7 @@
-/** The version in package.json, inserted by scripts/build.mjs. */
+/** The version in package.json, inserted by scripts/build/build.mjs. */
 declare const VERSION: string
 
-/** A hash of the build, inserted by scripts/build.mjs. */
+/** A hash of the build, inserted by scripts/build/build.mjs. */
 declare const BUILD_ID: string
 
 /** The runtime in the executable, or '' in the npm package. Inserted by the build scripts. */

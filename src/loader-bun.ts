@@ -2,7 +2,7 @@
 import {readFileSync} from 'node:fs'
 import {join} from 'node:path'
 
-/** scripts/executable.mjs writes this function. */
+/** scripts/build/executable.mjs writes this function. */
 declare function importCommand(name: string): Promise<unknown>
 
 const parts: {[name: string]: () => unknown} = {

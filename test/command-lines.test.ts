@@ -1,7 +1,7 @@
 import {readdirSync, readFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {expect, test} from 'vitest'
-import {describeBuild} from '../scripts/program.mjs'
+import {describeBuild} from '../scripts/docs/program.mjs'
 import {findFault, findInvocations} from './support/pages/command-lines.ts'
 import {PAGES as MANUAL} from './support/pages/manual.ts'
 import {BUILD, ROOT} from './support/program/build.ts'

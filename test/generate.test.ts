@@ -1,12 +1,12 @@
 import {mkdirSync, rmSync, writeFileSync} from 'node:fs'
 import {dirname, join} from 'node:path'
 import {expect, test} from 'vitest'
-import {cached, convertCached} from '../scripts/cache.mjs'
+import {cached, convertCached} from '../scripts/build/cache.mjs'
 import {temporaryFolder} from './support/lifetime.ts'
 
 const INPUTS = [
   'src/input.ts',
-  'scripts/generate.mjs',
+  'scripts/docs/generate.mjs',
   'package.json',
   'tsconfig.json',
   'node_modules/.package-lock.json',

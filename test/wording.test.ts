@@ -1,5 +1,5 @@
 import {expect, test} from 'vitest'
-import {describeBuild} from '../scripts/program.mjs'
+import {describeBuild} from '../scripts/docs/program.mjs'
 import {BUILD} from './support/program/build.ts'
 
 test('summaries are short sentences without a full stop', () => {

@@ -32,7 +32,7 @@ printf %s ":arm64:M::$header:$mask:$qemu:F" >/proc/sys/fs/binfmt_misc/register
 
 {
   echo 'Compiling for arm64. This takes about ten minutes.'
-  "$bun/bin/bun" scripts/executable.mjs "$NATS_PROGRAM"
+  "$bun/bin/bun" scripts/build/executable.mjs "$NATS_PROGRAM"
   node bin/nats.js server exec --jetstream -- node scripts/release/main-commands.mjs "$NATS_PROGRAM"
   npx vitest run --maxWorkers="$(nproc)" "$@"
 } </dev/null

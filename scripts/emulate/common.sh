@@ -32,4 +32,4 @@ fetch() {
   echo "$folder"
 }
 
-bun_version=$(node -p 'require("./scripts/bun.json").version')
+bun_version=$(node -p 'require("./scripts/build/bun.json").version')

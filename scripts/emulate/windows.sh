@@ -45,7 +45,7 @@ npm run build
 mkdir "$work/repo"
 cp -R src scripts node_modules package.json tsconfig.json "$work/repo"
 cp -R "$(dirname "$(realpath dist/commands)")" "$work/repo/dist"
-(cd "$work/repo" && wine "$bun/bin/bun.exe" scripts/executable.mjs 'W:\nats.exe' </dev/null 2>&1 | cat)
+(cd "$work/repo" && wine "$bun/bin/bun.exe" scripts/build/executable.mjs 'W:\nats.exe' </dev/null 2>&1 | cat)
 
 # The tests and their servers run on Linux. Wine replaces USERPROFILE, so contexts need another variable.
 cat >"$work/nats" <<END

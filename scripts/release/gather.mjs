@@ -15,9 +15,9 @@ import {
 } from 'node:fs'
 import {join} from 'node:path'
 import {parseArgs} from 'node:util'
-import {fillInAddress} from '../address.mjs'
-import {hashFile, writeChecksums} from '../checksums.mjs'
-import {runScript} from '../run-script.mjs'
+import {runScript} from '../lib/run-script.mjs'
+import {hashFile, writeChecksums} from '../package/checksums.mjs'
+import {fillInAddress} from './address.mjs'
 import {listRequiredFiles, nameArchive, OPTIONAL_TARGETS} from './files.mjs'
 
 /**

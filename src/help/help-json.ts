@@ -59,7 +59,7 @@ export type CommandHelp = {
   /** Each form of the JSON output, with an example. */
   output?: (Output & {command: string})[]
 }
-/** Written by scripts/shapes.mjs from the types of a command. */
+/** Written by scripts/docs/shapes.mjs from the types of a command. */
 export type Output = {lines?: true; shape: unknown}
 
 const MEANINGS: Record<keyof typeof ExitCode, string> = {

@@ -12,7 +12,7 @@ import {
 import {basename, dirname, join} from 'node:path'
 import {promisify} from 'node:util'
 import {describe, expect, test} from 'vitest'
-import {pack} from '../../scripts/npm.mjs'
+import {pack} from '../../scripts/lib/npm.mjs'
 import {copyProject} from '../support/fixtures/project.ts'
 import {ROOT} from '../support/program/build.ts'
 import {nats} from '../support/run/cli.ts'
@@ -58,7 +58,7 @@ function project() {
     root,
     dist,
     bin,
-    build: () => execute(process.execPath, [join(root, 'scripts', 'build.mjs')]),
+    build: () => execute(process.execPath, [join(root, 'scripts', 'build', 'build.mjs')]),
     /** Changes a module that all commands use. */
     change() {
       const file = join(root, 'src/lib/core/base/units.ts')

@@ -10,7 +10,7 @@ import {Viewer} from '../support/run/screen.ts'
 import {serveRelease} from '../support/servers/releases.ts'
 import {installedServer} from '../support/servers/versions.ts'
 
-const DEMO = `'${process.execPath}' '${join(ROOT, 'scripts', 'demo.mjs')}'`
+const DEMO = `'${process.execPath}' '${join(ROOT, 'scripts', 'demo', 'demo.mjs')}'`
 
 /** The demo and its servers create their files in TMPDIR, and remove them when they end. */
 const environment = async (folder: string) => ({

@@ -9,8 +9,12 @@ import {
 } from 'node:fs'
 import {join} from 'node:path'
 import {expect, test, vi} from 'vitest'
-import {BUN, fetchBun} from '../../scripts/bun.mjs'
-import {describePath, findDefaultFolder, placeExecutable} from '../../scripts/install-folder.mjs'
+import {BUN, fetchBun} from '../../scripts/build/bun.mjs'
+import {
+  describePath,
+  findDefaultFolder,
+  placeExecutable,
+} from '../../scripts/build/install-folder.mjs'
 import {temporaryFolder} from '../support/lifetime.ts'
 import {ROOT} from '../support/program/build.ts'
 
@@ -79,7 +83,7 @@ test.each([
   const home = temporaryFolder()
   writeFileSync(join(home, 'file'), '')
   mkdirSync(join(home, 'nats'))
-  const script = join(ROOT, 'scripts', 'install-executable.mjs')
+  const script = join(ROOT, 'scripts', 'build', 'install-executable.mjs')
   const result = spawnSync(process.execPath, [script, ...args], {
     env: {HOME: home, INIT_CWD: home},
     encoding: 'utf8',

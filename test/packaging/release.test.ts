@@ -9,8 +9,8 @@ import {
 } from 'node:fs'
 import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
-import {writeChecksums} from '../../scripts/checksums.mjs'
-import {renderSbom} from '../../scripts/sbom.mjs'
+import {writeChecksums} from '../../scripts/package/checksums.mjs'
+import {renderSbom} from '../../scripts/package/sbom.mjs'
 import {temporaryFolder} from '../support/lifetime.ts'
 import {ROOT} from '../support/program/build.ts'
 

@@ -2,9 +2,9 @@ import {execFileSync} from 'node:child_process'
 import {existsSync, mkdirSync, readdirSync, readFileSync, symlinkSync} from 'node:fs'
 import {dirname, join} from 'node:path'
 import {beforeAll, describe, expect, test} from 'vitest'
-import {newestNode} from '../../scripts/newest-node.mjs'
-import {npm} from '../../scripts/npm.mjs'
-import {packNpm} from '../../scripts/pack.mjs'
+import {newestNode} from '../../scripts/build/newest-node.mjs'
+import {npm} from '../../scripts/lib/npm.mjs'
+import {packNpm} from '../../scripts/package/pack.mjs'
 import {isWindows} from '../../src/lib/core/os/platform.ts'
 import {copyProject} from '../support/fixtures/project.ts'
 import {temporaryFolder} from '../support/lifetime.ts'
@@ -65,7 +65,7 @@ describe('on the newest Node', () => {
 
   test('built with the newest nats.js', () => {
     const folder = withNewestNatsJs()
-    execFileSync(process.execPath, ['scripts/build.mjs'], {cwd: folder})
+    execFileSync(process.execPath, ['scripts/build/build.mjs'], {cwd: folder})
     return mainPath(server.url, {node: newestNode(), bin: join(folder, 'bin', 'nats.js')})
   })
 })

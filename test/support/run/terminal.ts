@@ -1,6 +1,6 @@
 import {join} from 'node:path'
 
-const TERMINAL = join(import.meta.dirname, '..', '..', '..', 'scripts', 'terminal.cjs')
+const TERMINAL = join(import.meta.dirname, '..', '..', '..', 'scripts', 'lib', 'terminal.cjs')
 
 export type Size = {cols?: number; rows?: number}
 

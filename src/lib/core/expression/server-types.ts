@@ -2,7 +2,7 @@ import fields from './server-fields.json'
 import {BOOLEAN, DURATION, NUMBER, TEXT, TEXT_OR_NUMBER, TIME, type ValueType} from './types.ts'
 
 /**
- * A type in server-fields.json, which scripts/fields.ts generates from our types of the JSON of
+ * A type in server-fields.json, which scripts/docs/fields.ts generates from our types of the JSON of
  * servers.
  */
 export type FieldShape =

@@ -5,7 +5,7 @@ type Schema = {[keyword: string]: unknown}
 
 /**
  * The schemas of messages by their types, and of shared parts by their names in TypeScript.
- * scripts/schemas.ts generates them.
+ * scripts/docs/schemas.ts generates them.
  */
 const SCHEMAS: {[name: string]: Schema} = schemas
 

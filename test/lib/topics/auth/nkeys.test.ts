@@ -1,7 +1,7 @@
 import {randomBytes} from 'node:crypto'
 import {createPair, fromSeed} from '@nats-io/nkeys'
 import {describe, expect, test} from 'vitest'
-import nacl from '../../../../scripts/slim/nacl.cjs'
+import nacl from '../../../../scripts/build/slim/nacl.cjs'
 import {
   createKeyFromBytes,
   extractKey,

@@ -1,15 +1,15 @@
 // Compiles the program and its runtime into one file, for the system it runs on:
 //
-//   bun scripts/executable.mjs packages/nats
-//   bun scripts/executable.mjs recorder --record          record which functions a command calls (see record-start.mjs)
-//   bun scripts/executable.mjs recorder --record --small  only the commands of start-commands.mjs, in half the time
-//   bun scripts/executable.mjs packages/nats RECORDS…     place the recorded functions together, to start faster
+//   bun scripts/build/executable.mjs packages/nats
+//   bun scripts/build/executable.mjs recorder --record          record which functions a command calls (see record-start.mjs)
+//   bun scripts/build/executable.mjs recorder --record --small  only the commands of start-commands.mjs, in half the time
+//   bun scripts/build/executable.mjs packages/nats RECORDS…     place the recorded functions together, to start faster
 import {readdirSync, readFileSync, realpathSync} from 'node:fs'
 import {dirname, join, relative} from 'node:path'
 import {slim} from './slim.mjs'
 import {isStartCommand} from './start-commands.mjs'
 
-const root = join(import.meta.dirname, '..')
+const root = join(import.meta.dirname, '..', '..')
 const source = join(root, 'src')
 const build = dirname(realpathSync(join(root, 'dist', 'commands')))
 const [outfile, ...options] = process.argv.slice(2)

@@ -3,8 +3,8 @@ import {existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync} fr
 import {homedir} from 'node:os'
 import {join} from 'node:path'
 import {extract} from 'tar'
-import {pack} from './npm.mjs'
-import {IS_MUSL, SYSTEM, TARGET} from './system.mjs'
+import {pack} from '../lib/npm.mjs'
+import {IS_MUSL, SYSTEM, TARGET} from '../lib/system.mjs'
 
 /** The version of Bun, and the `dist.integrity` of its package for each system. */
 export const BUN = JSON.parse(readFileSync(join(import.meta.dirname, 'bun.json'), 'utf8'))
@@ -44,7 +44,7 @@ export function fetchBun() {
     const actual = `sha512-${createHash('sha512').update(readFileSync(file)).digest('base64')}`
     if (actual !== expected) {
       throw new Error(
-        `${PACKAGE} has the checksum ${actual}, but scripts/bun.json expects ${expected}`,
+        `${PACKAGE} has the checksum ${actual}, but scripts/build/bun.json expects ${expected}`,
       )
     }
 

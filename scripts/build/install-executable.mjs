@@ -4,15 +4,15 @@ import {existsSync, mkdtempSync, readFileSync, rmSync} from 'node:fs'
 import {tmpdir} from 'node:os'
 import {join, resolve} from 'node:path'
 import {parseArgs} from 'node:util'
+import {runScript} from '../lib/run-script.mjs'
+import {PROGRAM, SYSTEM} from '../lib/system.mjs'
 import {describePath, findDefaultFolder, placeExecutable, prepareFolder} from './install-folder.mjs'
-import {runScript} from './run-script.mjs'
-import {PROGRAM, SYSTEM} from './system.mjs'
 
 const USAGE = `Usage: npm run install:executable [-- --dir FOLDER]
 
   --dir FOLDER  the folder (default: NATS_INSTALL_DIR, or one in PATH, usually ~/.local/bin)`
 
-const root = join(import.meta.dirname, '..')
+const root = join(import.meta.dirname, '..', '..')
 
 function exitWithUsage(problem) {
   console.error(`error: ${problem}\n\n${USAGE}`)
@@ -40,7 +40,7 @@ async function buildExecutable(output) {
   // The download comes first, so that the last line on the screen says what is happening.
   fetchBun()
   reportStep('Building the program')
-  execFileSync(process.execPath, [join(root, 'scripts', 'build.mjs')], {stdio: 'inherit'})
+  execFileSync(process.execPath, [join(root, 'scripts', 'build', 'build.mjs')], {stdio: 'inherit'})
 
   if (SYSTEM === 'linux') reportStep('Looking for nats-server')
   const canOptimize = SYSTEM !== 'linux' || canStartServer()

@@ -15,9 +15,9 @@ import {
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 import {pathToFileURL} from 'node:url'
-import {tryProgram} from './release/try-program.mjs'
+import {tryProgram} from '../release/try-program.mjs'
 
-const root = join(import.meta.dirname, '..')
+const root = join(import.meta.dirname, '..', '..')
 const {name} = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
 const folder = mkdtempSync(join(tmpdir(), 'nats-git-install-'))
 const clone = join(folder, 'clone')

@@ -34,16 +34,16 @@ import {existsSync} from 'node:fs'
 import {mkdir, readdir, readFile, readlink, rename, rm, symlink, writeFile} from 'node:fs/promises'
 import {basename, dirname, join, relative} from 'node:path'
 import {build, version as esbuildVersion, transform} from 'esbuild'
+import {writeManPages} from '../docs/man.mjs'
+import {findBundledPackages, renderLicences} from '../package/licences.mjs'
+import {renderSbom} from '../package/sbom.mjs'
 import {bundling} from './bundling.mjs'
 import {convertCached} from './cache.mjs'
 import {describeCommands} from './describe.mjs'
-import {findBundledPackages, renderLicences} from './licences.mjs'
-import {writeManPages} from './man.mjs'
 import {checkOclifUse} from './oclif-use.mjs'
-import {renderSbom} from './sbom.mjs'
 import {checkAllRulesMatched} from './slim.mjs'
 
-const root = join(import.meta.dirname, '..')
+const root = join(import.meta.dirname, '..', '..')
 const dist = join(root, 'dist')
 const staging = join(root, `.dist-${process.pid}`)
 const {version} = JSON.parse(await readFile(join(root, 'package.json'), 'utf8'))

@@ -54,7 +54,7 @@ export function checkAllRulesMatched() {
   if (unmatched.size === 0) return
   const rules = [...unmatched].join('\n')
   throw new Error(
-    `these rules of scripts/slim.mjs match no module; correct or remove them:\n${rules}`,
+    `these rules of scripts/build/slim.mjs match no module; correct or remove them:\n${rules}`,
   )
 }
 

@@ -6,7 +6,7 @@ import {join} from 'node:path'
 import {jsonTables} from './json-tables.mjs'
 import {describeBuild, describeImpact, markUp, showsDefault, splitByGroup} from './program.mjs'
 
-const root = join(import.meta.dirname, '..')
+const root = join(import.meta.dirname, '..', '..')
 const folder = join(root, 'docs', 'commands')
 const CONNECTION = '[connection flags](connection-flags.md)'
 

@@ -1,19 +1,19 @@
 // Builds the program, and writes the generated files that are committed.
 import {writeFile} from 'node:fs/promises'
 import {join} from 'node:path'
-import {cached} from './cache.mjs'
+import {cached} from '../build/cache.mjs'
+import {writeManifest} from '../build/manifest.mjs'
 import {writeDocs} from './docs.mjs'
-import {writeManifest} from './manifest.mjs'
 import {describeOutputs, formatShapes} from './shapes.mjs'
 
-const root = join(import.meta.dirname, '..')
+const root = join(import.meta.dirname, '..', '..')
 
 /** Writes the result of a script's function `generate`, which also names the files of its types. */
 async function writeJson(path, script) {
   const text = await cached(root, script, async () => {
     // Vite runs TypeScript, which Node 20 cannot.
     const {runnerImport} = await import('vite')
-    const {module, dependencies} = await runnerImport(join(root, 'scripts', script))
+    const {module, dependencies} = await runnerImport(join(root, 'scripts', 'docs', script))
     const {result, sources} = module.generate()
     return {text: `${JSON.stringify(result, null, 2)}\n`, inputs: [...dependencies, ...sources]}
   })
@@ -28,6 +28,6 @@ await writeJson('src/lib/core/expression/server-fields.json', 'fields.ts')
 const outputs = await describeOutputs(root)
 await writeFile(join(root, 'src/shapes.json'), formatShapes(outputs))
 
-await import('./build.mjs')
+await import('../build/build.mjs')
 await writeManifest(root)
 await writeDocs(outputs)

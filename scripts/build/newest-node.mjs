@@ -1,7 +1,7 @@
 import {existsSync, mkdirSync} from 'node:fs'
 import {homedir} from 'node:os'
 import {join} from 'node:path'
-import {npm} from './npm.mjs'
+import {npm} from '../lib/npm.mjs'
 
 const WINDOWS = process.platform === 'win32'
 const TARGET = `${WINDOWS ? 'win' : process.platform}-${process.arch}`

@@ -27,7 +27,7 @@ nats: unstripped-binary-or-object *
 `
 
 /**
- * Creates a Debian package of the installation that scripts/package.mjs has staged in `folder`.
+ * Creates a Debian package of the installation that scripts/package/package.mjs has staged in `folder`.
  *
  * @param author the author of the last commit, used as the maintainer unless DEBFULLNAME and
  *   DEBEMAIL are set

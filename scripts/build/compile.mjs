@@ -2,17 +2,17 @@ import {execFileSync} from 'node:child_process'
 import {mkdtempSync, readdirSync, rmSync} from 'node:fs'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
+import {PROGRAM, SYSTEM} from '../lib/system.mjs'
 import {fetchBun} from './bun.mjs'
-import {PROGRAM, SYSTEM} from './system.mjs'
 
-const root = join(import.meta.dirname, '..')
+const root = join(import.meta.dirname, '..', '..')
 const run = (command, ...args) =>
   execFileSync(command, args, {cwd: root, stdio: ['ignore', 'pipe', 'pipe']})
 const runNats = (...args) => run(process.execPath, join(root, 'bin', 'nats.js'), ...args)
 
 /** Compiles the current build into an executable for this machine. */
 export function compile(output, ...options) {
-  run(fetchBun(), join(root, 'scripts', 'executable.mjs'), output, ...options)
+  run(fetchBun(), join(root, 'scripts', 'build', 'executable.mjs'), output, ...options)
 }
 
 /** Whether a nats-server is installed or can be downloaded. */
@@ -43,7 +43,12 @@ export function compileOptimized(output, onStep = () => {}) {
   try {
     compile(recorder, '--record', '--small')
     onStep('Recording the start of common commands')
-    const record = [process.execPath, join(root, 'scripts', 'record-start.mjs'), recorder, records]
+    const record = [
+      process.execPath,
+      join(root, 'scripts', 'build', 'record-start.mjs'),
+      recorder,
+      records,
+    ]
     runNats('server', 'exec', '--jetstream', '--install', '--', ...record)
 
     onStep('Compiling the final executable')

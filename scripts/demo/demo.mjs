@@ -7,11 +7,11 @@ import {homedir, tmpdir} from 'node:os'
 import {delimiter, dirname, join} from 'node:path'
 import {createInterface} from 'node:readline'
 import chalk from 'chalk'
-import {shellSetup, steps, traffic} from './demo/steps.mjs'
 import {spawnOnLeash} from './leash.mjs'
+import {shellSetup, steps, traffic} from './steps.mjs'
 
-const BIN = join(import.meta.dirname, '..', 'bin', 'nats.js')
-const SHOP = join(import.meta.dirname, 'demo', 'shop')
+const BIN = join(import.meta.dirname, '..', '..', 'bin', 'nats.js')
+const SHOP = join(import.meta.dirname, 'shop')
 /** q, Ctrl+C and Ctrl+D. */
 const QUIT_KEYS = ['q', '\u0003', '\u0004']
 /** These say where nats-server is, or where to download it. */

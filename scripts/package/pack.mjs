@@ -1,10 +1,10 @@
 import {cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync} from 'node:fs'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
-import {readAddress} from './address.mjs'
-import {pack} from './npm.mjs'
+import {pack} from '../lib/npm.mjs'
+import {readAddress} from '../release/address.mjs'
 
-const root = join(import.meta.dirname, '..')
+const root = join(import.meta.dirname, '..', '..')
 
 /**
  * Creates the npm package of the current build. Its package.json has no scripts, because npm warns

@@ -4,9 +4,9 @@ import {execFileSync, spawn} from 'node:child_process'
 import {writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import xterm from '@xterm/headless'
-import {spawnOnLeash} from './leash.mjs'
+import {spawnOnLeash} from '../demo/leash.mjs'
 
-const ROOT = join(import.meta.dirname, '..')
+const ROOT = join(import.meta.dirname, '..', '..')
 const SIZE = {cols: 120, rows: 12}
 /** Pixels of a character. */
 const WIDTH = 8.4
@@ -100,7 +100,7 @@ const clients = TRAFFIC.map((line) =>
 )
 
 const command = `stty cols ${SIZE.cols} rows ${SIZE.rows}; exec '${process.execPath}' '${bin}' browse`
-const browse = spawn(process.execPath, [join(ROOT, 'scripts', 'terminal.cjs'), command], {
+const browse = spawn(process.execPath, [join(ROOT, 'scripts', 'lib', 'terminal.cjs'), command], {
   env: {...process.env, TERM: 'xterm-256color'},
 })
 const terminal = new xterm.Terminal({...SIZE, allowProposedApi: true})

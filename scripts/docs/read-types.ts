@@ -8,7 +8,7 @@ import {
   SchemaGenerator,
 } from 'ts-json-schema-generator'
 
-const root = join(import.meta.dirname, '..')
+const root = join(import.meta.dirname, '..', '..')
 
 /**
  * Reads the types in some files of src/.

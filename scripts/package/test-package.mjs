@@ -6,7 +6,7 @@ import {chmodSync, copyFileSync, mkdtempSync, readdirSync, readFileSync, rmSync}
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 
-const project = join(import.meta.dirname, '..')
+const project = join(import.meta.dirname, '..', '..')
 const packages = join(project, 'packages')
 const file = readdirSync(packages).find((name) => name.endsWith('.deb'))
 const release = readFileSync('/etc/os-release', 'utf8')

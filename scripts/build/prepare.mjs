@@ -9,7 +9,7 @@ import {execFileSync} from 'node:child_process'
 import {existsSync, lstatSync, mkdirSync, readFileSync, realpathSync, unlinkSync} from 'node:fs'
 import {join} from 'node:path'
 
-const root = realpathSync(join(import.meta.dirname, '..'))
+const root = realpathSync(join(import.meta.dirname, '..', '..'))
 const {env} = process
 const {name} = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
 
@@ -44,5 +44,5 @@ if (isGlobal && !existsSync(join(root, 'node_modules'))) {
   unlinkSync(globalFolder)
   mkdirSync(globalFolder)
 } else {
-  runNode(join(root, 'scripts', 'build.mjs'))
+  runNode(join(root, 'scripts', 'build', 'build.mjs'))
 }

@@ -7,15 +7,15 @@ import {copyFile, cp, mkdir, readdir, readFile, rename, rm, writeFile} from 'nod
 import {basename, dirname, join} from 'node:path'
 import {create} from 'tar'
 import {ZipFile} from 'yazl'
-import {BUN} from './bun.mjs'
+import {BUN} from '../build/bun.mjs'
+import {compileOptimized} from '../build/compile.mjs'
+import {IS_MUSL, PROGRAM, SYSTEM, TARGET} from '../lib/system.mjs'
 import {writeChecksums} from './checksums.mjs'
-import {compileOptimized} from './compile.mjs'
 import {makeDebianPackage} from './debian.mjs'
 import {packNpm} from './pack.mjs'
 import {renderSbom} from './sbom.mjs'
-import {IS_MUSL, PROGRAM, SYSTEM, TARGET} from './system.mjs'
 
-const root = join(import.meta.dirname, '..')
+const root = join(import.meta.dirname, '..', '..')
 const packages = join(root, 'packages')
 const {version} = JSON.parse(await readFile(join(root, 'package.json'), 'utf8'))
 const run = (command, args, options) =>
@@ -49,7 +49,7 @@ async function stage(folder) {
     renderSbom({version, date, bundledPackages, bunVersion: BUN.version}),
   )
 
-  const licence = readFileSync(join(root, 'scripts', 'bun-licences.txt'), 'utf8')
+  const licence = readFileSync(join(root, 'scripts', 'package', 'bun-licences.txt'), 'utf8')
   const bundled = readFileSync(join(root, 'dist', 'THIRD-PARTY.txt'), 'utf8')
   await writeFile(join(folder, 'THIRD-PARTY.txt'), `${licence}\n${'-'.repeat(80)}\n\n${bundled}`)
 }

@@ -12,7 +12,7 @@ import {
 } from 'node:fs'
 import {homedir} from 'node:os'
 import {delimiter, join, resolve} from 'node:path'
-import {PROGRAM, SYSTEM} from './system.mjs'
+import {PROGRAM, SYSTEM} from '../lib/system.mjs'
 
 /**
  * The Go client has the same name and prints its version in the same way, but has no such variable.

@@ -1,7 +1,7 @@
 // Runs short commands with an executable that records the functions they call.
-// `scripts/executable.mjs` places these functions together.
+// `scripts/build/executable.mjs` places these functions together.
 //
-//   nats server exec --jetstream -- node scripts/record-start.mjs RECORDER FOLDER
+//   nats server exec --jetstream -- node scripts/build/record-start.mjs RECORDER FOLDER
 import {execFileSync} from 'node:child_process'
 import {mkdirSync} from 'node:fs'
 import {dirname, join} from 'node:path'
