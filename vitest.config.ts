@@ -3,7 +3,6 @@ import {availableParallelism} from 'node:os'
 import {configDefaults, defineConfig} from 'vitest/config'
 import {BaseSequencer, type TestSpecification} from 'vitest/node'
 import {setEnvironment} from './test/support/environment.ts'
-import {listOtherFolders, QUICK_FOLDERS} from './test/support/left-out.ts'
 
 setEnvironment()
 
@@ -14,34 +13,38 @@ const {version} = JSON.parse(readFileSync('package.json', 'utf8'))
  * the main path with real servers.
  */
 const WINDOWS = {
-  include: ['test/lib/**/*.test.ts', 'test/{argv,packaging/smoke,systems,windows}.test.ts'],
+  include: [
+    'test/lib/**/*.test.ts',
+    'test/program/{argv,systems,windows}.*',
+    'test/scripts/smoke.*',
+  ],
   exclude: [
-    'test/lib/core/os/{files,make-folder,whole-file}.test.ts',
-    'test/lib/topics/bench/report/files.test.ts',
-    'test/lib/core/connection/context-store/store.test.ts',
-    'test/lib/topics/server-run/{find,start}.test.ts',
-    'test/lib/core/message/program.test.ts',
-    'test/lib/core/output/{sanitize,stream}.test.ts',
-    'test/lib/core/wire/liveness.test.ts',
+    'test/lib/core/os/{files,make-folder,whole-file}.*',
+    'test/lib/topics/bench/report/files.*',
+    'test/lib/core/connection/context-store/store.*',
+    'test/lib/topics/server-run/{find,start}.*',
+    'test/lib/core/message/program.*',
+    'test/lib/core/output/{sanitize,stream}.*',
+    'test/lib/core/wire/liveness.*',
   ],
 }
 /** What Node loads, which other programs do not have. */
-const NODE_ONLY = ['test/{startup,loader}.test.ts']
+const NODE_ONLY = ['test/program/{startup,loader}.*']
 
 /** `all`, `rest` for what `npm test` leaves out, or nothing. Tests that are named always run. */
 const {TESTS, NATS_PROGRAM} = process.env
 const hasFilter = process.argv.slice(3).some((word) => !word.startsWith('-'))
 const isQuick = !TESTS && !hasFilter
 
-const QUICK = ['test/*.test.ts', `test/{${QUICK_FOLDERS}}/**/*.test.ts`, 'test/sessions/*.md']
-const REST = [`test/{${listOtherFolders()}}/**/*.test.ts`]
+const ALL = ['test/**/*.test.ts', 'test/commands/**/*.md']
+const SLOW = ['test/**/*.slow.test.ts', 'test/commands/**/*.slow.md']
 
 const {include, exclude} =
   process.platform === 'win32'
     ? WINDOWS
     : {
-        include: [...(TESTS === 'rest' ? [] : QUICK), ...(isQuick ? [] : REST)],
-        exclude: NATS_PROGRAM ? NODE_ONLY : [],
+        include: TESTS === 'rest' ? SLOW : ALL,
+        exclude: [...(isQuick ? SLOW : []), ...(NATS_PROGRAM ? NODE_ONLY : [])],
       }
 
 /**
@@ -50,7 +53,8 @@ const {include, exclude} =
  */
 class ExamplesFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
-    const isExamples = ({moduleId}: TestSpecification) => moduleId.includes('/test/examples/')
+    const isExamples = ({moduleId}: TestSpecification) =>
+      moduleId.includes('/test/manual/examples/')
     const sorted = await super.sort(files)
     return [...sorted.filter(isExamples), ...sorted.filter((file) => !isExamples(file))]
   }

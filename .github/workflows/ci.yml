@@ -54,7 +54,7 @@ jobs:
         with:
           node-version: "24.24.0"
       - run: npm ci && npm run install:executable -- --dir "$RUNNER_TEMP/bin"
-      - run: NATS_PROGRAM="$RUNNER_TEMP/bin/nats" npm test -- test/sessions
+      - run: NATS_PROGRAM="$RUNNER_TEMP/bin/nats" npm test -- .md
 
   # The series that Debian lacks. 2.12.4 is the last release with API level 2.
   servers:
@@ -73,7 +73,7 @@ jobs:
       - run: |
           NATS_SERVER_BIN=$(node bin/nats.js server install --version ${{ matrix.server }} --json | jq -er .path)
           export NATS_SERVER_BIN
-          npm test -- test/commands/every-server.test.ts
+          npm test -- test/commands/shared/every-server.slow.test.ts
         shell: bash
 
   # Known vulnerabilities in the bundled packages.

@@ -17,7 +17,7 @@ fi
 bun=$(fetch "@oven/bun-linux-aarch64@$bun_version")
 npm run build
 node bin/nats.js server exec --install -- true
-[ $# -gt 0 ] || set -- test/systems.test.ts test/sessions/{counter,kv-keys,object-files,publish}.md
+[ $# -gt 0 ] || set -- test/program/systems.test.ts test/commands/{counter/counter,kv/keys,object/files,publish/publish}.md
 
 export QEMU_LD_PREFIX=$tools/usr/aarch64-linux-gnu QEMU_CPU=neoverse-n1 NATS_PROGRAM=$work/nats
 export bun qemu=$tools/usr/bin/qemu-aarch64-static

@@ -57,5 +57,5 @@ chmod +x "$work/nats"
 node bin/nats.js server exec --jetstream --install -- node scripts/release/main-commands.mjs "$work/nats"
 
 # The other sessions print paths, or start programs of Unix.
-[ $# -gt 0 ] || set -- test/windows.test.ts test/sessions/{consumer-manage,counter,kv-keys,stream-state}.md
+[ $# -gt 0 ] || set -- test/program/windows.test.ts test/commands/{consumer/manage,counter/counter,kv/keys,stream/state}.md
 NATS_PROGRAM=$work/nats npx vitest run "$@"

@@ -21,7 +21,7 @@ import {installedServer} from '../servers/versions.ts'
 
 // Runs every example of every --help, in a HOME with the files and contexts it mentions and an
 // account with traffic. Only the names of hosts are changed, so that none is looked up. The files
-// in test/examples share the work.
+// in test/manual/examples share the work.
 
 /**
  * Commands that run until interrupted. They are interrupted after printing something or receiving a

@@ -36,7 +36,7 @@ const SERVERS: {[name: string]: (tests: number) => Promise<() => Record<string, 
 }
 
 /**
- * Runs the commands of a session in test/sessions. Each heading is a test, with its own HOME and
+ * Runs the commands of a session in test/commands. Each heading is a test, with its own HOME and
  * folder. Commands before the first heading prepare each test. With --update, writes the actual
  * output into the file. The output of commands with --json is also compared with their types.
  */

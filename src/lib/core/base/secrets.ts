@@ -22,7 +22,7 @@ const SECRET_FLAG = new RegExp(`(?:^|\\s)--?(?:[\\w-]{0,40}(?:${NAMES})|user\\b|
 const SECRET_VALUE = new RegExp(`(?:${NAMES})[\\w-]{0,40}["']?\\s{0,9}[:=]`, 'i')
 
 /**
- * Whether the value of a flag is a secret, by the name of the flag. test/contract.test.ts checks
+ * Whether the value of a flag is a secret, by the name of the flag. test/conventions/contract.test.ts checks
  * this for all flags.
  */
 export const isSecretName = (flag: string): boolean => SECRET_NAME.test(flag)

@@ -14,7 +14,7 @@ export * as Flags from '@oclif/core/flags'
 export type FlagValues<F extends Interfaces.FlagInput> = Partial<Interfaces.InferredFlags<F>>
 
 /*
- * Empty text is most often an unset shell variable. test/all-commands/values.test.ts checks
+ * Empty text is most often an unset shell variable. test/conventions/values.slow.test.ts checks
  * this rule for every flag and argument:
  * - Empty text is refused where it would widen or change what a command does: what to delete, purge, edit or name
  *   (usage.ts).

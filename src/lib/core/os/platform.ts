@@ -3,7 +3,7 @@ import {isAbsolute, join} from 'node:path'
 import {CliError} from '../base/errors.ts'
 
 /**
- * Differences between Linux, macOS and Windows. test/layers.test.ts checks that all other code uses
+ * Differences between Linux, macOS and Windows. test/conventions/layers.test.ts checks that all other code uses
  * this module. The system is a parameter, so that each variant can be tested anywhere; other
  * systems are treated like Linux. docs/contributing/development.md lists the differences.
  */

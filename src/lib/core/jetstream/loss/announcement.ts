@@ -125,7 +125,7 @@ export class Announcement {
 
   /**
    * For what this program created itself, and what nobody else relies on: a temporary consumer, the
-   * chunks of a failed upload. test/layers.test.ts lists the files that may call this.
+   * chunks of a failed upload. test/conventions/layers.test.ts lists the files that may call this.
    */
   static forOwnData(stream: string): Announcement {
     return new Announcement([stream])

@@ -1,0 +1,49 @@
+import {writeFileSync} from 'node:fs'
+import {join} from 'node:path'
+import {expect, test} from 'vitest'
+import {temporaryFolder} from '../../support/lifetime.ts'
+import {connectTo} from '../../support/servers/client.ts'
+import {startCluster} from '../../support/servers/server.ts'
+
+test('changes replicas and placement in two updates', async () => {
+  const {nats, url} = await startCluster(3)
+  const {api, createStream} = await connectTo(url)
+  await createStream('MOVED', {num_replicas: 1})
+  const {cluster} = await api('STREAM.INFO.MOVED')
+  const cwd = temporaryFolder()
+  const write = (fields: string) =>
+    writeFileSync(join(cwd, 'a.yaml'), `streams: [{name: MOVED, ${fields}}]`)
+
+  for (const fields of [
+    `replicas: 3, placement: {cluster: ${cluster.name}}`,
+    'replicas: 1, placement: null',
+  ]) {
+    write(fields)
+    expect(await nats('apply -f a.yaml --yes', {cwd})).toMatchObject({code: 0, stderr: ''})
+    expect(await nats('diff -f a.yaml', {cwd})).toMatchObject({code: 0, stdout: 'No changes\n'})
+  }
+})
+
+test.each(['2.10', 'newest'] as const)(
+  'changes replicas and consumers in one run on %s',
+  async (version) => {
+    const {nats} = await startCluster(3, {version})
+    const cwd = temporaryFolder()
+
+    for (const fields of [
+      'name: A, consumers: [{name: OLD, replicas: 1}]',
+      'name: A, replicas: 3, consumers: [{name: NEW}, {name: OLD, replicas: 3}]',
+      'name: A, replicas: 1, consumers: [{name: LAST}, {name: OLD, replicas: 1}]',
+      'name: Q, retention: workqueue, consumers: [{name: C, replicas: 1}]',
+      'name: Q, replicas: 3, consumers: [{name: C, replicas: 3}]',
+      'name: Q, replicas: 1, consumers: [{name: C, replicas: 1}]',
+    ]) {
+      writeFileSync(join(cwd, 'a.yaml'), `streams: [{${fields}}]`)
+      expect(await nats('apply -f a.yaml --yes', {cwd}), fields).toMatchObject({
+        code: 0,
+        stderr: '',
+      })
+      expect(await nats('diff -f a.yaml', {cwd}), fields).toMatchObject({stdout: 'No changes\n'})
+    }
+  },
+)

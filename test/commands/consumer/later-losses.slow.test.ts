@@ -1,0 +1,87 @@
+// Changes after which a server deletes messages later, or from another stream.
+
+import {expect, test} from 'vitest'
+import {connectTo, until} from '../../support/servers/client.ts'
+import {startCluster} from '../../support/servers/server.ts'
+
+const cluster = await startCluster(3)
+const {nats} = cluster
+const client = await connectTo(cluster.url)
+
+const readInfo = (stream: string) => client.api(`STREAM.INFO.${stream}`)
+
+/** The warnings of a dry run that would change something. */
+async function warningsOf(line: string): Promise<string> {
+  const {stderr, code} = await nats(`${line} --dry-run`)
+  expect(code, line).toBe(10)
+  return stderr
+}
+
+test('a wider filter skips the waiting jobs of a work queue', async () => {
+  await client.createStream('W', {retention: 'workqueue'})
+  await nats('consumer add W C --pull --filter w.a --defaults')
+  await client.storeNumbers('w.b', 5)
+  await client.storeNumbers('w.a', 1)
+  await nats('consumer next W C')
+
+  expect(await warningsOf('consumer edit W C --filter w.>')).toMatch(/skips.*at most 5\n/)
+  expect(await warningsOf('consumer edit W C --filter w.a --filter w.c')).not.toContain('WARNING')
+})
+
+test('every move of an interest stream can lose what a consumer gave up on', async () => {
+  await client.createStream('I', {retention: 'interest'})
+  await nats('consumer add I C --pull --max-deliver 1 --defaults')
+  await client.storeNumbers('i.a', 2)
+  const {leader} = (await readInfo('I')).cluster
+  const lines = [`stream cluster evacuate I ${leader}`, 'stream edit I --replicas 3']
+  for (const line of lines) expect(await warningsOf(line)).not.toContain('WARNING')
+
+  await nats('consumer next I C --count 2 --nak')
+  for (const line of lines) {
+    expect(await warningsOf(line)).toContain('messages that consumers gave up on, at most 2')
+  }
+})
+
+test('allow_msg_ttl deletes copies that have a TTL', async () => {
+  await client.createStream('O', {allow_msg_ttl: true})
+  await client.createStream('ARCHIVE', {sources: [{name: 'O'}]})
+  await client.store(
+    ['1h', 'never', '1h'].map((ttl) => ({subject: 'o.a', headers: {'Nats-TTL': ttl}})),
+  )
+  await until(async () => (await readInfo('ARCHIVE')).state.messages === 3)
+
+  expect(await warningsOf('stream edit ARCHIVE --allow-msg-ttl')).toContain('at most 2')
+})
+
+test('--no-ack does not keep messages with the ack policy none', async () => {
+  await client.createStream('N', {retention: 'interest'})
+  await nats('consumer add N C --pull --ack none --defaults')
+  await client.storeNumbers('n.a', 3)
+
+  for (const line of [
+    'consumer next N C',
+    'consumer sub N C',
+    'sub --stream N --durable C --count 1',
+  ]) {
+    expect((await nats(`${line} --no-ack`)).stderr).toContain('deletes delivered messages')
+  }
+})
+
+test('a reset beyond the end skips new messages', async () => {
+  await client.createStream('R')
+  await nats('consumer add R C --pull --defaults')
+  await client.storeNumbers('r.a', 5)
+
+  expect(await warningsOf('consumer reset R C --sequence 6')).toBe('')
+  expect(await warningsOf('consumer reset R C --sequence 500')).toContain('skip 494 new messages')
+})
+
+test('duplicates do not count as stored', async () => {
+  await client.createStream('D')
+  const line = 'pub -J d.a x -H Nats-Msg-Id:{{Count}} --count'
+  await nats(`${line} 25`)
+
+  const {stderr, code} = await nats(`${line} 30`)
+  expect(code).toBe(0)
+  expect(stderr).toMatch(/WARNING: 25 duplicates not stored.*Stored 5 messages/s)
+})

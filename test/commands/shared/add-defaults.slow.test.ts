@@ -1,0 +1,54 @@
+import {describe, expect, test} from 'vitest'
+import {startServer} from '../../support/servers/server.ts'
+
+describe.each(['2.9', '2.10', 'newest'] as const)('without a terminal, on %s', async (version) => {
+  const {nats} = await startServer({jetstream: true, version})
+  await nats.each(['stream add S --subjects s.* --defaults'])
+
+  test.each([
+    'stream add ORDERS --subjects orders.> --storage file --replicas 1',
+    'stream add MIRROR --mirror S',
+    'stream add COPY --source S',
+    'consumer add S worker --pull --deliver all --ack explicit',
+    'consumer add S push --target out --filter s.a',
+    'consumer add S recent --pull --deliver 1h --backoff linear',
+  ])('%s can be repeated', async (line) => {
+    for (const {code, stderr} of [await nats(line), await nats(line)]) {
+      expect(stderr).toMatch(/^.* get their defaults. These cannot be changed later: .*\n$/)
+      expect(code).toBe(0)
+    }
+  })
+
+  test.each([
+    ['A', '--filter s.a'],
+    ['B', '--max-pending 5'],
+    ['C', '--inactive-threshold 1h'],
+    ['D', '--wait 1m'],
+  ])('defaults do not change consumer %s with %s', async (name, flags) => {
+    const line = `consumer add S ${name} --pull`
+    const {config} = await nats.json(`${line} ${flags} --defaults`)
+    await nats.fails(line, 8, `nats consumer edit S ${name}`)
+    await nats.fails(`${line} --dry-run`, 8, 'already exists')
+    expect((await nats.json(`consumer info S ${name}`)).config).toEqual(config)
+
+    const {code, stdout, stderr} = await nats(`${line} --defaults --json`)
+    expect({code, stderr}).toEqual({code: 0, stderr: expect.stringContaining('replaces settings')})
+    expect(JSON.parse(stdout).config).not.toEqual(config)
+  })
+
+  test('defaults do not change a stream', async () => {
+    await nats.each(['stream add T --subjects t --max-age 1d --defaults'])
+    await nats.fails('stream add T --subjects t', 8, 'already in use')
+  })
+})
+
+test('a consumer can be repeated with settings that the server has chosen', async () => {
+  const {nats} = await startServer({jetstream: true})
+  const line = 'consumer add S C --pull --pinned-groups g --pause 1h'
+  await nats.each([
+    'stream add S --subjects s --limit-consumer-max-pending 7 --limit-consumer-inactive 1h',
+    line,
+  ])
+  expect((await nats(line)).code).toBe(0)
+  expect((await nats(`${line} --dry-run`)).code).toBe(10)
+})

@@ -1,0 +1,164 @@
+import {readdirSync, readFileSync} from 'node:fs'
+import {dirname, join, relative} from 'node:path'
+import {describe, expect, test} from 'vitest'
+
+/** The layers of src/lib/core. Each imports only from those before it. */
+const CORE = [
+  'base',
+  'os',
+  'documents',
+  'flags',
+  'output',
+  'wire',
+  'connection',
+  'message',
+  'expression',
+  'codecs',
+  'jetstream',
+  'system-api',
+  'changes',
+  'command',
+]
+
+/** The only imports between the folders of src/lib/topics. They must not form a cycle. */
+const TOPIC_IMPORTS: {[topic: string]: string[]} = {
+  backup: ['stream'],
+  bench: ['consumer', 'kv', 'object', 'publish', 'service'],
+  browse: ['consumer', 'dead-letters', 'diagnosis', 'kv', 'object', 'server', 'service', 'stream'],
+  'dead-letters': ['stream'],
+  diagnosis: ['account', 'kv', 'object'],
+  events: ['subscribe'],
+  server: ['auth'],
+  'server-run': ['apply', 'auth'],
+  apply: ['consumer', 'kv', 'object'],
+  shell: ['plugins'],
+  subscribe: ['backup', 'stream'],
+}
+
+const TOPIC = CORE.length
+const API_TYPES = TOPIC + 1
+const COMMANDS = API_TYPES + 1
+const SHELL = COMMANDS + 1
+
+const SRC = join(import.meta.dirname, '..', '..', 'src')
+const files = readdirSync(SRC, {recursive: true, encoding: 'utf8'}).filter((file) =>
+  file.endsWith('.ts'),
+)
+
+/** The folder of a file in src/, and its layer. */
+function folderOf(file: string): {folder: string; layer: number} {
+  const [top, group, name = ''] = file.split('/')
+  if (top === 'commands') return {folder: file, layer: COMMANDS}
+  if (top === 'api-types') return {folder: top, layer: API_TYPES}
+  if (top !== 'lib') return {folder: 'shell', layer: SHELL}
+  const folder = name.replace('.ts', '')
+  return {folder, layer: group === 'core' ? CORE.indexOf(folder) : TOPIC}
+}
+
+/** The files that a file imports, including types. */
+function importsOf(file: string): string[] {
+  const text = readFileSync(join(SRC, file), 'utf8')
+  const specifiers = [...text.matchAll(/(?:\bfrom|\bimport\()\s*'(\.[^']+)'/g)].map(
+    (match) => match[1]!,
+  )
+  return specifiers.map((specifier) => relative(SRC, join(SRC, dirname(file), specifier)))
+}
+
+/** Finds cycles that start at a node. */
+function cyclesOf(graph: Map<string, string[]>): string[] {
+  const done = new Set<string>()
+  const cycles: string[] = []
+  const visit = (node: string, path: string[]) => {
+    if (path.includes(node)) cycles.push([...path.slice(path.indexOf(node)), node].join(' -> '))
+    if (path.includes(node) || done.has(node)) return
+    for (const next of graph.get(node) ?? []) visit(next, [...path, node])
+    done.add(node)
+  }
+
+  for (const node of graph.keys()) visit(node, [])
+  return cycles
+}
+
+describe('layers', () => {
+  test('each file of src/lib is in a layer or a topic', () => {
+    const isPlaced = (file: string) =>
+      /^lib\/topics\/.+\//.test(file) || (file.startsWith('lib/core/') && folderOf(file).layer >= 0)
+    expect(files.filter((file) => file.startsWith('lib/') && !isPlaced(file))).toEqual([])
+  })
+
+  test('only wire/ reaches past the public interface of nats.js', () => {
+    const deepImport = /'@nats-io\/[\w-]+\/[^']+'/
+    expect(
+      files.filter(
+        (file) =>
+          deepImport.test(readFileSync(join(SRC, file), 'utf8')) &&
+          !/^lib\/core\/wire\//.test(file),
+      ),
+    ).toEqual([])
+  })
+
+  test('only platform.ts depends on the operating system, the home folder and how files are renamed', () => {
+    const platformCode = /\bprocess\.platform\b|\bhomedir\(|\benv\.HOME\b|\brename(Sync)?\(/
+    expect(
+      files.filter((file) => platformCode.test(readFileSync(join(SRC, file), 'utf8'))),
+    ).toEqual(['lib/core/os/platform.ts'])
+  })
+
+  test('folders import only from earlier layers, and topics only from the topics they may use', () => {
+    const isAllowed = (file: string, imported: string) => {
+      // This command prints and installs the scripts of completion.
+      if (file === 'commands/completion.ts' && imported.startsWith('completion/')) return true
+
+      const from = folderOf(file)
+      const to = folderOf(imported)
+      return (
+        from.folder === to.folder ||
+        to.layer < from.layer ||
+        TOPIC_IMPORTS[from.folder]?.includes(to.folder)
+      )
+    }
+
+    const wrong = files.flatMap((file) =>
+      importsOf(file)
+        .filter((imported) => !isAllowed(file, imported))
+        .map((imported) => `${file} imports ${imported}`),
+    )
+    expect(wrong).toEqual([])
+  })
+
+  test('neither files nor topics import each other in a cycle', () => {
+    expect(cyclesOf(new Map(files.map((file) => [file, importsOf(file)])))).toEqual([])
+    expect(cyclesOf(new Map(Object.entries(TOPIC_IMPORTS)))).toEqual([])
+  })
+})
+
+describe('requests that can remove something', () => {
+  const containing = (pattern: RegExp) =>
+    files.filter((file) => pattern.test(withoutComments(file))).sort()
+  const withoutComments = (file: string) =>
+    readFileSync(join(SRC, file), 'utf8').replace(/^\s*(\/\/|\/?\*).*$/gm, '')
+
+  test('exist in one file, which requires an announcement', () => {
+    const ofStreams = /STREAM\.(CREATE|UPDATE|DELETE|PURGE|RESTORE|MSG\.DELETE|PEER\.)/
+    const ofOthers = /CONSUMER\.(CREATE|DURABLE|DELETE|RESET)\b|SERVER\.REMOVE|ACCOUNT\.PURGE/
+    expect(containing(ofStreams)).toEqual(['lib/core/jetstream/loss/requests.ts'])
+    // `auth` only writes subjects into exports.
+    expect(containing(ofOthers)).toEqual([
+      'lib/core/jetstream/loss/requests.ts',
+      'lib/topics/auth/exports.ts',
+    ])
+  })
+
+  test('skip the announcement only for what this program created itself', () => {
+    expect(containing(/Announcement\.(forOwnData|withoutLoss|make)\(/)).toEqual([
+      'lib/core/changes.ts',
+      'lib/core/jetstream/read/temporary.ts',
+      'lib/topics/apply/follow.ts',
+      'lib/topics/apply/perform/rehearse.ts',
+      'lib/topics/backup/undo.ts',
+      'lib/topics/bench/workload/buckets.ts',
+      'lib/topics/consumer/config/existing.ts',
+      'lib/topics/subscribe/stream/durable.ts',
+    ])
+  })
+})

@@ -1,3 +1,0 @@
-import {testAuthExamples} from '../support/pages/examples.ts'
-
-await testAuthExamples()

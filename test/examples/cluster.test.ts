@@ -1,3 +1,0 @@
-import {testClusteredExamples} from '../support/pages/examples.ts'
-
-await testClusteredExamples()

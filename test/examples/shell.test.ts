@@ -1,3 +1,0 @@
-import {testExamplesInShell} from '../support/pages/examples.ts'
-
-await testExamplesInShell()

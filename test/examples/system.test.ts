@@ -1,3 +1,0 @@
-import {testSystemExamples} from '../support/pages/examples.ts'
-
-await testSystemExamples()

@@ -1,0 +1,3 @@
+import {testAuthExamples} from '../../support/pages/examples.ts'
+
+await testAuthExamples()

@@ -1,0 +1,3 @@
+import {testClusteredExamples} from '../../support/pages/examples.ts'
+
+await testClusteredExamples()

@@ -1,0 +1,3 @@
+import {testExamplesInShell} from '../../support/pages/examples.ts'
+
+await testExamplesInShell()

@@ -1,0 +1,3 @@
+import {testSystemExamples} from '../../support/pages/examples.ts'
+
+await testSystemExamples()

@@ -1,0 +1,92 @@
+import {readdirSync, readFileSync} from 'node:fs'
+import {join} from 'node:path'
+import {expect, test} from 'vitest'
+import {interpret} from '../../src/argv.ts'
+import {findTarget, renderGuide} from '../../src/help/guide.ts'
+import {guides} from '../../src/help/guides.ts'
+import {pass, type Text} from '../../src/lib/core/output/sanitize.ts'
+import {index, ROOT, readBuildFile} from '../support/program/build.ts'
+import {nats} from '../support/run/cli.ts'
+
+const plain = (text: Text) =>
+  [...pass(text, {terminal: false, colors: false, columns: Infinity})].join('')
+
+test('a guide keeps headings, lists, code and tables readable without markup', async () => {
+  const page = `# Title
+
+See **this** [page](checks.md#top), [that](https://nats.io) and \`a_b\`.
+
+- one
+- two
+
+| name | meaning |
+| --- | --- |
+| \`a\` | ${'long '.repeat(20)}|
+
+    nats sub '*'
+`
+  expect(plain(await renderGuide('scripts', page))).toBe(`Title
+
+See this page (nats help checks), that (https://nats.io) and \`a_b\`.
+
+- one
+- two
+
+name  meaning
+\`a\`   ${'long '.repeat(15).trim()}
+      ${'long '.repeat(5).trim()}
+
+    nats sub '*'
+`)
+})
+
+test('no guide has the name of a command, and each is printed completely', async () => {
+  for (const name of Object.keys(guides)) {
+    expect(index.root.children).not.toHaveProperty(name)
+    expect(index.root.names).not.toHaveProperty(name)
+    const {stdout, stderr, code} = await nats(`help ${name}`)
+    expect({stderr, code}).toEqual({stderr: '', code: 0})
+    expect(stdout.split('\n').length).toBeGreaterThan(30)
+    expect(stdout).not.toMatch(/\]\(/)
+  }
+})
+
+const isHelp = (line: string) => /help|guide/.test(interpret(line.split(' ').slice(1), index).kind)
+
+test('each link of a guide leads to a URL, or to a command that shows help', () => {
+  const targets = Object.entries(guides).flatMap(([name, {page}]) => {
+    const links = readBuildFile(`guides/${name}.md`).matchAll(/(?<!!)\[[^\]]*\]\(([^)]+)\)/g)
+    return [...links].flatMap(([, href]) => findTarget(href!, page) ?? [])
+  })
+  expect(targets).toEqual(expect.arrayContaining(['nats help limits', 'nats backup edit --help']))
+
+  const own = targets.filter((target) => !/^https:|^nats COMMAND --help$/.test(target))
+  expect(own.filter((target) => !target.startsWith('nats ') || !isHelp(target))).toEqual([])
+})
+
+test('each page that a text of the program or a guide names can be shown', () => {
+  const files = readdirSync(join(ROOT, 'src'), {recursive: true, encoding: 'utf8'})
+  const sources = files.filter((name) => name.endsWith('.ts'))
+  const texts = [
+    ...sources.map((name) => readFileSync(join(ROOT, 'src', name), 'utf8')),
+    ...Object.keys(guides).map((name) => readBuildFile(`guides/${name}.md`)),
+  ]
+  const lines = texts.flatMap((text) => text.match(/nats help [a-z][a-z-]*/g) ?? [])
+  expect(lines).toContain('nats help expressions')
+  expect(lines.filter((line) => !isHelp(line))).toEqual([])
+})
+
+test.each([
+  ['dead-letters', 'poison-messages'],
+  ['backup', 'backups'],
+  ['shell', 'shell-guide'],
+])('the help of %s points to the guide %s', async (name, guide) => {
+  const {stdout} = await nats(`help ${name}`)
+  expect(stdout).toContain(`Usage\n  nats ${name} `)
+  expect(stdout).toContain(`\nGuide: nats help ${guide}\n`)
+})
+
+test('the beginning of a name leads to its guide, but only after help', async () => {
+  await nats.fails('help limit', 2, 'did you mean: nats help limits?')
+  await nats.fails('install', 2, 'did you mean: nats server install?')
+})
