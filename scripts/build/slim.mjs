@@ -19,7 +19,7 @@ const REPLACED = [
   // Signatures: node:crypto is a hundred times faster.
   [/^\.\/nacl$/, /@nats-io[\\/]nkeys/, 'nacl.cjs'],
   // src/lib/core/connection/credentials.ts loads nkeys only for a login that needs it.
-  [/^\.\/nkeys$/, /@nats-io[\\/]nats-core/, 'unused.cjs'],
+  [/^\.\/nkeys(\.js)?$/, /@nats-io[\\/]nats-core/, 'unused.cjs'],
   [/^@nats-io\/nats-core(\/internal)?$/, /\.ts$/, 'nats-core.mjs'],
   // src/lib/core/output/terminal.ts decides about colours.
   [/^#supports-color$/, /chalk/, 'no-colors.cjs'],

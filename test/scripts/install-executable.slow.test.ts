@@ -100,7 +100,9 @@ test('a download of Bun with another checksum is not kept', () => {
   vi.stubEnv('PATH', tools)
   vi.stubEnv('XDG_CACHE_HOME', cache)
 
-  expect(fetchBun).toThrow(/has the checksum sha512-\S+, but scripts\/bun.json expects sha512-/)
+  expect(fetchBun).toThrow(
+    /has the checksum sha512-\S+, but scripts\/build\/bun.json expects sha512-/,
+  )
   const files = readdirSync(join(cache, 'nats', 'bun'), {recursive: true})
   expect(files).toEqual([expect.stringContaining(BUN.version)])
 })

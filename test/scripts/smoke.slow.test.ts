@@ -72,7 +72,7 @@ describe('on the newest Node', () => {
 
 /** A copy of the project with the newest nats.js, which needs a newer Node than we support. */
 function withNewestNatsJs(): string {
-  const folder = copyProject()
+  const folder = copyProject({isWhole: true})
   const newest = join(folder, 'newest')
   const packages = ['nats-core', 'transport-node'].map((name) => `@nats-io/${name}@latest`)
   npm([

@@ -1,5 +1,5 @@
 import {type Msg, nuid} from '@nats-io/nats-core'
-import {ProtocolHandler} from '@nats-io/nats-core/internal'
+import {ProtocolHandler, RequestOne} from '@nats-io/nats-core/internal'
 import {beforeAll, describe, expect, onTestFinished, test} from 'vitest'
 import {closeConnection, openConnection} from '../../../../src/lib/core/connection/connect.ts'
 import {resolveSettings} from '../../../../src/lib/core/connection/settings.ts'
@@ -28,6 +28,8 @@ describe('nats.js has', () => {
     ['protocol.parser.parse', 'function'],
     ['protocol.flushPending', 'function'],
     ['protocol.pongs.length', 'number'],
+    ['protocol.outbound.size', 'function'],
+    ['protocol.raceTimer.cancel', 'function'],
     ['protocol.connected', 'boolean'],
     ['protocol.abortReconnect', 'boolean'],
     ['protocol.subscriptions.handleError', 'function'],
@@ -59,6 +61,14 @@ describe('nats.js has', () => {
   ])('%s, which src/lib/core/wire replaces', (method) =>
     expect(ProtocolHandler.prototype).toHaveProperty(method, expect.any(Function)),
   )
+
+  test('a timer and a resolver for each request', async () => {
+    const {muxSubscriptions} = getProtocolHandler(await connect())
+    const request = new RequestOne(muxSubscriptions, 'subject', {timeout: 1000})
+    expect(request).toHaveProperty('timer.cancel', expect.any(Function))
+    expect(request).toHaveProperty('resolver', expect.any(Function))
+    request.timer.cancel()
+  })
 
   test('unchanged header blocks', async () => {
     const nc = await connect()
