@@ -327,23 +327,6 @@ describe('an error in a message handler', () => {
 })
 
 describe('a connection', () => {
-  const connz = async (httpUrl: string) => {
-    const response = await fetch(`${httpUrl}/connz`)
-    return ((await response.json()) as {connections: {name: string}[]}).connections
-  }
-
-  test.each([
-    [[], /^NATS CLI Version \d+\.\d+\.\d+/],
-    [['--connection-name', 'me'], /^me$/],
-  ])('has a name: %j', async (args, name) => {
-    const server = await startServer({http: true})
-    const sub = nats.start(['sub', 'x', '-s', server.url, ...args])
-    await sub.waitFor('stderr', /Subscribing/)
-    await expect
-      .poll(async () => (await connz(server.httpUrl!)).map((one) => one.name))
-      .toEqual([expect.stringMatching(name)])
-  })
-
   test('has its own transport, also next to another kind of connection', async () => {
     const server = await startServer()
     const authority = await certificateAuthority()

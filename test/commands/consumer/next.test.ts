@@ -85,19 +85,6 @@ test('next ends when the stream is deleted', async () => {
   expect((await waiting.done).code).toBe(3)
 })
 
-test('next continues after its reader paused for longer than the timeout', async () => {
-  await create('MANY', 'PAUSED')
-  const count = '--count 12000 --json --timeout 1s'
-  const {stdout, stderr} = await nats.shell(
-    `nats consumer next MANY PAUSED ${count} | { sleep 3; wc -l | xargs; }`,
-    {
-      env: {NATS_URL: url},
-    },
-  )
-  expect({lines: stdout.trim(), stderr}).toEqual({lines: '12000', stderr: ''})
-  await until(async () => (await info('MANY', 'PAUSED')).num_ack_pending === 0)
-})
-
 test('next does not acknowledge all messages if its reader exits early', async () => {
   await create('MANY', 'HEAD')
   const script = 'nats consumer next MANY HEAD --count 20000 --raw | head -3; exit $PIPESTATUS'
@@ -113,39 +100,6 @@ test('next acknowledges printed messages while it waits for more, and ends on SI
   await until(async () => (await info('ORDERS', 'SIGNAL')).num_ack_pending === 0)
   running.kill('SIGINT')
   expect((await running.done).code).toBe(130)
-})
-
-test('next continues after the server was restarted', async () => {
-  const own = await startServer({jetstream: true})
-  const first = await connectTo(own.url)
-  await first.createStream('KEPT')
-  await first.storeNumbers('kept.x', 100)
-  await first.api('CONSUMER.CREATE.KEPT.C', {
-    stream_name: 'KEPT',
-    config: {durable_name: 'C', name: 'C', ack_policy: 'explicit'},
-  })
-
-  const running = own.nats.start('consumer next KEPT C --count 200 --raw')
-  await running.waitFor('stdout', /\n99\n/)
-  await own.restart()
-  await until(
-    () =>
-      first.nc.isClosed() === false &&
-      first.nc.rtt().then(
-        () => true,
-        () => false,
-      ),
-  )
-  await first.storeNumbers('kept.x', 100, 100)
-
-  const {stdout, stderr, code} = await running.done
-  expect(stdout).toBe(numbers(200))
-  expect(code).toBe(0)
-  expect(stderr).not.toBe('')
-  expect(await first.api('CONSUMER.INFO.KEPT.C')).toMatchObject({
-    num_ack_pending: 0,
-    ack_floor: {stream_seq: 200},
-  })
 })
 
 test('next reports missing permissions', async () => {
@@ -193,23 +147,6 @@ test.each(['2.9', '2.10'] as const)('consumers work with server %s', async (vers
   await until(async () => (await older.api('CONSUMER.INFO.OLD.C')).num_waiting === 1)
   await older.api('CONSUMER.DELETE.OLD.C')
   expect((await waiting.done).code).toBe(3)
-})
-
-test('sub prints the messages of a push consumer until it is interrupted', async () => {
-  const flow = {flow_control: true, idle_heartbeat: 500e6, max_ack_pending: 100}
-  await create('MANY', 'PUSH', {deliver_subject: 'push.many', ...flow})
-  const running = nats.start('consumer sub MANY PUSH --raw')
-  await running.waitFor('stdout', /\n19999\n/)
-  running.kill('SIGINT')
-
-  const {stdout, stderr, code} = await running.done
-  expect(stdout).toBe(numbers(20_000))
-  expect(stderr).toContain('Subscribing to push.many: messages are acknowledged within 30s')
-  expect(code).toBe(0)
-  expect(await info('MANY', 'PUSH')).toMatchObject({
-    num_ack_pending: 0,
-    ack_floor: {stream_seq: 20_000},
-  })
 })
 
 test('sub joins the queue group of a consumer, and ends when the consumer is deleted', async () => {

@@ -127,8 +127,11 @@ test.each([
       String(wanted),
       '-H',
       'A:b',
+      '--reply',
+      'back',
     ])
     expect(messages.length).toBe(wanted)
+    expect(messages.every(({reply}) => reply === 'back')).toBe(true)
     expect(new Set(messages.map((msg) => msg.string())).size).toBe(body === 'same' ? 1 : wanted)
     expect(messages.every((msg) => msg.headers!.get('A') === 'b')).toBe(true)
     expect(stdout).toBe('')
