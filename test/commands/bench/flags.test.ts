@@ -43,6 +43,7 @@ test.each([
 
 test.each([
   ['kv put --bucket SIZED', '$KV.SIZED.>'],
+  [`js pub sync ${toStream('sync')}`, 'sync'],
   [`js pub async ${toStream('async')}`, 'async'],
   [`js pub atomic ${toStream('atomic')}`, 'atomic'],
   [`js pub fast ${toStream('fast')}`, 'fast'],
@@ -50,6 +51,19 @@ test.each([
   const {run, messages} = await observe(subject, `${kind} --msgs 5 --size 77 --clients 2`)
   expect(messages.filter(({data}) => data.length === 77)).toHaveLength(5)
   expect(counts(run)).toEqual([3, 2])
+})
+
+test('js pub creates its stream as the flags say, and --purge empties it', async () => {
+  const words = `js pub sync ${toStream('made')} --storage memory --maxbytes 2MiB`
+  const dedup = '--dedup --dedupwindow 45s'
+  await observe('made', `${words} ${dedup} --msgs 5`)
+  const {messages} = await observe('made', `${words} ${dedup} --msgs 3 --purge`)
+
+  expect(new Set(messages.map(({headers}) => headers?.get('Nats-Msg-Id'))).size).toBe(3)
+  expect(await client.api('STREAM.INFO.made')).toMatchObject({
+    config: {storage: 'memory', max_bytes: 2_097_152, duplicate_window: 45e9},
+    state: {messages: 3},
+  })
 })
 
 test('js pubsub delivers the messages of --clients to all --subscribers', async () => {
