@@ -24,7 +24,7 @@ const WINDOWS = {
     'test/lib/core/connection/context-store/store.*',
     'test/lib/topics/server-run/{find,start}.*',
     'test/lib/core/message/program.*',
-    'test/lib/core/output/{sanitize,stream}.*',
+    'test/lib/core/output/{sanitize,pipe/stream}.*',
     'test/lib/core/wire/liveness.*',
   ],
 }

@@ -18,7 +18,7 @@ const FZSTD = /[\\/]fzstd[\\/](esm|lib)[\\/]index\.m?js$/
 const REPLACED = [
   // Signatures: node:crypto is a hundred times faster.
   [/^\.\/nacl$/, /@nats-io[\\/]nkeys/, 'nacl.cjs'],
-  // src/lib/core/connection/credentials.ts loads nkeys only for a login that needs it.
+  // src/lib/core/connection/login/credentials.ts loads nkeys only for a login that needs it.
   [/^\.\/nkeys(\.js)?$/, /@nats-io[\\/]nats-core/, 'unused.cjs'],
   [/^@nats-io\/nats-core(\/internal)?$/, /\.ts$/, 'nats-core.mjs'],
   // src/lib/core/output/terminal.ts decides about colours.
@@ -26,7 +26,7 @@ const REPLACED = [
   // cli-table3 measures each cell six times.
   [/^string-width$/, /cli-table3/, 'string-width.cjs'],
   [/^\.\/layout-manager$/, /cli-table3/, 'table-layout.cjs'],
-  // src/lib/core/output/table.ts colours the frames.
+  // src/lib/core/output/layout/table.ts colours the frames.
   [/^@colors\/colors\/safe$/, /cli-table3/, 'unused.cjs'],
   // 50 KB of WebAssembly, and a zlib in JavaScript.
   [/^\.\/wasm$/, /hdr-histogram-js/, 'no-wasm.cjs'],

@@ -15,8 +15,8 @@ type Schema = {
 
 /** The file and the name of each type that filters can use. */
 const TYPES = {
-  stream: ['core/jetstream/streams.ts', 'StreamInfo'],
-  consumer: ['core/jetstream/consumers.ts', 'ConsumerInfo'],
+  stream: ['core/jetstream/api/streams.ts', 'StreamInfo'],
+  consumer: ['core/jetstream/api/consumers.ts', 'ConsumerInfo'],
   connection: ['topics/server/answers.ts', 'Connection'],
   server: ['core/system-api/answer.ts', 'ServerInfo'],
 } as const

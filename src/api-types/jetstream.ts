@@ -1,8 +1,8 @@
 import type {Integer} from '../lib/core/base/integers.ts'
-import type {ConsumerConfig, ConsumerInfo} from '../lib/core/jetstream/consumers.ts'
+import type {ConsumerConfig, ConsumerInfo} from '../lib/core/jetstream/api/consumers.ts'
+import type {AccountInfo} from '../lib/core/jetstream/api/requirements.ts'
+import type {Placement} from '../lib/core/jetstream/cluster/step-down.ts'
 import type {PubAck} from '../lib/core/jetstream/publish/outcome.ts'
-import type {AccountInfo} from '../lib/core/jetstream/requirements.ts'
-import type {Placement} from '../lib/core/jetstream/step-down.ts'
 import type {Nanoseconds, Time} from '../lib/topics/events/server-types.ts'
 
 /*

@@ -1,6 +1,6 @@
 import type {Integer} from '../lib/core/base/integers.ts'
-import type {Placement} from '../lib/core/jetstream/step-down.ts'
-import type {StreamConfig, StreamInfo, StreamState} from '../lib/core/jetstream/streams.ts'
+import type {StreamConfig, StreamInfo, StreamState} from '../lib/core/jetstream/api/streams.ts'
+import type {Placement} from '../lib/core/jetstream/cluster/step-down.ts'
 import type {Time} from '../lib/topics/events/server-types.ts'
 import type {Answer, Page, Pedantic, Success} from './jetstream.ts'
 

@@ -10,10 +10,10 @@ import {
   withFallbacks,
   withGroups,
 } from '../lib/core/flags/flags.ts'
-import {checkName} from '../lib/core/jetstream/name.ts'
+import {checkName} from '../lib/core/jetstream/api/name.ts'
 import {checkSubject} from '../lib/core/message/subject.ts'
 import {warnOfUnlikelySubjects} from '../lib/core/message/subject-notes.ts'
-import {OutputStream} from '../lib/core/output/stream.ts'
+import {OutputStream} from '../lib/core/output/pipe/stream.ts'
 import {SEVERITIES} from '../lib/topics/events/describe.ts'
 import {eventWriter} from '../lib/topics/events/event.ts'
 import {listen, readStoredEvents, selectSources} from '../lib/topics/events/follow.ts'

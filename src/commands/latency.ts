@@ -1,6 +1,6 @@
 import type {NatsConnection} from '@nats-io/nats-core'
 import {UsageError} from '../lib/core/base/errors.ts'
-import {type Settings, servers} from '../lib/core/connection/settings.ts'
+import {type Settings, servers} from '../lib/core/connection/settings/settings.ts'
 import {durationFlag, examples, textFlag, withFallbacks} from '../lib/core/flags/flags.ts'
 import {streamAt} from '../lib/core/os/files.ts'
 import {BenchCommand} from '../lib/topics/bench/command.ts'

@@ -6,7 +6,7 @@ import {
   measureRoundTrips,
   resolveAddresses,
 } from '../lib/core/connection/rtt.ts'
-import type {Settings} from '../lib/core/connection/settings.ts'
+import type {Settings} from '../lib/core/connection/settings/settings.ts'
 import {countArg, examples} from '../lib/core/flags/flags.ts'
 import {duration} from '../lib/core/output/human.ts'
 import {formatUrl, type Server} from '../lib/core/wire/server.ts'

@@ -12,7 +12,7 @@ import {
   withFallbacks,
 } from '../lib/core/flags/flags.ts'
 import {writeNamedFile} from '../lib/core/os/files.ts'
-import {showLive} from '../lib/core/output/live-screen.ts'
+import {showLive} from '../lib/core/output/live/live-screen.ts'
 import {monitor, parseSeconds} from '../lib/core/system-api/flags.ts'
 import {onlyServer} from '../lib/core/system-api/servers.ts'
 import {

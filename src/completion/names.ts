@@ -1,6 +1,6 @@
 import {maskUrls} from '../lib/core/base/secrets.ts'
 import {listContexts} from '../lib/core/connection/context-store/store.ts'
-import {isSystemStream} from '../lib/core/jetstream/name.ts'
+import {isSystemStream} from '../lib/core/jetstream/api/name.ts'
 import {listPlugins} from '../lib/topics/plugins/find.ts'
 import type {NameQuery} from './kinds.ts'
 import type {Candidate} from './shells.ts'

@@ -1,7 +1,7 @@
 import {expandExamples, words} from '../lib/core/base/flag-words.ts'
 import {usage} from '../lib/core/flags/syntax.ts'
+import {wrap} from '../lib/core/output/layout/wrap.ts'
 import {columns} from '../lib/core/output/terminal.ts'
-import {wrap} from '../lib/core/output/wrap.ts'
 import {type Command, type Flag, withoutHidden} from './declarations.ts'
 import {chooseExamples} from './examples.ts'
 import {groupFlags} from './flag-groups.ts'

@@ -1,7 +1,7 @@
 import type {Index, Node} from '../argv.ts'
 import {ExitCode} from '../lib/core/base/errors.ts'
 import {expandExamples, words} from '../lib/core/base/flag-words.ts'
-import type {Impact, ImpactOfFlags} from '../lib/core/connection/impact.ts'
+import type {Impact, ImpactOfFlags} from '../lib/core/connection/settings/impact.ts'
 import {usage} from '../lib/core/flags/syntax.ts'
 import {type Command, type Flag, withoutHidden} from './declarations.ts'
 import {groupFlags} from './flag-groups.ts'

@@ -1,8 +1,8 @@
 import {CONNECTION_FLAGS, GUIDES, type Index, type Node} from '../argv.ts'
 import {words} from '../lib/core/base/flag-words.ts'
+import {wrap} from '../lib/core/output/layout/wrap.ts'
 import type {Text} from '../lib/core/output/sanitize.ts'
 import {columns} from '../lib/core/output/terminal.ts'
-import {wrap} from '../lib/core/output/wrap.ts'
 import type {Plugin} from '../lib/topics/plugins/find.ts'
 import {
   aliasLine,

@@ -6,7 +6,7 @@ import {
   closeConnection,
   openConnection,
 } from '../../src/lib/core/connection/connect.ts'
-import {resolveSettings} from '../../src/lib/core/connection/settings.ts'
+import {resolveSettings} from '../../src/lib/core/connection/settings/settings.ts'
 import {operatorAuth, passwordAuth, secretFile} from '../support/fixtures/auth.ts'
 import {certificateAuthority, tlsConfig} from '../support/fixtures/certs.ts'
 import {nats} from '../support/run/cli.ts'

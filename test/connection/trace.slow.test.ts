@@ -1,7 +1,7 @@
 import {connect, headers} from '@nats-io/transport-node'
 import {expect, onTestFinished, test} from 'vitest'
 import {closeConnection, openConnection} from '../../src/lib/core/connection/connect.ts'
-import {resolveSettings} from '../../src/lib/core/connection/settings.ts'
+import {resolveSettings} from '../../src/lib/core/connection/settings/settings.ts'
 import {operatorAuth, passwordAuth} from '../support/fixtures/auth.ts'
 import {nats} from '../support/run/cli.ts'
 import {startServer, type TestServer} from '../support/servers/server.ts'

@@ -141,11 +141,11 @@ describe('requests that can remove something', () => {
   test('exist in one file, which requires an announcement', () => {
     const ofStreams = /STREAM\.(CREATE|UPDATE|DELETE|PURGE|RESTORE|MSG\.DELETE|PEER\.)/
     const ofOthers = /CONSUMER\.(CREATE|DURABLE|DELETE|RESET)\b|SERVER\.REMOVE|ACCOUNT\.PURGE/
-    expect(containing(ofStreams)).toEqual(['lib/core/jetstream/loss/requests.ts'])
+    expect(containing(ofStreams)).toEqual(['lib/core/jetstream/api/destructive/requests.ts'])
     // `auth` only writes subjects into exports.
     expect(containing(ofOthers)).toEqual([
-      'lib/core/jetstream/loss/requests.ts',
-      'lib/topics/auth/exports.ts',
+      'lib/core/jetstream/api/destructive/requests.ts',
+      'lib/topics/auth/account/exports.ts',
     ])
   })
 

@@ -1,5 +1,5 @@
 import {beforeAll, expect, test} from 'vitest'
-import {ApiError} from '../../src/lib/core/jetstream/api.ts'
+import {ApiError} from '../../src/lib/core/jetstream/api/api.ts'
 import {readErrorCodes} from '../../src/lib/topics/errors/table.ts'
 import {temporaryFolder} from '../support/lifetime.ts'
 import {NOWHERE} from '../support/servers/nowhere.ts'

@@ -83,11 +83,11 @@ test.each([
 
 test('only shouldAsk decides on questions; these files read keys or run programs', () => {
   const others =
-    /^lib\/core\/output\/|\/(browse|shell|stream\/view|config\/change|body-notes|input|child)\.ts$/
+    /^lib\/core\/output\/|\/(browse|shell|stream\/view|change\/edit|body-notes|input|child)\.ts$/
   expect(lines(/\bisInputTerminal\b/, others)).toEqual([])
 })
 
-test('errors of the server have names: their numbers are in jetstream/error-codes.ts', () => {
+test('errors of the server have names: their numbers are in jetstream/api/error-codes.ts', () => {
   const number = /(?<![.\w])10(?!000)[0-2]\d\d\b/
   expect(lines(number, /error-codes\.ts$|^commands\/errors\//)).toEqual([])
 })

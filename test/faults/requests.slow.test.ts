@@ -1,12 +1,12 @@
 import {expect} from 'vitest'
-import {Announcement} from '../../src/lib/core/jetstream/loss/announcement.ts'
-import {correctSelection} from '../../src/lib/core/jetstream/loss/purge.ts'
+import {Announcement} from '../../src/lib/core/jetstream/api/destructive/announcement.ts'
 import {
   deleteStream,
   purgeStream,
   sendNewStream,
-} from '../../src/lib/core/jetstream/loss/requests.ts'
-import {listStreams, streamInfo} from '../../src/lib/core/jetstream/streams.ts'
+} from '../../src/lib/core/jetstream/api/destructive/requests.ts'
+import {listStreams, streamInfo} from '../../src/lib/core/jetstream/api/streams.ts'
+import {correctSelection} from '../../src/lib/core/jetstream/loss/purge.ts'
 import {sweep} from '../support/faults/sweep.ts'
 import type {Trial} from '../support/faults/trial.ts'
 

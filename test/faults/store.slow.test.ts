@@ -1,5 +1,5 @@
 import {expect} from 'vitest'
-import {Announcement} from '../../src/lib/core/jetstream/loss/announcement.ts'
+import {Announcement} from '../../src/lib/core/jetstream/api/destructive/announcement.ts'
 import {publishOne} from '../../src/lib/core/jetstream/publish/one.ts'
 import {Composer} from '../../src/lib/core/message/composer.ts'
 import {findObject} from '../../src/lib/topics/object/find.ts'

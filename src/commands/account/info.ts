@@ -3,8 +3,8 @@ import {examples} from '../../lib/core/flags/flags.ts'
 import {
   accountInfo,
   type AccountInfo as JetStreamInfo,
-} from '../../lib/core/jetstream/requirements.ts'
-import {renderRecord} from '../../lib/core/output/record.ts'
+} from '../../lib/core/jetstream/api/requirements.ts'
+import {renderRecord} from '../../lib/core/output/layout/record.ts'
 import {
   accountSections,
   accountWarnings,

@@ -50,7 +50,7 @@ export default class AccountTls extends NatsCommand {
       })
     }
 
-    const {listCertificateChain} = await import('../../lib/core/connection/chain.ts')
+    const {listCertificateChain} = await import('../../lib/core/connection/tls/chain.ts')
     const {describeCertificate, readStaple} = await import(
       '../../lib/topics/account/certificates.ts'
     )

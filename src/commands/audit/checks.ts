@@ -1,7 +1,7 @@
 import {NatsCommand} from '../../lib/core/command.ts'
 import {examples} from '../../lib/core/flags/flags.ts'
 import {number} from '../../lib/core/output/human.ts'
-import {renderTable} from '../../lib/core/output/table.ts'
+import {renderTable} from '../../lib/core/output/layout/table.ts'
 import {type CheckInfo, describeCheck} from '../../lib/topics/diagnosis/audit/analysis.ts'
 import {CHECKS} from '../../lib/topics/diagnosis/audit/checks.ts'
 

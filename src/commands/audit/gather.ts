@@ -5,7 +5,7 @@ import {emptyIsNone, examples, Flags, textFlag, withGroups} from '../../lib/core
 import {namesOfGiven} from '../../lib/core/flags/usage.ts'
 import {refuseStdout, watchReplacement, writeNamedFile} from '../../lib/core/os/files.ts'
 import {bytes, counted, fileTime} from '../../lib/core/output/human.ts'
-import {Progress} from '../../lib/core/output/progress.ts'
+import {Progress} from '../../lib/core/output/live/progress.ts'
 import {UNNAMED} from '../../lib/core/system-api/answer.ts'
 import {type ArchiveFault, describeProblem} from '../../lib/core/system-api/archive-format.ts'
 import {collectAnswers} from '../../lib/core/system-api/servers.ts'

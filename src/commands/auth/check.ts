@@ -1,10 +1,10 @@
 import {Exit, ExitCode} from '../../lib/core/base/errors.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
 import {Args, durationFlag, examples, withFallbacks} from '../../lib/core/flags/flags.ts'
-import {renderFindings, worstFirst} from '../../lib/core/output/findings.ts'
 import {counted} from '../../lib/core/output/human.ts'
-import {CHECKS, checkStore} from '../../lib/topics/auth/check-store.ts'
-import {chooseOperator} from '../../lib/topics/auth/select.ts'
+import {renderFindings, worstFirst} from '../../lib/core/output/layout/findings.ts'
+import {CHECKS, checkStore} from '../../lib/topics/auth/store/check.ts'
+import {chooseOperator} from '../../lib/topics/auth/store/select.ts'
 
 const TWO_WEEKS_MS = 14 * 86_400_000
 

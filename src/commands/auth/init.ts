@@ -16,27 +16,27 @@ import {
   textFlag,
   withFallbacks,
 } from '../../lib/core/flags/flags.ts'
-import {type Row, renderRecord} from '../../lib/core/output/record.ts'
-import {applyAccountFlags, UNLIMITED} from '../../lib/topics/auth/account-limits.ts'
+import {type Row, renderRecord} from '../../lib/core/output/layout/record.ts'
+import {applyAccountFlags, UNLIMITED} from '../../lib/topics/auth/account/limits.ts'
 import {
   addSystemAccount,
   createAccount,
   createOperator,
   SYSTEM,
 } from '../../lib/topics/auth/change.ts'
-import {createUser} from '../../lib/topics/auth/change-user.ts'
 import {refuseExisting, writeCredentials, writeNew} from '../../lib/topics/auth/files.ts'
 import {serviceUrl} from '../../lib/topics/auth/flags.ts'
-import {isSystem} from '../../lib/topics/auth/select.ts'
-import {serverConfig, untrustedAccounts} from '../../lib/topics/auth/server-config.ts'
+import {serverConfig, untrustedAccounts} from '../../lib/topics/auth/resolver/server-config.ts'
+import {isSystem} from '../../lib/topics/auth/store/select.ts'
 import {
   credsFile,
   listAccounts,
   readAccount,
   readOperator,
   readUser,
-} from '../../lib/topics/auth/store.ts'
-import {NO_LIMITS} from '../../lib/topics/auth/user-limits.ts'
+} from '../../lib/topics/auth/store/store.ts'
+import {createUser} from '../../lib/topics/auth/user/change.ts'
+import {NO_LIMITS} from '../../lib/topics/auth/user/limits.ts'
 
 const URL = 'nats://127.0.0.1:4222'
 

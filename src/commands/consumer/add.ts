@@ -3,23 +3,23 @@ import {toJson} from '../../lib/core/base/json.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
 import {Args, Flags, lossFlags, textFlag, withGroups} from '../../lib/core/flags/flags.ts'
 import {namesOfGiven} from '../../lib/core/flags/usage.ts'
-import {withErrorPrefix} from '../../lib/core/jetstream/api.ts'
+import {withErrorPrefix} from '../../lib/core/jetstream/api/api.ts'
+import type {ConsumerConfig, ConsumerInfo} from '../../lib/core/jetstream/api/consumers.ts'
+import type {LossFlags, LossRecord} from '../../lib/core/jetstream/api/destructive/announcement.ts'
+import {all, pickStream, streamArg} from '../../lib/core/jetstream/api/pick.ts'
 import {
   type ConfigFile,
   checkKnownFields,
   readConfigFile,
   withFile,
-} from '../../lib/core/jetstream/config/change.ts'
+} from '../../lib/core/jetstream/change/edit.ts'
+import {findUnlikelyInConsumer, toWarnings} from '../../lib/core/jetstream/change/plausibility.ts'
+import {DryRun} from '../../lib/core/jetstream/change/refusals/dry-run.ts'
 import {CONSUMER_FIELDS} from '../../lib/core/jetstream/config/consumer-fields.ts'
 import {withFieldNames} from '../../lib/core/jetstream/config/field-names.ts'
 import {checkConfig} from '../../lib/core/jetstream/config/fields.ts'
-import {findUnlikelyInConsumer, toWarnings} from '../../lib/core/jetstream/config/plausibility.ts'
-import type {ConsumerConfig, ConsumerInfo} from '../../lib/core/jetstream/consumers.ts'
-import type {LossFlags, LossRecord} from '../../lib/core/jetstream/loss/announcement.ts'
-import {all, pickStream, streamArg} from '../../lib/core/jetstream/pick.ts'
-import {DryRun} from '../../lib/core/jetstream/refusals/dry-run.ts'
 import {writeNamedFile} from '../../lib/core/os/files.ts'
-import {describeDefaults} from '../../lib/core/output/ask.ts'
+import {describeDefaults} from '../../lib/core/output/prompt/ask.ts'
 import {buildConsumer, named, putConsumer} from '../../lib/topics/consumer/config/build.ts'
 import {createOnly, refuseChange, tryToCreate} from '../../lib/topics/consumer/config/existing.ts'
 import {

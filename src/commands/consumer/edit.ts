@@ -1,7 +1,11 @@
 import {NatsCommand} from '../../lib/core/command.ts'
 import {examples, withGroups} from '../../lib/core/flags/flags.ts'
 import {namesOfGiven} from '../../lib/core/flags/usage.ts'
-import {ifFound, type JetStreamApi} from '../../lib/core/jetstream/api.ts'
+import {ifFound, type JetStreamApi} from '../../lib/core/jetstream/api/api.ts'
+import {type ConsumerInfo, pickConsumerInfo} from '../../lib/core/jetstream/api/consumers.ts'
+import {isName} from '../../lib/core/jetstream/api/name.ts'
+import {all, consumerArgs} from '../../lib/core/jetstream/api/pick.ts'
+import {type StreamInfo, streamInfo} from '../../lib/core/jetstream/api/streams.ts'
 import {
   CONSUMER,
   changeConfig,
@@ -10,19 +14,15 @@ import {
   type EditPreview,
   readConfigFile,
   wantsEditor,
-} from '../../lib/core/jetstream/config/change.ts'
-import {CONSUMER_FIELDS} from '../../lib/core/jetstream/config/consumer-fields.ts'
-import {withFieldNames} from '../../lib/core/jetstream/config/field-names.ts'
+} from '../../lib/core/jetstream/change/edit.ts'
 import {
   findUnlikelyInConsumer,
   readStreamForFilters,
   toWarnings,
-} from '../../lib/core/jetstream/config/plausibility.ts'
-import {type ConsumerInfo, pickConsumerInfo} from '../../lib/core/jetstream/consumers.ts'
+} from '../../lib/core/jetstream/change/plausibility.ts'
+import {CONSUMER_FIELDS} from '../../lib/core/jetstream/config/consumer-fields.ts'
+import {withFieldNames} from '../../lib/core/jetstream/config/field-names.ts'
 import {forecastLoss} from '../../lib/core/jetstream/loss/forecast.ts'
-import {isName} from '../../lib/core/jetstream/name.ts'
-import {all, consumerArgs} from '../../lib/core/jetstream/pick.ts'
-import {type StreamInfo, streamInfo} from '../../lib/core/jetstream/streams.ts'
 import {buildConsumer, putConsumer} from '../../lib/topics/consumer/config/build.ts'
 import {
   aboutField,

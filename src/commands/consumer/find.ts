@@ -3,9 +3,9 @@ import {count, examples, withGroups} from '../../lib/core/flags/flags.ts'
 import {
   describeMissingConsumers,
   listReachableConsumers,
-} from '../../lib/core/jetstream/consumers.ts'
-import {checkComplete} from '../../lib/core/jetstream/pages.ts'
-import {all, pickStream, streamArg} from '../../lib/core/jetstream/pick.ts'
+} from '../../lib/core/jetstream/api/consumers.ts'
+import {checkComplete} from '../../lib/core/jetstream/api/pages.ts'
+import {all, pickStream, streamArg} from '../../lib/core/jetstream/api/pick.ts'
 import {consumerFilter, findFlags, findGroups} from '../../lib/topics/consumer/find.ts'
 
 export default class ConsumerFind extends NatsCommand {

@@ -1,7 +1,7 @@
 import {NatsCommand} from '../../lib/core/command.ts'
 import {examples, Flags} from '../../lib/core/flags/flags.ts'
-import {checkComplete} from '../../lib/core/jetstream/pages.ts'
-import {all, noSelect, pickStream, streamArg} from '../../lib/core/jetstream/pick.ts'
+import {checkComplete} from '../../lib/core/jetstream/api/pages.ts'
+import {all, noSelect, pickStream, streamArg} from '../../lib/core/jetstream/api/pick.ts'
 import {styled} from '../../lib/core/output/sanitize.ts'
 import {
   findConsumers,

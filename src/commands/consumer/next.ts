@@ -2,15 +2,15 @@ import {CliError, UsageError} from '../../lib/core/base/errors.ts'
 import {PRINT_CONTRADICTIONS, printFlags} from '../../lib/core/codecs/flags.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
 import {Args, count, durationFlag, examples, Flags, withGroups} from '../../lib/core/flags/flags.ts'
-import type {Acknowledgement} from '../../lib/core/jetstream/consume/acknowledger.ts'
-import {warnIfDeliveryDeletes} from '../../lib/core/jetstream/consume/no-ack.ts'
 import {
   consumerInfoIfPermitted,
   isPush,
   pickConsumerInfo,
-} from '../../lib/core/jetstream/consumers.ts'
-import {all} from '../../lib/core/jetstream/pick.ts'
-import {OutputStream} from '../../lib/core/output/stream.ts'
+} from '../../lib/core/jetstream/api/consumers.ts'
+import {all} from '../../lib/core/jetstream/api/pick.ts'
+import type {Acknowledgement} from '../../lib/core/jetstream/consume/acknowledger.ts'
+import {warnIfDeliveryDeletes} from '../../lib/core/jetstream/consume/no-ack.ts'
+import {OutputStream} from '../../lib/core/output/pipe/stream.ts'
 import {
   COMMAND_CONTRADICTIONS,
   COMMAND_HELP,

@@ -1,12 +1,12 @@
 import {allInOrder} from '../../lib/core/base/concurrent.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
 import {examples, Flags, type FlagValues} from '../../lib/core/flags/flags.ts'
-import type {JetStreamApi} from '../../lib/core/jetstream/api.ts'
-import {consumerWarnings} from '../../lib/core/jetstream/consumer-health.ts'
-import {countLeaders, renderLeaders} from '../../lib/core/jetstream/leaders.ts'
-import {checkComplete} from '../../lib/core/jetstream/pages.ts'
-import {all, pickStream, streamArg} from '../../lib/core/jetstream/pick.ts'
-import {streamInfo} from '../../lib/core/jetstream/streams.ts'
+import type {JetStreamApi} from '../../lib/core/jetstream/api/api.ts'
+import {checkComplete} from '../../lib/core/jetstream/api/pages.ts'
+import {all, pickStream, streamArg} from '../../lib/core/jetstream/api/pick.ts'
+import {streamInfo} from '../../lib/core/jetstream/api/streams.ts'
+import {countLeaders, renderLeaders} from '../../lib/core/jetstream/cluster/leaders.ts'
+import {consumerWarnings} from '../../lib/core/jetstream/health/consumer.ts'
 import {counted, number, shortList} from '../../lib/core/output/human.ts'
 import {join, styled, type Text} from '../../lib/core/output/sanitize.ts'
 import {csvAndWatch} from '../../lib/core/system-api/flags.ts'
@@ -56,7 +56,7 @@ export default class ConsumerReport extends NatsCommand {
 
     const round = () => createReport(api, stream, flags)
     if (flags.watch !== undefined) {
-      const {watchReport} = await import('../../lib/core/output/watch.ts')
+      const {watchReport} = await import('../../lib/core/output/live/watch.ts')
       await watchReport(round, {
         interval: flags.watch,
         interrupt: this.interrupt,

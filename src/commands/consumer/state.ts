@@ -1,8 +1,8 @@
 import {NatsCommand} from '../../lib/core/command.ts'
 import {examples} from '../../lib/core/flags/flags.ts'
-import {consumerWarnings} from '../../lib/core/jetstream/consumer-health.ts'
-import {pickConsumerInfo} from '../../lib/core/jetstream/consumers.ts'
-import {all, consumerArgs, noSelect} from '../../lib/core/jetstream/pick.ts'
+import {pickConsumerInfo} from '../../lib/core/jetstream/api/consumers.ts'
+import {all, consumerArgs, noSelect} from '../../lib/core/jetstream/api/pick.ts'
+import {consumerWarnings} from '../../lib/core/jetstream/health/consumer.ts'
 import {renderConsumerState} from '../../lib/topics/consumer/info.ts'
 
 export default class ConsumerState extends NatsCommand {

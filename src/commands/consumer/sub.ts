@@ -1,11 +1,11 @@
 import {PRINT_CONTRADICTIONS, printFlags} from '../../lib/core/codecs/flags.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
 import {emptyIsNone, examples, Flags} from '../../lib/core/flags/flags.ts'
+import {isPush, pickConsumerInfo} from '../../lib/core/jetstream/api/consumers.ts'
+import {all, consumerArgs} from '../../lib/core/jetstream/api/pick.ts'
 import {warnIfDeliveryDeletes} from '../../lib/core/jetstream/consume/no-ack.ts'
-import {isPush, pickConsumerInfo} from '../../lib/core/jetstream/consumers.ts'
-import {all, consumerArgs} from '../../lib/core/jetstream/pick.ts'
 import {goDuration} from '../../lib/core/output/human.ts'
-import {OutputStream} from '../../lib/core/output/stream.ts'
+import {OutputStream} from '../../lib/core/output/pipe/stream.ts'
 import {
   COMMAND_CONTRADICTIONS,
   COMMAND_HELP,

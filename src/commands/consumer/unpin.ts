@@ -1,9 +1,9 @@
 import {CliError, UsageError} from '../../lib/core/base/errors.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
 import {Args, examples, force} from '../../lib/core/flags/flags.ts'
-import {pickConsumerInfo} from '../../lib/core/jetstream/consumers.ts'
-import {all, consumerArgs} from '../../lib/core/jetstream/pick.ts'
-import {askChoice} from '../../lib/core/output/ask.ts'
+import {pickConsumerInfo} from '../../lib/core/jetstream/api/consumers.ts'
+import {all, consumerArgs} from '../../lib/core/jetstream/api/pick.ts'
+import {askChoice} from '../../lib/core/output/prompt/ask.ts'
 
 export default class ConsumerUnpin extends NatsCommand {
   readonly impact = 'writes'

@@ -1,5 +1,6 @@
 import {CliError} from '../../lib/core/base/errors.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
+import type {Probe} from '../../lib/core/connection/probe.ts'
 import {
   probeSections,
   type ShownLogin,
@@ -7,10 +8,9 @@ import {
   settingsSections,
   showLogins,
   showSettings,
-} from '../../lib/core/connection/explain.ts'
-import type {Probe} from '../../lib/core/connection/probe.ts'
+} from '../../lib/core/connection/settings/explain.ts'
 import {Args, examples, Flags} from '../../lib/core/flags/flags.ts'
-import {renderRecord} from '../../lib/core/output/record.ts'
+import {renderRecord} from '../../lib/core/output/layout/record.ts'
 
 type Explanation = {
   context: string | null

@@ -6,7 +6,7 @@ import {
   selectedContext,
 } from '../../lib/core/connection/context-store/store.ts'
 import {Args, examples, Flags} from '../../lib/core/flags/flags.ts'
-import {shouldAsk} from '../../lib/core/output/questions.ts'
+import {shouldAsk} from '../../lib/core/output/prompt/questions.ts'
 import {connectionFailure, tryConnection} from '../../lib/topics/context/check.ts'
 import {ContextCommand, pickContext} from '../../lib/topics/context/command.ts'
 

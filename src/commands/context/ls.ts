@@ -4,8 +4,8 @@ import {NatsCommand} from '../../lib/core/command.ts'
 import {READ_ONLY} from '../../lib/core/connection/context-store/context.ts'
 import {listContexts, selectedContext} from '../../lib/core/connection/context-store/store.ts'
 import {examples, Flags} from '../../lib/core/flags/flags.ts'
+import {renderTable} from '../../lib/core/output/layout/table.ts'
 import {sanitize} from '../../lib/core/output/sanitize.ts'
-import {renderTable} from '../../lib/core/output/table.ts'
 import {maskedContext} from '../../lib/topics/context/render.ts'
 
 export default class ContextLs extends NatsCommand {

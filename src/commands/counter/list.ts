@@ -1,7 +1,7 @@
 import {CliError, ExitCode, UsageError} from '../../lib/core/base/errors.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
 import {Args, examples} from '../../lib/core/flags/flags.ts'
-import {listSubjects} from '../../lib/core/jetstream/subjects.ts'
+import {listSubjects} from '../../lib/core/jetstream/read/subjects.ts'
 import {checkSubject, refusePartialWildcards} from '../../lib/core/message/subject.ts'
 import {counterStream, stream} from '../../lib/topics/stream/counter.ts'
 

@@ -8,21 +8,21 @@ import {
   sizeLimit,
   withFallbacks,
 } from '../../lib/core/flags/flags.ts'
-import {ApiError} from '../../lib/core/jetstream/api.ts'
+import {ApiError} from '../../lib/core/jetstream/api/api.ts'
+import {ErrorCode} from '../../lib/core/jetstream/api/error-codes.ts'
+import {accountInfo} from '../../lib/core/jetstream/api/requirements.ts'
+import type {StreamInfo} from '../../lib/core/jetstream/api/streams.ts'
+import {chooseMaxBytes} from '../../lib/core/jetstream/change/default-size.ts'
+import {createStream} from '../../lib/core/jetstream/change/make-stream.ts'
 import {newStream} from '../../lib/core/jetstream/config/stream-fields.ts'
-import {deadLetterStreams} from '../../lib/core/jetstream/dead-letter-streams.ts'
+import {deadLetterStreams} from '../../lib/core/jetstream/health/dead-letter-streams.ts'
 import {
   CONSUMER_ADVISORIES,
   DEAD_LETTER_SUBJECTS,
   DEFAULT_STORE,
   findMissingSubjects,
   findStoreDefect,
-} from '../../lib/core/jetstream/dead-letters.ts'
-import {chooseMaxBytes} from '../../lib/core/jetstream/default-size.ts'
-import {ErrorCode} from '../../lib/core/jetstream/error-codes.ts'
-import {createStream} from '../../lib/core/jetstream/make-stream.ts'
-import {accountInfo} from '../../lib/core/jetstream/requirements.ts'
-import type {StreamInfo} from '../../lib/core/jetstream/streams.ts'
+} from '../../lib/core/jetstream/health/dead-letters.ts'
 import {covers} from '../../lib/core/message/subject.ts'
 import {counted} from '../../lib/core/output/human.ts'
 import {describeReplicatedLoss} from '../../lib/topics/dead-letters/replicated.ts'

@@ -3,9 +3,9 @@ import {nearest} from '../../lib/core/base/flag-words.ts'
 import {quote} from '../../lib/core/base/text.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
 import {Args, examples} from '../../lib/core/flags/flags.ts'
-import {renderRecord} from '../../lib/core/output/record.ts'
+import {renderRecord} from '../../lib/core/output/layout/record.ts'
+import {wrap} from '../../lib/core/output/layout/wrap.ts'
 import {columns} from '../../lib/core/output/terminal.ts'
-import {wrap} from '../../lib/core/output/wrap.ts'
 import {errorsFlag, readErrorCodes} from '../../lib/topics/errors/table.ts'
 
 export default class ErrorsLookup extends NatsCommand {

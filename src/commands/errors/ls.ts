@@ -2,7 +2,7 @@ import {NotFoundError} from '../../lib/core/base/errors.ts'
 import {quote} from '../../lib/core/base/text.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
 import {Args, examples, Flags, readPattern} from '../../lib/core/flags/flags.ts'
-import {renderTable} from '../../lib/core/output/table.ts'
+import {renderTable} from '../../lib/core/output/layout/table.ts'
 import {type ErrorCode, errorsFlag, readErrorCodes} from '../../lib/topics/errors/table.ts'
 
 /** Sort orders by the names of the Go client. */

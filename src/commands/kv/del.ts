@@ -1,6 +1,7 @@
 import {NatsCommand} from '../../lib/core/command.ts'
 import {Args, examples} from '../../lib/core/flags/flags.ts'
-import type {JetStreamApi} from '../../lib/core/jetstream/api.ts'
+import type {JetStreamApi} from '../../lib/core/jetstream/api/api.ts'
+import {reportForecasts} from '../../lib/core/jetstream/api/destructive/announcement.ts'
 import {bucketArg} from '../../lib/core/jetstream/bucket/flags.ts'
 import {Bucket} from '../../lib/core/jetstream/bucket/keys.ts'
 import {
@@ -12,9 +13,8 @@ import {
   removedBucket,
   toStreamName,
 } from '../../lib/core/jetstream/bucket/kind.ts'
-import {reportForecasts} from '../../lib/core/jetstream/loss/announcement.ts'
 import {forecastCopiers} from '../../lib/core/jetstream/loss/copiers.ts'
-import {describeContent} from '../../lib/core/jetstream/remove.ts'
+import {describeContent} from '../../lib/core/jetstream/loss/remove.ts'
 import {counted} from '../../lib/core/output/human.ts'
 import {checkMarker} from '../../lib/topics/kv/check.ts'
 import {checkKey} from '../../lib/topics/kv/entry.ts'

@@ -5,7 +5,7 @@ import {Args, examples} from '../../lib/core/flags/flags.ts'
 import {Bucket} from '../../lib/core/jetstream/bucket/keys.ts'
 import {checkBucket} from '../../lib/core/jetstream/bucket/kind.ts'
 import {counted, number} from '../../lib/core/output/human.ts'
-import {OutputStream} from '../../lib/core/output/stream.ts'
+import {OutputStream} from '../../lib/core/output/pipe/stream.ts'
 import {type DiffCounts, diffBuckets, type KeyDifference} from '../../lib/topics/kv/diff.ts'
 import {checkPattern, patternsArg} from '../../lib/topics/kv/entry.ts'
 

@@ -1,9 +1,9 @@
 import {NatsCommand} from '../../lib/core/command.ts'
 import {examples} from '../../lib/core/flags/flags.ts'
+import {readOrigin} from '../../lib/core/jetstream/api/streams.ts'
 import {chosenBucketArg} from '../../lib/core/jetstream/bucket/flags.ts'
 import {bucketInfo, KV, pickBucket} from '../../lib/core/jetstream/bucket/kind.ts'
-import {streamWarnings} from '../../lib/core/jetstream/stream-health.ts'
-import {readOrigin} from '../../lib/core/jetstream/streams.ts'
+import {streamWarnings} from '../../lib/core/jetstream/health/stream.ts'
 import {renderKvInfo} from '../../lib/topics/kv/config.ts'
 
 export default class KvInfo extends NatsCommand {

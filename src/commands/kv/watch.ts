@@ -3,7 +3,7 @@ import {NatsCommand} from '../../lib/core/command.ts'
 import {examples, Flags, sequence, withFallbacks} from '../../lib/core/flags/flags.ts'
 import {bucketArg} from '../../lib/core/jetstream/bucket/flags.ts'
 import {Bucket} from '../../lib/core/jetstream/bucket/keys.ts'
-import {ChangeWriter} from '../../lib/core/jetstream/output.ts'
+import {ChangeWriter} from '../../lib/core/jetstream/read/output.ts'
 import {
   checkPattern,
   type Entry,

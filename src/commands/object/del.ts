@@ -10,7 +10,13 @@ import {
   type FlagValues,
   withFallbacks,
 } from '../../lib/core/flags/flags.ts'
-import type {JetStreamApi} from '../../lib/core/jetstream/api.ts'
+import type {JetStreamApi} from '../../lib/core/jetstream/api/api.ts'
+import type {
+  Announcement,
+  LossFlags,
+  LossPlan,
+} from '../../lib/core/jetstream/api/destructive/announcement.ts'
+import {reportForecasts} from '../../lib/core/jetstream/api/destructive/announcement.ts'
 import {bucketArg} from '../../lib/core/jetstream/bucket/flags.ts'
 import {
   bucketForRemoval,
@@ -22,10 +28,8 @@ import {
   removedBucket,
   toStreamName,
 } from '../../lib/core/jetstream/bucket/kind.ts'
-import type {Announcement, LossFlags, LossPlan} from '../../lib/core/jetstream/loss/announcement.ts'
-import {reportForecasts} from '../../lib/core/jetstream/loss/announcement.ts'
 import {forecastCopiers} from '../../lib/core/jetstream/loss/copiers.ts'
-import {checkDeletable, describeContent} from '../../lib/core/jetstream/remove.ts'
+import {checkDeletable, describeContent} from '../../lib/core/jetstream/loss/remove.ts'
 import {bytes, counted, goDuration} from '../../lib/core/output/human.ts'
 import {removeMarkers, removeObject} from '../../lib/topics/object/commit.ts'
 import {

@@ -4,7 +4,7 @@ import {Args, examples, Flags, force, textFlag} from '../../lib/core/flags/flags
 import {bucketArg, ignoreDigest, progress} from '../../lib/core/jetstream/bucket/flags.ts'
 import {removeAbandoned} from '../../lib/core/os/partial-file.ts'
 import {bytes, duration} from '../../lib/core/output/human.ts'
-import {Progress} from '../../lib/core/output/progress.ts'
+import {Progress} from '../../lib/core/output/live/progress.ts'
 import {findObject} from '../../lib/topics/object/find.ts'
 import {findTarget, getFile} from '../../lib/topics/object/get.ts'
 import {readObject, writeOutput} from '../../lib/topics/object/read.ts'

@@ -10,14 +10,14 @@ import {
   repeatable,
   textFlag,
 } from '../../lib/core/flags/flags.ts'
+import type {LossPlan} from '../../lib/core/jetstream/api/destructive/announcement.ts'
 import {bucketArg, progress} from '../../lib/core/jetstream/bucket/flags.ts'
 import {OBJECT, toStreamName} from '../../lib/core/jetstream/bucket/kind.ts'
-import type {LossPlan} from '../../lib/core/jetstream/loss/announcement.ts'
 import {type HeaderList, parseHeaders} from '../../lib/core/message/headers.ts'
 import {openStdin, readsStdin} from '../../lib/core/message/stdin.ts'
 import {bytes as formatBytes} from '../../lib/core/output/human.ts'
-import {Progress} from '../../lib/core/output/progress.ts'
-import {shouldAsk} from '../../lib/core/output/questions.ts'
+import {Progress} from '../../lib/core/output/live/progress.ts'
+import {shouldAsk} from '../../lib/core/output/prompt/questions.ts'
 import {checkObjectName, findStored, nameOfFile} from '../../lib/topics/object/meta.ts'
 import {checkChunkSize, putObject} from '../../lib/topics/object/put.ts'
 import {renderObject} from '../../lib/topics/object/render.ts'

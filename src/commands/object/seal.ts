@@ -1,8 +1,8 @@
 import {NatsCommand} from '../../lib/core/command.ts'
 import {examples, force} from '../../lib/core/flags/flags.ts'
-import {updateBucket} from '../../lib/core/jetstream/bucket/config.ts'
 import {bucketArg} from '../../lib/core/jetstream/bucket/flags.ts'
 import {bucketInfo, OBJECT} from '../../lib/core/jetstream/bucket/kind.ts'
+import {updateBucket} from '../../lib/core/jetstream/change/bucket.ts'
 import {renderObjectStoreInfo} from '../../lib/topics/object/render.ts'
 
 export default class ObjectSeal extends NatsCommand {

@@ -1,6 +1,6 @@
 import {NatsCommand} from '../../lib/core/command.ts'
 import {examples} from '../../lib/core/flags/flags.ts'
-import {renderTable} from '../../lib/core/output/table.ts'
+import {renderTable} from '../../lib/core/output/layout/table.ts'
 import {allPlugins} from '../../lib/topics/plugins/find.ts'
 
 export default class PluginsLs extends NatsCommand {

@@ -7,7 +7,7 @@ import {
   hasOwnLogin,
   withLoginOf,
 } from '../../lib/core/connection/context-store/partner.ts'
-import {withSystemLogin} from '../../lib/core/connection/local-login.ts'
+import {withSystemLogin} from '../../lib/core/connection/login/local-login.ts'
 import {
   durationFlag,
   examples,
@@ -15,7 +15,7 @@ import {
   valueFlag,
   withFallbacks,
 } from '../../lib/core/flags/flags.ts'
-import {createApi} from '../../lib/core/jetstream/api.ts'
+import {createApi} from '../../lib/core/jetstream/api/api.ts'
 import {sourceFlags} from '../../lib/core/system-api/flags.ts'
 import {LiveServers} from '../../lib/core/system-api/live.ts'
 import type {Servers} from '../../lib/core/system-api/servers.ts'

@@ -14,8 +14,8 @@ import {
   withFallbacks,
 } from '../../lib/core/flags/flags.ts'
 import {writeOwnFile} from '../../lib/core/os/files.ts'
-import {askChoice, askText} from '../../lib/core/output/ask.ts'
-import {shouldAsk} from '../../lib/core/output/questions.ts'
+import {askChoice, askText} from '../../lib/core/output/prompt/ask.ts'
+import {shouldAsk} from '../../lib/core/output/prompt/questions.ts'
 import {
   basics,
   type TemplateName,
@@ -131,8 +131,8 @@ export default class ServerGenerate extends NatsCommand {
   private async findOperator(flags: {operator?: string; force?: boolean}) {
     if (flags.operator !== undefined) return flags.operator
 
-    const {ignoreBroken, operators} = await import('../../lib/topics/auth/store.ts')
-    const {selectedOperator} = await import('../../lib/topics/auth/select.ts')
+    const {ignoreBroken, operators} = await import('../../lib/topics/auth/store/store.ts')
+    const {selectedOperator} = await import('../../lib/topics/auth/store/select.ts')
     const names = operators(ignoreBroken).map(({name}) => name)
     const usual = names.find((name) => name === selectedOperator()) ?? names[0]
     if (usual === undefined) return undefined
@@ -156,9 +156,11 @@ export default class ServerGenerate extends NatsCommand {
     server: TemplateServer,
     isInMemory: boolean,
   ): Promise<Record<string, string>> {
-    const {chooseOperator} = await import('../../lib/topics/auth/select.ts')
-    const {listAccounts} = await import('../../lib/topics/auth/store.ts')
-    const {serverConfig, untrustedAccounts} = await import('../../lib/topics/auth/server-config.ts')
+    const {chooseOperator} = await import('../../lib/topics/auth/store/select.ts')
+    const {listAccounts} = await import('../../lib/topics/auth/store/store.ts')
+    const {serverConfig, untrustedAccounts} = await import(
+      '../../lib/topics/auth/resolver/server-config.ts'
+    )
     const operator = await chooseOperator(name)
     const accounts = listAccounts(operator)
     for (const problem of untrustedAccounts(accounts)) this.warn(problem)

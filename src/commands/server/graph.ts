@@ -1,7 +1,7 @@
 import {growth, plus} from '../../lib/core/base/integers.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
 import {Args, examples, Flags} from '../../lib/core/flags/flags.ts'
-import {drawPlots, needTerminal} from '../../lib/core/output/live-screen.ts'
+import {drawPlots, needTerminal} from '../../lib/core/output/live/live-screen.ts'
 import {conform} from '../../lib/core/system-api/conform.ts'
 import {askOne, byNameOrId, onlyServer} from '../../lib/core/system-api/servers.ts'
 

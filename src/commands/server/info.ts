@@ -1,7 +1,7 @@
 import type {Varz} from '../../api-types/monitoring.ts'
 import {UsageError} from '../../lib/core/base/errors.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
-import {getServerInfo} from '../../lib/core/connection/servers.ts'
+import {getServerInfo} from '../../lib/core/connection/settings/servers.ts'
 import {Args, examples} from '../../lib/core/flags/flags.ts'
 import type {Answer} from '../../lib/core/system-api/answer.ts'
 import {sourceFlags} from '../../lib/core/system-api/flags.ts'

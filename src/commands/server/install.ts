@@ -1,7 +1,7 @@
 import {UsageError} from '../../lib/core/base/errors.ts'
 import {quote} from '../../lib/core/base/text.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
-import {resolveTimeout} from '../../lib/core/connection/settings.ts'
+import {resolveTimeout} from '../../lib/core/connection/settings/settings.ts'
 import {examples, Flags, textFlag} from '../../lib/core/flags/flags.ts'
 import {SUITES, type Suite} from '../../lib/topics/server-run/apt.ts'
 import {installServer} from '../../lib/topics/server-run/install.ts'

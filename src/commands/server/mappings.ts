@@ -6,9 +6,9 @@ import {Args} from '../../lib/core/flags/flags.ts'
 import {openStdin, readLines} from '../../lib/core/message/stdin.ts'
 import {checkSubject, MAX_SUBJECT_LENGTH} from '../../lib/core/message/subject.ts'
 import {subjectMapping} from '../../lib/core/message/subject-mapping.ts'
-import {askText} from '../../lib/core/output/ask.ts'
 import {number} from '../../lib/core/output/human.ts'
-import {shouldAsk} from '../../lib/core/output/questions.ts'
+import {askText} from '../../lib/core/output/prompt/ask.ts'
+import {shouldAsk} from '../../lib/core/output/prompt/questions.ts'
 
 export default class ServerMappings extends NatsCommand<{subject: string; mapped?: string}> {
   static override aliases = ['server:mapping']

@@ -1,7 +1,7 @@
 import {UsageError} from '../../lib/core/base/errors.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
 import {Flags, valueFlag, withFallbacks, withVariable} from '../../lib/core/flags/flags.ts'
-import {askSecret} from '../../lib/core/output/ask.ts'
+import {askSecret} from '../../lib/core/output/prompt/ask.ts'
 import {
   findPasswordProblem,
   generatePassword,

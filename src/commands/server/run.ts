@@ -5,7 +5,7 @@ import {join} from 'node:path'
 import type {GoClient} from '../../lib/core/base/compat.ts'
 import {CliError} from '../../lib/core/base/errors.ts'
 import {examples, port, textFlag, withFallbacks} from '../../lib/core/flags/flags.ts'
-import type {Operator} from '../../lib/topics/auth/store.ts'
+import type {Operator} from '../../lib/topics/auth/store/store.ts'
 import {
   checkContexts,
   type SavedContexts,
@@ -150,12 +150,12 @@ export default class ServerRun extends LaunchCommand<
 }
 
 const findOperator = async (name: string) =>
-  (await import('../../lib/topics/auth/select.ts')).chooseOperator(name)
+  (await import('../../lib/topics/auth/store/select.ts')).chooseOperator(name)
 
 /** Writes a configuration for the users of an operator, which is removed when this program ends. */
 async function createOperatorConfig(operator: Operator): Promise<string> {
-  const {listAccounts} = await import('../../lib/topics/auth/store.ts')
-  const {serverConfig} = await import('../../lib/topics/auth/server-config.ts')
+  const {listAccounts} = await import('../../lib/topics/auth/store/store.ts')
+  const {serverConfig} = await import('../../lib/topics/auth/resolver/server-config.ts')
   const folder = await mkdtemp(join(tmpdir(), 'nats-operator-'))
   guard({folder})
 

@@ -1,6 +1,6 @@
 import {NatsCommand} from '../../lib/core/command.ts'
 import {Args, examples} from '../../lib/core/flags/flags.ts'
-import {checkName} from '../../lib/core/jetstream/name.ts'
+import {checkName} from '../../lib/core/jetstream/api/name.ts'
 import {renderInstances} from '../../lib/topics/service/info.ts'
 import {complete, Services} from '../../lib/topics/service/services.ts'
 

@@ -2,7 +2,7 @@ import type {GoClient} from '../../lib/core/base/compat.ts'
 import {ExitCode} from '../../lib/core/base/errors.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
 import {Args, examples} from '../../lib/core/flags/flags.ts'
-import {checkName} from '../../lib/core/jetstream/name.ts'
+import {checkName} from '../../lib/core/jetstream/api/name.ts'
 import {goDuration} from '../../lib/core/output/human.ts'
 import {complete, type Info, Services} from '../../lib/topics/service/services.ts'
 

@@ -1,5 +1,5 @@
 import {Args, Flags, mayBeEmpty, withGroups} from '../../lib/core/flags/flags.ts'
-import {checkName} from '../../lib/core/jetstream/name.ts'
+import {checkName} from '../../lib/core/jetstream/api/name.ts'
 import {readServiceError} from '../../lib/core/message/service-error.ts'
 import {
   RequestCommand,

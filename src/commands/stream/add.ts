@@ -10,26 +10,26 @@ import {
   textFlag,
   withGroups,
 } from '../../lib/core/flags/flags.ts'
-import {ifFound} from '../../lib/core/jetstream/api.ts'
+import {ifFound} from '../../lib/core/jetstream/api/api.ts'
+import type {LossFlags} from '../../lib/core/jetstream/api/destructive/announcement.ts'
+import {checkName} from '../../lib/core/jetstream/api/name.ts'
+import {type StreamConfig, streamInfo} from '../../lib/core/jetstream/api/streams.ts'
 import {
   type ConfigFile,
   checkKnownFields,
   readConfigFile,
   withFile,
-} from '../../lib/core/jetstream/config/change.ts'
+} from '../../lib/core/jetstream/change/edit.ts'
+import {addRequiredLimit, createStream} from '../../lib/core/jetstream/change/make-stream.ts'
+import {findUnlikelyInStream, toWarnings} from '../../lib/core/jetstream/change/plausibility.ts'
+import {DryRun} from '../../lib/core/jetstream/change/refusals/dry-run.ts'
 import {durationFlags, equivalentCommand} from '../../lib/core/jetstream/config/command-line.ts'
 import {withFieldNames} from '../../lib/core/jetstream/config/field-names.ts'
 import {checkConfig} from '../../lib/core/jetstream/config/fields.ts'
-import {findUnlikelyInStream, toWarnings} from '../../lib/core/jetstream/config/plausibility.ts'
 import {newStream, STREAM_FIELDS} from '../../lib/core/jetstream/config/stream-fields.ts'
-import type {LossFlags} from '../../lib/core/jetstream/loss/announcement.ts'
 import {forecastNewStream} from '../../lib/core/jetstream/loss/forecast.ts'
-import {addRequiredLimit, createStream} from '../../lib/core/jetstream/make-stream.ts'
-import {checkName} from '../../lib/core/jetstream/name.ts'
-import {DryRun} from '../../lib/core/jetstream/refusals/dry-run.ts'
-import {type StreamConfig, streamInfo} from '../../lib/core/jetstream/streams.ts'
 import {writeNamedFile} from '../../lib/core/os/files.ts'
-import {describeDefaults} from '../../lib/core/output/ask.ts'
+import {describeDefaults} from '../../lib/core/output/prompt/ask.ts'
 import {streamAdvice} from '../../lib/topics/diagnosis/lint/rules.ts'
 import {
   addFlags,

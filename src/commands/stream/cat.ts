@@ -1,7 +1,7 @@
 import {expression, PRINT_CONTRADICTIONS, printFlags} from '../../lib/core/codecs/flags.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
 import {Args, count, examples, Flags, withGroups} from '../../lib/core/flags/flags.ts'
-import {writeMessages} from '../../lib/core/jetstream/output.ts'
+import {writeMessages} from '../../lib/core/jetstream/read/output.ts'
 import type {Receiver} from '../../lib/core/wire/receiver.ts'
 import {openSource} from '../../lib/topics/backup/stream-or-backup.ts'
 import {

@@ -1,17 +1,17 @@
 import {UsageError} from '../../lib/core/base/errors.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
 import {Args, examples, lossFlags, withGroups} from '../../lib/core/flags/flags.ts'
+import {checkName} from '../../lib/core/jetstream/api/name.ts'
+import {all} from '../../lib/core/jetstream/api/pick.ts'
+import {pickStreamInfo} from '../../lib/core/jetstream/api/streams.ts'
+import {createStream} from '../../lib/core/jetstream/change/make-stream.ts'
+import {findUnlikelyInStream, toWarnings} from '../../lib/core/jetstream/change/plausibility.ts'
+import {DryRun} from '../../lib/core/jetstream/change/refusals/dry-run.ts'
 import {withFieldNames} from '../../lib/core/jetstream/config/field-names.ts'
 import {checkConfig} from '../../lib/core/jetstream/config/fields.ts'
 import {withoutServerMetadata} from '../../lib/core/jetstream/config/metadata.ts'
-import {findUnlikelyInStream, toWarnings} from '../../lib/core/jetstream/config/plausibility.ts'
 import {STREAM_FIELDS} from '../../lib/core/jetstream/config/stream-fields.ts'
 import {forecastNewStream} from '../../lib/core/jetstream/loss/forecast.ts'
-import {createStream} from '../../lib/core/jetstream/make-stream.ts'
-import {checkName} from '../../lib/core/jetstream/name.ts'
-import {all} from '../../lib/core/jetstream/pick.ts'
-import {DryRun} from '../../lib/core/jetstream/refusals/dry-run.ts'
-import {pickStreamInfo} from '../../lib/core/jetstream/streams.ts'
 import {
   buildStream,
   contradictions,

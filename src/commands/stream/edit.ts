@@ -1,6 +1,8 @@
 import {NatsCommand} from '../../lib/core/command.ts'
 import {examples, withGroups} from '../../lib/core/flags/flags.ts'
 import {namesOfGiven} from '../../lib/core/flags/usage.ts'
+import {all, streamArg} from '../../lib/core/jetstream/api/pick.ts'
+import {pickStreamInfo, type StreamInfo, streamInfo} from '../../lib/core/jetstream/api/streams.ts'
 import {
   changeConfig,
   changeDescription,
@@ -9,14 +11,12 @@ import {
   readConfigFile,
   STREAM,
   wantsEditor,
-} from '../../lib/core/jetstream/config/change.ts'
+} from '../../lib/core/jetstream/change/edit.ts'
+import {updateStream} from '../../lib/core/jetstream/change/make-stream.ts'
+import {findUnlikelyInStream, toWarnings} from '../../lib/core/jetstream/change/plausibility.ts'
 import {withFieldNames} from '../../lib/core/jetstream/config/field-names.ts'
-import {findUnlikelyInStream, toWarnings} from '../../lib/core/jetstream/config/plausibility.ts'
 import {STREAM_FIELDS} from '../../lib/core/jetstream/config/stream-fields.ts'
 import {forecastLoss} from '../../lib/core/jetstream/loss/forecast.ts'
-import {updateStream} from '../../lib/core/jetstream/make-stream.ts'
-import {all, streamArg} from '../../lib/core/jetstream/pick.ts'
-import {pickStreamInfo, type StreamInfo, streamInfo} from '../../lib/core/jetstream/streams.ts'
 import {streamAdvice} from '../../lib/topics/diagnosis/lint/rules.ts'
 import {
   aboutField,

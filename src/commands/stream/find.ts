@@ -1,7 +1,7 @@
 import type {GoClient} from '../../lib/core/base/compat.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
 import {count, examples, Flags, ignoredAll, withGroups} from '../../lib/core/flags/flags.ts'
-import {checkComplete} from '../../lib/core/jetstream/pages.ts'
+import {checkComplete} from '../../lib/core/jetstream/api/pages.ts'
 import {styled} from '../../lib/core/output/sanitize.ts'
 import {findFlags, findGroups, findStreams} from '../../lib/topics/stream/find.ts'
 import {renderStreams} from '../../lib/topics/stream/report.ts'

@@ -9,8 +9,8 @@ import {
   sequenceArg,
   textFlag,
 } from '../../lib/core/flags/flags.ts'
-import {ErrorCode} from '../../lib/core/jetstream/error-codes.ts'
-import {all, askSequence, pickStream} from '../../lib/core/jetstream/pick.ts'
+import {ErrorCode} from '../../lib/core/jetstream/api/error-codes.ts'
+import {all, askSequence, pickStream} from '../../lib/core/jetstream/api/pick.ts'
 import {getMessage} from '../../lib/core/jetstream/read/get.ts'
 import {toMessage, withMessage} from '../../lib/core/jetstream/read/stored-message.ts'
 import {Translation} from '../../lib/core/message/program.ts'

@@ -1,8 +1,8 @@
 import {NatsCommand} from '../../lib/core/command.ts'
 import {examples, Flags} from '../../lib/core/flags/flags.ts'
-import {all, noSelect, streamArg} from '../../lib/core/jetstream/pick.ts'
-import {streamWarnings} from '../../lib/core/jetstream/stream-health.ts'
-import {pickStreamInfo, readOrigin} from '../../lib/core/jetstream/streams.ts'
+import {all, noSelect, streamArg} from '../../lib/core/jetstream/api/pick.ts'
+import {pickStreamInfo, readOrigin} from '../../lib/core/jetstream/api/streams.ts'
+import {streamWarnings} from '../../lib/core/jetstream/health/stream.ts'
 import {renderStreamInfo, renderStreamState} from '../../lib/topics/stream/info.ts'
 
 export default class StreamInfo extends NatsCommand {

@@ -1,9 +1,9 @@
 import {NatsCommand} from '../../lib/core/command.ts'
 import {examples, Flags, filterFlag} from '../../lib/core/flags/flags.ts'
-import {isSystemStream} from '../../lib/core/jetstream/name.ts'
-import {checkComplete, describeMissing} from '../../lib/core/jetstream/pages.ts'
-import {all} from '../../lib/core/jetstream/pick.ts'
-import {listReachableStreams, streamNames} from '../../lib/core/jetstream/streams.ts'
+import {isSystemStream} from '../../lib/core/jetstream/api/name.ts'
+import {checkComplete, describeMissing} from '../../lib/core/jetstream/api/pages.ts'
+import {all} from '../../lib/core/jetstream/api/pick.ts'
+import {listReachableStreams, streamNames} from '../../lib/core/jetstream/api/streams.ts'
 import {styled} from '../../lib/core/output/sanitize.ts'
 import {renderStreams} from '../../lib/topics/stream/report.ts'
 

@@ -1,13 +1,13 @@
 import {NatsCommand} from '../../lib/core/command.ts'
 import {examples, Flags, type FlagValues, filterFlag, textFlag} from '../../lib/core/flags/flags.ts'
-import type {JetStreamApi} from '../../lib/core/jetstream/api.ts'
-import {warningsOfAll} from '../../lib/core/jetstream/consumer-health.ts'
-import {countLeaders, renderLeaders} from '../../lib/core/jetstream/leaders.ts'
-import {findOrigin} from '../../lib/core/jetstream/mirror-health.ts'
-import {isSystemStream} from '../../lib/core/jetstream/name.ts'
-import {checkComplete, describeMissing} from '../../lib/core/jetstream/pages.ts'
-import {streamWarnings} from '../../lib/core/jetstream/stream-health.ts'
-import {listReachableStreams} from '../../lib/core/jetstream/streams.ts'
+import type {JetStreamApi} from '../../lib/core/jetstream/api/api.ts'
+import {isSystemStream} from '../../lib/core/jetstream/api/name.ts'
+import {checkComplete, describeMissing} from '../../lib/core/jetstream/api/pages.ts'
+import {listReachableStreams} from '../../lib/core/jetstream/api/streams.ts'
+import {countLeaders, renderLeaders} from '../../lib/core/jetstream/cluster/leaders.ts'
+import {warningsOfAll} from '../../lib/core/jetstream/health/consumer.ts'
+import {findOrigin} from '../../lib/core/jetstream/health/mirror.ts'
+import {streamWarnings} from '../../lib/core/jetstream/health/stream.ts'
 import {streamAt, writeNamedFile} from '../../lib/core/os/files.ts'
 import {shortList} from '../../lib/core/output/human.ts'
 import {join, styled, type Text} from '../../lib/core/output/sanitize.ts'
@@ -54,7 +54,7 @@ export default class StreamReport extends NatsCommand {
 
     const round = () => createReport(api, flags)
     if (flags.watch !== undefined) {
-      const {watchReport} = await import('../../lib/core/output/watch.ts')
+      const {watchReport} = await import('../../lib/core/output/live/watch.ts')
       await watchReport(round, {
         interval: flags.watch,
         interrupt: this.interrupt,

@@ -3,13 +3,17 @@ import {UsageError} from '../../lib/core/base/errors.ts'
 import type {Integer} from '../../lib/core/base/integers.ts'
 import {CONCURRENCY} from '../../lib/core/base/limits.ts'
 import {confirmation, examples} from '../../lib/core/flags/flags.ts'
-import type {Announcement} from '../../lib/core/jetstream/loss/announcement.ts'
+import type {Announcement} from '../../lib/core/jetstream/api/destructive/announcement.ts'
+import {deleteStream} from '../../lib/core/jetstream/api/destructive/requests.ts'
+import {pickOptions, pickStream} from '../../lib/core/jetstream/api/pick.ts'
+import type {StreamInfo} from '../../lib/core/jetstream/api/streams.ts'
 import {forecastCopiers} from '../../lib/core/jetstream/loss/copiers.ts'
 import {forecastDeletedStream} from '../../lib/core/jetstream/loss/forecast.ts'
-import {deleteStream} from '../../lib/core/jetstream/loss/requests.ts'
-import {pickOptions, pickStream} from '../../lib/core/jetstream/pick.ts'
-import {describeContent, infoForRemoval, removeStream} from '../../lib/core/jetstream/remove.ts'
-import type {StreamInfo} from '../../lib/core/jetstream/streams.ts'
+import {
+  describeContent,
+  infoForRemoval,
+  removeStream,
+} from '../../lib/core/jetstream/loss/remove.ts'
 import {BulkCommand, type BulkStep} from '../../lib/topics/stream/bulk/command.ts'
 import {
   matchAll,

@@ -1,8 +1,8 @@
 import {NatsCommand} from '../../lib/core/command.ts'
 import {Args, examples, force} from '../../lib/core/flags/flags.ts'
-import {updateStream} from '../../lib/core/jetstream/make-stream.ts'
-import {offerAll, pickOptions, pickStream} from '../../lib/core/jetstream/pick.ts'
-import {streamInfo} from '../../lib/core/jetstream/streams.ts'
+import {offerAll, pickOptions, pickStream} from '../../lib/core/jetstream/api/pick.ts'
+import {streamInfo} from '../../lib/core/jetstream/api/streams.ts'
+import {updateStream} from '../../lib/core/jetstream/change/make-stream.ts'
 import {renderStreamInfo} from '../../lib/topics/stream/info.ts'
 
 export default class StreamSeal extends NatsCommand {

@@ -11,12 +11,12 @@ import {
   filterFlag,
   sequence,
 } from '../../lib/core/flags/flags.ts'
-import {all, pickStream} from '../../lib/core/jetstream/pick.ts'
+import {all, pickStream} from '../../lib/core/jetstream/api/pick.ts'
 import {checkSequence} from '../../lib/core/jetstream/read/check-sequence.ts'
 import type {Position} from '../../lib/core/jetstream/read/position.ts'
 import {readSlice} from '../../lib/core/jetstream/read/reader.ts'
 import {Translation} from '../../lib/core/message/program.ts'
-import {askYes} from '../../lib/core/output/ask.ts'
+import {askYes} from '../../lib/core/output/prompt/ask.ts'
 import {isInputTerminal, isOutputTerminal} from '../../lib/core/output/terminal.ts'
 import type {Receiver} from '../../lib/core/wire/receiver.ts'
 import {findUnfinished} from '../../lib/topics/stream/consumer-range.ts'

@@ -1,7 +1,7 @@
 import {CliError, Exit, ExitCode} from './base/errors.ts'
-import type {Announcement, LossFlags, LossPlan} from './jetstream/loss/announcement.ts'
-import {type QuestionKind, shouldAsk} from './output/questions.ts'
-import type {Replacement} from './output/replaced.ts'
+import type {Announcement, LossFlags, LossPlan} from './jetstream/api/destructive/announcement.ts'
+import type {Replacement} from './output/layout/replaced.ts'
+import {type QuestionKind, shouldAsk} from './output/prompt/questions.ts'
 import {styled, type Text} from './output/sanitize.ts'
 import {continueWithoutOutput, keepForPrompt, writeError} from './output/stdout.ts'
 import {isOutputTerminal} from './output/terminal.ts'
@@ -88,8 +88,12 @@ export class Changes {
     const text = this.withTarget(question)
     const isConfirmed =
       kind === 'timed'
-        ? await (await import('./output/ask-timed.ts')).askTimed(text, flag, this.output.warn)
-        : await (await import('./output/ask.ts')).askYes(text, flag)
+        ? await (await import('./output/prompt/ask-timed.ts')).askTimed(
+            text,
+            flag,
+            this.output.warn,
+          )
+        : await (await import('./output/prompt/ask.ts')).askYes(text, flag)
     if (!isConfirmed) throw new CliError('aborted, nothing changed')
     return true
   }
@@ -113,7 +117,7 @@ export class Changes {
    */
   async showReplacement(replacement?: Replacement): Promise<boolean> {
     if (!replacement?.settings.length) return false
-    const {describeReplacement, hasUnnamed} = await import('./output/replaced.ts')
+    const {describeReplacement, hasUnnamed} = await import('./output/layout/replaced.ts')
     this.output.warn(this.withTarget(describeReplacement(replacement)))
     return hasUnnamed(replacement)
   }
@@ -140,7 +144,7 @@ export class Changes {
   ): Promise<Announcement> {
     if (!flags['dry-run']) this.begin()
     if (await this.showReplacement(replacement)) plan.asks ??= 'timed'
-    const {Announcement} = await import('./jetstream/loss/announcement.ts')
+    const {Announcement} = await import('./jetstream/api/destructive/announcement.ts')
     return Announcement.make(plan, flags, {
       log: (text) => this.output.log(text),
       notice: this.output.notice,

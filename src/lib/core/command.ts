@@ -20,8 +20,8 @@ import {toJson} from './base/json.ts'
 import {Changes} from './changes.ts'
 import {Codecs} from './codecs/codecs.ts'
 import {type ConnectionPool, Connections} from './connection/connections.ts'
-import {type Impact, type ImpactOfFlags, resolveImpact} from './connection/impact.ts'
-import type {Settings} from './connection/settings.ts'
+import {type Impact, type ImpactOfFlags, resolveImpact} from './connection/settings/impact.ts'
+import type {Settings} from './connection/settings/settings.ts'
 import {globalFlags} from './flags/flags.ts'
 import {config} from './flags/oclif-config.ts'
 import {parseWords} from './flags/parse-words.ts'
@@ -29,7 +29,7 @@ import {dropRedundantFlags, type RedundantFlags} from './flags/redundant.ts'
 import type {ArgumentAdvice} from './flags/syntax.ts'
 import type {Token} from './flags/tokens.ts'
 import {type Contradictions, refuseContradictions} from './flags/usage.ts'
-import type {JetStreamApi} from './jetstream/api.ts'
+import type {JetStreamApi} from './jetstream/api/api.ts'
 import {Interruption} from './os/signals.ts'
 import type {Text} from './output/sanitize.ts'
 import {styled, useColorScheme} from './output/sanitize.ts'
@@ -181,7 +181,7 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
 
     if (error instanceof Exit) return error.exitCode
     if (this.connections?.isUsed) {
-      const {addDomainFlag, explainApiError} = await import('./jetstream/explain.ts')
+      const {addDomainFlag, explainApiError} = await import('./jetstream/hints/explain.ts')
       await explainApiError(error, this.ctor, this.connections.isMinimal)
       addDomainFlag(error, this.globals['js-domain'])
     }
@@ -288,7 +288,7 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
   /** @param other the settings of another context, which gets its own connection */
   protected async jetstream(other?: Settings): Promise<JetStreamApi> {
     const connection = await (other ? this.connections.open(other) : this.connect())
-    const {createApi} = await import('./jetstream/api.ts')
+    const {createApi} = await import('./jetstream/api/api.ts')
     return createApi(connection, other ?? (await this.settings()))
   }
 

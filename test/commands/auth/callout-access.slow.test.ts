@@ -2,8 +2,8 @@ import {readFileSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
 import {CALLOUT_SUBJECT} from '../../../src/lib/topics/auth/callout/response.ts'
-import {signJwt} from '../../../src/lib/topics/auth/jwt.ts'
-import {getSeed, newKey} from '../../../src/lib/topics/auth/nkeys.ts'
+import {signJwt} from '../../../src/lib/topics/auth/jwt/jwt.ts'
+import {getSeed, newKey} from '../../../src/lib/topics/auth/jwt/nkeys.ts'
 import {
   listen,
   startConfigured,

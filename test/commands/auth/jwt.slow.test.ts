@@ -1,7 +1,7 @@
 import {expect, test} from 'vitest'
-import type {Claims} from '../../../src/lib/topics/auth/claims.ts'
-import {signJwt} from '../../../src/lib/topics/auth/jwt.ts'
-import {getSeed, type KeyKind, newKey} from '../../../src/lib/topics/auth/nkeys.ts'
+import type {Claims} from '../../../src/lib/topics/auth/jwt/claims.ts'
+import {signJwt} from '../../../src/lib/topics/auth/jwt/jwt.ts'
+import {getSeed, type KeyKind, newKey} from '../../../src/lib/topics/auth/jwt/nkeys.ts'
 import {operatorAuth, secretFile} from '../../support/fixtures/auth.ts'
 import {nats} from '../../support/run/cli.ts'
 

@@ -1,7 +1,7 @@
 import {connect} from '@nats-io/transport-node'
 import {expect, test} from 'vitest'
-import {JetStreamApi} from '../../../src/lib/core/jetstream/api.ts'
-import {streamInfo} from '../../../src/lib/core/jetstream/streams.ts'
+import {JetStreamApi} from '../../../src/lib/core/jetstream/api/api.ts'
+import {streamInfo} from '../../../src/lib/core/jetstream/api/streams.ts'
 import {connectAsCommand} from '../../support/servers/connection.ts'
 import {startServer} from '../../support/servers/server.ts'
 

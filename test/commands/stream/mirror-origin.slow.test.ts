@@ -1,5 +1,5 @@
 import {describe, expect, test} from 'vitest'
-import type {Finding} from '../../../src/lib/core/output/findings.ts'
+import type {Finding} from '../../../src/lib/core/output/layout/findings.ts'
 import {nats} from '../../support/run/cli.ts'
 import {Viewer} from '../../support/run/screen.ts'
 import {type Client, connectTo, until} from '../../support/servers/client.ts'

@@ -1,6 +1,6 @@
 import {Bucket} from '../../../src/lib/core/jetstream/bucket/keys.ts'
 import {readSlice} from '../../../src/lib/core/jetstream/read/reader.ts'
-import {OutputStream} from '../../../src/lib/core/output/stream.ts'
+import {OutputStream} from '../../../src/lib/core/output/pipe/stream.ts'
 import {watchKeys} from '../../../src/lib/topics/kv/render.ts'
 import {readRevisions, scanKeys} from '../../../src/lib/topics/kv/scan.ts'
 import {resolveSlice} from '../../../src/lib/topics/stream/messages.ts'

@@ -1,5 +1,5 @@
-import type {JetStreamApi} from '../../../src/lib/core/jetstream/api.ts'
-import {Announcement} from '../../../src/lib/core/jetstream/loss/announcement.ts'
+import type {JetStreamApi} from '../../../src/lib/core/jetstream/api/api.ts'
+import {Announcement} from '../../../src/lib/core/jetstream/api/destructive/announcement.ts'
 import {applyChanges} from '../../../src/lib/topics/apply/perform/apply.ts'
 import type {Change} from '../../../src/lib/topics/apply/plan/change.ts'
 

@@ -1,5 +1,5 @@
 import {closeConnection, openConnection} from '../../../src/lib/core/connection/connect.ts'
-import {resolveSettings} from '../../../src/lib/core/connection/settings.ts'
+import {resolveSettings} from '../../../src/lib/core/connection/settings/settings.ts'
 import {atEnd} from '../lifetime.ts'
 
 /**

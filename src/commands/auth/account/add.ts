@@ -7,18 +7,18 @@ import {
   withFallbacks,
   withGroups,
 } from '../../../lib/core/flags/flags.ts'
-import {askText, askYes, describeDefaults} from '../../../lib/core/output/ask.ts'
-import {shouldAsk} from '../../../lib/core/output/questions.ts'
+import {askText, askYes, describeDefaults} from '../../../lib/core/output/prompt/ask.ts'
+import {shouldAsk} from '../../../lib/core/output/prompt/questions.ts'
 import {
   accountContradictions,
   accountFlags,
   accountGroups,
   applyAccountFlags,
   UNLIMITED,
-} from '../../../lib/topics/auth/account-limits.ts'
+} from '../../../lib/topics/auth/account/limits.ts'
 import {createAccount} from '../../../lib/topics/auth/change.ts'
 import {renderAccount, storedAccount} from '../../../lib/topics/auth/render.ts'
-import {chooseOperator, operatorFlag} from '../../../lib/topics/auth/select.ts'
+import {chooseOperator, operatorFlag} from '../../../lib/topics/auth/store/select.ts'
 
 export default class AuthAccountAdd extends NatsCommand {
   readonly impact = 'writes'

@@ -2,6 +2,8 @@ import {CliError, ExitCode, UsageError} from '../../../lib/core/base/errors.ts'
 import {confirmation, examples, Flags} from '../../../lib/core/flags/flags.ts'
 import {counted} from '../../../lib/core/output/human.ts'
 import {describeDifferences} from '../../../lib/topics/auth/differences.ts'
+import {shownTime} from '../../../lib/topics/auth/render.ts'
+import {ResolverCommand} from '../../../lib/topics/auth/resolver/command.ts'
 import {
   checkSigner,
   choosePushQuestion,
@@ -9,8 +11,7 @@ import {
   findTrustedKeys,
   listDistrusting,
   type TrustedKeys,
-} from '../../../lib/topics/auth/push-review.ts'
-import {shownTime} from '../../../lib/topics/auth/render.ts'
+} from '../../../lib/topics/auth/resolver/push-review.ts'
 import {
   type Audience,
   listOthers,
@@ -18,16 +19,15 @@ import {
   push,
   type ResolvedAccount,
   type Update,
-} from '../../../lib/topics/auth/resolver.ts'
-import {ResolverCommand} from '../../../lib/topics/auth/resolver-command.ts'
+} from '../../../lib/topics/auth/resolver/resolver.ts'
 import {
   accountArg,
   chooseAccount,
   chooseOperator,
   operatorFlag,
-} from '../../../lib/topics/auth/select.ts'
-import {type Account, listAccounts} from '../../../lib/topics/auth/store.ts'
-import {refuseCopies} from '../../../lib/topics/auth/two-stores.ts'
+} from '../../../lib/topics/auth/store/select.ts'
+import {type Account, listAccounts} from '../../../lib/topics/auth/store/store.ts'
+import {refuseCopies} from '../../../lib/topics/auth/store/two-stores.ts'
 
 type Pushed = {name: string; public_key: string; kept: boolean; servers: Update[]}
 type Target = Audience & {trusted?: TrustedKeys}

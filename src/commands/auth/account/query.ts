@@ -1,10 +1,10 @@
 import {Args, examples, Flags, override, textFlag} from '../../../lib/core/flags/flags.ts'
 import {writeNew} from '../../../lib/topics/auth/files.ts'
-import {planAccountImport} from '../../../lib/topics/auth/import.ts'
 import {renderAccountClaims} from '../../../lib/topics/auth/render.ts'
-import {query} from '../../../lib/topics/auth/resolver.ts'
-import {ResolverCommand} from '../../../lib/topics/auth/resolver-command.ts'
-import {chooseAccount, chooseOperator} from '../../../lib/topics/auth/select.ts'
+import {ResolverCommand} from '../../../lib/topics/auth/resolver/command.ts'
+import {query} from '../../../lib/topics/auth/resolver/resolver.ts'
+import {planAccountImport} from '../../../lib/topics/auth/store/import.ts'
+import {chooseAccount, chooseOperator} from '../../../lib/topics/auth/store/select.ts'
 
 export default class AuthAccountQuery extends ResolverCommand {
   readonly impact = 'reads'

@@ -21,8 +21,8 @@ import {
   chooseOperator,
   findRole,
   operatorFlag,
-} from '../../../lib/topics/auth/select.ts'
-import {operators} from '../../../lib/topics/auth/store.ts'
+} from '../../../lib/topics/auth/store/select.ts'
+import {operators} from '../../../lib/topics/auth/store/store.ts'
 
 /** By default, a server waits two seconds. */
 const COMMAND_TIMEOUT_MS = 1500

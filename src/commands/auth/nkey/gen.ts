@@ -8,7 +8,7 @@ import {
   keyFromEntropy,
   newKey,
   vanityKey,
-} from '../../../lib/topics/auth/nkeys.ts'
+} from '../../../lib/topics/auth/jwt/nkeys.ts'
 
 export default class AuthNkeyGen extends NatsCommand {
   readonly impact = 'writes'

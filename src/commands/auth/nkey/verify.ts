@@ -2,7 +2,7 @@ import {CliError} from '../../../lib/core/base/errors.ts'
 import {NatsCommand} from '../../../lib/core/command.ts'
 import {Args, examples} from '../../../lib/core/flags/flags.ts'
 import {readInput, readPublicKey, readText} from '../../../lib/topics/auth/files.ts'
-import {verifies} from '../../../lib/topics/auth/nkeys.ts'
+import {verifies} from '../../../lib/topics/auth/jwt/nkeys.ts'
 
 export default class AuthNkeyVerify extends NatsCommand {
   readonly impact = 'reads'

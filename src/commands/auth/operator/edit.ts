@@ -1,18 +1,18 @@
 import {UsageError} from '../../../lib/core/base/errors.ts'
 import {NatsCommand} from '../../../lib/core/command.ts'
 import {examples, Flags, textFlag} from '../../../lib/core/flags/flags.ts'
-import {hasJetStream} from '../../../lib/topics/auth/account-limits.ts'
+import {hasJetStream} from '../../../lib/topics/auth/account/limits.ts'
 import {changeOperator} from '../../../lib/topics/auth/change.ts'
 import {applyOperatorFlags, operatorFlags, tagFlag} from '../../../lib/topics/auth/flags.ts'
 import {renderOperator, storedOperator} from '../../../lib/topics/auth/render.ts'
-import {chooseOperator, findAccountKey, operatorArg} from '../../../lib/topics/auth/select.ts'
-import {untrustedAccounts} from '../../../lib/topics/auth/server-config.ts'
+import {untrustedAccounts} from '../../../lib/topics/auth/resolver/server-config.ts'
+import {chooseOperator, findAccountKey, operatorArg} from '../../../lib/topics/auth/store/select.ts'
 import {
   listAccounts,
   listUserSigners,
   listUsers,
   type Operator,
-} from '../../../lib/topics/auth/store.ts'
+} from '../../../lib/topics/auth/store/store.ts'
 
 export default class AuthOperatorEdit extends NatsCommand {
   readonly impact = 'writes'

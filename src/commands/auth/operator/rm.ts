@@ -1,10 +1,14 @@
 import {NatsCommand} from '../../../lib/core/command.ts'
 import {Args, confirmation, examples} from '../../../lib/core/flags/flags.ts'
 import {counted} from '../../../lib/core/output/human.ts'
-import {listOperatorKeys} from '../../../lib/topics/auth/keys.ts'
-import {describeKeptSeeds, removeFolder} from '../../../lib/topics/auth/remove.ts'
-import {chooseOperator, selectedOperator, selectOperator} from '../../../lib/topics/auth/select.ts'
-import {listAccounts, listUsers} from '../../../lib/topics/auth/store.ts'
+import {listOperatorKeys} from '../../../lib/topics/auth/store/keys.ts'
+import {describeKeptSeeds, removeFolder} from '../../../lib/topics/auth/store/remove.ts'
+import {
+  chooseOperator,
+  selectedOperator,
+  selectOperator,
+} from '../../../lib/topics/auth/store/select.ts'
+import {listAccounts, listUsers} from '../../../lib/topics/auth/store/store.ts'
 
 export default class AuthOperatorRm extends NatsCommand {
   readonly impact = 'deletes'

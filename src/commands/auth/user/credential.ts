@@ -1,12 +1,12 @@
 import {CliError, UsageError} from '../../../lib/core/base/errors.ts'
 import {NatsCommand} from '../../../lib/core/command.ts'
 import {Args, durationFlag, examples, override} from '../../../lib/core/flags/flags.ts'
-import {changeUser, userJwtUntil} from '../../../lib/topics/auth/change-user.ts'
 import {writeCredentials} from '../../../lib/topics/auth/files.ts'
 import {shownTime} from '../../../lib/topics/auth/render.ts'
 import {listReplacedCredentials} from '../../../lib/topics/auth/replaced.ts'
-import {chooseUser, operatorFlag, userArgs} from '../../../lib/topics/auth/select.ts'
-import {isRevoked} from '../../../lib/topics/auth/store.ts'
+import {chooseUser, operatorFlag, userArgs} from '../../../lib/topics/auth/store/select.ts'
+import {isRevoked} from '../../../lib/topics/auth/store/store.ts'
+import {changeUser, userJwtUntil} from '../../../lib/topics/auth/user/change.ts'
 
 export default class AuthUserCredential extends NatsCommand {
   readonly impact = 'reads'

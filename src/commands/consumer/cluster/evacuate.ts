@@ -2,19 +2,19 @@ import {CliError} from '../../../lib/core/base/errors.ts'
 import {quoteForShell} from '../../../lib/core/base/text.ts'
 import {NatsCommand} from '../../../lib/core/command.ts'
 import {examples} from '../../../lib/core/flags/flags.ts'
-import {consumerGroup, pickConsumerInfo} from '../../../lib/core/jetstream/consumers.ts'
-import {forecastMove} from '../../../lib/core/jetstream/loss/replicas.ts'
-import {evacuateConsumer} from '../../../lib/core/jetstream/loss/requests.ts'
+import {consumerGroup, pickConsumerInfo} from '../../../lib/core/jetstream/api/consumers.ts'
+import {evacuateConsumer} from '../../../lib/core/jetstream/api/destructive/requests.ts'
+import {consumerArgs, offerAll, pickOptions} from '../../../lib/core/jetstream/api/pick.ts'
+import {requireServer} from '../../../lib/core/jetstream/api/requirements.ts'
+import {streamInfo} from '../../../lib/core/jetstream/api/streams.ts'
 import {
   type Evacuated,
   explainNoReplacement,
   finishEvacuation,
-} from '../../../lib/core/jetstream/move/evacuate.ts'
-import {moveFlags, peerArg} from '../../../lib/core/jetstream/move/flags.ts'
-import {isLeaving, listServers, pickPeer} from '../../../lib/core/jetstream/move/peers.ts'
-import {consumerArgs, offerAll, pickOptions} from '../../../lib/core/jetstream/pick.ts'
-import {requireServer} from '../../../lib/core/jetstream/requirements.ts'
-import {streamInfo} from '../../../lib/core/jetstream/streams.ts'
+} from '../../../lib/core/jetstream/cluster/move/evacuate.ts'
+import {moveFlags, peerArg} from '../../../lib/core/jetstream/cluster/move/flags.ts'
+import {isLeaving, listServers, pickPeer} from '../../../lib/core/jetstream/cluster/move/peers.ts'
+import {forecastMove} from '../../../lib/core/jetstream/loss/replicas.ts'
 
 export default class ConsumerClusterEvacuate extends NatsCommand {
   readonly impact = 'writes'

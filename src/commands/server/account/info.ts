@@ -3,7 +3,7 @@ import {didYouMean} from '../../../lib/core/base/flag-words.ts'
 import {NatsCommand} from '../../../lib/core/command.ts'
 import {Args, examples} from '../../../lib/core/flags/flags.ts'
 import {age, localTime, number} from '../../../lib/core/output/human.ts'
-import {type Row, renderRecord} from '../../../lib/core/output/record.ts'
+import {type Row, renderRecord} from '../../../lib/core/output/layout/record.ts'
 import {conform, conformEach, integers, texts} from '../../../lib/core/system-api/conform.ts'
 import {selection, sourceFlags} from '../../../lib/core/system-api/flags.ts'
 import {

@@ -1,9 +1,12 @@
 import {quoteForShell} from '../../../lib/core/base/text.ts'
 import {NatsCommand} from '../../../lib/core/command.ts'
 import {Args, confirmation, examples} from '../../../lib/core/flags/flags.ts'
-import {ALL_STREAMS, type LossRecord} from '../../../lib/core/jetstream/loss/announcement.ts'
-import {removeServer} from '../../../lib/core/jetstream/loss/requests.ts'
-import {stepDown} from '../../../lib/core/jetstream/step-down.ts'
+import {
+  ALL_STREAMS,
+  type LossRecord,
+} from '../../../lib/core/jetstream/api/destructive/announcement.ts'
+import {removeServer} from '../../../lib/core/jetstream/api/destructive/requests.ts'
+import {stepDown} from '../../../lib/core/jetstream/cluster/step-down.ts'
 import {readNamedDomain, selectDomain} from '../../../lib/core/system-api/domain.ts'
 import {metaLeadership, pickMember, readMetaGroup} from '../../../lib/core/system-api/meta.ts'
 import {forecastRemovedServer} from '../../../lib/topics/server/removal.ts'

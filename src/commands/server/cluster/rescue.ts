@@ -2,9 +2,9 @@ import {CliError, ExitCode, UsageError} from '../../../lib/core/base/errors.ts'
 import {firstVersion} from '../../../lib/core/base/server-versions.ts'
 import {NatsCommand} from '../../../lib/core/command.ts'
 import {confirmation, examples, valueFlag} from '../../../lib/core/flags/flags.ts'
-import {ALL_STREAMS} from '../../../lib/core/jetstream/loss/announcement.ts'
-import {NO_LOSS} from '../../../lib/core/jetstream/loss/loss.ts'
-import {askText} from '../../../lib/core/output/ask.ts'
+import {ALL_STREAMS} from '../../../lib/core/jetstream/api/destructive/announcement.ts'
+import {NO_LOSS} from '../../../lib/core/jetstream/api/destructive/loss.ts'
+import {askText} from '../../../lib/core/output/prompt/ask.ts'
 import {inDomain, readNamedDomain} from '../../../lib/core/system-api/domain.ts'
 import {
   canBeRescued,

@@ -1,6 +1,6 @@
 import {NatsCommand} from '../../../lib/core/command.ts'
 import {examples, filterFlag, force} from '../../../lib/core/flags/flags.ts'
-import {stepDown} from '../../../lib/core/jetstream/step-down.ts'
+import {stepDown} from '../../../lib/core/jetstream/cluster/step-down.ts'
 import {readNamedDomain, selectDomain} from '../../../lib/core/system-api/domain.ts'
 import {tagsFlag} from '../../../lib/core/system-api/flags.ts'
 import {metaLeadership, readMetaGroup} from '../../../lib/core/system-api/meta.ts'

@@ -2,7 +2,7 @@ import {CliError, ExitCode} from '../../../lib/core/base/errors.ts'
 import {NatsCommand} from '../../../lib/core/command.ts'
 import {Args, examples, Flags, force} from '../../../lib/core/flags/flags.ts'
 import {localTime} from '../../../lib/core/output/human.ts'
-import {renderRecord} from '../../../lib/core/output/record.ts'
+import {renderRecord} from '../../../lib/core/output/layout/record.ts'
 import {conform, pick, texts} from '../../../lib/core/system-api/conform.ts'
 import {commandServer} from '../../../lib/core/system-api/requests.ts'
 import {

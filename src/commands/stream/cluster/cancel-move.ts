@@ -1,21 +1,21 @@
 import {CliError, ExitCode} from '../../../lib/core/base/errors.ts'
 import {NatsCommand} from '../../../lib/core/command.ts'
 import {examples} from '../../../lib/core/flags/flags.ts'
-import type {JetStreamApi} from '../../../lib/core/jetstream/api.ts'
-import {describeMove} from '../../../lib/core/jetstream/cluster-info.ts'
-import type {Forecast} from '../../../lib/core/jetstream/loss/announcement.ts'
-import {forecastLoss} from '../../../lib/core/jetstream/loss/forecast.ts'
-import {cancelMove} from '../../../lib/core/jetstream/loss/requests.ts'
-import {moveFlags} from '../../../lib/core/jetstream/move/flags.ts'
-import {waitForMove} from '../../../lib/core/jetstream/move/wait.ts'
-import {offerAll, pickOptions, pickStream, streamArg} from '../../../lib/core/jetstream/pick.ts'
-import {requireServer} from '../../../lib/core/jetstream/requirements.ts'
+import type {JetStreamApi} from '../../../lib/core/jetstream/api/api.ts'
+import type {Forecast} from '../../../lib/core/jetstream/api/destructive/announcement.ts'
+import {cancelMove} from '../../../lib/core/jetstream/api/destructive/requests.ts'
+import {offerAll, pickOptions, pickStream, streamArg} from '../../../lib/core/jetstream/api/pick.ts'
+import {requireServer} from '../../../lib/core/jetstream/api/requirements.ts'
 import {
   type StreamConfig,
   type StreamInfo,
   streamGroup,
   streamInfo,
-} from '../../../lib/core/jetstream/streams.ts'
+} from '../../../lib/core/jetstream/api/streams.ts'
+import {describeMove} from '../../../lib/core/jetstream/cluster/cluster-info.ts'
+import {moveFlags} from '../../../lib/core/jetstream/cluster/move/flags.ts'
+import {waitForMove} from '../../../lib/core/jetstream/cluster/move/wait.ts'
+import {forecastLoss} from '../../../lib/core/jetstream/loss/forecast.ts'
 
 type Cancelled = {
   stream: string

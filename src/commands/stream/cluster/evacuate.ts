@@ -1,18 +1,22 @@
 import {quoteForShell} from '../../../lib/core/base/text.ts'
 import {NatsCommand} from '../../../lib/core/command.ts'
 import {examples} from '../../../lib/core/flags/flags.ts'
-import {forecastMove} from '../../../lib/core/jetstream/loss/replicas.ts'
-import {evacuateStream} from '../../../lib/core/jetstream/loss/requests.ts'
+import {evacuateStream} from '../../../lib/core/jetstream/api/destructive/requests.ts'
+import {offerAll, pickOptions, streamArg} from '../../../lib/core/jetstream/api/pick.ts'
+import {requireServer} from '../../../lib/core/jetstream/api/requirements.ts'
+import {
+  pickStreamInfo,
+  type StreamInfo,
+  streamGroup,
+} from '../../../lib/core/jetstream/api/streams.ts'
 import {
   type Evacuated,
   explainNoReplacement,
   finishEvacuation,
-} from '../../../lib/core/jetstream/move/evacuate.ts'
-import {moveFlags, peerArg} from '../../../lib/core/jetstream/move/flags.ts'
-import {isLeaving, listServers, pickPeer} from '../../../lib/core/jetstream/move/peers.ts'
-import {offerAll, pickOptions, streamArg} from '../../../lib/core/jetstream/pick.ts'
-import {requireServer} from '../../../lib/core/jetstream/requirements.ts'
-import {pickStreamInfo, type StreamInfo, streamGroup} from '../../../lib/core/jetstream/streams.ts'
+} from '../../../lib/core/jetstream/cluster/move/evacuate.ts'
+import {moveFlags, peerArg} from '../../../lib/core/jetstream/cluster/move/flags.ts'
+import {isLeaving, listServers, pickPeer} from '../../../lib/core/jetstream/cluster/move/peers.ts'
+import {forecastMove} from '../../../lib/core/jetstream/loss/replicas.ts'
 
 export default class StreamClusterEvacuate extends NatsCommand {
   readonly impact = 'writes'

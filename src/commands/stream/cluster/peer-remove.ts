@@ -2,16 +2,19 @@ import {CliError, MissingArgument, NotFoundError} from '../../../lib/core/base/e
 import {quoteForShell} from '../../../lib/core/base/text.ts'
 import {NatsCommand} from '../../../lib/core/command.ts'
 import {Args, confirmation, examples, override, yes} from '../../../lib/core/flags/flags.ts'
-import {listPeers} from '../../../lib/core/jetstream/cluster-info.ts'
-import type {LossPlan, LossRecord} from '../../../lib/core/jetstream/loss/announcement.ts'
+import type {
+  LossPlan,
+  LossRecord,
+} from '../../../lib/core/jetstream/api/destructive/announcement.ts'
+import {removeReplica} from '../../../lib/core/jetstream/api/destructive/requests.ts'
+import {offerAll, pickOptions, pickStream, streamArg} from '../../../lib/core/jetstream/api/pick.ts'
+import {streamInfo} from '../../../lib/core/jetstream/api/streams.ts'
+import {listPeers} from '../../../lib/core/jetstream/cluster/cluster-info.ts'
+import {explainNoReplacement} from '../../../lib/core/jetstream/cluster/move/evacuate.ts'
 import {forecastRemovedReplica} from '../../../lib/core/jetstream/loss/replicas.ts'
-import {removeReplica} from '../../../lib/core/jetstream/loss/requests.ts'
-import {explainNoReplacement} from '../../../lib/core/jetstream/move/evacuate.ts'
-import {offerAll, pickOptions, pickStream, streamArg} from '../../../lib/core/jetstream/pick.ts'
-import {streamInfo} from '../../../lib/core/jetstream/streams.ts'
-import {pickName} from '../../../lib/core/output/ask.ts'
 import {counted} from '../../../lib/core/output/human.ts'
-import {shouldAsk} from '../../../lib/core/output/questions.ts'
+import {pickName} from '../../../lib/core/output/prompt/ask.ts'
+import {shouldAsk} from '../../../lib/core/output/prompt/questions.ts'
 
 type Removed = Partial<LossRecord> & {
   stream: string

@@ -7,7 +7,6 @@ import {isConfirmed} from '../wire/connection.ts'
 import {isFromServer} from '../wire/fault.ts'
 import {closeReason, isConnected} from '../wire/internals.ts'
 import {formatUrl, hostAndPort, type Server} from '../wire/server.ts'
-import {chooseLogin, type Login} from './auth.ts'
 import {
   type ConnectionFailure,
   connectionError,
@@ -16,10 +15,11 @@ import {
   refusesLogin,
 } from './failure.ts'
 import {isRefusal} from './flush.ts'
-import {withSecrets} from './location.ts'
-import {parseProxy} from './proxy.ts'
-import type {Settings} from './settings.ts'
-import {loadTls} from './tls.ts'
+import {chooseLogin, type Login} from './login/auth.ts'
+import {withSecrets} from './login/location.ts'
+import {parseProxy} from './settings/proxy.ts'
+import type {Settings} from './settings/settings.ts'
+import {loadTls} from './tls/tls.ts'
 
 export type ConnectionEvents = {
   /** A line for the user: disconnected, reconnected, not permitted, … */
@@ -64,7 +64,7 @@ export async function prepare(
 async function createAuthenticator(login: Login, settings: Settings): Promise<Authenticator> {
   const sign =
     login.key || settings.seed
-      ? await (await import('./credentials.ts')).signer(login, settings)
+      ? await (await import('./login/credentials.ts')).signer(login, settings)
       : undefined
   const {user, password: pass, token: auth_token} = login
   // Several kinds may be sent together, as with multiAuthenticator of nats.js.

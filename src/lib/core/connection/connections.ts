@@ -6,8 +6,8 @@ import {
   isContextNamed,
   type SavedContext,
 } from './context-store/store.ts'
-import type {GivenFlags, Settings} from './settings.ts'
-import type {Variables} from './variables.ts'
+import type {GivenFlags, Settings} from './settings/settings.ts'
+import type {Variables} from './settings/variables.ts'
 
 /** Opens and keeps the connections of the commands in a shell. */
 export type ConnectionPool = {
@@ -98,7 +98,7 @@ export class Connections {
   private async resolveOwn(): Promise<Settings> {
     const settings = await this.resolve(this.flags, process.env, () => this.context)
     if (this.context && isContextNamed(this.flags)) {
-      const {describeOverruled} = await import('./target.ts')
+      const {describeOverruled} = await import('./settings/target.ts')
       const warning = describeOverruled(settings, this.context)
       if (warning) this.options.events.warn(warning)
     }
@@ -126,13 +126,13 @@ export class Connections {
     env: NodeJS.ProcessEnv,
     context: () => SavedContext | undefined,
   ): Promise<Settings> {
-    const {resolveSettings, withServersOfNsc} = await import('./settings.ts')
+    const {resolveSettings, withServersOfNsc} = await import('./settings/settings.ts')
     return withServersOfNsc(resolveSettings(flags, env, context(), this.options.version))
   }
 
   /** The variables with which a program that the command runs connects in the same way. */
   async exportSettings(): Promise<Variables> {
-    const {exportSettings} = await import('./variables.ts')
+    const {exportSettings} = await import('./settings/variables.ts')
     return exportSettings(await this.settings(), this.context)
   }
 
@@ -157,13 +157,13 @@ export class Connections {
   }
 
   private async chooseSystem(): Promise<NatsConnection> {
-    const {withSystemLogin} = await import('./local-login.ts')
+    const {withSystemLogin} = await import('./login/local-login.ts')
     const settings = await this.settings()
     const local = withSystemLogin(settings)
     if (local) return this.keep(this.open(local))
     if (!(await this.findSystemContext())) return this.connect()
 
-    const {isSystemUser} = await import('./system-user.ts')
+    const {isSystemUser} = await import('./login/system-user.ts')
     const own = this.connection ?? this.open(settings)
     if (await isSystemUser(own, settings.timeout.value)) return this.keep(own)
 
@@ -174,14 +174,14 @@ export class Connections {
 
   /** Whether NAME-sys or `server run` has a login for requests that the own user may not send. */
   async hasSecondLogin(): Promise<boolean> {
-    const {withRunLogin} = await import('./local-login.ts')
+    const {withRunLogin} = await import('./login/local-login.ts')
     return Boolean(withRunLogin(await this.settings()) ?? (await this.findSystemContext()))
   }
 
   /** The context NAME-sys, if the command may use its login. */
   async findSystemContext(): Promise<string | undefined> {
     const {findSystemContext, hasOwnLogin} = await import('./context-store/partner.ts')
-    const {withSystemLogin} = await import('./local-login.ts')
+    const {withSystemLogin} = await import('./login/local-login.ts')
     const own = await this.settings()
     const name = hasOwnLogin(own) || withSystemLogin(own) ? undefined : findSystemContext(own)
     if (!this.options.change) return name
@@ -198,7 +198,7 @@ export class Connections {
   }
 
   private async loadSystemLogin(): Promise<Settings> {
-    const {withRunLogin} = await import('./local-login.ts')
+    const {withRunLogin} = await import('./login/local-login.ts')
     const local = withRunLogin(await this.settings())
     if (local) return local
 
@@ -225,7 +225,7 @@ export class Connections {
     const {events, pool, change} = this.options
     const resolved = await settings
     if (resolved['minimal-requests']?.value) this.isMinimal = true
-    const {describeTarget, refuseIfReadOnly} = await import('./target.ts')
+    const {describeTarget, refuseIfReadOnly} = await import('./settings/target.ts')
     if (change) refuseIfReadOnly(resolved, change)
     if (this.resolved) this.target ??= describeTarget(await this.resolved)
 

@@ -5,10 +5,10 @@ import {ClosedByPeer, isLateLogin, rejectsCredentials, ServerFault} from '../wir
 import {ProxyRefusal} from '../wire/http-proxy.ts'
 import {type ConnectStage, formatUrl, isWebSocket, type Server} from '../wire/server.ts'
 import {NoTlsOffered} from '../wire/transport.ts'
-import type {Login} from './auth.ts'
-import {explainInvalidCertificate} from './invalid-certificate.ts'
-import {findProxy} from './proxy.ts'
-import {describeSource, type Settings} from './settings.ts'
+import type {Login} from './login/auth.ts'
+import {findProxy} from './settings/proxy.ts'
+import {describeSource, type Settings} from './settings/settings.ts'
+import {explainInvalidCertificate} from './tls/invalid-certificate.ts'
 
 export type ConnectionFailure = {server: string; problem: string; hint: string; exitCode: number}
 

@@ -1,8 +1,8 @@
 import tls from 'node:tls'
 import {writeWarning} from '../output/warning.ts'
 import {withoutInsecureVariable} from '../wire/insecure-variable.ts'
-import {readSystemAuthorities} from './authorities.ts'
-import {createCertificateCheck} from './verify.ts'
+import {readSystemAuthorities} from './tls/authorities.ts'
+import {createCertificateCheck} from './tls/verify.ts'
 
 /**
  * `fetch` with the checks of certificates that all connections have. That of Bun does not show the

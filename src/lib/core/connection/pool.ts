@@ -2,7 +2,7 @@ import type {NatsConnection} from '@nats-io/nats-core'
 import {isConnected, listSockets, removeSubscriptions} from '../wire/internals.ts'
 import {getLink} from '../wire/link.ts'
 import {type ConnectionEvents, closeConnection, openConnection} from './connect.ts'
-import type {Settings} from './settings.ts'
+import type {Settings} from './settings/settings.ts'
 
 type Pooled = {
   connection: Promise<NatsConnection>

@@ -7,7 +7,7 @@ import {Client} from '../wire/client.ts'
 import {type ConnectStage, formatUrl, type Server, type StageResult} from '../wire/server.ts'
 import {closeConnection, explainLastAttempt, type Prepared, prepare} from './connect.ts'
 import {type ConnectionFailure, connectionError} from './failure.ts'
-import type {Settings} from './settings.ts'
+import type {Settings} from './settings/settings.ts'
 
 export type ProbeStep = {
   step: ConnectStage | 'jetstream'

@@ -4,8 +4,8 @@ import {largest, smallest} from '../base/integers.ts'
 import {formatUrl, isIpAddress, type Server} from '../wire/server.ts'
 import {closeConnection, openConnection} from './connect.ts'
 import {flushWithin} from './flush.ts'
-import {findProxy} from './proxy.ts'
-import type {Settings} from './settings.ts'
+import {findProxy} from './settings/proxy.ts'
+import type {Settings} from './settings/settings.ts'
 
 /** Round trip times in nanoseconds; `rtt` is the mean. */
 export type RoundTrips = {rtt: number; min: number; max: number; stddev: number; iterations: number}

@@ -1,8 +1,8 @@
 import {MASK, maskSecrets} from '../base/secrets.ts'
 import type {Traffic} from '../wire/connection.ts'
 import {decompressResponse} from './compressed.ts'
-import {parseProxy} from './proxy.ts'
-import type {Settings} from './settings.ts'
+import {parseProxy} from './settings/proxy.ts'
+import type {Settings} from './settings/settings.ts'
 
 const MAX_SHOWN_BYTES = 4096
 /**

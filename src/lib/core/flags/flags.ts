@@ -20,7 +20,7 @@ export type FlagValues<F extends Interfaces.FlagInput> = Partial<Interfaces.Infe
  *   (usage.ts).
  * - `mayBeEmpty`: empty text is a value, such as an empty message body or a removed description.
  * - `emptyIsNone`: the flag counts as not given, as in the Go client, where scripts pass `--filter ''` for "no filter".
- * - Empty connection flags count as not given (connection/settings.ts); `context add` then clears the setting.
+ * - Empty connection flags count as not given (connection/settings/settings.ts); `context add` then clears the setting.
  */
 
 /** Spread into a flag or argument that accepts empty text as a value. */

@@ -1,8 +1,8 @@
 import {duration} from './human.ts'
+import {cut} from './layout/width.ts'
 import {sanitize} from './sanitize.ts'
 import {clearProgress, showProgress} from './stdout.ts'
 import {isErrorTerminal, screen} from './terminal.ts'
-import {cut} from './width.ts'
 
 /**
  * Runs work that has no measurable progress. If stderr is a terminal, one line shows the elapsed

@@ -183,7 +183,7 @@ export async function printError(
   trace = false,
   label = 'error:',
 ): Promise<void> {
-  const {paragraph} = await import('./paragraph.ts')
+  const {paragraph} = await import('./layout/paragraph.ts')
   const {cyan, red} = await styles()
   const hints = [hint ?? '', stack && !trace ? 'this is a fault of nats; --trace shows where' : '']
   const print = (start: Text, text: string) =>

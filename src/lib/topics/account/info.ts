@@ -1,10 +1,10 @@
 import type {NatsConnection} from '@nats-io/nats-core'
 import {greatest, type Integer} from '../../core/base/integers.ts'
-import {getServerInfo} from '../../core/connection/servers.ts'
-import {type AccountInfo, listTiers, type Usage} from '../../core/jetstream/requirements.ts'
-import {isNearLimit} from '../../core/jetstream/stream-health.ts'
+import {getServerInfo} from '../../core/connection/settings/servers.ts'
+import {type AccountInfo, listTiers, type Usage} from '../../core/jetstream/api/requirements.ts'
+import {isNearLimit} from '../../core/jetstream/health/stream.ts'
 import {bytes, duration, goDuration, number} from '../../core/output/human.ts'
-import type {Row, Section} from '../../core/output/record.ts'
+import type {Row, Section} from '../../core/output/layout/record.ts'
 import {
   type Permissions,
   type SubjectPermissions,

@@ -1,5 +1,5 @@
 import {UsageError} from '../../core/base/errors.ts'
-import type {Settings} from '../../core/connection/settings.ts'
+import type {Settings} from '../../core/connection/settings/settings.ts'
 import {Args, Flags, textFlag} from '../../core/flags/flags.ts'
 
 /** Flags of `apply` and `diff`. */

@@ -5,17 +5,17 @@ import {CliError, ExitCode, UsageError} from '../../core/base/errors.ts'
 import {copyDeeply} from '../../core/base/objects.ts'
 import {quote} from '../../core/base/text.ts'
 import {checkName} from '../../core/connection/context-store/context.ts'
-import {nscFolder} from '../../core/connection/nsc-folders.ts'
+import {nscFolder} from '../../core/connection/login/nsc-folders.ts'
 import {readIfExists, withLock, writeOwnFile} from '../../core/os/files.ts'
 import {compareAccess} from './access/compare.ts'
 import {announceEdit} from './access/effect.ts'
 import {findUnreachedUsers} from './access/unreached.ts'
-import {checkNumbers, UNLIMITED} from './account-limits.ts'
-import type {AccountClaims, Claims, OperatorClaims, Type} from './claims.ts'
+import {checkNumbers, UNLIMITED} from './account/limits.ts'
 import {withTags} from './flags.ts'
-import {readJwt, signJwt} from './jwt.ts'
-import {recordEdit} from './lineage.ts'
-import {newKey} from './nkeys.ts'
+import type {AccountClaims, Claims, OperatorClaims, Type} from './jwt/claims.ts'
+import {readJwt, signJwt} from './jwt/jwt.ts'
+import {newKey} from './jwt/nkeys.ts'
+import {recordEdit} from './resolver/lineage.ts'
 import {
   type Account,
   accountFile,
@@ -30,8 +30,8 @@ import {
   readOperator,
   saveKey,
   signerAmong,
-} from './store.ts'
-import {refuseCopies, warnAboutNewOperator} from './two-stores.ts'
+} from './store/store.ts'
+import {refuseCopies, warnAboutNewOperator} from './store/two-stores.ts'
 
 /** The name of the system account of new operators. */
 export const SYSTEM = 'SYSTEM'

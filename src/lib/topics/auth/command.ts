@@ -1,8 +1,8 @@
 import type {KeyPair} from '@nats-io/nkeys'
 import type {Interfaces} from '@oclif/core'
 import {NatsCommand} from '../../core/command.ts'
-import {describeReplacement, type PlannedImport, saveImport} from './import.ts'
-import {chooseAccount, operatorFlag} from './select.ts'
+import {describeReplacement, type PlannedImport, saveImport} from './store/import.ts'
+import {chooseAccount, operatorFlag} from './store/select.ts'
 
 /** The base of commands for one account. */
 export abstract class AccountCommand extends NatsCommand {

@@ -5,8 +5,8 @@ import {MASK, mayBeSecret} from '../../core/base/secrets.ts'
 import {quote} from '../../core/base/text.ts'
 import {readInputBytes, readInputText} from '../../core/message/stdin.ts'
 import {streamAt, writeOwnFile} from '../../core/os/files.ts'
-import {extractKey, getSeed, kindOfKey} from './nkeys.ts'
-import {findKey, keyFile, type User} from './store.ts'
+import {extractKey, getSeed, kindOfKey} from './jwt/nkeys.ts'
+import {findKey, keyFile, type User} from './store/store.ts'
 
 /*
  * Files that are named on the command line. A secret may be given there by mistake, so names are masked in errors.

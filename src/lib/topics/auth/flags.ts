@@ -8,7 +8,7 @@ import {
   repeatable,
   textFlag,
 } from '../../core/flags/flags.ts'
-import type {OperatorClaims} from './claims.ts'
+import type {OperatorClaims} from './jwt/claims.ts'
 
 export const secretsFlag = Flags.boolean({summary: 'Show seeds in JSON instead of ***'})
 

@@ -1,11 +1,11 @@
 import {MASK} from '../../core/base/secrets.ts'
 import {dateTime} from '../../core/output/human.ts'
-import {type Row, renderRecord, type Section} from '../../core/output/record.ts'
+import {type Row, renderRecord, type Section} from '../../core/output/layout/record.ts'
 import {type Applied, applyToRole, applyToUser} from './access/applied.ts'
-import {hasJetStream, limitSections} from './account-limits.ts'
-import type {AccountClaims, Claims, Export, Import, Role, Seconds} from './claims.ts'
-import {getSeed} from './nkeys.ts'
-import {isSystem} from './select.ts'
+import {hasJetStream, limitSections} from './account/limits.ts'
+import type {AccountClaims, Claims, Export, Import, Role, Seconds} from './jwt/claims.ts'
+import {getSeed} from './jwt/nkeys.ts'
+import {isSystem} from './store/select.ts'
 import {
   type Account,
   findKey,
@@ -16,8 +16,8 @@ import {
   listUsers,
   type Operator,
   type User,
-} from './store.ts'
-import {hasPermissions, permissionSections, subjectSections} from './user-limits.ts'
+} from './store/store.ts'
+import {hasPermissions, permissionSections, subjectSections} from './user/limits.ts'
 
 /* Renders operators, accounts and users as text (`render…`), or as the JSON of the Go client (`stored…`). */
 

@@ -1,7 +1,7 @@
 import {defaultMaxListeners} from 'node:events'
 import {createLimiter} from '../../core/base/concurrent.ts'
 import {CONCURRENCY} from '../../core/base/limits.ts'
-import type {StreamInfo} from '../../core/jetstream/streams.ts'
+import type {StreamInfo} from '../../core/jetstream/api/streams.ts'
 
 /**
  * Bytes of the streams that are backed up at the same time. A larger stream runs alone: it fills

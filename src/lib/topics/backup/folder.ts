@@ -4,7 +4,11 @@ import {join} from 'node:path'
 import {CliError, NotFoundError, UsageError} from '../../core/base/errors.ts'
 import {isObject, toJson} from '../../core/base/json.ts'
 import {parseDocument} from '../../core/documents/json-file.ts'
-import {readStreamInfo, type StreamConfig, type StreamState} from '../../core/jetstream/streams.ts'
+import {
+  readStreamInfo,
+  type StreamConfig,
+  type StreamState,
+} from '../../core/jetstream/api/streams.ts'
 import {makeFolder, readNamedFile, statIfExists, withLock} from '../../core/os/files.ts'
 import {partialPath, removeAbandoned} from '../../core/os/partial-file.ts'
 import {renameFile} from '../../core/os/platform.ts'

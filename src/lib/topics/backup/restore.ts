@@ -6,13 +6,13 @@ import {
   findFailedRequest,
   type JetStreamApi,
   withRequest,
-} from '../../core/jetstream/api.ts'
-import {ErrorCode} from '../../core/jetstream/error-codes.ts'
-import type {Announcement} from '../../core/jetstream/loss/announcement.ts'
-import {beginRestore} from '../../core/jetstream/loss/requests.ts'
-import {readStreamInfo, type StreamInfo, streamInfo} from '../../core/jetstream/streams.ts'
+} from '../../core/jetstream/api/api.ts'
+import type {Announcement} from '../../core/jetstream/api/destructive/announcement.ts'
+import {beginRestore} from '../../core/jetstream/api/destructive/requests.ts'
+import {ErrorCode} from '../../core/jetstream/api/error-codes.ts'
+import {readStreamInfo, type StreamInfo, streamInfo} from '../../core/jetstream/api/streams.ts'
 import {counted, duration, number} from '../../core/output/human.ts'
-import {Progress} from '../../core/output/progress.ts'
+import {Progress} from '../../core/output/live/progress.ts'
 import type {Text} from '../../core/output/sanitize.ts'
 import {flush} from '../../core/output/stdout.ts'
 import {checkLiveness} from '../../core/wire/liveness.ts'

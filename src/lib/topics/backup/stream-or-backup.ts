@@ -1,9 +1,9 @@
 import {statSync} from 'node:fs'
 import {CliError, describeError, ExitCode, UsageError} from '../../core/base/errors.ts'
 import {quote, quoteForShell} from '../../core/base/text.ts'
-import type {JetStreamApi} from '../../core/jetstream/api.ts'
-import {checkName, isName} from '../../core/jetstream/name.ts'
-import {pickStream} from '../../core/jetstream/pick.ts'
+import type {JetStreamApi} from '../../core/jetstream/api/api.ts'
+import {checkName, isName} from '../../core/jetstream/api/name.ts'
+import {pickStream} from '../../core/jetstream/api/pick.ts'
 import {readSlice} from '../../core/jetstream/read/reader.ts'
 import {type MessageSource, type Range, resolveSlice} from '../stream/messages.ts'
 

@@ -1,7 +1,7 @@
 import {firstVersion, serverHas} from '../../core/base/server-versions.ts'
-import {getServerInfo} from '../../core/connection/servers.ts'
-import type {JetStreamApi} from '../../core/jetstream/api.ts'
-import {jetstreamVersion} from '../../core/jetstream/requirements.ts'
+import {getServerInfo} from '../../core/connection/settings/servers.ts'
+import type {JetStreamApi} from '../../core/jetstream/api/api.ts'
+import {jetstreamVersion} from '../../core/jetstream/api/requirements.ts'
 import {bytes} from '../../core/output/human.ts'
 import {getLink} from '../../core/wire/link.ts'
 

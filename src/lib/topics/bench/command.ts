@@ -4,9 +4,9 @@ import {quoteForShell} from '../../core/base/text.ts'
 import {NatsCommand} from '../../core/command.ts'
 import {globalFlags} from '../../core/flags/flags.ts'
 import {isFlagToken, type Token, toTypedWords} from '../../core/flags/tokens.ts'
-import type {Announcement, LossFlags} from '../../core/jetstream/loss/announcement.ts'
+import type {Announcement, LossFlags} from '../../core/jetstream/api/destructive/announcement.ts'
 import {counted, duration, number} from '../../core/output/human.ts'
-import {RateBar} from '../../core/output/progress.ts'
+import {RateBar} from '../../core/output/live/progress.ts'
 import {listAgentFaults} from './compare/outdated.ts'
 import {createPlan, unusedFlags} from './create-plan.ts'
 import type {BenchmarkObserver, EngineEnvironment} from './engine.ts'
@@ -153,7 +153,7 @@ export abstract class BenchCommand extends NatsCommand {
     const {checkBenchmarks} = await import('./setup/check.ts')
     await checkBenchmarks(api, plans).catch(async (error) => {
       // A benchmark can purge its stream before it fails.
-      const {reportForecasts} = await import('../../core/jetstream/loss/announcement.ts')
+      const {reportForecasts} = await import('../../core/jetstream/api/destructive/announcement.ts')
       reportForecasts(forecast.plan.forecasts ?? [], {warn: this.warn, notice: this.notice})
       throw error
     })

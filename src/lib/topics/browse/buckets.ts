@@ -1,7 +1,8 @@
 import {isUtf8} from 'node:buffer'
 import type {Integer} from '../../core/base/integers.ts'
 import type {Decoder} from '../../core/codecs/decoder.ts'
-import type {JetStreamApi} from '../../core/jetstream/api.ts'
+import type {JetStreamApi} from '../../core/jetstream/api/api.ts'
+import type {StreamInfo} from '../../core/jetstream/api/streams.ts'
 import {Bucket} from '../../core/jetstream/bucket/keys.ts'
 import {
   type BucketKind,
@@ -13,7 +14,6 @@ import {
 import {limit} from '../../core/jetstream/config/metadata.ts'
 import {getMessage} from '../../core/jetstream/read/get.ts'
 import {toMessage} from '../../core/jetstream/read/stored-message.ts'
-import type {StreamInfo} from '../../core/jetstream/streams.ts'
 import {age, bytes, dateTime, number, serverClock, span} from '../../core/output/human.ts'
 import {join, type Text} from '../../core/output/sanitize.ts'
 import type {Receiver} from '../../core/wire/receiver.ts'

@@ -1,10 +1,10 @@
 import {compareValues, type Integer} from '../../core/base/integers.ts'
 import {covers} from '../../core/message/subject.ts'
-import type {Problem} from '../../core/output/findings.ts'
 import {number} from '../../core/output/human.ts'
-import {type ListLayout, renderList} from '../../core/output/list.ts'
+import type {Problem} from '../../core/output/layout/findings.ts'
+import {type ListLayout, renderList} from '../../core/output/layout/list.ts'
+import type {Cell} from '../../core/output/layout/table.ts'
 import type {Styles, Text} from '../../core/output/sanitize.ts'
-import type {Cell} from '../../core/output/table.ts'
 import {hasWildcards} from '../kv/entry.ts'
 import {
   type BrowsePage,

@@ -1,10 +1,10 @@
+import type {StreamInfo} from '../../core/jetstream/api/streams.ts'
 import {
   describeDown,
   isOneFailureAway,
   listOfflinePeers,
-} from '../../core/jetstream/cluster-info.ts'
-import type {StreamInfo} from '../../core/jetstream/streams.ts'
-import type {Problem} from '../../core/output/findings.ts'
+} from '../../core/jetstream/cluster/cluster-info.ts'
+import type {Problem} from '../../core/output/layout/findings.ts'
 import {Census} from '../../core/system-api/census.ts'
 import {collectAnswers, type Servers} from '../../core/system-api/servers.ts'
 

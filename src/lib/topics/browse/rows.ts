@@ -1,8 +1,8 @@
 import {growth, type Integer, plus} from '../../core/base/integers.ts'
-import {type ClusterInfo, describeMove} from '../../core/jetstream/cluster-info.ts'
-import type {ConsumerInfo} from '../../core/jetstream/consumers.ts'
-import type {Problem} from '../../core/output/findings.ts'
+import type {ConsumerInfo} from '../../core/jetstream/api/consumers.ts'
+import {type ClusterInfo, describeMove} from '../../core/jetstream/cluster/cluster-info.ts'
 import {number} from '../../core/output/human.ts'
+import type {Problem} from '../../core/output/layout/findings.ts'
 import {formatCommandLine, type KeyAction, problemCell} from './view.ts'
 
 // Cells and keys that the lists of streams, buckets and consumers share.

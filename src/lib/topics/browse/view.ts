@@ -1,5 +1,5 @@
 import {quoteForShell} from '../../core/base/text.ts'
-import type {Problem} from '../../core/output/findings.ts'
+import type {Problem} from '../../core/output/layout/findings.ts'
 import type {Styles, Text} from '../../core/output/sanitize.ts'
 
 /** Columns and lines of the part of the window that a view fills. */

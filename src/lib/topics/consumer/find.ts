@@ -2,9 +2,9 @@ import {Condition} from '../../core/expression/condition.ts'
 import {loadServerFields} from '../../core/expression/server-types.ts'
 import {ANY, objectType} from '../../core/expression/types.ts'
 import {count, durationFlag, Flags, type FlagValues, textFlag} from '../../core/flags/flags.ts'
-import {listPeers} from '../../core/jetstream/cluster-info.ts'
-import {type ConsumerInfo, isPush} from '../../core/jetstream/consumers.ts'
-import {Criteria} from '../../core/jetstream/pick.ts'
+import {type ConsumerInfo, isPush} from '../../core/jetstream/api/consumers.ts'
+import {Criteria} from '../../core/jetstream/api/pick.ts'
+import {listPeers} from '../../core/jetstream/cluster/cluster-info.ts'
 
 /** Criteria of `consumer find` and `consumer cluster balance`. */
 export const findFlags = {

@@ -1,7 +1,7 @@
-import {clusterRows} from '../../core/jetstream/cluster-info.ts'
+import {type ConsumerConfig, type ConsumerInfo, isPush} from '../../core/jetstream/api/consumers.ts'
+import {clusterRows} from '../../core/jetstream/cluster/cluster-info.ts'
+import {moveSection} from '../../core/jetstream/cluster/move-section.ts'
 import {hostRows, ifPositive, metadataRows} from '../../core/jetstream/config/metadata.ts'
-import {type ConsumerConfig, type ConsumerInfo, isPush} from '../../core/jetstream/consumers.ts'
-import {moveSection} from '../../core/jetstream/move-section.ts'
 import {
   age,
   bytes,
@@ -13,7 +13,7 @@ import {
   span,
   utcTime,
 } from '../../core/output/human.ts'
-import {type Row, renderRecord} from '../../core/output/record.ts'
+import {type Row, renderRecord} from '../../core/output/layout/record.ts'
 
 export function renderConsumerInfo(info: ConsumerInfo): string {
   const {config, cluster} = info

@@ -2,18 +2,18 @@ import {describeError, UsageError} from '../../core/base/errors.ts'
 import {plus} from '../../core/base/integers.ts'
 import {count, Flags, type FlagValues} from '../../core/flags/flags.ts'
 import {rank, sortFlag} from '../../core/flags/rank.ts'
-import type {JetStreamApi} from '../../core/jetstream/api.ts'
+import type {JetStreamApi} from '../../core/jetstream/api/api.ts'
 import {
   type ConsumerInfo,
   describeMissingConsumers,
   listConsumers,
   listConsumersOfStreams,
   listReachableConsumers,
-} from '../../core/jetstream/consumers.ts'
-import type {HealthProblem} from '../../core/jetstream/health.ts'
-import {isSystemStream} from '../../core/jetstream/name.ts'
-import {describeMissing} from '../../core/jetstream/pages.ts'
-import {listReachableStreams, type StreamInfo} from '../../core/jetstream/streams.ts'
+} from '../../core/jetstream/api/consumers.ts'
+import {isSystemStream} from '../../core/jetstream/api/name.ts'
+import {describeMissing} from '../../core/jetstream/api/pages.ts'
+import {listReachableStreams, type StreamInfo} from '../../core/jetstream/api/streams.ts'
+import type {HealthProblem} from '../../core/jetstream/health/health.ts'
 import {isTime, serverClock} from '../../core/output/human.ts'
 
 const SORTS = {

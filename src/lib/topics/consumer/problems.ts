@@ -1,11 +1,11 @@
 import {CliError} from '../../core/base/errors.ts'
-import type {JetStreamApi} from '../../core/jetstream/api.ts'
-import {consumerProblems} from '../../core/jetstream/consumer-health.ts'
-import type {ConsumerInfo} from '../../core/jetstream/consumers.ts'
-import {observeStreams} from '../../core/jetstream/progress/observe.ts'
-import {findProgressProblems} from '../../core/jetstream/progress/problems.ts'
-import {createSample} from '../../core/jetstream/progress/sample.ts'
-import {type StreamInfo, streamInfo} from '../../core/jetstream/streams.ts'
+import type {JetStreamApi} from '../../core/jetstream/api/api.ts'
+import type {ConsumerInfo} from '../../core/jetstream/api/consumers.ts'
+import {type StreamInfo, streamInfo} from '../../core/jetstream/api/streams.ts'
+import {consumerProblems} from '../../core/jetstream/health/consumer.ts'
+import {observeStreams} from '../../core/jetstream/health/progress/observe.ts'
+import {findProgressProblems} from '../../core/jetstream/health/progress/problems.ts'
+import {createSample} from '../../core/jetstream/health/progress/sample.ts'
 import {shortList} from '../../core/output/human.ts'
 
 /**

@@ -52,7 +52,7 @@ export async function checkContext(
  * op.
  */
 async function settingsFaults(saved: SavedContext): Promise<string[]> {
-  const {resolveSettings} = await import('../../core/connection/settings.ts')
+  const {resolveSettings} = await import('../../core/connection/settings/settings.ts')
   const {prepare} = await import('../../core/connection/connect.ts')
   try {
     parseDecode(saved.context.decode, 'decode')
@@ -89,7 +89,9 @@ export async function tryConnection(
   warn: (text: string) => void,
 ): Promise<ConnectionResult> {
   try {
-    const {resolveSettings, withServersOfNsc} = await import('../../core/connection/settings.ts')
+    const {resolveSettings, withServersOfNsc} = await import(
+      '../../core/connection/settings/settings.ts'
+    )
     const {closeConnection, openConnection} = await import('../../core/connection/connect.ts')
     const {NATS_TIMEOUT} = process.env
     const settings = await withServersOfNsc(

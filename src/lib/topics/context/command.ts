@@ -15,13 +15,13 @@ import {
   selectedContext,
   updateContext,
 } from '../../core/connection/context-store/store.ts'
-import {parseServers} from '../../core/connection/servers.ts'
-import {booleanSettings, isOn, textSettings} from '../../core/connection/settings.ts'
+import {parseServers} from '../../core/connection/settings/servers.ts'
+import {booleanSettings, isOn, textSettings} from '../../core/connection/settings/settings.ts'
 import {Flags, force, mayBeEmpty} from '../../core/flags/flags.ts'
 import type {SchemaFlags} from '../../core/message/encoding.ts'
-import {pickName} from '../../core/output/ask.ts'
-import {shouldAsk} from '../../core/output/questions.ts'
-import {describeSetting} from '../../core/output/replaced.ts'
+import {describeSetting} from '../../core/output/layout/replaced.ts'
+import {pickName} from '../../core/output/prompt/ask.ts'
+import {shouldAsk} from '../../core/output/prompt/questions.ts'
 import {tryConnection} from './check.ts'
 import {removeOverruled} from './logins.ts'
 import {embedFiles, withAbsolutePaths} from './references.ts'

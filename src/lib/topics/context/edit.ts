@@ -8,7 +8,7 @@ import {
   emptyContext,
 } from '../../core/connection/context-store/context.ts'
 import {readContext, updateContext} from '../../core/connection/context-store/store.ts'
-import {parseServers} from '../../core/connection/servers.ts'
+import {parseServers} from '../../core/connection/settings/servers.ts'
 import {parseYaml} from '../../core/documents/yaml.ts'
 import {editText} from '../../core/output/programs.ts'
 

@@ -9,7 +9,7 @@ import {
   NOT_A_FILE,
   readLocation,
   shownLocation,
-} from '../../core/connection/location.ts'
+} from '../../core/connection/login/location.ts'
 
 const referenceKeys = ['creds', 'nkey', 'user_jwt', 'user_seed', 'cert', 'key', 'ca'] as const
 export type ReferenceKey = (typeof referenceKeys)[number]

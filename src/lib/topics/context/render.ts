@@ -6,7 +6,7 @@ import {
   type SavedContext,
   selectedContext,
 } from '../../core/connection/context-store/store.ts'
-import {shownLocation} from '../../core/connection/location.ts'
+import {shownLocation} from '../../core/connection/login/location.ts'
 import {checkReference, isReference, mayHoldSecret, type ReferenceKey} from './references.ts'
 
 export type ConnectionResult = {ok: true} | {ok: false; error: string; exitCode: number}

@@ -1,6 +1,6 @@
 import {localTime, number} from '../../core/output/human.ts'
+import {renderTable} from '../../core/output/layout/table.ts'
 import type {Span} from '../../core/output/sanitize.ts'
-import {renderTable} from '../../core/output/table.ts'
 import type {Letter} from './letters.ts'
 import type {LetterSummary} from './record.ts'
 

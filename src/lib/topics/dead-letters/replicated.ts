@@ -1,9 +1,9 @@
 import {CliError} from '../../core/base/errors.ts'
 import {firstVersion} from '../../core/base/server-versions.ts'
-import type {JetStreamApi} from '../../core/jetstream/api.ts'
-import {jetstreamHas} from '../../core/jetstream/requirements.ts'
-import {isSingleServer} from '../../core/jetstream/single-server.ts'
-import {listReachableStreams} from '../../core/jetstream/streams.ts'
+import type {JetStreamApi} from '../../core/jetstream/api/api.ts'
+import {jetstreamHas} from '../../core/jetstream/api/requirements.ts'
+import {listReachableStreams} from '../../core/jetstream/api/streams.ts'
+import {isSingleServer} from '../../core/jetstream/change/single-server.ts'
 import {shortList} from '../../core/output/human.ts'
 
 const ADVICE =

@@ -11,10 +11,10 @@ import {
   sequenceArg,
   textFlag,
 } from '../../core/flags/flags.ts'
-import type {JetStreamApi} from '../../core/jetstream/api.ts'
-import {checkName} from '../../core/jetstream/name.ts'
-import {nearLimits} from '../../core/jetstream/stream-health.ts'
-import type {StreamInfo} from '../../core/jetstream/streams.ts'
+import type {JetStreamApi} from '../../core/jetstream/api/api.ts'
+import {checkName} from '../../core/jetstream/api/name.ts'
+import type {StreamInfo} from '../../core/jetstream/api/streams.ts'
+import {nearLimits} from '../../core/jetstream/health/stream.ts'
 import {counted} from '../../core/output/human.ts'
 import {createLetterFilter, type LetterFilter} from './filter.ts'
 import {findStores, type Letter, readLetters, type Warn} from './letters.ts'

@@ -1,5 +1,5 @@
-import type {Cause, Finding} from '../../core/output/findings.ts'
 import {counted, number} from '../../core/output/human.ts'
+import type {Cause, Finding} from '../../core/output/layout/findings.ts'
 import {NO_ANSWER} from '../../core/system-api/answer.ts'
 import {CHECK_REMOTES} from './leaf-nodes.ts'
 import {describeSilent, UNKNOWN_SERVER} from './rules.ts'

@@ -1,5 +1,6 @@
 import {CliError} from '../../core/base/errors.ts'
 import {quoteForShell} from '../../core/base/text.ts'
+import {counted, number} from '../../core/output/human.ts'
 import {
   type Finding,
   type Note,
@@ -7,8 +8,7 @@ import {
   type Severity,
   type Violation,
   worstFirst,
-} from '../../core/output/findings.ts'
-import {counted, number} from '../../core/output/human.ts'
+} from '../../core/output/layout/findings.ts'
 import type {Text} from '../../core/output/sanitize.ts'
 import type {Servers} from '../../core/system-api/servers.ts'
 import {findCause} from './cause.ts'

@@ -1,6 +1,6 @@
 import {CliError} from '../../core/base/errors.ts'
-import {NOT_CHECKED, type Violation} from '../../core/output/findings.ts'
 import {counted} from '../../core/output/human.ts'
+import {NOT_CHECKED, type Violation} from '../../core/output/layout/findings.ts'
 import {conform} from '../../core/system-api/conform.ts'
 import type {Servers} from '../../core/system-api/servers.ts'
 import type {LeafFacts} from './servers.ts'

@@ -1,12 +1,16 @@
 import {CliError} from '../../core/base/errors.ts'
 import {delay} from '../../core/base/timer.ts'
-import {mayBeBehind} from '../../core/jetstream/progress/behind.ts'
-import {findPossiblySkipped} from '../../core/jetstream/progress/missed.ts'
-import {needsSecondSample} from '../../core/jetstream/progress/problems.ts'
-import {countBacklog, INTERVAL_MS, type Sample} from '../../core/jetstream/progress/sample.ts'
-import {isQuiet, mayBeStuck} from '../../core/jetstream/progress/stuck.ts'
-import {NOT_CHECKED, type Note} from '../../core/output/findings.ts'
+import {mayBeBehind} from '../../core/jetstream/health/progress/behind.ts'
+import {findPossiblySkipped} from '../../core/jetstream/health/progress/missed.ts'
+import {needsSecondSample} from '../../core/jetstream/health/progress/problems.ts'
+import {
+  countBacklog,
+  INTERVAL_MS,
+  type Sample,
+} from '../../core/jetstream/health/progress/sample.ts'
+import {isQuiet, mayBeStuck} from '../../core/jetstream/health/progress/stuck.ts'
 import {counted} from '../../core/output/human.ts'
+import {NOT_CHECKED, type Note} from '../../core/output/layout/findings.ts'
 import {mayBeTooLarge} from '../../core/system-api/answer.ts'
 import type {Servers} from '../../core/system-api/servers.ts'
 import {findProblems, PROGRESS_RULES} from './lint/rules.ts'

@@ -6,7 +6,7 @@ import {
   listPeers,
   listTargets,
   stuckMoveWarning,
-} from '../../core/jetstream/cluster-info.ts'
+} from '../../core/jetstream/cluster/cluster-info.ts'
 import {counted, serverClock} from '../../core/output/human.ts'
 import {
   type CheckStatus,

@@ -5,10 +5,10 @@ import {
   isMoveProgressing,
   listPeers,
   MAX_LAG,
-} from '../../core/jetstream/cluster-info.ts'
-import {limitReports, unrecorded} from '../../core/jetstream/dead-letters.ts'
-import type {Violation} from '../../core/output/findings.ts'
+} from '../../core/jetstream/cluster/cluster-info.ts'
+import {limitReports, unrecorded} from '../../core/jetstream/health/dead-letters.ts'
 import {bytes, counted, duration, serverClock} from '../../core/output/human.ts'
+import type {Violation} from '../../core/output/layout/findings.ts'
 import {type Advice, advise, hasAdviser} from './lint/advice/advise.ts'
 import type {StreamRule} from './lint/rules.ts'
 import {createLintSetup} from './lint/setup.ts'

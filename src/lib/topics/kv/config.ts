@@ -11,11 +11,18 @@ import {
   valueFlag,
   withFallbacks,
 } from '../../core/flags/flags.ts'
-import {ApiError} from '../../core/jetstream/api.ts'
-import {applyBucketOptions} from '../../core/jetstream/bucket/config.ts'
+import {ApiError} from '../../core/jetstream/api/api.ts'
+import type {
+  SourceState,
+  StreamConfig,
+  StreamInfo,
+  StreamSource,
+} from '../../core/jetstream/api/streams.ts'
 import {bucketFlags, newBucketFlags} from '../../core/jetstream/bucket/flags.ts'
 import {checkBucket, KV, toBucketName, toStreamName} from '../../core/jetstream/bucket/kind.ts'
 import {clusterSection, headline} from '../../core/jetstream/bucket/render.ts'
+import {applyBucketOptions} from '../../core/jetstream/change/bucket.ts'
+import {moveSection} from '../../core/jetstream/cluster/move-section.ts'
 import {
   ifPositive,
   limit,
@@ -23,15 +30,8 @@ import {
   placementRows,
 } from '../../core/jetstream/config/metadata.ts'
 import {defaultWindow, newStream} from '../../core/jetstream/config/stream-fields.ts'
-import {moveSection} from '../../core/jetstream/move-section.ts'
-import type {
-  SourceState,
-  StreamConfig,
-  StreamInfo,
-  StreamSource,
-} from '../../core/jetstream/streams.ts'
 import {bytes, number, span} from '../../core/output/human.ts'
-import {type Row, renderRecord} from '../../core/output/record.ts'
+import {type Row, renderRecord} from '../../core/output/layout/record.ts'
 
 /** As in other clients: a bucket is not meant for long histories. */
 export const MAX_HISTORY = 64

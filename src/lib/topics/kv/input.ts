@@ -1,7 +1,7 @@
 import {fstatSync} from 'node:fs'
 import {followsGoClient} from '../../core/base/compat.ts'
 import {quoteForShell} from '../../core/base/text.ts'
-import {getServerInfo} from '../../core/connection/servers.ts'
+import {getServerInfo} from '../../core/connection/settings/servers.ts'
 import type {Bucket} from '../../core/jetstream/bucket/keys.ts'
 import {warnOfFileBody} from '../../core/message/body-notes.ts'
 import {openStdin, readBody} from '../../core/message/stdin.ts'

@@ -1,6 +1,6 @@
 import {NotFoundError} from '../../core/base/errors.ts'
 import type {Integer} from '../../core/base/integers.ts'
-import type {JetStreamApi} from '../../core/jetstream/api.ts'
+import type {JetStreamApi} from '../../core/jetstream/api/api.ts'
 import {Bucket} from '../../core/jetstream/bucket/keys.ts'
 import {KV, withBucketNotFound} from '../../core/jetstream/bucket/kind.ts'
 import {countSubject, infoWithSubject} from '../../core/jetstream/read/getter.ts'

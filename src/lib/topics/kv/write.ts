@@ -1,10 +1,10 @@
 import {CliError, ExitCode} from '../../core/base/errors.ts'
 import type {Integer} from '../../core/base/integers.ts'
-import {ApiError, isWrongSequence} from '../../core/jetstream/api.ts'
+import {ApiError, isWrongSequence} from '../../core/jetstream/api/api.ts'
+import type {Announcement} from '../../core/jetstream/api/destructive/announcement.ts'
+import {ErrorCode} from '../../core/jetstream/api/error-codes.ts'
 import {type Bucket, type KeyOperation, operationHeaders} from '../../core/jetstream/bucket/keys.ts'
 import {KV, purgeSubjects, toBucketName} from '../../core/jetstream/bucket/kind.ts'
-import {ErrorCode} from '../../core/jetstream/error-codes.ts'
-import type {Announcement} from '../../core/jetstream/loss/announcement.ts'
 import {compareAndSet, publishOne} from '../../core/jetstream/publish/one.ts'
 import type {BodyEncoder} from '../../core/message/encoding.ts'
 import type {HeaderList} from '../../core/message/headers.ts'
@@ -115,7 +115,7 @@ export function purgeKey(
 }
 
 async function createNoTtlError({api, name, info}: Bucket): Promise<CliError> {
-  const {jetstreamHas} = await import('../../core/jetstream/requirements.ts')
+  const {jetstreamHas} = await import('../../core/jetstream/api/requirements.ts')
   // With a history, no key can expire sooner than the marker TTL.
   const markerTtl = info?.config.max_msgs_per_subject === 1 ? '1h' : '1s'
   const hint = (await jetstreamHas(api, 'messageTtl').catch(() => true))

@@ -1,9 +1,9 @@
 import {CliError, ExitCode, NotFoundError} from '../../core/base/errors.ts'
 import {nearestName} from '../../core/base/flag-words.ts'
 import {quote} from '../../core/base/text.ts'
-import type {JetStreamApi} from '../../core/jetstream/api.ts'
+import type {JetStreamApi} from '../../core/jetstream/api/api.ts'
+import {requestSubjects} from '../../core/jetstream/api/subject-list.ts'
 import {bucketInfo, OBJECT, toStreamName} from '../../core/jetstream/bucket/kind.ts'
-import {requestSubjects} from '../../core/jetstream/subject-list.ts'
 import {
   brokenMetadata,
   decodeName,

@@ -1,8 +1,8 @@
 import {PassedOnExit, UsageError} from '../../core/base/errors.ts'
 import {NatsCommand} from '../../core/command.ts'
-import {withSecrets} from '../../core/connection/location.ts'
-import {textSettings} from '../../core/connection/settings.ts'
-import {connectionVariables} from '../../core/connection/variables.ts'
+import {withSecrets} from '../../core/connection/login/location.ts'
+import {textSettings} from '../../core/connection/settings/settings.ts'
+import {connectionVariables} from '../../core/connection/settings/variables.ts'
 import {Args, mayBeEmpty} from '../../core/flags/flags.ts'
 import {runCommand} from '../../core/output/programs.ts'
 

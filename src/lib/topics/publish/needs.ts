@@ -1,5 +1,5 @@
 import {toRequirement} from '../../core/base/server-versions.ts'
-import type {Requirement} from '../../core/jetstream/requirements.ts'
+import type {Requirement} from '../../core/jetstream/api/requirements.ts'
 import type {HeaderList} from '../../core/message/headers.ts'
 import {type ScheduleFlags, withSchedule} from './flags.ts'
 

@@ -1,5 +1,5 @@
 import {CliError, ExitCode} from '../../core/base/errors.ts'
-import type {JetStreamApi} from '../../core/jetstream/api.ts'
+import type {JetStreamApi} from '../../core/jetstream/api/api.ts'
 
 /** Throws an error again, with a hint if nothing has responded because the subject names a stream. */
 export async function throwWithStreamHint(

@@ -2,7 +2,7 @@ import {CliError, ExitCode} from '../../core/base/errors.ts'
 import type {Decoder} from '../../core/codecs/decoder.ts'
 import {decodeFlags, PRINT_CONTRADICTIONS} from '../../core/codecs/flags.ts'
 import {NatsCommand} from '../../core/command.ts'
-import {getServerInfo} from '../../core/connection/servers.ts'
+import {getServerInfo} from '../../core/connection/settings/servers.ts'
 import {
   count,
   emptyIsNone,

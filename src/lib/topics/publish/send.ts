@@ -4,7 +4,7 @@ import {announceStdin} from '../../core/message/body-notes.ts'
 import type {Composer} from '../../core/message/composer.ts'
 import type {Outgoing} from '../../core/message/outgoing.ts'
 import {counted, duration, number} from '../../core/output/human.ts'
-import {Progress} from '../../core/output/progress.ts'
+import {Progress} from '../../core/output/live/progress.ts'
 import {MAX_LOGGED_MESSAGES, type PublishFlags} from './flags.ts'
 import {Publisher} from './publisher.ts'
 

@@ -2,15 +2,15 @@ import type {Msg, NatsConnection} from '@nats-io/nats-core'
 import type {KeyPair} from '@nats-io/nkeys'
 import {serverHas} from '../../core/base/server-versions.ts'
 import {closeConnection, openConnection} from '../../core/connection/connect.ts'
-import {resolveSettings} from '../../core/connection/settings.ts'
+import {resolveSettings} from '../../core/connection/settings/settings.ts'
 import {
   CALLOUT_SUBJECT,
   type CalloutRequest,
   signResponse,
   UNLIMITED_USER,
 } from '../auth/callout/response.ts'
-import {readOriginalClaims, signJwt} from '../auth/jwt.ts'
-import {newKey} from '../auth/nkeys.ts'
+import {readOriginalClaims, signJwt} from '../auth/jwt/jwt.ts'
+import {newKey} from '../auth/jwt/nkeys.ts'
 import {serverVersion} from './find.ts'
 
 /** The account of clients without a login. */

@@ -2,7 +2,7 @@ import {access, constants} from 'node:fs/promises'
 import type {Interfaces} from '@oclif/core'
 import {UsageError} from '../../core/base/errors.ts'
 import {NatsCommand} from '../../core/command.ts'
-import {resolveSettings, resolveTimeout} from '../../core/connection/settings.ts'
+import {resolveSettings, resolveTimeout} from '../../core/connection/settings/settings.ts'
 import {
   durationFlag,
   Flags,
@@ -14,7 +14,7 @@ import {
   withVariable,
 } from '../../core/flags/flags.ts'
 import {makeFolder} from '../../core/os/files.ts'
-import {shouldAsk} from '../../core/output/questions.ts'
+import {shouldAsk} from '../../core/output/prompt/questions.ts'
 import {startCluster} from './cluster.ts'
 import {isolateEnvironment} from './environment.ts'
 import {cacheFolder, findServer} from './find.ts'

@@ -1,6 +1,6 @@
 import type {Integer} from '../../core/base/integers.ts'
-import type {ConsumerInfo} from '../../core/jetstream/consumers.ts'
-import type {StreamInfo, StreamState} from '../../core/jetstream/streams.ts'
+import type {ConsumerInfo} from '../../core/jetstream/api/consumers.ts'
+import type {StreamInfo, StreamState} from '../../core/jetstream/api/streams.ts'
 import type {ServerInfo} from '../../core/system-api/answer.ts'
 
 /*

@@ -123,7 +123,7 @@ export const templates: Record<TemplateName, Template> = {
     summary: 'One server that asks an auth callout service about each login',
     servers: [''],
     async create([server], choices) {
-      const {newKey} = await import('../auth/nkeys.ts')
+      const {newKey} = await import('../auth/jwt/nkeys.ts')
       const issuer = newKey('account')
       const password = generatePassword()
       const service = `  AUTH {\n    users: [{user: auth, password: "${await hashPassword(password, 4)}"}]\n  }\n`

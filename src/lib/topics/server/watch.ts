@@ -3,7 +3,7 @@ import {compareValues, type Integer, perSecond, plus} from '../../core/base/inte
 import {NatsCommand} from '../../core/command.ts'
 import {count, durationFlag, Flags, withFallbacks} from '../../core/flags/flags.ts'
 import {bytes, counted, dateTime, goDuration, number} from '../../core/output/human.ts'
-import {showLive} from '../../core/output/live-screen.ts'
+import {showLive} from '../../core/output/live/live-screen.ts'
 import {styled, type Text} from '../../core/output/sanitize.ts'
 import {isOutputTerminal, rows as windowRows} from '../../core/output/terminal.ts'
 import type {Answer, Fault} from '../../core/system-api/answer.ts'

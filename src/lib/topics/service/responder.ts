@@ -1,7 +1,7 @@
 import type {NatsConnection} from '@nats-io/nats-core'
 import {UsageError} from '../../core/base/errors.ts'
 import {delay} from '../../core/base/timer.ts'
-import {getServerInfo} from '../../core/connection/servers.ts'
+import {getServerInfo} from '../../core/connection/settings/servers.ts'
 import {
   addMissingHeaders,
   type BodyEncoder,

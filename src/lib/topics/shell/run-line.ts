@@ -1,4 +1,4 @@
-import {waitForKey} from '../../core/output/live-screen.ts'
+import {waitForKey} from '../../core/output/live/live-screen.ts'
 import {writeError} from '../../core/output/stdout.ts'
 import {createLineEditor, remember} from './history.ts'
 import type {Shell} from './shell.ts'

@@ -10,8 +10,12 @@ import {
   type SavedContext,
   selectedContext,
 } from '../../core/connection/context-store/store.ts'
-import {resolveSettings, type Settings, textSettings} from '../../core/connection/settings.ts'
-import {nameServer} from '../../core/connection/target.ts'
+import {
+  resolveSettings,
+  type Settings,
+  textSettings,
+} from '../../core/connection/settings/settings.ts'
+import {nameServer} from '../../core/connection/settings/target.ts'
 import {globalFlags} from '../../core/flags/flags.ts'
 import {
   hasStrayValue,

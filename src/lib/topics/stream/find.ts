@@ -9,11 +9,15 @@ import {
   readPattern,
   textFlag,
 } from '../../core/flags/flags.ts'
-import type {JetStreamApi} from '../../core/jetstream/api.ts'
-import {listPeers} from '../../core/jetstream/cluster-info.ts'
-import {describeMissing} from '../../core/jetstream/pages.ts'
-import {Criteria} from '../../core/jetstream/pick.ts'
-import {listReachableStreams, type StreamInfo, streamNames} from '../../core/jetstream/streams.ts'
+import type {JetStreamApi} from '../../core/jetstream/api/api.ts'
+import {describeMissing} from '../../core/jetstream/api/pages.ts'
+import {Criteria} from '../../core/jetstream/api/pick.ts'
+import {
+  listReachableStreams,
+  type StreamInfo,
+  streamNames,
+} from '../../core/jetstream/api/streams.ts'
+import {listPeers} from '../../core/jetstream/cluster/cluster-info.ts'
 import {isTime} from '../../core/output/human.ts'
 
 /** Filter flags of `stream find` and `stream cluster balance`. */

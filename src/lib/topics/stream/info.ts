@@ -1,14 +1,5 @@
 import {compareValues, type Integer, largest} from '../../core/base/integers.ts'
-import {ApiError} from '../../core/jetstream/api.ts'
-import {clusterRows} from '../../core/jetstream/cluster-info.ts'
-import {
-  hostRows,
-  ifPositive,
-  limit,
-  metadataRows,
-  placementRows,
-} from '../../core/jetstream/config/metadata.ts'
-import {moveSection} from '../../core/jetstream/move-section.ts'
+import {ApiError} from '../../core/jetstream/api/api.ts'
 import {
   isNamed,
   type SourceState,
@@ -17,7 +8,16 @@ import {
   type StreamSource,
   type StreamState,
   type Transform,
-} from '../../core/jetstream/streams.ts'
+} from '../../core/jetstream/api/streams.ts'
+import {clusterRows} from '../../core/jetstream/cluster/cluster-info.ts'
+import {moveSection} from '../../core/jetstream/cluster/move-section.ts'
+import {
+  hostRows,
+  ifPositive,
+  limit,
+  metadataRows,
+  placementRows,
+} from '../../core/jetstream/config/metadata.ts'
 import {
   bytes,
   isTime,
@@ -27,7 +27,7 @@ import {
   span,
   utcTime,
 } from '../../core/output/human.ts'
-import {type Row, renderRecord} from '../../core/output/record.ts'
+import {type Row, renderRecord} from '../../core/output/layout/record.ts'
 
 const RETENTION: Record<string, string> = {
   limits: 'Limits',

@@ -2,9 +2,9 @@ import type {ChildProcess} from 'node:child_process'
 import type {Readable} from 'node:stream'
 import spawn from 'cross-spawn'
 import {after, within} from '../../core/base/timer.ts'
-import type {Variables} from '../../core/connection/variables.ts'
+import type {Variables} from '../../core/connection/settings/variables.ts'
 import {isWindows} from '../../core/os/platform.ts'
-import type {OutputStream} from '../../core/output/stream.ts'
+import type {OutputStream} from '../../core/output/pipe/stream.ts'
 import {isErrorTerminal, isInputTerminal} from '../../core/output/terminal.ts'
 
 /** Time between SIGTERM and SIGKILL. An interrupted command ends within a second. */

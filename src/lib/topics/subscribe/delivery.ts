@@ -1,6 +1,6 @@
 import type {Acknowledger} from '../../core/jetstream/consume/acknowledger.ts'
+import {OutputStream} from '../../core/output/pipe/stream.ts'
 import {OutputClosed} from '../../core/output/stdout.ts'
-import {OutputStream} from '../../core/output/stream.ts'
 import type {CaptureResult} from './backup.ts'
 import {readCommand} from './command-flags.ts'
 import {checkExpected} from './expect.ts'

@@ -1,6 +1,6 @@
 import type {Codecs} from '../../core/codecs/codecs.ts'
 import type {Connections} from '../../core/connection/connections.ts'
-import type {JetStreamApi} from '../../core/jetstream/api.ts'
+import type {JetStreamApi} from '../../core/jetstream/api/api.ts'
 import type {Interruption} from '../../core/os/signals.ts'
 
 /** The members of NatsCommand that subscribing uses. */

@@ -1,6 +1,6 @@
 import type {Printing} from '../../core/codecs/printing.ts'
 import type {Acknowledger} from '../../core/jetstream/consume/acknowledger.ts'
-import type {OutputStream} from '../../core/output/stream.ts'
+import type {OutputStream} from '../../core/output/pipe/stream.ts'
 import {isOutputTerminal} from '../../core/output/terminal.ts'
 import {readsStream, type SubscribeFlags} from './flags.ts'
 import type {ReportResult} from './report.ts'

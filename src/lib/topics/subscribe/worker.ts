@@ -1,6 +1,7 @@
 import {CliError, ExitCode} from '../../core/base/errors.ts'
-import type {Variables} from '../../core/connection/variables.ts'
-import type {JetStreamApi} from '../../core/jetstream/api.ts'
+import type {Variables} from '../../core/connection/settings/variables.ts'
+import type {JetStreamApi} from '../../core/jetstream/api/api.ts'
+import {type ConsumerInfo, isPush} from '../../core/jetstream/api/consumers.ts'
 import {Pull} from '../../core/jetstream/consume/pull.ts'
 import {Push} from '../../core/jetstream/consume/push.ts'
 import {
@@ -9,13 +10,12 @@ import {
   requireSingleAcks,
   sendConfirmed,
 } from '../../core/jetstream/consume/replies.ts'
-import {type ConsumerInfo, isPush} from '../../core/jetstream/consumers.ts'
 import type {Message} from '../../core/message/headers.ts'
 import {describeFailure, fitVariable, toVariables} from '../../core/message/program.ts'
 import {headerLines} from '../../core/message/record.ts'
 import {counted, goDuration, number} from '../../core/output/human.ts'
-import {PipeReader} from '../../core/output/pipe-reader.ts'
-import {OutputStream} from '../../core/output/stream.ts'
+import {PipeReader} from '../../core/output/pipe/pipe-reader.ts'
+import {OutputStream} from '../../core/output/pipe/stream.ts'
 import type {Delivered} from '../../core/wire/receiver.ts'
 import type {Frame} from '../../core/wire/scanner.ts'
 import {type ChildExit, runChild} from './child.ts'

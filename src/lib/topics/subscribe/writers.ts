@@ -2,9 +2,9 @@ import {followsGoClient} from '../../core/base/compat.ts'
 import type {Integer} from '../../core/base/integers.ts'
 import {toJson} from '../../core/base/json.ts'
 import {readWallClock} from '../../core/base/timer.ts'
-import type {JetStreamApi} from '../../core/jetstream/api.ts'
+import type {JetStreamApi} from '../../core/jetstream/api/api.ts'
+import type {ConsumerInfo} from '../../core/jetstream/api/consumers.ts'
 import type {Acknowledger} from '../../core/jetstream/consume/acknowledger.ts'
-import type {ConsumerInfo} from '../../core/jetstream/consumers.ts'
 import {decodeHeaders, type Message, omittedSize} from '../../core/message/headers.ts'
 import {
   encodeRecord,
@@ -14,7 +14,7 @@ import {
   toRecord,
 } from '../../core/message/record.ts'
 import {dateTime, goDuration} from '../../core/output/human.ts'
-import type {OutputStream} from '../../core/output/stream.ts'
+import type {OutputStream} from '../../core/output/pipe/stream.ts'
 import type {Delivered} from '../../core/wire/receiver.ts'
 import type {Frame} from '../../core/wire/scanner.ts'
 import type {Numbered, Recipient} from './reception.ts'

@@ -1,6 +1,6 @@
 import {test} from 'vitest'
-import type {JetStreamApi} from '../../../../src/lib/core/jetstream/api.ts'
-import type {ConsumerInfo} from '../../../../src/lib/core/jetstream/consumers.ts'
+import type {JetStreamApi} from '../../../../src/lib/core/jetstream/api/api.ts'
+import type {ConsumerInfo} from '../../../../src/lib/core/jetstream/api/consumers.ts'
 import type {Answer} from '../../../../src/lib/core/system-api/answer.ts'
 import {consumerFilter} from '../../../../src/lib/topics/consumer/find.ts'
 import {connectionReport} from '../../../../src/lib/topics/server/connections.ts'

@@ -1,6 +1,6 @@
 import {expect, onTestFinished, test, vi} from 'vitest'
 import {closeConnection, openConnection} from '../../../../src/lib/core/connection/connect.ts'
-import {resolveSettings} from '../../../../src/lib/core/connection/settings.ts'
+import {resolveSettings} from '../../../../src/lib/core/connection/settings/settings.ts'
 import {getProtocolHandler} from '../../../../src/lib/core/wire/internals.ts'
 import {pauseReading, resumeReading} from '../../../../src/lib/core/wire/tap.ts'
 import {until} from '../../../support/servers/client.ts'

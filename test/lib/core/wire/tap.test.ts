@@ -1,7 +1,7 @@
 import {nuid} from '@nats-io/nats-core'
 import {beforeAll, expect, onTestFinished, test} from 'vitest'
 import {closeConnection, openConnection} from '../../../../src/lib/core/connection/connect.ts'
-import {resolveSettings} from '../../../../src/lib/core/connection/settings.ts'
+import {resolveSettings} from '../../../../src/lib/core/connection/settings/settings.ts'
 import {sendOperations} from '../../../../src/lib/core/wire/connection.ts'
 import {frame} from '../../../../src/lib/core/wire/flood.ts'
 import {tapSubscription} from '../../../../src/lib/core/wire/tap.ts'

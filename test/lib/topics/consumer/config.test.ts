@@ -1,6 +1,6 @@
 import {describe, expect, test} from 'vitest'
 import {refuseContradictions} from '../../../../src/lib/core/flags/usage.ts'
-import type {ConsumerConfig} from '../../../../src/lib/core/jetstream/consumers.ts'
+import type {ConsumerConfig} from '../../../../src/lib/core/jetstream/api/consumers.ts'
 import {buildConsumer, newConsumer} from '../../../../src/lib/topics/consumer/config/build.ts'
 import {
   type ConsumerOptions,

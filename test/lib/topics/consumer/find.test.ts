@@ -1,6 +1,6 @@
 import {describe, expect, test} from 'vitest'
-import {consumerWarnings} from '../../../../src/lib/core/jetstream/consumer-health.ts'
-import type {ConsumerInfo} from '../../../../src/lib/core/jetstream/consumers.ts'
+import type {ConsumerInfo} from '../../../../src/lib/core/jetstream/api/consumers.ts'
+import {consumerWarnings} from '../../../../src/lib/core/jetstream/health/consumer.ts'
 import {consumerFilter, type FindConsumerOptions} from '../../../../src/lib/topics/consumer/find.ts'
 import {renderConsumerInfo} from '../../../../src/lib/topics/consumer/info.ts'
 import {renderConsumerReport, renderConsumers} from '../../../../src/lib/topics/consumer/table.ts'

@@ -1,5 +1,5 @@
 import {describe, expect, test} from 'vitest'
-import type {ConsumerInfo} from '../../../../src/lib/core/jetstream/consumers.ts'
+import type {ConsumerInfo} from '../../../../src/lib/core/jetstream/api/consumers.ts'
 import {localTime} from '../../../../src/lib/core/output/human.ts'
 import {renderConsumerInfo, renderConsumerState} from '../../../../src/lib/topics/consumer/info.ts'
 import {renderConsumerReport, renderConsumers} from '../../../../src/lib/topics/consumer/table.ts'

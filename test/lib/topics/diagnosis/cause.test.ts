@@ -1,5 +1,5 @@
 import {expect, test} from 'vitest'
-import type {Finding} from '../../../../src/lib/core/output/findings.ts'
+import type {Finding} from '../../../../src/lib/core/output/layout/findings.ts'
 import {findCause} from '../../../../src/lib/topics/diagnosis/cause.ts'
 import type {System} from '../../../../src/lib/topics/diagnosis/system.ts'
 

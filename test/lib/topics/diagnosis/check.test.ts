@@ -1,6 +1,6 @@
 import {expect, test} from 'vitest'
-import type {AccountInfo} from '../../../../src/lib/core/jetstream/requirements.ts'
-import {readStreamInfo, type StreamInfo} from '../../../../src/lib/core/jetstream/streams.ts'
+import type {AccountInfo} from '../../../../src/lib/core/jetstream/api/requirements.ts'
+import {readStreamInfo, type StreamInfo} from '../../../../src/lib/core/jetstream/api/streams.ts'
 import {type Answer, readAnswer} from '../../../../src/lib/core/system-api/answer.ts'
 import type {Servers} from '../../../../src/lib/core/system-api/servers.ts'
 import {checkReplicas, checkUsage} from '../../../../src/lib/topics/diagnosis/check/jetstream.ts'

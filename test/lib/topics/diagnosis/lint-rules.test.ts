@@ -1,5 +1,5 @@
 import {expect, test} from 'vitest'
-import type {StreamInfo} from '../../../../src/lib/core/jetstream/streams.ts'
+import type {StreamInfo} from '../../../../src/lib/core/jetstream/api/streams.ts'
 import {pick} from '../../../../src/lib/core/system-api/conform.ts'
 import {advise} from '../../../../src/lib/topics/diagnosis/lint/advice/advise.ts'
 import {sameConnection} from '../../../../src/lib/topics/diagnosis/lint/lint.ts'

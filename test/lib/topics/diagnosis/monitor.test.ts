@@ -1,7 +1,7 @@
 import {describe, expect, test} from 'vitest'
 import type {Integer} from '../../../../src/lib/core/base/integers.ts'
-import {readConsumer} from '../../../../src/lib/core/jetstream/consumers.ts'
-import {readStreamInfo} from '../../../../src/lib/core/jetstream/streams.ts'
+import {readConsumer} from '../../../../src/lib/core/jetstream/api/consumers.ts'
+import {readStreamInfo} from '../../../../src/lib/core/jetstream/api/streams.ts'
 import {
   type ConsumerThresholds,
   monitorConsumer,

@@ -6,7 +6,7 @@ import {
   peerNames,
   replicaWarnings,
   stuckMoveWarning,
-} from '../../../../src/lib/core/jetstream/cluster-info.ts'
+} from '../../../../src/lib/core/jetstream/cluster/cluster-info.ts'
 import type {Answer} from '../../../../src/lib/core/system-api/answer.ts'
 import {diagnose} from '../../../../src/lib/topics/diagnosis/doctor.ts'
 import {checkPeers} from '../../../../src/lib/topics/diagnosis/replicas.ts'

@@ -1,8 +1,8 @@
 import {expect, test} from 'vitest'
-import {readConsumer} from '../../../../src/lib/core/jetstream/consumers.ts'
-import {findAhead} from '../../../../src/lib/core/jetstream/progress/ahead.ts'
-import {predictDeletion} from '../../../../src/lib/core/jetstream/progress/deletion.ts'
-import {readStreamInfo} from '../../../../src/lib/core/jetstream/streams.ts'
+import {readConsumer} from '../../../../src/lib/core/jetstream/api/consumers.ts'
+import {readStreamInfo} from '../../../../src/lib/core/jetstream/api/streams.ts'
+import {findAhead} from '../../../../src/lib/core/jetstream/health/progress/ahead.ts'
+import {predictDeletion} from '../../../../src/lib/core/jetstream/health/progress/deletion.ts'
 import {planNextPage} from '../../../../src/lib/core/system-api/paging.ts'
 import {withoutQuorum} from '../../../../src/lib/topics/diagnosis/rules.ts'
 

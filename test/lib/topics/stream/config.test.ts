@@ -1,7 +1,7 @@
 import {describe, expect, test} from 'vitest'
 import {refuseContradictions} from '../../../../src/lib/core/flags/usage.ts'
+import type {StreamConfig} from '../../../../src/lib/core/jetstream/api/streams.ts'
 import {newStream} from '../../../../src/lib/core/jetstream/config/stream-fields.ts'
-import type {StreamConfig} from '../../../../src/lib/core/jetstream/streams.ts'
 import {
   buildStream,
   contradictions,

@@ -1,5 +1,5 @@
 import {describe, expect, test} from 'vitest'
-import {readStreamInfo} from '../../../../src/lib/core/jetstream/streams.ts'
+import {readStreamInfo} from '../../../../src/lib/core/jetstream/api/streams.ts'
 import {renderStreamInfo, renderStreamState} from '../../../../src/lib/topics/stream/info.ts'
 
 const show = (config: object, rest: object = {}) =>

@@ -1,8 +1,8 @@
 import {describe, expect, test} from 'vitest'
 import {UsageError} from '../../../../src/lib/core/base/errors.ts'
 import {compileJsonPath} from '../../../../src/lib/core/documents/json-path.ts'
-import {Delivery} from '../../../../src/lib/core/jetstream/consume/delivery.ts'
 import {parsePosition} from '../../../../src/lib/core/jetstream/read/position.ts'
+import {Delivery} from '../../../../src/lib/core/jetstream/read/protocol/delivery.ts'
 import {Frame} from '../../../../src/lib/core/wire/scanner.ts'
 import {
   compileMatcher,

@@ -1,6 +1,6 @@
 import {describe, expect, test} from 'vitest'
-import {streamWarnings} from '../../../../src/lib/core/jetstream/stream-health.ts'
-import {readStreamInfo, type StreamInfo} from '../../../../src/lib/core/jetstream/streams.ts'
+import {readStreamInfo, type StreamInfo} from '../../../../src/lib/core/jetstream/api/streams.ts'
+import {streamWarnings} from '../../../../src/lib/core/jetstream/health/stream.ts'
 import {renderStreamInfo} from '../../../../src/lib/topics/stream/info.ts'
 import {
   listReplications,

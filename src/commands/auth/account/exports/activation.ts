@@ -8,11 +8,11 @@ import {
   textFlag,
 } from '../../../../lib/core/flags/flags.ts'
 import {checkSubject, covers} from '../../../../lib/core/message/subject.ts'
+import {findExported, sharedArgs} from '../../../../lib/topics/auth/account/exports.ts'
+import {signActivation} from '../../../../lib/topics/auth/account/imports.ts'
 import {AccountCommand} from '../../../../lib/topics/auth/command.ts'
-import {findExported, sharedArgs} from '../../../../lib/topics/auth/exports.ts'
 import {writeNew} from '../../../../lib/topics/auth/files.ts'
-import {signActivation} from '../../../../lib/topics/auth/imports.ts'
-import {findAccountKey, operatorFlag} from '../../../../lib/topics/auth/select.ts'
+import {findAccountKey, operatorFlag} from '../../../../lib/topics/auth/store/select.ts'
 
 export default class AuthAccountExportsActivation extends AccountCommand {
   readonly impact = 'reads'

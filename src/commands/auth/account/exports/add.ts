@@ -1,15 +1,15 @@
 import {UsageError} from '../../../../lib/core/base/errors.ts'
 import {Args, examples, Flags} from '../../../../lib/core/flags/flags.ts'
-import {changeAccount} from '../../../../lib/topics/auth/change.ts'
-import type {Export} from '../../../../lib/topics/auth/claims.ts'
-import {AccountCommand} from '../../../../lib/topics/auth/command.ts'
 import {
   applyExportFlags,
   exportFlags,
   renderExport,
   withExport,
-} from '../../../../lib/topics/auth/exports.ts'
-import {accountArg, operatorFlag} from '../../../../lib/topics/auth/select.ts'
+} from '../../../../lib/topics/auth/account/exports.ts'
+import {changeAccount} from '../../../../lib/topics/auth/change.ts'
+import {AccountCommand} from '../../../../lib/topics/auth/command.ts'
+import type {Export} from '../../../../lib/topics/auth/jwt/claims.ts'
+import {accountArg, operatorFlag} from '../../../../lib/topics/auth/store/select.ts'
 
 const RESPONSES: Record<string, string> = {one: 'Singleton', many: 'Stream', chunked: 'Chunked'}
 

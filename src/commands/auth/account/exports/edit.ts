@@ -1,14 +1,14 @@
 import {examples} from '../../../../lib/core/flags/flags.ts'
-import {changeAccount} from '../../../../lib/topics/auth/change.ts'
-import {AccountCommand} from '../../../../lib/topics/auth/command.ts'
 import {
   applyExportFlags,
   exportFlags,
   findShared,
   renderExport,
   sharedArgs,
-} from '../../../../lib/topics/auth/exports.ts'
-import {operatorFlag} from '../../../../lib/topics/auth/select.ts'
+} from '../../../../lib/topics/auth/account/exports.ts'
+import {changeAccount} from '../../../../lib/topics/auth/change.ts'
+import {AccountCommand} from '../../../../lib/topics/auth/command.ts'
+import {operatorFlag} from '../../../../lib/topics/auth/store/select.ts'
 
 export default class AuthAccountExportsEdit extends AccountCommand {
   readonly impact = 'writes'

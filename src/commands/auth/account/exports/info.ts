@@ -1,7 +1,7 @@
 import {Args, examples} from '../../../../lib/core/flags/flags.ts'
+import {findShared, renderExport} from '../../../../lib/topics/auth/account/exports.ts'
 import {AccountCommand} from '../../../../lib/topics/auth/command.ts'
-import {findShared, renderExport} from '../../../../lib/topics/auth/exports.ts'
-import {accountArg} from '../../../../lib/topics/auth/select.ts'
+import {accountArg} from '../../../../lib/topics/auth/store/select.ts'
 
 export default class AuthAccountExportsInfo extends AccountCommand {
   readonly impact = 'reads'

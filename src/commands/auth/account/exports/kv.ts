@@ -1,9 +1,9 @@
 import {examples} from '../../../../lib/core/flags/flags.ts'
 import {bucketArg} from '../../../../lib/core/jetstream/bucket/flags.ts'
+import {exportsOfBucket, withExport} from '../../../../lib/topics/auth/account/exports.ts'
 import {changeAccount} from '../../../../lib/topics/auth/change.ts'
 import {AccountCommand} from '../../../../lib/topics/auth/command.ts'
-import {exportsOfBucket, withExport} from '../../../../lib/topics/auth/exports.ts'
-import {accountArg} from '../../../../lib/topics/auth/select.ts'
+import {accountArg} from '../../../../lib/topics/auth/store/select.ts'
 
 export default class AuthAccountExportsKv extends AccountCommand {
   readonly impact = 'writes'

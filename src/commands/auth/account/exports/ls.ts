@@ -1,8 +1,8 @@
 import {examples} from '../../../../lib/core/flags/flags.ts'
-import {renderTable} from '../../../../lib/core/output/table.ts'
+import {renderTable} from '../../../../lib/core/output/layout/table.ts'
+import {kindName} from '../../../../lib/topics/auth/account/exports.ts'
 import {AccountCommand} from '../../../../lib/topics/auth/command.ts'
-import {kindName} from '../../../../lib/topics/auth/exports.ts'
-import {accountArg} from '../../../../lib/topics/auth/select.ts'
+import {accountArg} from '../../../../lib/topics/auth/store/select.ts'
 
 export default class AuthAccountExportsLs extends AccountCommand {
   readonly impact = 'reads'

@@ -1,12 +1,12 @@
 import {confirmation, examples} from '../../../../lib/core/flags/flags.ts'
-import {AccountCommand} from '../../../../lib/topics/auth/command.ts'
 import {
   findShared,
   kindName,
   removeShared,
   sharedArgs,
-} from '../../../../lib/topics/auth/exports.ts'
-import {operatorFlag} from '../../../../lib/topics/auth/select.ts'
+} from '../../../../lib/topics/auth/account/exports.ts'
+import {AccountCommand} from '../../../../lib/topics/auth/command.ts'
+import {operatorFlag} from '../../../../lib/topics/auth/store/select.ts'
 
 export default class AuthAccountExportsRm extends AccountCommand {
   readonly impact = 'deletes'

@@ -1,11 +1,7 @@
 import {MissingArgument} from '../../../../lib/core/base/errors.ts'
 import {Args, examples, Flags, textFlag} from '../../../../lib/core/flags/flags.ts'
 import {checkSubject} from '../../../../lib/core/message/subject.ts'
-import {askText} from '../../../../lib/core/output/ask.ts'
-import {changeAccount} from '../../../../lib/topics/auth/change.ts'
-import type {Import} from '../../../../lib/topics/auth/claims.ts'
-import {AccountCommand} from '../../../../lib/topics/auth/command.ts'
-import {readText} from '../../../../lib/topics/auth/files.ts'
+import {askText} from '../../../../lib/core/output/prompt/ask.ts'
 import {
   applyImportFlags,
   completeImport,
@@ -15,8 +11,12 @@ import {
   readActivation,
   renderImport,
   withImport,
-} from '../../../../lib/topics/auth/imports.ts'
-import {accountArg, chooseAccount, operatorFlag} from '../../../../lib/topics/auth/select.ts'
+} from '../../../../lib/topics/auth/account/imports.ts'
+import {changeAccount} from '../../../../lib/topics/auth/change.ts'
+import {AccountCommand} from '../../../../lib/topics/auth/command.ts'
+import {readText} from '../../../../lib/topics/auth/files.ts'
+import type {Import} from '../../../../lib/topics/auth/jwt/claims.ts'
+import {accountArg, chooseAccount, operatorFlag} from '../../../../lib/topics/auth/store/select.ts'
 
 export default class AuthAccountImportsAdd extends AccountCommand {
   readonly impact = 'writes'

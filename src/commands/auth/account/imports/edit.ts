@@ -1,7 +1,5 @@
 import {examples} from '../../../../lib/core/flags/flags.ts'
-import {changeAccount} from '../../../../lib/topics/auth/change.ts'
-import {AccountCommand} from '../../../../lib/topics/auth/command.ts'
-import {findShared, sharedArgs} from '../../../../lib/topics/auth/exports.ts'
+import {findShared, sharedArgs} from '../../../../lib/topics/auth/account/exports.ts'
 import {
   applyImportFlags,
   checkCycle,
@@ -10,8 +8,10 @@ import {
   renderImport,
   sourceName,
   withImport,
-} from '../../../../lib/topics/auth/imports.ts'
-import {operatorFlag} from '../../../../lib/topics/auth/select.ts'
+} from '../../../../lib/topics/auth/account/imports.ts'
+import {changeAccount} from '../../../../lib/topics/auth/change.ts'
+import {AccountCommand} from '../../../../lib/topics/auth/command.ts'
+import {operatorFlag} from '../../../../lib/topics/auth/store/select.ts'
 
 export default class AuthAccountImportsEdit extends AccountCommand {
   readonly impact = 'writes'

@@ -1,8 +1,8 @@
 import {Args, examples} from '../../../../lib/core/flags/flags.ts'
+import {findShared} from '../../../../lib/topics/auth/account/exports.ts'
+import {renderImport, sourceName} from '../../../../lib/topics/auth/account/imports.ts'
 import {AccountCommand} from '../../../../lib/topics/auth/command.ts'
-import {findShared} from '../../../../lib/topics/auth/exports.ts'
-import {renderImport, sourceName} from '../../../../lib/topics/auth/imports.ts'
-import {accountArg} from '../../../../lib/topics/auth/select.ts'
+import {accountArg} from '../../../../lib/topics/auth/store/select.ts'
 
 export default class AuthAccountImportsInfo extends AccountCommand {
   readonly impact = 'reads'

@@ -1,10 +1,14 @@
 import {Args, examples} from '../../../../lib/core/flags/flags.ts'
 import {bucketArg} from '../../../../lib/core/jetstream/bucket/flags.ts'
+import {importsOfBucket} from '../../../../lib/topics/auth/account/exports.ts'
+import {
+  completeImport,
+  findSourceAccount,
+  withImport,
+} from '../../../../lib/topics/auth/account/imports.ts'
 import {changeAccount} from '../../../../lib/topics/auth/change.ts'
 import {AccountCommand} from '../../../../lib/topics/auth/command.ts'
-import {importsOfBucket} from '../../../../lib/topics/auth/exports.ts'
-import {completeImport, findSourceAccount, withImport} from '../../../../lib/topics/auth/imports.ts'
-import {accountArg} from '../../../../lib/topics/auth/select.ts'
+import {accountArg} from '../../../../lib/topics/auth/store/select.ts'
 
 export default class AuthAccountImportsKv extends AccountCommand {
   readonly impact = 'writes'

@@ -1,9 +1,9 @@
 import {NatsCommand} from '../../../../lib/core/command.ts'
 import {examples} from '../../../../lib/core/flags/flags.ts'
-import {renderTable} from '../../../../lib/core/output/table.ts'
-import {kindName, localSubject} from '../../../../lib/topics/auth/exports.ts'
-import {sourceName} from '../../../../lib/topics/auth/imports.ts'
-import {accountArg, chooseAccount, operatorArg} from '../../../../lib/topics/auth/select.ts'
+import {renderTable} from '../../../../lib/core/output/layout/table.ts'
+import {kindName, localSubject} from '../../../../lib/topics/auth/account/exports.ts'
+import {sourceName} from '../../../../lib/topics/auth/account/imports.ts'
+import {accountArg, chooseAccount, operatorArg} from '../../../../lib/topics/auth/store/select.ts'
 
 const HEAD = [
   'Name',

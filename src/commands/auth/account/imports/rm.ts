@@ -1,13 +1,13 @@
 import {confirmation, examples} from '../../../../lib/core/flags/flags.ts'
-import {AccountCommand} from '../../../../lib/topics/auth/command.ts'
 import {
   findShared,
   kindName,
   localSubject,
   removeShared,
   sharedArgs,
-} from '../../../../lib/topics/auth/exports.ts'
-import {operatorFlag} from '../../../../lib/topics/auth/select.ts'
+} from '../../../../lib/topics/auth/account/exports.ts'
+import {AccountCommand} from '../../../../lib/topics/auth/command.ts'
+import {operatorFlag} from '../../../../lib/topics/auth/store/select.ts'
 
 export default class AuthAccountImportsRm extends AccountCommand {
   readonly impact = 'deletes'

@@ -2,8 +2,8 @@ import {confirmation, examples, textFlag} from '../../../../lib/core/flags/flags
 import {counted} from '../../../../lib/core/output/human.ts'
 import {changeAccount} from '../../../../lib/topics/auth/change.ts'
 import {AccountCommand} from '../../../../lib/topics/auth/command.ts'
-import {accountArg, findRole, operatorFlag} from '../../../../lib/topics/auth/select.ts'
-import {listUsers} from '../../../../lib/topics/auth/store.ts'
+import {accountArg, findRole, operatorFlag} from '../../../../lib/topics/auth/store/select.ts'
+import {listUsers} from '../../../../lib/topics/auth/store/store.ts'
 
 export default class AuthAccountKeysRm extends AccountCommand {
   readonly impact = 'deletes'

@@ -1,11 +1,7 @@
 import {UsageError} from '../../../../lib/core/base/errors.ts'
 import {quote} from '../../../../lib/core/base/text.ts'
 import {Args, examples, mayBeEmpty, textFlag} from '../../../../lib/core/flags/flags.ts'
-import {askText} from '../../../../lib/core/output/ask.ts'
-import {changeAccount} from '../../../../lib/topics/auth/change.ts'
-import type {Mappings} from '../../../../lib/topics/auth/claims.ts'
-import {AccountCommand} from '../../../../lib/topics/auth/command.ts'
-import {readText, shownFile} from '../../../../lib/topics/auth/files.ts'
+import {askText} from '../../../../lib/core/output/prompt/ask.ts'
 import {
   askSource,
   isWeight,
@@ -13,8 +9,12 @@ import {
   renderMapping,
   sourceArg,
   withMapping,
-} from '../../../../lib/topics/auth/mappings.ts'
-import {accountArg, operatorFlag} from '../../../../lib/topics/auth/select.ts'
+} from '../../../../lib/topics/auth/account/mappings.ts'
+import {changeAccount} from '../../../../lib/topics/auth/change.ts'
+import {AccountCommand} from '../../../../lib/topics/auth/command.ts'
+import {readText, shownFile} from '../../../../lib/topics/auth/files.ts'
+import type {Mappings} from '../../../../lib/topics/auth/jwt/claims.ts'
+import {accountArg, operatorFlag} from '../../../../lib/topics/auth/store/select.ts'
 
 export default class AuthAccountMappingsAdd extends AccountCommand {
   readonly impact = 'writes'

@@ -1,12 +1,12 @@
 import {examples} from '../../../../lib/core/flags/flags.ts'
-import {AccountCommand} from '../../../../lib/topics/auth/command.ts'
 import {
   askSource,
   listTargets,
   renderMapping,
   sourceArg,
-} from '../../../../lib/topics/auth/mappings.ts'
-import {accountArg} from '../../../../lib/topics/auth/select.ts'
+} from '../../../../lib/topics/auth/account/mappings.ts'
+import {AccountCommand} from '../../../../lib/topics/auth/command.ts'
+import {accountArg} from '../../../../lib/topics/auth/store/select.ts'
 
 export default class AuthAccountMappingsInfo extends AccountCommand {
   readonly impact = 'reads'

@@ -1,8 +1,8 @@
 import {examples} from '../../../../lib/core/flags/flags.ts'
-import {renderTable} from '../../../../lib/core/output/table.ts'
+import {renderTable} from '../../../../lib/core/output/layout/table.ts'
+import {getWeight} from '../../../../lib/topics/auth/account/mappings.ts'
 import {AccountCommand} from '../../../../lib/topics/auth/command.ts'
-import {getWeight} from '../../../../lib/topics/auth/mappings.ts'
-import {accountArg} from '../../../../lib/topics/auth/select.ts'
+import {accountArg} from '../../../../lib/topics/auth/store/select.ts'
 
 export default class AuthAccountMappingsLs extends AccountCommand {
   readonly impact = 'reads'

@@ -1,8 +1,8 @@
 import {confirmation, examples} from '../../../../lib/core/flags/flags.ts'
+import {askSource, listTargets, sourceArg} from '../../../../lib/topics/auth/account/mappings.ts'
 import {changeAccount} from '../../../../lib/topics/auth/change.ts'
 import {AccountCommand} from '../../../../lib/topics/auth/command.ts'
-import {askSource, listTargets, sourceArg} from '../../../../lib/topics/auth/mappings.ts'
-import {accountArg, operatorFlag} from '../../../../lib/topics/auth/select.ts'
+import {accountArg, operatorFlag} from '../../../../lib/topics/auth/store/select.ts'
 
 export default class AuthAccountMappingsRm extends AccountCommand {
   readonly impact = 'deletes'

@@ -2,8 +2,8 @@ import {NatsCommand} from '../../../../lib/core/command.ts'
 import {Args, confirmation, examples} from '../../../../lib/core/flags/flags.ts'
 import {counted} from '../../../../lib/core/output/human.ts'
 import {changeOperator} from '../../../../lib/topics/auth/change.ts'
-import {chooseOperator, findOne} from '../../../../lib/topics/auth/select.ts'
-import {listAccounts} from '../../../../lib/topics/auth/store.ts'
+import {chooseOperator, findOne} from '../../../../lib/topics/auth/store/select.ts'
+import {listAccounts} from '../../../../lib/topics/auth/store/store.ts'
 
 export default class AuthOperatorKeysRm extends NatsCommand {
   readonly impact = 'deletes'

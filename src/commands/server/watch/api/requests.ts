@@ -10,7 +10,7 @@ import {
   withFallbacks,
 } from '../../../../lib/core/flags/flags.ts'
 import {dateTime, goDuration, number} from '../../../../lib/core/output/human.ts'
-import {renderTable} from '../../../../lib/core/output/table.ts'
+import {renderTable} from '../../../../lib/core/output/layout/table.ts'
 import {conform} from '../../../../lib/core/system-api/conform.ts'
 import {accountId} from '../../../../lib/core/system-api/servers.ts'
 import {

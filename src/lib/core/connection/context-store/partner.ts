@@ -1,5 +1,5 @@
 import {formatAddress, type Server} from '../../wire/server.ts'
-import {resolveSettings, type Settings} from '../settings.ts'
+import {resolveSettings, type Settings} from '../settings/settings.ts'
 import {contextNames, findContext} from './store.ts'
 
 // `server run --context NAME` and `auth init NAME` save two contexts for the same servers: NAME,

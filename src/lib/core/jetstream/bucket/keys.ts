@@ -1,6 +1,6 @@
 import type {HeaderList} from '../../message/headers.ts'
-import type {JetStreamApi} from '../api.ts'
-import type {StreamConfig, StreamInfo} from '../streams.ts'
+import type {JetStreamApi} from '../api/api.ts'
+import type {StreamConfig, StreamInfo} from '../api/streams.ts'
 import {bucketInfo, KV, toBucketName, toStreamName} from './kind.ts'
 
 /** A key-value bucket (ADR-8), with the subjects of its keys. */

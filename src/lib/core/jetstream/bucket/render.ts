@@ -1,12 +1,12 @@
 import {compareValues} from '../../base/integers.ts'
 import {age, bytes, localTime, number, serverClock} from '../../output/human.ts'
-import type {Row, Section} from '../../output/record.ts'
+import type {Row, Section} from '../../output/layout/record.ts'
+import {renderTable} from '../../output/layout/table.ts'
 import {type Span, styled, type Text} from '../../output/sanitize.ts'
-import {renderTable} from '../../output/table.ts'
-import type {JetStreamApi} from '../api.ts'
-import {clusterRows} from '../cluster-info.ts'
-import {checkComplete, describeMissing} from '../pages.ts'
-import {listReachableStreams, type StreamInfo} from '../streams.ts'
+import type {JetStreamApi} from '../api/api.ts'
+import {checkComplete, describeMissing} from '../api/pages.ts'
+import {listReachableStreams, type StreamInfo} from '../api/streams.ts'
+import {clusterRows} from '../cluster/cluster-info.ts'
 import {type BucketKind, bucketNames, KV, toBucketName} from './kind.ts'
 
 /** `Information for Key-Value Store Bucket CFG created 2026-11-21 21:13:00` */

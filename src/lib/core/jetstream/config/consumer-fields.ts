@@ -1,6 +1,6 @@
 import type {Json} from '../../base/json.ts'
-import type {ConsumerConfig} from '../consumers.ts'
-import type {StreamConfig} from '../streams.ts'
+import type {ConsumerConfig} from '../api/consumers.ts'
+import type {StreamConfig} from '../api/streams.ts'
 import {changeFields} from './exclusions.ts'
 import {type Field, type Fields, isZero} from './fields.ts'
 

@@ -1,8 +1,8 @@
 import type {Integer} from '../../base/integers.ts'
 import {isObject, type Json} from '../../base/json.ts'
 import {number} from '../../output/human.ts'
-import type {Row} from '../../output/record.ts'
-import type {StreamConfig} from '../streams.ts'
+import type {Row} from '../../output/layout/record.ts'
+import type {StreamConfig} from '../api/streams.ts'
 
 /** Keys that the server adds to the metadata of streams and consumers (ADR-44). */
 const SERVER_KEYS = ['_nats.ver', '_nats.level', '_nats.req.level']

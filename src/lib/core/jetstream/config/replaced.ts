@@ -1,5 +1,5 @@
 import type {Json} from '../../base/json.ts'
-import type {ReplacedSetting} from '../../output/replaced.ts'
+import type {ReplacedSetting} from '../../output/layout/replaced.ts'
 import {type Difference, type Fields, findFieldKind, renderValue, unsetValue} from './fields.ts'
 
 /** A difference with readable values. A field that is not set has the value that servers use. */

@@ -1,7 +1,7 @@
 import {UsageError} from '../../base/errors.ts'
 import {type Integer, least, MAX_INT64} from '../../base/integers.ts'
 import type {Json} from '../../base/json.ts'
-import type {StreamConfig} from '../streams.ts'
+import type {StreamConfig} from '../api/streams.ts'
 import {changeFields} from './exclusions.ts'
 import {type Field, type Fields, isZero} from './fields.ts'
 

@@ -1,10 +1,10 @@
 import {CliError, ExitCode, NotFoundError} from '../../base/errors.ts'
 import {quoteForShell} from '../../base/text.ts'
 import {goDuration, number} from '../../output/human.ts'
-import {isNotFound, type JetStreamApi} from '../api.ts'
-import {consumerProblems} from '../consumer-health.ts'
-import {type ConsumerInfo, consumerInfo} from '../consumers.ts'
-import {SHORT_TOKENS} from './delivery.ts'
+import {isNotFound, type JetStreamApi} from '../api/api.ts'
+import {type ConsumerInfo, consumerInfo} from '../api/consumers.ts'
+import {consumerProblems} from '../health/consumer.ts'
+import {SHORT_TOKENS} from '../read/protocol/delivery.ts'
 
 /** Short, because messages may arrive while the program waits for the response. */
 const MAX_WAIT_MS = 1000
@@ -133,7 +133,7 @@ export async function explainFilters(
   if (typeof info === 'string' || info.num_pending || info.num_ack_pending) return undefined
 
   const {stream_name: stream, name, config} = info
-  const {findUnlikelyFilters, readStreamForFilters} = await import('../config/plausibility.ts')
+  const {findUnlikelyFilters, readStreamForFilters} = await import('../change/plausibility.ts')
   const {inTime} = await import('../hints/failure.ts')
   const [found] = findUnlikelyFilters(
     config,

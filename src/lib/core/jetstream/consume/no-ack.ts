@@ -1,7 +1,7 @@
-import type {JetStreamApi} from '../api.ts'
-import type {ConsumerInfo} from '../consumers.ts'
-import {describeRefusal} from '../permissions.ts'
-import {streamInfo} from '../streams.ts'
+import type {JetStreamApi} from '../api/api.ts'
+import type {ConsumerInfo} from '../api/consumers.ts'
+import {describeRefusal} from '../api/permissions.ts'
+import {streamInfo} from '../api/streams.ts'
 
 /** For --no-ack: with the ack policy `none`, a delivery counts as an acknowledgement. */
 export async function warnIfDeliveryDeletes(

@@ -11,10 +11,12 @@ import type {Listener, Receiver} from '../../wire/receiver.ts'
 import type {Frame} from '../../wire/scanner.ts'
 import {tapSubscription} from '../../wire/tap.ts'
 import {NOTICE_MS, Wait} from '../../wire/wait.ts'
-import type {JetStreamApi} from '../api.ts'
-import type {ConsumerInfo} from '../consumers.ts'
-import {createDisconnectedError, Outage} from '../outage.ts'
-import {Delivery} from './delivery.ts'
+import type {JetStreamApi} from '../api/api.ts'
+import type {ConsumerInfo} from '../api/consumers.ts'
+import {createDisconnectedError, Outage} from '../api/outage.ts'
+import {Delivery} from '../read/protocol/delivery.ts'
+import {allowsByteLimit, PullRequests, planRequest, readPin} from '../read/protocol/request.ts'
+import {type PullStatus, readStatus} from '../read/protocol/status.ts'
 import {
   createConsumerLookup,
   describeKeptPin,
@@ -22,8 +24,6 @@ import {
   type LookUp,
   lateError,
 } from './look-up.ts'
-import {allowsByteLimit, PullRequests, planRequest, readPin} from './request.ts'
-import {type PullStatus, readStatus} from './status.ts'
 
 const RETRY_MS = 250
 /** If less time is left when a request expires, the time limit counts as reached. */

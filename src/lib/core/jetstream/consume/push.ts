@@ -8,12 +8,12 @@ import type {Listener, Receiver} from '../../wire/receiver.ts'
 import type {Frame} from '../../wire/scanner.ts'
 import {tapSubscription} from '../../wire/tap.ts'
 import {Wait} from '../../wire/wait.ts'
-import type {JetStreamApi} from '../api.ts'
-import type {ConsumerInfo} from '../consumers.ts'
-import {createDisconnectedError, Outage} from '../outage.ts'
-import {Delivery} from './delivery.ts'
+import type {JetStreamApi} from '../api/api.ts'
+import type {ConsumerInfo} from '../api/consumers.ts'
+import {createDisconnectedError, Outage} from '../api/outage.ts'
+import {Delivery} from '../read/protocol/delivery.ts'
+import {readStatus} from '../read/protocol/status.ts'
 import {createConsumerLookup, type LookUp} from './look-up.ts'
-import {readStatus} from './status.ts'
 
 /** After this time without a message the consumer is looked up. */
 const SILENCE_MS = 2000

@@ -2,7 +2,7 @@ import type {NatsConnection} from '@nats-io/nats-core'
 import {describeError, ExitCode, UsageError} from '../../base/errors.ts'
 import {retry} from '../../base/retry.ts'
 import {checkLiveness} from '../../wire/liveness.ts'
-import type {ConsumerConfig, ConsumerInfo} from '../consumers.ts'
+import type {ConsumerConfig, ConsumerInfo} from '../api/consumers.ts'
 
 /** Without a confirmation in this time, an acknowledgement is sent again. */
 const LATE_MS = 1000

@@ -6,9 +6,9 @@ import {
   isTemporary,
   type JetStreamApi,
   readDomain,
-} from '../api.ts'
-import type {ClusterInfo} from '../cluster-info.ts'
-import {getOwnDomain, suggestUnreachable, withDomain} from '../domains.ts'
+} from '../api/api.ts'
+import {getOwnDomain, suggestUnreachable, withDomain} from '../api/domains.ts'
+import type {ClusterInfo} from '../cluster/cluster-info.ts'
 import {type Failure, inTime, TIMEOUT_MS} from './failure.ts'
 
 const SEE_SERVERS = 'To see which are down: nats server doctor'

@@ -1,10 +1,10 @@
 import {quoteForShell} from '../../base/text.ts'
-import {describeSetting} from '../../output/replaced.ts'
+import {describeSetting} from '../../output/layout/replaced.ts'
+import {streamInfo} from '../api/streams.ts'
 import {differences} from '../config/fields.ts'
 import {withoutServerMetadata} from '../config/metadata.ts'
 import {toReplacedSetting} from '../config/replaced.ts'
 import {deriveStream, STREAM_FIELDS} from '../config/stream-fields.ts'
-import {streamInfo} from '../streams.ts'
 import {type Failure, inTime} from './failure.ts'
 import {readStreamConfig} from './size.ts'
 

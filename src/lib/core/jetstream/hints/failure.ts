@@ -1,5 +1,5 @@
 import {within} from '../../base/timer.ts'
-import type {JetStreamApi} from '../api.ts'
+import type {JetStreamApi} from '../api/api.ts'
 
 /** The running command: `stream:add`, and its flags by name. */
 export type RunningCommand = {id?: string; flags?: object}

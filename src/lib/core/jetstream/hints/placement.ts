@@ -1,5 +1,5 @@
 import {bytes, counted} from '../../output/human.ts'
-import type {StreamConfig} from '../streams.ts'
+import type {StreamConfig} from '../api/streams.ts'
 import {findOutage} from './availability.ts'
 import {either, type Failure, isRestore, isUpdate} from './failure.ts'
 import {findFlag, suggestValue} from './settings.ts'

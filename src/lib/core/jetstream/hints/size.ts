@@ -7,11 +7,11 @@ import {
   findUnused,
   lacksTier,
   SEE_LIMITS,
-} from '../account-limits.ts'
-import {type AccountInfo, accountInfo, jetstreamVersion} from '../requirements.ts'
-import {listReachableStreams, type StreamConfig} from '../streams.ts'
+} from '../api/account-limits.ts'
+import {type AccountInfo, accountInfo, jetstreamVersion} from '../api/requirements.ts'
+import {findReservable} from '../api/reservation.ts'
+import {listReachableStreams, type StreamConfig} from '../api/streams.ts'
 import {either, type Failure, ifSuccessful, isRestore, isUpdate} from './failure.ts'
-import {findReservable} from './reservation.ts'
 import {findFlag, suggestValue} from './settings.ts'
 
 type Backup = {config: StreamConfig; state?: {bytes?: number}}

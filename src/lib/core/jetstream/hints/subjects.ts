@@ -1,9 +1,9 @@
 import {quoteForShell} from '../../base/text.ts'
 import {covers} from '../../message/subject.ts'
 import {shortList} from '../../output/human.ts'
-import type {JetStreamApi} from '../api.ts'
-import {isName} from '../name.ts'
-import {streamInfo, streamNames} from '../streams.ts'
+import type {JetStreamApi} from '../api/api.ts'
+import {isName} from '../api/name.ts'
+import {streamInfo, streamNames} from '../api/streams.ts'
 import {inTime} from './failure.ts'
 
 // Hints for a command that has failed because it got the name of a stream in place of a subject.

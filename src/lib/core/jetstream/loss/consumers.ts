@@ -1,17 +1,25 @@
 import {greatest, type Integer, least, minus, plus} from '../../base/integers.ts'
 import {covers, matcher} from '../../message/subject.ts'
-import type {JetStreamApi} from '../api.ts'
+import type {JetStreamApi} from '../api/api.ts'
 import {
   type ConsumerConfig,
   consumerInfo,
   listFilters,
   listReachableConsumers,
-} from '../consumers.ts'
+} from '../api/consumers.ts'
+import {
+  addLosses,
+  atMost,
+  exactly,
+  type Loss,
+  mergeLosses,
+  NO_LOSS,
+  whenInactive,
+} from '../api/destructive/loss.ts'
+import type {ConsumerOperation, ConsumerReset} from '../api/destructive/operation.ts'
+import type {StreamInfo} from '../api/streams.ts'
 import {keepsDeadMessages} from '../read/method.ts'
-import type {StreamInfo} from '../streams.ts'
 import {isLower} from './limits.ts'
-import {addLosses, atMost, exactly, type Loss, mergeLosses, NO_LOSS, whenInactive} from './loss.ts'
-import type {ConsumerOperation, ConsumerReset} from './operation.ts'
 import {
   countSelected,
   estimateGivenUp,

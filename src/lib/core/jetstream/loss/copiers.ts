@@ -1,11 +1,11 @@
 import {CliError} from '../../base/errors.ts'
 import {shortList} from '../../output/human.ts'
-import type {JetStreamApi} from '../api.ts'
-import {unreachable} from '../pages.ts'
-import {describeRefusal} from '../permissions.ts'
-import {listReachableStreams, type StreamInfo, type StreamSource} from '../streams.ts'
-import type {Forecast} from './announcement.ts'
-import {NO_LOSS} from './loss.ts'
+import type {JetStreamApi} from '../api/api.ts'
+import type {Forecast} from '../api/destructive/announcement.ts'
+import {NO_LOSS} from '../api/destructive/loss.ts'
+import {unreachable} from '../api/pages.ts'
+import {describeRefusal} from '../api/permissions.ts'
+import {listReachableStreams, type StreamInfo, type StreamSource} from '../api/streams.ts'
 
 /** Short, because a listing waits for every stream that has no leader. */
 const MAX_WAIT_MS = 1000

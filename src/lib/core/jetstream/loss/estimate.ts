@@ -1,9 +1,9 @@
-import type {JetStreamApi} from '../api.ts'
-import type {StreamInfo} from '../streams.ts'
+import type {JetStreamApi} from '../api/api.ts'
+import {addLosses, type Loss, NO_LOSS} from '../api/destructive/loss.ts'
+import type {Operation, StreamOperation} from '../api/destructive/operation.ts'
+import type {StreamInfo} from '../api/streams.ts'
 import {estimateConsumerLoss} from './consumers.ts'
 import {estimateNewLimits} from './limits.ts'
-import {addLosses, type Loss, NO_LOSS} from './loss.ts'
-import type {Operation, StreamOperation} from './operation.ts'
 import {estimateOriginLoss} from './origins.ts'
 
 /**

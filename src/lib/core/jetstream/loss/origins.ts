@@ -1,20 +1,20 @@
 import {CliError} from '../../base/errors.ts'
 import {least} from '../../base/integers.ts'
-import {ifFound, type JetStreamApi} from '../api.ts'
-import {sameValue} from '../config/fields.ts'
-import {formatOrigin} from '../domains.ts'
-import {isSystemStream} from '../name.ts'
+import {ifFound, type JetStreamApi} from '../api/api.ts'
+import {addLosses, atMost, type Loss, NO_LOSS} from '../api/destructive/loss.ts'
+import type {StreamOperation} from '../api/destructive/operation.ts'
+import {formatOrigin} from '../api/domains.ts'
+import {isSystemStream} from '../api/name.ts'
 import {
   isNamed,
   type StreamConfig,
   type StreamInfo,
   type StreamSource,
   streamInfo,
-} from '../streams.ts'
+} from '../api/streams.ts'
+import {sameValue} from '../config/fields.ts'
 import {estimateTemporaryConsumer} from './consumers.ts'
 import {type CopyOrigin, estimateCopies} from './copies.ts'
-import {addLosses, atMost, type Loss, NO_LOSS} from './loss.ts'
-import type {StreamOperation} from './operation.ts'
 
 /**
  * Short, because other accounts often export only what a mirror needs, and a leaf node may be

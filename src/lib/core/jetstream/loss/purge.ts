@@ -1,15 +1,15 @@
 import {CliError, ExitCode} from '../../base/errors.ts'
 import {compareValues, greatest, type Integer, least, minus, plus} from '../../base/integers.ts'
-import type {JetStreamApi} from '../api.ts'
+import type {JetStreamApi} from '../api/api.ts'
+import type {PurgeSelection} from '../api/destructive/requests.ts'
+import {jetstreamHas} from '../api/requirements.ts'
+import {canListDeleted} from '../api/response-size.ts'
+import {streamState} from '../api/stream-state.ts'
+import {readStreamInfo, type StreamInfo} from '../api/streams.ts'
 import {getNextMessage} from '../read/get.ts'
 import {startOfLast} from '../read/last.ts'
 import {readSlice} from '../read/reader.ts'
-import {streamState} from '../read/start.ts'
-import {jetstreamHas} from '../requirements.ts'
-import {canListDeleted} from '../response-size.ts'
-import {readStreamInfo, type StreamInfo} from '../streams.ts'
-import {countMessages} from '../subjects.ts'
-import type {PurgeSelection} from './requests.ts'
+import {countMessages} from '../read/subjects.ts'
 
 const countGaps = ({state}: StreamInfo): Integer =>
   minus(plus(minus(state.last_seq, state.first_seq), 1), state.messages)

@@ -1,10 +1,10 @@
 import {CliError} from '../../base/errors.ts'
-import {isNotFound, isOffline, type JetStreamApi} from '../api.ts'
-import {type ClusterInfo, listPeers} from '../cluster-info.ts'
-import {listReachableConsumers} from '../consumers.ts'
-import {type StreamInfo, streamInfo} from '../streams.ts'
-import {type Forecast, toForecast} from './announcement.ts'
-import {type Loss, NO_LOSS} from './loss.ts'
+import {isNotFound, isOffline, type JetStreamApi} from '../api/api.ts'
+import {listReachableConsumers} from '../api/consumers.ts'
+import {type Forecast, toForecast} from '../api/destructive/announcement.ts'
+import {type Loss, NO_LOSS} from '../api/destructive/loss.ts'
+import {type StreamInfo, streamInfo} from '../api/streams.ts'
+import {type ClusterInfo, listPeers} from '../cluster/cluster-info.ts'
 import {estimateMove} from './retention.ts'
 
 /**

@@ -1,11 +1,11 @@
 import type {Integer} from '../../base/integers.ts'
 import {matcher} from '../../message/subject.ts'
-import type {JetStreamApi} from '../api.ts'
-import {listFilters, listReachableConsumers} from '../consumers.ts'
-import type {StreamInfo} from '../streams.ts'
-import {sumMessages} from '../subject-list.ts'
-import {findSubjects} from '../subjects.ts'
-import {atMost, type Loss, mergeLosses, NO_LOSS} from './loss.ts'
+import type {JetStreamApi} from '../api/api.ts'
+import {listFilters, listReachableConsumers} from '../api/consumers.ts'
+import {atMost, type Loss, mergeLosses, NO_LOSS} from '../api/destructive/loss.ts'
+import type {StreamInfo} from '../api/streams.ts'
+import {sumMessages} from '../api/subject-list.ts'
+import {findSubjects} from '../read/subjects.ts'
 
 // Messages that interest streams and work queues keep only until a server checks them again.
 

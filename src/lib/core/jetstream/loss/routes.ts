@@ -1,8 +1,8 @@
 import {covers, overlap} from '../../message/subject.ts'
 import {SubjectIndex} from '../../message/subject-index.ts'
-import {ifFound, type JetStreamApi} from '../api.ts'
-import {unreachable} from '../pages.ts'
-import {describeRefusal} from '../permissions.ts'
+import {ifFound, type JetStreamApi} from '../api/api.ts'
+import {unreachable} from '../api/pages.ts'
+import {describeRefusal} from '../api/permissions.ts'
 import {
   listReachableStreams,
   type StreamConfig,
@@ -10,7 +10,7 @@ import {
   type StreamSource,
   streamInfo,
   type Transform,
-} from '../streams.ts'
+} from '../api/streams.ts'
 import {applyTransform} from './transform.ts'
 
 /** A stream that stores a published message. */

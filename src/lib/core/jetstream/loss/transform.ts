@@ -1,7 +1,7 @@
 import {UsageError} from '../../base/errors.ts'
 import {hasWildcard, overlap} from '../../message/subject.ts'
 import {subjectMapping} from '../../message/subject-mapping.ts'
-import type {Transform} from '../streams.ts'
+import type {Transform} from '../api/streams.ts'
 
 const WILDCARD = /^(?:\$(\d+)|\{\{\s*wildcard\s*\(\s*(\d+)\s*\)\s*\}\})$/i
 const ONE_TOKEN = /^\{\{\s*(partition|random|left|right)\s*\(/i

@@ -1,9 +1,9 @@
 import {findTtl} from '../../message/ttl.ts'
 import {number} from '../../output/human.ts'
 import type {Receiver} from '../../wire/receiver.ts'
-import type {JetStreamApi} from '../api.ts'
-import type {StreamInfo} from '../streams.ts'
-import {atMost, type Loss, NO_LOSS} from './loss.ts'
+import type {JetStreamApi} from '../api/api.ts'
+import {atMost, type Loss, NO_LOSS} from '../api/destructive/loss.ts'
+import type {StreamInfo} from '../api/streams.ts'
 
 /** The maximum number of messages whose headers are read. */
 const MAX_READ = 100_000

@@ -1,11 +1,11 @@
 import {delay} from '../../base/timer.ts'
 import {covers} from '../../message/subject.ts'
 import type {Connection} from '../../wire/connection.ts'
-import {hasErrorCode, type JetStreamApi, readDomain} from '../api.ts'
-import {getOwnDomain} from '../domains.ts'
-import {ErrorCode} from '../error-codes.ts'
-import type {Permissions} from '../permissions.ts'
-import type {StreamInfo} from '../streams.ts'
+import {hasErrorCode, type JetStreamApi, readDomain} from '../api/api.ts'
+import {getOwnDomain} from '../api/domains.ts'
+import {ErrorCode} from '../api/error-codes.ts'
+import type {Permissions} from '../api/permissions.ts'
+import type {StreamInfo} from '../api/streams.ts'
 import type {PubAck, PublishOutcome} from './outcome.ts'
 
 /** The domain behind an API, and subjects of its streams. Each is undefined if it is not known. */

@@ -9,8 +9,8 @@ import {createHeaderBlock, type Outgoing} from '../../message/outgoing.ts'
 import type {Connection} from '../../wire/connection.ts'
 import {encodedHeaders, headerBlock} from '../../wire/internals.ts'
 import {checkLiveness} from '../../wire/liveness.ts'
-import {isWrongSequence, type JetStreamApi} from '../api.ts'
-import {resolveSubject} from '../domains.ts'
+import {isWrongSequence, type JetStreamApi} from '../api/api.ts'
+import {resolveSubject} from '../api/domains.ts'
 import {getIntendedStream, type IntendedStream} from './intended.ts'
 import {
   AckTimeoutError,

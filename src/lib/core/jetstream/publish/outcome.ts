@@ -4,10 +4,10 @@ import {isObject, tryJson} from '../../base/json.ts'
 import {covers} from '../../message/subject.ts'
 import {waitedTime} from '../../output/human.ts'
 import type {Frame} from '../../wire/scanner.ts'
-import {ApiError, isTemporary, type JetStreamApi, readDomain, withRequest} from '../api.ts'
-import {getOwnDomain, resolveSubject, suggestUnreachable, withDomain} from '../domains.ts'
-import {ErrorCode} from '../error-codes.ts'
-import type {StreamConfig} from '../streams.ts'
+import {ApiError, isTemporary, type JetStreamApi, readDomain, withRequest} from '../api/api.ts'
+import {getOwnDomain, resolveSubject, suggestUnreachable, withDomain} from '../api/domains.ts'
+import {ErrorCode} from '../api/error-codes.ts'
+import type {StreamConfig} from '../api/streams.ts'
 
 /** The acknowledgement of a stream (ADR-1, ADR-22; batches: ADR-50), as received. */
 export type PubAck = {

@@ -3,7 +3,7 @@ import {type Integer, plus} from '../../base/integers.ts'
 import type {Outgoing} from '../../message/outgoing.ts'
 import {getLink} from '../../wire/link.ts'
 import {explainIfLate} from '../../wire/wait.ts'
-import {ELECTION_MS, type JetStreamApi} from '../api.ts'
+import {ELECTION_MS, type JetStreamApi} from '../api/api.ts'
 import {getMessage} from '../read/get.ts'
 import {toMessage} from '../read/stored-message.ts'
 import {

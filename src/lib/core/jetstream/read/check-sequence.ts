@@ -1,7 +1,7 @@
 import {UsageError} from '../../base/errors.ts'
 import {type Integer, plus} from '../../base/integers.ts'
 import {parseTime} from '../../base/units.ts'
-import {ifFound, type JetStreamApi} from '../api.ts'
+import {ifFound, type JetStreamApi} from '../api/api.ts'
 import {stateIfPermitted} from './method.ts'
 import type {Position} from './position.ts'
 

@@ -1,9 +1,9 @@
 import {CliError} from '../../base/errors.ts'
 import {parseInteger} from '../../base/integers.ts'
 import {headerBlock} from '../../wire/internals.ts'
-import type {JetStreamApi} from '../api.ts'
-import {SHORT_TOKENS} from '../consume/delivery.ts'
+import type {JetStreamApi} from '../api/api.ts'
 import {createFrame, type DirectMessage, parseTime} from './direct-message.ts'
+import {SHORT_TOKENS} from './protocol/delivery.ts'
 import type {MessageQuery} from './stored-message.ts'
 import {createConsumer, removeConsumer} from './temporary.ts'
 

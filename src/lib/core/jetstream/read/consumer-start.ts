@@ -1,10 +1,10 @@
 import {greatest, type Integer, minus, plus} from '../../base/integers.ts'
-import type {JetStreamApi} from '../api.ts'
-import {type ConsumerInfo, listFilters} from '../consumers.ts'
+import type {JetStreamApi} from '../api/api.ts'
+import {type ConsumerInfo, listFilters} from '../api/consumers.ts'
+import {streamState} from '../api/stream-state.ts'
 import {findSequence} from './find-sequence.ts'
 import {startOfLast} from './last.ts'
 import {parseMicroseconds} from './position.ts'
-import {streamState} from './start.ts'
 
 /**
  * The first sequence that a consumer may not have finished. Until the first acknowledgement, older

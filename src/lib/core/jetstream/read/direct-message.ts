@@ -3,7 +3,7 @@ import {type Integer, parseInteger} from '../../base/integers.ts'
 import {headerBlock} from '../../wire/internals.ts'
 import type {Delivered} from '../../wire/receiver.ts'
 import {Frame} from '../../wire/scanner.ts'
-import type {JetStreamApi} from '../api.ts'
+import type {JetStreamApi} from '../api/api.ts'
 import type {MessageQuery, StoredMessage} from './stored-message.ts'
 
 const ORIGIN = '\r\nNats-Stream: '

@@ -1,11 +1,11 @@
 import {type Integer, plus} from '../../base/integers.ts'
 import type {Receiver} from '../../wire/receiver.ts'
-import type {JetStreamApi} from '../api.ts'
+import type {JetStreamApi} from '../api/api.ts'
+import {isAfterLast, streamState} from '../api/stream-state.ts'
 import {checkPosition} from './check-sequence.ts'
 import {stateIfPermitted} from './method.ts'
 import type {Position} from './position.ts'
 import {readSlice} from './reader.ts'
-import {isAfterLast, streamState} from './start.ts'
 
 /**
  * The sequence of the first message from a position on; the next one if there is none yet.

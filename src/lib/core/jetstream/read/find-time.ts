@@ -1,8 +1,8 @@
 import {half, type Integer, minus, plus, times} from '../../base/integers.ts'
 import type {Delivered} from '../../wire/receiver.ts'
-import type {JetStreamApi} from '../api.ts'
-import {jetstreamHas} from '../requirements.ts'
-import {isWhole, type SequenceRange, streamServerHas} from './start.ts'
+import type {JetStreamApi} from '../api/api.ts'
+import {jetstreamHas} from '../api/requirements.ts'
+import {isWhole, type SequenceRange, streamServerHas} from '../api/stream-state.ts'
 
 /** Finds the first message from a sequence on. */
 export type FindNext = (

@@ -1,9 +1,9 @@
 import type {Integer} from '../../base/integers.ts'
-import type {JetStreamApi} from '../api.ts'
-import {canListDeleted, mayCrossLeaf} from '../response-size.ts'
-import {readStreamInfo, type StreamInfo} from '../streams.ts'
+import type {JetStreamApi} from '../api/api.ts'
+import {canListDeleted, mayCrossLeaf} from '../api/response-size.ts'
+import {type SequenceRange, toSequenceRange} from '../api/stream-state.ts'
+import {readStreamInfo, type StreamInfo} from '../api/streams.ts'
 import {getDirect} from './direct-message.ts'
-import {type SequenceRange, toSequenceRange} from './start.ts'
 import {type MessageQuery, requestMessage} from './stored-message.ts'
 
 const OBJECT_METADATA = /^\$O\.[^.]+\.M\./

@@ -3,13 +3,13 @@ import {type Integer, least, minus, plus, readInteger} from '../../base/integers
 import {getLink} from '../../wire/link.ts'
 import type {Delivered} from '../../wire/receiver.ts'
 import type {Frame} from '../../wire/scanner.ts'
-import type {JetStreamApi} from '../api.ts'
-import {canListDeleted} from '../response-size.ts'
-import {readStreamInfo, type StreamInfo} from '../streams.ts'
-import {countSubjects} from '../subject-list.ts'
+import type {JetStreamApi} from '../api/api.ts'
+import {canListDeleted} from '../api/response-size.ts'
+import {type SequenceRange, toSequenceRange} from '../api/stream-state.ts'
+import {readStreamInfo, type StreamInfo} from '../api/streams.ts'
+import {countSubjects} from '../api/subject-list.ts'
 import {type DirectMessage, prepareDirectSize, toReceived} from './direct-message.ts'
 import {getFromReplica, getMessage, needsSize} from './get.ts'
-import {type SequenceRange, toSequenceRange} from './start.ts'
 import type {MessageQuery, StoredMessage} from './stored-message.ts'
 
 /** How often a direct get is sent until it is certain that the stream itself has responded. */

@@ -2,9 +2,9 @@ import {CliError, ExitCode} from '../../base/errors.ts'
 import type {Integer} from '../../base/integers.ts'
 import {poll} from '../../base/retry.ts'
 import type {Delivered} from '../../wire/receiver.ts'
-import type {JetStreamApi} from '../api.ts'
+import type {JetStreamApi} from '../api/api.ts'
+import {type SequenceRange, streamState} from '../api/stream-state.ts'
 import {Getter} from './getter.ts'
-import {type SequenceRange, streamState} from './start.ts'
 
 /** How long a new leader may take to apply the messages that the old one has stored. */
 const CATCH_UP = {timeout: 3000, interval: 250}

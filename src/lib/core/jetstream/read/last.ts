@@ -1,10 +1,10 @@
 import {greatest, half, type Integer, minus, plus, times} from '../../base/integers.ts'
 import {serverHas} from '../../base/server-versions.ts'
-import type {JetStreamApi} from '../api.ts'
+import type {JetStreamApi} from '../api/api.ts'
+import {isWhole, type SequenceRange} from '../api/stream-state.ts'
 import {getBatches} from './batches.ts'
 import {Getter} from './getter.ts'
 import {chooseGetter, replaceConsumer} from './method.ts'
-import {isWhole, type SequenceRange} from './start.ts'
 import {countPending} from './temporary.ts'
 
 /**

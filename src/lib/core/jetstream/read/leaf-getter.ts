@@ -1,13 +1,13 @@
 import {createLimiter, type Limiter} from '../../base/concurrent.ts'
 import {describeError, ExitCode} from '../../base/errors.ts'
 import {type Integer, plus} from '../../base/integers.ts'
-import {isTemporary, type JetStreamApi} from '../api.ts'
-import type {Permissions} from '../permissions.ts'
-import {fitsResponse, LargeResponseError, mayCrossLeaf} from '../response-size.ts'
-import {countSubjects} from '../subject-list.ts'
+import {isTemporary, type JetStreamApi} from '../api/api.ts'
+import type {Permissions} from '../api/permissions.ts'
+import {fitsResponse, LargeResponseError, mayCrossLeaf} from '../api/response-size.ts'
+import {isBucket, type SequenceRange, streamState} from '../api/stream-state.ts'
+import {countSubjects} from '../api/subject-list.ts'
 import {consumeOne} from './consume-one.ts'
 import {type DirectMessage, getDirect, getDirectSize} from './direct-message.ts'
-import {isBucket, type SequenceRange, streamState} from './start.ts'
 import {
   BASE64_GROWTH,
   type MessageQuery,

@@ -1,11 +1,11 @@
 import {CliError, ExitCode, PERMISSION_HINT} from '../../base/errors.ts'
 import {getSeries, serverHas} from '../../base/server-versions.ts'
 import {isRefusal} from '../../connection/flush.ts'
-import type {JetStreamApi} from '../api.ts'
-import {jetstreamVersion} from '../requirements.ts'
+import type {JetStreamApi} from '../api/api.ts'
+import {jetstreamVersion} from '../api/requirements.ts'
+import {isBucket, type SequenceRange, streamServerHas, streamState} from '../api/stream-state.ts'
 import {type Getter, openGetter, type StreamSource} from './getter.ts'
 import type {Slice} from './slice.ts'
-import {isBucket, type SequenceRange, streamServerHas, streamState} from './start.ts'
 import {allowsNoConsumer} from './temporary.ts'
 
 /** The state of a stream; undefined if this user may not ask for it. */

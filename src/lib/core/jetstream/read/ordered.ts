@@ -14,11 +14,11 @@ import type {Receiver} from '../../wire/receiver.ts'
 import type {Frame} from '../../wire/scanner.ts'
 import {tapSubscription} from '../../wire/tap.ts'
 import {Wait} from '../../wire/wait.ts'
-import type {JetStreamApi} from '../api.ts'
-import {Delivery} from '../consume/delivery.ts'
-import {allowsByteLimit, type PullBody, PullRequests} from '../consume/request.ts'
-import {readStatus} from '../consume/status.ts'
-import {INTEREST} from '../interest.ts'
+import type {JetStreamApi} from '../api/api.ts'
+import {INTEREST} from '../api/interest.ts'
+import {Delivery} from './protocol/delivery.ts'
+import {allowsByteLimit, type PullBody, PullRequests} from './protocol/request.ts'
+import {readStatus} from './protocol/status.ts'
 import {
   type CreatedConsumer,
   createConsumer,

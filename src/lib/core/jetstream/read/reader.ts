@@ -1,6 +1,6 @@
 import {greatest, type Integer, minus, plus} from '../../base/integers.ts'
 import type {Receiver} from '../../wire/receiver.ts'
-import type {JetStreamApi} from '../api.ts'
+import type {JetStreamApi} from '../api/api.ts'
 import {readWithConsumers} from './attempt.ts'
 import {canSearchByTime, type FindNext, findTime} from './find-time.ts'
 import {Getter} from './getter.ts'

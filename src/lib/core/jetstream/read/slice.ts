@@ -1,8 +1,8 @@
 import {greatest, type Integer, plus} from '../../base/integers.ts'
 import type {Delivered} from '../../wire/receiver.ts'
+import {isAfterLast, type SequenceRange, streamState} from '../api/stream-state.ts'
 import {Getter, type StreamSource} from './getter.ts'
 import type {Start} from './position.ts'
-import {isAfterLast, type SequenceRange, streamState} from './start.ts'
 
 /** A part of a stream. */
 export type Slice = {

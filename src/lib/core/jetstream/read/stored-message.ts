@@ -1,9 +1,9 @@
 import type {Integer} from '../../base/integers.ts'
 import {parseJson} from '../../base/json.ts'
 import {decodeHeaders, type Message} from '../../message/headers.ts'
-import {ApiError, type JetStreamApi} from '../api.ts'
-import {ErrorCode} from '../error-codes.ts'
-import {requestLarge} from '../response-size.ts'
+import {ApiError, type JetStreamApi} from '../api/api.ts'
+import {ErrorCode} from '../api/error-codes.ts'
+import {requestLarge} from '../api/response-size.ts'
 
 /** The response to STREAM.MSG.GET. `hdrs` and `data` are base64, and absent if they are empty. */
 export type StoredMessage = {

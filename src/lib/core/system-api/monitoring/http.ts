@@ -3,7 +3,7 @@ import {get as getSecure} from 'node:https'
 import type {ConnectionOptions} from 'node:tls'
 import {CliError, ExitCode} from '../../base/errors.ts'
 import {setDeadline} from '../../base/timer.ts'
-import {explainInvalidCertificate} from '../../connection/invalid-certificate.ts'
+import {explainInvalidCertificate} from '../../connection/tls/invalid-certificate.ts'
 import {bytes, waitedTime} from '../../output/human.ts'
 import {withoutInsecureVariable} from '../../wire/insecure-variable.ts'
 

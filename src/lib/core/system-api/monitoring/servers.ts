@@ -2,8 +2,8 @@ import {setMaxListeners} from 'node:events'
 import {forEachConcurrently} from '../../base/concurrent.ts'
 import {CliError, ExitCode, NotFoundError} from '../../base/errors.ts'
 import {CONCURRENCY} from '../../base/limits.ts'
-import type {Settings} from '../../connection/settings.ts'
-import {loadTls} from '../../connection/tls.ts'
+import type {Settings} from '../../connection/settings/settings.ts'
+import {loadTls} from '../../connection/tls/tls.ts'
 import type {Answer, Fault, ServerInfo} from '../answer.ts'
 import {
   describeFaults,

@@ -1,6 +1,7 @@
 import type {UsageError} from '../../../core/base/errors.ts'
 import {type Integer, isInteger} from '../../../core/base/integers.ts'
 import type {Json} from '../../../core/base/json.ts'
+import type {StreamConfig} from '../../../core/jetstream/api/streams.ts'
 import {checkBucket, KV} from '../../../core/jetstream/bucket/kind.ts'
 import {changeConsumer} from '../../../core/jetstream/config/consumer-fields.ts'
 import {changeFields} from '../../../core/jetstream/config/exclusions.ts'
@@ -12,7 +13,6 @@ import {
   defaultWindow,
   deriveStream,
 } from '../../../core/jetstream/config/stream-fields.ts'
-import type {StreamConfig} from '../../../core/jetstream/streams.ts'
 import {MAX_HISTORY} from '../../kv/config.ts'
 import {type Asset, getAssetFields, newConfig} from './defaults.ts'
 

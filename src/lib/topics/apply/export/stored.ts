@@ -4,16 +4,16 @@ import {didYouMean} from '../../../core/base/flag-words.ts'
 import type {Json} from '../../../core/base/json.ts'
 import {CONCURRENCY} from '../../../core/base/limits.ts'
 import {joinWithAnd} from '../../../core/base/text.ts'
-import type {JetStreamApi} from '../../../core/jetstream/api.ts'
-import {KV, OBJECT, toBucketName} from '../../../core/jetstream/bucket/kind.ts'
+import type {JetStreamApi} from '../../../core/jetstream/api/api.ts'
 import {
   type ConsumerInfo,
   createListingLimiter,
   listReachableConsumers,
-} from '../../../core/jetstream/consumers.ts'
-import {listAtLeast} from '../../../core/jetstream/named-streams.ts'
-import {unreachable} from '../../../core/jetstream/pages.ts'
-import type {StreamConfig} from '../../../core/jetstream/streams.ts'
+} from '../../../core/jetstream/api/consumers.ts'
+import {unreachable} from '../../../core/jetstream/api/pages.ts'
+import type {StreamConfig} from '../../../core/jetstream/api/streams.ts'
+import {KV, OBJECT, toBucketName} from '../../../core/jetstream/bucket/kind.ts'
+import {listAtLeast} from '../../../core/jetstream/bucket/named-streams.ts'
 import {counted} from '../../../core/output/human.ts'
 import {isTemporaryStream} from '../perform/rehearse.ts'
 

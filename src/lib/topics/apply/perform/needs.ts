@@ -1,7 +1,7 @@
-import {type ConsumerConfig, listFilters} from '../../../core/jetstream/consumers.ts'
-import {LIMITED_FIELDS} from '../../../core/jetstream/refusals/consumer-rules.ts'
-import {exceeds} from '../../../core/jetstream/refusals/refusal.ts'
-import type {StreamConfig} from '../../../core/jetstream/streams.ts'
+import {type ConsumerConfig, listFilters} from '../../../core/jetstream/api/consumers.ts'
+import type {StreamConfig} from '../../../core/jetstream/api/streams.ts'
+import {LIMITED_FIELDS} from '../../../core/jetstream/change/refusals/consumer-rules.ts'
+import {exceeds} from '../../../core/jetstream/change/refusals/refusal.ts'
 import {
   type Change,
   type ConsumerChange,

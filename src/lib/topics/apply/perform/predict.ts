@@ -1,6 +1,6 @@
 import {CliError} from '../../../core/base/errors.ts'
-import {ApiError, type JetStreamApi} from '../../../core/jetstream/api.ts'
-import {DryRun} from '../../../core/jetstream/refusals/dry-run.ts'
+import {ApiError, type JetStreamApi} from '../../../core/jetstream/api/api.ts'
+import {DryRun} from '../../../core/jetstream/change/refusals/dry-run.ts'
 import {formatAssetTitle} from '../config/defaults.ts'
 import type {Change, ConsumerChange, StreamChange} from '../plan/change.ts'
 import {canBePostponed, type Ordered, tryInOrder} from './order.ts'

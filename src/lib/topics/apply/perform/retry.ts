@@ -1,5 +1,5 @@
 import {retry} from '../../../core/base/retry.ts'
-import {ifFound, type JetStreamApi} from '../../../core/jetstream/api.ts'
+import {ifFound, type JetStreamApi} from '../../../core/jetstream/api/api.ts'
 import {explainIfLate} from '../../../core/wire/wait.ts'
 
 const ATTEMPTS = 3

@@ -1,6 +1,6 @@
 import type {Json} from '../../../core/base/json.ts'
+import {listStoredSubjects, type StreamConfig} from '../../../core/jetstream/api/streams.ts'
 import {listOrigins} from '../../../core/jetstream/loss/origins.ts'
-import {listStoredSubjects, type StreamConfig} from '../../../core/jetstream/streams.ts'
 import {SubjectIndex} from '../../../core/message/subject-index.ts'
 
 type Changed = {before?: Json; after?: Json}

@@ -1,9 +1,9 @@
 import {greatest, least} from '../../../core/base/integers.ts'
-import {findTier} from '../../../core/jetstream/account-limits.ts'
-import type {JetStreamApi} from '../../../core/jetstream/api.ts'
-import {chooseMaxBytes, DEFAULT_MAX_BYTES} from '../../../core/jetstream/default-size.ts'
-import {accountInfo} from '../../../core/jetstream/requirements.ts'
-import type {StreamInfo} from '../../../core/jetstream/streams.ts'
+import {findTier} from '../../../core/jetstream/api/account-limits.ts'
+import type {JetStreamApi} from '../../../core/jetstream/api/api.ts'
+import {accountInfo} from '../../../core/jetstream/api/requirements.ts'
+import type {StreamInfo} from '../../../core/jetstream/api/streams.ts'
+import {chooseMaxBytes, DEFAULT_MAX_BYTES} from '../../../core/jetstream/change/default-size.ts'
 import type {Wanted} from '../read/read.ts'
 
 /**

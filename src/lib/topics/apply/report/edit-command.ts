@@ -1,17 +1,17 @@
 import {Exit, ExitCode} from '../../../core/base/errors.ts'
 import {NatsCommand} from '../../../core/command.ts'
-import type {JetStreamApi} from '../../../core/jetstream/api.ts'
-import {BUCKET_FIELDS} from '../../../core/jetstream/bucket/fields.ts'
-import {checkConfig, differences} from '../../../core/jetstream/config/fields.ts'
-import {STREAM_FIELDS} from '../../../core/jetstream/config/stream-fields.ts'
+import type {JetStreamApi} from '../../../core/jetstream/api/api.ts'
 import {
   type Announcement,
   type LossFlags,
   toLossRecord,
-} from '../../../core/jetstream/loss/announcement.ts'
+} from '../../../core/jetstream/api/destructive/announcement.ts'
+import type {StreamConfig, StreamInfo} from '../../../core/jetstream/api/streams.ts'
+import {BUCKET_FIELDS} from '../../../core/jetstream/bucket/fields.ts'
+import {DryRun} from '../../../core/jetstream/change/refusals/dry-run.ts'
+import {checkConfig, differences} from '../../../core/jetstream/config/fields.ts'
+import {STREAM_FIELDS} from '../../../core/jetstream/config/stream-fields.ts'
 import {forecastLoss} from '../../../core/jetstream/loss/forecast.ts'
-import {DryRun} from '../../../core/jetstream/refusals/dry-run.ts'
-import type {StreamConfig, StreamInfo} from '../../../core/jetstream/streams.ts'
 import {formatAssetTitle} from '../config/defaults.ts'
 import {describeChange} from './render.ts'
 

@@ -1,5 +1,5 @@
 import {truncate} from '../../../core/base/text.ts'
-import {isLoss} from '../../../core/jetstream/loss/loss.ts'
+import {isLoss} from '../../../core/jetstream/api/destructive/loss.ts'
 import {sanitize} from '../../../core/output/sanitize.ts'
 import {formatAssetTitle} from '../config/defaults.ts'
 import type {Change} from '../plan/change.ts'

@@ -1,5 +1,6 @@
 import {type Json, toJson} from '../../../core/base/json.ts'
 import {joinWithAnd, truncate} from '../../../core/base/text.ts'
+import {describeLoss} from '../../../core/jetstream/api/destructive/operation.ts'
 import {
   type Difference,
   differences,
@@ -8,9 +9,8 @@ import {
   findFieldKind,
   unsetValue,
 } from '../../../core/jetstream/config/fields.ts'
-import {describeLoss} from '../../../core/jetstream/loss/operation.ts'
 import {counted} from '../../../core/output/human.ts'
-import {paragraph} from '../../../core/output/paragraph.ts'
+import {paragraph} from '../../../core/output/layout/paragraph.ts'
 import {join, type Span, styles, type Text} from '../../../core/output/sanitize.ts'
 import {SET} from '../config/configure.ts'
 import {formatAssetTitle, getAssetFields, newConfig} from '../config/defaults.ts'

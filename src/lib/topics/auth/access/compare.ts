@@ -1,4 +1,4 @@
-import type {Account, User} from '../store.ts'
+import type {Account, User} from '../store/store.ts'
 import {compareAccounts} from './account.ts'
 import {type Effect, ownedBy} from './effect.ts'
 import {compareNewUser, compareRemovedUser, compareUsers} from './user.ts'

@@ -1,5 +1,5 @@
-import {shownLimit} from '../account-limits.ts'
-import type {AccountLimits, Claims, JetStreamLimits, UserLimits} from '../claims.ts'
+import {shownLimit} from '../account/limits.ts'
+import type {AccountLimits, Claims, JetStreamLimits, UserLimits} from '../jwt/claims.ts'
 import {dropped, type Effect, named, ownedBy, without} from './effect.ts'
 
 // Compares the limits of users, roles and accounts. Each has a flag, so none is lifted by the way.

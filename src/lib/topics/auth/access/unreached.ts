@@ -1,6 +1,13 @@
 import {quoteForShell} from '../../../core/base/text.ts'
-import {type Account, ignoreBroken, isRevoked, listRoles, listUsers, type User} from '../store.ts'
-import {hasPermissions} from '../user-limits.ts'
+import {
+  type Account,
+  ignoreBroken,
+  isRevoked,
+  listRoles,
+  listUsers,
+  type User,
+} from '../store/store.ts'
+import {hasPermissions} from '../user/limits.ts'
 import {applyToRole} from './applied.ts'
 import {type Effect, implied} from './effect.ts'
 import {comparePermissions} from './permissions.ts'

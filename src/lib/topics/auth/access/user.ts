@@ -1,5 +1,5 @@
-import {isCurrent} from '../jwt.ts'
-import {findUserRole, isRevoked, listUserSigners, type User} from '../store.ts'
+import {isCurrent} from '../jwt/jwt.ts'
+import {findUserRole, isRevoked, listUserSigners, type User} from '../store/store.ts'
 import {applyToRole, applyToUser} from './applied.ts'
 import {type Effect, implied} from './effect.ts'
 import {compareUserLimits, compareValidity} from './limits.ts'

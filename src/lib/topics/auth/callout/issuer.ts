@@ -1,10 +1,16 @@
 import type {KeyPair} from '@nats-io/nkeys'
 import {CliError, UsageError} from '../../../core/base/errors.ts'
 import {quote} from '../../../core/base/text.ts'
-import {signJwt} from '../jwt.ts'
-import {kindOfKey, requireSeed} from '../nkeys.ts'
-import {findRole} from '../select.ts'
-import {type Account, findPlainSigner, listAccounts, type Operator, signerAmong} from '../store.ts'
+import {signJwt} from '../jwt/jwt.ts'
+import {kindOfKey, requireSeed} from '../jwt/nkeys.ts'
+import {findRole} from '../store/select.ts'
+import {
+  type Account,
+  findPlainSigner,
+  listAccounts,
+  type Operator,
+  signerAmong,
+} from '../store/store.ts'
 import type {Grant} from './grant.ts'
 import type {OpenedRequest} from './request.ts'
 import {signResponse, UNLIMITED_USER} from './response.ts'

@@ -3,9 +3,9 @@ import type {KeyPair} from '@nats-io/nkeys'
 import {CliError, UsageError} from '../../../core/base/errors.ts'
 import {textFlag} from '../../../core/flags/flags.ts'
 import {readKey} from '../files.ts'
-import {readJwt} from '../jwt.ts'
-import {kindOfKey, requireSeed} from '../nkeys.ts'
-import {findKey, ignoreBroken, listAccounts, operators} from '../store.ts'
+import {readJwt} from '../jwt/jwt.ts'
+import {kindOfKey, requireSeed} from '../jwt/nkeys.ts'
+import {findKey, ignoreBroken, listAccounts, operators} from '../store/store.ts'
 import type {CalloutRequest} from './response.ts'
 
 export const xkeyFlag = textFlag(

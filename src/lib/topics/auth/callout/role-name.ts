@@ -1,6 +1,6 @@
 import {CliError} from '../../../core/base/errors.ts'
 import {quote} from '../../../core/base/text.ts'
-import type {Permissions} from '../claims.ts'
+import type {Permissions} from '../jwt/claims.ts'
 import {isPlaceholder} from './request.ts'
 
 /** Servers ignore the case of a function, and newer ones the space around it. */

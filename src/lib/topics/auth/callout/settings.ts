@@ -2,11 +2,18 @@ import type {KeyPair} from '@nats-io/nkeys'
 import {UsageError} from '../../../core/base/errors.ts'
 import {Flags, type FlagValues, repeatable, textFlag} from '../../../core/flags/flags.ts'
 import {covers} from '../../../core/message/subject.ts'
-import type {Problem} from '../../../core/output/findings.ts'
-import type {AccountClaims, Callout} from '../claims.ts'
-import {kindOfKey, newKey} from '../nkeys.ts'
-import {findAccountKey, findUserKey} from '../select.ts'
-import {type Account, findUserRole, hasKey, ignoreBroken, listUsers, type User} from '../store.ts'
+import type {Problem} from '../../../core/output/layout/findings.ts'
+import type {AccountClaims, Callout} from '../jwt/claims.ts'
+import {kindOfKey, newKey} from '../jwt/nkeys.ts'
+import {findAccountKey, findUserKey} from '../store/select.ts'
+import {
+  type Account,
+  findUserRole,
+  hasKey,
+  ignoreBroken,
+  listUsers,
+  type User,
+} from '../store/store.ts'
 import {CALLOUT_SUBJECT} from './response.ts'
 
 // The auth callout of an account, in operator mode.

@@ -1,6 +1,6 @@
 import {toJson} from '../../../core/base/json.ts'
 import {CHUNK_BYTES, S2_IDENTIFIER, storeChunk} from '../../../core/codecs/compressions/s2.ts'
-import type {StreamState} from '../../../core/jetstream/streams.ts'
+import type {StreamState} from '../../../core/jetstream/api/streams.ts'
 import {
   type ArchivedConsumer,
   CONSUMER_PREFIX,

@@ -1,9 +1,9 @@
 import {NatsCommand} from '../../../core/command.ts'
 import {Args, bytesFlag, Flags, ignoredAll} from '../../../core/flags/flags.ts'
-import {checkName} from '../../../core/jetstream/name.ts'
-import {checkExists} from '../../../core/jetstream/streams.ts'
+import {checkName} from '../../../core/jetstream/api/name.ts'
+import {checkExists} from '../../../core/jetstream/api/streams.ts'
 import {bytes as humanBytes} from '../../../core/output/human.ts'
-import {Progress} from '../../../core/output/progress.ts'
+import {Progress} from '../../../core/output/live/progress.ts'
 import {type ArchiveNaming, renderSaved, saveStream} from '../save.ts'
 
 /** `backup stream` and `stream backup`. */

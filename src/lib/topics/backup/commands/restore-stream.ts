@@ -7,9 +7,9 @@ import {
   repeatable,
   textFlag,
 } from '../../../core/flags/flags.ts'
-import {readConfigFile} from '../../../core/jetstream/config/change.ts'
+import {readConfigFile} from '../../../core/jetstream/change/edit.ts'
+import {DryRun} from '../../../core/jetstream/change/refusals/dry-run.ts'
 import {STREAM_FIELDS} from '../../../core/jetstream/config/stream-fields.ts'
-import {DryRun} from '../../../core/jetstream/refusals/dry-run.ts'
 import type {Text} from '../../../core/output/sanitize.ts'
 import {readDescription} from '../folder.ts'
 import {overrideConfig} from '../override.ts'

@@ -4,7 +4,7 @@ import {
   type Announcement,
   type LossFlags,
   reportForecasts,
-} from '../../../core/jetstream/loss/announcement.ts'
+} from '../../../core/jetstream/api/destructive/announcement.ts'
 import {type RestorePlan, renderRestorePlan} from '../plan/plan.ts'
 
 export const restoreFlags = {

@@ -1,5 +1,5 @@
 import {isObject, type Json, parsePlainJson} from '../../../core/base/json.ts'
-import type {StreamConfig} from '../../../core/jetstream/streams.ts'
+import type {StreamConfig} from '../../../core/jetstream/api/streams.ts'
 import {decodeHeaders, encodeHeaders} from '../../../core/message/headers.ts'
 import type {ArchivedConsumer, ArchivedMessage} from '../archive/format.ts'
 import type {CaptureRecord} from '../folder.ts'

@@ -1,6 +1,6 @@
 import {UsageError} from '../../../core/base/errors.ts'
+import type {StreamConfig} from '../../../core/jetstream/api/streams.ts'
 import {readOperation} from '../../../core/jetstream/bucket/keys.ts'
-import type {StreamConfig} from '../../../core/jetstream/streams.ts'
 import {decodeHeaders} from '../../../core/message/headers.ts'
 import type {ArchivedMessage} from '../archive/format.ts'
 import {getExactSubject} from '../inspect/contents.ts'

@@ -1,6 +1,6 @@
 import {compareValues, type Integer} from '../../../core/base/integers.ts'
 import {nanoTime} from '../../../core/base/units.ts'
-import type {StreamConfig, StreamState} from '../../../core/jetstream/streams.ts'
+import type {StreamConfig, StreamState} from '../../../core/jetstream/api/streams.ts'
 import {toText} from '../../../core/message/headers.ts'
 import type {ArchivedMessage} from '../archive/format.ts'
 import {checkMessageSize, validateArchive} from '../archive/validate.ts'

@@ -1,9 +1,9 @@
 import {compareValues, type Integer, isInteger} from '../../../core/base/integers.ts'
-import type {StreamConfig} from '../../../core/jetstream/streams.ts'
+import type {StreamConfig} from '../../../core/jetstream/api/streams.ts'
 import {bytes, localTime, number, span} from '../../../core/output/human.ts'
-import {type Row, renderRecord} from '../../../core/output/record.ts'
+import {type Row, renderRecord} from '../../../core/output/layout/record.ts'
+import {renderTable} from '../../../core/output/layout/table.ts'
 import type {Text} from '../../../core/output/sanitize.ts'
-import {renderTable} from '../../../core/output/table.ts'
 import type {CaptureRecord, EditRecord} from '../folder.ts'
 import type {BackupContents} from './contents.ts'
 

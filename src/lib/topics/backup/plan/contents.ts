@@ -1,5 +1,5 @@
 import {CliError, PAYLOAD_LIMITS} from '../../../core/base/errors.ts'
-import type {StreamConfig, StreamState} from '../../../core/jetstream/streams.ts'
+import type {StreamConfig, StreamState} from '../../../core/jetstream/api/streams.ts'
 import type {ArchivedConsumer, ArchivedMessage, ArchiveEntry} from '../archive/format.ts'
 import {checkMessageSize} from '../archive/validate.ts'
 import {type ConsumerChoice, chooseConsumers, SavedPosition} from './consumers.ts'

@@ -1,8 +1,8 @@
 import {CliError, ExitCode} from '../../../core/base/errors.ts'
 import {quoteForShell} from '../../../core/base/text.ts'
-import {ifFound, type JetStreamApi} from '../../../core/jetstream/api.ts'
+import {ifFound, type JetStreamApi} from '../../../core/jetstream/api/api.ts'
+import {type StreamInfo, streamInfo} from '../../../core/jetstream/api/streams.ts'
 import {getMessage} from '../../../core/jetstream/read/get.ts'
-import {type StreamInfo, streamInfo} from '../../../core/jetstream/streams.ts'
 import {counted, isTime} from '../../../core/output/human.ts'
 import type {BackupDescription} from '../folder.ts'
 

@@ -8,8 +8,8 @@ import {
   type Loss,
   mergeLosses,
   NO_LOSS,
-} from '../../../core/jetstream/loss/loss.ts'
-import type {StreamConfig} from '../../../core/jetstream/streams.ts'
+} from '../../../core/jetstream/api/destructive/loss.ts'
+import type {StreamConfig} from '../../../core/jetstream/api/streams.ts'
 import {counted, span} from '../../../core/output/human.ts'
 import type {BackupDescription} from '../folder.ts'
 import type {DropReason, RestoredContents} from './contents.ts'

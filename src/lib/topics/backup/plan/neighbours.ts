@@ -1,7 +1,11 @@
 import {joinWithAnd, quoteForShell} from '../../../core/base/text.ts'
-import {ifFound, type JetStreamApi} from '../../../core/jetstream/api.ts'
+import {ifFound, type JetStreamApi} from '../../../core/jetstream/api/api.ts'
+import {
+  type StreamConfig,
+  type StreamInfo,
+  streamInfo,
+} from '../../../core/jetstream/api/streams.ts'
 import {listOrigins} from '../../../core/jetstream/loss/origins.ts'
-import {type StreamConfig, type StreamInfo, streamInfo} from '../../../core/jetstream/streams.ts'
 import type {BackupDescription} from '../folder.ts'
 
 // What a restored stream does to other streams and to subscribers.

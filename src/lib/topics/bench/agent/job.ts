@@ -1,6 +1,6 @@
 import {deferred, type NatsConnection} from '@nats-io/nats-core'
 import {describeError} from '../../../core/base/errors.ts'
-import type {Settings} from '../../../core/connection/settings.ts'
+import type {Settings} from '../../../core/connection/settings/settings.ts'
 import {
   type ClientGroup,
   type GroupOptions,

@@ -1,6 +1,6 @@
 import {CliError, ExitCode} from '../../../core/base/errors.ts'
-import type {Settings} from '../../../core/connection/settings.ts'
-import {streamInfo} from '../../../core/jetstream/streams.ts'
+import type {Settings} from '../../../core/connection/settings/settings.ts'
+import {streamInfo} from '../../../core/jetstream/api/streams.ts'
 import {covers} from '../../../core/message/subject.ts'
 import {number} from '../../../core/output/human.ts'
 import {BenchClient} from '../client.ts'

@@ -1,6 +1,6 @@
 import {UsageError} from '../../../core/base/errors.ts'
 import {isObject, toJson, tryJson} from '../../../core/base/json.ts'
-import {isName} from '../../../core/jetstream/name.ts'
+import {isName} from '../../../core/jetstream/api/name.ts'
 import {createPlan} from '../create-plan.ts'
 import {MAX_PAYLOAD} from '../flags.ts'
 import {type BenchKindName, type BenchmarkPlan, kinds} from '../kinds/index.ts'

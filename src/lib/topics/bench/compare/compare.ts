@@ -1,7 +1,7 @@
 import {largest, smallest} from '../../../core/base/integers.ts'
 import {bytes, number} from '../../../core/output/human.ts'
+import {renderTable} from '../../../core/output/layout/table.ts'
 import {join, styled, type Text} from '../../../core/output/sanitize.ts'
-import {renderTable} from '../../../core/output/table.ts'
 import {planFacts} from '../plan.ts'
 import {
   FIGURES,

@@ -1,6 +1,6 @@
 import {UsageError} from '../../../core/base/errors.ts'
+import {checkName} from '../../../core/jetstream/api/name.ts'
 import {checkBucket} from '../../../core/jetstream/bucket/kind.ts'
-import {checkName} from '../../../core/jetstream/name.ts'
 import {checkSubject} from '../../../core/message/subject.ts'
 import type {BenchOptions} from '../flags.ts'
 import {type BucketPlan, type ConsumerPlan, OWN_CONSUMER, type StreamPlan} from '../plan.ts'

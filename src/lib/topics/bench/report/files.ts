@@ -9,7 +9,7 @@ import {
   streamAt,
   watchReplacement,
 } from '../../../core/os/files.ts'
-import {renderCsv} from '../../../core/output/csv.ts'
+import {renderCsv} from '../../../core/output/layout/csv.ts'
 import type {ClientRole} from '../plan.ts'
 import type {BenchmarkResult, Run} from '../result.ts'
 import {decodeHistogram, type LatencyStats, mergeLatencies, type Totals} from '../tally.ts'

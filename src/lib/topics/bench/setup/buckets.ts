@@ -1,5 +1,10 @@
-import {ifFound} from '../../../core/jetstream/api.ts'
-import {applyBucketOptions, createBucket} from '../../../core/jetstream/bucket/config.ts'
+import {ifFound} from '../../../core/jetstream/api/api.ts'
+import {purgeStream} from '../../../core/jetstream/api/destructive/requests.ts'
+import {
+  type StreamConfig,
+  type StreamInfo,
+  streamInfo,
+} from '../../../core/jetstream/api/streams.ts'
 import {
   type BucketKind,
   bucketInfo,
@@ -7,9 +12,8 @@ import {
   OBJECT,
   toStreamName,
 } from '../../../core/jetstream/bucket/kind.ts'
-import {purgeStream} from '../../../core/jetstream/loss/requests.ts'
-import {type StreamConfig, type StreamInfo, streamInfo} from '../../../core/jetstream/streams.ts'
-import {listSubjects} from '../../../core/jetstream/subjects.ts'
+import {applyBucketOptions, createBucket} from '../../../core/jetstream/change/bucket.ts'
+import {listSubjects} from '../../../core/jetstream/read/subjects.ts'
 import {newObjectConfig} from '../../object/config.ts'
 import {metaSubject, metaSubjects} from '../../object/meta.ts'
 import type {BucketPlan} from '../plan.ts'

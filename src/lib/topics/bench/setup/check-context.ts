@@ -1,6 +1,6 @@
-import type {JetStreamApi} from '../../../core/jetstream/api.ts'
-import type {DryRun} from '../../../core/jetstream/refusals/dry-run.ts'
-import type {StreamInfo} from '../../../core/jetstream/streams.ts'
+import type {JetStreamApi} from '../../../core/jetstream/api/api.ts'
+import type {StreamInfo} from '../../../core/jetstream/api/streams.ts'
+import type {DryRun} from '../../../core/jetstream/change/refusals/dry-run.ts'
 import type {BenchmarkSettings} from '../plan.ts'
 
 /** What a dry run knows instead of a SetupContext. */

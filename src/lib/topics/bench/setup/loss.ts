@@ -1,14 +1,14 @@
-import {ifFound, type JetStreamApi} from '../../../core/jetstream/api.ts'
-import {KV, OBJECT, toStreamName} from '../../../core/jetstream/bucket/kind.ts'
+import {ifFound, type JetStreamApi} from '../../../core/jetstream/api/api.ts'
 import {
   type Forecast,
   type LossPlan,
   toForecast,
-} from '../../../core/jetstream/loss/announcement.ts'
-import {exactly, isLoss, NO_LOSS} from '../../../core/jetstream/loss/loss.ts'
+} from '../../../core/jetstream/api/destructive/announcement.ts'
+import {exactly, isLoss, NO_LOSS} from '../../../core/jetstream/api/destructive/loss.ts'
+import {describeRefusal} from '../../../core/jetstream/api/permissions.ts'
+import {type StreamInfo, streamInfo, streamNames} from '../../../core/jetstream/api/streams.ts'
+import {KV, OBJECT, toStreamName} from '../../../core/jetstream/bucket/kind.ts'
 import type {Routes} from '../../../core/jetstream/loss/routes.ts'
-import {describeRefusal} from '../../../core/jetstream/permissions.ts'
-import {type StreamInfo, streamInfo, streamNames} from '../../../core/jetstream/streams.ts'
 import {counted} from '../../../core/output/human.ts'
 import {type BenchmarkPlan, kinds} from '../kinds/index.ts'
 import {isOwnStream} from './publish.ts'

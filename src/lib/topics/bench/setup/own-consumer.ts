@@ -1,13 +1,13 @@
 import {createInbox} from '@nats-io/nats-core'
 import {describeError, ExitCode} from '../../../core/base/errors.ts'
-import {ApiError, ifFound, type JetStreamApi} from '../../../core/jetstream/api.ts'
+import {ApiError, ifFound, type JetStreamApi} from '../../../core/jetstream/api/api.ts'
 import {
   type ConsumerConfig,
   type ConsumerInfo,
   consumerInfoIfPermitted,
-} from '../../../core/jetstream/consumers.ts'
-import {ErrorCode} from '../../../core/jetstream/error-codes.ts'
-import {deleteConsumer, sendConsumer} from '../../../core/jetstream/loss/requests.ts'
+} from '../../../core/jetstream/api/consumers.ts'
+import {deleteConsumer, sendConsumer} from '../../../core/jetstream/api/destructive/requests.ts'
+import {ErrorCode} from '../../../core/jetstream/api/error-codes.ts'
 import {inboxPrefix} from '../../../core/wire/internals.ts'
 import {OWN_CONSUMER, type SettingsWith} from '../plan.ts'
 import type {SetupContext, WorkloadSetup} from '../workload/workload.ts'

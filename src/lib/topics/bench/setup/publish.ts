@@ -2,21 +2,21 @@ import {CliError, ExitCode, NotFoundError} from '../../../core/base/errors.ts'
 import {didYouMean} from '../../../core/base/flag-words.ts'
 import type {Integer} from '../../../core/base/integers.ts'
 import {toRequirement} from '../../../core/base/server-versions.ts'
-import {ifFound, type JetStreamApi} from '../../../core/jetstream/api.ts'
-import {purgeStream} from '../../../core/jetstream/loss/requests.ts'
-import {createStream} from '../../../core/jetstream/make-stream.ts'
+import {ifFound, type JetStreamApi} from '../../../core/jetstream/api/api.ts'
+import {purgeStream} from '../../../core/jetstream/api/destructive/requests.ts'
 import {
   checkVersion,
   jetstreamVersion,
   newerThan,
   type Requirement,
-} from '../../../core/jetstream/requirements.ts'
+} from '../../../core/jetstream/api/requirements.ts'
 import {
   type StreamConfig,
   type StreamInfo,
   streamInfo,
   streamNames,
-} from '../../../core/jetstream/streams.ts'
+} from '../../../core/jetstream/api/streams.ts'
+import {createStream} from '../../../core/jetstream/change/make-stream.ts'
 import {getSubjectFilter, type SettingsWith} from '../plan.ts'
 import type {SetupContext, WorkloadSetup} from '../workload/workload.ts'
 import type {SetupCheck} from './check-context.ts'

@@ -1,12 +1,16 @@
 import {CliError, ExitCode} from '../../../core/base/errors.ts'
 import {poll} from '../../../core/base/retry.ts'
-import {listPeers} from '../../../core/jetstream/cluster-info.ts'
+import {listConsumers} from '../../../core/jetstream/api/consumers.ts'
+import {deleteStream} from '../../../core/jetstream/api/destructive/requests.ts'
+import {
+  type StreamConfig,
+  type StreamInfo,
+  streamInfo,
+} from '../../../core/jetstream/api/streams.ts'
+import {createStream, updateStream} from '../../../core/jetstream/change/make-stream.ts'
+import {listPeers} from '../../../core/jetstream/cluster/cluster-info.ts'
+import {describeUnfinished} from '../../../core/jetstream/cluster/move/wait.ts'
 import {withoutServerMetadata} from '../../../core/jetstream/config/metadata.ts'
-import {listConsumers} from '../../../core/jetstream/consumers.ts'
-import {deleteStream} from '../../../core/jetstream/loss/requests.ts'
-import {createStream, updateStream} from '../../../core/jetstream/make-stream.ts'
-import {describeUnfinished} from '../../../core/jetstream/move/wait.ts'
-import {type StreamConfig, type StreamInfo, streamInfo} from '../../../core/jetstream/streams.ts'
 import {bytes, counted} from '../../../core/output/human.ts'
 import {type BenchmarkSettings, OWN_CONSUMER} from '../plan.ts'
 import type {SetupContext} from '../workload/workload.ts'

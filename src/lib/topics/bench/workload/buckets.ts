@@ -1,5 +1,5 @@
+import {Announcement} from '../../../core/jetstream/api/destructive/announcement.ts'
 import {OBJECT, toStreamName} from '../../../core/jetstream/bucket/kind.ts'
-import {Announcement} from '../../../core/jetstream/loss/announcement.ts'
 import {decodeHeaders} from '../../../core/message/headers.ts'
 import {type FrameMessage, writeDigits} from '../../../core/wire/frames.ts'
 import type {Frame} from '../../../core/wire/scanner.ts'

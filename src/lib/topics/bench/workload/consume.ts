@@ -1,6 +1,6 @@
 import {NotFoundError} from '../../../core/base/errors.ts'
-import {Delivery} from '../../../core/jetstream/consume/delivery.ts'
-import type {PullStatus} from '../../../core/jetstream/consume/status.ts'
+import {Delivery} from '../../../core/jetstream/read/protocol/delivery.ts'
+import type {PullStatus} from '../../../core/jetstream/read/protocol/status.ts'
 import {readSlice} from '../../../core/jetstream/read/reader.ts'
 import type {Slice} from '../../../core/jetstream/read/slice.ts'
 import type {Receiver} from '../../../core/wire/receiver.ts'

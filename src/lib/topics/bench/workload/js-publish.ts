@@ -1,6 +1,6 @@
 import {deferred, nuid} from '@nats-io/nats-core'
-import {ApiError} from '../../../core/jetstream/api.ts'
-import {ErrorCode} from '../../../core/jetstream/error-codes.ts'
+import {ApiError} from '../../../core/jetstream/api/api.ts'
+import {ErrorCode} from '../../../core/jetstream/api/error-codes.ts'
 import {readOutcome} from '../../../core/jetstream/publish/outcome.ts'
 import {goDuration} from '../../../core/output/human.ts'
 import {type Frames, writeDigits} from '../../../core/wire/frames.ts'

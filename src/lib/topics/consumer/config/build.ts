@@ -1,19 +1,19 @@
 import {CliError, ExitCode, UsageError} from '../../../core/base/errors.ts'
 import {type Integer, minus, times, toInteger} from '../../../core/base/integers.ts'
 import {metadataMap, splitList} from '../../../core/flags/flags.ts'
-import type {JetStreamApi} from '../../../core/jetstream/api.ts'
-import {CONSUMER_FIELDS} from '../../../core/jetstream/config/consumer-fields.ts'
-import {configNeeds, isZero, sameValue} from '../../../core/jetstream/config/fields.ts'
-import {serverMetadata} from '../../../core/jetstream/config/metadata.ts'
+import type {JetStreamApi} from '../../../core/jetstream/api/api.ts'
 import {
   type ConsumerConfig,
   type ConsumerInfo,
   consumerInfo,
-} from '../../../core/jetstream/consumers.ts'
-import type {Announcement} from '../../../core/jetstream/loss/announcement.ts'
-import {sendConsumer} from '../../../core/jetstream/loss/requests.ts'
-import {checkName} from '../../../core/jetstream/name.ts'
-import {checkFeatures, ignored} from '../../../core/jetstream/requirements.ts'
+} from '../../../core/jetstream/api/consumers.ts'
+import type {Announcement} from '../../../core/jetstream/api/destructive/announcement.ts'
+import {sendConsumer} from '../../../core/jetstream/api/destructive/requests.ts'
+import {checkName} from '../../../core/jetstream/api/name.ts'
+import {checkFeatures, ignored} from '../../../core/jetstream/api/requirements.ts'
+import {CONSUMER_FIELDS} from '../../../core/jetstream/config/consumer-fields.ts'
+import {configNeeds, isZero, sameValue} from '../../../core/jetstream/config/fields.ts'
+import {serverMetadata} from '../../../core/jetstream/config/metadata.ts'
 import type {ConsumerOptions} from './flags.ts'
 import {dropBackoffFlags, dropModeFlags} from './redundant.ts'
 import {pauseUntil, startPolicy} from './time.ts'

@@ -8,21 +8,21 @@ import {
   ifFound,
   ifOnline,
   type JetStreamApi,
-} from '../../../core/jetstream/api.ts'
-import {CONSUMER_FIELDS} from '../../../core/jetstream/config/consumer-fields.ts'
-import {type Difference, differences} from '../../../core/jetstream/config/fields.ts'
-import {withoutServerMetadata} from '../../../core/jetstream/config/metadata.ts'
+} from '../../../core/jetstream/api/api.ts'
 import {
   type ConsumerConfig,
   type ConsumerInfo,
   consumerInfo,
-} from '../../../core/jetstream/consumers.ts'
-import {ErrorCode} from '../../../core/jetstream/error-codes.ts'
-import {Announcement} from '../../../core/jetstream/loss/announcement.ts'
+} from '../../../core/jetstream/api/consumers.ts'
+import {Announcement} from '../../../core/jetstream/api/destructive/announcement.ts'
+import {NO_LOSS} from '../../../core/jetstream/api/destructive/loss.ts'
+import {ErrorCode} from '../../../core/jetstream/api/error-codes.ts'
+import {isAnsweredByConnected, jetstreamHas} from '../../../core/jetstream/api/requirements.ts'
+import {streamInfo} from '../../../core/jetstream/api/streams.ts'
+import {CONSUMER_FIELDS} from '../../../core/jetstream/config/consumer-fields.ts'
+import {type Difference, differences} from '../../../core/jetstream/config/fields.ts'
+import {withoutServerMetadata} from '../../../core/jetstream/config/metadata.ts'
 import {mayCauseLoss} from '../../../core/jetstream/loss/forecast.ts'
-import {NO_LOSS} from '../../../core/jetstream/loss/loss.ts'
-import {isAnsweredByConnected, jetstreamHas} from '../../../core/jetstream/requirements.ts'
-import {streamInfo} from '../../../core/jetstream/streams.ts'
 import {putConsumer} from './build.ts'
 import type {ConsumerOptions} from './flags.ts'
 import {type Place, proposeMaxPending} from './proposals.ts'

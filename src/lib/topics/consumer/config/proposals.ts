@@ -1,9 +1,9 @@
 import {type Integer, least} from '../../../core/base/integers.ts'
-import {findTier} from '../../../core/jetstream/account-limits.ts'
-import {ifOnline, type JetStreamApi} from '../../../core/jetstream/api.ts'
+import {findTier} from '../../../core/jetstream/api/account-limits.ts'
+import {ifOnline, type JetStreamApi} from '../../../core/jetstream/api/api.ts'
+import {accountInfo} from '../../../core/jetstream/api/requirements.ts'
+import {streamInfo} from '../../../core/jetstream/api/streams.ts'
 import {DEFAULT_MAX_PENDING} from '../../../core/jetstream/config/consumer-fields.ts'
-import {accountInfo} from '../../../core/jetstream/requirements.ts'
-import {streamInfo} from '../../../core/jetstream/streams.ts'
 
 /** Where a consumer will be. A draft has no place. */
 export type Place = {api: JetStreamApi; stream: string}

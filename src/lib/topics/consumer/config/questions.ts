@@ -1,7 +1,7 @@
 import {MissingArgument} from '../../../core/base/errors.ts'
 import {readDurationLimit, readLimit, readNanoseconds} from '../../../core/flags/flags.ts'
-import {collectAnswers} from '../../../core/jetstream/config/answers.ts'
-import {checkName} from '../../../core/jetstream/name.ts'
+import {checkName} from '../../../core/jetstream/api/name.ts'
+import {collectAnswers} from '../../../core/jetstream/change/answers.ts'
 import {
   type AnswerCheck,
   askChoice,
@@ -9,7 +9,7 @@ import {
   askYes,
   checkWith,
   needAnswers,
-} from '../../../core/output/ask.ts'
+} from '../../../core/output/prompt/ask.ts'
 import {newConsumer} from './build.ts'
 import type {ConsumerOptions} from './flags.ts'
 import {type Place, proposeMaxPending} from './proposals.ts'

@@ -2,7 +2,7 @@
 
 import {UsageError} from '../../../core/base/errors.ts'
 import {dropOrRefuse} from '../../../core/flags/redundant.ts'
-import {type ConsumerConfig, isPush} from '../../../core/jetstream/consumers.ts'
+import {type ConsumerConfig, isPush} from '../../../core/jetstream/api/consumers.ts'
 import {writeWarning} from '../../../core/output/warning.ts'
 import {type ConsumerOptions, PULL_ONLY, PUSH_ONLY} from './flags.ts'
 

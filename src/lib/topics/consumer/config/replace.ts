@@ -2,26 +2,26 @@
 import type {Json} from '../../../core/base/json.ts'
 import {quoteForShell} from '../../../core/base/text.ts'
 import type {Changes} from '../../../core/changes.ts'
-import {ifFound, type JetStreamApi} from '../../../core/jetstream/api.ts'
-import {CONSUMER_FIELDS} from '../../../core/jetstream/config/consumer-fields.ts'
-import {type Difference, differences} from '../../../core/jetstream/config/fields.ts'
-import {INDIRECT_FLAGS} from '../../../core/jetstream/config/indirect-flags.ts'
-import {withoutServerMetadata} from '../../../core/jetstream/config/metadata.ts'
-import {
-  findUnlikelyInConsumer,
-  readStreamForFilters,
-  toWarnings,
-} from '../../../core/jetstream/config/plausibility.ts'
-import {toReplacedSetting} from '../../../core/jetstream/config/replaced.ts'
+import {ifFound, type JetStreamApi} from '../../../core/jetstream/api/api.ts'
 import {
   type ConsumerConfig,
   type ConsumerInfo,
   consumerInfo,
-} from '../../../core/jetstream/consumers.ts'
+} from '../../../core/jetstream/api/consumers.ts'
+import type {LossFlags} from '../../../core/jetstream/api/destructive/announcement.ts'
+import {
+  findUnlikelyInConsumer,
+  readStreamForFilters,
+  toWarnings,
+} from '../../../core/jetstream/change/plausibility.ts'
+import {CONSUMER_FIELDS} from '../../../core/jetstream/config/consumer-fields.ts'
+import {type Difference, differences} from '../../../core/jetstream/config/fields.ts'
+import {INDIRECT_FLAGS} from '../../../core/jetstream/config/indirect-flags.ts'
+import {withoutServerMetadata} from '../../../core/jetstream/config/metadata.ts'
+import {toReplacedSetting} from '../../../core/jetstream/config/replaced.ts'
 import {ifSuccessful} from '../../../core/jetstream/hints/failure.ts'
-import type {LossFlags} from '../../../core/jetstream/loss/announcement.ts'
 import {forecastSavedConsumer, mayCauseLoss} from '../../../core/jetstream/loss/forecast.ts'
-import type {ReplacedSetting, Replacement} from '../../../core/output/replaced.ts'
+import type {ReplacedSetting, Replacement} from '../../../core/output/layout/replaced.ts'
 import {writeWarning} from '../../../core/output/warning.ts'
 import {isServerDefault} from './existing.ts'
 import type {Place} from './proposals.ts'

@@ -1,12 +1,12 @@
 import {createLimiter, mapConcurrently} from '../../../core/base/concurrent.ts'
 import {CONCURRENCY} from '../../../core/base/limits.ts'
-import {ifFound} from '../../../core/jetstream/api.ts'
+import {ifFound} from '../../../core/jetstream/api/api.ts'
 import {
   type ConsumerInfo,
   consumerInfo,
   listReachableConsumers,
-} from '../../../core/jetstream/consumers.ts'
-import {unreachable} from '../../../core/jetstream/pages.ts'
+} from '../../../core/jetstream/api/consumers.ts'
+import {unreachable} from '../../../core/jetstream/api/pages.ts'
 import {SubjectIndex} from '../../../core/message/subject-index.ts'
 import {groupBy} from '../group.ts'
 import {type Copy, listLetters, originKey} from './copies.ts'

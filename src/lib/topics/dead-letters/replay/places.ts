@@ -1,4 +1,4 @@
-import type {JetStreamApi} from '../../../core/jetstream/api.ts'
+import type {JetStreamApi} from '../../../core/jetstream/api/api.ts'
 import {
   type Destination,
   listLocalSources,

@@ -1,5 +1,5 @@
 import {CliError, ExitCode} from '../../../core/base/errors.ts'
-import type {JetStreamApi} from '../../../core/jetstream/api.ts'
+import type {JetStreamApi} from '../../../core/jetstream/api/api.ts'
 import {counted, span} from '../../../core/output/human.ts'
 import type {Letter, Warn} from '../letters.ts'
 import {Consumers, listOtherConsumers, type OtherConsumer} from './consumers.ts'

@@ -1,6 +1,6 @@
 import {largest} from '../../../core/base/integers.ts'
-import type {Violation} from '../../../core/output/findings.ts'
 import {bytes, counted, number} from '../../../core/output/human.ts'
+import type {Violation} from '../../../core/output/layout/findings.ts'
 import {
   busyServers,
   checkEachServer,

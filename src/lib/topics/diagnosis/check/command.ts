@@ -5,7 +5,7 @@ import {toJson} from '../../../core/base/json.ts'
 import {quote} from '../../../core/base/text.ts'
 import {delay} from '../../../core/base/timer.ts'
 import {NatsCommand} from '../../../core/command.ts'
-import {describeReadError} from '../../../core/connection/location.ts'
+import {describeReadError} from '../../../core/connection/login/location.ts'
 import {
   durationFlag,
   Flags,

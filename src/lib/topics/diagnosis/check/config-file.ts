@@ -1,5 +1,5 @@
 import {CliError, ExitCode} from '../../../core/base/errors.ts'
-import type {Settings} from '../../../core/connection/settings.ts'
+import type {Settings} from '../../../core/connection/settings/settings.ts'
 import {
   flagValue,
   validFields,

@@ -1,7 +1,7 @@
 import {greatest, largest, plus, times} from '../../../core/base/integers.ts'
 import {formatNanoseconds} from '../../../core/base/units.ts'
-import {correctFilters, isOutside} from '../../../core/jetstream/config/plausibility.ts'
-import {countRedeliveries, isAcknowledging} from '../../../core/jetstream/consumer-health.ts'
+import {correctFilters, isOutside} from '../../../core/jetstream/change/plausibility.ts'
+import {countRedeliveries, isAcknowledging} from '../../../core/jetstream/health/consumer.ts'
 import {counted, duration, isTime, number, serverClock, span} from '../../../core/output/human.ts'
 import {formatNames} from '../status.ts'
 import {

@@ -1,20 +1,20 @@
 import {CliError} from '../../../core/base/errors.ts'
 import {maskUrls} from '../../../core/base/secrets.ts'
-import {shownLocation} from '../../../core/connection/location.ts'
-import {getServerInfo} from '../../../core/connection/servers.ts'
-import {ApiError, type JetStreamApi} from '../../../core/jetstream/api.ts'
-import {listDeadLetterStreams} from '../../../core/jetstream/dead-letter-streams.ts'
-import {limitReports, unrecorded} from '../../../core/jetstream/dead-letters.ts'
-import {ErrorCode} from '../../../core/jetstream/error-codes.ts'
-import {accountInfo, jetstreamVersion} from '../../../core/jetstream/requirements.ts'
+import {shownLocation} from '../../../core/connection/login/location.ts'
+import {getServerInfo} from '../../../core/connection/settings/servers.ts'
+import {ApiError, type JetStreamApi} from '../../../core/jetstream/api/api.ts'
+import {ErrorCode} from '../../../core/jetstream/api/error-codes.ts'
+import {accountInfo, jetstreamVersion} from '../../../core/jetstream/api/requirements.ts'
+import {listDeadLetterStreams} from '../../../core/jetstream/health/dead-letter-streams.ts'
+import {limitReports, unrecorded} from '../../../core/jetstream/health/dead-letters.ts'
+import {counted} from '../../../core/output/human.ts'
 import {
   type Finding,
   renderFindings,
   type Severity,
   type Violation,
   worstFirst,
-} from '../../../core/output/findings.ts'
-import {counted} from '../../../core/output/human.ts'
+} from '../../../core/output/layout/findings.ts'
 import type {Text} from '../../../core/output/sanitize.ts'
 import {collectAnswers, describeFaults, type Servers} from '../../../core/system-api/servers.ts'
 import {accountWarnings} from '../../account/info.ts'

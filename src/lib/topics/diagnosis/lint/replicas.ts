@@ -1,4 +1,4 @@
-import {type ClusterInfo, isOneFailureAway} from '../../../core/jetstream/cluster-info.ts'
+import {type ClusterInfo, isOneFailureAway} from '../../../core/jetstream/cluster/cluster-info.ts'
 import {formatNames} from '../status.ts'
 import type {LintFinding} from './rules.ts'
 

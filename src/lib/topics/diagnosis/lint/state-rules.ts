@@ -1,5 +1,5 @@
-import {hasOnlyDeadLetters} from '../../../core/jetstream/dead-letters.ts'
-import type {HealthProblem} from '../../../core/jetstream/health.ts'
+import {hasOnlyDeadLetters} from '../../../core/jetstream/health/dead-letters.ts'
+import type {HealthProblem} from '../../../core/jetstream/health/health.ts'
 import {counted, duration, serverClock} from '../../../core/output/human.ts'
 import {command, type Rule, rule} from './setup.ts'
 

@@ -1,30 +1,30 @@
 import {createLimiter, forEachConcurrently} from '../../../core/base/concurrent.ts'
 import {CliError} from '../../../core/base/errors.ts'
 import {CONCURRENCY} from '../../../core/base/limits.ts'
-import {type JetStreamApi, readDomain} from '../../../core/jetstream/api.ts'
-import {OBJECT, toBucketName} from '../../../core/jetstream/bucket/kind.ts'
-import {
-  type ClusterInfo,
-  describeDown,
-  listOfflinePeers,
-} from '../../../core/jetstream/cluster-info.ts'
+import {type JetStreamApi, readDomain} from '../../../core/jetstream/api/api.ts'
 import {
   type ConsumerInfo,
   createListingLimiter,
   listReachableConsumers,
-} from '../../../core/jetstream/consumers.ts'
-import {formatOrigin, getOwnDomain} from '../../../core/jetstream/domains.ts'
-import {findOrigin} from '../../../core/jetstream/mirror-health.ts'
-import {type Listing, unreachable} from '../../../core/jetstream/pages.ts'
-import {observeStreams} from '../../../core/jetstream/progress/observe.ts'
-import {createSample, type Sample} from '../../../core/jetstream/progress/sample.ts'
+} from '../../../core/jetstream/api/consumers.ts'
+import {formatOrigin, getOwnDomain} from '../../../core/jetstream/api/domains.ts'
+import {type Listing, unreachable} from '../../../core/jetstream/api/pages.ts'
 import {
   listReachableStreams,
   readOrigin,
   type StreamInfo,
   streamInfo,
   streamNames,
-} from '../../../core/jetstream/streams.ts'
+} from '../../../core/jetstream/api/streams.ts'
+import {OBJECT, toBucketName} from '../../../core/jetstream/bucket/kind.ts'
+import {
+  type ClusterInfo,
+  describeDown,
+  listOfflinePeers,
+} from '../../../core/jetstream/cluster/cluster-info.ts'
+import {findOrigin} from '../../../core/jetstream/health/mirror.ts'
+import {observeStreams} from '../../../core/jetstream/health/progress/observe.ts'
+import {createSample, type Sample} from '../../../core/jetstream/health/progress/sample.ts'
 import {serverClock} from '../../../core/output/human.ts'
 import {conform} from '../../../core/system-api/conform.ts'
 import {ABANDONED, findOrphans, type Orphan} from '../../object/contents.ts'

@@ -1,7 +1,7 @@
 import {
   findUnlikelyInConsumer,
   findUnlikelyInStream,
-} from '../../../core/jetstream/config/plausibility.ts'
+} from '../../../core/jetstream/change/plausibility.ts'
 import {receivesNothing} from './consumer-rules.ts'
 import {
   type Consumer,

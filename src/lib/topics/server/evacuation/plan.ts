@@ -1,4 +1,4 @@
-import {listServers} from '../../../core/jetstream/move/peers.ts'
+import {listServers} from '../../../core/jetstream/cluster/move/peers.ts'
 import {bytes} from '../../../core/output/human.ts'
 import type {ClusterPlacement, JetStreamServer, PlacedStream} from './placement.ts'
 

@@ -1,9 +1,9 @@
 import {CliError, ExitCode} from '../../../core/base/errors.ts'
-import {ALL_STREAMS, type Forecast} from '../../../core/jetstream/loss/announcement.ts'
-import {NO_LOSS} from '../../../core/jetstream/loss/loss.ts'
+import {ALL_STREAMS, type Forecast} from '../../../core/jetstream/api/destructive/announcement.ts'
+import {NO_LOSS} from '../../../core/jetstream/api/destructive/loss.ts'
 import {counted, number, shortList} from '../../../core/output/human.ts'
+import {renderTable} from '../../../core/output/layout/table.ts'
 import type {Span} from '../../../core/output/sanitize.ts'
-import {renderTable} from '../../../core/output/table.ts'
 import type {PlacedStream} from './placement.ts'
 import type {StreamOutcome} from './plan.ts'
 

@@ -6,7 +6,7 @@ import {
   type Forecast,
   type LossPlan,
   reportForecasts,
-} from '../../../core/jetstream/loss/announcement.ts'
+} from '../../../core/jetstream/api/destructive/announcement.ts'
 import {shortList} from '../../../core/output/human.ts'
 import type {Text} from '../../../core/output/sanitize.ts'
 

@@ -5,16 +5,16 @@ import {nearestName} from '../../../core/base/flag-words.ts'
 import {CONCURRENCY} from '../../../core/base/limits.ts'
 import {quote} from '../../../core/base/text.ts'
 import {Args} from '../../../core/flags/flags.ts'
-import {ifFound, type JetStreamApi} from '../../../core/jetstream/api.ts'
-import {type ConsumerInfo, consumerInfo} from '../../../core/jetstream/consumers.ts'
-import {checkName, isName, isSystemStream} from '../../../core/jetstream/name.ts'
-import {offerAll, streamArg} from '../../../core/jetstream/pick.ts'
+import {ifFound, type JetStreamApi} from '../../../core/jetstream/api/api.ts'
+import {type ConsumerInfo, consumerInfo} from '../../../core/jetstream/api/consumers.ts'
+import {checkName, isName, isSystemStream} from '../../../core/jetstream/api/name.ts'
+import {offerAll, streamArg} from '../../../core/jetstream/api/pick.ts'
 import {
   checkExists,
   type StreamInfo,
   streamInfo,
   streamNames,
-} from '../../../core/jetstream/streams.ts'
+} from '../../../core/jetstream/api/streams.ts'
 import {counted} from '../../../core/output/human.ts'
 import {isPattern, matches} from './pattern.ts'
 

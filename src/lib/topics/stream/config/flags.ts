@@ -23,6 +23,7 @@ import {
 } from '../../../core/flags/flags.ts'
 import {simplify} from '../../../core/flags/printed-values.ts'
 import type {Contradictions} from '../../../core/flags/usage.ts'
+import type {StreamConfig, StreamSource} from '../../../core/jetstream/api/streams.ts'
 import {
   type Conversions,
   changesByFlags,
@@ -37,7 +38,6 @@ import {
   SOURCE_FIELDS,
   STREAM_FIELDS,
 } from '../../../core/jetstream/config/stream-fields.ts'
-import type {StreamConfig, StreamSource} from '../../../core/jetstream/streams.ts'
 
 const maximum = limit(-1)
 const size = sizeLimit(-1)

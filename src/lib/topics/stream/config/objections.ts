@@ -1,20 +1,20 @@
 import {OLDEST_VERSION} from '../../../core/base/server-versions.ts'
-import {ApiError, type JetStreamApi} from '../../../core/jetstream/api.ts'
-import type {Objection} from '../../../core/jetstream/config/answers.ts'
-import {checkConfig, sameValue} from '../../../core/jetstream/config/fields.ts'
-import {findUnlikelyInStream} from '../../../core/jetstream/config/plausibility.ts'
-import {newStream, STREAM_FIELDS} from '../../../core/jetstream/config/stream-fields.ts'
-import {ErrorCode} from '../../../core/jetstream/error-codes.ts'
-import {ifSuccessful} from '../../../core/jetstream/hints/failure.ts'
-import {listRefusals, toRefusal} from '../../../core/jetstream/refusals/refusal.ts'
-import {AccountRoom, isLimited} from '../../../core/jetstream/refusals/room.ts'
-import {STREAM_RULES} from '../../../core/jetstream/refusals/stream-rules.ts'
-import {accountInfo, jetstreamVersion} from '../../../core/jetstream/requirements.ts'
+import {ApiError, type JetStreamApi} from '../../../core/jetstream/api/api.ts'
+import {ErrorCode} from '../../../core/jetstream/api/error-codes.ts'
+import {accountInfo, jetstreamVersion} from '../../../core/jetstream/api/requirements.ts'
 import {
   listReachableStreams,
   type StreamConfig,
   streamNames,
-} from '../../../core/jetstream/streams.ts'
+} from '../../../core/jetstream/api/streams.ts'
+import type {Objection} from '../../../core/jetstream/change/answers.ts'
+import {findUnlikelyInStream} from '../../../core/jetstream/change/plausibility.ts'
+import {listRefusals, toRefusal} from '../../../core/jetstream/change/refusals/refusal.ts'
+import {AccountRoom, isLimited} from '../../../core/jetstream/change/refusals/room.ts'
+import {STREAM_RULES} from '../../../core/jetstream/change/refusals/stream-rules.ts'
+import {checkConfig, sameValue} from '../../../core/jetstream/config/fields.ts'
+import {newStream, STREAM_FIELDS} from '../../../core/jetstream/config/stream-fields.ts'
+import {ifSuccessful} from '../../../core/jetstream/hints/failure.ts'
 import {checkSubject} from '../../../core/message/subject.ts'
 import {buildStream, type StreamOptions} from './flags.ts'
 

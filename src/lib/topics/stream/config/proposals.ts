@@ -1,10 +1,10 @@
 // What a new stream gets without a flag, where that depends on the server. Drafts have no `api`.
 import type {Integer} from '../../../core/base/integers.ts'
-import {findTier} from '../../../core/jetstream/account-limits.ts'
-import type {JetStreamApi} from '../../../core/jetstream/api.ts'
+import {findTier} from '../../../core/jetstream/api/account-limits.ts'
+import type {JetStreamApi} from '../../../core/jetstream/api/api.ts'
+import {accountInfo, jetstreamHas} from '../../../core/jetstream/api/requirements.ts'
+import {chooseMaxBytes, DEFAULT_MAX_BYTES} from '../../../core/jetstream/change/default-size.ts'
 import {defaultWindow} from '../../../core/jetstream/config/stream-fields.ts'
-import {chooseMaxBytes, DEFAULT_MAX_BYTES} from '../../../core/jetstream/default-size.ts'
-import {accountInfo, jetstreamHas} from '../../../core/jetstream/requirements.ts'
 import type {StreamOptions} from './flags.ts'
 
 /** The answer for --max-bytes: no limit, unless the account requires one. */

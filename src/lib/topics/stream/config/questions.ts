@@ -3,12 +3,13 @@ import {type Integer, parseInteger} from '../../../core/base/integers.ts'
 import {toJson} from '../../../core/base/json.ts'
 import {toRfc3339} from '../../../core/base/units.ts'
 import {readDurationLimit, readLimit, readSizeLimit} from '../../../core/flags/flags.ts'
-import type {JetStreamApi} from '../../../core/jetstream/api.ts'
-import {collectAnswers} from '../../../core/jetstream/config/answers.ts'
-import {checkName} from '../../../core/jetstream/name.ts'
-import type {StreamSource, Transform} from '../../../core/jetstream/streams.ts'
+import type {JetStreamApi} from '../../../core/jetstream/api/api.ts'
+import {checkName} from '../../../core/jetstream/api/name.ts'
+import type {StreamSource, Transform} from '../../../core/jetstream/api/streams.ts'
+import {collectAnswers} from '../../../core/jetstream/change/answers.ts'
 import {checkSubject} from '../../../core/message/subject.ts'
 import {subjectMapping} from '../../../core/message/subject-mapping.ts'
+import {goDuration} from '../../../core/output/human.ts'
 import {
   type AnswerCheck,
   askChoice,
@@ -16,9 +17,8 @@ import {
   askYes,
   checkWith,
   needAnswers,
-} from '../../../core/output/ask.ts'
-import {goDuration} from '../../../core/output/human.ts'
-import {shouldAsk} from '../../../core/output/questions.ts'
+} from '../../../core/output/prompt/ask.ts'
+import {shouldAsk} from '../../../core/output/prompt/questions.ts'
 import {writeError} from '../../../core/output/stdout.ts'
 import {newStreamFlags, parseSource, type StreamOptions} from './flags.ts'
 import {proposeSize, proposeWindow} from './proposals.ts'

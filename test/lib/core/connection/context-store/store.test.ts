@@ -34,7 +34,7 @@ import {
   unselectContext,
   updateContext,
 } from '../../../../../src/lib/core/connection/context-store/store.ts'
-import {filePath} from '../../../../../src/lib/core/connection/location.ts'
+import {filePath} from '../../../../../src/lib/core/connection/login/location.ts'
 
 let home: string
 const saved = (name: string) => join(home, '.config/nats/context', `${name}.json`)

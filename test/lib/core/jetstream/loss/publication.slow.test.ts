@@ -1,7 +1,7 @@
 import {beforeAll, describe, expect, test} from 'vitest'
 import {closeConnection, openConnection} from '../../../../../src/lib/core/connection/connect.ts'
-import {resolveSettings} from '../../../../../src/lib/core/connection/settings.ts'
-import {JetStreamApi} from '../../../../../src/lib/core/jetstream/api.ts'
+import {resolveSettings} from '../../../../../src/lib/core/connection/settings/settings.ts'
+import {JetStreamApi} from '../../../../../src/lib/core/jetstream/api/api.ts'
 import {
   estimatePublication,
   type Publication,

@@ -1,5 +1,5 @@
 import {type Behaviour, serverHas} from '../../../../core/base/server-versions.ts'
-import type {Finding} from '../../../../core/output/findings.ts'
+import type {Finding} from '../../../../core/output/layout/findings.ts'
 import {findPullStart} from '../consumer-rules.ts'
 import type {LintFinding, StreamRule} from '../rules.ts'
 import {command, formatFix, type LintSetup, listFilters} from '../setup.ts'

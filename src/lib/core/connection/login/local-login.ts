@@ -1,0 +1,66 @@
+// The logins for the system accounts of the servers that `server exec` and `server run` start.
+import {readFileSync} from 'node:fs'
+import {join} from 'node:path'
+import {parsePlainJson} from '../../base/json.ts'
+import {isAlive} from '../../os/partial-file.ts'
+import {ownCache} from '../../os/platform.ts'
+import type {Server} from '../../wire/server.ts'
+import {findSystemContext, LOGINS} from '../context-store/partner.ts'
+import type {Settings} from '../settings/settings.ts'
+import {findSystemLogin, LOOPBACK} from './exec-login.ts'
+
+/** What `server run` saves for each of its ports while it runs. */
+export type RunLogin = {
+  user: string
+  password: string
+  /** The process ID of `server run`. The file remains if the machine is switched off. */
+  pid: number
+}
+
+export const runLoginFile = (port: number): string => join(ownCache('run'), `${port}.json`)
+
+/**
+ * Changes the login to that of the system account. Returns undefined unless all servers are of
+ * `server exec`, or of one `server run`.
+ */
+export function withSystemLogin(settings: Settings): Settings | undefined {
+  const {value: servers, source} = settings.server
+  if (!servers.every(findSystemLogin)) return withRunLogin(settings)
+  return {
+    ...settings,
+    server: {source, value: servers.map((server) => ({...server, ...findSystemLogin(server)}))},
+  }
+}
+
+/** The same for `server run` alone. It replaces neither a login nor a context NAME-sys. */
+export function withRunLogin(settings: Settings): Settings | undefined {
+  // Behind a proxy, the loopback address is that of another machine.
+  if (settings['socks-proxy'] || settings['http-proxy'] || hasLogin(settings)) return undefined
+
+  const [login, ...others] = settings.server.value.map(readRunLogin)
+  if (!login || others.some((other) => other?.password !== login.password)) return undefined
+  if (findSystemContext(settings)) return undefined
+
+  const source = {from: 'default', name: 'nats server run'} as const
+  return {
+    ...settings,
+    user: {source, value: login.user},
+    password: {source, value: login.password},
+  }
+}
+
+const hasLogin = (settings: Settings): boolean =>
+  LOGINS.some((name) => settings[name]) ||
+  settings.nsc !== undefined ||
+  settings.server.value.some(({user}) => user !== undefined)
+
+function readRunLogin({host, port}: Server): RunLogin | undefined {
+  if (!LOOPBACK.includes(host)) return undefined
+  try {
+    const login = parsePlainJson(readFileSync(runLoginFile(port), 'utf8')) as RunLogin
+    return isAlive(login.pid) ? login : undefined
+  } catch {
+    // Another program or another user has started this server.
+    return undefined
+  }
+}

@@ -1,0 +1,44 @@
+import {existsSync} from 'node:fs'
+import {join, resolve} from 'node:path'
+import {isObject} from '../../base/json.ts'
+import {parseDocument} from '../../documents/json-file.ts'
+import {readIfExists} from '../../os/files.ts'
+import {configFolder, dataHome, homeFolder} from '../../os/platform.ts'
+
+// Where the store is. Files are searched in all of these folders; new ones go to the first.
+
+export const nscFolder = (): string => join(dataHome(), 'nats', 'nsc')
+
+/** `store_root` in the settings of nsc. */
+function findStoreRoot(): string | undefined {
+  const {NSC_HOME} = process.env
+  const homes = NSC_HOME ? [NSC_HOME] : [join(configFolder(), 'nsc'), join(homeFolder(), '.nsc')]
+  const file = homes.map((home) => join(home, 'nsc.json')).find(existsSync)
+  const settings = file && parseDocument(file, readIfExists(file) ?? '{}')
+  const root = isObject(settings) ? settings.store_root : undefined
+  return typeof root === 'string' && root !== '' ? resolve(root) : undefined
+}
+
+/** The folders with operators. The usual one keeps its precedence if it exists. */
+export function listStoreFolders(): string[] {
+  const usual = join(nscFolder(), 'stores')
+  const root = findStoreRoot()
+  if (root === undefined) return [usual]
+  return existsSync(usual) ? [usual, root] : [root]
+}
+
+/** The folders with seeds and credentials. Early versions of nsc used ~/.nkeys. */
+export function listKeyFolders(): string[] {
+  const {NKEYS_PATH} = process.env
+  const usual = [join(nscFolder(), 'keys'), join(homeFolder(), '.nkeys')]
+  return NKEYS_PATH ? [resolve(NKEYS_PATH), ...usual] : usual
+}
+
+/** The first of these folders that has a path, or else the place for a new one. */
+export function locate(folders: string[], ...names: string[]): string {
+  const paths = folders.map((folder) => join(folder, ...names))
+  return paths.find(existsSync) ?? paths[0]!
+}
+
+export const locateSeed = (publicKey: string): string =>
+  locate(listKeyFolders(), 'keys', publicKey.charAt(0), publicKey.slice(1, 3), `${publicKey}.nk`)

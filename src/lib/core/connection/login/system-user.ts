@@ -1,0 +1,31 @@
+import type {NatsConnection} from '@nats-io/nats-core'
+import {describeError, ExitCode} from '../../base/errors.ts'
+import {parsePlainJson} from '../../base/json.ts'
+
+/** A subscriber to `>` in another account receives the request, and does not answer. */
+const MAX_WAIT_MS = 1000
+
+/**
+ * Whether servers answer the user of a connection as they answer the system account.
+ *
+ * @param timeout in milliseconds
+ * @throws CliError if no server can be reached, which another login would not change
+ */
+export async function isSystemUser(
+  connecting: Promise<NatsConnection>,
+  timeout: number,
+): Promise<boolean> {
+  const connection = await connecting.catch((error) => {
+    const {exitCode} = describeError(error)
+    if (exitCode === ExitCode.Unreachable || exitCode === ExitCode.Timeout) throw error
+  })
+  if (!connection) return false
+
+  try {
+    const options = {timeout: Math.min(timeout, MAX_WAIT_MS)}
+    const answer = await connection.request('$SYS.REQ.SERVER.PING', '', options)
+    return 'statsz' in (parsePlainJson(answer.string()) as object)
+  } catch {
+    return false
+  }
+}

@@ -1,0 +1,268 @@
+import {UsageError} from '../../base/errors.ts'
+import {quote} from '../../base/text.ts'
+import {MAX_TIMER_MS} from '../../base/timer.ts'
+import {parseDuration} from '../../base/units.ts'
+import type {Server} from '../../wire/server.ts'
+import {parseServers} from './servers.ts'
+
+/**
+ * The source of a setting; `name` is the flag (`--user`), the variable (`NATS_USER`) or the
+ * context.
+ */
+export type SettingSource = {
+  from: 'flag' | 'environment' | 'context' | 'default'
+  name: string
+  /** The key in the context file, if it is not the usual one. */
+  key?: string
+}
+export type Setting<T = string> = {value: T; source: SettingSource}
+
+type NamedContext = {name: string; context: {readonly [key: string]: unknown}}
+
+export type GivenFlags = {readonly [flag: string]: unknown}
+
+/** The text settings, with their environment variable and their key in context files. */
+export const textSettings = {
+  server: {env: 'NATS_URL', key: 'url'},
+  user: {env: 'NATS_USER', key: 'user'},
+  password: {env: 'NATS_PASSWORD', key: 'password'},
+  token: {env: 'NATS_TOKEN', key: 'token'},
+  creds: {env: 'NATS_CREDS', key: 'creds'},
+  nkey: {env: 'NATS_NKEY', key: 'nkey'},
+  jwt: {env: 'NATS_JWT', key: 'user_jwt'},
+  seed: {env: 'NATS_SEED', key: 'user_seed'},
+  tlscert: {env: 'NATS_CERT', key: 'cert'},
+  tlskey: {env: 'NATS_KEY', key: 'key'},
+  tlsca: {env: 'NATS_CA', key: 'ca'},
+  timeout: {env: 'NATS_TIMEOUT'},
+  'socks-proxy': {env: 'NATS_SOCKS_PROXY', key: 'socks_proxy'},
+  'http-proxy': {env: 'NATS_HTTP_PROXY', key: 'http_proxy'},
+  'connection-name': {},
+  'inbox-prefix': {key: 'inbox_prefix'},
+  'js-domain': {key: 'jetstream_domain'},
+  'js-api-prefix': {key: 'jetstream_api_prefix'},
+  'js-event-prefix': {key: 'jetstream_event_prefix'},
+  colors: {env: 'NATS_COLOR', key: 'color_scheme'},
+} as const satisfies {[flag: string]: {env?: string; key?: string}}
+
+/** The same for the settings that are on or off. */
+export const booleanSettings = {
+  tlsfirst: {key: 'tls_first'},
+  'minimal-requests': {env: 'NATS_MINIMAL_REQUESTS', key: 'minimal_requests'},
+} as const
+
+type TextSetting = keyof typeof textSettings
+export type SettingName = TextSetting | 'nsc' | keyof typeof booleanSettings
+
+/** All connection settings, named like the flags. */
+export type Settings = {
+  [K in Exclude<TextSetting, 'server' | 'timeout' | 'connection-name'>]?: Setting
+} & {
+  server: Setting<Server[]>
+  /** In milliseconds. */
+  timeout: Setting<number>
+  tlsfirst: Setting<boolean>
+  'minimal-requests'?: Setting<boolean>
+  'connection-name': Setting
+  trace: boolean
+  /** A user in nsc: the older form of `creds` in contexts. */
+  nsc?: Setting
+  /** Name of the context in use. */
+  context?: string
+  /** What forbids commands that write or delete, if anything does. */
+  readOnly?: SettingSource
+}
+
+const DEFAULT_SERVER = 'nats://127.0.0.1:4222'
+const DEFAULT_TIMEOUT = '5s'
+/** Prefixes, domains and names are parts of subjects and of the CONNECT line. */
+const MAX_NAME_BYTES = 255
+const SUBJECT_PREFIX = /^[^\s.*>]+(\.[^\s.*>]+)*$/
+const byDefault: SettingSource = {from: 'default', name: 'default'}
+
+/**
+ * Determines each setting: flag > environment > context > default. Empty values count as not set.
+ * auth.ts chooses between several credentials.
+ */
+export function resolveSettings(
+  flags: GivenFlags,
+  env: NodeJS.ProcessEnv,
+  context?: NamedContext,
+  version = 'dev',
+): Settings {
+  const fromContext = (key?: string) =>
+    given(key && context?.context[key], {from: 'context', name: context?.name ?? ''})
+  const find = (flag: TextSetting): Setting | undefined => {
+    const {env: variable, key} = textSettings[flag] as {env?: string; key?: string}
+    return (
+      given(flags[flag], {from: 'flag', name: `--${flag}`}) ??
+      given(variable && env[variable], {from: 'environment', name: variable ?? ''}) ??
+      fromContext(key)
+    )
+  }
+
+  const check = (flag: TextSetting, valid: RegExp, wanted: string) => {
+    const setting = find(flag)
+    if (!setting) return undefined
+
+    const fail = (problem: string) =>
+      new UsageError(`${describeSource(setting, flag)}: ${quote(setting.value)} is ${problem}`)
+    if (Buffer.byteLength(setting.value) > MAX_NAME_BYTES) {
+      throw fail(`longer than ${MAX_NAME_BYTES} bytes`)
+    }
+    if (!valid.test(setting.value)) throw fail(`not ${wanted}`)
+    return setting
+  }
+
+  const prefix = (flag: TextSetting) =>
+    check(flag, SUBJECT_PREFIX, 'a subject prefix, such as my.prefix')
+  const texts = Object.fromEntries(
+    Object.keys(textSettings).map((flag) => [flag, find(flag as TextSetting)]),
+  ) as {
+    [flag in TextSetting]?: Setting
+  }
+  if (!texts.tlscert && context?.context.windows_cert_store) {
+    throw new UsageError(
+      `context "${context.name}" (windows_cert_store): certificates in the Windows certificate store are not supported`,
+      'export the certificate and its key to PEM files, and save them with --tlscert and --tlskey',
+    )
+  }
+
+  return {
+    ...texts,
+    ...login(texts, fromContext('user')),
+    ...chooseProxy(texts['socks-proxy'], texts['http-proxy']),
+    context: context?.name,
+    readOnly: findReadOnly(env, context),
+    server: servers(texts.server),
+    nsc: fromContext('nsc'),
+    tlsfirst: findBoolean('tlsfirst', flags, env, context) ?? {value: false, source: byDefault},
+    'minimal-requests': findBoolean('minimal-requests', flags, env, context),
+    timeout: resolveTimeout(flags, env),
+    'connection-name': check('connection-name', /^/, 'a name') ?? {
+      value: `NATS CLI Version ${version}`,
+      source: byDefault,
+    },
+    'inbox-prefix': prefix('inbox-prefix'),
+    'js-domain': check('js-domain', /^[^\s.*>]+$/, 'a domain: one word without dots'),
+    'js-api-prefix': prefix('js-api-prefix'),
+    'js-event-prefix': prefix('js-event-prefix'),
+    trace: flags.trace === true,
+  }
+}
+
+const given = (value: unknown, source: SettingSource): Setting | undefined =>
+  typeof value === 'string' && value !== '' ? {value, source} : undefined
+
+const RANKS = {flag: 0, environment: 1, context: 2, default: 3}
+
+/** The precedence of the strongest of these settings: the lower number wins. */
+export const rankSources = (...settings: ({source: SettingSource} | undefined)[]): number =>
+  settings.reduce((best, one) => (one ? Math.min(best, RANKS[one.source.from]) : best), Infinity)
+
+/** @throws UsageError if both come from the same place */
+function chooseProxy(
+  socks?: Setting,
+  http?: Setting,
+): Pick<Settings, 'socks-proxy' | 'http-proxy'> {
+  if (!socks || !http) return {}
+  if (rankSources(socks) < rankSources(http)) return {'http-proxy': undefined}
+  if (rankSources(http) < rankSources(socks)) return {'socks-proxy': undefined}
+  throw new UsageError(
+    `${describeSource(socks, 'socks-proxy')} and ${describeSource(http, 'http-proxy')} contradict each other`,
+    'use one proxy',
+  )
+}
+
+/** Adds the servers that nsc knows, if the context uses nsc and nothing names a server. */
+export async function withServersOfNsc(settings: Settings): Promise<Settings> {
+  const {nsc, server} = settings
+  if (!nsc || server.source.from !== 'default') return settings
+
+  const {serversOfNsc} = await import('../login/programs.ts')
+  const where = describeSource(nsc, 'nsc')
+  const value = parseServers(await serversOfNsc(where, nsc), where)
+  return value.length > 0
+    ? {...settings, server: {value, source: {...nsc.source, key: 'nsc'}}}
+    : settings
+}
+
+export function servers(text: Setting | undefined): Setting<Server[]> {
+  const value = text && parseServers(text.value, describeSource(text, 'server'))
+  if (text && value?.length) return {value, source: text.source}
+  return {value: parseServers(DEFAULT_SERVER, 'default'), source: byDefault}
+}
+
+/**
+ * A user without a password from a flag or variable is a token, and replaces any other token. User
+ * and password of the context are then also sent.
+ */
+function login(
+  {user, password, token}: {[name in 'user' | 'password' | 'token']?: Setting},
+  saved?: Setting,
+) {
+  const isToken =
+    user && user.source.from !== 'context' && (!password || password.source.from === 'context')
+  return isToken ? {user: saved, password, token: user} : {user, password, token}
+}
+
+/** How long to wait for connections and responses. Contexts have no timeout. */
+export function resolveTimeout(flags: GivenFlags, env: NodeJS.ProcessEnv): Setting<number> {
+  const {value: text, source} = given(flags.timeout, {from: 'flag', name: '--timeout'}) ??
+    given(env.NATS_TIMEOUT, {from: 'environment', name: 'NATS_TIMEOUT'}) ?? {
+      value: DEFAULT_TIMEOUT,
+      source: byDefault,
+    }
+
+  const value = parseDuration(text)
+  if (value !== undefined && value > 0) {
+    return {value: Math.min(Math.ceil(value), MAX_TIMER_MS), source}
+  }
+
+  throw new UsageError(
+    `${source.name}: ${quote(text)} is not a duration above 0`,
+    'give a number with a unit, for example 500ms, 5s or 1m',
+  )
+}
+
+export const isOn = (variable: string): boolean => !/^(|0|false|no|off)$/i.test(variable)
+
+function findBoolean(
+  name: keyof typeof booleanSettings,
+  flags: GivenFlags,
+  env: NodeJS.ProcessEnv,
+  context?: NamedContext,
+): Setting<boolean> | undefined {
+  const flag = flags[name]
+  if (typeof flag === 'boolean') {
+    return {value: flag, source: {from: 'flag', name: flag ? `--${name}` : `--no-${name}`}}
+  }
+
+  const {env: variable = '', key}: {env?: string; key: string} = booleanSettings[name]
+  const text = env[variable]
+  if (text) return {value: isOn(text), source: {from: 'environment', name: variable}}
+  if (context?.context[key] !== true) return undefined
+  return {value: true, source: {from: 'context', name: context.name}}
+}
+
+/**
+ * The variable cannot unlock a context. Unknown values count as on, so that a typo does not allow
+ * changes.
+ */
+function findReadOnly(
+  {NATS_READ_ONLY: value = ''}: NodeJS.ProcessEnv,
+  context?: NamedContext,
+): SettingSource | undefined {
+  if (isOn(value)) return {from: 'environment', name: 'NATS_READ_ONLY'}
+  return context?.context.read_only === true ? {from: 'context', name: context.name} : undefined
+}
+
+/** The source of a setting in errors: `--user`, `NATS_USER`, `context "dev" (user)`. */
+export function describeSource({source}: {source: SettingSource}, setting: SettingName): string {
+  const {from, name} = source
+  if (from !== 'context') return name
+  const {key} = {nsc: {key: 'nsc'}, ...booleanSettings, ...textSettings}[setting] as {
+    key?: string
+  }
+  return `context "${name}" (${source.key ?? key})`
+}

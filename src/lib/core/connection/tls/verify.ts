@@ -1,0 +1,153 @@
+import {isIP} from 'node:net'
+import {type DetailedPeerCertificate, type PeerCertificate, rootCertificates} from 'node:tls'
+import {CliError, ExitCode} from '../../base/errors.ts'
+import {
+  type Certificate,
+  decodeCertificates,
+  findChains,
+  listCertificateChain,
+  parseCertificate,
+} from './chain.ts'
+
+// The runtimes verify signatures, dates and purposes. These are the further rules of Go's
+// crypto/x509, in which Node and Bun differ from Go and from each other.
+
+type Warn = (text: string) => void
+/** The server's certificate comes first. A whole chain ends with a trusted certificate. */
+type Chain = {certificates: Certificate[]; isWhole: boolean}
+
+/** The values of `CertificateFields.signature` that Go accepts. */
+const STRONG_SIGNATURES = [
+  /^2a864886f70d01010[bcd]$/, // RSA with SHA-256, SHA-384 or SHA-512
+  /^60864801650304020[123]$/, // RSA-PSS with these
+  /^2a8648ce3d04030[234]$/, // ECDSA with these
+  /^2b6570$/, // Ed25519
+]
+const STRONG_CURVES = ['secp224r1', 'prime256v1', 'secp384r1', 'secp521r1']
+const MIN_RSA_BITS = 1024
+
+/** One command may connect many times: to reconnect, to probe a link, or for each page. */
+const warnedHosts = new Set<string>()
+
+/**
+ * Creates the `checkServerIdentity` of all TLS connections.
+ *
+ * @param authorities the trusted certificates as PEM, unless they are those of the runtime
+ */
+export function createCertificateCheck(authorities: string[] | undefined, warn: Warn) {
+  const trusted = decodeCertificates(authorities ?? rootCertificates)
+
+  return (host: string, peer: PeerCertificate): Error | undefined => {
+    try {
+      checkName(host, chooseChain(peer as DetailedPeerCertificate, trusted), warn)
+      return undefined
+    } catch (error) {
+      if (error instanceof CliError) return error
+      return refuse(`cannot be read: ${(error as Error).message}`, 'replace it on the server')
+    }
+  }
+}
+
+const refuse = (problem: string, hint: string): CliError =>
+  new CliError(`the server certificate ${problem}`, {exitCode: ExitCode.Unreachable, hint})
+
+/** @throws CliError if every chain is weak */
+function chooseChain(peer: DetailedPeerCertificate, trusted: Buffer[]): Chain {
+  const shown = listCertificateChain(peer).map(parseCertificate)
+  const chains = findChains(shown, trusted).map((certificates) => ({certificates, isWhole: true}))
+  // Node leaves out issuers that a server sends in the wrong order, and a runtime may have more
+  // authorities than it lists.
+  const [first = {certificates: shown, isWhole: false}] = chains
+
+  const chain = chains.find((one) => !findWeakness(one)) ?? first
+  const weakness = findWeakness(chain)
+  if (weakness) throw refuse(weakness, 'replace it on the server')
+  return chain
+}
+
+function findWeakness({certificates, isWhole}: Chain): string | undefined {
+  for (const [index, certificate] of certificates.entries()) {
+    const {x509, signature} = certificate
+    const whose = index === 0 ? 'has' : 'has an authority with'
+    if (!hasStrongKey(certificate)) return `${whose} a weak or unsupported key`
+
+    // Nothing depends on the signature of the trusted certificate, and old roots have SHA-1.
+    const isTrusted = index === certificates.length - 1 && (isWhole || x509.subject === x509.issuer)
+    const isStrong = STRONG_SIGNATURES.some((pattern) => pattern.test(signature))
+    if (!isStrong && !isTrusted) return `${whose} a weak or unsupported signature`
+  }
+}
+
+function hasStrongKey({x509}: Certificate): boolean {
+  const {asymmetricKeyType: type, asymmetricKeyDetails: details} = x509.publicKey
+  if (type === 'rsa') return (details?.modulusLength ?? 0) >= MIN_RSA_BITS
+  if (type === 'ec') return STRONG_CURVES.includes(details?.namedCurve ?? '')
+  return type === 'ed25519'
+}
+
+/** @throws CliError unless the first certificate of the chain is for the host */
+function checkName(host: string, {certificates, isWhole}: Chain, warn: Warn): void {
+  const {x509, alternativeNames} = certificates[0]!
+  const constraints = certificates.flatMap(({nameConstraints}) => nameConstraints ?? [])
+  const notForHost = (names: string) =>
+    refuse(`is not for ${host}, but for ${names || 'another name'}`, 'use one of its names')
+
+  if (alternativeNames) {
+    const {hosts, addresses} = alternativeNames
+    const isForHost = isIP(host)
+      ? addresses.some((address) => formatIp(address) === normalizeIp(host))
+      : hosts.some((pattern) => matchesHost(pattern, host))
+    if (!isForHost) throw notForHost(x509.subjectAltName?.replace(/(DNS|IP Address):/g, '') ?? '')
+
+    // The runtimes compare constraints with a wildcard as it is written.
+    if (constraints.some(({excludedHosts}) => excludedHosts.some((one) => isWithin(one, host)))) {
+      throw refuse(`has an authority that must not sign for ${host}`, 'use another authority')
+    }
+    return
+  }
+
+  const commonNames = [...(x509.subject ?? '').matchAll(/^CN=(.*)$/gm)].map(([, name]) => name!)
+  const isForHost = (name: string) => !/^\*\.[^.]*$/.test(name) && matchesHost(name, host)
+  if (isIP(host) || !commonNames.some(isForHost)) throw notForHost(commonNames.join(', '))
+
+  const remedy = `reissue it with the subject alternative name DNS:${host}`
+  // Constraints apply to alternative names, so a common name would get around them.
+  if (constraints.length > 0) {
+    throw refuse('has no alternative name, and its authority has name constraints', remedy)
+  }
+  if (!isWhole) {
+    throw refuse(
+      'has no alternative name, and its chain cannot be checked for name constraints',
+      remedy,
+    )
+  }
+  if (warnedHosts.has(host)) return
+  warnedHosts.add(host)
+  warn(`WARNING: the certificate of ${host} has only a common name, which Go refuses; ${remedy}`)
+}
+
+/** Only ASCII, because some other letters become ASCII in lower case. */
+const toLowerCase = (name: string) => name.replace(/[A-Z]/g, (letter) => letter.toLowerCase())
+const normalizeHost = (host: string) => toLowerCase(host).replace(/\.$/, '')
+
+/** A wildcard stands for the whole first label. */
+function matchesHost(pattern: string, host: string): boolean {
+  const [wanted, name] = [toLowerCase(pattern), normalizeHost(host)]
+  return [toLowerCase(host), name, name.replace(/^\w[\w-]*\./, '*.')].includes(wanted)
+}
+
+/** A constraint with a leading dot covers only the names below it. */
+function isWithin(constraint: string, host: string): boolean {
+  const domain = toLowerCase(constraint)
+  const name = normalizeHost(host)
+  return name === domain || name.endsWith(domain.startsWith('.') ? domain : `.${domain}`)
+}
+
+function formatIp(address: Buffer): string {
+  if (address.length === 4) return normalizeIp(address.join('.'))
+  return address.length === 16 ? normalizeIp(address.toString('hex').match(/.{4}/g)!.join(':')) : ''
+}
+
+/** As in Go, an IPv4 address equals its form in IPv6. */
+const normalizeIp = (address: string): string =>
+  new URL(`http://[${address.includes(':') ? '' : '::ffff:'}${address}]`).hostname

@@ -1,0 +1,454 @@
+import type {Msg, NatsConnection} from '@nats-io/nats-core'
+import {CliError, describeError, ExitCode, isDenied, UsageError} from '../../base/errors.ts'
+import {isObject, type Json, toJson, tryJson} from '../../base/json.ts'
+import {quote} from '../../base/text.ts'
+import {delay} from '../../base/timer.ts'
+import type {Settings} from '../../connection/settings/settings.ts'
+import {MAX_SUBJECT_LENGTH} from '../../message/subject.ts'
+import {waitedTime} from '../../output/human.ts'
+import {ErrorCode} from './error-codes.ts'
+import {collectPages, type Listing} from './pages.ts'
+import {type Need, Permissions} from './permissions.ts'
+import {sendRepeatedly} from './repeat.ts'
+
+/**
+ * Requests that are sent again if no response arrives: a stream without a leader never responds,
+ * and a cluster that has just started can lose the response about a new stream or consumer.
+ * Creating one again leaves it unchanged.
+ */
+const IDEMPOTENT =
+  /^(INFO|STREAM\.(INFO|NAMES|CREATE|MSG\.GET)|CONSUMER\.(INFO|NAMES|CREATE)|DIRECT\.GET)(\.|$)/
+/**
+ * Requests that have the same result when they are repeated. They are repeated after a temporary
+ * error, also if they are not sent again for lack of a response.
+ */
+const REPEATABLE =
+  /^(STREAM\.(UPDATE|DELETE|PURGE|LIST|INFO|MSG\.GET)|CONSUMER\.(DURABLE\.CREATE|DELETE|PAUSE|LIST))(\.|$)/
+const DELETION = /^(STREAM|CONSUMER)\.DELETE\./
+/** The part of a subject before the names of streams and consumers. */
+const KIND = /^\w+(\.(MSG|DURABLE|LEADER|PEER))?(\.\w+)?/
+/** Time between two requests if the server reports a temporary error. */
+const PAUSE_MS = 100
+/**
+ * How long a stream may be without a leader: a cluster elects one within 9 s after it last heard
+ * from the old one.
+ */
+export const ELECTION_MS = 10_000
+
+/** A request that was refused or not answered. The subject has no API prefix. */
+export type FailedRequest = {
+  api: JetStreamApi
+  subject?: string
+  /** Instead of the subject, for the error of a dry run or an upload. */
+  change?: {action: 'create' | 'update' | 'restore' | 'consumer'; stream: string}
+  payload?: object
+  /** Whether it was a message for a stream. */
+  isMessage?: boolean
+  /** The hint that the error had at first. */
+  hint?: string
+}
+const failed = new WeakMap<CliError, FailedRequest>()
+
+/** Remembers the request that caused an error, so that `explainApiError` can look for the cause. */
+export function withRequest<T>(error: T, request: FailedRequest): T {
+  if (error instanceof CliError) failed.set(error, {...request, hint: error.hint})
+  return error
+}
+
+export const findFailedRequest = (error: CliError): FailedRequest | undefined => failed.get(error)
+
+type ApiOptions = {
+  domain?: string
+  prefix?: string
+  timeout: number
+  signals?: AbortSignal[]
+  permissions?: Permissions
+  need?: Need
+}
+
+/** The JetStream API. JSON is passed on unchanged, so that fields of newer servers are kept. */
+export class JetStreamApi {
+  readonly connection: NatsConnection
+  /** `$JS.API`, or the prefix of another domain or account. */
+  readonly prefix: string
+  /** In milliseconds. */
+  readonly timeout: number
+  private readonly signals: AbortSignal[]
+  readonly permissions: Permissions
+  private readonly need: Need
+
+  /** @param options.prefix takes precedence over the domain */
+  constructor(connection: NatsConnection, options: ApiOptions) {
+    const {domain, prefix, timeout, signals = []} = options
+    this.connection = connection
+    this.prefix = prefix || (domain ? `$JS.${domain}.API` : '$JS.API')
+    this.timeout = timeout
+    this.signals = signals
+    this.permissions = options.permissions ?? new Permissions()
+    this.need = options.need ?? 'required'
+  }
+
+  /** The API of the same command with other options, such as another prefix or timeout. */
+  with(changes: Partial<Omit<ApiOptions, 'domain'>>): JetStreamApi {
+    const {connection, prefix, timeout, signals, permissions, need} = this
+    return new JetStreamApi(connection, {prefix, timeout, signals, permissions, need, ...changes})
+  }
+
+  /**
+   * The same API for work that can be abandoned. After the signal, it sends nothing and returns no
+   * response: it throws the reason.
+   */
+  until(signal: AbortSignal): JetStreamApi {
+    return this.with({signals: [...this.signals, signal]})
+  }
+
+  /** The same API without the signals of `until`, for cleaning up. */
+  get unaborted(): JetStreamApi {
+    return this.with({signals: []})
+  }
+
+  /** Whether this may be the API of another domain or account. */
+  get isForeign(): boolean {
+    return this.prefix !== '$JS.API'
+  }
+
+  /** Whether --minimal-requests is set. */
+  get isMinimal(): boolean {
+    return this.permissions.isMinimal
+  }
+
+  /**
+   * Runs work for a warning, a hint or cleanup, which must use the API that it is given. Its
+   * requests are omitted with --minimal-requests, and after one of their kind was refused for any
+   * stream. A subject on which this command has had a response is never omitted.
+   *
+   * @returns undefined if a request was refused or omitted
+   */
+  optional<T>(work: (api: JetStreamApi) => Promise<T>): Promise<T | undefined> {
+    return this.asOptional.ifPermitted(work)
+  }
+
+  /** The API of `optional`, for callers that handle all errors. */
+  get asOptional(): JetStreamApi {
+    return this.with({need: 'optional'})
+  }
+
+  /**
+   * Like `optional`, for work that finds out what a change deletes. A refusal for one stream does
+   * not keep it from looking at another one.
+   *
+   * @returns undefined if it could not look, which the caller must say
+   */
+  safetyCheck<T>(work: (api: JetStreamApi) => Promise<T>): Promise<T | undefined> {
+    return this.with({need: 'safetyCheck'}).ifPermitted(work)
+  }
+
+  /**
+   * Runs work that affects the result, but has an alternative. Its requests are also sent with
+   * --minimal-requests, and are omitted only after the same subject was refused.
+   *
+   * @returns undefined if a request was refused
+   */
+  ifPermitted<T>(work: (api: JetStreamApi) => Promise<T>): Promise<T | undefined> {
+    const api = this.need === 'required' ? this.with({need: 'ifPermitted'}) : this
+    return undefinedIf(this.isRefusal)(work(api))
+  }
+
+  /** Whether a request was not permitted or was omitted, or its subject is not imported. */
+  readonly isRefusal = (error: unknown): boolean => {
+    if (!this.isForeign || !hasNoResponders(error)) return isDenied(error)
+    if (readDomain(this.prefix) === undefined) return true
+
+    // An import can have the prefix of a domain, but a domain can also be unreachable.
+    const isOptional = this.need === 'optional' || this.need === 'safetyCheck'
+    return isOptional && this.permissions.hasAnswered(this.prefix)
+  }
+
+  /**
+   * Sends a request and returns the response. During an election, the request is repeated if that
+   * is safe.
+   *
+   * @param subject without the prefix: `STREAM.INFO.ORDERS`
+   * @param canRepeat whether to send it again if no response arrives
+   * @throws ApiError if the server refuses; CliError if the request is not permitted (4), if there
+   *   is no response (6, 7), or if the response is not a JSON object
+   */
+  async request<T extends object = Json>(
+    subject: string,
+    payload?: object,
+    timeout = this.timeout,
+    canRepeat = IDEMPOTENT.test(subject),
+  ): Promise<T> {
+    const end = performance.now() + timeout
+    let temporary: unknown
+    for (let left = timeout; ; left = end - performance.now()) {
+      try {
+        const reply = await this.ask(subject, payload, left, canRepeat)
+        return read(reply, `${this.prefix}.${subject}`) as T
+      } catch (error) {
+        if (error instanceof ApiError) withRequest(error, {api: this, subject, payload})
+        // An earlier attempt may have succeeded: a server without contact to the leader can report
+        // an error although the leader deletes the stream or consumer.
+        if (temporary && isNotFound(error) && DELETION.test(subject)) return {success: true} as T
+        if (!isTemporary(error)) throw temporary && !(error instanceof ApiError) ? temporary : error
+        if (!(canRepeat || REPEATABLE.test(subject)) || performance.now() + PAUSE_MS >= end) {
+          throw error
+        }
+
+        temporary = error
+        await delay(PAUSE_MS)
+      }
+    }
+  }
+
+  /**
+   * Sends a request and returns the response, whatever it contains.
+   *
+   * @throws as `request` if there is no response
+   */
+  async ask(
+    subject: string,
+    payload?: object,
+    timeout = this.timeout,
+    canRepeat = IDEMPOTENT.test(subject),
+  ): Promise<Msg> {
+    const full = `${this.prefix}.${subject}`
+    if (Buffer.byteLength(full) > MAX_SUBJECT_LENGTH) {
+      throw new UsageError(
+        `a name or subject is too long: ${quote(subject)} is longer than ${MAX_SUBJECT_LENGTH} bytes`,
+      )
+    }
+
+    const body = payload === undefined ? '' : toJson(payload)
+    const send = async (remaining: number) => {
+      this.throwIfAborted()
+      // nats.js refuses a timeout below 1 ms.
+      const options = {timeout: Math.max(1, remaining)}
+      return this.connection.request(full, body, options).finally(() => this.throwIfAborted())
+    }
+    const {need, isRefusal} = this
+    const kind = `${this.prefix}.${KIND.exec(subject)?.[0]}`
+    return this.permissions.send({subject: full, kind, need, isRefusal}, async () => {
+      const started = performance.now()
+      try {
+        return await (canRepeat ? sendRepeatedly(this.connection, send, timeout) : send(timeout))
+      } catch (error) {
+        throw this.explain(error as Error, subject, waitedTime(timeout, started))
+      }
+    })
+  }
+
+  /**
+   * Reads all pages of a listing.
+   *
+   * @param key the field with the entries: `streams`
+   */
+  list<T>(subject: string, key: string, payload: object = {}): Promise<Listing<T>> {
+    return collectPages<T>((offset) => this.request(subject, {...payload, offset}), key)
+  }
+
+  private throwIfAborted(): void {
+    for (const signal of this.signals) signal.throwIfAborted()
+  }
+
+  private explain(error: Error, subject: string, waited: string): Error {
+    const cause = (error.cause as Error | undefined) ?? error
+    const names = [error.name, cause.name]
+    if (names.includes('PermissionViolationError')) {
+      // The cause names the subject: that of the request, or the inbox.
+      const {message, hint, exitCode} = describeError(cause)
+      return new CliError(message, {hint, exitCode, cause: error})
+    }
+
+    const unanswered = (message: string, exitCode: number, hint: string) =>
+      withRequest(new CliError(message, {exitCode, hint, cause: error}), {api: this, subject})
+    if (names.includes('NoResponders')) {
+      return unanswered(
+        `JetStream is not available: nothing answers on ${this.prefix}`,
+        ExitCode.NoResponders,
+        'enable JetStream on the server, or name its domain with --js-domain',
+      )
+    }
+    if (names.includes('TimeoutError')) {
+      return unanswered(
+        `no answer to ${this.prefix}.${subject} within ${waited}`,
+        ExitCode.Timeout,
+        'raise --timeout to wait longer',
+      )
+    }
+
+    return error
+  }
+}
+
+/** The domain in the prefix of an API; undefined without one. */
+export const readDomain = (prefix: string): string | undefined =>
+  /^\$JS\.([^.]+)\.API$/.exec(prefix)?.[1]
+
+/** Each command has its own settings, also where `nats shell` gives it a used connection. */
+const knownPermissions = new WeakMap<Settings, Permissions>()
+
+export function createApi(connection: NatsConnection, settings: Settings): JetStreamApi {
+  const {'js-domain': domain, 'js-api-prefix': prefix, timeout} = settings
+  const permissions = knownPermissions.get(settings) ?? new Permissions(settings)
+  knownPermissions.set(settings, permissions)
+  return new JetStreamApi(connection, {
+    domain: domain?.value,
+    prefix: prefix?.value,
+    timeout: timeout.value,
+    permissions,
+  })
+}
+
+/**
+ * @throws CliError that describes a response other than a JSON object, which can come from a wrong
+ *   import or a proxy
+ */
+function read(reply: Msg, subject: string): Json {
+  const status = reply.headers?.code
+  const answer = tryJson(reply.string())
+  if (answer === undefined) {
+    const said = status
+      ? `status ${status} ${reply.headers?.description ?? ''}`.trim()
+      : 'something that is not JSON'
+    throw new CliError(`cannot read the answer to ${subject}: it is ${said}`)
+  }
+
+  if (!isObject(answer)) {
+    throw new CliError(`cannot read the answer to ${subject}: it is not a JSON object`)
+  }
+  if (isObject(answer.error)) throw new ApiError(answer.error)
+  if (answer.error) throw new ApiError({description: String(answer.error)})
+  return answer
+}
+
+/** Server errors (errors.json) for existing objects and wrong last sequences. */
+const CONFLICTS = new Set<number>([
+  ErrorCode.ConsumerNameExist,
+  ErrorCode.StreamNameExist,
+  ErrorCode.StreamSubjectOverlap,
+  ErrorCode.StreamWrongLastMsgID,
+  ErrorCode.StreamWrongLastSequence,
+  ErrorCode.ConsumerExistingActive,
+  ErrorCode.StreamNameExistRestoreFailed,
+  ErrorCode.ConsumerAlreadyExists,
+  ErrorCode.StreamWrongLastSequenceConstant,
+])
+
+/** Errors for a missing message or peer, which do not have the code 404. */
+const MISSING = new Set<number>([ErrorCode.ClusterPeerNotMember, ErrorCode.SequenceNotFound])
+
+/** Hints that are right for every cause and command. `explain.ts` has the others. */
+const HINTS: Record<number, string> = {
+  [ErrorCode.ClusterNotAvail]:
+    'the cluster, stream or consumer has no leader; an election needs most of its servers',
+  [ErrorCode.NotEnabledForAccount]:
+    'enable JetStream for this account, in the configuration of the server or in its JWT; the system account cannot have it',
+  [ErrorCode.NotEnabled]:
+    'start the server with --jetstream; if it was, its log says why JetStream has stopped',
+}
+
+/** An error of the JetStream API, with the description of the server. */
+export class ApiError extends CliError {
+  /** As in HTTP: 400, 404, 503. */
+  readonly code: number
+  /** The specific error, such as 10059; 0 if unknown. */
+  readonly errCode: number
+  /**
+   * The error code of the cause of a failed restore, which is only in the description; otherwise
+   * `errCode`.
+   */
+  readonly causeCode: number
+  readonly description: string
+
+  constructor(error: {code?: unknown; err_code?: unknown; description?: unknown}) {
+    const code = Number(error.code) || 0
+    const errCode = Number(error.err_code) || 0
+    const description =
+      typeof error.description === 'string' && error.description
+        ? error.description
+        : 'unknown JetStream error'
+    const causeCode =
+      errCode === ErrorCode.StreamRestore
+        ? Number(/\((\d{5})\)$/.exec(description)?.[1] ?? errCode)
+        : errCode
+    super(`${description} (${errCode || code})`, {
+      exitCode: chooseExitCode(code, causeCode),
+      hint: HINTS[causeCode],
+    })
+    this.code = code
+    this.errCode = errCode
+    this.causeCode = causeCode
+    this.description = description
+  }
+}
+
+function chooseExitCode(code: number, errCode: number): number {
+  if (CONFLICTS.has(errCode)) return ExitCode.Conflict
+  if (errCode === ErrorCode.NotEnabledForAccount || errCode === ErrorCode.NotEnabled) {
+    return ExitCode.NoResponders
+  }
+  if (code === 404 || MISSING.has(errCode)) return ExitCode.NotFound
+  if (code === 401 || code === 403) return ExitCode.Auth
+  if (code === 408) return ExitCode.Timeout
+  return ExitCode.Failed
+}
+
+const TEMPORARY = new Set<number>([
+  ErrorCode.ClusterNotAvail,
+  ErrorCode.ClusterNotLeader,
+  ErrorCode.StreamTooManyRequests,
+  ErrorCode.AtomicPublishTooManyInflight,
+  ErrorCode.BatchPublishTooManyInflight,
+])
+
+/**
+ * Whether the same request can succeed soon. A leader that loses its role sends a description
+ * without an error code.
+ */
+export const isTemporary = (error: unknown): boolean =>
+  error instanceof ApiError &&
+  (TEMPORARY.has(error.errCode) || (error.code === 503 && error.errCode === 0))
+
+/** Whether all servers of a stream or consumer are down. */
+export const isOffline = (error: unknown): boolean =>
+  hasErrorCode(error, ErrorCode.StreamOffline, ErrorCode.ConsumerOffline)
+
+export const hasErrorCode = (error: unknown, ...codes: number[]): boolean =>
+  error instanceof ApiError && codes.includes(error.errCode)
+
+export const isNotFound = (error: unknown): boolean =>
+  error instanceof ApiError && error.code === 404
+
+const hasNoResponders = (error: unknown): boolean =>
+  error instanceof CliError &&
+  !(error instanceof ApiError) &&
+  error.exitCode === ExitCode.NoResponders
+
+const undefinedIf =
+  (isExpected: (error: unknown) => boolean) =>
+  <T>(work: Promise<T>): Promise<T | undefined> =>
+    work.catch((error) => {
+      if (!isExpected(error)) throw error
+      return undefined
+    })
+
+/** Resolves to undefined if the stream, consumer or message does not exist. */
+export const ifFound = undefinedIf(isNotFound)
+/** Resolves to undefined if all servers of the stream or consumer are down. */
+export const ifOnline = undefinedIf(isOffline)
+
+/**
+ * Whether a message had a wrong expected sequence. 10164 means that another write to the subject is
+ * being replicated.
+ */
+export const isWrongSequence = (error: unknown) =>
+  hasErrorCode(error, ErrorCode.StreamWrongLastSequence, ErrorCode.StreamWrongLastSequenceConstant)
+
+/** Adds a prefix to error messages: `could not create Stream: …`. */
+export function withErrorPrefix<T>(what: string, work: Promise<T>): Promise<T> {
+  return work.catch((error) => {
+    if (error instanceof CliError) error.message = `${what}: ${error.message}`
+    throw error
+  })
+}

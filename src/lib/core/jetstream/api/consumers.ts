@@ -1,0 +1,212 @@
+import {createLimiter, type Limiter} from '../../base/concurrent.ts'
+import type {Integer} from '../../base/integers.ts'
+import {isObject, type Json} from '../../base/json.ts'
+import {CONCURRENCY, MAX_LISTED_CONSUMERS} from '../../base/limits.ts'
+import type {ClusterInfo} from '../cluster/cluster-info.ts'
+import type {RaftGroup} from '../cluster/step-down.ts'
+import {isNotFound, type JetStreamApi} from './api.ts'
+import {checkName} from './name.ts'
+import {checkComplete, describeMissing, type Listing} from './pages.ts'
+import {findConsumer, type PickOptions, pickConsumer, pickStream} from './pick.ts'
+import {checkExists, type StreamInfo} from './streams.ts'
+
+/** Returns the given stream and consumer, or those selected from lists. */
+export async function pickBoth(
+  api: JetStreamApi,
+  args: {stream?: string; consumer?: string},
+  options: PickOptions,
+) {
+  const stream = await pickStream(api, args.stream, options)
+  return {stream, consumer: await pickConsumer(api, stream, args.consumer, options)}
+}
+
+/**
+ * Like `pickBoth`, with information about the consumer.
+ *
+ * @param request gets that, unless it is already known
+ */
+export async function pickConsumerInfo(
+  api: JetStreamApi,
+  args: {stream?: string; consumer?: string},
+  options: PickOptions,
+  request: typeof consumerInfo = consumerInfo,
+) {
+  const stream = await pickStream(api, args.stream, options)
+  const {name: consumer, answer} = await findConsumer(api, stream, args.consumer, options)
+  return {
+    stream,
+    consumer,
+    info: answer ? readConsumer(answer) : await request(api, stream, consumer),
+  }
+}
+
+/** @throws ApiError (3) if the consumer does not exist */
+export const consumerInfo = async (
+  api: JetStreamApi,
+  stream: string,
+  name: string,
+  timeout?: number,
+) => readConsumer(await api.request(`CONSUMER.INFO.${stream}.${name}`, undefined, timeout))
+
+/** Like `consumerInfo`, but returns only the names if the user may not request the information. */
+export async function consumerInfoIfPermitted(
+  api: JetStreamApi,
+  stream: string,
+  name: string,
+): Promise<ConsumerInfo> {
+  checkName('consumer', name)
+  const info = await api.ifPermitted((api) => consumerInfo(api, stream, name))
+  return info ?? readConsumer({stream_name: stream, name})
+}
+
+export const consumerGroup = (api: JetStreamApi, stream: string, name: string): RaftGroup => ({
+  title: `consumer "${stream}" > "${name}"`,
+  requesting: (leader, size) =>
+    `Requesting leader step down of "${leader}" in a ${size} peer RAFT group`,
+  subject: `CONSUMER.LEADER.STEPDOWN.${stream}.${name}`,
+  cluster: async (timeout) => (await consumerInfo(api, stream, name, timeout)).cluster,
+})
+
+/**
+ * All consumers of a stream, sorted by name.
+ *
+ * @throws ApiError (3) if the stream does not exist; CliError (9) if a consumer cannot be reached
+ */
+export async function listConsumers(
+  api: JetStreamApi,
+  stream: string,
+): Promise<Listing<ConsumerInfo>> {
+  const listing = await listReachableConsumers(api, stream)
+  checkComplete(describeMissingConsumers(stream, listing))
+  return listing
+}
+
+/** `ORDERS > DISPATCH cannot be reached: …` */
+export const describeMissingConsumers = (
+  stream: string,
+  listing: Listing<ConsumerInfo>,
+): string[] => describeMissing(listing, (name) => `${stream} > ${name}`)
+
+/**
+ * Like `listConsumers`, for callers that report the consumers that cannot be reached themselves.
+ */
+export async function listReachableConsumers(
+  api: JetStreamApi,
+  stream: string,
+): Promise<Listing<ConsumerInfo>> {
+  const listing = await api.list<Json>(`CONSUMER.LIST.${stream}`, 'consumers')
+  // Clusters return an empty list for a stream that does not exist.
+  if (listing.items.length + listing.missing.length === 0) await checkExists(api, stream)
+
+  // Servers omit the names of consumers whose servers are all down.
+  const items = listing.items.filter(isObject).map((item) => {
+    const info = readConsumer(item)
+    return {...info, stream_name: stream, name: info.name || String(info.config.name)}
+  })
+  return {...listing, items: items.sort((a, b) => (a.name < b.name ? -1 : 1))}
+}
+
+/** For listing the consumers of many streams. The size of a listing is its number of consumers. */
+export const createListingLimiter = (): Limiter =>
+  createLimiter(CONCURRENCY.requests, MAX_LISTED_CONSUMERS)
+
+/**
+ * The consumers of several streams, in their order. Streams that are deleted meanwhile are omitted.
+ *
+ * @returns also the names of the streams whose consumers the user may not list (`denied`), and the
+ *   first other error (`failure`), after which the remaining streams are omitted
+ */
+export async function listConsumersOfStreams(api: JetStreamApi, streams: StreamInfo[]) {
+  const denied: string[] = []
+  let failure: Error | undefined
+  const used = streams.filter(({state}) => state.consumer_count > 0)
+  const list = async (stream: string) => {
+    if (failure) return undefined
+    try {
+      return {stream, ...(await listReachableConsumers(api, stream))}
+    } catch (error) {
+      if (api.isRefusal(error)) denied.push(stream)
+      else if (!isNotFound(error)) failure ??= error as Error
+      return undefined
+    }
+  }
+
+  const limit = createListingLimiter()
+  const found = await Promise.all(
+    used.map(({config, state}) => limit(() => list(config.name), state.consumer_count)),
+  )
+  return {listings: found.filter((listing) => listing !== undefined), denied, failure}
+}
+
+type Sequences = {consumer_seq?: Integer; stream_seq?: Integer; last_active?: string}
+
+/** The response to `CONSUMER.INFO`: durations in nanoseconds, times in RFC 3339. */
+export type ConsumerInfo = {
+  stream_name: string
+  name: string
+  config: ConsumerConfig
+  created: string
+  delivered?: Sequences
+  ack_floor?: Sequences
+  num_ack_pending?: Integer
+  num_redelivered?: Integer
+  num_waiting?: number
+  num_pending?: Integer
+  push_bound?: boolean
+  paused?: boolean
+  pause_remaining?: Integer
+  priority_groups?: {group: string; pinned_client_id?: string; pinned_ts?: string}[] | null
+  cluster?: ClusterInfo | null
+  ts?: string
+}
+
+export const readConsumer = ({type: _, ...info}: Json): ConsumerInfo =>
+  ({...info, config: isObject(info.config) ? info.config : {}}) as ConsumerInfo
+
+/** Durations are in nanoseconds, times in RFC 3339. Fields of newer servers are kept. */
+export type ConsumerConfig = {
+  name?: string
+  durable_name?: string
+  description?: string
+  deliver_subject?: string
+  deliver_group?: string
+  deliver_policy?: string
+  opt_start_seq?: Integer
+  opt_start_time?: string
+  ack_policy?: string
+  ack_wait?: Integer
+  max_deliver?: Integer
+  backoff?: Integer[]
+  filter_subject?: string
+  filter_subjects?: string[]
+  replay_policy?: string
+  sample_freq?: string
+  rate_limit_bps?: Integer
+  max_ack_pending?: Integer
+  flow_control?: boolean
+  idle_heartbeat?: Integer
+  headers_only?: boolean
+  max_waiting?: Integer
+  max_batch?: Integer
+  max_expires?: Integer
+  max_bytes?: Integer
+  inactive_threshold?: Integer
+  num_replicas?: number
+  mem_storage?: boolean
+  metadata?: Record<string, string>
+  pause_until?: string
+  priority_groups?: string[]
+  priority_policy?: string
+  priority_timeout?: Integer
+  direct?: boolean
+  sourcing?: boolean
+  [field: string]: unknown
+}
+
+export const isPush = ({deliver_subject}: ConsumerConfig): boolean => Boolean(deliver_subject)
+
+/** The subjects that a consumer selects; `>` without a filter. */
+export function listFilters({filter_subject: one, filter_subjects: several}: ConsumerConfig) {
+  if (one) return [one]
+  return several?.length ? several : ['>']
+}

@@ -1,0 +1,138 @@
+import {Exit, ExitCode} from '../../../base/errors.ts'
+import type {Integer} from '../../../base/integers.ts'
+import type {QuestionKind} from '../../../output/prompt/questions.ts'
+import {addLosses, isLoss, type Loss} from './loss.ts'
+import {describeLoss} from './operation.ts'
+
+/** What the server will remove as a consequence of a request about a stream. */
+export type Forecast = {
+  /** What is changed: `Consumer ORDERS > BILLING`. */
+  title: string
+  stream: string
+  loss: Loss
+  /** `deletes 5 messages` */
+  descriptions: string[]
+  /** @throws CliError (8) if the forecast no longer holds */
+  recheck?: () => Promise<void>
+}
+
+export function toForecast(
+  title: string,
+  subject: {stream: string; action: string; consumer?: string},
+  loss: Loss,
+): Forecast {
+  return {title, stream: subject.stream, loss, descriptions: describeLoss(subject, loss)}
+}
+
+/** A change that a command is about to make. */
+export type LossPlan = {
+  /** `delete Stream ORDERS with 2 messages (90 B)` */
+  effect: string
+  /** The streams from which `effect` itself deletes something, or ALL_STREAMS. */
+  streams?: string[]
+  /** What the server removes besides. */
+  forecasts?: Forecast[]
+  /** Default: `Really EFFECT?` */
+  question?: string
+  /** Default: no question. If a forecast has a loss, it is `optional`, unless it is `required`. */
+  asks?: QuestionKind
+  /** The flag that answers the question, unless it is --force. */
+  flag?: string
+  /** The JSON output of --dry-run, besides the loss if there is one. */
+  result?: object
+}
+
+export type LossFlags = {force?: boolean; 'dry-run'?: boolean}
+
+type Reporter = {
+  log(text: string): void
+  notice(text: string): void
+  warn(text: string): void
+  /** Returns whether it has asked, and throws if the user declines or cannot be asked. */
+  confirm(question: string, kind: QuestionKind): Promise<boolean>
+}
+
+/** For requests that affect a whole server or account. This is not a valid name. */
+export const ALL_STREAMS = '*'
+
+/** Prints what the server will remove, and what could not be checked. */
+export function reportForecasts(
+  forecasts: Forecast[],
+  {warn, notice}: Pick<Reporter, 'warn' | 'notice'>,
+): void {
+  for (const {title, descriptions, loss} of forecasts) {
+    for (const description of descriptions) warn(`WARNING: ${title}: ${description}`)
+    if (loss.unchecked) notice(`${title}: not checked ${loss.unchecked}`)
+  }
+}
+
+/** The loss in JSON, with the names that `diff` uses. */
+export function toLossRecord({messages, estimated, positions, later}: Loss): LossRecord {
+  return {messages, estimated: estimated !== undefined, positions, later}
+}
+
+export type LossRecord = {
+  messages: Integer
+  estimated: boolean
+  positions: number
+  /** The messages that are deleted at most when inactive consumers are. */
+  later?: Integer
+}
+
+/**
+ * Proof that the user knows what some streams will lose. Every request that can remove something
+ * needs one (requests.ts).
+ */
+export class Announcement {
+  private readonly streams: ReadonlySet<string>
+
+  private constructor(streams: string[]) {
+    this.streams = new Set(streams)
+  }
+
+  /**
+   * Reports a loss in the same way for all commands: a warning with the number, then a question or,
+   * with --dry-run, the end of the command.
+   *
+   * @throws Exit (10) with --dry-run; CliError if the user declines, or (8) if more would be lost
+   *   after the question
+   */
+  static async make(plan: LossPlan, flags: LossFlags, reporter: Reporter): Promise<Announcement> {
+    const {effect, streams = [], forecasts = [], question = `Really ${effect}?`, asks} = plan
+    const loss = addLosses(forecasts.map((forecast) => forecast.loss))
+    reportForecasts(forecasts, reporter)
+
+    if (flags['dry-run']) {
+      reporter.log(`Would ${effect}`)
+      const record = plan.result && !isLoss(loss) ? {} : toLossRecord(loss)
+      throw new Exit(ExitCode.Different, {...record, ...plan.result, dry_run: true})
+    }
+
+    // Nothing is deleted because a question went unanswered.
+    const kind = isLoss(loss) && asks !== 'required' ? 'optional' : asks
+    if (kind && (await reporter.confirm(question, kind))) {
+      for (const {recheck} of forecasts) await recheck?.()
+    }
+    return new Announcement([...streams, ...forecasts.map(({stream}) => stream)])
+  }
+
+  /** For changes that remove nothing, where no user can be asked. */
+  static withoutLoss(changes: (Loss & {stream: string})[]): Announcement {
+    const lossy = changes.find(isLoss)
+    if (lossy) throw new Error(`the loss of stream ${lossy.stream} was not announced`)
+    return new Announcement(changes.map(({stream}) => stream))
+  }
+
+  /**
+   * For what this program created itself, and what nobody else relies on: a temporary consumer, the
+   * chunks of a failed upload. test/conventions/layers.test.ts lists the files that may call this.
+   */
+  static forOwnData(stream: string): Announcement {
+    return new Announcement([stream])
+  }
+
+  /** @throws Error if the announcement was about other streams, which is a bug */
+  check(stream: string): void {
+    if (!this.streams.has(stream)) throw new Error(`no loss of stream ${stream} was announced`)
+  }
+}

@@ -1,0 +1,27 @@
+import {InvalidArgument, UsageError} from '../../base/errors.ts'
+import {quote} from '../../base/text.ts'
+
+/** Names are tokens of subjects and names of folders. */
+const INVALID = /[\s.*>/\\\u0000-\u001f\u007f]/
+
+const MAX_LENGTH = 255
+
+/** Whether a stream or consumer can have this name (ADR-6). */
+export const isName = (name: string) =>
+  name !== '' && !INVALID.test(name) && Buffer.byteLength(name) <= MAX_LENGTH
+
+/** @throws UsageError for an invalid name (ADR-6) */
+export function checkName(
+  kind: 'stream' | 'consumer' | 'service' | 'instance',
+  name: string,
+): void {
+  if (isName(name)) return
+  const Refusal = kind === 'stream' ? InvalidArgument : UsageError
+  throw new Refusal(
+    `${quote(name)} is not a valid ${kind} name`,
+    `a name has no spaces, dots, slashes, * or >, and at most ${MAX_LENGTH} bytes`,
+  )
+}
+
+/** Whether a stream belongs to another feature. Such streams are only listed on request. */
+export const isSystemStream = (name: string): boolean => /^(KV_|OBJ_|MQTT_|\$)/.test(name)

@@ -1,0 +1,64 @@
+import {CliError, describeError, ExitCode} from '../../base/errors.ts'
+import {goDuration} from '../../output/human.ts'
+import {isTemporary} from './api.ts'
+
+/** How long a reader that has an end waits for its stream or consumer. */
+const GIVE_UP_MS = 60_000
+const FIRST_REPORT_MS = 5000
+const REPORT_MS = 30_000
+
+export const createDisconnectedError = (): CliError =>
+  new CliError('no connection to a server', {exitCode: ExitCode.Unreachable})
+
+/** Whether a request failed for lack of a connection or a leader. */
+export function isOutage(error: unknown): boolean {
+  const {exitCode} = describeError(error)
+  return exitCode === ExitCode.Unreachable || exitCode === ExitCode.Timeout || isTemporary(error)
+}
+
+type OutageOptions = {
+  /** `stream ORDERS` */
+  source: string
+  /** Whether to give up after a minute. */
+  isLimited: boolean
+  warn(text: string): void
+}
+
+/** The time in which a reader makes no progress. Says why from time to time. */
+export class Outage {
+  /** The first error; undefined while there is no outage. */
+  cause: unknown
+  private readonly options: OutageOptions
+  private since = 0
+  private reportAt = 0
+
+  constructor(options: OutageOptions) {
+    this.options = options
+  }
+
+  /** @throws CliError with the exit code of `error` if a limited outage has lasted too long */
+  report(error: unknown): void {
+    const now = performance.now()
+    if (this.cause === undefined) {
+      this.cause = error
+      this.since = now
+      this.reportAt = now + FIRST_REPORT_MS
+    }
+
+    const {source, isLimited, warn} = this.options
+    const isOver = isLimited && now - this.since > GIVE_UP_MS
+    if (now < this.reportAt && !isOver) return
+
+    const {message, hint, exitCode} = describeError(error)
+    const time = goDuration(1000 * Math.round((now - this.since) / 1000))
+    const text = `read ${source} for ${time}: ${message}`
+    if (isOver) throw new CliError(`could not ${text}`, {exitCode, hint, cause: error})
+
+    warn(`Cannot ${text}; still trying`)
+    this.reportAt = now + REPORT_MS
+  }
+
+  end(): void {
+    this.cause = undefined
+  }
+}

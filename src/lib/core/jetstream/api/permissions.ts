@@ -1,0 +1,105 @@
+import {CliError, ExitCode} from '../../base/errors.ts'
+import {within} from '../../base/timer.ts'
+import type {Settings} from '../../connection/settings/settings.ts'
+
+/** How much a command needs a request: see the methods of `JetStreamApi` with these names. */
+export type Need = 'required' | 'ifPermitted' | 'safetyCheck' | 'optional'
+
+export type ApiRequest = {
+  /** With the prefix of the API. */
+  subject: string
+  /** The subject without the names of streams and consumers: `$JS.API.STREAM.INFO`. */
+  kind: string
+  need: Need
+  isRefusal(error: unknown): boolean
+}
+
+/**
+ * Why a check could not look.
+ *
+ * @param action `list streams`
+ */
+export const describeRefusal = ({isMinimal}: {isMinimal: boolean}, action: string): string =>
+  isMinimal ? `--minimal-requests does not ${action}` : `not permitted to ${action}`
+
+/** A refusal takes one round trip, but a stream without a leader never responds. */
+const FIRST_RESPONSE_MS = 1000
+
+const LOGINS = ['user', 'token', 'creds', 'nsc', 'nkey', 'jwt', 'tlscert'] as const
+
+const hasLogin = (settings: Settings): boolean =>
+  LOGINS.some((name) => settings[name]) || settings.server.value.some(({user}) => user)
+
+/**
+ * What one command has found out about the permissions of its user. The server logs each refused
+ * request as a violation, so those that the command can do without are not tried again.
+ */
+export class Permissions {
+  /** Whether --minimal-requests is set. */
+  readonly isMinimal: boolean
+  /** Without a login, restrictions are rare, and no round trip is spent to avoid a refusal. */
+  readonly hasLogin: boolean
+  private readonly answered = new Set<string>()
+  /** By subject, and by kind. */
+  private readonly refused = new Map<string, Pick<CliError, 'message' | 'hint' | 'exitCode'>>()
+  /** The first optional request of each kind. */
+  private readonly first = new Map<string, Promise<unknown>>()
+
+  constructor(settings?: Settings) {
+    this.isMinimal = settings?.['minimal-requests']?.value ?? false
+    this.hasLogin = !settings || hasLogin(settings)
+  }
+
+  /** @throws CliError (4), or the error of the earlier refusal, if the request is not sent */
+  async send<T>(request: ApiRequest, send: () => Promise<T>): Promise<T> {
+    const {subject, kind, need} = request
+    if (need === 'required' || this.answered.has(subject)) return this.record(request, send())
+
+    // Concurrent requests for many streams would all be sent before the first one is refused.
+    const first = this.first.get(kind)
+    if (need === 'optional' && first && this.hasLogin) await within(FIRST_RESPONSE_MS, first)
+    this.check(request)
+
+    const response = this.record(request, send())
+    if (need === 'optional' && !first) this.first.set(kind, Promise.allSettled([response]))
+    return response
+  }
+
+  /** Whether the API with this prefix has responded to anything. */
+  hasAnswered(prefix: string): boolean {
+    return [...this.answered].some((subject) => subject.startsWith(`${prefix}.`))
+  }
+
+  private check({subject, kind, need}: ApiRequest): void {
+    const refusal = this.refused.get(subject)
+    if (refusal) throw new CliError(refusal.message, refusal)
+
+    const similar = need === 'optional' && this.refused.get(kind)
+    if (similar) throw new CliError(`a similar request was refused: ${similar.message}`, similar)
+
+    if (need !== 'ifPermitted' && this.isMinimal) {
+      throw new CliError(`--minimal-requests omits the request to "${subject}"`, {
+        exitCode: ExitCode.Auth,
+        hint: 'add --no-minimal-requests to send it',
+      })
+    }
+  }
+
+  private async record<T>({subject, kind, isRefusal}: ApiRequest, sent: Promise<T>): Promise<T> {
+    try {
+      const response = await sent
+      this.answered.add(subject)
+      return response
+    } catch (error) {
+      if (!isRefusal(error)) throw error
+
+      const {message, hint, exitCode} = error as CliError
+      // An import that has worked is not missing: JetStream is unavailable for the moment.
+      if (exitCode === ExitCode.NoResponders && this.answered.has(subject)) throw error
+
+      this.answered.delete(subject)
+      for (const key of [subject, kind]) this.refused.set(key, {message, hint, exitCode})
+      throw error
+    }
+  }
+}

@@ -1,0 +1,173 @@
+import {CliError, ExitCode, isDenied} from '../../base/errors.ts'
+import type {Integer} from '../../base/integers.ts'
+import {isObject, type Json} from '../../base/json.ts'
+import {
+  type Behaviour,
+  findLevelVersion,
+  firstVersion,
+  inferOldVersion,
+  isSameLevel,
+  meetsRequirement,
+  type Requirement,
+  serverHas,
+} from '../../base/server-versions.ts'
+import {getServerInfo} from '../../connection/settings/servers.ts'
+import type {JetStreamApi} from './api.ts'
+import type {Need} from './permissions.ts'
+
+export type {Requirement}
+
+/**
+ * The version of the servers that answer JetStream requests: with a domain, an API prefix or a
+ * mixed cluster it can differ from that of the connected server. If both have the same series and
+ * API level, this is the version of the connected server, otherwise the first one with that level.
+ *
+ * @param need `ifPermitted` if a wrong version would delete messages
+ * @throws as accountInfo; without access to the account information the connected server's version
+ *   counts
+ */
+export async function jetstreamVersion(
+  api: JetStreamApi,
+  need: Need = 'optional',
+): Promise<string> {
+  const connected = getServerInfo(api.connection).version
+  if (isAnsweredByConnected(api)) return connected
+
+  try {
+    const info = await accountInfo(api.with({need}))
+    const version =
+      findLevelVersion(info.api?.level ?? 0) ?? inferOldVersion(info.reserved_memory !== undefined)
+    return isSameLevel(version, connected) ? connected : version
+  } catch (error) {
+    if (isDenied(error) || (error as CliError).exitCode === ExitCode.NoResponders) return connected
+    throw error
+  }
+}
+
+/** A server with a domain can pass the requests of an account on to another domain. */
+export function isAnsweredByConnected({connection, isForeign}: JetStreamApi): boolean {
+  const {jetstream, cluster, domain} = (connection.info ?? {}) as Json
+  return Boolean(jetstream) && !cluster && !domain && !isForeign
+}
+
+/** Whether the servers that answer JetStream requests have a behaviour. */
+export async function jetstreamHas(
+  api: JetStreamApi,
+  behaviour: Behaviour,
+  need?: Need,
+): Promise<boolean> {
+  return serverHas(await jetstreamVersion(api, need), behaviour)
+}
+
+/**
+ * Refuses features that the JetStream servers lack, because old servers silently drop unknown
+ * fields.
+ *
+ * @throws CliError naming each feature and the version it needs; as jetstreamVersion
+ */
+export async function checkFeatures(api: JetStreamApi, requirements: Requirement[]): Promise<void> {
+  if (requirements.length > 0) checkVersion(await jetstreamVersion(api), requirements)
+}
+
+/**
+ * Refuses a request that older servers do not know, and would not respond to.
+ *
+ * @param action `evacuating a stream`
+ * @throws CliError; as jetstreamVersion
+ */
+export async function requireServer(
+  api: JetStreamApi,
+  action: string,
+  behaviour: Behaviour,
+): Promise<void> {
+  requireVersion(await jetstreamVersion(api), action, behaviour)
+}
+
+/** As requireServer, for a known version. */
+export function requireVersion(server: string, action: string, behaviour: Behaviour): void {
+  if (serverHas(server, behaviour)) return
+  throw new CliError(
+    `${action} needs nats-server ${firstVersion(behaviour)}; the server has version ${server.replace(/\.0$/, '')}`,
+    {
+      hint: 'update the servers; nothing was changed',
+    },
+  )
+}
+
+/** As checkFeatures, for a known version. */
+export function checkVersion(server: string, requirements: Requirement[]): void {
+  const tooNew = newerThan(server, requirements)
+  if (tooNew.length === 0) return
+
+  // `2.10.0` can stand for any version of that series.
+  throw new CliError(
+    `the server, version ${server.replace(/\.0$/, '')}, is too old for: ${tooNew.join(', ')}`,
+    {
+      hint: 'the required version is in brackets; update the server, or omit these features',
+    },
+  )
+}
+
+/**
+ * The features that a server version lacks, with the version they need: `--compression (2.10.0)`.
+ */
+export const newerThan = (server: string, requirements: Requirement[]): string[] =>
+  requirements
+    .filter((requirement) => !meetsRequirement(server, requirement))
+    .map(({what, version}) => `${what} (${version})`)
+
+/**
+ * The features that a server silently dropped, although its version should have them.
+ *
+ * @param requested what the configuration that was sent needs
+ * @param returned what the configuration that the server returned needs
+ */
+export const ignored = (requested: Requirement[], returned: Requirement[]): string[] =>
+  requested.map(({what}) => what).filter((what) => !returned.some((other) => other.what === what))
+
+/** Limits of an account or tier. -1 is no limit, and so is 0, except for memory and storage. */
+type Limits = {
+  max_memory?: Integer
+  max_storage?: Integer
+  max_streams?: Integer
+  max_consumers?: Integer
+  max_ack_pending?: Integer
+  memory_max_stream_bytes?: Integer
+  storage_max_stream_bytes?: Integer
+  max_bytes_required?: boolean
+}
+
+/** Usage and limits of the account or a tier. */
+export type Usage = {
+  memory?: Integer
+  storage?: Integer
+  reserved_memory?: Integer
+  reserved_storage?: Integer
+  streams?: Integer
+  consumers?: Integer
+  limits?: Limits | null
+}
+
+export type AccountInfo = Json &
+  Usage & {
+    domain?: string
+    tiers?: {[name: string]: Usage} | null
+    api?: {level?: number; total?: Integer; errors?: Integer; inflight?: Integer}
+  }
+
+/**
+ * JetStream usage and limits of the account.
+ *
+ * @throws ApiError if JetStream is disabled for it
+ */
+export async function accountInfo(api: JetStreamApi): Promise<AccountInfo> {
+  const {type: _, ...info} = await api.request('INFO')
+  return info as AccountInfo
+}
+
+/** The tiers of an account by name, which is the number of replicas: `R1`, `R3`. */
+export const listTiers = ({tiers}: AccountInfo): [string, Usage][] =>
+  Object.entries(isObject(tiers) ? tiers : {}).filter(([, usage]) => isObject(usage)) as [
+    string,
+    Usage,
+  ][]

@@ -1,0 +1,104 @@
+import {type Integer, minus, plus, readInteger} from '../../base/integers.ts'
+import {isObject, type Json} from '../../base/json.ts'
+import {type Behaviour, inferOldVersion, serverHas} from '../../base/server-versions.ts'
+import {getServerInfo} from '../../connection/settings/servers.ts'
+import type {JetStreamApi} from './api.ts'
+
+/**
+ * The state of a stream, and the settings that affect reading. Times are in milliseconds since the
+ * epoch.
+ */
+export type SequenceRange = {
+  messages: Integer
+  bytes: Integer
+  firstSequence: Integer
+  firstTime: number
+  lastSequence: Integer
+  lastTime: number
+  /** As the server writes it. */
+  created: string
+  /** The time of this state by the clock of the server, or a lower bound of it. */
+  time: number
+  retention: string
+  replicas: number
+  /** Whether only one server has the stream, also while it is moved or scaled. */
+  isSingle: boolean
+  isClustered: boolean
+  cluster?: string
+  /** The name of its server, if that is known. */
+  leader?: string
+  /** For `streamServerHas`. Before 2.11, only the series is known. */
+  version: string
+  allowsDirect: boolean
+  /** Whether it limits the inactive threshold of its consumers. */
+  limitsInactivity: boolean
+}
+
+export const isBucket = (stream: string): boolean => /^(KV|OBJ)_/.test(stream)
+
+/** Whether no message between the first and the last sequence is deleted. */
+export const isWhole = ({messages, firstSequence, lastSequence}: SequenceRange): boolean =>
+  messages === minus(plus(lastSequence, 1), firstSequence)
+
+/**
+ * Whether the server of a stream certainly has this version or a newer one. Server 2.10 keeps the
+ * version in a configuration that was copied from a newer one, so our own server must agree.
+ */
+export const streamServerHas = (
+  api: JetStreamApi,
+  state: SequenceRange,
+  behaviour: Behaviour,
+): boolean =>
+  [state, getServerInfo(api.connection)].every((own) => serverHas(own.version, behaviour))
+
+/** Whether a time is certainly after the last message: `lastTime` lacks the microseconds. */
+export const isAfterLast = (time: number, {lastTime}: SequenceRange): boolean =>
+  time >= lastTime + 1
+
+/** @throws ApiError when there is no such stream */
+export const streamState = async (api: JetStreamApi, stream: string): Promise<SequenceRange> =>
+  toSequenceRange(await api.request(`STREAM.INFO.${stream}`))
+
+export function toSequenceRange({config, state, cluster, created, ts}: Json): SequenceRange {
+  const {messages, bytes, first_seq, first_ts, last_seq, last_ts} = isObject(state) ? state : {}
+  const {retention = 'limits', num_replicas = 1, allow_direct} = isObject(config) ? config : {}
+  const limits = isObject(config) ? config.consumer_limits : undefined
+  const {name, leader, replicas: followers} = isObject(cluster) ? cluster : {}
+  const metadata = isObject(config) && isObject(config.metadata) ? config.metadata : {}
+  const readTime = (text: unknown) => Date.parse(String(text)) || 0
+  return {
+    messages: readInteger(messages),
+    bytes: readInteger(bytes),
+    firstSequence: readInteger(first_seq),
+    firstTime: readTime(first_ts),
+    lastSequence: readInteger(last_seq),
+    lastTime: readTime(last_ts),
+    created: String(created),
+    // Server 2.9 does not report its time.
+    time: readTime(ts) || Math.max(readTime(last_ts), readTime(created)),
+    retention: String(retention),
+    replicas: Number(num_replicas),
+    isSingle: Number(num_replicas) === 1 && !followers,
+    leader: leader ? String(leader) : undefined,
+    version: String(metadata['_nats.ver'] ?? inferOldVersion(Boolean(ts))),
+    isClustered: Boolean(name),
+    cluster: name ? String(name) : undefined,
+    allowsDirect: allow_direct === true,
+    limitsInactivity: isObject(limits) && Boolean(limits.inactive_threshold),
+  }
+}
+
+/**
+ * The end of the messages that a stream has now, as `Slice.end`. Warns if this user may not ask for
+ * the last sequence.
+ */
+export async function currentEnd(api: JetStreamApi, stream: string, warn: (text: string) => void) {
+  try {
+    const state = await streamState(api, stream)
+    return {state, end: state.lastSequence}
+  } catch (error) {
+    if (!api.isRefusal(error)) throw error
+    warn(`${(error as Error).message}: the end is where the consumer has no more`)
+    return {end: 'pending' as const}
+  }
+}

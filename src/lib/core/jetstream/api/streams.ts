@@ -1,0 +1,238 @@
+import {CliError} from '../../base/errors.ts'
+import {type Integer, readInteger} from '../../base/integers.ts'
+import {isObject, type Json} from '../../base/json.ts'
+import type {ClusterInfo} from '../cluster/cluster-info.ts'
+import type {RaftGroup} from '../cluster/step-down.ts'
+import {type JetStreamApi, withErrorPrefix} from './api.ts'
+import {checkName} from './name.ts'
+import {checkComplete, describeMissing, type Listing} from './pages.ts'
+import {findStream, type PickOptions} from './pick.ts'
+
+export type Transform = {src?: string; dest?: string}
+
+export type StreamSource = Json & {
+  name: string
+  opt_start_seq?: Integer
+  opt_start_time?: string
+  filter_subject?: string
+  subject_transforms?: Transform[]
+  external?: {api?: string; deliver?: string}
+  consumer?: {name?: string; deliver_subject?: string}
+}
+
+/** Durations are in nanoseconds. Fields of newer servers are kept. */
+export type StreamConfig = Json & {
+  name: string
+  description?: string
+  subjects?: string[]
+  retention?: string
+  max_consumers?: Integer
+  max_msgs?: Integer
+  max_msgs_per_subject?: Integer
+  max_bytes?: Integer
+  max_age?: Integer
+  max_msg_size?: Integer
+  storage?: string
+  discard?: string
+  discard_new_per_subject?: boolean
+  num_replicas?: number
+  no_ack?: boolean
+  duplicate_window?: Integer
+  placement?: {cluster?: string; tags?: string[]; preferred?: string} | null
+  mirror?: StreamSource | null
+  sources?: StreamSource[] | null
+  compression?: string
+  first_seq?: Integer
+  subject_transform?: Transform | null
+  republish?: (Transform & {headers_only?: boolean}) | null
+  sealed?: boolean
+  deny_delete?: boolean
+  deny_purge?: boolean
+  allow_rollup_hdrs?: boolean
+  allow_direct?: boolean
+  mirror_direct?: boolean
+  allow_msg_ttl?: boolean
+  subject_delete_marker_ttl?: Integer
+  allow_atomic?: boolean
+  allow_batched?: boolean
+  allow_msg_counter?: boolean
+  allow_msg_schedules?: boolean
+  persist_mode?: string
+  consumer_limits?: {inactive_threshold?: Integer; max_ack_pending?: Integer}
+  metadata?: {[key: string]: string} | null
+}
+
+export type StreamState = Json & {
+  messages: Integer
+  bytes: Integer
+  first_seq: Integer
+  first_ts?: string
+  last_seq: Integer
+  last_ts?: string
+  num_deleted?: Integer
+  deleted?: Integer[] | null
+  num_subjects?: Integer
+  /** The number of messages per subject, if requested. */
+  subjects?: {[subject: string]: Integer} | null
+  consumer_count: number
+  lost?: {msgs?: Integer[] | null; bytes?: Integer} | null
+}
+
+/** The state of a mirror or source. `active` is the time since the last contact, -1 for never. */
+export type SourceState = Json & {
+  name: string
+  seq?: Integer
+  lag?: Integer
+  active?: Integer
+  external?: {api?: string; deliver?: string}
+  filter_subject?: string
+  subject_transforms?: Transform[]
+  error?: {code?: number; err_code?: number; description?: string}
+}
+
+export type StreamInfo = Json & {
+  config: StreamConfig
+  created?: string
+  state: StreamState
+  cluster?: ClusterInfo
+  mirror?: SourceState | null
+  sources?: SourceState[] | null
+  alternates?: {name: string; domain?: string; cluster?: string}[] | null
+  ts?: string
+}
+
+/** Fields of responses that do not describe the stream. */
+const ENVELOPE = ['type', 'total', 'offset', 'limit', 'did_create']
+
+/**
+ * Reads a response. Missing counters become 0.
+ *
+ * @throws CliError if there is no configuration
+ */
+export function readStreamInfo(answer: Json): StreamInfo {
+  const {config, state} = answer
+  if (!isObject(config) || typeof config.name !== 'string') {
+    throw new CliError('cannot read the answer about a stream: it has no configuration')
+  }
+
+  const info = Object.fromEntries(Object.entries(answer).filter(([key]) => !ENVELOPE.includes(key)))
+  if (!isNamed(info.mirror)) delete info.mirror
+  if (Array.isArray(info.sources)) info.sources = info.sources.filter(isNamed)
+  return {...info, config: config as StreamConfig, state: readState(isObject(state) ? state : {})}
+}
+
+/**
+ * The subjects that a stream stores. Without subjects, mirror and sources, its subject is its name.
+ */
+export function listStoredSubjects(config: Json | undefined): string[] {
+  if (!config) return []
+  const {name, subjects, mirror, sources} = config as StreamConfig
+  if (subjects?.length) return subjects
+  return mirror || sources?.length ? [] : [name]
+}
+
+export const isNamed = (value: unknown): value is Json & {name: string} =>
+  isObject(value) && typeof value.name === 'string'
+
+function readState(state: Json): StreamState {
+  const count = (key: string) => readInteger(state[key])
+  const counters = {
+    messages: count('messages'),
+    bytes: count('bytes'),
+    consumer_count: Number(count('consumer_count')),
+  }
+  return {...state, ...counters, first_seq: count('first_seq'), last_seq: count('last_seq')}
+}
+
+/** @throws ApiError (3) if the stream does not exist */
+export async function streamInfo(
+  api: JetStreamApi,
+  name: string,
+  timeout?: number,
+): Promise<StreamInfo> {
+  checkName('stream', name)
+  return readStreamInfo(await api.request(`STREAM.INFO.${name}`, undefined, timeout))
+}
+
+/** Other accounts often export only what a mirror needs, and a leaf node may be offline. */
+const MAX_ORIGIN_WAIT_MS = 1000
+
+/** The origin of a mirror; undefined for other streams, and if it cannot be seen from here. */
+export async function readOrigin(
+  api: JetStreamApi,
+  {config: {mirror}}: StreamInfo,
+): Promise<StreamInfo | undefined> {
+  if (!isNamed(mirror)) return undefined
+
+  const prefix = mirror.external?.api || api.prefix
+  const timeout = Math.min(api.timeout, MAX_ORIGIN_WAIT_MS)
+  try {
+    return await streamInfo(api.asOptional.with({prefix, timeout}), mirror.name)
+  } catch (error) {
+    if (!(error instanceof CliError)) throw error
+    return undefined
+  }
+}
+
+/** Information about the given stream, or about one selected from a list: see `pickStream`. */
+export async function pickStreamInfo(
+  api: JetStreamApi,
+  given: string | undefined,
+  options: PickOptions,
+): Promise<StreamInfo> {
+  const {name, answer} = await findStream(api, given, options)
+  return answer ? readStreamInfo(answer) : streamInfo(api, name)
+}
+
+/**
+ * Checks that a stream exists, if the user may do so. Clusters do not respond to some requests if
+ * it does not.
+ *
+ * @throws ApiError (3)
+ */
+export async function checkExists(api: JetStreamApi, name: string): Promise<void> {
+  await api.optional((api) => api.request(`STREAM.INFO.${name}`))
+}
+
+export const streamGroup = (api: JetStreamApi, name: string): RaftGroup => ({
+  title: `stream "${name}"`,
+  requesting: (leader, size) =>
+    `Requesting leader step down of "${leader}" for stream "${name}" in a ${size} peer cluster group`,
+  subject: `STREAM.LEADER.STEPDOWN.${name}`,
+  cluster: async (timeout) => (await streamInfo(api, name, timeout)).cluster,
+})
+
+/** The names of all streams, or of those that store a subject, sorted. */
+export async function streamNames(api: JetStreamApi, subject?: string): Promise<string[]> {
+  const {items} = await withErrorPrefix(
+    'could not list streams',
+    api.list<string>('STREAM.NAMES', 'streams', {subject}),
+  )
+  return items.sort()
+}
+
+/**
+ * All streams, or those that store a subject.
+ *
+ * @throws CliError (9) if one cannot be reached
+ */
+export async function listStreams(
+  api: JetStreamApi,
+  subject?: string,
+): Promise<Listing<StreamInfo>> {
+  const listing = await listReachableStreams(api, subject)
+  checkComplete(describeMissing(listing))
+  return listing
+}
+
+/** Like `listStreams`, for callers that report the streams that cannot be reached themselves. */
+export async function listReachableStreams(
+  api: JetStreamApi,
+  subject?: string,
+): Promise<Listing<StreamInfo>> {
+  const listing = await withErrorPrefix(
+    'could not list streams',
+    api.list<Json>('STREAM.LIST', 'streams', {subject}),
+  )
+  return {...listing, items: listing.items.filter(isObject).map(readStreamInfo)}
+}

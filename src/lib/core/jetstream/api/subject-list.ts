@@ -1,0 +1,130 @@
+import {type Integer, plus, readInteger} from '../../base/integers.ts'
+import type {Json} from '../../base/json.ts'
+import {hasWildcard, MAX_SUBJECT_LENGTH} from '../../message/subject.ts'
+import type {JetStreamApi} from './api.ts'
+import {checkName} from './name.ts'
+import {collectPages} from './pages.ts'
+import {fitsResponse, getResponseLimit, mayCrossLeaf, requestLarge} from './response-size.ts'
+import {toSequenceRange} from './stream-state.ts'
+import {readStreamInfo, type StreamInfo} from './streams.ts'
+
+// The server lists up to 100,000 subjects in a response, and a request can only skip the first ones.
+
+/** With this offset, the server counts the subjects and lists none. */
+const AFTER_LAST = 2 ** 31 - 1
+/** Each sample has this many times the subjects of the one before. */
+const SAMPLE_GROWTH = 4
+/** How much longer than those of a sample the other subjects are assumed to be. */
+const LENGTH_MARGIN = 1.5
+
+export type Subject = {name: string; messages: Integer}
+
+/** A name, or the information about the stream, which can save a request. */
+export type ListedStream = string | StreamInfo
+
+export type SubjectList = {
+  info: StreamInfo
+  /** The number of subjects that match the filter. */
+  total: number
+  /** Undefined if the list may be too large for a response. */
+  subjects?: Subject[]
+}
+
+type Page = Required<SubjectList>
+
+export const sumMessages = (subjects: Subject[]): Integer =>
+  subjects.reduce<Integer>((sum, {messages}) => plus(sum, messages), 0)
+
+/**
+ * Lists the subjects of a stream, unless the response may be above `max_payload`. `subjects.ts` has
+ * other ways for that case.
+ */
+export async function requestSubjects(
+  api: JetStreamApi,
+  stream: ListedStream,
+  filter = '>',
+): Promise<SubjectList> {
+  const name = typeof stream === 'string' ? stream : stream.config.name
+  const listFrom = (offset: number) => requestPage(api, name, filter, offset)
+  if (!hasWildcard(filter)) return listFrom(0)
+  if (typeof stream !== 'string' && isSmall(api, stream)) return listFrom(0)
+
+  let page = await listFrom(AFTER_LAST)
+  if (page.total <= page.subjects.length) return page
+  if (isSmall(api, page.info)) return listFrom(0)
+
+  // The first sample fits whatever the length of its subjects is.
+  const first = Math.ceil(getResponseLimit(api) / MAX_SUBJECT_LENGTH)
+  for (let count = first; ; count *= SAMPLE_GROWTH) {
+    const offset = Math.max(0, page.total - count)
+    page = readPage(await requestUnknownSize(api, page.info, filter, offset))
+    if (offset === 0 && page.subjects.length >= page.total) return page
+    if (offset === 0 || !fitsResponse(api, estimateSize(page))) {
+      return {info: page.info, total: page.total}
+    }
+  }
+}
+
+/** The information about a stream, and the number of its subjects that match a filter. */
+export async function countSubjects(api: JetStreamApi, stream: string, filter: string) {
+  const {info, total} = await requestPage(api, stream, filter, AFTER_LAST)
+  return {info, total}
+}
+
+/**
+ * Lists the subjects whatever their size is.
+ *
+ * @throws as requestLarge
+ */
+export async function requestAllSubjects(
+  api: JetStreamApi,
+  info: StreamInfo,
+  filter: string,
+): Promise<Subject[]> {
+  const {items} = await collectPages<Subject>(async (offset) => {
+    const answer = await requestUnknownSize(api, info, filter, offset)
+    const {total, subjects} = readPage(answer)
+    return {total, limit: answer.limit, offset, subjects}
+  }, 'subjects')
+  return items
+}
+
+function requestUnknownSize(
+  api: JetStreamApi,
+  info: StreamInfo,
+  filter: string,
+  offset: number,
+): Promise<Json> {
+  const subject = `STREAM.INFO.${info.config.name}`
+  const payload = {offset, subjects_filter: filter}
+  return mayCrossLeaf(api, toSequenceRange(info))
+    ? requestLarge(api, subject, payload, 'select fewer subjects')
+    : api.request(subject, payload)
+}
+
+/** The size of a stream includes the subject of each message. */
+const isSmall = (api: JetStreamApi, {state}: StreamInfo): boolean =>
+  fitsResponse(api, state.bytes) ||
+  fitsResponse(api, Number(state.num_subjects) * MAX_SUBJECT_LENGTH)
+
+/** The bytes of the whole list, going by a part of it. */
+function estimateSize({total, subjects}: Page): number {
+  const entries = subjects.map(({name, messages}) => `"${name}":${messages},`)
+  const size = Buffer.byteLength(entries.join(''))
+  const average = size / Math.max(1, subjects.length)
+  return size + (total - subjects.length) * average * LENGTH_MARGIN
+}
+
+async function requestPage(api: JetStreamApi, stream: string, filter: string, offset: number) {
+  checkName('stream', stream)
+  return readPage(await api.request(`STREAM.INFO.${stream}`, {offset, subjects_filter: filter}))
+}
+
+function readPage(answer: Json): Page {
+  const info = readStreamInfo(answer)
+  const subjects = Object.entries(info.state.subjects ?? {}).map(([name, messages]) => ({
+    name,
+    messages: readInteger(messages),
+  }))
+  return {info, total: Number(readInteger(answer.total)) || subjects.length, subjects}
+}

@@ -1,0 +1,337 @@
+import {CliError, ExitCode, UsageError} from '../../base/errors.ts'
+import {isObject, type Json} from '../../base/json.ts'
+import {isNewerThanKnown, NEWEST_SERIES} from '../../base/server-versions.ts'
+import {parseDocument} from '../../documents/json-file.ts'
+import {dryRunFlag, Flags, force, globalFlags, textFlag} from '../../flags/flags.ts'
+import {readNamedFile} from '../../os/files.ts'
+import type {Text} from '../../output/sanitize.ts'
+import {isInputTerminal, isOutputTerminal} from '../../output/terminal.ts'
+import {writeWarning} from '../../output/warning.ts'
+import {ApiError, type JetStreamApi} from '../api/api.ts'
+import {
+  type Announcement,
+  type Forecast,
+  type LossPlan,
+  type LossRecord,
+  reportForecasts,
+  toLossRecord,
+} from '../api/destructive/announcement.ts'
+import {ErrorCode} from '../api/error-codes.ts'
+import {jetstreamVersion, newerThan} from '../api/requirements.ts'
+import type {StreamConfig} from '../api/streams.ts'
+import {
+  checkConfig,
+  configNeeds,
+  type Difference,
+  differences,
+  type Fields,
+  isZero,
+  normalise,
+  renderDifferences,
+  sameValue,
+  unknownFields,
+  unsetValue,
+} from '../config/fields.ts'
+import {dropIgnoredFields} from '../config/ignored-fields.ts'
+import {serverMetadata, withoutServerMetadata} from '../config/metadata.ts'
+import {changeStream} from '../config/stream-fields.ts'
+import type {About} from '../config/yaml.ts'
+import {suggestFields} from '../hints/fields.ts'
+import {DryRun} from './refusals/dry-run.ts'
+
+/** Flags that `stream edit` and `consumer edit` share. */
+export const changeFlags = (kind: 'stream' | 'consumer') => ({
+  config: textFlag(
+    'FILE',
+    `Read all or part of the configuration from a JSON file, such as the output of \`${kind} info --json\``,
+  ),
+  interactive: Flags.boolean({
+    char: 'i' as const,
+    allowNo: true,
+    summary:
+      'Edit the configuration as YAML in $VISUAL, $EDITOR or vi (the default in a terminal without other flags)',
+  }),
+  'dry-run': dryRunFlag('Show the differences without applying them'),
+  force,
+})
+
+/**
+ * Whether to open the editor: if the user asks for it, or gives no settings on a terminal.
+ *
+ * @param given the names of all flags
+ */
+export function wantsEditor(given: Set<string>, interactive?: boolean): boolean {
+  const other = ['all', 'force', ...Object.keys(globalFlags)]
+  return (
+    interactive ??
+    (isInputTerminal() && isOutputTerminal() && [...given].every((name) => other.includes(name)))
+  )
+}
+
+/**
+ * Help text of both commands.
+ *
+ * @param names the fields that mark a file as a complete configuration
+ */
+export const changeDescription = (names: string) =>
+  `Only settings given by flags are changed. A file with the ${names} replaces the whole configuration, and missing fields get the server's defaults. Any other file changes only the fields it contains; null removes a field. --dry-run exits with code 10 if there are differences, otherwise with 0.`
+
+export type ChangedAsset<T, Info> = {
+  /** `Stream ORDERS` */
+  title: string
+  before: T
+  fields: Fields
+  identity: Identity
+  about: About
+  build: (config: T) => T
+  /** @throws what the update would throw */
+  check: (dryRun: DryRun, config: T) => Promise<void>
+  /** Warnings about new settings that can hardly be meant. */
+  findWarnings: (config: T) => string[] | Promise<string[]>
+  forecast: (config: T) => Promise<Forecast>
+  update: (config: T, announcement: Announcement) => Promise<Info>
+}
+
+/** The result of an edit with --dry-run. */
+export type EditPreview = {differences: Difference[]} & Partial<LossRecord>
+
+type Reporter = {
+  /** Shows the differences. */
+  announce: (text: Text) => void
+  /** Gets the warnings of a dry run. */
+  warn: (text: string) => void
+  notice: (text: string) => void
+  /** Throws if the user declines. */
+  confirm: (plan: LossPlan) => Promise<Announcement>
+}
+
+/**
+ * Applies a file, an edited text or flags to a configuration: shows the differences, confirms, and
+ * updates it.
+ *
+ * @returns the new information; undefined if nothing differs
+ * @throws CliError (10) for a dry run with differences; UsageError for an invalid configuration
+ */
+export async function changeConfig<T extends Json, Info>(
+  api: JetStreamApi,
+  subject: ChangedAsset<T, Info>,
+  {
+    file,
+    interactive,
+    'dry-run': dryRun,
+  }: {file?: ConfigFile; interactive?: boolean; 'dry-run'?: boolean},
+  report: Reporter,
+): Promise<Info | undefined> {
+  const {title, before, fields, identity, build, update} = subject
+  const change = async (edited: T): Promise<Info | undefined> => {
+    const config = build(edited)
+    checkConfig(config, fields, before)
+
+    const changes = differences(before, config, fields)
+    if (changes.length === 0) {
+      report.announce('No difference in configuration')
+      return undefined
+    }
+
+    report.announce(await renderDifferences(changes, fields))
+    const [forecast, warnings] = await Promise.all([
+      subject.forecast(config),
+      subject.findWarnings(config),
+    ])
+    for (const warning of warnings) writeWarning(warning)
+    if (dryRun) {
+      await subject.check(await DryRun.begin(api), config)
+      reportForecasts([forecast], report)
+      const result: EditPreview = {differences: changes, ...toLossRecord(forecast.loss)}
+      throw new CliError(`${title} would change`, {exitCode: ExitCode.Different, result})
+    }
+
+    // The editor can be open for a long time.
+    if (interactive) await forecast.recheck?.()
+    return update(config, await report.confirm({effect: `edit ${title}`, forecasts: [forecast]}))
+  }
+
+  if (interactive) return editConfig(api, subject, change)
+  if (!file) return change(before)
+
+  const {config, kept} = overlay(before, file.config, identity, fields)
+  if (kept.length > 0) {
+    report.notice(`${file.path} is a partial configuration; unchanged: ${kept.join(', ')}`)
+  }
+
+  return withFile(api, file, fields, () => change(config))
+}
+
+/**
+ * Opens the complete configuration as YAML in an editor. Fields removed from the text are removed.
+ */
+async function editConfig<T extends Json, Info>(
+  api: JetStreamApi,
+  {title, before, fields, identity: {names}, about}: ChangedAsset<T, Info>,
+  change: (config: T) => Promise<Info | undefined>,
+): Promise<Info | undefined> {
+  const [{configFromYaml, configToYaml}, {editText}] = await Promise.all([
+    import('../config/yaml.ts'),
+    import('../../output/programs.ts'),
+  ])
+  const server = await jetstreamVersion(api)
+  const text = configToYaml(withoutServerMetadata(before), fields, {server, about})
+
+  const read = (edited: string) => {
+    const config = configFromYaml(edited, fields)
+    const changed = names.find((name) => (config[name] ?? '') !== (before[name] ?? ''))
+    if (changed) {
+      throw new UsageError(
+        `${changed} cannot be changed; it must stay ${JSON.stringify(before[changed] ?? '')}`,
+      )
+    }
+
+    const known = unknownFields(before, fields)
+    const unknown = unknownFields(config, fields).find((path) => !known.includes(path))
+    if (unknown) throw new UsageError(`unknown field: ${unknown}`, suggestFields([unknown], fields))
+
+    const whole = {
+      ...config,
+      metadata: {...serverMetadata(before), ...(config.metadata as object | undefined)},
+    }
+    checkConfig(whole, fields, before)
+    return whole as Json as T
+  }
+
+  return editText({file: `${before.name}.yaml`, text, what: title}, read, change)
+}
+
+/**
+ * The fields that identify a stream or consumer, and those that mark a file as its complete
+ * configuration.
+ */
+type Identity = {names: string[]; whole: string[]}
+
+export const STREAM: Identity = {names: ['name'], whole: ['retention', 'storage']}
+export const CONSUMER: Identity = {
+  names: ['name', 'durable_name'],
+  whole: ['deliver_policy', 'ack_policy'],
+}
+
+/** A consumer can only have one of these. */
+const FILTERS = ['filter_subject', 'filter_subjects']
+
+/**
+ * Applies a file to a configuration. A file with a name and the main policies replaces everything;
+ * a partial one changes only its own fields. Null removes a field. The name never changes, so that
+ * one file can be applied to several streams.
+ *
+ * @returns the configuration, and the fields that the partial file left unchanged
+ */
+export function overlay<T extends Json>(
+  before: T,
+  file: Json,
+  {names, whole}: Identity,
+  fields: Fields,
+) {
+  const isWhole = names.some((name) => file[name]) && whole.every((name) => file[name])
+  const base: Json = isWhole ? {} : {...before}
+  if (FILTERS.some((name) => file[name])) for (const name of FILTERS) delete base[name]
+
+  const config: Json = {...base, ...file}
+  if (!isWhole && 'max_age' in file && !('duplicate_window' in file)) {
+    config.duplicate_window = changeStream(before as Json as StreamConfig, {
+      max_age: file.max_age,
+    }).duplicate_window
+  }
+
+  for (const name of names) config[name] = before[name]
+  if (isWhole || 'metadata' in file) {
+    config.metadata = {...serverMetadata(before), ...(file.metadata as object | undefined)}
+  }
+
+  const isSet = (name: string) =>
+    !isZero(base[name]) && !sameValue(base[name], fields[name] && unsetValue(fields[name], before))
+  const kept = Object.keys(withoutServerMetadata(base)).filter(
+    (name) => isSet(name) && !names.includes(name) && !(name in file),
+  )
+  const present = Object.entries(config).filter(
+    ([, value]) => value !== null && value !== undefined,
+  )
+  return {config: Object.fromEntries(present) as T, kept}
+}
+
+/** A configuration from a JSON file, written by `--output` or `info --json`. */
+export type ConfigFile = {
+  path: string
+  config: Json
+  /** The name beside the `config` of the file. */
+  name?: string
+}
+
+/**
+ * Reads a configuration from a file, without the metadata that its server added.
+ *
+ * @throws CliError (2) if the file does not exist or has no configuration
+ */
+export function readConfigFile(path: string, fields: Fields): ConfigFile {
+  const name = `--config: ${path}`
+  const document = parseDocument(name, readNamedFile(path, {name}), undefined, ExitCode.Usage)
+  if (!isObject(document)) throw new UsageError(`${name} is not a JSON object`)
+
+  const written = isObject(document.config) ? document.config : document
+  const {config, dropped} = dropIgnoredFields(written, fields)
+  if (dropped.length > 0) {
+    writeWarning(`${name}: unknown fields are ignored, as in the Go client: ${dropped.join(', ')}`)
+  }
+
+  const hasName = written !== document && typeof document.name === 'string'
+  return {
+    path,
+    config: withoutServerMetadata(normalise(config, fields)),
+    name: hasName ? (document.name as string) : undefined,
+  }
+}
+
+/** "invalid JSON": the error of servers 2.12 and newer for an unknown field. */
+const INVALID_JSON = ErrorCode.InvalidJSON
+
+/** @throws UsageError if the file has fields that no known server has, such as misspelt ones */
+export function checkKnownFields({path, config}: ConfigFile, fields: Fields): void {
+  const unknown = unknownFields(config, fields)
+  if (unknown.length > 0) {
+    throw new UsageError(
+      `--config: ${path}: fields unknown to servers up to ${NEWEST_SERIES}: ${unknown.join(', ')}`,
+      `${suggestFields(unknown, fields) ?? 'correct or remove them;'} NATS_COMPAT=go would ignore them`,
+    )
+  }
+}
+
+/**
+ * Runs `work` unless the file has fields that the server does not know, which old servers drop
+ * silently. Servers newer than this program report unknown fields themselves.
+ *
+ * @param file undefined if the configuration has another origin
+ */
+export async function withFile<T>(
+  api: JetStreamApi,
+  file: ConfigFile | undefined,
+  fields: Fields,
+  work: () => Promise<T>,
+): Promise<T> {
+  if (!file) return work()
+
+  const version = await jetstreamVersion(api)
+  if (!isNewerThanKnown(version)) {
+    checkKnownFields(file, fields)
+  }
+
+  const tooNew = newerThan(version, configNeeds(file.config, fields))
+  if (tooNew.length > 0) {
+    throw new UsageError(
+      `--config: ${file.path}: server version ${version} does not support ${tooNew.join(', ')}`,
+    )
+  }
+
+  try {
+    return await work()
+  } catch (error) {
+    if (!(error instanceof ApiError) || error.errCode !== INVALID_JSON) throw error
+    throw new UsageError(`--config: ${file.path}: ${error.message}`)
+  }
+}

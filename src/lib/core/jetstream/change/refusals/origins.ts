@@ -1,0 +1,43 @@
+import {overlap} from '../../../message/subject.ts'
+import {ErrorCode} from '../../api/error-codes.ts'
+import type {StreamConfig} from '../../api/streams.ts'
+import {listOrigins} from '../../loss/origins.ts'
+import {exceeds, toRefusal} from './refusal.ts'
+import {INVALID_STREAM} from './stream-rules.ts'
+
+/**
+ * Checks the streams that a stream copies from, and those that they copy from.
+ *
+ * @throws ApiError if they allow larger messages, or lead to a stream for the second time, which
+ *   servers call a cycle
+ */
+export async function checkOrigins(
+  config: StreamConfig,
+  findStream: (name: string) => Promise<StreamConfig | undefined>,
+): Promise<void> {
+  const streams = [config]
+  const visited = new Set<string>()
+  for (const stream of streams) {
+    visited.add(stream.name)
+    for (const {name, external, filter_subject: filter} of listOrigins(stream)) {
+      if (external) continue
+
+      const isOwnSubject = !filter || stream.subjects?.some((subject) => overlap(subject, filter))
+      if (visited.has(name) && (stream.mirror || isOwnSubject)) {
+        throw toRefusal(INVALID_STREAM, 'detected cycle')
+      }
+
+      const origin = visited.has(name) ? undefined : await findStream(name)
+      if (origin) streams.push(origin)
+      if (stream === config && exceeds(origin?.max_msg_size, config.max_msg_size)) {
+        const description = `stream must have max message size >= that of ${name}`
+        throw toRefusal(
+          config.mirror
+            ? ErrorCode.MirrorMaxMessageSizeTooBig
+            : ErrorCode.SourceMaxMessageSizeTooBig,
+          description,
+        )
+      }
+    }
+  }
+}

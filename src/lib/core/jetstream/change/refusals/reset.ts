@@ -1,0 +1,47 @@
+import type {Integer} from '../../../base/integers.ts'
+import type {JetStreamApi} from '../../api/api.ts'
+import {consumerInfo} from '../../api/consumers.ts'
+import {ErrorCode} from '../../api/error-codes.ts'
+import {findSequence} from '../../read/find-sequence.ts'
+import {parseMicroseconds} from '../../read/position.ts'
+import {look} from './dry-run.ts'
+import {toRefusal} from './refusal.ts'
+
+type Reset = {stream: string; consumer: string; sequence?: Integer}
+
+/**
+ * Finds out whether servers would refuse a reset (`resetStartingSeq`): a consumer cannot go back
+ * before its start, which is only known for three deliver policies.
+ *
+ * @throws ApiError
+ */
+export async function checkReset(
+  api: JetStreamApi,
+  {stream, consumer, sequence}: Reset,
+  warn: (text: string) => void,
+): Promise<void> {
+  const info = sequence && (await look('the deliver policy', consumerInfo(api, stream, consumer)))
+  if (!info) return
+
+  const {
+    deliver_policy: policy = 'all',
+    opt_start_seq: first = 0,
+    opt_start_time: time,
+  } = info.config
+  if (!['all', 'by_start_sequence', 'by_start_time'].includes(policy)) {
+    const hint = `a consumer with the deliver policy "${policy}" cannot be reset to a sequence or time; add one with --deliver`
+    throw toRefusal(ErrorCode.ConsumerInvalidReset, 'invalid reset: not allowed', hint)
+  }
+
+  const start = time
+    ? await findSequence(api, stream, {time: parseMicroseconds(time) ?? 0}, warn)
+    : first
+  if (sequence < start) {
+    const description = `invalid reset: below start ${time ? 'time' : 'seq'}`
+    throw toRefusal(
+      ErrorCode.ConsumerInvalidReset,
+      description,
+      `the consumer starts at sequence ${start}`,
+    )
+  }
+}

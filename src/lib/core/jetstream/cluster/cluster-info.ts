@@ -1,0 +1,267 @@
+import type {Integer} from '../../base/integers.ts'
+import type {Json} from '../../base/json.ts'
+import {age, counted, isTime, span} from '../../output/human.ts'
+import type {Row} from '../../output/layout/record.ts'
+
+export type PeerInfo = Json & {
+  name: string
+  current?: boolean
+  offline?: boolean
+  active?: Integer
+  lag?: Integer
+  peer?: string
+  /** The peer is joining or leaving, and is not a member of the RAFT group. Since 2.15. */
+  pending?: boolean
+}
+
+/** The target of a move, or of a change of the number of replicas. */
+export type DesiredCluster = Json & {
+  created?: string
+  name?: string
+  /** All target peers, including the leader. */
+  replicas?: (Json & {name: string; peer?: string; offline?: boolean})[] | null
+  /** What cancelling returns to. An evacuation has none, and cannot be cancelled. */
+  origin?: Json & {
+    replicas?: number
+    placement?: (Json & {cluster?: string; tags?: string[] | null; preferred?: string}) | null
+    retention?: string
+  }
+  /** The current step. `err` is a lasting fault. */
+  status?: Json & {description?: string; type?: string; err?: string}
+}
+
+/**
+ * The cluster of a stream or consumer. Without a cluster, the server only has `leader`, with its
+ * own name.
+ */
+export type ClusterInfo = Json & {
+  name?: string
+  raft_group?: string
+  leader?: string
+  leader_since?: string
+  system_account?: boolean
+  traffic_account?: string
+  replicas?: PeerInfo[] | null
+  /** Only while replicas are moving. Since 2.15. */
+  desired?: DesiredCluster | null
+}
+
+export const listPeers = (cluster?: ClusterInfo | null): PeerInfo[] =>
+  (Array.isArray(cluster?.replicas) ? cluster.replicas : []).filter(
+    (peer) => typeof peer?.name === 'string',
+  )
+
+export const listTargets = (cluster?: ClusterInfo | null) =>
+  (Array.isArray(cluster?.desired?.replicas) ? cluster.desired.replicas : []).filter(
+    (peer) => typeof peer?.name === 'string',
+  )
+
+/** `n1, n2 (offline)` */
+export const targetNames = (cluster?: ClusterInfo | null): string =>
+  listTargets(cluster)
+    .map(({name, offline}) => (offline ? `${name} (offline)` : name))
+    .sort()
+    .join(', ')
+
+/** `moving to n1, n2: waiting for peers to catch up`. Undefined if nothing moves. */
+export function describeMove(cluster: ClusterInfo | null | undefined): string | undefined {
+  if (!cluster?.desired) return undefined
+
+  const {description, err} = cluster.desired.status ?? {}
+  const targets = targetNames(cluster)
+  return [targets ? `moving to ${targets}` : 'moving', description, err].filter(Boolean).join(': ')
+}
+
+/** After this time without contact, a peer is not just busy. */
+const SILENT_MS = 10_000
+
+/** For a replica that was never seen, servers return 0 or the largest duration. */
+const wasSeen = ({active = 0}: PeerInfo) => active > 0 && active < 1e17
+const isSilent = (peer: PeerInfo) => wasSeen(peer) && Number(peer.active) / 1e6 >= SILENT_MS
+
+function isLeaving({name}: PeerInfo, cluster: ClusterInfo): boolean {
+  const targets = listTargets(cluster)
+  return targets.length > 0 && !targets.some((target) => target.name === name)
+}
+
+/**
+ * Whether a move explains why a peer is not up to date. Servers do not say which members are new,
+ * so this holds for each target that is behind, unless it has stopped answering.
+ */
+export function isJoining(peer: PeerInfo, cluster: ClusterInfo): boolean {
+  if (isLeaving(peer, cluster)) return false
+  if (peer.pending) return true
+  if (!cluster.desired || peer.offline || isSilent(peer)) return false
+  return !peer.current || (peer.lag ?? 0) > 0
+}
+
+/** Whether a peer is only out of date because it joins or has left the group. */
+export const isInTransition = (peer: PeerInfo, cluster: ClusterInfo): boolean =>
+  Boolean(peer.pending) || isJoining(peer, cluster)
+
+/** Why a move cannot go on. Its age alone says nothing, because copying can take hours. */
+function findObstacle(cluster: ClusterInfo, now: number): string | undefined {
+  const {status, created} = cluster.desired ?? {}
+  if (status?.err) return status.err
+
+  const peers = listPeers(cluster).filter((peer) => !isLeaving(peer, cluster))
+  const offline = [...listTargets(cluster), ...peers].find((peer) => peer.offline)
+  if (offline) return `${offline.name} is offline`
+
+  // Each move begins with peers that were never seen, and waits briefly for a quorum.
+  if (!isTime(created) || now - Date.parse(created) < SILENT_MS) return undefined
+  if (status?.type === 'quorum' || status?.type === 'unavailable') {
+    return status.description || status.type
+  }
+
+  // Only the leader is in contact with the peers.
+  if (!cluster.leader) return undefined
+  const silent = peers.find((peer) => isSilent(peer) || !(peer.pending || wasSeen(peer)))
+  return silent && `${silent.name} does not answer`
+}
+
+/**
+ * `is stuck moving to n1, n2: n2 is offline`. Undefined if nothing moves, or the move goes on.
+ *
+ * @param now the time of the server, in milliseconds
+ */
+export function stuckMoveWarning(
+  cluster: ClusterInfo | null | undefined,
+  now: number,
+): string | undefined {
+  const obstacle = cluster?.desired && findObstacle(cluster, now)
+  if (!obstacle) return undefined
+
+  const targets = listTargets(cluster).map(({name}) => name)
+  const where = targets.length > 0 ? ` to ${targets.sort().join(', ')}` : ''
+  return `is stuck moving${where}: ${obstacle}`
+}
+
+/** Whether replicas are moving, and nothing holds them up. */
+export const isMoveProgressing = (cluster: ClusterInfo | null | undefined, now: number): boolean =>
+  Boolean(cluster?.desired) && !stuckMoveWarning(cluster, now)
+
+/**
+ * Renders the leader and the replicas; nothing without a cluster.
+ *
+ * @param group the label of the RAFT group
+ * @param now the time of the server, in milliseconds
+ */
+export function clusterRows(
+  cluster: ClusterInfo | null | undefined,
+  group: string,
+  now: number,
+): Row[] {
+  if (!cluster?.name) return []
+
+  const since = isTime(cluster.leader_since) ? ` (${age(cluster.leader_since, now)})` : ''
+  return [
+    ['Name', cluster.name],
+    [group, cluster.raft_group || undefined],
+    ['Leader', cluster.leader ? `${cluster.leader}${since}` : 'none'],
+    ...listPeers(cluster).map((peer): Row => ['Replica', describeReplica(peer, cluster)]),
+  ]
+}
+
+/** Like `peerState`, but `N2, joining (pending)` for a peer that a move adds or removes. */
+function describeReplica(peer: PeerInfo, cluster: ClusterInfo): string {
+  const leaves = isLeaving(peer, cluster)
+  if (!isInTransition(peer, cluster)) return `${peerState(peer)}${leaves ? ', leaving' : ''}`
+
+  const {name, pending, offline, lag = 0} = peer
+  const transition = leaves ? 'leaving' : 'joining'
+  const words = [
+    name,
+    pending ? `${transition} (pending)` : 'catching up',
+    offline && 'OFFLINE',
+    wasSeen(peer) && seen(peer),
+    lag > 0 && behind(lag),
+  ]
+  return words.filter(Boolean).join(', ')
+}
+
+/** `N2, outdated, OFFLINE, seen 5.00s ago` */
+export function peerState(peer: PeerInfo): string {
+  const {name, current, offline, lag = 0} = peer
+  const words = [
+    name,
+    current ? 'current' : 'outdated',
+    offline && 'OFFLINE',
+    seen(peer),
+    lag > 0 && behind(lag),
+  ]
+  return words.filter(Boolean).join(', ')
+}
+
+const seen = (peer: PeerInfo) => (wasSeen(peer) ? `seen ${span(peer.active ?? 0)} ago` : 'not seen')
+const behind = (lag: Integer) => `${counted(lag, 'operation')} behind`
+
+/**
+ * Renders the servers for a table: `n1*, n2, n3!`. The leader has a star, offline and outdated
+ * replicas an exclamation mark, and joining ones a plus sign.
+ *
+ * @param now the time of the server, in milliseconds
+ */
+export function peerNames(cluster: ClusterInfo | null | undefined, now = Date.now()): string {
+  if (!cluster?.name) return ''
+  const leader = cluster.leader ? [`${cluster.leader}*`] : []
+  const peers = listPeers(cluster).map((peer) => `${peer.name}${markPeer(peer, cluster)}`)
+  const names = `${[...leader, ...peers].sort().join(', ')}${cluster.leader ? '' : ' (no leader)'}`
+  if (!cluster.desired) return names
+  return `${names} (${stuckMoveWarning(cluster, now) ? 'stuck moving' : 'moving'})`
+}
+
+function markPeer(peer: PeerInfo, cluster: ClusterInfo): string {
+  if (peer.offline) return '!'
+  if (isJoining(peer, cluster)) return '+'
+  return peer.current === false ? '!' : ''
+}
+
+/** A smaller lag, in operations, is normal for the replicas of a busy stream. */
+export const MAX_LAG = 1000
+/** Replicas contact their leader every second. In nanoseconds. */
+const RECENTLY = 2e9
+
+/** The members that are down. Servers take minutes to call one offline that was killed. */
+export function listOfflinePeers(cluster: ClusterInfo | null | undefined): PeerInfo[] {
+  const {leader, leader_since: since, desired} = cluster ?? {}
+  // A leader that was elected after a member failed has never seen it.
+  const hasSeenAll = !desired && isTime(since) && Date.now() - Date.parse(since) >= SILENT_MS
+  const isMissing = (peer: PeerInfo) =>
+    isSilent(peer) || (hasSeenAll && !peer.current && !wasSeen(peer))
+  return listPeers(cluster).filter(
+    (peer) => peer.offline || (leader && !peer.pending && isMissing(peer)),
+  )
+}
+
+/** `n2, n3 are down` */
+export const describeDown = (servers: string[]): string =>
+  `${servers.join(', ')} ${servers.length > 1 ? 'are' : 'is'} down`
+
+/** Whether members are down, and the others are just enough for a quorum. */
+export function isOneFailureAway(cluster: ClusterInfo | null | undefined): boolean {
+  const size = 1 + listPeers(cluster).filter(({pending}) => !pending).length
+  const down = listOfflinePeers(cluster).filter(({pending}) => !pending).length
+  return Boolean(cluster?.leader) && down > 0 && size - down === Math.floor(size / 2) + 1
+}
+
+/** Describes replicas that are offline or behind: `has an offline replica: …`. */
+export function replicaWarnings(cluster: ClusterInfo | null | undefined): string[] {
+  if (!cluster?.name) return []
+  const offline = listOfflinePeers(cluster)
+  return listPeers(cluster).flatMap((peer) => {
+    const {name, current, lag = 0, active = 0} = peer
+    const isKeepingUp = lag < MAX_LAG && active > 0 && active < RECENTLY
+    if (offline.includes(peer)) return [`has an offline replica: ${name}, ${seen(peer)}`]
+    if (isKeepingUp || isInTransition(peer, cluster)) return []
+    if (current === false) {
+      return [`has an outdated replica: ${name}, ${lag > 0 ? behind(lag) : seen(peer)}`]
+    }
+
+    return lag > 0 ? [`has a replica that lags: ${name}, ${behind(lag)}`] : []
+  })
+}
+
+/** Undefined if there is a leader, or no cluster. */
+export const leaderWarning = (cluster: ClusterInfo | null | undefined): string | undefined =>
+  cluster?.name && !cluster.leader ? 'has no leader: nothing can be read or written' : undefined

@@ -1,0 +1,14 @@
+import {Args, confirmation, durationFlag} from '../../../flags/flags.ts'
+
+export const peerArg = Args.string({
+  description: 'Name or peer id of the server to leave; prompts in a terminal if omitted',
+})
+
+export const moveFlags = {
+  wait: durationFlag({
+    summary: 'How long to wait for the end of the move; 0 does not wait',
+    default: 300_000,
+    defaultHelp: async () => '5m',
+  }),
+  ...confirmation,
+}

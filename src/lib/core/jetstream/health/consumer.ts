@@ -1,0 +1,132 @@
+import {describeError} from '../../base/errors.ts'
+import {largest, minus} from '../../base/integers.ts'
+import {counted, isTime, localTime, number, serverClock} from '../../output/human.ts'
+import type {JetStreamApi} from '../api/api.ts'
+import {
+  type ConsumerInfo,
+  describeMissingConsumers,
+  isPush,
+  listConsumersOfStreams,
+} from '../api/consumers.ts'
+import {describeRefusal} from '../api/permissions.ts'
+import type {StreamInfo} from '../api/streams.ts'
+import {clusterProblems, critical, type HealthProblem, warning} from './health.ts'
+
+/**
+ * Clients that acknowledge or fetch nothing for this long have stopped, unless the ack wait is
+ * longer.
+ */
+export const SILENCE_MS = 60_000
+
+/** Finds problems in the state of a consumer. */
+export const consumerProblems = (info: ConsumerInfo): HealthProblem[] => [
+  ...clusterProblems(info),
+  ...(info.paused
+    ? [warning('paused', `is paused until ${localTime(info.config.pause_until)}`)]
+    : []),
+  ...blocked(info),
+  ...redelivered(info),
+  ...withoutClient(info),
+]
+
+/** Describes problems of a consumer: `ORDERS > DISPATCH is paused …`. */
+export const consumerWarnings = (info: ConsumerInfo): string[] =>
+  consumerProblems(info).map(({evidence}) => `${info.stream_name} > ${info.name} ${evidence}`)
+
+/**
+ * Describes the problems of all consumers of these streams that the user may list, in the order of
+ * the streams. A server that does not respond is the last problem.
+ */
+export async function warningsOfAll(api: JetStreamApi, streams: StreamInfo[]): Promise<string[]> {
+  const {listings, denied, failure} = await listConsumersOfStreams(api.asOptional, streams)
+  const warnings = listings.flatMap((listing) => [
+    ...listing.items.flatMap(consumerWarnings),
+    ...describeMissingConsumers(listing.stream, listing),
+  ])
+  if (denied.length > 0) {
+    const reason = describeRefusal(api, 'list them')
+    warnings.push(`not checked the consumers of ${counted(denied.length, 'stream')}: ${reason}`)
+  }
+  return failure
+    ? [...warnings, `cannot list all consumers: ${describeError(failure).message}`]
+    : warnings
+}
+
+/** Whether clients acknowledged a message lately. */
+export function isAcknowledging(info: Pick<ConsumerInfo, 'config' | 'ack_floor' | 'ts'>): boolean {
+  const maxSilence = Math.max(SILENCE_MS, Number(info.config.ack_wait ?? 0) / 1e6)
+  return measureSilence(info, [info.ack_floor?.last_active]) < maxSilence
+}
+
+/**
+ * A consumer whose clients acknowledge messages may reach `max_ack_pending` at times. That is only
+ * a warning, and only if other messages have to wait.
+ */
+function blocked(info: ConsumerInfo): HealthProblem[] {
+  const {config, num_ack_pending: unacknowledged = 0, num_pending: pending = 0} = info
+  const limit = config.max_ack_pending ?? 0
+  if (limit <= 0 || unacknowledged < limit) return []
+  const isWorking = isAcknowledging(info)
+  if (pending === 0 && (isWorking || isFirstAttempt(info))) return []
+  const evidence = `is blocked: max ack pending (${number(limit)}) reached`
+  return [isWorking ? warning('blocked', evidence) : critical('blocked', evidence)]
+}
+
+/** Whether clients still have time to acknowledge messages that were delivered once. */
+const isFirstAttempt = (info: ConsumerInfo): boolean =>
+  countRedeliveries(info) === 0 &&
+  measureSilence(info, [info.delivered?.last_active]) < Number(info.config.ack_wait ?? 0) / 1e6
+
+type Deliveries = Pick<
+  ConsumerInfo,
+  'config' | 'delivered' | 'ack_floor' | 'num_redelivered' | 'num_ack_pending'
+>
+
+/**
+ * The number of unacknowledged messages that were delivered more than once. `num_redelivered` also
+ * counts those that reached `max_deliver`, for as long as the stream has them.
+ */
+export function countRedeliveries(info: Deliveries): number {
+  const {config, delivered, ack_floor: floor} = info
+  const count = Number(info.num_redelivered ?? 0)
+  const unacknowledged = Number(info.num_ack_pending ?? 0)
+  // Older servers still count messages that were purged.
+  if ((config.max_deliver ?? 0) <= 0) return Math.min(count, unacknowledged)
+  if (config.max_deliver === 1) return 0
+
+  const deliveries = Number(minus(delivered?.consumer_seq ?? 0, floor?.consumer_seq ?? 0))
+  const sequences = Number(minus(delivered?.stream_seq ?? 0, floor?.stream_seq ?? 0))
+
+  // One delivery for each message since the ack floor leaves none that was repeated.
+  const isFiltered = Boolean(config.filter_subject || config.filter_subjects?.length)
+  if (!isFiltered && floor?.consumer_seq && deliveries === sequences) return 0
+  return Math.max(0, Math.min(count, unacknowledged, deliveries - unacknowledged))
+}
+
+function redelivered(info: ConsumerInfo): HealthProblem[] {
+  const count = countRedeliveries(info)
+  if (count === 0) return []
+  return [
+    warning('redelivered', `has ${number(count)} ${count === 1 ? 'redelivery' : 'redeliveries'}`),
+  ]
+}
+
+/** Finds messages that nobody requests. Clients may pause between two requests. */
+function withoutClient(info: ConsumerInfo): HealthProblem[] {
+  const {config, created, delivered, ack_floor, num_pending: pending = 0} = info
+  const isUsed = isPush(config)
+    ? info.push_bound
+    : (info.num_waiting ?? 0) > 0 || (info.num_ack_pending ?? 0) > 0
+  if (pending === 0 || isUsed || info.paused || !isTime(created)) return []
+  if (
+    measureSilence(info, [created, delivered?.last_active, ack_floor?.last_active]) < SILENCE_MS
+  ) {
+    return []
+  }
+
+  return [warning('no-client', `has ${counted(pending, 'message')} waiting, no active client`)]
+}
+
+/** Milliseconds since the last of these times; Infinity without one. */
+const measureSilence = (info: {ts?: string}, times: (string | undefined)[]): number =>
+  serverClock(info) - largest(times.filter(isTime).map((time) => Date.parse(time)))

@@ -1,0 +1,64 @@
+import {CliError, ExitCode} from '../../base/errors.ts'
+import {overlap} from '../../message/subject.ts'
+import {ifFound, type JetStreamApi} from '../api/api.ts'
+import {unreachable} from '../api/pages.ts'
+import {listReachableStreams, type StreamInfo, streamInfo} from '../api/streams.ts'
+import {DEAD_LETTER_SUBJECTS, DEFAULT_STORE, findMissingSubjects} from './dead-letters.ts'
+
+/**
+ * The streams with subjects of dead letters, and a text for each one that has given no information.
+ */
+export async function listDeadLetterStreams(api: JetStreamApi) {
+  const listings = await Promise.all(
+    DEAD_LETTER_SUBJECTS.map((subject) => listReachableStreams(api, subject)),
+  )
+  const byName = new Map(
+    listings.flatMap(({items}) => items).map((info) => [info.config.name, info]),
+  )
+  const stores = [...byName.values()].filter(({config: {subjects = []}}) =>
+    subjects.some((subject) => DEAD_LETTER_SUBJECTS.some((all) => overlap(subject, all))),
+  )
+  const missing = new Map(listings.flatMap(unreachable))
+  return {stores, unreachable: [...missing].map(([name, reason]) => `stream ${name} ${reason}`)}
+}
+
+/**
+ * All streams that store dead letters. A user who may not list streams gets the default one.
+ *
+ * @throws CliError (9) if one of them cannot be reached
+ */
+export async function deadLetterStreams(api: JetStreamApi): Promise<StreamInfo[]> {
+  try {
+    const {stores, unreachable} = await listDeadLetterStreams(api)
+    if (unreachable.length > 0) throw unreadable(unreachable.join('; '))
+    for (const store of stores) checkLeader(store)
+    return stores
+  } catch (error) {
+    if (!api.isRefusal(error)) throw error
+    // If it has all subjects, there can be no other stream with dead letters.
+    const store = await api.ifPermitted((api) => ifFound(readStore(api, DEFAULT_STORE)))
+    if (store && findMissingSubjects([store]).length === 0) return [store]
+    throw error
+  }
+}
+
+/** @throws CliError (9) if the stream has no leader; as streamInfo */
+export async function readStore(api: JetStreamApi, name: string): Promise<StreamInfo> {
+  const store = await streamInfo(api, name)
+  checkLeader(store)
+  return store
+}
+
+/** Without a leader a replica answers, which may not have all messages. */
+function checkLeader({config, cluster}: StreamInfo): void {
+  if (cluster?.replicas?.length && !cluster.leader) {
+    throw unreadable(`stream ${config.name} has no leader`)
+  }
+}
+
+function unreadable(reason: string): CliError {
+  return new CliError(`cannot read the dead letters: ${reason}`, {
+    exitCode: ExitCode.Partial,
+    hint: 'try again when its servers are running',
+  })
+}

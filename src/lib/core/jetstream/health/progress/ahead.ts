@@ -1,0 +1,42 @@
+import {isTime, number} from '../../../output/human.ts'
+import type {ConsumerInfo} from '../../api/consumers.ts'
+import type {StreamInfo} from '../../api/streams.ts'
+import {critical, type HealthProblem} from '../health.ts'
+import {hasPosition, INTERVAL_MS, measureAge, type Observation, subtract} from './sample.ts'
+
+// Consumers whose position is beyond the end of their stream.
+
+/** The start sequence of a consumer can be beyond the end of its stream. */
+const waitsForStart = ({config, delivered}: ConsumerInfo): boolean =>
+  !delivered?.consumer_seq && subtract(config.opt_start_seq, delivered?.stream_seq) === 1
+
+const isKnown = (consumer: ConsumerInfo): boolean =>
+  hasPosition(consumer) && !waitsForStart(consumer)
+
+const measureLead = (info: StreamInfo, {delivered}: ConsumerInfo): number =>
+  subtract(delivered?.stream_seq, info.state.last_seq)
+
+/** A consumer is asked after its stream, so it can seem ahead of a busy one. */
+export const mayBeAhead = ({info, consumers}: Observation): boolean =>
+  consumers.some((consumer) => isKnown(consumer) && measureLead(info, consumer) > 0)
+
+/** Finds the consumers that wait for a sequence beyond the end of their stream. */
+export function findAhead({info, consumers, earlier}: Observation): HealthProblem[] {
+  const isCertain = ({name, delivered}: ConsumerInfo) => {
+    const before = earlier?.consumers.find((other) => other.name === name)
+    if (before) return measureLead(info, before) > 0
+    return [info.state.last_ts, delivered?.last_active]
+      .filter(isTime)
+      .every((time) => measureAge(info, time) >= INTERVAL_MS)
+  }
+
+  return consumers
+    .filter(
+      (consumer) => isKnown(consumer) && measureLead(info, consumer) > 0 && isCertain(consumer),
+    )
+    .map((consumer) => {
+      const position = number(consumer.delivered?.stream_seq ?? 0)
+      const evidence = `is at sequence ${position}, but the stream ends at ${number(info.state.last_seq)}`
+      return {...critical('ahead', evidence), consumer: consumer.name}
+    })
+}

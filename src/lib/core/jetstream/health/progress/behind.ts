@@ -1,0 +1,112 @@
+import {counted, duration, isTime, number} from '../../../output/human.ts'
+import type {ConsumerInfo} from '../../api/consumers.ts'
+import type {StreamInfo} from '../../api/streams.ts'
+import type {HealthProblem} from '../health.ts'
+import {critical, warning} from '../health.ts'
+import {isNearLimit} from '../stream.ts'
+import {type Backlog, measureBacklog} from './backlog.ts'
+import {type Deletion, findCapacity, predictDeletion} from './deletion.ts'
+import {measureAge, type Observation} from './sample.ts'
+
+// A number of messages says nothing about health: a fast consumer finishes a million in seconds.
+// These rules compare times.
+
+/** A backlog younger than this is a burst. */
+const BURST_MS = 5000
+/** Messages may wait this long, or for the ack wait of their consumer if that is longer. */
+const MAX_WAIT_MS = 30_000
+/** A deletion within this time is critical. */
+const SOON_MS = 3_600_000
+
+/** Whether one sample leaves it possible that a consumer is behind. */
+export function mayBeBehind(observation: Observation, consumer: ConsumerInfo): boolean {
+  const {info} = observation
+  if (!consumer.num_pending || !isTime(consumer.created) || consumer.config.sourcing) return false
+  // Server 2.9 can count a pending message that the stream no longer has.
+  if (info.state.messages === 0) return false
+
+  const {age, distance} = measureBacklog(observation, consumer)
+  const maxAge = age.precision === 'exactly' ? age.ms : measureAge(info, info.state.first_ts)
+  return (
+    Math.min(maxAge, measureAge(consumer, consumer.created)) >= BURST_MS ||
+    isNearLimit(distance, findCapacity(info)?.messages) ||
+    isNearLimit(maxAge * 1e6, info.config.max_age)
+  )
+}
+
+/** Finds the consumers whose messages wait too long, or are deleted before their delivery. */
+export function findBehind(observation: Observation): HealthProblem[] {
+  const {info, consumers} = observation
+  return consumers.flatMap((consumer) => {
+    if (!mayBeBehind(observation, consumer)) return []
+
+    const backlog = measureBacklog(observation, consumer)
+    const deletion = predictDeletion(info, backlog)
+    const isLosing = deletion !== undefined && deletion.ms < BURST_MS
+    if (!isLosing && !isLate(consumer, backlog)) return []
+
+    const isUrgent = deletion !== undefined && deletion.ms < SOON_MS
+    if (!isUrgent && isSlowOnPurpose(consumer)) return []
+
+    const evidence = `${describeBacklog(backlog)}; ${describeDeletion(info, backlog, deletion)}`
+    const problem = isUrgent ? critical('behind', evidence) : warning('behind', evidence)
+    return [{...problem, consumer: consumer.name}]
+  })
+}
+
+const isSlowOnPurpose = ({paused, config}: ConsumerInfo) =>
+  paused || config.replay_policy === 'original'
+
+function isLate(consumer: ConsumerInfo, {messages, age, rates}: Backlog): boolean {
+  const maxWait = Math.max(MAX_WAIT_MS, Number(consumer.config.ack_wait ?? 0) / 1e6)
+  // Messages from before the creation of a consumer did not wait for it.
+  const waited = Math.min(age.ms, measureAge(consumer, consumer.created))
+  if (waited < BURST_MS) return false
+  if (!rates || rates.processed === 0) return waited >= maxWait
+
+  const catchesUpSoon = rates.growth < 0 && (1000 * messages) / -rates.growth < maxWait
+  if (catchesUpSoon) return false
+
+  const waitOfNewest = (1000 * messages) / rates.processed
+  return waitOfNewest >= maxWait || (age.precision !== 'about' && waited >= maxWait)
+}
+
+function describeBacklog(backlog: Backlog): string {
+  const {ms, precision} = backlog.age
+  const age = precision === 'exactly' ? duration(ms) : `${precision} ${duration(ms)}`
+  const size = counted(backlog.messages, 'message')
+  return `is ${size} behind${describeGrowth(backlog)}, the oldest undelivered is ${age} old`
+}
+
+function describeGrowth({messages, rates}: Backlog): string {
+  if (!rates) return ''
+  if (rates.growth === 0) return ' and not catching up'
+
+  const speed = Math.abs(rates.growth)
+  const rate = speed < 1 ? `${number(Math.ceil(60 * speed))}/min` : `${number(Math.round(speed))}/s`
+  if (rates.growth > 0) return ` and growing by ${rate}`
+  return ` and shrinking by ${rate} (${duration((1000 * messages) / speed)} to go)`
+}
+
+function describeDeletion(info: StreamInfo, backlog: Backlog, deletion?: Deletion): string {
+  const {config} = info
+  const {rates, distance, age} = backlog
+  if (deletion) {
+    const when = deletion.ms < 1000 ? 'now' : `in about ${duration(deletion.ms)}`
+    return `the stream's ${deletion.limit} deletes unread messages ${when}`
+  }
+  if (!rates) return 'one sample does not show whether it grows, or reaches a limit of the stream'
+
+  const capacity = findCapacity(info)
+  if (capacity && isNearLimit(distance, capacity.messages)) {
+    return `the stream's limit of ${capacity.limit} deletes unread messages when more arrive`
+  }
+  if (config.allow_msg_ttl && (backlog.ttl !== Infinity || age.precision !== 'exactly')) {
+    return 'messages with a TTL can expire unread'
+  }
+
+  const {max_msgs_per_subject: perSubject = 0, discard_new_per_subject: refuses} = config
+  return perSubject > 0 && !refuses
+    ? `the stream keeps only ${counted(perSubject, 'message')} per subject, read or not`
+    : 'no limit deletes them at this rate'
+}

@@ -1,0 +1,164 @@
+import {
+  createLimiter,
+  forEachConcurrently,
+  type Limiter,
+  mapConcurrently,
+} from '../../../base/concurrent.ts'
+import {CliError} from '../../../base/errors.ts'
+import {compareValues, type Integer, plus} from '../../../base/integers.ts'
+import {CONCURRENCY, MAX_REQUESTED_BYTES} from '../../../base/limits.ts'
+import {delay} from '../../../base/timer.ts'
+import {findTtl} from '../../../message/ttl.ts'
+import {serverClock} from '../../../output/human.ts'
+import {isNotFound, type JetStreamApi} from '../../api/api.ts'
+import {createListingLimiter, listReachableConsumers} from '../../api/consumers.ts'
+import {type StreamInfo, streamInfo} from '../../api/streams.ts'
+import {requestSubjects} from '../../api/subject-list.ts'
+import {getMessage} from '../../read/get.ts'
+import {mayBeBehind} from './behind.ts'
+import {needsSecondSample} from './problems.ts'
+import {
+  createSample,
+  getFilters,
+  INTERVAL_MS,
+  type NextMessage,
+  type Observation,
+  type Sample,
+} from './sample.ts'
+import {countStuck} from './stuck.ts'
+
+/** Listing more subjects than this is too much work for a server. */
+const MAX_SUBJECTS = 10_000
+/** A view compares with a sample of about this age, which evens out bursts. */
+const WINDOW_MS = 10_000
+
+/**
+ * Completes samples, in their order. Waits once, and only if some need a second sample.
+ *
+ * @param warn reports each stream whose second sample failed
+ */
+export async function observeStreams(
+  api: JetStreamApi,
+  samples: Sample[],
+  warn: (text: string) => void,
+): Promise<Observation[]> {
+  const limiters = createLimiters()
+  const observations = await mapConcurrently(samples, CONCURRENCY.requests, (one) =>
+    addDetails(api, one, limiters),
+  )
+  if (!observations.some(needsSecondSample)) return observations
+
+  await delay(INTERVAL_MS)
+  const limitListing = createListingLimiter()
+  return mapConcurrently(observations, CONCURRENCY.requests, async (earlier) => {
+    if (!needsSecondSample(earlier)) return earlier
+
+    const {name} = earlier.info.config
+    try {
+      const sample = await limitListing(() => takeSample(api, name), earlier.consumers.length)
+      return await addDetails(api, {...sample, earlier}, limiters)
+    } catch (error) {
+      if (!(error instanceof CliError)) throw error
+      if (!isNotFound(error)) warn(`cannot check the backlog of ${name}: ${error.message}`)
+      return earlier
+    }
+  })
+}
+
+async function takeSample(api: JetStreamApi, stream: string): Promise<Sample> {
+  const info = await streamInfo(api, stream)
+  const {items} = await listReachableConsumers(api, stream)
+  return createSample(info, items)
+}
+
+/** For views that read streams again and again: completes each sample with an earlier one. */
+export function createObserver(api: JetStreamApi): (sample: Sample) => Promise<Observation> {
+  const histories = new Map<string, Sample[]>()
+  const limiters = createLimiters()
+
+  return (sample) => {
+    const {name} = sample.info.config
+    const measureDistance = (other: Sample) => serverClock(sample.info) - serverClock(other.info)
+    const known = histories.get(name) ?? []
+    const earlier =
+      known.findLast((other) => measureDistance(other) >= WINDOW_MS) ??
+      known.find((other) => measureDistance(other) >= INTERVAL_MS)
+
+    const kept = earlier ? known.slice(known.indexOf(earlier)) : known
+    histories.set(name, needsSecondSample(sample) ? [...kept, sample] : [])
+    return addDetails(api, {...sample, earlier}, limiters)
+  }
+}
+
+/** The limits that the requests for details of all streams share. */
+type Limiters = {get: Limiter; scan: Limiter}
+
+const createLimiters = (): Limiters => ({
+  get: createLimiter(CONCURRENCY.requests, MAX_REQUESTED_BYTES),
+  scan: createLimiter(CONCURRENCY.scans),
+})
+
+/** Looks at the messages that may have a problem, without consuming them. */
+async function addDetails(
+  api: JetStreamApi,
+  observation: Observation,
+  limiters: Limiters,
+): Promise<Observation> {
+  const {state} = observation.info
+  const findNext = createNextFinder(api.asOptional, observation.info, limiters.get)
+  const next = new Map<string, NextMessage>()
+  const suspects = observation.consumers.filter((consumer) => mayBeBehind(observation, consumer))
+  await forEachConcurrently(suspects, CONCURRENCY.requests, async (consumer) => {
+    const from = plus(consumer.delivered?.stream_seq ?? 0, 1)
+    const message = await ifPossible(findNext(getFilters(consumer), from))
+    if (message) next.set(consumer.name, message)
+  })
+
+  const listsSubjects = countStuck(observation) > 0 && (state.num_subjects ?? 0) <= MAX_SUBJECTS
+  const list = listsSubjects
+    ? await ifPossible(limiters.scan(() => requestSubjects(api.asOptional, observation.info)))
+    : undefined
+  return {...observation, next, subjects: list?.subjects}
+}
+
+/**
+ * Finds the first message on one of some subjects from a sequence on. Consumers often wait for the
+ * same message, which is requested only once.
+ */
+function createNextFinder(api: JetStreamApi, {config, state}: StreamInfo, limit: Limiter) {
+  const averageSize = Math.ceil(Number(state.bytes) / Number(state.messages)) || 0
+  const requests = new Map<string, Promise<NextMessage | undefined>>()
+
+  const get = async (subject: string, seq: Integer) => {
+    const message = await getMessage(api, config.name, {seq, next_by_subj: subject})
+    if (!message) return undefined
+
+    const ttl = config.allow_msg_ttl
+      ? findTtl(Buffer.from(message.hdrs ?? '', 'base64'))
+      : undefined
+    return {seq: message.seq, time: Date.parse(message.time), ttl}
+  }
+
+  const getOnce = (subject: string, seq: Integer) => {
+    const key = `${seq} ${subject}`
+    const request = requests.get(key) ?? limit(() => get(subject, seq), averageSize)
+    requests.set(key, request)
+    return request
+  }
+
+  return async (subjects: string[], seq: Integer): Promise<NextMessage | undefined> => {
+    const wanted = subjects.length > 0 ? subjects : ['>']
+    const found = await Promise.all(wanted.map((subject) => getOnce(subject, seq)))
+    return found.filter((one) => one !== undefined).sort((a, b) => compareValues(a.seq, b.seq))[0]
+  }
+}
+
+/** Without a detail, a finding gives an estimate and says so. */
+async function ifPossible<T>(request: Promise<T>): Promise<T | undefined> {
+  try {
+    return await request
+  } catch (error) {
+    if (!(error instanceof CliError)) throw error
+    return undefined
+  }
+}

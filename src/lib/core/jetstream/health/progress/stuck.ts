@@ -1,0 +1,153 @@
+import {covers} from '../../../message/subject.ts'
+import {counted, isTime, shortList} from '../../../output/human.ts'
+import type {ConsumerInfo} from '../../api/consumers.ts'
+import {listStoredSubjects} from '../../api/streams.ts'
+import {countRedeliveries, SILENCE_MS} from '../consumer.ts'
+import {hasOnlyDeadLetters} from '../dead-letters.ts'
+import type {HealthProblem} from '../health.ts'
+import {warning} from '../health.ts'
+import {receivesAll} from './backlog.ts'
+import {
+  countBacklog,
+  getFilters,
+  INTERVAL_MS,
+  measureAge,
+  type Observation,
+  type Sample,
+  subtract,
+} from './sample.ts'
+
+// A work queue removes what is acknowledged, so each message should be in the backlog of a
+// consumer. The stream and its consumers are not read at the same instant, so the numbers of a
+// busy queue never add up exactly.
+
+const MAX_SUBJECTS_SHOWN = 3
+
+const sum = (numbers: number[]) => numbers.reduce((a, b) => a + b, 0)
+const countBacklogs = ({consumers}: Sample) => sum(consumers.map(countBacklog))
+const countSurplus = (sample: Sample) => Number(sample.info.state.messages) - countBacklogs(sample)
+
+/** Whether no consumer has the first message of the stream in its backlog. */
+const isFirstSkipped = ({info, consumers}: Sample): boolean =>
+  consumers.every(
+    (consumer) =>
+      countBacklog(consumer) === 0 || (consumer.ack_floor?.stream_seq ?? 0) >= info.state.first_seq,
+  )
+
+/** Whether one sample leaves it possible that messages are stuck in a work queue. */
+export function mayBeStuck(sample: Sample): boolean {
+  const {info, consumers} = sample
+  const {config, state} = info
+  if (config.retention !== 'workqueue' || state.messages === 0) return false
+  if (hasOnlyDeadLetters(config)) return false
+
+  // Consumers that cannot be reached are reported as such, and may have the messages.
+  const known = consumers.filter(({created}) => isTime(created))
+  if (known.length < Math.max(consumers.length, state.consumer_count)) return false
+
+  // Publishers may start before the first worker does.
+  if (consumers.length === 0) return measureAge(info, state.first_ts) >= SILENCE_MS
+  return countSurplus(sample) > 0 || isFirstSkipped(sample)
+}
+
+/** Whether nothing happened lately, so that the numbers of one sample fit together. */
+export const isQuiet = ({info, consumers}: Sample): boolean =>
+  measureAge(info, info.state.last_ts) >= INTERVAL_MS &&
+  consumers.every((consumer) =>
+    [consumer.delivered?.last_active, consumer.ack_floor?.last_active]
+      .filter(isTime)
+      .every((time) => measureAge(consumer, time) >= INTERVAL_MS),
+  )
+
+/** The number of messages that no consumer will deliver; a lower bound for a busy queue. */
+export function countStuck(observation: Observation): number {
+  const {info, consumers, earlier} = observation
+  if (!mayBeStuck(observation)) return 0
+  if (consumers.length === 0 || isQuiet(observation)) return Math.max(0, countSurplus(observation))
+  if (!earlier || !mayBeStuck(earlier)) return 0
+
+  const added = subtract(info.state.last_seq, earlier.info.state.last_seq)
+  const backlog = Math.max(countBacklogs(earlier), countBacklogs(observation))
+  const surplus = Number(info.state.messages) - added - backlog
+
+  const hasSameFirst = info.state.first_seq === earlier.info.state.first_seq
+  const isFirstStuck = hasSameFirst && isFirstSkipped(earlier) && isFirstSkipped(observation)
+  return Math.max(surplus, isFirstStuck ? 1 : 0)
+}
+
+/** Finds messages of a work queue that had their last delivery, or that no filter matches. */
+export function findStuck(observation: Observation): HealthProblem[] {
+  const {info, consumers} = observation
+  const stuck = countStuck(observation)
+  if (stuck === 0) return []
+  if (consumers.length === 0) {
+    return [warning('stuck-messages', `has ${counted(stuck, 'message')} and no consumer`)]
+  }
+
+  const format = (count: number) =>
+    `${isQuiet(observation) ? '' : 'at least '}${counted(count, 'message')}`
+  const unmatched = findUnmatched(observation, stuck)
+  // Schedules stay in the stream, on subjects without a consumer.
+  const isIntended = info.config.allow_msg_schedules
+  if (!unmatched) {
+    const causes = "after the last delivery, or because no consumer's filter matches"
+    return isIntended ? [] : [warning('stuck-messages', `has ${format(stuck)} stuck ${causes}`)]
+  }
+
+  const problems: HealthProblem[] = []
+  if (stuck > unmatched.count) {
+    problems.push(describeExhausted(consumers, format(stuck - unmatched.count)))
+  }
+  if (unmatched.count > 0 && !isIntended) {
+    const names = shortList(unmatched.subjects, MAX_SUBJECTS_SHOWN).join(', ')
+    const messages = names ? `${counted(unmatched.count, 'message')} on ${names}` : format(stuck)
+    problems.push(warning('stuck-messages', `has ${messages} that no consumer's filter matches`))
+  }
+  return problems
+}
+
+/** The stuck messages that no filter matches; undefined if the facts do not show how many. */
+function findUnmatched({info, consumers, subjects}: Observation, stuck: number) {
+  const none = {count: 0, subjects: []}
+  if (consumers.some((consumer) => receivesAll(info, consumer))) return none
+
+  const filters = consumers.flatMap(getFilters)
+  const isMatched = (subject: string) => filters.some((filter) => covers(filter, subject))
+  if (subjects) {
+    const found = subjects.filter(({name}) => !isMatched(name))
+    const count = sum(found.map(({messages}) => Number(messages)))
+    return {count, subjects: found.map(({name}) => name).sort()}
+  }
+
+  if (!consumers.some(mayHaveGivenUp)) return {count: stuck, subjects: []}
+  const stored = listStoredSubjects(info.config)
+  if (stored.length > 0 && stored.every(isMatched)) return none
+  return sum(consumers.map(countExhausted)) === stuck ? none : undefined
+}
+
+const mayHaveGivenUp = ({config, delivered}: ConsumerInfo): boolean =>
+  (config.max_deliver ?? 0) > 0 && (delivered?.consumer_seq ?? 0) > 0
+
+/** Servers keep counting a message as redelivered after its last delivery. */
+const countExhausted = (consumer: ConsumerInfo): number =>
+  Number(consumer.num_redelivered ?? 0) - countRedeliveries(consumer)
+
+function describeExhausted(consumers: ConsumerInfo[], messages: string): HealthProblem {
+  // A message that is delivered only once is never counted as redelivered.
+  const limited = consumers
+    .filter(mayHaveGivenUp)
+    .filter(({config, num_redelivered}) => config.max_deliver === 1 || num_redelivered)
+  if (limited.length === 0) {
+    return warning('stuck-messages', `has ${messages} that no consumer will deliver again`)
+  }
+
+  const [only, ...others] = limited.filter(
+    (consumer) =>
+      limited.length === 1 || consumer.config.max_deliver === 1 || countExhausted(consumer) > 0,
+  )
+  const evidence = `has ${messages} stuck in the work queue after the last delivery`
+  return {
+    ...warning('stuck-messages', evidence),
+    ...(others.length === 0 && {consumer: only?.name}),
+  }
+}

@@ -1,0 +1,119 @@
+import type {Integer} from '../../base/integers.ts'
+import {age, bytes, counted, duration, isTime, serverClock} from '../../output/human.ts'
+import {ApiError} from '../api/api.ts'
+import {formatOrigin} from '../api/domains.ts'
+import type {StreamConfig, StreamInfo} from '../api/streams.ts'
+import {hasOnlyDeadLetters} from './dead-letters.ts'
+import {clusterProblems, critical, type HealthProblem, warning} from './health.ts'
+import {mirrorProblems} from './mirror.ts'
+
+/**
+ * Servers contact mirrors and sources every few seconds. After this time without a response, they
+ * have stalled.
+ */
+const STALLED_MS = 30_000
+/** The time in which a new stream reaches its origins. */
+const CONNECT_MS = 3000
+
+/**
+ * Finds present and imminent problems of a stream.
+ *
+ * @param origin of a mirror, if it can be seen
+ */
+export const streamProblems = (info: StreamInfo, origin?: StreamInfo): HealthProblem[] => [
+  ...clusterProblems(info),
+  ...withoutConsumer(info),
+  ...nearLimits(info),
+  ...replication(info),
+  ...mirrorProblems(info, origin),
+  ...lost(info),
+]
+
+/** Describes the problems of a stream: `ORDERS has 90% of …`. */
+export const streamWarnings = (info: StreamInfo, origin?: StreamInfo): string[] =>
+  streamProblems(info, origin).map(({evidence}) => `${info.config.name} ${evidence}`)
+
+function withoutConsumer(info: StreamInfo): HealthProblem[] {
+  const {config, state} = info
+  if (config.retention !== 'interest' || state.consumer_count > 0) return []
+  const last = isTime(state.last_ts)
+    ? `; the last message came ${age(state.last_ts, serverClock(info))} ago`
+    : ''
+  return [critical('interest', `has no consumer, so it drops every message${last}`)]
+}
+
+/** The effect of reaching a limit; undefined if only old messages are dropped, as intended. */
+export function effectOfLimits(config: StreamConfig): string | undefined {
+  const {discard, retention} = config
+  if (discard === 'new') return 'new messages are refused at the limit'
+  if (hasOnlyDeadLetters(config)) return 'the oldest dead letters are dropped at the limit'
+  const isWork = retention === 'workqueue' || retention === 'interest'
+  return isWork ? 'unprocessed messages are dropped at the limit' : undefined
+}
+
+export function nearLimits({config, state}: StreamInfo): HealthProblem[] {
+  const effect = effectOfLimits(config)
+  const problems: HealthProblem[] = []
+  const add = (used: Integer, max: Integer | undefined, show: (max: Integer) => string) => {
+    if (!effect) return
+    const share = Math.floor((Number(used) / Number(max)) * 100)
+    const evidence = `has ${share}% of its ${show(max!)}; ${effect}`
+    problems.push(used >= max! ? critical('full', evidence) : warning('full', evidence))
+  }
+
+  if (isNearLimit(state.messages, config.max_msgs)) {
+    add(state.messages, config.max_msgs, (max) => counted(max, 'message'))
+  }
+  if (isNearMaxBytes(state, config.max_bytes)) add(state.bytes, config.max_bytes, bytes)
+
+  const {max_consumers: consumers = 0} = config
+  if (consumers > 0 && state.consumer_count >= consumers) {
+    problems.push(
+      warning('full', `has all of the ${counted(consumers, 'consumer')} that it allows`),
+    )
+  }
+
+  return problems
+}
+
+function replication(info: StreamInfo): HealthProblem[] {
+  const {mirror, sources, created} = info
+  const hadTime = isTime(created) && serverClock(info) - Date.parse(created) > CONNECT_MS
+  return [...(mirror ? [mirror] : []), ...(sources ?? [])].flatMap((source) => {
+    const {error, lag = 0, active = -1} = source
+    const name = formatOrigin(source)
+    if (error) {
+      return [warning('mirrors', `cannot copy from ${name}: ${new ApiError(error).description}`)]
+    }
+
+    const silent = Number(active) / 1e6
+    const behind = lag > 0 ? `, ${counted(lag, 'message')} behind` : ''
+    if (silent > STALLED_MS) {
+      return [warning('mirrors', `has not heard from ${name} for ${duration(silent)}${behind}`)]
+    }
+
+    const isUnheard = active < 0 && (lag > 0 || hadTime)
+    return isUnheard ? [warning('mirrors', `has never heard from ${name}${behind}`)] : []
+  })
+}
+
+function lost({state}: StreamInfo): HealthProblem[] {
+  const count = state.lost?.msgs?.length ?? 0
+  return count > 0
+    ? [critical('lost', `has lost ${counted(count, 'message')} from its storage`)]
+    : []
+}
+
+const NEAR_LIMIT = 0.9
+
+/** Whether a limit is nearly reached. Absent, 0 and -1 mean no limit. */
+export const isNearLimit = (used: Integer, limit: Integer | undefined): boolean =>
+  limit !== undefined && limit > 0 && Number(used) >= Number(limit) * NEAR_LIMIT
+
+/** With large messages, a stream has no room for the next one well below its limit. */
+export const isNearMaxBytes = (
+  {messages, bytes}: {messages: Integer; bytes: Integer},
+  limit: Integer = 0,
+): boolean =>
+  isNearLimit(bytes, limit) ||
+  (limit > 0 && messages > 0 && Number(bytes) / Number(messages) > Number(limit) - Number(bytes))

@@ -1,0 +1,151 @@
+import {CliError, ExitCode, NotFoundError} from '../../base/errors.ts'
+import {quoteForShell} from '../../base/text.ts'
+import {within} from '../../base/timer.ts'
+import {SEE_LIMITS} from '../api/account-limits.ts'
+import {ApiError, type FailedRequest, findFailedRequest, isOffline} from '../api/api.ts'
+import {withDomain} from '../api/domains.ts'
+import {ErrorCode} from '../api/error-codes.ts'
+import {explainNoResponders, findOutage, findPublishOutage, START_SERVERS} from './availability.ts'
+import {type Failure, ifSuccessful, inTime, type RunningCommand} from './failure.ts'
+import {explainConsumerLimit, explainTier, suggestLimit} from './limits.ts'
+import {explainOverlap, findOverlap, suggestConsumer, suggestStream} from './names.ts'
+import {explainPlacement, explainResources, SERVER_IS_FULL} from './placement.ts'
+import {explainSize} from './size.ts'
+
+type FindHint = (failure: Failure) => string | undefined | Promise<string | undefined>
+
+/** The hints that depend on the request, the command or the servers, by the error code. */
+const HINTS: Record<number, FindHint> = {
+  [ErrorCode.ClusterNoPeers]: explainPlacement,
+  [ErrorCode.ClusterNotAvail]: findOutage,
+  [ErrorCode.ConsumerNotFound]: suggestConsumer,
+  [ErrorCode.InsufficientResources]: explainResources,
+  [ErrorCode.MaximumConsumersLimit]: explainConsumerLimit,
+  [ErrorCode.MaximumStreamsLimit]: () =>
+    `delete a stream or bucket, or raise the limit; ${SEE_LIMITS}`,
+  [ErrorCode.MemoryResourcesExceeded]: explainSize,
+  [ErrorCode.StorageResourcesExceeded]: explainSize,
+  [ErrorCode.StreamNameExist]: async (failure) =>
+    (await import('./existing.ts')).explainExisting(failure),
+  [ErrorCode.StreamNotFound]: suggestStream,
+  [ErrorCode.StreamMaxBytesRequired]: explainSize,
+  [ErrorCode.StreamOffline]: () => START_SERVERS,
+  [ErrorCode.ConsumerOffline]: () => START_SERVERS,
+  [ErrorCode.NoLimits]: explainTier,
+  [ErrorCode.ConsumerMaxPendingAckExcess]: suggestLimit('max_ack_pending'),
+  [ErrorCode.StreamMaxStreamBytesExceeded]: explainSize,
+  [ErrorCode.ConsumerMaxRequestBatchExceeded]: suggestLimit('max_batch'),
+  [ErrorCode.ConsumerInactiveThresholdExcess]: suggestLimit('inactive_threshold'),
+}
+
+/** The search for a similar name can take several requests. */
+const SEARCH_TIMEOUT_MS = 3000
+
+/** The hints for refused messages. */
+const PUBLISH_HINTS: Record<number, string> = {
+  [ErrorCode.AccountResourcesExceeded]: `the storage of the account is full: remove messages, or raise its limit; ${SEE_LIMITS}`,
+  [ErrorCode.InsufficientResources]: SERVER_IS_FULL,
+}
+
+/** "not found" and "is offline", whose descriptions lack the name. */
+const ABOUT_STREAM: number[] = [ErrorCode.StreamNotFound, ErrorCode.StreamOffline]
+const ABOUT_CONSUMER: number[] = [ErrorCode.ConsumerNotFound, ErrorCode.ConsumerOffline]
+
+/**
+ * Matches the kind, verb, stream and consumer of a request: `STREAM.INFO.ORDERS`,
+ * `CONSUMER.LEADER.STEPDOWN.ORDERS.C1`.
+ */
+const NAMES =
+  /^(STREAM|CONSUMER|DIRECT)(?:\.(?:MSG|LEADER|PEER|DURABLE))?\.([A-Z_]+)\.([^.]+)(?:\.([^.]+))?/
+
+/**
+ * Looks for the cause of a failed JetStream request, and adds a hint and the names that the error
+ * lacks. The server's description and error code stay unchanged, because scripts search for them.
+ *
+ * @param command hints only name its flags
+ * @param isMinimal whether --minimal-requests is set
+ */
+export async function explainApiError(
+  error: unknown,
+  command: RunningCommand = {},
+  isMinimal = false,
+): Promise<void> {
+  if (!(error instanceof CliError)) return
+
+  if (error instanceof NotFoundError && error.findHint) {
+    if (isMinimal) return
+    error.hint = (await ifSuccessful(within(SEARCH_TIMEOUT_MS, error.findHint()))) ?? error.hint
+    return
+  }
+
+  const request = findFailedRequest(error)
+  if (request) return explainRequest(error, request, command)
+  if (error instanceof ApiError) {
+    error.hint ??= PUBLISH_HINTS[error.causeCode]
+    return
+  }
+
+  // An error that repeats the hint of its cause gets the better one as well.
+  const {cause} = error
+  if (cause instanceof CliError && cause.hint === error.hint) {
+    await explainApiError(cause, command, isMinimal)
+    error.hint = cause.hint
+  }
+}
+
+async function explainRequest(error: CliError, request: FailedRequest, command: RunningCommand) {
+  const {subject = '', change, payload = {}} = request
+  // A reader has abandoned its requests by now.
+  const api = request.api.unaborted.asOptional
+  const [, kind, verb = '', stream = change?.stream ?? '', consumer = ''] =
+    NAMES.exec(subject) ?? []
+  const action = change?.action ?? (kind === 'CONSUMER' ? 'consumer' : verb.toLowerCase())
+  const description = error instanceof ApiError ? error.description : ''
+  const failure = {api, command, subject, action, payload, stream, consumer, description}
+  if (error instanceof ApiError) return explainRefusal(error, failure)
+
+  // The caller may have replaced the hint with one that it knows to be right.
+  if (error.hint !== request.hint) return
+
+  const explainSilence = error.exitCode === ExitCode.Timeout ? findOutage : explainNoResponders
+  const find = request.isMessage ? findPublishOutage : explainSilence
+  error.hint = (await find(failure)) ?? error.hint
+}
+
+async function explainRefusal(error: ApiError, failure: Failure): Promise<void> {
+  const {causeCode: code} = error
+  const {api, stream, consumer} = failure
+  if (ABOUT_STREAM.includes(code) && stream) add(error, withDomain(stream, api.prefix))
+  if (ABOUT_CONSUMER.includes(code) && consumer) {
+    add(error, withDomain(`${stream} > ${consumer}`, api.prefix))
+  }
+
+  if (code === ErrorCode.StreamSubjectOverlap) {
+    const overlap = await inTime(findOverlap(failure))
+    add(error, overlap && `${overlap.subject} is already stored by stream ${overlap.owner}`)
+    error.hint ??= explainOverlap(failure, overlap)
+  } else if (error.hint === undefined || code === ErrorCode.ClusterNotAvail) {
+    error.hint = (await HINTS[code]?.(failure)) ?? error.hint
+  }
+}
+
+const JETSTREAM_COMMAND =
+  /\bnats (?=(?:stream|consumer|kv|object|counter|dead-letters|backup|account|lint)\b)/g
+
+/** Without the flag, a command in a hint would act on a stream of the same name in another domain. */
+export function addDomainFlag(error: unknown, domain: string | undefined): void {
+  if (!domain || !(error instanceof CliError)) return
+  error.hint = error.hint?.replace(
+    JETSTREAM_COMMAND,
+    () => `nats --js-domain ${quoteForShell(domain)} `,
+  )
+}
+
+/** The error of a dry run may have the detail already. */
+function add(error: ApiError, detail?: string): void {
+  if (detail && error.message.endsWith(`(${error.errCode})`)) error.message += `: ${detail}`
+}
+
+/** Until the cluster has noticed that a server has failed, requests for its streams time out. */
+export const isUnreachable = (error: unknown): boolean =>
+  isOffline(error) || (error instanceof CliError && error.exitCode === ExitCode.Timeout)

@@ -1,0 +1,78 @@
+import {CliError, ExitCode} from '../../base/errors.ts'
+import {bytes, counted} from '../../output/human.ts'
+import {isNotFound, type JetStreamApi} from '../api/api.ts'
+import type {Announcement} from '../api/destructive/announcement.ts'
+import {deleteStream} from '../api/destructive/requests.ts'
+import type {Need} from '../api/permissions.ts'
+import {type StreamConfig, type StreamInfo, streamInfo} from '../api/streams.ts'
+
+/** Short, because a stream without a leader never responds, and can be deleted nevertheless. */
+const MAX_WAIT_MS = 1000
+
+/** ` with 34 messages (12 KiB)`; empty if the state of the stream is unknown. */
+export const describeContent = (info: StreamInfo | undefined): string =>
+  info ? ` with ${counted(info.state.messages, 'message')} (${bytes(info.state.bytes)})` : ''
+
+/**
+ * A stream that is to be deleted. Returns undefined if it has no leader, or if the user may not see
+ * it.
+ *
+ * @throws ApiError (3) if it does not exist
+ */
+export function infoForRemoval(
+  api: JetStreamApi,
+  name: string,
+  need: Need = 'safetyCheck',
+): Promise<StreamInfo | undefined> {
+  return streamInfo(api.with({need}), name, Math.min(api.timeout, MAX_WAIT_MS)).catch((error) => {
+    if (isNotFound(error)) throw error
+    return undefined
+  })
+}
+
+/**
+ * Deletes a stream with all its messages.
+ *
+ * @param shown the stream as the user saw it before the question
+ * @returns the stream as it was deleted, if its state is known
+ * @throws ApiError (3) if it does not exist; as checkAsShown
+ */
+export async function removeStream(
+  api: JetStreamApi,
+  name: string,
+  shown: StreamInfo | undefined,
+  announcement: Announcement,
+): Promise<StreamInfo | undefined> {
+  const info = await infoForRemoval(api, name, shown ? 'ifPermitted' : 'optional')
+  if (shown && info) checkAsShown(shown, info)
+  await deleteStream(api, name, announcement)
+  return info
+}
+
+/** @throws CliError (8) if a stream was replaced, or is no longer empty, since the user saw it */
+export function checkAsShown(shown: StreamInfo, info: StreamInfo): void {
+  checkSame(shown, info)
+  if (shown.state.messages === 0 && info.state.messages > 0) {
+    throw new CliError('it received messages meanwhile', {exitCode: ExitCode.Conflict})
+  }
+}
+
+/** @throws CliError (8) if a stream or consumer was replaced since the user saw it */
+export function checkSame(shown: {created?: string}, info: {created?: string}): void {
+  if (info.created !== shown.created) {
+    throw new CliError('it was deleted and created again meanwhile', {exitCode: ExitCode.Conflict})
+  }
+}
+
+/** @throws CliError if a stream never deletes messages, or never purges them */
+export function checkDeletable(
+  configs: StreamConfig[],
+  denied: 'deny_delete' | 'deny_purge' = 'deny_delete',
+): void {
+  const locked = configs.find((config) => config[denied] || config.sealed)
+  if (locked) {
+    throw new CliError(
+      `stream ${locked.name} does not allow deleting messages: nothing was changed`,
+    )
+  }
+}

@@ -1,0 +1,80 @@
+import {dateTime} from '../../output/human.ts'
+import {OutputStream} from '../../output/pipe/stream.ts'
+import {type Styles, styled, styles} from '../../output/sanitize.ts'
+import {write} from '../../output/stdout.ts'
+import {hasColor} from '../../output/terminal.ts'
+import type {Receiver} from '../../wire/receiver.ts'
+
+/**
+ * Reads messages that `message` writes to an output. A slow reader of the output slows down the
+ * reading.
+ *
+ * @returns the result of `read`, when everything is written
+ * @throws as `read`; OutputClosed
+ */
+export async function writeMessages<T>(
+  output: OutputStream,
+  message: Receiver['message'],
+  read: (receiver: Receiver) => Promise<T>,
+): Promise<T> {
+  const receiver: Receiver = {
+    message,
+    chunk: () => output.commit(),
+    get busy() {
+      return output.busy
+    },
+  }
+
+  const result = await Promise.race([read(receiver), output.failed]).catch(async (error) => {
+    // The error says how far reading got, so these messages must not stay in the buffer.
+    await output.end().catch(() => {})
+    throw error
+  })
+  await output.end()
+  return result
+}
+
+let cached = {second: Number.NaN, text: ''}
+
+/**
+ * The local date and time of milliseconds since the epoch. Cached, because many messages have the
+ * same second.
+ */
+export function localSecond(milliseconds: number): string {
+  const second = Math.floor(milliseconds / 1000)
+  if (second !== cached.second) cached = {second, text: dateTime(new Date(milliseconds))}
+  return cached.text
+}
+
+/**
+ * Writes changes in a bucket to stdout: `[2026-11-21 21:16:13] PUT CFG > a: 2`. On a terminal,
+ * operations have colours.
+ */
+export class ChangeWriter {
+  readonly output = new OutputStream()
+  private readonly colors: Styles | undefined
+
+  private constructor(colors: Styles | undefined) {
+    this.colors = colors
+  }
+
+  static async open(): Promise<ChangeWriter> {
+    return new ChangeWriter(hasColor(1) ? await styles() : undefined)
+  }
+
+  /** @param value written unchanged; a newline is added if it lacks one */
+  write(time: number, operation: string, place: string, value?: Uint8Array): void {
+    const {output, colors} = this
+    const when = localSecond(time)
+    if (colors) {
+      const color = operation === 'PUT' ? colors.green : colors.red
+      write(
+        styled`[${when}] ${color(operation)} ${place}${value ? `: ${Buffer.from(value)}` : ''}\n`,
+      )
+      return
+    }
+
+    output.writeText(`[${when}] ${operation} ${place}${value ? ': ' : '\n'}`)
+    if (value) output.write(value, 0, value.length, true)
+  }
+}

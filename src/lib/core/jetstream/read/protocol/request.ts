@@ -1,0 +1,188 @@
+import type {Integer} from '../../../base/integers.ts'
+import {toJson} from '../../../base/json.ts'
+import {getLink} from '../../../wire/link.ts'
+import type {Frame} from '../../../wire/scanner.ts'
+import type {JetStreamApi} from '../../api/api.ts'
+import type {ConsumerConfig} from '../../api/consumers.ts'
+import {OTHER_PINNED, type PullStatus} from './status.ts'
+
+/**
+ * Messages of a request: enough to hide round trips, and few enough to be processed before they are
+ * redelivered.
+ */
+const BATCH = 5000
+/** Maximum number of concurrent requests for one message. */
+const SINGLES = 100
+/** Maximum bytes of a request, because its messages may wait in memory. */
+const BYTES = 16 * 1024 * 1024
+/** More than any request has. */
+const MAX_WINDOW = 2 ** 30
+/** The size of messages until the first one has arrived. */
+const ASSUMED_BYTES = 16 * 1024
+/** The part that each message has in the average size. */
+const SIZE_WEIGHT = 1 / 16
+const HEARTBEAT_MS = 500
+const MAX_REQUEST_MS = 30_000
+/**
+ * Maximum duration of a request without heartbeats: only a missing response shows that it was lost.
+ */
+const MAX_SILENT_REQUEST_MS = 5000
+/** Maximum time for the response to a request with `no_wait`. */
+const ANSWER_MS = 5000
+/** The server refuses a heartbeat interval of more than half of the request's duration. */
+const MIN_HEARTBEATS = 2
+
+/** A pull request (ADR-37), with durations in nanoseconds. */
+export type PullBody = {
+  batch: number
+  max_bytes?: number
+  expires?: number
+  idle_heartbeat?: number
+  no_wait?: boolean
+  group?: string
+  /** Identifies the client that the priority group is pinned to. */
+  id?: string
+}
+
+export type Wish = {
+  /** Maximum number of messages. */
+  wanted: number
+  /** Maximum time in milliseconds, or Infinity. */
+  left: number
+  /** The server's maximum message size, in bytes. */
+  maxPayload: number
+  /** Maximum bytes that suit the link, if a request may end at any message. */
+  window?: number
+  /** Return only messages that are available now. */
+  noWait?: boolean
+  /** A request can only have one response, see `PullRequests`. */
+  single?: boolean
+}
+
+/**
+ * Plans the next requests within the limits of the consumer: their `body`, how many `times` to send
+ * it, and after how many milliseconds without a response they count as lost (`maxSilence`).
+ *
+ * @param most maximum messages of a request
+ */
+export function planRequest(config: ConsumerConfig, wish: Wish, most = BATCH) {
+  const {wanted, left, maxPayload, window, noWait, single} = wish
+  // Request more often than the pin expires, because requests show the consumer that its pinned
+  // client is alive.
+  const pinned =
+    config.priority_policy === 'pinned_client' ? Number(config.priority_timeout ?? 0) / 2e6 : 0
+  const longest = atMost(Math.min(left, single ? MAX_SILENT_REQUEST_MS : MAX_REQUEST_MS), pinned)
+  const milliseconds = Math.max(
+    1,
+    Math.floor(atMost(longest, Number(config.max_expires ?? 0) / 1e6)),
+  )
+  const heartbeat =
+    !single && !noWait && milliseconds >= HEARTBEAT_MS * MIN_HEARTBEATS ? HEARTBEAT_MS : undefined
+  const [group] = config.priority_groups ?? []
+  const batch = single ? 1 : atMost(Math.min(wanted, most), config.max_batch)
+  const bytes = atMost(BYTES + 2 * maxPayload, window)
+
+  const body: PullBody = {
+    batch,
+    ...(batch > 1 && allowsByteLimit(config) ? {max_bytes: atMost(bytes, config.max_bytes)} : {}),
+    ...(noWait ? {no_wait: true} : {expires: milliseconds * 1e6}),
+    ...(heartbeat ? {idle_heartbeat: heartbeat * 1e6} : {}),
+    ...(group ? {group} : {}),
+  }
+
+  const maxSilence = heartbeat
+    ? 3 * heartbeat
+    : (noWait ? ANSWER_MS : milliseconds) + 2 * HEARTBEAT_MS
+  return {
+    body,
+    times: single ? atMost(Math.min(wanted, SINGLES), config.max_waiting) : 1,
+    maxSilence,
+  }
+}
+
+/**
+ * Reads the pin of a delivered message (ADR-42) from the last such header: the stored message may
+ * have one, too.
+ */
+export const readPin = ({headers}: Frame) =>
+  /.*^Nats-Pin-Id: *(\S+)/ms.exec(headers.toString('latin1'))?.[1]
+
+/**
+ * A consumer for the last message of each subject skips a message for good if it does not fit into
+ * the `max_bytes` of a request (servers 2.9 to 2.15).
+ */
+export const allowsByteLimit = ({deliver_policy: policy}: {deliver_policy?: unknown}): boolean =>
+  policy !== 'last_per_subject'
+
+/** 0 means no limit. */
+const atMost = (value: number, limit: Integer = 0) =>
+  limit > 0 ? Math.min(value, Number(limit)) : value
+
+/**
+ * The current pull requests (ADR-37) of a consumer. With the API of another account, an import may
+ * let only one response through for each request (response type `singleton`, the default): requests
+ * are then for one message, without a heartbeat.
+ */
+export class PullRequests {
+  /** Number of messages that may still arrive. */
+  expected = 0
+  /** The subject of the requests. */
+  readonly subject: string
+  private readonly api: JetStreamApi
+  private readonly inbox: string
+  private sent = 0
+  /** The window is at least this large, because a message did not fit into a smaller one. */
+  minWindow = 0
+  /** Whether a message has arrived since the last request or status. */
+  private hasTaken = false
+  /** Average bytes of the recent messages. */
+  private size: number | undefined
+  /** Messages of each request. */
+  batch = 0
+  /** The pin of this client (ADR-42), which later requests have to contain. */
+  pin: string | undefined
+
+  /** @param inbox prefix of the reply subjects */
+  constructor(api: JetStreamApi, stream: string, consumer: string, inbox: string, pin?: string) {
+    this.api = api
+    this.inbox = inbox
+    this.pin = pin
+    this.subject = `${api.prefix}.CONSUMER.MSG.NEXT.${stream}.${consumer}`
+  }
+
+  /** The bytes of a request that suit the link. */
+  get window(): number {
+    return Math.max(this.minWindow, getLink(this.api.connection).receiveWindow)
+  }
+
+  /** The messages of a request that suit the link, for requests without a limit of bytes. */
+  get fitting(): number {
+    return Math.ceil(Math.min(this.window, BYTES) / (this.size ?? ASSUMED_BYTES))
+  }
+
+  send(body: PullBody, times = 1): void {
+    this.hasTaken = false
+    this.batch = body.batch
+    this.expected += body.batch * times
+    const payload = toJson({...body, id: this.pin})
+    for (let i = 0; i < times; i++) {
+      this.api.connection.publish(this.subject, payload, {reply: `${this.inbox}.${++this.sent}`})
+    }
+  }
+
+  /** To be called for each message. */
+  took({subjectStart, end}: Frame): void {
+    const size = end - subjectStart
+    this.size = this.size === undefined ? size : this.size + SIZE_WEIGHT * (size - this.size)
+    this.expected--
+    this.hasTaken = true
+  }
+
+  /** To be called when a request ends with a status. */
+  ended({code, missing, isTooLarge}: PullStatus): void {
+    if (isTooLarge && !this.hasTaken) this.minWindow = Math.min(2 * this.window, MAX_WINDOW)
+    this.hasTaken = false
+    this.expected = Math.max(0, this.expected - (missing ?? this.batch))
+    if (code === OTHER_PINNED) this.pin = undefined
+  }
+}

@@ -1,0 +1,148 @@
+import type {Integer} from '../../base/integers.ts'
+import type {Receiver} from '../../wire/receiver.ts'
+import type {JetStreamApi} from '../api/api.ts'
+import {mayCrossLeaf} from '../api/response-size.ts'
+import {toSequenceRange} from '../api/stream-state.ts'
+import type {StreamInfo} from '../api/streams.ts'
+import {streamInfo} from '../api/streams.ts'
+import {
+  type ListedStream,
+  requestAllSubjects,
+  requestSubjects,
+  type Subject,
+  sumMessages,
+} from '../api/subject-list.ts'
+import {openGetter} from './getter.ts'
+import type {Start} from './position.ts'
+
+// The subjects of a stream, also if their list is too large for a response.
+
+/** The maximum number of subjects whose messages are counted for a forecast. */
+export const MAX_SUBJECTS = 100_000
+/** The largest stream whose headers are read to count messages. Its server loads the bodies too. */
+const MAX_READ = {messages: 1_000_000, bytes: 1024 ** 3}
+/** The same for work queues and interest streams, which need a request for each message. */
+const MAX_FETCHED = {messages: 100_000, bytes: 64 * 1024 ** 2}
+
+const isLocal = (api: JetStreamApi, info: StreamInfo) => !mayCrossLeaf(api, toSequenceRange(info))
+
+/** For checks. Returns undefined if counting would cost too much, or is not permitted. */
+export async function findSubjects(
+  api: JetStreamApi,
+  stream: StreamInfo,
+  filter = '>',
+): Promise<Subject[] | undefined> {
+  if (filter === '>' && Number(stream.state.num_subjects) > MAX_SUBJECTS) return undefined
+
+  const {info, total, subjects} = await requestSubjects(api, stream, filter)
+  if (subjects || total > MAX_SUBJECTS) return subjects
+  if (isCheapToRead(info)) return readSubjects(api, info, filter)
+  return isLocal(api, info) ? requestAllSubjects(api, info, filter) : undefined
+}
+
+/** The server's list; undefined if it may disconnect a leaf node. */
+export async function listUnlessHarmful(
+  api: JetStreamApi,
+  stream: ListedStream,
+  filter: string,
+): Promise<Subject[] | undefined> {
+  const info = await toInfo(api, stream)
+  if (isLocal(api, info)) return requestAllSubjects(api, info, filter)
+  return (await requestSubjects(api, info, filter)).subjects
+}
+
+/**
+ * For commands whose result needs the subjects.
+ *
+ * @throws as requestLarge, if there is no other way
+ */
+export async function listSubjects(
+  api: JetStreamApi,
+  stream: ListedStream,
+  filter = '>',
+): Promise<Subject[]> {
+  const info = await toInfo(api, stream)
+  const listed = await listUnlessHarmful(api, info, filter)
+  if (listed) return listed
+
+  const read = isCheapToRead(info) ? await readSubjects(api, info, filter) : undefined
+  return read ?? requestAllSubjects(api, info, filter)
+}
+
+const toInfo = async (api: JetStreamApi, stream: ListedStream): Promise<StreamInfo> =>
+  typeof stream === 'string' ? streamInfo(api, stream) : stream
+
+/**
+ * The number of messages that match a filter. If that cannot be found out, this warns and returns
+ * the number of all messages.
+ */
+export async function countMessages(
+  api: JetStreamApi,
+  stream: ListedStream,
+  filter: string,
+  warn: (text: string) => void,
+): Promise<Integer> {
+  const {info, total, subjects} = await requestSubjects(api, stream, filter)
+  const {config, state} = info
+  if (subjects) return sumMessages(subjects)
+  if (total === state.num_subjects) return state.messages
+  if (state.messages === state.num_subjects) return total
+
+  const count = await countByReading(api, info, filter)
+  if (count !== undefined) return count
+  if (isLocal(api, info)) return sumMessages(await requestAllSubjects(api, info, filter))
+
+  warn(
+    `WARNING: the messages on ${filter} were not counted, because ${config.name} has too many subjects: the number is an upper bound`,
+  )
+  return state.messages
+}
+
+async function countByReading(api: JetStreamApi, info: StreamInfo, filter: string) {
+  const {name: stream, retention} = info.config
+  if (retention === 'limits') {
+    const {countPending, ifConsumerAllowed} = await import('./temporary.ts')
+    return ifConsumerAllowed(api, (api) => countPending(api, {stream, subjects: [filter]}, 1))
+  }
+
+  const subjects = isCheapToRead(info) ? await readSubjects(api, info, filter) : undefined
+  return subjects && sumMessages(subjects)
+}
+
+function isCheapToRead({config, state}: StreamInfo): boolean {
+  const max = config.retention === 'limits' ? MAX_READ : MAX_FETCHED
+  return state.messages <= max.messages && state.bytes <= max.bytes
+}
+
+/** Counts the messages of each subject from their headers; undefined if that is not permitted. */
+export async function readSubjects(
+  api: JetStreamApi,
+  info: StreamInfo,
+  filter: string,
+  start: Start = {sequence: 1},
+): Promise<Subject[] | undefined> {
+  const {name: stream, retention} = info.config
+  const state = toSequenceRange(info)
+  // Without gets, the reader would use a consumer, which can delete messages of these streams.
+  if (retention !== 'limits' && !(await openGetter({api, stream, state}))) return undefined
+
+  const counts = new Map<string, number>()
+  const message: Receiver['message'] = ({subject}) => {
+    counts.set(subject, (counts.get(subject) ?? 0) + 1)
+  }
+  const slice = {
+    stream,
+    state,
+    subjects: [filter],
+    start,
+    end: state.lastSequence,
+    headersOnly: true,
+  }
+
+  const {readSlice} = await import('./reader.ts')
+  const {ifConsumerAllowed} = await import('./temporary.ts')
+  return ifConsumerAllowed(api, async (api) => {
+    await readSlice(api, slice, {message}, {warn() {}})
+    return [...counts].map(([name, messages]) => ({name, messages}))
+  })
+}

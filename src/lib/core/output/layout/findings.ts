@@ -1,0 +1,187 @@
+import {counted, number} from '../human.ts'
+import {join, styled, styles, type Text} from '../sanitize.ts'
+import {paragraph} from './paragraph.ts'
+
+// Results of `server doctor`, `audit analyze`, `lint` and `auth check`.
+
+export const SEVERITIES = ['critical', 'warning'] as const
+export type Severity = (typeof SEVERITIES)[number]
+
+export type Finding = {
+  /** Name of the check. */
+  check: string
+  severity: Severity
+  /** Name of the server, stream, user or other object that has the problem. */
+  object: string
+  /** The figures or settings that show the problem. */
+  evidence: string
+  /** A command line that shows more, or solves the problem. */
+  command?: string
+  /** If `command` does not solve the problem: the ways to choose from. */
+  ways?: {
+    /** What `command` does and costs. Without one: what a person has to do. */
+    text: string
+    command?: string
+  }[]
+}
+
+/** Begins the evidence of a note about something that could not be judged. */
+export const NOT_CHECKED = 'not checked'
+
+/** Advice that is no problem. */
+export type Note = Omit<Finding, 'severity'>
+
+/**
+ * What is wrong with one object. `evidence` continues its name: `has no leader: …`. A command adds
+ * the check and the object to make it a finding.
+ */
+export type Problem = Pick<Finding, 'severity' | 'evidence'>
+
+/** What a rule returns for each object. It has a severity if that differs from the rule's. */
+export type Violation = Pick<Finding, 'object' | 'evidence' | 'command'> & Partial<Problem>
+
+/** The problem that a check looks for, and its effect. */
+export type CheckText = {
+  title: string
+  why?: string
+  /** What to do where no command solves the problem. The text shows it instead of commands. */
+  action?: string
+}
+
+/** A problem with the findings that follow from it, which are shown below it. */
+export type Cause = {title: string; action: string; findings: Finding[]; lines: string[]}
+
+export const worstFirst = <F extends {severity: Severity}>(findings: F[]): F[] =>
+  SEVERITIES.flatMap((wanted) => findings.filter(({severity}) => severity === wanted))
+
+/** Findings to show for each check and severity. */
+const MAX_SHOWN = 5
+const MAX_UNCHECKED_SHOWN = 20
+
+/** A longer block scrolls out of a screen of 24 lines, with the summary and the next prompt. */
+const MAX_BLOCK_LINES = 20
+
+type More = {
+  /** Advice, which the summary does not count. */
+  notes?: Note[]
+  /** Objects that could not be checked. */
+  unchecked?: string[]
+  isComplete?: boolean
+  cause?: Cause
+}
+
+type Block = {label: Text; title: string; lines: string[]}
+
+/**
+ * Formats findings in a block for each check and severity, followed by a summary.
+ *
+ * @param checks by their names, in the order of the blocks
+ * @param scope the objects that were checked: `3 servers, 2 streams`
+ */
+export async function renderFindings(
+  findings: Finding[],
+  checks: {[name: string]: CheckText},
+  scope: string,
+  {notes = [], unchecked = [], isComplete = unchecked.length === 0, cause}: More = {},
+) {
+  const {red, green, bold} = await styles()
+  const explained = new Set(cause?.findings)
+  const select = (wanted: Severity) =>
+    findings.filter((finding) => finding.severity === wanted && !explained.has(finding))
+  const critical = select('critical')
+  const warnings = select('warning')
+
+  const blocks = [
+    ...(cause ? [toCauseBlock(red('CRITICAL'), cause)] : []),
+    ...toBlocks(red('CRITICAL'), critical, checks),
+    ...toBlocks('WARNING', warnings, checks),
+    ...toBlocks('NOTE', notes, checks),
+  ]
+  const parts: Text[] = blocks.map(({label, title, lines}) =>
+    join([paragraph(styled`${label} `, title, 4, bold), ...lines.map(renderLine), ''], '\n'),
+  )
+  if (unchecked.length > 0) parts.push(renderUnchecked(unchecked))
+
+  const first = cause
+    ? `${cause.title}: ${cause.action}`
+    : describeFirst(critical.length > 0 ? critical : warnings, checks)
+  const isLong = parts.length > 1 || String(parts[0]).split('\n').length > MAX_BLOCK_LINES
+  if (first && isLong) parts.push(paragraph(styled`${bold('Fix first:')} `, first))
+
+  const isWell =
+    findings.length === 0 &&
+    isComplete &&
+    !notes.some(({evidence}) => evidence.startsWith(NOT_CHECKED))
+  if (isWell) return join([...parts, styled`${green('All is well')}: ${scope}`], '\n')
+
+  // A cause counts once, with all that follows from it.
+  const criticalCount = number(critical.length + (cause ? 1 : 0))
+  const sum = `${criticalCount} critical, ${counted(warnings.length, 'warning')} in ${scope}`
+  return join([...parts, isComplete ? sum : `${sum}; the rest was not checked`], '\n')
+}
+
+const toCauseBlock = (label: Text, {title, lines, action}: Cause): Block => ({
+  label,
+  title,
+  lines: [...lines, `→ ${action}`],
+})
+
+const toBlocks = (label: Text, items: Note[], checks: {[name: string]: CheckText}): Block[] =>
+  Object.entries(checks).flatMap(([check, {title, why, action}]) => {
+    const same = items.filter((item) => item.check === check)
+    if (same.length === 0) return []
+    return [{label, title, lines: [...(why ? [why] : []), ...formatLines(same, action)]}]
+  })
+
+/** The finding at the top of the first block. Checks for causes come before those for effects. */
+function describeFirst(findings: Finding[], checks: {[name: string]: CheckText}) {
+  for (const check of Object.keys(checks)) {
+    const first = findings.find((finding) => finding.check === check)
+    if (first) return `${first.object}: ${first.evidence}`
+  }
+  return undefined
+}
+
+function renderUnchecked(unchecked: string[]): Text {
+  const lines = unchecked.slice(0, MAX_UNCHECKED_SHOWN)
+  const more = unchecked.length - lines.length
+  if (more > 0) lines.push(`and ${number(more)} more`)
+  return join(['NOT CHECKED', ...lines.map(renderLine), ''], '\n')
+}
+
+/** A command stays in one line, so that it can be copied. */
+const renderLine = (line: string): Text =>
+  line.startsWith('→ nats ') ? `  ${line}` : paragraph('  ', line, 4)
+
+const formatWays = ({ways = []}: Note): string[] =>
+  ways.map(({text, command}) => (command ? `→ ${command} # ${text}` : `→ ${text}`))
+
+const describeWays = ({ways = []}: Note) => ways.map(({text}) => text).join()
+
+/**
+ * Consecutive findings with the same command share one line for it. Of those with the same ways,
+ * only the first shows them.
+ */
+function formatLines(findings: Note[], action?: string): string[] {
+  const items = findings.slice(0, MAX_SHOWN).map((finding, i) => {
+    const isFirst = findings.findIndex((one) => describeWays(one) === describeWays(finding)) === i
+    const {object, evidence, command} = finding
+    return {text: `${object}: ${evidence}`, command, ways: isFirst ? formatWays(finding) : []}
+  })
+  const [next] = findings.slice(MAX_SHOWN)
+
+  if (next) {
+    const last = items.at(-1)?.command
+    items.push({
+      text: `and ${number(findings.length - MAX_SHOWN)} more`,
+      command: next.command === last ? last : undefined,
+      ways: [],
+    })
+  }
+
+  if (action) return [...items.map(({text}) => text), `→ ${action}`]
+  return items.flatMap(({text, command, ways}, i) => {
+    const isShared = ways.length === 0 && command === items[i + 1]?.command
+    return command && !isShared ? [text, `→ ${command}`, ...ways] : [text, ...ways]
+  })
+}

@@ -1,0 +1,113 @@
+import {type Styles, sanitize, type Text} from '../sanitize.ts'
+import type {Severity} from './findings.ts'
+import {type Cell, findColumns, fitColumns, formatRow} from './table.ts'
+import {cut, pad, textWidth} from './width.ts'
+
+/** A row is red or yellow if it has a problem. */
+export type ListRow = {cells: Cell[]; severity?: Severity | undefined}
+
+/** Columns are given by their titles. */
+export type ListLayout = {
+  /**
+   * The most important column, such as the one that describes a problem. It gets more than half of
+   * the line if necessary, and the room that the others leave.
+   */
+  main?: string
+  /**
+   * Columns with names and other texts of any length. They are shortened before any column is
+   * omitted.
+   */
+  shorten?: string[]
+  /** Columns that may be omitted if that is not enough, in this order. */
+  drop?: string[]
+  /** Columns to right-align, in addition to those that contain only amounts. */
+  right?: string[]
+}
+
+type ListOptions = ListLayout & {
+  width: number
+  /** Index of the selected row. */
+  selected: number
+  styles: Styles
+}
+
+const MARKER = '❯ '
+const NO_MARKER = '  '
+const BETWEEN = 2
+/** Names are not shortened below this width, unless the window is narrow. */
+const NAME_WIDTH = 20
+/** The share of the line that the main column gets, if it needs it. */
+const MAIN_SHARE = 0.55
+
+/**
+ * Renders a list for `LiveView`: a line with the titles of the columns, and one for each row. Empty
+ * columns are omitted. The selected row has a marker, which is also visible without colours.
+ */
+export function renderList(head: string[], list: ListRow[], options: ListOptions): Text[] {
+  const {width, selected, styles, right} = options
+  const room = width - MARKER.length
+  const rows = list.map(({cells}) =>
+    cells.map((cell) => sanitize(String(cell)).replace(/[\t\n]/g, ' ')),
+  )
+  const widths = fitWidths(head, rows, options, room)
+  const sized = [...widths]
+  const shown = (row: string[]) => sized.map(([column, most]) => cut(row[column] ?? '', most))
+  const texts = {head: shown(head), rows: rows.map(shown)}
+  const {columns} = fitColumns(texts, {right}, Infinity, BETWEEN)!
+  const line = (row: string[]) => cut(formatRow(columns, row), room)
+
+  return [
+    styles.bold(NO_MARKER + line(texts.head)),
+    ...texts.rows.map((row, i) => {
+      const text = line(row)
+      const whole = i === selected ? styles.inverse(MARKER + pad(text, room)) : NO_MARKER + text
+      const {severity} = list[i]!
+      if (!severity) return whole
+      return severity === 'critical' ? styles.red(whole) : styles.yellow(whole)
+    }),
+  ]
+}
+
+/** The widths of the visible columns, by their position. */
+function fitWidths(
+  head: string[],
+  rows: string[][],
+  layout: ListLayout,
+  room: number,
+): Map<number, number> {
+  const main = layout.main === undefined ? -1 : head.indexOf(layout.main)
+  const shorten = findColumns(head, layout.shorten)
+  const drop = findColumns(head, layout.drop)
+
+  const natural = new Map<number, number>()
+  for (const [column, title] of head.entries()) {
+    const widest = rows.reduce((most, row) => Math.max(most, textWidth(row[column] ?? '')), 0)
+    if (widest > 0 || rows.length === 0) natural.set(column, Math.max(textWidth(title), widest))
+  }
+
+  const wanted = Math.min(natural.get(main) ?? 0, Math.floor(room * MAIN_SHARE))
+  const shortest = Math.min(NAME_WIDTH, Math.floor(room * 0.4))
+  for (let dropped = 0; ; dropped++) {
+    const widths = new Map(
+      [...natural].filter(([column]) => !drop.slice(0, dropped).includes(column)),
+    )
+    if (widths.has(main)) widths.set(main, wanted)
+
+    let excess = [...widths.values()].reduce((sum, width) => sum + width + BETWEEN, -BETWEEN - room)
+    for (const column of shorten) {
+      const width = widths.get(column)
+      if (width === undefined || excess <= 0) continue
+      const left = Math.max(Math.min(width, shortest), width - excess)
+      widths.set(column, left)
+      excess -= width - left
+    }
+
+    if (excess > 0 && dropped < drop.length) continue
+    const mainWidth = natural.get(main)
+    if (mainWidth !== undefined && widths.has(main)) {
+      widths.set(main, Math.min(mainWidth, wanted + Math.max(0, -excess)))
+    }
+
+    return widths
+  }
+}

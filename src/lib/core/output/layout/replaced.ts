@@ -1,0 +1,38 @@
+import {isSecretName, MASK, maskSecrets} from '../../base/secrets.ts'
+
+/** A saved setting that gets another value. An empty or missing value means that it is not set. */
+export type ReplacedSetting = {
+  name: string
+  old?: string
+  new?: string
+  /** Whether the user gave the new value, so that it needs no confirmation. */
+  isNamed?: boolean
+}
+
+/** What a command replaces in something that exists. */
+export type Replacement = {
+  /** `context "prod"` */
+  title: string
+  settings: ReplacedSetting[]
+  /** How to keep the settings. */
+  hint?: string
+}
+
+/** `max_deliver: 5 → -1`, without secrets. */
+export function describeSetting({name, old, new: fresh}: ReplacedSetting): string {
+  const show = (value?: string) => {
+    if (!value) return 'none'
+    return isSecretName(name) ? MASK : maskSecrets(value)
+  }
+  return `${name}: ${show(old)} → ${show(fresh)}`
+}
+
+export const hasUnnamed = ({settings}: Replacement): boolean =>
+  settings.some(({isNamed}) => !isNamed)
+
+export function describeReplacement(replacement: Replacement): string {
+  const {title, settings, hint} = replacement
+  const lines = settings.map(describeSetting)
+  if (hint && hasUnnamed(replacement)) lines.push(hint)
+  return [`WARNING: this replaces settings of ${title}:`, ...lines].join('\n  ')
+}

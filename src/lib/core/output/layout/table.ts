@@ -1,0 +1,304 @@
+import CliTable from 'cli-table3'
+import {colorScheme, Span, sanitize} from '../sanitize.ts'
+import type {Screen} from '../terminal.ts'
+import {ASCII, cut, pad, textWidth} from './width.ts'
+import {wrap} from './wrap.ts'
+
+export type Cell = string | number
+
+/** Columns are given by their titles. Titles that the table lacks are ignored. */
+export type TableOptions = {
+  totals?: Cell[]
+  /** Columns to right-align, in addition to those that contain only amounts. */
+  right?: string[]
+  /** Columns that may be shortened to fit the terminal, in this order. */
+  shorten?: string[]
+  /** Columns that may be omitted if that is not enough, in this order. */
+  drop?: string[]
+  /** Without a frame. */
+  plain?: boolean
+}
+
+/** Longer tables have no frame. */
+const MAX_FRAMED_ROWS = 1000
+/** Rows without a frame that are rendered together. */
+const AT_ONCE = 250
+/** Cells are not shortened below this width. */
+const MIN_CELL_WIDTH = 8
+
+/**
+ * A number, size, duration, rate or percentage from human.ts: `1,234`, `-5%`, `1.5 MiB`, `5m8s`.
+ */
+const AMOUNT = String.raw`[-+]?(?:\d+[ydhm])*\d[\d,]*(?:\.\d+)?(?: ?[KMGTPE]?i?B| ?%|[KMGTPE]|[nµum]?s|[ydhm])?(?:/s)?`
+/** One or more of them: `902 / 567 KiB`, `990 (-1%)`. */
+const AMOUNTS = new RegExp(`^${AMOUNT}(?:(?: / |\\n)${AMOUNT}| \\(${AMOUNT}\\))*$`)
+/** Placeholders for a missing amount. */
+const NO_AMOUNT = new Set(['', '-', 'n/a', 'never', 'unlimited'])
+
+/**
+ * Renders a table that fits the terminal: cells are shortened, then columns are omitted, and
+ * finally each row becomes lines of `Name: value`. Tables with more than 1,000 rows have no frame.
+ */
+export function renderTable(
+  name: string,
+  head: string[],
+  cells: Cell[][],
+  options: TableOptions = {},
+): Span {
+  return new Span((screen) => {
+    const framed = !options.plain && cells.length <= MAX_FRAMED_ROWS
+    const clean = (cell: Cell): string => {
+      if (typeof cell === 'number' || ASCII.test(cell)) return `${cell}`
+      // Also for a pipe: cli-table3 would interpret escape codes.
+      const text = sanitize(cell).replaceAll('\t', ' ')
+      return framed ? text : text.replaceAll('\n', ' ')
+    }
+
+    const title = clean(name)
+    const rows = cells.map((row) => row.map(clean))
+    const totals = options.totals?.map(clean)
+    const available = framed ? screen.columns - 1 : screen.columns + 2
+    const fitted = fitColumns({head, rows, totals}, options, available, framed ? 3 : 2)
+    if (!fitted) return records(title, head, totals ? [...rows, totals] : rows, screen.columns)
+
+    const parts = {title, ...fitted}
+    return framed ? [renderFrame(parts, screen)] : lines(parts)
+  })
+}
+
+type Texts = {head: string[]; rows: string[][]; totals?: string[] | undefined}
+
+/** Columns of a table, and the texts in them. */
+export type Fitted = Texts & {columns: Column[]}
+
+/**
+ * Shortens cells and omits columns until the table fits; undefined if it cannot.
+ *
+ * @param available for all columns, each with `between` additional characters
+ */
+export function fitColumns(
+  texts: Texts,
+  options: TableOptions,
+  available: number,
+  between: number,
+): Fitted | undefined {
+  const {head, rows, totals} = texts
+  const natural = measureColumns([head, ...rows, ...(totals ? [totals] : [])])
+  const widths = fitWidths(natural, head, options, available, between)
+  if (!widths) return undefined
+
+  const kept = head.flatMap((_, i) => {
+    const width = widths[i]
+    return width === undefined ? [] : [{i, width}]
+  })
+  const right = findColumns(head, options.right)
+  const columns = kept.map(
+    ({i, width}): Column => ({width, right: right.includes(i) || hasAmounts(rows, i)}),
+  )
+  const shown = (row: string[]) => kept.map(({i, width}) => cut(row[i] ?? '', width))
+  return {columns, head: shown(head), rows: rows.map(shown), totals: totals && shown(totals)}
+}
+
+/** The positions of the columns with these titles. */
+export const findColumns = (head: string[], titles: string[] = []): number[] =>
+  titles.map((title) => head.indexOf(title)).filter((position) => position >= 0)
+
+function measureColumns(rows: string[][]): number[] {
+  const widths: number[] = []
+  for (const row of rows) {
+    for (const [i, cell] of row.entries()) widths[i] = Math.max(widths[i] ?? 0, textWidth(cell))
+  }
+  return widths
+}
+
+function hasAmounts(rows: string[][], column: number): boolean {
+  let found = false
+  for (const row of rows) {
+    const cell = row[column] ?? ''
+    if (NO_AMOUNT.has(cell)) continue
+    if (!AMOUNTS.test(cell)) return false
+    found = true
+  }
+  return found
+}
+
+/** The width of each column, undefined for omitted ones; undefined if the table cannot fit. */
+function fitWidths(
+  natural: number[],
+  head: string[],
+  options: TableOptions,
+  available: number,
+  between: number,
+): (number | undefined)[] | undefined {
+  const shorten = findColumns(head, options.shorten)
+  const drop = findColumns(head, options.drop)
+
+  for (let dropped = 0; dropped <= drop.length; dropped++) {
+    const widths = natural.map((width, i) =>
+      drop.slice(0, dropped).includes(i) ? undefined : width,
+    )
+    let excess = widths.reduce<number>(
+      (sum, width) => sum + (width === undefined ? 0 : width + between),
+      -available,
+    )
+
+    for (const column of shorten) {
+      const width = widths[column]
+      if (width === undefined) continue
+      const shortest = Math.max(MIN_CELL_WIDTH, textWidth(head[column]!))
+      widths[column] = Math.min(width, Math.max(shortest, width - Math.max(0, excess)))
+      excess -= width - widths[column]
+    }
+
+    if (excess <= 0) return widths
+  }
+  return undefined
+}
+
+/** A row without a frame. */
+export const formatRow = (columns: Column[], row: string[]): string =>
+  columns
+    .map(({width, right}, i) => pad(row[i]!, width, right))
+    .join('  ')
+    .trimEnd()
+
+/** A line for each row. */
+function* lines({title, columns, head, rows, totals}: TableParts): Iterable<string> {
+  const line = (row: string[]) => formatRow(columns, row)
+  yield title ? `${title}\n${line(head)}` : line(head)
+  for (let i = 0; i < rows.length; i += AT_ONCE) {
+    yield rows
+      .slice(i, i + AT_ONCE)
+      .map((row) => `\n${line(row)}`)
+      .join('')
+  }
+
+  if (totals) yield `\n${line(totals)}`
+}
+
+/** A line for each cell. */
+function* records(
+  title: string,
+  head: string[],
+  rows: string[][],
+  width: number,
+): Iterable<string> {
+  yield wrap(title, width, textWidth).join('\n')
+  const label = head.reduce((widest, name) => Math.max(widest, textWidth(name)), 0)
+  const room = width - label - 2
+
+  for (const row of rows) {
+    yield '\n'
+    for (const [i, cell] of row.entries()) {
+      if (cell === '') continue
+
+      const lines =
+        room < MIN_CELL_WIDTH
+          ? wrap(`${head[i]}: ${cell}`, width, textWidth)
+          : wrap(cell, room, textWidth)
+      const names = room < MIN_CELL_WIDTH ? [] : [`${pad(head[i]!, label, true)}: `]
+
+      for (const [n, line] of lines.entries()) {
+        yield `\n${names.length === 0 ? '' : (names[n] ?? ' '.repeat(label + 2))}${line}`
+      }
+    }
+  }
+}
+
+type Column = {width: number; right: boolean}
+
+/** The visible part of a table. */
+type TableParts = Fitted & {title: string}
+
+/** Color schemes for the lines of tables. Others are `double` and `rounded`, the default. */
+const COLORS = ['red', 'green', 'yellow', 'blue', 'magenta', 'cyan'] as const
+
+type Frame = Partial<Record<CliTable.CharName, string>>
+
+/** The characters that differ from those of cli-table3, except bars. */
+const ROUNDED: Frame = {
+  'top-left': '╭',
+  'top-right': '╮',
+  'bottom-left': '╰',
+  'bottom-right': '╯',
+}
+const DOUBLE: Frame = {
+  top: '═',
+  'top-left': '╔',
+  'top-mid': '╦',
+  'top-right': '╗',
+  mid: '═',
+  'left-mid': '╠',
+  'mid-mid': '╬',
+  'right-mid': '╣',
+  bottom: '═',
+  'bottom-left': '╚',
+  'bottom-mid': '╩',
+  'bottom-right': '╝',
+}
+/** For rows without a line above them. */
+const NO_LINE: Frame = {
+  mid: '',
+  'left-mid': '',
+  'mid-mid': '',
+  'right-mid': '',
+}
+
+function renderFrame(
+  {title, columns, head, rows, totals}: TableParts,
+  {columns: available, colors}: Screen,
+): string {
+  const widths = columns.map(({width}) => width + 2)
+  const inner = widths.reduce((sum, width) => sum + width + 1, -1)
+  const titles = title ? wrap(title, Math.max(inner, available - 2) - 2, textWidth) : []
+
+  // A title that is wider than the columns widens the last one.
+  const missing = Math.max(0, textWidth(titles.join('\n')) + 2 - inner)
+  widths.push(widths.pop()! + missing)
+
+  const {chars, paint} = createFrame(colorScheme(), colors)
+  const table = new CliTable({
+    chars,
+    colWidths: widths,
+    colAligns: columns.map(({right}) => (right ? 'right' : 'left')),
+    style: {head: [], border: []},
+  })
+
+  if (title) {
+    const content = titles.map((line) => center(line, inner + missing - 2)).join('\n')
+    table.push([{content, colSpan: columns.length, hAlign: 'left'}])
+  }
+
+  table.push(head)
+  for (const [i, row] of rows.entries()) {
+    table.push(i === 0 ? row : row.map((content) => ({content, chars: NO_LINE})))
+  }
+
+  if (totals) table.push(totals)
+  return table
+    .toString()
+    .split('\n')
+    .map((line) => (/^[╭├╰╔╠╚]/.test(line) ? paint(line) : line))
+    .join('\n')
+}
+
+/**
+ * The characters of a color scheme, and a function that colours lines between rows. Bars are
+ * coloured already.
+ */
+function createFrame(scheme: string, hasColors: boolean) {
+  const color = hasColors && COLORS.find((known) => known === scheme)
+  // chalk would have to be loaded, and a table is rendered synchronously.
+  const paint = (line: string) => {
+    if (!color) return line
+    return process.getBuiltinModule('node:util').styleText(color, line, {validateStream: false})
+  }
+  const bar = paint(scheme === 'double' ? '║' : '│')
+  return {
+    paint,
+    chars: {...(scheme === 'double' ? DOUBLE : ROUNDED), left: bar, middle: bar, right: bar},
+  }
+}
+
+const center = (text: string, width: number): string =>
+  ' '.repeat(Math.ceil((width - textWidth(text)) / 2)) + text

@@ -1,0 +1,336 @@
+import {once} from 'node:events'
+import {emitKeypressEvents, type Interface, type Key} from 'node:readline'
+import {UsageError} from '../../base/errors.ts'
+import {toJson} from '../../base/json.ts'
+import {after} from '../../base/timer.ts'
+import {isWindows} from '../../os/platform.ts'
+import {pass, Span, styled, type Text} from '../sanitize.ts'
+import {beforeErrors, flush, write, writeError} from '../stdout.ts'
+import {columns, isErrorTerminal, isInputTerminal, isOutputTerminal, rows} from '../terminal.ts'
+import {plot} from './plot.ts'
+import {TerminalInput} from './terminal-input.ts'
+
+/**
+ * Signals that end a program which does not handle them. Commands handle the others: see
+ * signals.ts.
+ */
+const FATAL = [
+  'SIGQUIT',
+  'SIGABRT',
+  'SIGALRM',
+  'SIGUSR2',
+  'SIGXCPU',
+  'SIGXFSZ',
+  'SIGVTALRM',
+  'SIGIO',
+] as const
+
+/** The alternate screen, without a cursor or line wrapping. LEAVE restores the previous content. */
+const ENTER = new Span(() => ['\u001b[?1049h\u001b[?25l\u001b[?7l'])
+const LEAVE = new Span(() => ['\u001b[?7h\u001b[?25h\u001b[?1049l'])
+
+/**
+ * Draws a text over the previous one line by line, to avoid flicker. It is cut to the height of the
+ * screen, which has the footer in its last line.
+ */
+const picture = (text: Text, footer: string): Span =>
+  new Span(function* (screen) {
+    const lines = [...pass(text, screen)].join('').trimEnd().split('\n')
+    const height = footer ? rows() - 1 : rows()
+    const shown = lines.length > height ? [...lines.slice(0, height - 1), '…'] : lines
+
+    // Clear each line before writing it: afterwards, this would remove the last character of a full
+    // line.
+    const below = shown.length < height ? '\n\u001b[J' : ''
+    yield `\u001b[H${shown.map((line) => `\u001b[K${line}`).join('\n')}${below}`
+    if (footer) yield `\u001b[${rows()};1H\u001b[K${footer}`
+  })
+
+/**
+ * The alternate screen of the terminal. It is left before anything is written to stderr and when
+ * the program ends, and entered again with the next picture.
+ */
+export class LiveScreen {
+  private isShown = false
+
+  constructor() {
+    beforeErrors(() => isErrorTerminal() && this.leave())
+    process.on('exit', this.leave)
+  }
+
+  draw(text: Text, footer = ''): void {
+    if (!this.isShown) write(ENTER)
+    this.isShown = true
+    write(picture(text, footer))
+  }
+
+  close(): void {
+    this.leave()
+    process.off('exit', this.leave)
+  }
+
+  /** Restores the previous content until the next picture. */
+  readonly leave = (): void => {
+    if (!this.isShown) return
+    this.isShown = false
+    write(LEAVE)
+    flush()
+  }
+}
+
+type LiveOptions<T> = {
+  /** Milliseconds between rounds. */
+  interval: number
+  interrupt: AbortSignal
+  /** Write each round as a line of JSON instead. */
+  json?: boolean | undefined
+  /**
+   * Handles a character that was typed, or another key by its name in node:readline: `up`,
+   * `return`, `ctrl+u`. `resize` means that the window has a new size. Returns true for `q` and
+   * `ctrl+c` if they do not end the command.
+   */
+  press?: (key: string) => unknown
+  /** Descriptions of keys for the last line: `s: subscriptions`. */
+  keys?: () => string[]
+  /** Number of rounds (default: unlimited). */
+  count?: number
+  /** Shown until the first round is complete. */
+  initial?: T
+}
+
+/**
+ * Time (ms) after which an escape character counts as the Escape key, not as the start of another
+ * key's code.
+ */
+const ESCAPE_MS = 50
+
+/**
+ * Shows changing data, round by round, until it is interrupted or `q` is pressed. Without a
+ * terminal, each round is appended as text.
+ */
+export class LiveView<T extends object> {
+  private readonly next: () => Promise<T>
+  private readonly draw: (round: T) => Text
+  private readonly options: LiveOptions<T>
+  private readonly screen: LiveScreen | undefined
+  private readonly input: TerminalInput | undefined
+  private round: T | undefined
+  private isOver = false
+  isLent = false
+  /** The program that started this one, such as a shell. */
+  private readonly parent = process.ppid
+  private wake = () => {}
+
+  constructor(next: () => Promise<T>, draw: (round: T) => Text, options: LiveOptions<T>) {
+    this.next = next
+    this.draw = draw
+    this.options = options
+    this.round = options.initial
+    this.screen = !options.json && isOutputTerminal() ? new LiveScreen() : undefined
+    this.input = this.screen && isInputTerminal() ? new TerminalInput() : undefined
+  }
+
+  /** @throws any error of `next` and `draw`, after restoring the screen */
+  async run(): Promise<void> {
+    const {interrupt, interval, count = Infinity} = this.options
+    this.isOver = interrupt.aborted
+    interrupt.addEventListener('abort', this.end)
+    if (this.screen) process.stdout.on('resize', this.resize)
+    this.handleSignals()
+    this.readKeys()
+    this.redraw()
+
+    try {
+      for (let shown = 0; !this.isOver; ) {
+        const woken = new Promise<void>((resolve) => {
+          this.wake = resolve
+        })
+        const reading = this.next()
+        reading.catch(() => {})
+
+        const round = await Promise.race([reading, woken])
+        // If the program that started this one was killed, another program uses the terminal now.
+        if (this.screen && process.ppid !== this.parent) break
+        if (!round) continue
+
+        this.round = round
+        this.show(round)
+        if (++shown >= count) break
+
+        const cancel = after(interval, this.wake)
+        await woken
+        cancel()
+      }
+    } finally {
+      interrupt.removeEventListener('abort', this.end)
+      process.stdout.off('resize', this.resize)
+      this.ignoreSignals()
+      this.ignoreKeys()
+      this.screen?.close()
+    }
+  }
+
+  private handleSignals(): void {
+    if (!this.screen || isWindows) return
+    for (const signal of FATAL) process.on(signal, this.die)
+    process.on('SIGTSTP', this.suspend).on('SIGCONT', this.resume)
+  }
+
+  private ignoreSignals(): void {
+    for (const signal of FATAL) process.off(signal, this.die)
+    process.off('SIGTSTP', this.suspend).off('SIGCONT', this.resume)
+  }
+
+  /** Ends the program by a signal, after restoring the terminal. */
+  private readonly die = (signal: NodeJS.Signals): void => {
+    this.ignoreSignals()
+    this.ignoreKeys()
+    this.screen?.leave()
+    process.kill(process.pid, signal)
+  }
+
+  /** Stops the program until `fg`. */
+  private readonly suspend = (): void => {
+    if (!this.isLent) {
+      this.ignoreKeys()
+      this.screen?.leave()
+    }
+    process.kill(process.pid, 'SIGSTOP')
+  }
+
+  private readonly resume = (): void => {
+    if (this.isLent) return
+    this.ignoreKeys()
+    this.readKeys()
+    this.screen?.leave()
+    this.redraw()
+  }
+
+  readonly end = (): void => {
+    this.isOver = true
+    this.wake()
+  }
+
+  /** Begins the next round now. */
+  refresh(): void {
+    this.wake()
+  }
+
+  redraw(): void {
+    if (!this.round || !this.screen || this.isLent) return
+    const {keys = () => ['q: quit']} = this.options
+    this.screen.draw(this.draw(this.round), this.input ? keys().join('  ') : '')
+  }
+
+  /** Releases the terminal, with its previous content, while `use` runs. */
+  async lend(use: () => Promise<void>): Promise<void> {
+    this.isLent = true
+    this.ignoreKeys()
+    this.screen?.leave()
+
+    try {
+      await use()
+    } finally {
+      this.isLent = false
+      this.readKeys()
+      this.refresh()
+    }
+  }
+
+  private show(round: T): void {
+    if (this.options.json) write(`${toJson(round)}\n`)
+    else if (this.screen) this.redraw()
+    else write(styled`${this.draw(round)}\n\n`)
+  }
+
+  private readKeys(): void {
+    if (!this.input) return
+    emitKeypressEvents(this.input, {escapeCodeTimeout: ESCAPE_MS} as unknown as Interface)
+    this.input.setRawMode(true).on('keypress', this.take).resume()
+  }
+
+  private ignoreKeys(): void {
+    try {
+      this.input?.setRawMode(false)
+    } catch {
+      // The terminal already belongs to another program.
+    }
+    this.input?.off('keypress', this.take).pause()
+  }
+
+  private readonly take = (text: string | undefined, pressed: Key) => {
+    const key = keyName(text, pressed)
+
+    // Without raw mode, the terminal itself would send this signal to the whole process group.
+    if (key === 'ctrl+z' && !isWindows) return process.kill(0, 'SIGTSTP')
+    const isTaken = this.options.press?.(key) === true
+    if (!isTaken && (key === 'q' || key === 'ctrl+c')) this.end()
+    else this.redraw()
+  }
+
+  private readonly resize = () => {
+    this.options.press?.('resize')
+    this.redraw()
+  }
+}
+
+/** Waits for a key, so that the user can read what was printed. */
+export async function waitForKey(text: string): Promise<void> {
+  const input = new TerminalInput().setRawMode(true)
+  writeError(text)
+  await once(input, 'data')
+  input.setRawMode(false).destroy()
+  writeError('\n')
+}
+
+/** @throws as LiveView.run */
+export const showLive = <T extends object>(
+  next: () => Promise<T>,
+  draw: (round: T) => Text,
+  options: LiveOptions<T>,
+): Promise<void> => new LiveView(next, draw, options).run()
+
+const INTERVAL_MS = 1000
+/** More values than the widest terminal shows. */
+const KEPT = 1000
+
+/** @throws UsageError if stdout is not a terminal */
+export function needTerminal(): void {
+  if (!isOutputTerminal()) throw new UsageError('a graph can be drawn at a terminal only')
+}
+
+/**
+ * Draws plots below each other, with a new value every second.
+ *
+ * @param sample returns the newest value of each plot by its caption; unknown values are drawn as 0
+ */
+export async function drawPlots(
+  title: string,
+  sample: () => Promise<{[caption: string]: number | undefined}>,
+  interrupt: AbortSignal,
+): Promise<void> {
+  const series = new Map<string, number[]>()
+  const next = async () => {
+    for (const [caption, value = 0] of Object.entries(await sample())) {
+      series.set(caption, [...(series.get(caption) ?? []), value].slice(-KEPT))
+    }
+    return series
+  }
+
+  const draw = () => {
+    // Each plot has a caption, and an empty line or the title above it. The last line shows the
+    // keys.
+    const size = {width: columns(), height: Math.max(4, Math.floor((rows() - 1) / series.size) - 2)}
+    const plots = [...series].map(([caption, values]) => plot(values, caption, size))
+    return styled`${title}\n${plots.join('\n\n')}`
+  }
+
+  await showLive(next, draw, {interval: INTERVAL_MS, interrupt})
+}
+
+function keyName(text: string | undefined, {name = '', ctrl}: Key): string {
+  if (ctrl) return `ctrl+${name}`
+  if (text !== undefined && /^[^\0-\u001f\u007f]/.test(text)) return text
+  // Until the terminal is in raw mode, it changes Return to a line feed.
+  return name === 'enter' ? 'return' : name
+}

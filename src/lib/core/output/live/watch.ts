@@ -1,0 +1,43 @@
+import {CliError, describeError, ExitCode} from '../../base/errors.ts'
+import {join, type Text} from '../sanitize.ts'
+import {showLive} from './live-screen.ts'
+
+/** One round of a report. `notes` are shown below the text, or go to stderr with --json. */
+export type Round = {text: () => Text; result: unknown; notes: string[]}
+
+type Options = {
+  interval: number
+  interrupt: AbortSignal
+  json: boolean
+  warn: (text: string) => unknown
+}
+
+/**
+ * Repeats a report for --watch. Only the first round may fail: later, servers may restart. With
+ * --json, each round is a line.
+ */
+export async function watchReport(
+  round: () => Promise<Round>,
+  {interval, interrupt, json, warn}: Options,
+) {
+  let isFirst = true
+  const next = async (): Promise<{text: () => Text; result: object}> => {
+    try {
+      const {text, result, notes} = await round()
+      isFirst = false
+      if (json) for (const note of notes) warn(note)
+      return {text: () => join([text(), ...notes], '\n'), result: result as object}
+    } catch (error) {
+      if (isFirst || !isExpected(error)) throw error
+      const {message} = describeError(error)
+      return {text: () => `No report: ${message}`, result: {error: message}}
+    }
+  }
+
+  if (json) await showLive(async () => (await next()).result, String, {interval, interrupt, json})
+  else await showLive(next, ({text}) => text(), {interval, interrupt})
+}
+
+/** Whether an error is a failure of a request, not a bug. */
+const isExpected = (error: unknown) =>
+  error instanceof CliError || describeError(error).exitCode !== ExitCode.Failed

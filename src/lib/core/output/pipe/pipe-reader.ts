@@ -1,0 +1,101 @@
+import {delay} from '../../base/timer.ts'
+import {OutputClosed} from '../stdout.ts'
+import {classifyOutput, reopenPipe} from './pipes.ts'
+
+/** Notices immediately when the reader of a pipe exits, not only with the next write. */
+export class PipeReader {
+  /** Rejects with OutputClosed. */
+  readonly gone: Promise<never>
+  /** Whether the output is a pipe or a socket, whose reader can exit. */
+  readonly isPipe: boolean
+  /** Undefined if the system does not report it. */
+  private readonly stop: (() => void) | undefined
+
+  constructor(fd = 1) {
+    let exited = () => {}
+    this.gone = new Promise((_, reject) => {
+      exited = () => reject(new OutputClosed())
+    })
+    this.gone.catch(() => {})
+    const kind = classifyOutput(fd)
+    this.isPipe = kind !== undefined
+    if (kind === 'pipe') this.stop = watch(fd, exited)
+  }
+
+  get isWatched(): boolean {
+    return this.stop !== undefined
+  }
+
+  /** Whether only a write shows that the reader has exited. */
+  get needsProbe(): boolean {
+    return this.isPipe && !this.isWatched
+  }
+
+  /**
+   * Resolves if the reader is still there after this many milliseconds.
+   *
+   * @throws OutputClosed
+   */
+  stays(time: number): Promise<void> {
+    return Promise.race([delay(time), this.gone])
+  }
+
+  close(): void {
+    this.stop?.()
+  }
+}
+
+/**
+ * Calls `exited` when the last reader of an output exits.
+ *
+ * @returns a function that stops watching
+ */
+function watch(output: number, exited: () => void): (() => void) | undefined {
+  const fd = reopenPipe(output)
+  if (fd === undefined) return undefined
+  try {
+    return EXECUTABLE === 'bun' ? watchWithBun(fd, exited) : watchWithNode(fd, exited)
+  } catch {
+    return undefined
+  }
+}
+
+/**
+ * Node does not poll a pipe that is open for writing only. It polls a TCP handle, through which the
+ * system then reports that the reader has exited.
+ */
+function watchWithNode(fd: number, exited: () => void): (() => void) | undefined {
+  const {TCP, constants: types} = (
+    process as unknown as {binding(name: string): TcpBinding}
+  ).binding('tcp_wrap')
+  const handle = new TCP(types.SOCKET)
+  if (handle.open(fd) !== 0) return undefined
+
+  const {Socket} = process.getBuiltinModule('node:net')
+  const socket = new Socket({handle, readable: true, writable: false} as object)
+  socket.on('error', exited).resume().unref()
+  return () => socket.destroy()
+}
+
+type TcpBinding = {
+  TCP: new (type: number) => {open(fd: number): number}
+  constants: {SOCKET: number}
+}
+
+function watchWithBun(fd: number, exited: () => void): () => void {
+  let isStopped = false
+  const socket = Bun.connect({
+    fd,
+    socket: {
+      data() {},
+      close() {
+        if (!isStopped) exited()
+      },
+    },
+  })
+  socket.then((opened) => opened.unref()).catch(() => {})
+  return () => {
+    isStopped = true
+    socket.then((opened) => opened.end()).catch(() => {})
+  }
+}

@@ -1,0 +1,170 @@
+import {UsageError} from '../../base/errors.ts'
+import {sanitize} from '../sanitize.ts'
+import {writeError} from '../stdout.ts'
+import {describeSkipping, shouldAsk} from './questions.ts'
+
+/**
+ * Runs a prompt of inquirer. inquirer writes to the terminal itself, so all texts must be
+ * sanitized. After Ctrl+Z and `fg`, Node leaves the input paused, which would end the program.
+ */
+export async function prompt<T>(
+  ask: (context: {input: NodeJS.ReadableStream; output: NodeJS.WritableStream}) => Promise<T>,
+  input: NodeJS.ReadableStream = process.stdin,
+): Promise<T> {
+  const {openPromptOutput} = await import('./prompt-output.ts')
+  const resume = () => setImmediate(() => input.resume())
+  process.on('SIGCONT', resume)
+  try {
+    return await ask({input, output: openPromptOutput()})
+  } finally {
+    process.off('SIGCONT', resume)
+  }
+}
+
+/** Returns the error for an invalid answer. */
+export type AnswerCheck = (answer: string) => string | undefined
+
+function needTerminal(question: string, flag: string): void {
+  if (shouldAsk('required')) return
+  throw new UsageError(
+    `not a terminal: cannot prompt for "${question}"`,
+    flag === '--force' ? 'pass --force to skip the confirmation' : `pass ${flag} instead`,
+  )
+}
+
+/** Without a terminal, reports all missing settings at once. */
+export function needAnswers(missing: string[], Refusal = UsageError): void {
+  if (missing.length === 0 || shouldAsk('required')) return
+  throw new Refusal(
+    `not a terminal: cannot prompt for ${missing.join(', ')}`,
+    `pass ${missing.join(' and ')}`,
+  )
+}
+
+/** The notice of an `add` that could not prompt. */
+export const describeDefaults = (consequence: string): string =>
+  `${describeSkipping()}, so missing settings get their defaults. ${consequence}`
+
+/** Reports the UsageError that `read` throws for an answer. */
+export const checkWith =
+  (read: (answer: string) => unknown): AnswerCheck =>
+  (answer) => {
+    try {
+      read(answer)
+      return undefined
+    } catch (error) {
+      return (error as UsageError).detail
+    }
+  }
+
+/**
+ * Prompts for a text until `check` accepts it.
+ *
+ * @param flag the flag to name if there is no terminal: `--subjects`
+ * @param help shown for the answer `?`
+ */
+export async function askText(
+  question: string,
+  flag: string,
+  initial = '',
+  check?: AnswerCheck,
+  help?: string,
+) {
+  needTerminal(question, flag)
+  const {input} = await import('@inquirer/prompts')
+  const isHelp = (answer: string) => help !== undefined && answer.trim() === '?'
+  const validate = (answer: string) =>
+    isHelp(answer) || sanitize(check?.(answer.trim()) ?? '') || true
+
+  for (;;) {
+    const settings = {message: sanitize(question), default: initial || undefined, validate}
+    const answer = await prompt((context) => input(settings, context))
+    if (!isHelp(answer)) return answer.trim()
+    writeError(`${help}\n`)
+  }
+}
+
+/** Prompts twice for a secret without showing it. */
+export async function askSecret(
+  question: string,
+  flag: string,
+  check: AnswerCheck,
+): Promise<string> {
+  needTerminal(question, flag)
+  const {password} = await import('@inquirer/prompts')
+  const validate = (answer: string) => check(answer) ?? true
+  const secret = await prompt((context) => password({message: question, validate}, context))
+  const same = (answer: string) => answer === secret || 'the two entries differ'
+  return prompt((context) => password({message: `${question} again`, validate: same}, context))
+}
+
+export async function askChoice<T extends string>(
+  question: string,
+  flag: string,
+  choices: {name: string; value: T; description?: string}[],
+  initial: T,
+): Promise<T> {
+  needTerminal(question, flag)
+  const {select} = await import('@inquirer/prompts')
+  const shown = choices.map((choice) => ({...choice, name: sanitize(choice.name)}))
+  const settings = {message: sanitize(question), choices: shown, default: initial}
+  return prompt((context) => select<T>(settings, context))
+}
+
+/** The entries of a list that contain the typed text. */
+const listMatches = (names: string[], typed: string, describe = (name: string) => name) =>
+  names
+    .filter((name) => name.toLowerCase().includes(typed.trim().toLowerCase()))
+    .map((name) => ({value: name, name: sanitize(describe(name)), short: sanitize(name)}))
+
+/** Prompts for one of `names`, which the user can filter by typing. */
+export async function pickName(
+  question: string,
+  names: string[],
+  describe?: (name: string) => string,
+  input?: NodeJS.ReadableStream,
+): Promise<string> {
+  const {search} = await import('@inquirer/prompts')
+  const source = (typed = '') => listMatches(names, typed, describe)
+  return prompt((context) => search({message: sanitize(question), source}, context), input)
+}
+
+/**
+ * Like `pickName`, in place of a name that was not found. The most similar name comes first, but
+ * Enter alone cancels: WORKER1 is similar to WORKER2, and yet another consumer.
+ *
+ * @returns undefined if the user cancels
+ */
+export async function pickOtherName(
+  question: string,
+  missing: string,
+  names: string[],
+): Promise<string | undefined> {
+  const {search} = await import('@inquirer/prompts')
+  const {nearestName} = await import('../../base/flag-words.ts')
+  const similar = nearestName(missing, names)
+  const ordered = similar ? [similar, ...names.filter((name) => name !== similar)] : names
+  const source = (typed = '') => {
+    const matches = listMatches(ordered, typed)
+    return typed.trim() ? matches : [{value: '', name: '(cancel)'}, ...matches]
+  }
+  const picked = await prompt((context) => search({message: sanitize(question), source}, context))
+  return picked || undefined
+}
+
+export async function askYes(
+  question: string,
+  flag: string,
+  initial = false,
+  help?: string,
+): Promise<boolean> {
+  if (help !== undefined) {
+    const check: AnswerCheck = (answer) =>
+      /^(y|yes|n|no)$/i.test(answer) ? undefined : 'answer yes or no'
+    return /^y/i.test(await askText(question, flag, initial ? 'yes' : 'no', check, help))
+  }
+
+  needTerminal(question, flag)
+  const {confirm} = await import('@inquirer/prompts')
+  return prompt((context) => confirm({message: sanitize(question), default: initial}, context))
+}

@@ -1,0 +1,278 @@
+import {CliError, ExitCode, UsageError} from '../../../core/base/errors.ts'
+import {quote} from '../../../core/base/text.ts'
+import {Flags, type FlagValues, filterFlag} from '../../../core/flags/flags.ts'
+import {checkSubject, covers, overlap} from '../../../core/message/subject.ts'
+import {type Row, renderRecord} from '../../../core/output/layout/record.ts'
+import type {ActivationClaims, Claims, Export, Import} from '../jwt/claims.ts'
+import {readJwt, signJwt} from '../jwt/jwt.ts'
+import {kindOfKey} from '../jwt/nkeys.ts'
+import {type Account, findPlainSigner, ignoreBroken, listAccounts} from '../store/store.ts'
+import {kindName, localSubject} from './exports.ts'
+
+export const importFlags = {
+  local: filterFlag('SUBJECT', 'Subject in the importing account (default: the same)'),
+  share: Flags.boolean({
+    allowNo: true,
+    summary: 'Share connection details with the service, for latency measurements',
+  }),
+  traceable: Flags.boolean({allowNo: true, summary: 'Allow message tracing across the accounts'}),
+}
+
+/** Changes the settings whose flags are given. */
+export function applyImportFlags(
+  imported: Import,
+  {local, share, traceable}: FlagValues<typeof importFlags>,
+): void {
+  if (share !== undefined && imported.type === 'stream') {
+    throw new UsageError('--share applies only to services')
+  }
+  if (traceable !== undefined && imported.type === 'service') {
+    throw new UsageError('--traceable applies only to streams')
+  }
+
+  if (local !== undefined) imported.local_subject = local
+  if (share !== undefined) imported.share = share || undefined
+  if (traceable !== undefined) imported.allow_trace = traceable || undefined
+}
+
+/**
+ * Finds the account to import from by its name or public key. `source` is undefined if the account
+ * is not stored.
+ */
+export function findSourceAccount(
+  account: Account,
+  wanted: string,
+): {key: string; source?: Account} {
+  const source = listAccounts(account.operator).find(
+    ({name, claims}) => name === wanted || claims.sub === wanted,
+  )
+  const key = source?.claims.sub ?? wanted
+  if (kindOfKey(key) !== 'account') {
+    throw new UsageError(
+      `--source: ${quote(wanted)} is not an account of operator ${account.operator.name}, and not a public key`,
+    )
+  }
+  if (key === account.claims.sub) {
+    throw new UsageError('--source: an account cannot import from itself')
+  }
+
+  return {key, source}
+}
+
+/**
+ * Adapts an import to the export of the other account, if that is stored: inserts the public key of
+ * the importing account, and creates a required activation token.
+ *
+ * @param token the given activation token
+ */
+export function completeImport(
+  account: Account,
+  wanted: Import,
+  source?: Account,
+  token?: string,
+): Import {
+  const imported = {...wanted}
+  const own = account.claims.sub
+  const exported = source && findExport(source, imported, own)
+
+  if (exported?.account_token_position) {
+    const tokens = imported.subject.split('.')
+    tokens[exported.account_token_position - 1] = own
+    imported.subject = tokens.join('.')
+  }
+
+  if (token !== undefined) imported.token = checkActivation(token, imported, own)
+  else if (source && exported?.token_req) imported.token = signActivation(source, imported, own)
+
+  checkCycle(account, imported)
+  return imported
+}
+
+function findExport(source: Account, {subject, type}: Import, own: string): Export {
+  const all = source.claims.nats.exports ?? []
+  const found = all.find((exported) => exported.type === type && covers(exported.subject, subject))
+  if (!found) {
+    const other = all.some(
+      (exported) => exported.type !== type && covers(exported.subject, subject),
+    )
+    const otherType =
+      type === 'stream' ? 'it is a service: add --service' : 'it is a stream: leave out --service'
+    const hint = other
+      ? otherType
+      : `it exports ${all.map((exported) => exported.subject).join(', ') || 'nothing'}`
+    throw new UsageError(
+      `account ${source.name} does not export the ${type} ${quote(subject)}`,
+      hint,
+    )
+  }
+
+  const place = found.account_token_position
+  const token = place ? subject.split('.')[place - 1] : undefined
+  if (place && token !== '*' && token !== own) {
+    throw new UsageError(
+      `token ${place} of ${quote(subject)} must be the public key of the importing account`,
+      `give * there, or ${own}`,
+    )
+  }
+
+  return found
+}
+
+/** @param exp seconds since 1970 */
+export function signActivation(
+  source: Account,
+  {name, subject, type}: Import | Export,
+  own: string,
+  exp?: number,
+): string {
+  const {sub} = source.claims
+  const signer = findPlainSigner(source)
+  const issuer = signer.getPublicKey() === sub ? {} : {issuer_account: sub}
+  return signJwt<ActivationClaims>(
+    {name, iss: '', sub: own, exp, nats: {type: 'activation', subject, kind: type, ...issuer}},
+    signer,
+  )
+}
+
+/** What an activation token allows: the import, and the public key of the importing account. */
+export function readActivation(text: string): {allowed: Import; importer: string} {
+  const {name, iss, sub, nats} = readJwt<ActivationClaims>(
+    text,
+    '--activation',
+    'activation',
+  ).claims
+  const {subject, kind: type, issuer_account: account = iss} = nats
+  return {allowed: {name: name || subject, subject, account, type}, importer: sub}
+}
+
+function checkActivation(text: string, imported: Import, own: string): string {
+  const {jwt, claims} = readJwt<ActivationClaims>(text, '--activation', 'activation')
+  const problem = findActivationProblem(claims, imported, own)
+  if (problem) throw new UsageError(`--activation: the token ${problem}`)
+  return jwt
+}
+
+function findActivationProblem(
+  {iss, sub, exp, nats}: Claims<ActivationClaims>,
+  {account, subject, type}: Import,
+  own: string,
+): string | undefined {
+  if (sub !== own) return 'is for another account'
+  if ((nats.issuer_account ?? iss) !== account) return 'is not by the account of --source'
+  if (nats.kind !== type) return `is for a ${nats.kind}`
+  if (!covers(nats.subject, subject)) return `is for ${quote(nats.subject)}`
+  if (exp !== undefined && Number(exp) * 1000 < Date.now()) return 'has expired'
+  return undefined
+}
+
+/**
+ * Refuses an import of subjects that the account itself exports, directly or through other
+ * accounts.
+ */
+export function checkCycle(account: Account, imported: Import): void {
+  const accounts = new Map(listAccounts(account.operator).map((one) => [one.claims.sub, one]))
+  const seen = new Set<string>()
+  const follow = ({account: key, subject, type}: Import, path: string[]): void => {
+    const source = accounts.get(key)
+    if (!source || seen.has(`${key} ${subject}`)) return
+
+    seen.add(`${key} ${subject}`)
+    const names = [...path, source.name]
+    if (key === account.claims.sub && overlap(subject, localPattern(imported))) {
+      throw new UsageError(`the import would create a cycle: ${names.join(' from ')}`)
+    }
+
+    for (const next of source.claims.nats.imports ?? []) {
+      if (next.type === type && overlap(localPattern(next), subject)) follow(next, names)
+    }
+  }
+
+  follow(imported, [account.name])
+}
+
+/**
+ * Checks a local subject as servers do: it uses each `*` of the subject once, as `*` or `$1`, and
+ * ends with `>` if the subject does.
+ */
+export function checkRenaming(subject: string, local: string): void {
+  checkSubject(local, '--local', {wildcards: true})
+  const hasFullWildcard = (text: string) => text.split('.').at(-1) === '>'
+  if (hasFullWildcard(subject) !== hasFullWildcard(local)) {
+    throw new UsageError(
+      `--local ${quote(local)} must end with > if ${quote(subject)} does, and only then`,
+    )
+  }
+
+  const wildcards = subject.split('.').filter((token) => token === '*')
+  let stars = 0
+  const used = local.split('.').flatMap((token) => {
+    if (token === '*') return ++stars
+    return /^\$[+-]?\d+$/.test(token) ? Number(token.slice(1)) : []
+  })
+  if (used.length !== wildcards.length || wildcards.some((_, i) => !used.includes(i + 1))) {
+    throw new UsageError(
+      `--local ${quote(local)} must use each * of ${quote(subject)} once`,
+      'write * for each, or $1, $2 … in another order',
+    )
+  }
+}
+
+/** The local subject of an import, with `*` for `$1`. */
+const localPattern = (imported: Import) =>
+  localSubject(imported).replace(/(?<=^|\.)\$\d+(?=\.|$)/g, '*')
+
+const overlapsLocally = (a: Import, b: Import) => overlap(localPattern(a), localPattern(b))
+
+/** The warning if the requests for a service also go to a service of another account. */
+export function describeSharedService(imports: Import[] = [], added: Import): string | undefined {
+  const other = imports.find(
+    (one) => one.type === 'service' && one.account !== added.account && overlapsLocally(one, added),
+  )
+  if (added.type !== 'service' || !other) return undefined
+  return `WARNING: requests on ${quote(localSubject(added))} also go to the account of the import ${quote(other.name ?? '')}. Servers 2.9 and 2.10 reject this; --local gives the import another subject`
+}
+
+export function withImport(imports: Import[] = [], added: Import): Import[] {
+  checkSubject(added.subject, 'SUBJECT', {wildcards: true})
+  checkRenaming(added.subject, localSubject(added))
+  const same = (other: Import) =>
+    other.type === added.type &&
+    (other.name === added.name ||
+      (other.account === added.account &&
+        (added.type === 'service'
+          ? overlapsLocally(other, added)
+          : other.subject === added.subject ||
+            (overlapsLocally(other, added) && overlap(other.subject, added.subject)))))
+
+  const other = imports.find(same)
+  if (!other) return [...imports, added]
+  throw new CliError(
+    `the ${other.type} ${quote(localSubject(other))} is imported already, as ${quote(other.name ?? '')}`,
+    {
+      exitCode: ExitCode.Conflict,
+      hint: 'choose another name and another --local subject, or change that import',
+    },
+  )
+}
+
+/** @param source the name of the exporting account, if it is stored */
+export function renderImport(imported: Import, source?: string): string {
+  const {name = '', account, subject, type, share, allow_trace, token} = imported
+  const rows: Row[] = [
+    ['Name', name],
+    ['From Account', source ? `${source} (${account})` : account],
+    ['Local Subject', localSubject(imported)],
+    ['Kind', kindName(type)],
+    ['Remote Subject', subject],
+    ['Activation Token', token ? 'yes' : undefined],
+    ['Sharing Connection Info', share ?? false],
+    ['Allows Message Tracing', type === 'stream' ? (allow_trace ?? false) : undefined],
+  ]
+
+  const headline = `Import info for import "${name}" importing "${localSubject(imported)}"`
+  return renderRecord(headline, [{title: 'Configuration', rows}])
+}
+
+/** The name of the exporting account, if it is stored. */
+export const sourceName = (account: Account, {account: key}: Import): string | undefined =>
+  listAccounts(account.operator, ignoreBroken).find(({claims}) => claims.sub === key)?.name

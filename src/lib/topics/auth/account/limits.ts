@@ -1,0 +1,301 @@
+import type {Interfaces} from '@oclif/core'
+import {UsageError} from '../../../core/base/errors.ts'
+import type {Integer} from '../../../core/base/integers.ts'
+import {quote} from '../../../core/base/text.ts'
+import {
+  durationFlag,
+  Flags,
+  type FlagValues,
+  limit,
+  mayBeEmpty,
+  sizeLimit,
+  textFlag,
+  valueFlag,
+} from '../../../core/flags/flags.ts'
+import {bytes, number} from '../../../core/output/human.ts'
+import type {Row, Section} from '../../../core/output/layout/record.ts'
+import {tagFlag, withTags} from '../flags.ts'
+import type {AccountClaims, AccountLimits, Claims, JetStreamLimits} from '../jwt/claims.ts'
+
+const count = limit(-1)
+const size = sizeLimit(-1)
+
+/** The field that each JetStream flag sets. */
+const JETSTREAM = {
+  'js-disk': 'disk_storage',
+  'js-memory': 'mem_storage',
+  'js-streams': 'streams',
+  'js-consumers': 'consumer',
+  'js-max-pending': 'max_ack_pending',
+  'js-disk-stream': 'disk_max_stream_bytes',
+  'js-memory-stream': 'mem_max_stream_bytes',
+  'js-stream-size-required': 'max_bytes_required',
+} as const satisfies {[flag: string]: keyof JetStreamLimits}
+
+export const tierFlag = valueFlag('REPLICAS', 'a number of replicas from 1 to 5', (given) =>
+  /^R?[1-5]$/i.test(given) ? Number(given.at(-1)) : undefined,
+)
+
+export const accountFlags = {
+  bearer: Flags.boolean({
+    allowNo: true,
+    summary: 'Allow bearer users, who authenticate with only their JWT',
+  }),
+  connections: count({summary: 'Maximum connections'}),
+  subscriptions: count({summary: 'Maximum subscriptions'}),
+  payload: size({summary: 'Maximum message size'}),
+  leafnodes: count({summary: 'Maximum leafnode connections'}),
+  imports: count({summary: 'Maximum imports'}),
+  exports: count({summary: 'Maximum exports'}),
+  expiry: durationFlag({summary: 'Account lifetime; 0 never expires'}),
+  description: textFlag('TEXT', 'Description of the account', mayBeEmpty),
+  tags: tagFlag('Tag of the account'),
+  jetstream: Flags.boolean({
+    allowNo: true,
+    summary: 'Enable JetStream, unlimited unless a limit is set',
+  }),
+  'js-tier': tierFlag({summary: 'Set the --js-… limits for streams with this many replicas'}),
+  'js-disk': size({summary: 'Maximum file storage'}),
+  'js-memory': size({summary: 'Maximum memory storage'}),
+  'js-streams': count({summary: 'Maximum streams', meaning: 'no limit, as is 0'}),
+  'js-consumers': count({summary: 'Maximum consumers of a stream', meaning: 'no limit, as is 0'}),
+  'js-max-pending': count({
+    summary: 'Maximum unacknowledged messages of a consumer',
+    helpValue: 'MESSAGES',
+  }),
+  'js-disk-stream': size({summary: 'Maximum size of a file stream'}),
+  'js-memory-stream': size({summary: 'Maximum size of a memory stream'}),
+  'js-stream-size-required': Flags.boolean({
+    allowNo: true,
+    summary: 'Require a size limit for streams',
+  }),
+  'js-cluster-traffic': Flags.string({
+    options: ['owner', 'system'],
+    summary: 'Account that carries the traffic between replicas',
+  }),
+}
+
+export const accountContradictions = [
+  {'no-jetstream': [...Object.keys(JETSTREAM), 'js-tier'] as (keyof typeof JETSTREAM)[]},
+]
+
+export const UNLIMITED: AccountLimits = {
+  subs: -1,
+  data: -1,
+  payload: -1,
+  imports: -1,
+  exports: -1,
+  wildcards: true,
+  conn: -1,
+  leaf: -1,
+  disallow_bearer: true,
+}
+const JETSTREAM_UNLIMITED = {
+  mem_storage: -1,
+  disk_storage: -1,
+  streams: -1,
+  consumer: -1,
+  max_ack_pending: -1,
+}
+
+/** Changes the settings whose flags are given. */
+export function applyAccountFlags(
+  claims: Claims<AccountClaims>,
+  flags: FlagValues<typeof accountFlags>,
+): void {
+  const {connections: conn, subscriptions: subs, payload, leafnodes: leaf, imports, exports} = flags
+  const {bearer, description, expiry, tags, jetstream, 'js-cluster-traffic': traffic} = flags
+  const {nats} = claims
+  const limits = {...nats.limits, ...given({subs, payload, imports, exports, conn, leaf})}
+  if (bearer !== undefined) limits.disallow_bearer = !bearer
+  const values = flags as Interfaces.OutputFlags<never>
+  const storage = given(
+    Object.fromEntries(Object.entries(JETSTREAM).map(([flag, field]) => [field, values[flag]])),
+  )
+
+  const isLimited = Object.keys(storage).length > 0
+  if (jetstream === false) {
+    for (const field of [...Object.values(JETSTREAM), 'tiered_limits'] as const) {
+      delete limits[field]
+    }
+  } else if (flags['js-tier'] !== undefined) {
+    setTier(limits, `R${flags['js-tier']}`, storage)
+  } else if (isLimited && limits.tiered_limits) {
+    throw new UsageError(
+      'the account has limits for each number of replicas',
+      'name one with --js-tier, or remove all with --no-jetstream first',
+    )
+  } else if ((jetstream || isLimited) && !limits.tiered_limits) {
+    Object.assign(limits, hasJetStream(limits) ? {} : JETSTREAM_UNLIMITED, storage)
+  }
+
+  nats.limits = limits
+  if (traffic !== undefined) nats.cluster_traffic = traffic
+  if (description !== undefined) nats.description = description || undefined
+  if (tags) Object.assign(nats, withTags(nats.tags, tags))
+
+  if (expiry === 0) delete claims.exp
+  else if (expiry !== undefined) claims.exp = Math.floor((Date.now() + expiry) / 1000)
+}
+
+/** Servers reject an account that has both kinds of limits. */
+function setTier(limits: AccountLimits, tier: string, storage: JetStreamLimits): void {
+  if (limits.mem_storage || limits.disk_storage) {
+    throw new UsageError(
+      '--js-tier: the account has JetStream limits for all streams',
+      'remove them first with --no-jetstream, and push only after the tiers are set',
+    )
+  }
+
+  for (const field of Object.values(JETSTREAM)) delete limits[field]
+  const before = limits.tiered_limits?.[tier] ?? JETSTREAM_UNLIMITED
+  limits.tiered_limits = {...limits.tiered_limits, [tier]: {...before, ...storage}}
+}
+
+export function removeTier({limits = {}}: AccountClaims, replicas: number): void {
+  const {[`R${replicas}`]: removed, ...others} = limits.tiered_limits ?? {}
+  if (!removed) throw new UsageError(`--rm-js-tier: the account has no limits for R${replicas}`)
+  limits.tiered_limits = Object.keys(others).length > 0 ? others : undefined
+}
+
+const given = (values: {[field: string]: unknown}) =>
+  Object.fromEntries(Object.entries(values).filter(([, value]) => value !== undefined))
+
+/**
+ * Refuses imports and exports beyond the limits of the account, as servers do. An account that
+ * already exceeds a limit can still be changed, but not exceed it further.
+ */
+export function checkNumbers(
+  nats: AccountClaims,
+  {name, claims}: {name: string; claims: Claims<AccountClaims>},
+): void {
+  for (const kind of ['imports', 'exports'] as const) {
+    const excess = ({limits = {}, [kind]: all = []}: AccountClaims) =>
+      limits[kind] === -1 ? 0 : all.length - Number(limits[kind] ?? 0)
+    if (excess(nats) > Math.max(excess(claims.nats), 0)) {
+      throw new UsageError(
+        `account ${name} would have ${number(nats[kind]!.length)} ${kind}, but its limit is ${number(nats.limits?.[kind] ?? 0)}`,
+        `remove some, or set a higher limit: nats auth account edit ${name} --${kind} N`,
+      )
+    }
+  }
+
+  const {limits = {}, exports = []} = nats
+  const before = (claims.nats.exports ?? []).map(({subject}) => subject)
+  const wild = exports.find(
+    ({subject}) => /(^|\.)[*>](\.|$)/.test(subject) && !before.includes(subject),
+  )
+  if (wild && limits.exports !== -1 && !limits.wildcards) {
+    throw new UsageError(
+      `account ${name} may not export subjects with wildcards, such as ${quote(wild.subject)}`,
+    )
+  }
+}
+
+export const hasJetStream = ({
+  mem_storage,
+  disk_storage,
+  tiered_limits,
+}: AccountLimits = {}): boolean =>
+  Boolean(mem_storage || disk_storage || Object.keys(tiered_limits ?? {}).length)
+
+/** Servers read a missing limit as 0. */
+export const shownLimit = (value: Integer = 0, show: (value: Integer) => string = number) =>
+  value === -1 ? 'unlimited' : show(value)
+
+export function limitSections({limits = {}, cluster_traffic}: AccountClaims): Section[] {
+  const general: Section = {
+    title: 'Limits',
+    rows: [
+      ['Bearer Tokens Allowed', !limits.disallow_bearer],
+      ['Subscriptions', shownLimit(limits.subs)],
+      ['Connections', shownLimit(limits.conn)],
+      ['Maximum Payload', shownLimit(limits.payload, bytes)],
+      ['Leafnodes', shownLimit(limits.leaf)],
+      ['Imports', shownLimit(limits.imports)],
+      ['Exports', shownLimit(limits.exports)],
+    ],
+  }
+  if (!hasJetStream(limits)) return [general]
+
+  const tiers = Object.entries(limits.tiered_limits ?? {}).map(([tier, own]) => ({
+    title: `Account Limits for ${tier}`,
+    own,
+  }))
+  const all = tiers.length > 0 ? tiers : [{title: 'Account Default Limits', own: limits}]
+
+  return [
+    general,
+    {
+      title: 'JetStream Settings',
+      indent: 2,
+      rows: [['Cluster Traffic', cluster_traffic || 'system']],
+    },
+    ...all.map(({title, own}) => ({title, indent: 4, rows: jetStreamRows(own)})),
+  ]
+}
+
+function jetStreamRows(limits: JetStreamLimits): Row[] {
+  const {max_ack_pending, disk_max_stream_bytes, mem_max_stream_bytes} = limits
+  // For these limits, 0 means unlimited.
+  const orNone = (value?: Integer, show?: typeof bytes) => shownLimit(value || -1, show)
+  return [
+    ['Max Ack Pending', orNone(max_ack_pending)],
+    ['Maximum Streams', orNone(limits.streams)],
+    ['Max Consumers Per Stream', orNone(limits.consumer)],
+    ['Max Stream Size Required', limits.max_bytes_required ?? false],
+    ['Max File Storage', shownLimit(limits.disk_storage, bytes)],
+    [
+      'Max File Storage Stream Size',
+      disk_max_stream_bytes ? orNone(disk_max_stream_bytes, bytes) : undefined,
+    ],
+    ['Max Memory Storage', shownLimit(limits.mem_storage, bytes)],
+    [
+      'Max Memory Storage Stream Size',
+      mem_max_stream_bytes ? orNone(mem_max_stream_bytes, bytes) : undefined,
+    ],
+  ]
+}
+
+/** The flags for permissions, which accounts, users and roles list under one heading. */
+export const PERMISSION_GROUP = [
+  'pub-allow',
+  'pub-deny',
+  'sub-allow',
+  'sub-deny',
+  'allow-pub-response',
+  'max-responses',
+  'response-ttl',
+  'clear-permissions',
+]
+
+/** The headings in the help of `auth account add` and `edit`. */
+export const accountGroups = {
+  JetStream: [
+    'jetstream',
+    'js-tier',
+    'rm-js-tier',
+    'js-disk',
+    'js-memory',
+    'js-streams',
+    'js-consumers',
+    'js-max-pending',
+    'js-disk-stream',
+    'js-memory-stream',
+    'js-stream-size-required',
+    'js-cluster-traffic',
+  ],
+  Limits: [
+    'bearer',
+    'connections',
+    'subscriptions',
+    'payload',
+    'leafnodes',
+    'imports',
+    'exports',
+    'expiry',
+  ],
+  'Default permissions of users': PERMISSION_GROUP,
+  'Revoking users': ['revoke', 'at', 'rm-revocation'],
+  'Auth callout': ['callout-user', 'callout-account', 'callout-xkey', 'callout'],
+}

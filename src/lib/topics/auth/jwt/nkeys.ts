@@ -1,0 +1,228 @@
+import {type ED25519KeyPairOptions, generateKeyPairSync, randomBytes} from 'node:crypto'
+import {fromPublic, fromSeed, type KeyPair, Prefix} from '@nats-io/nkeys'
+import {decodeText} from '../../../core/base/decode-text.ts'
+import {CliError, UsageError} from '../../../core/base/errors.ts'
+
+/** The types of keys, as they are named on the command line. */
+export const KEY_KINDS = {
+  user: Prefix.User,
+  account: Prefix.Account,
+  server: Prefix.Server,
+  cluster: Prefix.Cluster,
+  operator: Prefix.Operator,
+  curve: Prefix.Curve,
+  x25519: Prefix.Curve,
+} as const
+export type KeyKind = keyof typeof KEY_KINDS
+
+const LETTERS: Record<string, KeyKind> = {
+  U: 'user',
+  A: 'account',
+  N: 'server',
+  C: 'cluster',
+  O: 'operator',
+  X: 'curve',
+}
+
+/** The type of a public key; undefined if it is not a valid public key. */
+export function kindOfKey(key: string): KeyKind | undefined {
+  try {
+    fromPublic(key)
+    return LETTERS[key.charAt(0)]
+  } catch {
+    return undefined
+  }
+}
+
+const SEED = /\bS[UANCOX][A-Z2-7]{56}\b/
+const PUBLIC = /\b[UANCOX][A-Z2-7]{55}\b/
+const SEED_BYTES = 32
+
+export const hasSeed = (text: string): boolean => SEED.test(text)
+
+/**
+ * Finds the first seed in a text, such as a key file or credentials, or else the first public key.
+ *
+ * @param where the name of the text in errors, which never quote it
+ */
+export function extractKey(text: string, where: string): KeyPair {
+  const [seed] = SEED.exec(text) ?? []
+  const key = seed ?? PUBLIC.exec(text)?.[0]
+  if (!key) {
+    throw new CliError(`${where} has no nkey`, {
+      hint: 'a seed begins with S, a public key with the letter of its type',
+    })
+  }
+
+  try {
+    return seed ? fromSeed(Buffer.from(seed)) : fromPublic(key)
+  } catch {
+    throw new CliError(`${where} has a damaged nkey: a letter is wrong`)
+  }
+}
+
+export const getSeed = (pair: KeyPair): string => Buffer.from(pair.getSeed()).toString()
+
+const ALPHABET = 'ABCDEFGHIJKLMNOPQRSTUVWXYZ234567'
+
+/** Base32 without padding (RFC 4648). */
+function base32(bytes: Uint8Array): string {
+  let text = ''
+  let bits = 0
+  let value = 0
+
+  for (const byte of bytes) {
+    value = ((value << 8) | byte) & 0xfff
+    for (bits += 8; bits >= 5; bits -= 5) text += ALPHABET[(value >> (bits - 5)) & 31]
+  }
+
+  return bits > 0 ? text + ALPHABET[(value << (5 - bits)) & 31] : text
+}
+
+/** CRC-16/XMODEM. */
+function checksum(bytes: Uint8Array): number {
+  let crc = 0
+  for (const byte of bytes) {
+    crc ^= byte << 8
+    for (let i = 0; i < 8; i++) crc = crc & 0x8000 ? ((crc << 1) ^ 0x1021) & 0xffff : crc << 1
+  }
+  return crc
+}
+
+/** Creates a key from 32 given bytes, which the NATS library cannot do. */
+export function createKeyFromBytes(kind: KeyKind, random: Uint8Array): KeyPair {
+  const role = KEY_KINDS[kind]
+  const head = [Prefix.Seed | (role >> 5), (role & 31) << 3]
+  const bytes = Buffer.from([...head, ...random, 0, 0])
+  bytes.writeUInt16LE(checksum(bytes.subarray(0, -2)), bytes.length - 2)
+  return fromSeed(Buffer.from(base32(bytes)))
+}
+
+export function keyFromEntropy(kind: KeyKind, entropy: Uint8Array): KeyPair {
+  if (entropy.length >= SEED_BYTES) return createKeyFromBytes(kind, entropy.subarray(0, SEED_BYTES))
+  throw new UsageError(
+    `--entropy: the file has ${entropy.length} bytes, but a key needs ${SEED_BYTES}`,
+  )
+}
+
+export const newKey = (kind: KeyKind): KeyPair => createKeyFromBytes(kind, randomBytes(SEED_BYTES))
+
+/** Four letters take a minute or two, each further letter 32 times as long. */
+const MAX_VANITY_LENGTH = 4
+const KEYS_PER_TURN = 500
+
+/**
+ * Searches for a public key with these letters from the third on; the first two depend on the type.
+ */
+export async function vanityKey(
+  kind: KeyKind,
+  letters: string,
+  signal: AbortSignal,
+): Promise<KeyPair> {
+  const wanted = letters.toUpperCase()
+  if (!/^[A-Z2-7]+$/.test(wanted)) {
+    throw new UsageError('--vanity: public keys only have the letters A to Z and the digits 2 to 7')
+  }
+  if (wanted.length > MAX_VANITY_LENGTH) {
+    throw new UsageError(
+      `--vanity: at most ${MAX_VANITY_LENGTH} letters; each further letter takes 32 times as long`,
+    )
+  }
+
+  const der: ED25519KeyPairOptions<'der', 'der'> = {
+    publicKeyEncoding: {format: 'der', type: 'spki'},
+    privateKeyEncoding: {format: 'der', type: 'pkcs8'},
+  }
+
+  // Three times as fast as createKeyFromBytes().
+  const generate = () =>
+    KEY_KINDS[kind] === Prefix.Curve
+      ? generateKeyPairSync('x25519', der)
+      : generateKeyPairSync('ed25519', der)
+
+  for (;;) {
+    for (let i = 0; i < KEYS_PER_TURN; i++) {
+      const {publicKey, privateKey} = generate()
+      const start = base32(
+        Buffer.from([KEY_KINDS[kind], ...publicKey.subarray(-SEED_BYTES).subarray(0, 4)]),
+      )
+      if (start.startsWith(wanted, 2)) {
+        return createKeyFromBytes(kind, privateKey.subarray(-SEED_BYTES))
+      }
+    }
+
+    await new Promise(setImmediate)
+    signal.throwIfAborted()
+  }
+}
+
+/**
+ * Signs bytes with Ed25519.
+ *
+ * @returns the signature in base64url
+ */
+export function signWith(key: KeyPair, data: Uint8Array): string {
+  if (isCurve(key)) {
+    throw new UsageError(
+      'a curve key encrypts and cannot sign',
+      'create one: nats auth nkey gen user',
+    )
+  }
+
+  requireSeed(key, 'sign')
+  return Buffer.from(key.sign(data)).toString('base64url')
+}
+
+export function verifies(key: KeyPair, data: Uint8Array, signature: string): boolean {
+  if (isCurve(key)) throw new UsageError('a curve key encrypts and does not sign')
+  return key.verify(data, Buffer.from(signature.trim(), 'base64url'))
+}
+
+const isCurve = (key: KeyPair) => kindOfKey(key.getPublicKey()) === 'curve'
+
+export function requireSeed(key: KeyPair, action: string): void {
+  try {
+    key.getSeed()
+  } catch {
+    throw new UsageError(`a public key cannot ${action}`, 'give the file with its seed')
+  }
+}
+
+/** Encrypts data for the owner of another curve key (X25519, XSalsa20-Poly1305). */
+export function seal(data: Uint8Array, key: KeyPair, recipient: KeyPair): Uint8Array {
+  requireCurves(key, recipient)
+  return key.seal(data, recipient.getPublicKey())
+}
+
+export function unseal(sealed: Uint8Array, key: KeyPair, sender: KeyPair): Uint8Array {
+  requireCurves(key, sender)
+  try {
+    const data = key.open(sealed, sender.getPublicKey())
+    if (data) return data
+  } catch {}
+
+  throw new CliError(
+    'cannot decrypt: it was not encrypted for this key by this sender, or is damaged',
+  )
+}
+
+function requireCurves(key: KeyPair, other: KeyPair): void {
+  if (!isCurve(key) || !isCurve(other)) {
+    throw new UsageError(
+      'encryption needs curve keys on both sides',
+      'create them: nats auth nkey gen curve',
+    )
+  }
+  requireSeed(key, 'seal')
+}
+
+/** Decodes base64, ignoring white space. */
+export function fromBase64(text: Uint8Array): Uint8Array {
+  try {
+    return Buffer.from(decodeText(text).replace(/\s/g, ''), 'base64')
+  } catch {
+    throw new CliError('cannot decrypt: it is not base64', {
+      hint: 'a file encrypted with --no-b64 needs --no-b64',
+    })
+  }
+}

@@ -1,0 +1,90 @@
+import {describeError, ExitCode} from '../../../core/base/errors.ts'
+import type {QuestionKind} from '../../../core/output/prompt/questions.ts'
+import {conform} from '../../../core/system-api/conform.ts'
+import {collectAnswers, type Servers} from '../../../core/system-api/servers.ts'
+import {compareAccess} from '../access/compare.ts'
+import {describeGains, without} from '../access/effect.ts'
+import {describeDifferences} from '../differences.ts'
+import {listSigningKeys} from '../store/select.ts'
+import type {Account} from '../store/store.ts'
+import {descendsFrom, isEditedHere} from './lineage.ts'
+import type {ResolvedAccount, Update} from './resolver.ts'
+
+// What servers do not say about a push: they store any version, signed by any key.
+
+/**
+ * The warnings about what a push takes back from the version on the servers. There are none if the
+ * store's version was edited from that one, because each edit has shown its effects. Otherwise
+ * the author of the differences is unknown: the user may have made them with nsc or git.
+ */
+export function describeTakenBack(account: Account, pushed: ResolvedAccount): string[] {
+  const isOwn = descendsFrom(account, pushed.jwt)
+  if (isOwn || describeDifferences(pushed.claims, account.claims).length === 0) return []
+
+  const before = {...account, ...pushed}
+  const pull = `nats auth account pull ${account.name} --save`
+  return [
+    `WARNING: the push replaces a different version of account ${account.name} on the servers; if that has changes to keep, start from it: ${pull}`,
+    ...listGains(account, pushed),
+    ...listRemoved(before, account).map(
+      (what) => `WARNING: account ${account.name}: the push removes ${what}`,
+    ),
+  ]
+}
+
+/**
+ * How to ask about those warnings. A push of a version from nsc or git that grants no access is
+ * what deployment scripts do, so its question must not wait.
+ */
+export const choosePushQuestion = (account: Account, pushed: ResolvedAccount): QuestionKind =>
+  isEditedHere(account) || listGains(account, pushed).length > 0 ? 'optional' : 'timed'
+
+const listGains = (account: Account, pushed: ResolvedAccount): string[] =>
+  describeGains(compareAccess({before: {...account, ...pushed}, after: account}))
+
+function listRemoved(before: Account, after: Account): string[] {
+  const kept = listSigningKeys(after).map(({key}) => key)
+  const keys = listSigningKeys(before)
+    .filter(({key}) => !kept.includes(key))
+    .map(({key, role}) => (role ? `the role ${role}` : `the signing key ${key}`))
+  const listSubjects = ({claims: {nats}}: Account) => [
+    ...(nats.exports ?? []).map(({subject}) => `the export of ${subject}`),
+    ...(nats.imports ?? []).map(({subject, account}) => `the import of ${subject} from ${account}`),
+    ...Object.keys(nats.mappings ?? {}).map((subject) => `the mapping of ${subject}`),
+  ]
+  return [
+    ...keys.map((key) => `${key}, whose users can then no longer log in`),
+    ...without(listSubjects(before), listSubjects(after)),
+  ]
+}
+
+/** The keys that may sign accounts, by the name of each server that reports its operators. */
+export type TrustedKeys = Map<string, string[]>
+
+/** @returns undefined if the user may push, but not ask for this */
+export async function findTrustedKeys(servers: Servers): Promise<TrustedKeys | undefined> {
+  const outcome = await collectAnswers(servers, {kind: 'VARZ'}).catch((error) => {
+    if (describeError(error).exitCode !== ExitCode.Auth) throw error
+  })
+  if (!outcome) return undefined
+
+  const trusted: TrustedKeys = new Map()
+  for (const {server, data} of outcome.answers) {
+    const operators = conform(data.trusted_operators_claim, [{sub: '', nats: {signing_keys: ['']}}])
+    const keys = operators.flatMap(({sub, nats}) => [sub, ...nats.signing_keys])
+    if (keys.length > 0) trusted.set(server.name, keys)
+  }
+  return trusted
+}
+
+/** The servers that do not know the key that signed an account. */
+export const listDistrusting = ({claims}: Account, trusted: TrustedKeys = new Map()): string[] =>
+  [...trusted].filter(([, keys]) => !keys.includes(claims.iss)).map(([server]) => server)
+
+/** A server that does not know the signer stores the JWT and reports success, but ignores it. */
+export function checkSigner(update: Update, account: Account, trusted?: TrustedKeys): Update {
+  if (!update.ok || !listDistrusting(account, trusted).includes(update.server)) return update
+
+  const message = `it does not trust the signing key ${account.claims.iss}, so this version has no effect; restart it with the current operator: nats server generate --operator ${account.operator.name}`
+  return {...update, ok: false, message}
+}

@@ -1,0 +1,189 @@
+import type {NatsConnection} from '@nats-io/nats-core'
+import {CliError, describeError, ExitCode, NotFoundError} from '../../../core/base/errors.ts'
+import {didYouMean} from '../../../core/base/flag-words.ts'
+import {isObject, tryJson} from '../../../core/base/json.ts'
+import {quote} from '../../../core/base/text.ts'
+import {IncompleteAnswer, MIN_SILENCE_MS, Requester} from '../../../core/message/requester.ts'
+import {conform} from '../../../core/system-api/conform.ts'
+import {collectAnswers, noSystemAccount, type Servers} from '../../../core/system-api/servers.ts'
+import type {AccountClaims, Claims} from '../jwt/claims.ts'
+import {readJwt, signJwt} from '../jwt/jwt.ts'
+import {kindOfKey} from '../jwt/nkeys.ts'
+import {type Account, listAccountSigners, signerAmong} from '../store/store.ts'
+
+/*
+ * Requests to servers in operator mode over the system account. Servers with the NATS resolver
+ * (`resolver: {type: full}`) store accounts. Those with a memory resolver only accept changes of accounts that are in
+ * use, until they restart.
+ */
+
+/** The servers to ask, by name, and how long (ms) to wait for them. */
+export type Audience = {nc: NatsConnection; names: string[]; timeout: number}
+
+export type Update = {server: string; ok: boolean; message: string}
+
+/**
+ * Sends a request to all servers.
+ *
+ * @returns undefined if none supports it
+ *
+ * @param first stop at the first response with content. Without one, stop soon after the last
+ *   response, because some servers may not respond
+ */
+async function ask({nc, names, timeout}: Audience, subject: string, body = '', first = false) {
+  const gap = first ? MIN_SILENCE_MS : undefined
+  const options = {replies: names.length, untilEmpty: false, timeout, gap}
+  const responses: string[] = []
+  try {
+    const replies = new Requester(nc).request({subject, data: Buffer.from(body)}, options)
+    for await (const {message} of replies) {
+      responses.push(Buffer.from(message.data).toString())
+      if (first && message.data.length > 0) break
+    }
+  } catch (error) {
+    if (!(error instanceof IncompleteAnswer)) throw error
+    if (error.exitCode === ExitCode.NoResponders) return undefined
+  }
+
+  return responses
+}
+
+export async function serverNames(servers: Servers): Promise<string[]> {
+  const {answers, faults} = await collectAnswers(servers, {kind: 'STATSZ'})
+  return [
+    ...answers.map(({server}) => server.name),
+    ...faults.map(({server = 'a server'}) => server),
+  ].sort()
+}
+
+export async function push(audience: Audience, jwt: string, publicKey: string): Promise<Update[]> {
+  const responses = await ask(audience, `$SYS.REQ.ACCOUNT.${publicKey}.CLAIMS.UPDATE`, jwt)
+  if (!responses) throw noSystemAccount()
+
+  const updates = responses.map(readUpdate)
+  const silent = audience.names.filter((name) => !updates.some(({server}) => server === name))
+  const isStored = updates.some(({ok, message}) => ok && message !== UNUSED)
+  return [
+    ...updates.map((update) =>
+      isStored || update.message !== UNUSED ? update : {...update, ok: false, message: UNSTORED},
+    ),
+    ...silent.map((server) => ({server, ok: false, message: 'no response'})),
+  ]
+}
+
+/**
+ * The response of a server with `type: cache` for an account that it does not use. It requests the
+ * account from other servers when needed.
+ */
+const UNUSED = 'jwt update cache skipped'
+const UNSTORED =
+  'it only caches accounts, and no server stores them; one needs resolver: {type: full}'
+
+function readUpdate(text: string): Update {
+  const {server, data, error} = conform(tryJson(text), {
+    server: {name: ''},
+    data: {code: 0, message: ''},
+    error: {description: ''},
+  })
+
+  // The response of a memory resolver for an unused account.
+  const isUnknown = data.message === 'jwt update skipped'
+  const ok = error.description === '' && data.code === 200 && !isUnknown
+  const why = isUnknown ? 'it has a memory resolver and does not know the account' : data.message
+  return {server: server.name, ok, message: error.description || why}
+}
+
+/** @throws CliError unless all servers have removed the account */
+export async function removeFromServers(audience: Audience, {claims, operator}: Account) {
+  const signer = signerAmong(listAccountSigners(operator), `operator ${operator.name}`)
+  const request = {iss: '', sub: signer.getPublicKey(), nats: {accounts: [claims.sub]}}
+  const jwt = signJwt(request as unknown as Claims, signer)
+  const responses = await ask(audience, '$SYS.REQ.CLAIMS.DELETE', jwt)
+  if (!responses) throw notStored()
+
+  const updates = responses.map(readUpdate)
+  const failures = audience.names.flatMap((name) => {
+    const {ok = false, message = 'no response'} = updates.find(({server}) => server === name) ?? {}
+    return ok ? [] : `${name}: ${message}`
+  })
+  if (failures.length === 0) return
+
+  throw new CliError(`the account was not removed on ${failures.join('; ')}`, {
+    exitCode: failures.length < audience.names.length ? ExitCode.Partial : ExitCode.Failed,
+    hint: 'the store is unchanged; the resolver needs allow_delete: true',
+  })
+}
+
+export type ResolvedAccount = {jwt: string; claims: Claims<AccountClaims>}
+
+/** Returns an account as stored on the servers; `memory` if no server stores accounts. */
+export async function lookUp(
+  audience: Audience,
+  key: string,
+): Promise<ResolvedAccount | undefined | 'memory'> {
+  const responses = await ask(audience, `$SYS.REQ.ACCOUNT.${key}.CLAIMS.LOOKUP`, '', true)
+  if (!responses) return 'memory'
+  const jwt = responses.find(Boolean)
+  return jwt ? readJwt<AccountClaims>(jwt, `account ${key}`, 'account') : undefined
+}
+
+/** Finds an account on the servers by name or public key. */
+export async function query(audience: Audience, wanted: string): Promise<ResolvedAccount> {
+  const isKey = kindOfKey(wanted) === 'account'
+  const keys = isKey ? [wanted] : await listKeys(audience)
+  if (!keys) throw notStored()
+  const names = []
+
+  for (const key of keys) {
+    const found = await lookUp(audience, key)
+    if (found === 'memory') throw notStored()
+    if (found && (isKey || found.claims.name === wanted)) return found
+    if (found) names.push(found.claims.name ?? key)
+  }
+
+  const hint = names.length > 0 ? `they have ${names.sort().join(', ')}` : undefined
+  throw new NotFoundError(
+    `the servers have no account ${quote(wanted)}`,
+    didYouMean(wanted, names) ?? hint,
+  )
+}
+
+/**
+ * The accounts that the servers store, apart from those with these public keys.
+ *
+ * @returns undefined if the user may not list them
+ */
+export async function listOthers(audience: Audience, known: string[]) {
+  const keys = await listKeys(audience).catch((error) => {
+    if (describeError(error).exitCode !== ExitCode.Auth) throw error
+    return null
+  })
+  if (keys === null) return undefined
+
+  const others: {name?: string; public_key: string}[] = []
+  for (const key of keys ?? []) {
+    if (known.includes(key)) continue
+    const found = await lookUp(audience, key)
+    others.push({name: found === 'memory' ? undefined : found?.claims.name, public_key: key})
+  }
+  return others
+}
+
+/** @returns undefined if no server stores accounts */
+async function listKeys(audience: Audience): Promise<string[] | undefined> {
+  const responses = await ask(audience, '$SYS.REQ.CLAIMS.LIST')
+  if (!responses) return undefined
+
+  const keys = responses
+    .map((text) => tryJson(text))
+    .flatMap((response) =>
+      isObject(response) && Array.isArray(response.data) ? response.data : [],
+    )
+  return [...new Set(keys.filter((key) => typeof key === 'string'))]
+}
+
+const notStored = () =>
+  new CliError('no server stores accounts', {
+    exitCode: ExitCode.NoResponders,
+    hint: 'configure the NATS resolver: resolver: {type: full}',
+  })

@@ -1,0 +1,73 @@
+import type {KeyPair} from '@nats-io/nkeys'
+import {decodeText} from '../../../core/base/decode-text.ts'
+import {CliError} from '../../../core/base/errors.ts'
+import {isObject, type Json, toJson} from '../../../core/base/json.ts'
+import {parseDocument} from '../../../core/documents/json-file.ts'
+import type {WholeOperator} from '../change.ts'
+import type {Type} from '../jwt/claims.ts'
+import {readJwt} from '../jwt/jwt.ts'
+import {extractKey, fromBase64, seal, unseal} from '../jwt/nkeys.ts'
+import {storedOperator} from '../render.ts'
+import type {Operator} from './store.ts'
+
+/**
+ * Creates a backup in the format of the Go client, with all seeds.
+ *
+ * @param key a curve key to encrypt it for
+ */
+export function createBackup(operator: Operator, key?: KeyPair): string {
+  const text = toJson(storedOperator(operator, {secrets: true}))
+  return key ? Buffer.from(seal(Buffer.from(text), key, key)).toString('base64') : text
+}
+
+/** In bytes; enough for several hundred thousand users. */
+export const MAX_BACKUP_SIZE = 256 * 2 ** 20
+
+/** Whether a file contains an encrypted backup. */
+export const isEncrypted = (bytes: Uint8Array, file: string): boolean =>
+  decodeText(bytes, file).trimStart().startsWith('eGt2')
+
+/**
+ * Reads and checks a backup.
+ *
+ * @param file its name in errors
+ */
+export function readBackup(bytes: Uint8Array, file: string, key?: KeyPair): WholeOperator {
+  let text = decodeText(bytes, file)
+  if (isEncrypted(bytes, file)) {
+    if (!key) {
+      throw new CliError(`${file} is encrypted`, {
+        hint: 'give the curve key it was encrypted for: --key FILE',
+      })
+    }
+
+    text = decodeText(unseal(fromBase64(bytes), key, key), file)
+  }
+
+  const keys: KeyPair[] = []
+
+  /** Checks an operator, account or user, and collects its keys. */
+  const check = (entity: unknown, type: Type): {name: string; jwt: string; entity: Json} => {
+    if (!isObject(entity) || typeof entity.name !== 'string' || typeof entity.token !== 'string') {
+      throw new CliError(`${file} is not a backup of an operator`)
+    }
+
+    const {name, token, key, signingKeys} = entity
+    for (const seed of [key, ...list(signingKeys)]) {
+      if (isObject(seed)) {
+        keys.push(extractKey(String(seed.key), `${file}: the key of ${type} ${name}`))
+      }
+    }
+
+    return {name, jwt: readJwt(token, `${file}: ${type} ${name}`, type).jwt, entity}
+  }
+
+  const {name, jwt, entity: operator} = check(parseDocument(file, text), 'operator')
+  const accounts = list(operator.accounts).map((stored) => {
+    const {name, jwt, entity: account} = check(stored, 'account')
+    return {name, jwt, users: list(account.users).map((user) => check(user, 'user'))}
+  })
+  return {name, jwt, accounts, keys}
+}
+
+const list = (value: unknown): unknown[] => (Array.isArray(value) ? value : [])

@@ -1,0 +1,114 @@
+import type {KeyPair} from '@nats-io/nkeys'
+import {CliError, ExitCode, NotFoundError} from '../../../core/base/errors.ts'
+import {quote} from '../../../core/base/text.ts'
+import {checkName} from '../../../core/connection/context-store/context.ts'
+import {writeOwnFile} from '../../../core/os/files.ts'
+import {compareAccess} from '../access/compare.ts'
+import {describeGains} from '../access/effect.ts'
+import {changing} from '../change.ts'
+import {describeDifferences} from '../differences.ts'
+import type {Claims} from '../jwt/claims.ts'
+import {
+  accountFile,
+  type Entity,
+  listAccountSigners,
+  listAccounts,
+  listUsers,
+  type Operator,
+  saveKey,
+  userFile,
+} from './store.ts'
+
+/** Where a JWT from outside goes in the store, and what it replaces there. */
+export type PlannedImport = {
+  /** `account SHOP` */
+  title: string
+  operator: string
+  file: string
+  jwt: string
+  /** From the stored version; empty if there is none. */
+  differences: string[]
+  /** Warnings about what it allows beyond the stored version. */
+  gains: string[]
+  warning?: string
+}
+
+type Imported = {jwt: string; claims: Claims<object>}
+
+export function planAccountImport(operator: Operator, imported: Imported): PlannedImport {
+  const {name, differences, stored} = compare(listAccounts(operator), imported, 'account')
+  const isTrusted = listAccountSigners(operator).includes(imported.claims.iss)
+  const warning = `operator ${operator.name} has not signed account ${name}, so servers reject it; check it, and sign it with: nats auth account edit ${name}`
+  return {
+    title: `account ${name}`,
+    file: accountFile(operator, name),
+    jwt: imported.jwt,
+    operator: operator.name,
+    differences,
+    gains: stored
+      ? describeGains(compareAccess({before: stored, after: {...stored, ...imported}}))
+      : [],
+    warning: isTrusted ? undefined : warning,
+  }
+}
+
+export function planUserImport(operator: Operator, imported: Imported): PlannedImport {
+  const {iss, nats} = imported.claims
+  const key = nats.issuer_account ?? iss
+  const account = listAccounts(operator).find(({claims}) => claims.sub === key)
+  if (!account) {
+    const hint = `import it first, or: nats auth account pull ${key} --save`
+    throw new NotFoundError(
+      `operator ${operator.name} does not have the account of this user`,
+      hint,
+    )
+  }
+
+  const {name, differences, stored} = compare(listUsers(account), imported, 'user')
+  const title = `user ${name} of account ${account.name}`
+  const gains = stored
+    ? describeGains(compareAccess({before: stored, after: {...stored, ...imported}}))
+    : []
+  return {
+    title,
+    operator: operator.name,
+    file: userFile(account, name),
+    jwt: imported.jwt,
+    differences,
+    gains,
+  }
+}
+
+/** @throws CliError (8) if another one has the name */
+function compare<T extends Entity<unknown>>(
+  stored: T[],
+  {claims}: Imported,
+  type: 'account' | 'user',
+) {
+  const same = stored.find((one) => one.claims.sub === claims.sub)
+  if (same) {
+    return {name: same.name, stored: same, differences: describeDifferences(same.claims, claims)}
+  }
+
+  const name = claims.name || claims.sub
+  checkName(name, type)
+  if (stored.some((one) => one.name.toLowerCase() === name.toLowerCase())) {
+    throw new CliError(`the store has another ${type} with the name ${quote(name)}`, {
+      exitCode: ExitCode.Conflict,
+      hint: `remove that one first: nats auth ${type} rm ${name}`,
+    })
+  }
+  return {name, differences: []}
+}
+
+export const describeReplacement = ({title, differences}: PlannedImport): string =>
+  [`The store has another version of ${title}, which this changes:`, ...differences].join('\n  ')
+
+export const saveImport = (
+  {operator, file, jwt}: PlannedImport,
+  keys: KeyPair[] = [],
+): Promise<void> =>
+  changing(operator, () => {
+    for (const key of keys) saveKey(key)
+    writeOwnFile(file, jwt)
+  })

@@ -1,0 +1,218 @@
+import {existsSync, readdirSync} from 'node:fs'
+import {join} from 'node:path'
+import type {KeyPair} from '@nats-io/nkeys'
+import {CliError} from '../../../core/base/errors.ts'
+import {largest} from '../../../core/base/integers.ts'
+import {
+  listKeyFolders,
+  listStoreFolders,
+  locate,
+  locateSeed,
+} from '../../../core/connection/login/nsc-folders.ts'
+import {isMissing, readIfExists, replaceFile, writeOwnFile} from '../../../core/os/files.ts'
+import type {AccountClaims, Claims, OperatorClaims, Role, Type, UserLimits} from '../jwt/claims.ts'
+import {readJwt} from '../jwt/jwt.ts'
+import {extractKey, getSeed} from '../jwt/nkeys.ts'
+
+/*
+ * The store of nsc, which the Go client also uses:
+ *
+ *   stores/OPERATOR/OPERATOR.jwt
+ *   stores/OPERATOR/accounts/ACCOUNT/ACCOUNT.jwt
+ *   stores/OPERATOR/accounts/ACCOUNT/users/USER.jwt
+ *   keys/keys/A/BC/ABC….nk                            the seed of each key
+ *   keys/creds/OPERATOR/ACCOUNT/USER.creds            credentials files
+ */
+
+export type Entity<C> = {name: string; file: string; jwt: string; claims: Claims<C>}
+export type Operator = Entity<OperatorClaims>
+export type Account = Entity<AccountClaims> & {operator: Operator}
+export type User = Entity<UserLimits> & {account: Account}
+
+export const keysFolder = (): string => listKeyFolders()[0]!
+export const operatorFolder = (operator: string) => locate(listStoreFolders(), operator)
+export const accountFolder = (operator: string, account: string) =>
+  join(operatorFolder(operator), 'accounts', account)
+export const operatorFile = (name: string) => join(operatorFolder(name), `${name}.jwt`)
+export const accountFile = ({name: operator}: Operator, name: string) =>
+  join(accountFolder(operator, name), `${name}.jwt`)
+export const userFile = ({name: account, operator}: Account, name: string) =>
+  join(accountFolder(operator.name, account), 'users', `${name}.jwt`)
+export const keyFile = locateSeed
+export const credsFile = (operator: string, account: string, user: string): string =>
+  locate(listKeyFolders(), 'creds', operator, account, `${user}.creds`)
+
+/** Called for each JWT that cannot be read. By default, the command fails at the first one. */
+export type OnBroken = (error: Error) => void
+/** Skips unreadable JWTs, for commands that can do without them. `auth check` reports them. */
+export const ignoreBroken: OnBroken = () => {}
+const fail: OnBroken = (error) => {
+  throw error
+}
+
+export const operators = (onBroken = fail): Operator[] =>
+  readAll(listStoreFolders(), '', onBroken, readOperator)
+
+export const listAccounts = (operator: Operator, onBroken = fail): Account[] =>
+  readAll([join(operatorFolder(operator.name), 'accounts')], '', onBroken, (name) =>
+    readAccount(operator, name),
+  )
+
+export const listUsers = (account: Account, onBroken = fail): User[] =>
+  readAll(
+    [join(accountFolder(account.operator.name, account.name), 'users')],
+    '.jwt',
+    onBroken,
+    (name) => readUser(account, name),
+  )
+
+export const readOperator = (name: string) =>
+  readEntity<OperatorClaims>(name, operatorFile(name), 'operator')
+
+export function readAccount(operator: Operator, name: string): Account | undefined {
+  const account = readEntity<AccountClaims>(name, accountFile(operator, name), 'account')
+  return account && {...account, operator}
+}
+
+export function readUser(account: Account, name: string): User | undefined {
+  const user = readEntity<UserLimits>(name, userFile(account, name), 'user')
+  return user && {...user, account}
+}
+
+function readEntity<C>(name: string, file: string, type: Type): Entity<C> | undefined {
+  const text = readIfExists(file)
+  return text === undefined ? undefined : {name, file, ...readJwt<C>(text, file, type)}
+}
+
+/** Reads everything in some folders, sorted by name. */
+function readAll<T>(
+  folders: string[],
+  ending: string,
+  onBroken: OnBroken,
+  read: (name: string) => T | undefined,
+): T[] {
+  const names = [...new Set(folders.flatMap(namesIn))]
+    .sort()
+    .filter((name) => name.endsWith(ending) && !name.startsWith('.'))
+  return names.flatMap((name) => {
+    try {
+      return read(name.slice(0, name.length - ending.length)) ?? []
+    } catch (error) {
+      onBroken(error as Error)
+      return []
+    }
+  })
+}
+
+function namesIn(folder: string): string[] {
+  try {
+    return readdirSync(folder)
+  } catch (error) {
+    if (isMissing(error)) return []
+    throw error
+  }
+}
+
+export const hasKey = (publicKey: string): boolean => existsSync(keyFile(publicKey))
+
+/** Returns a key with its seed, or undefined if the seed is not stored. */
+export function findKey(publicKey: string): KeyPair | undefined {
+  const file = keyFile(publicKey)
+  const text = readIfExists(file)
+  if (text === undefined) return undefined
+  const key = extractKey(text, file)
+  if (key.getPublicKey() !== publicKey) throw new CliError(`${file} has another key`)
+  return key
+}
+
+export function saveKey(key: KeyPair): void {
+  writeOwnFile(keyFile(key.getPublicKey()), getSeed(key))
+  const ignore = join(keysFolder(), '.gitignore')
+  if (!existsSync(ignore)) replaceFile(ignore, '**/*.nk\n**/*.creds\n')
+}
+
+/**
+ * Returns the first of these keys with a stored seed.
+ *
+ * @param owner its name in errors, such as `operator O`
+ */
+export function signerAmong(publicKeys: string[], owner: string): KeyPair {
+  for (const publicKey of publicKeys) {
+    const key = findKey(publicKey)
+    if (key) return key
+  }
+  throw new CliError(`signing this needs the seed of ${owner}, which is not stored here`, {
+    hint: publicKeys[0]
+      ? `save it in ${keyFile(publicKeys[0])}, or set NKEYS_PATH to the folder with the keys`
+      : 'there is no signing key: nats auth operator keys add',
+  })
+}
+
+export const listAccountSigners = ({claims: {sub, nats}}: Operator): string[] => [
+  ...(nats.strict_signing_key_usage ? [] : [sub]),
+  ...(nats.signing_keys ?? []),
+]
+
+/**
+ * Whether the operator still has the key that signed an account; otherwise servers reject the
+ * account.
+ */
+export const isTrusted = ({claims, operator}: Account): boolean =>
+  listAccountSigners(operator).includes(claims.iss)
+
+/** The keys that may sign activation tokens, and users without a role. */
+export const listPlainKeys = ({claims: {sub, nats}, operator}: Account): string[] => [
+  ...(operator.claims.nats.strict_signing_key_usage ? [] : [sub]),
+  ...(nats.signing_keys ?? []).flatMap((key) => (typeof key === 'string' ? [key] : [])),
+]
+
+/** Returns one of these keys with its seed, if possible the `preferred` one. */
+export function findPlainSigner(account: Account, preferred?: string): KeyPair {
+  const keys = listPlainKeys(account).toSorted(
+    (a, b) => Number(b === preferred) - Number(a === preferred),
+  )
+  if (keys.length > 0) return signerAmong(keys, `account ${account.name}`)
+
+  const hint = account.claims.nats.signing_keys?.length
+    ? 'give the user one of its roles: --key ROLE'
+    : `add one: nats auth account edit ${account.name}`
+  throw new CliError(
+    `account ${account.name} has no signing key without a role, and its operator requires one`,
+    {hint},
+  )
+}
+
+/** The roles of an account: signing keys that determine the permissions of their users. */
+export const listRoles = ({claims}: Account): Role[] =>
+  (claims.nats.signing_keys ?? []).flatMap((key) => (typeof key === 'string' ? [] : [key]))
+
+export const listUserSigners = (account: Account): string[] => [
+  ...listPlainKeys(account),
+  ...listRoles(account).map(({key}) => key),
+]
+
+type Checked = Pick<User, 'claims' | 'account'>
+
+export const findUserRole = ({claims, account}: Checked) =>
+  listRoles(account).find(({key}) => key === claims.iss)
+
+/** Whether a user has, or had, a role: it then has no limits of its own. */
+export const isScoped = ({nats}: User['claims']): boolean =>
+  nats.issuer_account !== undefined && nats.subs === undefined && nats.payload === undefined
+
+/** The time (s) until which JWTs of a user are revoked; -1 if they are not. */
+export const revokedUntil = ({nats}: Account['claims'], user: string): number =>
+  largest(
+    [user, '*'].map((key) => Number(nats.revocations?.[key] ?? -1)),
+    -1,
+  )
+
+export const isRevoked = ({claims, account}: Checked) =>
+  revokedUntil(account.claims, claims.sub) >= (claims.iat ?? 0)
+
+/** Whether a user is a bearer user although the account does not allow it. */
+export const isBearerRefused = (user: Checked): boolean =>
+  Boolean(
+    (findUserRole(user)?.template ?? user.claims.nats).bearer_token &&
+      user.account.claims.nats.limits?.disallow_bearer,
+  )

@@ -1,0 +1,40 @@
+import {existsSync, realpathSync} from 'node:fs'
+import {join} from 'node:path'
+import {CliError, ExitCode} from '../../../core/base/errors.ts'
+import {listStoreFolders} from '../../../core/connection/login/nsc-folders.ts'
+import {writeWarning} from '../../../core/output/warning.ts'
+
+// There are two stores if nsc.json names one and the usual folder exists too.
+
+/** Describes where the copies of an operator are, if there are two. */
+export function describeCopies(operator: string): string | undefined {
+  const [usual, other] = listStoreFolders()
+    .map((store) => join(store, operator))
+    .filter((folder) => existsSync(join(folder, `${operator}.jwt`)))
+  if (!usual || !other || realpathSync(usual) === realpathSync(other)) return undefined
+  return `operator ${operator} is in two stores: ${usual}, and ${other} by store_root in nsc.json`
+}
+
+export function warnAboutCopies(operator: string): void {
+  const copies = describeCopies(operator)
+  if (copies) writeWarning(`WARNING: ${copies}; reading the first`)
+}
+
+/** A change of the wrong copy never reaches the servers, and its push undoes changes there. */
+export function refuseCopies(operator: string): void {
+  if (!describeCopies(operator)) return
+  throw new CliError(`cannot tell which copy of operator ${operator} is meant`, {
+    exitCode: ExitCode.Conflict,
+    hint: `move the copy that you no longer use out of its store: ${listStoreFolders().join(' or ')}`,
+  })
+}
+
+/** New operators go to the usual folder, where nsc then does not look. */
+export function warnAboutNewOperator(operator: string): void {
+  const [usual, other] = listStoreFolders()
+  if (!usual || !other || (existsSync(other) && realpathSync(usual) === realpathSync(other))) return
+  if (!existsSync(join(usual, operator))) return
+  writeWarning(
+    `WARNING: operator ${operator} was saved in ${usual}, but store_root in nsc.json is ${other}; move it there to use it with nsc`,
+  )
+}

@@ -1,0 +1,151 @@
+import {rmSync} from 'node:fs'
+import type {KeyPair} from '@nats-io/nkeys'
+import {CliError} from '../../../core/base/errors.ts'
+import {quote} from '../../../core/base/text.ts'
+import {checkName} from '../../../core/connection/context-store/context.ts'
+import {readIfExists, writeOwnFile} from '../../../core/os/files.ts'
+import {writeWarning} from '../../../core/output/warning.ts'
+import {compareAccess} from '../access/compare.ts'
+import {announceEdit} from '../access/effect.ts'
+import {findUnreachedCredentials} from '../access/unreached.ts'
+import {changing, refuseTaken, resigned} from '../change.ts'
+import {credentials} from '../files.ts'
+import type {UserLimits} from '../jwt/claims.ts'
+import {readJwt, signJwt} from '../jwt/jwt.ts'
+import {newKey} from '../jwt/nkeys.ts'
+import {
+  type Account,
+  credsFile,
+  findKey,
+  findPlainSigner,
+  findUserRole,
+  isBearerRefused,
+  isRevoked,
+  isScoped,
+  listPlainKeys,
+  listUserSigners,
+  readAccount,
+  readUser,
+  revokedUntil,
+  saveKey,
+  signerAmong,
+  type User,
+  userFile,
+} from '../store/store.ts'
+import {checkRoleTags} from './limits.ts'
+
+export const warnAboutBearer = ({name}: Account): void =>
+  writeWarning(
+    `WARNING: servers reject bearer users until account ${name} allows them: nats auth account edit ${name} --bearer`,
+  )
+
+export async function createUser(
+  known: Account,
+  name: string,
+  nats: UserLimits & {tags?: string[]},
+  signer?: string,
+) {
+  checkName(name, 'user')
+  const key = newKey('user')
+  return changing(known.operator.name, () => {
+    const account = readAccount(known.operator, known.name) ?? known
+    const file = userFile(account, name)
+    refuseTaken(file, 'user', name)
+    if (signer !== undefined && !listUserSigners(account).includes(signer)) {
+      throw new CliError(`account ${account.name} no longer has the signing key ${signer}`)
+    }
+
+    const signing =
+      signer === undefined
+        ? findPlainSigner(account)
+        : signerAmong([signer], `account ${account.name}`)
+
+    const jwt = signUser(
+      {name, iss: '', sub: key.getPublicKey(), nats: {type: 'user', ...nats}},
+      account,
+      signing,
+    )
+    saveKey(key)
+    writeOwnFile(file, jwt)
+
+    const user = {name, file, ...readJwt<UserLimits>(jwt, file), account}
+    announceEdit(compareAccess({after: user}))
+    if (isBearerRefused(user)) warnAboutBearer(account)
+    return user
+  })
+}
+
+/** Signs a user, unless it lacks a tag that its role needs. */
+function signUser(claims: User['claims'], account: Account, signer: KeyPair): string {
+  const {issuer_account: _, ...nats} = claims.nats
+  const {sub} = account.claims
+  const iss = signer.getPublicKey()
+  const user = {claims: {...claims, iss}, account}
+
+  const role = findUserRole(user)
+  if (role) checkRoleTags(role, nats.tags, account.claims.nats.tags)
+  const signed = {...claims, nats: iss === sub ? nats : {...nats, issuer_account: sub}}
+  return signJwt(signed, signer, revokedUntil(account.claims, claims.sub) + 1)
+}
+
+/**
+ * Changes a user and its stored credentials, and warns about access that this grants as a side
+ * effect. A user that is revoked, or whose signing key is gone, is signed again even without changes.
+ *
+ * @param options.isCleared whether the user got --clear-permissions
+ */
+export async function changeUser(
+  user: User,
+  change: (nats: User['claims']['nats']) => void,
+  {isCleared = false} = {},
+): Promise<User> {
+  return changing(user.account.operator.name, () => {
+    const account = readAccount(user.account.operator, user.account.name) ?? user.account
+    const saved = {...(readUser(account, user.name) ?? user), account}
+    const changed = resigned(
+      saved,
+      (claims) => change(claims.nats),
+      (claims) => signUser(claims, account, userSigner(saved)),
+      {isAccepted: listUserSigners(account).includes(saved.claims.iss) && !isRevoked(saved)},
+    )
+
+    const creds = credsFile(account.operator.name, account.name, user.name)
+    const key = readIfExists(creds) === undefined ? undefined : findKey(changed.claims.sub)
+    if (key) writeOwnFile(creds, credentials(changed.jwt, key))
+
+    const after = {...changed, account}
+    announceEdit(compareAccess({before: saved, after}), isCleared ? saved.claims.sub : undefined)
+    announceEdit(findUnreachedCredentials(saved, after))
+    if (isBearerRefused(after)) warnAboutBearer(account)
+    return after
+  })
+}
+
+/**
+ * Finds the key to sign a user with. If the user's role was removed, any other key would change its
+ * permissions.
+ */
+function userSigner(user: User): KeyPair {
+  const {name, claims, account} = user
+  const role = findUserRole(user)
+  if (!role && isScoped(claims) && !listPlainKeys(account).includes(claims.iss)) {
+    throw new CliError(`account ${account.name} no longer has the role of user ${quote(name)}`, {
+      hint: 'servers reject this user: remove it, and add it with another role',
+    })
+  }
+
+  return role
+    ? signerAmong([role.key], `account ${account.name}`)
+    : findPlainSigner(account, claims.iss)
+}
+
+/** Creates a JWT with another expiry for a user, without storing it. */
+export const userJwtUntil = (user: User, exp: number) =>
+  signUser({...user.claims, exp}, user.account, userSigner(user))
+
+/** Removes a user. Its key is kept, to identify the user later. */
+export const removeUser = (user: Pick<User, 'name' | 'file' | 'account'>): Promise<void> =>
+  changing(user.account.operator.name, () => {
+    rmSync(user.file, {force: true})
+    rmSync(credsFile(user.account.operator.name, user.account.name, user.name), {force: true})
+  })

@@ -1,0 +1,57 @@
+import {expect, onTestFinished, test} from 'vitest'
+import {JetStreamApi} from '../../../../../src/lib/core/jetstream/api/api.ts'
+import {
+  InFlight,
+  type PendingMessage,
+  PublishCondition,
+} from '../../../../../src/lib/core/jetstream/publish/in-flight.ts'
+import {createRecovery} from '../../../../../src/lib/core/jetstream/publish/recovery.ts'
+import type {Outgoing} from '../../../../../src/lib/core/message/outgoing.ts'
+import {connectAsCommand} from '../../../../support/servers/connection.ts'
+import {startServer} from '../../../../support/servers/server.ts'
+
+test('a message is not sent again if the connection is lost during the search for its stream', async () => {
+  const {url} = await startServer()
+  const connection = await connectAsCommand(url)
+  const inFlight = new InFlight<Outgoing>(connection)
+  const condition = new PublishCondition()
+  const sent: boolean[] = []
+  let isConnected = true
+  let searches = 0
+
+  // The publisher checks all conditions regularly.
+  const ticks = setInterval(() => {
+    isConnected = true
+    condition.wake()
+  }, 10)
+  onTestFinished(() => clearInterval(ticks))
+
+  const stored = (message: PendingMessage<Outgoing>) => inFlight.stored(message, undefined)
+  const recovery = createRecovery({
+    api: new JetStreamApi(connection, {timeout: 5000}),
+    inFlight,
+    condition,
+    streams: {
+      isCertain: false,
+      get: () => undefined,
+      refresh() {},
+      async find() {
+        searches++
+        if (searches === 1) isConnected = false
+        return {duplicateWindow: 120_000}
+      },
+    },
+    retry: () => true,
+    outOfOrder: false,
+    isConnected: () => isConnected,
+    publish(message) {
+      sent.push(isConnected)
+      stored(message)
+    },
+    stored,
+    refuse: () => {},
+  })
+  inFlight.hold(inFlight.add({subject: 's', data: new Uint8Array()}, undefined), {})
+  await recovery.run()
+  expect(sent).toEqual([true])
+})
