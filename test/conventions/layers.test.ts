@@ -20,6 +20,21 @@ const CORE = [
   'command',
 ]
 
+/** The folders of src/lib/core/jetstream, each of which imports only from earlier ones. */
+const JETSTREAM = [
+  'api',
+  'config',
+  'cluster',
+  'read',
+  'publish',
+  'loss',
+  'health',
+  'bucket',
+  'hints',
+  'change',
+  'consume',
+]
+
 /** The only imports between the folders of src/lib/topics. They must not form a cycle. */
 const TOPIC_IMPORTS: {[topic: string]: string[]} = {
   backup: ['stream'],
@@ -121,6 +136,20 @@ describe('layers', () => {
     const wrong = files.flatMap((file) =>
       importsOf(file)
         .filter((imported) => !isAllowed(file, imported))
+        .map((imported) => `${file} imports ${imported}`),
+    )
+    expect(wrong).toEqual([])
+  })
+
+  test('each file of jetstream/ is in a folder, which imports only from earlier ones', () => {
+    const isInside = (file: string) => file.startsWith('lib/core/jetstream/')
+    const levelOf = (file: string) => JETSTREAM.indexOf(file.split('/')[3]!)
+    const inside = files.filter(isInside)
+    expect(inside.filter((file) => levelOf(file) < 0)).toEqual([])
+
+    const wrong = inside.flatMap((file) =>
+      importsOf(file)
+        .filter((imported) => isInside(imported) && levelOf(imported) > levelOf(file))
         .map((imported) => `${file} imports ${imported}`),
     )
     expect(wrong).toEqual([])

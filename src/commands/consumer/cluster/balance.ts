@@ -1,13 +1,13 @@
 import {NatsCommand} from '../../../lib/core/command.ts'
 import {examples, withGroups} from '../../../lib/core/flags/flags.ts'
 import {
-  consumerGroup,
   describeMissingConsumers,
   listReachableConsumers,
 } from '../../../lib/core/jetstream/api/consumers.ts'
 import {checkComplete} from '../../../lib/core/jetstream/api/pages.ts'
 import {all, pickStream, streamArg} from '../../../lib/core/jetstream/api/pick.ts'
 import {balance, checkAllMoved} from '../../../lib/core/jetstream/cluster/balance.ts'
+import {consumerGroup} from '../../../lib/core/jetstream/cluster/step-down.ts'
 import {consumerFilter, findFlags, findGroups} from '../../../lib/topics/consumer/find.ts'
 
 export default class ConsumerClusterBalance extends NatsCommand {

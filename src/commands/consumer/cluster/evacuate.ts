@@ -2,7 +2,7 @@ import {CliError} from '../../../lib/core/base/errors.ts'
 import {quoteForShell} from '../../../lib/core/base/text.ts'
 import {NatsCommand} from '../../../lib/core/command.ts'
 import {examples} from '../../../lib/core/flags/flags.ts'
-import {consumerGroup, pickConsumerInfo} from '../../../lib/core/jetstream/api/consumers.ts'
+import {pickConsumerInfo} from '../../../lib/core/jetstream/api/consumers.ts'
 import {evacuateConsumer} from '../../../lib/core/jetstream/api/destructive/requests.ts'
 import {consumerArgs, offerAll, pickOptions} from '../../../lib/core/jetstream/api/pick.ts'
 import {requireServer} from '../../../lib/core/jetstream/api/requirements.ts'
@@ -14,6 +14,7 @@ import {
 } from '../../../lib/core/jetstream/cluster/move/evacuate.ts'
 import {moveFlags, peerArg} from '../../../lib/core/jetstream/cluster/move/flags.ts'
 import {isLeaving, listServers, pickPeer} from '../../../lib/core/jetstream/cluster/move/peers.ts'
+import {consumerGroup} from '../../../lib/core/jetstream/cluster/step-down.ts'
 import {forecastMove} from '../../../lib/core/jetstream/loss/replicas.ts'
 
 export default class ConsumerClusterEvacuate extends NatsCommand {

@@ -1,8 +1,8 @@
 import {NatsCommand} from '../../../lib/core/command.ts'
 import {examples, force, textFlag} from '../../../lib/core/flags/flags.ts'
-import {consumerGroup, consumerInfo, pickBoth} from '../../../lib/core/jetstream/api/consumers.ts'
+import {consumerInfo, pickBoth} from '../../../lib/core/jetstream/api/consumers.ts'
 import {all, consumerArgs} from '../../../lib/core/jetstream/api/pick.ts'
-import {stepDown} from '../../../lib/core/jetstream/cluster/step-down.ts'
+import {consumerGroup, stepDown} from '../../../lib/core/jetstream/cluster/step-down.ts'
 import {renderConsumerInfo} from '../../../lib/topics/consumer/info.ts'
 
 export default class ConsumerClusterStepDown extends NatsCommand {

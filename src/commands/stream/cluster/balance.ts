@@ -2,8 +2,8 @@ import {NatsCommand} from '../../../lib/core/command.ts'
 import {examples, Flags, withGroups} from '../../../lib/core/flags/flags.ts'
 import {isSystemStream} from '../../../lib/core/jetstream/api/name.ts'
 import {checkComplete} from '../../../lib/core/jetstream/api/pages.ts'
-import {streamGroup} from '../../../lib/core/jetstream/api/streams.ts'
 import {balance, checkAllMoved} from '../../../lib/core/jetstream/cluster/balance.ts'
+import {streamGroup} from '../../../lib/core/jetstream/cluster/step-down.ts'
 import {findFlags, findGroups, findStreams} from '../../../lib/topics/stream/find.ts'
 
 export default class StreamClusterBalance extends NatsCommand {

@@ -9,12 +9,12 @@ import {requireServer} from '../../../lib/core/jetstream/api/requirements.ts'
 import {
   type StreamConfig,
   type StreamInfo,
-  streamGroup,
   streamInfo,
 } from '../../../lib/core/jetstream/api/streams.ts'
 import {describeMove} from '../../../lib/core/jetstream/cluster/cluster-info.ts'
 import {moveFlags} from '../../../lib/core/jetstream/cluster/move/flags.ts'
 import {waitForMove} from '../../../lib/core/jetstream/cluster/move/wait.ts'
+import {streamGroup} from '../../../lib/core/jetstream/cluster/step-down.ts'
 import {forecastLoss} from '../../../lib/core/jetstream/loss/forecast.ts'
 
 type Cancelled = {

@@ -4,11 +4,7 @@ import {examples} from '../../../lib/core/flags/flags.ts'
 import {evacuateStream} from '../../../lib/core/jetstream/api/destructive/requests.ts'
 import {offerAll, pickOptions, streamArg} from '../../../lib/core/jetstream/api/pick.ts'
 import {requireServer} from '../../../lib/core/jetstream/api/requirements.ts'
-import {
-  pickStreamInfo,
-  type StreamInfo,
-  streamGroup,
-} from '../../../lib/core/jetstream/api/streams.ts'
+import {pickStreamInfo, type StreamInfo} from '../../../lib/core/jetstream/api/streams.ts'
 import {
   type Evacuated,
   explainNoReplacement,
@@ -16,6 +12,7 @@ import {
 } from '../../../lib/core/jetstream/cluster/move/evacuate.ts'
 import {moveFlags, peerArg} from '../../../lib/core/jetstream/cluster/move/flags.ts'
 import {isLeaving, listServers, pickPeer} from '../../../lib/core/jetstream/cluster/move/peers.ts'
+import {streamGroup} from '../../../lib/core/jetstream/cluster/step-down.ts'
 import {forecastMove} from '../../../lib/core/jetstream/loss/replicas.ts'
 
 export default class StreamClusterEvacuate extends NatsCommand {

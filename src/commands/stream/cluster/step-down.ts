@@ -1,8 +1,8 @@
 import {NatsCommand} from '../../../lib/core/command.ts'
 import {examples, filterFlag, force} from '../../../lib/core/flags/flags.ts'
 import {all, pickStream, streamArg} from '../../../lib/core/jetstream/api/pick.ts'
-import {streamGroup, streamInfo} from '../../../lib/core/jetstream/api/streams.ts'
-import {stepDown} from '../../../lib/core/jetstream/cluster/step-down.ts'
+import {streamInfo} from '../../../lib/core/jetstream/api/streams.ts'
+import {stepDown, streamGroup} from '../../../lib/core/jetstream/cluster/step-down.ts'
 import {renderStreamInfo} from '../../../lib/topics/stream/info.ts'
 
 export default class StreamClusterStepDown extends NatsCommand {

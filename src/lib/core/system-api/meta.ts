@@ -1,5 +1,5 @@
 import {CliError, ExitCode, MissingArgument, NotFoundError} from '../base/errors.ts'
-import type {PeerInfo} from '../jetstream/cluster/cluster-info.ts'
+import type {PeerInfo} from '../jetstream/api/cluster.ts'
 import type {RaftGroup} from '../jetstream/cluster/step-down.ts'
 import {pickName} from '../output/prompt/ask.ts'
 import {shouldAsk} from '../output/prompt/questions.ts'

@@ -1,6 +1,6 @@
 import type {Integer} from '../../core/base/integers.ts'
+import type {ClusterInfo} from '../../core/jetstream/api/cluster.ts'
 import {
-  type ClusterInfo,
   describeMove,
   isJoining,
   listPeers,

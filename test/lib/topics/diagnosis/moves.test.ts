@@ -1,8 +1,7 @@
 import {expect, test} from 'vitest'
+import type {ClusterInfo, PeerInfo} from '../../../../src/lib/core/jetstream/api/cluster.ts'
 import {
-  type ClusterInfo,
   clusterRows,
-  type PeerInfo,
   peerNames,
   replicaWarnings,
   stuckMoveWarning,

@@ -2,9 +2,8 @@ import {createLimiter, type Limiter} from '../../base/concurrent.ts'
 import type {Integer} from '../../base/integers.ts'
 import {isObject, type Json} from '../../base/json.ts'
 import {CONCURRENCY, MAX_LISTED_CONSUMERS} from '../../base/limits.ts'
-import type {ClusterInfo} from '../cluster/cluster-info.ts'
-import type {RaftGroup} from '../cluster/step-down.ts'
 import {isNotFound, type JetStreamApi} from './api.ts'
+import type {ClusterInfo} from './cluster.ts'
 import {checkName} from './name.ts'
 import {checkComplete, describeMissing, type Listing} from './pages.ts'
 import {findConsumer, type PickOptions, pickConsumer, pickStream} from './pick.ts'
@@ -58,14 +57,6 @@ export async function consumerInfoIfPermitted(
   const info = await api.ifPermitted((api) => consumerInfo(api, stream, name))
   return info ?? readConsumer({stream_name: stream, name})
 }
-
-export const consumerGroup = (api: JetStreamApi, stream: string, name: string): RaftGroup => ({
-  title: `consumer "${stream}" > "${name}"`,
-  requesting: (leader, size) =>
-    `Requesting leader step down of "${leader}" in a ${size} peer RAFT group`,
-  subject: `CONSUMER.LEADER.STEPDOWN.${stream}.${name}`,
-  cluster: async (timeout) => (await consumerInfo(api, stream, name, timeout)).cluster,
-})
 
 /**
  * All consumers of a stream, sorted by name.

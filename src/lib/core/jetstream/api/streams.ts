@@ -1,9 +1,8 @@
 import {CliError} from '../../base/errors.ts'
 import {type Integer, readInteger} from '../../base/integers.ts'
 import {isObject, type Json} from '../../base/json.ts'
-import type {ClusterInfo} from '../cluster/cluster-info.ts'
-import type {RaftGroup} from '../cluster/step-down.ts'
 import {type JetStreamApi, withErrorPrefix} from './api.ts'
+import type {ClusterInfo} from './cluster.ts'
 import {checkName} from './name.ts'
 import {checkComplete, describeMissing, type Listing} from './pages.ts'
 import {findStream, type PickOptions} from './pick.ts'
@@ -193,14 +192,6 @@ export async function pickStreamInfo(
 export async function checkExists(api: JetStreamApi, name: string): Promise<void> {
   await api.optional((api) => api.request(`STREAM.INFO.${name}`))
 }
-
-export const streamGroup = (api: JetStreamApi, name: string): RaftGroup => ({
-  title: `stream "${name}"`,
-  requesting: (leader, size) =>
-    `Requesting leader step down of "${leader}" for stream "${name}" in a ${size} peer cluster group`,
-  subject: `STREAM.LEADER.STEPDOWN.${name}`,
-  cluster: async (timeout) => (await streamInfo(api, name, timeout)).cluster,
-})
 
 /** The names of all streams, or of those that store a subject, sorted. */
 export async function streamNames(api: JetStreamApi, subject?: string): Promise<string[]> {

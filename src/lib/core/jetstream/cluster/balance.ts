@@ -1,6 +1,7 @@
 import {CliError, ExitCode} from '../../base/errors.ts'
 import type {JetStreamApi} from '../api/api.ts'
-import {type ClusterInfo, listPeers} from './cluster-info.ts'
+import type {ClusterInfo} from '../api/cluster.ts'
+import {listPeers} from './cluster-info.ts'
 import {type RaftGroup, stepDown} from './step-down.ts'
 
 export type BalanceMember = {name: string; cluster?: ClusterInfo | null}

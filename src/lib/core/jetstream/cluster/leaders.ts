@@ -1,7 +1,7 @@
 import {number} from '../../output/human.ts'
 import {renderTable} from '../../output/layout/table.ts'
 import type {Span} from '../../output/sanitize.ts'
-import type {ClusterInfo} from './cluster-info.ts'
+import type {ClusterInfo} from '../api/cluster.ts'
 
 export type Leader = {server: string; cluster: string; led: number}
 

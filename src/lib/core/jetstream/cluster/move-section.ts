@@ -1,6 +1,7 @@
 import {age, isTime, localTime, serverClock} from '../../output/human.ts'
 import type {Row, Section} from '../../output/layout/record.ts'
-import {type ClusterInfo, type DesiredCluster, targetNames} from './cluster-info.ts'
+import type {ClusterInfo, DesiredCluster} from '../api/cluster.ts'
+import {targetNames} from './cluster-info.ts'
 
 type Settings = NonNullable<DesiredCluster['origin']>
 

@@ -4,8 +4,11 @@ import {toRequirement} from '../../base/server-versions.ts'
 import {delay} from '../../base/timer.ts'
 import {explainIfLate} from '../../wire/wait.ts'
 import {isNotFound, type JetStreamApi} from '../api/api.ts'
+import type {ClusterInfo} from '../api/cluster.ts'
+import {consumerInfo} from '../api/consumers.ts'
 import {checkFeatures} from '../api/requirements.ts'
-import {type ClusterInfo, listPeers} from './cluster-info.ts'
+import {streamInfo} from '../api/streams.ts'
+import {listPeers} from './cluster-info.ts'
 
 /** A replicated stream or consumer, or the meta group. */
 export type RaftGroup = {
@@ -19,6 +22,22 @@ export type RaftGroup = {
 }
 
 export type Placement = {cluster?: string; tags?: string[]}
+
+export const consumerGroup = (api: JetStreamApi, stream: string, name: string): RaftGroup => ({
+  title: `consumer "${stream}" > "${name}"`,
+  requesting: (leader, size) =>
+    `Requesting leader step down of "${leader}" in a ${size} peer RAFT group`,
+  subject: `CONSUMER.LEADER.STEPDOWN.${stream}.${name}`,
+  cluster: async (timeout) => (await consumerInfo(api, stream, name, timeout)).cluster,
+})
+
+export const streamGroup = (api: JetStreamApi, name: string): RaftGroup => ({
+  title: `stream "${name}"`,
+  requesting: (leader, size) =>
+    `Requesting leader step down of "${leader}" for stream "${name}" in a ${size} peer cluster group`,
+  subject: `STREAM.LEADER.STEPDOWN.${name}`,
+  cluster: async (timeout) => (await streamInfo(api, name, timeout)).cluster,
+})
 
 const POLL_MS = 50
 /** Without a leader there is no response, so the next request must not wait long. */

@@ -1,11 +1,7 @@
 import {serverClock} from '../../output/human.ts'
 import type {Problem} from '../../output/layout/findings.ts'
-import {
-  type ClusterInfo,
-  leaderWarning,
-  replicaWarnings,
-  stuckMoveWarning,
-} from '../cluster/cluster-info.ts'
+import type {ClusterInfo} from '../api/cluster.ts'
+import {leaderWarning, replicaWarnings, stuckMoveWarning} from '../cluster/cluster-info.ts'
 
 /**
  * Problems in the state of streams and consumers, by the names of their checks in `lint` and

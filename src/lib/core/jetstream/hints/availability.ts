@@ -7,8 +7,8 @@ import {
   type JetStreamApi,
   readDomain,
 } from '../api/api.ts'
+import type {ClusterInfo} from '../api/cluster.ts'
 import {getOwnDomain, suggestUnreachable, withDomain} from '../api/domains.ts'
-import type {ClusterInfo} from '../cluster/cluster-info.ts'
 import {type Failure, inTime, TIMEOUT_MS} from './failure.ts'
 
 const SEE_SERVERS = 'To see which are down: nats server doctor'

@@ -1,10 +1,11 @@
 import {CliError} from '../../base/errors.ts'
 import {isNotFound, isOffline, type JetStreamApi} from '../api/api.ts'
+import type {ClusterInfo} from '../api/cluster.ts'
 import {listReachableConsumers} from '../api/consumers.ts'
 import {type Forecast, toForecast} from '../api/destructive/announcement.ts'
 import {type Loss, NO_LOSS} from '../api/destructive/loss.ts'
 import {type StreamInfo, streamInfo} from '../api/streams.ts'
-import {type ClusterInfo, listPeers} from '../cluster/cluster-info.ts'
+import {listPeers} from '../cluster/cluster-info.ts'
 import {estimateMove} from './retention.ts'
 
 /**

@@ -1,4 +1,5 @@
-import {type ClusterInfo, isOneFailureAway} from '../../../core/jetstream/cluster/cluster-info.ts'
+import type {ClusterInfo} from '../../../core/jetstream/api/cluster.ts'
+import {isOneFailureAway} from '../../../core/jetstream/cluster/cluster-info.ts'
 import {formatNames} from '../status.ts'
 import type {LintFinding} from './rules.ts'
 

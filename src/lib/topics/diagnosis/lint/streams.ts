@@ -2,6 +2,7 @@ import {createLimiter, forEachConcurrently} from '../../../core/base/concurrent.
 import {CliError} from '../../../core/base/errors.ts'
 import {CONCURRENCY} from '../../../core/base/limits.ts'
 import {type JetStreamApi, readDomain} from '../../../core/jetstream/api/api.ts'
+import type {ClusterInfo} from '../../../core/jetstream/api/cluster.ts'
 import {
   type ConsumerInfo,
   createListingLimiter,
@@ -17,11 +18,7 @@ import {
   streamNames,
 } from '../../../core/jetstream/api/streams.ts'
 import {OBJECT, toBucketName} from '../../../core/jetstream/bucket/kind.ts'
-import {
-  type ClusterInfo,
-  describeDown,
-  listOfflinePeers,
-} from '../../../core/jetstream/cluster/cluster-info.ts'
+import {describeDown, listOfflinePeers} from '../../../core/jetstream/cluster/cluster-info.ts'
 import {findOrigin} from '../../../core/jetstream/health/mirror.ts'
 import {observeStreams} from '../../../core/jetstream/health/progress/observe.ts'
 import {createSample, type Sample} from '../../../core/jetstream/health/progress/sample.ts'

@@ -2,7 +2,8 @@ import {createHash} from 'node:crypto'
 import {CliError, MissingArgument, NotFoundError} from '../../../base/errors.ts'
 import {pickName} from '../../../output/prompt/ask.ts'
 import {shouldAsk} from '../../../output/prompt/questions.ts'
-import {type ClusterInfo, listPeers} from '../cluster-info.ts'
+import type {ClusterInfo} from '../../api/cluster.ts'
+import {listPeers} from '../cluster-info.ts'
 
 const DIGITS = '0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz'
 
