@@ -37,7 +37,7 @@ export default class ObjectInfo extends NatsCommand {
     const found = findOrphans(api.asOptional, bucket, this.warn)
     const {contents, orphans} = await found.catch((error) => {
       // Show the configuration even if the user is not permitted to read the objects.
-      if (!api.isRefusal(error)) throw error
+      if (!api.isDeniedOrNotImported(error)) throw error
       this.warn(`The objects are not counted: ${error.message}`)
       return {contents: undefined, orphans: undefined}
     })

@@ -88,8 +88,13 @@ export class NotFoundError extends CliError {
   }
 }
 
-export const isDenied = (error: unknown): boolean =>
-  error instanceof CliError && error.exitCode === ExitCode.Auth
+/** Whether the server did not permit something, as a CliError or as nats.js reports it. */
+export function isDenied(error: unknown): boolean {
+  if (error instanceof CliError) return error.exitCode === ExitCode.Auth
+  if (!(error instanceof Error)) return false
+  if (error.name === 'RequestError') return isDenied(error.cause)
+  return error.name === 'PermissionViolationError'
+}
 
 /**
  * Ends the command with an exit code that is its result. No error is printed.
@@ -252,6 +257,12 @@ export function describeError(thrown: unknown): ErrorDescription {
     exitCode,
     stack: stack && forDisplay(stack),
   }
+}
+
+/** An error of nats.js with the message, hint and exit code that it is printed with. */
+export function toCliError(cause: unknown): CliError {
+  const {message, hint, exitCode} = describeError(cause)
+  return new CliError(message, {hint, exitCode, cause})
 }
 
 /** Masks secrets and shortens long lines. */

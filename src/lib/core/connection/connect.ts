@@ -1,5 +1,5 @@
 import type {Authenticator, NatsConnection, Status} from '@nats-io/nats-core'
-import {CliError} from '../base/errors.ts'
+import {CliError, isDenied} from '../base/errors.ts'
 import {within} from '../base/timer.ts'
 import {counted, duration, goDuration} from '../output/human.ts'
 import {Client, type ClientOptions} from '../wire/client.ts'
@@ -14,7 +14,6 @@ import {
   HTTP_HINT,
   refusesLogin,
 } from './failure.ts'
-import {isRefusal} from './flush.ts'
 import {chooseLogin, type Login} from './login/auth.ts'
 import {withSecrets} from './login/location.ts'
 import {parseProxy} from './settings/proxy.ts'
@@ -159,7 +158,7 @@ function reporter(
   let last = {reason: '', at: 0}
 
   const failed = (error: Error) => {
-    if (isRefusal(error)) {
+    if (isDenied(error)) {
       if (refused) refused(error)
       else if (handler.isUnreported(error)) warn(`>>> Not permitted: ${error.message}`)
       return

@@ -1,5 +1,5 @@
-import type {NatsConnection, PermissionViolationError} from '@nats-io/nats-core'
-import {CliError, ExitCode} from '../base/errors.ts'
+import type {NatsConnection} from '@nats-io/nats-core'
+import {CliError, ExitCode, isDenied} from '../base/errors.ts'
 import {waitedTime} from '../output/human.ts'
 import {Wait} from '../wire/wait.ts'
 
@@ -13,7 +13,7 @@ export async function flushWithin(connection: NatsConnection, timeout: number): 
   try {
     if (await wait.within(timeout, flushed)) return
   } catch (cause) {
-    if (cause instanceof CliError || isRefusal(cause)) throw cause
+    if (cause instanceof CliError || isDenied(cause)) throw cause
     throw new CliError('the connection was lost before the server answered', {
       exitCode: ExitCode.Unreachable,
       cause,
@@ -25,7 +25,3 @@ export async function flushWithin(connection: NatsConnection, timeout: number): 
     hint: 'raise --timeout to wait longer',
   })
 }
-
-/** Whether an error is a permissions violation. */
-export const isRefusal = (error: unknown): error is PermissionViolationError =>
-  (error as Error | undefined)?.name === 'PermissionViolationError'

@@ -1,6 +1,5 @@
 import {createInbox, type NatsConnection, type Subscription} from '@nats-io/nats-core'
-import {CliError, ExitCode} from '../base/errors.ts'
-import {isRefusal} from '../connection/flush.ts'
+import {CliError, ExitCode, isDenied} from '../base/errors.ts'
 import {goDuration, number, waitedTime} from '../output/human.ts'
 import {encodedHeaders, inboxPrefix} from '../wire/internals.ts'
 import {checkLiveness} from '../wire/liveness.ts'
@@ -95,7 +94,7 @@ export class Requester {
       // The server reports permission violations before it answers this PING. Ignore other errors,
       // because a reply may still arrive after the connection was lost.
       if (request.subject !== this.lastSubject) {
-        this.nc.flush().catch((error) => isRefusal(error) && fail(error))
+        this.nc.flush().catch((error) => isDenied(error) && fail(error))
       }
 
       this.lastSubject = request.subject

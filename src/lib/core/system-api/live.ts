@@ -1,9 +1,8 @@
 import {createInbox, type Msg, type NatsConnection} from '@nats-io/nats-core'
 import {createLimiter} from '../base/concurrent.ts'
-import {CliError, ExitCode} from '../base/errors.ts'
+import {CliError, ExitCode, isDenied} from '../base/errors.ts'
 import {toJson} from '../base/json.ts'
 import {CONCURRENCY} from '../base/limits.ts'
-import {isRefusal} from '../connection/flush.ts'
 import {MIN_SILENCE_MS, SILENCE_FACTOR} from '../message/requester.ts'
 import {waitedTime} from '../output/human.ts'
 import {inboxPrefix} from '../wire/internals.ts'
@@ -219,7 +218,7 @@ class Broadcast {
 
   /** A server reports a permission violation before it answers the flush. */
   private readonly checkPermission = () =>
-    void this.nc.flush().catch((error) => isRefusal(error) && this.end(error))
+    void this.nc.flush().catch((error) => isDenied(error) && this.end(error))
 
   private request(
     subject: string,

@@ -1,5 +1,5 @@
 import type {Msg, NatsConnection} from '@nats-io/nats-core'
-import {CliError, describeError, ExitCode, isDenied, UsageError} from '../../base/errors.ts'
+import {CliError, ExitCode, isDenied, toCliError, UsageError} from '../../base/errors.ts'
 import {isObject, type Json, toJson, tryJson} from '../../base/json.ts'
 import {quote} from '../../base/text.ts'
 import {delay} from '../../base/timer.ts'
@@ -151,11 +151,11 @@ export class JetStreamApi {
    */
   ifPermitted<T>(work: (api: JetStreamApi) => Promise<T>): Promise<T | undefined> {
     const api = this.need === 'required' ? this.with({need: 'ifPermitted'}) : this
-    return undefinedIf(this.isRefusal)(work(api))
+    return undefinedIf(this.isDeniedOrNotImported)(work(api))
   }
 
-  /** Whether a request was not permitted or was omitted, or its subject is not imported. */
-  readonly isRefusal = (error: unknown): boolean => {
+  /** Like `isDenied`, but also if the other account or domain does not export the subject. */
+  readonly isDeniedOrNotImported = (error: unknown): boolean => {
     if (!this.isForeign || !hasNoResponders(error)) return isDenied(error)
     if (readDomain(this.prefix) === undefined) return true
 
@@ -226,9 +226,9 @@ export class JetStreamApi {
       const options = {timeout: Math.max(1, remaining)}
       return this.connection.request(full, body, options).finally(() => this.throwIfAborted())
     }
-    const {need, isRefusal} = this
+    const {need, isDeniedOrNotImported} = this
     const kind = `${this.prefix}.${KIND.exec(subject)?.[0]}`
-    return this.permissions.send({subject: full, kind, need, isRefusal}, async () => {
+    return this.permissions.send({subject: full, kind, need, isDeniedOrNotImported}, async () => {
       const started = performance.now()
       try {
         return await (canRepeat ? sendRepeatedly(this.connection, send, timeout) : send(timeout))
@@ -254,11 +254,7 @@ export class JetStreamApi {
   private explain(error: Error, subject: string, waited: string): Error {
     const cause = (error.cause as Error | undefined) ?? error
     const names = [error.name, cause.name]
-    if (names.includes('PermissionViolationError')) {
-      // The cause names the subject: that of the request, or the inbox.
-      const {message, hint, exitCode} = describeError(cause)
-      return new CliError(message, {hint, exitCode, cause: error})
-    }
+    if (isDenied(error)) return toCliError(error)
 
     const unanswered = (message: string, exitCode: number, hint: string) =>
       withRequest(new CliError(message, {exitCode, hint, cause: error}), {api: this, subject})

@@ -116,7 +116,7 @@ export async function listConsumersOfStreams(api: JetStreamApi, streams: StreamI
     try {
       return {stream, ...(await listReachableConsumers(api, stream))}
     } catch (error) {
-      if (api.isRefusal(error)) denied.push(stream)
+      if (api.isDeniedOrNotImported(error)) denied.push(stream)
       else if (!isNotFound(error)) failure ??= error as Error
       return undefined
     }

@@ -11,7 +11,7 @@ export type ApiRequest = {
   /** The subject without the names of streams and consumers: `$JS.API.STREAM.INFO`. */
   kind: string
   need: Need
-  isRefusal(error: unknown): boolean
+  isDeniedOrNotImported(error: unknown): boolean
 }
 
 /**
@@ -85,13 +85,16 @@ export class Permissions {
     }
   }
 
-  private async record<T>({subject, kind, isRefusal}: ApiRequest, sent: Promise<T>): Promise<T> {
+  private async record<T>(
+    {subject, kind, isDeniedOrNotImported}: ApiRequest,
+    sent: Promise<T>,
+  ): Promise<T> {
     try {
       const response = await sent
       this.answered.add(subject)
       return response
     } catch (error) {
-      if (!isRefusal(error)) throw error
+      if (!isDeniedOrNotImported(error)) throw error
 
       const {message, hint, exitCode} = error as CliError
       // An import that has worked is not missing: JetStream is unavailable for the moment.

@@ -97,7 +97,7 @@ export async function currentEnd(api: JetStreamApi, stream: string, warn: (text:
     const state = await streamState(api, stream)
     return {state, end: state.lastSequence}
   } catch (error) {
-    if (!api.isRefusal(error)) throw error
+    if (!api.isDeniedOrNotImported(error)) throw error
     warn(`${(error as Error).message}: the end is where the consumer has no more`)
     return {end: 'pending' as const}
   }

@@ -16,7 +16,7 @@ export async function listAtLeast(
   try {
     return await listReachableStreams(api)
   } catch (error) {
-    if (!api.isRefusal(error) || names.length === 0) throw error
+    if (!api.isDeniedOrNotImported(error) || names.length === 0) throw error
   }
 
   const found = await mapConcurrently(names, CONCURRENCY.requests, (name) => findNamed(api, name))
@@ -37,7 +37,7 @@ async function findNamed(api: JetStreamApi, name: string): Promise<StreamInfo[]>
       const info = await ifFound(streamInfo(api, stream))
       if (info) found.push(info)
     } catch (error) {
-      if (!api.isRefusal(error)) throw error
+      if (!api.isDeniedOrNotImported(error)) throw error
       denial ??= error
     }
   }

@@ -43,7 +43,7 @@ export function createConsumerLookup(
     } catch (error) {
       if (isNotFound(error)) return 'gone'
       lookUp.error = error
-      return api.isRefusal(error) ? 'denied' : 'silent'
+      return api.isDeniedOrNotImported(error) ? 'denied' : 'silent'
     }
   }
 

@@ -1,5 +1,5 @@
 import type {NatsConnection} from '@nats-io/nats-core'
-import {describeError, ExitCode, UsageError} from '../../base/errors.ts'
+import {isDenied, UsageError} from '../../base/errors.ts'
 import {retry} from '../../base/retry.ts'
 import {checkLiveness} from '../../wire/liveness.ts'
 import type {ConsumerConfig, ConsumerInfo} from '../api/consumers.ts'
@@ -62,7 +62,6 @@ export async function sendConfirmed(
   body: string,
   signal: AbortSignal,
 ): Promise<boolean> {
-  const isRefusal = (error: unknown) => describeError(error).exitCode === ExitCode.Auth
   const send = (attempt: number) => {
     if (attempt > 1) checkLiveness(connection)
     return connection.request(reply, body, {timeout: LATE_MS})
@@ -73,11 +72,11 @@ export async function sendConfirmed(
       timeout: OUTAGE_MS,
       interval: RETRY_MS,
       signal,
-      shouldRetry: (error) => !isRefusal(error) && !connection.isClosed(),
+      shouldRetry: (error) => !isDenied(error) && !connection.isClosed(),
     })
     return true
   } catch (error) {
-    if (isRefusal(error)) throw error
+    if (isDenied(error)) throw error
     signal.throwIfAborted()
     return false
   }

@@ -34,7 +34,7 @@ export async function deadLetterStreams(api: JetStreamApi): Promise<StreamInfo[]
     for (const store of stores) checkLeader(store)
     return stores
   } catch (error) {
-    if (!api.isRefusal(error)) throw error
+    if (!api.isDeniedOrNotImported(error)) throw error
     // If it has all subjects, there can be no other stream with dead letters.
     const store = await api.ifPermitted((api) => ifFound(readStore(api, DEFAULT_STORE)))
     if (store && findMissingSubjects([store]).length === 0) return [store]

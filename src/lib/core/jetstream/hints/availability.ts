@@ -120,7 +120,7 @@ export async function explainNoResponders(failure: Failure): Promise<string | un
   }
 
   const account = await probe(api, 'INFO')
-  if (api.isRefusal(account)) return suggestUnreachable(domain)
+  if (api.isDeniedOrNotImported(account)) return suggestUnreachable(domain)
   if (isResponse(account) || account instanceof ApiError) {
     return `the servers of the domain ${domain} answer other requests: they may be too old for this one`
   }

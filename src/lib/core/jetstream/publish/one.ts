@@ -1,9 +1,8 @@
 import type {Msg, MsgHdrs} from '@nats-io/nats-core'
-import {CliError, ExitCode} from '../../base/errors.ts'
+import {CliError, ExitCode, isDenied, toCliError} from '../../base/errors.ts'
 import type {Integer} from '../../base/integers.ts'
 import {retry} from '../../base/retry.ts'
 import {delay} from '../../base/timer.ts'
-import {isRefusal} from '../../connection/flush.ts'
 import {watchLife} from '../../connection/watch.ts'
 import {createHeaderBlock, type Outgoing} from '../../message/outgoing.ts'
 import type {Connection} from '../../wire/connection.ts'
@@ -16,7 +15,6 @@ import {
   AckTimeoutError,
   createSilentStreamError,
   findStreamBySubject,
-  notPermitted,
   type PubAck,
   type PublishOutcome,
   readOutcome,
@@ -109,7 +107,7 @@ async function requestAck(
     return await Promise.race([request, lost])
   } catch (error) {
     const cause = ((error as Error).cause ?? error) as Error
-    if (isRefusal(cause)) throw notPermitted(cause)
+    if (isDenied(cause)) throw toCliError(cause)
     if (cause.name === 'NoResponders') return {kind: 'unavailable'}
     if (cause.name !== 'TimeoutError') throw error
 

@@ -1,4 +1,4 @@
-import {CliError, describeError, ExitCode} from '../../base/errors.ts'
+import {CliError, ExitCode} from '../../base/errors.ts'
 import {type Integer, isInteger} from '../../base/integers.ts'
 import {isObject, tryJson} from '../../base/json.ts'
 import {covers} from '../../message/subject.ts'
@@ -106,14 +106,6 @@ export class SupersededError extends CliError {
       hint: SUPERSEDED_HINT,
     })
   }
-}
-
-/** A permissions violation, as nats.js reports it. */
-export type Denial = Error & {operation?: string; subject?: string}
-
-export function notPermitted(denial: Denial): CliError {
-  const {message, hint, exitCode} = describeError(denial)
-  return new CliError(message, {hint, exitCode, cause: denial})
 }
 
 const createNoResponseError = (reason: string, hint: string): CliError =>

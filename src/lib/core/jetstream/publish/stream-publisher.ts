@@ -1,7 +1,6 @@
 import {nuid} from '@nats-io/nats-core'
-import {CliError, ExitCode} from '../../base/errors.ts'
+import {CliError, ExitCode, isDenied, toCliError} from '../../base/errors.ts'
 import {setCheckInterval} from '../../base/timer.ts'
-import {isRefusal} from '../../connection/flush.ts'
 import {getServerInfo} from '../../connection/settings/servers.ts'
 import {watchLife} from '../../connection/watch.ts'
 import {createHeaderBlock, type Outgoing} from '../../message/outgoing.ts'
@@ -15,8 +14,6 @@ import {getIntendedStream, type IntendedStream} from './intended.ts'
 import {
   AckTimeoutError,
   createSilentStreamError,
-  type Denial,
-  notPermitted,
   type PubAck,
   type PublishOutcome,
   readOutcome,
@@ -112,7 +109,8 @@ export class StreamPublisher<T extends Outgoing = Outgoing> {
     const subscription = tapSubscription(connection, `${this.inbox}*`, {
       message: (frame) => this.answered(readReplyNumber(frame, this.inbox.length), frame),
       chunk: () => this.wake(),
-      error: (thrown) => (isRefusal(thrown) ? this.denied(thrown) : this.condition.fail(thrown)),
+      error: (thrown) =>
+        isDenied(thrown) ? this.denied(thrown as Error) : this.condition.fail(thrown),
     })
 
     const timer = setCheckInterval(() => this.tick(), TICK_MS)
@@ -284,8 +282,8 @@ export class StreamPublisher<T extends Outgoing = Outgoing> {
     this.options.onRefused(item, why ?? unknown ?? notStored)
   }
 
-  private denied(denial: Denial): void {
-    const error = notPermitted(denial)
+  private denied(denial: Error & {operation?: string; subject?: string}): void {
+    const error = toCliError(denial)
     if (denial.operation === 'subscription') this.inboxDenied = error
     for (const message of this.inFlight) {
       if (this.inboxDenied || denial.subject === message.item.subject) this.refuse(message, error)

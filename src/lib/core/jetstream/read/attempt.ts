@@ -1,8 +1,7 @@
 import type {NatsConnection} from '@nats-io/nats-core'
-import {CliError, ExitCode} from '../../base/errors.ts'
+import {CliError, ExitCode, isDenied} from '../../base/errors.ts'
 import {plus} from '../../base/integers.ts'
 import {within} from '../../base/timer.ts'
-import {isRefusal} from '../../connection/flush.ts'
 import {watchLife} from '../../connection/watch.ts'
 import {covers} from '../../message/subject.ts'
 import {getLink} from '../../wire/link.ts'
@@ -118,7 +117,9 @@ export async function readWithConsumers(session: ReadSession, slice: Slice, rece
       await session.recover(outcome.error)
     }
     if (outcome.kind !== 'failed') continue
-    if (plan.fallback !== 'pulls' || !isRefusal(outcome.error)) throw outcome.error
+    // A CliError is about a request of the API, which pushing needs too.
+    const {error} = outcome
+    if (plan.fallback !== 'pulls' || !isDenied(error) || error instanceof CliError) throw error
 
     plan.mode = 'push'
     plan.fallback = 'denied'
@@ -206,7 +207,7 @@ class Attempt implements OrderedReader {
     session.signal.addEventListener('abort', abort)
 
     this.open().catch((error) => {
-      const needsGets = session.usesGets && api.isRefusal(error)
+      const needsGets = session.usesGets && api.isDeniedOrNotImported(error)
       const isTemporary = (session.hasBegun && !needsGets) || isOutage(error)
       this.end({kind: isTemporary ? 'lost' : 'failed', error})
     })
@@ -365,7 +366,7 @@ class Attempt implements OrderedReader {
       else if (isEnd) this.end({kind: 'done'})
       else if (++this.disagreements > MAX_DISAGREEMENTS) this.lost('the consumer lacks messages')
     } catch (error) {
-      if (!api.isRefusal(error)) throw error
+      if (!api.isDeniedOrNotImported(error)) throw error
       session.warn(`${(error as Error).message}: the end is where the consumer has no more`)
       plan.trustsConsumer = true
       this.wasRefused = true

@@ -114,7 +114,7 @@ async function isEnd(session: ReadSession, slice: Slice): Promise<boolean> {
   try {
     return await session.retry(() => reachedEnd(session, slice, position))
   } catch (error) {
-    if (!api.isRefusal(error)) throw error
+    if (!api.isDeniedOrNotImported(error)) throw error
     warn(`${(error as Error).message}: the end is where the server that answers has no more`)
     return true
   }

@@ -1,4 +1,4 @@
-import {CliError, ExitCode} from '../../base/errors.ts'
+import {CliError, ExitCode, isDenied} from '../../base/errors.ts'
 import {type Integer, least, minus, plus, readInteger} from '../../base/integers.ts'
 import {getLink} from '../../wire/link.ts'
 import type {Delivered} from '../../wire/receiver.ts'
@@ -84,7 +84,7 @@ export class Getter {
       const [frame, delivered] = toReceived(stored)
       return {frame, delivered, time: stored.time}
     } catch (error) {
-      if (!mayBeRefusal(api, error) || !allowsDirect || this.needsCurrent) throw error
+      if (!isDeniedOrAbsent(api, error) || !allowsDirect || this.needsCurrent) throw error
 
       const asked = this.askDirect(query, sent?.direct)
       // If direct gets have worked before, their error is an outage and not a missing permission.
@@ -155,7 +155,7 @@ export async function openGetter(source: StreamSource): Promise<Getter | undefin
     await getter.get({seq: 1, next_by_subj: '>'})
     return getter
   } catch (error) {
-    if (!source.api.isRefusal(error)) throw error
+    if (!source.api.isDeniedOrNotImported(error)) throw error
     return undefined
   }
 }
@@ -178,7 +178,7 @@ export async function prepareGet(api: JetStreamApi, stream: string, query: Messa
   const reading = api
     .ifPermitted((api) => infoWithSubject(api, stream, subject))
     .catch((error) => {
-      if (!mayBeRefusal(api, error)) throw error
+      if (!isDeniedOrAbsent(api, error)) throw error
       return undefined
     })
   const leader = isEarly && asksLeaderEarly(api) ? askLeader({api, stream}, query) : undefined
@@ -235,8 +235,8 @@ async function unlessRefused<T>(api: JetStreamApi, work: (api: JetStreamApi) => 
 }
 
 /** An import can have the prefix of a domain. If a domain is unreachable, the next request fails too. */
-const mayBeRefusal = (api: JetStreamApi, error: unknown): boolean =>
-  api.isRefusal(error) || (api.isForeign && (error as CliError).exitCode === ExitCode.NoResponders)
+const isDeniedOrAbsent = (api: JetStreamApi, error: unknown): boolean =>
+  isDenied(error) || (api.isForeign && (error as CliError).exitCode === ExitCode.NoResponders)
 
 /** A direct get is not permitted, the stream does not allow it, or its subject is too long. */
 const UNAVAILABLE: number[] = [ExitCode.Auth, ExitCode.NoResponders, ExitCode.Usage]

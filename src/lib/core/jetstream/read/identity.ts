@@ -96,7 +96,7 @@ export class StreamIdentity {
         ? await new Getter({api, stream: this.stream, state}).get({seq})
         : undefined
     } catch (error) {
-      if (!api.isRefusal(error)) throw error
+      if (!api.isDeniedOrNotImported(error)) throw error
       this.canGet = false
       return undefined
     }

@@ -1,6 +1,5 @@
 import {CliError, ExitCode, PERMISSION_HINT} from '../../base/errors.ts'
 import {getSeries, serverHas} from '../../base/server-versions.ts'
-import {isRefusal} from '../../connection/flush.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import {jetstreamVersion} from '../api/requirements.ts'
 import {isBucket, type SequenceRange, streamServerHas, streamState} from '../api/stream-state.ts'
@@ -92,7 +91,7 @@ export async function chooseGetter(
  * @throws that error, if it has another cause or the user may not get messages either
  */
 export async function replaceConsumer(source: StreamSource, error: unknown): Promise<Getter> {
-  const isRefused = allowsNoConsumer(error) || source.api.isRefusal(error) || isRefusal(error)
+  const isRefused = allowsNoConsumer(error) || source.api.isDeniedOrNotImported(error)
   const getter = isRefused ? await openGetter(source) : undefined
   if (!getter) throw error
   return getter

@@ -53,7 +53,7 @@ export async function readNewest(
       try {
         await session.retry(() => fetchMissing(session, filter, receiver, isKnown))
       } catch (error) {
-        if (!api.isRefusal(error)) throw error
+        if (!api.isDeniedOrNotImported(error)) throw error
         session.warn(`${(error as Error).message}: ${MAY_BE_MISSING}`)
       }
     }

@@ -119,7 +119,7 @@ async function startOfTime(session: ReadSession, {subjects}: Slice, time: number
   try {
     return await findTime(api.isMinimal ? readNext : getNext, time, state?.lastSequence)
   } catch (error) {
-    if (!api.isRefusal(error)) throw error
+    if (!api.isDeniedOrNotImported(error)) throw error
     return findTime(readNext, time, state?.lastSequence)
   }
 }

@@ -73,7 +73,10 @@ export async function createConsumer(
     return await requestConsumer(api, usual)
   } catch (error) {
     // Server 2.9 allows no filter on a mirror whose origin is missing.
-    if (!api.isRefusal(error) && !hasErrorCode(error, ErrorCode.ConsumerFilterNotSubset)) {
+    if (
+      !api.isDeniedOrNotImported(error) &&
+      !hasErrorCode(error, ErrorCode.ConsumerFilterNotSubset)
+    ) {
       throw error
     }
     withoutFilter.add(api.connection)

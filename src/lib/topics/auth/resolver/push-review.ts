@@ -1,4 +1,4 @@
-import {describeError, ExitCode} from '../../../core/base/errors.ts'
+import {isDenied} from '../../../core/base/errors.ts'
 import type {QuestionKind} from '../../../core/output/prompt/questions.ts'
 import {conform} from '../../../core/system-api/conform.ts'
 import {collectAnswers, type Servers} from '../../../core/system-api/servers.ts'
@@ -64,7 +64,7 @@ export type TrustedKeys = Map<string, string[]>
 /** @returns undefined if the user may push, but not ask for this */
 export async function findTrustedKeys(servers: Servers): Promise<TrustedKeys | undefined> {
   const outcome = await collectAnswers(servers, {kind: 'VARZ'}).catch((error) => {
-    if (describeError(error).exitCode !== ExitCode.Auth) throw error
+    if (!isDenied(error)) throw error
   })
   if (!outcome) return undefined
 

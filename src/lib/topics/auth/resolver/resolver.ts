@@ -1,5 +1,5 @@
 import type {NatsConnection} from '@nats-io/nats-core'
-import {CliError, describeError, ExitCode, NotFoundError} from '../../../core/base/errors.ts'
+import {CliError, ExitCode, isDenied, NotFoundError} from '../../../core/base/errors.ts'
 import {didYouMean} from '../../../core/base/flag-words.ts'
 import {isObject, tryJson} from '../../../core/base/json.ts'
 import {quote} from '../../../core/base/text.ts'
@@ -155,7 +155,7 @@ export async function query(audience: Audience, wanted: string): Promise<Resolve
  */
 export async function listOthers(audience: Audience, known: string[]) {
   const keys = await listKeys(audience).catch((error) => {
-    if (describeError(error).exitCode !== ExitCode.Auth) throw error
+    if (!isDenied(error)) throw error
     return null
   })
   if (keys === null) return undefined

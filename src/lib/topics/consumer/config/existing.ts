@@ -65,7 +65,7 @@ export async function refuseChange(
 
   const canServerCompare = () => jetstreamHas(api, 'consumerActions')
   const existing = await ifFound(consumerInfo(api, stream, wanted.name)).catch(async (error) => {
-    if (!api.isRefusal(error) || !(await canServerCompare())) throw error
+    if (!api.isDeniedOrNotImported(error) || !(await canServerCompare())) throw error
   })
   if (!existing) return wanted
 

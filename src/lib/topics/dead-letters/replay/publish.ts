@@ -236,7 +236,7 @@ class Replay {
       },
       onRefused: ({copy}, error) => {
         unresolved.set(copy, {
-          published: isRefused(error) ? 'no' : 'unknown',
+          published: isNotStored(error) ? 'no' : 'unknown',
           problem: error.message,
         })
         this.hasFailed ||= SLOW.includes(error.exitCode)
@@ -315,7 +315,7 @@ class Replay {
  * Whether a message is certainly not stored. A subscriber that is no stream can answer before the
  * stream does.
  */
-function isRefused(error: CliError): boolean {
+function isNotStored(error: CliError): boolean {
   if (error instanceof UnknownOutcomeError) return false
   return error instanceof ApiError || error.exitCode !== ExitCode.Failed
 }
