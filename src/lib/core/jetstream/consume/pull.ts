@@ -1,5 +1,5 @@
 import {createInbox, type Subscription} from '@nats-io/nats-core'
-import {CliError, ExitCode, failure, isDenied, type NotFoundError} from '../../base/errors.ts'
+import {CliError, ExitCode, failure, isDenied, NotFoundError} from '../../base/errors.ts'
 import {serverHas} from '../../base/server-versions.ts'
 import {delay} from '../../base/timer.ts'
 import {whileConnected} from '../../connection/watch.ts'
@@ -30,6 +30,8 @@ const RETRY_MS = 250
 const NEAR_MS = 50
 /** How long a consumer that responded before may be unavailable. */
 const OUTAGE_MS = 30_000
+const UNSEEN_HINT =
+  'this user is not permitted to look it up: check its name, or create it with `nats consumer add`'
 
 export type PullOptions = {
   /** Ends after exactly this number of messages. */
@@ -252,7 +254,7 @@ export class Pull implements Listener {
     if (meaning === 'gone') throw this.gone()
     if (meaning === 'refused') throw this.refused(description, code)
     if (meaning === 'retry') {
-      if (code === 503) await this.checkImported()
+      if (code === 503) await this.checkAbsent()
       return this.retry(code === 503 ? 'has no leader' : `says: ${description}`)
     }
 
@@ -261,11 +263,25 @@ export class Pull implements Listener {
     if (this.waitLimit.left <= NEAR_MS) throw await this.late()
   }
 
-  /** @throws CliError (7) if nothing has responded on an imported API, as with a wrong prefix */
-  private async checkImported(): Promise<void> {
-    const {api, lookUp, received} = this
-    if (!api.isForeign || received > 0 || (await lookUp.look()) !== 'denied') return
+  /**
+   * Nothing listens for the requests.
+   *
+   * @throws CliError (7) if an imported API is silent, as with a wrong prefix; NotFoundError instead
+   *   of waiting forever on a single server, where a consumer cannot lack a leader
+   */
+  private async checkAbsent(): Promise<void> {
+    const {api, lookUp, received, options} = this
+    const {jetstream, cluster} = api.connection.info!
+    const isFutile = jetstream && !cluster && this.isUnseen && options.timeout === Infinity
+    if (!(api.isForeign || isFutile) || received > 0 || (await lookUp.look()) !== 'denied') return
     if (!isDenied(lookUp.error)) throw lookUp.error
+    if (api.isForeign) return
+    throw new NotFoundError(`consumer ${lookUp.name} does not exist`, UNSEEN_HINT)
+  }
+
+  /** Whether nothing has shown that the consumer exists: this user may not look it up. */
+  private get isUnseen(): boolean {
+    return !this.info.created && !this.waitLimit.hasResponded
   }
 
   /**
@@ -302,7 +318,8 @@ export class Pull implements Listener {
     if (info === 'gone') throw this.gone()
     if (this.waitLimit.left <= NEAR_MS) throw await this.late()
 
-    const cause = new CliError(`it ${reason}`, {exitCode: ExitCode.Timeout})
+    const why = this.isUnseen ? `does not exist, or ${reason}` : reason
+    const cause = new CliError(`it ${why}`, {exitCode: ExitCode.Timeout})
     if (!this.over) this.outage.report(info === 'silent' ? this.lookUp.error : cause)
     await delay(RETRY_MS)
   }
@@ -314,7 +331,8 @@ export class Pull implements Listener {
     if (info === 'gone') return this.gone()
 
     const error = lateError({...options, received, time, info})
-    if (received === 0) error.hint = (await explainFilters(this.api, info)) ?? error.hint
+    if (this.isUnseen) error.hint = `the consumer may not exist; ${UNSEEN_HINT}`
+    else if (received === 0) error.hint = (await explainFilters(this.api, info)) ?? error.hint
     return error
   }
 
@@ -345,7 +363,7 @@ export class WaitLimit {
   private readonly timeout: number
   /** When the present wait began. */
   since = performance.now()
-  private hasResponded = false
+  hasResponded = false
   private outage: number | undefined
 
   /** @param timeout maximum milliseconds without a message */

@@ -1,5 +1,5 @@
 import {UsageError} from '../../../core/base/errors.ts'
-import {isNotFound, type JetStreamApi} from '../../../core/jetstream/api/api.ts'
+import {ifFound, type JetStreamApi} from '../../../core/jetstream/api/api.ts'
 import {
   type ConsumerInfo,
   consumerInfo,
@@ -33,10 +33,7 @@ export async function openDurable(
   flags: SubscribeFlags,
   {notice, warn}: {notice(text: string): void; warn(text: string): void},
 ): Promise<{info: ConsumerInfo; acknowledged: boolean}> {
-  const existing = await consumerInfoIfPermitted(api, stream, name).catch((error) => {
-    if (!isNotFound(error)) throw error
-    return undefined
-  })
+  const existing = await ifFound(consumerInfoIfPermitted(api, stream, name))
   const info = existing ?? (await createDurable(api, stream, name, flags))
   const {ack_policy: policy = 'explicit'} = info.config
   const wanted = policy === 'explicit' || policy === 'all'
@@ -56,16 +53,17 @@ export async function openDurable(
   if (flags.ack === false) await warnIfDeliveryDeletes(api, info, warn)
 
   const acknowledged = wanted && flags.ack !== false && !isSummary(flags)
-  const kind = isPush(info.config) ? 'push' : 'pull'
-  notice(
-    existing
-      ? `Subscribing to JetStream Stream "${stream}" using existing ${kind} consumer "${name}"`
-      : `Subscribing to JetStream Stream "${stream}" using new pull consumer "${name}" ${describeStart(flags)}`,
-  )
-
-  const ignored =
-    existing && STARTS.find((start) => flags[start] !== undefined && flags[start] !== false)
-  if (ignored) notice(`The consumer exists and continues where it is: --${ignored} is ignored`)
+  const subscribing = `Subscribing to JetStream Stream "${stream}" using`
+  const ignored = STARTS.find((start) => flags[start] !== undefined && flags[start] !== false)
+  if (!existing) {
+    notice(`${subscribing} new pull consumer "${name}" ${describeStart(flags)}`)
+  } else if (existing.created) {
+    notice(`${subscribing} existing ${isPush(info.config) ? 'push' : 'pull'} consumer "${name}"`)
+    if (ignored) notice(`The consumer exists and continues where it is: --${ignored} is ignored`)
+  } else {
+    notice(`${subscribing} consumer "${name}"`)
+    if (ignored) notice(`Not permitted to look up the consumer: --${ignored} is ignored`)
+  }
   if (wanted && !acknowledged) notice('Messages are not acknowledged, and will be delivered again')
   return {info, acknowledged}
 }
