@@ -87,7 +87,7 @@ Symbolic links are skipped. Objects whose names lead out of the folder are not d
     const place = down ? folder : `bucket ${bucket}`
 
     const done: SyncAction[] = []
-    let failed = 0
+    const errors: unknown[] = []
     const report = (action: SyncAction, error?: unknown) => {
       const problem = error === undefined ? undefined : describeError(error).message
       const {action: what, name, size} = action
@@ -97,7 +97,7 @@ Symbolic links are skipped. Objects whose names lead out of the folder are not d
         done.push(action)
         this.log(`${isDry ? 'would ' : ''}${what} ${name} (${bytes(size)})`)
       } else {
-        failed++
+        errors.push(error)
         this.warn(`${isDry ? 'Would fail' : 'Failed'}: ${what} ${name}: ${problem}`)
       }
     }
@@ -127,10 +127,14 @@ Symbolic links are skipped. Objects whose names lead out of the folder are not d
       if (deleted > 0) this.changes.reportDeletion(`Deleted ${counted(deleted, noun)} in ${place}`)
     }
 
+    const failed = errors.length
     this.log(summarize(done, {failed, unchanged: plan.unchanged, isDry, down}))
     refuseBroken(bucket, contents, undefined)
     if (failed > 0) {
-      throw new CliError(`${failed} of ${plan.actions.length} failed`, {exitCode: ExitCode.Partial})
+      throw new CliError(`${failed} of ${plan.actions.length} failed`, {
+        exitCode: ExitCode.Partial,
+        cause: errors[0],
+      })
     }
     if (isDry && plan.actions.length > 0) throw new Exit(ExitCode.Different)
   }

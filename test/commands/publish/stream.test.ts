@@ -186,7 +186,7 @@ test('a line that is not stored ends the run while stdin is open', async () => {
   const running = nats.start(['pub', '-J', subject(), '--send-on', 'newline'], {stdin: 'a\nb\n'})
   const {stderr, code} = await running.done
   expect(withoutTimes(stderr)).toMatch(
-    /Stored 1 message\nnats: error: line 2: maximum messages exceeded \(10077\)\n$/,
+    /Stored 1 message\nnats: error: line 2: maximum messages exceeded \(10077\)\nnats: hint: .*\n$/,
   )
   expect(code).toBe(9)
 })

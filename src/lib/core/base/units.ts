@@ -185,3 +185,10 @@ export function isoTime(time: number): string {
   }
   return lastText
 }
+
+/** An exact size for a flag: `2GiB`, `1500`. */
+export function formatBytes(size: Integer): string {
+  const units = ['', 'KiB', 'MiB', 'GiB']
+  const power = units.findLastIndex((_, i) => BigInt(size) % 1024n ** BigInt(i) === 0n)
+  return `${BigInt(size) / 1024n ** BigInt(power)}${units[power]}`
+}

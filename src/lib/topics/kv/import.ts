@@ -281,7 +281,7 @@ export class BucketImport {
       exitCode: isPartial ? ExitCode.Partial : exitCode,
       // The hint of an unknown outcome suggests message IDs, which are used here.
       hint: error instanceof UnknownOutcomeError ? undefined : error.hint,
-      cause: error.cause,
+      cause: error,
       result,
     })
   }

@@ -39,8 +39,8 @@ export const ELECTION_MS = 10_000
 export type FailedRequest = {
   api: JetStreamApi
   subject?: string
-  /** Instead of the subject, for the error of a dry run or an upload. */
-  change?: {action: 'create' | 'update' | 'restore' | 'consumer'; stream: string}
+  /** Instead of the subject, for the error of a dry run, an upload or a message. */
+  change?: {action: 'create' | 'update' | 'restore' | 'consumer' | 'store'; stream: string}
   payload?: object
   /** Whether it was a message for a stream. */
   isMessage?: boolean

@@ -44,6 +44,10 @@ export const OBJECT: BucketKind = {
   label: 'Object Store',
 }
 
+/** The kind of bucket that a stream belongs to; undefined for other streams. */
+export const findBucketKind = (stream: string) =>
+  [KV, OBJECT].find((kind) => toBucketName(kind, stream))
+
 /** @throws UsageError for an invalid bucket name (ADR-8, ADR-20) */
 export function checkBucket(name: string): string {
   if (/^[\w-]+$/.test(name)) return name

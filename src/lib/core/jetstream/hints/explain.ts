@@ -7,7 +7,7 @@ import {withDomain} from '../api/domains.ts'
 import {ErrorCode} from '../api/error-codes.ts'
 import {explainNoResponders, findOutage, findPublishOutage, START_SERVERS} from './availability.ts'
 import {type Failure, ifSuccessful, inTime, type RunningCommand} from './failure.ts'
-import {explainConsumerLimit, explainTier, suggestLimit} from './limits.ts'
+import {explainConsumerLimit, explainFull, explainTier, suggestLimit} from './limits.ts'
 import {explainOverlap, findOverlap, suggestConsumer, suggestStream} from './names.ts'
 import {explainPlacement, explainResources, SERVER_IS_FULL} from './placement.ts'
 import {explainSize} from './size.ts'
@@ -29,6 +29,7 @@ const HINTS: Record<number, FindHint> = {
     (await import('./existing.ts')).explainExisting(failure),
   [ErrorCode.StreamNotFound]: suggestStream,
   [ErrorCode.StreamMaxBytesRequired]: explainSize,
+  [ErrorCode.StreamStoreFailed]: explainFull,
   [ErrorCode.StreamOffline]: () => START_SERVERS,
   [ErrorCode.ConsumerOffline]: () => START_SERVERS,
   [ErrorCode.NoLimits]: explainTier,

@@ -1,10 +1,13 @@
 import {allInOrder} from '../../base/concurrent.ts'
-import {counted} from '../../output/human.ts'
+import {quoteForShell} from '../../base/text.ts'
+import {formatBytes} from '../../base/units.ts'
+import {bytes, counted} from '../../output/human.ts'
 import {findTier, SEE_LIMITS} from '../api/account-limits.ts'
 import {accountInfo, jetstreamVersion, listTiers} from '../api/requirements.ts'
-import {streamInfo} from '../api/streams.ts'
+import {type StreamConfig, streamInfo} from '../api/streams.ts'
+import {findBucketKind} from '../bucket/kind.ts'
 import {isFixed} from '../config/fixed.ts'
-import {either, type Failure, ifSuccessful} from './failure.ts'
+import {either, type Failure, ifSuccessful, inTime} from './failure.ts'
 import {type Field, suggestValue} from './settings.ts'
 import {readStreamConfig} from './size.ts'
 
@@ -24,6 +27,31 @@ export async function explainTier(failure: Failure): Promise<string> {
 
   const remedy = either(suggestValue(failure, 'num_replicas', counts[0]!), 'add a tier to it')
   return `the account has limits only for a replica count of ${counts.join(' or ')}: ${remedy}`
+}
+
+/** The limits at which a stream refuses messages, by the description of the server. */
+const FULL: Record<string, [keyof StreamConfig, flag: string]> = {
+  'maximum bytes exceeded': ['max_bytes', '--max-bytes'],
+  'maximum messages exceeded': ['max_msgs', '--max-msgs'],
+  'maximum messages per subject exceeded': ['max_msgs_per_subject', '--max-msgs-per-subject'],
+}
+
+/** Explains error 10077 of a bucket, or of a stream that discards new messages. */
+export async function explainFull({api, stream, description}: Failure) {
+  const [field, flag] = FULL[description] ?? []
+  if (!field) return undefined
+
+  const isSize = field === 'max_bytes'
+  const kind = isSize ? findBucketKind(stream) : undefined
+  const name = stream.slice(kind?.prefix.length)
+  const what = `${kind ? 'bucket' : 'stream'} ${name}`
+  const edit = `nats ${kind?.topic ?? 'stream'} edit ${quoteForShell(name)} ${kind ? '--max-bucket-size' : flag}`
+  const limit = Number((await inTime(streamInfo(api, stream)))?.config[field])
+  if (!(limit > 0)) return `${what} is full: raise its limit with ${edit} LIMIT`
+
+  const higher = isSize ? formatBytes(2 * limit) : 2 * limit
+  const shown = isSize ? bytes(limit) : `${counted(limit, 'message')} (${field})`
+  return `${what} is limited to ${shown}: raise that with ${edit} ${higher}`
 }
 
 const ANY_CONSUMER_LIMIT =

@@ -93,10 +93,8 @@ async function requestAck(
   const {subject, data} = message
   const responses: PublishOutcome[] = []
   const read = (reply: Msg, choose: (outcome: PublishOutcome) => void) => {
-    const outcome = readOutcome({
-      body: Buffer.from(reply.data),
-      headers: Buffer.from(headerBlock(reply) ?? ''),
-    })
+    const frame = {body: Buffer.from(reply.data), headers: Buffer.from(headerBlock(reply) ?? '')}
+    const outcome = readOutcome(frame, api)
     responses.push(outcome)
     if (intended) void intended.choose(subject, responses, choose)
     else choose(outcome)

@@ -39,7 +39,11 @@ export type PublishOutcome =
 /** "duplicate message id is in process"; older servers answer with a duplicate at sequence 0. */
 const IN_PROCESS = ErrorCode.StreamDuplicateMessageConflict
 
-export function readOutcome({body, headers}: Pick<Frame, 'body' | 'headers'>): PublishOutcome {
+/** @param api with which a hint can look up the limits of a full stream */
+export function readOutcome(
+  {body, headers}: Pick<Frame, 'body' | 'headers'>,
+  api?: JetStreamApi,
+): PublishOutcome {
   if (body.length === 0) {
     const status = /^NATS\/1\.0 (\d+)/.exec(headers.toString('latin1', 0, 32))?.[1]
     if (status === '503') return {kind: 'unavailable'}
@@ -52,6 +56,9 @@ export function readOutcome({body, headers}: Pick<Frame, 'body' | 'headers'>): P
   if (isObject(answer.error)) {
     const error = new ApiError(answer.error)
     if (error.errCode === IN_PROCESS) return {kind: 'pending'}
+    if (api && error.errCode === ErrorCode.StreamStoreFailed && typeof answer.stream === 'string') {
+      withRequest(error, {api, change: {action: 'store', stream: answer.stream}})
+    }
     return {kind: isTemporary(error) ? 'unavailable' : 'refused', error}
   }
 

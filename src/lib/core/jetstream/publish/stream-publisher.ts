@@ -230,7 +230,7 @@ export class StreamPublisher<T extends Outgoing = Outgoing> {
     this.heard = true
     const {inFlight, intended} = this
     const message = inFlight.get(number)
-    const outcome = readOutcome(frame)
+    const outcome = readOutcome(frame, this.api)
     if (!message) {
       intended?.noteLate(outcome)
     } else if (intended && message.responses) {

@@ -1,4 +1,4 @@
-import {KV, OBJECT, toBucketName} from '../../../../core/jetstream/bucket/kind.ts'
+import {findBucketKind, KV, OBJECT} from '../../../../core/jetstream/bucket/kind.ts'
 import {command} from '../setup.ts'
 
 /** Flags of `stream edit`, and their names in `kv edit` and `object edit`. */
@@ -11,10 +11,6 @@ const FLAGS = new Map([
   [KV, new Map<string, string>([...SHARED_FLAGS, ['--max-msgs-per-subject', '--history']])],
   [OBJECT, new Map<string, string>(SHARED_FLAGS)],
 ])
-
-/** The kind of bucket that a stream belongs to; undefined for other streams. */
-export const findBucketKind = (stream: string) =>
-  [KV, OBJECT].find((kind) => toBucketName(kind, stream))
 
 /** Replaces `stream info` and `stream edit` of a bucket with its own command, if there is one. */
 export function toBucketCommand(words: string[]): string[] {

@@ -1,5 +1,5 @@
 import {greatest, type Integer, least, plus, times} from '../../../../core/base/integers.ts'
-import {KV} from '../../../../core/jetstream/bucket/kind.ts'
+import {findBucketKind, KV} from '../../../../core/jetstream/bucket/kind.ts'
 import {
   MAX_ACK_PENDING,
   mayHaveTimedOut,
@@ -8,7 +8,6 @@ import {
   toLongerWait,
 } from '../consumer-rules.ts'
 import {command} from '../setup.ts'
-import {findBucketKind} from './bucket.ts'
 import {keepLonger} from './stream-ways.ts'
 import {type ConsumerSituation, type Ways, way} from './way.ts'
 

@@ -1,22 +1,10 @@
 import {greatest, half, type Integer, times} from '../../../../core/base/integers.ts'
-import {formatNanoseconds} from '../../../../core/base/units.ts'
+import {formatBytes, formatNanoseconds} from '../../../../core/base/units.ts'
+import {findBucketKind} from '../../../../core/jetstream/bucket/kind.ts'
 import {hasOnlyDeadLetters} from '../../../../core/jetstream/health/dead-letters.ts'
 import {isNearLimit, isNearMaxBytes} from '../../../../core/jetstream/health/stream.ts'
 import {command, type LintedStream} from '../setup.ts'
-import {findBucketKind} from './bucket.ts'
 import {type Situation, type Ways, way} from './way.ts'
-
-const UNITS = [
-  ['GiB', 2n ** 30n],
-  ['MiB', 2n ** 20n],
-  ['KiB', 2n ** 10n],
-] as const
-
-/** An exact value for a flag: `2GiB`, `1500`. */
-function formatSize(size: Integer): string {
-  const [name, unit] = UNITS.find(([, unit]) => BigInt(size) % unit === 0n) ?? ['', 1n]
-  return `${BigInt(size) / unit}${name}`
-}
 
 const double = (limit: Integer, used: Integer = 0) => times(2, greatest(limit, used))
 
@@ -27,7 +15,7 @@ function raiseSize({config, state}: LintedStream, which: 'all' | 'near'): string
   const raisesBytes = which === 'all' ? bytes > 0 : isNearMaxBytes(state, bytes)
   return [
     ...(raisesMessages ? ['--max-msgs', String(double(messages, state.messages))] : []),
-    ...(raisesBytes ? ['--max-bytes', formatSize(double(bytes, state.bytes))] : []),
+    ...(raisesBytes ? ['--max-bytes', formatBytes(double(bytes, state.bytes))] : []),
   ]
 }
 
