@@ -12,6 +12,7 @@ const LIMITS = {
   restore: 'max_file: 10MB',
   odd: 'max_file: 1520000',
   required: 'max_file: 10MB, max_bytes_required: true, disk_max_stream_bytes: 2MB',
+  small: 'max_file: 10MB, max_bytes_required: true',
   consumers: 'max_consumers: 2, max_ack_pending: 50',
   free: 'max_streams: -1',
 }
@@ -94,6 +95,15 @@ describe.each(['newest', '2.10', '2.9'] as const)('hints of server %s', async (v
     const line = 'stream add A --subjects a --max-bytes 3MB --defaults'
     const predicted = await readHint(nats, `${line} --dry-run`)
     expect(await followHint(nats, line)).toBe(predicted)
+  })
+
+  test('suggest half of what is free for a missing size, but more than is stored', async () => {
+    const nats = as('small')
+    const add = 'stream add A --subjects a --max-bytes -1 --defaults'
+    expect(await followHint(nats, add)).toContain('set --max-bytes 5MiB')
+    expect(await followHint(nats, 'kv add B --max-bucket-size -1')).toContain('size 2560KiB')
+    const edit = 'stream edit A --max-bytes -1 --force'
+    expect(await followHint(nats, edit)).toContain('set --max-bytes 6400KiB')
   })
 
   test('tell the limit of the server from that of the account', async () => {

@@ -69,6 +69,7 @@ async function findRoom(failure: Failure, config: StreamConfig): Promise<Room | 
   }
 }
 
+const MODEST_BYTES = 256 * 1024 * 1024
 /** An estimate of the files in a backup besides the messages. */
 const METADATA_BYTES = 64 * 1024
 
@@ -122,10 +123,12 @@ export async function explainSize(failure: Failure): Promise<string | undefined>
   }
 
   const least = Math.max(stored, current + 1)
-  if (largest === Infinity) {
-    const size = Math.max(1024 ** 3, 2 * stored)
-    const example = suggestValue(failure, 'max_bytes', formatSize(size, least), size)
-    return example && `each stream needs a size limit: for example, ${example}`
+  if (wanted === 0 && largest >= least) {
+    // What a stream reserves is lost to the others, so this is never all that is left.
+    const modest = Math.min(MODEST_BYTES, perStream, reservable / 2)
+    const size = Math.floor(modest > least ? modest : Math.min(2 * least, (least + largest) / 2))
+    const example = suggestValue(failure, 'max_bytes', formatSize(size, least + 1), size)
+    return `each stream needs a size limit${example ? `: for example, ${example}` : ''}; ${SEE_LIMITS}`
   }
 
   const replicas = config.num_replicas ?? 1
