@@ -11,12 +11,14 @@ const readReplicas = (config?: Placed): number => config?.num_replicas || 1
  * the account do not tell, because they count each stream once.
  *
  * @param streams all of the account, including this one if it exists
+ * @param choose between the rules that a server may have: by default the milder one
  */
 export function findReservable(
   account: AccountInfo,
   version: string,
   config: Placed,
   streams: Placed[],
+  choose = Math.max,
 ): number {
   const tier = findTier(account, config)
   const kind = findStorageKind(config)
@@ -32,13 +34,13 @@ export function findReservable(
   const findFree = (countCopies: (one: Placed) => number) =>
     limit - others.reduce((sum, one) => sum + readSize(one) * countCopies(one), 0)
 
-  const exact = Math.floor(findFree(count) / count(config))
   if (!serverHas(version, 'limitsPerReplica') || serverHas(version, 'countsOwnReplicas')) {
-    return Math.max(0, exact)
+    return Math.max(0, Math.floor(findFree(count) / count(config)))
   }
 
   // Server 2.10 counts other streams with the replicas of this one, and what this one adds once.
   const before = streams.find(({name}) => name === config.name)
   const old = findFree(() => count(config)) - readSize(before) * (count(before) - 1)
-  return Math.max(0, serverHas(version, 'mayCountOtherReplicas') ? Math.min(old, exact) : old)
+  const later = serverHas(version, 'mayCountOtherReplicas') ? findFree(count) : old
+  return Math.max(0, choose(old, later))
 }

@@ -57,7 +57,8 @@ async function findRoom(failure: Failure, config: StreamConfig): Promise<Room | 
   const own = listing?.items.find((info) => info.config.name === config.name)
   const perStream = Number(limits?.[`${kind}_max_stream_bytes`] ?? 0)
   const stored = Number((own ?? (failure.payload as Backup)).state?.bytes ?? 0)
-  const free = version && streams ? findReservable(account, version, config, streams) : undefined
+  const free =
+    version && streams ? findReservable(account, version, config, streams, Math.min) : undefined
   const files = version && countsFiles(failure, config, version) ? stored + METADATA_BYTES : 0
 
   return {
