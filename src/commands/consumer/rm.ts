@@ -5,7 +5,7 @@ import {type ConsumerInfo, consumerInfo, pickBoth} from '../../lib/core/jetstrea
 import {deleteConsumer} from '../../lib/core/jetstream/api/destructive/requests.ts'
 import {offerAll, pickOptions} from '../../lib/core/jetstream/api/pick.ts'
 import {forecastDeletedConsumers} from '../../lib/core/jetstream/loss/forecast.ts'
-import {checkSame, infoForRemoval} from '../../lib/core/jetstream/loss/remove.ts'
+import {checkSame, infoForRemoval, isRemovable} from '../../lib/core/jetstream/loss/remove.ts'
 import {counted} from '../../lib/core/output/human.ts'
 import {renderConsumers} from '../../lib/topics/consumer/table.ts'
 import {BulkCommand, type BulkStep} from '../../lib/topics/stream/bulk/command.ts'
@@ -70,7 +70,8 @@ export default class ConsumerRm extends BulkCommand {
       : await api.ifPermitted((api) => ifOnline(consumerInfo(api, stream, consumer)))
     const forecasts = [forecastDeletedConsumers(stream, await infoForRemoval(api, stream), 1)]
     const effect = `delete Consumer ${stream} > ${consumer}`
-    return this.changeOne({effect, forecasts}, this.removal(api, stream, consumer, shown), flags)
+    const change = {effect, forecasts, isChange: isRemovable(api, stream, consumer)}
+    return this.changeOne(change, this.removal(api, stream, consumer, shown), flags)
   }
 
   /** @param shown the consumer as the user saw it before the question */

@@ -14,7 +14,7 @@ import {
   toStreamName,
 } from '../../lib/core/jetstream/bucket/kind.ts'
 import {forecastCopiers} from '../../lib/core/jetstream/loss/copiers.ts'
-import {describeContent} from '../../lib/core/jetstream/loss/remove.ts'
+import {describeContent, isRemovable} from '../../lib/core/jetstream/loss/remove.ts'
 import {counted} from '../../lib/core/output/human.ts'
 import {checkMarker} from '../../lib/topics/kv/check.ts'
 import {checkKey} from '../../lib/topics/kv/entry.ts'
@@ -40,16 +40,19 @@ export default class KvDel extends NatsCommand {
     const {bucket: name} = args
     if (isWhole(args.key, flags)) {
       const api = await this.jetstream()
+      const stream = toStreamName(KV, name)
       const [shown, copiers] = await Promise.all([
         bucketForRemoval(api, KV, name),
-        forecastCopiers(api, [toStreamName(KV, name)]),
+        forecastCopiers(api, [stream]),
       ])
       reportForecasts(copiers, {warn: this.warn, notice: this.notice})
       const effect = `delete bucket ${name}${describeContent(shown)}`
-      if (flags['dry-run']) return this.changes.preview(effect, removedBucket(name, shown))
+      if (flags['dry-run']) {
+        return this.changes.preview(effect, removedBucket(name, shown), isRemovable(api, stream))
+      }
       const question = flags.force ? undefined : await this.composeQuestion(api, name)
       const announcement = await this.changes.confirmLoss(
-        {effect, question, streams: [toStreamName(KV, name)]},
+        {effect, question, streams: [stream]},
         flags,
       )
 
@@ -61,16 +64,11 @@ export default class KvDel extends NatsCommand {
 
     const key = checkKey(args.key)
     const options = {isDryRun: flags['dry-run'], notice: this.notice}
-    const {bucket, hasValue} = await inspectKey(await this.jetstream(), name, key, options)
+    const {bucket, hasValue, isSeen} = await inspectKey(await this.jetstream(), name, key, options)
     if (flags['dry-run']) {
       checkMarker(bucket)
-      return this.changes.preview(
-        `${hasValue ? 'delete' : 'write a delete marker for'} key ${name} > ${key}`,
-        {
-          bucket: name,
-          key,
-        },
-      )
+      const effect = `${hasValue ? 'delete' : 'write a delete marker for'} key ${name} > ${key}`
+      return this.changes.preview(effect, {bucket: name, key}, isSeen || 'unknown')
     }
 
     await this.changes.confirm(`Delete key ${name} > ${key}?`, flags)

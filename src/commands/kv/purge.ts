@@ -36,19 +36,19 @@ export default class KvPurge extends NatsCommand {
 
   private async purgeOne(name: string, key: string, flags: LossFlags & {ttl?: Integer}) {
     const options = {isDryRun: flags['dry-run'], notice: this.notice}
-    const {bucket, revisions, hasValue} = await inspectKey(
-      await this.jetstream(),
-      name,
-      key,
-      options,
-    )
+    const api = await this.jetstream()
+    const {bucket, revisions, hasValue, isSeen} = await inspectKey(api, name, key, options)
     const count = revisions === undefined ? '' : ` (${counted(revisions, 'revision')})`
     const purged = `key ${bucket.name} > ${key} and its history${count}`
     const result = {bucket: bucket.name, key}
     if (flags['dry-run']) {
       if (flags.ttl) await checkAllowsTtl(bucket)
       checkMarker(bucket, {isRollup: true})
-      return this.changes.preview(`purge ${purged}`, {...result, purged: revisions})
+      return this.changes.preview(
+        `purge ${purged}`,
+        {...result, purged: revisions},
+        isSeen || 'unknown',
+      )
     }
 
     const question = `Purge key ${bucket.name} > ${key}?`

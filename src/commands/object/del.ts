@@ -29,7 +29,7 @@ import {
   toStreamName,
 } from '../../lib/core/jetstream/bucket/kind.ts'
 import {forecastCopiers} from '../../lib/core/jetstream/loss/copiers.ts'
-import {checkDeletable, describeContent} from '../../lib/core/jetstream/loss/remove.ts'
+import {checkDeletable, describeContent, isRemovable} from '../../lib/core/jetstream/loss/remove.ts'
 import {bytes, counted, goDuration} from '../../lib/core/output/human.ts'
 import {removeMarkers, removeObject} from '../../lib/topics/object/commit.ts'
 import {
@@ -99,13 +99,16 @@ A killed upload leaves orphaned chunks; \`object info\` shows how many. --orphan
 
     if (isWhole(args.file, flags)) {
       const api = await this.jetstream()
+      const stream = toStreamName(OBJECT, bucket)
       const [shown, copiers] = await Promise.all([
         bucketForRemoval(api, OBJECT, bucket),
-        forecastCopiers(api, [toStreamName(OBJECT, bucket)]),
+        forecastCopiers(api, [stream]),
       ])
       reportForecasts(copiers, {warn: this.warn, notice: this.notice})
       const effect = `delete bucket ${bucket}${describeContent(shown)}`
-      if (flags['dry-run']) return this.changes.preview(effect, removedBucket(bucket, shown))
+      if (flags['dry-run']) {
+        return this.changes.preview(effect, removedBucket(bucket, shown), isRemovable(api, stream))
+      }
       const question = flags.force ? undefined : await this.composeQuestion(api, bucket)
       const announcement = await this.confirmIn(bucket, {effect, question}, flags)
 

@@ -12,6 +12,7 @@ import {forecastDeletedStream} from '../../lib/core/jetstream/loss/forecast.ts'
 import {
   describeContent,
   infoForRemoval,
+  isRemovable,
   removeStream,
 } from '../../lib/core/jetstream/loss/remove.ts'
 import {BulkCommand, type BulkStep} from '../../lib/topics/stream/bulk/command.ts'
@@ -82,7 +83,7 @@ export default class StreamRm extends BulkCommand {
     }
 
     return this.changeOne(
-      {effect, streams: [stream], forecasts},
+      {effect, streams: [stream], forecasts, isChange: isRemovable(api, stream)},
       this.removal(stream, info, remove),
       flags,
     )

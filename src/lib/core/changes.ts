@@ -185,11 +185,17 @@ export class Changes {
    *
    * @param effect `delete Stream ORDERS with 2 messages (90 B)`
    * @param result of the command without --dry-run
-   * @param isChange whether it would change anything
-   * @throws Exit (10) if it would
+   * @param isChange whether it would change anything; `unknown` if it has not seen the object
+   * @throws Exit (10) unless it would change nothing
    */
-  preview<T extends object>(effect: string, result: T, isChange = true): T & {dry_run: true} {
-    this.output.log(`Would ${effect}`)
+  preview<T extends object>(
+    effect: string,
+    result: T,
+    isChange: boolean | 'unknown' = true,
+  ): T & {dry_run: true} {
+    this.output.log(
+      isChange === 'unknown' ? `Would try to ${effect}, if it exists` : `Would ${effect}`,
+    )
     const planned = {...result, dry_run: true as const}
     if (isChange) throw new Exit(ExitCode.Different, planned)
     return planned

@@ -20,17 +20,17 @@ export async function inspectKey(
   name: string,
   key: string,
   {isDryRun, notice}: {isDryRun?: boolean; notice: (text: string) => void},
-): Promise<CountedKey & {hasValue: boolean}> {
+): Promise<CountedKey & {hasValue: boolean; isSeen: boolean}> {
   const {bucket, revisions} = await countRevisions(api, name, key)
   try {
     if (revisions === 0) throw noKey(bucket, key)
-    if (isDryRun) await api.optional((api) => currentValue({...bucket, api}, key))
-    return {bucket, revisions, hasValue: true}
+    const value = isDryRun && (await api.optional((api) => currentValue({...bucket, api}, key)))
+    return {bucket, revisions, hasValue: true, isSeen: Boolean(revisions || value)}
   } catch (error) {
     if (!(error instanceof NotFoundError)) throw error
     const hint = await error.findHint?.().catch(() => undefined)
     notice(hint ? `${error.message}; ${hint}` : error.message)
-    return {bucket, revisions, hasValue: false}
+    return {bucket, revisions, hasValue: false, isSeen: true}
   }
 }
 

@@ -65,9 +65,9 @@ export class Permissions {
     return response
   }
 
-  /** Whether the API with this prefix has responded to anything. */
+  /** Whether there was a response on this subject, or on one that begins with it. */
   hasAnswered(prefix: string): boolean {
-    return [...this.answered].some((subject) => subject.startsWith(`${prefix}.`))
+    return [...this.answered].some((subject) => `${subject}.`.startsWith(`${prefix}.`))
   }
 
   private check({subject, kind, need}: ApiRequest): void {

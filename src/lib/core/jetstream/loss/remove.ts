@@ -30,6 +30,12 @@ export function infoForRemoval(
   })
 }
 
+/** For `preview`: whether the server has shown a stream or consumer, if only as offline. */
+export function isRemovable(api: JetStreamApi, stream: string, consumer?: string) {
+  const subject = consumer ? `CONSUMER.INFO.${stream}.${consumer}` : `STREAM.INFO.${stream}`
+  return api.permissions.hasAnswered(`${api.prefix}.${subject}`) || ('unknown' as const)
+}
+
 /**
  * Deletes a stream with all its messages.
  *

@@ -20,8 +20,8 @@ export type BulkStep<R extends object> = {
 }
 
 type Change = LossPlan & {
-  /** False if nothing would change. */
-  isChange?: boolean
+  /** As for `preview`. */
+  isChange?: boolean | 'unknown'
 }
 
 /** The change of several streams or consumers. */
