@@ -1,25 +1,15 @@
 import {NatsCommand} from '../../lib/core/command.ts'
 import {Args, examples} from '../../lib/core/flags/flags.ts'
 import type {JetStreamApi} from '../../lib/core/jetstream/api/api.ts'
-import {reportForecasts} from '../../lib/core/jetstream/api/destructive/announcement.ts'
 import {bucketArg} from '../../lib/core/jetstream/bucket/flags.ts'
 import {Bucket} from '../../lib/core/jetstream/bucket/keys.ts'
-import {
-  bucketForRemoval,
-  isWhole,
-  KV,
-  removalFlags,
-  removeBucket,
-  removedBucket,
-  toStreamName,
-} from '../../lib/core/jetstream/bucket/kind.ts'
-import {forecastCopiers} from '../../lib/core/jetstream/loss/copiers.ts'
-import {describeContent, isRemovable} from '../../lib/core/jetstream/loss/remove.ts'
+import {isWhole, KV, removalFlags} from '../../lib/core/jetstream/bucket/kind.ts'
 import {counted} from '../../lib/core/output/human.ts'
 import {checkMarker} from '../../lib/topics/kv/check.ts'
 import {checkKey} from '../../lib/topics/kv/entry.ts'
 import {inspectKey} from '../../lib/topics/kv/removal.ts'
 import {deleteKey} from '../../lib/topics/kv/write.ts'
+import {deleteBucket} from '../../lib/topics/stream/delete-bucket.ts'
 
 export default class KvDel extends NatsCommand {
   readonly impact = 'deletes'
@@ -40,26 +30,9 @@ export default class KvDel extends NatsCommand {
     const {bucket: name} = args
     if (isWhole(args.key, flags)) {
       const api = await this.jetstream()
-      const stream = toStreamName(KV, name)
-      const [shown, copiers] = await Promise.all([
-        bucketForRemoval(api, KV, name),
-        forecastCopiers(api, [stream]),
-      ])
-      reportForecasts(copiers, {warn: this.warn, notice: this.notice})
-      const effect = `delete bucket ${name}${describeContent(shown)}`
-      if (flags['dry-run']) {
-        return this.changes.preview(effect, removedBucket(name, shown), isRemovable(api, stream))
-      }
-      const question = flags.force ? undefined : await this.composeQuestion(api, name)
-      const announcement = await this.changes.confirmLoss(
-        {effect, question, streams: [stream]},
-        flags,
-      )
-
-      const removed = await removeBucket(api, KV, name, {shown, force: flags.force}, announcement)
-
-      this.changes.reportDeletion(`Deleted bucket ${name}${describeContent(removed)}`)
-      return removedBucket(name, removed)
+      const {changes, warn, notice} = this
+      const composeQuestion = () => this.composeQuestion(api, name)
+      return deleteBucket(api, KV, name, flags, {changes, warn, notice, composeQuestion})
     }
 
     const key = checkKey(args.key)

@@ -16,20 +16,15 @@ import type {
   LossFlags,
   LossPlan,
 } from '../../lib/core/jetstream/api/destructive/announcement.ts'
-import {reportForecasts} from '../../lib/core/jetstream/api/destructive/announcement.ts'
 import {bucketArg} from '../../lib/core/jetstream/bucket/flags.ts'
 import {
-  bucketForRemoval,
   bucketInfo,
   isWhole,
   OBJECT,
   removalFlags,
-  removeBucket,
-  removedBucket,
   toStreamName,
 } from '../../lib/core/jetstream/bucket/kind.ts'
-import {forecastCopiers} from '../../lib/core/jetstream/loss/copiers.ts'
-import {checkDeletable, describeContent, isRemovable} from '../../lib/core/jetstream/loss/remove.ts'
+import {checkDeletable} from '../../lib/core/jetstream/loss/remove.ts'
 import {bytes, counted, goDuration} from '../../lib/core/output/human.ts'
 import {removeMarkers, removeObject} from '../../lib/topics/object/commit.ts'
 import {
@@ -41,6 +36,7 @@ import {
 } from '../../lib/topics/object/contents.ts'
 import {findMeta} from '../../lib/topics/object/find.ts'
 import {orphanedChunks, renderObjectStoreInfo} from '../../lib/topics/object/render.ts'
+import {deleteBucket} from '../../lib/topics/stream/delete-bucket.ts'
 
 export default class ObjectDel extends NatsCommand {
   readonly impact = 'deletes'
@@ -99,29 +95,9 @@ A killed upload leaves orphaned chunks; \`object info\` shows how many. --orphan
 
     if (isWhole(args.file, flags)) {
       const api = await this.jetstream()
-      const stream = toStreamName(OBJECT, bucket)
-      const [shown, copiers] = await Promise.all([
-        bucketForRemoval(api, OBJECT, bucket),
-        forecastCopiers(api, [stream]),
-      ])
-      reportForecasts(copiers, {warn: this.warn, notice: this.notice})
-      const effect = `delete bucket ${bucket}${describeContent(shown)}`
-      if (flags['dry-run']) {
-        return this.changes.preview(effect, removedBucket(bucket, shown), isRemovable(api, stream))
-      }
-      const question = flags.force ? undefined : await this.composeQuestion(api, bucket)
-      const announcement = await this.confirmIn(bucket, {effect, question}, flags)
-
-      const removed = await removeBucket(
-        api,
-        OBJECT,
-        bucket,
-        {shown, force: flags.force},
-        announcement,
-      )
-
-      this.changes.reportDeletion(`Deleted bucket ${bucket}${describeContent(removed)}`)
-      return removedBucket(bucket, removed)
+      const {changes, warn, notice} = this
+      const composeQuestion = () => this.composeQuestion(api, bucket)
+      return deleteBucket(api, OBJECT, bucket, flags, {changes, warn, notice, composeQuestion})
     }
 
     return this.removeOne(bucket, args.file, flags)

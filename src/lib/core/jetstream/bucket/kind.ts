@@ -15,11 +15,10 @@ import {pickName} from '../../output/prompt/ask.ts'
 import {shouldAsk} from '../../output/prompt/questions.ts'
 import {findFailedRequest, isNotFound, type JetStreamApi} from '../api/api.ts'
 import type {Announcement} from '../api/destructive/announcement.ts'
-import {deleteStream, purgeStream} from '../api/destructive/requests.ts'
+import {purgeStream} from '../api/destructive/requests.ts'
 import {withDomain} from '../api/domains.ts'
 import {ErrorCode} from '../api/error-codes.ts'
 import {type StreamInfo, streamInfo, streamNames} from '../api/streams.ts'
-import {infoForRemoval, removeStream} from '../loss/remove.ts'
 
 /** Key-value buckets (ADR-8) and object stores (ADR-20), which both keep their data in a stream. */
 export type BucketKind = {
@@ -169,41 +168,6 @@ export function isWhole(name: string | undefined, {whole}: {whole?: boolean}): n
   }
   return name === undefined
 }
-
-/**
- * As infoForRemoval.
- *
- * @throws NotFoundError (3) if there is no such bucket
- */
-export const bucketForRemoval = (api: JetStreamApi, kind: BucketKind, bucket: string) =>
-  withBucketNotFound(kind, bucket, infoForRemoval(api, toStreamName(kind, bucket)))
-
-/**
- * As removeStream.
- *
- * @throws NotFoundError (3) if there is no such bucket
- */
-export function removeBucket(
-  api: JetStreamApi,
-  kind: BucketKind,
-  bucket: string,
-  {shown, force}: {shown: StreamInfo | undefined; force?: boolean},
-  announcement: Announcement,
-): Promise<StreamInfo | undefined> {
-  const stream = toStreamName(kind, bucket)
-  // Without a question, the information is still current.
-  const removal = force
-    ? deleteStream(api, stream, announcement).then(() => shown)
-    : removeStream(api, stream, shown, announcement)
-  return withBucketNotFound(kind, bucket, removal)
-}
-
-/** The JSON output of commands that delete a bucket. */
-export const removedBucket = (bucket: string, info: StreamInfo | undefined) => ({
-  bucket,
-  deleted: true,
-  messages: info?.state.messages,
-})
 
 /**
  * Removes the messages of some subjects: all, or those below a sequence.

@@ -1,0 +1,57 @@
+import type {Changes} from '../../core/changes.ts'
+import type {JetStreamApi} from '../../core/jetstream/api/api.ts'
+import {type LossFlags, reportForecasts} from '../../core/jetstream/api/destructive/announcement.ts'
+import {deleteStream} from '../../core/jetstream/api/destructive/requests.ts'
+import {
+  type BucketKind,
+  toStreamName,
+  withBucketNotFound,
+} from '../../core/jetstream/bucket/kind.ts'
+import {forecastCopiers} from '../../core/jetstream/loss/copiers.ts'
+import {
+  describeContent,
+  infoForRemoval,
+  isRemovable,
+  removeStream,
+} from '../../core/jetstream/loss/remove.ts'
+
+type Options = {
+  changes: Changes
+  warn(text: string): void
+  notice(text: string): void
+  composeQuestion(): Promise<string>
+}
+
+/**
+ * Deletes a bucket or object store after a question, and returns the JSON output.
+ *
+ * @throws NotFoundError (3) if there is no such bucket; as removeStream and confirmLoss
+ */
+export async function deleteBucket(
+  api: JetStreamApi,
+  kind: BucketKind,
+  bucket: string,
+  flags: LossFlags,
+  {changes, composeQuestion, ...reporter}: Options,
+) {
+  const stream = toStreamName(kind, bucket)
+  const [shown, copiers] = await Promise.all([
+    withBucketNotFound(kind, bucket, infoForRemoval(api, stream)),
+    forecastCopiers(api, [stream]),
+  ])
+  reportForecasts(copiers, reporter)
+  const effect = `delete bucket ${bucket}${describeContent(shown)}`
+  const result = {bucket, deleted: true, messages: shown?.state.messages}
+  if (flags['dry-run']) return changes.preview(effect, result, isRemovable(api, stream))
+
+  const question = flags.force ? undefined : await composeQuestion()
+  const announcement = await changes.confirmLoss({effect, question, streams: [stream]}, flags)
+  // Without a question, the information is still current.
+  const removal = flags.force
+    ? deleteStream(api, stream, announcement).then(() => shown)
+    : removeStream(api, stream, shown, announcement)
+  const removed = await withBucketNotFound(kind, bucket, removal)
+
+  changes.reportDeletion(`Deleted bucket ${bucket}${describeContent(removed)}`)
+  return {...result, messages: removed?.state.messages}
+}
