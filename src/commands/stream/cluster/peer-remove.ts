@@ -59,7 +59,7 @@ export default class StreamClusterPeerRemove extends NatsCommand {
       throw new CliError(
         this.changes.withTarget(`${peer} has the only copy of Stream ${stream}${loss}`),
         {
-          hint: `move it with nats stream cluster evacuate ${quoteForShell(stream)} ${quoteForShell(peer)} (nats-server 2.15), or add replicas first: nats stream edit ${quoteForShell(stream)} --replicas 3; --force removes it with its messages`,
+          hint: `move it with nats stream cluster evacuate ${quoteForShell(stream)} ${quoteForShell(peer)} (nats-server 2.15), or add replicas first if the account allows them: nats stream edit ${quoteForShell(stream)} --replicas 3; --force removes it with its messages`,
         },
       )
     }

@@ -1,7 +1,9 @@
 import {bytes, counted} from '../../output/human.ts'
+import {lacksTier} from '../api/account-limits.ts'
+import {accountInfo} from '../api/requirements.ts'
 import type {StreamConfig} from '../api/streams.ts'
 import {findOutage} from './availability.ts'
-import {either, type Failure, isRestore, isUpdate} from './failure.ts'
+import {either, type Failure, inTime, isRestore, isUpdate} from './failure.ts'
 import {findFlag, suggestValue} from './settings.ts'
 import {findServerLimit, readStreamConfig} from './size.ts'
 
@@ -11,7 +13,7 @@ const MAX_HA_ASSETS = 'max_ha_assets in the JetStream limits of the servers'
  * Explains error 10005 by the reasons that the server lists (`selectPeerError`). Elections have the
  * same code, with descriptions that need no hint.
  */
-export function explainPlacement(failure: Failure): string | undefined {
+export async function explainPlacement(failure: Failure): Promise<string | undefined> {
   const config = readStreamConfig(failure)
   if (!config || !failure.description.startsWith('no suitable peers')) return undefined
 
@@ -20,8 +22,15 @@ export function explainPlacement(failure: Failure): string | undefined {
 
   // An update may be a move, whose number of replicas cannot change at the same time.
   const hasReplicas = (config.num_replicas ?? 1) > 1 && !isUpdate(failure)
-  const fewer = hasReplicas && suggestValue(failure, 'num_replicas', 1)
+  const fewer = hasReplicas && (await suggestReplicas(failure, 1))
   return reasons.join('; ') + (fewer ? `. If one suitable server is enough, ${fewer}` : '')
+}
+
+/** Undefined if the account has no tier for that many. */
+async function suggestReplicas(failure: Failure, count: number): Promise<string | undefined> {
+  const account = await inTime(accountInfo(failure.api))
+  if (account && lacksTier(account, {num_replicas: count})) return undefined
+  return suggestValue(failure, 'num_replicas', count)
 }
 
 function listReasons(failure: Failure, config: StreamConfig): string[] {
@@ -50,7 +59,7 @@ function listReasons(failure: Failure, config: StreamConfig): string[] {
 }
 
 /** Without a reason, the server has rejected no server: the cluster has too few, or none. */
-function explainClusterSize(failure: Failure, config: StreamConfig): string {
+async function explainClusterSize(failure: Failure, config: StreamConfig): Promise<string> {
   const {api} = failure
   const server = !api.isForeign && api.connection.info?.jetstream ? api.connection.info : undefined
   const replicas = config.num_replicas || 1
@@ -69,7 +78,7 @@ function explainClusterSize(failure: Failure, config: StreamConfig): string {
   const available = announced > 0 && announced < replicas ? announced : 1
   // An even number of replicas tolerates no more failures than one less.
   const fitting = available % 2 === 0 ? available - 1 : available
-  const fewer = replicas > 1 && suggestValue(failure, 'num_replicas', fitting)
+  const fewer = replicas > 1 && (await suggestReplicas(failure, fitting))
   return `the cluster has fewer than ${counted(replicas, 'server')} with JetStream: ${either(fewer, 'add servers')}`
 }
 

@@ -7,6 +7,7 @@ import {ErrorCode} from '../../../core/jetstream/api/error-codes.ts'
 import {accountInfo, jetstreamVersion} from '../../../core/jetstream/api/requirements.ts'
 import {listDeadLetterStreams} from '../../../core/jetstream/health/dead-letter-streams.ts'
 import {limitReports, unrecorded} from '../../../core/jetstream/health/dead-letters.ts'
+import {inTime} from '../../../core/jetstream/hints/failure.ts'
 import {counted} from '../../../core/output/human.ts'
 import {
   type Finding,
@@ -117,13 +118,16 @@ async function lintStreams(
 
   const needsVersion = found.some(({problem}) => hasAdviser(problem.check))
   const version = needsVersion ? await readVersion(api) : ''
+  let account = checks.includes('account') ? await api.optional(accountInfo) : undefined
+  // Advice can do without the limits, as it must during an outage.
+  if (found.length > 0) account ??= await inTime(accountInfo(api.asOptional))
   const findings: LintReport['findings'] = found.map(({problem, setup}) => {
     const {check, consumer, ...rest} = problem
     const {name} = setup.stream.config
     const object = consumer ? `${name} > ${consumer}` : name
     return {
       ...toFinding(check, {object, ...rest}, options),
-      ...advise(problem, setup, version, options.flags),
+      ...advise(problem, setup, version, options.flags, account),
     }
   })
 
@@ -138,7 +142,6 @@ async function lintStreams(
   }
 
   if (checks.includes('account')) {
-    const account = await api.optional(accountInfo)
     if (!account) unchecked.push('cannot check the limits of the account without its information')
     for (const evidence of accountWarnings(account ?? {})) {
       const problem = {object: 'the account', evidence, fix: [['account', 'info']]}

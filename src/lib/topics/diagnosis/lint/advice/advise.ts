@@ -1,9 +1,11 @@
 import {type Behaviour, serverHas} from '../../../../core/base/server-versions.ts'
+import type {AccountInfo} from '../../../../core/jetstream/api/requirements.ts'
 import {findBucketKind} from '../../../../core/jetstream/bucket/kind.ts'
 import type {Finding} from '../../../../core/output/layout/findings.ts'
 import {findPullStart} from '../consumer-rules.ts'
 import type {LintFinding, StreamRule} from '../rules.ts'
 import {command, formatFix, type LintSetup, listFilters} from '../setup.ts'
+import {fitToAccount} from './account.ts'
 import {toBucketCommand} from './bucket.ts'
 import * as consumerWays from './consumer-ways.ts'
 import {endStuckMessages} from './queue-ways.ts'
@@ -47,6 +49,8 @@ function forConsumer(
 
 /** For a rule that has no command for some of its problems. */
 const withoutFix = (text: string): Adviser => ({ways: ({problem}) => [!problem.fix && way(text)]})
+
+const BEYOND_ACCOUNT = way('the account allows no more replicas or storage: ask its operator')
 
 const canLimitConsumers = ({has}: Situation) => has('changesMaxConsumers')
 
@@ -100,18 +104,23 @@ export function advise(
   setup: LintSetup,
   version: string,
   flags: string[] = [],
+  account: AccountInfo = {},
 ): Advice & {command: string} {
   const has = (behaviour: Behaviour) => serverHas(version, behaviour)
-  const situation = {...setup, problem, has}
+  const situation = {...setup, problem, has, account}
   const adviser = ADVISERS[problem.check]
   const format = (fix: string[][]) => formatFix(fix.map(toBucketCommand), flags)
 
-  const own = adviser?.fix?.(situation) ?? problem.fix ?? []
-  const ways = (adviser?.ways(situation) ?? [])
+  const own = fitToAccount(adviser?.fix?.(situation) ?? problem.fix ?? [], situation)
+  const ways = [!own && BEYOND_ACCOUNT, ...(adviser?.ways(situation) ?? [])]
     .filter((one): one is Way => one !== false)
-    .map(({text, fix}) => (fix ? {text, command: format(fix)} : {text}))
+    .map(({text, fix}) => {
+      const fitted = fix && fitToAccount(fix, situation)
+      if (fitted) return {text, command: format(fitted)}
+      return fix ? BEYOND_ACCOUNT : {text}
+    })
   return {
-    command: format(own.length > 0 ? own : [showInfo(situation)]),
+    command: format(own?.length ? own : [showInfo(situation)]),
     ...(ways.length > 0 && {ways}),
   }
 }

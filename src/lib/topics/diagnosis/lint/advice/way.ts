@@ -1,4 +1,5 @@
 import type {Behaviour} from '../../../../core/base/server-versions.ts'
+import type {AccountInfo} from '../../../../core/jetstream/api/requirements.ts'
 import type {Consumer, LintSetup, LintViolation} from '../setup.ts'
 
 /** One way to end a problem. */
@@ -12,6 +13,8 @@ export type Way = {
 /** A problem, with the facts that its advice depends on. */
 export type Situation = LintSetup & {
   problem: LintViolation
+  /** Empty if it is not known. */
+  account: AccountInfo
   /** Whether the servers of the stream have a behaviour. */
   has: (behaviour: Behaviour) => boolean
 }

@@ -1,0 +1,44 @@
+import {formatBytes, parseBytes} from '../../../../core/base/units.ts'
+import {
+  findStorageKind,
+  findStorageLimit,
+  findTier,
+  lacksTier,
+} from '../../../../core/jetstream/api/account-limits.ts'
+import type {Situation} from './way.ts'
+
+/** A higher limit takes at most half of what is free, so that other streams still find room. */
+function fitSize(wanted: number, {account, stream: {config, state}}: Situation) {
+  const tier = findTier(account, config)
+  const kind = findStorageKind(config)
+  const free = findStorageLimit(account, config) - Number(tier[`reserved_${kind}`] ?? 0)
+  const copies = tier === account ? config.num_replicas || 1 : 1
+  const perStream = Number(tier.limits?.[`${kind}_max_stream_bytes`])
+  const current = Math.max(0, Number(config.max_bytes))
+  const most = Math.min(current + free / copies / 2, perStream > 0 ? perStream : Infinity)
+  if (wanted <= most) return wanted
+
+  const size = Math.floor(most / 1024) * 1024
+  return size > Math.max(current, Number(state.bytes)) ? size : undefined
+}
+
+/** Adapts the value of a flag to the account. Returns undefined if it allows none that helps. */
+function fitValue(flag: string | undefined, value: string, situation: Situation) {
+  if (flag === '--replicas') {
+    // Only an even number of replicas is improved by going down to one.
+    const counts = [Number(value), 5, ...(situation.stream.config.num_replicas > 1 ? [1] : [])]
+    return counts.find((count) => !lacksTier(situation.account, {num_replicas: count}))?.toString()
+  }
+  if (flag !== '--max-bytes') return value
+
+  const size = fitSize(Number(parseBytes(value)), situation)
+  return size === undefined ? undefined : formatBytes(size)
+}
+
+/** Adapts the replicas and sizes in commands to the account; undefined if that is impossible. */
+export function fitToAccount(fix: string[][], situation: Situation): string[][] | undefined {
+  const fitted = fix.map((words) =>
+    words[0] === 'stream' ? words.map((word, i) => fitValue(words[i - 1], word, situation)) : words,
+  )
+  return fitted.flat().includes(undefined) ? undefined : (fitted as string[][])
+}
