@@ -181,12 +181,12 @@ describe('requests that can remove something', () => {
   test('skip the announcement only for what this program created itself', () => {
     expect(containing(/Announcement\.(forOwnData|withoutLoss|make)\(/)).toEqual([
       'lib/core/changes.ts',
+      'lib/core/jetstream/change/save-consumer.ts',
       'lib/core/jetstream/read/temporary.ts',
       'lib/topics/apply/follow.ts',
       'lib/topics/apply/perform/rehearse.ts',
       'lib/topics/backup/undo.ts',
       'lib/topics/bench/workload/buckets.ts',
-      'lib/topics/consumer/config/existing.ts',
       'lib/topics/subscribe/stream/durable.ts',
     ])
   })

@@ -3,9 +3,8 @@ import {toJson} from '../../lib/core/base/json.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
 import {Args, Flags, lossFlags, textFlag, withGroups} from '../../lib/core/flags/flags.ts'
 import {namesOfGiven} from '../../lib/core/flags/usage.ts'
-import {withErrorPrefix} from '../../lib/core/jetstream/api/api.ts'
 import type {ConsumerConfig, ConsumerInfo} from '../../lib/core/jetstream/api/consumers.ts'
-import type {LossFlags, LossRecord} from '../../lib/core/jetstream/api/destructive/announcement.ts'
+import type {LossRecord} from '../../lib/core/jetstream/api/destructive/announcement.ts'
 import {all, pickStream, streamArg} from '../../lib/core/jetstream/api/pick.ts'
 import {
   type ConfigFile,
@@ -13,26 +12,21 @@ import {
   readConfigFile,
   withFile,
 } from '../../lib/core/jetstream/change/edit.ts'
-import {findUnlikelyInConsumer, toWarnings} from '../../lib/core/jetstream/change/plausibility.ts'
-import {DryRun} from '../../lib/core/jetstream/change/refusals/dry-run.ts'
+import {addConsumer} from '../../lib/core/jetstream/change/save-consumer.ts'
+import {findConsumerWarnings} from '../../lib/core/jetstream/change/warnings.ts'
 import {CONSUMER_FIELDS} from '../../lib/core/jetstream/config/consumer-fields.ts'
 import {withFieldNames} from '../../lib/core/jetstream/config/field-names.ts'
 import {checkConfig} from '../../lib/core/jetstream/config/fields.ts'
 import {writeNamedFile} from '../../lib/core/os/files.ts'
-import {describeDefaults} from '../../lib/core/output/prompt/ask.ts'
-import {buildConsumer, named, putConsumer} from '../../lib/topics/consumer/config/build.ts'
-import {createOnly, refuseChange, tryToCreate} from '../../lib/topics/consumer/config/existing.ts'
-import {
-  addFlags,
-  type ConsumerOptions,
-  consumerGroups,
-  contradictions,
-} from '../../lib/topics/consumer/config/flags.ts'
-import {fromFlags, type NewConsumer} from '../../lib/topics/consumer/config/from-flags.ts'
-import type {Place} from '../../lib/topics/consumer/config/proposals.ts'
+import type {Place} from '../../lib/topics/consumer/config/build.ts'
+import {addFlags, consumerGroups, contradictions} from '../../lib/topics/consumer/config/flags.ts'
 import {checkAnswers} from '../../lib/topics/consumer/config/questions.ts'
-import {announceConsumer} from '../../lib/topics/consumer/config/replace.ts'
-import {checkStart, correctStart} from '../../lib/topics/consumer/config/start.ts'
+import {
+  describeAssumed,
+  fromFile,
+  fromFlags,
+  toWantedConsumer,
+} from '../../lib/topics/consumer/config/wanted.ts'
 import {renderConsumerInfo} from '../../lib/topics/consumer/info.ts'
 import {consumerAdvice} from '../../lib/topics/diagnosis/lint/rules.ts'
 
@@ -40,7 +34,7 @@ export default class ConsumerAdd extends NatsCommand {
   readonly impact = 'writes'
   static override summary = 'Create a consumer'
   static override description =
-    'In a terminal it prompts for missing settings. With --defaults, with CI set or without a terminal, they get their defaults. --config reads a file; flags override it. An existing consumer is updated, as far as the server allows, and settings without a flag are reset: it shows them, and asks in a terminal.'
+    'In a terminal it prompts for missing settings. With --defaults, with CI set or without a terminal, they get their defaults; without a terminal and --target, it is a pull consumer. --config reads a file; flags override it. An existing consumer is updated, as far as the server allows, and settings without a flag are reset: it shows them, and asks in a terminal.'
   static override aliases = ['consumer:create', 'consumer:new']
   static override examples = [
     'nats consumer add ORDERS DISPATCH --pull --defaults',
@@ -91,100 +85,61 @@ export default class ConsumerAdd extends NatsCommand {
     const given = namesOfGiven(raw)
     if (!flags.target && given.has('target')) flags.pull = true
 
-    const file = flags.config ? await readConfigFile(flags.config, CONSUMER_FIELDS) : undefined
+    const file = flags.config ? readConfigFile(flags.config, CONSUMER_FIELDS) : undefined
     const isDraft = flags.validate || flags.output !== undefined
-    if (!file) {
-      const stream = args.stream || isDraft ? [] : ['STREAM']
-      const names = [...stream, ...(args.consumer || flags.ephemeral ? [] : ['CONSUMER'])]
-      checkAnswers(names, flags)
-    }
+    if (!file) checkAnswers(args, flags, isDraft)
 
     const place = isDraft ? undefined : await this.pickPlace(args.stream, flags.all)
-    const wanted: NewConsumer = file
-      ? {config: fromFile(file, args.consumer, flags)}
+    const built = file
+      ? fromFile(file, args.consumer, flags)
       : await fromFlags(args.consumer, flags, given, place)
-    const {config, command, assumesDefaults} = wanted
+    const {config, command} = built
     checkConfig(config, CONSUMER_FIELDS)
-    if (assumesDefaults) this.warn(describeDefaults(describeFixed(config)))
+    if (!place) return this.writeDraft(config, file, flags)
+    if (file && !flags.ephemeral) this.warnIfEphemeral(file, config)
 
-    if (!place) {
-      if (file) checkKnownFields(file, CONSUMER_FIELDS)
-      toWarnings('Consumer', findUnlikelyInConsumer(config)).forEach(this.warn)
-      if (flags.validate) this.log(`${toJson(config, 2)}\n\nConfiguration is a valid Consumer`)
-      if (flags.output !== undefined) {
-        writeNamedFile(flags.output, `${toJson(config, 2)}\n`, this.warn)
-        this.notice(`Wrote the configuration to ${flags.output}`)
-      }
-      return config
-    }
-
-    const saving = this.save(place, wanted, file, flags, given)
-    const {info, exists, isChanged} = await saving.finally(() => {
-      if (command) this.notice(`Equivalent command:\n${command}`)
+    const {info, isNew, isChanged} = await withFile(place.api, file, CONSUMER_FIELDS, async () => {
+      const wanted = await toWantedConsumer(place, built, flags, given, file?.config)
+      return addConsumer(this.changes, place.api, wanted, flags)
+    }).catch((error) => {
+      if (command) this.notice(command)
+      throw error
     })
+
+    if (isNew && built.assumesDefaults) this.warn(describeAssumed(config, flags))
+    this.log(renderConsumerInfo(info))
+    consumerAdvice(info).forEach(this.notice)
+    if (command) this.notice(command)
     if (command || isChanged) {
-      this.notice(`Consumer ${place.stream} > ${info.name} was ${exists ? 'updated' : 'created'}`)
+      this.notice(`Consumer ${place.stream} > ${info.name} was ${isNew ? 'created' : 'updated'}`)
     }
     return info
-  }
-
-  private async save(
-    place: Place,
-    {config, command, assumesDefaults}: NewConsumer,
-    file: ConfigFile | undefined,
-    flags: ConsumerOptions & LossFlags,
-    given: Set<string>,
-  ) {
-    const {api, stream} = place
-    if (!file || flags.deliver) await checkStart(api, stream, config, this.warn)
-    let corrected = await correctStart(api, stream, config, this.warn)
-    if (assumesDefaults) corrected = await refuseChange(place, corrected, flags)
-    if (flags['dry-run']) {
-      const dryRun = await DryRun.begin(api)
-      await withFile(api, file, CONSUMER_FIELDS, () => dryRun.saveConsumer(stream, corrected))
-    }
-    if (file && !flags.ephemeral && !config.durable_name && !config.inactive_threshold) {
-      this.warn(
-        `WARNING: ${file.path} has no durable_name, so the consumer is ephemeral: the server deletes it when it is not used. To keep it, pass the argument CONSUMER`,
-      )
-    }
-
-    const send = <T>(work: () => Promise<T>) =>
-      withFile(api, file, CONSUMER_FIELDS, () =>
-        withErrorPrefix('Consumer creation failed', work()),
-      )
-    // After prompts, the command reports whether the consumer existed.
-    const looksFirst = assumesDefaults || command || flags['dry-run']
-    const created = looksFirst ? undefined : await send(() => tryToCreate(place, corrected))
-
-    const onlyCreates = assumesDefaults || created !== undefined
-    const request = {config: corrected, given, file: file?.config, onlyCreates}
-    const {announcement, ...outcome} = await announceConsumer(this.changes, place, request, flags)
-
-    const put = assumesDefaults ? createOnly : putConsumer
-    const info = created ?? (await send(() => put(api, stream, corrected, announcement)))
-
-    this.log(renderConsumerInfo(info))
-    for (const advice of consumerAdvice(info)) this.notice(advice)
-    return {info, ...outcome}
   }
 
   private async pickPlace(name: string | undefined, all: boolean): Promise<Place> {
     const api = await this.jetstream()
     return {api, stream: await pickStream(api, name, {all})}
   }
-}
 
-/** The name is that of the argument, or else in the configuration, or else beside it. */
-function fromFile(
-  file: ConfigFile,
-  given: string | undefined,
-  flags: ConsumerOptions,
-): ConsumerConfig {
-  const {config} = file
-  const name = given || (config.name || config.durable_name ? undefined : file.name)
-  return buildConsumer(name ? named(config, name, flags.ephemeral) : config, flags)
-}
+  private writeDraft(
+    config: ConsumerConfig,
+    file: ConfigFile | undefined,
+    {validate, output}: {validate?: boolean; output?: string},
+  ): ConsumerConfig {
+    if (file) checkKnownFields(file, CONSUMER_FIELDS)
+    findConsumerWarnings('Consumer', config).forEach(this.warn)
+    if (validate) this.log(`${toJson(config, 2)}\n\nConfiguration is a valid Consumer`)
+    if (output !== undefined) {
+      writeNamedFile(output, `${toJson(config, 2)}\n`, this.warn)
+      this.notice(`Wrote the configuration to ${output}`)
+    }
+    return config
+  }
 
-const describeFixed = (config: ConsumerConfig): string =>
-  `These cannot be changed later: ${config.deliver_subject ? 'push' : 'pull'} mode, deliver ${config.deliver_policy}, ack ${config.ack_policy}, replay ${config.replay_policy}`
+  private warnIfEphemeral({path}: ConfigFile, config: ConsumerConfig): void {
+    if (config.durable_name || config.inactive_threshold) return
+    this.warn(
+      `WARNING: ${path} has no durable_name, so the consumer is ephemeral: the server deletes it when it is not used. To keep it, pass the argument CONSUMER`,
+    )
+  }
+}

@@ -6,19 +6,18 @@ import {namesOfGiven} from '../../lib/core/flags/usage.ts'
 import {withErrorPrefix} from '../../lib/core/jetstream/api/api.ts'
 import {pickConsumerInfo} from '../../lib/core/jetstream/api/consumers.ts'
 import {all} from '../../lib/core/jetstream/api/pick.ts'
-import {DryRun} from '../../lib/core/jetstream/change/refusals/dry-run.ts'
+import {addConsumer} from '../../lib/core/jetstream/change/save-consumer.ts'
 import {CONSUMER_FIELDS} from '../../lib/core/jetstream/config/consumer-fields.ts'
 import {withFieldNames} from '../../lib/core/jetstream/config/field-names.ts'
 import {checkConfig} from '../../lib/core/jetstream/config/fields.ts'
 import {withoutServerMetadata} from '../../lib/core/jetstream/config/metadata.ts'
-import {buildConsumer, named, putConsumer} from '../../lib/topics/consumer/config/build.ts'
+import {buildConsumer, named} from '../../lib/topics/consumer/config/build.ts'
 import {
   consumerFlags,
   consumerGroups,
   contradictions,
 } from '../../lib/topics/consumer/config/flags.ts'
-import {announceConsumer} from '../../lib/topics/consumer/config/replace.ts'
-import {checkStart, correctStart} from '../../lib/topics/consumer/config/start.ts'
+import {toWantedConsumer} from '../../lib/topics/consumer/config/wanted.ts'
 import {renderConsumerInfo} from '../../lib/topics/consumer/info.ts'
 
 export default class ConsumerCopy extends NatsCommand {
@@ -67,22 +66,8 @@ export default class ConsumerCopy extends NatsCommand {
     )
     checkConfig(config, CONSUMER_FIELDS, source.config)
 
-    if (flags.deliver) await checkStart(api, stream, config, this.warn)
-    const corrected = await correctStart(api, stream, config, this.warn)
-    if (flags['dry-run']) await (await DryRun.begin(api)).saveConsumer(stream, corrected)
-
-    const request = {config: corrected, given: namesOfGiven(raw)}
-    const {announcement, isChanged} = await announceConsumer(
-      this.changes,
-      {api, stream},
-      request,
-      flags,
-    )
-
-    const info = await withErrorPrefix(
-      'Consumer creation failed',
-      putConsumer(api, stream, corrected, announcement),
-    )
+    const wanted = await toWantedConsumer({api, stream}, {config}, flags, namesOfGiven(raw))
+    const {info, isChanged} = await addConsumer(this.changes, api, wanted, flags)
 
     this.log(renderConsumerInfo(info))
     if (isChanged) this.notice(`Consumer ${stream} > ${info.name} was updated`)

@@ -12,18 +12,14 @@ import {
   changeDescription,
   changeFlags,
   type EditPreview,
-  readConfigFile,
   wantsEditor,
 } from '../../lib/core/jetstream/change/edit.ts'
-import {
-  findUnlikelyInConsumer,
-  readStreamForFilters,
-  toWarnings,
-} from '../../lib/core/jetstream/change/plausibility.ts'
+import {editConsumer} from '../../lib/core/jetstream/change/save-consumer.ts'
 import {CONSUMER_FIELDS} from '../../lib/core/jetstream/config/consumer-fields.ts'
 import {withFieldNames} from '../../lib/core/jetstream/config/field-names.ts'
-import {forecastLoss} from '../../lib/core/jetstream/loss/forecast.ts'
-import {buildConsumer, putConsumer} from '../../lib/topics/consumer/config/build.ts'
+import {checkConfig} from '../../lib/core/jetstream/config/fields.ts'
+import {readEditFile} from '../../lib/topics/apply/read/edit-file.ts'
+import {buildConsumer} from '../../lib/topics/consumer/config/build.ts'
 import {
   aboutField,
   consumerGroups,
@@ -58,49 +54,23 @@ export default class ConsumerEdit extends NatsCommand {
 
   async run(): Promise<ConsumerInfo | EditPreview> {
     const {args, flags, raw} = await this.parse(ConsumerEdit)
-    const file = flags.config ? await readConfigFile(flags.config, CONSUMER_FIELDS) : undefined
+    const file = await readEditFile(flags.config, CONSUMER_FIELDS, args)
     const api = await this.jetstream()
     const interactive = wantsEditor(namesOfGiven(raw), flags.interactive)
     // The stream is requested with the consumer. After an editor or a list, it would be outdated.
     const early = !interactive && args.consumer ? requestStream(api, args.stream) : undefined
     const {stream, consumer, info: present} = await pickConsumerInfo(api, args, {all: flags.all})
-    const current = stream === args.stream && consumer === args.consumer ? early : undefined
+    const parent = stream === args.stream && consumer === args.consumer ? early : undefined
     const {config: before} = present
-    const title = `Consumer ${stream} > ${consumer}`
+    const options = {...flags, file, interactive}
 
-    const info = await changeConfig(
-      api,
-      {
-        title,
-        before,
-        fields: CONSUMER_FIELDS,
-        identity: CONSUMER,
-        about: aboutField,
-        findWarnings: async (after) => {
-          const parent =
-            (await current)?.config ?? (await readStreamForFilters(api, stream, after, before))
-          const known = findUnlikelyInConsumer(before, parent)
-          return toWarnings(title, findUnlikelyInConsumer(after, parent), known)
-        },
-        forecast: async (after) =>
-          forecastLoss(
-            api,
-            title,
-            {kind: 'consumer', stream, consumer, action: 'update', before, after},
-            await current,
-          ),
-        check: (dryRun, after) => dryRun.saveConsumer(stream, after),
-        build: (config) => buildConsumer(config, flags),
-        update: (config, announcement) => putConsumer(api, stream, config, announcement, 'update'),
-      },
-      {file, interactive, 'dry-run': flags['dry-run']},
-      {
-        announce: (text) => this.changes.show(text, flags),
-        warn: (text) => this.warn(this.changes.withTarget(text)),
-        notice: this.notice,
-        confirm: (plan) => this.changes.confirmLoss(plan, flags),
-      },
-    )
+    const title = `Consumer ${stream} > ${consumer}`
+    const asset = {title, before, fields: CONSUMER_FIELDS, identity: CONSUMER, about: aboutField}
+    const info = await changeConfig(this.changes, api, asset, options, (edited) => {
+      const config = buildConsumer(edited, flags)
+      checkConfig(config, CONSUMER_FIELDS, before)
+      return editConsumer(this.changes, api, {info: present, parent}, {stream, config}, options)
+    })
     if (!info) return flags['dry-run'] ? {differences: []} : present
 
     this.log(renderConsumerInfo(info))

@@ -8,12 +8,9 @@ import {
   sizeLimit,
   withFallbacks,
 } from '../../lib/core/flags/flags.ts'
-import {ApiError} from '../../lib/core/jetstream/api/api.ts'
-import {ErrorCode} from '../../lib/core/jetstream/api/error-codes.ts'
-import {accountInfo} from '../../lib/core/jetstream/api/requirements.ts'
 import type {StreamInfo} from '../../lib/core/jetstream/api/streams.ts'
-import {chooseMaxBytes} from '../../lib/core/jetstream/change/default-size.ts'
-import {createStream} from '../../lib/core/jetstream/change/make-stream.ts'
+import {addStream} from '../../lib/core/jetstream/change/save-stream.ts'
+import {listOpen} from '../../lib/core/jetstream/change/wanted.ts'
 import {newStream} from '../../lib/core/jetstream/config/stream-fields.ts'
 import {deadLetterStreams} from '../../lib/core/jetstream/health/dead-letter-streams.ts'
 import {
@@ -46,7 +43,11 @@ Any other stream with the same subjects works as well, for example one in a file
       }),
       replicas: count({summary: 'Number of replicas'}),
     },
-    {'max-age': '30d', 'max-bytes': '64MiB', replicas: '3 in a cluster, otherwise 1'},
+    {
+      'max-age': '30d',
+      'max-bytes': '64MiB',
+      replicas: '3 in a cluster, if the account allows it; otherwise 1',
+    },
   )
 
   async run() {
@@ -75,47 +76,17 @@ Any other stream with the same subjects works as well, for example one in a file
       return existing
     }
 
-    const announcement = await this.changes.announceLoss(
-      {effect: `create Stream ${DEFAULT_STORE}`, streams: [DEFAULT_STORE]},
-      {},
-    )
-
-    const account = (await api.ifPermitted(accountInfo)) ?? {}
-    const create = async (replicas: number) => {
-      const placed = {name: DEFAULT_STORE, num_replicas: replicas}
-      const {size, warning} =
-        flags['max-bytes'] === undefined
-          ? await chooseMaxBytes(api, account, placed, {wanted: SIZE})
-          : {size: flags['max-bytes']}
-      const created = await createStream(
-        api,
-        {
-          ...newStream(DEFAULT_STORE),
-          description: 'Messages that consumers gave up on',
-          subjects: DEAD_LETTER_SUBJECTS,
-          max_age: flags['max-age'] ?? MONTH,
-          max_bytes: size,
-          num_replicas: replicas,
-        },
-        announcement,
-      )
-
-      if (warning) this.warn(warning)
-      return created
-    }
-
     const hasClusterName = !api.isForeign && Boolean(api.connection.info?.cluster)
-    const info = await create(flags.replicas ?? (hasClusterName ? 3 : 1)).catch((error) => {
-      // A single leaf node has a cluster name, too.
-      if (
-        flags.replicas === undefined &&
-        error instanceof ApiError &&
-        error.errCode === ErrorCode.StreamReplicasNotSupported
-      ) {
-        return create(1)
-      }
-      throw error
-    })
+    const config = {
+      ...newStream(DEFAULT_STORE),
+      description: 'Messages that consumers gave up on',
+      subjects: DEAD_LETTER_SUBJECTS,
+      max_age: flags['max-age'] ?? MONTH,
+      max_bytes: flags['max-bytes'] ?? SIZE,
+      num_replicas: flags.replicas ?? (hasClusterName ? 3 : 1),
+    }
+    const open = listOpen({max_bytes: flags['max-bytes'], num_replicas: flags.replicas})
+    const {info} = await addStream(this.changes, api, {config, open}, {})
 
     this.log(`Stream ${info.config.name} was created`)
     return info

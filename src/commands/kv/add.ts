@@ -1,14 +1,14 @@
 import {NatsCommand} from '../../lib/core/command.ts'
-import {examples, withGroups} from '../../lib/core/flags/flags.ts'
+import {examples, lossFlags, withGroups} from '../../lib/core/flags/flags.ts'
 import {needFlag} from '../../lib/core/flags/redundant.ts'
 import type {StreamInfo} from '../../lib/core/jetstream/api/streams.ts'
 import {BUCKET_FIELDS} from '../../lib/core/jetstream/bucket/fields.ts'
 import {bucketArg} from '../../lib/core/jetstream/bucket/flags.ts'
 import {KV} from '../../lib/core/jetstream/bucket/kind.ts'
-import {createBucket} from '../../lib/core/jetstream/change/bucket.ts'
+import {addStream} from '../../lib/core/jetstream/change/save-stream.ts'
+import {toWantedBucket} from '../../lib/core/jetstream/change/wanted.ts'
 import {withFieldNames} from '../../lib/core/jetstream/config/field-names.ts'
 import type {Difference} from '../../lib/core/jetstream/config/fields.ts'
-import {forecastNewStream} from '../../lib/core/jetstream/loss/forecast.ts'
 import {streamAdvice} from '../../lib/topics/diagnosis/lint/rules.ts'
 import {addFlags, kvGroups, newKvConfig, renderKvInfo} from '../../lib/topics/kv/config.ts'
 
@@ -25,7 +25,10 @@ export default class KvAdd extends NatsCommand {
   )
   static override args = {bucket: bucketArg}
   static override commonFlags = ['history', 'ttl', 'max-bucket-size', 'replicas', 'storage']
-  static override flags = withFieldNames(BUCKET_FIELDS, withGroups(kvGroups, addFlags))
+  static override flags = withFieldNames(
+    BUCKET_FIELDS,
+    withGroups(kvGroups, {...addFlags, ...lossFlags}),
+  )
   static override takesPrintedValues = true
   static override argumentAdvice = {invalid: '`nats kv put BUCKET KEY VALUE` adds a key'}
   static override redundantFlags = [
@@ -49,13 +52,7 @@ export default class KvAdd extends NatsCommand {
     const {args, flags} = await this.parse(KvAdd)
     const config = newKvConfig(args.bucket, flags)
     const api = await this.jetstream()
-    const forecasts = [await forecastNewStream(api, config)]
-    const announcement = await this.changes.announceLoss(
-      {effect: `create bucket ${args.bucket}`, forecasts},
-      {},
-    )
-
-    const info = await createBucket(api, KV, config, announcement)
+    const {info} = await addStream(this.changes, api, toWantedBucket(KV, config, flags), flags)
 
     this.log(renderKvInfo(info))
     for (const advice of streamAdvice(info)) this.notice(advice)

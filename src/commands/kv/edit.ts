@@ -5,7 +5,6 @@ import type {StreamInfo} from '../../lib/core/jetstream/api/streams.ts'
 import {BUCKET_FIELDS} from '../../lib/core/jetstream/bucket/fields.ts'
 import {bucketArg} from '../../lib/core/jetstream/bucket/flags.ts'
 import {bucketInfo, KV, toBucketName} from '../../lib/core/jetstream/bucket/kind.ts'
-import {updateBucket} from '../../lib/core/jetstream/change/bucket.ts'
 import type {EditPreview} from '../../lib/core/jetstream/change/edit.ts'
 import {withFieldNames} from '../../lib/core/jetstream/config/field-names.ts'
 import {counted} from '../../lib/core/output/human.ts'
@@ -32,10 +31,9 @@ export default class KvEdit extends BucketEditCommand {
     const api = await this.jetstream()
     const before = await bucketInfo(api, KV, args.bucket)
     const config = changeKvConfig(before.config, args.bucket, flags)
-    const announcement = await this.announceEdit(api, before, config, flags)
-
-    const changed = await updateBucket(api, before, config, announcement)
-    const isDetached = flags['no-mirror'] && before.mirror
+    const wanted = {config, bucket: KV}
+    const {info: changed, announcement} = await this.editBucket(api, before, wanted, flags)
+    const isDetached = flags['no-mirror'] && before.mirror && announcement
     const info = isDetached ? await this.adoptKeys(api, before, announcement) : changed
 
     this.log(renderKvInfo(info))

@@ -1,9 +1,9 @@
 import {confirmation, examples} from '../../lib/core/flags/flags.ts'
 import type {StreamInfo} from '../../lib/core/jetstream/api/streams.ts'
+import {applyBucketOptions} from '../../lib/core/jetstream/bucket/config.ts'
 import {BUCKET_FIELDS} from '../../lib/core/jetstream/bucket/fields.ts'
 import {bucketArg, bucketFlags} from '../../lib/core/jetstream/bucket/flags.ts'
 import {bucketInfo, OBJECT} from '../../lib/core/jetstream/bucket/kind.ts'
-import {applyBucketOptions, updateBucket} from '../../lib/core/jetstream/change/bucket.ts'
 import type {EditPreview} from '../../lib/core/jetstream/change/edit.ts'
 import {withFieldNames} from '../../lib/core/jetstream/config/field-names.ts'
 import {BucketEditCommand} from '../../lib/topics/apply/report/edit-command.ts'
@@ -24,9 +24,7 @@ export default class ObjectEdit extends BucketEditCommand {
     const api = await this.jetstream()
     const before = await bucketInfo(api, OBJECT, args.bucket)
     const config = applyBucketOptions(before.config, flags)
-    const announcement = await this.announceEdit(api, before, config, flags)
-
-    const info = await updateBucket(api, before, config, announcement)
+    const {info} = await this.editBucket(api, before, {config, bucket: OBJECT}, flags)
 
     this.log(renderObjectStoreInfo(info))
     return {bucket: args.bucket, ...info}

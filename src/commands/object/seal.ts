@@ -2,7 +2,7 @@ import {NatsCommand} from '../../lib/core/command.ts'
 import {examples, force} from '../../lib/core/flags/flags.ts'
 import {bucketArg} from '../../lib/core/jetstream/bucket/flags.ts'
 import {bucketInfo, OBJECT} from '../../lib/core/jetstream/bucket/kind.ts'
-import {updateBucket} from '../../lib/core/jetstream/change/bucket.ts'
+import {updateStream} from '../../lib/core/jetstream/change/send.ts'
 import {renderObjectStoreInfo} from '../../lib/topics/object/render.ts'
 
 export default class ObjectSeal extends NatsCommand {
@@ -26,7 +26,11 @@ export default class ObjectSeal extends NatsCommand {
       flags,
     )
 
-    const info = await updateBucket(api, before, {...before.config, sealed: true}, announcement)
+    const {config} = before
+    if (!config.sealed) {
+      await updateStream(api, config, {config: {...config, sealed: true}}, announcement)
+    }
+    const info = config.sealed ? before : await bucketInfo(api, OBJECT, bucket)
 
     this.log(`${bucket} has been sealed`)
     this.log(renderObjectStoreInfo(info))

@@ -1,4 +1,3 @@
-import {CliError, ExitCode} from '../../lib/core/base/errors.ts'
 import {toJson} from '../../lib/core/base/json.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
 import {
@@ -10,36 +9,28 @@ import {
   textFlag,
   withGroups,
 } from '../../lib/core/flags/flags.ts'
-import {ifFound} from '../../lib/core/jetstream/api/api.ts'
-import type {LossFlags} from '../../lib/core/jetstream/api/destructive/announcement.ts'
 import {checkName} from '../../lib/core/jetstream/api/name.ts'
-import {type StreamConfig, streamInfo} from '../../lib/core/jetstream/api/streams.ts'
+import type {StreamConfig} from '../../lib/core/jetstream/api/streams.ts'
 import {
   type ConfigFile,
   checkKnownFields,
   readConfigFile,
   withFile,
 } from '../../lib/core/jetstream/change/edit.ts'
-import {addRequiredLimit, createStream} from '../../lib/core/jetstream/change/make-stream.ts'
-import {findUnlikelyInStream, toWarnings} from '../../lib/core/jetstream/change/plausibility.ts'
-import {DryRun} from '../../lib/core/jetstream/change/refusals/dry-run.ts'
-import {durationFlags, equivalentCommand} from '../../lib/core/jetstream/config/command-line.ts'
+import {addStream} from '../../lib/core/jetstream/change/save-stream.ts'
+import {findStreamWarnings} from '../../lib/core/jetstream/change/warnings.ts'
 import {withFieldNames} from '../../lib/core/jetstream/config/field-names.ts'
 import {checkConfig} from '../../lib/core/jetstream/config/fields.ts'
-import {newStream, STREAM_FIELDS} from '../../lib/core/jetstream/config/stream-fields.ts'
-import {forecastNewStream} from '../../lib/core/jetstream/loss/forecast.ts'
+import {STREAM_FIELDS} from '../../lib/core/jetstream/config/stream-fields.ts'
 import {writeNamedFile} from '../../lib/core/os/files.ts'
-import {describeDefaults} from '../../lib/core/output/prompt/ask.ts'
 import {streamAdvice} from '../../lib/topics/diagnosis/lint/rules.ts'
 import {
   addFlags,
-  buildStream,
   contradictions,
   createDraft,
-  type StreamOptions,
   streamGroups,
 } from '../../lib/topics/stream/config/flags.ts'
-import {askStream} from '../../lib/topics/stream/config/questions.ts'
+import {fromFile, fromFlags} from '../../lib/topics/stream/config/wanted.ts'
 import {renderStreamInfo} from '../../lib/topics/stream/info.ts'
 
 export default class StreamAdd extends NatsCommand {
@@ -90,105 +81,45 @@ export default class StreamAdd extends NatsCommand {
     this.checkOutputFile(flags.output)
     if (args.stream !== undefined) checkName('stream', args.stream)
     const file = flags.config ? readConfigFile(flags.config, STREAM_FIELDS) : undefined
-
-    // A draft needs no server.
     const isDraft = flags.validate || flags.output !== undefined
-    const {name, options, asked, assumesDefaults} = file
-      ? {
-          name: args.stream ?? ((file.config.name ?? file.name) as string),
-          options: flags,
-          asked: false,
-          assumesDefaults: false,
-        }
-      : await askStream(args.stream, flags, {
-          checkFree: async (name) => (isDraft ? undefined : this.checkFree(name)),
-          openApi: async () => (isDraft ? undefined : this.jetstream()),
-        })
+    const {wanted, command, note} = file
+      ? fromFile(file, args.stream, flags)
+      : await fromFlags(args.stream, flags, async () => (isDraft ? undefined : this.jetstream()))
+    checkConfig(wanted.config, STREAM_FIELDS)
+    if (isDraft) return this.writeDraft(wanted.config, file, flags)
 
-    const base = file ? ({...file.config, name} as StreamConfig) : newStream(name)
-    const config = buildStream(base, options)
-    checkConfig(config, STREAM_FIELDS)
-    if (assumesDefaults) this.warn(describeDefaults(describeFixed(config)))
-    toWarnings(`Stream ${config.name}`, findUnlikelyInStream(config)).forEach(this.warn)
-
-    if (isDraft) {
-      if (file) checkKnownFields(file, STREAM_FIELDS)
-      const draft = file ? config : createDraft(config)
-      if (flags.validate) this.log(`${toJson(draft, 2)}\n\nConfiguration is a valid Stream`)
-
-      if (flags.output !== undefined) {
-        writeNamedFile(flags.output, `${toJson(draft, 2)}\n`, this.warn)
-        this.notice(`Wrote the configuration of ${config.name} to ${flags.output}`)
-      }
-
-      return draft
-    }
-
-    const showCommand = () => {
-      const command = equivalentCommand(['stream', 'add', name], options, {
-        build: (changed: StreamOptions) => buildStream(base, changed),
-        durations: durationFlags(STREAM_FIELDS),
-        fields: STREAM_FIELDS,
-      })
-      this.notice(`Equivalent command:\n${command}`)
-    }
-
-    const creating = this.create(config, file, {
-      ...flags,
-      defaults: flags.defaults || assumesDefaults,
-    })
-    if (!asked) return creating
-
-    const info = await creating.finally(showCommand)
-    this.notice(`Stream ${name} was created`)
-    return info
-  }
-
-  private async create(
-    config: StreamConfig,
-    file: ConfigFile | undefined,
-    flags: StreamOptions & LossFlags & {defaults?: boolean},
-  ) {
     const api = await this.jetstream()
-    const chooseLimit = flags.defaults && flags['max-bytes'] === undefined
-    if (flags['dry-run']) {
-      const limited = chooseLimit ? await addRequiredLimit(api, config, this.warn) : config
-      const dryRun = await DryRun.begin(api)
-      await withFile(api, file, STREAM_FIELDS, () => dryRun.createStream(limited))
-    }
+    const {info, isNew} = await withFile(api, file, STREAM_FIELDS, () =>
+      addStream(this.changes, api, wanted, flags),
+    ).catch((error) => {
+      if (command) this.notice(command)
+      throw error
+    })
 
-    const forecasts = [await forecastNewStream(api, config)]
-    const announcement = await this.changes.announceLoss(
-      {effect: `create Stream ${config.name}`, forecasts},
-      flags,
-    )
-
-    const createOptions = {
-      chooseLimit,
-      warn: this.warn,
-      requestWindow: !file && flags['dupe-window'] === undefined,
-    }
-    const info = await withFile(api, file, STREAM_FIELDS, () =>
-      createStream(api, config, announcement, createOptions),
-    )
-
+    if (isNew && note) this.warn(note)
     this.log(`Stream ${info.config.name} was created\n`)
     this.log(renderStreamInfo(info))
-    for (const advice of streamAdvice(info)) this.notice(advice)
+    streamAdvice(info).forEach(this.notice)
+    if (command) {
+      this.notice(command)
+      this.notice(`Stream ${info.config.name} was created`)
+    }
     return info
   }
 
-  private async checkFree(name: string): Promise<void> {
-    const api = await this.jetstream()
-    const exists = await api.optional((api) => ifFound(streamInfo(api, name)))
-    if (exists) {
-      throw new CliError(`stream name already in use: ${name}`, {
-        exitCode: ExitCode.Conflict,
-        hint: `change it: nats stream edit ${name}`,
-      })
+  private writeDraft(
+    config: StreamConfig,
+    file: ConfigFile | undefined,
+    {validate, output}: {validate?: boolean; output?: string},
+  ): StreamConfig {
+    findStreamWarnings(`Stream ${config.name}`, config).forEach(this.warn)
+    if (file) checkKnownFields(file, STREAM_FIELDS)
+    const draft = file ? config : createDraft(config)
+    if (validate) this.log(`${toJson(draft, 2)}\n\nConfiguration is a valid Stream`)
+    if (output !== undefined) {
+      writeNamedFile(output, `${toJson(draft, 2)}\n`, this.warn)
+      this.notice(`Wrote the configuration of ${config.name} to ${output}`)
     }
+    return draft
   }
 }
-
-const describeFixed = ({storage, retention}: StreamConfig): string =>
-  `These cannot be changed later: the storage (${storage}), and whether it is a work queue (retention: ${retention})`

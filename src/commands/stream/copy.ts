@@ -4,14 +4,12 @@ import {Args, examples, lossFlags, withGroups} from '../../lib/core/flags/flags.
 import {checkName} from '../../lib/core/jetstream/api/name.ts'
 import {all} from '../../lib/core/jetstream/api/pick.ts'
 import {pickStreamInfo} from '../../lib/core/jetstream/api/streams.ts'
-import {createStream} from '../../lib/core/jetstream/change/make-stream.ts'
-import {findUnlikelyInStream, toWarnings} from '../../lib/core/jetstream/change/plausibility.ts'
-import {DryRun} from '../../lib/core/jetstream/change/refusals/dry-run.ts'
+import {addStream} from '../../lib/core/jetstream/change/save-stream.ts'
 import {withFieldNames} from '../../lib/core/jetstream/config/field-names.ts'
 import {checkConfig} from '../../lib/core/jetstream/config/fields.ts'
 import {withoutServerMetadata} from '../../lib/core/jetstream/config/metadata.ts'
 import {STREAM_FIELDS} from '../../lib/core/jetstream/config/stream-fields.ts'
-import {forecastNewStream} from '../../lib/core/jetstream/loss/forecast.ts'
+import {streamAdvice} from '../../lib/topics/diagnosis/lint/rules.ts'
 import {
   buildStream,
   contradictions,
@@ -50,19 +48,18 @@ export default class StreamCopy extends NatsCommand {
     const {sealed: _, ...base} = withoutServerMetadata(source.config)
     const config = buildStream({...base, name: args.destination}, flags)
     checkConfig(config, STREAM_FIELDS, base)
-    toWarnings(`Stream ${config.name}`, findUnlikelyInStream(config)).forEach(this.warn)
-    if (flags['dry-run']) await (await DryRun.begin(api)).createStream(config)
 
-    const forecasts = [await forecastNewStream(api, config)]
-    const announcement = await this.changes.announceLoss(
-      {effect: `create Stream ${config.name}`, forecasts},
+    const hasSize = Number(config.max_bytes) > 0 || flags['max-bytes'] !== undefined
+    const {info} = await addStream(
+      this.changes,
+      api,
+      {config, open: hasSize ? [] : ['max_bytes']},
       flags,
     )
 
-    const info = await createStream(api, config, announcement)
-
     this.log(`Stream ${info.config.name} was created\n`)
     this.log(renderStreamInfo(info))
+    streamAdvice(info).forEach(this.notice)
     return info
   }
 }

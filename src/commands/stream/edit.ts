@@ -2,21 +2,21 @@ import {NatsCommand} from '../../lib/core/command.ts'
 import {examples, withGroups} from '../../lib/core/flags/flags.ts'
 import {namesOfGiven} from '../../lib/core/flags/usage.ts'
 import {all, streamArg} from '../../lib/core/jetstream/api/pick.ts'
-import {pickStreamInfo, type StreamInfo, streamInfo} from '../../lib/core/jetstream/api/streams.ts'
+import {pickStreamInfo, type StreamInfo} from '../../lib/core/jetstream/api/streams.ts'
 import {
   changeConfig,
   changeDescription,
   changeFlags,
   type EditPreview,
-  readConfigFile,
   STREAM,
   wantsEditor,
 } from '../../lib/core/jetstream/change/edit.ts'
-import {updateStream} from '../../lib/core/jetstream/change/make-stream.ts'
-import {findUnlikelyInStream, toWarnings} from '../../lib/core/jetstream/change/plausibility.ts'
+import {editStream} from '../../lib/core/jetstream/change/save-stream.ts'
+import {listOpen} from '../../lib/core/jetstream/change/wanted.ts'
 import {withFieldNames} from '../../lib/core/jetstream/config/field-names.ts'
+import {checkConfig} from '../../lib/core/jetstream/config/fields.ts'
 import {STREAM_FIELDS} from '../../lib/core/jetstream/config/stream-fields.ts'
-import {forecastLoss} from '../../lib/core/jetstream/loss/forecast.ts'
+import {readEditFile} from '../../lib/topics/apply/read/edit-file.ts'
 import {streamAdvice} from '../../lib/topics/diagnosis/lint/rules.ts'
 import {
   aboutField,
@@ -63,49 +63,21 @@ export default class StreamEdit extends NatsCommand {
 
   async run(): Promise<StreamInfo | EditPreview> {
     const {args, flags, raw} = await this.parse(StreamEdit)
-    const file = flags.config ? readConfigFile(flags.config, STREAM_FIELDS) : undefined
+    const file = await readEditFile(flags.config, STREAM_FIELDS, args)
     const api = await this.jetstream()
     const named = args.stream ?? (file?.config.name as string | undefined) ?? file?.name
     const present = await pickStreamInfo(api, named, {all: flags.all})
     const {config: before} = present
-    const title = `Stream ${before.name}`
-    const interactive = wantsEditor(namesOfGiven(raw), flags.interactive)
-    // The stream can receive messages while the editor is open.
-    const current = interactive ? undefined : present
+    const options = {...flags, file, interactive: wantsEditor(namesOfGiven(raw), flags.interactive)}
 
-    const info = await changeConfig(
-      api,
-      {
-        title,
-        before,
-        fields: STREAM_FIELDS,
-        identity: STREAM,
-        about: aboutField,
-        findWarnings: (after) =>
-          toWarnings(title, findUnlikelyInStream(after), findUnlikelyInStream(before)),
-        forecast: (after) =>
-          forecastLoss(
-            api,
-            title,
-            {kind: 'stream', stream: before.name, action: 'update', before, after},
-            current,
-          ),
-        check: (dryRun, after) => dryRun.updateStream(before, after),
-        build: (config) => buildStream(config, flags),
-        update: async (config, announcement) => {
-          await updateStream(api, before, config, announcement)
-          // The answer to an update lacks the cluster and the number of subjects.
-          return streamInfo(api, before.name)
-        },
-      },
-      {file, interactive, 'dry-run': flags['dry-run']},
-      {
-        announce: (text) => this.changes.show(text, flags),
-        warn: (text) => this.warn(this.changes.withTarget(text)),
-        notice: this.notice,
-        confirm: (plan) => this.changes.confirmLoss(plan, flags),
-      },
-    )
+    const title = `Stream ${before.name}`
+    const asset = {title, before, fields: STREAM_FIELDS, identity: STREAM, about: aboutField}
+    const info = await changeConfig(this.changes, api, asset, options, (edited) => {
+      const config = buildStream(edited, flags)
+      checkConfig(config, STREAM_FIELDS, before)
+      const open = listOpen({max_bytes: config.max_bytes, num_replicas: config.num_replicas})
+      return editStream(this.changes, api, present, {config, open}, options)
+    })
     if (!info) return flags['dry-run'] ? {differences: []} : present
 
     this.log(`Stream ${before.name} was updated\n`)

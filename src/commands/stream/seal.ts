@@ -2,7 +2,7 @@ import {NatsCommand} from '../../lib/core/command.ts'
 import {Args, examples, force} from '../../lib/core/flags/flags.ts'
 import {offerAll, pickOptions, pickStream} from '../../lib/core/jetstream/api/pick.ts'
 import {streamInfo} from '../../lib/core/jetstream/api/streams.ts'
-import {updateStream} from '../../lib/core/jetstream/change/make-stream.ts'
+import {updateStream} from '../../lib/core/jetstream/change/send.ts'
 import {renderStreamInfo} from '../../lib/topics/stream/info.ts'
 
 export default class StreamSeal extends NatsCommand {
@@ -23,7 +23,7 @@ export default class StreamSeal extends NatsCommand {
     )
 
     const {config} = await streamInfo(api, stream)
-    const info = await updateStream(api, config, {...config, sealed: true}, announcement)
+    const info = await updateStream(api, config, {config: {...config, sealed: true}}, announcement)
 
     this.log(renderStreamInfo(info))
     return info

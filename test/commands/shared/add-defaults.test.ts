@@ -10,13 +10,15 @@ describe.each(['2.9', '2.10', 'newest'] as const)('without a terminal, on %s', a
     'stream add MIRROR --mirror S',
     'stream add COPY --source S',
     'consumer add S worker --pull --deliver all --ack explicit',
+    'consumer add S plain',
     'consumer add S push --target out --filter s.a',
     'consumer add S recent --pull --deliver 1h --backoff linear',
   ])('%s can be repeated', async (line) => {
-    for (const {code, stderr} of [await nats(line), await nats(line)]) {
-      expect(stderr).toMatch(/^.* get their defaults. These cannot be changed later: .*\n$/)
-      expect(code).toBe(0)
-    }
+    expect(await nats(line)).toMatchObject({
+      code: 0,
+      stderr: expect.stringMatching(/^.* get their defaults. These cannot be changed later: .*\n$/),
+    })
+    expect(await nats(line)).toMatchObject({code: 0, stderr: ''})
   })
 
   test.each([
@@ -34,6 +36,13 @@ describe.each(['2.9', '2.10', 'newest'] as const)('without a terminal, on %s', a
     const {code, stdout, stderr} = await nats(`${line} --defaults --json`)
     expect({code, stderr}).toEqual({code: 0, stderr: expect.stringContaining('replaces settings')})
     expect(JSON.parse(stdout).config).not.toEqual(config)
+  })
+
+  test('a start that was given as a duration can be repeated with --defaults', async () => {
+    const line = 'consumer add S hour --pull --deliver 1h --defaults'
+    const {config} = await nats.json(line)
+    expect((await nats.json(line)).config).toEqual(config)
+    await nats.fails(line.replace('1h', '2h'), 1, 'start time can not be updated')
   })
 
   test('defaults do not change a stream', async () => {

@@ -8,18 +8,10 @@ const config = `
   jetstream: {max_file: 2GB}
   accounts {
     MAIN: {jetstream: enabled, users: [{user: main, password: p}]}
-    NEEDS: {jetstream: {max_file: 1GB, max_bytes_required: true}, users: [{user: needs, password: p}]}
     NOJS: {users: [{user: nojs, password: p}]}
   }
   no_auth_user: main`
 const {nats} = await startServer({config, jetstream: true})
-
-test('add chooses a limit in bytes if the account requires one', async () => {
-  const login = '--user needs --password p'
-  const {config} = await nats.json(`stream add AUTO --subjects auto --defaults ${login}`)
-  expect(config.max_bytes).toBe(268_435_456)
-  await nats.fails(`stream add NO --subjects no --max-bytes=-1 --defaults ${login}`, 1, '(10113)')
-})
 
 test.each(['stream add NEW --subjects n --defaults', 'stream ls'])(
   'without JetStream, %s exits with 7',

@@ -26,6 +26,6 @@ test.each([
     expect((await add(`--max-bytes ${free + 1} --dry-run`)).stderr).toContain('10047')
     expect((await add(`--max-bytes ${free + 1}`)).stderr).toContain('10047')
     expect(await add(`--max-bytes ${free} --dry-run`)).toMatchObject({code: 10})
-    expect(JSON.parse((await add('--json')).stdout)).toMatchObject({config: {max_bytes: free}})
+    expect(JSON.parse((await add('--json')).stdout)).toMatchObject({config: {max_bytes: free / 2}})
   },
 )

@@ -5,7 +5,7 @@ import {resolveSettings} from '../../../src/lib/core/connection/settings/setting
 import {createApi} from '../../../src/lib/core/jetstream/api/api.ts'
 import {Announcement} from '../../../src/lib/core/jetstream/api/destructive/announcement.ts'
 import {readDescription} from '../../../src/lib/topics/backup/folder.ts'
-import {listNeighbours, planRestore} from '../../../src/lib/topics/backup/plan/plan.ts'
+import {planRestore, readAccount} from '../../../src/lib/topics/backup/plan/plan.ts'
 import {restoreWithProgress} from '../../../src/lib/topics/backup/restore.ts'
 import {saveStream} from '../../../src/lib/topics/backup/save.ts'
 import {expectBodies} from '../../support/faults/links/bodies.ts'
@@ -32,8 +32,8 @@ const restore =
   ({stream}: LinkTrial, folder: string): Work =>
   async ({api, warn, interrupt: signal}) => {
     const request = {folder, backup: readDescription(folder), savedName: stream.name}
-    const streams = await listNeighbours(api)
-    const plan = await planRestore(api, request, {withConsumers: true, streams})
+    const account = await readAccount(api)
+    const plan = await planRestore(api, request, {withConsumers: true, ...account})
     const announcement = Announcement.forOwnData(stream.name)
     await restoreWithProgress(api, plan, {log() {}, notice() {}, warn, signal, announcement})
   }

@@ -2,7 +2,7 @@ import {CliError} from '../../core/base/errors.ts'
 import {ifFound, type JetStreamApi} from '../../core/jetstream/api/api.ts'
 import type {Announcement} from '../../core/jetstream/api/destructive/announcement.ts'
 import {streamInfo} from '../../core/jetstream/api/streams.ts'
-import {createStream} from '../../core/jetstream/change/make-stream.ts'
+import {createStream} from '../../core/jetstream/change/send.ts'
 import {newStream} from '../../core/jetstream/config/stream-fields.ts'
 import {publishOne} from '../../core/jetstream/publish/one.ts'
 import {getMessage} from '../../core/jetstream/read/get.ts'
@@ -54,7 +54,7 @@ export class HeldMessages {
       storage: like.storage,
       num_replicas: api === this.api ? like.num_replicas : 1,
     }
-    await createStream(this.api, config, announcement, {chooseLimit: true})
+    await createStream(this.api, {config, open: ['max_bytes', 'num_replicas']}, announcement)
   }
 
   /**

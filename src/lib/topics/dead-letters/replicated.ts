@@ -3,7 +3,7 @@ import {firstVersion} from '../../core/base/server-versions.ts'
 import type {JetStreamApi} from '../../core/jetstream/api/api.ts'
 import {jetstreamHas} from '../../core/jetstream/api/requirements.ts'
 import {listReachableStreams} from '../../core/jetstream/api/streams.ts'
-import {isSingleServer} from '../../core/jetstream/change/single-server.ts'
+import {seemsSingle} from '../../core/jetstream/change/single-server.ts'
 import {shortList} from '../../core/output/human.ts'
 
 const ADVICE =
@@ -11,7 +11,7 @@ const ADVICE =
 
 /** A warning if streams delete the messages that dead letters refer to, or if that is unknown. */
 export async function describeReplicatedLoss(api: JetStreamApi): Promise<string | undefined> {
-  if (isSingleServer(api)) return undefined
+  if (seemsSingle(api)) return undefined
 
   const names = await api.optional(listAffected).catch((error) => {
     if (!(error instanceof CliError)) throw error

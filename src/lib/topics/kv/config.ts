@@ -18,10 +18,10 @@ import type {
   StreamInfo,
   StreamSource,
 } from '../../core/jetstream/api/streams.ts'
+import {applyBucketOptions} from '../../core/jetstream/bucket/config.ts'
 import {bucketFlags, newBucketFlags} from '../../core/jetstream/bucket/flags.ts'
 import {checkBucket, KV, toBucketName, toStreamName} from '../../core/jetstream/bucket/kind.ts'
 import {clusterSection, headline} from '../../core/jetstream/bucket/render.ts'
-import {applyBucketOptions} from '../../core/jetstream/change/bucket.ts'
 import {moveSection} from '../../core/jetstream/cluster/move-section.ts'
 import {
   ifPositive,

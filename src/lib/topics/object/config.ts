@@ -1,7 +1,7 @@
 import type {StreamConfig} from '../../core/jetstream/api/streams.ts'
+import {applyBucketOptions} from '../../core/jetstream/bucket/config.ts'
 import type {BucketOptions} from '../../core/jetstream/bucket/flags.ts'
 import {OBJECT, toStreamName} from '../../core/jetstream/bucket/kind.ts'
-import {applyBucketOptions} from '../../core/jetstream/change/bucket.ts'
 import {newStream} from '../../core/jetstream/config/stream-fields.ts'
 
 /**

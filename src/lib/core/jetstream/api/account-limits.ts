@@ -3,6 +3,9 @@ import type {StreamConfig} from './streams.ts'
 
 export type Placed = Partial<Pick<StreamConfig, 'name' | 'storage' | 'num_replicas' | 'max_bytes'>>
 
+/** The size limit of a stream if the account requires one, and has room for it. */
+export const DEFAULT_MAX_BYTES = 256 * 1024 * 1024
+
 export const findTier = (account: AccountInfo, {num_replicas: replicas}: Placed) =>
   account.tiers?.[`R${replicas || 1}`] ?? account
 

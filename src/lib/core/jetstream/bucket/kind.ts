@@ -28,6 +28,8 @@ export type BucketKind = {
   title: string
   /** As in `No Key-Value buckets found`. */
   label: string
+  /** As in `create bucket CFG`. */
+  noun: string
 }
 
 export const KV: BucketKind = {
@@ -35,12 +37,14 @@ export const KV: BucketKind = {
   prefix: 'KV_',
   title: 'Key-Value Store',
   label: 'Key-Value',
+  noun: 'bucket',
 }
 export const OBJECT: BucketKind = {
   topic: 'object',
   prefix: 'OBJ_',
   title: 'Object Store',
   label: 'Object Store',
+  noun: 'object store',
 }
 
 /** The kind of bucket that a stream belongs to; undefined for other streams. */

@@ -4,14 +4,11 @@ import {isNewerThanKnown, NEWEST_SERIES} from '../../base/server-versions.ts'
 import {parseDocument} from '../../documents/json-file.ts'
 import {dryRunFlag, Flags, force, globalFlags, textFlag} from '../../flags/flags.ts'
 import {readNamedFile} from '../../os/files.ts'
-import type {Text} from '../../output/sanitize.ts'
 import {isInputTerminal, isOutputTerminal} from '../../output/terminal.ts'
 import {writeWarning} from '../../output/warning.ts'
 import {ApiError, type JetStreamApi} from '../api/api.ts'
 import {
-  type Announcement,
-  type Forecast,
-  type LossPlan,
+  type LossFlags,
   type LossRecord,
   reportForecasts,
   toLossRecord,
@@ -23,11 +20,9 @@ import {
   checkConfig,
   configNeeds,
   type Difference,
-  differences,
   type Fields,
   isZero,
   normalise,
-  renderDifferences,
   sameValue,
   unknownFields,
   unsetValue,
@@ -37,13 +32,13 @@ import {serverMetadata, withoutServerMetadata} from '../config/metadata.ts'
 import {changeStream} from '../config/stream-fields.ts'
 import type {About} from '../config/yaml.ts'
 import {suggestFields} from '../hints/fields.ts'
-import {DryRun} from './refusals/dry-run.ts'
+import type {Edited, Reporter} from './review.ts'
 
 /** Flags that `stream edit` and `consumer edit` share. */
 export const changeFlags = (kind: 'stream' | 'consumer') => ({
   config: textFlag(
     'FILE',
-    `Read all or part of the configuration from a JSON file, such as the output of \`${kind} info --json\``,
+    `Read all or part of the configuration from a file, such as the output of \`${kind} info --json\` or a file of \`apply\``,
   ),
   interactive: Flags.boolean({
     char: 'i' as const,
@@ -74,89 +69,58 @@ export function wantsEditor(given: Set<string>, interactive?: boolean): boolean 
  * @param names the fields that mark a file as a complete configuration
  */
 export const changeDescription = (names: string) =>
-  `Only settings given by flags are changed. A file with the ${names} replaces the whole configuration, and missing fields get the server's defaults. Any other file changes only the fields it contains; null removes a field. --dry-run exits with code 10 if there are differences, otherwise with 0.`
+  `Only settings given by flags are changed. A file with the ${names} replaces the whole configuration, and missing fields get the server's defaults. Any other file changes only the fields it contains; null removes a field. --dry-run exits with code 10 if there are differences, otherwise with 0. The server cannot refuse an outdated edit, so one of two simultaneous edits can be lost.`
 
-export type ChangedAsset<T, Info> = {
+/** A stream or consumer to edit. */
+export type ChangedAsset<T> = {
   /** `Stream ORDERS` */
   title: string
   before: T
   fields: Fields
   identity: Identity
   about: About
-  build: (config: T) => T
-  /** @throws what the update would throw */
-  check: (dryRun: DryRun, config: T) => Promise<void>
-  /** Warnings about new settings that can hardly be meant. */
-  findWarnings: (config: T) => string[] | Promise<string[]>
-  forecast: (config: T) => Promise<Forecast>
-  update: (config: T, announcement: Announcement) => Promise<Info>
 }
 
 /** The result of an edit with --dry-run. */
 export type EditPreview = {differences: Difference[]} & Partial<LossRecord>
 
-type Reporter = {
-  /** Shows the differences. */
-  announce: (text: Text) => void
-  /** Gets the warnings of a dry run. */
-  warn: (text: string) => void
-  notice: (text: string) => void
-  /** Throws if the user declines. */
-  confirm: (plan: LossPlan) => Promise<Announcement>
-}
+type EditFlags = LossFlags & {file?: ConfigFile; interactive?: boolean}
 
 /**
- * Applies a file, an edited text or flags to a configuration: shows the differences, confirms, and
- * updates it.
+ * Applies a file or an edited text to a configuration, and passes that on.
  *
  * @returns the new information; undefined if nothing differs
  * @throws CliError (10) for a dry run with differences; UsageError for an invalid configuration
  */
 export async function changeConfig<T extends Json, Info>(
+  reporter: Reporter,
   api: JetStreamApi,
-  subject: ChangedAsset<T, Info>,
-  {
-    file,
-    interactive,
-    'dry-run': dryRun,
-  }: {file?: ConfigFile; interactive?: boolean; 'dry-run'?: boolean},
-  report: Reporter,
+  asset: ChangedAsset<T>,
+  flags: EditFlags,
+  save: (config: T) => Promise<Edited<Info>>,
 ): Promise<Info | undefined> {
-  const {title, before, fields, identity, build, update} = subject
-  const change = async (edited: T): Promise<Info | undefined> => {
-    const config = build(edited)
-    checkConfig(config, fields, before)
-
-    const changes = differences(before, config, fields)
-    if (changes.length === 0) {
-      report.announce('No difference in configuration')
+  const {title, before, fields, identity} = asset
+  const change = async (config: T): Promise<Info | undefined> => {
+    const {info, differences, forecast, announcement} = await save(config)
+    if (announcement) return info
+    if (!forecast) {
+      reporter.show('No difference in configuration', flags)
       return undefined
     }
 
-    report.announce(await renderDifferences(changes, fields))
-    const [forecast, warnings] = await Promise.all([
-      subject.forecast(config),
-      subject.findWarnings(config),
-    ])
-    for (const warning of warnings) writeWarning(warning)
-    if (dryRun) {
-      await subject.check(await DryRun.begin(api), config)
-      reportForecasts([forecast], report)
-      const result: EditPreview = {differences: changes, ...toLossRecord(forecast.loss)}
-      throw new CliError(`${title} would change`, {exitCode: ExitCode.Different, result})
-    }
-
-    // The editor can be open for a long time.
-    if (interactive) await forecast.recheck?.()
-    return update(config, await report.confirm({effect: `edit ${title}`, forecasts: [forecast]}))
+    const warn = (text: string) => writeWarning(reporter.withTarget(text))
+    reportForecasts([forecast], {warn, notice: writeWarning})
+    const result: EditPreview = {differences, ...toLossRecord(forecast.loss)}
+    throw new CliError(`${title} would change`, {exitCode: ExitCode.Different, result})
   }
 
-  if (interactive) return editConfig(api, subject, change)
+  const {file, interactive} = flags
+  if (interactive) return editConfig(api, asset, change)
   if (!file) return change(before)
 
   const {config, kept} = overlay(before, file.config, identity, fields)
   if (kept.length > 0) {
-    report.notice(`${file.path} is a partial configuration; unchanged: ${kept.join(', ')}`)
+    writeWarning(`${file.path} is a partial configuration; unchanged: ${kept.join(', ')}`)
   }
 
   return withFile(api, file, fields, () => change(config))
@@ -167,7 +131,7 @@ export async function changeConfig<T extends Json, Info>(
  */
 async function editConfig<T extends Json, Info>(
   api: JetStreamApi,
-  {title, before, fields, identity: {names}, about}: ChangedAsset<T, Info>,
+  {title, before, fields, identity: {names}, about}: ChangedAsset<T>,
   change: (config: T) => Promise<Info | undefined>,
 ): Promise<Info | undefined> {
   const [{configFromYaml, configToYaml}, {editText}] = await Promise.all([
@@ -241,6 +205,8 @@ export function overlay<T extends Json>(
   }
 
   for (const name of names) config[name] = before[name]
+  // `apply` allows direct gets for a file without this field, and `add` does not.
+  if (!('allow_direct' in file)) config.allow_direct = before.allow_direct
   if (isWhole || 'metadata' in file) {
     config.metadata = {...serverMetadata(before), ...(file.metadata as object | undefined)}
   }

@@ -48,16 +48,6 @@ export function findUnlikelyInConsumer(
   return [...findUnlikelyFilters(config, stream), ...findUnlikelyDurations(own, CONSUMER_FIELDS)]
 }
 
-/** The warnings for settings, except for those that were unlikely before a change. */
-export const toWarnings = (
-  title: string,
-  found: UnlikelySetting[],
-  before: UnlikelySetting[] = [],
-): string[] =>
-  found
-    .filter(({text}) => !before.some((known) => known.text === text))
-    .map(({text}) => `WARNING: ${title}: ${text}`)
-
 /** Requests the stream of a consumer if it has a filter that is new. Never fails. */
 export async function readStreamForFilters(
   api: JetStreamApi,

@@ -1,22 +1,56 @@
+// A single server holds one replica. What the connected server says about itself proves nothing,
+// because a leaf node can pass the requests of an account on to a cluster. So the API is probed.
 import {serverHas} from '../../base/server-versions.ts'
-import {ApiError, type JetStreamApi} from '../api/api.ts'
+import {counted} from '../../output/human.ts'
+import {ApiError, ifFound, type JetStreamApi} from '../api/api.ts'
 import type {Announcement} from '../api/destructive/announcement.ts'
 import {sendStreamUpdate} from '../api/destructive/requests.ts'
 import {ErrorCode} from '../api/error-codes.ts'
 import type {StreamConfig} from '../api/streams.ts'
 import {withoutServerMetadata} from '../config/metadata.ts'
+import {ifSuccessful} from '../hints/failure.ts'
 
-/** What the connected server says about itself, if it is the one that answers the API. */
+/** What the connected server says about itself, if it seems to be the one that answers the API. */
 export function findOwnServer({connection, prefix}: JetStreamApi) {
   return prefix === '$JS.API' && connection.info?.jetstream ? connection.info : undefined
 }
 
-/** Whether the connected server answers the API, and shows that it is not in a cluster. */
-export function isSingleServer(api: JetStreamApi): boolean {
+/** A guess, which must not become a refusal. */
+export function seemsSingle(api: JetStreamApi): boolean {
   const server = findOwnServer(api)
   if (!server || server.connect_urls?.length) return false
   // A single leaf node uses its own name as that of its cluster.
   return !server.cluster || server.cluster === server.server_name
+}
+
+/** The error of servers. */
+const refuseReplicas = () =>
+  new ApiError({
+    code: 500,
+    err_code: ErrorCode.StreamReplicasNotSupported,
+    description: 'replicas > 1 not supported in non-clustered mode',
+  })
+
+/**
+ * Checks the replicas of a stream without changing anything.
+ *
+ * @returns a warning if there seem to be too few servers; only the system account can count them
+ * @throws ApiError if the API responds as a single server
+ */
+export async function checkReplicas(api: JetStreamApi, config: StreamConfig) {
+  const {num_replicas: replicas = 1, placement} = config
+  const problem = `it has ${replicas} replicas, but`
+  if (replicas > 1 && seemsSingle(api)) {
+    // A cluster lists no consumers for a missing stream, and a single server reports an error.
+    const listing = ifFound(api.asOptional.request('CONSUMER.LIST.nats-cluster-probe'))
+    const isSingle = await ifSuccessful(listing.then((list) => list === undefined))
+    if (isSingle) throw refuseReplicas()
+    return isSingle === false ? undefined : `${problem} the server does not seem to be clustered`
+  }
+
+  const announced = findOwnServer(api)?.connect_urls?.length ?? Infinity
+  if (announced >= replicas || placement?.cluster) return undefined
+  return `${problem} the cluster announces ${counted(announced, 'server')}`
 }
 
 /**
@@ -36,26 +70,10 @@ export async function checkReplicaChange(
   const server = findOwnServer(api)
   if (server?.connect_urls?.length) return
   if (server && serverHas(server.version, 'refusesReplicasWithoutCluster')) return
-  if (!isSingleServer(api) && (await respondsAsCluster(api, before, announcement))) return
+  // Only a cluster names itself after an update. This one changes nothing, and is always permitted.
+  if ((await sendStreamUpdate(api, withoutServerMetadata(before), announcement)).cluster) return
 
-  const error = new ApiError({
-    code: 500,
-    err_code: ErrorCode.StreamReplicasNotSupported,
-    description: 'replicas > 1 not supported in non-clustered mode',
-  })
+  const error = refuseReplicas()
   error.hint = 'a single server holds one replica: use --replicas 1'
   throw error
-}
-
-/**
- * A single server can have a cluster name, and reports it in the information of a stream. Only a
- * real cluster reports it after an update, so this sends one that changes nothing.
- */
-async function respondsAsCluster(
-  api: JetStreamApi,
-  config: StreamConfig,
-  announcement: Announcement,
-): Promise<boolean> {
-  const {cluster} = await sendStreamUpdate(api, withoutServerMetadata(config), announcement)
-  return Boolean(cluster)
 }

@@ -14,7 +14,7 @@ type Settings<Options> = {
 }
 
 /**
- * The command that creates the same configuration without prompts. Options that change nothing are
+ * Names the command that creates the same configuration without prompts. Options that change nothing are
  * omitted.
  *
  * @param words what follows `nats`: `stream add ORDERS`
@@ -42,7 +42,8 @@ export function equivalentCommand<Options extends object>(
         durations.includes(option) && isInteger(item) ? formatNanoseconds(item) : String(item)
       return [value].flat().flatMap((item) => [`--${option}`, text(item)])
     })
-  return ['nats', ...words, ...flags, '--defaults'].map(quoteForShell).join(' ')
+  const line = ['nats', ...words, ...flags, '--defaults'].map(quoteForShell).join(' ')
+  return `Equivalent command:\n${line}`
 }
 
 /** The flags of the fields that are durations. */

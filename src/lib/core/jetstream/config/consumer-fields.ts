@@ -110,6 +110,10 @@ export const CONSUMER_FIELDS: Fields = {
   metadata: {kind: 'notes', flag: 'metadata', since: '2.10.0', about: 'Metadata: texts by name'},
 }
 
+/** Servers replace the ack wait with the first delay of a backoff. */
+export const deriveConsumer = (config: ConsumerConfig): ConsumerConfig =>
+  config.backoff?.length ? {...config, ack_wait: config.backoff[0]} : config
+
 /**
  * Changes fields of a consumer, and sets those that servers derive from others, so that a
  * comparison finds only what an update can change.
@@ -123,9 +127,9 @@ export function changeConsumer(
   changes: Json,
   {consumer_limits: limits = {}}: Partial<StreamConfig> = {},
 ): ConsumerConfig {
-  const config: ConsumerConfig = changeFields(before ?? defaults, changes)
-  if (config.backoff?.length) config.ack_wait = config.backoff[0]
-  else if (before?.backoff?.length && !('ack_wait' in changes)) delete config.ack_wait
+  const config = deriveConsumer(changeFields(before ?? defaults, changes))
+  const losesBackoff = before?.backoff?.length && !config.backoff?.length
+  if (losesBackoff && !('ack_wait' in changes)) delete config.ack_wait
 
   for (const [field, limit] of Object.entries(limits)) {
     if (isZero(config[field]) && (!before || field in changes)) config[field] = limit

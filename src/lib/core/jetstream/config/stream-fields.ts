@@ -216,6 +216,9 @@ export function deriveStream(config: StreamConfig, before: StreamConfig | undefi
     derived.mirror_direct = before.mirror_direct
   }
 
+  // A stream with sources gets the usual window from this program, or from a server before 2.14.
+  const hasUsualWindow = before?.duplicate_window === defaultWindow(config)
+  if (hasUsualWindow && !isZero(config.sources)) derived.duplicate_window ??= defaultWindow(config)
   return derived
 }
 

@@ -25,8 +25,6 @@ const HINTS: Record<number, FindHint> = {
     `delete a stream or bucket, or raise the limit; ${SEE_LIMITS}`,
   [ErrorCode.MemoryResourcesExceeded]: explainSize,
   [ErrorCode.StorageResourcesExceeded]: explainSize,
-  [ErrorCode.StreamNameExist]: async (failure) =>
-    (await import('./existing.ts')).explainExisting(failure),
   [ErrorCode.StreamNotFound]: suggestStream,
   [ErrorCode.StreamMaxBytesRequired]: explainSize,
   [ErrorCode.StreamStoreFailed]: explainFull,

@@ -1,6 +1,7 @@
 import {serverHas} from '../../base/server-versions.ts'
 import {bytes} from '../../output/human.ts'
 import {
+  DEFAULT_MAX_BYTES,
   findStorageKind,
   findStorageLimit,
   findTier,
@@ -70,7 +71,6 @@ async function findRoom(failure: Failure, config: StreamConfig): Promise<Room | 
   }
 }
 
-const MODEST_BYTES = 256 * 1024 * 1024
 /** An estimate of the files in a backup besides the messages. */
 const METADATA_BYTES = 64 * 1024
 
@@ -126,7 +126,7 @@ export async function explainSize(failure: Failure): Promise<string | undefined>
   const least = Math.max(stored, current + 1)
   if (wanted === 0 && largest >= least) {
     // What a stream reserves is lost to the others, so this is never all that is left.
-    const modest = Math.min(MODEST_BYTES, perStream, reservable / 2)
+    const modest = Math.min(DEFAULT_MAX_BYTES, perStream, reservable / 2)
     const size = Math.floor(modest > least ? modest : Math.min(2 * least, (least + largest) / 2))
     const example = suggestValue(failure, 'max_bytes', formatSize(size, least + 1), size)
     return `each stream needs a size limit${example ? `: for example, ${example}` : ''}; ${SEE_LIMITS}`

@@ -45,19 +45,15 @@ export async function forecastLoss(
   return {...toForecast(title, operation, loss), recheck}
 }
 
-/**
- * Creating a stream that exists changes nothing, so only a new one with a mirror or sources can
- * delete something.
- */
+/** Only a new stream with a mirror or sources can delete something. */
 export async function forecastNewStream(
   api: JetStreamApi,
+  title: string,
   config: StreamConfig,
+  exists = false,
 ): Promise<Forecast> {
-  const title = `Stream ${config.name}`
   const operation = {kind: 'stream', stream: config.name, action: 'create', after: config} as const
-  const isHarmless =
-    listOrigins(config).length === 0 ||
-    (await api.safetyCheck((api) => ifFound(streamInfo(api, config.name))))
+  const isHarmless = exists || listOrigins(config).length === 0
   return isHarmless ? toForecast(title, operation, NO_LOSS) : forecastLoss(api, title, operation)
 }
 

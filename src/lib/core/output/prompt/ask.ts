@@ -43,7 +43,13 @@ export function needAnswers(missing: string[], Refusal = UsageError): void {
 
 /** The notice of an `add` that could not prompt. */
 export const describeDefaults = (consequence: string): string =>
-  `${describeSkipping()}, so missing settings get their defaults. ${consequence}`
+  `${describeSkipping()}, so missing settings get their defaults. ${consequence}`.trimEnd()
+
+/** The consequence for `describeDefaults`; empty if no such setting was assumed. */
+export function describeFixed(assumed: (string | false)[], separator = ', '): string {
+  const list = assumed.filter(Boolean).join(separator)
+  return list && `These cannot be changed later: ${list}`
+}
 
 /** Reports the UsageError that `read` throws for an answer. */
 export const checkWith =

@@ -9,10 +9,12 @@ import {ErrorCode} from '../../../core/jetstream/api/error-codes.ts'
 import {type StreamConfig, streamInfo} from '../../../core/jetstream/api/streams.ts'
 import {Bucket} from '../../../core/jetstream/bucket/keys.ts'
 import {KV, toBucketName} from '../../../core/jetstream/bucket/kind.ts'
-import {createStream, updateStream} from '../../../core/jetstream/change/make-stream.ts'
-import {differences, sameValue} from '../../../core/jetstream/config/fields.ts'
+import {createStream, putConsumer, updateStream} from '../../../core/jetstream/change/send.ts'
+import {listUnsaved} from '../../../core/jetstream/change/verify.ts'
+import type {OpenField} from '../../../core/jetstream/change/wanted.ts'
+import {sameValue} from '../../../core/jetstream/config/fields.ts'
+import {defaultWindow} from '../../../core/jetstream/config/stream-fields.ts'
 import {checkUnchanged, conflict} from '../../../core/jetstream/loss/check.ts'
-import {putConsumer} from '../../consumer/config/build.ts'
 import {createValue, putValue} from '../../kv/write.ts'
 import {getAssetFields} from '../config/defaults.ts'
 import type {Change, ConsumerChange, KeyChange, StreamChange} from '../plan/change.ts'
@@ -126,11 +128,9 @@ async function checkSaved(
 ): Promise<void> {
   if (!change.after || change.differences.length === 0) return
 
-  const saved = await read()
-  const requested = change.differences.map(({field}) => field)
-  const ignored = differences(saved.config, change.after, getAssetFields(change)).filter(
-    ({field}) => requested.includes(field),
-  )
+  const {before, after: sent} = change
+  const {config: saved} = await read()
+  const ignored = listUnsaved({before, sent, saved, fields: getAssetFields(change)})
   if (ignored.length === 0) return
 
   const fields = ignored.map(({field}) => field).join(', ')
@@ -156,12 +156,18 @@ async function addStream(
   config: StreamConfig,
   announcement: Announcement,
 ): Promise<void> {
-  const created = await createStream(api, {...config, sealed: false}, announcement, {
-    requestWindow: true,
-  })
+  // The plan has the usual duplicate window, which a server may not allow.
+  const open: OpenField[] =
+    config.duplicate_window === defaultWindow(config) ? ['duplicate_window'] : []
+  const created = await createStream(api, {config: {...config, sealed: false}, open}, announcement)
   // Servers refuse to create a sealed stream.
   if (config.sealed) {
-    await updateStream(api, created.config, {...created.config, sealed: true}, announcement)
+    await updateStream(
+      api,
+      created.config,
+      {config: {...created.config, sealed: true}},
+      announcement,
+    )
   }
 }
 
@@ -195,7 +201,7 @@ async function updateWhenReady(
   after: StreamConfig,
   announcement: Announcement,
 ): Promise<StreamConfig> {
-  const {config} = await retry(() => updateStream(api, before, after, announcement), {
+  const {config} = await retry(() => updateStream(api, before, {config: after}, announcement), {
     timeout: RECONFIGURING_MS,
     interval: 250,
     shouldRetry: isReconfiguring,

@@ -45,7 +45,6 @@ async function checkStream(dryRun: DryRun, change: StreamChange): Promise<void> 
     dryRun.deleteStream(temporary.name)
   }
 
-  // For a new stream, this saves a request: the plan has found that it does not exist.
   dryRun.deleteStream(change.stream)
   if (change.action !== 'delete') await dryRun.createStream({...change.after, sealed: false})
 }

@@ -14,11 +14,10 @@ import {
   streamInfo,
   streamNames,
 } from '../../../core/jetstream/api/streams.ts'
-import {createStream, updateStream} from '../../../core/jetstream/change/make-stream.ts'
+import {createStream, putConsumer, updateStream} from '../../../core/jetstream/change/send.ts'
 import {withoutServerMetadata} from '../../../core/jetstream/config/metadata.ts'
 import {checkUnchanged, conflict, isSameConfig} from '../../../core/jetstream/loss/check.ts'
 import {counted} from '../../../core/output/human.ts'
-import {putConsumer} from '../../consumer/config/build.ts'
 import type {ConsumerChange, StreamChange} from '../plan/change.ts'
 import {gainedSubjects} from '../plan/relations.ts'
 import {rehearse} from './rehearse.ts'
@@ -148,15 +147,13 @@ async function createOrFind(
   announcement: Announcement,
 ): Promise<void> {
   const first = next > 1 && !config.mirror ? {first_seq: greatest(next, config.first_seq ?? 0)} : {}
+  const initial = {...config, ...first, sealed: false}
   const deadline = createDeadline(api)
-  const create = () => createStream(api, {...config, ...first, sealed: false}, announcement)
+  const create = () => createStream(api, {config: initial}, announcement)
   await retryUntil(api, deadline, create).catch(async (error) => {
     const found = await retryUntil(api, deadline, () => ifFound(streamInfo(api, config.name)))
     // Another client could have created the stream.
-    if (
-      !found ||
-      !isSameConfig('stream', {...found.config, ...first}, {...config, ...first, sealed: false})
-    ) {
+    if (!found || !isSameConfig('stream', {...found.config, ...first}, initial)) {
       throw error
     }
   })
@@ -164,7 +161,7 @@ async function createOrFind(
   // The server needs first_seq only to create the stream.
   if (first.first_seq || config.sealed) {
     await retryUntil(api, deadline, () =>
-      updateStream(api, {...config, sealed: false}, config, announcement),
+      updateStream(api, {...config, sealed: false}, {config}, announcement),
     )
   }
 }

@@ -8,8 +8,7 @@ import {deleteStream} from '../../../core/jetstream/api/destructive/requests.ts'
 import {ErrorCode} from '../../../core/jetstream/api/error-codes.ts'
 import type {StreamConfig, StreamSource, Transform} from '../../../core/jetstream/api/streams.ts'
 import {listStoredSubjects} from '../../../core/jetstream/api/streams.ts'
-import {createStream} from '../../../core/jetstream/change/make-stream.ts'
-import {putConsumer} from '../../consumer/config/build.ts'
+import {createStream, putConsumer} from '../../../core/jetstream/change/send.ts'
 import {remove} from './retry.ts'
 
 /** Errors for exceeded limits of the account or server. */
@@ -47,10 +46,10 @@ export async function rehearse(
   const own = Announcement.forOwnData(name)
 
   try {
-    await createStream(api, config, own).catch((error) => {
+    await createStream(api, {config}, own).catch((error) => {
       const isShort = error instanceof ApiError && NO_ROOM.includes(error.errCode)
       if (!isShort || !sharesSpace(before, after)) throw error
-      return createStream(api, shrink(config, before), own)
+      return createStream(api, {config: shrink(config, before)}, own)
     })
     for (const consumer of consumers) {
       await putConsumer(api, name, isolatedConsumer(consumer, name), own, 'create')

@@ -17,10 +17,11 @@ import {
 } from '../../../core/jetstream/api/streams.ts'
 import {KV} from '../../../core/jetstream/bucket/kind.ts'
 import {
-  findUnlikelyInConsumer,
-  findUnlikelyInStream,
-  toWarnings,
-} from '../../../core/jetstream/change/plausibility.ts'
+  findConsumerWarnings,
+  findOrphans,
+  findStreamWarnings,
+  hasSubjects,
+} from '../../../core/jetstream/change/warnings.ts'
 import {type Difference, differences} from '../../../core/jetstream/config/fields.ts'
 import {isFixed} from '../../../core/jetstream/config/fixed.ts'
 import {estimateLoss} from '../../../core/jetstream/loss/estimate.ts'
@@ -29,12 +30,12 @@ import {type Asset, formatAssetTitle, getAssetFields} from '../config/defaults.t
 import type {Wanted} from '../read/read.ts'
 import type {Protection} from '../read/values.ts'
 import {type Change, inNameOrder} from './change.ts'
+import {completeStreams} from './complete.ts'
 import {findLeftovers} from './leftovers.ts'
 import {findOverlaps} from './overlap.ts'
 import {planKeys} from './plan-keys.ts'
 import {forbiddenBy, protectAffected, withMarks} from './protection.ts'
 import {findObsolete} from './prune.ts'
-import {withRequiredLimits} from './required-limit.ts'
 import {checkStartTime} from './start-time.ts'
 
 /** An asset in the files. */
@@ -80,8 +81,10 @@ export async function planChanges(
     if (info) streams.set(name, info)
   })
 
-  const limited = await withRequiredLimits(api, wanted, streams, warn)
-  const changes = await findLeftovers(api, wanted)
+  const [limited, changes] = await Promise.all([
+    completeStreams(api, wanted, streams, warn),
+    findLeftovers(api, wanted),
+  ])
   await forEachConcurrently(
     listAssets(limited, streams),
     CONCURRENCY.requests,
@@ -92,7 +95,7 @@ export async function planChanges(
         consumer === undefined || !info ? info : await ifFound(consumerInfo(api, stream, consumer))
       const compared = compareAsset(asset, existing?.config, config, own, {set, version, parent})
       if (!compared) return
-      for (const warning of findWarnings(compared, parent)) warn(warning)
+      for (const warning of await findWarnings(api, compared, wanted, info, parent)) warn(warning)
       if (info && consumer !== undefined && compared.after && compared.action !== 'update') {
         checkStartTime(version, info, consumer, compared.after)
       }
@@ -151,12 +154,25 @@ function ownOrInherited(
 
 type Compared = (StreamOperation | ConsumerOperation) & Pick<Change, 'differences' | 'fixed'>
 
-function findWarnings(change: Compared, parent: Json | undefined): string[] {
-  const find = (config: Json = {}) =>
-    change.kind === 'stream'
-      ? findUnlikelyInStream(config as StreamConfig)
-      : findUnlikelyInConsumer(config, parent as StreamConfig | undefined)
-  return toWarnings(formatAssetTitle(change), find(change.after), find(change.before))
+async function findWarnings(
+  api: JetStreamApi,
+  change: Compared,
+  wanted: Wanted,
+  info: StreamInfo | undefined,
+  parent: Json | undefined,
+): Promise<string[]> {
+  const title = formatAssetTitle(change)
+  if (!change.after) return []
+  if (change.kind === 'consumer') {
+    return findConsumerWarnings(title, change.after, change.before, parent as StreamConfig)
+  }
+
+  const refiltered = [...wanted.get(change.stream)!.consumers]
+    .filter(([, {config}]) => 'filter_subject' in config || 'filter_subjects' in config)
+    .filter(([, {config}]) => hasSubjects(config, change.after))
+    .map(([name]) => name)
+  const orphans = info ? await findOrphans(api, title, info, change.after, refiltered) : []
+  return [...findStreamWarnings(title, change.after, change.before), ...orphans]
 }
 
 /** The keys of a bucket that is no longer a mirror would keep the subjects of its origin. */

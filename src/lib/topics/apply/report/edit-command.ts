@@ -1,51 +1,34 @@
 import {Exit, ExitCode} from '../../../core/base/errors.ts'
 import {NatsCommand} from '../../../core/command.ts'
 import type {JetStreamApi} from '../../../core/jetstream/api/api.ts'
-import {
-  type Announcement,
-  type LossFlags,
-  toLossRecord,
-} from '../../../core/jetstream/api/destructive/announcement.ts'
-import type {StreamConfig, StreamInfo} from '../../../core/jetstream/api/streams.ts'
-import {BUCKET_FIELDS} from '../../../core/jetstream/bucket/fields.ts'
-import {DryRun} from '../../../core/jetstream/change/refusals/dry-run.ts'
-import {checkConfig, differences} from '../../../core/jetstream/config/fields.ts'
-import {STREAM_FIELDS} from '../../../core/jetstream/config/stream-fields.ts'
-import {forecastLoss} from '../../../core/jetstream/loss/forecast.ts'
-import {formatAssetTitle} from '../config/defaults.ts'
+import {type LossFlags, toLossRecord} from '../../../core/jetstream/api/destructive/announcement.ts'
+import {NO_LOSS} from '../../../core/jetstream/api/destructive/loss.ts'
+import type {StreamInfo} from '../../../core/jetstream/api/streams.ts'
+import type {Edited} from '../../../core/jetstream/change/review.ts'
+import {editStream} from '../../../core/jetstream/change/save-stream.ts'
+import type {WantedStream} from '../../../core/jetstream/change/wanted.ts'
 import {describeChange} from './render.ts'
 
-/** Base of the commands that edit buckets. */
+/** Base of the commands that edit buckets. Their dry runs print a line as `diff` does. */
 export abstract class BucketEditCommand extends NatsCommand {
-  /**
-   * Announces what a new configuration of a bucket deletes.
-   *
-   * @throws Exit with --dry-run: 10 if anything differs, otherwise 0; as announceLoss
-   */
-  protected async announceEdit(
+  /** @throws Exit with --dry-run: 10 if anything differs, otherwise 0; as editStream */
+  protected async editBucket(
     api: JetStreamApi,
-    {config: before}: StreamInfo,
-    after: StreamConfig,
+    existing: StreamInfo,
+    wanted: WantedStream,
     flags: LossFlags,
-  ): Promise<Announcement> {
-    checkConfig(after, BUCKET_FIELDS, before)
+  ): Promise<Edited<StreamInfo>> {
+    const edited = await editStream(this.changes, api, existing, wanted, flags)
+    if (!flags['dry-run']) return edited
+
+    const {differences, forecast} = edited
+    const loss = forecast?.loss ?? NO_LOSS
+    const [before, after] = [existing.config, wanted.config]
     const update = {kind: 'stream', stream: before.name, action: 'update', before, after} as const
-    const forecast = await forecastLoss(api, formatAssetTitle(update), update)
-    if (!flags['dry-run']) {
-      return this.changes.announceLoss(
-        {effect: `edit ${forecast.title}`, forecasts: [forecast]},
-        flags,
-      )
-    }
-
-    const {loss} = forecast
-    const found = differences(before, after, STREAM_FIELDS)
-    const isChange = found.length > 0
-    if (isChange) await (await DryRun.begin(api)).updateStream(before, after, BUCKET_FIELDS)
-
-    const change = {...update, ...loss, differences: found, fixed: []}
+    const change = {...update, ...loss, differences, fixed: []}
+    const isChange = differences.length > 0
     this.log(isChange ? `Would edit ${describeChange(change)}` : 'No difference in configuration')
-    const result = {differences: found, ...toLossRecord(loss), dry_run: true}
+    const result = {differences, ...toLossRecord(loss), dry_run: true}
     throw new Exit(isChange ? ExitCode.Different : ExitCode.Done, result)
   }
 }

@@ -11,7 +11,7 @@ import {asError, eachStream, type FailedStream, listFailures} from '../each.ts'
 import {type BackupDescription, backupFolders, readDescription} from '../folder.ts'
 import {overrideConfig} from '../override.ts'
 import {findExisting} from '../plan/existing.ts'
-import {checkRestore, listNeighbours, planRestore, type RestorePlan} from '../plan/plan.ts'
+import {checkRestore, planRestore, type RestorePlan, readAccount} from '../plan/plan.ts'
 import {restoreWithProgress} from '../restore.ts'
 import {RestoreCommand, restoreFlags} from './restore.ts'
 
@@ -50,7 +50,7 @@ export abstract class RestoreAccountCommand extends RestoreCommand {
       )
     }
 
-    const options = {withConsumers: flags.consumers, streams: await listNeighbours(api), signal}
+    const options = {withConsumers: flags.consumers, signal, ...(await readAccount(api))}
     const dryRun = flags['dry-run'] ? await DryRun.begin(api) : undefined
     const plans = new Map<string, RestorePlan>()
     const plan = async (name: string) => {

@@ -14,7 +14,7 @@ import type {Text} from '../../../core/output/sanitize.ts'
 import {readDescription} from '../folder.ts'
 import {overrideConfig} from '../override.ts'
 import {findExisting} from '../plan/existing.ts'
-import {checkRestore, listNeighbours, planRestore} from '../plan/plan.ts'
+import {checkRestore, planRestore, readAccount} from '../plan/plan.ts'
 import {restoreWithProgress} from '../restore.ts'
 import {RestoreCommand, restoreFlags} from './restore.ts'
 
@@ -56,7 +56,7 @@ export abstract class RestoreStreamCommand extends RestoreCommand {
     const plan = await planRestore(
       api,
       {folder, backup, savedName: saved.config.name},
-      {withConsumers: flags.consumers, streams: await listNeighbours(api), progress},
+      {withConsumers: flags.consumers, progress, ...(await readAccount(api))},
     )
     if (flags['dry-run']) await checkRestore(await DryRun.begin(api), plan)
 

@@ -8,9 +8,11 @@ import {
   type StreamConfig,
   type StreamInfo,
 } from '../../../core/jetstream/api/streams.ts'
+import {AccountDefaults} from '../../../core/jetstream/change/complete.ts'
 import type {DryRun} from '../../../core/jetstream/change/refusals/dry-run.ts'
 import type {RestoredSize} from '../../../core/jetstream/change/refusals/room.ts'
 import {findOwnServer} from '../../../core/jetstream/change/single-server.ts'
+import type {OpenField} from '../../../core/jetstream/change/wanted.ts'
 import {forecastNewStream} from '../../../core/jetstream/loss/forecast.ts'
 import {discardsOld, isLower} from '../../../core/jetstream/loss/limits.ts'
 import {counted} from '../../../core/output/human.ts'
@@ -30,7 +32,7 @@ import {
   refuseLosingFailed,
 } from './losses.ts'
 import {describeFollowers, isolateCopy} from './neighbours.ts'
-import {checkReplicas, checkServer, checkSettings, checkSubjects} from './target.ts'
+import {checkServer, checkServerCount, checkSettings, checkSubjects} from './target.ts'
 
 export type RestoreRequest = {
   folder: string
@@ -59,12 +61,20 @@ export type PlanOptions = {
   withConsumers: boolean
   /** The streams of the account; undefined if they cannot be listed. */
   streams: StreamInfo[] | undefined
+  defaults: AccountDefaults
   signal?: AbortSignal
   progress?: boolean
 }
 
-export const listNeighbours = async (api: JetStreamApi): Promise<StreamInfo[] | undefined> =>
-  (await api.safetyCheck(listReachableStreams))?.items
+/** What the plans of all streams need to know about the account. */
+export async function readAccount(api: JetStreamApi) {
+  const defaults = new AccountDefaults(api.asOptional)
+  const [listing] = await Promise.all([
+    api.safetyCheck(listReachableStreams),
+    defaults.readAccount(),
+  ])
+  return {streams: listing?.items, defaults}
+}
 
 /**
  * Finds out what a restore does, before anything is sent. The quick checks come first, because
@@ -79,17 +89,19 @@ export async function planRestore(
   options: PlanOptions,
 ): Promise<RestorePlan> {
   const {folder, savedName} = request
-  const {withConsumers, streams} = options
+  const {withConsumers, streams, defaults} = options
   const isCopy = request.backup.config.name !== savedName
   const {file, isNew} = await openArchive(request, withConsumers)
-  const {config, notes} = isCopy
+  const {config: given, notes} = isCopy
     ? await isolateCopy(api, request.backup.config, savedName)
     : {config: request.backup.config, notes: []}
+  const open: OpenField[] = Number(given.max_bytes) > 0 ? [] : ['max_bytes']
+  const config = await defaults.complete({config: given, open}, Number(request.backup.state.bytes))
   const backup = {...request.backup, config}
 
-  if (isNew) await checkServer(api, folder)
+  if (isNew) checkServer(await defaults.readAccount(), folder)
   notes.push(...(await checkSettings(api, config)))
-  notes.push(...checkReplicas(api, config))
+  notes.push(...(await checkServerCount(api, config)))
   await checkSubjects(api, config)
 
   const maxPayload = findOwnServer(api)?.max_payload
@@ -131,7 +143,7 @@ export async function planRestore(
       (sum, one) => sum + Object.keys(one.state.pending ?? {}).length,
       0,
     ),
-    forecasts: [own, await forecastNewStream(api, config)],
+    forecasts: [own, await forecastNewStream(api, own.title, config)],
     refusal: dropped.failed > 0 ? refuseLosingFailed(backup, dropped.failed) : undefined,
   }
 }

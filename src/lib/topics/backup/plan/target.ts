@@ -4,13 +4,17 @@ import {CONCURRENCY} from '../../../core/base/limits.ts'
 import {findLevelVersion, OLDEST_VERSION, serverHas} from '../../../core/base/server-versions.ts'
 import type {JetStreamApi} from '../../../core/jetstream/api/api.ts'
 import {ErrorCode} from '../../../core/jetstream/api/error-codes.ts'
-import {accountInfo, checkFeatures, jetstreamHas} from '../../../core/jetstream/api/requirements.ts'
+import {
+  type AccountInfo,
+  checkFeatures,
+  jetstreamHas,
+} from '../../../core/jetstream/api/requirements.ts'
 import {
   listStoredSubjects,
   type StreamConfig,
   streamNames,
 } from '../../../core/jetstream/api/streams.ts'
-import {findOwnServer, isSingleServer} from '../../../core/jetstream/change/single-server.ts'
+import {checkReplicas} from '../../../core/jetstream/change/single-server.ts'
 import {configNeeds} from '../../../core/jetstream/config/fields.ts'
 import {STREAM_FIELDS} from '../../../core/jetstream/config/stream-fields.ts'
 
@@ -20,30 +24,20 @@ export const REPLICAS_HINT =
   'nothing was restored; restore with fewer replicas, such as --replicas 1'
 
 /**
- * Only the system account can count the servers of a cluster, which refuses before it gets data.
- *
  * @returns a warning if the cluster seems too small
  * @throws CliError if a single server is to hold several replicas
  */
-export function checkReplicas(api: JetStreamApi, config: StreamConfig): string[] {
-  const server = findOwnServer(api)
-  const {name, num_replicas: replicas = 1} = config
-  if (!server || replicas <= 1) return []
-  if (isSingleServer(api)) {
+export async function checkServerCount(api: JetStreamApi, config: StreamConfig): Promise<string[]> {
+  const {name, num_replicas: replicas} = config
+  const warning = await checkReplicas(api, config).catch(() => {
     throw new CliError(`Stream ${name} has ${replicas} replicas, and the server is not clustered`, {
       hint: REPLICAS_HINT,
     })
-  }
-
-  const announced = server.connect_urls?.length ?? Infinity
-  if (announced >= replicas || config.placement?.cluster) return []
-  return [
-    `it has ${replicas} replicas, but the cluster announces ${announced} servers; see --replicas`,
-  ]
+  })
+  return warning ? [`${warning}; see --replicas`] : []
 }
 
-export async function checkServer(api: JetStreamApi, folder: string): Promise<void> {
-  const info = await api.optional(accountInfo)
+export function checkServer(info: AccountInfo | undefined, folder: string): void {
   const version = findLevelVersion(info?.api?.level ?? 0) ?? OLDEST_VERSION
   if (!info || serverHas(version, 'newArchive')) return
 

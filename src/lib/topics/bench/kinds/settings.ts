@@ -7,7 +7,7 @@ import {type BucketPlan, type ConsumerPlan, OWN_CONSUMER, type StreamPlan} from 
 
 // Settings that several kinds have in common.
 
-const GIB = 1024 ** 3
+export const GIB = 1024 ** 3
 
 /** The number of messages. With --duration there is no default. */
 export const getMessageCount = (

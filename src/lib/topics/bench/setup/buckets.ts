@@ -5,6 +5,7 @@ import {
   type StreamInfo,
   streamInfo,
 } from '../../../core/jetstream/api/streams.ts'
+import {applyBucketOptions} from '../../../core/jetstream/bucket/config.ts'
 import {
   type BucketKind,
   bucketInfo,
@@ -12,14 +13,14 @@ import {
   OBJECT,
   toStreamName,
 } from '../../../core/jetstream/bucket/kind.ts'
-import {applyBucketOptions, createBucket} from '../../../core/jetstream/change/bucket.ts'
+import {createStream} from '../../../core/jetstream/change/send.ts'
 import {listSubjects} from '../../../core/jetstream/read/subjects.ts'
 import {newObjectConfig} from '../../object/config.ts'
 import {metaSubject, metaSubjects} from '../../object/meta.ts'
 import type {BucketPlan} from '../plan.ts'
 import type {SetupContext, WorkloadSetup} from '../workload/workload.ts'
 import type {SetupCheck} from './check-context.ts'
-import {BUCKET_DESCRIPTION, isCreatedByBenchmark, reconfigure} from './reconfigure.ts'
+import {BUCKET_DESCRIPTION, isCreatedByBenchmark, reconfigure, toWanted} from './reconfigure.ts'
 
 const toBucketOptions = ({storage, replicas, maxBytes}: BucketPlan) => ({
   description: BUCKET_DESCRIPTION,
@@ -41,13 +42,14 @@ export const setUpPuttingObjects = (context: SetupContext<'bucket'>): Promise<Wo
 
 /** For a dry run: whether the bucket exists, or can be created. */
 export async function checkBucket(
-  {plan, api, dryRun, info}: SetupCheck,
+  {plan, api, dryRun, defaults, info}: SetupCheck,
   creates: boolean,
 ): Promise<void> {
   if (info) return
 
   const kind = plan.kind.startsWith('object') ? OBJECT : KV
-  if (creates) await dryRun.createStream(toConfig(kind, plan.bucket!))
+  const wanted = toWanted(toConfig(kind, plan.bucket!), plan)
+  if (creates) await dryRun.createStream(await defaults.complete(wanted))
   else await bucketInfo(api, kind, plan.bucket!.name)
 }
 
@@ -61,7 +63,7 @@ async function setUpPutting(
   const found = await ifFound(streamInfo(api, config.name))
   const info = found
     ? await adapt(found, config, context)
-    : await createBucket(api, kind, config, announcement)
+    : await createStream(api, {...toWanted(config, plan), bucket: kind}, announcement)
 
   if (plan.bucket.purge) await purgeStream(api, info.config.name, {}, announcement)
   return {facts: collectFacts(info, 0), stream: info.config}

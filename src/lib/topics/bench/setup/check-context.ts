@@ -1,5 +1,6 @@
 import type {JetStreamApi} from '../../../core/jetstream/api/api.ts'
 import type {StreamInfo} from '../../../core/jetstream/api/streams.ts'
+import type {AccountDefaults} from '../../../core/jetstream/change/complete.ts'
 import type {DryRun} from '../../../core/jetstream/change/refusals/dry-run.ts'
 import type {BenchmarkSettings} from '../plan.ts'
 
@@ -8,6 +9,7 @@ export type SetupCheck = {
   plan: BenchmarkSettings & {kind: string}
   api: JetStreamApi
   dryRun: DryRun
+  defaults: AccountDefaults
   /** The stream or bucket of the plan, if it exists. */
   info: StreamInfo | undefined
 }

@@ -1,6 +1,7 @@
 import {CliError, ExitCode} from '../../../core/base/errors.ts'
 import {ifFound, type JetStreamApi} from '../../../core/jetstream/api/api.ts'
 import {type StreamInfo, streamInfo} from '../../../core/jetstream/api/streams.ts'
+import {AccountDefaults} from '../../../core/jetstream/change/complete.ts'
 import {DryRun, look} from '../../../core/jetstream/change/refusals/dry-run.ts'
 import {checkDeletable} from '../../../core/jetstream/loss/remove.ts'
 import {counted} from '../../../core/output/human.ts'
@@ -20,6 +21,7 @@ import {checkReading} from './read.ts'
  */
 export async function checkBenchmarks(api: JetStreamApi, plans: BenchmarkPlan[]): Promise<void> {
   const seen = new Set<string>()
+  const defaults = new AccountDefaults(api.asOptional)
   let dryRun: DryRun | undefined
   for (const plan of plans) {
     const name = findStreamName(plan)
@@ -29,7 +31,7 @@ export async function checkBenchmarks(api: JetStreamApi, plans: BenchmarkPlan[])
     dryRun ??= await DryRun.begin(api)
     const read = ifFound(streamInfo(api, name)).then((info) => ({info}))
     const found = await look(`Stream ${name}`, read)
-    if (found) await checkBenchmark({api, dryRun, plan, info: found.info})
+    if (found) await checkBenchmark({api, dryRun, defaults, plan, info: found.info})
   }
 }
 

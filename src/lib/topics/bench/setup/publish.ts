@@ -16,7 +16,7 @@ import {
   streamInfo,
   streamNames,
 } from '../../../core/jetstream/api/streams.ts'
-import {createStream} from '../../../core/jetstream/change/make-stream.ts'
+import {createStream} from '../../../core/jetstream/change/send.ts'
 import {getSubjectFilter, type SettingsWith} from '../plan.ts'
 import type {SetupContext, WorkloadSetup} from '../workload/workload.ts'
 import type {SetupCheck} from './check-context.ts'
@@ -26,6 +26,7 @@ import {
   isCreatedByBenchmark,
   reconfigure,
   STREAM_DESCRIPTION,
+  toWanted,
 } from './reconfigure.ts'
 
 const OWN_STREAMS = ['benchstream', 'KV_benchbucket']
@@ -64,20 +65,19 @@ export async function setUpStream(
 }
 
 /** The checks of `setUpStream`, for a dry run. */
-export async function checkPublishing({api, dryRun, info, ...check}: SetupCheck): Promise<void> {
+export async function checkPublishing(check: SetupCheck): Promise<void> {
+  const {api, dryRun, defaults, info} = check
   const plan = check.plan as SettingsWith<'subject' | 'stream'>
   const {name, create, persistAsync = false} = plan.stream
   const batch = (['atomic', 'fast'] as const).find((one) => check.plan.kind.endsWith(one))
   const wanted = newConfig(plan, await checkServer(api, plan, batch), persistAsync)
   if (!info && !create) throw missingStream(api, name)
-  if (!info) return dryRun.createStream(wanted)
-
-  const {config} = info
-  if (create && isOwnStream(config)) {
+  if (!info || (create && isOwnStream(info.config))) {
     dryRun.deleteStream(name)
-    return dryRun.createStream(wanted)
+    return dryRun.createStream(await defaults.complete(toWanted(wanted, plan)))
   }
 
+  const {config} = info
   if (create) checkSameStorage(config, wanted)
   await checkReached(config, plan, probeByTrace(api))
   checkBatches(config, batch)
@@ -119,7 +119,7 @@ async function findOrCreate(
   const staysAsync = found?.config.persist_mode === 'async' && !findFixedSetting(plan, found.config)
   const wanted = newConfig(plan, version, persistAsync || staysAsync)
   if (!found && !create) throw missingStream(api, name)
-  if (!found) return createStream(api, wanted, announcement)
+  if (!found) return createStream(api, toWanted(wanted, plan), announcement)
   if (create && isOwnStream(found.config)) return adapt(found, wanted, context)
 
   if (create) checkSameStorage(found.config, wanted)

@@ -1,5 +1,6 @@
 import {CliError, ExitCode} from '../../../core/base/errors.ts'
 import {poll} from '../../../core/base/retry.ts'
+import {ApiError} from '../../../core/jetstream/api/api.ts'
 import {listConsumers} from '../../../core/jetstream/api/consumers.ts'
 import {deleteStream} from '../../../core/jetstream/api/destructive/requests.ts'
 import {
@@ -7,11 +8,15 @@ import {
   type StreamInfo,
   streamInfo,
 } from '../../../core/jetstream/api/streams.ts'
-import {createStream, updateStream} from '../../../core/jetstream/change/make-stream.ts'
+import {keepChosen} from '../../../core/jetstream/change/complete.ts'
+import {createStream, updateStream} from '../../../core/jetstream/change/send.ts'
+import type {OpenField, WantedStream} from '../../../core/jetstream/change/wanted.ts'
 import {listPeers} from '../../../core/jetstream/cluster/cluster-info.ts'
 import {describeUnfinished} from '../../../core/jetstream/cluster/move/wait.ts'
+import {sameValue} from '../../../core/jetstream/config/fields.ts'
 import {withoutServerMetadata} from '../../../core/jetstream/config/metadata.ts'
 import {bytes, counted} from '../../../core/output/human.ts'
+import {GIB} from '../kinds/settings.ts'
 import {type BenchmarkSettings, OWN_CONSUMER} from '../plan.ts'
 import type {SetupContext} from '../workload/workload.ts'
 
@@ -21,6 +26,15 @@ export const BUCKET_DESCRIPTION = 'nats bench bucket'
 /** Only such streams are deleted. A name is no proof, because anybody can create `benchstream`. */
 export const isCreatedByBenchmark = ({description}: StreamConfig): boolean =>
   description === STREAM_DESCRIPTION || description === BUCKET_DESCRIPTION
+
+/** The default size and replicas of a benchmark give way to the limits of the account. */
+export function toWanted(config: StreamConfig, {stream, bucket}: BenchmarkSettings): WantedStream {
+  const {maxBytes, replicas} = bucket ?? stream!
+  const open: OpenField[] = []
+  if (maxBytes === GIB) open.push('max_bytes')
+  if ((replicas ?? 1) === 1) open.push('num_replicas')
+  return {config, open}
+}
 
 /** Describes the setting of a plan that the server cannot change in an existing stream, if any. */
 export function findFixedSetting(
@@ -54,8 +68,15 @@ export async function reconfigure(
       warn(`Deleting the oldest messages of ${what} that exceed ${limit}`)
     }
 
-    const updated = await updateStream(api, config, wanted, announcement)
-    if (wanted.num_replicas !== config.num_replicas) await waitForReplicas(wanted, what, context)
+    const update = (after: StreamConfig) => updateStream(api, config, {config: after}, announcement)
+    const updated = await update(wanted).catch(async (error) => {
+      // The account may have made an earlier run choose another size.
+      const kept = await keepChosen(api.asOptional, toWanted(wanted, plan), config)
+      if (!(error instanceof ApiError) || sameValue(kept, wanted)) throw error
+      return update(kept)
+    })
+    const isScaled = updated.config.num_replicas !== config.num_replicas
+    if (isScaled) await waitForReplicas(updated.config, what, context)
     return updated
   }
 
@@ -65,7 +86,7 @@ export async function reconfigure(
     `Deleting ${what} of an earlier benchmark, with ${counted(state.messages, 'message')}${consumers}, to create it with ${setting}`,
   )
   await deleteStream(api, config.name, announcement)
-  return createStream(api, withoutServerMetadata(wanted), announcement)
+  return createStream(api, toWanted(withoutServerMetadata(wanted), plan), announcement)
 }
 
 const MAX_SCALING_MS = 30_000

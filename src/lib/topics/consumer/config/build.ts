@@ -1,22 +1,18 @@
-import {CliError, ExitCode, UsageError} from '../../../core/base/errors.ts'
+import {UsageError} from '../../../core/base/errors.ts'
 import {type Integer, minus, times, toInteger} from '../../../core/base/integers.ts'
 import {metadataMap, splitList} from '../../../core/flags/flags.ts'
 import type {JetStreamApi} from '../../../core/jetstream/api/api.ts'
-import {
-  type ConsumerConfig,
-  type ConsumerInfo,
-  consumerInfo,
-} from '../../../core/jetstream/api/consumers.ts'
-import type {Announcement} from '../../../core/jetstream/api/destructive/announcement.ts'
-import {sendConsumer} from '../../../core/jetstream/api/destructive/requests.ts'
+import type {ConsumerConfig} from '../../../core/jetstream/api/consumers.ts'
 import {checkName} from '../../../core/jetstream/api/name.ts'
-import {checkFeatures, ignored} from '../../../core/jetstream/api/requirements.ts'
 import {CONSUMER_FIELDS} from '../../../core/jetstream/config/consumer-fields.ts'
-import {configNeeds, isZero, sameValue} from '../../../core/jetstream/config/fields.ts'
+import {PUSH_FIELDS} from '../../../core/jetstream/config/exclusions.ts'
 import {serverMetadata} from '../../../core/jetstream/config/metadata.ts'
 import type {ConsumerOptions} from './flags.ts'
 import {dropBackoffFlags, dropModeFlags} from './redundant.ts'
 import {pauseUntil, startPolicy} from './time.ts'
+
+/** Where a consumer will be. A draft has no place. */
+export type Place = {api: JetStreamApi; stream: string}
 
 /** The configuration that the Go client gives a consumer without flags. */
 export const newConsumer = (options: ConsumerOptions): ConsumerConfig => ({
@@ -73,14 +69,6 @@ const CONVERSIONS: {[flag: string]: (value: never, base: ConsumerConfig, now: Da
   metadata: (values: string[], base) => ({...serverMetadata(base), ...metadataMap(values)}),
   pause: (until: string, _base, now) => pauseUntil(until, now).toISOString(),
 }
-
-const PUSH_FIELDS = [
-  'deliver_subject',
-  'deliver_group',
-  'rate_limit_bps',
-  'idle_heartbeat',
-  'flow_control',
-]
 
 function applyMode(config: ConsumerConfig, options: ConsumerOptions): void {
   // A copy can have another mode (push or pull) than its source. The server then refuses the fields
@@ -160,71 +148,9 @@ function applyGroups(config: ConsumerConfig, options: ConsumerOptions): void {
   }
 }
 
-/**
- * Creates or updates a consumer.
- *
- * @param action `update` never creates one (server 2.10 or newer)
- * @throws CliError if the server is too old for the configuration
- */
-export async function putConsumer(
-  api: JetStreamApi,
-  stream: string,
-  config: ConsumerConfig,
-  announcement: Announcement,
-  action?: 'create' | 'update',
-): Promise<ConsumerInfo> {
-  const name = config.name || config.durable_name || randomName()
-  checkName('consumer', name)
-  const needs = configNeeds(config, CONSUMER_FIELDS)
-  await checkFeatures(api, needs)
-
-  const saved = await sendConsumer(api, stream, {...config, name}, announcement, action)
-  const info = await pauseUntilAsWanted(api, saved, config, action)
-  const findMissing = (one: ConsumerInfo) =>
-    ignored(needs, configNeeds(one.config, CONSUMER_FIELDS))
-  const missing = findMissing(info)
-  if (missing.length === 0) return info
-
-  // The response to the first update of a restored consumer has its old configuration.
-  const current = await api.ifPermitted((api) => consumerInfo(api, stream, name))
-  if (current && findMissing(current).length === 0) return current
-
-  throw new CliError(
-    `consumer ${stream} > ${name} was saved, but the server ignored ${missing.join(', ')}`,
-    {
-      exitCode: ExitCode.Partial,
-      hint: 'the server is too old for this: update it, or omit it',
-    },
-  )
-}
-
-/** Pauses or resumes a consumer that existed, because servers ignore this field in updates. */
-async function pauseUntilAsWanted(
-  api: JetStreamApi,
-  info: ConsumerInfo,
-  {pause_until: until}: ConsumerConfig,
-  action?: 'create' | 'update',
-): Promise<ConsumerInfo> {
-  const isComplete = action === 'update' || !isZero(until)
-  const [wanted, present] = [until, info.config.pause_until].map((time) =>
-    isZero(time) ? undefined : time,
-  )
-  if (!isComplete || sameValue(wanted, present, 'time')) return info
-  await api.request(`CONSUMER.PAUSE.${info.stream_name}.${info.name}`, {pause_until: wanted})
-  return consumerInfo(api, info.stream_name, info.name)
-}
-
 /** Replaces the name of a consumer, which becomes durable unless `ephemeral` is set. */
 export function named(config: ConsumerConfig, name: string, ephemeral = false): ConsumerConfig {
   checkName('consumer', name)
   const {name: _name, durable_name: _durable, ...rest} = config
   return ephemeral ? {name, ...rest} : {name, durable_name: name, ...rest}
 }
-
-const LETTERS = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789'
-
-/**
- * A name in the format of the Go client. It is not a secret, and crypto would take 4 ms to load.
- */
-const randomName = () =>
-  Array.from({length: 8}, () => LETTERS[Math.floor(Math.random() * LETTERS.length)]).join('')

@@ -10,9 +10,9 @@ import {CONSUMER_RULES} from '../../../core/jetstream/change/refusals/consumer-r
 import {exceeds, listRefusals} from '../../../core/jetstream/change/refusals/refusal.ts'
 import {ifSuccessful} from '../../../core/jetstream/hints/failure.ts'
 import {checkSubject} from '../../../core/message/subject.ts'
+import type {Place} from './build.ts'
 import {applyOptions, newConsumer} from './build.ts'
 import type {ConsumerOptions} from './flags.ts'
-import type {Place} from './proposals.ts'
 import {dropBackoffFlags, dropModeFlags} from './redundant.ts'
 
 /** The options that can remove a refusal, where the default answer may cause it. */

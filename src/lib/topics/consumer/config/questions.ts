@@ -2,6 +2,8 @@ import {MissingArgument} from '../../../core/base/errors.ts'
 import {readDurationLimit, readLimit, readNanoseconds} from '../../../core/flags/flags.ts'
 import {checkName} from '../../../core/jetstream/api/name.ts'
 import {collectAnswers} from '../../../core/jetstream/change/answers.ts'
+import {proposeMaxPending} from '../../../core/jetstream/change/compare.ts'
+import {DEFAULT_MAX_PENDING} from '../../../core/jetstream/config/consumer-fields.ts'
 import {
   type AnswerCheck,
   askChoice,
@@ -10,9 +12,9 @@ import {
   checkWith,
   needAnswers,
 } from '../../../core/output/prompt/ask.ts'
-import {newConsumer} from './build.ts'
+import {shouldAsk} from '../../../core/output/prompt/questions.ts'
+import {newConsumer, type Place} from './build.ts'
 import type {ConsumerOptions} from './flags.ts'
-import {type Place, proposeMaxPending} from './proposals.ts'
 import {dropModeFlags} from './redundant.ts'
 import {startPolicy} from './time.ts'
 
@@ -30,8 +32,7 @@ export const askName = (): Promise<string> =>
   )
 
 /**
- * Asks for the deliver subject, the only setting without a default. Without one, it is a pull
- * consumer.
+ * Asks for the deliver subject, also with --defaults. Without one, it is a pull consumer.
  */
 async function askTarget(flag: string, options: ConsumerOptions): Promise<string | undefined> {
   const target = await askText('Delivery target (empty for Pull Consumers)', flag)
@@ -66,7 +67,7 @@ const choices = <T extends string>(...values: T[]) => values.map((value) => ({na
  * --max-deliver, which depends on the backoff.
  */
 const QUESTIONS: Question[] = [
-  {option: 'target', when: ({pull}) => !pull, ask: askTarget},
+  {option: 'target', when: ({pull}) => !pull && shouldAsk('required'), ask: askTarget},
   {
     option: 'deliver-group',
     when: isPush,
@@ -138,14 +139,19 @@ export const listOpenQuestions = (
  * Checks what is possible before connecting: that there is a terminal if something without a default
  * is missing, and that the flags fit the mode.
  *
- * @param names missing arguments
  * @throws UsageError
  */
-export function checkAnswers(names: string[], options: ConsumerOptions): void {
-  const hasMode = options.pull || options.target
-  if (hasMode) dropModeFlags({}, options)
-  if (hasMode) needAnswers(names, MissingArgument)
-  else needAnswers([...names, '--pull (or --target SUBJECT)'])
+export function checkAnswers(
+  {stream, consumer}: {stream?: string; consumer?: string},
+  options: ConsumerOptions,
+  isDraft: boolean,
+): void {
+  if (options.pull || options.target || !shouldAsk('required')) dropModeFlags({}, options)
+  const missing = [
+    ...(stream || isDraft ? [] : ['STREAM']),
+    ...(consumer || options.ephemeral ? [] : ['CONSUMER']),
+  ]
+  needAnswers(missing, MissingArgument)
 }
 
 /** Prompts for the settings without a flag. */
@@ -164,7 +170,7 @@ export async function askConsumer(
 }
 
 async function askMaxPending(flag: string, _options: ConsumerOptions, place?: Place) {
-  const proposed = await proposeMaxPending(place)
+  const proposed = place ? await proposeMaxPending(place.api, place.stream) : DEFAULT_MAX_PENDING
   const question = 'Maximum Acknowledgments Pending'
   const answer = readCount(await askText(question, flag, String(proposed), isLimit))
 

@@ -1,17 +1,14 @@
 import {OLDEST_VERSION} from '../../../core/base/server-versions.ts'
 import {ApiError, type JetStreamApi} from '../../../core/jetstream/api/api.ts'
 import {ErrorCode} from '../../../core/jetstream/api/error-codes.ts'
-import {accountInfo, jetstreamVersion} from '../../../core/jetstream/api/requirements.ts'
-import {
-  listReachableStreams,
-  type StreamConfig,
-  streamNames,
-} from '../../../core/jetstream/api/streams.ts'
+import {jetstreamVersion} from '../../../core/jetstream/api/requirements.ts'
+import {type StreamConfig, streamNames} from '../../../core/jetstream/api/streams.ts'
 import type {Objection} from '../../../core/jetstream/change/answers.ts'
 import {findUnlikelyInStream} from '../../../core/jetstream/change/plausibility.ts'
 import {listRefusals, toRefusal} from '../../../core/jetstream/change/refusals/refusal.ts'
-import {AccountRoom, isLimited} from '../../../core/jetstream/change/refusals/room.ts'
+import {AccountRoom} from '../../../core/jetstream/change/refusals/room.ts'
 import {STREAM_RULES} from '../../../core/jetstream/change/refusals/stream-rules.ts'
+import {seemsSingle} from '../../../core/jetstream/change/single-server.ts'
 import {checkConfig, sameValue} from '../../../core/jetstream/config/fields.ts'
 import {newStream, STREAM_FIELDS} from '../../../core/jetstream/config/stream-fields.ts'
 import {ifSuccessful} from '../../../core/jetstream/hints/failure.ts'
@@ -32,8 +29,7 @@ const DECIDED_BY: {[errCode: number]: keyof StreamOptions} = {
  */
 export async function createStreamCheck(name: string, api: JetStreamApi | undefined) {
   const version = api ? await jetstreamVersion(api) : OLDEST_VERSION
-  const room = api && (await ifSuccessful(readRoom(api.asOptional, version)))
-  const server = api?.isForeign ? undefined : api?.connection.info
+  const room = api && (await ifSuccessful(AccountRoom.read(api.asOptional, version)))
   let freeSubjects: string[] = []
 
   return async (options: StreamOptions): Promise<Objection[]> => {
@@ -49,21 +45,11 @@ export async function createStreamCheck(name: string, api: JetStreamApi | undefi
       text: description,
       option: DECIDED_BY[errCode],
     }))
-    if (Number(config.num_replicas) > 1 && server?.jetstream && !server.cluster) {
+    if (api && Number(config.num_replicas) > 1 && seemsSingle(api)) {
       objections.push({text: 'the server is not in a cluster, so a stream has only 1 replica'})
     }
     return [...objections, ...findUnlikelyInStream(config)]
   }
-}
-
-async function readRoom(api: JetStreamApi, version: string): Promise<AccountRoom> {
-  const account = await accountInfo(api)
-  const streams = isLimited(account) ? (await listReachableStreams(api)).items : []
-  return new AccountRoom(
-    account,
-    version,
-    streams.map(({config}) => config),
-  )
 }
 
 function checkRoom(room: AccountRoom | undefined, config: StreamConfig): ApiError[] {

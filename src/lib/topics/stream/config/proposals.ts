@@ -1,9 +1,10 @@
 // What a new stream gets without a flag, where that depends on the server. Drafts have no `api`.
+
 import type {Integer} from '../../../core/base/integers.ts'
-import {findTier} from '../../../core/jetstream/api/account-limits.ts'
+import {DEFAULT_MAX_BYTES} from '../../../core/jetstream/api/account-limits.ts'
 import type {JetStreamApi} from '../../../core/jetstream/api/api.ts'
-import {accountInfo, jetstreamHas} from '../../../core/jetstream/api/requirements.ts'
-import {chooseMaxBytes, DEFAULT_MAX_BYTES} from '../../../core/jetstream/change/default-size.ts'
+import {jetstreamHas} from '../../../core/jetstream/api/requirements.ts'
+import {AccountDefaults} from '../../../core/jetstream/change/complete.ts'
 import {defaultWindow} from '../../../core/jetstream/config/stream-fields.ts'
 import type {StreamOptions} from './flags.ts'
 
@@ -12,11 +13,13 @@ export async function proposeSize(
   api: JetStreamApi | undefined,
   {storage, replicas}: StreamOptions,
 ): Promise<string> {
-  const account = api && (await api.optional(accountInfo))
-  const placed = {storage: storage?.startsWith('m') ? 'memory' : 'file', num_replicas: replicas}
-  if (!account || !findTier(account, placed).limits?.max_bytes_required) return '-1'
-
-  const {size} = await chooseMaxBytes(api, account, placed)
+  const config = {
+    name: '',
+    storage: storage?.startsWith('m') ? 'memory' : 'file',
+    num_replicas: replicas,
+  }
+  const defaults = api && new AccountDefaults(api.asOptional)
+  const {max_bytes: size = -1} = (await defaults?.choose({config, open: ['max_bytes']})) ?? {}
   return size === DEFAULT_MAX_BYTES ? '256MB' : String(size)
 }
 

@@ -1,11 +1,14 @@
 import type {UsageError} from '../../../core/base/errors.ts'
+import {CliError, ExitCode} from '../../../core/base/errors.ts'
 import {type Integer, parseInteger} from '../../../core/base/integers.ts'
 import {toJson} from '../../../core/base/json.ts'
 import {toRfc3339} from '../../../core/base/units.ts'
 import {readDurationLimit, readLimit, readSizeLimit} from '../../../core/flags/flags.ts'
 import type {JetStreamApi} from '../../../core/jetstream/api/api.ts'
+import {ifFound} from '../../../core/jetstream/api/api.ts'
 import {checkName} from '../../../core/jetstream/api/name.ts'
 import type {StreamSource, Transform} from '../../../core/jetstream/api/streams.ts'
+import {streamInfo} from '../../../core/jetstream/api/streams.ts'
 import {collectAnswers} from '../../../core/jetstream/change/answers.ts'
 import {checkSubject} from '../../../core/message/subject.ts'
 import {subjectMapping} from '../../../core/message/subject-mapping.ts'
@@ -26,7 +29,7 @@ import {proposeSize, proposeWindow} from './proposals.ts'
 type Option = keyof typeof newStreamFlags
 
 /** Returns undefined for a draft, which needs no server. */
-type OpenApi = () => Promise<JetStreamApi | undefined>
+export type OpenApi = () => Promise<JetStreamApi | undefined>
 
 type Question = {
   option: Option
@@ -163,14 +166,13 @@ const checkStreamName: AnswerCheck = (answer) => {
  * Prompts for the name of a new stream and all missing settings; with `defaults` only for those
  * without a default. Without a terminal, and in CI, the defaults are assumed.
  *
- * @param checkFree throws if the name is in use, before the other questions
  * @returns the name, the options with the answers, and whether anything was asked
  * @throws UsageError without a terminal, with everything that is missing
  */
 export async function askStream(
   name: string | undefined,
   {defaults, ...given}: StreamOptions & {defaults?: boolean},
-  {checkFree, openApi}: {checkFree: (name: string) => Promise<void>; openApi: OpenApi},
+  openApi: OpenApi,
 ): Promise<{name: string; options: StreamOptions; asked: boolean; assumesDefaults?: boolean}> {
   const isOpen = ({option, when}: Question, options: StreamOptions) =>
     options[option] === undefined && when?.(options) !== false
@@ -202,7 +204,7 @@ export async function askStream(
 
   let options: StreamOptions = {...given}
   if (open.length > 0) {
-    await checkFree(stream)
+    await checkFree(await openApi(), stream)
     const {createStreamCheck} = await import('./objections.ts')
     options = await collectAnswers(options, {
       listOpen,
@@ -219,6 +221,15 @@ export async function askStream(
   }
 
   return {name: stream, options, asked, assumesDefaults}
+}
+
+/** @throws CliError (8) if the name is in use, before the other questions */
+async function checkFree(api: JetStreamApi | undefined, name: string): Promise<void> {
+  if (!(await api?.optional((api) => ifFound(streamInfo(api, name))))) return
+  throw new CliError(`stream name already in use: ${name}`, {
+    exitCode: ExitCode.Conflict,
+    hint: `change it: nats stream edit ${name}`,
+  })
 }
 
 /**

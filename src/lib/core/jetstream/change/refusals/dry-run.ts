@@ -15,26 +15,20 @@ import {
   withRequest,
 } from '../../api/api.ts'
 import {type ConsumerConfig, listReachableConsumers} from '../../api/consumers.ts'
+import type {ConsumerOperation, StreamOperation} from '../../api/destructive/operation.ts'
 import {ErrorCode} from '../../api/error-codes.ts'
-import {accountInfo, checkVersion, jetstreamVersion} from '../../api/requirements.ts'
-import {
-  listReachableStreams,
-  listStoredSubjects,
-  type StreamConfig,
-  streamInfo,
-  streamNames,
-} from '../../api/streams.ts'
+import {checkVersion, jetstreamVersion} from '../../api/requirements.ts'
+import {listStoredSubjects, type StreamConfig, streamInfo, streamNames} from '../../api/streams.ts'
 import {CONSUMER_FIELDS} from '../../config/consumer-fields.ts'
 import {configNeeds, differences, type Fields} from '../../config/fields.ts'
 import {isFixed} from '../../config/fixed.ts'
-import {withoutServerMetadata} from '../../config/metadata.ts'
-import {deriveStream, STREAM_FIELDS} from '../../config/stream-fields.ts'
-import {checkFirstSequence} from '../make-stream.ts'
-import {isSingleServer} from '../single-server.ts'
+import {STREAM_FIELDS} from '../../config/stream-fields.ts'
+import {checkFirstSequence} from '../send.ts'
+import {checkReplicas} from '../single-server.ts'
 import {CONSUMER_RULES, LIMITED_FIELDS, OLD_CONSUMER_RULES} from './consumer-rules.ts'
 import {checkOrigins} from './origins.ts'
 import {checkRules, exceeds, toRefusal} from './refusal.ts'
-import {AccountRoom, isLimited, type RestoredSize} from './room.ts'
+import {AccountRoom, type RestoredSize} from './room.ts'
 import {INVALID_STREAM, STREAM_RULES} from './stream-rules.ts'
 
 type Change = FailedRequest['change']
@@ -71,40 +65,29 @@ export class DryRun {
 
   static async begin({asOptional: api}: JetStreamApi): Promise<DryRun> {
     const version = await jetstreamVersion(api)
-    const readRoom = async () => {
-      const account = await accountInfo(api)
-      const streams = isLimited(account) ? (await listReachableStreams(api)).items : []
-      return new AccountRoom(
-        account,
-        version,
-        streams.map(({config}) => config),
-      )
-    }
-    return new DryRun(api, version, await look('the limits of the account', readRoom()))
+    const room = await look('the limits of the account', AccountRoom.read(api, version))
+    return new DryRun(api, version, room)
   }
 
-  /** Servers accept a stream that exists with the same configuration. */
-  createStream(config: StreamConfig, fields: Fields = STREAM_FIELDS): Promise<void> {
-    return this.explain(
-      `Stream ${config.name}`,
-      {action: 'create', stream: config.name},
-      config,
-      async () => {
-        this.checkStream(config, undefined, fields)
-        if (config.sealed) {
-          throw toRefusal(INVALID_STREAM, 'stream configuration for create can not be sealed')
-        }
+  /** Checks the creation of a stream that does not exist, an update, or saving a consumer. */
+  async check(operation: StreamOperation | ConsumerOperation, fields?: Fields): Promise<void> {
+    if (!operation.after) return
+    if (operation.kind === 'consumer') return this.saveConsumer(operation.stream, operation.after)
+    return operation.action === 'update'
+      ? this.updateStream(operation.before, operation.after, fields)
+      : this.createStream(operation.after, fields)
+  }
 
-        const existing = await this.findStream(config.name)
-        if (!existing) return this.place(config, undefined)
-        if (!isSame(existing, config)) {
-          throw toRefusal(
-            ErrorCode.StreamNameExist,
-            'stream name already in use with a different configuration',
-          )
-        }
-      },
-    )
+  /** For a stream that does not exist. */
+  createStream(config: StreamConfig, fields: Fields = STREAM_FIELDS): Promise<void> {
+    const change = {action: 'create', stream: config.name} as const
+    return this.explain(`Stream ${config.name}`, change, config, async () => {
+      await this.checkStream(config, undefined, fields)
+      if (config.sealed) {
+        throw toRefusal(INVALID_STREAM, 'stream configuration for create can not be sealed')
+      }
+      await this.place(config, undefined)
+    })
   }
 
   updateStream(
@@ -115,7 +98,7 @@ export class DryRun {
     checkFirstSequence(before, after)
     const change = {action: 'update', stream: after.name} as const
     return this.explain(`Stream ${after.name}`, change, after, async () => {
-      this.checkStream(after, before, fields)
+      await this.checkStream(after, before, fields)
       const fixed = this.findFixed('stream', before, after, STREAM_FIELDS)
       if (fixed) throw toRefusal(INVALID_STREAM, `${fixed} cannot be changed`)
       await this.checkConsumerLimits(before, after)
@@ -192,25 +175,16 @@ export class DryRun {
     return withErrorPrefix(`${title} would be refused`, checking)
   }
 
-  private checkStream(config: StreamConfig, before: StreamConfig | undefined, fields: Fields) {
+  private async checkStream(
+    config: StreamConfig,
+    before: StreamConfig | undefined,
+    fields: Fields,
+  ) {
     checkVersion(this.version, configNeeds(config, fields, before))
     checkRules(STREAM_RULES, config, this.version)
-    const server = this.api.isForeign ? undefined : this.api.connection.info
-    if (!server?.jetstream || !exceeds(config.num_replicas, before?.num_replicas || 1)) return
-    if (isSingleServer(this.api)) {
-      throw toRefusal(
-        ErrorCode.StreamReplicasNotSupported,
-        'replicas > 1 not supported in non-clustered mode',
-      )
-    }
-
-    // Only the system account can count the servers.
-    const announced = server.connect_urls?.length
-    if (exceeds(config.num_replicas, announced) && !config.placement?.cluster) {
-      writeWarning(
-        `WARNING: Stream ${config.name}: it has ${config.num_replicas} replicas, but the cluster announces ${counted(announced!, 'server')}`,
-      )
-    }
+    const isScaled = exceeds(config.num_replicas, before?.num_replicas || 1)
+    const guess = isScaled && (await checkReplicas(this.api, config))
+    if (guess) writeWarning(`WARNING: Stream ${config.name}: ${guess}`)
   }
 
   private async place(config: StreamConfig, before: StreamConfig | undefined, size?: RestoredSize) {
@@ -320,12 +294,6 @@ export class DryRun {
     return found.find((one) => isFixed(kind, one, this.version, after))?.field
   }
 }
-
-/** Without a duplicate window in the request, the limits of the server choose one. */
-const isSame = (existing: StreamConfig, config: StreamConfig): boolean =>
-  differences(withoutServerMetadata(existing), deriveStream(config, existing), STREAM_FIELDS).every(
-    ({field}) => field === 'duplicate_window' && !config.duplicate_window,
-  )
 
 /** A user or an import of the API may allow a change, but not the requests that check it. */
 export async function look<T>(what: string, request: Promise<T>): Promise<T | undefined> {

@@ -7,10 +7,12 @@ import {
   lacksTier,
   SEE_LIMITS,
 } from '../../api/account-limits.ts'
+import type {JetStreamApi} from '../../api/api.ts'
 import {ErrorCode} from '../../api/error-codes.ts'
-import {type AccountInfo, listTiers, type Usage} from '../../api/requirements.ts'
+import {type AccountInfo, accountInfo, listTiers, type Usage} from '../../api/requirements.ts'
 import {findReservable} from '../../api/reservation.ts'
 import type {StreamConfig} from '../../api/streams.ts'
+import {listReachableStreams} from '../../api/streams.ts'
 import {exceeds, toRefusal} from './refusal.ts'
 
 /** The bytes that a restore needs. */
@@ -24,7 +26,7 @@ export type RestoredSize = {
 export const NOTHING_RESTORED: RestoredSize = {reserved: 0, stored: 0}
 
 /** Whether the streams of an account must be known to tell whether another one fits. */
-export const isLimited = (account: AccountInfo): boolean =>
+const isLimited = (account: AccountInfo): boolean =>
   [account, ...listTiers(account).map(([, tier]) => tier)].some(
     ({limits}) =>
       Number(limits?.max_storage) >= 0 ||
@@ -40,10 +42,16 @@ export class AccountRoom {
   private readonly restored = new Map<StreamConfig, number>()
 
   /** @param streams those of the account, if it `isLimited` */
-  constructor(account: AccountInfo, version: string, streams: StreamConfig[]) {
+  constructor(account: AccountInfo, version: string, streams: {config: StreamConfig}[]) {
     this.account = account
     this.version = version
-    this.streams = new Map(streams.map((config) => [config.name, config]))
+    this.streams = new Map(streams.map(({config}) => [config.name, config]))
+  }
+
+  static async read(api: JetStreamApi, version: string): Promise<AccountRoom> {
+    const account = await accountInfo(api)
+    const streams = isLimited(account) ? (await listReachableStreams(api)).items : []
+    return new AccountRoom(account, version, streams)
   }
 
   findLimits(config: StreamConfig): NonNullable<Usage['limits']> {

@@ -1,0 +1,33 @@
+import type {Integer} from '../../base/integers.ts'
+import type {StreamConfig} from '../api/streams.ts'
+import {type Conversions, changesByFlags, checkConfig} from '../config/fields.ts'
+import {changeStream, checkTransforms} from '../config/stream-fields.ts'
+import {BUCKET_FIELDS} from './fields.ts'
+import type {BucketOptions} from './flags.ts'
+
+const CONVERSIONS: Conversions = {
+  max_bytes: (size: Integer) => size || -1,
+  max_msg_size: (size: Integer) => size || -1,
+  num_replicas: (count: number) => count || 1,
+  compression: (isOn: boolean) => (isOn ? 's2' : 'none'),
+  // Servers cannot disable it again.
+  allow_msg_ttl: (markerTtl: Integer, config: StreamConfig) =>
+    markerTtl > 0 || config.allow_msg_ttl === true,
+}
+
+/**
+ * Changes the settings that are given as flags of a bucket, and no others.
+ *
+ * @throws UsageError if the result is not valid
+ */
+export function applyBucketOptions(
+  before: StreamConfig,
+  options: BucketOptions,
+  conversions: Conversions = {},
+) {
+  const changes = changesByFlags(before, options, BUCKET_FIELDS, {...CONVERSIONS, ...conversions})
+  const config = changeStream(before, changes)
+  checkTransforms(config, before)
+  checkConfig(config, BUCKET_FIELDS, before)
+  return config
+}

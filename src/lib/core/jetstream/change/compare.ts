@@ -1,0 +1,208 @@
+// Compares what is wanted with what exists.
+import {CliError, ExitCode} from '../../base/errors.ts'
+import {type Integer, least} from '../../base/integers.ts'
+import type {Json} from '../../base/json.ts'
+import {quoteForShell} from '../../base/text.ts'
+import {getServerInfo} from '../../connection/settings/servers.ts'
+import {describeSetting, type Replacement} from '../../output/layout/replaced.ts'
+import {findTier} from '../api/account-limits.ts'
+import {ifOnline, type JetStreamApi} from '../api/api.ts'
+import type {ConsumerConfig, ConsumerInfo} from '../api/consumers.ts'
+import {ErrorCode} from '../api/error-codes.ts'
+import {accountInfo} from '../api/requirements.ts'
+import {type StreamConfig, streamInfo} from '../api/streams.ts'
+import {toBucketName} from '../bucket/kind.ts'
+import {CONSUMER_FIELDS, DEFAULT_MAX_PENDING, deriveConsumer} from '../config/consumer-fields.ts'
+import {type Difference, differences} from '../config/fields.ts'
+import {isFixed} from '../config/fixed.ts'
+import {withoutServerMetadata} from '../config/metadata.ts'
+import {toReplacedSetting} from '../config/replaced.ts'
+import {deriveStream} from '../config/stream-fields.ts'
+import {keepChosen} from './complete.ts'
+import {toRefusal} from './refusals/refusal.ts'
+import {getFields, type WantedConsumer, type WantedStream} from './wanted.ts'
+
+/** Clients differ in these settings of a bucket. */
+const CLIENT_SPECIFIC = ['deny_delete', 'allow_direct', 'duplicate_window']
+
+/**
+ * Compares a new stream with the one that has its name.
+ *
+ * @param isRefused whether the server has found a difference
+ * @throws CliError (8) that names the differences
+ */
+export async function checkSameStream(
+  api: JetStreamApi,
+  wanted: WantedStream,
+  existing: StreamConfig,
+  isRefused = false,
+): Promise<void> {
+  const {bucket} = wanted
+  const fields = getFields(wanted)
+  const before = withoutServerMetadata(existing)
+  const config = deriveStream(withoutServerMetadata(await keepChosen(api, wanted, before)), before)
+
+  // Without a duplicate window in the request, the limits of the server choose one.
+  const isOpen = (field: string) =>
+    bucket ? CLIENT_SPECIFIC.includes(field) : field === 'duplicate_window' && !config[field]
+  const all = differences(before, config, fields)
+  const requested = all.filter(({field}) => !isOpen(field))
+  if (requested.length === 0 && !isRefused) return
+
+  const found = requested.length > 0 ? requested : all
+  const fixed = describeFixed(api, 'stream', found, config)
+  if (bucket) {
+    const name = toBucketName(bucket, config.name)
+    const flags = found.map(({field}) => (fields[field]?.flag ? `--${fields[field].flag}` : field))
+    const remedy = fixed ?? `change them: nats ${bucket.topic} edit ${name}`
+    throw new CliError(
+      `bucket ${name} already exists, with other settings: ${[...new Set(flags)].join(', ')}`,
+      {
+        exitCode: ExitCode.Conflict,
+        hint: `bucket name already in use; see its settings: nats ${bucket.topic} info ${name}; ${remedy}`,
+        result: {bucket: name, differences: found},
+      },
+    )
+  }
+
+  const lines = found.map((one) => describeSetting(toReplacedSetting(one, fields, before, config)))
+  const remedy = fixed ?? `change them with \`nats stream edit ${quoteForShell(config.name)}\``
+  throw toRefusal(
+    ErrorCode.StreamNameExist,
+    'stream name already in use with a different configuration',
+    lines.length > 0
+      ? `existing and requested settings differ (${lines.join('; ')}); ${remedy}`
+      : undefined,
+  )
+}
+
+/** The remedy if an edit cannot remove the differences. */
+function describeFixed(
+  api: JetStreamApi,
+  kind: 'stream' | 'consumer',
+  found: Difference[],
+  config: Json,
+): string | undefined {
+  const {version} = getServerInfo(api.connection)
+  const fixed = found.filter((one) => isFixed(kind, one, version, config)).map(({field}) => field)
+  if (fixed.length === 0) return undefined
+  return `${fixed.join(', ')} cannot be changed: choose another name, or delete the existing one first`
+}
+
+/** If a request lacks these, the server takes them from its limits, or from other fields. */
+const CHOSEN_BY_SERVER = [
+  'max_ack_pending',
+  'max_batch',
+  'inactive_threshold',
+  'priority_timeout',
+  'idle_heartbeat',
+  'flow_control',
+]
+
+export const isLeftToServer = ({field, new: fresh}: Difference): boolean =>
+  fresh === undefined && CHOSEN_BY_SERVER.includes(field)
+
+/** The default inactive threshold of an ephemeral consumer, in nanoseconds. */
+const EPHEMERAL_THRESHOLD = 5e9
+/** The default of --pinned-ttl, in nanoseconds. */
+const PINNED_TTL = 120e9
+
+/** The fields that saving a consumer changes, as far as its users can see the server's limits. */
+export async function compareConsumer(
+  api: JetStreamApi,
+  {stream, config}: WantedConsumer,
+  existing: ConsumerInfo,
+): Promise<Difference[]> {
+  const {name} = existing
+  const before = {...withoutServerMetadata(existing.config), name}
+  const after = {...withoutServerMetadata(deriveConsumer(config)), name}
+  const isDefault = async ({field, old: value}: Difference) => {
+    if (field === 'priority_timeout') return value === PINNED_TTL && Boolean(after.priority_groups)
+    if (field === 'max_ack_pending') return value === (await proposeMaxPending(api, stream))
+    if (field !== 'inactive_threshold') return config.ack_policy === 'flow_control'
+
+    const limit = (await readStream(api, stream))?.consumer_limits?.inactive_threshold
+    return value === limit || (!config.durable_name && value === EPHEMERAL_THRESHOLD)
+  }
+
+  const found: Difference[] = []
+  for (const difference of differences(before, after, CONSUMER_FIELDS)) {
+    if (!isLeftToServer(difference) || !(await isDefault(difference))) found.push(difference)
+  }
+  return found
+}
+
+const readStream = async (api: JetStreamApi, name: string) =>
+  (await api.ifPermitted((api) => ifOnline(streamInfo(api, name))))?.config
+
+/**
+ * The max ack pending that a consumer gets without a flag: the limit of its stream, or else the
+ * default, as far as the account allows. A lower limit of the server is not visible to its users.
+ */
+export async function proposeMaxPending(api: JetStreamApi, name: string): Promise<Integer> {
+  const stream = await readStream(api, name)
+  const ofStream = stream?.consumer_limits?.max_ack_pending
+  if (ofStream) return ofStream
+
+  const account = await api.optional(accountInfo)
+  const ofAccount = (account && findTier(account, stream ?? {}).limits?.max_ack_pending) ?? 0
+  return ofAccount > 0 ? least(ofAccount, DEFAULT_MAX_PENDING) : DEFAULT_MAX_PENDING
+}
+
+/** How far the clocks of client and server may differ, in milliseconds. */
+const CLOCK_TOLERANCE = 60_000
+
+/** Keeps the times that the same duration gave an existing consumer. */
+export function keepRelativeTimes(wanted: WantedConsumer, existing: ConsumerInfo): ConsumerConfig {
+  const config = {...wanted.config}
+  for (const field of wanted.relative ?? []) {
+    const duration = Date.parse(config[field] ?? '') - Date.now()
+    const earlier = Date.parse(existing.config[field] ?? '') - Date.parse(existing.created)
+    if (Math.abs(duration - earlier) < CLOCK_TOLERANCE) config[field] = existing.config[field]
+  }
+  return config
+}
+
+const formatEdit = (stream: string, name = ''): string =>
+  `nats consumer edit ${[stream, name].map(quoteForShell).join(' ')}`
+
+/** The hint if defaults that nobody chose differ from an existing consumer. */
+export const suggestChange = (
+  api: JetStreamApi,
+  {stream, config}: WantedConsumer,
+  found: Difference[],
+): string =>
+  describeFixed(api, 'consumer', found, config) ??
+  `change single settings with \`${formatEdit(stream, config.name)}\`, or add --defaults to replace all`
+
+/** Creating a consumer that exists replaces its whole configuration. */
+export function toReplacement(
+  api: JetStreamApi,
+  {stream, config, named = []}: WantedConsumer,
+  {name, config: before}: ConsumerInfo,
+  found: Difference[],
+): Replacement {
+  const isNamed = ({field, new: fresh}: Difference) => {
+    // Giving one entry of the metadata does not name the others.
+    const [outer = field, entry] = field.split('.')
+    if (entry !== undefined && fresh === undefined) return false
+    if (field !== 'ack_wait') return named.includes(outer)
+    return (
+      config.ack_policy === 'none' || named.includes(config.backoff?.length ? 'backoff' : field)
+    )
+  }
+  const settings = found.map((difference) => {
+    const setting = toReplacedSetting(difference, CONSUMER_FIELDS, before, config)
+    // The limits of the stream, account or server decide on this value.
+    if (difference.field === 'max_ack_pending' && !difference.new) setting.new = 'default'
+    return {...setting, isNamed: isNamed(difference)}
+  })
+
+  return {
+    title: `the existing Consumer ${stream} > ${name}`,
+    settings,
+    hint:
+      describeFixed(api, 'consumer', found, config) ??
+      `To change single settings: ${formatEdit(stream, name)}`,
+  }
+}

@@ -1,0 +1,148 @@
+// Chooses the size and the replicas that the user left open, where the account needs other ones.
+
+import {greatest, least} from '../../base/integers.ts'
+import {quoteForShell} from '../../base/text.ts'
+import {bytes, counted} from '../../output/human.ts'
+import {writeWarning} from '../../output/warning.ts'
+import {
+  DEFAULT_MAX_BYTES,
+  findStorageKind,
+  findStorageLimit,
+  findTier,
+  lacksTier,
+  type Placed,
+} from '../api/account-limits.ts'
+import type {JetStreamApi} from '../api/api.ts'
+import {type AccountInfo, accountInfo, jetstreamVersion, listTiers} from '../api/requirements.ts'
+import {listReachableStreams, type StreamConfig} from '../api/streams.ts'
+import {toBucketName} from '../bucket/kind.ts'
+import {formatTitle, type WantedStream} from './wanted.ts'
+
+const MAX_REPLICAS = 5
+
+export type Chosen = Pick<StreamConfig, 'max_bytes' | 'num_replicas'>
+
+/** Reads the account once, and counts each stream for the following ones. */
+export class AccountDefaults {
+  private readonly api: JetStreamApi
+  private reading: Promise<AccountInfo | undefined> | undefined
+  private readonly planned: Placed[] = []
+
+  constructor(api: JetStreamApi) {
+    this.api = api
+  }
+
+  /** Undefined if the user may not see it. */
+  readAccount(): Promise<AccountInfo | undefined> {
+    this.reading ??= this.api.ifPermitted(accountInfo)
+    return this.reading
+  }
+
+  /** The configuration with the values of `choose`, which a note names. */
+  async complete(wanted: WantedStream, stored?: number): Promise<StreamConfig> {
+    const chosen = await this.choose(wanted, stored)
+    describeChosen(wanted, chosen).forEach(writeWarning)
+    return {...wanted.config, ...chosen}
+  }
+
+  /**
+   * The open fields that need another value. A size takes at most half of what is free.
+   *
+   * @param stored the bytes that the size must hold
+   */
+  async choose({config, open = []}: WantedStream, stored = 0): Promise<Chosen> {
+    const isOpen = open.includes('max_bytes') || open.includes('num_replicas')
+    const account = isOpen ? await this.readAccount() : undefined
+    const chosen: Chosen = {}
+    if (account && open.includes('num_replicas') && lacksTier(account, config)) {
+      // The most replicas that are not more than wanted, or else the fewest.
+      const counts = listTiers(account).map(([name]) => Number(name.slice(1)))
+      const fewer = counts.filter((count) => count < Number(config.num_replicas))
+      chosen.num_replicas = fewer.length > 0 ? Math.max(...fewer) : Math.min(...counts)
+    }
+    if (account && open.includes('max_bytes')) {
+      const size = await this.chooseSize(account, {...config, ...chosen}, stored)
+      if (size !== undefined && size !== config.max_bytes) chosen.max_bytes = size
+    }
+
+    this.planned.push({...config, ...chosen})
+    return chosen
+  }
+
+  private async chooseSize(account: AccountInfo, config: Placed, stored: number) {
+    const {limits} = findTier(account, config)
+    const preferred = config.max_bytes ?? 0
+    if (preferred <= 0 && !limits?.max_bytes_required) return undefined
+
+    const wanted = preferred > 0 ? preferred : Math.max(DEFAULT_MAX_BYTES, 2 * stored)
+    const perStream = limits?.[`${findStorageKind(config)}_max_stream_bytes`] ?? 0
+    const allowed = perStream > 0 ? least(wanted, perStream) : wanted
+    const half = Math.ceil((await this.readFree(account, config, 2 * Number(allowed))) / 2)
+    // Servers read 0 as no limit.
+    return greatest(half > 0 && half < allowed ? half : allowed, stored)
+  }
+
+  /** @param enough if that many bytes are certainly free, the result may be too low */
+  private async readFree(account: AccountInfo, config: Placed, enough: number): Promise<number> {
+    const {api, planned} = this
+    if (lacksTier(account, config) || findStorageLimit(account, config) === Infinity) {
+      return Infinity
+    }
+
+    const {findReservable} = await import('../api/reservation.ts')
+    const version = await jetstreamVersion(api)
+    const findBeside = (streams: Placed[]) =>
+      findReservable(account, version, config, [...streams, ...planned])
+
+    // The account reports the sum of all size limits, but not how many replicas each of them has.
+    const reserved = findTier(account, config)[`reserved_${findStorageKind(config)}`]
+    const estimate = (replicas?: number) =>
+      findBeside([
+        {
+          name: '*',
+          storage: config.storage,
+          max_bytes: reserved,
+          num_replicas: account.tiers ? config.num_replicas : replicas,
+        },
+      ])
+    const isSingle =
+      !api.isForeign && api.connection.info?.jetstream && !api.connection.info.cluster
+    const [lowest, highest] = [estimate(isSingle ? 1 : MAX_REPLICAS), estimate(1)]
+    if (reserved !== undefined && (lowest === highest || lowest >= enough)) return lowest
+
+    const listing = await api.optional((api) => listReachableStreams(api))
+    return listing ? findBeside(listing.items.map((info) => info.config)) : highest
+  }
+}
+
+/** A note about each chosen value. */
+export function describeChosen(wanted: WantedStream, chosen: Chosen): string[] {
+  const {max_bytes: size, num_replicas: replicas} = chosen
+  const {bucket, config} = wanted
+  const start = `Because of the limits of the account, ${formatTitle(wanted)} gets`
+  const notes = replicas ? [`${start} ${counted(replicas, 'replica')}`] : []
+  if (size) {
+    const edit = bucket
+      ? `${bucket.topic} edit ${toBucketName(bucket, config.name)} --max-bucket-size`
+      : `stream edit ${quoteForShell(config.name)} --max-bytes`
+    notes.push(`${start} a size limit of ${bytes(size)}; to change it: nats ${edit} SIZE`)
+  }
+  return notes
+}
+
+/** Where the account would make us choose a value, an existing stream keeps the one that it has. */
+export async function keepChosen(
+  api: JetStreamApi,
+  wanted: WantedStream,
+  existing: StreamConfig,
+): Promise<StreamConfig> {
+  const config = {...wanted.config}
+  const open = wanted.open?.filter((field) => {
+    const usual = config[field] ?? (field === 'num_replicas' ? 1 : -1)
+    return existing[field] !== usual
+  })
+  const chosen = await new AccountDefaults(api).choose({config, open})
+  if (chosen.max_bytes && Number(existing.max_bytes) > 0) config.max_bytes = existing.max_bytes
+  if (chosen.num_replicas) config.num_replicas = existing.num_replicas
+  return config
+}

@@ -1,0 +1,108 @@
+// Every change of a stream, bucket or consumer takes these steps:
+//
+//   complete → compare with what exists → check and warn → dry run or confirm → send → verify
+//
+// save-stream.ts and save-consumer.ts take them for one change, and this file is their middle.
+// Commands that confirm many changes at once, such as `apply`, call the same steps for each.
+import type {Replacement} from '../../output/layout/replaced.ts'
+import {styled, type Text} from '../../output/sanitize.ts'
+import {writeError} from '../../output/stdout.ts'
+import {writeWarning} from '../../output/warning.ts'
+import type {JetStreamApi} from '../api/api.ts'
+import type {Announcement, Forecast, LossFlags, LossPlan} from '../api/destructive/announcement.ts'
+import type {ConsumerOperation, StreamOperation} from '../api/destructive/operation.ts'
+import {type Difference, type Fields, renderDifferences} from '../config/fields.ts'
+import {DryRun} from './refusals/dry-run.ts'
+
+/** The part of `Changes` that talks to the user. */
+export type Reporter = {
+  show(text: Text, flags: LossFlags): void
+  withTarget(text: string): string
+  announceLoss(
+    plan: LossPlan & {replacement?: Replacement},
+    flags: LossFlags,
+  ): Promise<Announcement>
+}
+
+/** A change before it is confirmed. */
+export type Plan = {
+  /** Undefined if it is known to change nothing. */
+  operation?: StreamOperation | ConsumerOperation
+  fields: Fields
+  warnings: string[]
+  forecast: Forecast
+}
+
+/** The result of `add` and `copy`. */
+export type Added<Info> = {info: Info; isNew: boolean; isChanged?: boolean}
+
+/** The result of `edit`. Without an announcement, nothing was sent, and `info` is the old one. */
+export type Edited<Info> = {
+  info: Info
+  differences: Difference[]
+  forecast?: Forecast
+  announcement?: Announcement
+}
+
+async function check(api: JetStreamApi, plan: Plan, flags: LossFlags): Promise<void> {
+  const {operation, fields, warnings} = plan
+  warnings.forEach(writeWarning)
+  if (flags['dry-run'] && operation) await (await DryRun.begin(api)).check(operation, fields)
+}
+
+/** @throws what the server would refuse in a dry run; as Changes.announceLoss */
+export async function reviewAddition(
+  reporter: Reporter,
+  api: JetStreamApi,
+  plan: Plan & {effect: string; replacement?: Replacement},
+  flags: LossFlags,
+): Promise<Announcement> {
+  const {effect, forecast, replacement} = plan
+  await check(api, plan, flags)
+  return reporter.announceLoss({effect, forecasts: [forecast], replacement}, flags)
+}
+
+/**
+ * Shows the differences, and asks. The edit of a bucket asks only about a loss, and has its
+ * differences on stderr, unless a dry run prints them as its result.
+ *
+ * @returns undefined after a dry run
+ * @throws as reviewAddition
+ */
+export async function reviewEdit(
+  reporter: Reporter,
+  api: JetStreamApi,
+  plan: Plan & {differences: Difference[]; isBucket?: boolean; isOutdated?: boolean},
+  flags: LossFlags,
+): Promise<Announcement | undefined> {
+  const {differences, fields, forecast, isBucket} = plan
+  const text = await renderDifferences(differences, fields)
+  if (!isBucket) reporter.show(text, flags)
+  else if (!flags['dry-run']) writeError(styled`${text}\n`)
+  await check(api, plan, flags)
+  if (flags['dry-run']) return undefined
+
+  if (plan.isOutdated) await forecast.recheck?.()
+  const asks = isBucket ? undefined : 'required'
+  return reporter.announceLoss(
+    {effect: `edit ${forecast.title}`, forecasts: [forecast], asks},
+    flags,
+  )
+}
+
+/** The differences that remain when the server has set the fields that it derives. */
+export const keepEffective = (requested: Difference[], effective: Difference[]): Difference[] =>
+  requested.filter(({field}) => effective.some((one) => one.field === field))
+
+/**
+ * Whether a stream or consumer is younger than a request. Servers do not say whether it existed.
+ *
+ * @param started from `performance.now()`
+ */
+export function isCreatedSince(
+  {created = '', ts}: {created?: string; ts?: string},
+  started: number,
+) {
+  const age = (ts ? Date.parse(ts) : Date.now()) - Date.parse(created)
+  return age <= performance.now() - started + 1
+}

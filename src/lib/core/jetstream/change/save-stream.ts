@@ -1,0 +1,147 @@
+// Creates and edits streams and buckets, in the steps that review.ts lists.
+import {writeWarning} from '../../output/warning.ts'
+import {ifFound, type JetStreamApi, withErrorPrefix} from '../api/api.ts'
+import type {Announcement, LossFlags} from '../api/destructive/announcement.ts'
+import {isAnsweredByConnected} from '../api/requirements.ts'
+import {type StreamConfig, type StreamInfo, streamInfo} from '../api/streams.ts'
+import {differences} from '../config/fields.ts'
+import {deriveStream} from '../config/stream-fields.ts'
+import {ifSuccessful} from '../hints/failure.ts'
+import {forecastLoss, forecastNewStream} from '../loss/forecast.ts'
+import {listOrigins} from '../loss/origins.ts'
+import {checkSameStream} from './compare.ts'
+import {AccountDefaults, keepChosen} from './complete.ts'
+import {look} from './refusals/dry-run.ts'
+import {
+  type Added,
+  type Edited,
+  isCreatedSince,
+  keepEffective,
+  type Reporter,
+  reviewAddition,
+  reviewEdit,
+} from './review.ts'
+import {createStream, toOverwritten, updateStream, updateSubjects} from './send.ts'
+import {listUnsaved, warnOfIgnored} from './verify.ts'
+import {formatTitle, getFields, type WantedStream} from './wanted.ts'
+import {findOrphans, findStreamWarnings} from './warnings.ts'
+
+/**
+ * Creates a stream or bucket. An existing one with the same configuration is left unchanged.
+ *
+ * @throws as reviewAddition and createStream
+ */
+export async function addStream(
+  reporter: Reporter,
+  api: JetStreamApi,
+  given: WantedStream,
+  flags: LossFlags,
+): Promise<Added<StreamInfo>> {
+  const title = formatTitle(given)
+  const {name: stream, sources, max_bytes: size = -1} = given.config
+  const isDry = flags['dry-run']
+  const existing = await findExisting(api, given.config, isDry)
+  // Clusters before 2.15 do not respond if a stream with sources is created again.
+  const isKept = existing && (isDry || (sources?.length && !isAnsweredByConnected(api)))
+  if (isKept) {
+    const prefix = isDry ? `${title} would be refused` : 'could not create Stream'
+    const comparing = checkSameStream(api, given, existing.config)
+    await (given.bucket ? comparing : withErrorPrefix(prefix, comparing))
+    if (isDry) writeWarning(`${title} exists with this configuration, and would not change`)
+  }
+
+  // Otherwise a refusal of the server shows that a value must be chosen.
+  const needsAccount = !existing && (isDry || (size > 0 && given.open?.includes('max_bytes')))
+  const defaults = new AccountDefaults(isDry ? api.asOptional : api)
+  const config = needsAccount ? await defaults.complete(given) : given.config
+
+  const operation = {kind: 'stream', stream, action: 'create', after: config} as const
+  const plan = {
+    effect: `create ${title}`,
+    operation: existing ? undefined : operation,
+    fields: getFields(given),
+    warnings: findStreamWarnings(title, config),
+    forecast: await forecastNewStream(api, title, config, existing !== undefined),
+  }
+  const announcement = await reviewAddition(reporter, api, plan, flags)
+  if (isKept) return {info: existing, isNew: false}
+
+  const started = performance.now()
+  const info = await createStream(api, {...given, config}, announcement)
+  const isNew = isCreatedSince(info, started)
+  // Servers without a cluster omit their name after a change.
+  return {info: given.bucket && !info.cluster ? await readAgain(api, info) : info, isNew}
+}
+
+/** Only a new stream with a mirror or sources can delete something, so others are not looked for. */
+function findExisting(api: JetStreamApi, config: StreamConfig, isDry = false) {
+  const find = (api: JetStreamApi) => ifFound(streamInfo(api, config.name))
+  if (isDry) return look(`Stream ${config.name}`, find(api.asOptional))
+  return listOrigins(config).length > 0 ? api.safetyCheck(find) : undefined
+}
+
+const readAgain = async (api: JetStreamApi, info: StreamInfo): Promise<StreamInfo> =>
+  (await ifSuccessful(streamInfo(api, info.config.name))) ?? info
+
+/**
+ * Gives a stream or bucket another configuration.
+ *
+ * @param flags.interactive whether an editor was open, so that `existing` is outdated
+ * @throws as reviewEdit and updateStream; CliError (8) if another client undoes the change at once
+ */
+export async function editStream(
+  reporter: Reporter,
+  api: JetStreamApi,
+  existing: StreamInfo,
+  given: WantedStream,
+  flags: LossFlags & {interactive?: boolean},
+): Promise<Edited<StreamInfo>> {
+  const {config: before} = existing
+  const title = formatTitle(given)
+  const fields = getFields(given)
+  const after = deriveStream(await keepChosen(api.asOptional, given, before), before)
+  const found = keepEffective(
+    differences(before, given.config, fields),
+    differences(before, after, fields),
+  )
+  if (found.length === 0) {
+    warnOfIgnored(title, {before, sent: given.config, saved: before, fields})
+    return {info: existing, differences: []}
+  }
+
+  const operation = {kind: 'stream', stream: before.name, action: 'update', before, after} as const
+  const [forecast, orphans] = await Promise.all([
+    forecastLoss(api, title, operation, flags.interactive ? undefined : existing),
+    findOrphans(api, title, existing, after),
+  ])
+  const plan = {
+    operation,
+    fields,
+    differences: found,
+    warnings: [...findStreamWarnings(title, after, before), ...orphans],
+    forecast,
+    isBucket: given.bucket !== undefined,
+    isOutdated: flags.interactive,
+  }
+  const announcement = await reviewEdit(reporter, api, plan, flags)
+  if (!announcement) return {info: existing, differences: found, forecast}
+
+  const info = found.every(({field}) => field === 'subjects')
+    ? await updateSubjects(api, before, after, announcement)
+    : await updateAndRead(api, before, {...given, config: after}, announcement)
+  return {info, differences: found, forecast, announcement}
+}
+
+async function updateAndRead(
+  api: JetStreamApi,
+  before: StreamConfig,
+  wanted: WantedStream,
+  announcement: Announcement,
+): Promise<StreamInfo> {
+  const response = await updateStream(api, before, wanted, announcement)
+  const info = await readAgain(api, response)
+  const outcome = {before, sent: response.config, saved: info.config, fields: getFields(wanted)}
+  const lost = listUnsaved(outcome).map(({field}) => field)
+  if (lost.length > 0) throw toOverwritten(formatTitle(wanted), lost)
+  return info
+}

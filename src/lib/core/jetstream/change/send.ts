@@ -1,0 +1,288 @@
+// Sends a change that has been announced, and verifies the response.
+import {CliError, describeError, ExitCode, UsageError} from '../../base/errors.ts'
+import {firstVersion} from '../../base/server-versions.ts'
+import {parseNanoseconds} from '../../base/units.ts'
+import {writeWarning} from '../../output/warning.ts'
+import {ApiError, hasErrorCode, type JetStreamApi, withErrorPrefix} from '../api/api.ts'
+import {type ConsumerConfig, type ConsumerInfo, consumerInfo} from '../api/consumers.ts'
+import type {Announcement} from '../api/destructive/announcement.ts'
+import {
+  deleteStream,
+  sendConsumer,
+  sendNewStream,
+  sendStreamUpdate,
+} from '../api/destructive/requests.ts'
+import {ErrorCode} from '../api/error-codes.ts'
+import {checkName} from '../api/name.ts'
+import {checkFeatures} from '../api/requirements.ts'
+import {readStreamInfo, type StreamConfig, type StreamInfo, streamInfo} from '../api/streams.ts'
+import {CONSUMER_FIELDS, deriveConsumer} from '../config/consumer-fields.ts'
+import {configNeeds, isZero, sameValue} from '../config/fields.ts'
+import {withoutServerMetadata} from '../config/metadata.ts'
+import {defaultWindow} from '../config/stream-fields.ts'
+import {ifSuccessful} from '../hints/failure.ts'
+import {checkSameStream} from './compare.ts'
+import {AccountDefaults, describeChosen} from './complete.ts'
+import {checkReplicaChange} from './single-server.ts'
+import {findDropped, listIgnored, warnOfIgnored} from './verify.ts'
+import {formatTitle, getFields, type OpenField, type WantedStream} from './wanted.ts'
+
+/**
+ * Creates a stream. An existing one with the same configuration is left unchanged.
+ *
+ * @throws CliError if the server is too old for the configuration, or (8) if the name is in use
+ */
+export async function createStream(
+  api: JetStreamApi,
+  wanted: WantedStream,
+  announcement: Announcement,
+): Promise<StreamInfo> {
+  const {config, open} = wanted
+  const fields = getFields(wanted)
+  checkName('stream', config.name)
+  const needs = configNeeds(config, fields)
+  await checkFeatures(api, needs)
+
+  // For a stream with sources, the default of the server is to detect no duplicates.
+  const needsWindow =
+    open?.includes('duplicate_window') && config.sources?.length && config.subjects?.length
+  const window = needsWindow ? {duplicate_window: defaultWindow(config)} : {}
+  const {info, isExisting} = await create(api, wanted, window, announcement)
+
+  const outcome = {sent: config, saved: info.config, fields}
+  const error = findDropped('could not create Stream:', needs, outcome, ExitCode.Failed)
+  // Servers also claim to have created a stream that existed.
+  const isEmpty = !isExisting && info.state.messages === 0
+  if (error && isEmpty) await deleteStream(api, config.name, announcement)
+  if (error) throw error
+  if (!isExisting) warnOfIgnored(formatTitle(wanted), outcome)
+  return info
+}
+
+/** The open field that another value can correct, by the error of the server. */
+const CORRECTED_BY: {[errCode: number]: OpenField} = {
+  [ErrorCode.StreamMaxBytesRequired]: 'max_bytes',
+  [ErrorCode.StreamMaxStreamBytesExceeded]: 'max_bytes',
+  [ErrorCode.StorageResourcesExceeded]: 'max_bytes',
+  [ErrorCode.MemoryResourcesExceeded]: 'max_bytes',
+  [ErrorCode.NoLimits]: 'num_replicas',
+  [ErrorCode.StreamReplicasNotSupported]: 'num_replicas',
+  [ErrorCode.StreamInvalidConfig]: 'duplicate_window',
+}
+
+/**
+ * Completes and compares only after a refusal, so that most streams need a single request.
+ *
+ * @param chosen the values of open fields
+ */
+async function create(
+  api: JetStreamApi,
+  wanted: WantedStream,
+  chosen: Partial<StreamConfig>,
+  announcement: Announcement,
+): Promise<{info: StreamInfo; isExisting: boolean}> {
+  const config = {...wanted.config, ...chosen}
+  const request = sendNewStream(api, config, announcement)
+  try {
+    const response = await withErrorPrefix('could not create Stream', request)
+    return {info: readStreamInfo(response), isExisting: !response.did_create}
+  } catch (error) {
+    const field = error instanceof ApiError ? CORRECTED_BY[error.errCode] : undefined
+    const isOpen = field !== undefined && Boolean(wanted.open?.includes(field))
+    const existing = await findSame(api, wanted, error, isOpen && field !== 'duplicate_window')
+    if (existing) return {info: existing, isExisting: true}
+
+    const corrected = isOpen ? await correct(api, {...wanted, config}, error as ApiError) : {}
+    if (isZero(corrected)) throw error
+    const open = wanted.open?.filter((one) => !(one in corrected))
+    const changed = {...wanted, config: {...wanted.config, ...corrected}, open}
+    return create(api, changed, {...chosen, ...corrected}, announcement)
+  }
+}
+
+/**
+ * The stream that a refused request would have left unchanged.
+ *
+ * @param isIncomplete whether the server has refused before it compared
+ * @throws as checkSameStream
+ */
+async function findSame(
+  api: JetStreamApi,
+  wanted: WantedStream,
+  error: unknown,
+  isIncomplete: boolean,
+): Promise<StreamInfo | undefined> {
+  // Server 2.9 takes the same sources for others, and clusters before 2.15 may not respond.
+  const hasSources = !isZero(wanted.config.sources)
+  const isUnanswered = hasSources && describeError(error).exitCode === ExitCode.Timeout
+  if (!isIncomplete && !isUnanswered && !hasErrorCode(error, ErrorCode.StreamNameExist)) {
+    return undefined
+  }
+
+  const isRefused = !isIncomplete && !hasSources && !wanted.bucket
+  const asking = api.with({need: isRefused ? 'optional' : 'ifPermitted'})
+  const info = await ifSuccessful(streamInfo(asking, wanted.config.name))
+  if (!info) return undefined
+
+  const comparing = checkSameStream(asking, wanted, info.config, isRefused)
+  await (wanted.bucket ? comparing : withErrorPrefix('could not create Stream', comparing))
+  return info
+}
+
+/** The values for open fields that avoid an error. */
+async function correct(
+  api: JetStreamApi,
+  wanted: WantedStream,
+  {errCode, description}: ApiError,
+): Promise<Partial<StreamConfig>> {
+  if (errCode === ErrorCode.StreamReplicasNotSupported) return {num_replicas: 1}
+  if (errCode === ErrorCode.StreamInvalidConfig) {
+    const [, limit] = /^duplicates window .* server limit of (\S+)$/.exec(description) ?? []
+    return limit === undefined ? {} : {duplicate_window: parseNanoseconds(limit)}
+  }
+
+  const chosen = await new AccountDefaults(api).choose(wanted)
+  describeChosen(wanted, chosen).forEach(writeWarning)
+  return chosen
+}
+
+/** @throws UsageError if an update raises the first sequence */
+export function checkFirstSequence(before: StreamConfig, config: StreamConfig): void {
+  if ((config.first_seq ?? 0) > (before.first_seq ?? 1)) {
+    throw new UsageError(
+      `the first sequence of ${config.name} cannot be raised: the server would delete the messages below it at its next start`,
+      `keep the first sequence, or check \`nats stream state ${config.name}\` and delete them now: nats stream purge ${config.name} --seq ${config.first_seq}`,
+    )
+  }
+}
+
+/**
+ * Updates a stream.
+ *
+ * @throws UsageError for a higher first sequence; as createStream; ApiError (3) if it does not
+ *   exist
+ */
+export async function updateStream(
+  api: JetStreamApi,
+  before: StreamConfig,
+  wanted: WantedStream,
+  announcement: Announcement,
+): Promise<StreamInfo> {
+  const {config} = wanted
+  const fields = getFields(wanted)
+  checkFirstSequence(before, config)
+  const needs = configNeeds(config, fields, before)
+  await checkFeatures(api, needs)
+  const request = checkReplicaChange(api, before, config, announcement)
+    .then(() => sendStreamUpdate(api, withoutServerMetadata(config), announcement))
+    .catch((error) => {
+      if (hasErrorCode(error, ErrorCode.StreamMirrorNotUpdatable) && !config.mirror) {
+        error.hint = `a mirror can only stop mirroring on nats-server ${firstVersion('promotesMirror')} or newer; update the server`
+      }
+      throw error
+    })
+  const response = await withErrorPrefix(`could not edit Stream ${config.name}`, request)
+  const info = readStreamInfo(response)
+
+  const outcome = {before, sent: config, saved: info.config, fields}
+  const error = findDropped(`Stream ${config.name} was edited, but`, needs, outcome)
+  if (error) throw error
+  warnOfIgnored(formatTitle(wanted), outcome)
+  return info
+}
+
+const MAX_SUBJECT_UPDATES = 5
+
+/**
+ * Adds and removes subjects, and keeps those that others add or remove meanwhile. The server cannot
+ * refuse an outdated update, so this reads the stream right before and after each one.
+ *
+ * @throws CliError (8) if others keep undoing it; as updateStream
+ */
+export async function updateSubjects(
+  api: JetStreamApi,
+  {name, subjects: old = []}: StreamConfig,
+  {subjects: wanted = []}: StreamConfig,
+  announcement: Announcement,
+): Promise<StreamInfo> {
+  for (let updates = 0; ; updates++) {
+    const info = await streamInfo(api, name)
+    const {subjects: present = []} = info.config
+    const subjects = [...new Set([...wanted, ...present])].filter(
+      (one) => !old.includes(one) || (wanted.includes(one) && present.includes(one)),
+    )
+    if (updates > 0 && sameValue(subjects.toSorted(), present.toSorted())) return info
+    if (updates === MAX_SUBJECT_UPDATES || (subjects.length === 0 && wanted.length > 0)) {
+      throw toOverwritten(`Stream ${name}`, ['subjects'])
+    }
+    await updateStream(api, info.config, {config: {...info.config, subjects}}, announcement)
+  }
+}
+
+export const toOverwritten = (title: string, fields: string[]): CliError =>
+  new CliError(
+    `another client edited ${title} at the same time, and replaced ${fields.join(', ')}`,
+    {
+      exitCode: ExitCode.Conflict,
+      hint: 'check its settings, and run the command again',
+    },
+  )
+
+/**
+ * Creates or updates a consumer.
+ *
+ * @param action prevents the other one (server 2.10 or newer)
+ * @throws CliError if the server is too old for the configuration
+ */
+export async function putConsumer(
+  api: JetStreamApi,
+  stream: string,
+  config: ConsumerConfig,
+  announcement: Announcement,
+  action?: 'create' | 'update',
+): Promise<ConsumerInfo> {
+  const name = config.name || config.durable_name || randomName()
+  checkName('consumer', name)
+  const needs = configNeeds(config, CONSUMER_FIELDS)
+  await checkFeatures(api, needs)
+
+  const response = await sendConsumer(api, stream, {...config, name}, announcement, action)
+  let info = await pauseUntilAsWanted(api, response, config, action)
+  const outcome = {sent: deriveConsumer(config), saved: info.config, fields: CONSUMER_FIELDS}
+  const findError = () => findDropped(`consumer ${stream} > ${name} was saved, but`, needs, outcome)
+
+  // The response to the first update of a restored consumer has its old configuration.
+  if (findError() || listIgnored(outcome).length > 0) {
+    info = (await api.ifPermitted((api) => consumerInfo(api, stream, name))) ?? info
+    outcome.saved = info.config
+  }
+
+  const error = findError()
+  if (error) throw error
+  warnOfIgnored(`Consumer ${stream} > ${name}`, outcome)
+  return info
+}
+
+/** Pauses or resumes a consumer that existed, because servers ignore this field in updates. */
+async function pauseUntilAsWanted(
+  api: JetStreamApi,
+  info: ConsumerInfo,
+  {pause_until: until}: ConsumerConfig,
+  action?: 'create' | 'update',
+): Promise<ConsumerInfo> {
+  const isComplete = action === 'update' || !isZero(until)
+  const [wanted, present] = [until, info.config.pause_until].map((time) =>
+    isZero(time) ? undefined : time,
+  )
+  if (!isComplete || sameValue(wanted, present, 'time')) return info
+  await api.request(`CONSUMER.PAUSE.${info.stream_name}.${info.name}`, {pause_until: wanted})
+  return consumerInfo(api, info.stream_name, info.name)
+}
+
+const LETTERS = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789'
+
+/**
+ * A name in the format of the Go client. It is not a secret, and crypto would take 4 ms to load.
+ */
+const randomName = () =>
+  Array.from({length: 8}, () => LETTERS[Math.floor(Math.random() * LETTERS.length)]).join('')

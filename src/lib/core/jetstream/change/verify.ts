@@ -1,0 +1,64 @@
+// Compares what the server has saved with what was sent.
+import {CliError, ExitCode} from '../../base/errors.ts'
+import type {Json} from '../../base/json.ts'
+import {writeWarning} from '../../output/warning.ts'
+import {ignored, type Requirement} from '../api/requirements.ts'
+import {configNeeds, type Difference, differences, type Fields} from '../config/fields.ts'
+import {withoutServerMetadata} from '../config/metadata.ts'
+import {toReplacedSetting} from '../config/replaced.ts'
+
+/** A configuration that was sent, and the one that the server has now. */
+type Outcome = {
+  /** Undefined for a new stream or consumer. */
+  before?: Json
+  sent: Json
+  saved: Json
+  fields: Fields
+}
+
+/** The changes that the server does not have. `old` is its value. */
+export function listUnsaved({before = {}, sent, saved, fields}: Outcome): Difference[] {
+  const compare = (one: Json) =>
+    differences(withoutServerMetadata(one), withoutServerMetadata(sent), fields)
+  const changed = compare(before).map(({field}) => field)
+  return compare(saved).filter(({field}) => changed.includes(field))
+}
+
+/** The values that the server has replaced with its own. */
+export function listIgnored(outcome: Outcome): Difference[] {
+  const {sent, saved} = outcome
+  // Without a value, the choice is the server's.
+  const found = listUnsaved(outcome).filter(
+    ({field, new: value}) => value !== undefined || sent[field] === false,
+  )
+  const hasWindow = sent.duplicate_window === 0 && saved.duplicate_window
+  if (hasWindow) found.push({field: 'duplicate_window', old: saved.duplicate_window, new: 0})
+  return found
+}
+
+export function warnOfIgnored(title: string, outcome: Outcome): void {
+  const {sent, saved, fields} = outcome
+  for (const difference of listIgnored(outcome)) {
+    const {name, old = 'none', new: value} = toReplacedSetting(difference, fields, saved, sent)
+    writeWarning(`WARNING: ${title}: the server ignores ${name} ${value}, and uses ${old}`)
+  }
+}
+
+/**
+ * The error if a server has dropped features, although its version should have them.
+ *
+ * @param result what has happened: `Stream ORDERS was edited, but`
+ */
+export function findDropped(
+  result: string,
+  needs: Requirement[],
+  {saved, fields}: Outcome,
+  exitCode: number = ExitCode.Partial,
+): CliError | undefined {
+  const missing = ignored(needs, configNeeds(saved, fields))
+  if (missing.length === 0) return undefined
+  return new CliError(`${result} the server ignored ${missing.join(', ')}`, {
+    exitCode,
+    hint: 'the server is too old for this: update it, or omit it',
+  })
+}

@@ -1,0 +1,51 @@
+// What a command asks for.
+
+import type {ConsumerConfig} from '../api/consumers.ts'
+import type {StreamConfig} from '../api/streams.ts'
+import {BUCKET_FIELDS} from '../bucket/fields.ts'
+import type {BucketOptions} from '../bucket/flags.ts'
+import {type BucketKind, toBucketName} from '../bucket/kind.ts'
+import type {Fields} from '../config/fields.ts'
+import {STREAM_FIELDS} from '../config/stream-fields.ts'
+
+export type OpenField = 'max_bytes' | 'num_replicas' | 'duplicate_window'
+
+export type WantedStream = {
+  config: StreamConfig
+  /** The fields that the user did not give. Their values change if the server needs others. */
+  open?: OpenField[]
+  /** Set if the user knows the stream as a bucket. */
+  bucket?: BucketKind
+}
+
+export type WantedConsumer = {
+  stream: string
+  config: ConsumerConfig
+  /** The fields that the user gave. Answers do not count, because prompts offer the defaults. */
+  named?: string[]
+  /** The times that were given as durations, which mean another time in each run. */
+  relative?: ('opt_start_time' | 'pause_until')[]
+  /** Whether nobody chose the defaults, so that they must not change an existing consumer. */
+  assumesDefaults?: boolean
+}
+
+export const getFields = ({bucket}: WantedStream): Fields =>
+  bucket ? BUCKET_FIELDS : STREAM_FIELDS
+
+/** `Stream ORDERS`, `bucket CONFIG` */
+export const formatTitle = ({config: {name}, bucket}: WantedStream): string =>
+  bucket ? `${bucket.noun} ${toBucketName(bucket, name)}` : `Stream ${name}`
+
+/** Those of the fields that have no value. */
+export const listOpen = (given: {[field in OpenField]?: unknown}): OpenField[] =>
+  (Object.keys(given) as OpenField[]).filter((field) => given[field] === undefined)
+
+export const toWantedBucket = (
+  bucket: BucketKind,
+  config: StreamConfig,
+  {'max-bucket-size': size, replicas}: BucketOptions,
+): WantedStream => ({
+  config,
+  bucket,
+  open: listOpen({max_bytes: size, num_replicas: replicas, duplicate_window: undefined}),
+})

@@ -1,0 +1,91 @@
+// Changes that servers accept, but that can hardly be meant.
+import {covers} from '../../message/subject.ts'
+import {bytes, shortList} from '../../output/human.ts'
+import type {JetStreamApi} from '../api/api.ts'
+import {type ConsumerConfig, listFilters, listReachableConsumers} from '../api/consumers.ts'
+import {listStoredSubjects, type StreamConfig, type StreamInfo} from '../api/streams.ts'
+import {ifSuccessful} from '../hints/failure.ts'
+import {findUnlikelyInConsumer, findUnlikelyInStream, isOutside} from './plausibility.ts'
+
+/** Omits the warnings that applied before the change. */
+function toWarnings<T>(title: string, find: (config: T) => string[], after: T, before?: T) {
+  const known = before ? find(before) : []
+  return find(after)
+    .filter((text) => !known.includes(text))
+    .map((text) => `WARNING: ${title}: ${text}`)
+}
+
+export function findStreamWarnings(title: string, after: StreamConfig, before?: StreamConfig) {
+  const find = (config: StreamConfig) => [
+    ...findUnlikelyInStream(config).map(({text}) => text),
+    ...checkSize(config),
+  ]
+  return toWarnings(title, find, after, before)
+}
+
+/** @param stream undefined if it is not known */
+export function findConsumerWarnings(
+  title: string,
+  after: ConsumerConfig,
+  before?: ConsumerConfig,
+  stream?: StreamConfig,
+) {
+  const find = (config: ConsumerConfig) => [
+    ...findUnlikelyInConsumer(config, stream).map(({text}) => text),
+    ...checkRedelivery(config),
+  ]
+  return toWarnings(title, find, after, before)
+}
+
+/** The bytes that servers count for a message, besides its subject, headers and body. */
+const OVERHEAD = {file: 30, memory: 16}
+
+function checkSize(config: StreamConfig): string[] {
+  const {max_bytes: size = -1, storage, subject_transform: transform} = config
+  const lengths = transform ? [] : listStoredSubjects(config).map(({length}) => length)
+  const subject = lengths.length > 0 ? Math.min(...lengths) : 1
+  if (size <= 0 || size > OVERHEAD[storage === 'memory' ? 'memory' : 'file'] + subject) return []
+  return [`no message fits into the size limit of ${bytes(size)}; did you mean ${size}MB?`]
+}
+
+function checkRedelivery(config: ConsumerConfig): string[] {
+  const {ack_policy: policy = 'none', ack_wait: wait, max_deliver: deliveries = 1} = config
+  const fields = [
+    ...(config.backoff?.length ? ['backoff'] : []),
+    ...(wait ? ['ack_wait'] : []),
+    ...(deliveries > 1 ? ['max_deliver'] : []),
+  ]
+  if (policy !== 'none' || fields.length === 0) return []
+  return [
+    `the ack policy none never redelivers a message, despite ${fields.join(' and ')}; for redelivery, create the consumer with --ack explicit`,
+  ]
+}
+
+export const hasSubjects = (consumer: ConsumerConfig, stream: StreamConfig): boolean =>
+  listFilters(consumer).some((filter) => !isOutside(filter, stream))
+
+/**
+ * Warns of the consumers whose filters match only subjects that an update removes.
+ *
+ * @param skipped the consumers that get other filters at the same time
+ */
+export async function findOrphans(
+  api: JetStreamApi,
+  title: string,
+  {config: before, state}: StreamInfo,
+  after: StreamConfig,
+  skipped: string[] = [],
+): Promise<string[]> {
+  const isKept = (old: string) => listStoredSubjects(after).some((one) => covers(one, old))
+  if (state.consumer_count === 0 || listStoredSubjects(before).every(isKept)) return []
+
+  const listing = await ifSuccessful(listReachableConsumers(api.asOptional, before.name))
+  const names = (listing?.items ?? [])
+    .filter(({config}) => hasSubjects(config, before) && !hasSubjects(config, after))
+    .map(({name}) => name)
+    .filter((name) => !skipped.includes(name))
+  if (names.length === 0) return []
+  return [
+    `WARNING: ${title}: these consumers get no new messages, because no remaining subject matches their filter: ${shortList(names).join(', ')}`,
+  ]
+}

@@ -1,0 +1,50 @@
+import {UsageError} from '../../../core/base/errors.ts'
+import {type ConfigFile, readConfigFile} from '../../../core/jetstream/change/edit.ts'
+import {configFaults, type Fields, unknownFields} from '../../../core/jetstream/config/fields.ts'
+import {STREAM_FIELDS} from '../../../core/jetstream/config/stream-fields.ts'
+import {writeWarning} from '../../../core/output/warning.ts'
+
+type Names = {stream?: string; consumer?: string}
+
+/**
+ * Reads the file of `edit --config`: a configuration as `add` takes it, or else a file of `apply`.
+ *
+ * @throws UsageError
+ */
+export async function readEditFile(
+  path: string | undefined,
+  fields: Fields,
+  names: Names,
+): Promise<ConfigFile | undefined> {
+  if (!path) return undefined
+  let file: ConfigFile
+  try {
+    file = readConfigFile(path, fields)
+  } catch (error) {
+    if (!/\.ya?ml$/i.test(path)) throw error
+    return readManifest(path, fields, names)
+  }
+
+  const config = {name: 'any', ...file.config}
+  const isValid = unknownFields(config, fields).length + configFaults(config, fields).length === 0
+  return isValid ? file : readManifest(path, fields, names).catch(() => file)
+}
+
+/** As with `apply`, the fields that the file leaves out keep their values. */
+async function readManifest(path: string, fields: Fields, names: Names): Promise<ConfigFile> {
+  const {readManifests} = await import('./read.ts')
+  const wanted = await readManifests([path], {env: process.env, notice: writeWarning})
+  const {stream = wanted.size === 1 ? [...wanted.keys()][0] : undefined, consumer = ''} = names
+  const found = wanted.get(stream ?? '')
+  const isStream = fields === STREAM_FIELDS
+  const given = isStream ? found?.config : found?.consumers.get(consumer)?.config
+  if (!given) {
+    throw new UsageError(
+      `--config: ${path} does not define this ${isStream ? 'stream' : 'consumer'}`,
+      'give the names that the file has as arguments',
+    )
+  }
+
+  const {durable_name: _, ...config} = given
+  return {path, config, name: stream}
+}

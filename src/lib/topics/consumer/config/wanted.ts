@@ -1,0 +1,113 @@
+import type {Json} from '../../../core/base/json.ts'
+import {parseDuration} from '../../../core/base/units.ts'
+import type {ConsumerConfig} from '../../../core/jetstream/api/consumers.ts'
+import type {ConfigFile} from '../../../core/jetstream/change/edit.ts'
+import type {WantedConsumer} from '../../../core/jetstream/change/wanted.ts'
+import {durationFlags, equivalentCommand} from '../../../core/jetstream/config/command-line.ts'
+import {CONSUMER_FIELDS} from '../../../core/jetstream/config/consumer-fields.ts'
+import {INDIRECT_FLAGS} from '../../../core/jetstream/config/indirect-flags.ts'
+import {describeDefaults, describeFixed} from '../../../core/output/prompt/ask.ts'
+import {shouldAsk} from '../../../core/output/prompt/questions.ts'
+import {writeWarning} from '../../../core/output/warning.ts'
+import {applyOptions, buildConsumer, named, newConsumer, type Place} from './build.ts'
+import type {ConsumerOptions} from './flags.ts'
+import {askConsumer, askName, listOpenQuestions} from './questions.ts'
+import {checkStart, correctStart} from './start.ts'
+
+const DURATIONS = [...durationFlags(CONSUMER_FIELDS), 'backoff-min', 'backoff-max']
+
+export type NewConsumer = {
+  config: ConsumerConfig
+  /** Names the equivalent command, if a setting was asked for. */
+  command?: string
+  /** Whether settings got their defaults only because nobody was asked. */
+  assumesDefaults?: boolean
+}
+
+/**
+ * The configuration of a new consumer, from its flags and from prompts for what is missing.
+ *
+ * @param given the flags on the command line
+ */
+export async function fromFlags(
+  consumer: string | undefined,
+  flags: ConsumerOptions & {defaults?: boolean},
+  given: Set<string>,
+  place: Place | undefined,
+): Promise<NewConsumer> {
+  const name = consumer ?? (flags.ephemeral ? undefined : await askName())
+  const settled = {...flags, defaults: flags.defaults || !shouldAsk('optional')}
+  const open = listOpenQuestions(settled, given)
+  const assumesDefaults = listOpenQuestions(flags, given).length > open.length
+  const asks = open.length > 0
+  const options = asks ? await askConsumer(name, settled, given, place) : flags
+
+  const now = new Date()
+  const unnamed = buildConsumer(newConsumer(options), options, now)
+  const config = name ? named(unnamed, name, flags.ephemeral) : unnamed
+  const hasPrompted = asks || name !== consumer
+  if (!place || !hasPrompted) return {config, assumesDefaults}
+
+  const build = (chosen: ConsumerOptions) => applyOptions(newConsumer(chosen), chosen, now)
+  const words = ['consumer', 'add', place.stream]
+  if (name) words.push(name)
+  if (options.ephemeral) words.push('--ephemeral')
+  if (options.pull) words.push('--pull')
+  // Without `fields`: the default of a field can be another one in this stream or account.
+  const command = equivalentCommand(words, options, {build, durations: DURATIONS})
+  return {config, command, assumesDefaults}
+}
+
+/** The name is that of the argument, or else in the configuration, or else beside it. */
+export function fromFile(
+  file: ConfigFile,
+  given: string | undefined,
+  flags: ConsumerOptions,
+): NewConsumer {
+  const {config} = file
+  const name = given || (config.name || config.durable_name ? undefined : file.name)
+  return {config: buildConsumer(name ? named(config, name, flags.ephemeral) : config, flags)}
+}
+
+/**
+ * Checks the start of a new consumer, and notes which of its fields the user gave.
+ *
+ * @param given the flags on the command line
+ * @throws as checkStart
+ */
+export async function toWantedConsumer(
+  {api, stream}: Place,
+  {config, assumesDefaults}: NewConsumer,
+  flags: ConsumerOptions,
+  given: Set<string>,
+  file: Json = {},
+): Promise<WantedConsumer> {
+  if (flags.deliver) await checkStart(api, stream, config, writeWarning)
+  const isNamed = (field: string) =>
+    field in file ||
+    [CONSUMER_FIELDS[field]?.flag, ...(INDIRECT_FLAGS[field] ?? [])].some((flag = '') =>
+      given.has(flag),
+    )
+
+  const relative: WantedConsumer['relative'] = []
+  if (parseDuration(flags.deliver ?? '')) relative.push('opt_start_time')
+  // With --defaults, the same command pauses the consumer again.
+  if (parseDuration(flags.pause ?? '') && assumesDefaults) relative.push('pause_until')
+  return {
+    stream,
+    config: await correctStart(api, stream, config, writeWarning),
+    named: Object.keys(CONSUMER_FIELDS).filter(isNamed),
+    relative,
+    assumesDefaults,
+  }
+}
+
+export const describeAssumed = (config: ConsumerConfig, flags: ConsumerOptions): string =>
+  describeDefaults(
+    describeFixed([
+      !flags.pull && !config.deliver_subject && 'pull mode',
+      !flags.deliver && `deliver ${config.deliver_policy}`,
+      !flags.ack && `ack ${config.ack_policy}`,
+      !flags.replay && `replay ${config.replay_policy}`,
+    ]),
+  )

@@ -1,0 +1,53 @@
+import type {StreamConfig} from '../../../core/jetstream/api/streams.ts'
+import type {ConfigFile} from '../../../core/jetstream/change/edit.ts'
+import {listOpen, type WantedStream} from '../../../core/jetstream/change/wanted.ts'
+import {durationFlags, equivalentCommand} from '../../../core/jetstream/config/command-line.ts'
+import {newStream, STREAM_FIELDS} from '../../../core/jetstream/config/stream-fields.ts'
+import {describeDefaults, describeFixed} from '../../../core/output/prompt/ask.ts'
+import {buildStream, type StreamOptions} from './flags.ts'
+import {askStream, type OpenApi} from './questions.ts'
+
+type NewStream = {
+  wanted: WantedStream
+  /** Names the equivalent command, if a setting was asked for. */
+  command?: string
+  /** Says that settings got their defaults only because nobody was asked. */
+  note?: string
+}
+
+export function fromFile(
+  file: ConfigFile,
+  name: string | undefined,
+  flags: StreamOptions,
+): NewStream {
+  const base = {...file.config, name: name ?? file.config.name ?? file.name}
+  const config = buildStream(base as StreamConfig, flags)
+  const open = listOpen({max_bytes: config.max_bytes, num_replicas: config.num_replicas})
+  return {wanted: {config, open}}
+}
+
+/** Prompts for the settings that the flags lack. */
+export async function fromFlags(
+  given: string | undefined,
+  flags: StreamOptions & {defaults?: boolean},
+  openApi: OpenApi,
+): Promise<NewStream> {
+  const {name, options, asked, assumesDefaults} = await askStream(given, flags, openApi)
+  const build = (chosen: StreamOptions) => buildStream(newStream(name), chosen)
+  const open = listOpen({
+    max_bytes: options['max-bytes'],
+    num_replicas: options.replicas,
+    duplicate_window: options['dupe-window'],
+  })
+
+  const settings = {build, durations: durationFlags(STREAM_FIELDS), fields: STREAM_FIELDS}
+  const assumed = [
+    !options.storage && 'the storage (file)',
+    !options.retention && 'whether it is a work queue (retention: limits)',
+  ]
+  return {
+    wanted: {config: build(options), open},
+    command: asked ? equivalentCommand(['stream', 'add', name], options, settings) : undefined,
+    note: assumesDefaults ? describeDefaults(describeFixed(assumed, ', and ')) : undefined,
+  }
+}
