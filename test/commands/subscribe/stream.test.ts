@@ -22,6 +22,7 @@ await store(messages, 1)
 const consumers = async () => (await client.api('CONSUMER.NAMES.ORDERS')).total
 
 test('--new receives only new messages, and --wait ends it', async () => {
+  await client.storeNumbers('orders.new', 1, 9)
   const gate = createGate()
   const running = nats.start(
     `sub --stream ORDERS orders.new --new --wait 50ms --json --trigger '${gate.wait}'`,
