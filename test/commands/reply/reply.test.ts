@@ -46,7 +46,15 @@ test('--sleep delays each reply by a random time', async () => {
   const {running, subject} = await replying(['a', '--sleep', '400ms', '--count', '20'])
   const numbers = Array.from({length: 20}, (_, i) => i)
   const answered: number[] = []
-  await Promise.all(numbers.map((i) => ask(`${subject}.a`).then(() => answered.push(i))))
+  // Requests of several connections would change their order without any delay.
+  const {nc} = await connectTo(server.url)
+  const started = performance.now()
+  await Promise.all(
+    numbers.map((i) =>
+      nc.request(`${subject}.a`, '', {timeout: 10_000}).then(() => answered.push(i)),
+    ),
+  )
+  expect(performance.now() - started).toBeGreaterThan(100)
   expect(answered).not.toEqual(numbers)
   expect(answered.toSorted((a, b) => a - b)).toEqual(numbers)
   expect((await running.done).code).toBe(0)
