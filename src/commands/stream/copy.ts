@@ -5,6 +5,7 @@ import {checkName} from '../../lib/core/jetstream/api/name.ts'
 import {all} from '../../lib/core/jetstream/api/pick.ts'
 import {pickStreamInfo} from '../../lib/core/jetstream/api/streams.ts'
 import {addStream} from '../../lib/core/jetstream/change/save-stream.ts'
+import {listOpenInFile} from '../../lib/core/jetstream/change/wanted.ts'
 import {withFieldNames} from '../../lib/core/jetstream/config/field-names.ts'
 import {checkConfig} from '../../lib/core/jetstream/config/fields.ts'
 import {withoutServerMetadata} from '../../lib/core/jetstream/config/metadata.ts'
@@ -49,13 +50,8 @@ export default class StreamCopy extends NatsCommand {
     const config = buildStream({...base, name: args.destination}, flags)
     checkConfig(config, STREAM_FIELDS, base)
 
-    const hasSize = Number(config.max_bytes) > 0 || flags['max-bytes'] !== undefined
-    const {info} = await addStream(
-      this.changes,
-      api,
-      {config, open: hasSize ? [] : ['max_bytes']},
-      flags,
-    )
+    const open = listOpenInFile(config, flags['max-bytes'])
+    const {info} = await addStream(this.changes, api, {config, open}, flags)
 
     this.log(`Stream ${info.config.name} was created\n`)
     this.log(renderStreamInfo(info))

@@ -12,7 +12,7 @@ import {
   wantsEditor,
 } from '../../lib/core/jetstream/change/edit.ts'
 import {editStream} from '../../lib/core/jetstream/change/save-stream.ts'
-import {listOpen} from '../../lib/core/jetstream/change/wanted.ts'
+import {listOpenInFile} from '../../lib/core/jetstream/change/wanted.ts'
 import {withFieldNames} from '../../lib/core/jetstream/config/field-names.ts'
 import {checkConfig} from '../../lib/core/jetstream/config/fields.ts'
 import {STREAM_FIELDS} from '../../lib/core/jetstream/config/stream-fields.ts'
@@ -75,7 +75,7 @@ export default class StreamEdit extends NatsCommand {
     const info = await changeConfig(this.changes, api, asset, options, (edited) => {
       const config = buildStream(edited, flags)
       checkConfig(config, STREAM_FIELDS, before)
-      const open = listOpen({max_bytes: config.max_bytes, num_replicas: config.num_replicas})
+      const open = file && listOpenInFile(config, flags['max-bytes'])
       return editStream(this.changes, api, present, {config, open}, options)
     })
     if (!info) return flags['dry-run'] ? {differences: []} : present

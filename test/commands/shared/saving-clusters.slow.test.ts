@@ -37,7 +37,7 @@ test('the quick start works on a free plan', async () => {
   const guide = readFileSync('docs/guides/quick-start.md', 'utf8')
   const script = [...guide.matchAll(/```bash\n([^`]*)```/g)]
     .map(([, block]) => block!)
-    .filter((block) => !/server exec|context|exit|&$/m.test(block))
+    .filter((block) => !/server exec|context|exit|news|greet/.test(block))
     .join('')
   expect(script).toContain('nats kv add')
   const {code, stderr} = await shell(
@@ -57,6 +57,8 @@ test.each([1, 3])('defaults use the only tier of an account, R%i', async (tier) 
     expect(await run(line)).toMatchObject({code: 0})
     const {config} = JSON.parse((await run(`stream info ${stream} --json`)).stdout)
     expect(config.num_replicas).toBe(tier)
+    // The account allows ten streams in 2 GiB.
+    expect(config.max_bytes).toBeLessThan(2 ** 31 / 8)
   }
   expect((await run('kv add GIVEN --replicas 2')).stderr).toContain('(10120)')
 })

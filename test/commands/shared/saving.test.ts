@@ -96,6 +96,7 @@ describe.each([...ADD, COPY, APPLY])('$name', ({name, stream, prepare}) => {
     const {created, config} = await nats.json(`stream info ${stream}`)
     expect(config.max_bytes).toBe(-1)
     expect(await run(line)).toMatchObject({code: 0, stderr: ''})
+    expect((await run(`${line} --dry-run`)).code).toBe(name.startsWith('stream') ? 10 : 0)
     expect(await nats.json(`stream info ${stream}`)).toMatchObject({created, config})
   })
 
@@ -136,6 +137,7 @@ describe('where sizes are required', () => {
     const line = await prepare(account, {})
     const first = await account.run(line)
     expect(first).toMatchObject({code: 0, stderr: expect.stringContaining('size limit of 50 MiB')})
+    expect(first.stderr).not.toContain('ignores')
 
     expect((await account.run('stream add OTHER --subjects other --defaults')).code).toBe(0)
     const again = await account.run(line)
@@ -144,12 +146,15 @@ describe('where sizes are required', () => {
     expect((await account.readConfig('OTHER')).max_bytes).toBe(25 * MIB)
   })
 
-  test.each(ADD)('$name does not replace a size that was given', async ({prepare}) => {
-    const account = open('hosted')
-    expect((await account.run(`${await prepare(account, {})} --dry-run`)).code).toBe(10)
-    const {code, stderr} = await account.run(await prepare(account, {max_bytes: -1}))
-    expect({code, stderr}).toEqual({code: 1, stderr: expect.stringContaining('(10113)')})
-  })
+  test.each(ADD.toSpliced(1, 1))(
+    '$name does not replace a size that was given',
+    async ({prepare}) => {
+      const account = open('hosted')
+      expect((await account.run(`${await prepare(account, {})} --dry-run`)).code).toBe(10)
+      const {code, stderr} = await account.run(await prepare(account, {max_bytes: -1}))
+      expect({code, stderr}).toEqual({code: 1, stderr: expect.stringContaining('(10113)')})
+    },
+  )
 
   test('apply and a restore leave room for each stream, and for its data', async () => {
     const [origin, target, other] = [open(), open('hosted'), open('hosted')]
@@ -159,18 +164,22 @@ describe('where sizes are required', () => {
       expect((await run('apply -f all.json --yes')).code).toBe(0)
     }
 
-    // Half of what A and B leave is less than this.
-    await origin.run('bench js pub sync C --stream C --msgs 15 --size 1000000 --force')
+    await origin.run('bench js pub sync C --stream C --msgs 60 --size 1000000 --force')
     const folder = temporaryFolder()
     await origin.nats(['backup', 'account', folder, '--force'])
     expect(await target.nats(['backup', 'restore', 'account', folder])).toMatchObject({code: 0})
-    expect((await target.nats.json('stream info C')).state.messages).toBe(15)
+    const {config, state} = await target.nats.json('stream info C')
+    expect(state.messages).toBe(60)
+    expect(config.max_bytes - state.bytes).toBeGreaterThan(10 * MIB)
+    expect((await other.readConfig('C')).max_bytes).toBe(25 * MIB)
   })
 
-  test('edit finds no difference in the file of add', async () => {
+  test.each([{}, {max_bytes: -1}])('a file with %j works for all commands', async (settings) => {
     const account = open('hosted')
-    await account.run(await ADD[1]!.prepare(account, {}))
-    expect(await account.run('stream edit S --config s.json --dry-run')).toMatchObject({code: 0})
+    expect((await account.run(await ADD[1]!.prepare(account, settings))).code).toBe(0)
+    for (const line of ['stream edit S --config s.json --dry-run', 'diff -f s.json']) {
+      expect(await account.run(line)).toMatchObject({code: 0})
+    }
   })
 })
 
@@ -243,9 +252,10 @@ test.each([
   'stream edit S --dupe-window 0 --force',
   'apply -f t.json --yes',
 ])('%s says that the server ignores the window', async (line) => {
-  const {run, save} = open()
+  const {run, save, nats} = open()
   save('t.json', {name: 'T', duplicate_window: 0})
   await run('stream add S --subjects s --dupe-window 1m --defaults')
+  await nats.json('stream add DEFAULT --subjects default --dupe-window=-1 --defaults')
   const {code, stderr} = await run(line)
   expect(stderr).toContain('the server ignores duplicate_window 0s, and uses 2m0s')
   expect(code).toBe(0)
@@ -280,7 +290,7 @@ test.each([
   await nats.json('stream add S --subjects s --defaults')
   await nats.json('consumer add S PUSH --target push --defaults')
   await nats.json('consumer add S SAFE --target safe --ack explicit --wait 20s --defaults')
-  expect((await run(line)).stderr).toContain('despite ack_wait and max_deliver')
+  expect((await run(line)).stderr).toContain('--wait and --max-deliver cannot cause')
 })
 
 test('no hint advises an edit of the fixed settings of a consumer', async () => {

@@ -364,6 +364,16 @@ export const durationLimit = limitFlag(
   integerFlag('DURATION', A_DURATION + LIMIT, readDurationLimit, DURATION),
 )
 
+/** Like `durationLimit`, where -1 and 0 must be told apart. */
+export const durationOrDefault = limitFlag(
+  integerFlag(
+    'DURATION',
+    A_DURATION + LIMIT,
+    (text) => (text === '-1' ? -1 : readDurationLimit(text)),
+    DURATION,
+  ),
+)
+
 /** A TCP port, or 0 for a free one. */
 export const port = valueFlag(
   'PORT',

@@ -1,7 +1,6 @@
 // Chooses the size and the replicas that the user left open, where the account needs other ones.
 
 import {greatest, least} from '../../base/integers.ts'
-import {quoteForShell} from '../../base/text.ts'
 import {bytes, counted} from '../../output/human.ts'
 import {writeWarning} from '../../output/warning.ts'
 import {
@@ -15,10 +14,10 @@ import {
 import type {JetStreamApi} from '../api/api.ts'
 import {type AccountInfo, accountInfo, jetstreamVersion, listTiers} from '../api/requirements.ts'
 import {listReachableStreams, type StreamConfig} from '../api/streams.ts'
-import {toBucketName} from '../bucket/kind.ts'
 import {formatTitle, type WantedStream} from './wanted.ts'
 
 const MAX_REPLICAS = 5
+const MIB = 1024 * 1024
 
 export type Chosen = Pick<StreamConfig, 'max_bytes' | 'num_replicas'>
 
@@ -27,6 +26,8 @@ export class AccountDefaults {
   private readonly api: JetStreamApi
   private reading: Promise<AccountInfo | undefined> | undefined
   private readonly planned: Placed[] = []
+  /** The bytes that the streams need which will be passed later, by their names. */
+  readonly upcoming = new Map<string, number>()
 
   constructor(api: JetStreamApi) {
     this.api = api
@@ -46,11 +47,12 @@ export class AccountDefaults {
   }
 
   /**
-   * The open fields that need another value. A size takes at most half of what is free.
+   * The open fields that need another value.
    *
    * @param stored the bytes that the size must hold
    */
   async choose({config, open = []}: WantedStream, stored = 0): Promise<Chosen> {
+    this.upcoming.delete(config.name)
     const isOpen = open.includes('max_bytes') || open.includes('num_replicas')
     const account = isOpen ? await this.readAccount() : undefined
     const chosen: Chosen = {}
@@ -69,17 +71,23 @@ export class AccountDefaults {
     return chosen
   }
 
+  /** A size takes an equal share of what is free, and leaves at least one share to others. */
   private async chooseSize(account: AccountInfo, config: Placed, stored: number) {
-    const {limits} = findTier(account, config)
+    const {limits, streams = 0} = findTier(account, config)
     const preferred = config.max_bytes ?? 0
     if (preferred <= 0 && !limits?.max_bytes_required) return undefined
 
     const wanted = preferred > 0 ? preferred : Math.max(DEFAULT_MAX_BYTES, 2 * stored)
     const perStream = limits?.[`${findStorageKind(config)}_max_stream_bytes`] ?? 0
     const allowed = perStream > 0 ? least(wanted, perStream) : wanted
-    const half = Math.ceil((await this.readFree(account, config, 2 * Number(allowed))) / 2)
+    const unused = Number(limits?.max_streams ?? 0) - Number(streams) - this.planned.length
+    const shares = Math.max(unused, this.upcoming.size + 2)
+    const needed = [...this.upcoming.values()].reduce((sum, size) => sum + size, stored)
+    const free = await this.readFree(account, config, needed + shares * Number(allowed))
+    const share = (free - needed) / shares
+    const size = stored + (share > MIB ? Math.floor(share / MIB) * MIB : Math.ceil(share))
     // Servers read 0 as no limit.
-    return greatest(half > 0 && half < allowed ? half : allowed, stored)
+    return greatest(size > 0 && size < allowed ? size : allowed, stored)
   }
 
   /** @param enough if that many bytes are certainly free, the result may be too low */
@@ -118,16 +126,12 @@ export class AccountDefaults {
 /** A note about each chosen value. */
 export function describeChosen(wanted: WantedStream, chosen: Chosen): string[] {
   const {max_bytes: size, num_replicas: replicas} = chosen
-  const {bucket, config} = wanted
   const start = `Because of the limits of the account, ${formatTitle(wanted)} gets`
-  const notes = replicas ? [`${start} ${counted(replicas, 'replica')}`] : []
-  if (size) {
-    const edit = bucket
-      ? `${bucket.topic} edit ${toBucketName(bucket, config.name)} --max-bucket-size`
-      : `stream edit ${quoteForShell(config.name)} --max-bytes`
-    notes.push(`${start} a size limit of ${bytes(size)}; to change it: nats ${edit} SIZE`)
-  }
-  return notes
+  const setting = wanted.bucket ? '--max-bucket-size' : 'max_bytes'
+  return [
+    ...(replicas ? [`${start} ${counted(replicas, 'replica')}`] : []),
+    ...(size ? [`${start} a size limit of ${bytes(size)} (${setting})`] : []),
+  ]
 }
 
 /** Where the account would make us choose a value, an existing stream keeps the one that it has. */

@@ -1,4 +1,5 @@
 // Creates and edits streams and buckets, in the steps that review.ts lists.
+import {Exit, ExitCode} from '../../base/errors.ts'
 import {writeWarning} from '../../output/warning.ts'
 import {ifFound, type JetStreamApi, withErrorPrefix} from '../api/api.ts'
 import type {Announcement, LossFlags} from '../api/destructive/announcement.ts'
@@ -47,7 +48,11 @@ export async function addStream(
     const prefix = isDry ? `${title} would be refused` : 'could not create Stream'
     const comparing = checkSameStream(api, given, existing.config)
     await (given.bucket ? comparing : withErrorPrefix(prefix, comparing))
-    if (isDry) writeWarning(`${title} exists with this configuration, and would not change`)
+  }
+  if (isKept && isDry) {
+    writeWarning(`${title} exists with this configuration, and would not change`)
+    // Scripts rely on the exit code 10 of `stream add`.
+    if (given.bucket) throw new Exit(ExitCode.Done, {dry_run: true})
   }
 
   // Otherwise a refusal of the server shows that a value must be chosen.
@@ -140,7 +145,8 @@ async function updateAndRead(
 ): Promise<StreamInfo> {
   const response = await updateStream(api, before, wanted, announcement)
   const info = await readAgain(api, response)
-  const outcome = {before, sent: response.config, saved: info.config, fields: getFields(wanted)}
+  const sent = {...response.config, subjects: wanted.config.subjects ?? response.config.subjects}
+  const outcome = {before, sent, saved: info.config, fields: getFields(wanted)}
   const lost = listUnsaved(outcome).map(({field}) => field)
   if (lost.length > 0) throw toOverwritten(formatTitle(wanted), lost)
   return info

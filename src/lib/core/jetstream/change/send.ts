@@ -47,9 +47,9 @@ export async function createStream(
   const needsWindow =
     open?.includes('duplicate_window') && config.sources?.length && config.subjects?.length
   const window = needsWindow ? {duplicate_window: defaultWindow(config)} : {}
-  const {info, isExisting} = await create(api, wanted, window, announcement)
+  const {info, sent, isExisting} = await create(api, wanted, window, announcement)
 
-  const outcome = {sent: config, saved: info.config, fields}
+  const outcome = {sent, saved: info.config, fields}
   const error = findDropped('could not create Stream:', needs, outcome, ExitCode.Failed)
   // Servers also claim to have created a stream that existed.
   const isEmpty = !isExisting && info.state.messages === 0
@@ -80,17 +80,17 @@ async function create(
   wanted: WantedStream,
   chosen: Partial<StreamConfig>,
   announcement: Announcement,
-): Promise<{info: StreamInfo; isExisting: boolean}> {
+): Promise<{info: StreamInfo; sent: StreamConfig; isExisting: boolean}> {
   const config = {...wanted.config, ...chosen}
   const request = sendNewStream(api, config, announcement)
   try {
     const response = await withErrorPrefix('could not create Stream', request)
-    return {info: readStreamInfo(response), isExisting: !response.did_create}
+    return {info: readStreamInfo(response), sent: config, isExisting: !response.did_create}
   } catch (error) {
     const field = error instanceof ApiError ? CORRECTED_BY[error.errCode] : undefined
     const isOpen = field !== undefined && Boolean(wanted.open?.includes(field))
     const existing = await findSame(api, wanted, error, isOpen && field !== 'duplicate_window')
-    if (existing) return {info: existing, isExisting: true}
+    if (existing) return {info: existing, sent: config, isExisting: true}
 
     const corrected = isOpen ? await correct(api, {...wanted, config}, error as ApiError) : {}
     if (isZero(corrected)) throw error

@@ -27,10 +27,11 @@ export function listUnsaved({before = {}, sent, saved, fields}: Outcome): Differ
 /** The values that the server has replaced with its own. */
 export function listIgnored(outcome: Outcome): Difference[] {
   const {sent, saved} = outcome
-  // Without a value, the choice is the server's.
-  const found = listUnsaved(outcome).filter(
-    ({field, new: value}) => value !== undefined || sent[field] === false,
-  )
+  const found = listUnsaved(outcome)
+    // Without a value, the choice is the server's.
+    .filter(({field, new: value}) => value !== undefined || sent[field] === false)
+    // Other subjects in a response are those of a simultaneous edit.
+    .filter(({field}) => field !== 'subjects')
   const hasWindow = sent.duplicate_window === 0 && saved.duplicate_window
   if (hasWindow) found.push({field: 'duplicate_window', old: saved.duplicate_window, new: 0})
   return found

@@ -1,5 +1,6 @@
 // What a command asks for.
 
+import type {Integer} from '../../base/integers.ts'
 import type {ConsumerConfig} from '../api/consumers.ts'
 import type {StreamConfig} from '../api/streams.ts'
 import {BUCKET_FIELDS} from '../bucket/fields.ts'
@@ -49,3 +50,10 @@ export const toWantedBucket = (
   bucket,
   open: listOpen({max_bytes: size, num_replicas: replicas, duplicate_window: undefined}),
 })
+
+/** Files have -1 for a size that nobody chose, such as those of `--output` and `info --json`. */
+export const listOpenInFile = (config: StreamConfig, sizeFlag?: Integer): OpenField[] =>
+  listOpen({
+    max_bytes: Number(config.max_bytes) > 0 ? config.max_bytes : sizeFlag,
+    num_replicas: config.num_replicas,
+  })

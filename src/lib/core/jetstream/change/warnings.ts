@@ -51,13 +51,13 @@ function checkSize(config: StreamConfig): string[] {
 function checkRedelivery(config: ConsumerConfig): string[] {
   const {ack_policy: policy = 'none', ack_wait: wait, max_deliver: deliveries = 1} = config
   const fields = [
-    ...(config.backoff?.length ? ['backoff'] : []),
-    ...(wait ? ['ack_wait'] : []),
-    ...(deliveries > 1 ? ['max_deliver'] : []),
+    ...(config.backoff?.length ? ['--backoff'] : []),
+    ...(wait ? ['--wait'] : []),
+    ...(deliveries > 1 ? ['--max-deliver'] : []),
   ]
   if (policy !== 'none' || fields.length === 0) return []
   return [
-    `the ack policy none never redelivers a message, despite ${fields.join(' and ')}; for redelivery, create the consumer with --ack explicit`,
+    `${fields.join(' and ')} cannot cause a redelivery with the ack policy none; create the consumer with --ack explicit`,
   ]
 }
 

@@ -218,7 +218,9 @@ export function deriveStream(config: StreamConfig, before: StreamConfig | undefi
 
   // A stream with sources gets the usual window from this program, or from a server before 2.14.
   const hasUsualWindow = before?.duplicate_window === defaultWindow(config)
-  if (hasUsualWindow && !isZero(config.sources)) derived.duplicate_window ??= defaultWindow(config)
+  if (hasUsualWindow && !isZero(config.sources) && !('duplicate_window' in config)) {
+    derived.duplicate_window = defaultWindow(config)
+  }
   return derived
 }
 

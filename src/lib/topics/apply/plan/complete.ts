@@ -1,8 +1,9 @@
-import {greatest, least} from '../../../core/base/integers.ts'
+import {least} from '../../../core/base/integers.ts'
 import {DEFAULT_MAX_BYTES} from '../../../core/jetstream/api/account-limits.ts'
 import type {JetStreamApi} from '../../../core/jetstream/api/api.ts'
 import type {StreamInfo} from '../../../core/jetstream/api/streams.ts'
 import {AccountDefaults, describeChosen} from '../../../core/jetstream/change/complete.ts'
+import type {OpenField} from '../../../core/jetstream/change/wanted.ts'
 import type {Wanted} from '../read/read.ts'
 
 /**
@@ -18,23 +19,31 @@ export async function completeStreams(
   warn: (text: string) => void,
 ): Promise<Wanted> {
   const defaults = new AccountDefaults(api)
+  for (const [name, {config}] of wanted) {
+    const size = Math.max(0, Number(config?.max_bytes ?? 0))
+    if (!existing.has(name)) defaults.upcoming.set(name, size)
+  }
+
   const completed = new Map(wanted)
   for (const [name, stream] of wanted) {
     const {config: given} = stream
     const before = existing.get(name)?.config
+    const isOpen = (field: OpenField) => given?.[field] === null || (!given?.[field] && !before)
+    // Files of `--output` and `info --json` have -1, although nobody chose it.
+    const isUnlimited = given?.max_bytes === -1 && before?.max_bytes !== -1
     const open = (['max_bytes', 'num_replicas'] as const).filter(
-      (field) => given?.[field] === null || (given?.[field] === undefined && !before),
+      (field) => isOpen(field) || (field === 'max_bytes' && isUnlimited),
     )
     if (!given || (before && open.length === 0)) continue
 
     const config = {...before, ...given, name}
     const chosen = await defaults.choose({config, open})
     if (!before) describeChosen({config}, chosen).forEach(warn)
-    // What the stream has reserved must not lower its own limit at the next run.
-    chosen.max_bytes &&= greatest(
-      chosen.max_bytes,
-      least(before?.max_bytes ?? 0, DEFAULT_MAX_BYTES),
-    )
+    // A share of the free storage would be another one in each run.
+    const own = before?.max_bytes ?? 0
+    if (own > 0 && chosen.max_bytes && (isUnlimited || chosen.max_bytes < DEFAULT_MAX_BYTES)) {
+      chosen.max_bytes = isUnlimited ? own : least(own, DEFAULT_MAX_BYTES)
+    }
     completed.set(name, {...stream, config: {...given, ...chosen}})
   }
   return completed

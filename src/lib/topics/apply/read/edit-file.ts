@@ -2,6 +2,7 @@ import {UsageError} from '../../../core/base/errors.ts'
 import {type ConfigFile, readConfigFile} from '../../../core/jetstream/change/edit.ts'
 import {configFaults, type Fields, unknownFields} from '../../../core/jetstream/config/fields.ts'
 import {STREAM_FIELDS} from '../../../core/jetstream/config/stream-fields.ts'
+import {shortList} from '../../../core/output/human.ts'
 import {writeWarning} from '../../../core/output/warning.ts'
 
 type Names = {stream?: string; consumer?: string}
@@ -39,9 +40,10 @@ async function readManifest(path: string, fields: Fields, names: Names): Promise
   const isStream = fields === STREAM_FIELDS
   const given = isStream ? found?.config : found?.consumers.get(consumer)?.config
   if (!given) {
+    const defined = [...(found && !isStream ? found.consumers : wanted).keys()]
     throw new UsageError(
       `--config: ${path} does not define this ${isStream ? 'stream' : 'consumer'}`,
-      'give the names that the file has as arguments',
+      `give the name of one that it defines: ${shortList(defined).join(', ')}`,
     )
   }
 

@@ -7,6 +7,7 @@ import {
   aboutFlag,
   count,
   durationLimit,
+  durationOrDefault,
   emptyIsNone,
   Flags,
   type FlagValues,
@@ -93,7 +94,7 @@ export const streamFlags = {
   'max-msg-size': size({summary: 'Maximum size of a message'}),
   'max-msgs': maximum({summary: 'Maximum number of messages'}),
   'max-msgs-per-subject': maximum({summary: 'Maximum number of messages on each subject'}),
-  'dupe-window': durationLimit({
+  'dupe-window': durationOrDefault({
     summary: 'Duplicate window: how long message IDs are tracked',
     meaning: 'the server default',
   }),
@@ -203,6 +204,7 @@ const CONVERSIONS: Conversions = {
  */
 export function buildStream(before: StreamConfig, options: StreamOptions): StreamConfig {
   const changes = changesByFlags(before, options, STREAM_FIELDS, CONVERSIONS)
+  if (options['dupe-window'] === -1) changes.duplicate_window = undefined
   if (options.ack !== undefined) changes.no_ack = !options.ack
   if (options['add-subject'] || options['remove-subject']) {
     changes.subjects = changeSubjects({...before, ...changes}, options)
@@ -262,7 +264,9 @@ function changeSubjects({name, subjects, sources}: StreamConfig, options: Stream
  */
 export function createDraft(config: StreamConfig): StreamConfig {
   if (!config.sources?.length || !config.subjects?.length) return config
-  return {...config, duplicate_window: config.duplicate_window ?? defaultWindow(config)}
+  return 'duplicate_window' in config
+    ? config
+    : {...config, duplicate_window: defaultWindow(config)}
 }
 
 /**

@@ -1,6 +1,6 @@
 import type {StreamConfig} from '../../../core/jetstream/api/streams.ts'
 import type {ConfigFile} from '../../../core/jetstream/change/edit.ts'
-import {listOpen, type WantedStream} from '../../../core/jetstream/change/wanted.ts'
+import {listOpen, listOpenInFile, type WantedStream} from '../../../core/jetstream/change/wanted.ts'
 import {durationFlags, equivalentCommand} from '../../../core/jetstream/config/command-line.ts'
 import {newStream, STREAM_FIELDS} from '../../../core/jetstream/config/stream-fields.ts'
 import {describeDefaults, describeFixed} from '../../../core/output/prompt/ask.ts'
@@ -22,8 +22,7 @@ export function fromFile(
 ): NewStream {
   const base = {...file.config, name: name ?? file.config.name ?? file.name}
   const config = buildStream(base as StreamConfig, flags)
-  const open = listOpen({max_bytes: config.max_bytes, num_replicas: config.num_replicas})
-  return {wanted: {config, open}}
+  return {wanted: {config, open: listOpenInFile(config, flags['max-bytes'])}}
 }
 
 /** Prompts for the settings that the flags lack. */
