@@ -96,7 +96,7 @@ describe('the program files that a command loads', () => {
   })
 
   test.each([
-    ['context ls', 275],
+    ['context ls', 280],
     ['pub startup hello', 485],
     ['stream info ORDERS', 485],
     ['stream state ORDERS', 485],

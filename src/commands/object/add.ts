@@ -21,6 +21,7 @@ export default class ObjectAdd extends NatsCommand {
     'ASSETS --compress --description "Files of the site"',
   )
   static override args = {bucket: bucketArg}
+  static override commonFlags = ['max-bucket-size', 'ttl', 'replicas', 'storage', 'compress']
   static override flags = withFieldNames(BUCKET_FIELDS, {...newBucketFlags, ...lossFlags})
   static override takesPrintedValues = true
   static override argumentAdvice = {invalid: '`nats object put BUCKET FILE` adds a file'}

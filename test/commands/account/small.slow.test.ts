@@ -13,20 +13,21 @@ const config = `
 const server = await startServer({config, jetstream: true})
 const as = (user: string) => server.nats.on(() => server.url.replace('://', `://${user}:p@`))
 
-const RESERVED = 'reserves 10 MiB of the 10 MiB that the account has left'
+const RESERVED = 'gets a size limit of 5.0 MiB'
 
-test('add warns if its default takes most of the account, and can be repeated', async () => {
+test('add names the size that it chooses, and can be repeated', async () => {
   const nats = as('add')
   const line = 'stream add FIRST --subjects first --defaults'
   await nats.fails(`${line} --dry-run`, 10, RESERVED)
   expect(await nats(line)).toMatchObject({code: 0, stderr: expect.stringContaining(RESERVED)})
   expect(await nats(line)).toMatchObject({code: 0, stderr: expect.not.stringContaining(RESERVED)})
 
+  await nats('kv add REST --max-bucket-size 5MiB')
   await nats.fails('kv add SMALL --max-bucket-size 1MB', 1, 'have reserved all file storage')
   await nats.fails('stream add NEXT --subjects next --defaults --dry-run', 1, '(10047)')
 })
 
-test('apply and dead-letters setup warn, too', async () => {
+test('apply and dead-letters setup name it, too', async () => {
   const applied = await as('apply')('apply -f - --yes', {stdin: 'streams: [{name: FIRST}]'})
   expect(applied).toMatchObject({code: 0, stderr: expect.stringContaining(RESERVED)})
   expect((await as('letters')('dead-letters setup')).stderr).toContain(RESERVED)

@@ -81,7 +81,7 @@ describe('the limits of an account', () => {
 
   test.each([
     ['stream add L --subjects l --max-bytes 1GB --defaults', 'set --max-bytes 10MiB'],
-    ['kv add K', '--max-bucket-size'],
+    ['kv add K --max-bucket-size=-1', '--max-bucket-size'],
     ['consumer add S D --pull --max-pending 500 --defaults', '--max-pending'],
   ])('have a hint for %s', async (line, flag) => {
     expect((await small(line)).stderr).toMatch(new RegExp(`hint: .*${flag}`))

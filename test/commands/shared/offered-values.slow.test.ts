@@ -110,8 +110,8 @@ describe.each(['2.9', '2.10', 'newest'] as const)('on server %s', async (version
   test('the offered values are within the limits of the account', async () => {
     const {nats} = await startServer({jetstream: true, version, config: ACCOUNT})
     const stream = await addTwice(nats, 'stream add S --subjects s')
-    expect(stream.answered).toContain('Total Stream Size, -1 for no limit 10485760')
-    expect(stream.config.max_bytes).toBe(10_485_760)
+    expect(stream.answered).toContain('Total Stream Size, -1 for no limit 5242880')
+    expect(stream.config.max_bytes).toBe(5_242_880)
 
     const consumer = await addTwice(nats, 'consumer add S C --pull')
     expect(consumer.answered).toContain('Acknowledgments Pending 300')

@@ -38,6 +38,8 @@ const VALUES: {[name: string]: string | undefined} = {
   until: '1h',
   'stream id': '5',
   'stream add stream': 'NEW',
+  'kv add bucket': 'NEW',
+  'object add bucket': 'NEW',
   'stream copy source': 'ORDERS',
   'stream copy destination': 'NEW',
   'stream backup target': 'backup',

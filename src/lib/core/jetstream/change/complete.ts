@@ -1,6 +1,6 @@
 // Chooses the size and the replicas that the user left open, where the account needs other ones.
 
-import {greatest, least} from '../../base/integers.ts'
+import {greatest, largest, least, smallest} from '../../base/integers.ts'
 import {bytes, counted} from '../../output/human.ts'
 import {writeWarning} from '../../output/warning.ts'
 import {
@@ -60,7 +60,7 @@ export class AccountDefaults {
       // The most replicas that are not more than wanted, or else the fewest.
       const counts = listTiers(account).map(([name]) => Number(name.slice(1)))
       const fewer = counts.filter((count) => count < Number(config.num_replicas))
-      chosen.num_replicas = fewer.length > 0 ? Math.max(...fewer) : Math.min(...counts)
+      chosen.num_replicas = fewer.length > 0 ? largest(fewer) : smallest(counts)
     }
     if (account && open.includes('max_bytes')) {
       const size = await this.chooseSize(account, {...config, ...chosen}, stored)

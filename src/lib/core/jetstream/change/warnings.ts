@@ -1,4 +1,5 @@
 // Changes that servers accept, but that can hardly be meant.
+import {smallest} from '../../base/integers.ts'
 import {covers} from '../../message/subject.ts'
 import {bytes, shortList} from '../../output/human.ts'
 import type {JetStreamApi} from '../api/api.ts'
@@ -43,7 +44,7 @@ const OVERHEAD = {file: 30, memory: 16}
 function checkSize(config: StreamConfig): string[] {
   const {max_bytes: size = -1, storage, subject_transform: transform} = config
   const lengths = transform ? [] : listStoredSubjects(config).map(({length}) => length)
-  const subject = lengths.length > 0 ? Math.min(...lengths) : 1
+  const subject = lengths.length > 0 ? smallest(lengths) : 1
   if (size <= 0 || size > OVERHEAD[storage === 'memory' ? 'memory' : 'file'] + subject) return []
   return [`no message fits into the size limit of ${bytes(size)}; did you mean ${size}MB?`]
 }

@@ -1,7 +1,7 @@
 import {describeError, ExitCode} from '../../../core/base/errors.ts'
 import type {Json} from '../../../core/base/json.ts'
 import {retry} from '../../../core/base/retry.ts'
-import {ApiError, type JetStreamApi} from '../../../core/jetstream/api/api.ts'
+import {ApiError, hasErrorCode, type JetStreamApi} from '../../../core/jetstream/api/api.ts'
 import {consumerInfo} from '../../../core/jetstream/api/consumers.ts'
 import type {Announcement} from '../../../core/jetstream/api/destructive/announcement.ts'
 import {deleteConsumer, deleteStream} from '../../../core/jetstream/api/destructive/requests.ts'
@@ -69,19 +69,21 @@ export async function performAfterScaling(
   replicas: number | undefined,
   {announcement, interrupt}: {announcement: Announcement; interrupt: AbortSignal},
 ): Promise<void> {
-  const performWhenScaled = (one: ConsumerChange) =>
-    retry(() => perform(api, one, [], announcement), {
-      timeout: RECONFIGURING_MS,
-      interval: 250,
-      shouldRetry: (error) =>
-        !interrupt.aborted && error instanceof ApiError && NOT_SCALED_YET.includes(error.errCode),
+  // Servers can write the new number into a consumer that has a number of its own, at any moment.
+  const mayBeScaled = (error: unknown) =>
+    describeError(error).exitCode === ExitCode.Conflict && Boolean(change.before?.num_replicas)
+  const attempt = () =>
+    perform(api, change, [], announcement).catch((error) => {
+      if (!mayBeScaled(error) || change.action === 'create') throw error
+      const before = {...change.before, num_replicas: replicas}
+      return perform(api, {...change, before}, [], announcement)
     })
 
-  await performWhenScaled(change).catch((error) => {
-    const isChanged = describeError(error).exitCode === ExitCode.Conflict
-    if (!isChanged || change.action === 'create' || !change.before.num_replicas) throw error
-    // Servers can write the new number into a consumer that has a number of its own.
-    return performWhenScaled({...change, before: {...change.before, num_replicas: replicas}})
+  await retry(attempt, {
+    timeout: RECONFIGURING_MS,
+    interval: 250,
+    shouldRetry: (error) =>
+      !interrupt.aborted && (mayBeScaled(error) || hasErrorCode(error, ...NOT_SCALED_YET)),
   })
 }
 

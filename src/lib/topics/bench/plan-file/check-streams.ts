@@ -1,5 +1,5 @@
 import {UsageError} from '../../../core/base/errors.ts'
-import {findFixedSetting} from '../setup/reconfigure.ts'
+import {findFixedSetting} from '../setup/own-stream.ts'
 import type {PlanJob, PlanStage} from './read.ts'
 
 /**

@@ -20,7 +20,8 @@ import {metaSubject, metaSubjects} from '../../object/meta.ts'
 import type {BucketPlan} from '../plan.ts'
 import type {SetupContext, WorkloadSetup} from '../workload/workload.ts'
 import type {SetupCheck} from './check-context.ts'
-import {BUCKET_DESCRIPTION, isCreatedByBenchmark, reconfigure, toWanted} from './reconfigure.ts'
+import {BUCKET_DESCRIPTION, isCreatedByBenchmark} from './own-stream.ts'
+import {reconfigure, toWanted} from './reconfigure.ts'
 
 const toBucketOptions = ({storage, replicas, maxBytes}: BucketPlan) => ({
   description: BUCKET_DESCRIPTION,

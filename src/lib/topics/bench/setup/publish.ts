@@ -20,21 +20,11 @@ import {createStream} from '../../../core/jetstream/change/send.ts'
 import {getSubjectFilter, type SettingsWith} from '../plan.ts'
 import type {SetupContext, WorkloadSetup} from '../workload/workload.ts'
 import type {SetupCheck} from './check-context.ts'
+import {findFixedSetting, isOwnStream, STREAM_DESCRIPTION} from './own-stream.ts'
 import {accepts, checkReached, probeByRequest, probeByTrace} from './reach.ts'
-import {
-  findFixedSetting,
-  isCreatedByBenchmark,
-  reconfigure,
-  STREAM_DESCRIPTION,
-  toWanted,
-} from './reconfigure.ts'
+import {reconfigure, toWanted} from './reconfigure.ts'
 
-const OWN_STREAMS = ['benchstream', 'KV_benchbucket']
 const CREATE_HINT = 'create it with --create, or select another one with --stream'
-
-/** Whether a stream is meant for benchmarks. It is then purged without confirmation. */
-export const isOwnStream = (config: StreamConfig): boolean =>
-  OWN_STREAMS.includes(config.name) || isCreatedByBenchmark(config)
 
 const ATOMIC: Requirement = toRequirement('an atomic batch', 'atomicBatch')
 const FAST: Requirement = toRequirement('a fast batch', 'fastBatch')

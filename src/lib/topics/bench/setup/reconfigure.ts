@@ -19,13 +19,7 @@ import {bytes, counted} from '../../../core/output/human.ts'
 import {GIB} from '../kinds/settings.ts'
 import {type BenchmarkSettings, OWN_CONSUMER} from '../plan.ts'
 import type {SetupContext} from '../workload/workload.ts'
-
-export const STREAM_DESCRIPTION = 'nats bench stream'
-export const BUCKET_DESCRIPTION = 'nats bench bucket'
-
-/** Only such streams are deleted. A name is no proof, because anybody can create `benchstream`. */
-export const isCreatedByBenchmark = ({description}: StreamConfig): boolean =>
-  description === STREAM_DESCRIPTION || description === BUCKET_DESCRIPTION
+import {findFixedSetting, isCreatedByBenchmark} from './own-stream.ts'
 
 /** The default size and replicas of a benchmark give way to the limits of the account. */
 export function toWanted(config: StreamConfig, {stream, bucket}: BenchmarkSettings): WantedStream {
@@ -34,17 +28,6 @@ export function toWanted(config: StreamConfig, {stream, bucket}: BenchmarkSettin
   if (maxBytes === GIB) open.push('max_bytes')
   if ((replicas ?? 1) === 1) open.push('num_replicas')
   return {config, open}
-}
-
-/** Describes the setting of a plan that the server cannot change in an existing stream, if any. */
-export function findFixedSetting(
-  {stream, bucket}: BenchmarkSettings,
-  existing: Pick<StreamConfig, 'storage' | 'persist_mode'>,
-): string | undefined {
-  const storage = bucket?.given?.includes('storage') ? bucket.storage : stream?.storage
-  if (storage !== undefined && storage !== existing.storage) return `${storage} storage`
-  if (stream?.persistAsync && existing.persist_mode !== 'async') return 'asynchronous persistence'
-  return undefined
 }
 
 /**
