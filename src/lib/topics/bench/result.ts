@@ -43,6 +43,32 @@ export type BenchmarkResult = {
   /** Some planned work was not measured, for example after an interruption. */
   incomplete?: boolean
   agents?: AgentFacts[]
+  /** With --find-rate: messages per second; 0 if no step passed. `runs` has the run at this rate. */
+  highest_rate?: number
+  /** What kept --find-rate from a higher rate. */
+  limit?: RateLimit
+  /** The steps of --find-rate, in their order. */
+  steps?: RateStep[]
+}
+
+export type RateLimit = {
+  /** `system`: the servers or the network did not keep up. */
+  by: 'assertion' | 'errors' | 'system' | 'client' | 'ceiling' | 'interruption'
+  /** `p99 < 20ms: 31.5ms` */
+  reason: string
+}
+
+export type RateStep = {
+  /** Messages per second that were scheduled, and that were reached. */
+  wanted_rate: number
+  rate: number
+  seconds: number
+  /** Microseconds. */
+  p50?: number
+  p99?: number
+  passed: boolean
+  /** Why it did not pass. */
+  limit?: RateLimit
 }
 
 export type Spread = {min: number; median: number; max: number}
@@ -97,12 +123,17 @@ export type Run = Totals & {
   delivery?: DeliveryCheck
   clients: ClientResult[]
   timeline: Timeline
+  /** Missing without latencies, and in results of older versions. */
+  latency_timeline?: LatencyTimeline
   client_load: ClientLoad
   interrupted?: boolean
 }
 
 /** The progress of all measured clients. */
 export type Timeline = {interval_ms: number; messages: number[]}
+
+/** Microseconds, by when the messages were answered; null for an interval without any. */
+export type LatencyTimeline = {interval_ms: number; p50: (number | null)[]; p99: (number | null)[]}
 
 /** How busy the client threads were. */
 export type ClientLoad = {
