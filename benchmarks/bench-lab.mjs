@@ -13,7 +13,7 @@ const SAMPLE_MS = 50
 const TICKS = 100
 
 const server = await startServer()
-export const {api, close, subscribed} = server
+export const {api, close, nc, subscribed, url} = server
 
 /** Starts a program, and collects its output. */
 function start(args) {

@@ -15,5 +15,6 @@ runNamed('npm run bench -- NAME [ARGUMENTS]', import.meta.dirname, {
   browse: ['browse.mjs', '`nats browse` with many streams'],
   bench: ['bench.mjs', 'each kind of `nats bench`'],
   'bench-steady': ['bench-steady.mjs', '`nats bench` in long runs'],
+  'find-rate': ['find-rate.mjs', 'how exact `nats bench --find-rate` is'],
   compare: ['compare.mjs', 'this program next to another `nats`'],
 })

@@ -5,7 +5,7 @@ import {durationFlag, examples, textFlag, withFallbacks} from '../lib/core/flags
 import {streamAt} from '../lib/core/os/files.ts'
 import {BenchCommand} from '../lib/topics/bench/command.ts'
 import type {EngineEnvironment} from '../lib/topics/bench/engine.ts'
-import {rateFlag, size} from '../lib/topics/bench/flags.ts'
+import {assert, rateFlag, size} from '../lib/topics/bench/flags.ts'
 
 export default class Latency extends BenchCommand {
   readonly impact = 'reads'
@@ -23,6 +23,7 @@ export default class Latency extends BenchCommand {
       size: size({summary: 'Message size, at least 8 bytes'}),
       rate: rateFlag({summary: 'Messages per second'}),
       duration: durationFlag({summary: 'How long to publish'}),
+      assert,
       histogram: textFlag(
         'FILE',
         'Save the latency distribution to FILE.histogram (HdrHistogram, milliseconds)',
@@ -61,6 +62,7 @@ export default class Latency extends BenchCommand {
       size,
       throughput: rate,
       msgs,
+      assert: flags.assert,
       'server-b': url,
       histogram: histogram && toHistogramPath(histogram),
     })

@@ -1,17 +1,22 @@
 import {CliError, ExitCode, UsageError} from '../../lib/core/base/errors.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
-import {Args, Flags, textFlag} from '../../lib/core/flags/flags.ts'
-import {counted} from '../../lib/core/output/human.ts'
+import {Args, textFlag} from '../../lib/core/flags/flags.ts'
 import {join} from '../../lib/core/output/sanitize.ts'
-import {checkAll, parseAssertion} from '../../lib/topics/bench/compare/assertions.ts'
+import {
+  checkAll,
+  describeFailed,
+  parseAssertion,
+} from '../../lib/topics/bench/compare/assertions.ts'
 import {
   forReport,
   groupResults,
   listComparisonWarnings,
+  listUnmatched,
   renderGroup,
   toComparisonJson,
 } from '../../lib/topics/bench/compare/compare.ts'
 import {readResults} from '../../lib/topics/bench/compare/read.ts'
+import {assertFlag} from '../../lib/topics/bench/flags.ts'
 import {openReports} from '../../lib/topics/bench/report/files.ts'
 
 export default class BenchCompare extends NatsCommand {
@@ -20,7 +25,7 @@ export default class BenchCompare extends NatsCommand {
   static override description =
     `Reads what benchmarks and plans print with --json, and shows each result next to the first one: the median of the runs, and the sum of errors and lost messages. A difference counts as better or worse only if it exceeds the variation between runs.
 
---assert takes NAME OPERATOR VALUE, where NAME is rate, byte_rate, messages, sent, seconds, errors, lost, not_sent, unanswered, duplicates, redelivered, retries, reconnects, min, mean, p50, p90, p99, p999, p9999 or max. VALUE is a count, a size, a duration, or a multiple of the same figure in the first result, such as 0.95x. If an assertion fails, the exit code is 10.`
+--assert takes NAME OPERATOR VALUE, where NAME is rate, highest_rate, byte_rate, messages, sent, seconds, errors, lost, not_sent, unanswered, duplicates, redelivered, retries, reconnects, min, mean, p50, p90, p95, p99, p999, p9999 or max. VALUE is a count, a size, a duration, or a multiple of the same figure in the first result, such as 0.95x. Assertions on rates and latencies fail if messages failed or an agent was lost, unless an assertion on errors allows that. If an assertion fails, the exit code is 10.`
   static override examples = [
     'nats bench compare before.json after.json',
     `nats bench compare before.json after.json --assert 'rate >= 0.5x' --assert 'errors == 0'`,
@@ -34,12 +39,9 @@ export default class BenchCompare extends NatsCommand {
     }),
   }
   static override flags = {
-    assert: Flags.string({
-      helpValue: 'ASSERTION',
-      multiple: true,
-      multipleNonGreedy: true,
-      summary: 'Fail unless this is true for every result, for example "p99 <= 5ms" (repeatable)',
-    }),
+    assert: assertFlag(
+      'Fail unless this is true for every result, for example "p99 <= 5ms" (repeatable)',
+    ),
     html: textFlag('FILE', 'Save a report with charts as a single HTML page'),
   }
 
@@ -66,7 +68,10 @@ export default class BenchCompare extends NatsCommand {
       )
     }
 
-    const warnings = groups.flatMap((group) => listComparisonWarnings(group, isSingle))
+    const warnings = [
+      ...listUnmatched(groups, files),
+      ...groups.flatMap((group) => listComparisonWarnings(group, isSingle)),
+    ]
     for (const warning of warnings) this.warn(warning)
     this.logBeside(reports, () => join(groups.map(renderGroup), '\n\n'))
     const checked = checkAll(groups, assertions)
@@ -78,8 +83,7 @@ export default class BenchCompare extends NatsCommand {
     const failed = checked.filter(({held}) => !held).map(({text}) => text)
     if (failed.length === 0) return comparison
 
-    const list = failed.length === 1 ? ` ${failed[0]}` : `\n  ${failed.join('\n  ')}`
-    throw new CliError(`${counted(failed.length, 'assertion')} failed:${list}`, {
+    throw new CliError(describeFailed(failed), {
       exitCode: ExitCode.Different,
       result: comparison,
     })

@@ -4,7 +4,7 @@ import {jsPubsub} from '../../../lib/topics/bench/kinds/js-pubsub.ts'
 
 export default class BenchJsPubsub extends KindCommand {
   readonly impact = 'writes'
-  override readonly impactOfFlags = {purge: 'deletes'} as const
+  override readonly impactOfFlags = {purge: 'deletes', 'find-rate': 'deletes'} as const
   static override summary = 'Check that every acknowledged message is delivered'
   static override description =
     'Publishers store numbered messages at a rate, and each subscriber reads all of them with its own durable consumer. Both continue through lost connections and elections. Reports the latency, the longest pauses, and messages that were lost, stored twice, redelivered or out of order. If an acknowledged message is never delivered, the exit code is 9.'

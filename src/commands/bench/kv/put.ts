@@ -4,7 +4,7 @@ import {kvPut} from '../../../lib/topics/bench/kinds/kv-put.ts'
 
 export default class BenchKvPut extends KindCommand {
   readonly impact = 'writes'
-  override readonly impactOfFlags = {purge: 'deletes'} as const
+  override readonly impactOfFlags = {purge: 'deletes', 'find-rate': 'deletes'} as const
   static override summary = 'Benchmark key-value writes'
   static override description =
     'Writes the keys 0, 1 and so on. Each client writes one key at a time. The bucket is created if it does not exist.'

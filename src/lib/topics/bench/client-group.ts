@@ -5,14 +5,16 @@ import {CliError, describeError, type ErrorDescription, ExitCode} from '../../co
 import {largest} from '../../core/base/integers.ts'
 import type {Settings} from '../../core/connection/settings/settings.ts'
 import {BenchClient, ClientRun} from './client.ts'
-import {shiftClock, until} from './clock.ts'
+import {clock, shiftClock, until} from './clock.ts'
 import {type BenchmarkPlan, kinds} from './kinds/index.ts'
+import {INTERVAL_MS, type LatencyIntervals, LatencyRecorder} from './latency-timeline.ts'
 import type {ClientRole, GroupMember, RunTime} from './plan.ts'
 import type {AgentFacts, ClientLoad} from './result.ts'
 import {
   assignRoles,
   countPoolMessages,
   createRunOrder,
+  getMeasuredClients,
   type RunOrder,
   splitsMessages,
   within,
@@ -35,7 +37,7 @@ export type GroupOptions = {
   pool: SharedArrayBuffer
 }
 
-export type GroupReport = {clients: ClientReport[]; load: ClientLoad}
+export type GroupReport = {clients: ClientReport[]; load: ClientLoad; latencies?: LatencyIntervals}
 
 export type GroupEvents = {
   warn(text: string): void
@@ -189,15 +191,42 @@ export class LocalGroup implements ClientGroup {
     await until(time.start, this.cancel.signal)
     delay.enable()
     const readUtilization = measureUtilization()
+    const readLatencies = this.recordLatencies(time.start)
     const reports = await Promise.all(this.clients.map((client) => this.runOne(client, time)))
     delay.disable()
 
     const utilization = readUtilization()
     const p99 = delay.percentile(99) / 1e6
+    const latencies = readLatencies()
 
     // Summarizing latencies takes a while, which would delay other clients of this thread.
     const clients = reports.map((report) => report())
-    return {clients, load: {utilization, delay_p99: Number.isFinite(p99) ? p99 : 0}}
+    const load = {utilization, delay_p99: Number.isFinite(p99) ? p99 : 0}
+    return {clients, load, latencies}
+  }
+
+  /** Returns the function that ends the recording. */
+  private recordLatencies(start: number): () => LatencyIntervals {
+    const recorder = new LatencyRecorder()
+    const {role} = getMeasuredClients(this.options.plan.kind)
+    const all = this.clients
+      .filter(({member}) => member.role === role)
+      .map(({client}) => client.currentRun.tally.latencies)
+    for (const latencies of all) latencies.timeline = recorder
+
+    let previous = start
+    const sample = () => {
+      for (const latencies of all) latencies.flush()
+      const now = clock()
+      recorder.sample((previous + now) / 2 - start)
+      previous = now
+    }
+    const timer = setInterval(sample, INTERVAL_MS).unref()
+    return () => {
+      clearInterval(timer)
+      sample()
+      return recorder.intervals
+    }
   }
 
   private async runOne(

@@ -57,23 +57,29 @@ export abstract class BenchCommand extends NatsCommand {
     const unused = unusedFlags(kind, options).map((flag) => `--${flag}`)
     if (unused.length > 0) this.warn(`Ignored without --create: ${unused.join(', ')}`)
     const reports = openReports(options, this.warn, this.jsonOutput)
-    const {runBench} = await import('./engine.ts')
+    const [{measure}, {renderSearch, renderStep}] = await Promise.all([
+      import('./measure.ts'),
+      import('./search/render.ts'),
+    ])
     const host = await this.host(options)
     host.agents?.checkClients(assignRoles(plan).length)
 
     const announcement = await this.announcePlans([plan], options)
-    if (options.progress !== false) this.progress = await progressView(plan)
-    const observer = {
+    if (options.progress !== false) this.progress = await progressView()
+    let hasStarted = false
+    const observer: BenchmarkObserver = {
       ...this.progress,
-      gathered: (agents: AgentFacts[]) => this.reportStart(plan, agents),
+      gathered: (agents) => {
+        if (!hasStarted) this.reportStart(plan, agents)
+        hasStarted = true
+      },
+      stepped: (step, number) => this.logBeside(reports, () => renderStep(step, number)),
     }
-    const {result, failure} = await runBench(
-      {plan, payload, words},
-      {...host, announcement, observer},
-    )
+    const task = {plan, payload, words}
+    const {result, failure} = await measure(task, {...host, announcement, observer})
     this.warnAbout(result)
     const {renderResult} = await import('./report/text.ts')
-    this.logBeside(reports, () => renderResult(result))
+    this.logBeside(reports, () => (plan.findRate ? renderSearch(result) : renderResult(result)))
     for (const saved of await reports.write(labelled([result]), result)) this.notice(saved)
     if (failure) throw failure
     return result
@@ -211,12 +217,15 @@ function startLines(plan: BenchmarkPlan): string[] {
     .sort()
   const roles = assignRoles(plan)
   const shares = assignShares(plan, roles)
+  const start = `Starting ${title} benchmark [${facts.join(', ')}]`
+  if (plan.findRate) return [start]
+
   const lines = roles.slice(0, MAX_LINES).map((role, i) => {
     const count = isMixed && role === 'subscriber' ? plan.messages : shares[i]!.count
     return `[${i + 1}] Starting ${isMixed ? getGroupTitle(plan.kind, role) : title}, ${describeTask(plan, role, count)}`
   })
   if (roles.length > MAX_LINES) lines.push(`… and ${number(roles.length - MAX_LINES)} more`)
-  return [`Starting ${title} benchmark [${facts.join(', ')}]`, ...lines]
+  return [start, ...lines]
 }
 
 function describeTask({kind, way}: BenchmarkPlan, role: ClientRole, count = Infinity): string {
@@ -237,22 +246,21 @@ function describeTask({kind, way}: BenchmarkPlan, role: ClientRole, count = Infi
 type ProgressView = BenchmarkObserver & {clear(): void}
 
 /** Shows progress and rate while a benchmark runs; undefined if stderr is not a terminal. */
-async function progressView(plan: BenchmarkPlan): Promise<ProgressView | undefined> {
+async function progressView(): Promise<ProgressView | undefined> {
   const createBar = await RateBar.forTerminal()
   if (!createBar) return undefined
 
-  const total = countExpectedMessages(plan)
   let bar: RateBar | undefined
   const clear = () => bar?.clear()
   return {
-    begins(run) {
+    begins(run, plan) {
       const waiting = kinds[plan.kind].waitsForFirst ? 'Waiting for the first message' : undefined
       bar =
         run < 0
           ? createBar({label: 'Warming up', duration: plan.warmup, waiting})
           : createBar({
               label: plan.repeat > 1 ? `Run ${run + 1} of ${plan.repeat}` : undefined,
-              total,
+              total: countExpectedMessages(plan),
               duration: plan.duration,
               waiting,
             })

@@ -1,6 +1,8 @@
 import {UsageError} from '../../core/base/errors.ts'
+import {quote} from '../../core/base/text.ts'
 import {encodeHeaders, parseHeaders} from '../../core/message/headers.ts'
 import {checkSubject} from '../../core/message/subject.ts'
+import {parseAssertion} from './compare/assertions.ts'
 import type {BenchOptions} from './flags.ts'
 import {type BenchKindName, type BenchmarkPlan, kinds} from './kinds/index.ts'
 import {getMessageCount} from './kinds/settings.ts'
@@ -8,6 +10,7 @@ import {getMessageCount} from './kinds/settings.ts'
 const MESSAGES = 100_000
 const SIZE = 128
 const IDLE_MS = 30_000
+const STEP_MS = 3000
 
 /**
  * Creates the plan of a benchmark. Checks everything that needs no server.
@@ -72,7 +75,48 @@ export function createPlan(
 
   const given = BUCKET_FLAGS.filter((flag) => options[flag] !== undefined)
   if (plan.bucket && given.length > 0) plan.bucket.given = given
-  return plan
+  return {...plan, ...planSearch(kind, options), assertions: checkAssertions(options)}
+}
+
+function planSearch(kind: BenchKindName, options: BenchOptions): Partial<BenchmarkPlan> {
+  if (!options['find-rate']) return {}
+  const other = kinds[kind].searchedWith
+  if (other) {
+    throw new UsageError(
+      `--find-rate needs a benchmark that has --rate, and measures responses or deliveries`,
+      `use nats bench ${other}`,
+    )
+  }
+
+  const flag = (['msgs', 'repeat', 'sleep'] as const).find((name) => options[name])
+  if (flag) {
+    throw new UsageError(
+      `--find-rate and --${flag} cannot be combined`,
+      '--duration sets the length of a step, and --rate the highest rate to try',
+    )
+  }
+  const {duration, throughput} = options
+  return {
+    findRate: true,
+    messages: undefined,
+    duration: duration || STEP_MS,
+    rate: throughput || undefined,
+  }
+}
+
+function checkAssertions({assert: texts, 'find-rate': findRate}: BenchOptions) {
+  for (const {text, name, relative} of (texts ?? []).map(parseAssertion)) {
+    if (relative) {
+      throw new UsageError(
+        `--assert ${quote(text)} compares with another result`,
+        'save both with --json, and use nats bench compare',
+      )
+    }
+    if (name === 'highest_rate' && !findRate) {
+      throw new UsageError(`--assert ${quote(text)} needs --find-rate`)
+    }
+  }
+  return texts
 }
 
 function checkRate({rate, clients}: BenchmarkPlan, {multisubject, ...given}: BenchOptions): void {

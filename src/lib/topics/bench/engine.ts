@@ -22,6 +22,7 @@ import {
   type AgentFacts,
   type BenchmarkResult,
   describeEnvironment,
+  type RateStep,
   type Run,
   serverFacts,
 } from './result.ts'
@@ -82,14 +83,16 @@ export type BenchmarkObserver = {
   /** All clients are connected. */
   gathered?(agents: AgentFacts[]): void
   /** A run begins; the warm-up is -1. */
-  begins?(run: number): void
+  begins?(run: number, plan: BenchmarkPlan): void
   /** Called several times per second with the total and the milliseconds since the start. */
   progress?(messages: number, elapsed: number): void
   ends?(): void
+  /** A step of --find-rate has ended; the first is number 1. */
+  stepped?(step: RateStep, number: number): void
 }
 
 /** A benchmark to run. */
-type Task = {
+export type Task = {
   plan: BenchmarkPlan
   /** The file of --payload. */
   payload?: Uint8Array
@@ -105,7 +108,7 @@ export type BenchmarkOutcome = {result: BenchmarkResult; failure?: CliError}
  *
  * @param lead the maximum delay of a command to start
  */
-type ScheduleRun = (lead: number) => Promise<number>
+export type ScheduleRun = (lead: number) => Promise<number>
 
 /**
  * Runs one benchmark. Errors before the clients start are thrown, later ones are part of the
@@ -263,7 +266,7 @@ class Bench {
     const running = Promise.all(
       groups.map((group) => group.run({start, duration: getRunDuration(plan, number)})),
     )
-    host.observer?.begins?.(number)
+    host.observer?.begins?.(number, plan)
 
     const timeline = await this.watch(running, start)
     const reports = await running

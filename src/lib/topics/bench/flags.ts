@@ -93,7 +93,24 @@ export const limitFlags = {
   }),
 }
 
+export const assertFlag = (summary: string) =>
+  Flags.string({helpValue: 'ASSERTION', multiple: true, multipleNonGreedy: true, summary})
+
+export const assert = assertFlag(
+  'Exit with 10 unless this is true, for example "p99 < 20ms" (repeatable); see `bench compare`',
+)
+
+/** Kinds that cannot search have it too, in order to name the kind to use. */
+export const findRate = (hidden: boolean) => ({
+  'find-rate': Flags.boolean({
+    hidden,
+    summary:
+      'Find the highest rate that meets --assert, up to --rate, in steps of --duration (3s); purges a stream that a benchmark created',
+  }),
+})
+
 const run = {
+  assert,
   clients: positiveCount(
     'a number of clients',
     'Number of clients, each with its own connection',
@@ -271,7 +288,7 @@ const GROUPS = {
     'persistasync',
   ],
   Reading: ['filter', 'consumer', 'acks', 'doubleack'],
-  Measuring: ['warmup', 'repeat', 'idle-timeout'],
+  Measuring: ['find-rate', 'assert', 'warmup', 'repeat', 'idle-timeout'],
   Reports: ['progress', 'csv', 'hgrm', 'html'],
   'Using several machines': ['agents', 'control-context'],
 }
@@ -301,7 +318,7 @@ export function createBenchFlags(
   own: Interfaces.FlagInput,
   defaults: typeof DEFAULTS = {},
 ): Interfaces.FlagInput {
-  const flags = withGroups(GROUPS, {...run, ...own})
+  const flags = withGroups(GROUPS, {...run, ...findRate(!('throughput' in own)), ...own})
   const known = Object.entries({...DEFAULTS, ...defaults}).filter(
     ([name, value]) => name in flags && value,
   )
@@ -319,6 +336,7 @@ export type BenchOptions = FlagValues<
     ReturnType<typeof batch>
 > & {
   subject?: string
+  'find-rate'?: boolean
   subscribers?: number
   filter?: string[] | string
   request?: boolean

@@ -44,6 +44,9 @@ export type BenchmarkSettings = {
   batch?: number
   /** For `js pub fast`. */
   outstandingAcks?: number
+  /** Searches the highest rate up to `rate`, in steps of `duration`. */
+  findRate?: boolean
+  assertions?: string[]
 }
 
 export type SettingName = keyof BenchmarkSettings
@@ -154,6 +157,9 @@ export function planFacts(plan: BenchmarkSettings): {[name: string]: unknown} {
     batch: plan.batch,
     'max-outstanding-acks': plan.outstandingAcks,
     way: plan.way,
+    'find-rate': plan.findRate,
+    // Other benchmarks do not depend on their assertions.
+    assert: plan.findRate && plan.assertions?.join(' and '),
     stream: stream?.name,
     purge: stream?.purge ?? bucket?.purge,
     deduplication: stream?.dedup,

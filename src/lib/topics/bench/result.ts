@@ -43,6 +43,8 @@ export type BenchmarkResult = {
   /** Some planned work was not measured, for example after an interruption. */
   incomplete?: boolean
   agents?: AgentFacts[]
+  /** One for each --assert. */
+  assertions?: AssertionResult[]
   /** With --find-rate: messages per second; 0 if no step passed. `runs` has the run at this rate. */
   highest_rate?: number
   /** What kept --find-rate from a higher rate. */
@@ -51,11 +53,21 @@ export type BenchmarkResult = {
   steps?: RateStep[]
 }
 
+export type AssertionResult = {
+  assertion: string
+  held: boolean
+  found?: number
+  wanted?: number
+  ratio?: number
+}
+
 export type RateLimit = {
   /** `system`: the servers or the network did not keep up. */
   by: 'assertion' | 'errors' | 'system' | 'client' | 'ceiling' | 'interruption'
   /** `p99 < 20ms: 31.5ms` */
   reason: string
+  /** The rate that failed, in the limit of a result. */
+  wanted_rate?: number
 }
 
 export type RateStep = {

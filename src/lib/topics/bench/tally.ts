@@ -8,6 +8,7 @@ import {describeError, type ErrorDescription} from '../../core/base/errors.ts'
 import {largest, smallest} from '../../core/base/integers.ts'
 import {clock} from './clock.ts'
 import type {ClientRecord} from './delivery/records.ts'
+import type {LatencyRecorder} from './latency-timeline.ts'
 import type {GroupMember} from './plan.ts'
 
 /** Maximum number of different error messages; others are counted together. */
@@ -66,6 +67,8 @@ export type LatencyStats = {
   stddev: number
   p50: number
   p90: number
+  /** Missing in results of older versions. */
+  p95?: number
   p99: number
   p999: number
   p9999: number
@@ -217,6 +220,8 @@ export class Latencies {
 
   /** Why there is no summary, although latencies were recorded. */
   problem: string | undefined
+  /** Also gets each latency. */
+  timeline: LatencyRecorder | undefined
 
   record(milliseconds: number, times = 1): void {
     if (milliseconds !== this.latest) this.flush()
@@ -231,6 +236,7 @@ export class Latencies {
     if (nanoseconds >= 0) {
       this.histogram.recordValueWithCount(nanoseconds, this.times)
       this.spread.add(this.times, nanoseconds, 0)
+      this.timeline?.add(nanoseconds, this.times)
     } else {
       this.problem =
         'messages seemed to arrive before they were sent, so the clocks of the clients differ'
@@ -260,6 +266,7 @@ export class Latencies {
       stddev: spread.deviation / MICROSECOND,
       p50: at(50),
       p90: at(90),
+      p95: at(95),
       p99: at(99),
       p999: at(99.9),
       p9999: at(99.99),
@@ -293,12 +300,13 @@ class Spread {
  */
 function withinExtremes(latency: LatencyStats): LatencyStats {
   const within = (value: number) => Math.min(Math.max(value, latency.min), latency.max)
-  const {mean, p50, p90, p99, p999, p9999} = latency
+  const {mean, p50, p90, p95, p99, p999, p9999} = latency
   return {
     ...latency,
     mean: within(mean),
     p50: within(p50),
     p90: within(p90),
+    p95: p95 && within(p95),
     p99: within(p99),
     p999: within(p999),
     p9999: within(p9999),

@@ -6,6 +6,7 @@ import {checkDelivery} from './delivery/check.ts'
 import {describeLostSequences} from './delivery/describe.ts'
 import type {StoredMessages} from './delivery/stored.ts'
 import {type BenchmarkPlan, kinds, measuresLoss} from './kinds/index.ts'
+import {toTimeline} from './latency-timeline.ts'
 import type {AgentFacts, BenchmarkResult, ClientResult, Run, Spread, Timeline} from './result.ts'
 import {assignRoles, countExpectedMessages, getMeasuredClients} from './shares.ts'
 import {type ClientReport, includeUnsent, mergeLatencies, type Totals} from './tally.ts'
@@ -100,6 +101,7 @@ export function combineRun(
       const totals = sumReports([complete(report)])
       return {client, role: report.role, agent: hosts.get(client), ...totals}
     }),
+    latency_timeline: toTimeline(reports.map(({latencies}) => latencies)),
     client_load: worstLoad(reports.map(({load}) => load)),
   }
 }
@@ -133,7 +135,7 @@ export function spread(values: number[]): Spread {
 }
 
 /** Counts each message once, although every subscriber receives it. */
-function countOnce({messages, clients}: Run): number {
+export function countOnce({messages, clients}: Run): number {
   const subscribers = clients.filter(({role}) => role === 'subscriber')
   return messages / Math.max(1, subscribers.length)
 }
@@ -142,7 +144,7 @@ function countOnce({messages, clients}: Run): number {
  * Whether a run took longer than its messages need at a rate. A run that keeps up still waits for
  * its last answer, and its time can end just before the next message is due.
  */
-function isBehind(run: Run, rate: number): boolean {
+export function isBehind(run: Run, rate: number): boolean {
   const scheduled = (countOnce(run) + 1) / rate
   // The shortest latency, because the others grow if the run falls behind.
   const answer = (run.latency?.min ?? 0) / 1e6

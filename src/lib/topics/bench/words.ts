@@ -9,9 +9,10 @@ export type GivenFlag = {flag?: string; input: string}
 
 /**
  * The flags that agents receive. Agents read no files, so the body of --payload is sent separately.
+ * They run the steps of a search as ordinary benchmarks.
  */
 function flagsForAgents(kind: BenchKindName) {
-  const {payload: _, ...flags} = jobFlags(kinds[kind].flags)
+  const {payload: _, assert: _assert, 'find-rate': _search, ...flags} = jobFlags(kinds[kind].flags)
   return flags
 }
 

@@ -4,7 +4,7 @@ import {jsPubAsync} from '../../../../lib/topics/bench/kinds/js-pub-async.ts'
 
 export default class BenchJsPubAsync extends KindCommand {
   readonly impact = 'writes'
-  override readonly impactOfFlags = {purge: 'deletes'} as const
+  override readonly impactOfFlags = {purge: 'deletes', 'find-rate': 'deletes'} as const
   static override summary = 'Benchmark asynchronous publishing to a stream'
   static override description =
     'Each client has up to --batch messages (at most 64 MiB) waiting for an acknowledgement. Messages that are not acknowledged are sent again and counted as retries; their latency includes all attempts.'

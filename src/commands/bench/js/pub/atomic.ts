@@ -4,7 +4,7 @@ import {jsPubAtomic} from '../../../../lib/topics/bench/kinds/js-pub-atomic.ts'
 
 export default class BenchJsPubAtomic extends KindCommand {
   readonly impact = 'writes'
-  override readonly impactOfFlags = {purge: 'deletes'} as const
+  override readonly impactOfFlags = {purge: 'deletes', 'find-rate': 'deletes'} as const
   static override summary = 'Benchmark atomic batch publishing'
   static override aliases = ['bench:js:pub:batch']
   static override description =

@@ -4,7 +4,7 @@ import {jsPubFast} from '../../../../lib/topics/bench/kinds/js-pub-fast.ts'
 
 export default class BenchJsPubFast extends KindCommand {
   readonly impact = 'writes'
-  override readonly impactOfFlags = {purge: 'deletes'} as const
+  override readonly impactOfFlags = {purge: 'deletes', 'find-rate': 'deletes'} as const
   static override summary = 'Benchmark fast batch publishing'
   static override description =
     'The stream stores messages as they arrive and acknowledges periodically. Needs server 2.14.'

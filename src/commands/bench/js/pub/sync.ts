@@ -4,7 +4,7 @@ import {jsPubSync} from '../../../../lib/topics/bench/kinds/js-pub-sync.ts'
 
 export default class BenchJsPubSync extends KindCommand {
   readonly impact = 'writes'
-  override readonly impactOfFlags = {purge: 'deletes'} as const
+  override readonly impactOfFlags = {purge: 'deletes', 'find-rate': 'deletes'} as const
   static override summary = 'Benchmark synchronous publishing to a stream'
   static override description =
     'Each client waits for the acknowledgement of a message before it publishes the next one.'

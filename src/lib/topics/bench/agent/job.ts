@@ -9,6 +9,7 @@ import {
   worstLoad,
 } from '../client-group.ts'
 import {machineClock, sleep} from '../clock.ts'
+import {mergeIntervals} from '../latency-timeline.ts'
 import {assignRoles, getRunDuration} from '../shares.ts'
 import {sharedCounters} from '../tally.ts'
 import {startHere} from '../threads.ts'
@@ -199,11 +200,9 @@ export class AgentJob {
       if (number >= 0) this.messages += clients.reduce((sum, {messages}) => sum + messages, 0)
       this.running = undefined
 
-      this.send({
-        say: 'report',
-        report: {clients, load: worstLoad(reports.map(({load}) => load))},
-        late,
-      })
+      const load = worstLoad(reports.map((report) => report.load))
+      const latencies = mergeIntervals(reports.flatMap((report) => report.latencies ?? []))
+      this.send({say: 'report', report: {clients, load, latencies}, late})
     } finally {
       clearInterval(timer)
     }

@@ -110,6 +110,7 @@ export async function readOffer(text: string, version: string): Promise<Offer> {
 export const toOfferedPlan = (plan: BenchmarkPlan): BenchmarkPlan => ({
   ...plan,
   payload: undefined,
+  assertions: undefined,
   bucket: plan.bucket && {...plan.bucket, given: undefined},
 })
 

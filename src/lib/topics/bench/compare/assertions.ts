@@ -2,6 +2,7 @@ import {UsageError} from '../../../core/base/errors.ts'
 import type {Integer} from '../../../core/base/integers.ts'
 import {quote} from '../../../core/base/text.ts'
 import {parseBytes, parseDecimal, parseDuration} from '../../../core/base/units.ts'
+import {counted} from '../../../core/output/human.ts'
 import {countsDuplicates} from '../kinds/index.ts'
 import {
   FIGURES,
@@ -11,7 +12,7 @@ import {
   formatAmount,
   summarizeFigure,
 } from '../report/figures.ts'
-import type {BenchmarkResult} from '../result.ts'
+import type {AssertionResult, BenchmarkResult} from '../result.ts'
 import type {ResultGroup} from './compare.ts'
 
 const OPERATORS = {
@@ -90,18 +91,15 @@ export function parseAssertion(text: string): Assertion {
   }
 }
 
-type AssertionResult = {
-  assertion: string
-  held: boolean
-  found?: number
-  wanted?: number
-  ratio?: number
-}
+/** Whether a search checks it at each step. The others are about the answer. */
+export const isAboutEachStep = ({name}: Assertion): boolean => figure(name).more === 'worse'
+
+const isRateOrLatency = (name: FigureName): boolean =>
+  ['rate', 'byte_rate', 'latency'].includes(figure(name).unit)
 
 /** Rates and latencies leave out unanswered messages, which are the slowest. */
 const lacksAnswers = (result: BenchmarkResult, name: FigureName): boolean =>
-  ['rate', 'byte_rate', 'latency'].includes(figure(name).unit) &&
-  Boolean(summarizeFigure(result, 'unanswered')?.value)
+  isRateOrLatency(name) && Boolean(summarizeFigure(result, 'unanswered')?.value)
 
 /** Undefined if it was not measured. Results have 0 duplicates even if no client counted them. */
 function readFigure(result: BenchmarkResult, name: FigureName): number | undefined {
@@ -141,19 +139,65 @@ export function describeAssertion(
   return `${assertion}: ${formatAmount(name, found)}${ratio === undefined ? '' : ` (${ratio.toFixed(3)}x)`}`
 }
 
-/** Checks all assertions for all results. Ratios are not checked for the first result. */
-export const checkAll = (
-  groups: ResultGroup[],
-  assertions: Assertion[],
-): (AssertionResult & {label: string; text: string})[] =>
-  groups.flatMap(({title, entries}) =>
-    assertions.flatMap((assertion) =>
-      (assertion.relative ? entries.slice(1) : entries).map(({label, result}) => {
-        const finding = check(assertion, result, entries[0].result)
-        const where = groups.length > 1 ? `${title} of ${label}` : label
-        const text = describeAssertion(finding, assertion.name)
-        const cause = lacksAnswers(result, assertion.name) ? ' for the unanswered messages' : ''
-        return {label, ...finding, text: `${where}: ${text}${cause}`}
-      }),
-    ),
-  )
+/** Whether the user accepts the failed messages of a result, and would accept one. */
+export function allowsErrors(assertions: Assertion[], result: BenchmarkResult, first = result) {
+  const errors = Math.max(1, readFigure(result, 'errors') ?? 0)
+  return assertions
+    .filter(({name}) => name === 'errors')
+    .some((one) => OPERATORS[one.operator](errors, check(one, result, first).wanted ?? 0))
+}
+
+/** Why the rates and latencies of a result leave out some of its messages. */
+function describeOmission(result: BenchmarkResult): string | undefined {
+  const errors = readFigure(result, 'errors')
+  const lost = result.agents?.find((agent) => agent.lost !== undefined)
+  if (lost) return `the agent ${lost.host} was lost`
+  return errors ? `${counted(errors, 'message')} failed` : undefined
+}
+
+/**
+ * Checks assertions, and describes each finding. Ratios are not checked for the first result.
+ *
+ * @param first the result that ratios refer to
+ */
+export function checkResult(assertions: Assertion[], result: BenchmarkResult, first = result) {
+  const findOmission = (one: BenchmarkResult) =>
+    allowsErrors(assertions, one, first) ? undefined : describeOmission(one)
+
+  return assertions
+    .filter(({relative}) => !relative || result !== first)
+    .map((assertion): AssertionResult & {text: string} => {
+      const {name, relative} = assertion
+      const finding = check(assertion, result, first)
+      const cause = lacksAnswers(result, name) ? ' for the unanswered messages' : ''
+      const text = describeAssertion(finding, name) + cause
+      if (!finding.held || !isRateOrLatency(name)) return {...finding, text}
+
+      const ofFirst = relative && findOmission(first)
+      const omission = findOmission(result) ?? (ofFirst && `in the first result ${ofFirst}`)
+      if (!omission) return {...finding, text}
+      return {
+        ...finding,
+        held: false,
+        text: `${text}, but ${omission}; to accept that, assert a number of errors`,
+      }
+    })
+}
+
+/** Checks all assertions for all results. */
+export const checkAll = (groups: ResultGroup[], assertions: Assertion[]) =>
+  groups.flatMap(({title, entries}) => {
+    const findings = entries.flatMap(({label, result}) => {
+      const where = groups.length > 1 ? `${title} of ${label}` : label
+      const checked = checkResult(assertions, result, entries[0].result)
+      return checked.map((finding) => ({label, ...finding, text: `${where}: ${finding.text}`}))
+    })
+    const texts = assertions.map(({text}) => text)
+    return findings.sort((a, b) => texts.indexOf(a.assertion) - texts.indexOf(b.assertion))
+  })
+
+/** `2 assertions failed: …` */
+export function describeFailed(texts: string[]): string {
+  const list = texts.length === 1 ? ` ${texts[0]}` : `\n  ${texts.join('\n  ')}`
+  return `${counted(texts.length, 'assertion')} failed:${list}`
+}

@@ -127,6 +127,16 @@ export function listComparisonWarnings({entries}: ResultGroup, withinFile: boole
   return [...between, ...own]
 }
 
+/** Names the jobs of plans that are not in all files, so that nothing compares or checks them. */
+export function listUnmatched(groups: ResultGroup[], files: Read[][]): string[] {
+  return groups.flatMap(({title, entries}) => {
+    const isIn = (reads: Read[]) =>
+      reads.some((read) => entries.some(({result}) => result === read.result))
+    const lacking = files.filter((reads) => !isIn(reads)).map((reads) => reads[0]!.file)
+    return lacking.length > 0 ? [`${title} is missing in ${lacking.join(', ')}`] : []
+  })
+}
+
 const listChangedSettings = (first: BenchmarkResult, other: BenchmarkResult): string[] =>
   differences(collectSettings(first), collectSettings(other))
 
@@ -197,7 +207,18 @@ type Verdict = 'better' | 'worse' | 'same' | 'different' | 'unknown'
 /** A figure, compared with that of the first result. */
 type Difference = {first: number; value: number; ratio?: number; verdict: Verdict}
 
-const COMPARED = ['rate', 'p50', 'p99', 'p999', 'lost', 'errors'] as const satisfies FigureName[]
+/** Searches that differ by less have found the same rate. */
+const SEARCH_NOISE = 1.1
+
+const COMPARED = [
+  'highest_rate',
+  'rate',
+  'p50',
+  'p99',
+  'p999',
+  'lost',
+  'errors',
+] as const satisfies FigureName[]
 /** The table has these only if a result has some. */
 const RARE_FAULTS: FigureName[] = ['not_sent', 'unanswered']
 
@@ -227,7 +248,10 @@ function decideVerdict(name: FigureName, before: Figure, after: Figure): Verdict
   const a = before.runs
   const b = after.runs
 
-  if (over !== 'sum') {
+  if (name === 'highest_rate') {
+    const values = [before.value, after.value]
+    if (largest(values) <= SEARCH_NOISE * smallest(values)) return 'same'
+  } else if (over !== 'sum') {
     if (Math.min(a.length, b.length) < MIN_RUNS) return 'unknown'
     if (largest(a) >= smallest(b) && largest(b) >= smallest(a)) return 'same'
   }
@@ -321,14 +345,20 @@ export function renderGroup({title, entries}: ResultGroup): Text {
   ])
   if (others.length === 0) return table
 
-  const note = runs.some((count) => count < MIN_RUNS)
-    ? `Too few runs to judge significance; measure with --repeat ${MIN_RUNS} or more.`
-    : 'better, worse: the difference exceeds the variation between runs.'
   const settings = others.flatMap(({label, result}) => {
     const setting = findComparedSetting(first.result, result)
     return setting === undefined ? [] : [styled`${label}: ${setting}`]
   })
-  return join([table, ...settings, note], '\n')
+  return join([table, ...settings, explainVerdicts(entries)], '\n')
+}
+
+function explainVerdicts(entries: Entry[]): string {
+  if (entries.every(({result}) => result.plan.findRate)) {
+    return 'better, worse: the highest rates differ by more than 10%. The other figures are those at that rate.'
+  }
+  return entries.some(({result}) => result.runs.length < MIN_RUNS)
+    ? `Too few runs to judge significance; measure with --repeat ${MIN_RUNS} or more.`
+    : 'better, worse: the difference exceeds the variation between runs.'
 }
 
 const VERDICTS = {

@@ -4,6 +4,7 @@ import {parseDocument} from '../../../core/documents/json-file.ts'
 import {inputName, readInputText} from '../../../core/message/stdin.ts'
 import {KINDS} from '../kinds/index.ts'
 import type {BenchmarkResult} from '../result.ts'
+import {LIMITS} from '../search/render.ts'
 import {decodeHistogram} from '../tally.ts'
 
 const HINT = 'give the output of nats bench … --json'
@@ -74,6 +75,11 @@ const optional =
   (value, at) =>
     value === undefined ? undefined : check(value, at)
 
+const nullable =
+  (check: Check): Check =>
+  (value, at) =>
+    value === null ? undefined : check(value, at)
+
 const first = (problems: (string | undefined)[]) =>
   problems.find((problem) => problem !== undefined)
 
@@ -124,6 +130,7 @@ const totals = {
       of: text,
       count: positive,
       histogram,
+      p95: optional(count),
       ...numbers(count, 'min', 'mean', 'max', 'stddev', 'p50', 'p90', 'p99', 'p999', 'p9999'),
     }),
   ),
@@ -151,6 +158,10 @@ const environment = object({
   ...numbers(count, 'cpus', 'memory', 'load', 'threads'),
 })
 
+const limit = optional(
+  object({by: oneOf(...Object.keys(LIMITS)), reason: text, wanted_rate: optional(count)}),
+)
+
 const result = object({
   format: oneOf('nats-bench/1'),
   id: text,
@@ -171,6 +182,7 @@ const result = object({
     consumer: optional(object({filter: optional(list(text))})),
     bucket: optional(object({})),
     headers: optional(list(text)),
+    assertions: optional(list(text)),
   }),
   environment,
   server: object({
@@ -196,6 +208,9 @@ const result = object({
         object({...totals, client: count, role: oneOf(...ROLES), agent: optional(text)}),
       ),
       timeline: object({interval_ms: positive, messages: list(count)}),
+      latency_timeline: optional(
+        object({interval_ms: positive, p50: list(nullable(count)), p99: list(nullable(count))}),
+      ),
       interrupted: optional(truth),
     }),
     1,
@@ -203,6 +218,19 @@ const result = object({
   rate: object(numbers(count, 'min', 'median', 'max')),
   warnings: list(text),
   incomplete: optional(truth),
+  highest_rate: optional(count),
+  limit,
+  steps: optional(
+    list(
+      object({
+        wanted_rate: positive,
+        ...numbers(count, 'rate', 'seconds'),
+        ...numbers(optional(count), 'p50', 'p99'),
+        passed: truth,
+        limit,
+      }),
+    ),
+  ),
   agents: optional(
     list(
       object({

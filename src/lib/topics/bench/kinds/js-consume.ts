@@ -23,5 +23,6 @@ export const jsConsume: BenchmarkKind<'stream' | 'consumer' | 'batch'> = {
   countsDuplicates: () => true,
   setUp: async (context) => (await import('../setup/read.ts')).setUpConsumer(context),
   facts: ['consumer'],
+  searchedWith: 'js pubsub',
   workload: async (options) => (await import('../workload/consume.ts')).consumeMessages(options),
 }

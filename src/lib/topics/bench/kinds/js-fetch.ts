@@ -7,5 +7,6 @@ export const jsFetch: typeof jsConsume = {
   clients: {role: 'consumer', share: 'pool', latencyOf: 'fetch'},
   timed: `${FROM_START} the last message, acknowledgements included where they are asked for. The latency is that of a whole fetch.`,
   flags: createConsumerFlags('Messages per fetch'),
+  searchedWith: 'js pubsub',
   workload: async (options) => (await import('../workload/consume.ts')).fetchMessages(options),
 }

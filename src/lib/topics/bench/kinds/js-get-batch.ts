@@ -26,5 +26,6 @@ export const jsGetBatch: BenchmarkKind<'stream' | 'batch'> = {
   }),
   setUp: async (context) => (await import('../setup/read.ts')).setUpBatchGetting(context),
   facts: ['first', 'last', 'messages', 'direct', 'gaps'],
+  searchedWith: 'js pubsub',
   workload: async (options) => (await import('../workload/get.ts')).getInBatches(options),
 }

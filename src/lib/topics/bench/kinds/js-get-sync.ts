@@ -12,5 +12,6 @@ export const jsGetSync: BenchmarkKind<'stream'> = {
   settings: (options) => ({stream: planStream(options)}),
   setUp: async (context) => (await import('../setup/read.ts')).setUpGetting(context),
   facts: ['first', 'last', 'messages', 'direct', 'gaps'],
+  searchedWith: 'js pubsub',
   workload: async (options) => (await import('../workload/get.ts')).getOneByOne(options),
 }

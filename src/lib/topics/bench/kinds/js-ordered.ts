@@ -24,5 +24,6 @@ export const jsOrdered: BenchmarkKind<'stream'> = {
     batch: options.batch,
   }),
   setUp: async (context) => (await import('../setup/read.ts')).setUpReading(context),
+  searchedWith: 'js pubsub',
   workload: async (options) => (await import('../workload/consume.ts')).readOrdered(options),
 }

@@ -9,6 +9,7 @@ export const jsPubAtomic: BenchmarkKind<'subject' | 'stream' | 'batch'> = {
   args: subjectArg('Subject to publish to, which the stream stores'),
   flags: createBenchFlags({...publishToStream, ...batch('Messages per batch')}),
   settings: (options) => ({stream: planStream(options), batch: getBatchSize(options)}),
+  fillsBatches: true,
   setUp: async (context) => (await import('../setup/publish.ts')).setUpStream(context, 'atomic'),
   workload: async (options) => (await import('../workload/js-publish.ts')).publishAtomic(options),
 }

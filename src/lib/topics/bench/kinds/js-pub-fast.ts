@@ -21,6 +21,7 @@ export const jsPubFast: BenchmarkKind<'subject' | 'stream'> = {
     batch: getBatchSize(options),
     outstandingAcks: options['max-outstanding-acks'] ?? 1,
   }),
+  fillsBatches: true,
   setUp: async (context) => (await import('../setup/publish.ts')).setUpStream(context, 'fast'),
   workload: async (options) => (await import('../workload/fast.ts')).publishFast(options),
 }

@@ -57,6 +57,10 @@ export type BenchmarkKind<Has extends SettingName = never> = {
   measuresLoss?(plan: BenchmarkSettings): boolean
   /** Whether the clients count duplicates, although they do not detect loss. */
   countsDuplicates?(plan: BenchmarkSettings): boolean
+  /** The kind to use instead for --find-rate, which needs a rate, and responses or deliveries. */
+  searchedWith?: string
+  /** The server answers only complete batches. */
+  fillsBatches?: true
   /** The clients only receive: --size is the expected size. */
   receives?: true
   /** The subject can have wildcards. */

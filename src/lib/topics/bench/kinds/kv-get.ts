@@ -13,5 +13,6 @@ export const kvGet: BenchmarkKind<'bucket'> = {
   setUp: async (context) => (await import('../setup/buckets.ts')).setUpGettingKeys(context),
   storedOn: ({bucket}) => `$KV.${bucket.name}.>`,
   facts: ['direct', 'values'],
+  searchedWith: 'kv put',
   workload: async (options) => (await import('../workload/buckets.ts')).getKeys(options),
 }

@@ -22,5 +22,6 @@ export const objectGet: BenchmarkKind<'bucket'> = {
   setUp: async (context) => (await import('../setup/buckets.ts')).setUpGettingObjects(context),
   storedOn: ({bucket}) => `$O.${bucket.name}.>`,
   facts: ['direct', 'values'],
+  searchedWith: 'js pubsub',
   workload: async (options) => (await import('../workload/buckets.ts')).getObjects(options),
 }

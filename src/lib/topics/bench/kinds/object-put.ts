@@ -23,5 +23,6 @@ export const objectPut: BenchmarkKind<'bucket'> = {
   setUp: async (context) => (await import('../setup/buckets.ts')).setUpPuttingObjects(context),
   storedOn: ({bucket}) => `$O.${bucket.name}.>`,
   facts: ['direct', 'values'],
+  searchedWith: 'js pub async',
   workload: async (options) => (await import('../workload/buckets.ts')).putObjects(options),
 }

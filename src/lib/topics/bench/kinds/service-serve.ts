@@ -20,5 +20,6 @@ export const serviceServe: BenchmarkKind<'subject'> = {
   ),
   settings: ({msgs}) => ({messages: msgs}),
   isEndless: true,
+  searchedWith: 'service request',
   workload: async (options) => (await import('../workload/latency.ts')).serve(options),
 }

@@ -19,5 +19,6 @@ export const sub: BenchmarkKind<'subject'> = {
   ),
   receives: true,
   waitsForFirst: true,
+  searchedWith: 'pubsub',
   workload: async (options) => (await import('../workload/pubsub.ts')).subscribe(options),
 }

@@ -8,6 +8,7 @@ import {renderTable} from '../../../core/output/layout/table.ts'
 import type {Text} from '../../../core/output/sanitize.ts'
 import {isUnmeasured, NOT_MEASURED} from '../report/figures.ts'
 import type {BenchmarkResult} from '../result.ts'
+import {LIMITS} from '../search/render.ts'
 import {mergeLatencies} from '../tally.ts'
 import {sum} from '../totals.ts'
 import {
@@ -282,6 +283,7 @@ export function renderPlanFile({name, stages}: PlanFile): Text {
 }
 
 export function renderResults(results: BenchmarkResult[]): Text {
+  const hasSearch = results.some(({limit}) => limit)
   const head = [
     'Stage and job',
     'Messages',
@@ -291,10 +293,11 @@ export function renderResults(results: BenchmarkResult[]): Text {
     'p99',
     'Errors',
     'Lost',
+    ...(hasSearch ? ['Limited by'] : []),
   ]
 
   const rows = results.map((result) => {
-    const {name = '', runs, rate} = result
+    const {name = '', runs, rate, highest_rate: highest, limit} = result
     const total = (figure: 'messages' | 'errors' | 'lost' | 'byte_rate') =>
       sum(runs.map((run) => run[figure]))
     const latency = mergeLatencies(runs.map((run) => run.latency))
@@ -304,16 +307,17 @@ export function renderResults(results: BenchmarkResult[]): Text {
     return [
       name,
       number(total('messages')),
-      number(Math.round(rate.median)),
+      number(Math.round(highest ?? rate.median)),
       bytes(total('byte_rate') / runs.length),
       time(latency?.p50),
       time(latency?.p99),
       number(total('errors')),
       isUnmeasured(result, 'lost') ? NOT_MEASURED : number(total('lost')),
+      ...(hasSearch ? [limit ? `${LIMITS[limit.by]}: ${limit.reason}` : ''] : []),
     ]
   })
   return renderTable('Results', head, rows, {
-    shorten: ['Stage and job'],
+    shorten: ['Limited by', 'Stage and job'],
     drop: ['Lost', 'Errors', 'Bytes/s', 'Messages'],
   })
 }

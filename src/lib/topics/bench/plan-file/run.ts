@@ -2,9 +2,11 @@ import {CliError, describeError, ExitCode} from '../../../core/base/errors.ts'
 import {largest} from '../../../core/base/integers.ts'
 import {number} from '../../../core/output/human.ts'
 import {clock} from '../clock.ts'
-import {type BenchmarkOutcome, type Host, runBench} from '../engine.ts'
+import type {BenchmarkObserver, BenchmarkOutcome, Host} from '../engine.ts'
 import {kinds} from '../kinds/index.ts'
+import {measure} from '../measure.ts'
 import type {BenchmarkResult} from '../result.ts'
+import {renderStep} from '../search/render.ts'
 import type {PlanJob, PlanStage} from './read.ts'
 
 /**
@@ -16,13 +18,16 @@ import type {PlanJob, PlanStage} from './read.ts'
 export async function runStages(stages: PlanStage[], host: Host, notice: (text: string) => void) {
   const results: BenchmarkResult[] = []
   const failures: CliError[] = []
+  const observer: BenchmarkObserver = {stepped: (step, count) => notice(renderStep(step, count))}
   for (const [i, stage] of stages.entries()) {
     notice(
       `Stage ${i + 1} of ${stages.length}: ${stage.name} (${stage.jobs.map(({name}) => name).join(', ')})`,
     )
-    const outcomes = await runStage(stage, host)
+    const outcomes = await runStage(stage, {...host, observer})
     const found = outcomes.flatMap(({result}) => result ?? [])
-    for (const {name, rate} of found) notice(`${name}: ${number(Math.round(rate.median))} msgs/sec`)
+    for (const {name, rate, highest_rate: highest} of found) {
+      notice(`${name}: ${number(Math.round(highest ?? rate.median))} msgs/sec`)
+    }
     results.push(...found)
     failures.push(...outcomes.flatMap(({failure}) => failure ?? []))
     if (outcomes.some(({result}) => !result || result.incomplete)) break
@@ -34,8 +39,10 @@ export async function runStages(stages: PlanStage[], host: Host, notice: (text: 
 function combine(failures: CliError[], result: BenchmarkResult[]): CliError | undefined {
   const [first] = failures
   if (!first) return undefined
+  // A failed assertion keeps its exit code, also in several stages.
+  const isDifferent = failures.every(({exitCode}) => exitCode === ExitCode.Different)
   const {hint, exitCode} =
-    failures.length === 1 ? first : {hint: undefined, exitCode: ExitCode.Partial}
+    failures.length === 1 || isDifferent ? first : {hint: undefined, exitCode: ExitCode.Partial}
   return new CliError(failures.map(({message}) => message).join('\n'), {hint, exitCode, result})
 }
 
@@ -71,7 +78,7 @@ async function runStage(stage: PlanStage, host: Host): Promise<Partial<Benchmark
     }
 
     try {
-      const {result, failure} = await runBench(
+      const {result, failure} = await measure(
         {...job, payload: job.readPayload()},
         {...host, signal},
         schedule,

@@ -84,6 +84,8 @@ const longestPause = (head: string, name: 'ack_pauses' | 'delivery_pauses'): Def
 
 /** The figures of a result that can be compared and asserted. */
 export const FIGURES = {
+  // `summarizeFigure` takes it from the result.
+  highest_rate: {head: 'Highest Rate', unit: 'rate', more: 'better', of: () => undefined},
   rate: {head: 'Messages/s', unit: 'rate', more: 'better', of: (run) => run.rate},
   byte_rate: {head: 'Bytes/s', unit: 'byte_rate', more: 'better', of: (run) => run.byte_rate},
   messages: {head: 'Messages', unit: 'count', of: (run) => run.messages},
@@ -107,6 +109,10 @@ export const FIGURES = {
   mean: time('Mean', 'mean'),
   p50: time('P50', 'p50'),
   p90: time('P90', 'p90'),
+  p95: {
+    ...time('P95', 'p95'),
+    of: ({latency}) => latency && (latency.p95 ?? createPercentileReader(latency)(95)),
+  },
   p99: time('P99', 'p99'),
   p999: time('P99.9', 'p999'),
   p9999: time('P99.99', 'p9999'),
@@ -131,6 +137,8 @@ export const isUnmeasured = (result: BenchmarkResult, name: FigureName): boolean
 /** The figure over all runs of a result; undefined if it was not measured. */
 export function summarizeFigure(result: BenchmarkResult, name: FigureName): Figure | undefined {
   if (isUnmeasured(result, name)) return undefined
+  const {highest_rate: highest} = result
+  if (name === 'highest_rate' && highest !== undefined) return {value: highest, runs: [highest]}
 
   const {of, over} = figure(name)
   const runs = result.runs.map(of).filter((value) => value !== undefined)

@@ -194,7 +194,9 @@ export function toCsv(results: BenchmarkResult[]): string {
     Math.round(rate),
     byte_rate.toFixed(6),
     seconds.toFixed(6),
-    ...(hasLatency ? Object.values(LATENCIES).map((name) => latency?.[name].toFixed(6) ?? '') : []),
+    ...(hasLatency
+      ? Object.values(LATENCIES).map((name) => latency?.[name]?.toFixed(6) ?? '')
+      : []),
   ]
 
   const rows = results.flatMap((result) =>

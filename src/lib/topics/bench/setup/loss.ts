@@ -43,7 +43,10 @@ export async function forecastBenchmarks(
   for (const plan of plans) {
     const name = findStreamName(plan)
     const info = name ? await api.ifPermitted((api) => ifFound(streamInfo(api, name))) : undefined
-    if (info && (plan.stream?.purge || plan.bucket?.purge)) purged.set(describeStream(plan), info)
+    const isPurged = plan.stream?.purge || plan.bucket?.purge
+    if (info && (isPurged || (plan.findRate && isCreatedByBenchmark(info.config)))) {
+      purged.set(describeStream(plan), info)
+    }
     if (info && isCreatedByBenchmark(info.config) && findFixedSetting(plan, info.config)) {
       emptied.push(describePurge(info))
     }

@@ -1,0 +1,217 @@
+// Runs the steps of a search as ordinary benchmarks.
+
+import {CliError, describeError, ExitCode} from '../../../core/base/errors.ts'
+import {smallest} from '../../../core/base/integers.ts'
+import {ifFound} from '../../../core/jetstream/api/api.ts'
+import {purgeStream} from '../../../core/jetstream/api/destructive/requests.ts'
+import {streamInfo} from '../../../core/jetstream/api/streams.ts'
+import {bytes, duration} from '../../../core/output/human.ts'
+import {findClientLimit} from '../client-limit.ts'
+import {clock} from '../clock.ts'
+import {checkResult, isAboutEachStep, parseAssertion} from '../compare/assertions.ts'
+import {createPlan} from '../create-plan.ts'
+import {type BenchmarkOutcome, type Host, runBench, type ScheduleRun, type Task} from '../engine.ts'
+import {type BenchmarkPlan, kinds} from '../kinds/index.ts'
+import {figure, rate as formatRate} from '../report/figures.ts'
+import type {BenchmarkResult, RateLimit, RateStep} from '../result.ts'
+import {findStreamName} from '../setup/loss.ts'
+import {isCreatedByBenchmark} from '../setup/own-stream.ts'
+import {countOnce, isBehind} from '../totals.ts'
+import {readWords} from '../words.ts'
+import {type Found, searchRate} from './search.ts'
+
+/** What a stream stores for a message besides its body, at most: subject, headers and record. */
+const OVERHEAD_BYTES = 256
+/** A lower rate does not help against these, unless one has worked. */
+const FATAL: number[] = [
+  ExitCode.Auth,
+  ExitCode.NoResponders,
+  ExitCode.NotFound,
+  ExitCode.Unreachable,
+]
+/** How long the backlog of a step may take to be worked off, at least. */
+const MIN_DRAIN_MS = 60_000
+
+/**
+ * Finds the highest rate. Errors before the first step has run are thrown, later ones are part of
+ * the outcome.
+ *
+ * @param schedule starts the first step
+ */
+export async function findRate(
+  task: Task,
+  host: Host,
+  schedule?: ScheduleRun,
+): Promise<BenchmarkOutcome> {
+  const steps = new Steps(task, host, schedule)
+  try {
+    const found = await searchRate((rate, length) => steps.run(rate, length), {
+      first: findFirstRate(task.plan),
+      ceiling: task.plan.rate,
+    })
+    const result = steps.toResult(found)
+    if (found.rate > 0) return {result}
+
+    const message = `no rate passed: ${found.limit.reason}`
+    return {result, failure: new CliError(message, {exitCode: ExitCode.Different, result})}
+  } catch (error) {
+    if (!steps.hasResult || !(error instanceof CliError)) throw error
+
+    const {message, hint, exitCode} = describeError(error)
+    const by = host.signal.aborted ? 'interruption' : 'errors'
+    const result = steps.toResult({rate: steps.best, limit: {by, reason: message}})
+    result.incomplete = true
+    return {result, failure: new CliError(message, {hint, exitCode, result})}
+  }
+}
+
+/** At a low rate, the latency of a batch is the time that it takes to fill it. */
+function findFirstRate({kind, batch = 1, clients, assertions = []}: BenchmarkPlan) {
+  const limits = assertions
+    .map(parseAssertion)
+    .filter(({name, value}) => figure(name).unit === 'latency' && value > 0)
+  if (!kinds[kind].fillsBatches || limits.length === 0) return undefined
+  return (2 * batch * clients) / (smallest(limits.map(({value}) => value)) / 1e6)
+}
+
+class Steps {
+  private readonly task: Task
+  private readonly host: Host
+  private schedule: ScheduleRun | undefined
+  private readonly steps: RateStep[] = []
+  private latest: BenchmarkResult | undefined
+  /** The result of the last step that has passed at each rate, unless the rate failed later. */
+  private readonly passed = new Map<number, BenchmarkResult>()
+
+  constructor(task: Task, host: Host, schedule: ScheduleRun | undefined) {
+    // Each step sets the stream up again.
+    const warned = new Set<string>()
+    const warn = (text: string) => {
+      if (!warned.has(text)) host.warn(text)
+      warned.add(text)
+    }
+    this.task = task
+    this.host = {...host, warn}
+    this.schedule = schedule
+  }
+
+  get hasResult(): boolean {
+    return this.latest !== undefined
+  }
+
+  get best(): number {
+    return [...this.passed.keys()].reduce((best, rate) => Math.max(best, rate), 0)
+  }
+
+  async run(rate: number, length: number): Promise<RateStep> {
+    const {task, host, steps} = this
+    const {plan} = task
+    if (steps.at(-1)?.passed === false) await this.drain(rate)
+
+    const time = plan.duration! * length
+    const space = await this.emptyStream()
+    const fitting = space / (plan.size + OVERHEAD_BYTES) - (rate * (plan.warmup ?? 0)) / 1000
+    const isShortened = fitting < (rate * time) / 1000
+    const words = [`--throughput=${rate}`, `--duration=${time}ms`]
+    if (isShortened) words.push(`--msgs=${Math.max(plan.clients, Math.floor(fitting))}`)
+
+    const {result, failure} = await this.runWith(words, host)
+    if (failure && FATAL.includes(failure.exitCode) && this.passed.size === 0) throw failure
+    this.latest = result
+    host.signal.throwIfAborted()
+    if (result.agents?.some(({lost}) => lost)) throw failure
+
+    const step = this.judge(rate, result, failure)
+    if (isShortened && step.seconds < plan.duration! / 1000) {
+      result.warnings.push(
+        `The size limit of ${bytes(space)} shortened the run to ${duration(1000 * step.seconds)}; raise --maxbytes`,
+      )
+    }
+    if (step.passed) this.passed.set(rate, result)
+    else this.passed.delete(rate)
+    steps.push(step)
+    host.observer?.stepped?.(step, steps.length)
+    return step
+  }
+
+  /** Runs the benchmark with other flags. Agents create the same plan from them. */
+  private async runWith(own: string[], host: Host, skipped = /^--(throughput|duration)=/) {
+    const {plan: search, payload, words: given} = this.task
+    const end = given.indexOf('--')
+    const isKept = (word: string) => !skipped.test(word) && !(this.latest && /^--purge/.test(word))
+    const words = [...own, ...given.slice(0, end).filter(isKept), ...given.slice(end)]
+    const plan = createPlan(search.kind, await readWords(search.kind, words), payload?.length)
+
+    const {schedule} = this
+    this.schedule = undefined
+    return runBench({plan: {...plan, payload: search.payload}, payload, words}, host, schedule)
+  }
+
+  /**
+   * Waits for what an overloaded step has left in queues. A new message is answered after those.
+   *
+   * @throws the last failure if that takes too long
+   */
+  private async drain(rate: number): Promise<void> {
+    const {plan} = this.task
+    const end = clock() + Math.max(MIN_DRAIN_MS, 10 * plan.duration!)
+    const words = [`--throughput=${Math.max(rate, 10 * plan.clients)}`, `--msgs=${plan.clients}`]
+    const host = {...this.host, observer: undefined}
+    for (;;) {
+      await this.emptyStream()
+      const {result, failure} = await this.runWith(words, host, /^--(throughput|duration|warmup)=/)
+      host.signal.throwIfAborted()
+      if (!failure) return
+
+      // An error that comes at once has another cause, which the next step shows.
+      const isLate = result.runs.some(({seconds}) => 1000 * seconds >= host.api.timeout / 2)
+      if (!isLate) return
+      if (clock() > end) throw failure
+    }
+  }
+
+  /**
+   * Purges the stream if a benchmark has created it.
+   *
+   * @returns the bytes that a step may then store
+   */
+  private async emptyStream(): Promise<number> {
+    const {api, announcement} = this.host
+    const name = findStreamName(this.task.plan)
+    const info = name ? await ifFound(streamInfo(api, name)) : undefined
+    if (!info || !isCreatedByBenchmark(info.config)) return Infinity
+
+    const {config, state} = info
+    if (state.messages > 0) await purgeStream(api, config.name, {}, announcement)
+    return Number(config.max_bytes) > 0 ? Number(config.max_bytes) : Infinity
+  }
+
+  private judge(wanted: number, result: BenchmarkResult, failure?: CliError): RateStep {
+    const run = result.runs[0]
+    const rate = run?.seconds ? countOnce(run) / run.seconds : 0
+    const {p50, p99} = run?.latency ?? {}
+    const limit = failure
+      ? ({by: 'errors', reason: failure.message} as const)
+      : this.findLimit(wanted, rate, result)
+    return {wanted_rate: wanted, rate, seconds: run?.seconds ?? 0, p50, p99, passed: !limit, limit}
+  }
+
+  private findLimit(wanted: number, rate: number, result: BenchmarkResult): RateLimit | undefined {
+    const run = result.runs[0]!
+    const isSlow = isBehind(run, wanted) || Boolean((run.publishers ?? run).not_sent)
+    const client = isSlow && findClientLimit(result.plan, run)
+    if (client) return {by: 'client', reason: client}
+
+    const assertions = (this.task.plan.assertions ?? []).map(parseAssertion).filter(isAboutEachStep)
+    const broken = checkResult(assertions, result).find(({held}) => !held)
+    if (broken) return {by: 'assertion', reason: broken.text}
+    return isSlow ? {by: 'system', reason: `reached only ${formatRate(rate)} msgs/sec`} : undefined
+  }
+
+  /** The run at the rate that was found, or else the last one. */
+  toResult({rate, limit}: Found): BenchmarkResult {
+    const result = this.passed.get(rate) ?? this.latest!
+    const plan = {...this.task.plan, stream: result.plan.stream}
+    return {...result, plan, highest_rate: rate, limit, steps: this.steps}
+  }
+}
