@@ -6,7 +6,7 @@ import {describe, expect, test} from 'vitest'
 import {labelled} from '../../../../../src/lib/topics/bench/report/figures.ts'
 import {toHtml} from '../../../../../src/lib/topics/bench/report/html/page.ts'
 import type {BenchmarkResult} from '../../../../../src/lib/topics/bench/result.ts'
-import {evil, measured} from '../../../../support/fixtures/bench-pages.ts'
+import {evil, measured, searched} from '../../../../support/fixtures/bench-pages.ts'
 import {createResult} from '../../../../support/fixtures/bench-results.ts'
 import {atEnd, temporaryFolder} from '../../../../support/lifetime.ts'
 import {findChromium, NO_CHROMIUM, startBrowser} from '../../../../support/tools/chromium.ts'
@@ -73,6 +73,21 @@ describe.skipIf(!program)(program ? 'in Chromium' : `in Chromium (${NO_CHROMIUM}
       expect(problems).toEqual([])
     },
   )
+
+  test('shows searches and failures on a small screen', async () => {
+    const {page, problems} = await open([searched(), evil(), searched('x'.repeat(200))])
+    await page.setViewportSize({width: 320, height: 800})
+    await page.getByText('Steps of result 3').click()
+
+    expect(await page.locator('svg:visible > title').allTextContents()).toEqual([
+      'Latency by rate',
+      'Messages per second over time',
+      'Latency over time',
+      'Latency by percentile',
+    ])
+    expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(320)
+    expect(problems).toEqual([])
+  })
 
   test('follows the colour scheme, with enough contrast', async () => {
     const grounds: unknown[] = []

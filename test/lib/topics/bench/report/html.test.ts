@@ -7,12 +7,17 @@ import {
   short,
   timeAxis,
 } from '../../../../../src/lib/topics/bench/report/html/chart.ts'
-import {listRates} from '../../../../../src/lib/topics/bench/report/html/charts.ts'
+import {listRates, splitAtGaps} from '../../../../../src/lib/topics/bench/report/html/charts.ts'
 import {html} from '../../../../../src/lib/topics/bench/report/html/markup.ts'
 import {toHtml} from '../../../../../src/lib/topics/bench/report/html/page.ts'
 import type {BenchmarkResult} from '../../../../../src/lib/topics/bench/result.ts'
-import {evil, measured} from '../../../../support/fixtures/bench-pages.ts'
-import {createLatency, createResult, createRun} from '../../../../support/fixtures/bench-results.ts'
+import {EVIL, evil, measured, searched} from '../../../../support/fixtures/bench-pages.ts'
+import {
+  createLatency,
+  createResult,
+  createRun,
+  totals,
+} from '../../../../support/fixtures/bench-results.ts'
 
 describe('markup', () => {
   test('shows the command line, sizes with units, and the warnings of a comparison instead of those of results', () => {
@@ -67,7 +72,7 @@ describe('markup', () => {
   })
 
   test('contains no foreign markup', () => {
-    const page = toHtml(labelled([evil(), evil()]))
+    const page = toHtml(labelled([evil(), evil(), {...searched(EVIL), name: EVIL}]))
     expect(page).not.toMatch(/<(img|script|link|iframe)/i)
     expect(page).not.toMatch(/[\u202e\u0007]/)
     expect(page).toContain('&lt;/script&gt;')
@@ -137,6 +142,100 @@ describe('the rate over time', () => {
   test('is empty without messages', () => {
     expect(of([0, 0, 0], 0)).toEqual([])
     expect(of([], 0)).toEqual([])
+  })
+})
+
+const render = (...results: BenchmarkResult[]) => toHtml(labelled(results))
+const listHeadings = (page: string) => [...page.matchAll(/<h2>(.*?)</g)].map(([, title]) => title)
+const findCard = (page: string, title: string) =>
+  new RegExp(`<h2>${title}</h2>(.*?)</section>`, 's').exec(page)![1]!
+const toText = (markup: string) => markup.replace(/<\/(li|p|div)>/g, '\n').replace(/<.*?>/g, '')
+
+test('a result without failures, steps and latencies over time has no cards for them', () => {
+  expect(listHeadings(render(measured()))).toEqual([
+    'Messages per second over time',
+    'Latency by percentile',
+    'Runs',
+    'Clients',
+    'Environment',
+  ])
+})
+
+test('failed messages come first, with those of publishers and of all runs', () => {
+  const errors = (message: string, count: number) => ({
+    errors: count,
+    error_messages: [{message, count}],
+  })
+  const publishers = totals({...errors('stream is full', 2), not_sent: 1000, unanswered: 4})
+  const runs = [
+    createRun([{lost: 5}], {publishers, unanswered: 0}),
+    createRun([{}], {publishers, unanswered: 0, ...errors('timeout', 3)}),
+  ]
+  const failed = createResult('pubsub', runs, {loss_measured: true, warnings: ['late']})
+  const text =
+    '7 errors, 5 lost, 2,000 not sent, 8 unanswered in 2 runs. Most frequent error: stream is full\n'
+
+  expect(listHeadings(render(failed))[0]).toBe('Failed messages')
+  expect(toText(findCard(render(failed), 'Failed messages'))).toBe(text)
+  expect(toText(findCard(render(measured(), failed), 'Failed messages'))).toBe(`result 2: ${text}`)
+})
+
+describe('the latency over time', () => {
+  test('has a gap where nothing was answered', () => {
+    expect(splitAtGaps([null, 5, 6, null, 7, null], 2)).toEqual([
+      [
+        [2, 5],
+        [4, 5],
+        [6, 6],
+      ],
+      [
+        [8, 7],
+        [10, 7],
+      ],
+    ])
+  })
+
+  test('shows P99 and P50 of the results that have them', () => {
+    const card = findCard(render(measured(), searched()), 'Latency over time')
+    expect(toText(card)).toContain('P99 result 2400msP50 result 24.00ms')
+    expect(card).not.toContain('result 1')
+  })
+})
+
+describe('a search for the highest rate', () => {
+  test('begins with its answer and its limit', () => {
+    expect(listHeadings(render(searched()))[0]).toBe('Highest rate')
+
+    const page = render(searched(), measured(), {...searched('slow'), highest_rate: 0})
+    expect(toText(findCard(page, 'Highest rate')).split('\n')).toEqual([
+      'result 1: 24,000 msgs/sec',
+      'Limited by an assertion (p99 &lt; 20ms: 31.5ms)',
+      'result 3: No rate passed',
+      'Limited by an assertion (slow)',
+      '',
+    ])
+  })
+
+  test('draws failed steps as crosses, and a line through the last step of each rate', () => {
+    const [chart = ''] = findCard(render(searched('slow')), 'Latency by rate').split('</svg>')
+    const markers = [...chart.matchAll(/translate\((.*?)\)"><title>([^<]*P99[^<]*)<.*?\/><(\w+)/g)]
+    expect(markers.map(([, , title, shape]) => `${shape} ${title}`)).toEqual([
+      'circle 100/s, P99 800µs, passed',
+      'circle 1,000/s, P99 900µs, passed',
+      'circle 8,000/s, P99 2.00ms, passed',
+      'circle 24,000/s, P99 9.00ms, passed',
+      'path 8,000/s, P99 45.0ms, failed: slow',
+      'path 32,000/s, P99 31.5ms, failed: slow',
+    ])
+    expect(chart).toContain(`d="M${[0, 1, 2, 3, 5].map((i) => markers[i]![1]).join('L')}"`)
+  })
+
+  test.each([undefined, 0, 500])('can have a single step, with the latency %s', (latency) => {
+    const step = {wanted_rate: 100, rate: 0, seconds: 1, p50: latency, p99: latency, passed: false}
+    const card = findCard(render({...searched(), steps: [step]}), 'Latency by rate')
+    expect(card).toContain('<td>failed</td>')
+    expect(card.includes('<svg')).toBe(latency !== undefined)
+    expect(card).not.toMatch(/NaN|Infinity|undefined/)
   })
 })
 

@@ -11,7 +11,12 @@ export type ChartLine = {
   /** Draws steps, for means over an interval. */
   steps?: boolean
   filled?: boolean
+  /** For P50 next to P99. */
+  dotted?: boolean
 }
+
+/** A measurement: a dot, or a cross if it failed. */
+export type ChartMarker = {point: Point; color: number; failed: boolean; title: string}
 
 /** A box with values, which is shown while the pointer is over a part of the chart. */
 export type Tip = {
@@ -30,6 +35,7 @@ export type Chart = {
   x: ChartAxis
   y: ChartAxis
   lines: ChartLine[]
+  markers?: ChartMarker[]
   goal?: {value: number; label: string} | undefined
   tips?: Tip[]
 }
@@ -46,7 +52,7 @@ export const COLORS = 8
 const getColorClass = (color: number) => `c${color % COLORS}`
 
 export function drawChart(chart: Chart, {width, height}: Size): Markup {
-  const {id, x, y, lines, goal, tips = []} = chart
+  const {id, x, y, lines, markers = [], goal, tips = []} = chart
   const right = width - MARGIN.right
   const bottom = height - MARGIN.bottom
   const left = (value: number) => MARGIN.left + x.at(value) * (right - MARGIN.left)
@@ -60,6 +66,7 @@ export function drawChart(chart: Chart, {width, height}: Size): Markup {
 <title id="${id}-t">${chart.title}</title><desc id="${id}-d">${chart.description}</desc>
 ${rows}${columns(x, left, bottom, right)}
 ${lines.map((line) => drawLine(line, left, top, bottom))}
+${markers.map((marker) => drawMarker(marker, left, top))}
 ${goal && drawGoal(goal, top, right)}
 ${tips.map((tip) => drawTip(tip, left, top, {width, height}))}
 </svg>`
@@ -80,7 +87,7 @@ export function columns({ticks}: ChartAxis, left: Scale, bottom: number, right: 
 }
 
 function drawLine(
-  {points, color, faint, steps, filled}: ChartLine,
+  {points, color, faint, steps, filled, dotted}: ChartLine,
   left: Scale,
   top: Scale,
   bottom: number,
@@ -95,8 +102,19 @@ function drawLine(
     filled &&
     start &&
     html`<path class="area ${getColorClass(color)}" d="${path}V${bottom}H${px(left(start[0]))}Z"/>`
-  const style = `${faint ? ' faint' : ''}${color >= COLORS ? ' dashed' : ''}`
+  const style = `${faint ? ' faint' : ''}${color >= COLORS ? ' dashed' : ''}${dotted ? ' dotted' : ''}`
   return html`${area}<path class="line ${getColorClass(color)}${style}" d="${path}"/>`
+}
+
+function drawMarker(
+  {point: [x, y], color, failed, title}: ChartMarker,
+  left: Scale,
+  top: Scale,
+): Markup {
+  const shape = failed
+    ? html`<path class="line" d="M-5 -5L5 5M-5 5L5 -5"/>`
+    : html`<circle class="dot" r="4.5"/>`
+  return html`<g class="marker ${getColorClass(color)}" transform="translate(${px(left(x))} ${px(top(y))})"><title>${title}</title><circle class="catch" r="7"/>${shape}</g>`
 }
 
 function drawGoal(

@@ -1,5 +1,5 @@
 import {largest, smallest} from '../../../../core/base/integers.ts'
-import type {Run} from '../../result.ts'
+import type {RateStep, Run} from '../../result.ts'
 import type {LatencyStats} from '../../tally.ts'
 import {
   createPercentileReader,
@@ -13,6 +13,7 @@ import {
   type Chart,
   type ChartAxis,
   type ChartLine,
+  type ChartMarker,
   drawChart,
   linearAxis,
   logAxis,
@@ -58,9 +59,17 @@ const createCurves = (
 const listXValues = (curves: Curve[]) => curves.flatMap(({points}) => points.map(([x]) => x))
 const listYValues = (curves: Curve[]) => curves.flatMap(({points}) => points.map(([, y]) => y))
 
-type Diagram = Omit<Chart, 'x' | 'y' | 'lines' | 'tips'> & {
+type Drawing = Omit<Chart, 'x' | 'y'> & {axes(isNarrow: boolean): {x: ChartAxis; y: ChartAxis}}
+
+/** Draws a chart in two sizes; the page shows the one that fits. */
+function drawBoth({id, axes, tips, ...chart}: Drawing): Markup {
+  const wide = drawChart({...chart, id: `${id}-w`, ...axes(false), tips}, WIDE)
+  const narrow = drawChart({...chart, id: `${id}-n`, ...axes(true)}, NARROW)
+  return html`<div class="wide">${wide}</div><div class="narrow">${narrow}</div>`
+}
+
+type Diagram = Omit<Drawing, 'lines' | 'tips'> & {
   curves: Curve[]
-  axes(isNarrow: boolean): {x: ChartAxis; y: ChartAxis}
   /** The edges of the places with tips, and the texts of the tips. */
   edges: number[]
   middle(from: number, to: number): number
@@ -68,9 +77,8 @@ type Diagram = Omit<Chart, 'x' | 'y' | 'lines' | 'tips'> & {
   format(y: number): string
 }
 
-/** Draws a chart in two sizes; the page shows the one that fits. */
-function drawBoth({id, curves, axes, edges, middle, titleAt, format, ...chart}: Diagram): Markup {
-  const readable = curves.filter(({faint}) => !faint).slice(0, MAX_TIP_VALUES)
+function drawWithTips({curves, edges, middle, titleAt, format, ...chart}: Diagram): Markup {
+  const readable = curves.filter(({faint}) => !faint)
   const tips = edges.slice(1).flatMap((to, i): Tip[] => {
     const from = edges[i]!
     const at = middle(from, to)
@@ -78,19 +86,31 @@ function drawBoth({id, curves, axes, edges, middle, titleAt, format, ...chart}: 
       const y = read(at)
       return y === undefined ? [] : {label, color, y, value: format(y)}
     })
-    return values.length > 0 ? [{from, to, title: titleAt(at), values}] : []
+    if (values.length === 0) return []
+    return [{from, to, title: titleAt(at), values: values.slice(0, MAX_TIP_VALUES)}]
   })
 
-  const wide = drawChart({...chart, id: `${id}-w`, ...axes(false), lines: curves, tips}, WIDE)
-  const narrow = drawChart({...chart, id: `${id}-n`, ...axes(true), lines: curves}, NARROW)
-  return html`<div class="wide">${wide}</div><div class="narrow">${narrow}</div>`
+  return drawBoth({...chart, lines: curves, tips})
 }
+
+const readStep = (points: Point[]) => (x: number) =>
+  x < points[0]![0] ? undefined : points.find(([at]) => at >= x)?.[1]
+
+const placeTipsInTime = (seconds: number) => ({
+  edges: Array.from({length: PLACES + 1}, (_, i) => (i * seconds) / PLACES),
+  middle: (from: number, to: number) => (from + to) / 2,
+  titleAt: (x: number) => `${x.toFixed(2)} s`,
+})
+
+/** A logarithmic axis has no 0. */
+const positive = (value: number) => Math.max(0.001, value)
+
+const latencyAxis = (values: number[], isNarrow: boolean) =>
+  logAxis(smallest(values), largest(values), isNarrow ? 8 : 12, tick)
 
 /** The rate over time; undefined if no run was long enough. */
 export function rateChart(shown: Shown[]): Markup | undefined {
-  const readAt = (points: Point[]) => (x: number) =>
-    x < points[0]![0] ? undefined : points.find(([at]) => at >= x)?.[1]
-  const curves = createCurves(shown, listRates, readAt).map(
+  const curves = createCurves(shown, listRates, readStep).map(
     (curve): Curve => ({...curve, steps: true, filled: !curve.faint && shown.length === 1}),
   )
   if (curves.length === 0) return undefined
@@ -99,7 +119,7 @@ export function rateChart(shown: Shown[]): Markup | undefined {
   const [only] = shown.length === 1 ? shown : []
   const target = only?.result.plan.rate
   const max = 1.02 * largest(listYValues(curves), target)
-  return drawBoth({
+  return drawWithTips({
     id: 'rate',
     title: 'Messages per second over time',
     description: shown
@@ -111,9 +131,7 @@ export function rateChart(shown: Shown[]): Markup | undefined {
       y: linearAxis(max, isNarrow ? 4 : 6, short),
     }),
     goal: target ? {value: target, label: `target: ${rate(target)}/s`} : undefined,
-    edges: Array.from({length: PLACES + 1}, (_, i) => (i * seconds) / PLACES),
-    middle: (from, to) => (from + to) / 2,
-    titleAt: (x) => `${x.toFixed(2)} s`,
+    ...placeTipsInTime(seconds),
     format: (y) => `${rate(y)}/s`,
   })
 }
@@ -140,6 +158,113 @@ export function listRates({timeline, seconds}: Run): Point[] {
   return points
 }
 
+const PERCENTILES = [
+  {name: 'p99', title: 'P99', dotted: false},
+  {name: 'p50', title: 'P50', dotted: true},
+] as const
+
+/** P50 and P99 over time, of the runs with the median rate; undefined if none has them. */
+export function latencyTimeChart(shown: Shown[]): Markup | undefined {
+  const curves = shown.flatMap(({result, label, color}) => {
+    const timeline = medianRun(result)?.run.latency_timeline
+    if (!timeline) return []
+
+    return PERCENTILES.flatMap(({name, title, dotted}) =>
+      splitAtGaps(timeline[name], timeline.interval_ms / 1000).map(
+        (points): Curve => ({
+          points,
+          color,
+          dotted,
+          steps: true,
+          label: shown.length > 1 ? `${title} ${label}` : title,
+          read: readStep(points),
+        }),
+      ),
+    )
+  })
+  if (curves.length === 0) return undefined
+
+  const seconds = largest(listXValues(curves))
+  const values = listYValues(curves)
+  return drawWithTips({
+    id: 'latency-time',
+    title: 'Latency over time',
+    description: `P50 and P99 from ${formatLatency(smallest(values))} to ${formatLatency(largest(values))}`,
+    curves,
+    axes: (isNarrow) => ({
+      x: timeAxis(seconds, isNarrow ? 4 : 10),
+      y: latencyAxis(values, isNarrow),
+    }),
+    ...placeTipsInTime(seconds),
+    format: formatLatency,
+  })
+}
+
+/** The steps of a line, in pieces: a line through a gap would hide that nothing was answered. */
+export function splitAtGaps(values: (number | null)[], interval: number): Point[][] {
+  const pieces: Point[][] = []
+  for (const [i, value] of values.entries()) {
+    if (value === null) continue
+    if (i === 0 || values[i - 1] === null) pieces.push([[i * interval, positive(value)]])
+    pieces.at(-1)!.push([(i + 1) * interval, positive(value)])
+  }
+  return pieces
+}
+
+/** P50 and P99 of the steps of --find-rate; undefined if no step has them. */
+export function stepChart(shown: Shown[]): Markup | undefined {
+  const lines = shown.flatMap(({result: {steps = []}, label, color}) =>
+    PERCENTILES.map(({name, title, dotted}) => {
+      const markers = steps.flatMap((step): ChartMarker[] => {
+        const latency = step[name]
+        if (latency === undefined) return []
+
+        const what = `${rate(step.wanted_rate)}/s, ${title} ${formatLatency(latency)}, ${describeOutcome(step)}`
+        const point: Point = [positive(step.wanted_rate), positive(latency)]
+        return [
+          {
+            point,
+            color,
+            failed: !step.passed,
+            title: shown.length > 1 ? `${label}: ${what}` : what,
+          },
+        ]
+      })
+
+      // Of the steps with the same rate, the line takes the last one.
+      const points = [...new Map(markers.map(({point}) => point))].sort(([a], [b]) => a - b)
+      return {points, color, dotted, markers}
+    }),
+  )
+  // Crosses are drawn last, because a dot would hide them.
+  const markers = lines
+    .flatMap((line) => line.markers)
+    .sort((a, b) => Number(a.failed) - Number(b.failed))
+  if (markers.length === 0) return undefined
+
+  const rates = markers.map(({point: [x]}) => x)
+  const latencies = markers.map(({point: [, y]}) => y)
+  return drawBoth({
+    id: 'steps',
+    title: 'Latency by rate',
+    description: 'P50 and P99 of each step. The table below has the values.',
+    lines,
+    markers,
+    axes: (isNarrow) => ({
+      x: logAxis(
+        smallest(rates),
+        largest(rates),
+        isNarrow ? 6 : 16,
+        (value) => `${short(value)}/s`,
+      ),
+      y: latencyAxis(latencies, isNarrow),
+    }),
+  })
+}
+
+export const describeOutcome = ({passed, limit}: RateStep): string =>
+  passed ? 'passed' : `failed${limit ? `: ${limit.reason}` : ''}`
+
 /** Latency by percentile; undefined if no latencies were measured. */
 export function latencyChart(shown: Shown[]): Markup | undefined {
   const curves = createCurves(
@@ -149,8 +274,6 @@ export function latencyChart(shown: Shown[]): Markup | undefined {
   )
   if (curves.length === 0) return undefined
 
-  const min = smallest(listYValues(curves))
-  const max = largest(listYValues(curves))
   const end = largest(listXValues(curves))
   const descriptions = shown.flatMap(({label, result}) => {
     const measured = medianRun(result)?.run.latency
@@ -159,12 +282,12 @@ export function latencyChart(shown: Shown[]): Markup | undefined {
     return `${label}: P50 ${formatLatency(p50)}, P99 ${formatLatency(p99)}, max ${formatLatency(max)}`
   })
 
-  return drawBoth({
+  return drawWithTips({
     id: 'latency',
     title: 'Latency by percentile',
     description: descriptions.join('; '),
     curves,
-    axes: (isNarrow) => ({x: percentileAxis(end), y: logAxis(min, max, isNarrow ? 8 : 12, tick)}),
+    axes: (isNarrow) => ({x: percentileAxis(end), y: latencyAxis(listYValues(curves), isNarrow)}),
     edges: Array.from({length: PLACES + 1}, (_, i) => Math.max(10, end) ** (i / PLACES)),
     middle: (from, to) => Math.sqrt(from * to),
     titleAt: (x) => `P${percentage(x)}`,
@@ -177,8 +300,6 @@ function percentilePoints(measured: LatencyStats): Point[] {
   const {count, max} = measured
   const at = createPercentileReader(measured)
 
-  // A logarithmic axis has no 0.
-  const positive = (microseconds: number) => Math.max(0.001, microseconds)
   if (count === 1) return [1, 10].map((x): Point => [x, positive(max)])
 
   const steps = Math.ceil(Math.log10(count) * 24)

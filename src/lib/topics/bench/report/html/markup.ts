@@ -64,7 +64,9 @@ p{margin:0}
 .card>p{color:var(--soft);font-size:13.5px;margin-top:4px;max-width:76ch}
 .warn{background:var(--amber-bg);border-color:var(--amber-line)}
 .warn h2{color:var(--amber)}
-.warn ul{margin:8px 0 0;padding-left:20px}
+.failures{border:2px solid var(--red)}.failures h2{color:var(--red)}
+.answer{margin-top:8px}.answer strong{font-size:19px;font-variant-numeric:tabular-nums}
+.warn ul,.failures ul{margin:8px 0 0;padding-left:20px}
 .tiles{display:grid;grid-template-columns:repeat(auto-fit,minmax(150px,1fr));gap:14px;margin-top:22px}
 .tile{background:var(--card);border:1px solid var(--line);border-radius:12px;padding:14px 18px 13px}
 .tile .name{color:var(--soft);font-size:13px}
@@ -77,12 +79,13 @@ p{margin:0}
 .bad{color:var(--red)}.good{color:var(--green)}
 .legend{display:flex;flex-wrap:wrap;gap:4px 16px;font-size:13px;margin:10px 0 0;padding:0;list-style:none;color:var(--soft)}
 .key{display:inline-block;width:18px;height:3px;border-radius:2px;background:currentColor;vertical-align:middle;margin-right:7px}
-.key.faint{opacity:.4;height:2px}
+.key.faint{opacity:.4;height:2px}.key.dotted{background:none;border-top:3px dotted;border-radius:0}
 svg{display:block;width:100%;height:auto;margin-top:12px;overflow:visible}
 svg text{font:12px system-ui,-apple-system,"Segoe UI",Roboto,Ubuntu,"DejaVu Sans",sans-serif;fill:var(--soft);font-variant-numeric:tabular-nums}
 .grid{stroke:var(--grid)}.mark{stroke:var(--line)}
 .line{fill:none;stroke:currentColor;stroke-width:2.2;stroke-linejoin:round;stroke-linecap:round}
 .line.faint{stroke-width:1.2;opacity:.42}.line.dashed{stroke-dasharray:6 5}
+.line.dotted{stroke-dasharray:0 4.5}.line.dashed.dotted{stroke-dasharray:0 4.5 0 10}
 .lane{fill:var(--grid)}.pause{fill:currentColor}
 .area{fill:currentColor;opacity:.1;stroke:none}
 .goal{stroke:var(--soft);stroke-dasharray:4 4}text.goal{stroke:none}
@@ -99,6 +102,7 @@ th,td{text-align:right;padding:6px 0 6px 18px;border-top:1px solid var(--line);w
 thead th{border-top:0;color:var(--soft);font-weight:600;font-size:12.5px}
 th:first-child,td:first-child{text-align:left;padding-left:0}
 tbody th{font-weight:550}tbody tr.total>*{font-weight:650}
+.steps tr>:last-child{text-align:left}
 td .ratio{color:var(--soft);font-size:12.5px;margin-left:6px}
 details{margin-top:14px}summary{cursor:pointer;color:var(--soft);font-size:13.5px}
 summary:focus-visible,a:focus-visible{outline:2px solid var(--c0);outline-offset:3px;border-radius:3px}

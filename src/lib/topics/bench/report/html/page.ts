@@ -2,10 +2,11 @@ import {toJson} from '../../../../core/base/json.ts'
 import {dateTime} from '../../../../core/output/human.ts'
 import {kinds} from '../../kinds/index.ts'
 import type {BenchmarkResult} from '../../result.ts'
-import type {LabelledResult} from '../figures.ts'
+import {type LabelledResult, medianRun} from '../figures.ts'
 import {COLORS} from './chart.ts'
-import {latencyChart, rateChart, type Shown} from './charts.ts'
+import {latencyChart, latencyTimeChart, rateChart, type Shown, stepChart} from './charts.ts'
 import {deliveryCard} from './delivery.ts'
+import {failuresCard, highestRateCard} from './findings.ts'
 import {html, type Markup, STYLE} from './markup.ts'
 import {
   clientTable,
@@ -14,6 +15,7 @@ import {
   percentileTable,
   resultTable,
   runTable,
+  stepTable,
   surroundings,
 } from './tables.ts'
 
@@ -43,9 +45,10 @@ export function toHtml(entries: LabelledResult[], warnings?: string[]): string {
 <meta http-equiv="Content-Security-Policy" content="${POLICY}"><title>${title} - nats bench</title><style>${STYLE}</style></head>
 <body><main>
 <header><div class="eyebrow">nats bench${only?.name && ` · ${only.name}`} · ${dateTime(new Date(first.started))}</div><h1>${title}</h1>${only && facts(only)}</header>
+${failuresCard(shown)}${highestRateCard(shown)}
 ${warningsCard(warnings ?? collectWarnings(shown))}
 ${only ? headline(only) : resultsCard(shown)}
-${deliveryCard(shown)}${charts(shown)}
+${stepsCard(shown)}${deliveryCard(shown)}${charts(shown)}
 ${shown.map((entry) => details(entry, results.length > 1))}
 <footer><span>Written by nats ${first.environment.nats}</span><a download="bench.json" href="data:application/json;base64,${download(results)}">Download the ${only ? 'result' : 'results'} as JSON</a></footer>
 </main></body></html>
@@ -79,6 +82,25 @@ function warningsCard(all: string[]): Markup | undefined {
   return html`<section class="card warn"><h2>Warnings</h2><ul>${all.map((warning) => html`<li>${warning}</li>`)}</ul></section>`
 }
 
+function stepsCard(shown: Shown[]): Markup | undefined {
+  const searches = shown.filter(({result}) => result.steps?.length)
+  if (searches.length === 0) return undefined
+
+  const chart = stepChart(shown)
+  const markers = html`<li>● passed</li><li>✕ failed</li>`
+  const tables = searches.map((entry) => stepTable(entry, shown.length === 1))
+  return html`<section class="card"><h2>Latency by rate</h2><p>P50 and P99 of each step by its target rate, on logarithmic axes. Steps without latencies are only in the table.</p>${chart && percentileLegend(shown.length > 1 ? searches : [], markers)}${chart}${tables}</section>`
+}
+
+function latencyTimeCard(shown: Shown[]): Markup | undefined {
+  const chart = latencyTimeChart(shown)
+  if (!chart) return undefined
+
+  const drawn = shown.filter(({result}) => medianRun(result)?.run.latency_timeline)
+  const hasRuns = drawn.some(({result}) => result.runs.length > 1)
+  return html`<section class="card"><h2>Latency over time</h2><p>P50 and P99 of the messages that were answered in each interval${hasRuns && ' of the run with the median rate'}, on a logarithmic axis. A gap means that none was answered.</p>${percentileLegend(shown.length > 1 ? drawn : [])}${chart}</section>`
+}
+
 /** The number of timeline intervals up to which a chart is not meaningful. */
 const FEW_INTERVALS = 5
 
@@ -90,6 +112,7 @@ function charts(shown: Shown[]): Markup {
   const of = [...new Set(runs.flatMap(({latency}) => latency?.of ?? []))]
   return html`<section class="card"><h2>Messages per second over time</h2>
 <p>${rates ? `Mean rate per ${shown[0]!.result.runs[0]?.timeline.interval_ms} ms.${isShort ? ' The runs were too short for a meaningful chart; try --duration 10s.' : ''}` : 'The runs were too short for a chart.'}</p>${rates && legend(shown)}${rates}</section>
+${latencyTimeCard(shown)}
 ${latencies && html`<section class="card"><h2>Latency by percentile</h2><p>Latency of ${of.join(' and ')}, on a logarithmic percentile axis.</p>${legend(shown)}${latencies}${percentileTable(shown)}</section>`}`
 }
 
@@ -103,8 +126,14 @@ function legend(shown: Shown[]): Markup | undefined {
       : undefined
   }
 
-  return html`<ul class="legend">${shown.map(({label, color}) => html`<li><span class="c${color % COLORS}"><span class="key"></span></span>${label}</li>`)}${others}</ul>`
+  return html`<ul class="legend">${shown.map(resultKey)}${others}</ul>`
 }
+
+const resultKey = ({label, color}: Shown) =>
+  html`<li><span class="c${color % COLORS}"><span class="key"></span></span>${label}</li>`
+
+const percentileLegend = (shown: Shown[], more?: Markup) =>
+  html`<ul class="legend">${shown.map(resultKey)}<li><span class="key"></span>P99</li><li><span class="key dotted"></span>P50</li>${more}</ul>`
 
 /** Runs, clients and environment of a result, folded if there are several results. */
 function details({result, label}: Shown, folded: boolean): Markup {

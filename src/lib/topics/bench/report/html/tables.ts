@@ -18,7 +18,7 @@ import {
   summarizeFigure,
 } from '../figures.ts'
 import {listGroups} from '../text.ts'
-import type {Shown} from './charts.ts'
+import {describeOutcome, type Shown} from './charts.ts'
 import {html, type Markup} from './markup.ts'
 
 const MAX_CLIENTS = 200
@@ -88,6 +88,27 @@ export function percentileTable(shown: Shown[]): Markup {
     'Max',
   ]
   return html`<details><summary>Exact values</summary>${table('Latency by percentile', head, rows)}</details>`
+}
+
+/** The steps of --find-rate; undefined without any. */
+export function stepTable(
+  {result: {steps = []}, label}: Shown,
+  isOnly: boolean,
+): Markup | undefined {
+  if (steps.length === 0) return undefined
+
+  const rows = steps.map((step, i) => [
+    i + 1,
+    rate(step.wanted_rate),
+    rate(step.rate),
+    formatCell('seconds', step.seconds),
+    formatCell('p50', step.p50),
+    formatCell('p99', step.p99),
+    describeOutcome(step),
+  ])
+  const head = ['Step', 'Target Rate', 'Messages/s', 'Seconds', 'P50', 'P99', 'Outcome']
+  const title = isOnly ? 'Steps' : `Steps of ${label}`
+  return html`<details class="steps"><summary>${title}</summary>${table(title, head, rows)}</details>`
 }
 
 /** The clients of the run with the median rate, and their totals. */
