@@ -2,6 +2,8 @@
  * An object with more fields than this has a table of its own, even if only one command prints it.
  */
 const MAX_INLINE_FIELDS = 12
+/** An object with more rows than this is described only once in a table. */
+const MAX_REPEATED_ROWS = 3
 
 /**
  * Renders the output of commands as Markdown, with a table row for each field.
@@ -37,11 +39,38 @@ export function jsonTables(outputs, {page, table, prose}) {
     return [...(type.parts ?? []), ...(type.items ? [type.items] : [])].flatMap(inlineObjects)
   }
 
-  const rows = (objects, file, path = '') =>
-    mergeMembers(objects).flatMap(({name, text, isOptional, type}) => [
-      [`\`${path}${name}${isOptional ? '?' : ''}\``, typeName(type, file), prose(text)],
-      ...rows(inlineObjects(type), file, `${path}${name}${isArray(type) ? '[]' : ''}.`),
-    ])
+  /** @param seen the first path of each list of rows or names in this table */
+  const rows = (objects, file, path = '', seen = new Map()) =>
+    foldMembers(mergeMembers(objects), file).flatMap(({name, names, text, isOptional, type}) => {
+      const findEarlier = (list) => {
+        const key = JSON.stringify(list)
+        if (seen.has(key)) return `\`${seen.get(key)}\``
+        seen.set(key, path + name)
+      }
+
+      const inner = inlineObjects(type)
+      const own = rows(inner, file)
+      const original = own.length > MAX_REPEATED_ROWS && findEarlier(own)
+      const row = [
+        `\`${path}${name}${isOptional ? '?' : ''}\``,
+        typeName(type, file) + (original ? `, with the fields of ${original}` : ''),
+        names ? describeNames(names, findEarlier(names)) : prose(text),
+      ]
+      if (original) return [row]
+      return [row, ...rows(inner, file, `${path}${name}${isArray(type) ? '[]' : ''}.`, seen)]
+    })
+
+  /** Many members that differ only in their names become one, `NAME`. */
+  const foldMembers = (members, file) => {
+    if (members.length <= MAX_INLINE_FIELDS) return members
+
+    const describe = ({isOptional, type}) =>
+      JSON.stringify([isOptional, typeName(type, file), rows(inlineObjects(type), file)])
+    const [first] = members
+    const areEqual = members.every((one) => !one.text && describe(one) === describe(first))
+    if (!areEqual) return members
+    return [{...first, name: 'NAME', names: members.map(({name}) => `\`${name}\``)}]
+  }
 
   const fields = (objects, file) => {
     const all = rows(objects, file)
@@ -75,6 +104,8 @@ export function jsonTables(outputs, {page, table, prose}) {
   return {outputOf, sharedObjects}
 }
 
+const describeNames = (names, earlier) =>
+  earlier ? `The same names as in ${earlier}.` : `NAME is ${either(names)}.`
 const plural = (name) => name.replace(/^(string|number|boolean|object|array)\b/, '$1s')
 const isArray = ({kind, parts = []}) => kind === 'array' || parts.some(isArray)
 
