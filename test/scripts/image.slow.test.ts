@@ -1,10 +1,14 @@
 import {execFileSync} from 'node:child_process'
 import {mkdirSync, readFileSync, symlinkSync, writeFileSync} from 'node:fs'
+import {hostname} from 'node:os'
 import {join} from 'node:path'
 import {expect, test} from 'vitest'
+import {parse} from 'yaml'
+import {startOperator} from '../support/fixtures/auth-operator.ts'
 import {temporaryFolder} from '../support/lifetime.ts'
 import {ROOT} from '../support/program/build.ts'
 import {nats} from '../support/run/cli.ts'
+import {quote} from '../support/run/terminal.ts'
 import {startServer} from '../support/servers/server.ts'
 
 // Runs the entrypoint and the variables of the Dockerfile without a container: their paths are
@@ -59,4 +63,31 @@ test('the entrypoint becomes the command, or a shell if there is none', async ()
     stdout: expect.stringMatching(/^(\d+)\n\1\n\[a b\]\[\]$/),
   })
   expect((await nats.shell(`echo 'echo $0' | '${entrypoint}'`, options)).stdout).toBe('bash\n')
+})
+
+test('the container of the manifest for agents logs in, runs a benchmark, and leaves on SIGTERM', async () => {
+  const manifest = parse(readFileSync(join(ROOT, 'docs', 'examples', 'bench-agents.yaml'), 'utf8'))
+  const [{args, env, volumeMounts}] = manifest.spec.template.spec.containers
+  const {home, run, push, server} = await startOperator()
+  await run('auth user add bench APP --defaults --credential bench.creds', push('APP'))
+  const creds = join(home, 'bench.creds')
+  const secret = mountSecret('user.creds', readFileSync(creds, 'utf8'))
+
+  const {entrypoint, options} = prepareImage()
+  for (const {name, value} of env) {
+    options.env[name] = value
+      .replace('nats://nats:4222', server.url)
+      .replace(volumeMounts[0].mountPath, secret)
+  }
+  expect(options.env.NATS_URL).toBe(server.url)
+
+  const agent = nats.startShell(`exec ${[entrypoint, ...args].map(quote).join(' ')}`, options)
+  await agent.waitFor('stderr', /is ready for/)
+  const bench = 'bench pub orders --msgs 1000 --agents 1 --json'
+  const {stdout, stderr, code} = await server.nats(bench, {env: {NATS_CREDS: creds}})
+  expect(code, stderr).toBe(0)
+  expect(JSON.parse(stdout).runs[0].clients).toMatchObject([{agent: hostname(), messages: 1000}])
+
+  agent.kill('SIGTERM')
+  expect(await agent.done).toMatchObject({code: 0, stderr: expect.stringContaining('has left')})
 })
