@@ -8,7 +8,7 @@ import {renderTable} from '../../../core/output/layout/table.ts'
 import type {Text} from '../../../core/output/sanitize.ts'
 import {isUnmeasured, NOT_MEASURED} from '../report/figures.ts'
 import type {BenchmarkResult} from '../result.ts'
-import {LIMITS} from '../search/render.ts'
+import {describeLimit} from '../search/render.ts'
 import {mergeLatencies} from '../tally.ts'
 import {sum} from '../totals.ts'
 import {
@@ -313,7 +313,7 @@ export function renderResults(results: BenchmarkResult[]): Text {
       time(latency?.p99),
       number(total('errors')),
       isUnmeasured(result, 'lost') ? NOT_MEASURED : number(total('lost')),
-      ...(hasSearch ? [limit ? `${LIMITS[limit.by]}: ${limit.reason}` : ''] : []),
+      ...(hasSearch ? [limit ? describeLimit(limit) : ''] : []),
     ]
   })
   return renderTable('Results', head, rows, {

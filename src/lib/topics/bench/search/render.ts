@@ -24,13 +24,14 @@ export const LIMITS: {[by in RateLimit['by']]: string} = {
   interruption: 'an interruption',
 }
 
+export const describeLimit = ({by, reason, wanted_rate: failed}: RateLimit): string =>
+  `${LIMITS[by]}${failed ? ` at ${rate(failed)} msgs/sec` : ''}: ${reason}`
+
 /** The answer of a search, and what ended it. */
 export function renderSearch(result: BenchmarkResult): string {
   const {highest_rate: highest = 0, limit, plan, runs, incomplete} = result
   const speed = `${rate(highest)} msgs/sec ~ ${bytes(highest * plan.size)}/sec`
   const answer = highest > 0 ? [speed, ...listLatencies(runs[0]?.latency)].join(', ') : 'none'
   const title = incomplete ? 'Highest rate so far, not confirmed' : 'Highest rate'
-  const {by, reason, wanted_rate: failed} = limit!
-  const where = failed ? ` at ${rate(failed)} msgs/sec` : ''
-  return `\n${title}: ${answer}\nLimited by ${LIMITS[by]}${where}: ${reason}`
+  return `\n${title}: ${answer}\nLimited by ${describeLimit(limit!)}`
 }

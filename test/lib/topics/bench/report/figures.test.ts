@@ -129,7 +129,7 @@ test('each figure of a run has its known value', () => {
     unknown: 32,
     ack_pause: 330_000,
     delivery_pause: 340_000,
-    ...allAbout(latency),
+    ...allAbout({...latency, p95: 5000}),
   })
 })
 

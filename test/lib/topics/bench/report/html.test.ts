@@ -209,9 +209,9 @@ describe('a search for the highest rate', () => {
     const page = render(searched(), measured(), {...searched('slow'), highest_rate: 0})
     expect(toText(findCard(page, 'Highest rate')).split('\n')).toEqual([
       'result 1: 24,000 msgs/sec',
-      'Limited by an assertion (p99 &lt; 20ms: 31.5ms)',
+      'Limited by an assertion: p99 &lt; 20ms: 31.5ms',
       'result 3: No rate passed',
-      'Limited by an assertion (slow)',
+      'Limited by an assertion: slow',
       '',
     ])
   })

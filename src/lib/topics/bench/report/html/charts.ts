@@ -117,7 +117,7 @@ export function rateChart(shown: Shown[]): Markup | undefined {
 
   const seconds = largest(listXValues(curves))
   const [only] = shown.length === 1 ? shown : []
-  const target = only?.result.plan.rate
+  const target = only?.result.runs[0]?.wanted_rate ?? only?.result.plan.rate
   const max = 1.02 * largest(listYValues(curves), target)
   return drawWithTips({
     id: 'rate',

@@ -1,5 +1,6 @@
 import {counted, number} from '../../../../core/output/human.ts'
-import type {BenchmarkResult, RateLimit} from '../../result.ts'
+import type {BenchmarkResult} from '../../result.ts'
+import {describeLimit} from '../../search/render.ts'
 import {FAILURES, formatAmount, summarizeFigure} from '../figures.ts'
 import type {Shown} from './charts.ts'
 import {html, type Markup} from './markup.ts'
@@ -35,15 +36,6 @@ function findCommonError({runs}: BenchmarkResult): string | undefined {
   return [...counts].sort(([, a], [, b]) => b - a)[0]?.[0]
 }
 
-const LIMITS: Record<RateLimit['by'], string> = {
-  assertion: 'an assertion',
-  errors: 'failed messages',
-  system: 'the servers or the network',
-  client: 'the client',
-  ceiling: 'the ceiling',
-  interruption: 'an interruption',
-}
-
 /** The answers of --find-rate; undefined without any. */
 export function highestRateCard(shown: Shown[]): Markup | undefined {
   const answers = shown.flatMap(({result: {highest_rate: highest, limit}, label}) => {
@@ -53,7 +45,7 @@ export function highestRateCard(shown: Shown[]): Markup | undefined {
       highest > 0
         ? html`<strong>${formatAmount('rate', highest)}</strong>`
         : html`<strong class="bad">No rate passed</strong>`
-    return html`<div class="answer">${shown.length > 1 && `${label}: `}${answer}</div>${limit && html`<p>Limited by ${LIMITS[limit.by]} (${limit.reason})</p>`}`
+    return html`<div class="answer">${shown.length > 1 && `${label}: `}${answer}</div>${limit && html`<p>Limited by ${describeLimit(limit)}</p>`}`
   })
 
   if (answers.length === 0) return undefined

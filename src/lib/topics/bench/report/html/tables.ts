@@ -211,7 +211,7 @@ export function headline(result: BenchmarkResult): Markup {
   const range =
     runs.length > 1 ? `${rate(all.min)} to ${rate(all.max)} in ${runs.length} runs` : duration
 
-  const {rate: wanted} = result.plan
+  const wanted = runs[0]?.wanted_rate ?? result.plan.rate
   const target = wanted ? `, with --rate ${number(wanted)}` : ''
 
   const time = (name: FigureName, title: string) => {
