@@ -5,7 +5,7 @@ import {durationFlag, examples, textFlag, withFallbacks} from '../lib/core/flags
 import {streamAt} from '../lib/core/os/files.ts'
 import {BenchCommand} from '../lib/topics/bench/command.ts'
 import type {EngineEnvironment} from '../lib/topics/bench/engine.ts'
-import {assert, rateFlag, size} from '../lib/topics/bench/flags.ts'
+import {assert, randomPayload, rateFlag, size} from '../lib/topics/bench/flags.ts'
 
 export default class Latency extends BenchCommand {
   readonly impact = 'reads'
@@ -21,6 +21,7 @@ export default class Latency extends BenchCommand {
     {
       'server-b': textFlag('URL', 'Server to receive on (required)'),
       size: size({summary: 'Message size, at least 8 bytes'}),
+      ...randomPayload,
       rate: rateFlag({summary: 'Messages per second'}),
       duration: durationFlag({summary: 'How long to publish'}),
       assert,
@@ -60,6 +61,7 @@ export default class Latency extends BenchCommand {
     return this.bench('latency', {
       subject: createInbox(settings['inbox-prefix']?.value),
       size,
+      'random-payload': flags['random-payload'],
       throughput: rate,
       msgs,
       assert: flags.assert,

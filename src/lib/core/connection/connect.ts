@@ -78,14 +78,17 @@ const HTTP_NOTICE_MS = 300
 /**
  * Connects to the first server that accepts, in random order. Afterwards it reconnects to any of
  * them forever, unless the credentials are refused twice without a successful login in between.
+ *
+ * @param order chooses another order for the first connection
  */
 export async function openConnection(
   settings: Settings,
   events: ConnectionEvents,
+  order: (servers: Server[]) => Server[] = shuffled,
 ): Promise<NatsConnection> {
   const prepared = await prepare(settings, events.warn)
   const failures: ConnectionFailure[] = []
-  for (const server of shuffled(prepared.servers)) {
+  for (const server of order(prepared.servers)) {
     const client = new Client(prepared, server)
     // An HTTP server waits for a request, so the attempt would only end with the timeout.
     const notice = server.isHttp

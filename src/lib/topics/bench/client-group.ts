@@ -4,16 +4,19 @@ import {deferred} from '@nats-io/nats-core'
 import {CliError, describeError, type ErrorDescription, ExitCode} from '../../core/base/errors.ts'
 import {largest} from '../../core/base/integers.ts'
 import type {Settings} from '../../core/connection/settings/settings.ts'
+import {getLink} from '../../core/wire/link.ts'
 import {BenchClient, ClientRun} from './client.ts'
 import {clock, shiftClock, until} from './clock.ts'
 import {type BenchmarkPlan, kinds} from './kinds/index.ts'
 import {INTERVAL_MS, type LatencyIntervals, LatencyRecorder} from './latency-timeline.ts'
 import type {ClientRole, GroupMember, RunTime} from './plan.ts'
-import type {AgentFacts, ClientLoad} from './result.ts'
+import {type AgentFacts, type BenchServerFacts, type ClientLoad, serverFacts} from './result.ts'
+import {getConnectedUrl} from './servers.ts'
 import {
   assignRoles,
   countPoolMessages,
   createRunOrder,
+  estimateScheduledBytes,
   getMeasuredClients,
   type RunOrder,
   splitsMessages,
@@ -33,11 +36,19 @@ export type GroupOptions = {
   members: GroupMember[]
   settings: Settings
   receiving?: Settings
+  /** The server of the command's own connection. */
+  server?: BenchServerFacts
   counters: SharedArrayBuffer
   pool: SharedArrayBuffer
 }
 
-export type GroupReport = {clients: ClientReport[]; load: ClientLoad; latencies?: LatencyIntervals}
+export type GroupReport = {
+  clients: ClientReport[]
+  load: ClientLoad
+  latencies?: LatencyIntervals
+  /** That of the first client, unless it is the one of the options. */
+  server?: BenchServerFacts
+}
 
 export type GroupEvents = {
   warn(text: string): void
@@ -124,6 +135,13 @@ function checkConnected(client: BenchClient, run: ClientRun): void {
   })
 }
 
+async function describeOtherServer({connection}: BenchClient, {server, settings}: GroupOptions) {
+  const isSame =
+    server?.id === connection.info?.server_id &&
+    server?.url === getConnectedUrl(connection, settings)
+  return isSame ? undefined : serverFacts(connection, settings)
+}
+
 type RunningClient = {member: GroupMember; client: BenchClient; workload: Workload}
 
 export class LocalGroup implements ClientGroup {
@@ -131,6 +149,7 @@ export class LocalGroup implements ClientGroup {
   private readonly options: GroupOptions
   private readonly events: GroupEvents
   private readonly clients: RunningClient[] = []
+  private server: BenchServerFacts | undefined
   private cancel = new AbortController()
   reportPublished: (published: Map<number, number>) => void = () => {}
 
@@ -147,7 +166,7 @@ export class LocalGroup implements ClientGroup {
 
     try {
       for (const member of options.members) {
-        const client = await BenchClient.open(options.settings, warn)
+        const client = await BenchClient.open(options.settings, warn, member.client)
         const workload = await kinds[options.plan.kind].workload({
           ...options,
           member,
@@ -156,6 +175,7 @@ export class LocalGroup implements ClientGroup {
           warn,
         })
         group.clients.push({member, client, workload})
+        if (member.client === 0) group.server = await describeOtherServer(client, options)
       }
 
       // The server must have the subscriptions before anything is sent.
@@ -182,6 +202,7 @@ export class LocalGroup implements ClientGroup {
       // If there are fewer messages than clients, the last clients have none.
       const share = shares[member.client] ?? {first: 0, count: 0}
       client.run = new ClientRun({tally, share, number, cancelled, published})
+      client.run.scheduledBytes = estimateScheduledBytes(this.options.plan, share)
       workload.prepare?.(client.run)
     }
   }
@@ -202,7 +223,7 @@ export class LocalGroup implements ClientGroup {
     // Summarizing latencies takes a while, which would delay other clients of this thread.
     const clients = reports.map((report) => report())
     const load = {utilization, delay_p99: Number.isFinite(p99) ? p99 : 0}
-    return {clients, load, latencies}
+    return {clients, load, latencies, server: this.server}
   }
 
   /** Returns the function that ends the recording. */
@@ -237,6 +258,8 @@ export class LocalGroup implements ClientGroup {
     const run = client.currentRun
     const {tally, cancelled} = run
     const before = client.reconnects
+    const server = client.connection.info?.server_name
+    const rtt = getLink(client.connection).roundTrip
     let failure: ErrorDescription | undefined
     run.begin(time, plan.clients)
 
@@ -259,6 +282,9 @@ export class LocalGroup implements ClientGroup {
       ...tally.report(member, of, reconnects),
       ...(sends && tally.balance(run.due)),
       unsent,
+      server,
+      rtt,
+      quickest_answer: tally.quickestAnswer,
       failure,
     })
   }

@@ -12,6 +12,7 @@ import type {Receiver} from '../../core/wire/receiver.ts'
 import {tapSubscription} from '../../core/wire/tap.ts'
 import {clock, Pace, whenAborted} from './clock.ts'
 import type {RunTime, Share} from './plan.ts'
+import {orderServers} from './servers.ts'
 import type {Tally, Unsent} from './tally.ts'
 
 /**
@@ -29,6 +30,12 @@ const MAX_WINDOW_BYTES = 16 * 1024 * 1024
 const ASSUMED_RATE = 125
 /** The data of this time, and of a few round trips, keeps a link busy until the end of a run. */
 const RESERVE_MS = 200
+/** After this many round trips of a run, the speed of the link is known. */
+const START_ROUND_TRIPS = 5
+/** A schedule needs the data of a round trip in flight, and a consumer asks again at half of it. */
+const SCHEDULED_ROUND_TRIPS = {upload: 1.5, download: 3}
+/** 100 Mbit/s. A rate far above what the link carries must not keep it busy long after the run. */
+const MAX_START_RATE = 12_500
 
 export class ClientRun {
   readonly tally: Tally
@@ -40,9 +47,12 @@ export class ClientRun {
   /** Resolves to the number of messages that each publisher sent, when all are done. */
   readonly published: Promise<Map<number, number>>
   pace: Pace | undefined
+  startsAt = Infinity
   endsAt = Infinity
   /** The number of clients in the benchmark. */
   clients = 1
+  /** With a rate: the bytes per millisecond that this client has to send or receive. */
+  scheduledBytes = 0
   readonly completed = deferred<void>()
   private readonly end = new AbortController()
   private cancelledAt = Infinity
@@ -64,6 +74,7 @@ export class ClientRun {
   begin({start, duration}: RunTime, clients: number): void {
     const {share, tally, signal} = this
     this.clients = clients
+    this.startsAt = start
     if (share.rate) this.pace = new Pace(start, share.rate, share.phase ?? 1, signal)
     tally.started ||= start
     signal.addEventListener('abort', () => this.closeSchedule(), {once: true})
@@ -186,7 +197,12 @@ export class BenchClient {
     })
   }
 
-  static async open(settings: Settings, warn: (text: string) => void): Promise<BenchClient> {
+  /** @param number of the client, from 0, which selects its server */
+  static async open(
+    settings: Settings,
+    warn: (text: string) => void,
+    number = 0,
+  ): Promise<BenchClient> {
     const life = failure()
     let client: BenchClient | undefined
     const refused = (error: Error) => {
@@ -195,7 +211,9 @@ export class BenchClient {
     }
 
     client = new BenchClient(
-      await openConnection(settings, {warn, lost: life.fail, refused}),
+      await openConnection(settings, {warn, lost: life.fail, refused}, (servers) =>
+        orderServers(servers, number),
+      ),
       settings,
       life,
     )
@@ -240,7 +258,22 @@ export class BenchClient {
     // A pull request must fit a message. Very fast links need more than other transfers get.
     const least = MIN_WINDOW_BYTES + bytes / Math.max(1, messages)
     const most = Math.max(window.size(roundTrip), Math.min(1000 * rate, MAX_WINDOW_BYTES))
-    return Math.floor(Math.min(Math.max(least, carried), most))
+    const measured = Math.min(Math.max(least, carried), most)
+    return Math.floor(Math.max(measured, this.chooseStartWindow(direction)))
+  }
+
+  /**
+   * The bytes in flight that a rate needs, until the speed of the link is known. Messages that
+   * waited for a growing window would count as late.
+   */
+  chooseStartWindow(direction: 'upload' | 'download'): number {
+    const {run} = this
+    const {roundTrip} = getLink(this.connection)
+    if (!run?.scheduledBytes) return 0
+    if (clock() - run.startsAt > RESERVE_MS + START_ROUND_TRIPS * roundTrip) return 0
+    const rate = Math.min(run.scheduledBytes, MAX_START_RATE)
+    const needed = rate * SCHEDULED_ROUND_TRIPS[direction] * roundTrip
+    return Math.min(needed, MAX_WINDOW_BYTES)
   }
 
   /** How many more messages of a size the link can take, if `open` ones are unanswered. */

@@ -5,6 +5,7 @@ import {NatsCommand} from '../../core/command.ts'
 import {globalFlags} from '../../core/flags/flags.ts'
 import {isFlagToken, type Token, toTypedWords} from '../../core/flags/tokens.ts'
 import type {Announcement, LossFlags} from '../../core/jetstream/api/destructive/announcement.ts'
+import type {StreamConfig} from '../../core/jetstream/api/streams.ts'
 import {counted, duration, number} from '../../core/output/human.ts'
 import {RateBar} from '../../core/output/live/progress.ts'
 import {listAgentFaults} from './compare/outdated.ts'
@@ -69,8 +70,8 @@ export abstract class BenchCommand extends NatsCommand {
     let hasStarted = false
     const observer: BenchmarkObserver = {
       ...this.progress,
-      gathered: (agents) => {
-        if (!hasStarted) this.reportStart(plan, agents)
+      gathered: (agents, stream) => {
+        if (!hasStarted) this.reportStart(plan, agents, stream)
         hasStarted = true
       },
       stepped: (step, number) => this.logBeside(reports, () => renderStep(step, number)),
@@ -138,8 +139,8 @@ export abstract class BenchCommand extends NatsCommand {
     }
   }
 
-  private reportStart(plan: BenchmarkPlan, agents: AgentFacts[]): void {
-    for (const line of startLines(plan)) this.notice(line)
+  private reportStart(plan: BenchmarkPlan, agents: AgentFacts[], stream?: StreamConfig): void {
+    for (const line of startLines(plan, stream)) this.notice(line)
     for (const {host, clients, clock_offset: offset, uncertainty} of agents) {
       const clock = `${duration(Math.abs(offset))} ${offset < 0 ? 'behind' : 'ahead'}`
       this.notice(
@@ -208,10 +209,15 @@ const MAX_LINES = 20
  * Lines printed before a benchmark starts: `Starting … benchmark [clients=1, …]`, and a line for
  * each client.
  */
-function startLines(plan: BenchmarkPlan): string[] {
+function startLines(plan: BenchmarkPlan, stream?: StreamConfig): string[] {
   const {title} = kinds[plan.kind]
   const isMixed = plan.subscribers !== undefined
-  const facts = Object.entries(planFacts(plan))
+  const settings = planFacts(plan)
+  // The account or an existing stream can have another limit than the plan.
+  if (stream && settings['max-bytes'] !== undefined) {
+    settings['max-bytes'] = Number(stream.max_bytes)
+  }
+  const facts = Object.entries(settings)
     .filter(([, value]) => value !== undefined)
     .map(([name, value]) => `${name}=${typeof value === 'number' ? number(value) : value}`)
     .sort()

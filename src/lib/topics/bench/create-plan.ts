@@ -31,9 +31,7 @@ export function createPlan(
   }
 
   encodeHeaders(parseHeaders(options.header))
-  if (payloadSize !== undefined && options.size !== undefined) {
-    throw new UsageError('--size and --payload cannot be combined; the file is the whole body')
-  }
+  if (payloadSize !== undefined) checkPayload(options)
   if (options['idle-timeout'] === 0) {
     throw new UsageError('--idle-timeout must be more than 0, for example 30s')
   }
@@ -64,6 +62,7 @@ export function createPlan(
     idleTimeout: options['idle-timeout'] ?? IDLE_MS,
     size,
     payload: options.payload,
+    randomPayload: options['random-payload'] || undefined,
     headers: options.header,
     rate: throughput || undefined,
     sleep: sleep || undefined,
@@ -117,6 +116,12 @@ function checkAssertions({assert: texts, 'find-rate': findRate}: BenchOptions) {
     }
   }
   return texts
+}
+
+function checkPayload(options: BenchOptions): void {
+  const flag = (['size', 'random-payload'] as const).find((flag) => options[flag])
+  if (!flag) return
+  throw new UsageError(`--${flag} and --payload cannot be combined; the file is the whole body`)
 }
 
 function checkRate({rate, clients}: BenchmarkPlan, {multisubject, ...given}: BenchOptions): void {

@@ -21,6 +21,7 @@ import type {GroupMember} from './plan.ts'
 import {
   type AgentFacts,
   type BenchmarkResult,
+  type BenchServerFacts,
   describeEnvironment,
   type RateStep,
   type Run,
@@ -81,7 +82,7 @@ export type Host = EngineEnvironment & {announcement: Announcement}
 
 export type BenchmarkObserver = {
   /** All clients are connected. */
-  gathered?(agents: AgentFacts[]): void
+  gathered?(agents: AgentFacts[], stream: WorkloadSetup['stream']): void
   /** A run begins; the warm-up is -1. */
   begins?(run: number, plan: BenchmarkPlan): void
   /** Called several times per second with the total and the milliseconds since the start. */
@@ -131,13 +132,14 @@ export async function runBench(
     announcement,
     warn,
   })) ?? {facts: {}}
+  const explainFull = await checkCapacity(plan, setup, warn)
 
   const bench = new Bench(task, host, setup, schedule)
   const started = new Date().toISOString()
   try {
     const server = await serverFacts(connection, settings)
     const receiver = receiving && (await serverFacts(receiving.connection, receiving.settings))
-    await bench.start()
+    await bench.start(server)
     const runs = await bench.runAll()
     const {ending, agents} = bench
 
@@ -148,10 +150,11 @@ export async function runBench(
       command,
       plan: withWindow(plan, setup),
       environment: describeEnvironment(version, bench.groups.length - agents.length),
-      server,
+      server: bench.server ?? server,
       receiver,
       timed: kinds[plan.kind].timed,
       stream: setup.stream,
+      leader: setup.leader,
       loss_measured: isLossMeasured({plan, runs}),
       runs,
       rate: spread(runs.length > 0 ? runs.map(({rate}) => rate) : [0]),
@@ -159,10 +162,21 @@ export async function runBench(
       incomplete: isIncomplete(plan, ending) || bench.hasLost || undefined,
       agents: host.agents && agents,
     }
-    return {result, failure: findFailure(result, ending)}
+    const failure = findFailure(result, ending)
+    if (failure) failure.hint ??= explainFull?.(runs)
+    return {result, failure}
   } finally {
     await bench.close()
   }
+}
+
+/** Warns if a benchmark overfills its stream. Returns a function for the hint after its runs. */
+async function checkCapacity(plan: BenchmarkPlan, {target}: WorkloadSetup, warn: Host['warn']) {
+  if (!target) return undefined
+  const {describeOverfill, explainOverfill} = await import('./setup/capacity.ts')
+  const warning = describeOverfill(plan, target)
+  if (warning) warn(warning)
+  return (runs: Run[]) => explainOverfill(plan, target, runs)
 }
 
 /**
@@ -177,6 +191,8 @@ class Bench {
   readonly id = nuid.next()
   groups: ClientGroup[] = []
   ending: EarlyEnd | undefined
+  /** The server of the first client, if the command's own connection has another one. */
+  server: BenchServerFacts | undefined
   private stoppedAt: number | undefined
   private readonly words: string[]
   private readonly host: Host
@@ -216,8 +232,9 @@ class Bench {
   }
 
   /** Connects the clients. */
-  async start(): Promise<void> {
+  async start(server: BenchServerFacts): Promise<void> {
     const {options, words, host} = this
+    options.server = server
     const {warn, agents, observer} = host
     const events: GroupEvents = {
       warn,
@@ -236,7 +253,7 @@ class Bench {
     this.groups = await (agents
       ? agents.start(words, options, {...events, lost})
       : startHere(options, events))
-    observer?.gathered?.(this.agents)
+    observer?.gathered?.(this.agents, this.setup.stream)
   }
 
   async runAll(): Promise<Run[]> {
@@ -270,6 +287,7 @@ class Bench {
 
     const timeline = await this.watch(running, start)
     const reports = await running
+    this.server ??= reports.find(({server}) => server)?.server
     host.observer?.ends?.()
     const interrupted = this.ending?.interrupted ? true : undefined
     const run = {stamp: runNumber(options.id, number), elapsed: clock() - start}

@@ -127,7 +127,12 @@ const run = {
   html: textFlag('FILE', 'Save a report with charts as a single HTML page'),
   ...agentFlags,
 }
-export const messageSize = {size: size({summary: 'Message size'})}
+export const randomPayload = {
+  'random-payload': Flags.boolean({
+    summary: 'Send random bytes, which do not compress, instead of zeros',
+  }),
+}
+export const messageSize = {size: size({summary: 'Message size'}), ...randomPayload}
 export const expectedSize = {
   size: size({summary: 'Expected size of a message; other sizes are reported'}),
 }
@@ -223,6 +228,7 @@ export const objects = {
 export const newObjects = {
   ...newBucket,
   size: objectSize({summary: 'Size of an object'}),
+  ...randomPayload,
   'chunk-size': size({summary: 'Size of the chunks of an object'}),
   ...lossFlags,
 }
@@ -266,6 +272,7 @@ const GROUPS = {
   Messages: [
     'size',
     'payload',
+    'random-payload',
     'header',
     'chunk-size',
     'request',

@@ -24,6 +24,8 @@ export type BenchmarkSettings = {
   size: number
   /** The file with the body. */
   payload?: string
+  /** Each body has other random bytes, instead of zeros. */
+  randomPayload?: boolean
   /** `NAME:VALUE` */
   headers?: string[]
   /** Messages per second of all clients together. */
@@ -148,6 +150,7 @@ export function planFacts(plan: BenchmarkSettings): {[name: string]: unknown} {
     'multi-subject-max': plan.subjects,
     'multi-subject-randomize': plan.randomSubjects,
     payload: plan.payload,
+    'random-payload': plan.randomPayload,
     headers: plan.headers?.length,
     throughput: plan.rate,
     sleep: plan.sleep && goDuration(plan.sleep),

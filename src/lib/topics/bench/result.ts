@@ -4,10 +4,10 @@ import {flushWithin} from '../../core/connection/flush.ts'
 import type {Settings} from '../../core/connection/settings/settings.ts'
 import type {StreamConfig} from '../../core/jetstream/api/streams.ts'
 import {getSecurity} from '../../core/wire/internals.ts'
-import {formatUrl} from '../../core/wire/server.ts'
 import type {DeliveryCheck} from './delivery/check.ts'
 import type {BenchmarkPlan} from './kinds/index.ts'
 import type {ClientRole} from './plan.ts'
+import {getConnectedUrl} from './servers.ts'
 import type {Totals} from './tally.ts'
 
 /**
@@ -25,6 +25,7 @@ export type BenchmarkResult = {
   name?: string
   plan: BenchmarkPlan
   environment: Environment
+  /** The server of the first client. */
   server: BenchServerFacts
   /** The server for receiving, if it is another one. */
   receiver?: BenchServerFacts
@@ -32,6 +33,8 @@ export type BenchmarkResult = {
   timed: string
   /** The configuration on the server. */
   stream?: StreamConfig
+  /** The name of the server that led the stream or bucket before the first run. */
+  leader?: string
   /** If false, `lost` is 0 and says nothing. Missing in results of older versions. */
   loss_measured?: boolean
   /** One for each `--repeat`. */
@@ -122,6 +125,12 @@ export type ClientResult = Totals & {
   role: ClientRole
   /** The host of its agent. */
   agent?: string
+  /** The name of its server at the start of the run. Missing in results of older versions. */
+  server?: string
+  /** The shortest round trip to that server, in milliseconds. */
+  rtt?: number
+  /** With a rate and one message at a time: milliseconds from sending to the answer, at least. */
+  quickest_answer?: number
 }
 
 /** One run. For `pubsub`, the totals are those of the subscribers. */
@@ -197,12 +206,12 @@ export function describeEnvironment(version: string, threads: number): Environme
 /** The measured server. */
 export async function serverFacts(
   connection: NatsConnection,
-  {server, timeout}: Settings,
+  settings: Settings,
 ): Promise<BenchServerFacts> {
   let rtt = Infinity
   for (let i = 0; i < ROUND_TRIPS; i++) {
     const started = performance.now()
-    await flushWithin(connection, timeout.value)
+    await flushWithin(connection, settings.timeout.value)
     rtt = Math.min(rtt, performance.now() - started)
   }
 
@@ -217,7 +226,7 @@ export async function serverFacts(
     id: info.server_id,
     version: info.version,
     cluster: info.cluster,
-    url: formatUrl(server.value[0]!),
+    url: getConnectedUrl(connection, settings),
     jetstream: info.jetstream === true,
     tls: getSecurity(connection) !== undefined,
     max_payload: info.max_payload,

@@ -110,3 +110,10 @@ function firstNumber({subjects = 1}: BenchmarkPlan, part: number, place: number)
 }
 
 const NUMBERS_PER_CLIENT = 1e11
+
+/** About what the subjects and headers add to a message. */
+const FRAMING_BYTES = 128
+
+/** The bytes per millisecond of a client; 0 without a rate. A subscriber gets all messages. */
+export const estimateScheduledBytes = ({rate = 0, size}: BenchmarkPlan, share: Share): number =>
+  ((share.rate ?? rate) * (size + FRAMING_BYTES)) / 1000

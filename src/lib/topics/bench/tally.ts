@@ -85,6 +85,9 @@ export type ClientReport = GroupMember &
     failure?: ErrorDescription
     record?: ClientRecord
     unsent?: Unsent
+    server?: string
+    rtt?: number
+    quickest_answer?: number
   }
 
 /** Scheduled messages that were never sent, and the milliseconds that they had waited at the end. */
@@ -109,6 +112,8 @@ export class Tally {
   lost = 0
   duplicates = 0
   redelivered = 0
+  /** The shortest time from sending a message to its answer. */
+  quickestAnswer: number | undefined
   readonly latencies = new Latencies()
   /** Start of the first counted message, and end of the last one. */
   started = 0

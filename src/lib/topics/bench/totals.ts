@@ -2,6 +2,7 @@ import {CliError, describeError, type ErrorDescription, ExitCode} from '../../co
 import {largest, smallest} from '../../core/base/integers.ts'
 import {counted, duration, number} from '../../core/output/human.ts'
 import {type GroupReport, worstLoad} from './client-group.ts'
+import {CPU_BOUND, countOnce, findClientLimit, isBehind} from './client-limit.ts'
 import {checkDelivery} from './delivery/check.ts'
 import {describeLostSequences} from './delivery/describe.ts'
 import type {StoredMessages} from './delivery/stored.ts'
@@ -99,7 +100,8 @@ export function combineRun(
     clients: clients.map((report): ClientResult => {
       const client = report.client + 1
       const totals = sumReports([complete(report)])
-      return {client, role: report.role, agent: hosts.get(client), ...totals}
+      const {role, server, rtt, quickest_answer} = report
+      return {client, role, agent: hosts.get(client), server, rtt, quickest_answer, ...totals}
     }),
     latency_timeline: toTimeline(reports.map(({latencies}) => latencies)),
     client_load: worstLoad(reports.map(({load}) => load)),
@@ -112,15 +114,8 @@ export function isLossMeasured({plan, runs}: Pick<BenchmarkResult, 'plan' | 'run
   return measuresLoss(plan) && (isConclusive || runs.some(({lost}) => lost > 0))
 }
 
-/** Utilization from which a thread is CPU-bound. */
-const CPU_BOUND = 0.97
 /** In seconds; the utilization of shorter runs is not meaningful. */
 const SHORT_S = 1
-/** Share of the target rate that counts as reached. */
-const TARGET_SHARE = 0.99
-/** In seconds: how late a timer can be, and the last answer of a healthy run. */
-const TIMER_S = 0.003
-const JITTER_S = 0.02
 
 /** Share of a latency that may be a clock error. */
 const MAX_CLOCK_ERROR = 0.1
@@ -132,24 +127,6 @@ export function spread(values: number[]): Spread {
   const middle = (sorted.length - 1) / 2
   const median = (sorted[Math.floor(middle)]! + sorted[Math.ceil(middle)]!) / 2
   return {min: sorted[0]!, median, max: sorted.at(-1)!}
-}
-
-/** Counts each message once, although every subscriber receives it. */
-export function countOnce({messages, clients}: Run): number {
-  const subscribers = clients.filter(({role}) => role === 'subscriber')
-  return messages / Math.max(1, subscribers.length)
-}
-
-/**
- * Whether a run took longer than its messages need at a rate. A run that keeps up still waits for
- * its last answer, and its time can end just before the next message is due.
- */
-export function isBehind(run: Run, rate: number): boolean {
-  const scheduled = (countOnce(run) + 1) / rate
-  // The shortest latency, because the others grow if the run falls behind.
-  const answer = (run.latency?.min ?? 0) / 1e6
-  const jitter = Math.min(TIMER_S + scheduled, JITTER_S)
-  return run.seconds > scheduled / TARGET_SHARE + answer + jitter
 }
 
 /** Reasons to doubt a result. */
@@ -166,8 +143,9 @@ export function listWarnings(
   const behind = rate ? runs.filter((run) => isBehind(run, rate)) : []
   if (rate && behind.length > 0) {
     const slowest = smallest(behind.map((run) => countOnce(run) / run.seconds))
+    const limit = behind.map((run) => findClientLimit(plan, run)).find(Boolean)
     warnings.push(
-      `The target rate of ${number(rate)} messages per second was not reached: ${number(Math.floor(slowest))} (client CPU ${percent})`,
+      `The target rate of ${number(rate)} messages per second was not reached: ${number(Math.floor(slowest))} (client CPU ${percent})${limit ? `; ${limit}` : ''}`,
     )
   }
 

@@ -27,6 +27,9 @@ test.each<[version: string, plan: Plan, fault: string]>([
   ['0.3.0', {kind: 'js pub fast', sleep: 10}, 'its own timer'],
   ['0.4.0', {kind: 'js consume', duration: 1000, messages: undefined}, 'too low a rate'],
   ['0.4.0', {kind: 'js fetch', duration: 1000, messages: 2000}, 'too low a rate'],
+  ['0.4.0', {kind: 'js pub async', size: 65_536, batch: 500}, 'not comparable'],
+  ['0.4.0', {kind: 'js pub fast', size: 65_536, batch: 500}, 'not comparable'],
+  ['0.4.0', {kind: 'js pubsub', size: 65_536, batch: 500}, 'not comparable'],
 ])('a result of %s with %j is wrong', (version, plan, fault) => {
   expect(listKnownFaults(resultOf(version, plan))).toEqual([expect.stringContaining(fault)])
 })
@@ -43,6 +46,11 @@ test.each<[version: string, plan: Plan]>([
   ['0.4.0', {kind: 'js consume', duration: 1000}],
   ['0.5.0', {kind: 'js consume', duration: 1000, messages: undefined}],
   ['0.4.0', {kind: 'js pubsub', rate: 10, duration: 1000, messages: undefined}],
+  ['0.4.0', {kind: 'js pub async', batch: 500}],
+  ['0.4.0', {kind: 'js pub async', size: 65_536, batch: 10}],
+  ['0.4.0', {kind: 'js pub async', size: 65_536, batch: 500, rate: 10}],
+  ['0.4.0', {kind: 'js pub sync', size: 65_536}],
+  ['0.5.0', {kind: 'js pub async', size: 65_536, batch: 500}],
 ])('a result of %s with %j is right', (version, plan) => {
   expect(listKnownFaults(resultOf(version, plan))).toEqual([])
 })

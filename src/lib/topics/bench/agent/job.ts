@@ -198,11 +198,12 @@ export class AgentJob {
       const reports = await Promise.all(groups.map((group) => group.run(time)))
       const clients = reports.flatMap((report) => report.clients)
       if (number >= 0) this.messages += clients.reduce((sum, {messages}) => sum + messages, 0)
+      const server = reports.find((report) => report.server)?.server
       this.running = undefined
 
       const load = worstLoad(reports.map((report) => report.load))
       const latencies = mergeIntervals(reports.flatMap((report) => report.latencies ?? []))
-      this.send({say: 'report', report: {clients, load, latencies}, late})
+      this.send({say: 'report', report: {clients, load, latencies, server}, late})
     } finally {
       clearInterval(timer)
     }

@@ -58,6 +58,11 @@ const KNOWN_FAULTS: KnownFault[] = [
     applies: ({plan, runs}) => Boolean(plan.rate) && runs.some(hasUnsentMessages),
     text: 'left unsent messages out of the latencies',
   },
+  {
+    fixedIn: '0.5.0',
+    applies: hasLargeWindow,
+    text: 'kept more large messages in flight, so its latencies are not comparable with later versions',
+  },
 ]
 
 /** Why a result of an earlier version is wrong. */
@@ -110,6 +115,17 @@ const hasUnsentMessages = (run: BenchmarkResult['runs'][number]): boolean =>
 function hasEndedByDuration({plan, runs}: BenchmarkResult): boolean {
   const expected = countExpectedMessages(plan) ?? Infinity
   return Boolean(plan.duration) && runs.some(({messages}) => messages < expected)
+}
+
+/** Since 0.5.0, a client on a local network may stop at this many bytes in flight. */
+const WINDOW_BYTES = 4 * 1024 * 1024
+
+/** With a rate, the latency also includes the wait for the window, so its size does not matter. */
+function hasLargeWindow({plan}: BenchmarkResult): boolean {
+  const {kind, rate, sleep, size, batch = 1, outstandingAcks = 1, messages = Infinity} = plan
+  if (rate || sleep || !['js pub async', 'js pub fast', 'js pubsub'].includes(kind)) return false
+  const inFlight = Math.min(batch * outstandingAcks, messages / plan.clients)
+  return inFlight > 1 && inFlight * size > WINDOW_BYTES
 }
 
 function hasTimerInLatency({plan}: BenchmarkResult): boolean {

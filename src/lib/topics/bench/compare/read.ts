@@ -197,6 +197,7 @@ const result = object({
     rtt: count,
   }),
   stream: optional(record),
+  leader: optional(text),
   runs: list(
     object({
       ...totals,
@@ -205,7 +206,13 @@ const result = object({
       publishers: optional(object(totals)),
       delivery: optional(delivery),
       clients: list(
-        object({...totals, client: count, role: oneOf(...ROLES), agent: optional(text)}),
+        object({
+          ...totals,
+          client: count,
+          role: oneOf(...ROLES),
+          agent: optional(text),
+          server: optional(text),
+        }),
       ),
       timeline: object({interval_ms: positive, messages: list(count)}),
       latency_timeline: optional(

@@ -1,10 +1,15 @@
 import {batch, createBenchFlags, publishToStream, subjectArg} from '../flags.ts'
-import {type BenchmarkKind, FROM_START} from './kind.ts'
+import {type BenchmarkKind, FROM_START, oneBatch} from './kind.ts'
 import {getBatchSize, planStream} from './settings.ts'
 
 export const jsPubAtomic: BenchmarkKind<'subject' | 'stream' | 'batch'> = {
   title: 'JetStream atomic batch publisher',
-  clients: {role: 'publisher', share: 'split', latencyOf: 'atomic batch'},
+  clients: {
+    role: 'publisher',
+    share: 'split',
+    latencyOf: 'atomic batch',
+    window: (plan) => ({...oneBatch(plan), perAnswer: plan.batch}),
+  },
   timed: `${FROM_START} the answer to the last commit. The latency is that of a batch, from its first message to the answer to its commit.`,
   args: subjectArg('Subject to publish to, which the stream stores'),
   flags: createBenchFlags({...publishToStream, ...batch('Messages per batch')}),

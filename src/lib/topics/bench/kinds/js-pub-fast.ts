@@ -1,10 +1,23 @@
 import {batch, createBenchFlags, positiveCount, publishToStream, subjectArg} from '../flags.ts'
 import {type BenchmarkKind, FROM_START} from './kind.ts'
 import {getBatchSize, planStream} from './settings.ts'
+import {chooseMaxFlow} from './windows.ts'
 
 export const jsPubFast: BenchmarkKind<'subject' | 'stream'> = {
   title: 'JetStream fast batch publisher',
-  clients: {role: 'publisher', share: 'split', latencyOf: 'acknowledgement'},
+  clients: {
+    role: 'publisher',
+    share: 'split',
+    latencyOf: 'acknowledgement',
+    window: (plan) => {
+      const perAnswer = chooseMaxFlow(plan, plan.size)
+      const flags =
+        perAnswer === plan.batch
+          ? '--max-outstanding-acks, --batch or --clients'
+          : '--max-outstanding-acks'
+      return {messages: perAnswer * (plan.outstandingAcks ?? 1), perAnswer, flags}
+    },
+  },
   timed: `${FROM_START} the answer to the last message. The latency is the time from writing a block of messages to the answer that covers it.`,
   args: subjectArg('Subject to publish to, which the stream stores'),
   flags: createBenchFlags({

@@ -1,10 +1,15 @@
 import {createBenchFlags, publishToStream, subjectArg} from '../flags.ts'
-import {type BenchmarkKind, FROM_START} from './kind.ts'
+import {type BenchmarkKind, FROM_START, oneAtATime} from './kind.ts'
 import {planStream} from './settings.ts'
 
 export const jsPubSync: BenchmarkKind<'subject' | 'stream'> = {
   title: 'JetStream synchronous publisher',
-  clients: {role: 'publisher', share: 'split', latencyOf: 'acknowledged publish'},
+  clients: {
+    role: 'publisher',
+    share: 'split',
+    latencyOf: 'acknowledged publish',
+    window: oneAtATime,
+  },
   timed: `${FROM_START} the last acknowledgement. The latency is that of a message, from when it was first sent (with a rate: from when it was due) to its acknowledgement.`,
   args: subjectArg('Subject to publish to, which the stream stores'),
   flags: createBenchFlags(publishToStream),

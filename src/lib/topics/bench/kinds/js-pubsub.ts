@@ -7,7 +7,7 @@ import {
   subjectArg,
 } from '../flags.ts'
 import {STAMP_BYTES} from '../plan.ts'
-import {type BenchmarkKind, FROM_START} from './kind.ts'
+import {type BenchmarkKind, FROM_START, oneBatch} from './kind.ts'
 import {getBatchSize, getMessageCount, planStream} from './settings.ts'
 
 const MESSAGES = 10_000
@@ -19,8 +19,13 @@ const {sleep: _, ...publishOnSchedule} = publishToStream
 export const jsPubsub: BenchmarkKind<'subject' | 'stream' | 'batch'> = {
   title: 'JetStream publisher and subscriber',
   groupTitle: 'JetStream',
-  clients: {role: 'publisher', share: 'split', latencyOf: 'acknowledged publish'},
-  subscribers: {role: 'subscriber', share: 'each', latencyOf: 'delivery'},
+  clients: {role: 'publisher', share: 'split', latencyOf: 'acknowledged publish', window: oneBatch},
+  subscribers: {
+    role: 'subscriber',
+    share: 'each',
+    latencyOf: 'delivery',
+    window: (plan) => ({...oneBatch(plan), flags: '--batch'}),
+  },
   timed: `${FROM_START} the last message received. The latency is the time from when a message was due (without a rate: first sent) to its first delivery.`,
   args: subjectArg('Subject to publish to, which the stream stores'),
   flags: createBenchFlags(

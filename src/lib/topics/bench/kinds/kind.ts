@@ -9,12 +9,29 @@ import type {
   WorkloadSetup,
 } from '../workload/workload.ts'
 
+export type ClientWindow = {
+  messages: number
+  /** How many of them one answer covers. The default is 1. */
+  perAnswer?: number
+  /** The flags that allow more in flight. */
+  flags: string
+}
+
+export const oneAtATime = (): ClientWindow => ({messages: 1, flags: '--clients'})
+
+export const oneBatch = ({batch = 1}: BenchmarkSettings): ClientWindow => ({
+  messages: batch,
+  flags: '--batch or --clients',
+})
+
 type Clients = {
   role: ClientRole
   /** Whether the clients split the messages, each handle all of them, or take them from a pool. */
   share: 'split' | 'each' | 'pool'
   /** What the latency measures. */
   latencyOf?: string
+  /** For kinds with a rate: what limits the unanswered messages of a client. */
+  window?(plan: BenchmarkSettings): ClientWindow | undefined
 }
 
 /**

@@ -1,10 +1,10 @@
 import {createBenchFlags, keys, messageSize, newKeys, sleep, throughput} from '../flags.ts'
-import {type BenchmarkKind, FROM_START} from './kind.ts'
+import {type BenchmarkKind, FROM_START, oneAtATime} from './kind.ts'
 import {planKvBucket, planStorage} from './settings.ts'
 
 export const kvPut: BenchmarkKind<'bucket'> = {
   title: 'JetStream KV putter',
-  clients: {role: 'putter', share: 'split', latencyOf: 'put'},
+  clients: {role: 'putter', share: 'split', latencyOf: 'put', window: oneAtATime},
   timed: `${FROM_START} the last acknowledgement. The latency is that of a put, from when it was sent (with a rate: from when it was due) to its acknowledgement.`,
   args: {},
   flags: createBenchFlags({...keys, ...newKeys, ...messageSize, ...throughput, ...sleep}),

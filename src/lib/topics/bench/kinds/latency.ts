@@ -10,13 +10,20 @@ import {
 import {type BenchmarkSettings, MARK_BYTES} from '../plan.ts'
 import {type BenchmarkKind, FROM_START} from './kind.ts'
 import {getMessageCount} from './settings.ts'
+import {MAX_REQUESTS} from './windows.ts'
 
 const request = Flags.boolean({summary: 'Send requests to a service on the subject'})
 
 /** `bench latency`, and `latency` between two servers. */
 export const latency: BenchmarkKind<'subject'> = {
   title: 'Core NATS latency',
-  clients: {role: 'requester', share: 'split', latencyOf: 'round trip'},
+  clients: {
+    role: 'requester',
+    share: 'split',
+    latencyOf: 'round trip',
+    window: ({way}) =>
+      way === 'request' ? {messages: MAX_REQUESTS, flags: '--clients'} : undefined,
+  },
   timed: `${FROM_START} the last answer or delivery. The latency counts from when a message was due, also where the client was late (no coordinated omission).`,
   args: subjectArg('Subject; without --request, a token is added for each client'),
   flags: createBenchFlags(

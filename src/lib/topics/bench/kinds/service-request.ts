@@ -1,9 +1,9 @@
 import {createBenchFlags, payload, sleep, subjectArg, throughput} from '../flags.ts'
-import {type BenchmarkKind, FROM_START} from './kind.ts'
+import {type BenchmarkKind, FROM_START, oneAtATime} from './kind.ts'
 
 export const serviceRequest: BenchmarkKind = {
   title: 'Core NATS service requester',
-  clients: {role: 'requester', share: 'split', latencyOf: 'request'},
+  clients: {role: 'requester', share: 'split', latencyOf: 'request', window: oneAtATime},
   timed: `${FROM_START} the last reply. The latency is that of a request, from when it was sent (with a rate: from when it was due) to its reply.`,
   args: subjectArg('Subject of the requests'),
   flags: createBenchFlags({...payload, ...throughput, ...sleep}),

@@ -1,4 +1,4 @@
-import {createBenchFlags, positiveCount, size, sleep, subjectArg} from '../flags.ts'
+import {createBenchFlags, positiveCount, randomPayload, size, sleep, subjectArg} from '../flags.ts'
 import type {BenchmarkKind} from './kind.ts'
 
 export const serviceServe: BenchmarkKind<'subject'> = {
@@ -14,6 +14,7 @@ export const serviceServe: BenchmarkKind<'subject'> = {
         'Stop after this many requests (default when interrupted)',
       ),
       size: size({summary: 'Size of a reply'}),
+      ...randomPayload,
       ...sleep,
     },
     {msgs: undefined},

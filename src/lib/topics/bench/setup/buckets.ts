@@ -13,7 +13,6 @@ import {
   OBJECT,
   toStreamName,
 } from '../../../core/jetstream/bucket/kind.ts'
-import {createStream} from '../../../core/jetstream/change/send.ts'
 import {listSubjects} from '../../../core/jetstream/read/subjects.ts'
 import {newObjectConfig} from '../../object/config.ts'
 import {metaSubject, metaSubjects} from '../../object/meta.ts'
@@ -21,7 +20,7 @@ import type {BucketPlan} from '../plan.ts'
 import type {SetupContext, WorkloadSetup} from '../workload/workload.ts'
 import type {SetupCheck} from './check-context.ts'
 import {BUCKET_DESCRIPTION, isCreatedByBenchmark} from './own-stream.ts'
-import {reconfigure, toWanted} from './reconfigure.ts'
+import {createAndWait, reconfigure, toWanted} from './reconfigure.ts'
 
 const toBucketOptions = ({storage, replicas, maxBytes}: BucketPlan) => ({
   description: BUCKET_DESCRIPTION,
@@ -64,10 +63,19 @@ async function setUpPutting(
   const found = await ifFound(streamInfo(api, config.name))
   const info = found
     ? await adapt(found, config, context)
-    : await createStream(api, {...toWanted(config, plan), bucket: kind}, announcement)
+    : await createAndWait(
+        {...toWanted(config, plan), bucket: kind},
+        `bucket ${plan.bucket.name}`,
+        context,
+      )
 
   if (plan.bucket.purge) await purgeStream(api, info.config.name, {}, announcement)
-  return {facts: collectFacts(info, 0), stream: info.config}
+  return {
+    facts: collectFacts(info, 0),
+    stream: info.config,
+    leader: info.cluster?.leader,
+    target: info,
+  }
 }
 
 const SETTINGS = {
@@ -153,8 +161,8 @@ async function setUpGetting(
   subjectOf: (name: string) => string,
 ): Promise<WorkloadSetup> {
   const info = await bucketInfo(api, kind, plan.bucket.name)
-  const stream = info.config
-  if (plan.messages !== undefined && !plan.warmup) return {facts: collectFacts(info, 0), stream}
+  const found = {stream: info.config, leader: info.cluster?.leader}
+  if (plan.messages !== undefined && !plan.warmup) return {facts: collectFacts(info, 0), ...found}
 
   const subjects = await listSubjects(api, info, all)
   const present = new Set(subjects.map(({name}) => name))
@@ -163,5 +171,5 @@ async function setUpGetting(
   // have gaps.
   let values = 0
   while (present.has(subjectOf(String(values)))) values++
-  return {facts: collectFacts(info, values), stream}
+  return {facts: collectFacts(info, values), ...found}
 }

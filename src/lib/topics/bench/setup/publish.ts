@@ -16,13 +16,12 @@ import {
   streamInfo,
   streamNames,
 } from '../../../core/jetstream/api/streams.ts'
-import {createStream} from '../../../core/jetstream/change/send.ts'
 import {getSubjectFilter, type SettingsWith} from '../plan.ts'
 import type {SetupContext, WorkloadSetup} from '../workload/workload.ts'
 import type {SetupCheck} from './check-context.ts'
 import {findFixedSetting, isOwnStream, STREAM_DESCRIPTION} from './own-stream.ts'
 import {accepts, checkReached, probeByRequest, probeByTrace} from './reach.ts'
-import {reconfigure, toWanted} from './reconfigure.ts'
+import {createAndWait, reconfigure, toWanted} from './reconfigure.ts'
 
 const CREATE_HINT = 'create it with --create, or select another one with --stream'
 
@@ -47,11 +46,12 @@ export async function setUpStream(
 ): Promise<WorkloadSetup> {
   const {plan, api, announcement} = context
   const version = await checkServer(api, plan, batch)
-  const {config} = await findOrCreate(context, version)
+  const target = await findOrCreate(context, version)
+  const {config, cluster} = target
   checkBatches(config, batch)
 
   if (plan.stream.purge) await purgeStream(api, config.name, {}, announcement)
-  return {facts: {}, stream: config}
+  return {facts: {}, stream: config, leader: cluster?.leader, target}
 }
 
 /** The checks of `setUpStream`, for a dry run. */
@@ -103,13 +103,13 @@ async function findOrCreate(
   context: SetupContext<'subject' | 'stream'>,
   version: string,
 ): Promise<StreamInfo> {
-  const {plan, api, announcement} = context
+  const {plan, api} = context
   const {name, create, persistAsync} = plan.stream
   const found = await ifFound(streamInfo(api, name))
   const staysAsync = found?.config.persist_mode === 'async' && !findFixedSetting(plan, found.config)
   const wanted = newConfig(plan, version, persistAsync || staysAsync)
   if (!found && !create) throw missingStream(api, name)
-  if (!found) return createStream(api, toWanted(wanted, plan), announcement)
+  if (!found) return createAndWait(toWanted(wanted, plan), `stream ${name}`, context)
   if (create && isOwnStream(found.config)) return adapt(found, wanted, context)
 
   if (create) checkSameStorage(found.config, wanted)

@@ -53,7 +53,7 @@ export async function checkReading({api, dryRun, info, ...check}: SetupCheck): P
 
 /** `js ordered` */
 export async function setUpReading(context: SetupContext<'stream'>): Promise<WorkloadSetup> {
-  const {config} = await findStream(context)
+  const {config, cluster} = await findStream(context)
   const {name, retention = 'limits'} = config
   if (retention !== 'limits') {
     context.warn(
@@ -61,7 +61,7 @@ export async function setUpReading(context: SetupContext<'stream'>): Promise<Wor
     )
   }
 
-  return {facts: {retention}, stream: config}
+  return {facts: {retention}, stream: config, leader: cluster?.leader}
 }
 
 /** `js get sync` */
@@ -70,9 +70,14 @@ export async function setUpGetting(context: SetupContext<'stream'>): Promise<Wor
   return toGetSetup(info, collectFacts(info))
 }
 
-const toGetSetup = ({config}: StreamInfo, facts: GetFacts, filter?: string): WorkloadSetup => ({
+const toGetSetup = (
+  {config, cluster}: StreamInfo,
+  facts: GetFacts,
+  filter?: string,
+): WorkloadSetup => ({
   facts,
   stream: config,
+  leader: cluster?.leader,
   available: facts.messages,
   where: `${filter ? `on ${filter} ` : ''}in stream ${config.name}`,
 })
@@ -147,11 +152,12 @@ export async function setUpBatchGetting(context: SetupContext<'stream'>): Promis
 export async function setUpConsumer(
   context: SetupContext<'stream' | 'consumer'>,
 ): Promise<WorkloadSetup> {
-  const {config: stream} = await findStream(context)
+  const {config: stream, cluster} = await findStream(context)
+  const leader = cluster?.leader
   if (context.plan.consumer.name === OWN_CONSUMER) {
-    return {...(await setUpOwnConsumer(context, stream.name)), stream}
+    return {...(await setUpOwnConsumer(context, stream.name)), stream, leader}
   }
-  return {facts: {consumer: await findConsumer(context)}, stream}
+  return {facts: {consumer: await findConsumer(context)}, stream, leader}
 }
 
 async function findConsumer({

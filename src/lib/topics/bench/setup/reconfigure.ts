@@ -59,8 +59,7 @@ export async function reconfigure(
       return update(kept)
     })
     const isScaled = updated.config.num_replicas !== config.num_replicas
-    if (isScaled) await waitForReplicas(updated.config, what, context)
-    return updated
+    return isScaled ? waitForReplicas(updated, what, context) : updated
   }
 
   await checkDeletable(found, `${what} must be created again for ${setting}`, context)
@@ -69,28 +68,45 @@ export async function reconfigure(
     `Deleting ${what} of an earlier benchmark, with ${counted(state.messages, 'message')}${consumers}, to create it with ${setting}`,
   )
   await deleteStream(api, config.name, announcement)
-  return createStream(api, toWanted(withoutServerMetadata(wanted), plan), announcement)
+  return createAndWait(toWanted(withoutServerMetadata(wanted), plan), what, context)
+}
+
+/** Creates a stream, and waits until its replicas are current. */
+export async function createAndWait(
+  wanted: WantedStream,
+  what: string,
+  context: SetupContext,
+): Promise<StreamInfo> {
+  const info = await createStream(context.api, wanted, context.announcement)
+  return (info.config.num_replicas ?? 1) > 1 ? waitForReplicas(info, what, context) : info
 }
 
 const MAX_SCALING_MS = 30_000
 /** Without a leader there is no response, so the next request must not wait long. */
 const RESPONSE_MS = 500
 
-/** Otherwise the benchmark would measure the election and the copying of old messages. */
+/**
+ * Otherwise the benchmark would measure the election and the copying of old messages.
+ *
+ * @returns the stream with its present leader
+ */
 async function waitForReplicas(
-  {name, num_replicas: replicas = 1}: StreamConfig,
+  info: StreamInfo,
   what: string,
   {api, warn}: SetupContext,
-): Promise<void> {
-  const isReady = async () => {
-    const cluster = (await streamInfo(api, name, RESPONSE_MS).catch(() => undefined))?.cluster
+): Promise<StreamInfo> {
+  const {name, num_replicas: replicas = 1} = info.config
+  const read = async () =>
+    (await streamInfo(api, name, RESPONSE_MS).catch(() => undefined))?.cluster
+  const isReady = (cluster: StreamInfo['cluster']) => {
     const peers = listPeers(cluster)
     const areCurrent = peers.length === replicas - 1 && peers.every(({current}) => current)
     return areCurrent && describeUnfinished(cluster) === undefined
   }
 
-  if (await poll(isReady, {timeout: MAX_SCALING_MS, interval: 100, until: Boolean})) return
-  warn(`The replicas of ${what} are not ready yet, which affects the result`)
+  const cluster = await poll(read, {timeout: MAX_SCALING_MS, interval: 100, until: isReady})
+  if (!isReady(cluster)) warn(`The replicas of ${what} are not ready yet, which affects the result`)
+  return {...info, cluster}
 }
 
 function listLoweredLimits({config, state}: StreamInfo, wanted: StreamConfig): string[] {

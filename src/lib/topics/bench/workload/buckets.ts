@@ -15,6 +15,7 @@ import {type Dialogue, Exchange} from './exchange.ts'
 import {type Got, readDirectReply, readGetReply} from './get.ts'
 import {judgeAck} from './js-publish.ts'
 import {isNoResponders, type Layout} from './messages.ts'
+import {varyBody, writeRandom} from './random-bytes.ts'
 import {getBody, type Workload, type WorkloadOptions} from './workload.ts'
 
 /**
@@ -65,7 +66,8 @@ function forKeys(
       const end = isInBody ? body + message.data.length - '"}'.length : subjectEnd
       return (block: Buffer, at: number) => writeDigits(block, at + end, digits, key)
     }
-    return exchange.frame({message, vary: [vary]}).make
+    const random = plan.randomPayload ? [varyBody(message.data.length)] : []
+    return exchange.frame({message, vary: [vary, ...random]}).make
   }
 
   const make: Dialogue['make'] = (index, count) => {
@@ -138,7 +140,7 @@ export function putObjects(options: WorkloadOptions<'bucket'>): Workload {
   const {plan, client, warn} = options
   const {size, bucket} = plan
   const {name: bucketName, chunkSize} = bucket
-  const source = zeros(size)
+  const source = createSource(plan)
 
   // The command has announced the objects of others that are replaced. Threads and agents only get
   // the plan.
@@ -221,7 +223,7 @@ function forObjects(
   }
 }
 
-const zeros = (size: number): UploadSource => ({
+const createSource = ({size, randomPayload}: WorkloadOptions['plan']): UploadSource => ({
   what: 'an object',
   isRepeatable: true,
   size,
@@ -229,7 +231,8 @@ const zeros = (size: number): UploadSource => ({
     for (let left = size; left > 0; ) {
       const block = blocks.take()
       block.size = Math.min(left, block.buffer.length)
-      block.buffer.fill(0, 0, block.size)
+      if (randomPayload) writeRandom(block.buffer, 0, block.size)
+      else block.buffer.fill(0, 0, block.size)
       left -= block.size
       yield block
     }

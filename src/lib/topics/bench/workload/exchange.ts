@@ -8,13 +8,13 @@ import type {Frame} from '../../../core/wire/scanner.ts'
 import {isOverdue} from '../../../core/wire/wait.ts'
 import type {BenchClient, ClientRun} from '../client.ts'
 import {clock, pause} from '../clock.ts'
+import {MAX_IN_FLIGHT_BYTES} from '../kinds/windows.ts'
 import type {BenchmarkSettings} from '../plan.ts'
 import {createFrames, type FrameTemplate, SendTimes} from './messages.ts'
 import {whileConnected, withPeriodicCheck} from './workload.ts'
 
 const NUMBER_DIGITS = 10
 const RETRY_DELAY_MS = 100
-export const MAX_IN_FLIGHT_BYTES = 64 * 1024 * 1024
 const MAX_WRITE_BYTES = 1024 * 1024
 
 /**
@@ -221,6 +221,10 @@ export class Exchange implements Receiver<void> {
     if (typeof verdict === 'number') {
       tally.latencies.record(this.chunkTime - inFlight.begunAt(index))
       tally.did(1, verdict, this.chunkTime)
+      if (this.window === 1 && client.run.pace) {
+        const time = this.chunkTime - inFlight.firstSent(index)
+        tally.quickestAnswer = Math.min(tally.quickestAnswer ?? time, time)
+      }
     } else {
       tally.failed(1, verdict)
     }

@@ -8,8 +8,8 @@ import type {Frame} from '../../../core/wire/scanner.ts'
 import {isOverdue} from '../../../core/wire/wait.ts'
 import type {BenchClient, ClientRun} from '../client.ts'
 import {clock, pause} from '../clock.ts'
-import type {BenchmarkSettings} from '../plan.ts'
-import {getMaxWait, MAX_IN_FLIGHT_BYTES} from './exchange.ts'
+import {chooseMaxFlow, MAX_FLOW} from '../kinds/windows.ts'
+import {getMaxWait} from './exchange.ts'
 import {createFrames, createTemplate, type FrameTemplate} from './messages.ts'
 import {getBody, type Workload, type WorkloadOptions, withPeriodicCheck} from './workload.ts'
 
@@ -25,11 +25,8 @@ const FINAL = 2
 const PING = 4
 /** After this time without an acknowledgement, the client requests one. */
 const LATE_MS = 1000
-/** The maximum number of messages per acknowledgement. */
-const MAX_FLOW = 65_535
 /** "batch publish ID unknown", after a restart, or if the answer to the last message was lost */
 const UNKNOWN_BATCH_ERROR = ErrorCode.BatchPublishUnknownBatchID
-const ACKS_PER_SECOND = 4
 /** Messages per write: the next ones are prepared while these are sent. */
 const MAX_WRITE = 250
 
@@ -41,21 +38,6 @@ const MAX_WRITE = 250
 export function publishFast(options: WorkloadOptions): Workload {
   const publisher = new FastPublisher(options)
   return {work: (run) => withPeriodicCheck(() => publisher.wake(), publisher.work(run))}
-}
-
-/** Returns the number of messages per acknowledgement that the client asks for. */
-function chooseMaxFlow(plan: BenchmarkSettings, bodySize: number): number {
-  const {batch = MAX_FLOW, outstandingAcks = 1} = plan
-  const byMemory = Math.floor(MAX_IN_FLIGHT_BYTES / Math.max(1, bodySize) / outstandingAcks)
-  // A slow client needs frequent acknowledgements, to notice when the stream is gone.
-  const byRate = Math.floor(estimateClientRate(plan) / ACKS_PER_SECOND)
-  return Math.max(1, Math.min(batch, byMemory, byRate, MAX_FLOW))
-}
-
-/** Returns the most messages that one client sends per second. */
-function estimateClientRate({rate, clients, sleep}: BenchmarkSettings): number {
-  if (rate) return rate / clients
-  return sleep ? 1000 / sleep : Infinity
 }
 
 /** What changes in the reply subject, for the messages that are written next. */

@@ -5,6 +5,7 @@ import {sendNow} from '../../../core/wire/connection.ts'
 import type {Frame} from '../../../core/wire/scanner.ts'
 import {BenchClient, type ClientRun} from '../client.ts'
 import {clock, pause} from '../clock.ts'
+import {MAX_REQUESTS} from '../kinds/windows.ts'
 import {Exchange, type ReplyVerdict} from './exchange.ts'
 import {
   checkSize,
@@ -17,6 +18,7 @@ import {
   writeMark,
 } from './messages.ts'
 import {waitForLate} from './pubsub.ts'
+import {writeRandom} from './random-bytes.ts'
 import {getBody, type Workload, type WorkloadOptions, withPeriodicCheck} from './workload.ts'
 
 const NEVER = new AbortController().signal
@@ -33,7 +35,9 @@ export function serve(options: WorkloadOptions<'subject'>): Workload {
   const {plan, client, pool} = options
   const body = getBody(options)
   checkSize(client, body.length)
-  const tail = ` ${body.length}\r\n${Buffer.from(body).toString('latin1')}\r\n`
+  const toTail = (bytes: Buffer) => ` ${bytes.length}\r\n${bytes.toString('latin1')}\r\n`
+  const copy = Buffer.from(body)
+  const fixedTail = plan.randomPayload ? undefined : toTail(copy)
   /** The operations for the requests of the current chunk, one character for each byte. */
   let replies = ''
   let replyCount = 0
@@ -76,6 +80,7 @@ export function serve(options: WorkloadOptions<'subject'>): Workload {
     message({chunk, replyStart, replyEnd}: Frame) {
       if (replyEnd === replyStart) return
 
+      const tail = fixedTail ?? toTail(writeRandom(copy, 0, copy.length))
       const operation = `PUB ${chunk.toString('latin1', replyStart, replyEnd)}${tail}`
       const {sleep} = plan
       if (!sleep) {
@@ -132,8 +137,6 @@ function judgeReply(frame: Frame, bytes: number): ReplyVerdict {
   return new CliError(`the service returned error ${code} ${text}`.trim())
 }
 
-/** Maximum number of unanswered requests: a slow answer must not delay the next requests. */
-const MAX_REQUESTS = 4096
 const MAX_BLOCK = 64
 const RETRY_INTERVAL_MS = 50
 

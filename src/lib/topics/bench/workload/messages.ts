@@ -12,6 +12,7 @@ import {type Frame, hasBytes} from '../../../core/wire/scanner.ts'
 import type {BenchClient} from '../client.ts'
 import {type BenchmarkSettings, MARK_BYTES, STAMP_BYTES} from '../plan.ts'
 import {subjectDigits, subjectOrder} from '../subjects.ts'
+import {varyBody} from './random-bytes.ts'
 
 /** The offsets of the parts of a message in its operation. */
 export type Layout = {
@@ -40,7 +41,8 @@ export function createTemplate(
     parseHeaders([...(plan.headers ?? []), ...(ids ? [ids.header] : []), ...headers]),
   )
   const message = {subject, headers: block, data}
-  const vary: FrameTemplate['vary'] = []
+  // The body comes first, because stamps overwrite a part of it.
+  const vary: FrameTemplate['vary'] = plan.randomPayload ? [varyBody(data.length)] : []
   if (ids && block) vary.push((at) => ids.vary(at.headers, block))
   if (subjects === undefined) return {message, vary}
 

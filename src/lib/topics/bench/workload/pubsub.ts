@@ -139,8 +139,12 @@ function chooseMaxBlock({sleep, rate, messages}: BenchmarkSettings): number | un
 }
 
 /** More unconfirmed bytes would raise the latency, but not the rate. */
-const chooseMaxUnconfirmed = ({connection}: BenchClient): number =>
-  Math.max(WINDOW * GROUP_BYTES, getLink(connection).sendWindow)
+const chooseMaxUnconfirmed = (client: BenchClient): number =>
+  Math.max(
+    WINDOW * GROUP_BYTES,
+    getLink(client.connection).sendWindow,
+    client.chooseStartWindow('upload'),
+  )
 
 const isFull = (group: Group, bytes: number, now: number): boolean =>
   group.size >= bytes || now - group.since >= GROUP_MS

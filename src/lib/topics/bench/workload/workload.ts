@@ -3,7 +3,7 @@ import type {Settings} from '../../../core/connection/settings/settings.ts'
 import type {JetStreamApi} from '../../../core/jetstream/api/api.ts'
 import type {ConsumerConfig} from '../../../core/jetstream/api/consumers.ts'
 import type {Announcement} from '../../../core/jetstream/api/destructive/announcement.ts'
-import type {StreamConfig} from '../../../core/jetstream/api/streams.ts'
+import type {StreamConfig, StreamInfo} from '../../../core/jetstream/api/streams.ts'
 import type {BenchClient, ClientRun} from '../client.ts'
 import type {StoredMessages} from '../delivery/stored.ts'
 import type {GroupMember, SettingName, SettingsWith} from '../plan.ts'
@@ -117,6 +117,10 @@ export class MessagePool {
 export type WorkloadSetup = {
   facts: WorkloadFacts
   stream?: StreamConfig
+  /** The name of the server that leads the stream. */
+  leader?: string
+  /** The stream or bucket that the benchmark writes to, before --purge. */
+  target?: StreamInfo
   /**
    * The number of messages that can be read, and where they are, for errors: `in stream ORDERS`.
    */
