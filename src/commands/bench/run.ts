@@ -4,6 +4,7 @@ import {reportForecasts} from '../../lib/core/jetstream/api/destructive/announce
 import {addLosses} from '../../lib/core/jetstream/api/destructive/loss.ts'
 import {BenchCommand} from '../../lib/topics/bench/command.ts'
 import {forReport, groupResults} from '../../lib/topics/bench/compare/compare.ts'
+import {listLeaderWarnings} from '../../lib/topics/bench/compare/leader.ts'
 import {agentFlags} from '../../lib/topics/bench/flags.ts'
 import type {BenchmarkPlan} from '../../lib/topics/bench/kinds/index.ts'
 import {checkStreams} from '../../lib/topics/bench/plan-file/check-streams.ts'
@@ -84,6 +85,7 @@ export default class BenchRun extends BenchCommand {
     if (results.length > 0) {
       this.logBeside(reports, () => renderResults(results))
       const groups = groupResults([results.map((result) => ({file: args.plan, result}))])
+      for (const text of groups.flatMap(({entries}) => listLeaderWarnings(entries))) this.warn(text)
       for (const saved of await reports.write(forReport(groups, true), results)) this.notice(saved)
     }
 

@@ -15,7 +15,7 @@ import {
   summarizeFigure,
 } from '../report/figures.ts'
 import type {BenchmarkResult} from '../result.ts'
-import {listLeaderDifferences} from './leader.ts'
+import {listLeaderWarnings} from './leader.ts'
 import {listKnownFaults} from './outdated.ts'
 import type {Read} from './read.ts'
 
@@ -113,7 +113,6 @@ export function listComparisonWarnings({entries}: ResultGroup, withinFile: boole
     const settings = listChangedSettings(first.result, result)
     const plan = kind === baseKind ? settings : [`${kind} instead of ${baseKind}`]
     const environment = differences(collectEnvironment(first.result), collectEnvironment(result))
-    const onLeader = listLeaderDifferences(first.result, result)
 
     // Jobs of one plan differ intentionally, and a single setting is what the user compares.
     const isComparable = withinFile || (kind === baseKind && settings.length <= 1)
@@ -124,13 +123,9 @@ export function listComparisonWarnings({entries}: ResultGroup, withinFile: boole
       ...(environment.length > 0
         ? [`${label} ran in another environment than ${first.label}: ${environment.join(', ')}`]
         : []),
-      ...onLeader.map(
-        (share) =>
-          `${label} has another share of clients on the stream's leader than ${first.label}: ${share}`,
-      ),
     ]
   })
-  return [...between, ...own]
+  return [...between, ...listLeaderWarnings(entries), ...own]
 }
 
 /** Names the jobs of plans that are not in all files, so that nothing compares or checks them. */

@@ -1,6 +1,8 @@
 import type {ClientRole} from '../plan.ts'
 import type {BenchmarkResult} from '../result.ts'
 
+type Labelled = {label: string; result: BenchmarkResult}
+
 /** Undefined if the result does not name its leader and the servers of these clients. */
 function countOnLeader({leader, runs}: BenchmarkResult, role: ClientRole) {
   const clients = runs[0]?.clients.filter((client) => client.role === role) ?? []
@@ -9,15 +11,22 @@ function countOnLeader({leader, runs}: BenchmarkResult, role: ClientRole) {
 }
 
 /**
- * Describes the clients of which another share is connected to the stream's leader, which saves
- * them a hop: `0 of 1 publishers instead of 1 of 1`.
+ * Warns of results in which another share of the clients is connected to the stream's leader than
+ * in the first. That saves them a hop.
  */
-export function listLeaderDifferences(first: BenchmarkResult, other: BenchmarkResult): string[] {
-  const roles = new Set(other.runs[0]?.clients.map(({role}) => role))
-  return [...roles].flatMap((role) => {
-    const before = countOnLeader(first, role)
-    const after = countOnLeader(other, role)
-    if (!before || !after || before.on / before.all === after.on / after.all) return []
-    return `${after.on} of ${after.all} ${role}s instead of ${before.on} of ${before.all}`
+export function listLeaderWarnings(entries: Labelled[]): string[] {
+  const [first, ...others] = entries
+  if (!first) return []
+
+  return others.flatMap(({label, result}) => {
+    const roles = new Set(result.runs[0]?.clients.map(({role}) => role))
+    return [...roles].flatMap((role) => {
+      const before = countOnLeader(first.result, role)
+      const after = countOnLeader(result, role)
+      if (!before || !after || before.on / before.all === after.on / after.all) return []
+
+      const share = `${after.on} of ${after.all} ${role}s instead of ${before.on} of ${before.all}`
+      return `${label} has another share of clients on the stream's leader than ${first.label}: ${share}`
+    })
   })
 }
