@@ -1,6 +1,5 @@
 // Latencies over time, as coarse histograms that can be merged over threads and agents.
 import {largest} from '../../core/base/integers.ts'
-import type {LatencyTimeline} from './result.ts'
 
 export const INTERVAL_MS = 100
 /** With more intervals, their length doubles. */
@@ -12,6 +11,9 @@ const BUCKETS = 42 * RESOLUTION
 
 type Histogram = [bucket: number, count: number][]
 export type LatencyIntervals = {interval: number; histograms: Histogram[]}
+
+/** Microseconds, by when the messages were answered; null for an interval without any. */
+export type LatencyTimeline = {interval_ms: number; p50: (number | null)[]; p99: (number | null)[]}
 
 export class LatencyRecorder {
   private readonly counts = new Float64Array(BUCKETS)

@@ -6,6 +6,7 @@ import type {StreamConfig} from '../../core/jetstream/api/streams.ts'
 import {getSecurity} from '../../core/wire/internals.ts'
 import type {DeliveryCheck} from './delivery/check.ts'
 import type {BenchmarkPlan} from './kinds/index.ts'
+import type {LatencyTimeline} from './latency-timeline.ts'
 import type {ClientRole} from './plan.ts'
 import {getConnectedUrl} from './servers.ts'
 import type {Totals} from './tally.ts'
@@ -152,9 +153,6 @@ export type Run = Totals & {
 
 /** The progress of all measured clients. */
 export type Timeline = {interval_ms: number; messages: number[]}
-
-/** Microseconds, by when the messages were answered; null for an interval without any. */
-export type LatencyTimeline = {interval_ms: number; p50: (number | null)[]; p99: (number | null)[]}
 
 /** How busy the client threads were. */
 export type ClientLoad = {
