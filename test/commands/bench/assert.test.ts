@@ -104,4 +104,12 @@ describe('bench compare', () => {
     expect(stdout).not.toContain('--repeat')
     expect(code).toBe(10)
   })
+
+  test('does not judge a search that stopped at its ceiling', async () => {
+    const search = (rate: number, by: string) =>
+      create({}, {highest_rate: rate, limit: {by, reason: ''}, plan: {findRate: true}})
+    const {stdout} = await compare([search(400, 'system'), search(200, 'ceiling')])
+    expect(stdout).toMatch(/Highest Rate .* 0\.50x(?!, worse)/)
+    expect(stdout).toMatch(/Limited By .* system .* ceiling/)
+  })
 })

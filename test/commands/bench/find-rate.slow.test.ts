@@ -57,6 +57,19 @@ test('purges the stream of a benchmark before each step, and no other', async ()
   expect((await nats.json('stream info benchstream')).state.first_seq).toBe(1)
 })
 
+test('stops at a full stream that it may not purge, and its result fails a gate', async () => {
+  await nats('stream add FULL --subjects full --max-bytes 20KB --discard new --defaults')
+  const words = `bench js pub sync full --stream FULL --size 1KiB --find-rate --duration 100ms --json`
+  const {code, stdout, stderr} = await nats(words)
+  expect(code).toBe(9)
+  expect(stderr).toContain('the stream is full')
+  expect(JSON.parse(stdout).steps.length).toBeLessThan(4)
+
+  const gate = await nats(`bench compare - --assert 'highest_rate >= 0'`, {stdin: stdout})
+  expect(gate.code).toBe(10)
+  expect(gate.stderr).toContain('the search did not finish')
+})
+
 test('shortens the steps that would overfill its stream, and says so', async () => {
   const flags = '--create --stream SMALL --size 16KiB --maxbytes 100KiB'
   await nats(`bench js pub sync small ${flags} --msgs 1`)

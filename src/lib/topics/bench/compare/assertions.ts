@@ -161,8 +161,11 @@ function describeOmission(result: BenchmarkResult): string | undefined {
  * @param first the result that ratios refer to
  */
 export function checkResult(assertions: Assertion[], result: BenchmarkResult, first = result) {
-  const findOmission = (one: BenchmarkResult) =>
-    allowsErrors(assertions, one, first) ? undefined : describeOmission(one)
+  const findOmission = (one: BenchmarkResult) => {
+    if (one.plan.findRate && one.incomplete) return 'the search did not finish'
+    const omission = allowsErrors(assertions, one, first) ? undefined : describeOmission(one)
+    return omission && `${omission}; to accept that, add an assertion such as 'errors < 100'`
+  }
 
   return assertions
     .filter(({relative}) => !relative || result !== first)
@@ -176,11 +179,7 @@ export function checkResult(assertions: Assertion[], result: BenchmarkResult, fi
       const ofFirst = relative && findOmission(first)
       const omission = findOmission(result) ?? (ofFirst && `in the first result ${ofFirst}`)
       if (!omission) return {...finding, text}
-      return {
-        ...finding,
-        held: false,
-        text: `${text}, but ${omission}; to accept that, assert a number of errors`,
-      }
+      return {...finding, held: false, text: `${text}, but ${omission}`}
     })
 }
 

@@ -232,13 +232,20 @@ export function computeDifference(
   const before = summarizeFigure(first, name)
   const after = summarizeFigure(other, name)
   if (!before || !after) return undefined
+
+  const lower = before.value < after.value ? first : other
+  const isOpen = name === 'highest_rate' && before.value !== after.value && isLowerBound(lower)
   return {
     first: before.value,
     value: after.value,
     ratio: before.value > 0 ? after.value / before.value : undefined,
-    verdict: decideVerdict(name, before, after),
+    verdict: isOpen ? 'unknown' : decideVerdict(name, before, after),
   }
 }
+
+/** Whether a search ended before any rate had failed. */
+const isLowerBound = ({limit, incomplete}: BenchmarkResult): boolean =>
+  limit?.by === 'ceiling' || incomplete === true
 
 /**
  * Any difference in faults counts. Other figures vary between runs, so the runs of both results
@@ -339,10 +346,16 @@ export function renderGroup({title, entries}: ResultGroup): Text {
     ]),
   ])
 
-  const runs = entries.map(({result}) => result.runs.length)
+  const describe = (name: string, of: (result: BenchmarkResult) => string) => [
+    name,
+    of(first.result),
+    ...others.flatMap(({result}) => [of(result), '']),
+  ]
+  const hasSearch = entries.some(({result}) => result.limit)
   const table = renderTable(title, head, [
     ...rows,
-    ['Runs', ...runs.flatMap((count, i) => [number(count), ...(i > 0 ? [''] : [])])],
+    ...(hasSearch ? [describe('Limited By', ({limit}) => limit?.by ?? '')] : []),
+    describe('Runs', ({runs}) => number(runs.length)),
   ])
   if (others.length === 0) return table
 

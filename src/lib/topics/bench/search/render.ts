@@ -25,7 +25,9 @@ export const LIMITS: {[by in RateLimit['by']]: string} = {
 }
 
 export const describeLimit = ({by, reason, wanted_rate: failed}: RateLimit): string =>
-  `${LIMITS[by]}${failed ? ` at ${rate(failed)} msgs/sec` : ''}: ${reason}`
+  by === 'interruption'
+    ? LIMITS[by]
+    : `${LIMITS[by]}${failed ? ` at ${rate(failed)} msgs/sec` : ''}: ${reason}`
 
 /** The answer of a search, and what ended it. */
 export function renderSearch(result: BenchmarkResult): string {

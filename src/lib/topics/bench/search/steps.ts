@@ -14,6 +14,7 @@ import {type BenchmarkOutcome, type Host, runBench, type ScheduleRun, type Task}
 import {type BenchmarkPlan, kinds} from '../kinds/index.ts'
 import {figure, rate as formatRate} from '../report/figures.ts'
 import type {BenchmarkResult, RateLimit, RateStep} from '../result.ts'
+import {hasFullStream} from '../setup/capacity.ts'
 import {findStreamName} from '../setup/loss.ts'
 import {isCreatedByBenchmark} from '../setup/own-stream.ts'
 import {readWords} from '../words.ts'
@@ -107,7 +108,8 @@ class Steps {
     const {plan} = task
     if (steps.at(-1)?.passed === false) await this.drain(rate)
 
-    const time = plan.duration! * length
+    // Long enough for a message of each client.
+    const time = Math.max(plan.duration! * length, Math.ceil((1000 * plan.clients) / rate))
     const space = await this.emptyStream()
     const fitting = space / (plan.size + OVERHEAD_BYTES) - (rate * (plan.warmup ?? 0)) / 1000
     const isShortened = fitting < (rate * time) / 1000
@@ -119,6 +121,8 @@ class Steps {
     this.latest = result
     host.signal.throwIfAborted()
     if (result.agents?.some(({lost}) => lost)) throw failure
+    // A stream that is not purged stays full at any rate.
+    if (failure && space === Infinity && hasFullStream(result.runs)) throw failure
 
     const step = this.judge(rate, result, failure)
     if (isShortened && step.seconds < plan.duration! / 1000) {

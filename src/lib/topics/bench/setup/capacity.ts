@@ -33,10 +33,14 @@ export function describeOverfill(plan: BenchmarkPlan, info: StreamInfo): string 
   return `Messages will fail: the benchmark stores at least ${bytes(added)}${runs}, but ${what} is limited to ${bytes(limit)}${present}; ${suggestRoom(plan, info)}`
 }
 
+export function hasFullStream(runs: Run[]): boolean {
+  const errors = runs.flatMap((run) => (run.publishers ?? run).error_messages)
+  return errors.some(({message}) => message.includes('maximum bytes exceeded'))
+}
+
 /** The hint for runs whose messages were rejected by a full stream or bucket. */
 export function explainOverfill(plan: BenchmarkPlan, info: StreamInfo, runs: Run[]) {
-  const errors = runs.flatMap((run) => (run.publishers ?? run).error_messages)
-  if (!errors.some(({message}) => message.includes('maximum bytes exceeded'))) return undefined
+  if (!hasFullStream(runs)) return undefined
   return `the ${plan.bucket ? 'bucket' : 'stream'} is full: ${suggestRoom(plan, info)}`
 }
 
