@@ -343,8 +343,6 @@ const COMMANDS = [
 /** Command lines that change data, so each of them gets its own account. */
 const WRITES =
   /nats (apply|account (backup|restore)|bench|(consumer|counter|dead-letters|kv|object|stream) (?!cat|export|find|gaps|get|grep|history|info|list|ls|report|show|state|subjects|view|watch))/
-/** Command lines that need a terminal. */
-const IN_TERMINAL = /^nats stream view /
 /** Command lines that need an account in a cluster. */
 const CLUSTERED = /nats (stream|consumer) cluster /
 /** Command lines that disrupt the shared servers, so they run last, one after the other. */
@@ -433,9 +431,7 @@ async function openWorlds() {
       const env = {...variables, PATH}
       const program = nats.on(() => url)
       const options = {home, cwd: home, env}
-      const {stdout, stderr} = IN_TERMINAL.test(line)
-        ? await program.shownInTerminal(splitWords(line).slice(1), options)
-        : await program.shell(line, options)
+      const {stdout, stderr} = await program.shell(line, options)
       return stdout || JSON.stringify(stderr)
     }
 

@@ -1,5 +1,6 @@
+import {UsageError} from '../../lib/core/base/errors.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
-import {Args, examples} from '../../lib/core/flags/flags.ts'
+import {Args, examples, sequence} from '../../lib/core/flags/flags.ts'
 import type {JetStreamApi} from '../../lib/core/jetstream/api/api.ts'
 import {bucketArg} from '../../lib/core/jetstream/bucket/flags.ts'
 import {Bucket} from '../../lib/core/jetstream/bucket/keys.ts'
@@ -8,7 +9,7 @@ import {counted} from '../../lib/core/output/human.ts'
 import {checkMarker} from '../../lib/topics/kv/check.ts'
 import {checkKey} from '../../lib/topics/kv/entry.ts'
 import {inspectKey} from '../../lib/topics/kv/removal.ts'
-import {deleteKey} from '../../lib/topics/kv/write.ts'
+import {checkRevision, deleteKey} from '../../lib/topics/kv/write.ts'
 import {deleteBucket} from '../../lib/topics/stream/delete-bucket.ts'
 
 export default class KvDel extends NatsCommand {
@@ -22,13 +23,20 @@ export default class KvDel extends NatsCommand {
     bucket: bucketArg,
     key: Args.string({description: 'Key; without it the bucket is deleted'}),
   }
-  static override flags = removalFlags('KEY')
+  static override flags = {
+    ...removalFlags('KEY'),
+    revision: sequence({summary: 'Delete the key only at this revision; otherwise exit with 8'}),
+  }
 
-  /** `revision` is that of the delete marker. */
+  /** `revision` is that of the delete marker. Also printed with exit code 8: it is then the existing one. */
   async run() {
     const {args, flags} = await this.parse(KvDel)
     const {bucket: name} = args
     if (isWhole(args.key, flags)) {
+      if (flags.revision !== undefined) {
+        throw new UsageError('--revision needs a key', 'name it after the bucket')
+      }
+
       const api = await this.jetstream()
       const {changes, warn, notice} = this
       const composeQuestion = () => this.composeQuestion(api, name)
@@ -40,13 +48,14 @@ export default class KvDel extends NatsCommand {
     const {bucket, hasValue, isSeen} = await inspectKey(await this.jetstream(), name, key, options)
     if (flags['dry-run']) {
       checkMarker(bucket)
+      if (flags.revision !== undefined) await checkRevision(bucket, key, flags.revision)
       const effect = `${hasValue ? 'delete' : 'write a delete marker for'} key ${name} > ${key}`
       return this.changes.preview(effect, {bucket: name, key}, isSeen || 'unknown')
     }
 
     await this.changes.confirm(`Delete key ${name} > ${key}?`, flags)
 
-    const revision = await deleteKey(bucket, key)
+    const revision = await deleteKey(bucket, key, flags.revision)
 
     if (hasValue) this.changes.reportDeletion(`Deleted key ${name} > ${key}`)
     return {bucket: name, key, revision}

@@ -1,4 +1,3 @@
-import {UsageError} from '../../lib/core/base/errors.ts'
 import {plus} from '../../lib/core/base/integers.ts'
 import {PRINT_CONTRADICTIONS, printFlags} from '../../lib/core/codecs/flags.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
@@ -30,10 +29,15 @@ import {
 } from '../../lib/topics/stream/messages.ts'
 
 const MAX_PAGE = 25
+/** Without a terminal, these limit what is read before it is printed. */
+const MAX_BATCH = 10_000
+const MAX_BATCH_BYTES = 16 * 1024 ** 2
 
 export default class StreamView extends NatsCommand<StoredRecord> {
   readonly impact = 'reads'
   static override summary = 'Browse messages page by page'
+  static override description =
+    'Without a terminal, all pages are printed. Messages are not consumed.'
   static override examples = examples('ORDERS', 'ORDERS 20 --since 1h --subject "orders.eu.>"')
   static override args = {
     stream: Args.string({description: 'Stream to read; prompts if omitted'}),
@@ -57,14 +61,8 @@ export default class StreamView extends NatsCommand<StoredRecord> {
 
   async run() {
     const {args, flags} = await this.parse(StreamView)
-    if (!isInputTerminal() || !isOutputTerminal()) {
-      throw new UsageError(
-        'paging needs a terminal',
-        'use `nats stream cat` to write messages to a file or pipe',
-      )
-    }
-
-    if (args.size > MAX_PAGE) {
+    const isPaged = isInputTerminal() && isOutputTerminal()
+    if (isPaged && args.size > MAX_PAGE) {
       this.notice(`Page size is limited to ${MAX_PAGE}, setting to ${MAX_PAGE}...`)
     }
 
@@ -86,10 +84,15 @@ export default class StreamView extends NatsCommand<StoredRecord> {
         : await findUnfinished(api, stream, flags.consumer, this.warn)
     for (;;) {
       const page: StreamMessage[] = []
+      let bytes = 0
+      const isFull = () =>
+        isPaged ? page.length === size : page.length === MAX_BATCH || bytes > MAX_BATCH_BYTES
       const message: Receiver['message'] = (frame, delivery) => {
         const stored = toStored(frame, delivery)
         stored.message.data = Buffer.from(stored.message.data)
-        return page.push(stored) === size
+        page.push(stored)
+        bytes += stored.message.data.length
+        return isFull()
       }
 
       const slice = await resolveSlice(api, stream, {subject, from}, this.warn)
@@ -105,12 +108,12 @@ export default class StreamView extends NatsCommand<StoredRecord> {
 
       await writer.output.end()
       const last = page.at(-1)
-      if (!last || page.length < size) break
-      if (!(await askYes('Next Page?', '--raw', true))) return
+      if (!last || !isFull()) break
+      if (isPaged && !(await askYes('Next Page?', '--raw', true))) return
       from = {sequence: plus(last.sequence, 1)}
     }
 
-    this.notice('Reached apparent end of data')
+    if (isPaged) this.notice('Reached apparent end of data')
     printing.decoder?.finish()
   }
 }

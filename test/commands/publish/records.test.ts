@@ -90,6 +90,7 @@ const PRINTERS: {[id: string]: () => Promise<string>} = {
     return printEach((i) => `service request store get ${i}`)
   },
   'stream:cat': () => print('stream cat FROM'),
+  'stream:view': () => print('stream view FROM'),
   'stream:get': () => printEach((i) => `stream get FROM ${i + 1}`),
   'stream:grep': () => print('stream grep FROM ^'),
   'consumer:next': async () => print(`consumer next ${await consumer('next')} --count ${COUNT}`),
@@ -139,10 +140,7 @@ test('every command that prints messages is tested here', () => {
   const hasMessages = ({shape}: Output) =>
     shape instanceof Object && ('encoding' in shape || 'hdrs' in shape)
 
-  // `stream view` only prints to a terminal.
-  const ids = Object.keys(shapes).filter(
-    (id) => id !== 'stream:view' && shapes[id]!.some(hasMessages),
-  )
+  const ids = Object.keys(shapes).filter((id) => shapes[id]!.some(hasMessages))
   expect(Object.keys(PRINTERS).sort()).toEqual(ids.sort())
 })
 

@@ -20,8 +20,7 @@ await until(async () => Date.now() - created > 1100)
 
 async function findAges(line: string, text: string): Promise<string[]> {
   const ages = ['1s', '15m']
-  const run = line.startsWith('stream view') ? nats.shownInTerminal : nats
-  const results = await Promise.all(ages.map((age) => run(`${line} ${age}`)))
+  const results = await Promise.all(ages.map((age) => nats(`${line} ${age}`)))
   return ages.filter((_, i) => results[i]!.stdout.includes(text))
 }
 

@@ -17,7 +17,6 @@ testRefusals('stream', [
   ['copy S', "required argument 'destination'"],
   ['purge S --seq 3 --keep 2 --force', '--seq'],
   ['graph', 'at a terminal only'],
-  ['view S', 'paging needs a terminal'],
   ['rmm S x --force', 'id: "x" is not a sequence'],
   ['get S x', 'is not a sequence'],
   ['get S 0', 'sequences start at 1'],

@@ -63,6 +63,18 @@ test('messages shown by view cannot control the terminal', async () => {
   )
 })
 
+test('without a terminal, view prints all messages, and a work queue keeps them', async () => {
+  const {createStream, storeNumbers} = await connectTo(server.url)
+  await createStream('QUEUE', {retention: 'workqueue', allow_direct: true})
+  await storeNumbers('queue.a', 10_030)
+
+  const {stdout, stderr, code} = await nats('stream view QUEUE --raw')
+  expect(stdout).toBe(Array.from({length: 10_030}, (_, i) => `${i}\n`).join(''))
+  expect({stderr, code}).toEqual({stderr: '', code: 0})
+  expect((await nats.json('stream info QUEUE')).state.messages).toBe(10_030)
+  expect((await nats('stream view ORDERS --subject orders.old')).stdout).toMatch(/^\[2\] .*old/)
+})
+
 test('get asks for the sequence in a terminal', async () => {
   const running = nats.inTerminal('stream get ORDERS')
   await running.waitFor('stdout', /Message sequence to retrieve/)

@@ -96,9 +96,25 @@ export async function createValue(
   }
 }
 
-/** Writes a delete marker, which keeps the history, and returns its revision. */
-export const deleteKey = (bucket: Bucket, key: string): Promise<Integer> =>
-  write(bucket, key, 'DELETE')
+/**
+ * Writes a delete marker, which keeps the history, and returns its revision.
+ *
+ * @throws as putValue
+ */
+export const deleteKey = (bucket: Bucket, key: string, expected?: Integer): Promise<Integer> =>
+  write(bucket, key, 'DELETE', EMPTY, {expected})
+
+/** @throws ConflictError (8) unless the key is at this revision */
+export async function checkRevision(bucket: Bucket, key: string, expected: Integer): Promise<void> {
+  const newest = await newestEntry(bucket, key)
+  if ((newest?.revision ?? 0) !== expected) throw wrongRevision(bucket, key, newest, expected)
+}
+
+function wrongRevision(bucket: Bucket, key: string, newest: Entry | undefined, expected?: Integer) {
+  const state = newest ? `is at revision ${newest.revision}` : 'does not exist'
+  const message = `wrong revision: ${bucket.name} > ${key} ${state}, not at ${expected}`
+  return new ConflictError(bucket, key, newest, message)
+}
 
 /**
  * Writes a purge marker, which replaces the history, and returns its revision. The marker can have
@@ -162,14 +178,8 @@ async function write(
     if (!isWrongSequence(error)) throw error
 
     // Usually, `compareAndSet` has just read the entry to find out whether the conflict is real.
-    const found = newest && newest.revision !== expected ? newest.revision : await revision()
-    const state = found === 0 ? 'does not exist' : `is at revision ${found}`
-    throw new ConflictError(
-      bucket,
-      key,
-      newest,
-      `wrong revision: ${name} > ${key} ${state}, not at ${expected}`,
-    )
+    if (!newest || newest.revision === expected) await revision()
+    throw wrongRevision(bucket, key, newest, expected)
   }
 }
 
