@@ -187,7 +187,7 @@ const zsh: ShellName = {
   script: zshScript,
   place({data}) {
     const folder = join(data, 'zsh', 'site-functions')
-    const next = `Add to ~/.zshrc, before the line with compinit: fpath=(${quoteForShell(folder)} $fpath)`
+    const next = `Add to the top of ~/.zshrc: fpath=(${quoteForShell(folder)} $fpath); autoload -Uz compinit; compinit`
     return {file: join(folder, '_nats'), next}
   },
   read: (words) => ({

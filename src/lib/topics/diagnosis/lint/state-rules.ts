@@ -6,7 +6,7 @@ import {command, type Rule, rule} from './setup.ts'
 /**
  * Finds problems in the present state.
  *
- * @param action what to do outside; without it, `advice/` names the ways out
+ * @param action what to do outside; without it, `advice/` names the fixes
  */
 const stateRule = (
   check: HealthProblem['check'],

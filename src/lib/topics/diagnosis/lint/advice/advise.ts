@@ -12,7 +12,7 @@ import {endStuckMessages} from './queue-ways.ts'
 import * as streamWays from './stream-ways.ts'
 import {type ConsumerSituation, type Situation, type Way, type Ways, way} from './way.ts'
 
-/** The command and the ways out of a finding. */
+/** The command and the fixes of a finding. */
 export type Advice = Pick<Finding, 'command' | 'ways'>
 
 type Adviser = {
