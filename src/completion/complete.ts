@@ -1,6 +1,8 @@
+import {CONNECTION_FLAGS, GUIDES} from '../argv.ts'
+import {guides} from '../help/guides.ts'
 import {sanitize} from '../lib/core/output/sanitize.ts'
 import {flush, write} from '../lib/core/output/stdout.ts'
-import {listPlugins, type Plugin} from '../lib/topics/plugins/find.ts'
+import {listPlugins} from '../lib/topics/plugins/find.ts'
 import {findNameKind, type NameQuery} from './kinds.ts'
 import {type CommandLine, readLine} from './line.ts'
 import type {names} from './names.ts'
@@ -11,6 +13,13 @@ type ReadFile = (name: string) => string
 
 /** Maximum number of candidates that are shown. */
 const MAX_CANDIDATES = 1000
+
+/** What `nats help` shows besides commands. */
+const HELP_PAGES: Candidate[] = [
+  {value: CONNECTION_FLAGS, about: 'Show the connection flags'},
+  {value: GUIDES, about: 'List the guides'},
+  ...Object.entries(guides).map(([value, {summary: about}]) => ({value, about})),
+]
 
 /**
  * Runs `nats __complete SHELL …` for the script of a shell. It prints `files`, `folders` or
@@ -81,7 +90,11 @@ export async function findCandidates(
   // Only the plugin knows its arguments.
   if (!line.isCommand && plugins.some(({name}) => words.includes(name))) return 'files'
 
-  const commands = line.isCommand ? suggestCommands(line, plugins) : []
+  const besides = [
+    ...plugins.map(({name, summary, command}) => ({value: name, about: summary || command})),
+    ...(line.isHelp && node === root ? HELP_PAGES : []),
+  ]
+  const commands = line.isCommand ? suggestCommands(line, besides) : []
   if (!declared) {
     return select(
       line.command && !word && commands.length === 0 ? suggestFlags(line) : commands,
@@ -103,13 +116,10 @@ export async function findCandidates(
   return select([...commands, ...others], word, lead)
 }
 
-/** Commands, topics and plugins that can follow; their aliases only if no name matches. */
-function suggestCommands({node, word}: CommandLine, plugins: Plugin[]): Candidate[] {
+/** Commands and topics that can follow, and `besides`; aliases only if no name matches. */
+function suggestCommands({node, word}: CommandLine, besides: Candidate[]): Candidate[] {
   const shown = Object.entries(node.children).filter(([, {hidden}]) => !hidden)
-  const named = [
-    ...shown.map(([value, {summary: about}]) => ({value, about})),
-    ...plugins.map(({name, summary, command}) => ({value: name, about: summary || command})),
-  ]
+  const named = [...shown.map(([value, {summary: about}]) => ({value, about})), ...besides]
   if (matching(named, word).length > 0) return named
   return shown.flatMap(([, {aliases, summary: about}]) => aliases.map((value) => ({value, about})))
 }

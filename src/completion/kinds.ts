@@ -7,13 +7,14 @@ import type {GivenWords} from './line.ts'
  * entries take precedence.
  *
  * `server` is an address, `member` the name of a server of the system, `topic` a command or topic
- * of this program, and `new` a name that does not exist yet.
+ * of this program, `stream subject` one in the configuration of a stream, and `new` a name that does
+ * not exist yet.
  */
 const PLACES = {
   stream: 'stream, export names, stream:copy source, subscribe --stream, STREAM',
   new: `
     stream:add stream, consumer:add consumer, consumer --target, server:mappings source, server:mappings dest,
-    server:mappings subject, stream --subjects, publish --reply, --republish-destination, --transform-destination,
+    server:mappings subject, stream --subjects, --add-subject, publish --reply, --republish-destination, --transform-destination,
     kv:add bucket, kv:create key, object:add bucket, context:add name, context:copy name, plugins:register name,
     server:check:exporter --host, server:request --host, server:run --cluster, server:exec --cluster,
     stream:restore --name, backup:restore --name, backup:restore --subjects,
@@ -27,6 +28,7 @@ const PLACES = {
   group: 'group',
   peer: 'peer, --preferred',
   subject: 'subject, subjects, stream:subjects filter, SUBJECT, SUBJECTS',
+  'stream subject': '--remove-subject',
   'kv bucket': `
     kv bucket, kv:diff first, kv:diff second, kv BUCKET, bench:kv BUCKET, server:check:kv BUCKET,
     auth:account:exports:kv bucket`,

@@ -26,6 +26,8 @@ export type CommandLine = {
   isFlag: boolean
   /** Whether the word can be a command. */
   isCommand: boolean
+  /** Whether the line begins with `help`. */
+  isHelp: boolean
   /** The argument or flag (`--context`) that takes the word as its value. */
   declared?: Pick<Flag & Arg, 'name' | 'helpValue' | 'options'>
 }
@@ -57,6 +59,7 @@ class LineReader {
   private argumentCount = 0
   /** Whether `--` was read. */
   private onlyArguments = false
+  private isHelp = false
 
   constructor(root: Node, help: ReadHelp) {
     this.root = root
@@ -95,6 +98,7 @@ class LineReader {
       lead: '',
       isFlag: false,
       isCommand: false,
+      isHelp: this.isHelp,
     }
 
     if (token?.kind === 'option') {
@@ -114,7 +118,10 @@ class LineReader {
       this.enter(child)
       return
     }
-    if (this.node === this.root && word === 'help') return
+    if (this.node === this.root && word === 'help') {
+      this.isHelp = true
+      return
+    }
 
     const argument = this.nextArgument()
     if (argument) this.addValue(argument.name, word)

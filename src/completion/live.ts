@@ -162,6 +162,8 @@ const lists: Record<LiveKind, List> = {
       for (const subject of (await listUnlessHarmful(api, name, filter)) ?? []) add(subject.name)
     }
   },
+  'stream subject': async (api, {stream = ''}, add) =>
+    (await streamInfo(api, stream)).config.subjects?.forEach(add),
   'kv bucket': async (api, _, add) => (await bucketNames(api, KV)).forEach(add),
   key: async (api, {bucket: name = '', filter}, add) => {
     const bucket = await Bucket.open(api, name)

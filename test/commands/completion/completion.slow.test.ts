@@ -40,6 +40,7 @@ test.each<[string, string[]]>([
   ['stream info KV', ['KV_CFG']],
   ['con info ORDERS ', ['C']],
   ['stream cat ORDERS --subject orders.e', ['orders.eu.new']],
+  ['stream edit ORDERS --remove-subject o', ['orders.>']],
   ['pub orders.', ['orders.eu.new', 'orders.us']],
   ['kv get ', ['CFG']],
   ['kv get CFG app.', ['app.theme']],
