@@ -180,11 +180,7 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
     }
 
     if (error instanceof Exit) return error.exitCode
-    if (this.connections?.isUsed) {
-      const {addDomainFlag, explainApiError} = await import('./jetstream/hints/explain.ts')
-      await explainApiError(error, this.ctor, this.connections.isMinimal)
-      addDomainFlag(error, this.globals['js-domain'])
-    }
+    if (this.connections?.isUsed) await this.addHint(error)
     if (error instanceof UsageError) {
       const {addUsage} = await import('./flags/parse-error.ts')
       addUsage(error, this.ctor)
@@ -289,7 +285,14 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
   protected async jetstream(other?: Settings): Promise<JetStreamApi> {
     const connection = await (other ? this.connections.open(other) : this.connect())
     const {createApi} = await import('./jetstream/api/api.ts')
-    return createApi(connection, other ?? (await this.settings()))
+    return createApi(connection, other ?? (await this.settings()), (error) => this.addHint(error))
+  }
+
+  /** Adds a hint to the error of a JetStream request. */
+  private async addHint(error: unknown): Promise<void> {
+    const {addDomainFlag, explainApiError} = await import('./jetstream/hints/explain.ts')
+    await explainApiError(error, this.ctor, this.connections.isMinimal)
+    addDomainFlag(error, this.globals['js-domain'])
   }
 
   /** Prints, decodes and encodes bodies, by the flags and the defaults of the context. */

@@ -183,12 +183,16 @@ export async function printError(
   trace = false,
   label = 'error:',
 ): Promise<void> {
-  const {paragraph} = await import('./layout/paragraph.ts')
-  const {cyan, red} = await styles()
-  const hints = [hint ?? '', stack && !trace ? 'this is a fault of nats; --trace shows where' : '']
-  const print = (start: Text, text: string) =>
-    writeError(styled`${paragraph(styled`nats: ${start} `, text, 6)}\n`)
-  print(red(label), message)
-  for (const text of hints.filter(Boolean)) print(cyan('hint:'), text)
+  await printLabelled(label, 'red', message)
+  if (hint) await printHint(hint)
   if (stack && trace) writeError(`${stack}\n`)
+  else if (stack) await printHint('this is a fault of nats; --trace shows where')
+}
+
+export const printHint = (hint: string) => printLabelled('hint:', 'cyan', hint)
+
+async function printLabelled(label: string, color: 'red' | 'cyan', text: string): Promise<void> {
+  const {paragraph} = await import('./layout/paragraph.ts')
+  const start = (await styles())[color](label)
+  writeError(styled`${paragraph(styled`nats: ${start} `, text, 6)}\n`)
 }

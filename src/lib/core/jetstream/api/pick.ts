@@ -1,12 +1,13 @@
-import {MissingArgument, NotFoundError} from '../../base/errors.ts'
+import {describeError, MissingArgument, NotFoundError} from '../../base/errors.ts'
 import type {Integer} from '../../base/integers.ts'
 import type {Json} from '../../base/json.ts'
 import {parseCount} from '../../base/units.ts'
 import {Args, Flags} from '../../flags/flags.ts'
 import {askText, pickName, pickOtherName} from '../../output/prompt/ask.ts'
 import {shouldAsk} from '../../output/prompt/questions.ts'
+import {printHint} from '../../output/stdout.ts'
 import {isNotFound, isOffline, type JetStreamApi} from './api.ts'
-import {checkName, isSystemStream} from './name.ts'
+import {checkName, isName, isSystemStream} from './name.ts'
 
 export type PickOptions = {
   /** Whether a list may be offered. */
@@ -15,6 +16,8 @@ export type PickOptions = {
   all?: boolean
   /** Check whether the given name exists, even without a list. */
   mustExist?: boolean
+  /** The consumer that was given after the stream. The hint tells if they are swapped. */
+  consumer?: string
 }
 
 /** The flag `--all` of commands that ask for confirmation. */
@@ -88,7 +91,7 @@ export function findConsumer(
 async function find(
   kind: 'stream' | 'consumer',
   name: string | undefined,
-  {select = true, mustExist}: PickOptions,
+  {select = true, mustExist, consumer}: PickOptions,
   infoSubject: string,
   api: JetStreamApi,
   list: () => Promise<string[]>,
@@ -110,7 +113,8 @@ async function find(
       if (!canAsk || !isNotFound(error)) throw error
 
       const names = (await list()).sort()
-      if (names.length === 0) throw new NotFoundError(`${kind} not found: ${name}`)
+      if (names.length === 0) throw error
+      await showHint(api, error, name, consumer)
       const question = `${title} ${name} was not found. Select a ${title}`
       const other = await pickOtherName(question, name, names)
       if (other === undefined) throw error
@@ -128,6 +132,19 @@ async function find(
   const names = (await list()).sort()
   if (names.length === 0) throw new NotFoundError(`there are no ${kind}s`)
   return {name: await pickName(`Select a ${title}`, names)}
+}
+
+/** Prints the hint that a script gets for a name that was not found. */
+async function showHint(api: JetStreamApi, error: unknown, name: string, consumer = '') {
+  // A script fails at the request for the consumer, whose error has both names.
+  const withConsumer =
+    isName(consumer) &&
+    (await api.asOptional.request(`CONSUMER.INFO.${name}.${consumer}`).catch((other) => other))
+  const failure = isNotFound(withConsumer) ? withConsumer : error
+
+  await api.addHint?.(failure)
+  const {hint} = describeError(failure)
+  if (hint) await printHint(hint)
 }
 
 /**
