@@ -68,6 +68,7 @@ A message must pass all kinds of filters. Repeated values of one flag are altern
     const report = await editBackup(source, {target: args.target, filter, flags, version})
 
     this.log(renderEditReport(report))
+    this.changes.conclude(`Wrote the edited backup to ${report.target}`)
     return report
   }
 }

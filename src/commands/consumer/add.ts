@@ -12,6 +12,7 @@ import {
   readConfigFile,
   withFile,
 } from '../../lib/core/jetstream/change/edit.ts'
+import {describeAdded} from '../../lib/core/jetstream/change/review.ts'
 import {addConsumer} from '../../lib/core/jetstream/change/save-consumer.ts'
 import {findConsumerWarnings} from '../../lib/core/jetstream/change/warnings.ts'
 import {CONSUMER_FIELDS} from '../../lib/core/jetstream/config/consumer-fields.ts'
@@ -98,7 +99,7 @@ export default class ConsumerAdd extends NatsCommand {
     if (!place) return this.writeDraft(config, file, flags)
     if (file && !flags.ephemeral) this.warnIfEphemeral(file, config)
 
-    const {info, isNew, isChanged} = await withFile(place.api, file, CONSUMER_FIELDS, async () => {
+    const added = await withFile(place.api, file, CONSUMER_FIELDS, async () => {
       const wanted = await toWantedConsumer(place, built, flags, given, file?.config)
       return addConsumer(this.changes, place.api, wanted, flags)
     }).catch((error) => {
@@ -106,13 +107,14 @@ export default class ConsumerAdd extends NatsCommand {
       throw error
     })
 
-    if (isNew && built.assumesDefaults) this.warn(describeAssumed(config, flags))
+    const {info, isNew, isChanged} = added
+    const note = isNew && built.assumesDefaults && describeAssumed(config, flags)
+    if (note) this.warn(note)
     this.log(renderConsumerInfo(info))
     consumerAdvice(info).forEach(this.notice)
     if (command) this.notice(command)
-    if (command || isChanged) {
-      this.notice(`Consumer ${place.stream} > ${info.name} was ${isNew ? 'created' : 'updated'}`)
-    }
+    const outcome = describeAdded(`Consumer ${place.stream} > ${info.name}`, added)
+    this.changes.conclude(outcome, command || isChanged ? this.notice : undefined)
     return info
   }
 

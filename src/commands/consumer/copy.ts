@@ -6,6 +6,7 @@ import {namesOfGiven} from '../../lib/core/flags/usage.ts'
 import {withErrorPrefix} from '../../lib/core/jetstream/api/api.ts'
 import {pickConsumerInfo} from '../../lib/core/jetstream/api/consumers.ts'
 import {all} from '../../lib/core/jetstream/api/pick.ts'
+import {describeAdded} from '../../lib/core/jetstream/change/review.ts'
 import {addConsumer} from '../../lib/core/jetstream/change/save-consumer.ts'
 import {CONSUMER_FIELDS} from '../../lib/core/jetstream/config/consumer-fields.ts'
 import {withFieldNames} from '../../lib/core/jetstream/config/field-names.ts'
@@ -67,10 +68,12 @@ export default class ConsumerCopy extends NatsCommand {
     checkConfig(config, CONSUMER_FIELDS, source.config)
 
     const wanted = await toWantedConsumer({api, stream}, {config}, flags, namesOfGiven(raw))
-    const {info, isChanged} = await addConsumer(this.changes, api, wanted, flags)
+    const added = await addConsumer(this.changes, api, wanted, flags)
 
+    const {info, isChanged} = added
     this.log(renderConsumerInfo(info))
-    if (isChanged) this.notice(`Consumer ${stream} > ${info.name} was updated`)
+    const outcome = describeAdded(`Consumer ${stream} > ${info.name}`, added)
+    this.changes.conclude(outcome, isChanged ? this.notice : undefined)
     return info
   }
 }

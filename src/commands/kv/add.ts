@@ -5,6 +5,7 @@ import type {StreamInfo} from '../../lib/core/jetstream/api/streams.ts'
 import {BUCKET_FIELDS} from '../../lib/core/jetstream/bucket/fields.ts'
 import {bucketArg} from '../../lib/core/jetstream/bucket/flags.ts'
 import {KV} from '../../lib/core/jetstream/bucket/kind.ts'
+import {describeAdded} from '../../lib/core/jetstream/change/review.ts'
 import {addStream} from '../../lib/core/jetstream/change/save-stream.ts'
 import {toWantedBucket} from '../../lib/core/jetstream/change/wanted.ts'
 import {withFieldNames} from '../../lib/core/jetstream/config/field-names.ts'
@@ -52,9 +53,11 @@ export default class KvAdd extends NatsCommand {
     const {args, flags} = await this.parse(KvAdd)
     const config = newKvConfig(args.bucket, flags)
     const api = await this.jetstream()
-    const {info} = await addStream(this.changes, api, toWantedBucket(KV, config, flags), flags)
+    const added = await addStream(this.changes, api, toWantedBucket(KV, config, flags), flags)
 
+    const {info} = added
     this.log(renderKvInfo(info))
+    this.changes.conclude(describeAdded(`Bucket ${args.bucket}`, added))
     for (const advice of streamAdvice(info)) this.notice(advice)
     // Servers omit the window of a mirror, which detects no duplicates.
     return {bucket: args.bucket, ...info, config: {duplicate_window: 0, ...info.config}}

@@ -37,6 +37,9 @@ export default class KvEdit extends BucketEditCommand {
     const info = isDetached ? await this.adoptKeys(api, before, announcement) : changed
 
     this.log(renderKvInfo(info))
+    this.changes.conclude(
+      `Bucket ${args.bucket} ${announcement ? 'was updated' : 'was not changed'}`,
+    )
     return {bucket: args.bucket, ...info}
   }
 

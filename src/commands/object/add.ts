@@ -4,6 +4,7 @@ import type {StreamInfo} from '../../lib/core/jetstream/api/streams.ts'
 import {BUCKET_FIELDS} from '../../lib/core/jetstream/bucket/fields.ts'
 import {bucketArg, newBucketFlags} from '../../lib/core/jetstream/bucket/flags.ts'
 import {OBJECT} from '../../lib/core/jetstream/bucket/kind.ts'
+import {describeAdded} from '../../lib/core/jetstream/change/review.ts'
 import {addStream} from '../../lib/core/jetstream/change/save-stream.ts'
 import {toWantedBucket} from '../../lib/core/jetstream/change/wanted.ts'
 import {withFieldNames} from '../../lib/core/jetstream/config/field-names.ts'
@@ -32,9 +33,11 @@ export default class ObjectAdd extends NatsCommand {
     const {args, flags} = await this.parse(ObjectAdd)
     const config = newObjectConfig(args.bucket, flags)
     const api = await this.jetstream()
-    const {info} = await addStream(this.changes, api, toWantedBucket(OBJECT, config, flags), flags)
+    const added = await addStream(this.changes, api, toWantedBucket(OBJECT, config, flags), flags)
 
+    const {info} = added
     this.log(renderObjectStoreInfo(info))
+    this.changes.conclude(describeAdded(`Bucket ${args.bucket}`, added))
     return {bucket: args.bucket, ...info}
   }
 }

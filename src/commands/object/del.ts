@@ -123,7 +123,7 @@ A killed upload leaves orphaned chunks; \`object info\` shows how many. --orphan
 
     const {revision} = await removeObject(api, bucket, before, announcement)
 
-    this.changes.logDeletion(`Removed ${bucket} > ${name}`)
+    this.changes.concludeDeletion(`Removed ${bucket} > ${name}`)
     // A user who may delete objects is not always permitted to read the state of the bucket.
     const info = this.jsonOutput
       ? undefined

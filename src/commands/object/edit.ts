@@ -24,9 +24,12 @@ export default class ObjectEdit extends BucketEditCommand {
     const api = await this.jetstream()
     const before = await bucketInfo(api, OBJECT, args.bucket)
     const config = applyBucketOptions(before.config, flags)
-    const {info} = await this.editBucket(api, before, {config, bucket: OBJECT}, flags)
+    const {info, announcement} = await this.editBucket(api, before, {config, bucket: OBJECT}, flags)
 
     this.log(renderObjectStoreInfo(info))
+    this.changes.conclude(
+      `Bucket ${args.bucket} ${announcement ? 'was updated' : 'was not changed'}`,
+    )
     return {bucket: args.bucket, ...info}
   }
 }

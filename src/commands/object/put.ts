@@ -91,6 +91,7 @@ An existing object is replaced atomically. If two uploads use one name at the sa
         this.changes.reportDeletion(`Replaced ${bucket} > ${name} (${formatBytes(old.meta.size)})`)
       }
       this.log(`\n${renderObject(stored)}`)
+      this.changes.conclude(`Stored ${bucket} > ${name}`)
       return {...stored.meta, revision: stored.revision}
     } finally {
       await source.close()

@@ -17,6 +17,7 @@ import {
   readConfigFile,
   withFile,
 } from '../../lib/core/jetstream/change/edit.ts'
+import {describeAdded} from '../../lib/core/jetstream/change/review.ts'
 import {addStream} from '../../lib/core/jetstream/change/save-stream.ts'
 import {findStreamWarnings} from '../../lib/core/jetstream/change/warnings.ts'
 import {withFieldNames} from '../../lib/core/jetstream/config/field-names.ts'
@@ -89,21 +90,22 @@ export default class StreamAdd extends NatsCommand {
     if (isDraft) return this.writeDraft(wanted.config, file, flags)
 
     const api = await this.jetstream()
-    const {info, isNew} = await withFile(api, file, STREAM_FIELDS, () =>
+    const added = await withFile(api, file, STREAM_FIELDS, () =>
       addStream(this.changes, api, wanted, flags),
     ).catch((error) => {
       if (command) this.notice(command)
       throw error
     })
 
+    const {info, isNew} = added
+    const title = `Stream ${info.config.name}`
     if (isNew && note) this.warn(note)
-    this.log(`Stream ${info.config.name} was created\n`)
+    const isConcluded = this.changes.conclude(describeAdded(title, added))
+    if (!isConcluded) this.log(`${title} was created\n`)
     this.log(renderStreamInfo(info))
     streamAdvice(info).forEach(this.notice)
-    if (command) {
-      this.notice(command)
-      this.notice(`Stream ${info.config.name} was created`)
-    }
+    if (command) this.notice(command)
+    if (command && !isConcluded) this.notice(`${title} was created`)
     return info
   }
 

@@ -4,6 +4,7 @@ import {Args, examples, lossFlags, withGroups} from '../../lib/core/flags/flags.
 import {checkName} from '../../lib/core/jetstream/api/name.ts'
 import {all} from '../../lib/core/jetstream/api/pick.ts'
 import {pickStreamInfo} from '../../lib/core/jetstream/api/streams.ts'
+import {describeAdded} from '../../lib/core/jetstream/change/review.ts'
 import {addStream} from '../../lib/core/jetstream/change/save-stream.ts'
 import {listOpenInFile} from '../../lib/core/jetstream/change/wanted.ts'
 import {withFieldNames} from '../../lib/core/jetstream/config/field-names.ts'
@@ -51,9 +52,11 @@ export default class StreamCopy extends NatsCommand {
     checkConfig(config, STREAM_FIELDS, base)
 
     const open = listOpenInFile(config, flags['max-bytes'])
-    const {info} = await addStream(this.changes, api, {config, open}, flags)
+    const added = await addStream(this.changes, api, {config, open}, flags)
 
-    this.log(`Stream ${info.config.name} was created\n`)
+    const {info} = added
+    const title = `Stream ${info.config.name}`
+    this.changes.conclude(describeAdded(title, added), () => this.log(`${title} was created\n`))
     this.log(renderStreamInfo(info))
     streamAdvice(info).forEach(this.notice)
     return info

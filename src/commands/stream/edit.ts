@@ -80,7 +80,7 @@ export default class StreamEdit extends NatsCommand {
     })
     if (!info) return flags['dry-run'] ? {differences: []} : present
 
-    this.log(`Stream ${before.name} was updated\n`)
+    this.changes.conclude(`${title} was updated`, (line) => this.log(`${line}\n`))
     this.log(renderStreamInfo(info))
     for (const advice of streamAdvice(info, present)) this.notice(advice)
     return info

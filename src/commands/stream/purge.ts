@@ -73,6 +73,7 @@ export default class StreamPurge extends BulkCommand {
       this.warn('WARNING: --before is in the future, so even the newest messages are deleted')
     }
 
+    const isBulk = await selectsMultipleStreams(api, words)
     const plan = async (info: StreamInfo, isCounted = true) => {
       if (isCounted) checkDeletable([info.config], 'deny_purge')
       const end = {stream: info.config.name, last: info.state.last_seq}
@@ -82,10 +83,10 @@ export default class StreamPurge extends BulkCommand {
       this.warnOfJump(end, selection)
       const count = isCounted ? await countPurged(api, info, selection, this.warn) : 0
       const corrected = await correctSelection(api, info, selection)
-      return {count, step: this.purge(api, info, count, {...corrected, force})}
+      return {count, step: this.purge(api, info, count, {...corrected, force}, isBulk)}
     }
 
-    if (await selectsMultipleStreams(api, words)) {
+    if (isBulk) {
       const streams = await selectStreams(api, words, {all: flags.all, notice: this.notice})
       const plans = await mapConcurrently(streams, CONCURRENCY.scans, (info) => plan(info))
       const counts = plans.map(({count}) => count)
@@ -128,6 +129,7 @@ export default class StreamPurge extends BulkCommand {
     info: StreamInfo,
     expected: Integer,
     {force, ...selection}: Options,
+    isBulk: boolean,
   ): BulkStep<Purged> {
     const {name} = info.config
     return {
@@ -139,7 +141,9 @@ export default class StreamPurge extends BulkCommand {
           'could not purge Stream',
           purgeStream(api, name, selection, announcement),
         )
-        this.changes.logDeletion(`Purged ${counted(purged, 'message')} from ${name}`)
+        const outcome = `Purged ${counted(purged, 'message')} from ${name}`
+        if (isBulk) this.changes.logDeletion(outcome)
+        else this.changes.concludeDeletion(outcome)
         return {...(await streamInfo(api, name)), purged}
       },
     }

@@ -26,6 +26,7 @@ export default class StreamSeal extends NatsCommand {
     const info = await updateStream(api, config, {config: {...config, sealed: true}}, announcement)
 
     this.log(renderStreamInfo(info))
+    this.changes.conclude(`Stream ${stream} was sealed`)
     return info
   }
 }

@@ -1,10 +1,11 @@
+import {followsGoClient} from './base/compat.ts'
 import {CliError, Exit, ExitCode} from './base/errors.ts'
 import type {Announcement, LossFlags, LossPlan} from './jetstream/api/destructive/announcement.ts'
 import type {Replacement} from './output/layout/replaced.ts'
 import {type QuestionKind, shouldAsk} from './output/prompt/questions.ts'
 import {styled, type Text} from './output/sanitize.ts'
-import {continueWithoutOutput, keepForPrompt, writeError} from './output/stdout.ts'
-import {isOutputTerminal} from './output/terminal.ts'
+import {beforeEnd, continueWithoutOutput, keepForPrompt, writeError} from './output/stdout.ts'
+import {isErrorTerminal, isOutputTerminal} from './output/terminal.ts'
 
 type CommandOutput = {
   log(text: Text): void
@@ -22,7 +23,8 @@ type CommandOutput = {
  * - Ask: `confirmLoss` to delete or edit on a server, `announceLoss` where a loss is only a side
  *   effect, `confirmReplacements` to save over something that exists, `confirm` for anything else.
  *   A command that does not ask calls `begin`.
- * - After: `reportDeletion`, or `logDeletion` if the line is the result.
+ * - After: `reportDeletion`, or `logDeletion` if the line is the result; `conclude` if the result
+ *   has many lines.
  */
 export class Changes {
   private readonly output: CommandOutput
@@ -151,6 +153,25 @@ export class Changes {
       warn: (text) => this.output.warn(this.withTarget(text)),
       confirm: (question, kind) => this.confirm(question, flags, {kind, flag: plan.flag}),
     })
+  }
+
+  /**
+   * Says what has happened in the last line of a terminal, where the start of a long result scrolls
+   * away. Call it when the change is made.
+   *
+   * @param otherwise prints at once what pipes, --json and NATS_COMPAT=go get instead
+   * @returns whether the line is printed
+   */
+  conclude(outcome: string, otherwise?: (outcome: string) => void): boolean {
+    const isWatched = this.isStdoutSeen() && isErrorTerminal() && !followsGoClient()
+    if (isWatched) beforeEnd(async () => this.output.log(outcome))
+    else otherwise?.(outcome)
+    return isWatched
+  }
+
+  /** Like `logDeletion`, before a long result. */
+  concludeDeletion(text: string): void {
+    this.conclude(this.withTarget(text), () => this.logDeletion(text))
   }
 
   /** Reports on stderr what was deleted, and where. */

@@ -71,6 +71,7 @@ export default class AuthAccountAdd extends NatsCommand {
 
     if (!isGiven && !asks) this.warn(describeDefaults('JetStream is off without --jetstream'))
     this.log(renderAccount(account))
+    this.changes.conclude(`Account ${account.name} was created`)
     return storedAccount(account)
   }
 }

@@ -78,6 +78,7 @@ Permissions are the defaults for users that have none of their own. With --callo
     )
 
     this.log(renderAccount(changed))
+    this.changes.conclude(`Account ${account.name} was updated`)
     if (flags.revoke) {
       this.notice(`push the revocation to the servers: nats auth account push ${account.name}`)
     }

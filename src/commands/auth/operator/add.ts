@@ -32,6 +32,7 @@ export default class AuthOperatorAdd extends NatsCommand {
     const operator = await createOperator(name, claims, keys)
 
     this.log(renderOperator(operator))
+    this.changes.conclude(`Operator ${operator.name} was created`)
     return storedOperator(operator)
   }
 }

@@ -49,6 +49,7 @@ export default class AuthOperatorEdit extends NatsCommand {
     })
 
     this.log(renderOperator(changed))
+    this.changes.conclude(`Operator ${operator.name} was updated`)
     if (isStrict) for (const problem of listRejected(changed)) this.warn(problem)
     if (isStrict !== undefined || system !== undefined) {
       this.notice(

@@ -35,6 +35,7 @@ export default class AuthOperatorRestore extends NatsCommand {
       this.notice(`the backup is of operator "${operator.name}", and restored under that name`)
     }
     this.log(renderOperator(operator))
+    this.changes.conclude(`Operator ${operator.name} was restored`)
     return storedOperator(operator)
   }
 }

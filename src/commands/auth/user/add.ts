@@ -83,7 +83,10 @@ export default class AuthUserAdd extends AccountCommand {
       writeCredentials(flags.credential, user, flags)
     }
 
-    if (flags.credential !== '-') this.log(renderUser(user))
+    if (flags.credential !== '-') {
+      this.log(renderUser(user))
+      this.changes.conclude(`User ${user.name} was created`)
+    }
     return storedUser(user)
   }
 }

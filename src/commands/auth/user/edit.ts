@@ -64,7 +64,10 @@ export default class AuthUserEdit extends NatsCommand {
     )
     if (flags.credential !== undefined) writeCredentials(flags.credential, changed, {force: true})
 
-    if (flags.credential !== '-') this.log(renderUser(changed))
+    if (flags.credential !== '-') {
+      this.log(renderUser(changed))
+      this.changes.conclude(`User ${changed.name} was updated`)
+    }
     return storedUser(changed)
   }
 }

@@ -24,7 +24,7 @@ export default class ConsumerClusterStepDown extends NatsCommand {
 
     const group = consumerGroup(api, stream, consumer)
     const leader = await stepDown(api, group, {preferred: flags.preferred, notice: this.notice})
-    this.notice(`New leader elected "${leader}"`)
+    this.changes.conclude(`New leader elected "${leader}"`, this.notice)
     const info = await consumerInfo(api, stream, consumer)
 
     this.log(renderConsumerInfo(info))

@@ -28,7 +28,7 @@ export default class StreamClusterStepDown extends NatsCommand {
       preferred: flags.preferred,
       notice: this.notice,
     })
-    this.notice(`New leader elected "${leader}"`)
+    this.changes.conclude(`New leader elected "${leader}"`, this.notice)
     const info = await streamInfo(api, stream)
 
     this.log(renderStreamInfo(info))

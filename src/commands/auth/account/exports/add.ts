@@ -61,6 +61,7 @@ export default class AuthAccountExportsAdd extends AccountCommand {
     })
 
     this.log(renderExport(exported))
+    this.changes.conclude(`Export ${exported.subject} was added to account ${account.name}`)
     return exported
   }
 }

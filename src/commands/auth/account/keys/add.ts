@@ -72,6 +72,7 @@ export default class AuthAccountKeysAdd extends AccountCommand {
 
     if (flags.bearer && account.claims.nats.limits?.disallow_bearer) warnAboutBearer(account)
     this.log(renderRole(role, account))
+    this.changes.conclude(`Role ${role.role} was added to account ${account.name}`)
     return role
   }
 

@@ -58,6 +58,7 @@ export default class AuthAccountKeysEdit extends AccountCommand {
     const role = listRoles(changed).find((one) => one.key === key)!
     if (flags.bearer && account.claims.nats.limits?.disallow_bearer) warnAboutBearer(account)
     this.log(renderRole(role, changed))
+    this.changes.conclude(`Role ${role.role} of account ${account.name} was updated`)
     return role
   }
 }

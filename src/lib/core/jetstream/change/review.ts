@@ -36,6 +36,12 @@ export type Plan = {
 /** The result of `add` and `copy`. */
 export type Added<Info> = {info: Info; isNew: boolean; isChanged?: boolean}
 
+/** @param title `Stream ORDERS` */
+export function describeAdded(title: string, {isNew, isChanged}: Added<unknown>): string {
+  if (isNew) return `${title} was created`
+  return isChanged ? `${title} was updated` : `${title} exists with these settings`
+}
+
 /** The result of `edit`. Without an announcement, nothing was sent, and `info` is the old one. */
 export type Edited<Info> = {
   info: Info

@@ -87,7 +87,10 @@ export abstract class RestoreAccountCommand extends RestoreCommand {
 
     const failed = [...planned.failed, ...restored.failed]
     const result = {directory, streams: restored.done, failed, skipped}
-    if (failed.length === 0) return result
+    if (failed.length === 0) {
+      this.changes.conclude(`Restored ${counted(restored.done.length, 'stream')}`)
+      return result
+    }
 
     this.log(`\n${listFailures('Restore Failures', failed)}`)
     throw asError('the restore failed', restored, result)

@@ -64,7 +64,7 @@ export abstract class RestoreStreamCommand extends RestoreCommand {
 
     const {notice, warn, interrupt: signal} = this
     const log = (text: Text) => this.log(text)
-    return restoreWithProgress(api, plan, {
+    const info = await restoreWithProgress(api, plan, {
       log,
       notice,
       warn,
@@ -72,5 +72,7 @@ export abstract class RestoreStreamCommand extends RestoreCommand {
       progress,
       announcement,
     })
+    this.changes.conclude(`Stream ${config.name} was restored`)
+    return info
   }
 }
