@@ -2,7 +2,6 @@ import {followsGoClient, type GoClient} from '../lib/core/base/compat.ts'
 import {NatsCommand} from '../lib/core/command.ts'
 import {Args, mayBeEmpty} from '../lib/core/flags/flags.ts'
 import type {Composer} from '../lib/core/message/composer.ts'
-import {looksLikeStream} from '../lib/core/message/subject-notes.ts'
 import {createComposer} from '../lib/topics/publish/compose.ts'
 import {
   checkPublish,
@@ -54,11 +53,6 @@ Without --jetstream nothing confirms that a stream has stored the messages: if a
     if (storing) {
       return this.store(composer, flags).catch((error) =>
         throwWithStreamHint(error, args.subject, () => this.jetstream()),
-      )
-    }
-    if (args.subject && !flags.quiet && looksLikeStream(args.subject)) {
-      this.notice(
-        `${args.subject} is used as a subject; to see the subjects of a stream of that name: nats stream info ${args.subject}`,
       )
     }
 

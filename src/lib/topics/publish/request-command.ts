@@ -80,6 +80,8 @@ type Requests = {
   isBodyOnly: boolean
   count: number
   raw?: boolean
+  /** Whether the flags show that the requests may be meant for a stream. */
+  isForStream: boolean
 }
 
 export type ExchangeOptions = RequestOptions & {
@@ -121,7 +123,10 @@ export abstract class RequestCommand extends NatsCommand<MessageRecord & {rtt: n
       encoder: flags.encode === undefined ? undefined : await this.codecs.encoder(flags),
     })
     const isBodyOnly = /^\{\{ *\.?Body *\}\}$/.test(flags.format ?? '')
-    const requests = {composer, count, raw, isBodyOnly}
+    const isForStream =
+      header?.some((line) => /^Nats-Msg-Id *:/i.test(line)) ||
+      this.tokens.some((token) => token.kind === 'option' && token.flag.name === 'count')
+    const requests = {composer, count, raw, isBodyOnly, isForStream}
     // With `raw`, the context's default for --decode does not apply.
     if (translate !== undefined) {
       const {format} = await this.codecs.printing({format: flags.format, raw: true}, 'message')
@@ -188,7 +193,7 @@ export abstract class RequestCommand extends NatsCommand<MessageRecord & {rtt: n
     }
 
     // With several replies, that of a service is not missed.
-    if (note && !raw && options.replies === 1) this.notice(note)
+    if (note && !raw && !requests.isForStream && options.replies === 1) this.notice(note)
     refuseIncomplete(incomplete, sent, options)
     decoder?.finish()
     if (untranslated > 0) {

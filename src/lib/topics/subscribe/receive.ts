@@ -1,4 +1,3 @@
-import {looksLikeStream} from '../../core/message/subject-notes.ts'
 import {inboxPrefix} from '../../core/wire/internals.ts'
 import type {Delivery} from './delivery.ts'
 import type {SubscribeFlags} from './flags.ts'
@@ -47,9 +46,6 @@ function describe(
     `Subscribing on ${subjects.join(', ')}${ack ? ' with acknowledgement of JetStream messages' : ''}`,
   )
   if (ignore.length > 0) notice(`Ignored subjects: ${ignore.join(', ')}`)
-  for (const name of subjects.filter(looksLikeStream)) {
-    notice(`${name} is used as a subject; to read a stream of that name: nats sub --stream ${name}`)
-  }
 }
 
 const writesFiles = ({dump}: SubscribeFlags): boolean => dump !== undefined && dump !== '-'

@@ -41,9 +41,9 @@ export function needAnswers(missing: string[], Refusal = UsageError): void {
   )
 }
 
-/** The notice of an `add` that could not prompt. */
+/** The notice of an `add` that could not prompt; empty if the defaults have no consequence. */
 export const describeDefaults = (consequence: string): string =>
-  `${describeSkipping()}, so missing settings get their defaults. ${consequence}`.trimEnd()
+  consequence && `${describeSkipping()}, so missing settings get their defaults. ${consequence}`
 
 /** The consequence for `describeDefaults`; empty if no such setting was assumed. */
 export function describeFixed(assumed: (string | false)[], separator = ', '): string {
