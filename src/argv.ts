@@ -1,3 +1,4 @@
+import {followsGoClient} from './lib/core/base/compat.ts'
 import {UsageError} from './lib/core/base/errors.ts'
 import {
   type FlagShape,
@@ -18,6 +19,7 @@ import {
   type SwitchToken,
   type Token,
 } from './lib/core/flags/tokens.ts'
+import {isTerminal} from './lib/core/output/terminal.ts'
 
 /** A node with an `id` is a command, one with children is a topic; some are both. */
 export type Node = {
@@ -141,8 +143,12 @@ export function interpret(argv: string[], index: Index): Request {
   }
   if (isOldBench) return {kind: 'old bench', leading, argv: rest}
   if (node.id) return {kind: 'run', id: node.id, argv: [...leading, ...rest]}
-  return argv.length === leading.length ? {kind: 'help', id: ''} : {kind: 'incomplete', id}
+  if (argv.length > leading.length) return {kind: 'incomplete', id}
+  return {kind: prefersShortHelp(1) ? 'short help' : 'help', id: ''}
 }
+
+/** Whether help that nobody asked for must fit the screen, on stdout (1) or stderr (2). */
+export const prefersShortHelp = (fd: 1 | 2) => isTerminal(fd) && !followsGoClient()
 
 /** A command line as one for a plugin: the global flags, and the words from its name on. */
 export function readAsPlugin(argv: string[], index: Index): {leading: string[]; argv: string[]} {
@@ -279,8 +285,8 @@ export class UnknownCommand extends UsageError {
   readonly topic: Node
   /** The ID of that topic; '' for the root. */
   readonly id: string
-  /** The word after it. */
-  readonly next?: string
+  /** The words after it. */
+  readonly following: string[]
   /** Whether it may be part of a secret. */
   readonly isSecret: boolean
   /** Whether it follows `help`, so that it may be a guide. */
@@ -295,7 +301,7 @@ export class UnknownCommand extends UsageError {
     this.word = word
     this.topic = node
     this.id = id
-    this.next = rest[1]
+    this.following = rest.slice(1)
     this.isSecret = secret
     this.isHelp = help === 'help' && id === ''
   }

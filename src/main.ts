@@ -3,6 +3,7 @@ import {
   type Index,
   interpret,
   isJson,
+  prefersShortHelp,
   type Request,
   readAsPlugin,
   UnknownCommand,
@@ -131,8 +132,15 @@ async function runLine(argv: string[], session?: Session): Promise<Ending | numb
         return await showHelp(request, index)
     }
   } catch (error) {
-    return reportError(error)
+    // Plugins have had their turn by now.
+    const meant = await replaceSynonym(argv, error).catch(() => undefined)
+    return meant ? runLine(meant, session) : reportError(error)
   }
+}
+
+async function replaceSynonym(argv: string[], error: unknown): Promise<string[] | undefined> {
+  if (!index || !(error instanceof UnknownCommand)) return undefined
+  return ((await load('help')) as Help).replaceSynonym(argv, error, index, readBuildFile)
 }
 
 /** A plugin with the name of a newer topic still gets the lines that are no command of that. */
@@ -162,7 +170,10 @@ async function showHelp({id, kind}: Request & {id: string}, index: Index): Promi
 
   const plugins = id ? [] : ((await load('plugins')) as Plugins).listPlugins(index.root)
 
-  const text = await renderHelp(id, index, readBuildFile, plugins)
+  const text =
+    kind === 'incomplete' && prefersShortHelp(2)
+      ? await renderShortHelp(id, index, readBuildFile)
+      : await renderHelp(id, index, readBuildFile, plugins)
   if (kind !== 'incomplete') return print(text)
 
   const {writeError} = await loadOutput()

@@ -26,7 +26,7 @@ import {
 } from './layout.ts'
 
 // Part of the same file of the build.
-export {suggest} from './suggest.ts'
+export {replaceSynonym, suggest} from './suggest.ts'
 
 type ReadFile = (name: string) => string
 

@@ -4,10 +4,12 @@ import {
   COMMAND_ADVICE,
   COMMAND_SYNONYMS,
   findSynonyms,
+  HINT_ONLY,
   hasWord,
   isSameName,
 } from '../lib/core/base/synonyms.ts'
 import {suggestFlag} from '../lib/core/flags/suggest-flag.ts'
+import type {Command} from './declarations.ts'
 import {guides} from './guides.ts'
 
 /** Aliases that are as well known as the names of their commands. */
@@ -54,7 +56,35 @@ export function suggest(
   return `the commands of \`nats ${words(id)}\` are ${names.join(', ')}`
 }
 
-function suggestFirstWords({word, next = ''}: UnknownCommand, root: Node): string[] {
+/** The command line with our name in place of a synonym, if that command only reads. */
+export function replaceSynonym(
+  argv: string[],
+  {word, following, topic, id, isHelp, isSecret}: UnknownCommand,
+  {root}: Index,
+  readFile: (name: string) => string,
+): string[] | undefined {
+  // In `list streams`, the second word is not an argument.
+  const [next = ''] = following
+  if (isHelp || isSecret || (!id && /^\w/.test(next) && findByMeaning(next, root))) return undefined
+
+  // Only the exact word counts: LOGS in `stream LOGS info` is a name.
+  const [row = ''] =
+    Object.entries(COMMAND_SYNONYMS).find(
+      ([ours, others]) => others.split(' ').includes(word) && hasCommand(topic, ours.split(' ')),
+    ) ?? []
+  const names = row.split(' ').filter((name) => !/^[A-Z]+$/.test(name))
+  const meant = names.reduce<Node | undefined>((above, name) => above?.children[name], topic)?.id
+  // Rows with a topic are for the first word of a line.
+  if (!meant || (id && names.length > 1)) return undefined
+  if (HINT_ONLY.words.includes(word) || HINT_ONLY.commands.test(meant)) return undefined
+  if (!id && HINT_ONLY.firstWords.includes(word)) return undefined
+
+  const command: Command = JSON.parse(readFile(`help/${meant.replaceAll(':', '/')}.json`))
+  if (command.impact !== 'reads' || command.impactOfFlags) return undefined
+  return [...argv.slice(0, -following.length - 1), ...names, ...following]
+}
+
+function suggestFirstWords({word, following: [next = '']}: UnknownCommand, root: Node): string[] {
   // `get streams`, as in kubectl, and `bucket ls`.
   const command = findInTopic(next, word, root) ?? findInTopic(word, next, root)
   const known = command ?? findByMeaning(word, root)
@@ -65,7 +95,10 @@ function suggestFirstWords({word, next = ''}: UnknownCommand, root: Node): strin
   return verbs.length > 1 ? verbs : suggestCommands(word, root)
 }
 
-function suggestInTopic({word, next = '', topic, id}: UnknownCommand, root: Node): string[] {
+function suggestInTopic(
+  {word, following: [next = ''], topic, id}: UnknownCommand,
+  root: Node,
+): string[] {
   const inTopic = (command: string) => `${words(id)} ${command}`
   const own = findByMeaning(word, topic)
   if (own) return [inTopic(own)]

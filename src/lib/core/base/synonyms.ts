@@ -1,5 +1,6 @@
-// The words that users know from other programs and from our output. They only lead to hints: a
-// guess never runs a command. Spelling, case and plurals need no entry; see `simplifyName`.
+// The words that users know from other programs and from our output. They lead to hints, except
+// that the synonym of a command that only reads runs it. Spelling, case and plurals need no entry;
+// see `simplifyName`.
 
 /** What to type, and the words for it, separated by spaces. The first row that fits is used. */
 export type Synonyms = {[ours: string]: string}
@@ -263,6 +264,16 @@ export const COMMAND_SYNONYMS: Synonyms = {
   'context unselect': 'logout',
   'server run': 'start up',
   'server doctor': 'health',
+}
+
+/** Synonyms that never run, although their command changes nothing on a server by itself. */
+export const HINT_ONLY = {
+  /** They promise something that the command does not do. */
+  words: ['head', 'consume', 'replay', 'fetch'],
+  /** redis-cli takes no bucket after them. */
+  firstWords: ['get', 'hget', 'keys', 'scan'],
+  /** They save data, cause load, or let the user make changes. */
+  commands: /^(backup:(edit|stream)|(kv:)?export|bench:.*|shell|browse)$/,
 }
 
 /** Commands for which we have something in another topic, or no command. */
