@@ -1,34 +1,45 @@
 import {contextPath, readContext} from '../../lib/core/connection/context-store/store.ts'
 import {Args} from '../../lib/core/flags/flags.ts'
-import {ContextCommand, pickContext, saveFlags} from '../../lib/topics/context/command.ts'
+import {
+  ContextCommand,
+  givenSettings,
+  pickContext,
+  saveFlags,
+} from '../../lib/topics/context/command.ts'
 import {editContext} from '../../lib/topics/context/edit.ts'
 
 export default class ContextEdit extends ContextCommand {
   readonly impact = 'writes'
-  static override summary = 'Edit a context in your editor'
+  static override summary = 'Change a context with flags, or in your editor'
   static override description =
-    'Opens the settings as YAML, including secrets. Invalid text is not saved, and you can edit it again. With --[no-]read-only or --[no-]minimal-requests, it opens no editor and saves only the flags, never NATS_… variables.'
+    'Saves the flags of `context add`, but never NATS_… variables. Without flags, it opens the settings as YAML, including secrets. Invalid text is not saved, and you can edit it again.'
   static override aliases = ['vi']
   static override examples = [
     'nats context edit prod',
     'nats context edit prod --read-only',
-    `EDITOR="sed -i.old 's/^url:.*/url: nats:\\/\\/b.example.net/'" nats context edit prod`,
+    'nats context edit prod --server nats://b.example.net',
   ]
   static override args = {
     name: Args.string({description: 'Context to edit (default: choose from a list)'}),
   }
-  static override flags = {'read-only': saveFlags['read-only']}
+  static override commonFlags = ['server', 'creds', 'description', 'read-only']
+  static override flags = saveFlags
 
   async run() {
     const {args, flags} = await this.parse(ContextEdit)
     const name = args.name ?? (await pickContext('Which context to edit?'))
 
-    if (flags['read-only'] !== undefined || flags['minimal-requests'] !== undefined) {
+    const {typedFlags} = this
+    const typed = Object.fromEntries(
+      Object.entries(flags).filter(([flag]) => typedFlags.includes(flag)),
+    )
+    if (flags.select || flags.embed || Object.keys(givenSettings(typed, {}).settings).length > 0) {
       // This fails for a misspelt name, which `save` would create.
       readContext(name)
-      return this.save(name, flags, {env: {}})
+      return this.save(name, typed, {env: {}})
     }
 
+    this.warnOfIgnored()
     const {context, changed} = await editContext(name, this.warn)
 
     if (!changed) this.notice('Nothing changed')

@@ -1,5 +1,4 @@
 import {CliError} from '../../lib/core/base/errors.ts'
-import {NatsCommand} from '../../lib/core/command.ts'
 import type {Probe} from '../../lib/core/connection/probe.ts'
 import {
   probeSections,
@@ -11,6 +10,7 @@ import {
 } from '../../lib/core/connection/settings/explain.ts'
 import {Args, examples, Flags} from '../../lib/core/flags/flags.ts'
 import {renderRecord} from '../../lib/core/output/layout/record.ts'
+import {ContextCommand} from '../../lib/topics/context/command.ts'
 
 type Explanation = {
   context: string | null
@@ -20,7 +20,7 @@ type Explanation = {
   servers?: Probe[]
 }
 
-export default class ContextExplain extends NatsCommand {
+export default class ContextExplain extends ContextCommand {
   readonly impact = 'reads'
   static override summary = 'Show where each connection setting comes from'
   static override description =
@@ -39,6 +39,7 @@ export default class ContextExplain extends NatsCommand {
 
   async run() {
     const {args, flags} = await this.parse(ContextExplain)
+    this.warnOfIgnored((flag) => args.name === undefined || !flag.endsWith('context'))
     if (args.name !== undefined) this.useContext(args.name)
 
     const settings = await this.settings()

@@ -1,14 +1,14 @@
 import type {GoClient} from '../../lib/core/base/compat.ts'
 import {maskUrls} from '../../lib/core/base/secrets.ts'
-import {NatsCommand} from '../../lib/core/command.ts'
 import {READ_ONLY} from '../../lib/core/connection/context-store/context.ts'
 import {listContexts, selectedContext} from '../../lib/core/connection/context-store/store.ts'
 import {examples, Flags} from '../../lib/core/flags/flags.ts'
 import {renderTable} from '../../lib/core/output/layout/table.ts'
 import {sanitize} from '../../lib/core/output/sanitize.ts'
+import {ContextCommand} from '../../lib/topics/context/command.ts'
 import {maskedContext} from '../../lib/topics/context/render.ts'
 
-export default class ContextLs extends NatsCommand {
+export default class ContextLs extends ContextCommand {
   readonly impact = 'reads'
   static override summary = 'List contexts'
   static override description =
@@ -32,6 +32,7 @@ export default class ContextLs extends NatsCommand {
   /** Contexts have the format of their files; secrets are `***`. */
   async run() {
     const {flags} = await this.parse(ContextLs)
+    this.warnOfIgnored()
 
     const {contexts, broken} = listContexts()
     const selected = selectedContext()

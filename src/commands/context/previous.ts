@@ -10,6 +10,7 @@ export default class ContextPrevious extends ContextCommand {
 
   async run() {
     await this.parse(ContextPrevious)
+    this.warnOfIgnored()
     const name = previousContext()
     if (name === undefined) {
       throw new NotFoundError('no context was selected before', 'select one: nats context select')

@@ -1,4 +1,3 @@
-import {NatsCommand} from '../../lib/core/command.ts'
 import {
   contextExists,
   notFound,
@@ -6,9 +5,9 @@ import {
   selectedContext,
 } from '../../lib/core/connection/context-store/store.ts'
 import {Args, confirmation, examples, override, yes} from '../../lib/core/flags/flags.ts'
-import {pickContext} from '../../lib/topics/context/command.ts'
+import {ContextCommand, pickContext} from '../../lib/topics/context/command.ts'
 
-export default class ContextRm extends NatsCommand {
+export default class ContextRm extends ContextCommand {
   readonly impact = 'deletes'
   static override summary = 'Delete a context'
   static override description =
@@ -22,6 +21,7 @@ export default class ContextRm extends NatsCommand {
 
   async run() {
     const {args, flags} = await this.parse(ContextRm)
+    this.warnOfIgnored()
     const name = args.name ?? (await pickContext('Which context to remove?'))
     const exists = contextExists(name)
     if (!exists && !flags.force) throw notFound(name)

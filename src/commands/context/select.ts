@@ -12,6 +12,7 @@ export default class ContextSelect extends ContextCommand {
 
   async run() {
     const {args} = await this.parse(ContextSelect)
+    this.warnOfIgnored()
     return this.select(args.name ?? (await pickContext('Which context to select?')))
   }
 }

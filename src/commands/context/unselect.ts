@@ -1,14 +1,15 @@
-import {NatsCommand} from '../../lib/core/command.ts'
 import {unselectContext} from '../../lib/core/connection/context-store/store.ts'
 import {examples} from '../../lib/core/flags/flags.ts'
+import {ContextCommand} from '../../lib/topics/context/command.ts'
 
-export default class ContextUnselect extends NatsCommand {
+export default class ContextUnselect extends ContextCommand {
   readonly impact = 'writes'
   static override summary = 'Clear the default context'
   static override examples = examples('')
 
   async run() {
     await this.parse(ContextUnselect)
+    this.warnOfIgnored()
 
     const name = await unselectContext()
 

@@ -1,5 +1,4 @@
 import {CliError, ExitCode} from '../../lib/core/base/errors.ts'
-import {NatsCommand} from '../../lib/core/command.ts'
 import {
   contextExists,
   contextNames,
@@ -7,8 +6,9 @@ import {
 } from '../../lib/core/connection/context-store/store.ts'
 import {Args, examples, Flags} from '../../lib/core/flags/flags.ts'
 import {type ContextCheck, checkContext, renderCheck} from '../../lib/topics/context/check.ts'
+import {ContextCommand} from '../../lib/topics/context/command.ts'
 
-export default class ContextValidate extends NatsCommand {
+export default class ContextValidate extends ContextCommand {
   readonly impact = 'reads'
   static override summary = 'Check contexts for problems'
   static override description =
@@ -19,6 +19,7 @@ export default class ContextValidate extends NatsCommand {
 
   async run() {
     const {args, flags} = await this.parse(ContextValidate)
+    this.warnOfIgnored((flag) => flag === 'timeout' && flags.connect)
     if (args.name !== undefined && !contextExists(args.name)) throw notFound(args.name)
     const names = args.name === undefined ? contextNames() : [args.name]
 

@@ -67,9 +67,14 @@ export type RunningProgram = {
 
 /** The session of `nats shell`, which its commands share. */
 export type Session = ConnectionPool & {
+  /** The words that it puts in front of each command line. */
+  readonly flags: string[]
   /** Runs a command line in its own process. */
   runApart(argv: string[]): Promise<number>
 }
+
+/** The variable with `Session.flags` as JSON, for the commands of a line with a pipe. */
+export const SHELL_FLAGS = 'NATS_SHELL_FLAGS'
 
 export type Topic = {
   id?: string

@@ -17,6 +17,15 @@ function storeOfThree(): Store {
   return store
 }
 
+test('a new context says how to use it, unless one is selected', async () => {
+  const store = new Store()
+  const add = async (name: string) => (await open(store, ['add', name]).done).stdout
+  expect(await add('my office')).toContain("nats context select 'my office'")
+  expect(await add('my office')).not.toContain('context select')
+  await store.succeed(['select', 'my office'])
+  expect(await add('home')).not.toContain('context select')
+})
+
 test('context select without a name offers a list', async () => {
   const store = storeOfThree()
   const terminal = open(store, ['select'])

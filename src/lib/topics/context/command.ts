@@ -1,9 +1,10 @@
 import {resolve} from 'node:path'
 import {CliError, ExitCode, MissingArgument, NotFoundError} from '../../core/base/errors.ts'
-import {quote} from '../../core/base/text.ts'
+import {parsePlainJson} from '../../core/base/json.ts'
+import {quote, quoteForShell} from '../../core/base/text.ts'
 import {parseDecode} from '../../core/codecs/kind.ts'
 import {resolveSchemaFlag} from '../../core/codecs/schema-flag.ts'
-import {NatsCommand} from '../../core/command.ts'
+import {NatsCommand, SHELL_FLAGS} from '../../core/command.ts'
 import {type Context, emptyContext} from '../../core/connection/context-store/context.ts'
 import {
   contextNames,
@@ -17,11 +18,12 @@ import {
 } from '../../core/connection/context-store/store.ts'
 import {parseServers} from '../../core/connection/settings/servers.ts'
 import {booleanSettings, isOn, textSettings} from '../../core/connection/settings/settings.ts'
-import {Flags, force, mayBeEmpty} from '../../core/flags/flags.ts'
+import {Flags, force, globalFlags, mayBeEmpty} from '../../core/flags/flags.ts'
 import type {SchemaFlags} from '../../core/message/encoding.ts'
 import {describeSetting} from '../../core/output/layout/replaced.ts'
 import {pickName} from '../../core/output/prompt/ask.ts'
 import {shouldAsk} from '../../core/output/prompt/questions.ts'
+import {isErrorTerminal} from '../../core/output/terminal.ts'
 import {tryConnection} from './check.ts'
 import {removeOverruled} from './logins.ts'
 import {embedFiles, withAbsolutePaths} from './references.ts'
@@ -37,7 +39,7 @@ const paths = (helpValue: string, summary: string) =>
     summary: `${summary} (repeatable)`,
   })
 
-/** The flags of `add` and `copy` besides the connection flags, which they save. */
+/** The flags of `add`, `copy` and `edit` besides the connection flags, which they save. */
 export const saveFlags = {
   description: Flags.string({
     ...mayBeEmpty,
@@ -72,8 +74,36 @@ export const saveFlags = {
   force,
 }
 
-/** The base of commands that show a context. */
+/** The connection flags that only concern the output, and so apply to every command. */
+const OUTPUT_FLAGS = ['json', 'colors', 'trace']
+
+/** The base of all context commands. */
 export abstract class ContextCommand extends NatsCommand {
+  /** The names of the flags on the command line, without those that `nats shell` puts in front. */
+  protected get typedFlags(): string[] {
+    const added =
+      NatsCommand.program?.session?.flags ??
+      (parsePlainJson(process.env[SHELL_FLAGS] || '[]') as string[])
+    const start = added.every((word, at) => this.argv[at] === word) ? added.length : 0
+    return this.tokens.flatMap((token) =>
+      'flag' in token && token.at >= start ? token.flag.name : [],
+    )
+  }
+
+  /** Warns of each connection flag that the command does not use. */
+  protected warnOfIgnored(isUsed: (flag: string) => unknown = () => false): void {
+    for (const flag of new Set(this.typedFlags)) {
+      if (!(flag in globalFlags) || OUTPUT_FLAGS.includes(flag) || isUsed(flag)) continue
+      this.warn(`WARNING: --${flag} is ignored${this.explainIgnored(flag)}`)
+    }
+  }
+
+  private explainIgnored(flag: string): string {
+    if (savedSettings[flag]?.key) return '; to save it, pass it to `nats context edit NAME`'
+    if (flag in savedSettings) return '; contexts do not save it'
+    return this.ctor.args?.name ? '; this command takes the context as an argument' : ''
+  }
+
   protected show(saved: SavedContext, connection?: ConnectionResult): MaskedContext {
     this.log(renderContext(saved, connection))
     return maskedContext(saved, connection)
@@ -108,6 +138,10 @@ export abstract class ContextCommand extends NatsCommand {
       },
     {source, env = process.env}: {source?: string; env?: NodeJS.ProcessEnv} = {},
   ): Promise<MaskedContext> {
+    this.warnOfIgnored(
+      (flag) =>
+        savedSettings[flag]?.key || flag === 'no-context' || (flag === 'timeout' && flags.select),
+    )
     const given = givenSettings({...flags, ...(await resolveSchemas(flags))}, env)
     given.settings = withAbsolutePaths(given.settings)
     const {url} = given.settings
@@ -126,7 +160,8 @@ export abstract class ContextCommand extends NatsCommand {
 
     // The question comes before the lock, for which other commands would wait.
     const title = copied ? `the copy "${name}"` : `context "${name}"`
-    let merged = merge(readIfSaved(name))
+    const before = readIfSaved(name)
+    let merged = merge(before)
     const hint =
       given.variables.length > 0
         ? `To save only the flags, unset ${given.variables.join(', ')}`
@@ -149,10 +184,16 @@ export abstract class ContextCommand extends NatsCommand {
     }
 
     const saved = {name, path: contextPath(name), context}
-    if (!flags.select) return this.show(saved)
+    if (flags.select) {
+      await selectContext(name)
+      return this.show(saved, await tryConnection(saved, flags, this.warn))
+    }
 
-    await selectContext(name)
-    return this.show(saved, await tryConnection(saved, flags, this.warn))
+    const record = this.show(saved)
+    if (!before && isErrorTerminal() && !selectedContext() && !process.env.NATS_CONTEXT) {
+      this.notice(`To use this context by default: nats context select ${quoteForShell(name)}`)
+    }
+    return record
   }
 }
 

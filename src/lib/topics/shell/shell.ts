@@ -4,7 +4,12 @@ import type {Readable} from 'node:stream'
 import {chooseExitCode} from '../../core/base/compat.ts'
 import {describeError, UsageError} from '../../core/base/errors.ts'
 import {quote, quoteForShell} from '../../core/base/text.ts'
-import type {GlobalFlags, RunningProgram, Session} from '../../core/command.ts'
+import {
+  type GlobalFlags,
+  type RunningProgram,
+  type Session,
+  SHELL_FLAGS,
+} from '../../core/command.ts'
 import {ConnectionPool} from '../../core/connection/pool.ts'
 import {globalFlags} from '../../core/flags/flags.ts'
 import {isWindows} from '../../core/os/platform.ts'
@@ -284,6 +289,10 @@ export class Shell implements Session {
     return code
   }
 
+  get flags(): string[] {
+    return this.settings.words
+  }
+
   /** Sockets that were opened by the running command. */
   private sockets: unknown[] = []
 
@@ -305,7 +314,8 @@ export class Shell implements Session {
 
   /** Runs a script in the user's shell, in which `nats` is this program with the same settings. */
   private runScript(script: string, cmd?: CmdScript): Promise<number> {
-    const {env} = this.settings.forPrograms()
+    const {env, words} = this.settings.forPrograms()
+    env[SHELL_FLAGS] = JSON.stringify(words)
     if (cmd) return this.runProgram([cmd.finish(script)], {...env, ...cmd.env}, {shell: true})
 
     const {SHELL = ''} = process.env
