@@ -255,7 +255,7 @@ describe('credentials', () => {
     const expired = await secretFile('expired.creds', operator.user('late', {expiresIn: -60}).creds)
     for (const creds of [revoked, expired]) {
       expect(await probe('operator', ['--creds', creds])).toMatchObject(
-        refused('.*rejected credentials file \\(--creds\\)\n'),
+        refused('.*rejected credentials file \\(--creds\\)(, which expired on .*)?\n'),
       )
     }
   })

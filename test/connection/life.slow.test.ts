@@ -152,7 +152,7 @@ describe('a user who loses access', () => {
       />>> Disconnected due to: User Authentication Expired, will attempt reconnect\n/,
     )
     expect(stderr).toMatch(
-      /nats: error: lost the connection to nats:\/\/[\d.:]+: .+: the server rejected credentials file \(--creds\)\n/,
+      /nats: error: lost the connection to nats:\/\/[\d.:]+: .+: the server rejected credentials file \(--creds\), which expired on [\d :-]+\n/,
     )
     expect({code, stdout}).toEqual({code: 4, stdout: ''})
   })

@@ -85,7 +85,7 @@ describe('no connection', () => {
     expect(await probe(dead)).toMatchObject({
       code: 5,
       stdout: '',
-      stderr: `nats: error: cannot connect to ${dead}: connection refused\nnats: hint: no servers available for connection; to start one for testing: nats server run --port ${new URL(dead).port}\n`,
+      stderr: `nats: error: cannot connect to ${dead}: connection refused\nnats: hint: no servers available for connection; to start one for testing: nats server run --jetstream --port ${new URL(dead).port}\n`,
     })
   })
 
@@ -153,7 +153,7 @@ describe('a full server', () => {
     const {code, stderr} = await probe(address(full))
     await guest.close()
     expect(code).toBe(5)
-    expect(stderr).toContain('maximum connections exceeded')
+    expect(stderr).toMatch(/maximum connections exceeded.*\n.*raise its `max_connections`/)
   })
 })
 

@@ -69,8 +69,11 @@ async function createAuthenticator(login: Login, settings: Settings): Promise<Au
   // Several kinds may be sent together, as with multiAuthenticator of nats.js.
   // A JWT needs no nkey, which a server with nkey users would prefer to the password.
   const omitted = pass !== undefined && login.key?.kind !== 'nkey' ? {nkey: undefined} : {}
-  return (nonce) =>
-    ({user, pass, auth_token, ...sign?.(nonce), ...omitted}) as ReturnType<Authenticator>
+  return (nonce) => {
+    const signed = sign?.(nonce) as {jwt?: string} | undefined
+    login.jwt = signed?.jwt
+    return {user, pass, auth_token, ...signed, ...omitted} as ReturnType<Authenticator>
+  }
 }
 
 const HTTP_NOTICE_MS = 300

@@ -1,11 +1,12 @@
 import {CliError, ExitCode} from '../base/errors.ts'
-import {quote} from '../base/text.ts'
-import {goDuration} from '../output/human.ts'
+import {joinWithAnd, quote, quoteForShell} from '../base/text.ts'
+import {dateTime, goDuration, shortList} from '../output/human.ts'
 import {ClosedByPeer, isLateLogin, rejectsCredentials, ServerFault} from '../wire/fault.ts'
 import {ProxyRefusal} from '../wire/http-proxy.ts'
 import {type ConnectStage, formatUrl, isWebSocket, type Server} from '../wire/server.ts'
 import {NoTlsOffered} from '../wire/transport.ts'
-import type {Login} from './login/auth.ts'
+import {contextNames, selectedContext} from './context-store/store.ts'
+import {type Login, readClaims} from './login/auth.ts'
 import {findProxy} from './settings/proxy.ts'
 import {describeSource, type Settings} from './settings/settings.ts'
 import {explainInvalidCertificate} from './tls/invalid-certificate.ts'
@@ -32,6 +33,8 @@ export const HTTP_HINT =
   'an http:// address is usually a monitoring port: `nats top` and `nats server list`, `info`, `report` and `doctor` read it with --monitor URL'
 const CHECK_LOG = 'check the log of the server'
 const CHECK_PATH = 'check the server, and any proxy or load balancer in front of it'
+/** A server sends these refusals unencrypted, when the client has begun the TLS handshake. */
+const MAY_BE_FULL = 'it may have reached its `max_connections` or `connection_rate_limit`'
 const CHECK_NETWORK = 'check the address, and the network of this machine'
 
 export function explainFailure(attempt: Attempt): ConnectionFailure {
@@ -40,7 +43,22 @@ export function explainFailure(attempt: Attempt): ConnectionFailure {
   const [problem, hint, exitCode = Unreachable] = explain(attempt)
   const server = `${formatUrl(attempt.server)}${from}`
   const isHttpPort = attempt.server.isHttp && attempt.stage === 'info'
-  return {server, problem, hint: isHttpPort ? HTTP_HINT : hint + suggestProxy(attempt), exitCode}
+  const hints = isHttpPort ? HTTP_HINT : hint + suggestProxy(attempt) + suggestContext(attempt)
+  return {server, problem, hint: hints, exitCode}
+}
+
+/** Someone who has saved a context probably does not mean the default server. */
+function suggestContext({settings}: Attempt): string {
+  if (settings.server.source.from !== 'default' || settings.context) return ''
+  try {
+    const names = selectedContext() ? [] : contextNames().map(quoteForShell)
+    if (names.length === 0) return ''
+    if (names.length === 1) return `; to use your context: nats context select ${names[0]}`
+    return `; to use one of your contexts (${shortList(names).join(', ')}): nats context select NAME`
+  } catch {
+    // With --no-context, the folder need not be readable.
+    return ''
+  }
 }
 
 /** Scripts have HTTPS_PROXY set for other programs, so it is not used. */
@@ -72,7 +90,7 @@ function explain(attempt: Attempt): Explanation {
     ]
   }
   if (error.name === 'ProtocolError') {
-    return [`the server reports: ${quote(error.message)}`, CHECK_LOG]
+    return [`the server reports: ${quote(error.message)}`, findRemedy(error) ?? CHECK_LOG]
   }
 
   if (isClosed(error)) return explainClose(attempt)
@@ -82,10 +100,11 @@ function explain(attempt: Attempt): Explanation {
 
   const {code = '', message} = rootCause(error)
   if (code === 'ECONNREFUSED') {
+    // A server with JetStream serves this command and the next one, whichever they are.
     const port = server.port === 4222 ? '' : ` --port ${server.port}`
     return [
       'connection refused',
-      `no servers available for connection; to start one for testing: nats server run${port}`,
+      `no servers available for connection; to start one for testing: nats server run --jetstream${port}`,
     ]
   }
 
@@ -143,7 +162,9 @@ function explainClose(attempt: Attempt): Explanation {
   }
 
   if (stage === 'login') return [`${closed} during the login`, CHECK_PATH]
-  if (stage === 'tls') return [`${closed} during the TLS handshake`, CHECK_PATH]
+  if (stage === 'tls') {
+    return [`${closed} during the TLS handshake`, `${CHECK_PATH}; ${MAY_BE_FULL}`]
+  }
   if (stage === 'websocket') {
     // Newer versions of Node report a response that is not HTTP in this way, too.
     const hint = `use nats:// unless this is a websocket port; ${CHECK_PATH}`
@@ -185,20 +206,68 @@ export function refusesLogin(error: Error): boolean {
   )
 }
 
-function explainRefusal({error, login: {sent, unused}}: Attempt): Explanation {
+const RENEW = 'get new credentials, for example with `nats auth user credential`'
+
+/** What helps, by the reason that a server gives. "Authorization Violation" stands for all others. */
+const REMEDIES: [reason: RegExp, hint: string][] = [
+  [
+    /maximum account active connections/i,
+    'the account has reached its connection limit: close a connection, or raise `max_connections` of the account (with JWTs: `nats auth account edit --connections`)',
+  ],
+  [
+    /maximum connections/i,
+    'the server has reached its connection limit: close a connection, or raise its `max_connections`',
+  ],
+  [/account authentication expired/i, 'renew the account: `nats auth account edit --expiry`'],
+  [/user authentication (expired|revoked)/i, RENEW],
+  [/account registration/i, CHECK_LOG],
+]
+
+const findRemedy = ({message}: Error): string | undefined =>
+  REMEDIES.find(([reason]) => reason.test(message))?.[1]
+
+/** Servers do not say why they reject a JWT, but its claims show some of the reasons. */
+function explainJwt(jwt: string): {fact?: string; hint: string} {
+  const {exp = 0, nbf = 0, nats} = readClaims(jwt)
+  const now = Date.now() / 1000
+  const date = (seconds: number) => dateTime(new Date(seconds * 1000))
+  if (exp > 0 && exp <= now) return {fact: `expired on ${date(exp)}`, hint: RENEW}
+  if (nbf > now) {
+    return {fact: `is not valid before ${date(nbf)}`, hint: 'wait, or get other credentials'}
+  }
+
+  const restrictions = [
+    ...(nats?.src ? ['addresses'] : []),
+    ...(nats?.times ? ['times of day'] : []),
+    ...(nats?.allowed_connection_types ? ['connection types'] : []),
+  ]
+  const cause =
+    restrictions.length > 0
+      ? `the user is limited to certain ${joinWithAnd(restrictions)}`
+      : 'the user may be revoked, or its account expired or unknown to the server'
+  return {hint: `${cause}; a server started with --debug logs the reason`}
+}
+
+function explainRefusal({error, login: {sent, unused, jwt}}: Attempt): Explanation {
   const reason = error.message.replace(/\b[a-z]/g, (letter) => letter.toUpperCase())
   const notSent = unused.length > 0 ? `; not sent: ${unused.join('; ')}` : ''
-  return sent.length === 0
-    ? [
-        `${reason}: the server requires credentials, but none were sent${notSent}`,
-        'give --user and --password, --token, --creds or --nkey, or a context with credentials',
-        Auth,
-      ]
-    : [
-        `${reason}: the server rejected ${sent.join(' and ')}${notSent}`,
-        'check the credentials; `nats context explain` shows their sources',
-        Auth,
-      ]
+  const rejected = `${reason}: the server rejected ${sent.join(' and ')}`
+  const {fact, hint} = jwt ? explainJwt(jwt) : {}
+  if (fact) return [`${rejected}, which ${fact}${notSent}`, hint!, Auth]
+
+  const remedy = findRemedy(error)
+  if (remedy) return [remedy === RENEW ? rejected : reason, remedy, Auth]
+  if (sent.length === 0) {
+    return [
+      `${reason}: the server requires credentials, but none were sent${notSent}`,
+      'give --user and --password, --token, --creds or --nkey, or a context with credentials',
+      Auth,
+    ]
+  }
+
+  // Beside a password or a token, the JWT is only the sentinel of an auth callout.
+  const check = 'check the credentials; `nats context explain` shows their sources'
+  return [rejected + notSent, hint && sent.length === 1 ? hint : check, Auth]
 }
 
 function explainProxy({error, settings, server}: Attempt): Explanation {
@@ -261,6 +330,10 @@ function explainTls(attempt: Attempt): Explanation | undefined {
   }
   if (NOT_TLS.test(code) && (isWebSocket(server) || settings.tlsfirst.value)) {
     return ['the server does not start with TLS', suggestPlainStart(attempt)]
+  }
+
+  if (NOT_TLS.test(code)) {
+    return ['the server did not answer with TLS', `${CHECK_LOG}; ${MAY_BE_FULL}`]
   }
 
   // TLS 1.2 has the same alert for a missing certificate as for having no cipher in common.

@@ -1,5 +1,5 @@
 import type {Msg, NatsConnection} from '@nats-io/nats-core'
-import {CliError, describeError, ExitCode} from '../base/errors.ts'
+import {CliError, describeError, ExitCode, isDenied} from '../base/errors.ts'
 import {parsePlainJson} from '../base/json.ts'
 import {bytes} from '../output/human.ts'
 import {Client} from '../wire/client.ts'
@@ -11,7 +11,7 @@ import type {Settings} from './settings/settings.ts'
 
 export type ProbeStep = {
   step: ConnectStage | 'jetstream'
-  /** `none`: JetStream is not available, and not required. */
+  /** `none`: JetStream is not available and not required, or the user may not ask for it. */
   status: 'ok' | 'none' | 'failed'
   /** Nanoseconds. */
   duration: number
@@ -158,7 +158,9 @@ async function askJetStream(
   try {
     answer = await connection.request(`${prefix}.INFO`, '', {timeout: timeout.value})
   } catch (error) {
-    if (describeError(error).exitCode === ExitCode.NoResponders) return absent('no response')
+    const {message, exitCode} = describeError(error)
+    if (exitCode === ExitCode.NoResponders) return absent('no response')
+    if (isDenied(error)) return {status: 'none', detail: {reason: `not checked: ${message}`}}
     throw error
   }
 

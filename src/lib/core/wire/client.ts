@@ -32,6 +32,8 @@ export class Client implements TransportOwner {
   private lost: string | undefined
   /** Whether the credentials were refused since the last successful login. */
   private wasRefused = false
+  /** Why the server ended the last login. It does not repeat that when it refuses the next one. */
+  private ending: Error | undefined
 
   constructor(options: ClientOptions, first: Server) {
     this.options = options
@@ -151,6 +153,7 @@ export class Client implements TransportOwner {
     if (status.type === 'reconnect') this.loggedIn()
     if (status.type !== 'error') return
 
+    if (/authentication (expired|revoked)/i.test(status.error.message)) this.ending = status.error
     if (rejectsCredentials(status.error)) this.refused(status.error)
     else if (status.error.name === 'ProtocolError') this.reject(status.error)
   }
@@ -158,13 +161,14 @@ export class Client implements TransportOwner {
   private loggedIn(): void {
     this.wasRefused = false
     this.refusal = undefined
+    this.ending = undefined
     this.handler.abortReconnect = false
   }
 
   /** Gives up at the second refusal: one may come from a server that is not ready yet. */
   private refused(error: Error): void {
     if (this.wasRefused) {
-      this.refusal = error
+      this.refusal = this.ending ?? error
       this.handler.abortReconnect = true
     }
     this.wasRefused = true

@@ -1,3 +1,4 @@
+import {parsePlainJson} from '../../base/json.ts'
 import type {Server} from '../../wire/server.ts'
 import {describeSource, rankSources, type Setting, type Settings} from '../settings/settings.ts'
 import {findSystemLogin} from './exec-login.ts'
@@ -11,11 +12,23 @@ export type Login = {
   token?: string
   /** Signs the nonce of the server. */
   key?: {kind: keyof typeof LABELS; setting: Setting}
+  /** The JWT of the last attempt to log in. */
+  jwt?: string
   /** The sent credentials as text, without secrets: `user "app" (NATS_USER)`. */
   sent: string[]
   /** The credentials that are not sent, and why. */
   unused: string[]
 }
+
+/** The claims of a user that restrict its logins. `exp` and `nbf` are in seconds since 1970. */
+export type LoginClaims = {
+  exp?: number
+  nbf?: number
+  nats?: {src?: unknown; times?: unknown; allowed_connection_types?: unknown}
+}
+
+export const readClaims = (jwt: string): LoginClaims =>
+  parsePlainJson(Buffer.from(jwt.split('.')[1]!, 'base64url').toString()) ?? {}
 
 type UserAndPassword = {user: Setting; password: Setting}
 

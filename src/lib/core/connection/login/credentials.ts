@@ -9,7 +9,7 @@ import {
   type SettingName,
   type Settings,
 } from '../settings/settings.ts'
-import type {Login} from './auth.ts'
+import {type Login, type LoginClaims, readClaims} from './auth.ts'
 import {opener, shownLocation} from './location.ts'
 
 const encode = (text: string) => new TextEncoder().encode(text)
@@ -77,10 +77,9 @@ function checked(sign: Authenticator): Authenticator {
   return sign
 }
 
-/** The claims in a credentials file; `exp` is in seconds since 1970. */
-export async function credentialClaims(setting: Setting): Promise<{exp?: number}> {
-  const jwt = findJwt((await opener(setting, 'creds'))(), setting, 'creds')
-  return parsePlainJson(Buffer.from(jwt.split('.')[1]!, 'base64url').toString()) as {exp?: number}
+/** The claims in a credentials file. */
+export async function credentialClaims(setting: Setting): Promise<LoginClaims> {
+  return readClaims(findJwt((await opener(setting, 'creds'))(), setting, 'creds'))
 }
 
 /** Returns a function that reads a JWT or seed, which is given as a value or in a file. */
