@@ -152,7 +152,7 @@ describe('publishing to a single server', () => {
 
     const {stderr, code} = await running.done
     expect(withoutTimes(stderr)).toMatch(
-      /Stored 1 message\nnats: error: no connection to a server for 1s\n/,
+      /Stored 1 message\nnats: error: no connection to a server for 1s\nnats: hint: raise --timeout/,
     )
     expect(code).toBe(5)
   })

@@ -33,6 +33,7 @@ test('publishing ends with exit code 5 if the server does not come back before -
 
   const {stderr, code} = await running.done
   expect(stderr).toContain('Published 1 message before that\nnats: error: the connection was lost')
+  expect(stderr).toContain('hint: raise --timeout')
   expect(code).toBe(5)
 })
 

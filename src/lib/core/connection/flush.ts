@@ -3,6 +3,8 @@ import {CliError, ExitCode, isDenied} from '../base/errors.ts'
 import {waitedTime} from '../output/human.ts'
 import {Wait} from '../wire/wait.ts'
 
+export const RECONNECT_HINT = 'raise --timeout to wait longer for a reconnect'
+
 /**
  * Waits until the server has processed all sent data. Also fails if the server refused a
  * publication.

@@ -1,7 +1,7 @@
 import type {NatsConnection} from '@nats-io/nats-core'
 import {CliError, ExitCode} from '../../core/base/errors.ts'
 import {delay} from '../../core/base/timer.ts'
-import {flushWithin} from '../../core/connection/flush.ts'
+import {flushWithin, RECONNECT_HINT} from '../../core/connection/flush.ts'
 import {getServerInfo} from '../../core/connection/settings/servers.ts'
 import type {Composer, NumberedOutgoing} from '../../core/message/composer.ts'
 import {createHeaderBlock, type Outgoing} from '../../core/message/outgoing.ts'
@@ -148,7 +148,10 @@ export class Publisher {
     const end = performance.now() + this.options.timeout
     for (;;) {
       const left = end - performance.now()
-      if (left <= 0) throw error
+      if (left <= 0) {
+        error.hint ??= RECONNECT_HINT
+        throw error
+      }
       try {
         return await flushWithin(this.nc, left)
       } catch {

@@ -1,6 +1,7 @@
 import {nuid} from '@nats-io/nats-core'
 import {CliError, ExitCode, isDenied, toCliError} from '../../base/errors.ts'
 import {setCheckInterval} from '../../base/timer.ts'
+import {RECONNECT_HINT} from '../../connection/flush.ts'
 import {getServerInfo} from '../../connection/settings/servers.ts'
 import {watchLife} from '../../connection/watch.ts'
 import {createHeaderBlock, type Outgoing} from '../../message/outgoing.ts'
@@ -181,6 +182,7 @@ export class StreamPublisher<T extends Outgoing = Outgoing> {
       if (!(await this.condition.until(() => this.connected || isAborted(), timeout))) {
         throw new CliError(`no connection to a server for ${goDuration(timeout)}`, {
           exitCode: ExitCode.Unreachable,
+          hint: RECONNECT_HINT,
         })
       }
       await this.condition.until(
