@@ -4,15 +4,26 @@ import {beforeAll, describe, expect, test} from 'vitest'
 import {temporaryFolder} from '../../support/lifetime.ts'
 import {nats} from '../../support/run/cli.ts'
 import {connectTo, until} from '../../support/servers/client.ts'
-import {startCluster, startServer, type TestServer} from '../../support/servers/server.ts'
+import {
+  freePorts,
+  startCluster,
+  startServer,
+  type TestServer,
+} from '../../support/servers/server.ts'
 
 const page = readFileSync(new URL('../../../docs/guides/permissions.md', import.meta.url), 'utf8')
 const roles = new Map(
   [...page.matchAll(/^(\w+) = \{.*?^\}/gms)].map(([text, name]) => [name!, text]),
 )
-const users = [...roles.keys()].map((name) => `{user: ${name}, password: p, permissions: $${name}}`)
-const config = `${[...roles.values()].join('\n')}
-authorization {users: [{user: admin, password: p}, ${users.join(', ')}]}`
+const pasted = [...page.matchAll(/^```text\n(.*?)^```/gms)].map(([, text]) => text).join('')
+const users = new Map(
+  [...page.matchAll(/user: (\w+).*\$(\w+)/g)].map(([, user, role]) => [role!, user!]),
+)
+const withAdmin = (text: string) =>
+  text.replace('users: [', 'users: [{user: admin, password: CHANGE_ME}')
+const config = withAdmin(pasted)
+const loginAt = ({port}: TestServer, role: string) =>
+  `nats://${users.get(role) ?? role}:CHANGE_ME@127.0.0.1:${port}`
 
 // A push consumer stops after 2 MiB without flow control.
 const COUNT = 300
@@ -138,9 +149,76 @@ test('the example for nats auth grants the subjects of the worker', async () => 
   }
 })
 
+test.each([...roles])(
+  'the server accepts %s alone, with its line of the users',
+  async (role, text) => {
+    const assignment = pasted
+      .slice(pasted.indexOf('authorization'))
+      .replace(/.*permissions: \$(\w+).*\n/g, (line, name) => (name === role ? line : ''))
+    const server = await startServer({config: `${text}\n${assignment}`})
+    expect((await nats(`-s ${loginAt(server, role)} context explain --connect`)).code).toBe(0)
+  },
+)
+
+/** Creates what the roles use, and returns a command of each that needs JetStream. */
+async function prepareRoles(server: TestServer): Promise<[role: string, line: string][]> {
+  for (const line of [
+    'stream add ORDERS --subjects orders.* --defaults',
+    'consumer add ORDERS PACKER --pull --defaults',
+    'kv add CONFIG',
+    'object add FILES',
+  ]) {
+    expect((await nats(`-s ${loginAt(server, 'admin')} ${line}`)).code, line).toBe(0)
+  }
+  return [
+    ['PUBLISHER', 'pub orders.new tea --jetstream'],
+    ['WORKER', 'consumer next ORDERS PACKER'],
+    ['READER', 'stream cat ORDERS'],
+    ['BUCKET_USER', 'kv put CONFIG colour red'],
+    ['BUCKET_USER', 'kv get CONFIG colour'],
+    ['BUCKET_USER', 'kv history CONFIG colour'],
+    ['OBJECT_USER', 'object put FILES large'],
+    ['OBJECT_USER', 'object cat FILES large'],
+    ['MONITORING', 'stream report'],
+  ]
+}
+
+async function runRoles(server: TestServer, lines: [string, string][], flags = '') {
+  for (const [role, line] of lines) {
+    const {code, stderr} = await nats(`-s ${loginAt(server, role)} ${line}${flags}`, {cwd})
+    expect(code, `${line}: ${stderr}`).toBe(0)
+  }
+  expect(server.log()).not.toContain('Violation')
+}
+
+test('the roles work with the longer acknowledgement subjects', async () => {
+  const flags = 'feature_flags {js_ack_fc_v2: true}'
+  const server = await startServer({jetstream: true, config: `${config}\n${flags}`})
+  await runRoles(server, await prepareRoles(server))
+})
+
+test('the roles work in their own domain, and with the replacements in another', async () => {
+  const [port] = await freePorts(1)
+  const hub = await startServer({
+    jetstream: true,
+    config: `${config}\njetstream {domain: hub}\nleafnodes {port: ${port}}`,
+  })
+  await runRoles(hub, await prepareRoles(hub), ' --js-domain hub')
+
+  let replaced = config
+  for (const [, from, to] of page.matchAll(/`(\$\S+)` with `(\$\S+)`/g)) {
+    replaced = replaced.replaceAll(from!, () => to!)
+  }
+  const remote = `nats-leaf://admin:CHANGE_ME@127.0.0.1:${port}`
+  const leaf = await startServer({config: `${replaced}\nleafnodes {remotes: [{url: "${remote}"}]}`})
+  const onHub = (line: string) => nats(`-s ${loginAt(leaf, 'admin')} ${line} --js-domain hub`)
+  await until(async () => (await onHub('object rm FILES large -f')).code === 0)
+  await runRoles(leaf, await prepareRoles(hub), ' --js-domain hub')
+})
+
 describe.each([1, 3])('with %i servers', (size) => {
   let server: TestServer
-  const login = (user: string) => `nats://${user}:p@127.0.0.1:${server.port}`
+  const login = (user: string) => loginAt(server, user)
 
   beforeAll(async () => {
     server =
