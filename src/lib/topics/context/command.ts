@@ -184,6 +184,7 @@ export abstract class ContextCommand extends NatsCommand {
     }
 
     const saved = {name, path: contextPath(name), context}
+    this.changes.conclude(`Context ${name} was ${before ? 'updated' : 'created'}`)
     if (flags.select) {
       await selectContext(name)
       return this.show(saved, await tryConnection(saved, flags, this.warn))

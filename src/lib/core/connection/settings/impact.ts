@@ -4,7 +4,7 @@
  * - `reads` changes nothing.
  * - `writes` creates or changes something. If the server deletes data as a consequence, the command
  *   announces that.
- * - `deletes` removes or consumes data, or can be used to.
+ * - `deletes` can delete or consume data.
  */
 export type Impact = 'reads' | 'writes' | 'deletes'
 
