@@ -208,7 +208,7 @@ export class Connections {
     return withLoginOf(name, await this.settings())
   }
 
-  /** Makes a connection that of `connect`, unless it has one. */
+  /** Lets `connect` return this connection, unless another one is open already. */
   private keep(connection: Promise<NatsConnection>): Promise<NatsConnection> {
     this.connection ??= connection
     return connection
