@@ -189,7 +189,8 @@ async function reportError(error: unknown): Promise<number> {
     if (error instanceof OutputClosed) return ExitCode.Done
 
     if (index && (error instanceof UnknownCommand || error instanceof UnknownLeadingFlag)) {
-      described.hint = ((await load('help')) as Help).suggest(error, index) ?? error.hint
+      described.hint =
+        error.advice ?? ((await load('help')) as Help).suggest(error, index) ?? error.hint
     }
     await printError(described)
   } catch {

@@ -1,5 +1,6 @@
 import {CliError, Exit, ExitCode} from '../lib/core/base/errors.ts'
 import {toJson} from '../lib/core/base/json.ts'
+import {shellLine} from '../lib/core/base/text.ts'
 import {NatsCommand} from '../lib/core/command.ts'
 import {confirmation, examples, Flags, repeatable} from '../lib/core/flags/flags.ts'
 import {isLoss} from '../lib/core/jetstream/api/destructive/loss.ts'
@@ -150,7 +151,9 @@ export default class Apply extends NatsCommand {
     )
 
     // Name all missing flags at once, instead of one in each run.
-    const missing = [...new Set(losses.map(({stream}) => `--allow-delete ${stream}`))].join(' ')
+    const missing = [
+      ...new Set(losses.map(({stream}) => shellLine`--allow-delete ${stream}`)),
+    ].join(' ')
     for (const change of losses) {
       await this.changes.confirm(
         `${formatAssetTitle(change)}: ${describeLoss(change, change)[0]}. Continue?`,

@@ -12,7 +12,7 @@ import {
 } from '../lib/core/flags/flags.ts'
 import {checkName} from '../lib/core/jetstream/api/name.ts'
 import {checkSubject} from '../lib/core/message/subject.ts'
-import {warnOfUnlikelySubjects} from '../lib/core/message/subject-notes.ts'
+import {warnOfUnlikelySubjects} from '../lib/core/message/unlikely-subject.ts'
 import {OutputStream} from '../lib/core/output/pipe/stream.ts'
 import {SEVERITIES} from '../lib/topics/events/describe.ts'
 import {eventWriter} from '../lib/topics/events/event.ts'

@@ -21,7 +21,7 @@ import {
   renderBody,
 } from '../lib/core/message/record.ts'
 import {checkQueue, checkSubject, hasWildcard} from '../lib/core/message/subject.ts'
-import {warnOfUnlikelySubjects} from '../lib/core/message/subject-notes.ts'
+import {warnOfUnlikelySubjects} from '../lib/core/message/unlikely-subject.ts'
 import {write} from '../lib/core/output/stdout.ts'
 import {compileAnswer, MAX_COMMANDS, respond} from '../lib/topics/service/responder.ts'
 

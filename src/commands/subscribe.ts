@@ -1,6 +1,6 @@
 import {NatsCommand} from '../lib/core/command.ts'
 import {Args, examples} from '../lib/core/flags/flags.ts'
-import {warnOfUnlikelySubjects} from '../lib/core/message/subject-notes.ts'
+import {warnOfUnlikelySubjects} from '../lib/core/message/unlikely-subject.ts'
 import {COMMAND_HELP} from '../lib/topics/subscribe/command-flags.ts'
 import {openDelivery} from '../lib/topics/subscribe/delivery.ts'
 import {

@@ -1,6 +1,6 @@
 import {Args, examples} from '../lib/core/flags/flags.ts'
 import {checkSubject} from '../lib/core/message/subject.ts'
-import {warnOfUnlikelySubjects} from '../lib/core/message/subject-notes.ts'
+import {warnOfUnlikelySubjects} from '../lib/core/message/unlikely-subject.ts'
 import {dateTime} from '../lib/core/output/human.ts'
 import {renderTable} from '../lib/core/output/layout/table.ts'
 import {

@@ -4,12 +4,14 @@ import {expect, test} from 'vitest'
 import {CHECKS} from '../../src/lib/topics/diagnosis/doctor.ts'
 import {findFirstCommand, leadsWithDeletion} from '../support/program/advice.ts'
 import {commands, ROOT} from '../support/program/build.ts'
+import {findFaultyHints, findUnknownCommands} from '../support/program/suggested.ts'
 
 // People run the first command that a message names, also in the middle of an incident. The
 // findings of `lint` are put together at run time, and checked in its own tests.
 
 const STRINGS = /'(?:\\.|[^'\\\n])*'|"(?:\\.|[^"\\\n])*"|`(?:\\.|\$\{[^}]*\}|[^`\\])*`/g
 const COMMENTS = /^\s*(\/\/|\/?\*).*$/gm
+const SHELL_LINE = /\$\{shellLine`([^`]*)`\}/g
 /** Help is no advice. */
 const HELP = /static override (description|examples) =[\s\S]*?(?=\n {2}static )/g
 
@@ -19,6 +21,7 @@ const ASKED: {[file: string]: string} = {
   'lib/core/connection/context-store/context.ts':
     'no command can show a context that cannot be read',
   'commands/server/cluster/rescue.ts': 'a rescue only serves to remove servers',
+  'lib/topics/apply/follow.ts': 'the user has edited the files, and apply asks before it deletes',
   'lib/topics/bench/old-form.ts': 'it translates a command line that consumes',
   'lib/core/jetstream/consume/push.ts': 'the user is consuming, and asked for these messages',
 }
@@ -31,7 +34,8 @@ const deleting = commands
 
 function listMessages(file: string): string[] {
   const code = readFileSync(join(ROOT, 'src', file), 'utf8')
-  const strings = code.replace(COMMENTS, '').replace(HELP, '').match(STRINGS) ?? []
+  const strings =
+    code.replace(COMMENTS, '').replace(HELP, '').replace(SHELL_LINE, '$1').match(STRINGS) ?? []
   return strings.map((text) => text.slice(1, -1)).filter((text) => !DESCRIPTION.test(text))
 }
 
@@ -66,4 +70,35 @@ test('each check of doctor ends in a command that does not delete', () => {
     ({more}) => !findFirstCommand(more) || leadsWithDeletion(more),
   )
   expect(unsafe).toEqual([])
+})
+
+test.each([
+  ['run: nats bench js pub SUBJECT', 1],
+  ['`nats stream list-all` lists them', 1],
+  ['allow them: nats stream edit A --allow-nothing', 1],
+  ['see `nats help nothing`', 1],
+  ['add --defaults', 1],
+  ['add --names, or --context dev', 0],
+  ['`nats stream report` has --watch', 0],
+  ["nats --js-domain hub stream purge 'A --x' --subject 'a.>' --force, then nats help flags", 0],
+  ['update nats to export them', 0],
+])('whether the hint "%s" of stream ls has faults: %i', (hint, count) => {
+  const faults = findFaultyHints(`nats: hint: ${hint}`, ['stream', 'ls'])
+  expect(Math.min(faults.length, 1), faults.join()).toBe(count)
+})
+
+// Each run in a test has its hints checked. This covers the texts that no test provokes.
+test('the commands that the source suggests exist, with their flags', () => {
+  const faults = readdirSync(join(ROOT, 'src'), {recursive: true, encoding: 'utf8'})
+    // That file has the descriptions of streams.
+    .filter((file) => file.endsWith('.ts') && !file.endsWith('own-stream.ts'))
+    .flatMap((file) => {
+      const code = readFileSync(join(ROOT, 'src', file), 'utf8')
+        .replace(COMMENTS, '')
+        .replace(/(?<=[a-z])\$\{[^{}`]*\}/g, '')
+        .replace(/\$\{[^{}`]*\}/g, '$')
+        .replace(/\\[`n]/g, '`')
+      return findUnknownCommands(code).map((line) => `${file}: ${line}`)
+    })
+  expect(faults).toEqual([])
 })

@@ -1,6 +1,6 @@
 import {existsSync} from 'node:fs'
 import {CliError, ExitCode} from '../../lib/core/base/errors.ts'
-import {quoteForShell} from '../../lib/core/base/text.ts'
+import {quoteForShell, shellLine} from '../../lib/core/base/text.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
 import {checkName, emptyContext} from '../../lib/core/connection/context-store/context.ts'
 import {
@@ -168,14 +168,14 @@ export default class AuthInit extends NatsCommand {
 
     if (existing && created.some(({kind}) => kind === 'Accounts')) {
       this.notice(
-        `running servers do not know account ${flags.account} yet: nats auth account push ${flags.account}`,
+        `running servers do not know account ${flags.account} yet: ${shellLine`nats auth account push ${flags.account}`}`,
       )
     }
 
     this.notice(
-      `start a server with it: nats-server -c ${output === '-' ? 'FILE' : quoteForShell(output)}, or to try it: nats server run --operator ${quoteForShell(name)}`,
+      `start a server with it: nats-server -c ${output === '-' ? 'FILE' : quoteForShell(output)}, or to try it: ${shellLine`nats server run --operator ${name}`}`,
     )
-    this.notice(`then log in: nats rtt --context ${quoteForShell(name)}`)
+    this.notice(`then log in: ${shellLine`nats rtt --context ${name}`}`)
 
     return {
       operator: name,
@@ -198,12 +198,12 @@ function refuseOtherUrls(name: string, known: string[], wanted: string[]): void 
     {
       what: `operator ${name}`,
       urls: known.join(','),
-      change: `nats auth operator edit ${name} --service URL`,
+      change: shellLine`nats auth operator edit ${name} --service URL`,
     },
     ...contexts.map((context) => ({
       what: `context ${context}`,
       urls: readContext(context).url,
-      change: `nats context add ${context} --server URL`,
+      change: shellLine`nats context add ${context} --server URL`,
     })),
   ]
 

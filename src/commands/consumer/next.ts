@@ -1,4 +1,5 @@
 import {CliError, UsageError} from '../../lib/core/base/errors.ts'
+import {shellLine} from '../../lib/core/base/text.ts'
 import {PRINT_CONTRADICTIONS, printFlags} from '../../lib/core/codecs/flags.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
 import {Args, count, durationFlag, examples, Flags, withGroups} from '../../lib/core/flags/flags.ts'
@@ -67,7 +68,7 @@ ${COMMAND_HELP}`
     if (command && flags.count === 0) {
       throw new UsageError(
         '--count 0 would run --command for no message',
-        `to process all messages, use: nats sub --stream ${args.stream} --durable ${args.consumer} --command …`,
+        `to process all messages, use: ${shellLine`nats sub --stream ${args.stream} --durable ${args.consumer} --command …`}`,
       )
     }
 
@@ -83,7 +84,7 @@ ${COMMAND_HELP}`
     )
     if (isPush(info.config)) {
       throw new CliError(`${stream} > ${consumer} is a push consumer`, {
-        hint: `see what it pushes: nats consumer sub ${stream} ${consumer}`,
+        hint: `see what it pushes: ${shellLine`nats consumer sub ${stream} ${consumer}`}`,
       })
     }
 

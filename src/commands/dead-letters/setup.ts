@@ -1,5 +1,5 @@
 import {CliError, ExitCode} from '../../lib/core/base/errors.ts'
-import {quoteForShell} from '../../lib/core/base/text.ts'
+import {shellLine} from '../../lib/core/base/text.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
 import {
   count,
@@ -112,7 +112,7 @@ function checkStore(store: StreamInfo): void {
       `stream ${name} keeps only ${counted(perConsumer, 'dead letter')} of each consumer`,
       {
         exitCode,
-        hint: `remove the limit: nats stream edit ${quoteForShell(name)} --max-msgs-per-subject=-1`,
+        hint: `remove the limit: ${shellLine`nats stream edit ${name} --max-msgs-per-subject=-1`}`,
       },
     )
   }
@@ -121,5 +121,5 @@ function checkStore(store: StreamInfo): void {
 /** The command that adds subjects to a stream. They replace those that they cover. */
 function editLine({config: {name, subjects = []}}: StreamInfo, added: string[]): string {
   const others = subjects.filter((subject) => !added.some((all) => covers(all, subject)))
-  return `nats stream edit ${quoteForShell(name)} --subjects '${[...others, ...added].join(',')}'`
+  return shellLine`nats stream edit ${name} --subjects ${[...others, ...added].join(',')}`
 }

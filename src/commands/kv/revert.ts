@@ -1,4 +1,5 @@
 import {CliError, UsageError} from '../../lib/core/base/errors.ts'
+import {shellLine} from '../../lib/core/base/text.ts'
 import {decodeFlags} from '../../lib/core/codecs/flags.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
 import {examples, Flags, force, sequenceArg} from '../../lib/core/flags/flags.ts'
@@ -44,7 +45,7 @@ ${TTL_NOTE}`
     const bucket = await Bucket.open(await this.jetstream(), args.bucket)
     if (bucket.info?.config.max_msgs_per_subject === 1) {
       throw new CliError('cannot revert key in a bucket where history=1', {
-        hint: `keep more: nats kv edit ${bucket.name} --history 5`,
+        hint: `keep more: ${shellLine`nats kv edit ${bucket.name} --history 5`}`,
       })
     }
 

@@ -1,3 +1,4 @@
+import {shellLine} from '../../lib/core/base/text.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
 import {examples} from '../../lib/core/flags/flags.ts'
 import {renderTable} from '../../lib/core/output/layout/table.ts'
@@ -16,7 +17,7 @@ export default class PluginsLs extends NatsCommand {
 
     for (const {name} of plugins.filter(({hidden}) => hidden)) {
       this.notice(
-        `WARNING: a newer command has the name ${name}; run the plugin with: nats plugins run ${name}`,
+        `WARNING: a newer command has the name ${name}; run the plugin with: ${shellLine`nats plugins run ${name}`}`,
       )
     }
 

@@ -2,7 +2,7 @@ import {constants, existsSync} from 'node:fs'
 import {access} from 'node:fs/promises'
 import {join} from 'node:path'
 import {UsageError} from '../../lib/core/base/errors.ts'
-import {quote, quoteForShell} from '../../lib/core/base/text.ts'
+import {quote, quoteForShell, shellLine} from '../../lib/core/base/text.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
 import {
   Args,
@@ -116,12 +116,12 @@ export default class ServerGenerate extends NatsCommand {
     )
 
     if ('issuer.nk' in files) {
-      const path = (file: string) => quoteForShell(join(folder, file))
+      const path = (file: string) => join(folder, file)
       this.notice(
-        `then the service: nats auth callout serve --context ${path('auth.json')} --issuer ${path('issuer.nk')} --account APP --allow-all`,
+        `then the service: ${shellLine`nats auth callout serve --context ${path('auth.json')} --issuer ${path('issuer.nk')} --account APP --allow-all`}`,
       )
     } else if ('app.json' in files) {
-      this.notice(`then try: nats rtt --context ${quoteForShell(join(folder, 'app.json'))}`)
+      this.notice(`then try: ${shellLine`nats rtt --context ${join(folder, 'app.json')}`}`)
     }
 
     return {template, folder, files: Object.keys(files)}

@@ -14,9 +14,11 @@ import {
   type ErrorDescription,
   Exit,
   ExitCode,
+  InvalidLiteralSubject,
   UsageError,
 } from './base/errors.ts'
 import {toJson} from './base/json.ts'
+import {quoteForShell} from './base/text.ts'
 import {Changes} from './changes.ts'
 import {Codecs} from './codecs/codecs.ts'
 import {type ConnectionPool, Connections} from './connection/connections.ts'
@@ -118,6 +120,7 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
 
   protected globals: GlobalFlags = {}
   protected tokens: Token[] = []
+  private lostWildcard?: string
   /** Set once the flags are read. */
   protected connections!: Connections
   protected readonly interruption = new Interruption()
@@ -158,6 +161,7 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
       const running = command.run().finally(finishOutput)
       printResult(await Promise.race([running, forced, closed]), command.jsonOutput)
       checkOutput()
+      if (command.lostWildcard) command.warn(`WARNING: ${command.lostWildcard}`)
       return {goClient, exitCode: ExitCode.Done, signalCode: interruption.exitCode}
     } catch (error) {
       const exitCode = await command.fail(error)
@@ -191,9 +195,16 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
       addUsage(error, this.ctor)
     }
     const described = describeError(error)
+    if (this.lostWildcard && !(error instanceof InvalidLiteralSubject)) {
+      // Whatever else has failed, the command cannot work with this subject.
+      described.hint = this.lostWildcard
+    } else if (error instanceof UsageError) {
+      const {explainRedirection} = await import('./flags/altered-words.ts')
+      described.hint = explainRedirection() ?? described.hint
+    }
     const system = this.connections?.unusedSystemContext
     if (system && described.exitCode === ExitCode.Auth) {
-      described.hint = `the context ${system} has the system account: add --context ${system}`
+      described.hint = `the context ${system} has the system account: add --context ${quoteForShell(system)}`
     }
 
     const exitCode = this.toExitCode(described)
@@ -222,6 +233,7 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
     const parsed = await parseWords(this.argv, command, () => import('./jetstream/hints/fields.ts'))
     const {flags, tokens, warnings} = parsed
     this.tokens = tokens
+    this.lostWildcard = parsed.lostWildcard
     warnings.forEach(this.warn)
 
     dropRedundantFlags(command.redundantFlags, flags, this.warn)

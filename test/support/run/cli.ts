@@ -1,7 +1,8 @@
 import {readdirSync, writeFileSync} from 'node:fs'
 import {basename, join, resolve} from 'node:path'
 import {expect} from 'vitest'
-import {temporaryFolder, workerFolder} from '../lifetime.ts'
+import {atEnd, temporaryFolder, workerFolder} from '../lifetime.ts'
+import {findFaultyHints} from '../program/suggested.ts'
 import {showOnFailure} from './failures.ts'
 import {runInPool} from './process-pool.ts'
 import {inProcess, type Result, Running} from './running.ts'
@@ -245,8 +246,17 @@ function atHome(
   const home = options.home ?? takeHome()
   const running = new Running(launch(environment({...options, home})), options.timeout)
   showOnFailure(words, running)
+  atEnd(() => checkHints(words, running))
   if (!options.home) running.done.then(() => giveBack(home)).catch(() => {})
   return running
+}
+
+/** Every command and flag that a hint names must exist. In a terminal, hints are on stdout. */
+function checkHints([program, ...words]: readonly string[], running: Running): void {
+  if (!running.includes('nats: hint: ')) return
+  const output = `${running.stderr()}\n${running.stdout()}`
+  const faults = findFaultyHints(output, program === 'nats' ? words : [])
+  if (faults.length > 0) throw new Error(`${words.join(' ')} suggests:\n${faults.join('\n')}`)
 }
 
 // Without NODE_EXTRA_CA_CERTS, because Node reads these certificates at each start, which takes 40

@@ -80,6 +80,11 @@ export class Running {
 
   stdout = () => Buffer.concat(this.output.stdout).toString()
   stderr = () => Buffer.concat(this.output.stderr).toString().replace(WINE_LOG, '')
+  /** Searches the output without joining or decoding it. */
+  includes = (text: string) =>
+    [this.output.stderr, this.output.stdout].some((chunks) =>
+      chunks.some((chunk) => chunk.includes(text)),
+    )
   write = (text: string | Uint8Array) => this.child.stdin!.write(text)
   end = () => this.child.stdin!.end()
 

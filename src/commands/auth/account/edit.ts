@@ -1,4 +1,5 @@
 import type {KeyPair} from '@nats-io/nkeys'
+import {shellLine} from '../../../lib/core/base/text.ts'
 import {examples, type FlagValues, withGroups} from '../../../lib/core/flags/flags.ts'
 import {
   accountContradictions,
@@ -80,7 +81,9 @@ Permissions are the defaults for users that have none of their own. With --callo
     this.log(renderAccount(changed))
     this.changes.conclude(`Account ${account.name} was updated`)
     if (flags.revoke) {
-      this.notice(`push the revocation to the servers: nats auth account push ${account.name}`)
+      this.notice(
+        `push the revocation to the servers: ${shellLine`nats auth account push ${account.name}`}`,
+      )
     }
     return storedAccount(changed)
   }

@@ -1,4 +1,5 @@
 import {UsageError} from '../../../lib/core/base/errors.ts'
+import {shellLine} from '../../../lib/core/base/text.ts'
 import {NatsCommand} from '../../../lib/core/command.ts'
 import {examples, Flags, textFlag} from '../../../lib/core/flags/flags.ts'
 import {hasJetStream} from '../../../lib/topics/auth/account/limits.ts'
@@ -41,7 +42,7 @@ export default class AuthOperatorEdit extends NatsCommand {
     const changed = await changeOperator(operator, (nats) => {
       applyOperatorFlags(nats, flags, flags['no-tags'])
       if (isStrict && !nats.signing_keys?.length) {
-        const hint = `add one: nats auth operator keys add ${operator.name}`
+        const hint = `add one: ${shellLine`nats auth operator keys add ${operator.name}`}`
         throw new UsageError(`operator ${operator.name} has no signing key`, hint)
       }
       if (isStrict !== undefined) nats.strict_signing_key_usage = isStrict || undefined
@@ -53,7 +54,7 @@ export default class AuthOperatorEdit extends NatsCommand {
     if (isStrict) for (const problem of listRejected(changed)) this.warn(problem)
     if (isStrict !== undefined || system !== undefined) {
       this.notice(
-        `restart the servers with a new configuration: nats server generate --operator ${operator.name}`,
+        `restart the servers with a new configuration: ${shellLine`nats server generate --operator ${operator.name}`}`,
       )
     }
     return storedOperator(changed)
@@ -79,7 +80,7 @@ function listRejected(operator: Operator): string[] {
     .filter(({claims, account}) => !listUserSigners(account).includes(claims.iss))
     .map(
       ({name, account}) =>
-        `servers reject user ${name} of ${account.name}; it needs new credentials: nats auth account edit ${account.name}, then nats auth user credential FILE ${name} ${account.name}`,
+        `servers reject user ${name} of ${account.name}; it needs new credentials: ${shellLine`nats auth account edit ${account.name}`}, then ${shellLine`nats auth user credential FILE ${name} ${account.name}`}`,
     )
   return [...untrustedAccounts(accounts), ...users]
 }

@@ -1,4 +1,5 @@
 import {CliError, UsageError} from '../../../lib/core/base/errors.ts'
+import {shellLine} from '../../../lib/core/base/text.ts'
 import {NatsCommand} from '../../../lib/core/command.ts'
 import {Args, durationFlag, examples, override} from '../../../lib/core/flags/flags.ts'
 import {writeCredentials} from '../../../lib/topics/auth/files.ts'
@@ -37,7 +38,7 @@ export default class AuthUserCredential extends NatsCommand {
     const {name, account, claims} = chosen
     if (isRevoked(chosen)) {
       throw new CliError(`the credentials of user ${name} are revoked`, {
-        hint: `to allow the user again: nats auth user edit ${name} ${account.name} --credential FILE`,
+        hint: `to allow the user again: ${shellLine`nats auth user edit ${name} ${account.name} --credential FILE`}`,
       })
     }
     if (expire === undefined && Number(claims.exp ?? Infinity) * 1000 <= Date.now()) {

@@ -1,5 +1,6 @@
 import {UsageError} from '../../../lib/core/base/errors.ts'
 import {copyDeeply} from '../../../lib/core/base/objects.ts'
+import {shellLine} from '../../../lib/core/base/text.ts'
 import {nameProblem} from '../../../lib/core/connection/context-store/context.ts'
 import {confirmation, examples, Flags} from '../../../lib/core/flags/flags.ts'
 import {readIfExists} from '../../../lib/core/os/files.ts'
@@ -40,7 +41,7 @@ export default class AuthUserRm extends AccountCommand {
     const {user, file, name, key} =
       findTarget(account, args.name, flags.revoke) ??
       identify(await chooseUser(args, flags.operator))
-    const revoke = `nats auth account edit ${account.name} --revoke ${key || 'PUBLIC_KEY'}`
+    const revoke = shellLine`nats auth account edit ${account.name} --revoke ${key || 'PUBLIC_KEY'}`
     if (flags.revoke && !key) {
       throw new UsageError(
         `--revoke: the public key of user ${name} is unknown, because ${file} is damaged`,
@@ -82,7 +83,9 @@ export default class AuthUserRm extends AccountCommand {
 
     this.log(file ? `Removed user ${name} of account ${account.name}` : `Revoked user ${name}`)
     if (flags.revoke) {
-      this.notice(`push the revocation to the servers: nats auth account push ${account.name}`)
+      this.notice(
+        `push the revocation to the servers: ${shellLine`nats auth account push ${account.name}`}`,
+      )
     }
 
     return result

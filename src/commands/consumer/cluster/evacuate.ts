@@ -1,5 +1,5 @@
 import {CliError} from '../../../lib/core/base/errors.ts'
-import {quoteForShell} from '../../../lib/core/base/text.ts'
+import {shellLine} from '../../../lib/core/base/text.ts'
 import {NatsCommand} from '../../../lib/core/command.ts'
 import {examples} from '../../../lib/core/flags/flags.ts'
 import {pickConsumerInfo} from '../../../lib/core/jetstream/api/consumers.ts'
@@ -37,7 +37,7 @@ export default class ConsumerClusterEvacuate extends NatsCommand {
     const begun = {stream, consumer, peer, evacuated: false}
     const hasBegun = isLeaving(info.cluster, peer)
 
-    const hint = `a consumer can only move to another running server of its stream; move both: nats stream cluster evacuate ${quoteForShell(stream)} ${quoteForShell(peer)}`
+    const hint = `a consumer can only move to another running server of its stream; move both: ${shellLine`nats stream cluster evacuate ${stream} ${peer}`}`
     const own = listServers(info.cluster)
     const parent = await api.safetyCheck((api) => streamInfo(api, stream))
     const available = listServers(parent?.cluster)

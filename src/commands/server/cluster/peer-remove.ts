@@ -1,4 +1,4 @@
-import {quoteForShell} from '../../../lib/core/base/text.ts'
+import {shellLine} from '../../../lib/core/base/text.ts'
 import {NatsCommand} from '../../../lib/core/command.ts'
 import {Args, confirmation, examples} from '../../../lib/core/flags/flags.ts'
 import {
@@ -49,7 +49,7 @@ export default class ServerClusterPeerRemove extends NatsCommand {
     } else if (running) {
       this.warn(`WARNING: ${name} is running: it will lose JetStream until it restarts`)
       this.notice(
-        `To copy its streams to other servers first: nats server cluster evacuate ${quoteForShell(name)}`,
+        `To copy its streams to other servers first: ${shellLine`nats server cluster evacuate ${name}`}`,
       )
     }
 

@@ -1,4 +1,4 @@
-import {quoteForShell} from '../../../lib/core/base/text.ts'
+import {shellLine} from '../../../lib/core/base/text.ts'
 import {NatsCommand} from '../../../lib/core/command.ts'
 import {examples} from '../../../lib/core/flags/flags.ts'
 import {evacuateStream} from '../../../lib/core/jetstream/api/destructive/requests.ts'
@@ -48,7 +48,7 @@ export default class StreamClusterEvacuate extends NatsCommand {
     } else {
       await explainNoReplacement(
         evacuateStream(api, stream, peer, announcement),
-        `nothing changed; it needs ${replacement}. Add one, or change --replicas or the placement with nats stream edit ${quoteForShell(stream)}`,
+        `nothing changed; it needs ${replacement}. Add one, or change --replicas or the placement with ${shellLine`nats stream edit ${stream}`}`,
       )
       this.notice(`Requested evacuation of peer "${peer}"`)
     }

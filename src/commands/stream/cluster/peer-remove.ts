@@ -1,5 +1,5 @@
 import {CliError, MissingArgument, NotFoundError} from '../../../lib/core/base/errors.ts'
-import {quoteForShell} from '../../../lib/core/base/text.ts'
+import {shellLine} from '../../../lib/core/base/text.ts'
 import {NatsCommand} from '../../../lib/core/command.ts'
 import {Args, confirmation, examples, override, yes} from '../../../lib/core/flags/flags.ts'
 import type {
@@ -59,7 +59,7 @@ export default class StreamClusterPeerRemove extends NatsCommand {
       throw new CliError(
         this.changes.withTarget(`${peer} has the only copy of Stream ${stream}${loss}`),
         {
-          hint: `move it with nats stream cluster evacuate ${quoteForShell(stream)} ${quoteForShell(peer)} (nats-server 2.15), or add replicas first if the account allows them: nats stream edit ${quoteForShell(stream)} --replicas 3; --force removes it with its messages`,
+          hint: `move it with ${shellLine`nats stream cluster evacuate ${stream} ${peer}`} (nats-server 2.15), or add replicas first if the account allows them: ${shellLine`nats stream edit ${stream} --replicas 3`}; --force removes it with its messages`,
         },
       )
     }

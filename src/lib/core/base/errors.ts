@@ -76,6 +76,9 @@ export class MissingArgument extends UsageError {}
 /** Its hint gets the usage line and the `argumentAdvice` of the command. */
 export class InvalidArgument extends UsageError {}
 
+/** An invalid subject in a place where wildcards are not allowed either. */
+export class InvalidLiteralSubject extends UsageError {}
+
 /** A missing context, stream, key, …: exit code 3. */
 export class NotFoundError extends CliError {
   /** Asks the server for a better hint. It is only called if the error ends the command. */

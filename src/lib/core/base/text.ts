@@ -20,6 +20,17 @@ export function truncate(text: string, length: number): string {
 export const quoteForShell = (word: string) =>
   /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`
 
+/**
+ * Builds a command to suggest. Each value becomes one word for a shell, and a list one for each
+ * item: shellLine`nats kv get ${bucket} ${key}`.
+ */
+export const shellLine = (text: TemplateStringsArray, ...values: (Word | readonly Word[])[]) =>
+  String.raw(
+    {raw: text},
+    ...values.map((value) => [value].flat().map(String).map(quoteForShell).join(' ')),
+  )
+type Word = string | number | bigint
+
 /** Joins names: `a, b and c`. */
 export const joinWithAnd = (names: readonly string[]): string =>
   names.length < 2 ? names.join('') : `${names.slice(0, -1).join(', ')} and ${names.at(-1)}`

@@ -1,6 +1,6 @@
 import {readdirSync} from 'node:fs'
 import {CliError, UsageError} from '../base/errors.ts'
-import {quote} from '../base/text.ts'
+import {quote, shellLine} from '../base/text.ts'
 import type {HeaderList} from '../message/headers.ts'
 import {matcher} from '../message/subject.ts'
 import {statIfExists} from '../os/files.ts'
@@ -51,7 +51,7 @@ export class Schemas {
       return new Schemas(await Promise.all(used.map((flag) => openSchema(flag, flags, options))))
     } catch (error) {
       if (context === undefined || !(error instanceof CliError)) throw error
-      const hint = `correct it with \`nats context add ${context} --schema FILE\`, or ignore it with --decode none`
+      const hint = `correct it with \`${shellLine`nats context add ${context} --schema FILE`}\`, or ignore it with --decode none`
       throw new CliError(`schema in the context "${context}": ${error.message}`, {
         exitCode: error.exitCode,
         hint,

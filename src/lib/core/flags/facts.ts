@@ -32,6 +32,7 @@ export type FlagFacts = {
 export type DeclaredFlag = FlagShape &
   FlagFacts & {
     hidden?: boolean
+    helpValue?: string | string[]
     multiple?: boolean
     required?: boolean
     options?: readonly string[]

@@ -2,6 +2,7 @@ import {InvalidArgument, MissingArgument, UsageError} from '../base/errors.ts'
 import {type FlagTable, flagTable, isSecretFlag, shownFlag, words} from '../base/flag-words.ts'
 import {hasSecret, MASK, maskSecrets} from '../base/secrets.ts'
 import {quote, truncate} from '../base/text.ts'
+import {describeAlteration, findAlterations} from './altered-words.ts'
 import {globalFlags} from './flags.ts'
 import {type ExplainSetting, listFlags, suggestFlag} from './suggest-flag.ts'
 import {joinHints, type Syntax, withUsage} from './syntax.ts'
@@ -44,17 +45,23 @@ export function toUsageError(
       return new UsageError(`unknown flag '${word}'`, `did you mean -${word}?`)
     }
     if (token.kind === 'unknown') {
-      return refuseFlag(token, line.words[token.end], command, explainSetting)
+      return refuseFlag(token, line, command, explainSetting)
     }
   }
 
+  const secrets = listBehindSecret(line.tokens)
+  const altered = findAlterations(line.tokens, command, line.table).map((found) =>
+    secrets.some((word) => word.startsWith(found.word)) ? found.advice : describeAlteration(found),
+  )
   const usageError = error instanceof UsageError ? error : explain(error, command, line.tokens)
   addUsage(usageError, command)
-  const shown = listBehindSecret(line.tokens).reduce(
+  const isSurplus = typeof error.args?.[0] === 'string'
+  const hint = altered.length > 0 && isSurplus ? withUsage(command) : usageError.hint
+  const shown = secrets.reduce(
     (text, word) => text.replaceAll(quote(word), `"${MASK}"`),
     usageError.detail,
   )
-  return new UsageError(shown, usageError.hint)
+  return new UsageError(shown, joinHints([...altered, hint]) || undefined)
 }
 
 /** Adds the usage line and an example to an error about the arguments of a command. */
@@ -69,19 +76,22 @@ export function addUsage(error: UsageError, command: Syntax): void {
 const findTextArg = ({args = {}}: Syntax) => TEXT_ARGS.find((name) => name in args)?.toUpperCase()
 
 function refuseFlag(
-  {word, written, value}: UnknownToken,
-  next: string | undefined,
+  {word, written, value, end}: UnknownToken,
+  {words, tokens}: Line,
   command: Syntax,
   explainSetting?: ExplainSetting,
 ): UsageError {
+  const hasUser = tokens.some((token) => isFlagToken(token) && token.flag.name === 'user')
   const suggest = (name: string, value?: string) =>
-    suggestFlag({name, value}, command, globalFlags, explainSetting)
+    suggestFlag({name, value, hasUser}, command, globalFlags, explainSetting)
   const name = written.replace(/^--?/, '')
 
   // After one dash, the letters can be a long flag, a short one with its value, or any text.
   const [, letters] = /^-([a-z][\w-]+)(=|$)/i.exec(word) ?? []
   const isText = !/^--?[a-z][\w.-]*(=|$)/i.test(word)
-  const near = isText ? undefined : (letters && suggest(letters)) || suggest(name, value ?? next)
+  const near = isText
+    ? undefined
+    : (letters && suggest(letters)) || suggest(name, value ?? words[end])
 
   const mayBeText = isText || (findTextArg(command) && (letters || !near))
   const hints = [

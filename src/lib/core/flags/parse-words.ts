@@ -1,3 +1,4 @@
+import {existsSync} from 'node:fs'
 import type {Interfaces} from '@oclif/core'
 import {parse} from '@oclif/core/parser'
 import {UsageError} from '../base/errors.ts'
@@ -26,7 +27,12 @@ type Declaration = Omit<Syntax, 'flags' | 'args'> & {
   takesPrintedValues?: boolean
 }
 
-export type ParsedLine = Interfaces.ParserOutput & {tokens: Token[]; warnings: string[]}
+export type ParsedLine = Interfaces.ParserOutput & {
+  tokens: Token[]
+  warnings: string[]
+  /** Advice on a subject whose `>` the shell may have taken. */
+  lostWildcard?: string
+}
 
 /**
  * Splits a command line, and lets oclif parse the values.
@@ -56,12 +62,22 @@ export async function parseWords(
       const {describeDeprecated} = await import('./deprecated.ts')
       warnings.push(...describeDeprecated(flags, tokens))
     }
-    return {...(await parseValues(tokens, command, flags)), tokens, warnings}
+    const parsed = {...(await parseValues(tokens, command, flags)), tokens, warnings}
+    if (!tokens.some(mayBeAltered)) return parsed
+
+    const {addAlterations} = await import('./altered-words.ts')
+    return addAlterations(parsed, command, table)
   } catch (error) {
     const {toUsageError} = await import('./parse-error.ts')
     const hints = await loadHints?.()
     throw toUsageError(error as Error, command, {words, tokens, table}, hints?.explainSetting)
   }
+}
+
+/** Most lines need not load altered-words.ts. */
+function mayBeAltered(token: Token): boolean {
+  const {value = ''} = token as {value?: string}
+  return /^-?[^ -~]|\.$/.test(value) || (!/[\\/]/.test(value) && existsSync(value))
 }
 
 async function parseValues(

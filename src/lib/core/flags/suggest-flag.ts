@@ -10,7 +10,7 @@ import {
 import {type Syntax, withUsage} from './syntax.ts'
 
 /** A flag that a command does not have. `name` is without dashes. */
-type UnknownFlag = {name: string; value?: string}
+type UnknownFlag = {name: string; value?: string; hasUser?: boolean}
 
 /** Returns a hint if the name is that of a setting. */
 export type ExplainSetting = (name: string, command: Syntax) => string | undefined
@@ -20,11 +20,13 @@ const MAX_LISTED = 15
 
 /** Says what to type in place of a flag. Its meaning counts more than its spelling. */
 export function suggestFlag(
-  {name, value = ''}: UnknownFlag,
+  {name, value = '', hasUser}: UnknownFlag,
   command: Syntax,
   globals: {[name: string]: FlagShape},
   explainSetting?: ExplainSetting,
 ): string | undefined {
+  if (hasUser && name === 'p') return offer(['--password'])
+
   const own = listLongFlags(command.flags)
   const all = [...own, ...listLongFlags(globals)]
   const isFormat = hasWord('o output format', name) && hasWord('json yaml raw csv name', value)

@@ -1,4 +1,4 @@
-import {UsageError} from '../base/errors.ts'
+import {InvalidLiteralSubject, UsageError} from '../base/errors.ts'
 import {quote} from '../base/text.ts'
 
 /** The server's default for max_control_line, which contains the subject. */
@@ -15,13 +15,16 @@ export const MAX_SUBJECT_LENGTH = 4096
 export function checkSubject(subject: string, what = 'subject', {wildcards = false} = {}): string {
   const wrong = problem(subject, wildcards)
   if (wrong) {
-    throw new UsageError(`${what} ${quote(subject)} ${wrong}`, suggestSubject(subject, wildcards))
+    const Refusal = wildcards ? UsageError : InvalidLiteralSubject
+    throw new Refusal(`${what} ${quote(subject)} ${wrong}`, suggestSubject(subject, wildcards))
   }
   return subject
 }
 
 function suggestSubject(subject: string, wildcards: boolean): string | undefined {
+  // Without its last dot, `orders.` would match nothing below `orders`.
   const similar = subject
+    .replace(/([^.*>]|\*)\.$/, '$1.>')
     .split(/[\s.]/)
     .filter(Boolean)
     .map((token) => (!wildcards && hasWildcard(token) ? 'NAME' : token))

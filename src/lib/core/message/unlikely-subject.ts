@@ -1,6 +1,7 @@
 // Subjects that are valid, but written in the syntax of something else: shell patterns, MQTT, AMQP
 // or JSON. The server takes each of their characters literally.
 import {joinWithAnd, quote} from '../base/text.ts'
+import {OPENING_QUOTE, withoutQuotes} from '../base/typography.ts'
 
 type Mistake = {
   pattern: RegExp
@@ -11,6 +12,11 @@ type Mistake = {
 
 /** Only the first one that matches is reported. */
 const MISTAKES: Mistake[] = [
+  {
+    pattern: OPENING_QUOTE,
+    reason: 'the typographic quotes are part of it',
+    correct: (subject) => [withoutQuotes(subject)],
+  },
   {
     // A list may have been split at its commas already.
     pattern: /^["']|["']$|^\[.*\]$|^\[[^\]]*$|^[^[]*\]$/,
@@ -42,6 +48,16 @@ export function describeUnlikelySubject(subject: string): string | undefined {
   const meant = guessSubjects(subject).map(quote)
   const question = meant.length > 0 ? `; did you mean ${joinWithAnd(meant)}?` : ''
   return `subject ${quote(subject)} is taken literally: ${mistake.reason}${question}`
+}
+
+/** Warns of the subjects of a subscription that will not match what they seem to. */
+export function warnOfUnlikelySubjects(subjects: string[], warn: (text: string) => void): void {
+  for (const subject of subjects) {
+    // The parser has warned of these.
+    if (OPENING_QUOTE.test(subject)) continue
+    const problem = describeUnlikelySubject(subject)
+    if (problem) warn(`WARNING: ${problem}`)
+  }
 }
 
 /** The subjects that an unlikely subject probably stands for. Any other one stands for itself. */

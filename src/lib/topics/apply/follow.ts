@@ -1,5 +1,5 @@
 import {CliError, describeError, ExitCode, UsageError} from '../../core/base/errors.ts'
-import {quoteForShell} from '../../core/base/text.ts'
+import {shellLine} from '../../core/base/text.ts'
 import {delay} from '../../core/base/timer.ts'
 import {closeConnection, openConnection} from '../../core/connection/connect.ts'
 import type {Settings} from '../../core/connection/settings/settings.ts'
@@ -162,7 +162,7 @@ export class FollowedFiles {
 
   private command(url: string): string {
     const files = this.paths.flatMap((path) => ['-f', path])
-    return ['nats', 'apply', ...files, '--recreate', '--server', url].map(quoteForShell).join(' ')
+    return shellLine`nats apply ${files} --recreate --server ${url}`
   }
 }
 

@@ -1,5 +1,5 @@
 import {resolve} from 'node:path'
-import {quote, quoteForShell} from '../../core/base/text.ts'
+import {quote, shellLine} from '../../core/base/text.ts'
 import {readIfExists, streamAt} from '../../core/os/files.ts'
 import type {ReplacedSetting, Replacement} from '../../core/output/layout/replaced.ts'
 import type {Claims} from './jwt/claims.ts'
@@ -51,7 +51,6 @@ export function compareCredentials(
 
   const show = ({exp}: Claims) => (exp ? shownTime(exp) : 'never')
   settings.push({name: 'expires', old: show(old), new: show(claims)})
-  const words = [file, name, account.name].map(quoteForShell).join(' ')
-  const hint = `To set an expiry: nats auth user credential ${words} --expire DURATION --force`
+  const hint = `To set an expiry: ${shellLine`nats auth user credential ${file} ${name} ${account.name} --expire DURATION --force`}`
   return {title, settings, hint}
 }

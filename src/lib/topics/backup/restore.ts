@@ -1,5 +1,6 @@
 import {CliError, describeError, ExitCode} from '../../core/base/errors.ts'
 import {minus} from '../../core/base/integers.ts'
+import {shellLine} from '../../core/base/text.ts'
 import {within} from '../../core/base/timer.ts'
 import {
   ApiError,
@@ -124,7 +125,7 @@ async function transfer(
       const {message: reason} = describeError(problem)
       throw new CliError(`${message}; stream "${name}" may be partially restored: ${reason}`, {
         exitCode: ExitCode.Partial,
-        hint: `check \`nats stream info ${name}\` and delete the stream before you retry: nats stream rm ${name}`,
+        hint: `check \`${shellLine`nats stream info ${name}`}\` and delete the stream before you retry: ${shellLine`nats stream rm ${name}`}`,
         cause: error,
       })
     })
@@ -151,7 +152,7 @@ async function openUpload(
       error.hint ??= REPLICAS_HINT
     }
     if (!(error instanceof CliError) || error.exitCode !== ExitCode.Timeout) throw error
-    const hint = `the restore may have started: check \`nats stream info ${name}\` before you retry`
+    const hint = `the restore may have started: check \`${shellLine`nats stream info ${name}`}\` before you retry`
     throw new CliError(error.message, {exitCode: error.exitCode, hint, cause: error})
   })
   if (typeof deliver_subject !== 'string') {

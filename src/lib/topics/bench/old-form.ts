@@ -1,6 +1,6 @@
 import {UsageError} from '../../core/base/errors.ts'
 import {type FlagShape, flagTable, nearest, shownFlag} from '../../core/base/flag-words.ts'
-import {quote, quoteForShell} from '../../core/base/text.ts'
+import {quote, shellLine} from '../../core/base/text.ts'
 import {parseBytes} from '../../core/base/units.ts'
 import {HELP_FLAGS, hasStrayValue, readTokens, toTypedWords} from '../../core/flags/tokens.ts'
 import type {BenchKindName} from './kinds/index.ts'
@@ -176,7 +176,7 @@ export function translateOldForm(
   return {
     argv: [...leading, ...line, ...passed, ...timeout],
     notes: [
-      `this form is deprecated; running: nats ${line.map(quoteForShell).join(' ')}`,
+      `this form is deprecated; running: ${shellLine`nats ${line}`}`,
       ...raised,
       ...(unused.length > 0 ? [`ignored: ${unused.join(', ')}`] : []),
     ],
@@ -246,7 +246,7 @@ function checkCombination(subject: string, given: Given): void {
   if ((is('request') && is('reply')) || (is('request') ? sub : pub)) {
     throw new UsageError(
       'requesters and responders need separate commands',
-      `nats bench service serve ${quoteForShell(subject)} and nats bench service request ${quoteForShell(subject)}`,
+      `${shellLine`nats bench service serve ${subject}`} and ${shellLine`nats bench service request ${subject}`}`,
     )
   }
 }

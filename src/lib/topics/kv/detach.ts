@@ -4,6 +4,7 @@ import {join} from 'node:path'
 import {addAbortSignal} from 'node:stream'
 import {CliError} from '../../core/base/errors.ts'
 import type {Integer} from '../../core/base/integers.ts'
+import {shellLine} from '../../core/base/text.ts'
 import type {JetStreamApi} from '../../core/jetstream/api/api.ts'
 import type {Announcement} from '../../core/jetstream/api/destructive/announcement.ts'
 import {purgeStream} from '../../core/jetstream/api/destructive/requests.ts'
@@ -37,6 +38,7 @@ export async function adoptKeys(
   if (own.prefix === prefix) return {stored: 0, removed: 0}
 
   const history = Number(before.config.max_msgs_per_subject ?? 1) > 1
+  const subject = `${prefix}>`
   const file = join(tmpdir(), `nats-kv-${name}-${crypto.randomUUID()}.ndjson`)
   try {
     await exportBucket(mirrored, {keys: [], history, file, warn, interrupt: signal})
@@ -55,8 +57,8 @@ export async function adoptKeys(
       {
         exitCode,
         hint: existsSync(file)
-          ? `see it with \`nats stream cat ${stream} --subject '${prefix}>'\`; store it again: nats kv import ${name} ${file}; then remove it there: nats stream purge ${stream} --subject '${prefix}>'`
-          : `it can be read there: nats stream cat ${stream} --subject '${prefix}>'`,
+          ? `see it with \`${shellLine`nats stream cat ${stream} --subject ${subject}`}\`; store it again: ${shellLine`nats kv import ${name} ${file}`}; then remove it there: ${shellLine`nats stream purge ${stream} --subject ${subject}`}`
+          : `it can be read there: ${shellLine`nats stream cat ${stream} --subject ${subject}`}`,
         cause: error,
       },
     )

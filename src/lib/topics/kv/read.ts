@@ -1,6 +1,7 @@
 import {CliError, ExitCode, NotFoundError} from '../../core/base/errors.ts'
 import {nearestName} from '../../core/base/flag-words.ts'
 import type {Integer} from '../../core/base/integers.ts'
+import {shellLine} from '../../core/base/text.ts'
 import type {JetStreamApi} from '../../core/jetstream/api/api.ts'
 import {toSequenceRange} from '../../core/jetstream/api/stream-state.ts'
 import {Bucket} from '../../core/jetstream/bucket/keys.ts'
@@ -86,7 +87,7 @@ function checkValue(
 export const noKey = (bucket: Bucket, key: string): NotFoundError =>
   new NotFoundError(
     `key not found: ${bucket.name} > ${key}`,
-    `\`nats kv ls ${bucket.name}\` lists the keys`,
+    `\`${shellLine`nats kv ls ${bucket.name}`}\` lists the keys`,
     () => suggestKey(bucket, key),
   )
 

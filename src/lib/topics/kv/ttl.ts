@@ -1,6 +1,6 @@
 import {CliError, ExitCode} from '../../core/base/errors.ts'
 import type {Integer} from '../../core/base/integers.ts'
-import {quoteForShell} from '../../core/base/text.ts'
+import {shellLine} from '../../core/base/text.ts'
 import {jetstreamHas} from '../../core/jetstream/api/requirements.ts'
 import {Bucket} from '../../core/jetstream/bucket/keys.ts'
 import {encodeHeaders} from '../../core/message/headers.ts'
@@ -162,7 +162,7 @@ function warnOfExpiry(bucket: Bucket, key: string, expiry: Expiry, warn: Warn): 
   const unnoticed = `WARNING: watchers will not learn that ${name} > ${key} has expired`
   if (!info.config.subject_delete_marker_ttl) {
     warn(
-      `${unnoticed}: the bucket has no marker TTL; set one: nats kv edit ${name} --marker-ttl 1s`,
+      `${unnoticed}: the bucket has no marker TTL; set one: ${shellLine`nats kv edit ${name} --marker-ttl 1s`}`,
     )
   } else if (markers.some((marker) => outlasts(bucket, marker, lifetime))) {
     // The server writes a marker only when it removes the last revision of a key.
@@ -173,12 +173,12 @@ function warnOfExpiry(bucket: Bucket, key: string, expiry: Expiry, warn: Warn): 
 function explainLifetime({name}: Bucket, {ttl, lifetime}: Expiry): string {
   if (lifetime < ttl) return 'the TTL of the bucket applies to all keys'
   if (lifetime <= roundUp(ttl)) return 'a TTL has whole seconds'
-  return `in a bucket with a history, the server raises a TTL to the marker TTL; lower that: nats kv edit ${name} --marker-ttl 1s`
+  return `in a bucket with a history, the server raises a TTL to the marker TTL; lower that: ${shellLine`nats kv edit ${name} --marker-ttl 1s`}`
 }
 
 /** The marker of `kv del`, or of a purge without a TTL, would hide the expiry from watchers. */
 const suggestPurge = (bucket: string, key: string) =>
-  `use a bucket with --history 1, or check the revisions with \`nats kv history ${bucket} ${quoteForShell(key)}\` and delete them before you set the key: nats kv purge ${bucket} ${quoteForShell(key)} --ttl 1s`
+  `use a bucket with a history of 1, or check the revisions with \`${shellLine`nats kv history ${bucket} ${key}`}\` and delete them before you set the key: ${shellLine`nats kv purge ${bucket} ${key} --ttl 1s`}`
 
 const createRefusal = (bucket: string, key: string, revision: Integer) =>
   new CliError(

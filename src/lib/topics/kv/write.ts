@@ -1,5 +1,6 @@
 import {CliError, ExitCode} from '../../core/base/errors.ts'
 import type {Integer} from '../../core/base/integers.ts'
+import {shellLine} from '../../core/base/text.ts'
 import {ApiError, isWrongSequence} from '../../core/jetstream/api/api.ts'
 import type {Announcement} from '../../core/jetstream/api/destructive/announcement.ts'
 import {ErrorCode} from '../../core/jetstream/api/error-codes.ts'
@@ -135,7 +136,7 @@ async function createNoTtlError({api, name, info}: Bucket): Promise<CliError> {
   // With a history, no key can expire sooner than the marker TTL.
   const markerTtl = info?.config.max_msgs_per_subject === 1 ? '1h' : '1s'
   const hint = (await jetstreamHas(api, 'messageTtl').catch(() => true))
-    ? `allow it: nats kv edit ${name} --marker-ttl ${markerTtl}`
+    ? `allow it: ${shellLine`nats kv edit ${name} --marker-ttl ${markerTtl}`}`
     : `that needs nats-server 2.11: update the server, or omit the TTL`
   return new CliError(`bucket ${name} takes no TTL for single keys`, {hint})
 }
@@ -161,7 +162,8 @@ async function write(
   if (expected !== undefined) headers.push(revisionHeader(expected))
   if (ttl) headers.push(['Nats-TTL', `${(BigInt(ttl) + 999_999_999n) / 1_000_000_000n}s`])
   const message = {subject: bucket.targetSubject(key), headers, data}
-  const publish = () => publishOne(api, message, {statusCommand: `nats kv history ${name} ${key}`})
+  const publish = () =>
+    publishOne(api, message, {statusCommand: shellLine`nats kv history ${name} ${key}`})
 
   let newest: Entry | undefined
   const revision = async () => {

@@ -1,6 +1,7 @@
 import {CliError, ExitCode} from '../../core/base/errors.ts'
 import {type Integer, plus} from '../../core/base/integers.ts'
 import {toJson} from '../../core/base/json.ts'
+import {shellLine} from '../../core/base/text.ts'
 import {ApiError, type JetStreamApi} from '../../core/jetstream/api/api.ts'
 import type {Announcement} from '../../core/jetstream/api/destructive/announcement.ts'
 import {ErrorCode} from '../../core/jetstream/api/error-codes.ts'
@@ -74,7 +75,7 @@ export async function commit(
         const chunks = chunkSubject(bucket, nuid)
         throw new UncommittedError(`${bucket} > ${name} may or may not be stored: ${unknown.why}`, {
           exitCode: unknown.exitCode,
-          hint: `its chunks are on ${chunks}: if \`nats object info\` does not show it, remove them with \`nats stream purge OBJ_${bucket} --subject '${chunks}'\``,
+          hint: `its chunks are on ${chunks}: if \`nats object info\` does not show it, remove them with \`${shellLine`nats stream purge OBJ_${bucket} --subject ${chunks}`}\``,
         })
       }
 

@@ -1,6 +1,6 @@
 import {CliError, ExitCode, NotFoundError} from '../../core/base/errors.ts'
 import {nearestName} from '../../core/base/flag-words.ts'
-import {quote} from '../../core/base/text.ts'
+import {quote, shellLine} from '../../core/base/text.ts'
 import type {JetStreamApi} from '../../core/jetstream/api/api.ts'
 import {requestSubjects} from '../../core/jetstream/api/subject-list.ts'
 import {bucketInfo, OBJECT, toStreamName} from '../../core/jetstream/bucket/kind.ts'
@@ -77,7 +77,7 @@ export async function findMeta(
   if (!stored) {
     throw new ObjectNotFound(
       `object not found: ${bucket} > ${name}`,
-      `\`nats object ls ${bucket}\` lists them`,
+      `\`${shellLine`nats object ls ${bucket}`}\` lists them`,
       () => api.optional((api) => suggestObject(api, bucket, name)),
     )
   }
@@ -124,7 +124,7 @@ export async function findObject(
     if (!link?.bucket) return stored
     if (!link.name) {
       throw new CliError(`${here} is a link to the bucket ${link.bucket}, and no object`, {
-        hint: `\`nats object ls ${link.bucket}\` lists what is in there`,
+        hint: `\`${shellLine`nats object ls ${link.bucket}`}\` lists what is in there`,
       })
     }
 

@@ -3,7 +3,7 @@ import {CliError, ExitCode, UsageError} from '../../core/base/errors.ts'
 import {type Integer, isInteger} from '../../core/base/integers.ts'
 import {isObject, type Json, toJson, tryJson} from '../../core/base/json.ts'
 import {toObject} from '../../core/base/objects.ts'
-import {quote} from '../../core/base/text.ts'
+import {quote, shellLine} from '../../core/base/text.ts'
 import type {JetStreamApi} from '../../core/jetstream/api/api.ts'
 import type {Announcement} from '../../core/jetstream/api/destructive/announcement.ts'
 import {purgeStream} from '../../core/jetstream/api/destructive/requests.ts'
@@ -184,7 +184,7 @@ export function brokenMetadata(
   const names = broken.map(({subject}) => quote(decodeName(subject)))
   return new CliError(`the metadata of ${names.join(', ')} in bucket ${bucket} cannot be read`, {
     exitCode: ExitCode.Partial,
-    hint: `look at it: nats stream get ${toStreamName(OBJECT, bucket)} --last-for '${broken[0].subject}'`,
+    hint: `look at it: ${shellLine`nats stream get ${toStreamName(OBJECT, bucket)} --last-for ${broken[0].subject}`}`,
     result,
   })
 }
@@ -246,7 +246,7 @@ export async function removeChunks(
 /** The hint for chunks that a command could not remove. */
 export function suggestRemoval(bucket: string, subject: string): string {
   const stream = toStreamName(OBJECT, bucket)
-  return `check them with \`nats stream subjects ${stream} '${subject}'\`, then remove them: nats stream purge ${stream} --subject '${subject}'`
+  return `check them with \`${shellLine`nats stream subjects ${stream} ${subject}`}\`, then remove them: ${shellLine`nats stream purge ${stream} --subject ${subject}`}`
 }
 
 /** Chunks were removed during the upload, by a user or by the TTL of the bucket. */

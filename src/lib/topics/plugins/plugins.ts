@@ -1,4 +1,5 @@
 import type {Ending} from '../../core/base/compat.ts'
+import {shellLine} from '../../core/base/text.ts'
 import {allPlugins, listPlugins} from './find.ts'
 
 export {listPlugins}
@@ -13,7 +14,7 @@ export function hiddenPluginWarning(name: string, commands: Commands): string | 
   const plugin = allPlugins(commands).find((one) => one.name === name && one.hidden)
   return (
     plugin &&
-    `the command ${name} is new and hides your plugin ${plugin.command}; run that with: nats plugins run ${name}`
+    `the command ${name} is new and hides your plugin ${plugin.command}; run that with: ${shellLine`nats plugins run ${name}`}`
   )
 }
 

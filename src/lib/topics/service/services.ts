@@ -4,7 +4,7 @@ import {didYouMean} from '../../core/base/flag-words.ts'
 import {compareValues} from '../../core/base/integers.ts'
 import {tryJson} from '../../core/base/json.ts'
 import {copyObject} from '../../core/base/objects.ts'
-import {quote} from '../../core/base/text.ts'
+import {quote, shellLine} from '../../core/base/text.ts'
 import {
   IncompleteAnswer,
   MIN_SILENCE_MS,
@@ -133,7 +133,7 @@ function notFound({name, id}: Whose, services: Services): CliError {
   if (name === undefined) return new NotFoundError('no service instances found')
   const what =
     id === undefined ? `there is no service ${name}` : `service ${name} has no instance ${id}`
-  const command = id === undefined ? 'nats service list' : `nats service list ${name}`
+  const command = id === undefined ? 'nats service list' : shellLine`nats service list ${name}`
   return new NotFoundError(
     `no service instances found: ${what}`,
     `\`${command}\` lists them`,

@@ -3,7 +3,7 @@ import {type Integer, toInteger} from '../../core/base/integers.ts'
 import {isObject, tryJson} from '../../core/base/json.ts'
 import {toObject} from '../../core/base/objects.ts'
 import {toRequirement} from '../../core/base/server-versions.ts'
-import {quote} from '../../core/base/text.ts'
+import {quote, quoteForShell, shellLine} from '../../core/base/text.ts'
 import {Args, filterFlag} from '../../core/flags/flags.ts'
 import type {JetStreamApi} from '../../core/jetstream/api/api.ts'
 import {checkFeatures} from '../../core/jetstream/api/requirements.ts'
@@ -96,7 +96,7 @@ export async function addTo(api: JetStreamApi, subject: string, amount: Integer)
   const ack = await publishOne(
     api,
     {subject, headers, data: Buffer.alloc(0)},
-    {statusCommand: `nats counter get ${subject}`},
+    {statusCommand: shellLine`nats counter get ${subject}`},
   )
 
   const value = readInteger((ack as {val?: unknown}).val)
@@ -128,7 +128,7 @@ export async function counterStream(
   if (other !== undefined) {
     throw new UsageError(
       `several streams have subjects that match ${quote(subject!)}`,
-      `name one: --stream ${stream}`,
+      `name one: --stream ${quoteForShell(stream)}`,
     )
   }
 

@@ -1,3 +1,4 @@
+import {quoteForShell} from '../../../../lib/core/base/text.ts'
 import {Args, examples} from '../../../../lib/core/flags/flags.ts'
 import {bucketArg} from '../../../../lib/core/jetstream/bucket/flags.ts'
 import {importsOfBucket} from '../../../../lib/topics/auth/account/exports.ts'
@@ -41,7 +42,7 @@ export default class AuthAccountImportsKv extends AccountCommand {
       for (const imported of imports) nats.imports = withImport(nats.imports, imported)
     })
 
-    this.log(`Imported the bucket ${bucket}: find it with --js-api-prefix ${prefix}`)
+    this.log(`Imported the bucket ${bucket}: find it with --js-api-prefix ${quoteForShell(prefix)}`)
     return imports
   }
 }

@@ -1,3 +1,4 @@
+import {shellLine} from '../../../../lib/core/base/text.ts'
 import {confirmation, examples, textFlag} from '../../../../lib/core/flags/flags.ts'
 import {counted} from '../../../../lib/core/output/human.ts'
 import {changeAccount} from '../../../../lib/topics/auth/change.ts'
@@ -35,7 +36,9 @@ export default class AuthAccountKeysRm extends AccountCommand {
     })
 
     this.log(`key "${key}" removed`)
-    this.notice(`its users can log in until the push: nats auth account push ${account.name}`)
+    this.notice(
+      `its users can log in until the push: ${shellLine`nats auth account push ${account.name}`}`,
+    )
     return result
   }
 }

@@ -1,3 +1,4 @@
+import {shellLine} from '../../../../lib/core/base/text.ts'
 import {NatsCommand} from '../../../../lib/core/command.ts'
 import {Args, confirmation, examples} from '../../../../lib/core/flags/flags.ts'
 import {counted} from '../../../../lib/core/output/human.ts'
@@ -41,11 +42,11 @@ export default class AuthOperatorKeysRm extends NatsCommand {
 
     this.log(`Signing key removed: ${key}`)
     this.notice(
-      `servers trust the key until they restart with a new configuration: nats server generate --operator ${operator.name}`,
+      `servers trust the key until they restart with a new configuration: ${shellLine`nats server generate --operator ${operator.name}`}`,
     )
     for (const {name} of signed) {
       this.notice(
-        `account ${name} needs another signature: nats auth account edit ${name}, then nats auth account push ${name}`,
+        `account ${name} needs another signature: ${shellLine`nats auth account edit ${name}`}, then ${shellLine`nats auth account push ${name}`}`,
       )
     }
     return result

@@ -9,7 +9,7 @@ import {
 import {didYouMean} from '../../base/flag-words.ts'
 import type {Integer} from '../../base/integers.ts'
 import {CONCURRENCY} from '../../base/limits.ts'
-import {quote} from '../../base/text.ts'
+import {quote, shellLine} from '../../base/text.ts'
 import {confirmation, Flags} from '../../flags/flags.ts'
 import {pickName} from '../../output/prompt/ask.ts'
 import {shouldAsk} from '../../output/prompt/questions.ts'
@@ -90,7 +90,7 @@ async function suggestBucket(api: JetStreamApi, kind: BucketKind, bucket: string
 
 /** Streams, key-value buckets and object stores are mistaken for each other. */
 export function describeOtherKind(name: string, streams: string[]): string | undefined {
-  if (streams.includes(name)) return `${name} is a stream: nats stream info ${name}`
+  if (streams.includes(name)) return `${name} is a stream: ${shellLine`nats stream info ${name}`}`
   const kind = [KV, OBJECT].find(({prefix}) => streams.includes(prefix + name))
   return (
     kind && `${name} is a bucket of \`nats ${kind.topic}\`; its stream is ${kind.prefix}${name}`

@@ -2,7 +2,7 @@
 import {CliError, ExitCode} from '../../base/errors.ts'
 import {type Integer, least} from '../../base/integers.ts'
 import type {Json} from '../../base/json.ts'
-import {quoteForShell} from '../../base/text.ts'
+import {shellLine} from '../../base/text.ts'
 import {getServerInfo} from '../../connection/settings/servers.ts'
 import {describeSetting, type Replacement} from '../../output/layout/replaced.ts'
 import {findTier} from '../api/account-limits.ts'
@@ -54,19 +54,19 @@ export async function checkSameStream(
   if (bucket) {
     const name = toBucketName(bucket, config.name)
     const flags = found.map(({field}) => (fields[field]?.flag ? `--${fields[field].flag}` : field))
-    const remedy = fixed ?? `change them: nats ${bucket.topic} edit ${name}`
+    const remedy = fixed ?? `change them: ${shellLine`nats ${bucket.topic} edit ${name!}`}`
     throw new CliError(
       `bucket ${name} already exists, with other settings: ${[...new Set(flags)].join(', ')}`,
       {
         exitCode: ExitCode.Conflict,
-        hint: `bucket name already in use; see its settings: nats ${bucket.topic} info ${name}; ${remedy}`,
+        hint: `bucket name already in use; see its settings: ${shellLine`nats ${bucket.topic} info ${name!}`}; ${remedy}`,
         result: {bucket: name, differences: found},
       },
     )
   }
 
   const lines = found.map((one) => describeSetting(toReplacedSetting(one, fields, before, config)))
-  const remedy = fixed ?? `change them with \`nats stream edit ${quoteForShell(config.name)}\``
+  const remedy = fixed ?? `change them with \`${shellLine`nats stream edit ${config.name}`}\``
   throw toRefusal(
     ErrorCode.StreamNameExist,
     'stream name already in use with a different configuration',
@@ -164,7 +164,7 @@ export function keepRelativeTimes(wanted: WantedConsumer, existing: ConsumerInfo
 }
 
 const formatEdit = (stream: string, name = ''): string =>
-  `nats consumer edit ${[stream, name].map(quoteForShell).join(' ')}`
+  shellLine`nats consumer edit ${stream} ${name}`
 
 /** The hint if defaults that nobody chose differ from an existing consumer. */
 export const suggestChange = (

@@ -1,6 +1,8 @@
 // Sends a change that has been announced, and verifies the response.
+
 import {CliError, describeError, ExitCode, UsageError} from '../../base/errors.ts'
 import {firstVersion} from '../../base/server-versions.ts'
+import {shellLine} from '../../base/text.ts'
 import {parseNanoseconds} from '../../base/units.ts'
 import {writeWarning} from '../../output/warning.ts'
 import {ApiError, hasErrorCode, type JetStreamApi, withErrorPrefix} from '../api/api.ts'
@@ -151,7 +153,7 @@ export function checkFirstSequence(before: StreamConfig, config: StreamConfig): 
   if ((config.first_seq ?? 0) > (before.first_seq ?? 1)) {
     throw new UsageError(
       `the first sequence of ${config.name} cannot be raised: the server would delete the messages below it at its next start`,
-      `keep the first sequence, or check \`nats stream state ${config.name}\` and delete them now: nats stream purge ${config.name} --seq ${config.first_seq}`,
+      `keep the first sequence, or check \`${shellLine`nats stream state ${config.name}`}\` and delete them now: ${shellLine`nats stream purge ${config.name} --seq ${config.first_seq!}`}`,
     )
   }
 }

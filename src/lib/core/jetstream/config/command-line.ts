@@ -1,6 +1,6 @@
 import {isInteger} from '../../base/integers.ts'
 import type {Json} from '../../base/json.ts'
-import {quoteForShell} from '../../base/text.ts'
+import {shellLine} from '../../base/text.ts'
 import {formatNanoseconds} from '../../base/units.ts'
 import {differences, type Fields} from './fields.ts'
 
@@ -42,7 +42,7 @@ export function equivalentCommand<Options extends object>(
         durations.includes(option) && isInteger(item) ? formatNanoseconds(item) : String(item)
       return [value].flat().flatMap((item) => [`--${option}`, text(item)])
     })
-  const line = ['nats', ...words, ...flags, '--defaults'].map(quoteForShell).join(' ')
+  const line = shellLine`nats ${[...words, ...flags]} --defaults`
   return `Equivalent command:\n${line}`
 }
 

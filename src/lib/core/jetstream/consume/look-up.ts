@@ -1,5 +1,5 @@
 import {CliError, ExitCode, NotFoundError} from '../../base/errors.ts'
-import {quoteForShell} from '../../base/text.ts'
+import {shellLine} from '../../base/text.ts'
 import {goDuration, number} from '../../output/human.ts'
 import {isNotFound, type JetStreamApi} from '../api/api.ts'
 import {type ConsumerInfo, consumerInfo} from '../api/consumers.ts'
@@ -112,7 +112,7 @@ function explainDelay(info: Late['info']): string {
 
 function suggestUnpin({stream_name: stream, name, config}: ConsumerInfo): string {
   const [group = 'GROUP'] = config.priority_groups ?? []
-  return `nats consumer unpin ${[stream, name, group].map(quoteForShell).join(' ')}`
+  return shellLine`nats consumer unpin ${stream} ${name} ${group}`
 }
 
 /**
@@ -142,5 +142,5 @@ export async function explainFilters(
   if (!found) return undefined
 
   const words = [stream, name, ...(found.correction ?? ['--filter', 'SUBJECT'])]
-  return `${found.text} (change it: nats consumer edit ${words.map(quoteForShell).join(' ')})`
+  return `${found.text} (change it: ${shellLine`nats consumer edit ${words}`})`
 }

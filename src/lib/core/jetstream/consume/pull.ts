@@ -1,6 +1,7 @@
 import {createInbox, type Subscription} from '@nats-io/nats-core'
 import {CliError, ExitCode, failure, isDenied, NotFoundError} from '../../base/errors.ts'
 import {serverHas} from '../../base/server-versions.ts'
+import {shellLine} from '../../base/text.ts'
 import {delay} from '../../base/timer.ts'
 import {whileConnected} from '../../connection/watch.ts'
 import {bytes, number, waitedTime} from '../../output/human.ts'
@@ -341,7 +342,7 @@ export class Pull implements Listener {
     const limit = /maxbytes/i.test(description) && config.max_bytes
     return new CliError(`consumer ${this.lookUp.name} refuses: ${description} (${code})`, {
       hint: limit
-        ? `the next message exceeds its limit of ${bytes(limit)}; raise it with: nats consumer edit ${stream} ${name} --max-pull-bytes SIZE`
+        ? `the next message exceeds its limit of ${bytes(limit)}; raise it with: ${shellLine`nats consumer edit ${stream} ${name} --max-pull-bytes SIZE`}`
         : undefined,
     })
   }

@@ -1,5 +1,6 @@
 import {headers, type MsgHdrs, type Subscription} from '@nats-io/nats-core'
 import {CliError, failure} from '../../base/errors.ts'
+import {shellLine} from '../../base/text.ts'
 import {whileConnected} from '../../connection/watch.ts'
 import {counted} from '../../output/human.ts'
 import {isConnected} from '../../wire/internals.ts'
@@ -70,7 +71,7 @@ export class Push implements Listener {
 
     const {deliver_subject: subject, deliver_group: group, ack_policy: policy} = info.config
     this.isFlowAcknowledged = policy === 'flow_control'
-    this.reset = `nats consumer reset ${info.stream_name} ${info.name}`
+    this.reset = shellLine`nats consumer reset ${info.stream_name} ${info.name}`
 
     if (this.isFlowAcknowledged && info.num_ack_pending && !info.push_bound) {
       options.warn(

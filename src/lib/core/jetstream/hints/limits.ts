@@ -1,5 +1,5 @@
 import {allInOrder} from '../../base/concurrent.ts'
-import {quoteForShell} from '../../base/text.ts'
+import {shellLine} from '../../base/text.ts'
 import {formatBytes} from '../../base/units.ts'
 import {bytes, counted} from '../../output/human.ts'
 import {findTier, SEE_LIMITS} from '../api/account-limits.ts'
@@ -45,7 +45,7 @@ export async function explainFull({api, stream, description}: Failure) {
   const kind = isSize ? findBucketKind(stream) : undefined
   const name = stream.slice(kind?.prefix.length)
   const what = `${kind ? 'bucket' : 'stream'} ${name}`
-  const edit = `nats ${kind?.topic ?? 'stream'} edit ${quoteForShell(name)} ${kind ? '--max-bucket-size' : flag}`
+  const edit = shellLine`nats ${kind?.topic ?? 'stream'} edit ${name} ${kind ? '--max-bucket-size' : flag!}`
   const limit = Number((await inTime(streamInfo(api, stream)))?.config[field])
   if (!(limit > 0)) return `${what} is full: raise its limit with ${edit} LIMIT`
 
@@ -80,7 +80,7 @@ async function findConsumerLimit({api, stream}: Failure): Promise<string> {
   ])
   const accountLimit = Number(findTier(account, config).limits?.max_consumers ?? 0)
   const streamLimit = Number(config.max_consumers ?? 0)
-  const remove = `delete one that \`nats consumer ls ${stream}\` shows`
+  const remove = `delete one that \`${shellLine`nats consumer ls ${stream}`}\` shows`
 
   if (accountLimit > 0 && (streamLimit <= 0 || accountLimit <= streamLimit)) {
     return `the account allows ${counted(accountLimit, 'consumer')} per stream: ${remove}, or raise its limit`
@@ -88,7 +88,7 @@ async function findConsumerLimit({api, stream}: Failure): Promise<string> {
 
   const doubled = 2 * Math.max(streamLimit, state.consumer_count)
   const higher = accountLimit > 0 ? Math.min(doubled, accountLimit) : doubled
-  const raise = `raise it with nats stream edit ${stream} --max-consumers ${higher}`
+  const raise = `raise it with ${shellLine`nats stream edit ${stream} --max-consumers ${higher}`}`
   if (streamLimit <= 0) {
     return `stream ${stream} has ${counted(state.consumer_count, 'consumer')} and no limit of its own, so the server's applies (1,000 by default): ${raise}, or with default_max_consumers in the server's JetStream limits`
   }

@@ -1,4 +1,5 @@
 import {didYouMean} from '../../base/flag-words.ts'
+import {shellLine} from '../../base/text.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import {getOwnDomain} from '../api/domains.ts'
 import {type StreamInfo, streamNames} from '../api/streams.ts'
@@ -26,7 +27,8 @@ export async function suggestConsumer({api, stream, consumer}: Failure) {
   const names = await inTime(api.list<string>(`CONSUMER.NAMES.${stream}`, 'consumers'))
   return (
     names &&
-    (didYouMean(consumer, names.items) ?? `\`nats consumer ls ${stream}\` lists the consumers`)
+    (didYouMean(consumer, names.items) ??
+      `\`${shellLine`nats consumer ls ${stream}`}\` lists the consumers`)
   )
 }
 

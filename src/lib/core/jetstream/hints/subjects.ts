@@ -1,4 +1,4 @@
-import {quoteForShell} from '../../base/text.ts'
+import {quoteForShell, shellLine} from '../../base/text.ts'
 import {covers} from '../../message/subject.ts'
 import {shortList} from '../../output/human.ts'
 import type {JetStreamApi} from '../api/api.ts'
@@ -33,5 +33,5 @@ export async function suggestStreamSubjects(api: JetStreamApi, subject: string) 
   if (subjects.some((pattern) => covers(pattern, subject))) return undefined
   return subjects.length > 0
     ? `${stream} is a stream; use a subject that it stores: ${shortList(subjects).join(', ')}`
-    : `${stream} is a stream without subjects; \`nats stream info ${quoteForShell(stream)}\` shows where its messages come from`
+    : `${stream} is a stream without subjects; \`${shellLine`nats stream info ${stream}`}\` shows where its messages come from`
 }

@@ -3,6 +3,7 @@ import {CliError, ExitCode, failure} from '../../base/errors.ts'
 import {greatest, type Integer, plus} from '../../base/integers.ts'
 import {toJson} from '../../base/json.ts'
 import {serverHas} from '../../base/server-versions.ts'
+import {shellLine} from '../../base/text.ts'
 import {delay} from '../../base/timer.ts'
 import {getServerInfo} from '../../connection/settings/servers.ts'
 import {whileConnected} from '../../connection/watch.ts'
@@ -99,7 +100,7 @@ async function recover(session: ReadSession, cause: CliError): Promise<void> {
 
   if (session.state?.allowsDirect === false) {
     throw new CliError(`stream ${stream} does not allow direct gets`, {
-      hint: `leave out --direct, or allow them: nats stream edit ${stream} --allow-direct`,
+      hint: `leave out --direct, or allow them: ${shellLine`nats stream edit ${stream} --allow-direct`}`,
     })
   }
 }

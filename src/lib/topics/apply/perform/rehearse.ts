@@ -1,6 +1,7 @@
 import {CliError, describeError} from '../../../core/base/errors.ts'
 import {greatest, minus} from '../../../core/base/integers.ts'
 import type {Json} from '../../../core/base/json.ts'
+import {shellLine} from '../../../core/base/text.ts'
 import {ApiError, type JetStreamApi} from '../../../core/jetstream/api/api.ts'
 import type {ConsumerConfig} from '../../../core/jetstream/api/consumers.ts'
 import {Announcement} from '../../../core/jetstream/api/destructive/announcement.ts'
@@ -59,7 +60,7 @@ export async function rehearse(
       throw new CliError(
         `the temporary stream ${name} could not be deleted: ${describeError(error).message}`,
         {
-          hint: `if \`nats stream info ${name}\` still shows it, delete it: nats stream rm ${name}`,
+          hint: `if \`${shellLine`nats stream info ${name}`}\` still shows it, delete it: ${shellLine`nats stream rm ${name}`}`,
         },
       )
     })

@@ -1,6 +1,6 @@
 import {forEachConcurrently} from '../../../core/base/concurrent.ts'
 import {CONCURRENCY} from '../../../core/base/limits.ts'
-import {joinWithAnd, quoteForShell} from '../../../core/base/text.ts'
+import {joinWithAnd, shellLine} from '../../../core/base/text.ts'
 import type {JetStreamApi} from '../../../core/jetstream/api/api.ts'
 import {listStoredSubjects, streamNames} from '../../../core/jetstream/api/streams.ts'
 import {overlap} from '../../../core/message/subject.ts'
@@ -92,9 +92,7 @@ function exchangeProblem(change: StreamChange, cycle: StreamChange[]): string {
 
   // The subject of a stream without subjects is its name.
   const subjects = (kept.length > 0 ? kept : [first.stream]).join(',')
-  const command = ['nats', 'stream', 'edit', first.stream, '--subjects', subjects]
-    .map(quoteForShell)
-    .join(' ')
+  const command = shellLine`nats stream edit ${first.stream} --subjects ${subjects}`
   const names = joinWithAnd(others.map(({stream}) => stream))
   return `it exchanges subjects with ${names}: run \`${command}\`, then apply again (${joinWithAnd(released)} is not stored in between)`
 }

@@ -1,5 +1,5 @@
 import {nearest} from '../../../core/base/flag-words.ts'
-import {joinWithAnd, quote} from '../../../core/base/text.ts'
+import {joinWithAnd, quote, quoteForShell} from '../../../core/base/text.ts'
 import type {YamlEntry, YamlValue} from '../../../core/documents/yaml.ts'
 import {KV, OBJECT} from '../../../core/jetstream/bucket/kind.ts'
 import {CONSUMER_FIELDS} from '../../../core/jetstream/config/consumer-fields.ts'
@@ -127,7 +127,7 @@ function checkContext(source: FileReading, entry: YamlEntry | undefined): void {
     source.context === undefined
       ? 'the server is not that of a context'
       : `${quote(source.context)} is in use`
-  const fix = `pass --context ${wanted || 'NAME'}, and neither --server nor NATS_URL`
+  const fix = `pass --context ${quoteForShell(wanted || 'NAME')}, and neither --server nor NATS_URL`
   source.document.fault(
     entry.at,
     `this file is for the context ${quote(wanted)}, but ${used}; ${fix}`,

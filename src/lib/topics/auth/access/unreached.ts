@@ -1,4 +1,4 @@
-import {quoteForShell} from '../../../core/base/text.ts'
+import {shellLine} from '../../../core/base/text.ts'
 import {
   type Account,
   ignoreBroken,
@@ -23,13 +23,13 @@ const allowsMore = (effects: Effect[]) => effects.some(({kind}) => kind !== 'dro
 export function findUnreachedCredentials(before: User, after: User): Effect[] {
   if (isRevoked(before) || !isSigned(before) || !allowsMore(compareUsers(after, before))) return []
 
-  const user = quoteForShell(after.name)
-  const account = quoteForShell(after.account.name)
-  const operator = `--operator ${quoteForShell(after.account.operator.name)}`
+  const user = after.name
+  const account = after.account.name
+  const operator = ['--operator', after.account.operator.name]
   const lines = [
     `user ${after.name} of account ${after.account.name}: the restriction does not apply to credentials that were issued before; revoke them, write new ones, then push the account:`,
-    `nats auth account edit ${account} --revoke ${user} ${operator}`,
-    `nats auth user edit ${user} ${account} --credential FILE ${operator}`,
+    shellLine`nats auth account edit ${account} --revoke ${user} ${operator}`,
+    shellLine`nats auth user edit ${user} ${account} --credential FILE ${operator}`,
   ]
   return [implied(lines.join('\n  '))]
 }

@@ -1,3 +1,4 @@
+import {shellLine} from '../../../core/base/text.ts'
 import {isCurrent} from '../jwt/jwt.ts'
 import {findUserRole, isRevoked, listUserSigners, type User} from '../store/store.ts'
 import {applyToRole, applyToUser} from './applied.ts'
@@ -17,7 +18,7 @@ export function compareUsers(before: User, after: User): Effect[] {
   ]
 
   if (isRevoked(before) && !isRevoked(after)) {
-    const command = `nats auth account edit ${after.account.name} --revoke ${after.name}`
+    const command = shellLine`nats auth account edit ${after.account.name} --revoke ${after.name}`
     effects.push(implied(`it was revoked, but its new credentials are valid; to undo: ${command}`))
   }
   if (!isSigned(before) && isSigned(after)) {
@@ -41,7 +42,7 @@ export function compareRemovedUser(user: User): Effect[] {
   if (!isRevoked(user) && isSigned(user)) {
     // `user credential --expire` creates credentials that outlive their user.
     const which = hasExpired ? 'credentials with a later expiry' : 'its credentials'
-    const revoke = `nats auth account edit ${account.name} --revoke ${claims.sub} --operator ${account.operator.name}`
+    const revoke = shellLine`nats auth account edit ${account.name} --revoke ${claims.sub} --operator ${account.operator.name}`
     effects.push(implied(`${which} still work; revoke them, then push the account:\n  ${revoke}`))
   }
   if (account.claims.nats.authorization?.auth_users?.includes(claims.sub)) {

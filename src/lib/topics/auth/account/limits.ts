@@ -1,7 +1,7 @@
 import type {Interfaces} from '@oclif/core'
 import {UsageError} from '../../../core/base/errors.ts'
 import type {Integer} from '../../../core/base/integers.ts'
-import {quote} from '../../../core/base/text.ts'
+import {quote, shellLine} from '../../../core/base/text.ts'
 import {
   durationFlag,
   Flags,
@@ -175,7 +175,7 @@ export function checkNumbers(
     if (excess(nats) > Math.max(excess(claims.nats), 0)) {
       throw new UsageError(
         `account ${name} would have ${number(nats[kind]!.length)} ${kind}, but its limit is ${number(nats.limits?.[kind] ?? 0)}`,
-        `remove some, or set a higher limit: nats auth account edit ${name} --${kind} N`,
+        `remove some, or set a higher limit: ${shellLine`nats auth account edit ${name} --${kind} N`}`,
       )
     }
   }

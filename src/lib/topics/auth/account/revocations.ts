@@ -1,6 +1,6 @@
 import {UsageError} from '../../../core/base/errors.ts'
 import {largest} from '../../../core/base/integers.ts'
-import {quote} from '../../../core/base/text.ts'
+import {quote, shellLine} from '../../../core/base/text.ts'
 import {parseDuration, parseTime} from '../../../core/base/units.ts'
 import {type FlagValues, repeatable, valueFlag} from '../../../core/flags/flags.ts'
 import type {AccountClaims} from '../jwt/claims.ts'
@@ -34,7 +34,7 @@ export function applyRevocationFlags(
   const revocations = {...nats.revocations}
   for (const user of undone ?? []) {
     if (!(toKey(user) in revocations)) {
-      const hint = `nats auth account info ${account.name} lists the revocations`
+      const hint = `${shellLine`nats auth account info ${account.name}`} lists the revocations`
       throw new UsageError(`--rm-revocation: there is no revocation of ${quote(user)}`, hint)
     }
     delete revocations[toKey(user)]

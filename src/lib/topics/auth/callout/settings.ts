@@ -1,5 +1,6 @@
 import type {KeyPair} from '@nats-io/nkeys'
 import {UsageError} from '../../../core/base/errors.ts'
+import {shellLine} from '../../../core/base/text.ts'
 import {Flags, type FlagValues, repeatable, textFlag} from '../../../core/flags/flags.ts'
 import {covers} from '../../../core/message/subject.ts'
 import type {Problem} from '../../../core/output/layout/findings.ts'
@@ -55,7 +56,7 @@ export function applyCalloutFlags(
   if (!callout.auth_users?.length) {
     throw new UsageError(
       'an auth callout needs the user of its service',
-      `add one with \`nats auth user add service ${account.name}\`, and give --callout-user service`,
+      `add one with \`${shellLine`nats auth user add service ${account.name}`}\`, and give --callout-user service`,
     )
   }
   nats.authorization = callout

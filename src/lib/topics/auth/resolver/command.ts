@@ -1,4 +1,5 @@
 import {CliError, describeError, ExitCode} from '../../../core/base/errors.ts'
+import {shellLine} from '../../../core/base/text.ts'
 import {AccountCommand} from '../command.ts'
 import {isSystem} from '../store/select.ts'
 import {ignoreBroken, listAccounts, listUsers, type Operator} from '../store/store.ts'
@@ -24,12 +25,12 @@ function explainSystemLogin(operator: Operator): string {
   if (!system) {
     return operator.claims.nats.system_account
       ? `give --creds of a user of the system account of operator ${operator.name}, which is not stored here`
-      : `this needs a system account, and operator ${operator.name} has none; add one with a user: nats auth init ${operator.name}`
+      : `this needs a system account, and operator ${operator.name} has none; add one with a user: ${shellLine`nats auth init ${operator.name}`}`
   }
 
   const [user] = listUsers(system, ignoreBroken)
   const command = user
-    ? `credential sys.creds ${user.name} ${system.name}`
-    : `add sys ${system.name} --defaults --credential sys.creds`
-  return `log in as a user of the system account: run \`nats auth user ${command} --operator ${operator.name}\`, then add --creds sys.creds`
+    ? shellLine`nats auth user credential sys.creds ${user.name} ${system.name} --operator ${operator.name}`
+    : shellLine`nats auth user add sys ${system.name} --defaults --credential sys.creds --operator ${operator.name}`
+  return `log in as a user of the system account: run \`${command}\`, then add --creds sys.creds`
 }

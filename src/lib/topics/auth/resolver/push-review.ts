@@ -1,4 +1,5 @@
 import {isDenied} from '../../../core/base/errors.ts'
+import {shellLine} from '../../../core/base/text.ts'
 import type {QuestionKind} from '../../../core/output/prompt/questions.ts'
 import {conform} from '../../../core/system-api/conform.ts'
 import {collectAnswers, type Servers} from '../../../core/system-api/servers.ts'
@@ -22,7 +23,7 @@ export function describeTakenBack(account: Account, pushed: ResolvedAccount): st
   if (isOwn || describeDifferences(pushed.claims, account.claims).length === 0) return []
 
   const before = {...account, ...pushed}
-  const pull = `nats auth account pull ${account.name} --save`
+  const pull = shellLine`nats auth account pull ${account.name} --save`
   return [
     `WARNING: the push replaces a different version of account ${account.name} on the servers; if that has changes to keep, start from it: ${pull}`,
     ...listGains(account, pushed),
@@ -85,6 +86,6 @@ export const listDistrusting = ({claims}: Account, trusted: TrustedKeys = new Ma
 export function checkSigner(update: Update, account: Account, trusted?: TrustedKeys): Update {
   if (!update.ok || !listDistrusting(account, trusted).includes(update.server)) return update
 
-  const message = `it does not trust the signing key ${account.claims.iss}, so this version has no effect; restart it with the current operator: nats server generate --operator ${account.operator.name}`
+  const message = `it does not trust the signing key ${account.claims.iss}, so this version has no effect; restart it with the current operator: ${shellLine`nats server generate --operator ${account.operator.name}`}`
   return {...update, ok: false, message}
 }

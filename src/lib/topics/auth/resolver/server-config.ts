@@ -1,4 +1,5 @@
 import {CliError} from '../../../core/base/errors.ts'
+import {shellLine} from '../../../core/base/text.ts'
 import {isSystem} from '../store/select.ts'
 import {type Account, isTrusted, type Operator} from '../store/store.ts'
 
@@ -13,7 +14,7 @@ export function serverConfig(operator: Operator, accounts: Account[], folder?: s
     throw new CliError(`the store has no system account of operator ${operator.name}`, {
       hint: operator.claims.nats.system_account
         ? 'restore the operator with its accounts: nats auth operator restore'
-        : `add one: nats auth init ${operator.name}`,
+        : `add one: ${shellLine`nats auth init ${operator.name}`}`,
     })
   }
 
@@ -34,5 +35,5 @@ export const untrustedAccounts = (accounts: Account[]): string[] =>
   accounts.flatMap((account) =>
     isTrusted(account)
       ? []
-      : `servers reject account ${account.name} because the key that signed it is no longer accepted; sign it again: nats auth account edit ${account.name}`,
+      : `servers reject account ${account.name} because the key that signed it is no longer accepted; sign it again: ${shellLine`nats auth account edit ${account.name}`}`,
   )

@@ -1,6 +1,6 @@
 import type {KeyPair} from '@nats-io/nkeys'
 import {CliError, ExitCode, NotFoundError} from '../../../core/base/errors.ts'
-import {quote} from '../../../core/base/text.ts'
+import {quote, shellLine} from '../../../core/base/text.ts'
 import {checkName} from '../../../core/connection/context-store/context.ts'
 import {writeOwnFile} from '../../../core/os/files.ts'
 import {compareAccess} from '../access/compare.ts'
@@ -38,7 +38,7 @@ type Imported = {jwt: string; claims: Claims<object>}
 export function planAccountImport(operator: Operator, imported: Imported): PlannedImport {
   const {name, differences, stored} = compare(listAccounts(operator), imported, 'account')
   const isTrusted = listAccountSigners(operator).includes(imported.claims.iss)
-  const warning = `operator ${operator.name} has not signed account ${name}, so servers reject it; check it, and sign it with: nats auth account edit ${name}`
+  const warning = `operator ${operator.name} has not signed account ${name}, so servers reject it; check it, and sign it with: ${shellLine`nats auth account edit ${name}`}`
   return {
     title: `account ${name}`,
     file: accountFile(operator, name),
@@ -57,7 +57,7 @@ export function planUserImport(operator: Operator, imported: Imported): PlannedI
   const key = nats.issuer_account ?? iss
   const account = listAccounts(operator).find(({claims}) => claims.sub === key)
   if (!account) {
-    const hint = `import it first, or: nats auth account pull ${key} --save`
+    const hint = `import it first, or: ${shellLine`nats auth account pull ${key} --save`}`
     throw new NotFoundError(
       `operator ${operator.name} does not have the account of this user`,
       hint,
@@ -95,7 +95,7 @@ function compare<T extends Entity<unknown>>(
   if (stored.some((one) => one.name.toLowerCase() === name.toLowerCase())) {
     throw new CliError(`the store has another ${type} with the name ${quote(name)}`, {
       exitCode: ExitCode.Conflict,
-      hint: `remove that one first: nats auth ${type} rm ${name}`,
+      hint: `remove that one first: ${shellLine`nats auth ${type} rm ${name}`}`,
     })
   }
   return {name, differences: []}

@@ -2,7 +2,7 @@ import {join} from 'node:path'
 import {NotFoundError, UsageError} from '../../../core/base/errors.ts'
 import {didYouMean} from '../../../core/base/flag-words.ts'
 import {isObject, parseJson, toJson} from '../../../core/base/json.ts'
-import {quote} from '../../../core/base/text.ts'
+import {quote, shellLine} from '../../../core/base/text.ts'
 import {Args, textFlag} from '../../../core/flags/flags.ts'
 import {readIfExists, writeOwnFile} from '../../../core/os/files.ts'
 import {configFolder} from '../../../core/os/platform.ts'
@@ -161,7 +161,7 @@ export async function chooseUser(
 ): Promise<User> {
   const account = await chooseAccount(args.account, operatorName)
   const all = listUsers(account)
-  const hint = `create one: nats auth user add NAME ${account.name}`
+  const hint = `create one: ${shellLine`nats auth user add NAME ${account.name}`}`
   if (args.name !== undefined) return find(all, args.name, 'user', hint)
 
   const [first] = all
@@ -191,5 +191,5 @@ export const findRole = (account: Account, wanted?: string): SigningKey =>
     noun: 'role',
     names: ({role, key}) => [key, role],
     label: ({role, key}) => (role ? `${role} (${key})` : key),
-    hint: `create one: nats auth account keys add ${account.name} ROLE`,
+    hint: `create one: ${shellLine`nats auth account keys add ${account.name} ROLE`}`,
   })

@@ -3,6 +3,7 @@ import {join} from 'node:path'
 import type {KeyPair} from '@nats-io/nkeys'
 import {CliError} from '../../../core/base/errors.ts'
 import {largest} from '../../../core/base/integers.ts'
+import {shellLine} from '../../../core/base/text.ts'
 import {
   listKeyFolders,
   listStoreFolders,
@@ -175,7 +176,7 @@ export function findPlainSigner(account: Account, preferred?: string): KeyPair {
 
   const hint = account.claims.nats.signing_keys?.length
     ? 'give the user one of its roles: --key ROLE'
-    : `add one: nats auth account edit ${account.name}`
+    : `add one: ${shellLine`nats auth account edit ${account.name}`}`
   throw new CliError(
     `account ${account.name} has no signing key without a role, and its operator requires one`,
     {hint},

@@ -1,7 +1,7 @@
 import {rmSync} from 'node:fs'
 import type {KeyPair} from '@nats-io/nkeys'
 import {CliError} from '../../../core/base/errors.ts'
-import {quote} from '../../../core/base/text.ts'
+import {quote, shellLine} from '../../../core/base/text.ts'
 import {checkName} from '../../../core/connection/context-store/context.ts'
 import {readIfExists, writeOwnFile} from '../../../core/os/files.ts'
 import {writeWarning} from '../../../core/output/warning.ts'
@@ -36,7 +36,7 @@ import {checkRoleTags} from './limits.ts'
 
 export const warnAboutBearer = ({name}: Account): void =>
   writeWarning(
-    `WARNING: servers reject bearer users until account ${name} allows them: nats auth account edit ${name} --bearer`,
+    `WARNING: servers reject bearer users until account ${name} allows them: ${shellLine`nats auth account edit ${name} --bearer`}`,
   )
 
 export async function createUser(

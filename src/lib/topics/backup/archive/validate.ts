@@ -59,6 +59,8 @@ export function checkMessageSize(
 
   throw new CliError(
     `message ${sequence} has ${size} bytes, and exceeds the maximum message size of the stream, ${limit}`,
-    {hint: 'raise max_msg_size in a copy of backup.json, and restore with --config and that file'},
+    {
+      hint: 'raise max_msg_size in a copy of backup.json, and give that file to `nats stream restore --config`',
+    },
   )
 }

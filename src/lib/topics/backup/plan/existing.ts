@@ -1,5 +1,5 @@
 import {CliError, ExitCode} from '../../../core/base/errors.ts'
-import {quoteForShell} from '../../../core/base/text.ts'
+import {shellLine} from '../../../core/base/text.ts'
 import {ifFound, type JetStreamApi} from '../../../core/jetstream/api/api.ts'
 import {type StreamInfo, streamInfo} from '../../../core/jetstream/api/streams.ts'
 import {getMessage} from '../../../core/jetstream/read/get.ts'
@@ -22,11 +22,10 @@ export async function findExisting(
   const info = await ifFound(streamInfo(api, name))
   if (!info) return undefined
 
-  const stream = quoteForShell(name)
   const conflict = (message: string, hint: string) =>
     new CliError(message, {exitCode: ExitCode.Conflict, hint})
   if (!(await mayBePartial(api, info, backup))) {
-    const hint = `nothing was restored; see what it holds with \`nats stream info ${stream}\`. To replace it, delete the stream first: nats stream rm ${stream}`
+    const hint = `nothing was restored; see what it holds with \`${shellLine`nats stream info ${name}`}\`. To replace it, delete the stream first: ${shellLine`nats stream rm ${name}`}`
     return {
       isPartial: false,
       isUnrelated: isUnrelated(info, backup),
@@ -36,10 +35,10 @@ export async function findExisting(
 
   const {last_ts: end} = backup.state
   const hasNewer = info.state.messages > 0 && Date.parse(info.state.last_ts!) > Date.parse(end!)
-  const save = `save its newer messages with \`nats stream cat ${stream} --from ${end} --json\`, `
+  const save = `save its newer messages with \`${shellLine`nats stream cat ${name} --from ${end!} --json`}\`, `
   const error = conflict(
     `Stream "${name}" already exists, and is incomplete, as after an interrupted restore: it has ${counted(info.state.messages, 'message')}, and lacks the end of the backup`,
-    `check with \`nats stream info ${stream}\` that no other restore is adding messages, ${hasNewer ? save : ''}delete it with \`nats stream rm ${stream}\`, and restore again`,
+    `check with \`${shellLine`nats stream info ${name}`}\` that no other restore is adding messages, ${hasNewer ? save : ''}delete it with \`${shellLine`nats stream rm ${name}`}\`, and restore again`,
   )
   return {isPartial: true, error}
 }

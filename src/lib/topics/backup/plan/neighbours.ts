@@ -1,4 +1,4 @@
-import {joinWithAnd, quoteForShell} from '../../../core/base/text.ts'
+import {joinWithAnd, shellLine} from '../../../core/base/text.ts'
 import {ifFound, type JetStreamApi} from '../../../core/jetstream/api/api.ts'
 import {
   type StreamConfig,
@@ -52,6 +52,6 @@ export function describeFollowers({config, state}: BackupDescription, streams: S
       return `${name} has it as a source, and skips new messages if it has copied beyond sequence ${state.last_seq}; then create ${name} again`
     }
     if (position <= state.last_seq) return []
-    return `its mirror ${name} is at sequence ${position}, and the backup at ${state.last_seq}: the mirror will skip new messages. Save it with \`nats backup stream ${quoteForShell(name)} FOLDER\`, and create it again`
+    return `its mirror ${name} is at sequence ${position}, and the backup at ${state.last_seq}: the mirror will skip new messages. Save it with \`${shellLine`nats backup stream ${name} FOLDER`}\`, and create it again`
   })
 }

@@ -1,4 +1,6 @@
-import {ifFound} from '../../../core/jetstream/api/api.ts'
+import {NotFoundError} from '../../../core/base/errors.ts'
+import {shellLine} from '../../../core/base/text.ts'
+import {ifFound, type JetStreamApi} from '../../../core/jetstream/api/api.ts'
 import {purgeStream} from '../../../core/jetstream/api/destructive/requests.ts'
 import {
   type StreamConfig,
@@ -50,8 +52,19 @@ export async function checkBucket(
   const kind = plan.kind.startsWith('object') ? OBJECT : KV
   const wanted = toWanted(toConfig(kind, plan.bucket!), plan)
   if (creates) await dryRun.createStream(await defaults.complete(wanted))
-  else await bucketInfo(api, kind, plan.bucket!.name)
+  else await findBucket(api, kind, plan.bucket!.name)
 }
+
+/** @throws NotFoundError that names the benchmark which fills the bucket */
+const findBucket = (api: JetStreamApi, kind: BucketKind, name: string) =>
+  bucketInfo(api, kind, name).catch((error) => {
+    if (!(error instanceof NotFoundError)) throw error
+    const fill = shellLine`nats bench ${kind.topic} put --bucket ${name}`
+    throw new NotFoundError(
+      error.message,
+      `select another one with --bucket, or create and fill it: ${fill}`,
+    )
+  })
 
 /** Finds or creates the bucket. */
 async function setUpPutting(
@@ -160,7 +173,7 @@ async function setUpGetting(
   all: string,
   subjectOf: (name: string) => string,
 ): Promise<WorkloadSetup> {
-  const info = await bucketInfo(api, kind, plan.bucket.name)
+  const info = await findBucket(api, kind, plan.bucket.name)
   const found = {stream: info.config, leader: info.cluster?.leader}
   if (plan.messages !== undefined && !plan.warmup) return {facts: collectFacts(info, 0), ...found}
 

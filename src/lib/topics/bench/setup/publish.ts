@@ -2,6 +2,7 @@ import {CliError, ExitCode, NotFoundError} from '../../../core/base/errors.ts'
 import {didYouMean} from '../../../core/base/flag-words.ts'
 import type {Integer} from '../../../core/base/integers.ts'
 import {toRequirement} from '../../../core/base/server-versions.ts'
+import {shellLine} from '../../../core/base/text.ts'
 import {ifFound, type JetStreamApi} from '../../../core/jetstream/api/api.ts'
 import {purgeStream} from '../../../core/jetstream/api/destructive/requests.ts'
 import {
@@ -29,8 +30,8 @@ const ATOMIC: Requirement = toRequirement('an atomic batch', 'atomicBatch')
 const FAST: Requirement = toRequirement('a fast batch', 'fastBatch')
 
 const BATCHES = {
-  atomic: {needs: ATOMIC, field: 'allow_atomic', flag: '--allow-atomic'},
-  fast: {needs: FAST, field: 'allow_batched', flag: '--allow-batch'},
+  atomic: {needs: ATOMIC, field: 'allow_atomic', flag: '--allow-batch'},
+  fast: {needs: FAST, field: 'allow_batched', flag: '--allow-fast'},
 }
 
 /**
@@ -90,7 +91,7 @@ async function checkServer(
 function checkBatches(config: StreamConfig, batch: keyof typeof BATCHES | undefined): void {
   if (!batch || config[BATCHES[batch].field]) return
   throw new CliError(`stream ${config.name} does not allow ${batch} batches`, {
-    hint: `nats stream edit ${config.name} ${BATCHES[batch].flag} allows them`,
+    hint: `${shellLine`nats stream edit ${config.name} ${BATCHES[batch].flag}`} allows them`,
   })
 }
 

@@ -1,6 +1,7 @@
 import {CliError, NotFoundError} from '../../../core/base/errors.ts'
 import {didYouMean} from '../../../core/base/flag-words.ts'
 import {toRequirement} from '../../../core/base/server-versions.ts'
+import {shellLine} from '../../../core/base/text.ts'
 import {ifFound} from '../../../core/jetstream/api/api.ts'
 import {type ConsumerConfig, consumerInfo, isPush} from '../../../core/jetstream/api/consumers.ts'
 import {purgeStream} from '../../../core/jetstream/api/destructive/requests.ts'
@@ -32,7 +33,7 @@ async function findStream({plan, api, announcement}: SetupContext<'stream'>): Pr
 }
 
 const suggestFilling = (name: string) =>
-  `select another one with --stream, or create and fill it: nats bench js pub async SUBJECT --create --stream ${name}`
+  `select another one with --stream, or create and fill it: ${shellLine`nats bench js pub async SUBJECT --create --stream ${name}`}`
 
 /** For a dry run: whether the stream exists, and the consumer exists or can be created. */
 export async function checkReading({api, dryRun, info, ...check}: SetupCheck): Promise<void> {
@@ -119,7 +120,7 @@ export async function setUpBatchGetting(context: SetupContext<'stream'>): Promis
   const facts = collectFacts(info)
   if (!facts.direct) {
     throw new CliError(`stream ${name} does not allow direct gets`, {
-      hint: `nats stream edit ${name} --allow-direct allows them`,
+      hint: `${shellLine`nats stream edit ${name} --allow-direct`} allows them`,
     })
   }
 
@@ -172,7 +173,7 @@ async function findConsumer({
   if (!found) {
     throw new NotFoundError(
       `consumer ${name} does not exist in stream ${stream}`,
-      `omit --consumer to create one automatically, or run: nats consumer add ${stream} ${name} --pull`,
+      `omit --consumer to create one automatically, or run: ${shellLine`nats consumer add ${stream} ${name} --pull`}`,
       async () =>
         didYouMean(name, (await api.list<string>(`CONSUMER.NAMES.${stream}`, 'consumers')).items),
     )

@@ -1,5 +1,6 @@
 import {CliError, ExitCode} from '../../../core/base/errors.ts'
 import {poll} from '../../../core/base/retry.ts'
+import {shellLine} from '../../../core/base/text.ts'
 import {ApiError} from '../../../core/jetstream/api/api.ts'
 import {listConsumers} from '../../../core/jetstream/api/consumers.ts'
 import {deleteStream} from '../../../core/jetstream/api/destructive/requests.ts'
@@ -127,7 +128,7 @@ async function checkDeletable(
   const refuse = (reason: string) =>
     new CliError(`${need}, but ${reason}`, {
       exitCode: ExitCode.Conflict,
-      hint: `use another name with ${plan.bucket ? '--bucket' : '--stream'}, or see whether it is still needed: nats stream info ${config.name}`,
+      hint: `use another name with ${plan.bucket ? '--bucket' : '--stream'}, or see whether it is still needed: ${shellLine`nats stream info ${config.name}`}`,
     })
   if (!isCreatedByBenchmark(config)) throw refuse('no benchmark created it')
   if (!state.consumer_count) return

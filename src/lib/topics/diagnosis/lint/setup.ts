@@ -1,4 +1,4 @@
-import {quoteForShell} from '../../../core/base/text.ts'
+import {shellLine} from '../../../core/base/text.ts'
 import type {ConsumerInfo} from '../../../core/jetstream/api/consumers.ts'
 import type {StreamInfo} from '../../../core/jetstream/api/streams.ts'
 import {consumerProblems} from '../../../core/jetstream/health/consumer.ts'
@@ -212,4 +212,4 @@ export const command = (
 
 /** @param flags connection flags for each command */
 export const formatFix = (fix: string[][], flags: string[] = []): string =>
-  fix.map((words) => ['nats', ...flags, ...words].map(quoteForShell).join(' ')).join(' && ')
+  fix.map((words) => shellLine`nats ${[...flags, ...words]}`).join(' && ')

@@ -1,6 +1,7 @@
 import {ExitCode, NotFoundError, UsageError} from '../../../core/base/errors.ts'
 import {isObject} from '../../../core/base/json.ts'
-import {quote} from '../../../core/base/text.ts'
+import {quote, quoteForShell} from '../../../core/base/text.ts'
+import {parseDuration} from '../../../core/base/units.ts'
 import {parseDocument} from '../../../core/documents/json-file.ts'
 import type {FlagFacts} from '../../../core/flags/facts.ts'
 import {
@@ -54,6 +55,15 @@ const translateDiscard: FlagFacts['translate'] = (token) => {
   ]
 }
 
+/** In other brokers, retention is a time. */
+const refuseAge: FlagFacts['translate'] = ({value}) => {
+  if (!parseDuration(value)) return undefined
+  throw new UsageError(
+    `--retention takes limits, interest or workqueue, not ${quote(value)}`,
+    `to keep messages for that time, replace it with --max-age ${quoteForShell(value)}`,
+  )
+}
+
 /** Settings that can be changed later: flags of `stream edit`, `add` and `copy`. */
 export const streamFlags = {
   subjects: repeatable('SUBJECTS', 'Subjects to store, separated by commas'),
@@ -73,11 +83,14 @@ export const streamFlags = {
   }),
   cluster: filterFlag('NAME', 'Place the stream in this cluster'),
   ack: withFacts(either('Acknowledge published messages'), {hiddenAliases: ['no_ack']}),
-  retention: Flags.string({
-    options: ['limits', 'interest', 'workqueue', 'workq', 'work'],
-    summary:
-      'Retention policy: keep messages up to the limits, while consumers need them, or until acknowledged once (work queue)',
-  }),
+  retention: withFacts(
+    Flags.string({
+      options: ['limits', 'interest', 'workqueue', 'workq', 'work'],
+      summary:
+        'Retention policy: keep messages up to the limits, while consumers need them, or until acknowledged once (work queue)',
+    }),
+    {translate: refuseAge},
+  ),
   discard: withFacts(
     Flags.string({
       options: ['new', 'old'],

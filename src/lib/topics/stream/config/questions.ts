@@ -2,6 +2,7 @@ import type {UsageError} from '../../../core/base/errors.ts'
 import {CliError, ExitCode} from '../../../core/base/errors.ts'
 import {type Integer, parseInteger} from '../../../core/base/integers.ts'
 import {toJson} from '../../../core/base/json.ts'
+import {shellLine} from '../../../core/base/text.ts'
 import {toRfc3339} from '../../../core/base/units.ts'
 import {readDurationLimit, readLimit, readSizeLimit} from '../../../core/flags/flags.ts'
 import type {JetStreamApi} from '../../../core/jetstream/api/api.ts'
@@ -228,7 +229,7 @@ async function checkFree(api: JetStreamApi | undefined, name: string): Promise<v
   if (!(await api?.optional((api) => ifFound(streamInfo(api, name))))) return
   throw new CliError(`stream name already in use: ${name}`, {
     exitCode: ExitCode.Conflict,
-    hint: `change it: nats stream edit ${name}`,
+    hint: `change it: ${shellLine`nats stream edit ${name}`}`,
   })
 }
 
