@@ -197,9 +197,9 @@ describe('a run', () => {
     )
 
     const [first, second] = [0, 1].map((i) => times.filter((time) => time.i === i))
-    // Times have whole milliseconds.
+    // A start is rounded down to milliseconds twice.
     expect(Math.min(...second!.map(({start}) => start))).toBeGreaterThanOrEqual(
-      Math.max(...first!.map(({end}) => end)) - 1,
+      Math.max(...first!.map(({end}) => end)) - 2,
     )
   })
 
