@@ -21,7 +21,7 @@ import {
   type SwitchToken,
   type Token,
 } from './lib/core/flags/tokens.ts'
-import {isTerminal} from './lib/core/output/terminal.ts'
+import {isOutputTerminal} from './lib/core/output/terminal.ts'
 
 /** A node with an `id` is a command, one with children is a topic; some are both. */
 export type Node = {
@@ -146,11 +146,11 @@ export function interpret(argv: string[], index: Index): Request {
   if (isOldBench) return {kind: 'old bench', leading, argv: rest}
   if (node.id) return {kind: 'run', id: node.id, argv: [...leading, ...rest]}
   if (argv.length > leading.length) return {kind: 'incomplete', id}
-  return {kind: prefersShortHelp(1) ? 'short help' : 'help', id: ''}
+  return {kind: prefersShortHelp(isOutputTerminal()) ? 'short help' : 'help', id: ''}
 }
 
-/** Whether help that nobody asked for must fit the screen, on stdout (1) or stderr (2). */
-export const prefersShortHelp = (fd: 1 | 2) => isTerminal(fd) && !followsGoClient()
+/** Whether help that nobody asked for must fit the screen. */
+export const prefersShortHelp = (isTerminal: boolean) => isTerminal && !followsGoClient()
 
 /** A command line as one for a plugin: the global flags, and the words from its name on. */
 export function readAsPlugin(argv: string[], index: Index): {leading: string[]; argv: string[]} {

@@ -15,7 +15,7 @@ import {describeError, ExitCode} from './lib/core/base/errors.ts'
 import type {RunningProgram, Session} from './lib/core/command.ts'
 import {writePlainError} from './lib/core/output/plain-error.ts'
 import type {Text} from './lib/core/output/sanitize.ts'
-import {leaveTerminal} from './lib/core/output/terminal.ts'
+import {isErrorTerminal, leaveTerminal} from './lib/core/output/terminal.ts'
 import {mayHidePlugin} from './lib/topics/plugins/first-names.ts'
 import {readIndex} from './read-index.ts'
 
@@ -171,7 +171,7 @@ async function showHelp({id, kind}: Request & {id: string}, index: Index): Promi
   const plugins = id ? [] : ((await load('plugins')) as Plugins).listPlugins(index.root)
 
   const text =
-    kind === 'incomplete' && prefersShortHelp(2)
+    kind === 'incomplete' && prefersShortHelp(isErrorTerminal())
       ? await renderShortHelp(id, index, readBuildFile)
       : await renderHelp(id, index, readBuildFile, plugins)
   if (kind !== 'incomplete') return print(text)

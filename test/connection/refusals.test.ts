@@ -65,9 +65,12 @@ test.each(['publish', 'subscribe'])('a user who may not %s can connect', async (
   await store.succeed(['add', 'a', '--server', `nats://a:p@127.0.0.1:${server.port}`])
   await store.succeed(['validate', 'a', '--connect'])
   for (const flags of [[], ['--js-domain', 'hub']]) {
-    expect(await store.succeed(['explain', 'a', '--connect', ...flags])).toContain(
-      `not checked: not permitted to ${action}`,
-    )
+    const {stderr, code} = await nats(['context', 'explain', 'a', '--connect', ...flags], {
+      home: store.home,
+    })
+    expect(stderr).toMatch(`logged in, but cannot check JetStream on nats://`)
+    expect(stderr).toContain(`not permitted to ${action}`)
+    expect(code).toBe(4)
   }
 })
 

@@ -80,6 +80,9 @@ OPTIONS
        --whole
               Delete the whole bucket, as without KEY
 
+       --revision SEQUENCE
+              Delete the key only at this revision; otherwise exit with 8
+
        The flags to connect with (--server, --context, --creds, …) are in
        nats(1).
 

@@ -103,9 +103,9 @@ describe('the program files that a command loads', () => {
     ['consumer info ORDERS C', 485],
     ['consumer state ORDERS C', 485],
     ['stream ls', 525],
-    ['stream report', 555],
+    ['stream report', 560],
     ['consumer ls ORDERS', 540],
-    ['consumer report ORDERS', 545],
+    ['consumer report ORDERS', 550],
     ['account info', 475],
     // Without the workloads of other kinds of benchmarks.
     ['bench pub startup --msgs 1', 860],

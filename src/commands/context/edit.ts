@@ -27,6 +27,7 @@ export default class ContextEdit extends ContextCommand {
 
   async run() {
     const {args, flags} = await this.parse(ContextEdit)
+    this.warnOfIgnored((flag) => flag !== 'context')
     const name = args.name ?? (await pickContext('Which context to edit?'))
 
     const {typedFlags} = this

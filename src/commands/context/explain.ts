@@ -10,7 +10,7 @@ import {
 } from '../../lib/core/connection/settings/explain.ts'
 import {Args, examples, Flags} from '../../lib/core/flags/flags.ts'
 import {renderRecord} from '../../lib/core/output/layout/record.ts'
-import {ContextCommand} from '../../lib/topics/context/command.ts'
+import {ContextBaseCommand} from '../../lib/topics/context/base-command.ts'
 
 type Explanation = {
   context: string | null
@@ -20,7 +20,7 @@ type Explanation = {
   servers?: Probe[]
 }
 
-export default class ContextExplain extends ContextCommand {
+export default class ContextExplain extends ContextBaseCommand {
   readonly impact = 'reads'
   static override summary = 'Show where each connection setting comes from'
   static override description =

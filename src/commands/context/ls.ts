@@ -5,10 +5,10 @@ import {listContexts, selectedContext} from '../../lib/core/connection/context-s
 import {examples, Flags} from '../../lib/core/flags/flags.ts'
 import {renderTable} from '../../lib/core/output/layout/table.ts'
 import {sanitize} from '../../lib/core/output/sanitize.ts'
-import {ContextCommand} from '../../lib/topics/context/command.ts'
+import {ContextBaseCommand} from '../../lib/topics/context/base-command.ts'
 import {maskedContext} from '../../lib/topics/context/render.ts'
 
-export default class ContextLs extends ContextCommand {
+export default class ContextLs extends ContextBaseCommand {
   readonly impact = 'reads'
   static override summary = 'List contexts'
   static override description =

@@ -1,8 +1,8 @@
 import {unselectContext} from '../../lib/core/connection/context-store/store.ts'
 import {examples} from '../../lib/core/flags/flags.ts'
-import {ContextCommand} from '../../lib/topics/context/command.ts'
+import {ContextBaseCommand} from '../../lib/topics/context/base-command.ts'
 
-export default class ContextUnselect extends ContextCommand {
+export default class ContextUnselect extends ContextBaseCommand {
   readonly impact = 'writes'
   static override summary = 'Clear the default context'
   static override examples = examples('')

@@ -5,10 +5,10 @@ import {
   notFound,
 } from '../../lib/core/connection/context-store/store.ts'
 import {Args, examples, Flags} from '../../lib/core/flags/flags.ts'
+import {ContextBaseCommand} from '../../lib/topics/context/base-command.ts'
 import {type ContextCheck, checkContext, renderCheck} from '../../lib/topics/context/check.ts'
-import {ContextCommand} from '../../lib/topics/context/command.ts'
 
-export default class ContextValidate extends ContextCommand {
+export default class ContextValidate extends ContextBaseCommand {
   readonly impact = 'reads'
   static override summary = 'Check contexts for problems'
   static override description =

@@ -44,7 +44,9 @@ export default class KvDel extends NatsCommand {
     }
 
     const key = checkKey(args.key)
-    const options = {isDryRun: flags['dry-run'], notice: this.notice}
+    // With --revision, the error says that a key is missing.
+    const notice = flags.revision ? () => {} : this.notice
+    const options = {isDryRun: flags['dry-run'], notice}
     const {bucket, hasValue, isSeen} = await inspectKey(await this.jetstream(), name, key, options)
     if (flags['dry-run']) {
       checkMarker(bucket)

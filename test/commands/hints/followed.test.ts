@@ -100,6 +100,8 @@ describe('what a shell or a word processor has changed', () => {
     ['stream ls —json', 'typographic dash: --json'],
     ['sub greeting --wait 1ms –-raw', 'typographic dash: --raw'],
     ['–s localhost rtt', 'typographic dash'],
+    ['stream ls -–json', 'typographic dash'],
+    ['pub greeting —help', 'typographic dash: --help'],
   ])('is named: %s', async (line, advice) => {
     const {stderr} = await nats.shell(`nats ${line}`, {cwd: createFolder()})
     expect(stderr).toContain(advice)

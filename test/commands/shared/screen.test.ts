@@ -76,7 +76,7 @@ describe('the outcome of a change', () => {
       expect(toLines(shown).at(-1), line).toContain(outcome)
       expect(shown.stdout.split(outcome), line).toHaveLength(2)
     }
-  }, 120_000)
+  })
 
   test('stays where scripts find it', async () => {
     const add = 'stream add P --subjects p --defaults'

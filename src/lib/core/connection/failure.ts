@@ -245,7 +245,7 @@ function explainJwt(jwt: string): {fact?: string; hint: string} {
     restrictions.length > 0
       ? `the user is limited to certain ${joinWithAnd(restrictions)}`
       : 'the user may be revoked, or its account expired or unknown to the server'
-  return {hint: `${cause}; a server started with --debug logs the reason`}
+  return {hint: `${cause}; \`nats-server --debug\` logs the reason`}
 }
 
 function explainRefusal({error, login: {sent, unused, jwt}}: Attempt): Explanation {

@@ -1,5 +1,5 @@
 import type {Msg, NatsConnection} from '@nats-io/nats-core'
-import {CliError, describeError, ExitCode, isDenied} from '../base/errors.ts'
+import {CliError, describeError, ExitCode} from '../base/errors.ts'
 import {parsePlainJson} from '../base/json.ts'
 import {bytes} from '../output/human.ts'
 import {Client} from '../wire/client.ts'
@@ -11,7 +11,7 @@ import type {Settings} from './settings/settings.ts'
 
 export type ProbeStep = {
   step: ConnectStage | 'jetstream'
-  /** `none`: JetStream is not available and not required, or the user may not ask for it. */
+  /** `none`: JetStream is not available, and not required. */
   status: 'ok' | 'none' | 'failed'
   /** Nanoseconds. */
   duration: number
@@ -31,10 +31,17 @@ export async function probe(settings: Settings, warn: (text: string) => void): P
 /** The error for all servers, or only some of them (exit code 9). */
 export function probeError(probes: Probe[]): CliError {
   const failures = probes.flatMap(({failure}) => failure ?? [])
-  if (failures.length === probes.length) return connectionError(failures)
-  const {server, problem, hint} = failures[0]!
-  const message = `cannot connect to ${failures.length} of ${probes.length} servers: ${server}: ${problem}`
-  return new CliError(message, {exitCode: ExitCode.Partial, hint})
+  const isAll = failures.length === probes.length
+  const isConnected = probes.every(({steps}) => steps.at(-1)?.step === 'jetstream')
+  if (isAll && !isConnected) return connectionError(failures)
+
+  const {server, problem, hint, exitCode} = failures[0]!
+  const where = isAll ? server : `${failures.length} of ${probes.length} servers: ${server}`
+  const what = isConnected ? 'logged in, but cannot check JetStream on' : 'cannot connect to'
+  return new CliError(`${what} ${where}: ${problem}`, {
+    exitCode: isAll ? exitCode : ExitCode.Partial,
+    hint,
+  })
 }
 
 async function probeServer(prepared: Prepared, server: Server): Promise<Probe> {
@@ -158,9 +165,7 @@ async function askJetStream(
   try {
     answer = await connection.request(`${prefix}.INFO`, '', {timeout: timeout.value})
   } catch (error) {
-    const {message, exitCode} = describeError(error)
-    if (exitCode === ExitCode.NoResponders) return absent('no response')
-    if (isDenied(error)) return {status: 'none', detail: {reason: `not checked: ${message}`}}
+    if (describeError(error).exitCode === ExitCode.NoResponders) return absent('no response')
     throw error
   }
 

@@ -105,7 +105,7 @@ const isSubject = ({role}: Word) => role === 'subject' || role === 'pattern'
 function findDash({text, isArgument}: Word, table: FlagTable): Alteration | undefined {
   if (!isArgument || !TYPOGRAPHIC_DASH.test(text)) return undefined
   const [name = ''] = text.replace(TYPOGRAPHIC_DASH, '').split('=')
-  const meant = [`--${name}`, `-${name}`].find((flag) => table.has(flag))
+  const meant = [`--${name}`, `-${name}`].find((flag) => table.has(flag) || flag === '--help')
   return meant ? {word: text.split('=')[0]!, advice: ASCII_DASH, meant} : undefined
 }
 

@@ -2,6 +2,7 @@ import {InvalidArgument, MissingArgument, UsageError} from '../base/errors.ts'
 import {type FlagTable, flagTable, isSecretFlag, shownFlag, words} from '../base/flag-words.ts'
 import {hasSecret, MASK, maskSecrets} from '../base/secrets.ts'
 import {quote, truncate} from '../base/text.ts'
+import {ASCII_DASH, TYPOGRAPHIC_DASH} from '../base/typography.ts'
 import {describeAlteration, findAlterations} from './altered-words.ts'
 import {globalFlags} from './flags.ts'
 import {type ExplainSetting, listFlags, suggestFlag} from './suggest-flag.ts'
@@ -81,6 +82,10 @@ function refuseFlag(
   command: Syntax,
   explainSetting?: ExplainSetting,
 ): UsageError {
+  if (TYPOGRAPHIC_DASH.test(word)) {
+    return new UsageError(`unknown flag '${shownFlag(written)}'`, ASCII_DASH)
+  }
+
   const hasUser = tokens.some((token) => isFlagToken(token) && token.flag.name === 'user')
   const suggest = (name: string, value?: string) =>
     suggestFlag({name, value, hasUser}, command, globalFlags, explainSetting)

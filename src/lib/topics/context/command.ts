@@ -1,10 +1,9 @@
 import {resolve} from 'node:path'
 import {CliError, ExitCode, MissingArgument, NotFoundError} from '../../core/base/errors.ts'
-import {parsePlainJson} from '../../core/base/json.ts'
 import {quote, quoteForShell} from '../../core/base/text.ts'
 import {parseDecode} from '../../core/codecs/kind.ts'
 import {resolveSchemaFlag} from '../../core/codecs/schema-flag.ts'
-import {NatsCommand, SHELL_FLAGS} from '../../core/command.ts'
+import {NatsCommand} from '../../core/command.ts'
 import {type Context, emptyContext} from '../../core/connection/context-store/context.ts'
 import {
   contextNames,
@@ -17,13 +16,14 @@ import {
   updateContext,
 } from '../../core/connection/context-store/store.ts'
 import {parseServers} from '../../core/connection/settings/servers.ts'
-import {booleanSettings, isOn, textSettings} from '../../core/connection/settings/settings.ts'
-import {Flags, force, globalFlags, mayBeEmpty} from '../../core/flags/flags.ts'
+import {booleanSettings, isOn} from '../../core/connection/settings/settings.ts'
+import {Flags, force, mayBeEmpty} from '../../core/flags/flags.ts'
 import type {SchemaFlags} from '../../core/message/encoding.ts'
 import {describeSetting} from '../../core/output/layout/replaced.ts'
 import {pickName} from '../../core/output/prompt/ask.ts'
 import {shouldAsk} from '../../core/output/prompt/questions.ts'
 import {isErrorTerminal} from '../../core/output/terminal.ts'
+import {ContextBaseCommand, savedSettings} from './base-command.ts'
 import {tryConnection} from './check.ts'
 import {removeOverruled} from './logins.ts'
 import {embedFiles, withAbsolutePaths} from './references.ts'
@@ -74,36 +74,8 @@ export const saveFlags = {
   force,
 }
 
-/** The connection flags that only concern the output, and so apply to every command. */
-const OUTPUT_FLAGS = ['json', 'colors', 'trace']
-
-/** The base of all context commands. */
-export abstract class ContextCommand extends NatsCommand {
-  /** The names of the flags on the command line, without those that `nats shell` puts in front. */
-  protected get typedFlags(): string[] {
-    const added =
-      NatsCommand.program?.session?.flags ??
-      (parsePlainJson(process.env[SHELL_FLAGS] || '[]') as string[])
-    const start = added.every((word, at) => this.argv[at] === word) ? added.length : 0
-    return this.tokens.flatMap((token) =>
-      'flag' in token && token.at >= start ? token.flag.name : [],
-    )
-  }
-
-  /** Warns of each connection flag that the command does not use. */
-  protected warnOfIgnored(isUsed: (flag: string) => unknown = () => false): void {
-    for (const flag of new Set(this.typedFlags)) {
-      if (!(flag in globalFlags) || OUTPUT_FLAGS.includes(flag) || isUsed(flag)) continue
-      this.warn(`WARNING: --${flag} is ignored${this.explainIgnored(flag)}`)
-    }
-  }
-
-  private explainIgnored(flag: string): string {
-    if (savedSettings[flag]?.key) return '; to save it, pass it to `nats context edit NAME`'
-    if (flag in savedSettings) return '; contexts do not save it'
-    return this.ctor.args?.name ? '; this command takes the context as an argument' : ''
-  }
-
+/** The base of commands that show or save a context. */
+export abstract class ContextCommand extends ContextBaseCommand {
   protected show(saved: SavedContext, connection?: ConnectionResult): MaskedContext {
     this.log(renderContext(saved, connection))
     return maskedContext(saved, connection)
@@ -183,6 +155,12 @@ export abstract class ContextCommand extends NatsCommand {
       this.warn(`WARNING: saved from the environment: ${given.variables.join(', ')}`)
     }
 
+    if (given.settings.password && !context.user) {
+      this.warn(
+        'WARNING: the context has a password but no user; give --user and --password together',
+      )
+    }
+
     const saved = {name, path: contextPath(name), context}
     this.changes.conclude(`Context ${name} was ${before ? 'updated' : 'created'}`)
     if (flags.select) {
@@ -210,18 +188,6 @@ async function resolveSchemas(flags: SchemaFlags): Promise<SchemaFlags> {
     await (await import('../../core/codecs/schemas.ts')).Schemas.open({schema, importPaths})
   }
   return {schema, 'import-path': importPaths}
-}
-
-/** The flags and variables that are saved in a context. */
-const savedSettings: Record<string, {key?: string; env?: string}> = {
-  ...textSettings,
-  ...booleanSettings,
-  nsc: {key: 'nsc'},
-  description: {key: 'description'},
-  decode: {key: 'decode'},
-  schema: {key: 'schema'},
-  'import-path': {key: 'import_path'},
-  'read-only': {key: 'read_only'},
 }
 
 /** Settings from the command line and the environment; `variables` are the used ones. */
