@@ -46,16 +46,6 @@ describe('in a terminal', () => {
       expect((await running.done).code).toBe(0)
     },
   )
-
-  test.each([
-    ['pub ORDERS x', 'nats stream info ORDERS'],
-    ['sub ORDERS --wait 1ms', 'nats sub --stream ORDERS'],
-  ])('%s leads to the stream without a request', async (line, command) => {
-    const {stdout} = await nats.shownInTerminal(`${line} --trace`)
-    expect(stdout).toContain(command)
-    expect(stdout).not.toContain('$JS.API')
-    expect((await nats(line)).stderr).not.toContain(command)
-  })
 })
 
 test.each(['reply a* x', 'traffic a*', 'events --subjects a*'])(

@@ -101,6 +101,7 @@ export async function putObject(
     } catch (error) {
       hooks.signal.throwIfAborted()
       const isLost = LOST_CHUNKS.some((type) => error instanceof type)
+      if (isLost && error instanceof CliError) error.hint = 'put the object again'
       if (!isLost || !source.isRepeatable || attempt === ATTEMPTS) throw error
       hooks.warn(`Starting over with ${source.what}: ${(error as Error).message}`)
     }

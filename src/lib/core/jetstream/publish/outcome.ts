@@ -103,7 +103,7 @@ const ID_HINT =
   'messages with their own id (-H "Nats-Msg-Id:{{ID}}") are sent again, and stored once'
 
 export const SUPERSEDED_HINT =
-  'the stream changed its leader; --keep-going sends such messages again, out of order'
+  'the stream changed its leader; `nats publish --keep-going` sends such messages again, out of order'
 
 /** The message was not stored, but later ones were: sending it again would change the order. */
 export class SupersededError extends CliError {

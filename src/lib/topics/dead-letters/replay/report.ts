@@ -165,7 +165,7 @@ export const listProblems = (missing: Missing[]): string[] => [
 const DROP_PUBLISHED =
   'their messages were published: run the command again when the cause is fixed, or drop these IDs'
 const CHECK_UNKNOWN =
-  'drop these IDs with --messages if the messages were processed, otherwise run the command again later'
+  'if the messages were processed, pass these IDs to `nats dead-letters drop --messages`; otherwise run the command again later'
 const DELETE_ORIGINALS =
   'their copies were published: check them with `nats stream get`, then delete them with `nats stream rmm`'
 const DROP_MISSING =

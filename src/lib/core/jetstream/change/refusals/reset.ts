@@ -29,7 +29,7 @@ export async function checkReset(
     opt_start_time: time,
   } = info.config
   if (!['all', 'by_start_sequence', 'by_start_time'].includes(policy)) {
-    const hint = `a consumer with the deliver policy "${policy}" cannot be reset to a sequence or time; add one with --deliver`
+    const hint = `a consumer with the deliver policy "${policy}" cannot be reset to a sequence or time; add one with \`nats consumer add --deliver\``
     throw toRefusal(ErrorCode.ConsumerInvalidReset, 'invalid reset: not allowed', hint)
   }
 
