@@ -113,8 +113,10 @@ test.each(['--duration 1s', '--msgs 20'])(
 test('in a short run, no kind queues seconds of data', async () => {
   const link = await startSlowProxy(server, LINK_BYTES)
   const check = async (kind: string) => {
-    const {bytes} = await measure(kind, link, '--duration 200ms')
-    expect.soft(bytes / LINK_BYTES, kind).toBeLessThan(2)
+    const {bytes, clients} = await measure(kind, link, '--duration 200ms')
+    // A rate starts with up to 100 Mbit/s for three round trips, which are long on a busy machine.
+    const start = 3 * 12_500 * Math.max(...clients.map(({rtt}) => rtt ?? 0))
+    expect.soft((bytes - start) / LINK_BYTES, kind).toBeLessThan(2)
   }
   await Promise.all(['pub', 'latency', 'js pub async', 'js get batch'].map(check))
 })

@@ -156,7 +156,7 @@ test.each([...roles])(
       .slice(pasted.indexOf('authorization'))
       .replace(/.*permissions: \$(\w+).*\n/g, (line, name) => (name === role ? line : ''))
     const server = await startServer({config: `${text}\n${assignment}`})
-    expect((await nats(`-s ${loginAt(server, role)} context explain --connect`)).code).toBe(0)
+    expect((await nats(`-s ${loginAt(server, role)} rtt 1`)).code).toBe(0)
   },
 )
 
