@@ -79,6 +79,14 @@ test('on a limited link, --duration agrees with --msgs, and little is queued', a
   const link = await startSlowProxy(server, LINK_BYTES)
   const compare = async (kind: string) => {
     const timed = await measure(kind, link, '--duration 2s')
+    if (kind === 'js ordered') {
+      // A busy server can push its first 2 MiB before it answers the request for the consumer.
+      // The run then lasts until they have arrived, so only its rate is certain.
+      expect.soft(timed.byte_rate / LINK_BYTES, kind).toBeGreaterThan(0.5)
+      expect.soft(timed.byte_rate / LINK_BYTES, kind).toBeLessThan(2)
+      return
+    }
+
     const counted = await measure(kind, link, `--msgs ${timed.messages}`)
     expect.soft(timed.bytes / LINK_BYTES, kind).toBeLessThan(10)
     expect.soft(timed.rate / counted.rate, kind).toBeGreaterThan(0.5)
