@@ -29,7 +29,7 @@ describe.each(['newest', '2.10', '2.9'] as const)(
       expect(await running.done).toMatchObject({code: 0, stdout: 'tea\n'})
     })
 
-    test('is not told that a missing consumer exists', async () => {
+    test('does not report a missing consumer as existing', async () => {
       const running = nats.start('sub --stream ORDERS --durable AUDIT --all'.split(' '))
       await running.waitFor('stderr', /does not exist/)
       if (version !== 'newest') running.kill('SIGINT')

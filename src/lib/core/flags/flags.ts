@@ -364,7 +364,7 @@ export const durationLimit = limitFlag(
   integerFlag('DURATION', A_DURATION + LIMIT, readDurationLimit, DURATION),
 )
 
-/** Like `durationLimit`, where -1 and 0 must be told apart. */
+/** Like `durationLimit`, for settings where -1 and 0 differ. */
 export const durationOrDefault = limitFlag(
   integerFlag(
     'DURATION',

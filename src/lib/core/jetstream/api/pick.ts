@@ -16,7 +16,7 @@ export type PickOptions = {
   all?: boolean
   /** Check whether the given name exists, even without a list. */
   mustExist?: boolean
-  /** The consumer that was given after the stream. The hint tells if they are swapped. */
+  /** The consumer argument, for the hint that stream and consumer are swapped. */
   consumer?: string
 }
 
