@@ -45,6 +45,7 @@ const connectionPage = (flags) =>
     'Every command accepts these flags, before or after its name. A setting without a flag comes from its environment variable, ' +
       'then from the context, then from the default; `nats context explain` shows the source of each one.',
     flagTable(flags),
+    '[Connecting and contexts](../guides/connecting.md#secrets) lists the locations that all secrets take.',
     '[All commands](README.md)',
   )
 

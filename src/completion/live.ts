@@ -6,6 +6,7 @@ import {within} from '../lib/core/base/timer.ts'
 import {openConnection} from '../lib/core/connection/connect.ts'
 import {contextInUse} from '../lib/core/connection/context-store/store.ts'
 import {withSystemLogin} from '../lib/core/connection/login/local-login.ts'
+import {listPasswordManagerSettings} from '../lib/core/connection/login/location.ts'
 import {
   resolveSettings,
   type Settings,
@@ -106,14 +107,7 @@ async function requestNames(
   found: Set<string>,
 ): Promise<boolean> {
   // To read such a setting, 1Password would prompt the user.
-  const {creds, nkey, jwt, seed, tlscert, tlskey, tlsca} = settings
-  if (
-    [creds, nkey, jwt, seed, tlscert, tlskey, tlsca].some((setting) =>
-      setting?.value.startsWith('op:'),
-    )
-  ) {
-    return false
-  }
+  if (listPasswordManagerSettings(settings).length > 0) return false
 
   const timeout = {...settings.timeout, value: MAX_WAIT_MS}
   const complete = await withServersOfNsc({...settings, timeout})

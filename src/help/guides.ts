@@ -12,6 +12,11 @@ export const guides: {[name: string]: Guide} = {
     page: 'guides/quick-start.md',
     summary: 'Try the main commands on a temporary server',
   },
+  connecting: {
+    page: 'guides/connecting.md',
+    summary: 'Contexts, logins, secrets, proxies and reconnects',
+    about: 'context',
+  },
   cookbook: {page: 'guides/cookbook.md', summary: 'Recipes for common tasks'},
   scripts: {page: 'guides/scripts.md', summary: 'Expect messages, and run a program for each'},
   troubleshooting: {page: 'guides/troubleshooting.md', summary: 'Find the cause of a problem'},

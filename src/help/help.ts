@@ -179,6 +179,9 @@ const connectionHelp = (globalFlags: Record<string, Flag>): Parts => [
     'A setting without a flag comes from the environment variable, then from the context. `nats context explain` shows the values in use.',
   ),
   paragraph(
+    'The location of a secret is a path, file://PATH, env://NAME, op://VAULT/ITEM/FIELD (1Password) or a data: URL. For --user, --password and --token, a path needs file://. Files are read again at each reconnect: see `nats help connecting`.',
+  ),
+  paragraph(
     'NATS_COMPAT=go gives scripts the exit codes of the Go client, and accepts what it accepts: see `nats help migrating`.',
   ),
 ]

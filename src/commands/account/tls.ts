@@ -75,10 +75,10 @@ export default class AccountTls extends NatsCommand {
     const result = {certificates, ocsp}
     const [first] = expiring
     if (first) {
-      throw new CliError(
-        `the certificate of ${first.subject} expires soon: ${goTime(first.expires)}`,
-        {result},
-      )
+      const name = first.subject || first.dns_names[0] || 'the server'
+      throw new CliError(`the certificate of ${name} expires soon: ${goTime(first.expires)}`, {
+        result,
+      })
     }
     if (ocsp?.status === 'revoked') {
       throw new CliError('the certificate of the server is revoked', {result})

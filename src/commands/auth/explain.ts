@@ -2,7 +2,7 @@ import {existsSync} from 'node:fs'
 import {CliError, describeError, UsageError} from '../../lib/core/base/errors.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
 import {contextNames} from '../../lib/core/connection/context-store/store.ts'
-import {opener} from '../../lib/core/connection/login/location.ts'
+import {openSecret} from '../../lib/core/connection/login/location.ts'
 import {Args, examples} from '../../lib/core/flags/flags.ts'
 import {readText, shownFile} from '../../lib/topics/auth/files.ts'
 import {explainClaims} from '../../lib/topics/auth/jwt/explain.ts'
@@ -49,7 +49,7 @@ export default class AuthExplain extends NatsCommand {
     const isItself = name === 'jwt' && setting.value.startsWith('eyJ')
     return {
       where: 'the credentials in use',
-      text: isItself ? setting.value : (await opener(setting, name))(),
+      text: isItself ? setting.value : (await openSecret(setting, name))(),
     }
   }
 }

@@ -12,7 +12,8 @@ export default class ServerInstall extends NatsCommand {
   static override description =
     'Installs a release for `server run` and `server exec` after verifying its SHA-256 checksum. If the releases are ' +
     'unavailable, Debian and its derivatives use the signed package of the distribution. Root is not needed: the folder is ' +
-    '$XDG_CACHE_HOME/nats/server, or NATS_SERVER_CACHE. NATS_SERVER_RELEASES is the URL of a mirror of the releases.'
+    '$XDG_CACHE_HOME/nats/server, or NATS_SERVER_CACHE. NATS_SERVER_RELEASES is the URL of a mirror of the releases. ' +
+    'The download uses HTTPS_PROXY and NO_PROXY, and trusts the authorities of the system, or that of --tlsca.'
   static override examples = examples('', '--version 2.10.27', '--suite trixie')
   static override flags = {
     version: textFlag('VERSION', 'Version, for example 2.10.27; for a package also 2.10'),
@@ -38,6 +39,7 @@ export default class ServerInstall extends NatsCommand {
       version,
       suite,
       timeout: resolveTimeout(flags, process.env).value,
+      tlsca: flags.tlsca,
       onStep,
     })
 

@@ -153,21 +153,31 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
     const Class = this as unknown as new (argv: string[], config: Config) => NatsCommand
     const command = new Class(argv, config)
     const {interruption} = command
-    const {goClient} = command.ctor
-    const forced = interruption.listen()
+    let ending: Ending | undefined
+    const finish = async () => {
+      ending = await command.runAndReport()
+      await command.connections?.close(interruption.isInterrupted)
+    }
+
+    const signalCode = await Promise.race([finish(), interruption.expired])
+    return ending ?? {goClient: command.ctor.goClient, exitCode: signalCode!}
+  }
+
+  /** Runs the command, and prints its result or its error. */
+  private async runAndReport(): Promise<Ending> {
+    const {goClient} = this.ctor
+    const forced = this.interruption.listen()
     const closed = watchOutput()
     try {
       checkCompatVariable()
-      const running = command.run().finally(finishOutput)
-      printResult(await Promise.race([running, forced, closed]), command.jsonOutput)
+      const running = this.run().finally(finishOutput)
+      printResult(await Promise.race([running, forced, closed]), this.jsonOutput)
       checkOutput()
-      if (command.lostWildcard) command.warn(`WARNING: ${command.lostWildcard}`)
-      return {goClient, exitCode: ExitCode.Done, signalCode: interruption.exitCode}
+      if (this.lostWildcard) this.warn(`WARNING: ${this.lostWildcard}`)
+      return {goClient, exitCode: ExitCode.Done, signalCode: this.interruption.exitCode}
     } catch (error) {
-      const exitCode = await command.fail(error)
+      const exitCode = await this.fail(error)
       return {goClient, exitCode, kind: (error as CliError | undefined)?.kind}
-    } finally {
-      await command.connections?.close(interruption.closeTimeout, interruption.isInterrupted)
     }
   }
 

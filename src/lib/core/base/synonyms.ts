@@ -122,6 +122,7 @@ export const FLAG_SYNONYMS: Synonyms = {
   '--tlsca': 'ca cacert cafile',
   '--tlscert': 'cert certfile client-cert',
   '--tlskey': 'keyfile client-key',
+  '--tlsname': 'sni servername tls-server-name',
   '--context': 'ctx profile namespace env kubeconfig',
   '--connection-name': 'client-id',
   '--timeout': 'max-time',

@@ -55,7 +55,8 @@ export class Connections {
   private readonly options: Options
   /** Read at the start, so that the target stays the same while the command waits for input. */
   private readonly read: ContextRead
-  private readonly opened: Promise<NatsConnection>[] = []
+  /** All connections, with whether their first attempts are still going on. */
+  private readonly opened = new Map<Promise<NatsConnection>, {isPending: boolean}>()
   private resolved?: Promise<Settings>
   private connection?: Promise<NatsConnection>
   private system?: Promise<NatsConnection>
@@ -75,7 +76,7 @@ export class Connections {
   }
 
   get isUsed(): boolean {
-    return this.opened.length > 0
+    return this.opened.size > 0
   }
 
   /** The context named by a flag or variable, or the selected one. */
@@ -168,7 +169,7 @@ export class Connections {
     if (await isSystemUser(own, settings.timeout.value)) return this.keep(own)
 
     // It would be counted among the clients of the server.
-    if (own !== this.connection) await this.release(own, settings.timeout.value, true)
+    if (own !== this.connection) await this.release(own, true)
     return this.switchToSystemContext()
   }
 
@@ -217,7 +218,12 @@ export class Connections {
   /** Opens another connection. */
   open(settings: Settings | Promise<Settings>): Promise<NatsConnection> {
     const connection = this.dial(settings)
-    this.opened.push(connection)
+    const state = {isPending: true}
+    const settle = () => {
+      state.isPending = false
+    }
+    connection.then(settle, settle)
+    this.opened.set(connection, state)
     return connection
   }
 
@@ -235,20 +241,22 @@ export class Connections {
   }
 
   /**
-   * Closes all connections, or returns them to the shell.
-   *
-   * @param timeout how long to wait for the server, in milliseconds
+   * Closes all connections, or returns them to the shell. It does not wait for one that is still
+   * being opened, on which nothing was sent.
    */
-  async close(timeout: number, isInterrupted: boolean): Promise<void> {
-    await Promise.all(this.opened.map((opened) => this.release(opened, timeout, !isInterrupted)))
+  async close(isInterrupted: boolean): Promise<void> {
+    const releases = [...this.opened].map(([opened, {isPending}]) => {
+      const released = this.release(opened, !isInterrupted)
+      return isPending ? undefined : released
+    })
+    await Promise.all(releases)
   }
 
-  private async release(opened: Promise<NatsConnection>, timeout: number, isReusable: boolean) {
+  private async release(opened: Promise<NatsConnection>, isReusable: boolean) {
     const connection = await opened.catch(() => undefined)
     if (!connection) return
 
     const {closeConnection} = await import('./connect.ts')
-    await (this.options.pool?.release(connection, isReusable) ??
-      closeConnection(connection, timeout))
+    await (this.options.pool?.release(connection, isReusable) ?? closeConnection(connection))
   }
 }

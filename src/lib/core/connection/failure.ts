@@ -9,11 +9,12 @@ import {contextNames, selectedContext} from './context-store/store.ts'
 import {type Login, readClaims} from './login/auth.ts'
 import {findProxy} from './settings/proxy.ts'
 import {describeSource, type Settings} from './settings/settings.ts'
-import {explainInvalidCertificate} from './tls/invalid-certificate.ts'
+import {explainInvalidCertificate, isUnknownAuthority} from './tls/invalid-certificate.ts'
+import type {ClientCertificate} from './tls/tls.ts'
 
 export type ConnectionFailure = {server: string; problem: string; hint: string; exitCode: number}
 
-export type Attempt = {
+export type FailedAttempt = {
   error: Error & {code?: string}
   stage: ConnectStage
   /** Whether the server has announced that it requires a client certificate, if that is known. */
@@ -21,7 +22,18 @@ export type Attempt = {
   server: Server
   settings: Settings
   login: Login
+  /** The client certificate that was offered. */
+  certificate?: ClientCertificate
 }
+
+export type FailureKind =
+  /** The server was not reached, or has hung up without a reason. */
+  | 'down'
+  /** The server has reached its own connection limit, or behaves like it. */
+  | 'full'
+  /** The server has refused the credentials. */
+  | 'login'
+  | 'other'
 
 type Explanation = [problem: string, hint: string, exitCode?: number]
 
@@ -37,7 +49,7 @@ const CHECK_PATH = 'check the server, and any proxy or load balancer in front of
 const MAY_BE_FULL = 'it may have reached its `max_connections` or `connection_rate_limit`'
 const CHECK_NETWORK = 'check the address, and the network of this machine'
 
-export function explainFailure(attempt: Attempt): ConnectionFailure {
+export function explainFailure(attempt: FailedAttempt): ConnectionFailure {
   const {source} = attempt.settings.server
   const from = source.from === 'context' ? ` (context "${source.name}")` : ''
   const [problem, hint, exitCode = Unreachable] = explain(attempt)
@@ -47,8 +59,19 @@ export function explainFailure(attempt: Attempt): ConnectionFailure {
   return {server, problem, hint: hints, exitCode}
 }
 
+export function classifyFailure({error, stage, verifiesClients}: FailedAttempt): FailureKind {
+  if (error instanceof CliError) return error.exitCode === Auth ? 'login' : 'other'
+  if (rejectsCredentials(error)) return 'login'
+  if (/maximum connections|throttling/i.test(error.message)) return 'full'
+  if (error.name === 'TimeoutError' || stage === 'resolve' || stage === 'connect') return 'down'
+  if (stage === 'tls' && (isClosed(error) || NOT_TLS.test(error.code ?? ''))) return 'full'
+
+  const mayBeCertificate = stage === 'login' && verifiesClients
+  return isClosed(error) && !mayBeCertificate ? 'down' : 'other'
+}
+
 /** Someone who has saved a context probably does not mean the default server. */
-function suggestContext({settings}: Attempt): string {
+function suggestContext({settings}: FailedAttempt): string {
   if (settings.server.source.from !== 'default' || settings.context) return ''
   try {
     const names = selectedContext() ? [] : contextNames().map(quoteForShell)
@@ -62,7 +85,7 @@ function suggestContext({settings}: Attempt): string {
 }
 
 /** Scripts have HTTPS_PROXY set for other programs, so it is not used. */
-function suggestProxy({stage, settings}: Attempt): string {
+function suggestProxy({stage, settings}: FailedAttempt): string {
   const name = ['HTTPS_PROXY', 'https_proxy'].find((variable) => process.env[variable])
   const isUnreached = ['resolve', 'connect', 'info', 'websocket'].includes(stage)
   const isDefault = settings.server.source.from === 'default'
@@ -70,7 +93,7 @@ function suggestProxy({stage, settings}: Attempt): string {
   return `; ${name} is not used: to connect through it, pass --http-proxy "$${name}"`
 }
 
-function explain(attempt: Attempt): Explanation {
+function explain(attempt: FailedAttempt): Explanation {
   const {error, stage, server} = attempt
   if (error instanceof CliError) return [error.message, error.hint ?? '', error.exitCode]
   if (error.name === 'TimeoutError') return explainTimeout(attempt)
@@ -115,7 +138,7 @@ function explain(attempt: Attempt): Explanation {
   if (code === 'EHOSTUNREACH' || code === 'ENETUNREACH') {
     return ['no route to the host', CHECK_NETWORK]
   }
-  if (stage === 'websocket') return explainUpgrade(error)
+  if (stage === 'websocket') return explainUpgrade(attempt)
   if (stage === 'info' && !code) {
     return ['it is not a NATS server', `check the port${suggestOtherStart(attempt)}`]
   }
@@ -123,16 +146,31 @@ function explain(attempt: Attempt): Explanation {
   return [message, CHECK_LOG]
 }
 
-function explainUpgrade({message}: Error): Explanation {
-  // A reverse proxy answers like this while the server behind it is down.
-  const [, status] = /Unexpected server response: (5\d\d)/.exec(message) ?? []
-  return status
-    ? [`it answered the websocket request with the HTTP status ${status}`, CHECK_PATH]
-    : ['it is not a websocket server', `use nats:// unless this is a websocket port (${message})`]
+function explainUpgrade({error: {message}, server}: FailedAttempt): Explanation {
+  const [, status] = /Unexpected server response: (\d+)/.exec(message) ?? []
+  if (!status) {
+    return [
+      'it is not a websocket server',
+      `use nats:// unless this is a websocket port (${message})`,
+    ]
+  }
+
+  // The query may contain a token.
+  const path = server.path.replace(/[?#].*$/s, '') || '/'
+  const problem = `it answered the websocket request for ${path} with the HTTP status ${status}`
+  // A reverse proxy answers with 5xx while the server behind it is down.
+  if (status.startsWith('5')) return [problem, CHECK_PATH]
+  if (['401', '403', '407'].includes(status)) {
+    return [problem, 'check the access rules of the proxy or load balancer in front of the server']
+  }
+  return [
+    problem,
+    'check the path and the port, and that any proxy passes websockets on to the server',
+  ]
 }
 
 /** Servers that wait for the client to speak first send no INFO. */
-function suggestOtherStart({server, settings}: Attempt): string {
+function suggestOtherStart({server, settings}: FailedAttempt): string {
   if (isWebSocket(server)) return ''
   const tlsFirst = settings.tlsfirst.value ? '' : '; a server that starts with TLS needs --tlsfirst'
   return `; a websocket port needs ws://${tlsFirst}`
@@ -149,12 +187,12 @@ function isClosed(error: Error): boolean {
 }
 
 /** It is not known who has closed the connection, or why: only the hint names possible causes. */
-function explainClose(attempt: Attempt): Explanation {
-  const {stage, verifiesClients, settings} = attempt
+function explainClose(attempt: FailedAttempt): Explanation {
+  const {stage, verifiesClients, certificate} = attempt
   const closed = 'the connection was closed'
   if (stage === 'login' && verifiesClients) {
-    // The alert of TLS may be lost in a reset, but without a certificate no login can succeed.
-    if (!settings.tlscert) return explainCertificate(attempt)
+    // The alert of TLS may be lost in a reset, but no login succeeds without a valid certificate.
+    if (!certificate || findInvalidity(certificate)) return explainCertificate(attempt)
     return [
       `${closed} during the login`,
       `${CHECK_PATH}; its log shows if it rejected the client certificate`,
@@ -173,7 +211,7 @@ function explainClose(attempt: Attempt): Explanation {
   return [`${closed} before the server sent its INFO`, CHECK_PATH + suggestOtherStart(attempt)]
 }
 
-function explainTimeout({stage, server, settings}: Attempt): Explanation {
+function explainTimeout({stage, server, settings}: FailedAttempt): Explanation {
   const {value, source} = settings.timeout
   const limit = `within ${goDuration(value)} (${source.from === 'default' ? '--timeout' : source.name})`
   const tlsFirst = settings.tlsfirst.value ? '' : '; one that starts with TLS needs --tlsfirst'
@@ -248,7 +286,8 @@ function explainJwt(jwt: string): {fact?: string; hint: string} {
   return {hint: `${cause}; \`nats-server --debug\` logs the reason`}
 }
 
-function explainRefusal({error, login: {sent, unused, jwt}}: Attempt): Explanation {
+function explainRefusal({error, login, certificate}: FailedAttempt): Explanation {
+  const {sent, unused, jwt} = login
   const reason = error.message.replace(/\b[a-z]/g, (letter) => letter.toUpperCase())
   const notSent = unused.length > 0 ? `; not sent: ${unused.join('; ')}` : ''
   const rejected = `${reason}: the server rejected ${sent.join(' and ')}`
@@ -257,6 +296,14 @@ function explainRefusal({error, login: {sent, unused, jwt}}: Attempt): Explanati
 
   const remedy = findRemedy(error)
   if (remedy) return [remedy === RENEW ? rejected : reason, remedy, Auth]
+  if (sent.length === 0 && certificate) {
+    // A server does not say whether it maps certificates to users.
+    return [
+      `${reason}: the client certificate (${certificate.names}) maps to no user, or the server requires credentials, but none were sent${notSent}`,
+      'with `verify_and_map`, a user of the server needs one of these names; otherwise give --user and --password, --token, --creds or --nkey',
+      Auth,
+    ]
+  }
   if (sent.length === 0) {
     return [
       `${reason}: the server requires credentials, but none were sent${notSent}`,
@@ -270,7 +317,7 @@ function explainRefusal({error, login: {sent, unused, jwt}}: Attempt): Explanati
   return [rejected + notSent, hint && sent.length === 1 ? hint : check, Auth]
 }
 
-function explainProxy({error, settings, server}: Attempt): Explanation {
+function explainProxy({error, settings, server}: FailedAttempt): Explanation {
   const {code, message} = rootCause(error)
   const {flag, setting, kind, scheme} = findProxy(settings)!
   const from = describeSource(setting, flag)
@@ -303,14 +350,12 @@ function explainProxy({error, settings, server}: Attempt): Explanation {
   ]
 }
 
-const UNKNOWN_CA =
-  /SELF_SIGNED|UNABLE_TO_GET_ISSUER|UNABLE_TO_VERIFY_LEAF|CERT_UNTRUSTED|CERT_SIGNATURE_FAILURE/
 const NOT_TLS =
   /WRONG_VERSION_NUMBER|PACKET_LENGTH_TOO_LONG|UNEXPECTED_MESSAGE|HTTP_REQUEST|RECORD_LAYER/
 const CERTIFICATE_REFUSED =
   /CERTIFICATE_REQUIRED|BAD_CERTIFICATE|UNKNOWN_CA|CERTIFICATE_UNKNOWN|ALERT_CERTIFICATE/
 
-function explainTls(attempt: Attempt): Explanation | undefined {
+function explainTls(attempt: FailedAttempt): Explanation | undefined {
   const {error, verifiesClients, server, settings} = attempt
   const {code = '', message} = error
   const {tlsca} = settings
@@ -322,7 +367,7 @@ function explainTls(attempt: Attempt): Explanation | undefined {
 
   const invalid = explainInvalidCertificate(error)
   if (invalid) return invalid
-  if (UNKNOWN_CA.test(code)) {
+  if (isUnknownAuthority(error)) {
     return [
       'the server certificate is signed by an unknown authority',
       ca ? `${ca} is another authority` : 'give the authority: --tlsca FILE',
@@ -342,26 +387,35 @@ function explainTls(attempt: Attempt): Explanation | undefined {
   if (/^ERR_(SSL|TLS)/.test(code)) return [`TLS failed: ${message}`, CHECK_LOG]
 }
 
-function explainTlsRequired({server, settings: {tlsca, tlscert}}: Attempt): string {
+function explainTlsRequired({server, settings: {tlsca, tlscert, tlsname}}: FailedAttempt): string {
+  const name = tlsname && describeSource(tlsname, 'tlsname')
   const ca = tlsca && describeSource(tlsca, 'tlsca')
   const cert = tlscert && server.scheme !== 'tls' ? describeSource(tlscert, 'tlscert') : undefined
-  return `${ca ?? cert ?? 'the tls:// URL'} requires TLS; omit it only if an unencrypted connection is safe`
+  return `${ca ?? cert ?? name ?? 'the tls:// URL'} requires TLS; omit it only if an unencrypted connection is safe`
 }
 
-function suggestPlainStart(attempt: Attempt): string {
+function suggestPlainStart(attempt: FailedAttempt): string {
   const {server, settings} = attempt
   if (server.scheme === 'wss') return 'use ws://'
   return settings.tlsfirst.value ? 'omit --tlsfirst' : explainTlsRequired(attempt)
 }
 
-function explainCertificate({settings: {tlscert}}: Attempt): Explanation {
-  return tlscert
-    ? [
-        'the server rejected the client certificate',
-        `check ${describeSource(tlscert, 'tlscert')}: the server must trust its authority`,
-        Auth,
-      ]
-    : ['the server requires a client certificate', 'give --tlscert and --tlskey', Auth]
+function explainCertificate({settings: {tlscert}, certificate}: FailedAttempt): Explanation {
+  if (!tlscert) {
+    return ['the server requires a client certificate', 'give --tlscert and --tlskey', Auth]
+  }
+
+  const source = describeSource(tlscert, 'tlscert')
+  const rejected = 'the server rejected the client certificate'
+  const invalidity = certificate && findInvalidity(certificate)
+  return invalidity
+    ? [`${rejected}, which ${invalidity}`, `renew ${source}, or correct the clock`, Auth]
+    : [rejected, `check ${source}: the server must trust its authority`, Auth]
+}
+
+function findInvalidity({validFrom, validTo}: ClientCertificate): string | undefined {
+  if (validTo.getTime() < Date.now()) return `expired on ${dateTime(validTo)}`
+  if (validFrom.getTime() > Date.now()) return `is not valid before ${dateTime(validFrom)}`
 }
 
 /** The error inside the wrappers of nats.js and Node; the first one if several addresses failed. */
@@ -369,6 +423,10 @@ function rootCause(error: Error & {code?: string}): Error & {code?: string} {
   const inner = error instanceof AggregateError ? error.errors[0] : error.cause
   return inner instanceof Error ? rootCause(inner) : error
 }
+
+/** The error of a connection that has ended for good. */
+export const lostError = ({server, problem, hint, exitCode}: ConnectionFailure): CliError =>
+  new CliError(`lost the connection to ${server}: ${problem}`, {hint, exitCode})
 
 /**
  * Combines the failures of all servers. A refused login is the most specific cause, a timeout the

@@ -2,11 +2,15 @@ import type {Msg, NatsConnection} from '@nats-io/nats-core'
 import {CliError, describeError, ExitCode} from '../base/errors.ts'
 import {parsePlainJson} from '../base/json.ts'
 import {bytes} from '../output/human.ts'
-import {Client} from '../wire/client.ts'
-
 import {type ConnectStage, formatUrl, type Server, type StageResult} from '../wire/server.ts'
-import {closeConnection, explainLastAttempt, type Prepared, prepare} from './connect.ts'
-import {type ConnectionFailure, connectionError} from './failure.ts'
+import {closeConnection, type Prepared, prepare} from './connect.ts'
+import {
+  type ConnectionFailure,
+  connectionError,
+  explainFailure,
+  type FailedAttempt,
+} from './failure.ts'
+import {Session} from './session.ts'
 import type {Settings} from './settings/settings.ts'
 
 export type ProbeStep = {
@@ -66,14 +70,20 @@ async function probeServer(prepared: Prepared, server: Server): Promise<Probe> {
 
   const passed = (stage: ConnectStage, result: StageResult) =>
     note(stage, 'ok', describeStage(result))
-  const client = new Client({...prepared, passed}, server)
+  let attempt: FailedAttempt | undefined
+  const session = new Session(
+    prepared,
+    {warn() {}},
+    {servers: [server], onlyGiven: true, passed, failed: (one) => (attempt = one)},
+  )
   let connection: NatsConnection
 
   try {
-    connection = await client.connect()
+    connection = await session.open()
   } catch (error) {
-    note(client.transport?.stage ?? 'resolve', 'failed')
-    return failed(explainLastAttempt(client, prepared, error as Error))
+    if (!attempt) throw error
+    note(attempt.stage, 'failed')
+    return failed(explainFailure(attempt))
   }
 
   try {
@@ -125,7 +135,7 @@ async function describeUser(
   {settings, logins}: Prepared,
   server: Server,
 ) {
-  const sent = logins.get(server)?.sent.join(' and ') || 'nothing'
+  const sent = logins.get(server)?.login.sent.join(' and ') || 'nothing'
   if (settings['minimal-requests']?.value) return {sent}
 
   try {

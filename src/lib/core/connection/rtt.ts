@@ -35,7 +35,7 @@ export async function measureRoundTrips(
   const only = {...settings, server: {...settings.server, value: [server]}}
   const {failed: lost, fail: lose} = failure()
 
-  const connection = await openConnection(only, {warn, lost: lose})
+  const connection = await openConnection(only, {warn, lost: lose}, {onlyGiven: true})
   const measure = async () => {
     // The first round trip is slower: code runs for the first time, and TCP windows are small.
     await flushWithin(connection, settings.timeout.value)

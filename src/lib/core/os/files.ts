@@ -24,6 +24,7 @@ import {
   retryWhileLocked,
   writeToDescriptor,
 } from './platform.ts'
+import {withDefaultSignals} from './signals.ts'
 
 export {decodeText}
 
@@ -293,21 +294,43 @@ export const MAX_FILE_SIZE = 16 * 2 ** 20
  * @throws CliError as soon as it exceeds `maxSize` bytes, so that endless input fails too
  */
 export function readWhole(path: string, maxSize = MAX_FILE_SIZE, name = quote(path)): Buffer {
-  const fd = openSync(path, 'r')
-  try {
-    const {size} = fstatSync(fd)
-    const chunks: Buffer[] = []
-    for (let total = 0; ; ) {
-      if (Math.max(size, total) > maxSize) throw tooLarge(name, maxSize)
-      const chunk = Buffer.allocUnsafe(Math.max(size - total + 1, 64 * 1024))
-      const length = readSync(fd, chunk)
-      if (length === 0) return Buffer.concat(chunks, total)
-      chunks.push(chunk.subarray(0, length))
-      total += length
+  const stats = statSync(path)
+  const read = () => {
+    // Linux cannot open a socket by its path, and some programs pass stdin as a socket.
+    if (path === '/dev/stdin' && stats.isSocket()) return readToEnd(0, maxSize, name)
+
+    const fd = openSync(path, 'r')
+    try {
+      return readToEnd(fd, maxSize, name)
+    } finally {
+      closeSync(fd)
     }
-  } finally {
-    closeSync(fd)
   }
+  return stats.isFile() ? read() : withDefaultSignals(read)
+}
+
+function readToEnd(fd: number, maxSize: number, name: string): Buffer {
+  const {size} = fstatSync(fd)
+  const chunks: Buffer[] = []
+  for (let total = 0; ; ) {
+    if (Math.max(size, total) > maxSize) throw tooLarge(name, maxSize)
+    const chunk = Buffer.allocUnsafe(Math.max(size - total + 1, 64 * 1024))
+    const length = readSync(fd, chunk)
+    if (length === 0) return Buffer.concat(chunks, total)
+    chunks.push(chunk.subarray(0, length))
+    total += length
+  }
+}
+
+/**
+ * Identifies what can be read only once: a pipe, a device, or an open file of this process such as
+ * /dev/stdin, whose position macOS keeps. Undefined for a regular file.
+ */
+export function identifyStream(path: string): string | undefined {
+  const stats = statSync(path)
+  if (stats.isDirectory()) return undefined
+  if (!stats.isFile()) return `${path} ${stats.ino}`
+  return /^\/dev\/(stdin|fd\/)/.test(path) ? `${path} ${stats.ino} ${stats.mtimeMs}` : undefined
 }
 
 export function tooLarge(name: string, maxSize: number): CliError {

@@ -151,8 +151,11 @@ export const authorityFiles = (platform = SYSTEM): string[] =>
     platform,
   )
 
-export const hasCertificateStore = (platform = SYSTEM): boolean =>
-  platform === 'win32' || platform === 'darwin'
+/** Where a system keeps certificate authorities besides files. */
+export function findCertificateStore(platform = SYSTEM): 'store' | 'keychain' | undefined {
+  if (platform === 'win32') return 'store'
+  return platform === 'darwin' ? 'keychain' : undefined
+}
 
 /** The editor for a user who has named none. */
 export const defaultEditor = (platform = SYSTEM): string =>

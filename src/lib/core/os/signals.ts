@@ -4,6 +4,8 @@ import {CliError} from '../base/errors.ts'
 
 /** How long (ms) an interrupted command may take to drain. */
 const GRACE_MS = 900
+/** The time (ms) after that for its last words, and for closing its connections. */
+const CLOSE_MS = 50
 /**
  * `timeout` and service managers signal the process and its group. A second signal within this time
  * (ms) is ignored.
@@ -39,6 +41,23 @@ function isChildOfNohup(): boolean {
   return process.env._?.endsWith('/nohup') ?? false
 }
 
+/**
+ * Runs a call that may block for ever, such as reading a pipe. No signal handler can run during
+ * that time, so a signal ends the process as if there were none.
+ */
+export function withDefaultSignals<T>(call: () => T): T {
+  const signals = SIGNALS.filter((signal) => signal !== 'SIGHUP' || !IGNORES_HANGUP)
+  const handlers = signals.map((signal) => ({signal, listeners: process.listeners(signal)}))
+  for (const signal of signals) process.removeAllListeners(signal)
+  try {
+    return call()
+  } finally {
+    for (const {signal, listeners} of handlers) {
+      for (const listener of listeners) process.on(signal, listener)
+    }
+  }
+}
+
 /** Interrupted by a signal before completion: exit code 128 + the signal's number. */
 export class Interrupted extends CliError {
   constructor(signal: keyof typeof CODES) {
@@ -54,6 +73,14 @@ export class Interruption {
   private at = 0
   private handOver?: (signal: NodeJS.Signals) => void
   private reject?: (error: Error) => void
+  private expire!: (exitCode: number) => void
+  /**
+   * Resolves with the exit code when the time after a signal is up. The command must then end,
+   * whatever it still waits for.
+   */
+  readonly expired = new Promise<number>((resolve) => {
+    this.expire = resolve
+  })
   /** How long (ms) draining may take. */
   grace = GRACE_MS
   /** Receives SIGHUP, which then does not interrupt the command. */
@@ -76,7 +103,11 @@ export class Interruption {
           if (this.handOver) return this.handOver(signal)
 
           const interrupted = new Interrupted(signal)
-          const end = () => reject(interrupted)
+          const end = () => {
+            reject(interrupted)
+            const left = Math.max(0, this.at + GRACE_MS - performance.now()) + CLOSE_MS
+            setTimeout(this.expire, left, interrupted.exitCode).unref()
+          }
           const first = this.at
           this.at ||= performance.now()
           if (!this.handled) return end()
@@ -111,11 +142,6 @@ export class Interruption {
 
   get isInterrupted(): boolean {
     return this.at > 0
-  }
-
-  /** Milliseconds left to close the connection: one second in total after a signal. */
-  get closeTimeout(): number {
-    return this.at === 0 ? 1000 : Math.max(100, 1000 - (performance.now() - this.at))
   }
 
   /** Ends the command at once, as when its connection is lost for good. */

@@ -1,65 +1,81 @@
 import {
-  type Authenticator,
+  type Auth,
+  ClosedConnectionError,
   type NatsConnection,
+  type ServerInfo,
   type Status,
   setTransportFactory,
+  TimeoutError,
 } from '@nats-io/nats-core/internal'
-import {Connection, type Handler} from './connection.ts'
-import {ClosedByPeer, isRecoverable, rejectsCredentials} from './fault.ts'
-import {formatAddress, type Route, type Server} from './server.ts'
+import {setDeadline} from '../base/timer.ts'
+import {Connection, type ConnectionOwner, type Handler} from './connection.ts'
+import {ClosedByPeer, isRecoverable} from './fault.ts'
+import {type ConnectStage, formatAddress, type Route, type StageResult} from './server.ts'
 import {Transport, type TransportOwner} from './transport.ts'
 
-export type ClientOptions = Omit<Route, 'server' | 'certified'> & {
-  servers: Server[]
-  authenticators: Map<Server, Authenticator>
-  name: string
-  inboxPrefix?: string
+/** One attempt to connect. Times are in milliseconds. */
+export type Dial = {
+  route: Route
+  authenticate(nonce?: string): Auth
+  /** The time to wait before the attempt. */
+  wait: number
+  /** The time limit for the whole attempt. */
+  timeout: number
+  /** The time limit for the first response of the server. */
+  responseTimeout: number
 }
 
-/** A nats.js connection that uses our transport. */
-export class Client implements TransportOwner {
+/** Chooses the attempts of a client, and gets their outcomes. */
+export type Dialer = {
+  /** @throws the error that ends the attempts */
+  next(): Dial
+  /** The server of the attempt has sent its INFO. */
+  informed(info: ServerInfo): void
+  failed(error: Error, transport: Transport): void
+  connected(): void
+}
+
+export type ClientOptions = {
+  name: string
+  /** In milliseconds. */
+  timeout: number
+  inboxPrefix?: string
+  requiresTls: boolean
+}
+
+/** The stages that only pass if the server has sent something. */
+const RESPONSES: ConnectStage[] = ['tls', 'websocket', 'info']
+
+/** A nats.js connection that uses our transport, and makes the attempts that a dialer chooses. */
+export class Client implements TransportOwner, ConnectionOwner {
   readonly connection: Connection
   readonly handler: Handler
   /** The protocol violation, or the error in a message handler, that ended the connection. */
   fault: Error | undefined
-  /** The refusal of the credentials that ended the attempts to reconnect. */
-  refusal: Error | undefined
-  /** The transport of the current or last attempt to connect. */
-  transport: Transport | undefined
-  private readonly options: ClientOptions
-  private readonly first: Server
-  /** The server whose connection was lost last. */
-  private lost: string | undefined
-  /** Whether the credentials were refused since the last successful login. */
-  private wasRefused = false
-  /** Why the server ended the last login. It does not repeat that when it refuses the next one. */
-  private ending: Error | undefined
+  private readonly dialer: Dialer
+  /** The current or last attempt, and its transport. */
+  private current!: Dial
+  private transport!: Transport
+  private cancelResponseTimeout = () => {}
 
-  constructor(options: ClientOptions, first: Server) {
-    this.options = options
-    this.first = first
-    const {name, timeout, inboxPrefix, tls, authenticators} = options
+  constructor({name, timeout, inboxPrefix, requiresTls}: ClientOptions, dialer: Dialer) {
+    this.dialer = dialer
     setTransportFactory({factory: () => new Transport()})
 
-    this.connection = new Connection((status) => this.react(status), {
+    this.connection = new Connection({
       owner: this,
-      servers: [formatAddress(first)],
       name,
       timeout,
       inboxPrefix,
-      authenticator: (nonce) => authenticators.get(this.server)!(nonce),
-      tls: tls.required ? {} : undefined,
+      authenticator: (nonce) => this.authenticate(nonce),
+      tls: requiresTls ? {} : undefined,
+      // With these options, nats.js neither chooses a server, nor waits, nor gives up by itself.
+      reconnectToServer: () => this.chooseServer(),
+      waitOnFirstConnect: true,
       maxReconnectAttempts: -1,
-      // nats.js would count timeouts as refusals, and remember them after a successful login.
       ignoreAuthErrorAbort: true,
-      reconnectTimeWait: 1000,
-      reconnectJitter: 500,
-      // By default nats.js first tries the lost server again, and waits for it if it is stuck.
-      reconnectToServer: (servers) => {
-        const other = this.lost && servers[0]?.listen === this.lost ? servers[1] : undefined
-        this.lost = undefined
-        return other ?? null
-      },
+      // With a delay of 0, it would still wait after the system's clock was set back.
+      reconnectDelayHandler: () => -Infinity,
       pingInterval: 20_000,
       // watchPongs handles missing PONGs, because it distinguishes a slow server from a hung one.
       maxPingOut: Number.MAX_SAFE_INTEGER,
@@ -69,57 +85,71 @@ export class Client implements TransportOwner {
     this.handler = this.connection.protocol
   }
 
-  /**
-   * The server of the current connection or attempt, as given in the settings. If its address was
-   * learned from INFO, this is the first server.
-   */
-  get server(): Server {
-    return this.serverAt(this.connection.getServer())
-  }
-
-  serverAt(address: string): Server {
-    const {first, options} = this
-    return [first, ...options.servers].find((server) => formatAddress(server) === address) ?? first
-  }
-
-  /** Connects to the first server. Later it reconnects to any of them. */
+  /** @throws the error with which the dialer gave up */
   async connect(): Promise<NatsConnection> {
-    const {handler, options, first} = this
-    try {
-      await handler.dialLoop()
-    } catch (error) {
-      this.transport?.discard()
-      throw error
-    }
-
-    // An error may arrive together with the response to the login.
-    if (this.fault) {
-      void handler.close(this.fault)
-      throw this.fault
-    }
-
-    for (const server of options.servers) {
-      if (server !== first) handler.servers.addServer(formatAddress(server))
-    }
-
+    await this.handler.dialLoop().catch((error: Error) => {
+      throw error.cause ?? error
+    })
     return this.connection
   }
 
-  dial(
-    transport: Transport,
-    {hostname: host, port, tlsName}: Parameters<TransportOwner['dial']>[1],
-  ): Route {
+  private chooseServer() {
+    this.current = this.dialer.next()
+    // nats.js only connects to the servers of its list. After the login, it adds the advertised ones.
+    this.connection.setServers([formatAddress(this.current.route.server)])
+    return {server: this.connection.getServers()[0]!, delay: this.current.wait}
+  }
+
+  async attempt(dial: () => Promise<void>): Promise<void> {
+    const {handler, dialer, current} = this
+    // If the connection is closed while nats.js waits for an attempt, it still makes the attempt.
+    if (handler.isEnding) throw new ClosedConnectionError()
+
+    const timeOut = () => this.failAttempt(new TimeoutError())
+    const cancelTimeout = setDeadline(current.timeout, timeOut)
+    this.cancelResponseTimeout = setDeadline(current.responseTimeout, timeOut)
+    try {
+      await dial()
+    } catch (error) {
+      if (!handler.isEnding) dialer.failed(error as Error, this.transport)
+      throw error
+    } finally {
+      cancelTimeout()
+      this.cancelResponseTimeout()
+    }
+
+    this.transport.establish()
+    dialer.connected()
+  }
+
+  dial(transport: Transport): Route {
+    const {route} = this.current
     this.transport = transport
     this.fault = undefined
-    const address = formatAddress({host, port})
-    const given = this.serverAt(address)
-    const isGiven = formatAddress(given) === address
 
-    return {
-      ...this.options,
-      server: isGiven ? given : {...given, host, port},
-      certified: isGiven || !tlsName ? host : tlsName,
+    const passed = (stage: ConnectStage, result: StageResult) => {
+      route.passed?.(stage, result)
+      // The host name of an attempt that has timed out may still be resolved.
+      if (transport !== this.transport) return
+      if (RESPONSES.includes(stage)) this.cancelResponseTimeout()
+      if (result.info) this.dialer.informed(result.info)
     }
+    return {...route, passed}
+  }
+
+  /** If this threw an error, nats.js would close the connection for good. */
+  private authenticate(nonce?: string): Auth {
+    try {
+      return this.current.authenticate(nonce)
+    } catch (error) {
+      this.failAttempt(error as Error)
+    }
+  }
+
+  private failAttempt(error: Error): void {
+    this.handler.connectError?.(error)
+    this.transport.abort(error)
+    this.transport.disconnect()
   }
 
   noteReceived(bytes: number): void {
@@ -132,15 +162,9 @@ export class Client implements TransportOwner {
 
   /** Ends the current attempt to connect, or an established connection for good. */
   broken(error: Error): void {
-    const {handler} = this
     this.fault = error
-    if (!handler.connectError) {
-      handler.close(error)
-      return
-    }
-
-    handler.connectError(error)
-    this.transport?.disconnect()
+    if (this.handler.connectError) this.failAttempt(error)
+    else this.handler.close(error)
   }
 
   /** Fails a login at once if the server hangs up, without waiting for the timeout. */
@@ -148,36 +172,12 @@ export class Client implements TransportOwner {
     this.handler.connectError?.(error ?? new ClosedByPeer())
   }
 
-  private react(status: Status): void {
-    if (status.type === 'disconnect') this.lost = status.server
-    if (status.type === 'reconnect') this.loggedIn()
-    if (status.type !== 'error') return
-
-    if (/authentication (expired|revoked)/i.test(status.error.message)) this.ending = status.error
-    if (rejectsCredentials(status.error)) this.refused(status.error)
-    else if (status.error.name === 'ProtocolError') this.reject(status.error)
-  }
-
-  private loggedIn(): void {
-    this.wasRefused = false
-    this.refusal = undefined
-    this.ending = undefined
-    this.handler.abortReconnect = false
-  }
-
-  /** Gives up at the second refusal: one may come from a server that is not ready yet. */
-  private refused(error: Error): void {
-    if (this.wasRefused) {
-      this.refusal = this.ending ?? error
-      this.handler.abortReconnect = true
-    }
-    this.wasRefused = true
-  }
-
   /** Handles an error from the server that is neither a refused login nor a refused permission. */
-  private reject(error: Error): void {
+  react(status: Status): void {
+    if (status.type !== 'error' || status.error.name !== 'ProtocolError') return
+
     const {connectError} = this.handler
-    if (connectError) connectError(error)
-    else if (!isRecoverable(error)) this.broken(error)
+    if (connectError) connectError(status.error)
+    else if (!isRecoverable(status.error)) this.broken(status.error)
   }
 }

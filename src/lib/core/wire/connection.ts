@@ -19,7 +19,6 @@ import {
   type SubscriptionImpl,
   TimeoutError,
 } from '@nats-io/nats-core/internal'
-import {setDeadline} from '../base/timer.ts'
 import {Link} from './link.ts'
 import {watchPongs} from './liveness.ts'
 import {Probe} from './probe.ts'
@@ -40,6 +39,13 @@ export type Watcher = {
   warn(text: string): void
   /** The connection ends for good. Called before its subscriptions end. */
   closed(error?: Error): void
+}
+
+export type ConnectionOwner = {
+  /** Wraps each attempt to connect. */
+  attempt(dial: () => Promise<void>): Promise<void>
+  /** Called for each status, between the watcher and nats.js. */
+  react(status: Status): void
 }
 
 /** Gets the messages that nats.js publishes and receives, but not those of tapped subscriptions. */
@@ -75,13 +81,9 @@ const BaseHandler = ProtocolHandler as unknown as new (
 export class Connection extends BaseConnection {
   declare protocol: Handler
 
-  /** @param react is called for each status, between the watcher and nats.js */
-  constructor(
-    react: (status: Status) => void,
-    options: ConnectionOptions & {owner: TransportOwner},
-  ) {
+  constructor(options: ConnectionOptions & {owner: ConnectionOwner & TransportOwner}) {
     super(options)
-    this.protocol = new Handler(this, react)
+    this.protocol = new Handler(this, options.owner)
   }
 
   /** Its timeout is that of a `Wait`, and not the timer of nats.js. */
@@ -168,12 +170,14 @@ export class Handler extends BaseHandler {
   /** The number of publications, and of those that the server has processed. */
   sent = 0
   confirmed = 0
-  private readonly react: (status: Status) => void
+  /** Whether `close` was called. nats.js counts as closed only some time later. */
+  isEnding = false
+  private readonly owner: ConnectionOwner
   private readonly expectPong: () => void
 
-  constructor(connection: Connection, react: (status: Status) => void) {
+  constructor(connection: Connection, owner: ConnectionOwner) {
     super(connection.options, connection)
-    this.react = react
+    this.owner = owner
     const peer = {
       isConnected: () => this.connected,
       isPaused: () => (this.transport as Transport).stream?.isPaused() === true,
@@ -185,9 +189,9 @@ export class Handler extends BaseHandler {
     this.link = new Link(peer, connection.options.timeout!)
     this.expectPong = watchPongs(this.link, () => this.disconnect())
 
-    for (const owner of [this.subscriptions, this.muxSubscriptions]) {
-      const handle = owner.handleError.bind(owner) as (...args: unknown[]) => boolean
-      owner.handleError = (...args: unknown[]) => {
+    for (const list of [this.subscriptions, this.muxSubscriptions]) {
+      const handle = list.handleError.bind(list) as (...args: unknown[]) => boolean
+      list.handleError = (...args: unknown[]) => {
         const isInboxRefused = args[0] === true
         if (isInboxRefused) {
           this.abandoned.push(...this.muxSubscriptions.all().map((one) => one.requestSubject))
@@ -201,25 +205,16 @@ export class Handler extends BaseHandler {
   }
 
   override dial(server: Server): Promise<void> {
-    this.tap.restart()
-    this.link.restart()
-    const {info} = this
-    const dialed = super.dial(server)
-    // nats.js forgets the limits of the server, which publishing needs while disconnected.
-    this.info = info
-    this.replaceDialTimer()
-    return dialed
-  }
-
-  /** The timer of nats.js ignores what has arrived while the process was suspended. */
-  private replaceDialTimer(): void {
-    const timer = this.raceTimer!
-    const transport = this.transport as Transport
-    timer.cancel()
-    timer.cancel = setDeadline(this.link.timeout, () => {
-      const error = new TimeoutError()
-      this.connectError?.(error)
-      transport.abort(error)
+    return this.owner.attempt(() => {
+      this.tap.restart()
+      this.link.restart()
+      const {info} = this
+      const dialed = super.dial(server)
+      // nats.js forgets the limits of the server, which publishing needs while disconnected.
+      this.info = info
+      // The owner has the time limits of an attempt.
+      this.raceTimer!.cancel()
+      return dialed
     })
   }
 
@@ -326,7 +321,7 @@ export class Handler extends BaseHandler {
     }
 
     this.watcher?.status(status)
-    this.react(status)
+    this.owner.react(status)
     super.dispatchStatus(status)
   }
 
@@ -336,7 +331,8 @@ export class Handler extends BaseHandler {
   }
 
   override close(error?: Error): Promise<void> {
-    this.watcher?.closed(error)
+    if (!this.isEnding) this.watcher?.closed(error)
+    this.isEnding = true
     this.link.endProbe()
     const closed = super.close(error)
     // nats.js never settles a flush when the connection ends for good.

@@ -25,7 +25,7 @@ export class ProxyRefusal extends Error {
  */
 export async function openTunnel(
   socket: Socket,
-  {user, password = ''}: ProxyServer,
+  {user, password = ''}: Pick<ProxyServer, 'user' | 'password'>,
   target: {host: string; port: number},
 ): Promise<void> {
   const address = formatAddress(target)

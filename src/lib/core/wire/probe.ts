@@ -27,11 +27,8 @@ export class Probe {
       closed() {},
     }
 
-    const {host: hostname, port} = route.server
     const close = () => this.close()
-    this.transport
-      .connect({hostname, port, tlsName: ''}, {owner} as ConnectionOptions)
-      .then(close, close)
+    this.transport.connect(route.server, {owner} as ConnectionOptions).then(close, close)
   }
 
   /**

@@ -43,7 +43,7 @@ export type Tls = {
   required: boolean
   /** Start TLS before the server sends INFO. */
   first: boolean
-  /** Loads the certificates and keys, and the check of the server's certificate. */
+  /** Reads the current certificates and keys, and adds the check of the server's certificate. */
   options: () => Promise<TlsOptions>
 }
 

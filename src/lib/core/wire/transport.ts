@@ -36,8 +36,8 @@ export type ShownCertificate = {
 
 /** The owner of a transport, which nats.js passes on with the connection options. */
 export type TransportOwner = {
-  /** Returns the route to an address that nats.js connects to. */
-  dial(transport: Transport, address: {hostname: string; port: number; tlsName: string}): Route
+  /** Returns the route of the attempt that begins. */
+  dial(transport: Transport): Route
   /** Data has arrived. With a websocket, `read` only follows when a frame is complete. */
   noteReceived(bytes: number): void
   read(chunk: Buffer): void
@@ -81,13 +81,15 @@ export class Transport implements NatsTransport {
   private readonly whenClosed = new Promise<Error | undefined>((resolve) => {
     this.resolveClosed = resolve
   })
+  /** To be called when the server has accepted the login. */
+  establish!: () => void
+  private readonly whenEstablished = new Promise<void>((resolve) => {
+    this.establish = resolve
+  })
 
-  connect(
-    address: Parameters<TransportOwner['dial']>[1],
-    options: ConnectionOptions,
-  ): Promise<void> {
+  connect(_address: unknown, options: ConnectionOptions): Promise<void> {
     this.owner = (options as {owner?: TransportOwner}).owner!
-    this.route = this.owner.dial(this, address)
+    this.route = this.owner.dial(this)
     return new Promise((resolve, reject) => {
       this.abort = reject
       this.passStages().then(resolve, reject)
@@ -151,8 +153,9 @@ export class Transport implements NatsTransport {
     stream.uncork()
   }
 
+  /** When this resolves, nats.js reports a disconnect and reconnects. A refused login is neither. */
   closed(): Promise<Error | undefined> {
-    return this.whenClosed
+    return this.whenEstablished.then(() => this.whenClosed)
   }
 
   async close(error?: Error): Promise<void> {
@@ -287,6 +290,7 @@ export class Transport implements NatsTransport {
     const {connect: connectTls} = await import('node:tls')
     const {withoutInsecureVariable} = await import('./insecure-variable.ts')
     const given = await tls.options()
+    if (this.isClosed) throw new ClosedByPeer()
     const options: TlsOptions & {requestOCSP: boolean} = {
       ...given,
       requestOCSP: true,

@@ -21,7 +21,7 @@ const SIGNATURES: {[oid: string]: string} = {
 }
 
 export type CertificateInfo = {
-  /** In the order of RFC 4514. */
+  /** In the order of RFC 4514. Empty if the certificate has only alternative names. */
   subject: string
   is_ca: boolean
   expires: string
@@ -49,7 +49,7 @@ export function describeCertificate(raw: Buffer): CertificateInfo {
   const algorithm = Certificate.fromBER(raw).signatureAlgorithm.algorithmId
 
   return {
-    subject: certificate.subject.split('\n').reverse().join(','),
+    subject: (certificate.subject ?? '').split('\n').reverse().join(','),
     is_ca: certificate.ca,
     expires: new Date(certificate.validTo).toISOString(),
     dns_names: named('DNS'),

@@ -210,13 +210,9 @@ export class BenchClient {
       life.fail(error)
     }
 
-    client = new BenchClient(
-      await openConnection(settings, {warn, lost: life.fail, refused}, (servers) =>
-        orderServers(servers, number),
-      ),
-      settings,
-      life,
-    )
+    const servers = orderServers(settings.server.value, number)
+    const connection = await openConnection(settings, {warn, lost: life.fail, refused}, {servers})
+    client = new BenchClient(connection, settings, life)
     return client
   }
 

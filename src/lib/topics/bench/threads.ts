@@ -2,6 +2,7 @@ import {availableParallelism} from 'node:os'
 import {join} from 'node:path'
 import {Worker} from 'node:worker_threads'
 import {within} from '../../core/base/timer.ts'
+import {withSharedSecrets} from '../../core/connection/login/location.ts'
 import {
   type ClientGroup,
   type GroupEvents,
@@ -48,8 +49,10 @@ export async function startHere(
   const parts = Array.from({length: threads}, (_, i) =>
     members.filter((_, at) => at % threads === i),
   )
+  const settings = await withSharedSecrets(options.settings)
+  const receiving = options.receiving && (await withSharedSecrets(options.receiving))
   const groups = await startAll(
-    parts.map((part) => ThreadGroup.start({...options, members: part}, events)),
+    parts.map((members) => ThreadGroup.start({...options, members, settings, receiving}, events)),
   )
 
   // One after the other, and when no thread is busy starting.

@@ -5,6 +5,7 @@ import {
   readContext,
   type SavedContext,
 } from '../../core/connection/context-store/store.ts'
+import {needsProgram} from '../../core/connection/login/location.ts'
 import {missingReferences} from './references.ts'
 import {type ConnectionResult, type MaskedContext, maskedContext, renderContext} from './render.ts'
 
@@ -57,18 +58,14 @@ async function settingsFaults(saved: SavedContext): Promise<string[]> {
   try {
     parseDecode(saved.context.decode, 'decode')
     const settings = resolveSettings({}, {}, saved, VERSION)
-    const {nsc, creds, nkey, jwt, seed} = settings
-    const usesProgram =
-      nsc || [creds, nkey, jwt, seed].some((one) => /^(nsc|op):/.test(one?.value ?? ''))
-
-    const none = {
-      nsc: undefined,
-      creds: undefined,
-      nkey: undefined,
-      jwt: undefined,
-      seed: undefined,
+    const {nsc, creds, nkey, jwt, seed, tlscert, tlskey, tlsca} = settings
+    if (nsc || [creds, nkey, jwt, seed].some(needsProgram)) {
+      for (const name of ['nsc', 'creds', 'nkey', 'jwt', 'seed'] as const) delete settings[name]
     }
-    await prepare(usesProgram ? {...settings, ...none} : settings)
+    if ([tlscert, tlskey, tlsca].some(needsProgram)) {
+      for (const name of ['tlscert', 'tlskey', 'tlsca'] as const) delete settings[name]
+    }
+    await prepare(settings)
     return []
   } catch (error) {
     const {message, stack} = describeError(error)

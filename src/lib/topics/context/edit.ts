@@ -55,6 +55,7 @@ const sections: Array<[comment: string, keys: Array<keyof Context>]> = [
   ['Token, instead of user and password', ['token']],
   ['TLS: client certificate and its key (files)', ['cert', 'key']],
   ['TLS: certificate authorities to trust (file)', ['ca']],
+  ["TLS: name that the server's certificate must have, if not the host of the URL", ['tls_name']],
   ['TLS: true when TLS starts before the server sends INFO', ['tls_first']],
   [
     'TLS: certificates from the Windows certificate store',

@@ -6,9 +6,11 @@ import type {Context} from '../../core/connection/context-store/context.ts'
 import {
   describeReadError,
   filePath,
+  isPipe,
   NOT_A_FILE,
   readLocation,
   shownLocation,
+  toDataUrl,
 } from '../../core/connection/login/location.ts'
 
 const referenceKeys = ['creds', 'nkey', 'user_jwt', 'user_seed', 'cert', 'key', 'ca'] as const
@@ -83,15 +85,14 @@ export function embedFiles(context: Context): Context {
     if (value === '' || value.startsWith('env://')) continue
 
     const found = checkReference(key, value)
-    if (found.state === 'ERROR') {
+    // A pipe is no location to save, but its content can be embedded.
+    if (found.state === 'ERROR' && !isPipe(value)) {
       throw new UsageError(`--embed: cannot read ${key}: ${found.reason}`)
     }
-    if (found.state !== 'OK') continue
+    if (found.state !== 'OK' && found.state !== 'ERROR') continue
 
     const text = readLocation(value, `--embed: ${key}`, mayHoldSecret(key))
-    embedded[key] = mayHoldSecret(key)
-      ? text.trim()
-      : `data:;base64,${Buffer.from(text).toString('base64')}`
+    embedded[key] = mayHoldSecret(key) ? text.trim() : toDataUrl(text)
   }
   return embedded
 }

@@ -51,6 +51,7 @@ export function renderContext(
     ['Windows Match By', context.windows_cert_match_by],
     ['Windows Match', context.windows_cert_match],
     ['Windows CA Match', (context.windows_ca_certs_match ?? []).join(', ')],
+    ['TLS Name', context.tls_name],
     ['TLS First', context.tls_first ? 'true' : ''],
     ['JS API Prefix', context.jetstream_api_prefix],
     ['JS Event Prefix', context.jetstream_event_prefix],

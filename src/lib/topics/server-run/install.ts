@@ -6,8 +6,11 @@ import {text} from 'node:stream/consumers'
 import {pipeline} from 'node:stream/promises'
 import {CliError, ExitCode, NotFoundError} from '../../core/base/errors.ts'
 import {setDeadline} from '../../core/base/timer.ts'
-import {fetchVerified} from '../../core/connection/fetch.ts'
+import {followUrl, requestUrl} from '../../core/connection/download.ts'
+import {resolveSettings} from '../../core/connection/settings/settings.ts'
+import {type OpenTls, openTls} from '../../core/connection/tls/tls.ts'
 import {archiver, renameFile, SYSTEM} from '../../core/os/platform.ts'
+import {writeWarning} from '../../core/output/warning.ts'
 import {fetchPackage, type Suite} from './apt.ts'
 import {BINARY, cacheFolder, findCached, matchesVersion, serverVersion} from './find.ts'
 import {guard, runTool} from './processes.ts'
@@ -18,8 +21,13 @@ type InstallOptions = {
   suite?: Suite
   /** Maximum time without data, in milliseconds. */
   timeout: number
+  /** The authority to trust in place of those of the system. */
+  tlsca?: string
   onStep?: (step: string) => void
 }
+
+/** `timeout` is the maximum time without data, in milliseconds. */
+type Network = {tls: OpenTls; timeout: number}
 
 export type Installed = {path: string; version: string; source: 'release' | 'package' | 'cache'}
 
@@ -72,13 +80,15 @@ export async function installServer(options: InstallOptions): Promise<Installed>
 /** After these errors, the next source is used. */
 const UNAVAILABLE = new Set<number>([ExitCode.Unreachable, ExitCode.NotFound])
 
-function sources({version, suite, timeout}: InstallOptions) {
+function sources({version, suite, timeout, tlsca}: InstallOptions) {
   const base = releasesUrl()
   const release = {
     name: 'release' as const,
     title: `the release from ${base}`,
-    fetch: async (folder: string) =>
-      fetchRelease(folder, base, await releaseVersion(base, version, timeout), timeout),
+    async fetch(folder: string) {
+      const network = {tls: await openTls(resolveSettings({tlsca}, {}), writeWarning), timeout}
+      return fetchRelease(folder, base, await releaseVersion(base, version, network), network)
+    },
   }
 
   const debian = {
@@ -129,7 +139,7 @@ const releasesUrl = () => (process.env.NATS_SERVER_RELEASES || RELEASES).replace
 async function releaseVersion(
   base: string,
   wanted: string | undefined,
-  timeout: number,
+  {tls, timeout}: Network,
 ): Promise<string> {
   if (wanted !== undefined) {
     if (/^\d+\.\d+\.\d+/.test(wanted)) return wanted
@@ -141,16 +151,14 @@ async function releaseVersion(
   const url = `${base}/latest`
   const late = new AbortController()
   const cancel = setDeadline(timeout, () => late.abort())
-  const response = await fetchVerified(url, {
-    redirect: 'manual',
-    signal: late.signal,
-  })
+  const response = await requestUrl(url, {tls, signal: late.signal})
     .finally(cancel)
     .catch((error) => {
-      throw unreachable(url, error, timeout)
+      throw unreachable(url, error, late.signal, timeout)
     })
+  response.destroy()
 
-  const tag = /\/v(\d[^/]*)$/.exec(response.headers.get('location') ?? '')?.[1]
+  const tag = /\/v(\d[^/]*)$/.exec(response.headers.location ?? '')?.[1]
   if (tag) return tag
   throw new CliError(`${url} does not redirect to a release`, {exitCode: ExitCode.Unreachable})
 }
@@ -163,11 +171,11 @@ async function fetchRelease(
   folder: string,
   base: string,
   version: string,
-  timeout: number,
+  network: Network,
 ): Promise<string> {
   const name = `nats-server-v${version}-${system()}`
   const release = `${base}/download/v${version}`
-  const sums = await text(body(`${release}/SHA256SUMS`, timeout))
+  const sums = await text(body(`${release}/SHA256SUMS`, network))
   const published = parseChecksums(sums)
 
   // Some releases for Windows only have a zip file.
@@ -175,7 +183,7 @@ async function fetchRelease(
   if (!file) throw new NotFoundError(`${release} has no ${name}.tar.gz`)
 
   const archive = join(folder, file)
-  const sum = await download(`${release}/${file}`, archive, timeout)
+  const sum = await download(`${release}/${file}`, archive, network)
   if (sum !== published.get(file)) {
     throw new CliError(
       `${file} has a wrong checksum: its SHA-256 is ${sum}, not ${published.get(file)}`,
@@ -210,7 +218,7 @@ export function system(platform: string = SYSTEM, arch: string = process.arch): 
   return `${systems[platform] ?? platform}-${machines[arch] ?? arch}`
 }
 
-async function download(url: string, file: string, timeout: number): Promise<string> {
+async function download(url: string, file: string, network: Network): Promise<string> {
   const hash = createHash('sha256')
   const digest = async function* (chunks: AsyncIterable<Uint8Array>) {
     for await (const chunk of chunks) {
@@ -218,43 +226,38 @@ async function download(url: string, file: string, timeout: number): Promise<str
       yield chunk
     }
   }
-  await pipeline(body(url, timeout), digest, createWriteStream(file))
+  await pipeline(body(url, network), digest, createWriteStream(file))
   return hash.digest('hex')
 }
 
-/**
- * Downloads a URL in chunks.
- *
- * @param timeout maximum time without data, in milliseconds
- */
-async function* body(url: string, timeout: number): AsyncGenerator<Uint8Array> {
+/** Downloads a URL in chunks. */
+async function* body(url: string, {tls, timeout}: Network): AsyncGenerator<Uint8Array> {
   const stall = new AbortController()
   const watch = () => setDeadline(timeout, () => stall.abort())
   let cancel = watch()
   try {
-    const response = await fetchVerified(url, {signal: stall.signal})
-    if (response.status === 404) throw new NotFoundError(`${url} does not exist`)
-    if (!response.ok) {
-      throw new CliError(`${url} answers ${response.status}`, {exitCode: ExitCode.Unreachable})
+    const response = await followUrl(url, {tls, signal: stall.signal})
+    if (response.statusCode === 404) throw new NotFoundError(`${url} does not exist`)
+    if (response.statusCode !== 200) {
+      throw new CliError(`${url} answers ${response.statusCode}`, {exitCode: ExitCode.Unreachable})
     }
 
-    for await (const chunk of response.body as unknown as AsyncIterable<Uint8Array>) {
+    for await (const chunk of response) {
       cancel()
       cancel = watch()
       yield chunk
     }
   } catch (error) {
-    throw unreachable(url, error, timeout)
+    throw unreachable(url, error, stall.signal, timeout)
   } finally {
     cancel()
+    stall.abort()
   }
 }
 
-function unreachable(url: string, error: unknown, timeout: number): CliError {
+function unreachable(url: string, error: unknown, late: AbortSignal, timeout: number): CliError {
   if (error instanceof CliError) return error
-  const {name, message, cause} = error as Error & {cause?: Error & {code?: string}}
-  const why = /^(Abort|Timeout)Error$/.test(name)
-    ? `no data for ${timeout / 1000} s`
-    : cause?.message || cause?.code || message
+  const {message, code} = error as NodeJS.ErrnoException
+  const why = late.aborted ? `no data for ${timeout / 1000} s` : message || code
   return new CliError(`${url}: ${why}`, {exitCode: ExitCode.Unreachable, cause: error})
 }

@@ -31,13 +31,11 @@ describe('nats.js has', () => {
     ['protocol.outbound.size', 'function'],
     ['protocol.raceTimer.cancel', 'function'],
     ['protocol.connected', 'boolean'],
-    ['protocol.abortReconnect', 'boolean'],
     ['protocol.subscriptions.handleError', 'function'],
     ['protocol.muxSubscriptions.handleError', 'function'],
     ['protocol.subscriptions.subs.size', 'number'],
     ['protocol.subscriptions.getMux', 'function'],
     ['protocol.dialLoop', 'function'],
-    ['protocol.servers.addServer', 'function'],
     ['protocol.info.max_payload', 'number'],
     ['options.inboxPrefix', 'string'],
   ])('%s', async (path, type) => {

@@ -1,7 +1,6 @@
 import {expect, onTestFinished, test, vi} from 'vitest'
 import {closeConnection, openConnection} from '../../../../src/lib/core/connection/connect.ts'
 import {resolveSettings} from '../../../../src/lib/core/connection/settings/settings.ts'
-import {getProtocolHandler} from '../../../../src/lib/core/wire/internals.ts'
 import {pauseReading, resumeReading} from '../../../../src/lib/core/wire/tap.ts'
 import {until} from '../../../support/servers/client.ts'
 import {startServer} from '../../../support/servers/server.ts'
@@ -10,10 +9,9 @@ test('disconnects from a stuck server although the system still accepts writes, 
   const stuck = await startServer()
   const other = await startServer()
   const warnings: string[] = []
-  const settings = resolveSettings({server: stuck.url, timeout: '1s'}, {})
-  const nc = await openConnection(settings, {warn: (text) => warnings.push(text)})
-  const {servers} = getProtocolHandler(nc)
-  servers.addServer(other.url.replace('nats://', ''))
+  const settings = resolveSettings({server: `${stuck.url},${other.url}`, timeout: '1s'}, {})
+  const servers = settings.server.value
+  const nc = await openConnection(settings, {warn: (text) => warnings.push(text)}, {servers})
   await stuck.freeze()
 
   const busy = setInterval(() => {
@@ -31,9 +29,6 @@ test('disconnects from a stuck server although the system still accepts writes, 
     '>>> Disconnected due to: the server does not answer pings, will attempt reconnect',
     expect.stringMatching(`^>>> Reconnected to ${other.url} after `),
   ])
-
-  // The number of failed attempts to connect to each server.
-  expect(servers.getServers().map(({reconnects}) => reconnects)).toEqual([0, 0])
 })
 
 test('keeps the connection while this program does not read', async () => {

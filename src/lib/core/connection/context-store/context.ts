@@ -42,6 +42,8 @@ export const emptyContext = {
   http_proxy: '',
   /** Whether optional requests are omitted. The Go client ignores this, too. */
   minimal_requests: false,
+  /** The name that the certificate of the server must have. The Go client ignores this, too. */
+  tls_name: '',
 }
 
 /** The settings of a context. An object from a file may have unknown keys, which must be kept. */
@@ -57,7 +59,16 @@ export const contextKeys = Object.keys(emptyContext) as Array<keyof Context>
  */
 export function contextToText(context: Context): string {
   const whole = {...emptyContext, ...context}
-  const {decode, schema, import_path, read_only, http_proxy, minimal_requests, ...settings} = whole
+  const {
+    decode,
+    schema,
+    import_path,
+    read_only,
+    http_proxy,
+    minimal_requests,
+    tls_name,
+    ...settings
+  } = whole
   const own = {
     decode: decode || undefined,
     schema: schema.length > 0 ? schema : undefined,
@@ -65,6 +76,7 @@ export function contextToText(context: Context): string {
     read_only: read_only || undefined,
     http_proxy: http_proxy || undefined,
     minimal_requests: minimal_requests || undefined,
+    tls_name: tls_name || undefined,
   }
 
   const text = JSON.stringify({...settings, ...own}, undefined, 2)

@@ -45,7 +45,9 @@ export function withLoginOf(name: string, own: Settings): Settings {
   // A certificate may be the login, or only what the server requires of every client.
   const {tlscert, tlskey} = partner.tlscert ? partner : own
 
-  const hasTlsSetting = Boolean(partner.tlsca || partner.tlscert || partner.tlsfirst.value)
+  const hasTlsSetting = Boolean(
+    partner.tlsca || partner.tlscert || partner.tlsname || partner.tlsfirst.value,
+  )
   const withLogin = (server: Server): Server => {
     const saved = partner.server.value.find((one) => formatAddress(one) === formatAddress(server))
     // A login that is saved for TLS is never sent without it.

@@ -10,7 +10,7 @@ import {
   type Settings,
 } from '../settings/settings.ts'
 import {type Login, type LoginClaims, readClaims} from './auth.ts'
-import {opener, shownLocation} from './location.ts'
+import {openSecret, shownLocation} from './location.ts'
 
 const encode = (text: string) => new TextEncoder().encode(text)
 const SEED = /\bS[UAOCNX][A-Z2-7]{56}\b/
@@ -46,7 +46,7 @@ export async function signer(
     })
   }
 
-  const read = await opener(setting, kind)
+  const read = await openSecret(setting, kind)
   if (kind === 'nkey') {
     findSeed(read(), setting, kind)
     return (nonce) => {
@@ -79,7 +79,7 @@ function checked(sign: Authenticator): Authenticator {
 
 /** The claims in a credentials file. */
 export async function credentialClaims(setting: Setting): Promise<LoginClaims> {
-  return readClaims(findJwt((await opener(setting, 'creds'))(), setting, 'creds'))
+  return readClaims(findJwt((await openSecret(setting, 'creds'))(), setting, 'creds'))
 }
 
 /** Returns a function that reads a JWT or seed, which is given as a value or in a file. */
@@ -88,7 +88,7 @@ const valueOrFile = async (
   name: 'jwt' | 'seed',
   secret: RegExp,
 ): Promise<() => string> =>
-  secret.test(setting.value) ? () => setting.value : opener(setting, name)
+  secret.test(setting.value) ? () => setting.value : openSecret(setting, name)
 
 function findJwt(text: string, setting: Setting, name: SettingName): string {
   const [jwt] = text.match(JWT) ?? [broken(setting, name, 'has no JWT')]

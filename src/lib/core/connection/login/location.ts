@@ -2,7 +2,7 @@ import {decodeText} from '../../base/decode-text.ts'
 import {CliError, UsageError} from '../../base/errors.ts'
 import {MASK, mayBeSecret} from '../../base/secrets.ts'
 import {truncate} from '../../base/text.ts'
-import {readWhole} from '../../os/files.ts'
+import {identifyStream, readWhole} from '../../os/files.ts'
 import {homeFolder} from '../../os/platform.ts'
 import {
   describeSource,
@@ -40,11 +40,16 @@ export function shownLocation(location: string, orSecret = false): string {
     : truncate(location, 200)
 }
 
+/** A program runs once for a setting: it may be slow, or ask the user. */
+const outputs = new WeakMap<Setting, Promise<string>>()
+
 /**
  * Returns a function that reads the location of a setting: a path, file://…, data:…, env://NAME,
- * op://… or nsc://….
+ * op://… or nsc://…. A regular file is read with each call, because it may have been renewed.
+ *
+ * @throws UsageError if it cannot be read; so does the function
  */
-export async function opener(setting: Setting, name: SettingName): Promise<() => string> {
+export async function openSecret(setting: Setting, name: SettingName): Promise<() => string> {
   const {value} = setting
   const where = describeSource(setting, name)
   const [, scheme] = value.match(/^(data|env|op|nsc):/) ?? []
@@ -61,48 +66,111 @@ export async function opener(setting: Setting, name: SettingName): Promise<() =>
       return () => text
     }
     case 'op': {
-      const {runCredentialProgram: runProgram} = await import('./programs.ts')
-      const secret = await runProgram(
-        where,
-        'op',
-        ['read', value],
-        'install the 1Password command line, or give a file',
-      )
+      const {runCredentialProgram} = await import('./programs.ts')
+      const hint = 'install the 1Password command line, or give a file'
+      const output =
+        outputs.get(setting) ?? runCredentialProgram(where, 'op', ['read', value], hint)
+      outputs.set(setting, output)
+      const secret = await output
       return () => secret
     }
     case 'nsc': {
       const {credsOfNsc} = await import('./programs.ts')
       const found = await credsOfNsc(where, setting)
-      return typeof found === 'string' ? fileReader(found, where) : found
+      return typeof found === 'string' ? openFile(found, where) : found
     }
     default:
-      return fileReader(value, where, name === 'jwt' || name === 'seed')
+      return openFile(value, where, name === 'jwt' || name === 'seed')
   }
 }
 
-/** Checks a file. It is read again with each call, to use renewed credentials. */
-function fileReader(location: string, where: string, orSecret = false): () => string {
-  const read = () => readLocation(location, where, orSecret)
-  read()
-  return read
+function openFile(location: string, where: string, orSecret = false): () => string {
+  const first = readLocation(location, where, orSecret)
+  if (isPipe(location)) return () => first
+
+  return () => {
+    const text = readLocation(location, where, orSecret)
+    // A file that is being replaced must not count as "no password" or "no authority".
+    if (text !== '' || first === '') return text
+    throw new UsageError(`${where}: ${shownLocation(location, orSecret)} is empty`)
+  }
 }
 
+/** These settings are the secret itself, unless they begin like a location. */
+const TEXTS = ['user', 'password', 'token'] as const
 const REFERENCE = /^((env|file|op):\/\/|data:[^,]*,)/
+/** These settings are a location. The JWT and the seed may also be the secret itself. */
+export const LOCATIONS = ['creds', 'nkey', 'jwt', 'seed', 'tlscert', 'tlskey', 'tlsca'] as const
 
-/** Replaces user, password and token by the secrets that they refer to. */
-export async function withSecrets(settings: Settings): Promise<Settings> {
-  const resolved = {...settings}
-  for (const name of ['user', 'password', 'token'] as const) {
+/** Returns a function that replaces user, password and token by the secrets that they refer to. */
+export async function openTextSecrets(settings: Settings): Promise<() => Settings> {
+  const readers: [(typeof TEXTS)[number], () => Setting][] = []
+  for (const name of TEXTS) {
     const setting = settings[name]
     if (!setting || !REFERENCE.test(setting.value)) continue
-    const read = await opener(setting, name)
-    resolved[name] = {...setting, value: read().replace(/\r?\n$/, '')}
+    const read = await openSecret(setting, name)
+    readers.push([name, () => ({...setting, value: read().replace(/\r?\n$/, '')})])
   }
-  return resolved
+
+  return () => {
+    const current = {...settings}
+    for (const [name, read] of readers) current[name] = read()
+    return current
+  }
 }
 
+/** Whether another program has the secret of a setting. It may ask the user. */
+export const needsProgram = (setting?: Setting): boolean => /^(nsc|op):/.test(setting?.value ?? '')
+
+/** The names of the settings whose secret is in 1Password. */
+export const listPasswordManagerSettings = (settings: Settings) =>
+  [...TEXTS, ...LOCATIONS].filter((name) => settings[name]?.value.startsWith('op://'))
+
+/** The settings for another program, which has no locations for user, password and token. */
+export async function withSecrets(settings: Settings): Promise<Settings> {
+  const readSettings = await openTextSecrets(await embedPipes(settings))
+  return readSettings()
+}
+
+/** The settings for another thread, which can neither read a pipe again nor should ask the user. */
+export async function withSharedSecrets(settings: Settings): Promise<Settings> {
+  const known = listPasswordManagerSettings(settings).filter((name) => outputs.has(settings[name]!))
+  return embedSecrets(await embedPipes(settings), known)
+}
+
+function embedPipes(settings: Settings): Promise<Settings> {
+  const references = TEXTS.filter((name) => REFERENCE.test(settings[name]?.value ?? ''))
+  const names = [...references, ...LOCATIONS].filter((name) => isPipe(settings[name]?.value))
+  return embedSecrets(settings, names)
+}
+
+export function isPipe(location?: string): boolean {
+  try {
+    return location !== undefined && identifyStream(filePath(location)) !== undefined
+  } catch {
+    // It is reported when the secret is needed.
+    return false
+  }
+}
+
+async function embedSecrets(
+  settings: Settings,
+  names: (typeof TEXTS | typeof LOCATIONS)[number][],
+): Promise<Settings> {
+  const changed = {...settings}
+  for (const name of names) {
+    const setting = settings[name]!
+    const read = await openSecret(setting, name)
+    changed[name] = {...setting, value: toDataUrl(read())}
+  }
+  return changed
+}
+
+export const toDataUrl = (text: string): string =>
+  `data:;base64,${Buffer.from(text).toString('base64')}`
+
 /** The content of a data: URL, which is how contexts embed files. */
-export function embedded(url: string): string {
+function embedded(url: string): string {
   const [, head = '', body = ''] = url.match(/^data:([^,]*),(.*)$/s) ?? []
   return secretText(
     head.endsWith(';base64') ? Buffer.from(body, 'base64') : Buffer.from(decodeURIComponent(body)),
@@ -113,7 +181,7 @@ export function embedded(url: string): string {
 export function readLocation(location: string, where: string, orSecret = false): string {
   const shown = shownLocation(location, orSecret)
   try {
-    return secretText(readWhole(filePath(location), undefined, shown))
+    return readFileOrPipe(filePath(location), shown)
   } catch (error) {
     if (error instanceof CliError) throw new UsageError(`${where}: ${error.message}`)
     if (shown !== MASK) {
@@ -123,8 +191,21 @@ export function readLocation(location: string, where: string, orSecret = false):
   }
 }
 
+/** What was read from pipes. It outlasts a command, because the commands of a shell share them. */
+const piped = new Map<string, string>()
+
+function readFileOrPipe(path: string, shown: string): string {
+  const stream = identifyStream(path)
+  const known = stream && piped.get(stream)
+  if (known !== undefined) return known
+
+  const text = secretText(readWhole(path, undefined, shown))
+  if (stream) piped.set(stream, text)
+  return text
+}
+
 /** Secrets and certificates are ASCII, but comments around them may have any encoding. */
-export function secretText(bytes: Uint8Array): string {
+function secretText(bytes: Uint8Array): string {
   try {
     return decodeText(bytes)
   } catch {

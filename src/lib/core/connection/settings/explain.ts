@@ -3,7 +3,7 @@ import {bytes, duration, goDuration} from '../../output/human.ts'
 import type {Row, Section} from '../../output/layout/record.ts'
 import {formatUrl} from '../../wire/server.ts'
 import {chooseLogin} from '../login/auth.ts'
-import {shownLocation} from '../login/location.ts'
+import {LOCATIONS, shownLocation} from '../login/location.ts'
 import type {Probe, ProbeStep} from '../probe.ts'
 import {formatMaskedUrl} from './servers.ts'
 import {
@@ -34,6 +34,7 @@ const LABELS: Record<SettingName, string> = {
   tlscert: 'Certificate',
   tlskey: 'Key',
   tlsca: 'CA',
+  tlsname: 'TLS Name',
   tlsfirst: 'TLS First',
   'minimal-requests': 'Minimal Requests',
   'socks-proxy': 'SOCKS5 Proxy',
@@ -47,16 +48,7 @@ const LABELS: Record<SettingName, string> = {
   colors: 'Color Scheme',
 }
 /** Settings with the location of a secret, or by mistake the secret itself. */
-const LOCATIONS = new Set<SettingName>([
-  'creds',
-  'nsc',
-  'nkey',
-  'jwt',
-  'seed',
-  'tlscert',
-  'tlskey',
-  'tlsca',
-])
+const MAY_BE_SECRET = new Set<SettingName>([...LOCATIONS, 'nsc'])
 
 export const showSettings = (settings: Settings): ShownSetting[] =>
   (Object.keys(LABELS) as SettingName[]).map((setting) => ({
@@ -75,7 +67,7 @@ function shownValue(name: SettingName, settings: Settings): string | boolean | u
 
   const {value} = setting
   if (name === 'password' || name === 'token') return MASK
-  if (LOCATIONS.has(name)) return shownLocation(value, name === 'jwt' || name === 'seed')
+  if (MAY_BE_SECRET.has(name)) return shownLocation(value, name === 'jwt' || name === 'seed')
   return name.endsWith('-proxy') ? maskUrls(value) : value
 }
 

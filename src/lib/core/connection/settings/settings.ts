@@ -34,6 +34,7 @@ export const textSettings = {
   tlscert: {env: 'NATS_CERT', key: 'cert'},
   tlskey: {env: 'NATS_KEY', key: 'key'},
   tlsca: {env: 'NATS_CA', key: 'ca'},
+  tlsname: {key: 'tls_name'},
   timeout: {env: 'NATS_TIMEOUT'},
   'socks-proxy': {env: 'NATS_SOCKS_PROXY', key: 'socks_proxy'},
   'http-proxy': {env: 'NATS_HTTP_PROXY', key: 'http_proxy'},
@@ -78,6 +79,8 @@ const DEFAULT_TIMEOUT = '5s'
 /** Prefixes, domains and names are parts of subjects and of the CONNECT line. */
 const MAX_NAME_BYTES = 255
 const SUBJECT_PREFIX = /^[^\s.*>]+(\.[^\s.*>]+)*$/
+/** A host name, or an IP address. */
+const HOST = /^([\w-]+(\.[\w-]+)*\.?|[\da-f]*:[\da-f]*:[\da-f:.]*)$/i
 const byDefault: SettingSource = {from: 'default', name: 'default'}
 
 /**
@@ -137,6 +140,7 @@ export function resolveSettings(
     server: servers(texts.server),
     nsc: fromContext('nsc'),
     tlsfirst: findBoolean('tlsfirst', flags, env, context) ?? {value: false, source: byDefault},
+    tlsname: check('tlsname', HOST, 'a host name without a port, such as nats.example.net'),
     'minimal-requests': findBoolean('minimal-requests', flags, env, context),
     timeout: resolveTimeout(flags, env),
     'connection-name': check('connection-name', /^/, 'a name') ?? {

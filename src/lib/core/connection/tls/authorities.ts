@@ -1,19 +1,52 @@
 import {existsSync, readdirSync, readFileSync, statSync} from 'node:fs'
 import {delimiter, join} from 'node:path'
-import {authorityFiles, hasCertificateStore} from '../../os/platform.ts'
+import {authorityFiles, findCertificateStore} from '../../os/platform.ts'
+import {isUnknownAuthority} from './invalid-certificate.ts'
 
 const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g
 
 type Trust = {ca?: string[]; allowPartialTrustChain?: boolean}
 
 /** As in Go, each certificate of these files is trusted, also that of an intermediate authority. */
-export const trustFiles = (ca: string[]): Trust => ({ca, allowPartialTrustChain: true})
+const trustFiles = (ca: string[]): Trust => ({ca, allowPartialTrustChain: true})
+
+/** The certificate authorities that connections trust. */
+export class Authorities {
+  private readonly store: ReturnType<typeof findCertificateStore>
+  private readonly readStore: () => string[]
+  /** The certificates of the keychain, once it was read. */
+  private keychain?: string[]
+
+  constructor(store = findCertificateStore(), readStore = readCertificateStore) {
+    const {SSL_CERT_FILE} = process.env
+    this.store = SSL_CERT_FILE && existsSync(SSL_CERT_FILE) ? undefined : store
+    this.readStore = readStore
+  }
+
+  /** @param given the content of --tlsca, which replaces all others */
+  read(given?: string): Trust {
+    if (given) return trustFiles([given])
+    return readSystemAuthorities(this.store === 'store' ? this.readStore() : (this.keychain ?? []))
+  }
+
+  /**
+   * Reads the keychain of macOS if an error shows that it is needed. On a managed Mac, that can take
+   * longer than a server waits for the handshake.
+   *
+   * @returns whether there are more authorities now
+   */
+  addKeychainAfter(error: Error): boolean {
+    if (this.store !== 'keychain' || this.keychain || !isUnknownAuthority(error)) return false
+    this.keychain = this.readStore()
+    return this.keychain.length > 0
+  }
+}
 
 /**
  * Reads SSL_CERT_FILE or the authorities of the system, the folders of SSL_CERT_DIR, and
  * NODE_EXTRA_CA_CERTS. Without any, those of the runtime apply.
  */
-export function readSystemAuthorities(): Trust {
+function readSystemAuthorities(stored: string[]): Trust {
   const {SSL_CERT_FILE, SSL_CERT_DIR, NODE_EXTRA_CA_CERTS} = process.env
   const system = SSL_CERT_FILE || authorityFiles().find((path) => existsSync(path))
   const files = [system, NODE_EXTRA_CA_CERTS].filter(
@@ -22,7 +55,6 @@ export function readSystemAuthorities(): Trust {
   const authorities = files.map((path) => readFileSync(path, 'utf8'))
   if (SSL_CERT_DIR) authorities.push(...readFolders(SSL_CERT_DIR.split(delimiter), authorities))
 
-  const stored = SSL_CERT_FILE && existsSync(SSL_CERT_FILE) ? [] : readCertificateStore()
   if (authorities.length === 0 && stored.length === 0) return {}
 
   // A list replaces the authorities of the runtime, which are the only public ones on a system
@@ -34,7 +66,6 @@ export function readSystemAuthorities(): Trust {
 
 /** The certificate store of Windows or the keychain of macOS. Node reads them from 22.15 on. */
 function readCertificateStore(): string[] {
-  if (!hasCertificateStore()) return []
   const tls: object = process.getBuiltinModule('node:tls')
   return (tls as {getCACertificates?(type: string): string[]}).getCACertificates?.('system') ?? []
 }

@@ -28,3 +28,9 @@ export function explainInvalidCertificate(error: {
     return [`the server certificate is refused: ${message}`, 'replace it on the server']
   }
 }
+
+/** Whether the certificate of a server was refused because none of the authorities has signed it. */
+export const isUnknownAuthority = ({code = ''}: Error & {code?: string}): boolean =>
+  /SELF_SIGNED|UNABLE_TO_GET_ISSUER|UNABLE_TO_VERIFY_LEAF|CERT_UNTRUSTED|CERT_SIGNATURE_FAILURE/.test(
+    code,
+  )

@@ -1,16 +1,103 @@
 import type {SecureContextOptions} from 'node:tls'
 import {UsageError} from '../../base/errors.ts'
 import type {Tls, TlsOptions} from '../../wire/server.ts'
-import {embedded, readLocation, shownLocation} from '../login/location.ts'
+import {openSecret, shownLocation} from '../login/location.ts'
 import {describeSource, type Setting, type Settings} from '../settings/settings.ts'
+import type {Authorities} from './authorities.ts'
 
 type File = 'tlsca' | 'tlscert' | 'tlskey'
+type Contents = {ca?: string; cert?: string; key?: string}
 
-/** @param warn gets a line about a certificate that is accepted, but should be replaced */
-export async function loadTls(settings: Settings, warn: (text: string) => void): Promise<Tls> {
-  const {tlsca, tlscert, tlskey, tlsfirst, server} = settings
+export type ClientCertificate = {
+  /** The subject and the alternative names, as text. */
+  names: string
+  validFrom: Date
+  validTo: Date
+}
+
+export type OpenTls = Tls & {
+  /** The name that the certificates of all servers must have: --tlsname. */
+  name?: string
+  /** The client certificate of the last `options`. */
+  getClientCertificate(): ClientCertificate | undefined
+  /** After an error: whether the next `options` has more authorities, so that a retry may help. */
+  trustMore(error: Error): boolean
+}
+
+/** The settings whose empty file was reported. A benchmark opens them for each client. */
+const reportedEmpty = new WeakSet<Setting>()
+
+/**
+ * Checks the TLS files, which each connection reads again.
+ *
+ * @param warn gets a line about a file or certificate that is accepted, but should be replaced
+ * @throws UsageError if a file cannot be read, or has the wrong content
+ */
+export async function openTls(settings: Settings, warn: (text: string) => void): Promise<OpenTls> {
+  const {tlsca, tlscert, tlskey, tlsname, tlsfirst, server} = settings
   const required =
-    Boolean(tlsca || tlscert || tlsfirst.value) || server.value.some(({scheme}) => scheme === 'tls')
+    Boolean(tlsca || tlscert || tlsname || tlsfirst.value) ||
+    server.value.some(({scheme}) => scheme === 'tls')
+  checkPair(settings)
+
+  const readCa = await openFile(tlsca, 'tlsca', warn)
+  const readCert = await openFile(tlscert, 'tlscert', warn)
+  const readKey = await openFile(tlskey, 'tlskey', warn)
+  let authorities: Authorities | undefined
+  let loaded: {contents: Contents; options: TlsOptions} | undefined
+
+  const options = async () => {
+    const contents = {ca: readCa(), cert: readCert(), key: readKey()}
+    const isSame = JSON.stringify(contents) === JSON.stringify(loaded?.contents)
+    if (loaded && isSame) return loaded.options
+    if (contents.ca || contents.cert) await check(contents, settings)
+
+    const {Authorities} = await import('./authorities.ts')
+    const {createCertificateCheck} = await import('./verify.ts')
+    authorities ??= new Authorities()
+    const trust = authorities.read(contents.ca)
+    const checkServerIdentity = createCertificateCheck(trust.ca, warn)
+    loaded = {
+      contents,
+      options: {...contents, ...trust, rejectUnauthorized: true, checkServerIdentity},
+    }
+    return loaded.options
+  }
+  // Once connected, a server waits only two seconds for the handshake.
+  if (required) await options()
+
+  return {
+    required,
+    first: tlsfirst.value,
+    name: tlsname?.value,
+    options,
+    getClientCertificate: () => describeCertificate(loaded?.contents.cert),
+    trustMore(error) {
+      if (loaded?.contents.ca || !authorities?.addKeychainAfter(error)) return false
+      loaded = undefined
+      return true
+    },
+  }
+}
+
+/** Opens a connection, and once more if it failed for lack of authorities that can be added. */
+export async function withTlsOptions<T>(
+  tls: OpenTls,
+  connect: (options: TlsOptions) => Promise<T>,
+): Promise<T> {
+  const options = await tls.options()
+  try {
+    return await connect(options)
+  } catch (error) {
+    // Another connection may have added them meanwhile.
+    tls.trustMore(error as Error)
+    const more = await tls.options()
+    if (more === options) throw error
+    return connect(more)
+  }
+}
+
+function checkPair({tlscert, tlskey}: Settings): void {
   if (tlscert && !tlskey) {
     throw new UsageError(
       `${describeSource(tlscert, 'tlscert')} needs its key`,
@@ -23,38 +110,40 @@ export async function loadTls(settings: Settings, warn: (text: string) => void):
       'give --tlscert as well',
     )
   }
+}
 
-  const given = {
-    ca: read(tlsca, 'tlsca'),
-    cert: read(tlscert, 'tlscert'),
-    key: read(tlskey, 'tlskey'),
+async function openFile(
+  setting: Setting | undefined,
+  flag: File,
+  warn: (text: string) => void,
+): Promise<() => string | undefined> {
+  if (!setting) return () => undefined
+
+  const read = await openSecret(setting, flag)
+  if (read() === '' && !reportedEmpty.has(setting)) {
+    reportedEmpty.add(setting)
+    const file = `${describeSource(setting, flag)}: ${shownLocation(setting.value)}`
+    const effect =
+      flag === 'tlsca' ? "the system's authorities are trusted" : 'no client certificate is used'
+    warn(`WARNING: ${file} is empty, so ${effect}`)
   }
-  if (given.ca || given.cert) await check(given, settings)
+  return read
+}
 
-  const loadOptions = async (): Promise<TlsOptions> => {
-    const {readSystemAuthorities, trustFiles} = await import('./authorities.ts')
-    const {createCertificateCheck} = await import('./verify.ts')
-    const trust = given.ca ? trustFiles([given.ca]) : readSystemAuthorities()
-    const checkServerIdentity = createCertificateCheck(trust.ca, warn)
-    return {...given, ...trust, rejectUnauthorized: true, checkServerIdentity}
-  }
-  // Once connected, a server waits only two seconds for the handshake.
-  let options = required ? Promise.resolve(await loadOptions()) : undefined
+function describeCertificate(pem?: string): ClientCertificate | undefined {
+  if (!pem) return undefined
 
+  const {X509Certificate} = process.getBuiltinModule('node:crypto')
+  const {subject, subjectAltName, validFrom, validTo} = new X509Certificate(pem)
+  const names = [subject?.split('\n').reverse().join(','), subjectAltName]
   return {
-    required,
-    first: tlsfirst.value,
-    options: () => {
-      options ??= loadOptions()
-      return options
-    },
+    names: names.filter(Boolean).join('; '),
+    validFrom: new Date(validFrom),
+    validTo: new Date(validTo),
   }
 }
 
-async function check(
-  given: {ca?: string; cert?: string; key?: string},
-  {tlsca, tlscert, tlskey}: Settings,
-) {
+async function check(given: Contents, {tlsca, tlscert, tlskey}: Settings) {
   const {createSecureContext} = await import('node:tls')
   const isValid = (options: SecureContextOptions) => {
     try {
@@ -94,10 +183,4 @@ async function check(
   if (tlskey && given.cert && !isValid({cert: given.cert, key: given.key})) {
     fail(tlskey, 'tlskey', 'is not the key of the certificate')
   }
-}
-
-function read(setting: Setting | undefined, flag: File): string | undefined {
-  if (!setting) return undefined
-  if (setting.value.startsWith('data:')) return embedded(setting.value)
-  return readLocation(setting.value, describeSource(setting, flag))
 }

@@ -90,7 +90,10 @@ function checkName(host: string, {certificates, isWhole}: Chain, warn: Warn): vo
   const {x509, alternativeNames} = certificates[0]!
   const constraints = certificates.flatMap(({nameConstraints}) => nameConstraints ?? [])
   const notForHost = (names: string) =>
-    refuse(`is not for ${host}, but for ${names || 'another name'}`, 'use one of its names')
+    refuse(
+      `is not for ${host}, but for ${names || 'another name'}`,
+      'use one of its names in the URL; behind a port-forward or an IP address, pass that name as --tlsname HOST',
+    )
 
   if (alternativeNames) {
     const {hosts, addresses} = alternativeNames

@@ -1,11 +1,12 @@
 import {get as getPlain, type IncomingMessage} from 'node:http'
 import {get as getSecure} from 'node:https'
-import type {ConnectionOptions} from 'node:tls'
 import {CliError, ExitCode} from '../../base/errors.ts'
 import {setDeadline} from '../../base/timer.ts'
 import {explainInvalidCertificate} from '../../connection/tls/invalid-certificate.ts'
+import {type OpenTls, withTlsOptions} from '../../connection/tls/tls.ts'
 import {bytes, waitedTime} from '../../output/human.ts'
 import {withoutInsecureVariable} from '../../wire/insecure-variable.ts'
+import {isIpAddress, type TlsOptions} from '../../wire/server.ts'
 
 /** Enough for the details of 100,000 consumers, and less than the longest string of Node. */
 const MAX_BYTES = 256 * 2 ** 20
@@ -13,7 +14,8 @@ const MAX_BYTES = 256 * 2 ** 20
 export type HttpOptions = {
   /** For the whole response, in milliseconds. */
   timeout: number
-  tls?: ConnectionOptions
+  /** Needed for https://. */
+  tls?: OpenTls
   signal: AbortSignal
 }
 
@@ -37,11 +39,9 @@ export async function getPage(
 
   try {
     signal.throwIfAborted()
-    const get = url.protocol === 'https:' ? getSecure : getPlain
-    const response = await new Promise<IncomingMessage>((resolve, reject) => {
-      const options = {...tls, agent: false, signal: late.signal}
-      withoutInsecureVariable(() => get(url, options, resolve)).on('error', reject)
-    })
+    const response = await (tls && url.protocol === 'https:'
+      ? withTlsOptions(tls, (options) => request(url, late.signal, withName(options, tls.name)))
+      : request(url, late.signal))
     return {status: response.statusCode ?? 0, text: await readBody(response)}
   } catch (error) {
     if (error instanceof AddressError) throw error
@@ -56,6 +56,24 @@ export async function getPage(
   } finally {
     cancel()
     signal.removeEventListener('abort', stop)
+  }
+}
+
+function request(url: URL, signal: AbortSignal, tls?: TlsOptions): Promise<IncomingMessage> {
+  const get = tls ? getSecure : getPlain
+  const options = {...tls, agent: false, signal}
+  return new Promise((resolve, reject) => {
+    withoutInsecureVariable(() => get(url, options, resolve)).on('error', reject)
+  })
+}
+
+/** Checks the certificate for the name of --tlsname, and not for the host of the URL. */
+function withName(options: TlsOptions, name?: string): TlsOptions {
+  if (!name) return options
+  return {
+    ...options,
+    servername: isIpAddress(name) ? undefined : name,
+    checkServerIdentity: (_, peer) => options.checkServerIdentity(name, peer),
   }
 }
 

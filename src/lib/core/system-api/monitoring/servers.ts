@@ -3,7 +3,7 @@ import {forEachConcurrently} from '../../base/concurrent.ts'
 import {CliError, ExitCode, NotFoundError} from '../../base/errors.ts'
 import {CONCURRENCY} from '../../base/limits.ts'
 import type {Settings} from '../../connection/settings/settings.ts'
-import {loadTls} from '../../connection/tls/tls.ts'
+import {openTls} from '../../connection/tls/tls.ts'
 import type {Answer, Fault, ServerInfo} from '../answer.ts'
 import {
   describeFaults,
@@ -41,7 +41,7 @@ export class MonitoredServers implements Servers {
   ): Promise<MonitoredServers> {
     const addresses = parseAddresses(given)
     const isSecure = addresses.some(({protocol}) => protocol === 'https:')
-    const tls = isSecure ? await (await loadTls(settings, warn)).options() : undefined
+    const tls = isSecure ? await openTls(settings, warn) : undefined
     return new MonitoredServers(addresses, {timeout: settings.timeout.value, tls})
   }
 

@@ -258,6 +258,7 @@ const CONNECTION = [
   'no-context',
   'server',
   ...LOCATIONS,
+  'tlsname',
   'tlsfirst',
   'minimal-requests',
   'js-domain',

@@ -116,8 +116,16 @@ describe('files', () => {
     put('one', '{"zeta": {"b": [1, null], "a": "x"}, "url": "u", "alpha": null, "__proto__": 1}')
     await save('one', {description: 'd'})
     const file = JSON.parse(readFileSync(saved('one'), 'utf8'))
-    const {decode, schema, import_path, read_only, http_proxy, minimal_requests, ...known} =
-      emptyContext
+    const {
+      decode,
+      schema,
+      import_path,
+      read_only,
+      http_proxy,
+      minimal_requests,
+      tls_name,
+      ...known
+    } = emptyContext
     expect(Object.keys(file)).toEqual([...Object.keys(known), 'zeta', 'alpha', '__proto__'])
     expect(JSON.stringify(file.zeta)).toBe('{"b":[1,null],"a":"x"}')
     expect([file.url, file.description, file.alpha]).toEqual(['u', 'd', null])

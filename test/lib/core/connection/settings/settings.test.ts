@@ -35,6 +35,7 @@ const places: {[flag in keyof typeof textSettings]: [written: string, used: unkn
   tlscert: words('cert'),
   tlskey: words('key'),
   tlsca: words('ca'),
+  tlsname: words('host'),
   'socks-proxy': words('proxy'),
   'http-proxy': words('proxy'),
   'connection-name': words('name'),

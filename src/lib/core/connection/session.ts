@@ -1,0 +1,241 @@
+import type {NatsConnection, ServerInfo, Status} from '@nats-io/nats-core'
+import {CliError, isDenied} from '../base/errors.ts'
+import {counted, duration, goDuration} from '../output/human.ts'
+import {Client, type Dial, type Dialer} from '../wire/client.ts'
+import type {Watcher} from '../wire/connection.ts'
+import {isFromServer} from '../wire/fault.ts'
+import {closeReason, getTransport, isConnected} from '../wire/internals.ts'
+import {formatUrl, isIpAddress, type Route, type Server} from '../wire/server.ts'
+import type {Transport} from '../wire/transport.ts'
+import {Attempts, type Target} from './attempts.ts'
+import type {ConnectionEvents, Prepared} from './connect.ts'
+import {
+  type ConnectionFailure,
+  classifyFailure,
+  connectionError,
+  explainFailure,
+  type FailedAttempt,
+  type FailureKind,
+  HTTP_HINT,
+  lostError,
+  refusesLogin,
+} from './failure.ts'
+
+export type SessionOptions = {
+  /** In the order for the first connection. */
+  servers: Server[]
+  /** Whether to ignore the addresses that servers advertise. */
+  onlyGiven?: boolean
+  passed?: Route['passed']
+  /** Gets each failed attempt. */
+  failed?(attempt: FailedAttempt): void
+}
+
+/** An HTTP server waits for a request, so an attempt would only end with the timeout. */
+const HTTP_NOTICE_MS = 300
+/** An error from the server is the reason for a disconnect that follows within this time. */
+const REASON_MS = 1000
+
+/** A connection from its first attempt to its end: carries out `Attempts`, and informs the user. */
+export class Session implements Dialer, Watcher {
+  private readonly client: Client
+  private readonly attempts: Attempts
+  private readonly prepared: Prepared
+  private readonly events: ConnectionEvents
+  private readonly options: SessionOptions
+  private wasConnected = false
+  private httpNotice?: NodeJS.Timeout
+  /** The last error of the current connection. */
+  private lastError = {reason: '', at: -Infinity}
+  /** Whether the server of the current connection has hung, or is shutting down. */
+  private isUnhealthy = false
+  /** Why the server ended the last login. It does not repeat that when it refuses the next one. */
+  private ending?: Error
+
+  constructor(prepared: Prepared, events: ConnectionEvents, options: SessionOptions) {
+    const {settings, tls} = prepared
+    const timeout = settings.timeout.value
+    this.prepared = prepared
+    this.events = events
+    this.options = options
+    this.attempts = new Attempts({
+      servers: options.servers,
+      onlyGiven: options.onlyGiven,
+      timeout,
+      report: (failure, kind) => this.reportFailure(failure, kind),
+    })
+
+    const name = settings['connection-name'].value
+    const inboxPrefix = settings['inbox-prefix']?.value
+    this.client = new Client({name, timeout, inboxPrefix, requiresTls: tls.required}, this)
+    this.client.handler.watcher = this
+  }
+
+  /** @throws CliError with the reason of each given server */
+  async open(): Promise<NatsConnection> {
+    const {client, events, prepared} = this
+    const connection = await client.connect()
+    // An error may arrive together with the response to the login.
+    if (client.fault) {
+      void connection.close()
+      const attempt = this.describeAttempt(client.fault)
+      this.options.failed?.(attempt)
+      throw connectionError([explainFailure(attempt)])
+    }
+
+    if (events.trace) {
+      const {traceTraffic} = await import('./trace.ts')
+      events.trace(`>>> Connected to ${this.url}`)
+      client.handler.traffic = traceTraffic(prepared.settings, events.trace)
+    }
+    return connection
+  }
+
+  private get url(): string {
+    return formatUrl(this.attempts.current.server)
+  }
+
+  next(): Dial {
+    const {settings, tls, proxy, logins} = this.prepared
+    const attempt = this.attempts.next()
+    const {server, given} = attempt
+    if (given.isHttp && !this.wasConnected) {
+      this.httpNotice = setTimeout(() => this.warn(`No answer yet; ${HTTP_HINT}`), HTTP_NOTICE_MS)
+    }
+
+    const route = {
+      server,
+      certified: tls.name ?? chooseCertifiedName(attempt),
+      tls,
+      proxy,
+      timeout: settings.timeout.value,
+      passed: this.options.passed,
+    }
+    return {...attempt, route, authenticate: logins.get(given)!.authenticate}
+  }
+
+  informed({connect_urls}: ServerInfo): void {
+    this.attempts.informed(connect_urls ?? [])
+  }
+
+  failed(error: Error, transport: Transport): void {
+    clearTimeout(this.httpNotice)
+    if (this.prepared.tls.trustMore(error)) {
+      this.attempts.repeat()
+      return
+    }
+
+    const attempt = this.describeAttempt(error, transport)
+    const kind = classifyFailure(attempt)
+    const cause = (kind === 'login' && !(error instanceof CliError) && this.ending) || error
+    this.attempts.failed(explainFailure({...attempt, error: cause}), kind)
+    this.options.failed?.(attempt)
+  }
+
+  private describeAttempt(
+    error: Error,
+    transport = getTransport(this.client.connection)!,
+  ): FailedAttempt {
+    const {settings, logins, tls} = this.prepared
+    const {server, given} = this.attempts.current
+    const {stage, verifiesClients, encrypted} = transport
+    const certificate = encrypted ? tls.getClientCertificate() : undefined
+    const {login} = logins.get(given)!
+    return {error, stage, verifiesClients, server, settings, login, certificate}
+  }
+
+  private reportFailure({server, problem, hint}: ConnectionFailure, kind: FailureKind): void {
+    const advice = kind === 'down' || !hint ? '' : `; ${hint}`
+    this.warn(`>>> Cannot reconnect to ${server}: ${problem}${advice}`)
+  }
+
+  connected(): void {
+    clearTimeout(this.httpNotice)
+    this.wasConnected = true
+    this.isUnhealthy = false
+    this.ending = undefined
+    this.lastError = {reason: '', at: -Infinity}
+    const outage = this.attempts.connected()
+    if (outage !== undefined) this.warn(`>>> Reconnected to ${this.url} after ${duration(outage)}`)
+  }
+
+  status(status: Status): void {
+    if (status.type === 'disconnect') this.disconnected()
+    // What a server says during an attempt is reported as the outcome of that attempt.
+    if (!isConnected(this.client.connection)) return
+
+    if (status.type === 'error') {
+      this.reportError(status.error)
+    } else if (status.type === 'ldm') {
+      this.isUnhealthy = true
+      this.warn(`>>> ${this.url} is shutting down (lame duck mode)`)
+    } else if (status.type === 'slowConsumer') {
+      const pending = counted(status.pending, 'unprocessed message')
+      this.warn(`>>> Slow consumer: ${pending} of "${status.sub.getSubject()}"`)
+    } else if (status.type === 'staleConnection' && !this.recentError) {
+      // nats.js also sends this status when it disconnects because of an error.
+      this.isUnhealthy = true
+      this.lastError = {reason: 'the server does not answer pings', at: performance.now()}
+    }
+  }
+
+  private get recentError(): string | undefined {
+    const {reason, at} = this.lastError
+    return performance.now() - at < REASON_MS ? reason : undefined
+  }
+
+  private reportError(error: Error): void {
+    const {refused} = this.events
+    const {handler} = this.client
+    if (isDenied(error)) {
+      if (refused) refused(error)
+      else if (handler.isUnreported(error)) this.warn(`>>> Not permitted: ${error.message}`)
+      return
+    }
+
+    this.lastError = {reason: error.message, at: performance.now()}
+    if (/authentication (expired|revoked)/i.test(error.message)) this.ending = error
+    if (!refusesLogin(error)) this.warn(`>>> The server reports: ${error.message}`)
+  }
+
+  private disconnected(): void {
+    const {connection, handler} = this.client
+    if (handler.isEnding) return
+
+    const advertised = connection.getServers().filter(({gossiped}) => gossiped)
+    const addresses = advertised.map(({listen}) => listen)
+    this.attempts.lost(addresses, this.isUnhealthy)
+    const reason = this.recentError ?? closeReason(connection)
+    this.warn(`>>> Disconnected due to: ${reason}, will attempt reconnect`)
+  }
+
+  warn(text: string): void {
+    this.events.warn(text)
+  }
+
+  delayed(reason: string): void {
+    const timeout = goDuration(this.prepared.settings.timeout.value)
+    this.warn(`Still waiting after the timeout of ${timeout}: ${reason}`)
+  }
+
+  /** Called before the subscriptions end, which a command could mistake for the end of its work. */
+  closed(error?: Error): void {
+    if (!error) return
+
+    if (error === this.client.fault && isFromServer(error)) {
+      this.events.lost?.(lostError(explainFailure(this.describeAttempt(error))))
+    } else {
+      // nats.js wraps the error with which the attempts ended.
+      this.events.lost?.(
+        error.cause instanceof CliError && !this.client.fault ? error.cause : error,
+      )
+    }
+  }
+}
+
+/**
+ * The name that the certificate of a target must have. Servers advertise addresses before TLS
+ * begins, so the name that the user gave counts for these, too.
+ */
+const chooseCertifiedName = ({server, given}: Target): string =>
+  isIpAddress(given.host) ? server.host : given.host

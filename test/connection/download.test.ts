@@ -1,0 +1,79 @@
+import {readFileSync} from 'node:fs'
+import {createServer as createPlain, type Server} from 'node:http'
+import {createServer} from 'node:https'
+import type {AddressInfo} from 'node:net'
+import {dirname} from 'node:path'
+import {expect, test} from 'vitest'
+import {certificateAuthority} from '../support/fixtures/certs.ts'
+import {atEnd, temporaryFolder} from '../support/lifetime.ts'
+import {startHttpProxy} from '../support/proxies/http.ts'
+import {nats} from '../support/run/cli.ts'
+
+async function listen(server: Server): Promise<number> {
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
+  atEnd(() => server.close())
+  return (server.address() as AddressInfo).port
+}
+
+const authority = await certificateAuthority()
+const {cert, key} = await authority.issue('mirror', {hosts: ['localhost', 'mirror.test']})
+// Like GitHub, it redirects downloads. Its list of checksums has no release.
+const port = await listen(
+  createServer({cert: readFileSync(cert), key: readFileSync(key)}, ({url}, response) => {
+    if (url === '/stored') response.end('')
+    else response.writeHead(302, {location: '/stored'}).end()
+  }),
+)
+
+const install = (releases: string, variables = {}, flags = '') =>
+  nats(`server install --version 0.0.1 ${flags}`, {
+    env: {
+      ...Object.fromEntries(['http', 'https', 'no'].map((name) => [`${name}_proxy`, ''])),
+      ...Object.fromEntries(['HTTP', 'HTTPS', 'NO'].map((name) => [`${name}_PROXY`, ''])),
+      NATS_SERVER_CACHE: temporaryFolder(),
+      NATS_SERVER_RELEASES: releases,
+      // Without apt, there is no other source.
+      PATH: temporaryFolder(),
+      ...variables,
+    },
+  })
+
+const REACHED = {code: 3, stderr: expect.stringContaining('has no nats-server-v0.0.1')}
+const LOCAL = `https://localhost:${port}`
+const TRUST = `--tlsca ${authority.ca}`
+
+test('server install trusts the authorities that a connection trusts', async () => {
+  expect(await install(LOCAL)).toMatchObject({
+    code: 5,
+    stderr: expect.stringContaining('unable to '),
+  })
+  expect(await install(LOCAL, {SSL_CERT_FILE: authority.ca})).toMatchObject(REACHED)
+  expect(await install(LOCAL, {SSL_CERT_DIR: dirname(authority.ca)})).toMatchObject(REACHED)
+  expect(await install(LOCAL, {}, TRUST)).toMatchObject(REACHED)
+})
+
+test('server install uses HTTPS_PROXY, unless NO_PROXY names the host', async () => {
+  const {address, asked} = await startHttpProxy({port, login: 'me:a@b'})
+  const HTTPS_PROXY = `http://me:a%40b@${address}`
+  expect(await install(LOCAL, {HTTPS_PROXY, NO_PROXY: 'localhost'}, TRUST)).toMatchObject(REACHED)
+  expect(asked).toEqual([])
+
+  expect(await install('https://mirror.test', {HTTPS_PROXY}, TRUST)).toMatchObject(REACHED)
+  expect(asked).toEqual(['mirror.test:443', 'mirror.test:443'])
+
+  const other = await install('https://other.test', {HTTPS_PROXY}, TRUST)
+  expect(other.stderr).toContain('is not for other.test')
+  const refused = await install('https://mirror.test', {HTTPS_PROXY: address}, TRUST)
+  expect(refused.stderr).toContain(`the proxy ${address} answers 407`)
+})
+
+test('server install sends a request without TLS to HTTP_PROXY', async () => {
+  const asked: string[] = []
+  const proxy = createPlain(({url}, response) => {
+    asked.push(url!)
+    response.end('')
+  })
+  const HTTP_PROXY = `http://127.0.0.1:${await listen(proxy)}`
+  expect(await install('http://mirror.test', {HTTP_PROXY})).toMatchObject(REACHED)
+  expect(asked).toEqual(['http://mirror.test/download/v0.0.1/SHA256SUMS'])
+})
