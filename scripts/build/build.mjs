@@ -108,10 +108,12 @@ async function toCommonJs(text) {
   const {code} = await transform(text, {...options, supported: {'dynamic-import': false}})
 
   // esbuild copies the exports to another object, which delays the start.
-  return code.replace(
+  const direct = code.replace(
     /module\.exports=__toCommonJS\((\w+)\)/,
     'module.exports=Object.defineProperty($1,"__esModule",{value:true})',
   )
+  // This drops the functions for copying, which each file would otherwise still have.
+  return (await transform(direct, {...options, treeShaking: true})).code
 }
 
 async function writeAll(files) {

@@ -6,7 +6,7 @@ import {within} from '../lib/core/base/timer.ts'
 import {openConnection} from '../lib/core/connection/connect.ts'
 import {contextInUse} from '../lib/core/connection/context-store/store.ts'
 import {withSystemLogin} from '../lib/core/connection/login/local-login.ts'
-import {listPasswordManagerSettings} from '../lib/core/connection/login/location.ts'
+import {listPasswordManagerSettings} from '../lib/core/connection/login/secrets.ts'
 import {
   resolveSettings,
   type Settings,

@@ -155,8 +155,8 @@ describe('something that sends other bytes', () => {
   })
 
   test.each([
-    ['404 Not Found', 'it is not a websocket server'],
-    ['502 Bad Gateway', 'it answered the websocket request with the HTTP status 502'],
+    ['404 Not Found', 'it answered the websocket request for / with the HTTP status 404'],
+    ['502 Bad Gateway', 'it answered the websocket request for / with the HTTP status 502'],
   ])('answers a websocket request with %s', async (status, problem) => {
     const address = await listen((socket) =>
       socket.once('data', () => socket.end(`HTTP/1.1 ${status}\r\n\r\n`)),

@@ -48,8 +48,11 @@ describe('--tlsname', async () => {
     await plain.nats.fails('pub a b --tlsname nats.example.net', 5, '--tlsname requires TLS')
   })
 
-  test.each(['*.example.net', 'nats.example.net:4222', 'tls://nats', 'a b'])('refuses %s', (name) =>
-    server.nats.fails(['pub', 'a', 'b', '--tlsname', name], 2, 'is not a host name'),
+  test.each(['*.example.net', 'nats.example.net:4222', 'tls://nats', 'a b'])(
+    'refuses %s',
+    async (name) => {
+      await server.nats.fails(['pub', 'a', 'b', '--tlsname', name], 2, 'is not a host name')
+    },
   )
 })
 

@@ -1,7 +1,7 @@
 import {readFileSync, writeFileSync} from 'node:fs'
 import {createAccount} from '@nats-io/nkeys'
 import {beforeAll, describe, expect, test} from 'vitest'
-import {prepare} from '../../src/lib/core/connection/connect.ts'
+import {prepare} from '../../src/lib/core/connection/prepare.ts'
 import {resolveSettings} from '../../src/lib/core/connection/settings/settings.ts'
 import {Store} from '../commands/context/support.ts'
 import {nkeyAuth, operatorAuth, secretFile} from '../support/fixtures/auth.ts'

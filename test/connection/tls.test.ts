@@ -122,7 +122,7 @@ describe('a server with TLS', () => {
         refused(
           5,
           `the server certificate is not for ${host}, but for ${names}`,
-          'use one of its names',
+          'use one of its names in the URL; .* --tlsname HOST',
         ),
       )
     }

@@ -1,5 +1,5 @@
 import {formatAddress, hostAndPort, type Server} from '../wire/server.ts'
-import {type ConnectionFailure, connectionError, type FailureKind, lostError} from './failure.ts'
+import {type ConnectionFailure, connectionError, type FailureKind, lostError} from './errors.ts'
 
 /** An address to connect to. An advertised one has the scheme and the login of a given server. */
 export type Target = {server: Server; given: Server}

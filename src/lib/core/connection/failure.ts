@@ -1,18 +1,28 @@
+// Explains why an attempt to connect has failed. It is only loaded then.
 import {CliError, ExitCode} from '../base/errors.ts'
-import {joinWithAnd, quote, quoteForShell} from '../base/text.ts'
+import {joinWithAnd, quoteForShell} from '../base/text.ts'
 import {dateTime, goDuration, shortList} from '../output/human.ts'
-import {ClosedByPeer, isLateLogin, rejectsCredentials, ServerFault} from '../wire/fault.ts'
+import {ClosedByPeer, isFromServer, isLateLogin, rejectsCredentials} from '../wire/fault.ts'
 import {ProxyRefusal} from '../wire/http-proxy.ts'
-import {type ConnectStage, formatUrl, isWebSocket, type Server} from '../wire/server.ts'
+import {type ConnectStage, isWebSocket, type Server} from '../wire/server.ts'
 import {NoTlsOffered} from '../wire/transport.ts'
 import {contextNames, selectedContext} from './context-store/store.ts'
+import {
+  CHECK_LOG,
+  type ConnectionFailure,
+  describeServer,
+  explainServerError,
+  type FailureKind,
+  findRemedy,
+  HTTP_HINT,
+  RENEW,
+  refusesLogin,
+} from './errors.ts'
 import {type Login, readClaims} from './login/auth.ts'
 import {findProxy} from './settings/proxy.ts'
 import {describeSource, type Settings} from './settings/settings.ts'
+import {describeCertificate} from './tls/files.ts'
 import {explainInvalidCertificate, isUnknownAuthority} from './tls/invalid-certificate.ts'
-import type {ClientCertificate} from './tls/tls.ts'
-
-export type ConnectionFailure = {server: string; problem: string; hint: string; exitCode: number}
 
 export type FailedAttempt = {
   error: Error & {code?: string}
@@ -22,18 +32,9 @@ export type FailedAttempt = {
   server: Server
   settings: Settings
   login: Login
-  /** The client certificate that was offered. */
-  certificate?: ClientCertificate
+  /** The client certificate that was offered, as PEM. */
+  certificate?: string
 }
-
-export type FailureKind =
-  /** The server was not reached, or has hung up without a reason. */
-  | 'down'
-  /** The server has reached its own connection limit, or behaves like it. */
-  | 'full'
-  /** The server has refused the credentials. */
-  | 'login'
-  | 'other'
 
 type Explanation = [problem: string, hint: string, exitCode?: number]
 
@@ -41,19 +42,14 @@ const {Auth, Timeout, Unreachable} = ExitCode
 const FORBIDDEN = 403
 /** Some proxies answer with 401, which is meant for servers. */
 const LOGIN_REQUIRED = [401, 407]
-export const HTTP_HINT =
-  'an http:// address is usually a monitoring port: `nats top` and `nats server list`, `info`, `report` and `doctor` read it with --monitor URL'
-const CHECK_LOG = 'check the log of the server'
 const CHECK_PATH = 'check the server, and any proxy or load balancer in front of it'
 /** A server sends these refusals unencrypted, when the client has begun the TLS handshake. */
 const MAY_BE_FULL = 'it may have reached its `max_connections` or `connection_rate_limit`'
 const CHECK_NETWORK = 'check the address, and the network of this machine'
 
 export function explainFailure(attempt: FailedAttempt): ConnectionFailure {
-  const {source} = attempt.settings.server
-  const from = source.from === 'context' ? ` (context "${source.name}")` : ''
   const [problem, hint, exitCode = Unreachable] = explain(attempt)
-  const server = `${formatUrl(attempt.server)}${from}`
+  const server = describeServer(attempt.server, attempt.settings)
   const isHttpPort = attempt.server.isHttp && attempt.stage === 'info'
   const hints = isHttpPort ? HTTP_HINT : hint + suggestProxy(attempt) + suggestContext(attempt)
   return {server, problem, hint: hints, exitCode}
@@ -106,16 +102,7 @@ function explain(attempt: FailedAttempt): Explanation {
   }
   if (refusesLogin(error)) return explainRefusal(attempt)
   if (stage === 'proxy') return explainProxy(attempt)
-  if (error instanceof ServerFault) {
-    return [
-      error.message,
-      'check that it is a NATS server, and that nothing in between changes its data',
-    ]
-  }
-  if (error.name === 'ProtocolError') {
-    return [`the server reports: ${quote(error.message)}`, findRemedy(error) ?? CHECK_LOG]
-  }
-
+  if (isFromServer(error)) return explainServerError(error)
   if (isClosed(error)) return explainClose(attempt)
 
   const tls = explainTls(attempt)
@@ -236,34 +223,6 @@ function explainTimeout({stage, server, settings}: FailedAttempt): Explanation {
   return [`${problem} ${limit}`, hint, Timeout]
 }
 
-export function refusesLogin(error: Error): boolean {
-  const {name, message} = error
-  return (
-    rejectsCredentials(error) ||
-    (name === 'ProtocolError' && /authenticat|authoriz|account|credential/i.test(message))
-  )
-}
-
-const RENEW = 'get new credentials, for example with `nats auth user credential`'
-
-/** What helps, by the reason that a server gives. "Authorization Violation" stands for all others. */
-const REMEDIES: [reason: RegExp, hint: string][] = [
-  [
-    /maximum account active connections/i,
-    'the account has reached its connection limit: close a connection, or raise `max_connections` of the account (with JWTs: `nats auth account edit --connections`)',
-  ],
-  [
-    /maximum connections/i,
-    'the server has reached its connection limit: close a connection, or raise its `max_connections`',
-  ],
-  [/account authentication expired/i, 'renew the account: `nats auth account edit --expiry`'],
-  [/user authentication (expired|revoked)/i, RENEW],
-  [/account registration/i, CHECK_LOG],
-]
-
-const findRemedy = ({message}: Error): string | undefined =>
-  REMEDIES.find(([reason]) => reason.test(message))?.[1]
-
 /** Servers do not say why they reject a JWT, but its claims show some of the reasons. */
 function explainJwt(jwt: string): {fact?: string; hint: string} {
   const {exp = 0, nbf = 0, nats} = readClaims(jwt)
@@ -299,7 +258,7 @@ function explainRefusal({error, login, certificate}: FailedAttempt): Explanation
   if (sent.length === 0 && certificate) {
     // A server does not say whether it maps certificates to users.
     return [
-      `${reason}: the client certificate (${certificate.names}) maps to no user, or the server requires credentials, but none were sent${notSent}`,
+      `${reason}: the client certificate (${describeCertificate(certificate).names}) maps to no user, or the server requires credentials, but none were sent${notSent}`,
       'with `verify_and_map`, a user of the server needs one of these names; otherwise give --user and --password, --token, --creds or --nkey',
       Auth,
     ]
@@ -413,7 +372,8 @@ function explainCertificate({settings: {tlscert}, certificate}: FailedAttempt): 
     : [rejected, `check ${source}: the server must trust its authority`, Auth]
 }
 
-function findInvalidity({validFrom, validTo}: ClientCertificate): string | undefined {
+function findInvalidity(certificate: string): string | undefined {
+  const {validFrom, validTo} = describeCertificate(certificate)
   if (validTo.getTime() < Date.now()) return `expired on ${dateTime(validTo)}`
   if (validFrom.getTime() > Date.now()) return `is not valid before ${dateTime(validFrom)}`
 }
@@ -422,24 +382,4 @@ function findInvalidity({validFrom, validTo}: ClientCertificate): string | undef
 function rootCause(error: Error & {code?: string}): Error & {code?: string} {
   const inner = error instanceof AggregateError ? error.errors[0] : error.cause
   return inner instanceof Error ? rootCause(inner) : error
-}
-
-/** The error of a connection that has ended for good. */
-export const lostError = ({server, problem, hint, exitCode}: ConnectionFailure): CliError =>
-  new CliError(`lost the connection to ${server}: ${problem}`, {hint, exitCode})
-
-/**
- * Combines the failures of all servers. A refused login is the most specific cause, a timeout the
- * least.
- */
-export function connectionError(failures: ConnectionFailure[]): CliError {
-  const rank = ({exitCode}: ConnectionFailure) =>
-    [Auth, Unreachable, Timeout].indexOf(exitCode as 4)
-  const [first] = failures.toSorted((a, b) => rank(a) - rank(b))
-  const {exitCode, hint, server, problem} = first!
-  const message =
-    failures.length === 1
-      ? `cannot connect to ${server}: ${problem}`
-      : `cannot connect to any of ${failures.length} servers\n${failures.map((one) => `  ${one.server}: ${one.problem}`).join('\n')}`
-  return new CliError(message, {exitCode, hint})
 }

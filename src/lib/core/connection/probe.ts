@@ -3,13 +3,10 @@ import {CliError, describeError, ExitCode} from '../base/errors.ts'
 import {parsePlainJson} from '../base/json.ts'
 import {bytes} from '../output/human.ts'
 import {type ConnectStage, formatUrl, type Server, type StageResult} from '../wire/server.ts'
-import {closeConnection, type Prepared, prepare} from './connect.ts'
-import {
-  type ConnectionFailure,
-  connectionError,
-  explainFailure,
-  type FailedAttempt,
-} from './failure.ts'
+import {closeConnection} from './connect.ts'
+import {type ConnectionFailure, connectionError} from './errors.ts'
+import {explainFailure, type FailedAttempt} from './failure.ts'
+import {type Prepared, prepare} from './prepare.ts'
 import {Session} from './session.ts'
 import type {Settings} from './settings/settings.ts'
 

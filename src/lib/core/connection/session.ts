@@ -1,5 +1,5 @@
 import type {NatsConnection, ServerInfo, Status} from '@nats-io/nats-core'
-import {CliError, isDenied} from '../base/errors.ts'
+import {CliError, ExitCode, isDenied} from '../base/errors.ts'
 import {counted, duration, goDuration} from '../output/human.ts'
 import {Client, type Dial, type Dialer} from '../wire/client.ts'
 import type {Watcher} from '../wire/connection.ts'
@@ -8,18 +8,29 @@ import {closeReason, getTransport, isConnected} from '../wire/internals.ts'
 import {formatUrl, isIpAddress, type Route, type Server} from '../wire/server.ts'
 import type {Transport} from '../wire/transport.ts'
 import {Attempts, type Target} from './attempts.ts'
-import type {ConnectionEvents, Prepared} from './connect.ts'
 import {
   type ConnectionFailure,
-  classifyFailure,
   connectionError,
-  explainFailure,
-  type FailedAttempt,
+  describeServer,
+  explainServerError,
   type FailureKind,
   HTTP_HINT,
   lostError,
   refusesLogin,
-} from './failure.ts'
+} from './errors.ts'
+import type {FailedAttempt} from './failure.ts'
+import type {Prepared} from './prepare.ts'
+
+export type ConnectionEvents = {
+  /** A line for the user: disconnected, reconnected, not permitted, … */
+  warn(text: string): void
+  /** A line of the trace, with --trace. */
+  trace?(text: string): void
+  /** The connection is lost for good. */
+  lost?(error: Error): void
+  /** The server refused a publication or subscription; replaces the warning. */
+  refused?(error: Error): void
+}
 
 export type SessionOptions = {
   /** In the order for the first connection. */
@@ -80,6 +91,7 @@ export class Session implements Dialer, Watcher {
       void connection.close()
       const attempt = this.describeAttempt(client.fault)
       this.options.failed?.(attempt)
+      const {explainFailure} = await import('./failure.ts')
       throw connectionError([explainFailure(attempt)])
     }
 
@@ -118,7 +130,7 @@ export class Session implements Dialer, Watcher {
     this.attempts.informed(connect_urls ?? [])
   }
 
-  failed(error: Error, transport: Transport): void {
+  async failed(error: Error, transport: Transport): Promise<void> {
     clearTimeout(this.httpNotice)
     if (this.prepared.tls.trustMore(error)) {
       this.attempts.repeat()
@@ -126,6 +138,7 @@ export class Session implements Dialer, Watcher {
     }
 
     const attempt = this.describeAttempt(error, transport)
+    const {classifyFailure, explainFailure} = await import('./failure.ts')
     const kind = classifyFailure(attempt)
     const cause = (kind === 'login' && !(error instanceof CliError) && this.ending) || error
     this.attempts.failed(explainFailure({...attempt, error: cause}), kind)
@@ -223,7 +236,9 @@ export class Session implements Dialer, Watcher {
     if (!error) return
 
     if (error === this.client.fault && isFromServer(error)) {
-      this.events.lost?.(lostError(explainFailure(this.describeAttempt(error))))
+      const server = describeServer(this.attempts.current.server, this.prepared.settings)
+      const [problem, hint] = explainServerError(error)
+      this.events.lost?.(lostError({server, problem, hint, exitCode: ExitCode.Unreachable}))
     } else {
       // nats.js wraps the error with which the attempts ended.
       this.events.lost?.(

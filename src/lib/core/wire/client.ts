@@ -31,7 +31,7 @@ export type Dialer = {
   next(): Dial
   /** The server of the attempt has sent its INFO. */
   informed(info: ServerInfo): void
-  failed(error: Error, transport: Transport): void
+  failed(error: Error, transport: Transport): Promise<void>
   connected(): void
 }
 
@@ -108,14 +108,16 @@ export class Client implements TransportOwner, ConnectionOwner {
     const timeOut = () => this.failAttempt(new TimeoutError())
     const cancelTimeout = setDeadline(current.timeout, timeOut)
     this.cancelResponseTimeout = setDeadline(current.responseTimeout, timeOut)
-    try {
-      await dial()
-    } catch (error) {
-      if (!handler.isEnding) dialer.failed(error as Error, this.transport)
-      throw error
-    } finally {
+    const cancelTimeouts = () => {
       cancelTimeout()
       this.cancelResponseTimeout()
+    }
+
+    try {
+      await dial().finally(cancelTimeouts)
+    } catch (error) {
+      if (!handler.isEnding) await dialer.failed(error as Error, this.transport)
+      throw error
     }
 
     this.transport.establish()

@@ -2,7 +2,7 @@ import {availableParallelism} from 'node:os'
 import {join} from 'node:path'
 import {Worker} from 'node:worker_threads'
 import {within} from '../../core/base/timer.ts'
-import {withSharedSecrets} from '../../core/connection/login/location.ts'
+import {withSharedSecrets} from '../../core/connection/login/embed.ts'
 import {
   type ClientGroup,
   type GroupEvents,

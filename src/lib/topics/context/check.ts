@@ -5,7 +5,7 @@ import {
   readContext,
   type SavedContext,
 } from '../../core/connection/context-store/store.ts'
-import {needsProgram} from '../../core/connection/login/location.ts'
+import {needsProgram} from '../../core/connection/login/secrets.ts'
 import {missingReferences} from './references.ts'
 import {type ConnectionResult, type MaskedContext, maskedContext, renderContext} from './render.ts'
 
@@ -54,7 +54,7 @@ export async function checkContext(
  */
 async function settingsFaults(saved: SavedContext): Promise<string[]> {
   const {resolveSettings} = await import('../../core/connection/settings/settings.ts')
-  const {prepare} = await import('../../core/connection/connect.ts')
+  const {prepare} = await import('../../core/connection/prepare.ts')
   try {
     parseDecode(saved.context.decode, 'decode')
     const settings = resolveSettings({}, {}, saved, VERSION)

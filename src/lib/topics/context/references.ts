@@ -1,16 +1,12 @@
 import {accessSync, constants, statSync} from 'node:fs'
 import {isAbsolute, resolve} from 'node:path'
-import {UsageError} from '../../core/base/errors.ts'
 import {MASK, mayBeSecret} from '../../core/base/secrets.ts'
 import type {Context} from '../../core/connection/context-store/context.ts'
 import {
   describeReadError,
   filePath,
-  isPipe,
   NOT_A_FILE,
-  readLocation,
   shownLocation,
-  toDataUrl,
 } from '../../core/connection/login/location.ts'
 
 const referenceKeys = ['creds', 'nkey', 'user_jwt', 'user_seed', 'cert', 'key', 'ca'] as const
@@ -72,29 +68,6 @@ export function missingReferences(context: Context): string[] {
     const found = context[key] ? checkReference(key, context[key]) : undefined
     return found?.state === 'ERROR' ? [`${key}: ${found.reason}`] : []
   })
-}
-
-/**
- * Replaces file names by the contents of the files, where the Go client supports it: not for TLS
- * files.
- */
-export function embedFiles(context: Context): Context {
-  const embedded = {...context}
-  for (const key of ['creds', 'nkey', 'user_jwt', 'user_seed'] as const) {
-    const value = context[key]
-    if (value === '' || value.startsWith('env://')) continue
-
-    const found = checkReference(key, value)
-    // A pipe is no location to save, but its content can be embedded.
-    if (found.state === 'ERROR' && !isPipe(value)) {
-      throw new UsageError(`--embed: cannot read ${key}: ${found.reason}`)
-    }
-    if (found.state !== 'OK' && found.state !== 'ERROR') continue
-
-    const text = readLocation(value, `--embed: ${key}`, mayHoldSecret(key))
-    embedded[key] = mayHoldSecret(key) ? text.trim() : toDataUrl(text)
-  }
-  return embedded
 }
 
 function unreadable(value: string): string | undefined {

@@ -1,6 +1,6 @@
 import {describe, expect, test} from 'vitest'
 import {Attempts} from '../../../../src/lib/core/connection/attempts.ts'
-import type {FailureKind} from '../../../../src/lib/core/connection/failure.ts'
+import type {FailureKind} from '../../../../src/lib/core/connection/errors.ts'
 import {parseServers} from '../../../../src/lib/core/connection/settings/servers.ts'
 import {generator} from '../../../support/random/random.ts'
 

@@ -10,7 +10,8 @@ import {
   type Settings,
 } from '../settings/settings.ts'
 import {type Login, type LoginClaims, readClaims} from './auth.ts'
-import {openSecret, shownLocation} from './location.ts'
+import {shownLocation} from './location.ts'
+import {openSecret} from './secrets.ts'
 
 const encode = (text: string) => new TextEncoder().encode(text)
 const SEED = /\bS[UAOCNX][A-Z2-7]{56}\b/

@@ -2,7 +2,7 @@ import type {Auth} from '@nats-io/nats-core'
 import type {Server} from '../../wire/server.ts'
 import type {Settings} from '../settings/settings.ts'
 import {chooseLogin, type Login} from './auth.ts'
-import {openTextSecrets} from './location.ts'
+import {openTextSecrets} from './secrets.ts'
 
 export type OpenLogin = {
   /** The credentials of the last attempt. */

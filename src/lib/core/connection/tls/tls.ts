@@ -1,25 +1,16 @@
-import type {SecureContextOptions} from 'node:tls'
 import {UsageError} from '../../base/errors.ts'
 import type {Tls, TlsOptions} from '../../wire/server.ts'
-import {openSecret, shownLocation} from '../login/location.ts'
+import {shownLocation} from '../login/location.ts'
+import {openSecret} from '../login/secrets.ts'
 import {describeSource, type Setting, type Settings} from '../settings/settings.ts'
 import type {Authorities} from './authorities.ts'
-
-type File = 'tlsca' | 'tlscert' | 'tlskey'
-type Contents = {ca?: string; cert?: string; key?: string}
-
-export type ClientCertificate = {
-  /** The subject and the alternative names, as text. */
-  names: string
-  validFrom: Date
-  validTo: Date
-}
+import type {Contents, File} from './files.ts'
 
 export type OpenTls = Tls & {
   /** The name that the certificates of all servers must have: --tlsname. */
   name?: string
-  /** The client certificate of the last `options`. */
-  getClientCertificate(): ClientCertificate | undefined
+  /** The client certificate of the last `options`, as PEM. */
+  getClientCertificate(): string | undefined
   /** After an error: whether the next `options` has more authorities, so that a retry may help. */
   trustMore(error: Error): boolean
 }
@@ -50,8 +41,9 @@ export async function openTls(settings: Settings, warn: (text: string) => void):
     const contents = {ca: readCa(), cert: readCert(), key: readKey()}
     const isSame = JSON.stringify(contents) === JSON.stringify(loaded?.contents)
     if (loaded && isSame) return loaded.options
-    if (contents.ca || contents.cert) await check(contents, settings)
 
+    const {checkContents} = await import('./files.ts')
+    if (contents.ca || contents.cert) await checkContents(contents, settings)
     const {Authorities} = await import('./authorities.ts')
     const {createCertificateCheck} = await import('./verify.ts')
     authorities ??= new Authorities()
@@ -71,7 +63,7 @@ export async function openTls(settings: Settings, warn: (text: string) => void):
     first: tlsfirst.value,
     name: tlsname?.value,
     options,
-    getClientCertificate: () => describeCertificate(loaded?.contents.cert),
+    getClientCertificate: () => loaded?.contents.cert || undefined,
     trustMore(error) {
       if (loaded?.contents.ca || !authorities?.addKeychainAfter(error)) return false
       loaded = undefined
@@ -128,59 +120,4 @@ async function openFile(
     warn(`WARNING: ${file} is empty, so ${effect}`)
   }
   return read
-}
-
-function describeCertificate(pem?: string): ClientCertificate | undefined {
-  if (!pem) return undefined
-
-  const {X509Certificate} = process.getBuiltinModule('node:crypto')
-  const {subject, subjectAltName, validFrom, validTo} = new X509Certificate(pem)
-  const names = [subject?.split('\n').reverse().join(','), subjectAltName]
-  return {
-    names: names.filter(Boolean).join('; '),
-    validFrom: new Date(validFrom),
-    validTo: new Date(validTo),
-  }
-}
-
-async function check(given: Contents, {tlsca, tlscert, tlskey}: Settings) {
-  const {createSecureContext} = await import('node:tls')
-  const isValid = (options: SecureContextOptions) => {
-    try {
-      createSecureContext(options)
-      return true
-    } catch (error) {
-      // Only the runtime of the executable checks this.
-      if (tlscert && String(error).includes('KEY_USAGE_BIT_INCORRECT')) {
-        fail(
-          tlscert,
-          'tlscert',
-          'lacks the key usage digitalSignature; issue it again with that usage',
-        )
-      }
-      return false
-    }
-  }
-
-  const fail = (setting: Setting, flag: File, problem: string) => {
-    throw new UsageError(
-      `${describeSource(setting, flag)}: ${shownLocation(setting.value)} ${problem}`,
-    )
-  }
-
-  if (tlsca && given.ca && !(given.ca.includes('-----BEGIN') && isValid({ca: given.ca}))) {
-    fail(tlsca, 'tlsca', 'contains no certificate')
-  }
-
-  if (tlscert && given.cert && !isValid({cert: given.cert})) {
-    fail(tlscert, 'tlscert', 'contains no certificate')
-  }
-
-  if (tlskey && given.key && !isValid({key: given.key})) {
-    fail(tlskey, 'tlskey', 'contains no private key without a passphrase')
-  }
-
-  if (tlskey && given.cert && !isValid({cert: given.cert, key: given.key})) {
-    fail(tlskey, 'tlskey', 'is not the key of the certificate')
-  }
 }

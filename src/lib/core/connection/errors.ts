@@ -1,0 +1,84 @@
+import {CliError, ExitCode} from '../base/errors.ts'
+import {quote} from '../base/text.ts'
+import {rejectsCredentials, ServerFault} from '../wire/fault.ts'
+import {formatUrl, type Server} from '../wire/server.ts'
+import type {Settings} from './settings/settings.ts'
+
+export type ConnectionFailure = {server: string; problem: string; hint: string; exitCode: number}
+
+export type FailureKind =
+  /** The server was not reached, or has hung up without a reason. */
+  | 'down'
+  /** The server has reached its own connection limit, or behaves like it. */
+  | 'full'
+  /** The server has refused the credentials. */
+  | 'login'
+  | 'other'
+
+const {Auth, Timeout, Unreachable} = ExitCode
+export const HTTP_HINT =
+  'an http:// address is usually a monitoring port: `nats top` and `nats server list`, `info`, `report` and `doctor` read it with --monitor URL'
+export const CHECK_LOG = 'check the log of the server'
+
+/** The URL of a server, with the context that it comes from. */
+export function describeServer(server: Server, {server: {source}}: Settings): string {
+  return formatUrl(server) + (source.from === 'context' ? ` (context "${source.name}")` : '')
+}
+
+export function refusesLogin(error: Error): boolean {
+  const {name, message} = error
+  return (
+    rejectsCredentials(error) ||
+    (name === 'ProtocolError' && /authenticat|authoriz|account|credential/i.test(message))
+  )
+}
+
+export const RENEW = 'get new credentials, for example with `nats auth user credential`'
+
+/** What helps, by the reason that a server gives. "Authorization Violation" stands for all others. */
+const REMEDIES: [reason: RegExp, hint: string][] = [
+  [
+    /maximum account active connections/i,
+    'the account has reached its connection limit: close a connection, or raise `max_connections` of the account (with JWTs: `nats auth account edit --connections`)',
+  ],
+  [
+    /maximum connections/i,
+    'the server has reached its connection limit: close a connection, or raise its `max_connections`',
+  ],
+  [/account authentication expired/i, 'renew the account: `nats auth account edit --expiry`'],
+  [/user authentication (expired|revoked)/i, RENEW],
+  [/account registration/i, CHECK_LOG],
+]
+
+export const findRemedy = ({message}: Error): string | undefined =>
+  REMEDIES.find(([reason]) => reason.test(message))?.[1]
+
+/** For an error that the server has sent, or has caused by violating the protocol. */
+export function explainServerError(error: Error): [problem: string, hint: string] {
+  return error instanceof ServerFault
+    ? [
+        error.message,
+        'check that it is a NATS server, and that nothing in between changes its data',
+      ]
+    : [`the server reports: ${quote(error.message)}`, findRemedy(error) ?? CHECK_LOG]
+}
+
+/** The error of a connection that has ended for good. */
+export const lostError = ({server, problem, hint, exitCode}: ConnectionFailure): CliError =>
+  new CliError(`lost the connection to ${server}: ${problem}`, {hint, exitCode})
+
+/**
+ * Combines the failures of all servers. A refused login is the most specific cause, a timeout the
+ * least.
+ */
+export function connectionError(failures: ConnectionFailure[]): CliError {
+  const rank = ({exitCode}: ConnectionFailure) =>
+    [Auth, Unreachable, Timeout].indexOf(exitCode as 4)
+  const [first] = failures.toSorted((a, b) => rank(a) - rank(b))
+  const {exitCode, hint, server, problem} = first!
+  const message =
+    failures.length === 1
+      ? `cannot connect to ${server}: ${problem}`
+      : `cannot connect to any of ${failures.length} servers\n${failures.map((one) => `  ${one.server}: ${one.problem}`).join('\n')}`
+  return new CliError(message, {exitCode, hint})
+}

@@ -1,0 +1,24 @@
+import type {ProxyServer, Server} from '../wire/server.ts'
+import {type OpenLogin, openLogins} from './login/open.ts'
+import {parseProxy} from './settings/proxy.ts'
+import type {Settings} from './settings/settings.ts'
+import {type OpenTls, openTls} from './tls/tls.ts'
+
+/** Everything needed to connect, checked before the first attempt. */
+export type Prepared = {
+  settings: Settings
+  /** For each given server. */
+  logins: Map<Server, OpenLogin>
+  tls: OpenTls
+  proxy?: ProxyServer
+}
+
+/** @throws UsageError if a secret or a setting is invalid */
+export async function prepare(
+  settings: Settings,
+  warn: (text: string) => void = () => {},
+): Promise<Prepared> {
+  const logins = await openLogins(settings)
+  const tls = await openTls(settings, warn)
+  return {settings, logins, tls, proxy: parseProxy(settings)}
+}

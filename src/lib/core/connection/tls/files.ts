@@ -1,0 +1,69 @@
+// Reads the contents of --tlsca, --tlscert and --tlskey.
+import type {SecureContextOptions} from 'node:tls'
+import {UsageError} from '../../base/errors.ts'
+import {shownLocation} from '../login/location.ts'
+import {describeSource, type Setting, type Settings} from '../settings/settings.ts'
+
+export type File = 'tlsca' | 'tlscert' | 'tlskey'
+export type Contents = {ca?: string; cert?: string; key?: string}
+
+type ClientCertificate = {
+  /** The subject and the alternative names, as text. */
+  names: string
+  validFrom: Date
+  validTo: Date
+}
+
+export function describeCertificate(pem: string): ClientCertificate {
+  const {X509Certificate} = process.getBuiltinModule('node:crypto')
+  const {subject, subjectAltName, validFrom, validTo} = new X509Certificate(pem)
+  const names = [subject?.split('\n').reverse().join(','), subjectAltName]
+  return {
+    names: names.filter(Boolean).join('; '),
+    validFrom: new Date(validFrom),
+    validTo: new Date(validTo),
+  }
+}
+
+/** @throws UsageError that names the file with the wrong content */
+export async function checkContents(given: Contents, {tlsca, tlscert, tlskey}: Settings) {
+  const {createSecureContext} = await import('node:tls')
+  const isValid = (options: SecureContextOptions) => {
+    try {
+      createSecureContext(options)
+      return true
+    } catch (error) {
+      // Only the runtime of the executable checks this.
+      if (tlscert && String(error).includes('KEY_USAGE_BIT_INCORRECT')) {
+        fail(
+          tlscert,
+          'tlscert',
+          'lacks the key usage digitalSignature; issue it again with that usage',
+        )
+      }
+      return false
+    }
+  }
+
+  const fail = (setting: Setting, flag: File, problem: string) => {
+    throw new UsageError(
+      `${describeSource(setting, flag)}: ${shownLocation(setting.value)} ${problem}`,
+    )
+  }
+
+  if (tlsca && given.ca && !(given.ca.includes('-----BEGIN') && isValid({ca: given.ca}))) {
+    fail(tlsca, 'tlsca', 'contains no certificate')
+  }
+
+  if (tlscert && given.cert && !isValid({cert: given.cert})) {
+    fail(tlscert, 'tlscert', 'contains no certificate')
+  }
+
+  if (tlskey && given.key && !isValid({key: given.key})) {
+    fail(tlskey, 'tlskey', 'contains no private key without a passphrase')
+  }
+
+  if (tlskey && given.cert && !isValid({cert: given.cert, key: given.key})) {
+    fail(tlskey, 'tlskey', 'is not the key of the certificate')
+  }
+}

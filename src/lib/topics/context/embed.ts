@@ -1,0 +1,28 @@
+import {UsageError} from '../../core/base/errors.ts'
+import type {Context} from '../../core/connection/context-store/context.ts'
+import {toDataUrl} from '../../core/connection/login/embed.ts'
+import {isPipe, readLocation} from '../../core/connection/login/secrets.ts'
+import {checkReference, mayHoldSecret} from './references.ts'
+
+/**
+ * Replaces file names by the contents of the files, where the Go client supports it: not for TLS
+ * files.
+ */
+export function embedFiles(context: Context): Context {
+  const embedded = {...context}
+  for (const key of ['creds', 'nkey', 'user_jwt', 'user_seed'] as const) {
+    const value = context[key]
+    if (value === '' || value.startsWith('env://')) continue
+
+    const found = checkReference(key, value)
+    // A pipe is no location to save, but its content can be embedded.
+    if (found.state === 'ERROR' && !isPipe(value)) {
+      throw new UsageError(`--embed: cannot read ${key}: ${found.reason}`)
+    }
+    if (found.state !== 'OK' && found.state !== 'ERROR') continue
+
+    const text = readLocation(value, `--embed: ${key}`, mayHoldSecret(key))
+    embedded[key] = mayHoldSecret(key) ? text.trim() : toDataUrl(text)
+  }
+  return embedded
+}
