@@ -1,3 +1,4 @@
+import {followsGoClient} from '../lib/core/base/compat.ts'
 import {NatsCommand} from '../lib/core/command.ts'
 import {Args, examples} from '../lib/core/flags/flags.ts'
 import {warnOfUnlikelySubjects} from '../lib/core/message/unlikely-subject.ts'
@@ -57,10 +58,12 @@ ${COMMAND_HELP}`
   async run() {
     const {args, flags} = await this.parse(Subscribe)
     const {subjects = []} = args
-    const host = this.createHost()
+    // The Go client prints nothing beside these records, and scripts merge stderr into them.
+    const isQuiet = flags.dump === '-' && followsGoClient()
+    const host = this.createHost(isQuiet ? () => {} : this.notice)
     checkRequest(subjects, flags)
     warnOfUnlikelySubjects([...subjects, ...listIgnored(flags)], this.warn)
-    explainTimeout(this.globals.timeout, flags, this.notice)
+    explainTimeout(this.globals.timeout, flags, host.notice)
 
     const delivery = await openDelivery(host, subjects, flags)
     const receiving = readsStream(flags)
@@ -69,14 +72,14 @@ ${COMMAND_HELP}`
     return delivery.finish(receiving)
   }
 
-  private createHost(): Host {
+  private createHost(notice: Host['notice']): Host {
     return {
       connections: this.connections,
       jetstream: () => this.jetstream(),
       codecs: this.codecs,
       interrupt: this.interrupt,
       interruption: this.interruption,
-      notice: this.notice,
+      notice,
       warn: this.warn,
     }
   }

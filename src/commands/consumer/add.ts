@@ -9,6 +9,7 @@ import {all, pickStream, streamArg} from '../../lib/core/jetstream/api/pick.ts'
 import {
   type ConfigFile,
   checkKnownFields,
+  checkStreamOfFile,
   readConfigFile,
   withFile,
 } from '../../lib/core/jetstream/change/edit.ts'
@@ -97,6 +98,7 @@ export default class ConsumerAdd extends NatsCommand {
     const {config, command} = built
     checkConfig(config, CONSUMER_FIELDS)
     if (!place) return this.writeDraft(config, file, flags)
+    checkStreamOfFile(file, place.stream)
     if (file && !flags.ephemeral) this.warnIfEphemeral(file, config)
 
     const added = await withFile(place.api, file, CONSUMER_FIELDS, async () => {

@@ -11,6 +11,7 @@ import {
   changeConfig,
   changeDescription,
   changeFlags,
+  checkStreamOfFile,
   type EditPreview,
   wantsEditor,
 } from '../../lib/core/jetstream/change/edit.ts'
@@ -57,10 +58,10 @@ export default class ConsumerEdit extends NatsCommand {
     const file = await readEditFile(flags.config, CONSUMER_FIELDS, args)
     const api = await this.jetstream()
     const interactive = wantsEditor(namesOfGiven(raw), flags.interactive)
-    // The stream is requested with the consumer. After an editor or a list, it would be outdated.
-    const early = !interactive && args.consumer ? requestStream(api, args.stream) : undefined
+    // The stream is requested with the consumer. After an editor, it would be outdated.
+    const parent = !interactive && args.consumer ? requestStream(api, args.stream) : undefined
     const {stream, consumer, info: present} = await pickConsumerInfo(api, args, {all: flags.all})
-    const parent = stream === args.stream && consumer === args.consumer ? early : undefined
+    checkStreamOfFile(file, stream)
     const {config: before} = present
     const options = {...flags, file, interactive}
 

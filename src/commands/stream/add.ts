@@ -91,7 +91,7 @@ export default class StreamAdd extends NatsCommand {
 
     const api = await this.jetstream()
     const added = await withFile(api, file, STREAM_FIELDS, () =>
-      addStream(this.changes, api, wanted, flags),
+      addStream(this.changes, api, {...wanted, assumesDefaults: Boolean(note)}, flags),
     ).catch((error) => {
       if (command) this.notice(command)
       throw error

@@ -33,6 +33,7 @@ export default class StreamEdit extends NatsCommand {
   static override summary = 'Edit a stream'
   static override description = changeDescription(
     'name, retention policy and storage of the stream',
+    ', except that direct gets stay on without allow_direct (with NATS_COMPAT=go, they are turned off)',
   )
   static override aliases = ['stream:update']
   static override examples = examples(

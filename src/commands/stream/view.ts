@@ -16,7 +16,8 @@ import type {Position} from '../../lib/core/jetstream/read/position.ts'
 import {readSlice} from '../../lib/core/jetstream/read/reader.ts'
 import {Translation} from '../../lib/core/message/program.ts'
 import {askYes} from '../../lib/core/output/prompt/ask.ts'
-import {isInputTerminal, isOutputTerminal} from '../../lib/core/output/terminal.ts'
+import {shouldAsk} from '../../lib/core/output/prompt/questions.ts'
+import {isOutputTerminal} from '../../lib/core/output/terminal.ts'
 import type {Receiver} from '../../lib/core/wire/receiver.ts'
 import {findUnfinished} from '../../lib/topics/stream/consumer-range.ts'
 import {
@@ -61,7 +62,7 @@ export default class StreamView extends NatsCommand<StoredRecord> {
 
   async run() {
     const {args, flags} = await this.parse(StreamView)
-    const isPaged = isInputTerminal() && isOutputTerminal()
+    const isPaged = shouldAsk('optional') && isOutputTerminal()
     if (isPaged && args.size > MAX_PAGE) {
       this.notice(`Page size is limited to ${MAX_PAGE}, setting to ${MAX_PAGE}...`)
     }

@@ -163,10 +163,15 @@ export class Changes {
    * @returns whether the line is printed
    */
   conclude(outcome: string, otherwise?: (outcome: string) => void): boolean {
-    const isWatched = this.isStdoutSeen() && isErrorTerminal() && !followsGoClient()
+    const isWatched = this.isWatched()
     if (isWatched) beforeEnd(async () => this.output.log(outcome))
     else otherwise?.(outcome)
     return isWatched
+  }
+
+  /** Whether `conclude` prints its line. */
+  isWatched(): boolean {
+    return this.isStdoutSeen() && isErrorTerminal() && !followsGoClient()
   }
 
   /** Like `logDeletion`, before a long result. */

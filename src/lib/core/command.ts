@@ -312,7 +312,7 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
   protected async jetstream(other?: Settings): Promise<JetStreamApi> {
     const connection = await (other ? this.connections.open(other) : this.connect())
     const {createApi} = await import('./jetstream/api/api.ts')
-    return createApi(connection, other ?? (await this.settings()), (error) => this.addHint(error))
+    return createApi(connection, other ?? (await this.settings()))
   }
 
   /** Adds a hint to the error of a JetStream request. */

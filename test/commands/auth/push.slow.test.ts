@@ -3,6 +3,7 @@ import {expect, test} from 'vitest'
 import {startOperator} from '../../support/fixtures/auth-operator.ts'
 import {place} from '../../support/fixtures/auth-store.ts'
 import {nats} from '../../support/run/cli.ts'
+import {stopTimer} from '../../support/run/typing.ts'
 
 const QUIET = {code: 0, stderr: ''}
 
@@ -46,8 +47,7 @@ test('shows what a push from a fresh checkout removes', async () => {
   rmSync(file('lineage'), {recursive: true})
 
   const asking = nats.inTerminal(push('APP'), {...options, cols: 200})
-  await asking.waitFor('stdout', /y\/N/)
-  expect(asking.stdout()).toContain('continues after 15 s')
+  await stopTimer(asking)
   asking.write('n\r')
   expect(await asking.done).toMatchObject({code: 1})
 

@@ -79,14 +79,6 @@ test('on a limited link, --duration agrees with --msgs, and little is queued', a
   const link = await startSlowProxy(server, LINK_BYTES)
   const compare = async (kind: string) => {
     const timed = await measure(kind, link, '--duration 2s')
-    if (kind === 'js ordered') {
-      // A busy server can push its first 2 MiB before it answers the request for the consumer.
-      // The run then lasts until they have arrived, so only its rate is certain.
-      expect.soft(timed.byte_rate / LINK_BYTES, kind).toBeGreaterThan(0.5)
-      expect.soft(timed.byte_rate / LINK_BYTES, kind).toBeLessThan(2)
-      return
-    }
-
     const counted = await measure(kind, link, `--msgs ${timed.messages}`)
     expect.soft(timed.bytes / LINK_BYTES, kind).toBeLessThan(10)
     expect.soft(timed.rate / counted.rate, kind).toBeGreaterThan(0.5)
@@ -121,10 +113,8 @@ test.each(['--duration 1s', '--msgs 20'])(
 test('in a short run, no kind queues seconds of data', async () => {
   const link = await startSlowProxy(server, LINK_BYTES)
   const check = async (kind: string) => {
-    const {bytes, clients} = await measure(kind, link, '--duration 200ms')
-    // A rate starts with up to 100 Mbit/s for three round trips, which are long on a busy machine.
-    const start = 3 * 12_500 * Math.max(...clients.map(({rtt}) => rtt ?? 0))
-    expect.soft((bytes - start) / LINK_BYTES, kind).toBeLessThan(2)
+    const {bytes} = await measure(kind, link, '--duration 200ms')
+    expect.soft(bytes / LINK_BYTES, kind).toBeLessThan(2)
   }
   await Promise.all(['pub', 'latency', 'js pub async', 'js get batch'].map(check))
 })

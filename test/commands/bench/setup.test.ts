@@ -1,4 +1,5 @@
 import {describe, expect, test} from 'vitest'
+import {stopTimer} from '../../support/run/typing.ts'
 import {connectTo, until} from '../../support/servers/client.ts'
 import {startServer} from '../../support/servers/server.ts'
 
@@ -20,7 +21,8 @@ describe('a stream that the user did not name', () => {
     plan('kind: pub, subject: orders.a'),
   ])('gets nothing if the user declines: %s', async (line) => {
     const running = nats.inTerminal(line)
-    await running.waitFor('stdout', /WARNING: Stream ORDERS.*Really run the benchmark/s)
+    await stopTimer(running)
+    expect(running.stdout()).toMatch(/WARNING: Stream ORDERS.*Really run the benchmark/s)
     running.write('n\r')
     const {code, stdout} = await running.whole()
     expect(code).toBe(1)

@@ -166,6 +166,8 @@ test('reports assets that older servers do not support', async () => {
   expect(stdout).not.toContain('PLAIN')
   expect(stderr).toContain('nats: error: 1 asset cannot run at API level 0')
   expect(code).toBe(10)
+  const inGoMode = {env: {NATS_COMPAT: 'go'}}
+  expect((await system.nats('server report downgrade 0 --json', inGoMode)).stderr).toBe('')
   expect(await json('downgrade 1')).toEqual({api: 1, assets: [], streams: [], consumers: []})
 })
 

@@ -369,6 +369,12 @@ test('kick disconnects a client, and describes it', async () => {
   )
 })
 
+test('with NATS_COMPAT=go, kick prints only JSON', async () => {
+  const victim = await connectTo(system.servers[1]!.url.replace('://', '://app:p@'))
+  const line = `server request kick ${victim.nc.info!.client_id} N2`
+  expect(await system.nats(line, {env: {NATS_COMPAT: 'go'}})).toMatchObject({code: 0, stderr: ''})
+})
+
 testRefusals('server request', [
   ['connections --filter-subject a', '--filter-subject needs --filter-account'],
   ['connections --sort size', '--sort'],

@@ -4,7 +4,6 @@ import {connectTo} from '../../support/servers/client.ts'
 import {startServer} from '../../support/servers/server.ts'
 
 const ENTER = '\r'
-const DOWN = '\u001b[B'
 
 const {nats, url} = await startServer({jetstream: true})
 const client = await connectTo(url)
@@ -29,35 +28,22 @@ async function choose(line: string, keys: string) {
   return {list, code, shown: plain(stdout)}
 }
 
-const countDelivered = async (names: string) =>
-  (await nats.json(`consumer info ${names}`)).delivered.consumer_seq
-
 test.each([
-  [
-    'consumer info JOBS AUDTI',
-    /Consumer AUDTI was not found.*❯ \(cancel\)\s+AUDIT\s+ARCHIVE\s+BILL/s,
-  ],
-  ['consumer info JOBS biling', /biling was not found.*❯ \(cancel\)\s+BILLING\s+ARCHIVE\s+AUDIT/s],
-  ['consumer info JOBS OTHER', /OTHER was not found.*❯ \(cancel\)\s+ARCHIVE\s+AUDIT\s+BILLING/s],
-  ['stream purge MIAL', /Stream MIAL was not found.*❯ \(cancel\)\s+MAIL\s+JOBS/s],
-])('%s names what is missing, and lists the most similar name first', async (line, expected) => {
-  const {list, code} = await choose(line, ENTER)
-  expect(list).toMatch(expected)
+  ['consumer info JOBS AUDTI', 'AUDIT'],
+  ['consumer info JOBS biling', 'BILLING'],
+  ['consumer next MAIL WORKER2', 'WORKER1'],
+  ['consumer ls JOSB', 'JOBS'],
+  ['consumer add JOSB NEW --pull --defaults', 'JOBS'],
+  ['stream info MIAL', 'MAIL'],
+  ['stream info MIAL --no-select', 'MAIL'],
+  ['stream view MIAL', 'MAIL'],
+  ['stream purge MIAL', 'MAIL'],
+  ['stream rm MIAL', 'MAIL'],
+  ['stream edit MIAL --max-age 1h', 'MAIL'],
+])('%s fails without a list or a question, and suggests %s', async (line, similar) => {
+  const {code, stdout} = await nats.inTerminal(line, {cols: 120}).done
+  expect(plain(stdout)).toContain(`did you mean ${similar}?`)
   expect(code).toBe(3)
-})
-
-test('Enter alone consumes nothing, even if the only consumer has a similar name', async () => {
-  const {code, shown} = await choose('consumer next MAIL WORKER2', ENTER)
-  expect(shown).toContain('consumer not found (10014)')
-  expect(code).toBe(3)
-  expect(await countDelivered('MAIL WORKER1')).toBe(0)
-})
-
-test('the command goes on with the name that the user moves to', async () => {
-  const {code} = await choose('consumer next JOBS AUDTI', DOWN + ENTER)
-  expect(code).toBe(0)
-  expect(await countDelivered('JOBS AUDIT')).toBe(1)
-  expect(await countDelivered('JOBS ARCHIVE')).toBe(0)
 })
 
 test('without a name, Enter selects the first entry', async () => {

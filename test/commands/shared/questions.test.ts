@@ -3,7 +3,7 @@ import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
 import {temporaryFolder} from '../../support/lifetime.ts'
 import {testOnLinux} from '../../support/linux.ts'
-import {plain, typist} from '../../support/run/typing.ts'
+import {plain, stopTimer, typist} from '../../support/run/typing.ts'
 import {startServer} from '../../support/servers/server.ts'
 
 const {nats} = await startServer({jetstream: true})
@@ -76,7 +76,21 @@ const OTHERS: Case[] = [
   {setup: [STREAM], line: 'consumer add @ C --pull', says: DEFAULTS},
   {setup: ['auth init ACME'], line: 'auth account add SHOP', says: DEFAULTS},
   {setup: ['auth init ACME'], line: 'server generate x --template operator', says: 'new operator'},
+  {setup: [STREAM], line: 'consumer add @ C', says: DEFAULTS},
   {setup: [STREAM], line: 'stream info MISSING', says: 'not found', code: 3},
+  {setup: [STREAM], line: 'stream edit @', says: 'No difference'},
+  {setup: [STREAM, CONSUMER], line: 'consumer edit @ C', says: 'No difference'},
+  {setup: [STREAM, 'pub @.a job --count 3 -J'], line: 'stream view @ 1', says: '[3]'},
+  {
+    setup: ['auth init ACME', 'auth operator add OTHER', 'auth operator select ACME'],
+    line: 'auth operator select',
+    says: 'ACME',
+  },
+  {
+    setup: ['object add @', 'context add c', 'object sync .config @', 'context add d'],
+    line: 'object sync .config @ --down --delete',
+    says: 'd.json',
+  },
 ]
 
 describe('with CI', () => {
@@ -84,27 +98,27 @@ describe('with CI', () => {
     const {start} = await prepare(one.setup)
     const {stdout, code} = await start(`CI=true nats ${one.line}`).done
     expect(stdout).toContain(one.says)
-    expect(stdout).not.toContain('y/N')
+    expect(stdout).not.toMatch(/y\/N|press a key/)
     expect(code).toBe(one.code ?? 0)
   })
 
-  test.each([
-    'CI=true nats stream rm @',
-    ...['', '0', 'false'].map((value) => `CI=${value} nats ${CONSUMER}`),
-  ])('%s asks', async (script) => {
-    const terminal = (await prepare(RESET.setup)).start(script)
-    const type = typist(terminal)
-    await type('', /y\/N/)
-    await type('n\r', /aborted/)
+  test('a question is asked if a pipe would fail without its answer', async () => {
+    const terminal = (await prepare([STREAM])).start('CI=true nats stream rm @')
+    await terminal.waitFor('stdout', /y\/N/)
+    terminal.write('n\r')
     expect((await terminal.done).code).toBe(1)
   })
 
-  test.each([
-    ['stream add @NEW', /Subjects/],
-    ['consumer add @ C', /Delivery target/],
-  ])('%s asks only for what has no default', async (line, question) => {
-    const terminal = (await prepare([STREAM])).start(`CI=1 nats ${line}`)
-    await terminal.waitFor('stdout', question)
+  test.each(['', '0', 'false'])('set to "%s", every question is asked', async (value) => {
+    const terminal = (await prepare(RESET.setup)).start(`CI=${value} nats ${CONSUMER}`)
+    await stopTimer(terminal)
+    terminal.write('n\r')
+    expect((await terminal.done).code).toBe(1)
+  })
+
+  test('stream add asks only for what has no default', async () => {
+    const terminal = (await prepare()).start('CI=1 nats stream add @')
+    await terminal.waitFor('stdout', /Subjects/)
     terminal.write(`answer${count}\r`)
     expect(await terminal.done).toMatchObject({code: 0, stdout: expect.stringContaining(DEFAULTS)})
   })
@@ -199,17 +213,18 @@ test('only a timed question continues by itself, and only without a key', async 
     const {start, run} = await prepare(setup)
     const terminal = start(`nats ${line}`)
     if (endsInput) terminal.end()
-    await terminal.waitFor('stdout', /y\/N/)
+    await terminal.waitFor('stdout', /y\/N|press a key/)
     return {terminal, run}
   }
 
   const waiting = await Promise.all([RESET, ...LOSSES].map((one) => ask(one)))
-  waiting[0]!.terminal.write('n')
+  await stopTimer(waiting[0]!.terminal)
 
   const reset = await ask(RESET, {endsInput: true})
   for (const {terminal} of [reset, ...(await Promise.all(TIMED.map((one) => ask(one))))]) {
     const {stdout, code} = await terminal.done
-    expect(plain(stdout)).toMatch(/continues after 15 s.*No key was pressed, continuing/s)
+    expect(plain(stdout)).toMatch(/Continuing in 15 s.*No key was pressed, continuing/s)
+    expect(stdout).not.toContain('y/N')
     expect(code).toBe(0)
   }
   expect((await reset.run('consumer info @ C --json')).stdout).toContain('"max_deliver": -1')

@@ -2,6 +2,7 @@ import {readFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {expect, test} from 'vitest'
 import {place} from '../../support/fixtures/auth-store.ts'
+import {stopTimer} from '../../support/run/typing.ts'
 import {connectTo} from '../../support/servers/client.ts'
 import {startServer} from '../../support/servers/server.ts'
 
@@ -10,7 +11,8 @@ const client = await connectTo(url)
 await client.createStream('JOBS')
 
 async function decline(terminal: ReturnType<typeof nats.inTerminal>, question: RegExp) {
-  await terminal.waitFor('stdout', question)
+  await stopTimer(terminal)
+  expect(terminal.stdout()).toMatch(question)
   terminal.write('n\r')
   expect(await terminal.done).toMatchObject({code: 1})
 }

@@ -48,17 +48,16 @@ test('the quick start works on a free plan', async () => {
 
 test.each([1, 3])('defaults use the only tier of an account, R%i', async (tier) => {
   const {run} = await startHosted(tier)
-  for (const [line, stream] of [
-    ['dead-letters setup', 'DEAD_LETTERS'],
-    ['kv add B', 'KV_B'],
-    ['object add B', 'OBJ_B'],
+  for (const [line, stream, mebibytes] of [
+    ['dead-letters setup', 'DEAD_LETTERS', 64],
+    ['kv add B', 'KV_B', 256],
+    ['object add B', 'OBJ_B', 256],
   ] as const) {
     expect(await run(line)).toMatchObject({code: 0})
     expect(await run(line)).toMatchObject({code: 0})
     const {config} = JSON.parse((await run(`stream info ${stream} --json`)).stdout)
     expect(config.num_replicas).toBe(tier)
-    // The account allows ten streams in 2 GiB.
-    expect(config.max_bytes).toBeLessThan(2 ** 31 / 8)
+    expect(config.max_bytes).toBe(mebibytes * 2 ** 20)
   }
   expect((await run('kv add GIVEN --replicas 2')).stderr).toContain('(10120)')
 })
@@ -104,4 +103,19 @@ describe.each(['2.9', '2.10', 'newest'] as const)('a cluster of %s', (version) =
     const results = await nats.each(lines, {cwd})
     expect(results.map(({code}) => code)).toEqual([0, 0, 10, 0, 0, 10, 0])
   })
+})
+
+test('on server 2.10, the sizes of replicated buckets fit into the account together', async () => {
+  const limits = 'max_file: 300MB, max_bytes_required: true'
+  const {nats} = await startCluster(3, {
+    version: '2.10',
+    config: `no_auth_user: u\naccounts {A {jetstream: {${limits}}, users: [{user: u}]}}`,
+  })
+  await until(async () => (await nats('kv add PRICES --replicas 3')).code === 0)
+  expect((await nats('object add LABELS --replicas 3')).code).toBe(0)
+
+  const streams = await nats.json('stream ls --all')
+  expect(streams).toHaveLength(2)
+  const {config} = await nats.json('stream info KV_PRICES')
+  expect(config.max_bytes).toBe(50 * 2 ** 20)
 })

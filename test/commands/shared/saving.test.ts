@@ -156,6 +156,25 @@ describe('where sizes are required', () => {
     },
   )
 
+  test('the usual size does not depend on the number of streams that are allowed', async () => {
+    const limits = 'max_file: 2GB, max_streams: 1000, max_bytes_required: true'
+    const {nats} = await startServer({
+      jetstream: true,
+      config: `no_auth_user: u\naccounts {A {jetstream: {${limits}}, users: [{user: u}]}}`,
+    })
+    const {stdout} = await nats('stream add S --subjects s --defaults --json')
+    expect(JSON.parse(stdout).config.max_bytes).toBe(256 * MIB)
+  })
+
+  test('a benchmark does not start if it would overfill a size that nobody asked for', async () => {
+    const {run} = open('hosted')
+    const line = 'bench js pub async s --create --size 1000000 --no-progress --msgs'
+    const {code, stderr} = await run(`${line} 60`)
+    expect({code, stderr}).toEqual({code: 9, stderr: expect.stringContaining('limited to 50 MiB')})
+    expect(stderr).not.toContain('publishing')
+    expect((await run(`${line} 5`)).code).toBe(0)
+  })
+
   test('apply and a restore leave room for each stream, and for its data', async () => {
     const [origin, target, other] = [open(), open('hosted'), open('hosted')]
     const names = ['A', 'B', 'C']
@@ -344,3 +363,20 @@ describe('edit --config finds no difference', () => {
     expect(missing).toMatchObject({code: 2, stderr: expect.stringContaining('does not define')})
   })
 })
+
+test.each(['stream add S --subjects s --defaults', 'consumer add ORDERS C --pull --defaults'])(
+  '%s says whether it existed, whatever the clocks are',
+  async (line) => {
+    const {login, run} = open()
+    await run('stream add ORDERS --subjects orders --defaults')
+    const {url} = await startProxy(server, (client, upstream) => {
+      client.pipe(upstream)
+      upstream.on('data', (data) => {
+        client.write(data.toString('latin1').replaceAll(/(?<="created":")\d{4}/g, '2001'), 'latin1')
+      })
+    })
+    const nats = program.on(() => url.replace('//', login))
+    expect((await nats.shownInTerminal(line)).stdout).toMatch(/ (S|C) was created/)
+    expect((await nats.shownInTerminal(line)).stdout).toMatch(/ (S|C) exists/)
+  },
+)

@@ -110,13 +110,11 @@ test.each([
   'stream info orders',
   'consumer info WORKER ORDERS',
   'consumer info ORDERS worker',
-])('the list of %s follows the hint that a script gets', async (line) => {
+])('%s gets the same hint in a terminal as in a script', async (line) => {
   const [hint] = /nats: hint: .*/.exec((await nats(line)).stderr)!
-  const running = nats.inTerminal(line, {env: {NO_COLOR: '1'}})
-  await running.waitFor('stdout', (text) => text.includes('(cancel)'))
-  expect(running.stdout()).toContain(hint)
-  running.write('\r')
-  expect((await running.done).code).toBe(3)
+  const {stdout, code} = await nats.shownInTerminal(line, {env: {NO_COLOR: '1'}})
+  expect(stdout).toContain(hint)
+  expect(code).toBe(3)
 })
 
 describe('a synonym', () => {

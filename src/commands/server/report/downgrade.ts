@@ -1,5 +1,5 @@
-import type {GoClient} from '../../../lib/core/base/compat.ts'
-import {CliError, ExitCode} from '../../../lib/core/base/errors.ts'
+import {followsGoClient, type GoClient} from '../../../lib/core/base/compat.ts'
+import {CliError, Exit, ExitCode} from '../../../lib/core/base/errors.ts'
 import {countArg, examples, Flags} from '../../../lib/core/flags/flags.ts'
 import {counted} from '../../../lib/core/output/human.ts'
 import type {Answer} from '../../../lib/core/system-api/answer.ts'
@@ -118,6 +118,8 @@ export default class ServerReportDowngrade extends ReportCommand {
     const blocking = result!.assets.filter(({level}) => level > args.api).length
     if (blocking === 0) return result
 
+    // The Go client prints nothing beside its JSON, and scripts merge stderr into it.
+    if (this.jsonOutput && followsGoClient()) throw new Exit(ExitCode.Different, result)
     const message = `${counted(blocking, 'asset')} cannot run at API level ${args.api}`
     throw new CliError(message, {exitCode: ExitCode.Different, result})
   }

@@ -1,3 +1,4 @@
+import {followsGoClient} from '../../../lib/core/base/compat.ts'
 import {NotFoundError} from '../../../lib/core/base/errors.ts'
 import {toJson} from '../../../lib/core/base/json.ts'
 import {NatsCommand} from '../../../lib/core/command.ts'
@@ -50,7 +51,9 @@ export default class ServerRequestKick extends NatsCommand {
       account && `account ${account}`,
       `${ip}:${port}`,
     ].filter(Boolean)
-    this.notice(`Disconnected client ${cid} from server ${server.name}: ${who.join(', ')}`)
+    if (!followsGoClient()) {
+      this.notice(`Disconnected client ${cid} from server ${server.name}: ${who.join(', ')}`)
+    }
 
     const result = {server, cid, client: client as typeof CLIENT & Partial<Connection>}
     // All `server request` commands print JSON, even without --json.

@@ -91,7 +91,7 @@ export function didYouMean(name: string, names: string[] = []): string | undefin
 }
 
 /** Two swapped letters count as one error. */
-function editDistance(a: string, b: string): number {
+export function editDistance(a: string, b: string): number {
   let earlier: number[] = []
   let row = Array.from({length: b.length + 1}, (_, i) => i)
   for (let i = 0; i < a.length; i++) {

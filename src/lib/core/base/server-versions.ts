@@ -74,6 +74,8 @@ const BEHAVIOURS = {
   raisesTtlToMarker: ['2.11.2'],
   sourcesWithoutDuplicateWindow: ['2.14.0'],
   purgesMemoryWithGaps: ['2.15.0'],
+  /** A source copies an origin from its start if that was created again, or restored. */
+  detectsRecreatedSource: ['2.15'],
 
   // Reading
   countsPendingFromMiddle: ['2.10.0'],

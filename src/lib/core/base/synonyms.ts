@@ -192,6 +192,12 @@ export const FLAG_ADVICE: {commands: RegExp; words: string; advice: string}[] = 
     advice: 'make it a part of the subject: orders.KEY',
   },
   {
+    commands: /^publish$/,
+    words: 'delay',
+    advice:
+      '--schedule-after lets a stream publish the message later; --sleep waits between messages',
+  },
+  {
     commands: /^object:(put|get)$/,
     words: 'r recursive',
     advice: '`nats object sync` copies folders',

@@ -36,17 +36,20 @@ export type RedundantFlags = {
   beside?: readonly string[]
   needs?: {what: string; anyOf: string[]}
   why: string
+  /** The default of the Go client, which scripts may pass although it has no effect. */
+  except?: unknown
 }
 
 export const needFlag = (name: string) => ({what: `--${name}`, anyOf: [name]})
 
 function findRedundancy(
   flag: string,
-  {beside, needs, why}: RedundantFlags,
+  {beside, needs, why, except}: RedundantFlags,
   flags: Flags,
 ): Redundancy | undefined {
   const isGiven = (name: string) => flags[name] !== undefined && flags[name] !== false
   const other = beside?.find(isGiven)
+  if (flags[flag] === except) return undefined
   if (!isGiven(flag) || (beside && !other) || needs?.anyOf.some(isGiven)) return undefined
 
   if (needs) {

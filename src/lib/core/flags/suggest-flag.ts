@@ -1,4 +1,4 @@
-import {type FlagShape, flagTable, nearest, words} from '../base/flag-words.ts'
+import {editDistance, type FlagShape, flagTable, nearest, words} from '../base/flag-words.ts'
 import {
   FLAG_ADVICE,
   FLAG_SYNONYMS,
@@ -100,20 +100,32 @@ function suggestSynonym(name: string, command: Syntax, flags: string[]): string 
   }
 }
 
-/** Corrects a typing error, or finds the flags with more or fewer words: `--sort` for `--sort-by`. */
+/**
+ * Corrects a typing error, or finds the flags with further words at their end, or with fewer words:
+ * `--max-age` for `--max`, and `--sort` for `--sort-by`.
+ */
 function suggestSpelling(name: string, own: string[], all: string[]): string | undefined {
   // --no-force must not lead to --force.
   const isCandidate = (flag: string) => isNegated(flag) === isNegated(name)
+  const names = all.filter(isCandidate).map((flag) => flag.slice(2))
   const near = nearest(
     name,
-    all.filter(isCandidate).map((flag) => flag.slice(2)),
+    names.filter((flag) => isMistyped(name, flag)),
   )
   if (near) return offer([`--${near}`])
 
-  const includes = (long: string, short: string) =>
-    splitName(short).every((word) => splitName(long).includes(word))
+  const beginsWith = (long: string, short: string) =>
+    splitName(short).every((word, at) => splitName(long)[at] === word)
   return (
-    offer(own.filter((flag) => isCandidate(flag) && includes(flag, name))) ??
-    offer(all.filter((flag) => isCandidate(flag) && includes(name, flag)))
+    offer(own.filter((flag) => isCandidate(flag) && beginsWith(flag, name))) ??
+    offer(all.filter((flag) => isCandidate(flag) && beginsWith(name, flag)))
   )
+}
+
+/** In shorter names, two differences make another word: `retries` and `replies`. */
+const TWO_ERRORS_FROM = 9
+
+function isMistyped(typed: string, flag: string): boolean {
+  const errors = editDistance(typed, flag)
+  return flag.startsWith(typed) || errors <= (flag.length >= TWO_ERRORS_FROM ? 2 : 1)
 }

@@ -8,6 +8,7 @@ import {type BenchKindName, type BenchmarkPlan, kinds} from './kinds/index.ts'
 import {getMessageCount} from './kinds/settings.ts'
 
 const MESSAGES = 100_000
+const DEFAULT_SUBJECTS = 100_000
 const SIZE = 128
 const IDLE_MS = 30_000
 const STEP_MS = 3000
@@ -66,7 +67,7 @@ export function createPlan(
     headers: options.header,
     rate: throughput || undefined,
     sleep: sleep || undefined,
-    subjects: multisubject ? (options.multisubjectmax ?? 100_000) : undefined,
+    subjects: multisubject ? (options.multisubjectmax ?? DEFAULT_SUBJECTS) : undefined,
     randomSubjects: multisubject && options.multisubjectrandomize ? true : undefined,
     ...settings?.(options),
   }
@@ -131,10 +132,10 @@ function checkRate({rate, clients}: BenchmarkPlan, {multisubject, ...given}: Ben
     )
   }
 
-  const flags = (['multisubjectmax', 'multisubjectrandomize'] as const).filter(
-    (flag) => given[flag],
-  )
-  if (!multisubject && flags.length > 0) throw new UsageError(`--${flags[0]} needs --multisubject`)
+  if (multisubject) return
+  const {multisubjectmax: count = DEFAULT_SUBJECTS, multisubjectrandomize: isRandom} = given
+  if (count !== DEFAULT_SUBJECTS) throw new UsageError('--multisubjectmax needs --multisubject')
+  if (isRandom) throw new UsageError('--multisubjectrandomize needs --multisubject')
 }
 
 const BUCKET_FLAGS = ['storage', 'replicas', 'maxbytes', 'history'] as const

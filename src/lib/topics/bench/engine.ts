@@ -132,7 +132,7 @@ export async function runBench(
     announcement,
     warn,
   })) ?? {facts: {}}
-  const explainFull = await checkCapacity(plan, setup, warn)
+  const explainFull = await watchCapacity(plan, setup, warn)
 
   const bench = new Bench(task, host, setup, schedule)
   const started = new Date().toISOString()
@@ -171,11 +171,10 @@ export async function runBench(
 }
 
 /** Warns if a benchmark overfills its stream. Returns a function for the hint after its runs. */
-async function checkCapacity(plan: BenchmarkPlan, {target}: WorkloadSetup, warn: Host['warn']) {
+async function watchCapacity(plan: BenchmarkPlan, {target}: WorkloadSetup, warn: Host['warn']) {
   if (!target) return undefined
-  const {describeOverfill, explainOverfill} = await import('./setup/capacity.ts')
-  const warning = describeOverfill(plan, target)
-  if (warning) warn(warning)
+  const {checkCapacity, explainOverfill} = await import('./setup/capacity.ts')
+  checkCapacity(plan, target, warn)
   return (runs: Run[]) => explainOverfill(plan, target, runs)
 }
 

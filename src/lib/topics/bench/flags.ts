@@ -46,7 +46,7 @@ export const positiveCount = (
 ) =>
   valueFlag(
     helpValue,
-    `${what}; give a whole number from 1 to ${max}, for example 1000 or 10k`,
+    `${what}; give a whole number from 1 to ${max}${max >= 10_000 ? ', for example 1000 or 10k' : ''}`,
     (text) => numberFrom1(text, parseCount, max),
   )({summary})
 

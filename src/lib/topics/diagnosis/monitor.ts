@@ -188,10 +188,12 @@ function checkSources({mirror, sources}: StreamInfo, thresholds: StreamThreshold
     )
   }
   const isWatched = Boolean(lag || silence)
+  // The Go client always reports the number.
+  const countsSources = least || most || followsGoClient()
 
   return {
     statuses: [
-      ...(least || most ? [expectCount(own.length, 'source', least, most)] : []),
+      ...(countsSources ? [expectCount(own.length, 'source', least, most)] : []),
       ...(isWatched && copied.length === 0
         ? [criticalUnless(false, 'the stream has neither a mirror nor sources')]
         : statuses),

@@ -41,7 +41,7 @@ export async function readValue(bucket: Bucket, args: Arguments, warn: (text: st
 
 function describeUnlikelyInput({name}: Bucket, {key, value}: Arguments, size: number) {
   // Neither /dev/null nor a terminal is the output of a failed program, or the input of a loop.
-  if (value === '' && fstatSync(0).isCharacterDevice()) return undefined
+  if ((value === '' || followsGoClient()) && fstatSync(0).isCharacterDevice()) return undefined
 
   const forEmpty = "'' < /dev/null for an empty value"
   if (size > 0) {

@@ -3,6 +3,7 @@ import {nearestName} from '../../core/base/flag-words.ts'
 import type {Integer} from '../../core/base/integers.ts'
 import {shellLine} from '../../core/base/text.ts'
 import type {JetStreamApi} from '../../core/jetstream/api/api.ts'
+import {LargeResponseError} from '../../core/jetstream/api/response-size.ts'
 import {toSequenceRange} from '../../core/jetstream/api/stream-state.ts'
 import {Bucket} from '../../core/jetstream/bucket/keys.ts'
 import {KV, withBucketNotFound} from '../../core/jetstream/bucket/kind.ts'
@@ -51,6 +52,7 @@ export async function readShownValue(
     return checkValue(bucket, await readEntry(bucket, get()), key, revision)
   } catch (error) {
     if (!(error instanceof CliError) || error.exitCode !== ExitCode.Timeout) throw error
+    if (error instanceof LargeResponseError) throw error
     const found = await readEntry(assumed, getFromReplica(api, assumed.stream, query)).catch(
       () => undefined,
     )

@@ -6,6 +6,7 @@ import {
   durationFlag,
   Flags,
   type FlagValues,
+  limit,
   readPattern,
   textFlag,
 } from '../../core/flags/flags.ts'
@@ -33,8 +34,9 @@ export const findFlags = {
   empty: Flags.boolean({summary: 'Only streams without messages'}),
   idle: durationFlag({summary: 'Only streams without new messages for this long'}),
   created: durationFlag({summary: 'Only streams created at least this long ago'}),
-  consumers: count({
+  consumers: limit(-1)({
     helpValue: 'THRESHOLD',
+    meaning: 'any number',
     summary: 'Only streams with at most this many consumers (inverted: at least)',
   }),
   subject: textFlag('SUBJECT', 'Only streams that store this subject'),
@@ -111,7 +113,8 @@ function buildCriteria(options: FindStreamOptions, now: number): Criteria<Stream
     ({state}, time) => !isTime(state.last_ts) || now - Date.parse(state.last_ts) > time,
   )
   criteria.add(created, (info, age) => isTime(info.created) && now - Date.parse(info.created) > age)
-  criteria.atMost(options.consumers, ({state}) => state.consumer_count)
+  const consumers = Number(options.consumers ?? -1)
+  criteria.atMost(consumers < 0 ? undefined : consumers, ({state}) => state.consumer_count)
   criteria.atMost(options.replicas || undefined, ({config}) => config.num_replicas ?? 1)
   criteria.add(options.sourced, ({config}) => (config.sources?.length ?? 0) > 0)
   criteria.add(options.mirrored, ({config}) => Boolean(config.mirror))

@@ -26,6 +26,7 @@ export const redundantFlags: RedundantFlags[] = [
     flags: ['report-top'],
     needs: {what: 'a report', anyOf: REPORTS},
     why: 'add --report-subjects or --report-subscriptions',
+    except: 10,
   },
   {
     flags: ['terminate-at-end'],

@@ -64,11 +64,7 @@ type ApiOptions = {
   signals?: AbortSignal[]
   permissions?: Permissions
   need?: Need
-  addHint?: AddHint
 }
-
-/** Adds the hint that an error would get at the end of the command. */
-type AddHint = (error: unknown) => Promise<void>
 
 /** The JetStream API. JSON is passed on unchanged, so that fields of newer servers are kept. */
 export class JetStreamApi {
@@ -80,7 +76,6 @@ export class JetStreamApi {
   private readonly signals: AbortSignal[]
   readonly permissions: Permissions
   private readonly need: Need
-  readonly addHint?: AddHint
 
   /** @param options.prefix takes precedence over the domain */
   constructor(connection: NatsConnection, options: ApiOptions) {
@@ -91,19 +86,17 @@ export class JetStreamApi {
     this.signals = signals
     this.permissions = options.permissions ?? new Permissions()
     this.need = options.need ?? 'required'
-    this.addHint = options.addHint
   }
 
   /** The API of the same command with other options, such as another prefix or timeout. */
   with(changes: Partial<Omit<ApiOptions, 'domain'>>): JetStreamApi {
-    const {connection, prefix, timeout, signals, permissions, need, addHint} = this
+    const {connection, prefix, timeout, signals, permissions, need} = this
     return new JetStreamApi(connection, {
       prefix,
       timeout,
       signals,
       permissions,
       need,
-      addHint,
       ...changes,
     })
   }
@@ -298,11 +291,7 @@ export const readDomain = (prefix: string): string | undefined =>
 /** Each command has its own settings, also where `nats shell` gives it a used connection. */
 const knownPermissions = new WeakMap<Settings, Permissions>()
 
-export function createApi(
-  connection: NatsConnection,
-  settings: Settings,
-  addHint?: AddHint,
-): JetStreamApi {
+export function createApi(connection: NatsConnection, settings: Settings): JetStreamApi {
   const {'js-domain': domain, 'js-api-prefix': prefix, timeout} = settings
   const permissions = knownPermissions.get(settings) ?? new Permissions(settings)
   knownPermissions.set(settings, permissions)
@@ -311,7 +300,6 @@ export function createApi(
     prefix: prefix?.value,
     timeout: timeout.value,
     permissions,
-    addHint,
   })
 }
 

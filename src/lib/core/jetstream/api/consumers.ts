@@ -15,7 +15,7 @@ export async function pickBoth(
   args: {stream?: string; consumer?: string},
   options: PickOptions,
 ) {
-  const stream = await pickStream(api, args.stream, {...options, consumer: args.consumer})
+  const stream = await pickStream(api, args.stream, options)
   return {stream, consumer: await pickConsumer(api, stream, args.consumer, options)}
 }
 
@@ -30,7 +30,7 @@ export async function pickConsumerInfo(
   options: PickOptions,
   request: typeof consumerInfo = consumerInfo,
 ) {
-  const stream = await pickStream(api, args.stream, {...options, consumer: args.consumer})
+  const stream = await pickStream(api, args.stream, options)
   const {name: consumer, answer} = await findConsumer(api, stream, args.consumer, options)
   return {
     stream,

@@ -1,23 +1,19 @@
-import {describeError, MissingArgument, NotFoundError} from '../../base/errors.ts'
+import {MissingArgument, NotFoundError} from '../../base/errors.ts'
 import type {Integer} from '../../base/integers.ts'
 import type {Json} from '../../base/json.ts'
 import {parseCount} from '../../base/units.ts'
 import {Args, Flags} from '../../flags/flags.ts'
-import {askText, pickName, pickOtherName} from '../../output/prompt/ask.ts'
 import {shouldAsk} from '../../output/prompt/questions.ts'
-import {printHint} from '../../output/stdout.ts'
-import {isNotFound, isOffline, type JetStreamApi} from './api.ts'
-import {checkName, isName, isSystemStream} from './name.ts'
+import {ifOnline, type JetStreamApi} from './api.ts'
+import {checkName, isSystemStream} from './name.ts'
 
 export type PickOptions = {
-  /** Whether a list may be offered. */
+  /** Whether a list may be offered if no name is given. */
   select?: boolean
   /** Offer the streams of buckets and object stores, too. */
   all?: boolean
-  /** Check whether the given name exists, even without a list. */
+  /** Check whether the given name exists. */
   mustExist?: boolean
-  /** The consumer argument, for the hint that stream and consumer are swapped. */
-  consumer?: string
 }
 
 /** The flag `--all` of commands that ask for confirmation. */
@@ -41,8 +37,7 @@ export const pickOptions = (flags: {
 })
 
 /**
- * Returns the given stream, or one selected from a list. In a terminal, the list is also offered if
- * the given stream does not exist.
+ * Returns the given stream, or else one selected from a list.
  *
  * @throws UsageError if there is neither a name nor a terminal; ApiError if the stream does not
  *   exist
@@ -91,38 +86,20 @@ export function findConsumer(
 async function find(
   kind: 'stream' | 'consumer',
   name: string | undefined,
-  {select = true, mustExist, consumer}: PickOptions,
+  {select = true, mustExist}: PickOptions,
   infoSubject: string,
   api: JetStreamApi,
   list: () => Promise<string[]>,
 ): Promise<Found> {
-  const canAsk = select && shouldAsk(name ? 'optional' : 'required')
-  const title = kind === 'stream' ? 'Stream' : 'Consumer'
   if (name) {
     checkName(kind, name)
-    if (!canAsk && !mustExist) return {name}
-    try {
-      const asking = mustExist ? api : api.asOptional
-      return {
-        name,
-        answer: await asking.ifPermitted((api) => api.request(`${infoSubject}.${name}`)),
-      }
-    } catch (error) {
-      // Offline streams and consumers can be deleted.
-      if (isOffline(error)) return {name}
-      if (!canAsk || !isNotFound(error)) throw error
-
-      const names = (await list()).sort()
-      if (names.length === 0) throw error
-      await showHint(api, error, name, consumer)
-      const question = `${title} ${name} was not found. Select a ${title}`
-      const other = await pickOtherName(question, name, names)
-      if (other === undefined) throw error
-      return {name: other}
-    }
+    if (!mustExist) return {name}
+    // Offline streams and consumers can be deleted.
+    const answer = await api.ifPermitted((api) => ifOnline(api.request(`${infoSubject}.${name}`)))
+    return {name, answer}
   }
 
-  if (!canAsk) {
+  if (!select || !shouldAsk('required')) {
     throw new MissingArgument(
       `missing argument ${kind.toUpperCase()}`,
       `pass a ${kind} name; \`nats ${kind} ls\` lists them`,
@@ -131,20 +108,8 @@ async function find(
 
   const names = (await list()).sort()
   if (names.length === 0) throw new NotFoundError(`there are no ${kind}s`)
-  return {name: await pickName(`Select a ${title}`, names)}
-}
-
-/** Prints the hint that a script gets for a name that was not found. */
-async function showHint(api: JetStreamApi, error: unknown, name: string, consumer = '') {
-  // A script fails at the request for the consumer, whose error has both names.
-  const withConsumer =
-    isName(consumer) &&
-    (await api.asOptional.request(`CONSUMER.INFO.${name}.${consumer}`).catch((other) => other))
-  const failure = isNotFound(withConsumer) ? withConsumer : error
-
-  await api.addHint?.(failure)
-  const {hint} = describeError(failure)
-  if (hint) await printHint(hint)
+  const {pickName} = await import('../../output/prompt/ask.ts')
+  return {name: await pickName(`Select a ${kind === 'stream' ? 'Stream' : 'Consumer'}`, names)}
 }
 
 /**
@@ -153,6 +118,7 @@ async function showHint(api: JetStreamApi, error: unknown, name: string, consume
  * @param answer the flag or argument that replaces the prompt
  */
 export async function askSequence(question: string, answer: string): Promise<Integer> {
+  const {askText} = await import('../../output/prompt/ask.ts')
   const check = (text: string) => (parseCount(text) ? undefined : 'enter a sequence, starting at 1')
   return parseCount(await askText(question, answer, '', check))!
 }
@@ -162,7 +128,7 @@ export const all = Flags.boolean({
   summary: 'Include the streams of key-value buckets and object stores',
 })
 
-export const noSelect = Flags.boolean({summary: 'Do not prompt for a stream if it is not found'})
+export const noSelect = Flags.boolean({summary: 'Do not prompt for a name that is omitted'})
 
 export const streamArg = Args.string({description: 'Stream name; prompts in a terminal if omitted'})
 

@@ -11,14 +11,15 @@ const readReplicas = (config?: Placed): number => config?.num_replicas || 1
  * the account do not tell, because they count each stream once.
  *
  * @param streams all of the account, including this one if it exists
- * @param choose between the rules that a server may have: by default the milder one
+ * @param rule some versions count too few replicas. They may accept a `mild` size, and certainly an
+ *   `accepted` one. With a `strict` size, all replicas really fit into the account.
  */
 export function findReservable(
   account: AccountInfo,
   version: string,
   config: Placed,
   streams: Placed[],
-  choose = Math.max,
+  rule: 'mild' | 'accepted' | 'strict' = 'mild',
 ): number {
   const tier = findTier(account, config)
   const kind = findStorageKind(config)
@@ -34,13 +35,15 @@ export function findReservable(
   const findFree = (countCopies: (one: Placed) => number) =>
     limit - others.reduce((sum, one) => sum + readSize(one) * countCopies(one), 0)
 
+  const strict = Math.floor(findFree(count) / count(config))
   if (!serverHas(version, 'limitsPerReplica') || serverHas(version, 'countsOwnReplicas')) {
-    return Math.max(0, Math.floor(findFree(count) / count(config)))
+    return Math.max(0, strict)
   }
 
   // Server 2.10 counts other streams with the replicas of this one, and what this one adds once.
   const before = streams.find(({name}) => name === config.name)
   const old = findFree(() => count(config)) - readSize(before) * (count(before) - 1)
   const later = serverHas(version, 'mayCountOtherReplicas') ? findFree(count) : old
-  return Math.max(0, choose(old, later))
+  if (rule === 'mild') return Math.max(0, old, later)
+  return Math.max(0, Math.min(old, later, rule === 'strict' ? strict : Infinity))
 }

@@ -1,4 +1,4 @@
-import {CliError, ExitCode} from '../../base/errors.ts'
+import {CliError, describeError, ExitCode} from '../../base/errors.ts'
 import type {Integer} from '../../base/integers.ts'
 import type {Json} from '../../base/json.ts'
 import {bytes} from '../../output/human.ts'
@@ -13,7 +13,7 @@ const DEFAULT_MAX_PAYLOAD = 1024 * 1024
 /** For the other parts of a response, such as the configuration of a stream, or headers. */
 const RESERVED_SHARE = 1 / 16
 
-const getMaxPayload = ({connection}: JetStreamApi): number =>
+export const getMaxPayload = ({connection}: JetStreamApi): number =>
   connection.info?.max_payload ?? DEFAULT_MAX_PAYLOAD
 
 /** The bytes of the largest list or body with which a response stays below `max_payload`. */
@@ -63,11 +63,21 @@ export async function requestLarge<T extends object = Json>(
     return await api.request<T>(subject, payload, api.timeout, false)
   } catch (error) {
     if (!(error instanceof CliError) || error.exitCode !== ExitCode.Timeout) throw error
-    const limit = bytes(getMaxPayload(api))
-    throw new LargeResponseError(error.message, {
-      exitCode: ExitCode.Timeout,
-      hint: `the response may be larger than max_payload (${limit}), which closes a leaf node connection: ${remedy}, or connect to a server of the stream`,
-      cause: error,
-    })
+    throw toLargeResponseError(api, error, 'the response', remedy)
   }
+}
+
+/** @param cause the timeout of the request */
+export function toLargeResponseError(
+  api: JetStreamApi,
+  cause: unknown,
+  what: string,
+  remedy: string,
+): LargeResponseError {
+  const limit = bytes(getMaxPayload(api))
+  return new LargeResponseError(describeError(cause).message, {
+    exitCode: ExitCode.Timeout,
+    hint: `${what} may be larger than max_payload (${limit}), which closes a leaf node connection: ${remedy}, or connect to a server of the stream`,
+    cause,
+  })
 }

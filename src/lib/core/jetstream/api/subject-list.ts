@@ -26,7 +26,7 @@ export type SubjectList = {
   info: StreamInfo
   /** The number of subjects that match the filter. */
   total: number
-  /** Undefined if the list may be too large for a response. */
+  /** All of them, or undefined if the list may be too large for a response. */
   subjects?: Subject[]
 }
 
@@ -45,13 +45,13 @@ export async function requestSubjects(
   filter = '>',
 ): Promise<SubjectList> {
   const name = typeof stream === 'string' ? stream : stream.config.name
-  const listFrom = (offset: number) => requestPage(api, name, filter, offset)
-  if (!hasWildcard(filter)) return listFrom(0)
-  if (typeof stream !== 'string' && isSmall(api, stream)) return listFrom(0)
+  const listAll = () => readPages((offset) => requestPage(api, name, filter, offset))
+  if (!hasWildcard(filter)) return listAll()
+  if (typeof stream !== 'string' && isSmall(api, stream)) return listAll()
 
-  let page = await listFrom(AFTER_LAST)
+  let page = readPage(await requestPage(api, name, filter, AFTER_LAST))
   if (page.total <= page.subjects.length) return page
-  if (isSmall(api, page.info)) return listFrom(0)
+  if (isSmall(api, page.info)) return listAll()
 
   // The first sample fits whatever the length of its subjects is.
   const first = Math.ceil(getResponseLimit(api) / MAX_SUBJECT_LENGTH)
@@ -67,7 +67,7 @@ export async function requestSubjects(
 
 /** The information about a stream, and the number of its subjects that match a filter. */
 export async function countSubjects(api: JetStreamApi, stream: string, filter: string) {
-  const {info, total} = await requestPage(api, stream, filter, AFTER_LAST)
+  const {info, total} = readPage(await requestPage(api, stream, filter, AFTER_LAST))
   return {info, total}
 }
 
@@ -81,12 +81,18 @@ export async function requestAllSubjects(
   info: StreamInfo,
   filter: string,
 ): Promise<Subject[]> {
+  return (await readPages((offset) => requestUnknownSize(api, info, filter, offset))).subjects
+}
+
+async function readPages(request: (offset: number) => Promise<Json>): Promise<Page> {
+  let info!: StreamInfo
   const {items} = await collectPages<Subject>(async (offset) => {
-    const answer = await requestUnknownSize(api, info, filter, offset)
-    const {total, subjects} = readPage(answer)
-    return {total, limit: answer.limit, offset, subjects}
+    const answer = await request(offset)
+    const page = readPage(answer)
+    if (offset === 0) info = page.info
+    return {total: page.total, limit: answer.limit, offset, subjects: page.subjects}
   }, 'subjects')
-  return items
+  return {info, total: items.length, subjects: items}
 }
 
 function requestUnknownSize(
@@ -115,9 +121,9 @@ function estimateSize({total, subjects}: Page): number {
   return size + (total - subjects.length) * average * LENGTH_MARGIN
 }
 
-async function requestPage(api: JetStreamApi, stream: string, filter: string, offset: number) {
+function requestPage(api: JetStreamApi, stream: string, filter: string, offset: number) {
   checkName('stream', stream)
-  return readPage(await api.request(`STREAM.INFO.${stream}`, {offset, subjects_filter: filter}))
+  return api.request(`STREAM.INFO.${stream}`, {offset, subjects_filter: filter})
 }
 
 function readPage(answer: Json): Page {

@@ -26,8 +26,8 @@ export class AccountDefaults {
   private readonly api: JetStreamApi
   private reading: Promise<AccountInfo | undefined> | undefined
   private readonly planned: Placed[] = []
-  /** The bytes that the streams need which will be passed later, by their names. */
-  readonly upcoming = new Map<string, number>()
+  /** The streams that will be passed later. One without a size limit needs room for `stored` bytes. */
+  readonly upcoming = new Map<string, {config: Placed; stored?: number}>()
 
   constructor(api: JetStreamApi) {
     this.api = api
@@ -71,20 +71,22 @@ export class AccountDefaults {
     return chosen
   }
 
-  /** A size takes an equal share of what is free, and leaves at least one share to others. */
+  /** The usual size, but at most half of the free storage. Upcoming streams get equal shares. */
   private async chooseSize(account: AccountInfo, config: Placed, stored: number) {
-    const {limits, streams = 0} = findTier(account, config)
+    const {limits} = findTier(account, config)
     const preferred = config.max_bytes ?? 0
     if (preferred <= 0 && !limits?.max_bytes_required) return undefined
 
     const wanted = preferred > 0 ? preferred : Math.max(DEFAULT_MAX_BYTES, 2 * stored)
     const perStream = limits?.[`${findStorageKind(config)}_max_stream_bytes`] ?? 0
     const allowed = perStream > 0 ? least(wanted, perStream) : wanted
-    const unused = Number(limits?.max_streams ?? 0) - Number(streams) - this.planned.length
-    const shares = Math.max(unused, this.upcoming.size + 2)
-    const needed = [...this.upcoming.values()].reduce((sum, size) => sum + size, stored)
-    const free = await this.readFree(account, config, needed + shares * Number(allowed))
-    const share = (free - needed) / shares
+    const competes = ({config: other}: {config: Placed}) =>
+      !(Number(other.max_bytes) > 0) &&
+      findTier(account, other) === findTier(account, config) &&
+      findStorageKind(other) === findStorageKind(config)
+    const shares = [...this.upcoming.values()].filter(competes).length + 2
+    const free = await this.readFree(account, config, stored + shares * Number(allowed))
+    const share = (free - stored) / shares
     const size = stored + (share > MIB ? Math.floor(share / MIB) * MIB : Math.ceil(share))
     // Servers read 0 as no limit.
     return greatest(size > 0 && size < allowed ? size : allowed, stored)
@@ -99,8 +101,12 @@ export class AccountDefaults {
 
     const {findReservable} = await import('../api/reservation.ts')
     const version = await jetstreamVersion(api)
+    const upcoming = [...this.upcoming.values()].map(({config, stored = 0}) => ({
+      ...config,
+      max_bytes: greatest(config.max_bytes ?? 0, stored),
+    }))
     const findBeside = (streams: Placed[]) =>
-      findReservable(account, version, config, [...streams, ...planned])
+      findReservable(account, version, config, [...streams, ...planned, ...upcoming], 'strict')
 
     // The account reports the sum of all size limits, but not how many replicas each of them has.
     const reserved = findTier(account, config)[`reserved_${findStorageKind(config)}`]

@@ -1,10 +1,12 @@
+import {followsGoClient} from '../../base/compat.ts'
 import {CliError, ExitCode, UsageError} from '../../base/errors.ts'
 import {isObject, type Json} from '../../base/json.ts'
 import {isNewerThanKnown, NEWEST_SERIES} from '../../base/server-versions.ts'
 import {parseDocument} from '../../documents/json-file.ts'
 import {dryRunFlag, Flags, force, globalFlags, textFlag} from '../../flags/flags.ts'
 import {readNamedFile} from '../../os/files.ts'
-import {isInputTerminal, isOutputTerminal} from '../../output/terminal.ts'
+import {shouldAsk} from '../../output/prompt/questions.ts'
+import {isOutputTerminal} from '../../output/terminal.ts'
 import {writeWarning} from '../../output/warning.ts'
 import {ApiError, type JetStreamApi} from '../api/api.ts'
 import {
@@ -16,6 +18,7 @@ import {
 import {ErrorCode} from '../api/error-codes.ts'
 import {jetstreamVersion, newerThan} from '../api/requirements.ts'
 import type {StreamConfig} from '../api/streams.ts'
+import {CONSUMER_FIELDS} from '../config/consumer-fields.ts'
 import {
   checkConfig,
   configNeeds,
@@ -59,7 +62,9 @@ export function wantsEditor(given: Set<string>, interactive?: boolean): boolean 
   const other = ['all', 'force', ...Object.keys(globalFlags)]
   return (
     interactive ??
-    (isInputTerminal() && isOutputTerminal() && [...given].every((name) => other.includes(name)))
+    (shouldAsk('optional') &&
+      isOutputTerminal() &&
+      [...given].every((name) => other.includes(name)))
   )
 }
 
@@ -67,9 +72,10 @@ export function wantsEditor(given: Set<string>, interactive?: boolean): boolean 
  * Help text of both commands.
  *
  * @param names the fields that mark a file as a complete configuration
+ * @param exception from the rule for missing fields
  */
-export const changeDescription = (names: string) =>
-  `Only settings given by flags are changed. A file with the ${names} replaces the whole configuration, and missing fields get the server's defaults. Any other file changes only the fields it contains; null removes a field. --dry-run exits with code 10 if there are differences, otherwise with 0. The server cannot refuse an outdated edit, so one of two simultaneous edits can be lost.`
+export const changeDescription = (names: string, exception = '') =>
+  `Only settings given by flags are changed. A file with the ${names} replaces the whole configuration, and missing fields get the server's defaults${exception}. Any other file changes only the fields it contains; null removes a field. --dry-run exits with code 10 if there are differences, otherwise with 0. The server cannot refuse an outdated edit, so one of two simultaneous edits can be lost.`
 
 /** A stream or consumer to edit. */
 export type ChangedAsset<T> = {
@@ -206,7 +212,8 @@ export function overlay<T extends Json>(
 
   for (const name of names) config[name] = before[name]
   // `apply` allows direct gets for a file without this field, and `add` does not.
-  if (!('allow_direct' in file)) config.allow_direct = before.allow_direct
+  const keepsDirect = !('allow_direct' in file) && !(isWhole && followsGoClient())
+  if (keepsDirect) config.allow_direct = before.allow_direct
   if (isWhole || 'metadata' in file) {
     config.metadata = {...serverMetadata(before), ...(file.metadata as object | undefined)}
   }
@@ -228,6 +235,8 @@ export type ConfigFile = {
   config: Json
   /** The name beside the `config` of the file. */
   name?: string
+  /** The stream of a consumer, if the file names it. */
+  stream?: string
 }
 
 /**
@@ -240,18 +249,33 @@ export function readConfigFile(path: string, fields: Fields): ConfigFile {
   const document = parseDocument(name, readNamedFile(path, {name}), undefined, ExitCode.Usage)
   if (!isObject(document)) throw new UsageError(`${name} is not a JSON object`)
 
-  const written = isObject(document.config) ? document.config : document
+  // The files of consumers may name their stream, like the requests of the API.
+  const {stream_name: stream, ...rest} = document
+  const hasStream = fields === CONSUMER_FIELDS && typeof stream === 'string'
+  const flat = hasStream ? rest : document
+  const written = isObject(document.config) ? document.config : flat
   const {config, dropped} = dropIgnoredFields(written, fields)
   if (dropped.length > 0) {
     writeWarning(`${name}: unknown fields are ignored, as in the Go client: ${dropped.join(', ')}`)
   }
 
-  const hasName = written !== document && typeof document.name === 'string'
+  const hasName = written !== flat && typeof document.name === 'string'
   return {
     path,
     config: withoutServerMetadata(normalise(config, fields)),
     name: hasName ? (document.name as string) : undefined,
+    // The output of `consumer info --json` can be used for any stream.
+    stream: hasStream && written === flat && !followsGoClient() ? stream : undefined,
   }
+}
+
+/** @throws UsageError if the file of a consumer is for another stream */
+export function checkStreamOfFile(file: ConfigFile | undefined, stream: string): void {
+  if (!file?.stream || file.stream === stream) return
+  throw new UsageError(
+    `--config: ${file.path}: stream_name is ${file.stream}, but the stream is ${stream}`,
+    'correct or remove stream_name',
+  )
 }
 
 /** "invalid JSON": the error of servers 2.12 and newer for an unknown field. */

@@ -18,6 +18,7 @@ import {DryRun} from './refusals/dry-run.ts'
 export type Reporter = {
   show(text: Text, flags: LossFlags): void
   withTarget(text: string): string
+  isWatched(): boolean
   announceLoss(
     plan: LossPlan & {replacement?: Replacement},
     flags: LossFlags,
@@ -33,7 +34,7 @@ export type Plan = {
   forecast: Forecast
 }
 
-/** The result of `add` and `copy`. */
+/** The result of `add` and `copy`. `isNew` is only false if it is known to have existed. */
 export type Added<Info> = {info: Info; isNew: boolean; isChanged?: boolean}
 
 /** @param title `Stream ORDERS` */
@@ -99,16 +100,3 @@ export async function reviewEdit(
 /** The differences that remain when the server has set the fields that it derives. */
 export const keepEffective = (requested: Difference[], effective: Difference[]): Difference[] =>
   requested.filter(({field}) => effective.some((one) => one.field === field))
-
-/**
- * Whether a stream or consumer is younger than a request. Servers do not say whether it existed.
- *
- * @param started from `performance.now()`
- */
-export function isCreatedSince(
-  {created = '', ts}: {created?: string; ts?: string},
-  started: number,
-) {
-  const age = (ts ? Date.parse(ts) : Date.now()) - Date.parse(created)
-  return age <= performance.now() - started + 1
-}

@@ -22,7 +22,6 @@ import {readStreamForFilters} from './plausibility.ts'
 import {
   type Added,
   type Edited,
-  isCreatedSince,
   keepEffective,
   type Reporter,
   reviewAddition,
@@ -44,8 +43,9 @@ export async function addConsumer(
   flags: LossFlags,
 ): Promise<Added<ConsumerInfo>> {
   const {stream, assumesDefaults} = given
-  const started = performance.now()
-  const created = flags['dry-run'] ? undefined : await tryToCreate(api, given)
+  // The response to a creation does not show whether the consumer existed.
+  const looksFirst = flags['dry-run'] || reporter.isWatched() || assumesDefaults
+  const created = looksFirst ? undefined : await tryToCreate(api, given)
   const [existing, parent] = await Promise.all([
     created ? undefined : findExisting(api, given),
     readStreamForFilters(api, stream, given.config),
@@ -69,7 +69,7 @@ export async function addConsumer(
     replacement: existing && isChanged ? toReplacement(api, wanted, existing, found) : undefined,
   }
   const announcement = await reviewAddition(reporter, api, plan, flags)
-  if (created) return {info: created, isNew: isCreatedSince(created, started)}
+  if (created) return {info: created, isNew: true}
 
   const info = await create(api, wanted, announcement, assumesDefaults)
   return {info, isNew: !existing, isChanged}

@@ -1,11 +1,12 @@
 // Creates and edits streams and buckets, in the steps that review.ts lists.
 import {Exit, ExitCode} from '../../base/errors.ts'
+import type {Json} from '../../base/json.ts'
 import {writeWarning} from '../../output/warning.ts'
 import {ifFound, type JetStreamApi, withErrorPrefix} from '../api/api.ts'
 import type {Announcement, LossFlags} from '../api/destructive/announcement.ts'
 import {isAnsweredByConnected} from '../api/requirements.ts'
 import {type StreamConfig, type StreamInfo, streamInfo} from '../api/streams.ts'
-import {differences} from '../config/fields.ts'
+import {differences, isZero, sameValue} from '../config/fields.ts'
 import {deriveStream} from '../config/stream-fields.ts'
 import {ifSuccessful} from '../hints/failure.ts'
 import {forecastLoss, forecastNewStream} from '../loss/forecast.ts'
@@ -16,7 +17,6 @@ import {look} from './refusals/dry-run.ts'
 import {
   type Added,
   type Edited,
-  isCreatedSince,
   keepEffective,
   type Reporter,
   reviewAddition,
@@ -41,7 +41,8 @@ export async function addStream(
   const title = formatTitle(given)
   const {name: stream, sources, max_bytes: size = -1} = given.config
   const isDry = flags['dry-run']
-  const existing = await findExisting(api, given.config, isDry)
+  const isReported = reporter.isWatched() || given.assumesDefaults
+  const existing = await findExisting(api, given.config, isDry, isReported)
   // Clusters before 2.15 do not respond if a stream with sources is created again.
   const isKept = existing && (isDry || (sources?.length && !isAnsweredByConnected(api)))
   if (isKept) {
@@ -71,18 +72,21 @@ export async function addStream(
   const announcement = await reviewAddition(reporter, api, plan, flags)
   if (isKept) return {info: existing, isNew: false}
 
-  const started = performance.now()
-  const info = await createStream(api, {...given, config}, announcement)
-  const isNew = isCreatedSince(info, started)
+  const {info, isExisting} = await createStream(api, {...given, config}, announcement)
+  const isNew = !existing && !isExisting
   // Servers without a cluster omit their name after a change.
   return {info: given.bucket && !info.cluster ? await readAgain(api, info) : info, isNew}
 }
 
-/** Only a new stream with a mirror or sources can delete something, so others are not looked for. */
-function findExisting(api: JetStreamApi, config: StreamConfig, isDry = false) {
+/**
+ * Only a new stream with a mirror or sources can delete something. Others are looked for if the
+ * user is told whether they existed: servers claim to have created a stream in both cases.
+ */
+function findExisting(api: JetStreamApi, config: StreamConfig, isDry = false, isReported = false) {
   const find = (api: JetStreamApi) => ifFound(streamInfo(api, config.name))
   if (isDry) return look(`Stream ${config.name}`, find(api.asOptional))
-  return listOrigins(config).length > 0 ? api.safetyCheck(find) : undefined
+  if (listOrigins(config).length > 0) return api.safetyCheck(find)
+  return isReported ? ifSuccessful(streamInfo(api.asOptional, config.name)) : undefined
 }
 
 const readAgain = async (api: JetStreamApi, info: StreamInfo): Promise<StreamInfo> =>
@@ -99,24 +103,33 @@ export async function editStream(
   api: JetStreamApi,
   existing: StreamInfo,
   given: WantedStream,
-  flags: LossFlags & {interactive?: boolean},
+  flags: LossFlags & {interactive?: boolean; file?: object},
 ): Promise<Edited<StreamInfo>> {
   const {config: before} = existing
   const title = formatTitle(given)
   const fields = getFields(given)
-  const after = deriveStream(await keepChosen(api.asOptional, given, before), before)
+  const wanted = await keepChosen(api.asOptional, given, before)
+  const derived = deriveStream(wanted, before)
+  const after = {...derived, ...pickNamed(before, wanted, flags.file !== undefined)}
   const found = keepEffective(
     differences(before, given.config, fields),
     differences(before, after, fields),
   )
   if (found.length === 0) {
-    warnOfIgnored(title, {before, sent: given.config, saved: before, fields})
+    // In the API, a window of 0 is the default, and not the end of duplicate detection.
+    const sent = {duplicate_window: given.config.duplicate_window}
+    warnOfIgnored(title, {before, sent, saved: before, fields})
     return {info: existing, differences: []}
   }
 
   const operation = {kind: 'stream', stream: before.name, action: 'update', before, after} as const
   const [forecast, orphans] = await Promise.all([
-    forecastLoss(api, title, operation, flags.interactive ? undefined : existing),
+    forecastLoss(
+      api,
+      title,
+      {...operation, after: derived},
+      flags.interactive ? undefined : existing,
+    ),
     findOrphans(api, title, existing, after),
   ])
   const plan = {
@@ -135,6 +148,16 @@ export async function editStream(
     ? await updateSubjects(api, before, after, announcement)
     : await updateAndRead(api, before, {...given, config: after}, announcement)
   return {info, differences: found, forecast, announcement}
+}
+
+/**
+ * The changes that are sent even if the server is expected to replace them: it may accept or refuse
+ * them. Generated files have zero values for all that is not set, so these name nothing.
+ */
+function pickNamed(before: StreamConfig, wanted: StreamConfig, isFromFile: boolean): Json {
+  const isNamed = ([field, value]: [string, unknown]) =>
+    !sameValue(value, before[field]) && !(isFromFile && isZero(value))
+  return Object.fromEntries(Object.entries(wanted).filter(isNamed))
 }
 
 async function updateAndRead(

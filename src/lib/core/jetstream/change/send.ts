@@ -32,13 +32,14 @@ import {formatTitle, getFields, type OpenField, type WantedStream} from './wante
 /**
  * Creates a stream. An existing one with the same configuration is left unchanged.
  *
+ * @returns `isExisting` only if a refusal has shown that
  * @throws CliError if the server is too old for the configuration, or (8) if the name is in use
  */
 export async function createStream(
   api: JetStreamApi,
   wanted: WantedStream,
   announcement: Announcement,
-): Promise<StreamInfo> {
+): Promise<{info: StreamInfo; isExisting: boolean}> {
   const {config, open} = wanted
   const fields = getFields(wanted)
   checkName('stream', config.name)
@@ -58,7 +59,7 @@ export async function createStream(
   if (error && isEmpty) await deleteStream(api, config.name, announcement)
   if (error) throw error
   if (!isExisting) warnOfIgnored(formatTitle(wanted), outcome)
-  return info
+  return {info, isExisting}
 }
 
 /** The open field that another value can correct, by the error of the server. */

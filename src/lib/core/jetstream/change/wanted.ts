@@ -17,6 +17,8 @@ export type WantedStream = {
   open?: OpenField[]
   /** Set if the user knows the stream as a bucket. */
   bucket?: BucketKind
+  /** Whether nobody chose the defaults, so that a note lists them if the stream is new. */
+  assumesDefaults?: boolean
 }
 
 export type WantedConsumer = {

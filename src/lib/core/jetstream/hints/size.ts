@@ -59,7 +59,7 @@ async function findRoom(failure: Failure, config: StreamConfig): Promise<Room | 
   const perStream = Number(limits?.[`${kind}_max_stream_bytes`] ?? 0)
   const stored = Number((own ?? (failure.payload as Backup)).state?.bytes ?? 0)
   const free =
-    version && streams ? findReservable(account, version, config, streams, Math.min) : undefined
+    version && streams ? findReservable(account, version, config, streams, 'accepted') : undefined
   const files = version && countsFiles(failure, config, version) ? stored + METADATA_BYTES : 0
 
   return {

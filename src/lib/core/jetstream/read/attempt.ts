@@ -9,12 +9,14 @@ import type {Receiver} from '../../wire/receiver.ts'
 import type {Frame} from '../../wire/scanner.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import {isOutage} from '../api/outage.ts'
+import {mayCrossLeaf} from '../api/response-size.ts'
 import {isBucket, type SequenceRange, streamServerHas} from '../api/stream-state.ts'
 import {mayEndWithGap, searchNewestSequence} from './last.ts'
 import {BATCH, type Mode, OrderedConsumer, type OrderedReader} from './ordered.ts'
+import {checkMessageSize, OversizedMessageError} from './oversized.ts'
 import type {Start} from './position.ts'
 import type {Delivery} from './protocol/delivery.ts'
-import type {ReadSession} from './session.ts'
+import {ReadSession} from './session.ts'
 import {isBehind, reachedEnd, type Slice} from './slice.ts'
 import {HEARTBEAT_MS} from './temporary.ts'
 
@@ -99,7 +101,9 @@ export async function readWithConsumers(session: ReadSession, slice: Slice, rece
       plan.fallback = 'pulls'
     }
 
-    const outcome = await new Attempt(session, slice, receiver, plan).run()
+    const {position} = session
+    const attempt = new Attempt(session, slice, receiver, plan)
+    const outcome = await attempt.run()
     if (outcome.kind === 'done') return session.noteProgress()
     keepsInterest = isInterest && outcome.kind === 'again'
     if (outcome.kind === 'no last') {
@@ -111,10 +115,10 @@ export async function readWithConsumers(session: ReadSession, slice: Slice, rece
       session.hasBegun = true
     }
     if (outcome.kind === 'lost') {
-      // Without a limit of bytes, a run of large messages may have been too much for the server.
-      const isUnlimited = 'lastPerSubject' in plan.start && plan.mode === 'pull'
-      if (isUnlimited) plan.batch = Math.min(plan.batch, Math.max(MIN_BATCH, plan.batch >> 2))
+      reduceBatch(plan)
       await session.recover(outcome.error)
+      const isStuck = attempt.isOpen && session.position === position
+      if (isStuck) await checkNextMessage(session, {...slice, start: plan.start})
     }
     if (outcome.kind !== 'failed') continue
     // A CliError is about a request of the API, which pushing needs too.
@@ -123,6 +127,42 @@ export async function readWithConsumers(session: ReadSession, slice: Slice, rece
 
     plan.mode = 'push'
     plan.fallback = 'denied'
+  }
+}
+
+/** Without a limit of bytes, a run of large messages may have been too much for the server. */
+function reduceBatch(plan: Plan): void {
+  const isUnlimited = 'lastPerSubject' in plan.start && plan.mode === 'pull'
+  if (isUnlimited) plan.batch = Math.min(plan.batch, Math.max(MIN_BATCH, plan.batch >> 2))
+}
+
+/**
+ * To be called if an attempt got no message. Through a leaf node, reads the headers of the next
+ * message to see whether it is too large to arrive.
+ *
+ * @throws OversizedMessageError
+ */
+export async function checkNextMessage(session: ReadSession, slice: Slice): Promise<void> {
+  const {api, stream, state, position, signal: interrupt} = session
+  // With other retention policies, a consumer can delete messages.
+  const allowsConsumer = state ? state.retention === 'limits' : isBucket(stream)
+  if (slice.headersOnly || !allowsConsumer || !mayCrossLeaf(api, state)) return
+
+  const message: Receiver['message'] = (frame, {sequence}) => {
+    checkMessageSize(api, stream, frame, sequence)
+    return true
+  }
+  const headers = {...slice, headersOnly: true, end: slice.end ?? ('pending' as const)}
+  const options = {stream, state, interrupt, isFollowing: false, warn() {}}
+  try {
+    await session.removeConsumers()
+    await ReadSession.run(api, options, (other) => {
+      other.position = position
+      return readWithConsumers(other, headers, {message})
+    })
+  } catch (error) {
+    // The reader itself deals with all other problems.
+    if (error instanceof OversizedMessageError) throw error
   }
 }
 
@@ -166,7 +206,8 @@ class Attempt implements OrderedReader {
   private readonly consumer: OrderedConsumer
   private readonly ended = new AbortController()
   private resolve: (outcome: Outcome) => void = () => {}
-  private isOpen = false
+  /** Whether the consumer exists, and passes on its messages. */
+  isOpen = false
   private isCheckingEnd = false
   /** Whether the user may not check the end with gets. */
   private wasRefused = false

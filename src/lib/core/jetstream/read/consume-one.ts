@@ -15,6 +15,7 @@ export async function consumeOne(
   api: JetStreamApi,
   stream: string,
   query: MessageQuery,
+  {headersOnly = false} = {},
 ): Promise<DirectMessage | undefined> {
   const isLast = 'last_by_subj' in query
   const subject = isLast ? query.last_by_subj : query.next_by_subj
@@ -22,6 +23,7 @@ export async function consumeOne(
     stream,
     subjects: subject ? [subject] : [],
     start: isLast ? {last: true} : {sequence: query.seq},
+    headersOnly,
   })
 
   try {

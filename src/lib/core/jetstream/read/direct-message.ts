@@ -61,8 +61,13 @@ export function readDirectMessage(
  *
  * @throws CliError (7) if there is no such stream, or it does not allow direct gets
  */
-export async function getDirect(api: JetStreamApi, stream: string, query: MessageQuery) {
-  const answer = await askDirect(api, stream, query)
+export async function getDirect(
+  api: JetStreamApi,
+  stream: string,
+  query: MessageQuery,
+  {canRepeat = true} = {},
+) {
+  const answer = await askDirect(api, stream, query, canRepeat)
   const headers = Buffer.from(headerBlock(answer) ?? [])
   const message = readDirectMessage({headers, body: Buffer.from(answer.data)})
   if (message) return message
@@ -72,39 +77,12 @@ export async function getDirect(api: JetStreamApi, stream: string, query: Messag
   throw new CliError(`stream ${stream} refuses a direct get: ${description} (${code})`)
 }
 
-const earlySizes = new WeakMap<MessageQuery, Promise<number | undefined>>()
-
-/** Sends the request of the next `getDirectSize` for this query now, which saves a round trip. */
-export function prepareDirectSize(api: JetStreamApi, stream: string, query: MessageQuery): void {
-  const size = api.ifPermitted((api) => getDirectSize(api, stream, query))
-  earlySizes.set(
-    query,
-    size.catch(() => undefined),
-  )
-}
-
-/**
- * The size of a message's body. The response has no headers (since server 2.12), so it is never above
- * `max_payload`. It is 0 if there is no such message, and undefined if the server is too old.
- */
-export async function getDirectSize(
-  api: JetStreamApi,
-  stream: string,
-  query: MessageQuery,
-): Promise<number | undefined> {
-  const early = earlySizes.get(query)
-  if (earlySizes.delete(query)) return early
-
-  const {headers, data} = await askDirect(api, stream, query, {no_hdr: true})
-  return headers?.code && headers.code !== 404 ? undefined : data.length
-}
-
-function askDirect(api: JetStreamApi, stream: string, query: MessageQuery, options?: object) {
+function askDirect(api: JetStreamApi, stream: string, query: MessageQuery, canRepeat: boolean) {
   const subject = `DIRECT.GET.${stream}`
   // Permissions for keys and objects expect their subject in that of the request.
   return 'last_by_subj' in query && BUCKET_SUBJECT.test(query.last_by_subj)
-    ? api.ask(`${subject}.${query.last_by_subj}`, options)
-    : api.ask(subject, {...query, ...options})
+    ? api.ask(`${subject}.${query.last_by_subj}`, undefined, api.timeout, canRepeat)
+    : api.ask(subject, query, api.timeout, canRepeat)
 }
 
 /** Creates a frame, as if the message had been received by a subscription. */

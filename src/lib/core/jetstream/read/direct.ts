@@ -14,6 +14,7 @@ import type {Frame} from '../../wire/scanner.ts'
 import {tapSubscription} from '../../wire/tap.ts'
 import {Wait} from '../../wire/wait.ts'
 import {streamState} from '../api/stream-state.ts'
+import {checkNextMessage} from './attempt.ts'
 import {readDirectMessage} from './direct-message.ts'
 import {Getter} from './getter.ts'
 import {getNewestSequence} from './last.ts'
@@ -52,6 +53,7 @@ export async function readDirect(session: ReadSession, given: Slice, receiver: R
 
   receiver.ready?.()
   for (;;) {
+    const {position} = session
     const batch = new Batch(session, slice, receiver, isSingle)
     const outcome = await batch.run()
     await receiver.busy
@@ -60,6 +62,7 @@ export async function readDirect(session: ReadSession, given: Slice, receiver: R
     if (outcome instanceof CliError) {
       isSingle ||= api.isForeign && batch.isCutShort
       await recover(session, outcome)
+      if (session.position === position) await checkNextMessage(session, slice)
       continue
     }
 

@@ -8,8 +8,12 @@ import {type MessageQuery, requestMessage} from './stored-message.ts'
 
 const OBJECT_METADATA = /^\$O\.[^.]+\.M\./
 
-/** Whether the size of a message has to be known before it is requested. */
-export function needsSize(api: JetStreamApi, query: MessageQuery, state?: SequenceRange): boolean {
+/** Whether the response with a message could be too large for a leaf node connection. */
+export function mayCloseLeaf(
+  api: JetStreamApi,
+  query: MessageQuery,
+  state?: SequenceRange,
+): boolean {
   const isSmall = 'last_by_subj' in query && OBJECT_METADATA.test(query.last_by_subj)
   return !isSmall && mayCrossLeaf(api, state)
 }
@@ -25,7 +29,7 @@ export async function getMessage(
   query: MessageQuery,
   state?: SequenceRange,
 ) {
-  if (!needsSize(api, query, state)) return requestMessage(api, stream, query)
+  if (!mayCloseLeaf(api, query, state)) return requestMessage(api, stream, query)
   const {LeafGetter} = await import('./leaf-getter.ts')
   return new LeafGetter(api, stream, state).fromLeader(query)
 }
@@ -41,7 +45,7 @@ export async function getFromReplica(
   query: MessageQuery,
   state?: SequenceRange,
 ) {
-  if (!needsSize(api, query, state)) return getDirect(api, stream, query)
+  if (!mayCloseLeaf(api, query, state)) return getDirect(api, stream, query)
   const {LeafGetter} = await import('./leaf-getter.ts')
   return new LeafGetter(api, stream, state).fromReplica(query)
 }

@@ -8,8 +8,8 @@ import {canListDeleted} from '../api/response-size.ts'
 import {type SequenceRange, toSequenceRange} from '../api/stream-state.ts'
 import {readStreamInfo, type StreamInfo} from '../api/streams.ts'
 import {countSubjects} from '../api/subject-list.ts'
-import {type DirectMessage, prepareDirectSize, toReceived} from './direct-message.ts'
-import {getFromReplica, getMessage, needsSize} from './get.ts'
+import {type DirectMessage, toReceived} from './direct-message.ts'
+import {getFromReplica, getMessage, mayCloseLeaf} from './get.ts'
 import type {MessageQuery, StoredMessage} from './stored-message.ts'
 
 /** How often a direct get is sent until it is certain that the stream itself has responded. */
@@ -169,9 +169,8 @@ export async function openGetter(source: StreamSource): Promise<Getter | undefin
  */
 export async function prepareGet(api: JetStreamApi, stream: string, query: MessageQuery) {
   // The users of a stream without direct gets may lack the permission for them.
-  const isEarly = !api.isMinimal && !needsSize(api, query)
+  const isEarly = !api.isMinimal && !mayCloseLeaf(api, query)
   const direct = isEarly ? sendDirect({api, stream}, query) : undefined
-  if (!isEarly && !api.isMinimal) prepareDirectSize(api, stream, query)
   const isNotFound = direct?.then((message) => !message).catch(() => false)
 
   const subject = 'last_by_subj' in query ? query.last_by_subj : undefined

@@ -3,13 +3,20 @@ import {describeError, ExitCode} from '../../base/errors.ts'
 import {type Integer, plus} from '../../base/integers.ts'
 import {isTemporary, type JetStreamApi} from '../api/api.ts'
 import type {Permissions} from '../api/permissions.ts'
-import {fitsResponse, LargeResponseError, mayCrossLeaf} from '../api/response-size.ts'
+import {
+  fitsResponse,
+  LargeResponseError,
+  mayCrossLeaf,
+  toLargeResponseError,
+} from '../api/response-size.ts'
 import {isBucket, type SequenceRange, streamState} from '../api/stream-state.ts'
 import {countSubjects} from '../api/subject-list.ts'
 import {consumeOne} from './consume-one.ts'
-import {type DirectMessage, getDirect, getDirectSize} from './direct-message.ts'
+import {type DirectMessage, getDirect} from './direct-message.ts'
+import {checkMessageSize} from './oversized.ts'
 import {
   BASE64_GROWTH,
+  describeQuery,
   type MessageQuery,
   requestMessage,
   type StoredMessage,
@@ -20,6 +27,10 @@ import {
  * thousands of gets would overload the cluster.
  */
 const MAX_NEEDLESS_CONSUMERS = 20
+/** Up to this size, getting a message again from the leader costs less than confirming it. */
+const SMALL_BYTES = 8 * 1024
+/** If this many average messages exceed `max_payload`, some are likely to be close to it. */
+const FEW_MESSAGES = 4
 
 /** What a command knows about a stream. */
 type Known = {
@@ -34,8 +45,7 @@ type Found = {message?: DirectMessage}
 
 /**
  * Gets messages through a leaf node, whose connection is closed by a response above `max_payload`.
- * The leader's response is base64, and a direct get adds headers, so the size of a message is found
- * out first, and decides how it is read.
+ * The leader's response is base64, a direct get adds a few headers, and a consumer adds nothing.
  */
 export class LeafGetter {
   private readonly api: JetStreamApi
@@ -58,13 +68,9 @@ export class LeafGetter {
 
   /** Like `getDirect`. */
   async fromReplica(query: MessageQuery): Promise<DirectMessage | undefined> {
-    const {api, stream} = this
-    if (this.mayBeLarge(query, 1) && this.allowsConsumer) {
-      const size = await getDirectSize(api, stream, query)
-      const found = size && !fitsResponse(api, size) ? await this.consume(query) : undefined
-      if (found) return found.message
-    }
-    return getDirect(api, stream, query)
+    if (!this.mayBeLarge(query, 1)) return getDirect(this.api, this.stream, query)
+    const found = this.hasLargeMessages ? await this.consume(query) : undefined
+    return (found ?? (await this.getOnce(this.api, query))).message
   }
 
   /** Like `requestMessage`. */
@@ -73,15 +79,19 @@ export class LeafGetter {
     this.state ??= await this.readState()
     if (!this.mayBeLarge(query, BASE64_GROWTH)) return requestMessage(api, stream, query)
 
-    const size = await this.ifDirect((api) => getDirectSize(api, stream, query))
     // The leader may have a message that the replica lacks.
-    if (size === 0) return this.requestOnce(query)
-    if (size !== undefined && this.fitsBase64(size)) return requestMessage(api, stream, query)
-
-    const message = (await this.readUnencoded(query, size))?.message
+    const message = (await this.readUnencoded(query))?.message
     if (!message) return this.requestOnce(query)
-    if (this.fitsBase64(message.frame.chunk.length)) return requestMessage(api, stream, query)
-    return this.confirm(query, message)
+
+    const size = message.frame.chunk.length
+    const isFromMirror = message.stream !== stream
+    if (!isFromMirror && this.state?.isSingle) return toStored(message)
+    if (this.fitsBase64(size) && (size <= SMALL_BYTES || isFromMirror)) {
+      return requestMessage(api, stream, query)
+    }
+
+    const own = isFromMirror ? (await this.consume(query))?.message : message
+    return own ? this.confirm(query, own) : this.requestOnce(query)
   }
 
   /** Undefined if the user may not ask for it, or it is not imported. */
@@ -108,6 +118,12 @@ export class LeafGetter {
     return isNewer || !fitsResponse(api, Number(state.bytes) * growth)
   }
 
+  /** Whether the headers of a direct get could be too much. Otherwise that is the cheapest way. */
+  private get hasLargeMessages(): boolean {
+    const {bytes = 0, messages = 0} = this.state ?? {}
+    return !fitsResponse(this.api, (FEW_MESSAGES * Number(bytes)) / Math.max(1, Number(messages)))
+  }
+
   private fitsBase64(size: number): boolean {
     return fitsResponse(this.api, size * BASE64_GROWTH)
   }
@@ -118,14 +134,25 @@ export class LeafGetter {
   }
 
   /** Undefined if neither a direct get nor a consumer is possible. */
-  private async readUnencoded(query: MessageQuery, size = 0): Promise<Found | undefined> {
-    const {stream} = this
-    const get = () => this.ifDirect(async (api) => ({message: await getDirect(api, stream, query)}))
-    if (!fitsResponse(this.api, size)) return (await this.consume(query)) ?? get()
+  private async readUnencoded(query: MessageQuery): Promise<Found | undefined> {
+    const consumed = this.hasLargeMessages ? await this.consume(query) : undefined
+    if (consumed) return consumed
 
-    const found = await get()
-    const isFromMirror = found?.message && found.message.stream !== stream
-    return found && !isFromMirror ? found : this.consume(query)
+    const allowsDirect = this.state?.allowsDirect !== false
+    const found = allowsDirect ? await this.attempt((api) => this.getOnce(api, query)) : undefined
+    return found ?? this.consume(query)
+  }
+
+  /** A direct get that is not repeated. If its headers were too much, a consumer gets the message. */
+  private async getOnce(api: JetStreamApi, query: MessageQuery): Promise<Found> {
+    try {
+      return {message: await getDirect(api, this.stream, query, {canRepeat: false})}
+    } catch (error) {
+      const explained = await this.explainLoss(query, error)
+      const found = explained instanceof LargeResponseError && (await this.consume(query))
+      if (!found) throw explained
+      return found
+    }
   }
 
   private consume(query: MessageQuery): Promise<Found | undefined> {
@@ -136,7 +163,9 @@ export class LeafGetter {
       }
 
       const found = await this.attempt(async (api) => ({
-        message: await consumeOne(api, stream, query),
+        message: await consumeOne(api, stream, query).catch(async (error) => {
+          throw await this.explainLoss(query, error)
+        }),
       }))
       if (!found) known.needlessConsumers = MAX_NEEDLESS_CONSUMERS
       else if (this.fitsBase64(found.message?.frame.chunk.length ?? 0)) known.needlessConsumers++
@@ -166,10 +195,28 @@ export class LeafGetter {
   private async requestOnce(query: MessageQuery): Promise<StoredMessage | undefined> {
     const {api, stream} = this
     try {
-      return await requestMessage(api, stream, query, {mayBeLarge: true})
+      return await requestMessage(api, stream, query, {canRepeat: false})
     } catch (error) {
-      throw error instanceof LargeResponseError && (await this.isLeaderless()) ? error.cause : error
+      throw await this.explainLoss(query, error, 'allow direct gets for this stream and user')
     }
+  }
+
+  /**
+   * Finds out whether a response is missing because of its size.
+   *
+   * @returns a LargeResponseError if that is possible, otherwise the error itself
+   * @throws OversizedMessageError if the message is too large for any way to get it
+   */
+  private async explainLoss(query: MessageQuery, error: unknown, remedy = 'raise it there') {
+    const {api, stream} = this
+    if (describeError(error).exitCode !== ExitCode.Timeout || (await this.isLeaderless())) {
+      return error
+    }
+
+    const readHeaders = (api: JetStreamApi) => consumeOne(api, stream, query, {headersOnly: true})
+    const headers = this.allowsConsumer ? await this.attempt(readHeaders) : undefined
+    if (headers) checkMessageSize(api, stream, headers.frame, headers.delivered.sequence)
+    return toLargeResponseError(api, error, describeQuery(query), remedy)
   }
 
   private async isLeaderless(): Promise<boolean> {
@@ -181,16 +228,12 @@ export class LeafGetter {
     }
   }
 
-  private async ifDirect<T>(work: (api: JetStreamApi) => Promise<T>): Promise<T | undefined> {
-    return this.state?.allowsDirect === false ? undefined : this.attempt(work)
-  }
-
-  /** If a precaution fails, the get itself still has to be tried. */
+  /** If one way fails, the next one is tried, unless it would close the connection again. */
   private async attempt<T>(work: (api: JetStreamApi) => Promise<T>): Promise<T | undefined> {
     try {
       return await this.api.safetyCheck(work)
     } catch (error) {
-      if (describeError(error).stack !== undefined) throw error
+      if (error instanceof LargeResponseError || describeError(error).stack) throw error
       return undefined
     }
   }

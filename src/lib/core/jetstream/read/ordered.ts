@@ -1,10 +1,12 @@
 import {
   createInbox,
+  deferred,
   nuid,
   type PermissionViolationError,
   type Subscription,
 } from '@nats-io/nats-core'
 import {CliError} from '../../base/errors.ts'
+import {minus} from '../../base/integers.ts'
 import {within} from '../../base/timer.ts'
 import {watchLife} from '../../connection/watch.ts'
 import {expectRefusal} from '../../wire/connection.ts'
@@ -53,6 +55,8 @@ const SINGLES = 100
 const KEEP_BEATS = 2
 /** How long to wait for the creation of a consumer before removing it. */
 const RELEASE_MS = 300
+/** How long the first message waits for the response to the creation, which knows more. */
+const RESPONSE_MS = 100
 const NO_RESPONDERS = 503
 
 /** Receives messages in the order of the stream. */
@@ -90,6 +94,8 @@ export class OrderedConsumer {
   /** What has arrived before `start`. */
   private early: Frame[] | undefined = []
   private created: Promise<CreatedConsumer> | undefined
+  /** Resolves with what the first message says, if the response to the creation is behind it. */
+  private readonly overtaken = deferred<CreatedConsumer>()
   private requests: PullRequests | undefined
 
   /** Messages of a pull request. */
@@ -158,7 +164,7 @@ export class OrderedConsumer {
     const {api, options, mode, name, inbox} = this
     const deliver = mode === 'push' ? inbox : undefined
     this.created = createConsumer(api, {...options, name, deliver})
-    const consumer = await this.created
+    const consumer = await Promise.race([this.created, this.overtaken])
 
     // Messages that it has delivered already are not pending.
     this.remaining = consumer.isUnused ? consumer.pending : Math.max(1, consumer.pending)
@@ -228,6 +234,7 @@ export class OrderedConsumer {
   private message(frame: Frame) {
     if (this.isStopped) return
     if (this.early) {
+      if (this.early.length === 0) this.noteFirstMessage(frame)
       this.early.push(frame.copy())
       return
     }
@@ -246,6 +253,22 @@ export class OrderedConsumer {
     this.remaining = this.delivery.pending
     this.requests?.took(frame)
     this.reader.message(frame, this.delivery)
+  }
+
+  /** A busy server can push up to 2 MiB before it responds, which takes long on a slow link. */
+  private noteFirstMessage(frame: Frame): void {
+    const {delivery, name} = this
+    if (!delivery.read(frame) || delivery.consumerSequence !== 1) return
+
+    const consumer = {
+      name,
+      pending: delivery.pending + 1,
+      after: minus(delivery.sequence, 1),
+      isUnused: true,
+      bound: true,
+      maxBatch: Infinity,
+    }
+    setTimeout(this.overtaken.resolve, RESPONSE_MS, consumer).unref()
   }
 
   /** Returns whether the frame says that our server does not know the new consumer yet. */

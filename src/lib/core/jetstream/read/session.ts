@@ -14,6 +14,7 @@ import type {SequenceRange} from '../api/stream-state.ts'
 import {StreamIdentity, StreamReplacedError} from './identity.ts'
 import {stateIfPermitted} from './method.ts'
 import type {OrderedConsumer} from './ordered.ts'
+import {OversizedMessageError} from './oversized.ts'
 import type {ReadContext, Slice} from './slice.ts'
 import {allowsNoConsumer} from './temporary.ts'
 
@@ -229,4 +230,5 @@ const isFinal = (error: unknown): boolean =>
   isDenied(error) ||
   allowsNoConsumer(error) ||
   error instanceof StreamReplacedError ||
+  error instanceof OversizedMessageError ||
   describeError(error).stack !== undefined

@@ -3,7 +3,6 @@ import {parseJson} from '../../base/json.ts'
 import {decodeHeaders, type Message} from '../../message/headers.ts'
 import {ApiError, type JetStreamApi} from '../api/api.ts'
 import {ErrorCode} from '../api/error-codes.ts'
-import {requestLarge} from '../api/response-size.ts'
 
 /** The response to STREAM.MSG.GET. `hdrs` and `data` are base64, and absent if they are empty. */
 export type StoredMessage = {
@@ -20,6 +19,11 @@ export type StoredMessage = {
  */
 export type MessageQuery = {seq: Integer; next_by_subj?: string} | {last_by_subj: string}
 
+export function describeQuery(query: MessageQuery): string {
+  if ('last_by_subj' in query) return `the last message on ${query.last_by_subj}`
+  return `the ${query.next_by_subj ? 'first message from' : 'message with'} sequence ${query.seq}`
+}
+
 export const BASE64_GROWTH = 4 / 3
 
 /** Sends STREAM.MSG.GET; undefined if there is no such message. Commands use `getMessage`. */
@@ -27,14 +31,12 @@ export async function requestMessage(
   api: JetStreamApi,
   stream: string,
   query: MessageQuery,
-  {mayBeLarge = false} = {},
+  {canRepeat = true} = {},
 ): Promise<StoredMessage | undefined> {
   type Response = {message: StoredMessage}
   const subject = `STREAM.MSG.GET.${stream}`
   try {
-    const {message} = await (mayBeLarge
-      ? requestLarge<Response>(api, subject, query, 'allow direct gets for this stream and user')
-      : api.request<Response>(subject, query))
+    const {message} = await api.request<Response>(subject, query, api.timeout, canRepeat)
     return message
   } catch (error) {
     if (error instanceof ApiError && error.errCode === ErrorCode.NoMessageFound) return undefined

@@ -1,37 +1,49 @@
-import {sanitize} from '../sanitize.ts'
-import {prompt} from './ask.ts'
+import {askYes, prompt} from './ask.ts'
 
 const SECONDS = 15
-/** What a terminal delivers if its input has ended before the question: `script </dev/null`. */
-const ENDED_INPUT = '\0'
+/**
+ * What a terminal delivers if its input has ended before the question (`script </dev/null`), and
+ * Ctrl+C, which inquirer handles.
+ */
+const NOT_KEYS = ['\0', '\x03']
 
-/** Like `askYes`, but the answer is yes if nobody presses a key in time. */
+/** Continues by itself after some time. Only after a key does it ask, like `askYes`. */
 export async function askTimed(
   question: string,
   flag: string,
   warn: (text: string) => void,
 ): Promise<boolean> {
-  const {confirm} = await import('@inquirer/prompts')
-  const message = `${sanitize(question)} (continues after ${SECONDS} s without a key)`
+  if (await waitForKey()) return askYes(question, flag)
+  warn(`No key was pressed, continuing; ${flag} skips this wait`)
+  return true
+}
+
+/** @returns whether a key was pressed in time */
+async function waitForKey(): Promise<boolean> {
+  const {password} = await import('@inquirer/prompts')
+  // This kind of prompt does not show the key.
+  const settings = {
+    message: `Continuing in ${SECONDS} s; press a key to decide`,
+    toggleMask: false,
+    theme: {prefix: '!', style: {maskedText: ''}},
+  }
+
   return prompt(async (context) => {
-    const expiry = new AbortController()
-    const timer = setTimeout(() => expiry.abort(), SECONDS * 1000)
-    const onKey = (key?: string) => {
-      if (key !== ENDED_INPUT) clearTimeout(timer)
-    }
-    const answer = confirm({message, default: false}, {...context, signal: expiry.signal})
+    const ended = new AbortController()
+    const timer = setTimeout(() => ended.abort('time'), SECONDS * 1000)
+    const onKey = (key = '') => NOT_KEYS.includes(key) || ended.abort('key')
+    const waiting = password(settings, {...context, signal: ended.signal})
     // inquirer discards the keys that it reads until then.
     const shown = setImmediate(() => context.input.on('keypress', onKey))
     try {
-      return await answer
+      await waiting
     } catch (error) {
-      if (!expiry.signal.aborted) throw error
-      warn(`No key was pressed, continuing; ${flag} skips this question`)
-      return true
+      if (!ended.signal.aborted) throw error
     } finally {
       clearTimeout(timer)
       clearImmediate(shown)
       context.input.off('keypress', onKey)
     }
+    return ended.signal.reason !== 'time'
   })
 }

@@ -135,29 +135,6 @@ export async function pickName(
   return prompt((context) => search({message: sanitize(question), source}, context), input)
 }
 
-/**
- * Like `pickName`, in place of a name that was not found. The most similar name comes first, but
- * Enter alone cancels: WORKER1 is similar to WORKER2, and yet another consumer.
- *
- * @returns undefined if the user cancels
- */
-export async function pickOtherName(
-  question: string,
-  missing: string,
-  names: string[],
-): Promise<string | undefined> {
-  const {search} = await import('@inquirer/prompts')
-  const {nearestName} = await import('../../base/flag-words.ts')
-  const similar = nearestName(missing, names)
-  const ordered = similar ? [similar, ...names.filter((name) => name !== similar)] : names
-  const source = (typed = '') => {
-    const matches = listMatches(ordered, typed)
-    return typed.trim() ? matches : [{value: '', name: '(cancel)'}, ...matches]
-  }
-  const picked = await prompt((context) => search({message: sanitize(question), source}, context))
-  return picked || undefined
-}
-
 export async function askYes(
   question: string,
   flag: string,

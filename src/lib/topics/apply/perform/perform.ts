@@ -161,7 +161,11 @@ async function addStream(
   // The plan has the usual duplicate window, which a server may not allow.
   const open: OpenField[] =
     config.duplicate_window === defaultWindow(config) ? ['duplicate_window'] : []
-  const created = await createStream(api, {config: {...config, sealed: false}, open}, announcement)
+  const {info: created} = await createStream(
+    api,
+    {config: {...config, sealed: false}, open},
+    announcement,
+  )
   // Servers refuse to create a sealed stream.
   if (config.sealed) {
     await updateStream(

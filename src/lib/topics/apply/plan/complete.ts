@@ -20,8 +20,7 @@ export async function completeStreams(
 ): Promise<Wanted> {
   const defaults = new AccountDefaults(api)
   for (const [name, {config}] of wanted) {
-    const size = Math.max(0, Number(config?.max_bytes ?? 0))
-    if (!existing.has(name)) defaults.upcoming.set(name, size)
+    if (config && !existing.has(name)) defaults.upcoming.set(name, {config: {...config, name}})
   }
 
   const completed = new Map(wanted)

@@ -50,11 +50,11 @@ export abstract class RestoreAccountCommand extends RestoreCommand {
       )
     }
 
-    const options = {withConsumers: flags.consumers, signal, ...(await readAccount(api))}
-    for (const name of folders) {
-      const {config, state} = tryDescription(join(directory, name)) ?? {}
-      const size = Math.max(Number(config?.max_bytes ?? 0), Number(state?.bytes ?? 0))
-      if (config) options.defaults.upcoming.set(config.name, size)
+    const together = folders.flatMap((name) => tryDescription(join(directory, name)) ?? [])
+    const options = {withConsumers: flags.consumers, signal, together, ...(await readAccount(api))}
+    for (const {config: saved, state} of together) {
+      const config = overrideConfig(saved, {replicas})
+      options.defaults.upcoming.set(config.name, {config, stored: Number(state.bytes)})
     }
     const dryRun = flags['dry-run'] ? await DryRun.begin(api) : undefined
     const plans = new Map<string, RestorePlan>()

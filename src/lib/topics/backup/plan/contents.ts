@@ -5,6 +5,7 @@ import {checkMessageSize} from '../archive/validate.ts'
 import {type ConsumerChoice, chooseConsumers, SavedPosition} from './consumers.ts'
 import {findExpiry} from './expiry.ts'
 import {LimitCounter} from './limits.ts'
+import {SourcePositions} from './sources.ts'
 
 /** Why a server deletes a message after it has restored it. */
 export type DropReason = 'max_age' | 'ttl' | 'failed' | 'no_interest'
@@ -18,6 +19,7 @@ export class RestoredContents {
   readonly dropped: Record<DropReason, number> = {max_age: 0, ttl: 0, failed: 0, no_interest: 0}
   /** The messages that are stored, if only for a moment. */
   readonly stored: LimitCounter
+  readonly sources = new SourcePositions()
   private positions: SavedPosition[] | undefined
   private readonly config: StreamConfig
   private readonly choice: ConsumerChoice
@@ -40,6 +42,7 @@ export class RestoredContents {
     checkMessageSize(entry, this.config)
     this.checkPayload(entry)
     this.messages++
+    if (this.config.sources?.length) this.sources.add(entry)
     const reason = findExpiry(entry, this.config, this.now) ?? this.checkRetention(entry)
     if (reason) this.dropped[reason]++
     // Limits delete the oldest messages, which include those that are too old.

@@ -17,6 +17,7 @@ import {forecastNewStream} from '../../../core/jetstream/loss/forecast.ts'
 import {discardsOld, isLower} from '../../../core/jetstream/loss/limits.ts'
 import {counted} from '../../../core/output/human.ts'
 import {Progress} from '../../../core/output/live/progress.ts'
+import {writeWarning} from '../../../core/output/warning.ts'
 import {isNewFormat} from '../archive/reader.ts'
 import type {CheckedFile} from '../archive/source.ts'
 import {replaceConsumers} from '../archive/start.ts'
@@ -32,6 +33,7 @@ import {
   refuseLosingFailed,
 } from './losses.ts'
 import {describeFollowers, isolateCopy} from './neighbours.ts'
+import {continueSources} from './sources.ts'
 import {checkServer, checkServerCount, checkSettings, checkSubjects} from './target.ts'
 
 export type RestoreRequest = {
@@ -62,6 +64,8 @@ export type PlanOptions = {
   /** The streams of the account; undefined if they cannot be listed. */
   streams: StreamInfo[] | undefined
   defaults: AccountDefaults
+  /** All backups that the command restores. */
+  together?: BackupDescription[]
   signal?: AbortSignal
   progress?: boolean
 }
@@ -89,7 +93,7 @@ export async function planRestore(
   options: PlanOptions,
 ): Promise<RestorePlan> {
   const {folder, savedName} = request
-  const {withConsumers, streams, defaults} = options
+  const {withConsumers, streams, defaults, together = []} = options
   const isCopy = request.backup.config.name !== savedName
   const {file, isNew} = await openArchive(request, withConsumers)
   const {config: given, notes} = isCopy
@@ -107,6 +111,10 @@ export async function planRestore(
   const maxPayload = findOwnServer(api)?.max_payload
   const contents = new RestoredContents(config, {withConsumers, isCopy}, maxPayload)
   await readContents(contents, {...file, isNew}, backup, options)
+
+  const continued = continueSources(config, contents.sources, {together, streams})
+  backup.config = continued.config
+  continued.notes.forEach(writeWarning)
 
   const {consumers, notes: aboutConsumers} = contents.chooseConsumers()
   const {saved, state, dropped} = contents
@@ -129,7 +137,8 @@ export async function planRestore(
       ...descriptions,
       ...notes,
       ...aboutConsumers,
-      ...describeFollowers(backup, streams ?? []),
+      ...continued.warnings,
+      ...(await describeFollowers(api, backup, streams ?? [])),
     ],
   }
 

@@ -1,3 +1,4 @@
+import {CliError, ExitCode} from '../../../core/base/errors.ts'
 import type {StreamInfo} from '../../../core/jetstream/api/streams.ts'
 import {storedSize} from '../../../core/jetstream/loss/publication.ts'
 import {encodeHeaders, parseHeaders} from '../../../core/message/headers.ts'
@@ -16,11 +17,32 @@ const RESERVE = 1.1
 const RESERVE_BYTES = 256
 
 /**
- * Describes how the runs of a plan overfill their stream or bucket, if that is known in advance.
+ * Warns if the runs of a plan will overfill their stream or bucket.
  *
  * @param info the stream before --purge
+ * @throws CliError (9) if nobody asked for its size, which the account has forced on us
  */
-export function describeOverfill(plan: BenchmarkPlan, info: StreamInfo): string | undefined {
+export function checkCapacity(
+  plan: BenchmarkPlan,
+  info: StreamInfo,
+  warn: (text: string) => void,
+): void {
+  const overfill = describeOverfill(plan, info)
+  if (!overfill) return
+
+  const hint = suggestRoom(plan, info)
+  if (hasReducedSize(plan, info)) {
+    throw new CliError(`messages would fail: ${overfill}`, {exitCode: ExitCode.Partial, hint})
+  }
+  warn(`Messages will fail: ${overfill}; ${hint}`)
+}
+
+function hasReducedSize({stream, bucket}: BenchmarkPlan, {config}: StreamInfo): boolean {
+  const isSetUp = bucket ? isCreatedByBenchmark(config) : stream?.create && isOwnStream(config)
+  return Boolean(isSetUp) && (bucket ?? stream)?.maxBytes === GIB && Number(config.max_bytes) < GIB
+}
+
+function describeOverfill(plan: BenchmarkPlan, info: StreamInfo): string | undefined {
   const {config} = info
   const limit = Number(config.max_bytes)
   const keepsAll = config.discard === 'new' && config.retention === 'limits' && !config.max_age
@@ -30,7 +52,7 @@ export function describeOverfill(plan: BenchmarkPlan, info: StreamInfo): string 
   const runs = plan.repeat > 1 ? ` in ${plan.repeat} runs` : ''
   const present = kept > 0 ? ` and already has ${bytes(kept)}` : ''
   const what = plan.bucket ? `bucket ${plan.bucket.name}` : `stream ${config.name}`
-  return `Messages will fail: the benchmark stores at least ${bytes(added)}${runs}, but ${what} is limited to ${bytes(limit)}${present}; ${suggestRoom(plan, info)}`
+  return `the benchmark stores at least ${bytes(added)}${runs}, but ${what} is limited to ${bytes(limit)}${present}`
 }
 
 export function hasFullStream(runs: Run[]): boolean {

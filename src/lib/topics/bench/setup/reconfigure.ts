@@ -78,7 +78,7 @@ export async function createAndWait(
   what: string,
   context: SetupContext,
 ): Promise<StreamInfo> {
-  const info = await createStream(context.api, wanted, context.announcement)
+  const {info} = await createStream(context.api, wanted, context.announcement)
   return (info.config.num_replicas ?? 1) > 1 ? waitForReplicas(info, what, context) : info
 }
 

@@ -26,6 +26,8 @@ const orDefault = limit(0)
 const percent = Flags.custom<number>({
   helpValue: 'PERCENT',
   async parse(input) {
+    // The default of the Go client.
+    if (input === '-1') return 0
     const value = /^\d+(\.\d+)?%?$/.test(input) ? Number.parseFloat(input) : Number.NaN
     if (value <= 100) return value
     throw new UsageError(`--sample: ${JSON.stringify(input)} is not a share; give 0 to 100 percent`)
@@ -142,7 +144,11 @@ const orNone = <F extends object>(flag: F): F => ({...flag, ...emptyIsNone})
 /** Flags of `consumer add`, with the defaults of a new consumer. */
 const newFlags = {
   ...consumerFlags,
-  'deliver-group': orNone(consumerFlags['deliver-group']),
+  'deliver-group': orNone({
+    ...consumerFlags['deliver-group'],
+    // The default of the Go client.
+    parse: async (text: string) => (text === '_unset_' ? '' : text),
+  }),
   filter: orNone(consumerFlags.filter),
   target: orNone(consumerFlags.target),
 }

@@ -67,7 +67,7 @@ const choices = <T extends string>(...values: T[]) => values.map((value) => ({na
  * --max-deliver, which depends on the backoff.
  */
 const QUESTIONS: Question[] = [
-  {option: 'target', when: ({pull}) => !pull && shouldAsk('required'), ask: askTarget},
+  {option: 'target', when: ({pull}) => !pull && shouldAsk('optional'), ask: askTarget},
   {
     option: 'deliver-group',
     when: isPush,
@@ -146,7 +146,7 @@ export function checkAnswers(
   options: ConsumerOptions,
   isDraft: boolean,
 ): void {
-  if (options.pull || options.target || !shouldAsk('required')) dropModeFlags({}, options)
+  if (options.pull || options.target || !shouldAsk('optional')) dropModeFlags({}, options)
   const missing = [
     ...(stream || isDraft ? [] : ['STREAM']),
     ...(consumer || options.ephemeral ? [] : ['CONSUMER']),

@@ -19,5 +19,5 @@ test.each([
 test('where the rule is not known, a check takes the milder one, and a hint the stricter', () => {
   const others = [{name: 'OLD', num_replicas: 1, max_bytes: 20}]
   expect(findReservable(account, '2.11.17', replicated, others)).toBe(70)
-  expect(findReservable(account, '2.11.17', replicated, others, Math.min)).toBe(30)
+  expect(findReservable(account, '2.11.17', replicated, others, 'accepted')).toBe(30)
 })
