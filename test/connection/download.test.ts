@@ -45,7 +45,7 @@ const TRUST = `--tlsca ${authority.ca}`
 test('server install trusts the authorities that a connection trusts', async () => {
   expect(await install(LOCAL)).toMatchObject({
     code: 5,
-    stderr: expect.stringContaining('unable to '),
+    stderr: expect.stringMatching(/unable to .*--tlsca FILE/),
   })
   expect(await install(LOCAL, {SSL_CERT_FILE: authority.ca})).toMatchObject(REACHED)
   expect(await install(LOCAL, {SSL_CERT_DIR: dirname(authority.ca)})).toMatchObject(REACHED)
@@ -65,6 +65,15 @@ test('server install uses HTTPS_PROXY, unless NO_PROXY names the host', async ()
   expect(other.stderr).toContain('is not for other.test')
   const refused = await install('https://mirror.test', {HTTPS_PROXY: address}, TRUST)
   expect(refused.stderr).toContain(`the proxy ${address} answers 407`)
+})
+
+test('server install prefers --http-proxy, and names a proxy that is down', async () => {
+  const {address} = await startHttpProxy({port})
+  const variables = {HTTPS_PROXY: '127.0.0.1:1'}
+  const flags = `${TRUST} --http-proxy http://${address}`
+  expect(await install('https://mirror.test', variables, flags)).toMatchObject(REACHED)
+  const {stderr} = await install('https://mirror.test', variables, TRUST)
+  expect(stderr).toContain('cannot connect to the proxy 127.0.0.1:1')
 })
 
 test('server install sends a request without TLS to HTTP_PROXY', async () => {

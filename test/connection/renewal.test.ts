@@ -97,6 +97,7 @@ describe('a secret in a pipe', () => {
     for (const line of [
       `nats pub a b -q -s ${mutual.url} ${tls}`,
       `echo first | nats pub a b -q -s ${withToken.url} --token file:///dev/stdin`,
+      `nats pub a b -q -s ${withToken.url} --token <(echo first)`,
     ]) {
       expect(await nats.shell(line), line).toMatchObject({code: 0, stderr: ''})
     }
@@ -108,6 +109,21 @@ describe('a secret in a pipe', () => {
     const line = `nats bench pubsub a --msgs 10 --json --creds <(cat ${creds})`
     const {code, stderr} = await withJwts.nats.shell(line)
     expect(code, stderr).toBe(0)
+  })
+
+  test.each(['nats shell --creds <(cat "$FILE")', 'NATS_CREDS=<(cat "$FILE") nats shell'])(
+    'reaches the programs that are started by %s',
+    async (start) => {
+      const stdin = 'rtt\nrtt | cat\nbench pub a --msgs 10\n'
+      const {code, stderr} = await withJwts.nats.shell(start, {stdin, env: {FILE: creds}})
+      expect(code, stderr).toBe(0)
+    },
+  )
+
+  test('is not saved in a context without a warning', async () => {
+    const add = `nats context add piped --creds <(cat ${creds})`
+    expect((await nats.shell(add)).stderr).toContain('later commands cannot read; add --embed')
+    expect((await nats.shell(`${add} --embed`)).stderr).not.toContain('cannot read')
   })
 
   test('reaches the program that a command runs', async () => {

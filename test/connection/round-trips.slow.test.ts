@@ -68,7 +68,7 @@ test.each([
 test.each([
   ['stream info ORDERS', 2],
   ['stream gaps ORDERS', 2],
-  ['consumer info ORDERS DISPATCH', 3],
+  ['consumer info ORDERS DISPATCH', 2],
 ])('%s needs %i round trips in a terminal', async (line, expected) => {
   expect(await roundTrips(line, server.nats.shownInTerminal)).toBe(expected)
 })

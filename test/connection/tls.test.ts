@@ -111,7 +111,7 @@ describe('a server with TLS', () => {
       refused(5, unknown, 'give the authority: --tlsca FILE'),
     )
     expect(await probe('tls', ['--tlsca', stranger.ca])).toMatchObject(
-      refused(5, unknown, '--tlsca is another authority'),
+      refused(5, unknown, 'the authority in --tlsca has not signed it'),
     )
   })
 

@@ -13,7 +13,7 @@ export default class ServerInstall extends NatsCommand {
     'Installs a release for `server run` and `server exec` after verifying its SHA-256 checksum. If the releases are ' +
     'unavailable, Debian and its derivatives use the signed package of the distribution. Root is not needed: the folder is ' +
     '$XDG_CACHE_HOME/nats/server, or NATS_SERVER_CACHE. NATS_SERVER_RELEASES is the URL of a mirror of the releases. ' +
-    'The download uses HTTPS_PROXY and NO_PROXY, and trusts the authorities of the system, or that of --tlsca.'
+    'The download uses --http-proxy, or HTTPS_PROXY and NO_PROXY, and trusts the authorities of the system, or that of --tlsca.'
   static override examples = examples('', '--version 2.10.27', '--suite trixie')
   static override flags = {
     version: textFlag('VERSION', 'Version, for example 2.10.27; for a package also 2.10'),
@@ -40,6 +40,7 @@ export default class ServerInstall extends NatsCommand {
       suite,
       timeout: resolveTimeout(flags, process.env).value,
       tlsca: flags.tlsca,
+      proxy: flags['http-proxy'],
       onStep,
     })
 

@@ -32,6 +32,9 @@ const ROUND_MS = 1000
 /** The rounds of a large cluster take longer: this time for each address. */
 const ADDRESS_MS = 250
 const MIN_RESPONSE_MS = 500
+/** A long --timeout applies to an address that may be unreachable only in some rounds. */
+const MAX_RESPONSE_MS = 5000
+const PATIENT_ROUNDS = 10
 /** Servers are down during every restart, so that is only reported after this time. */
 const REPORT_DOWN_MS = 10_000
 /** A reason is reported again if it comes back after this many rounds without it. */
@@ -39,6 +42,8 @@ const FORGET_ROUNDS = 10
 
 type Outage = {
   since: number
+  /** The server whose connection was lost. */
+  lost: Server
   round: number
   /** The reasons that were reported, with the last round in which each occurred. */
   reported: Map<string, number>
@@ -58,6 +63,8 @@ export class Attempts {
   private readonly random: () => number
   private plan: Generator<Attempt, never>
   private advertised: Target[] = []
+  /** Behind a load balancer or NAT, advertised addresses are often unreachable. */
+  private reachesAdvertised = false
   private outage?: Outage
   /** Why the current attempt has failed. */
   private result?: {failure: ConnectionFailure; kind: FailureKind}
@@ -109,6 +116,7 @@ export class Attempts {
   connected(): number | undefined {
     const {outage} = this
     this.outage = undefined
+    this.reachesAdvertised ||= !isGiven(this.current)
     return outage && this.now() - outage.since
   }
 
@@ -120,7 +128,13 @@ export class Attempts {
    */
   lost(addresses: string[], isUnhealthy: boolean): void {
     this.learn(addresses)
-    this.outage = {since: this.now(), round: 0, reported: new Map(), refusing: new Set()}
+    this.outage = {
+      since: this.now(),
+      lost: this.current.server,
+      round: 0,
+      reported: new Map(),
+      refusing: new Set(),
+    }
     this.plan = this.planReconnect(this.outage, this.orderFirstRound(isUnhealthy))
   }
 
@@ -134,10 +148,13 @@ export class Attempts {
 
     const {given} = this.current
     const known = servers.map(formatAddress)
-    const targets = [...new Set(addresses)]
-      .map((address) => ({server: {...given, ...hostAndPort(address), address: undefined}, given}))
-      .filter(({server}) => !known.includes(formatAddress(server)))
-    this.advertised = shuffled(targets, this.random)
+    const all = [...new Set(addresses)].map((address) => ({
+      server: {...given, ...hostAndPort(address), address: undefined},
+      given,
+    }))
+    const others = all.filter(({server}) => !known.includes(formatAddress(server)))
+    this.reachesAdvertised ||= others.length < all.length
+    this.advertised = shuffled(others, this.random)
   }
 
   /**
@@ -217,27 +234,34 @@ export class Attempts {
   }
 
   /**
-   * If there are other addresses, a silent one is given up early. The limit grows with the outage, so
-   * that a distant server is reached in the end.
+   * An address that is likely to be silent is given up early: the one that was just lost, and
+   * advertised ones that we may never reach. The limit grows with the outage, so that a distant
+   * server is reached in the end.
    */
-  private limit(target: Target, wait: number, {since}: Outage): Attempt {
+  private limit(target: Target, wait: number, {since, lost, round}: Outage): Attempt {
     const {servers, timeout} = this.options
-    const isOnly = servers.length + this.advertised.length === 1
-    const limit = Math.max(MIN_RESPONSE_MS, 2 * this.responseTime, (this.now() - since) / 2)
-    return {...target, wait, timeout, responseTimeout: isOnly ? timeout : Math.min(timeout, limit)}
+    const hasOthers = servers.length + this.advertised.length > 1
+    const isLost = round === 1 && target.server === lost
+    const isUnproven = !isGiven(target) && !this.reachesAdvertised && round % PATIENT_ROUNDS !== 0
+    if (!hasOthers || !(isLost || isUnproven)) {
+      return {...target, wait, timeout, responseTimeout: timeout}
+    }
+
+    const grown = Math.min(MAX_RESPONSE_MS, (this.now() - since) / 2)
+    const limit = Math.max(MIN_RESPONSE_MS, 2 * this.responseTime, grown)
+    return {...target, wait, timeout, responseTimeout: Math.min(timeout, limit)}
   }
 
   /** @throws CliError if an address refuses the login again: the first time, it may not be ready */
   private judgeFailure(outage: Outage, {failure, kind}: NonNullable<Attempts['result']>): void {
-    const {server, responseTimeout, timeout} = this.current
+    const {server} = this.current
     if (kind === 'login') {
       if (outage.refusing.has(formatAddress(server))) throw lostError(failure)
       outage.refusing.add(formatAddress(server))
-      return
     }
 
-    const isEarly = this.now() - outage.since < REPORT_DOWN_MS || responseTimeout < timeout
-    if (kind === 'down' && isEarly) return
+    const isEarly = this.now() - outage.since < REPORT_DOWN_MS
+    if (kind === 'down' && (isEarly || !isGiven(this.current))) return
 
     const lastRound = outage.reported.get(failure.problem) ?? -Infinity
     outage.reported.set(failure.problem, outage.round)

@@ -10,7 +10,8 @@ import {type OpenTls, withTlsOptions} from './tls/tls.ts'
 
 const MAX_REDIRECTS = 10
 
-export type DownloadOptions = {tls: OpenTls; signal: AbortSignal}
+/** `proxy` is the value of --http-proxy. */
+export type DownloadOptions = {tls: OpenTls; proxy?: string; signal: AbortSignal}
 
 /** Like `requestUrl`, and follows redirects. */
 export async function followUrl(first: string, options: DownloadOptions): Promise<IncomingMessage> {
@@ -34,13 +35,9 @@ export async function requestUrl(text: string, options: DownloadOptions): Promis
   const url = new URL(text)
   if (!/^https?:$/.test(url.protocol)) throw new Error('it is not an http:// or https:// URL')
 
-  const proxy = findDownloadProxy(url)
+  const proxy = findDownloadProxy(url, options.proxy)
   const isForwarded = proxy && url.protocol === 'http:'
-  const socket = await openSocket(
-    isForwarded ? proxy : url,
-    options,
-    isForwarded ? undefined : proxy,
-  )
+  const socket = await (isForwarded ? openProxy(proxy, options) : openSocket(url, options, proxy))
 
   const headers: {[name: string]: string} = {host: url.host, 'user-agent': `nats/${VERSION}`}
   if (url.username) headers.authorization = toBasicLogin(url)
@@ -62,6 +59,13 @@ function toBasicLogin(url: URL): string {
   return `Basic ${Buffer.from(`${user}:${password}`).toString('base64')}`
 }
 
+function openProxy(proxy: URL, options: DownloadOptions): Promise<Socket> {
+  return openSocket(proxy, options).catch((error) => {
+    options.signal.throwIfAborted()
+    throw new Error(`cannot connect to the proxy ${proxy.host}: ${error.message || error.code}`)
+  })
+}
+
 /** Connects to the host of a URL, with TLS for https://. */
 async function openSocket(url: URL, options: DownloadOptions, proxy?: URL): Promise<Socket> {
   const {tls, signal} = options
@@ -71,7 +75,7 @@ async function openSocket(url: URL, options: DownloadOptions, proxy?: URL): Prom
 
   const openPlain = async () => {
     if (!proxy) return whenOpen(connect({host, port}), 'connect', signal)
-    const socket = await openSocket(proxy, options)
+    const socket = await openProxy(proxy, options)
     await openTunnel(socket, readLogin(proxy), {host, port}).catch((error) => {
       signal.throwIfAborted()
       if (!(error instanceof ProxyRefusal)) throw error

@@ -329,7 +329,7 @@ function explainTls(attempt: FailedAttempt): Explanation | undefined {
   if (isUnknownAuthority(error)) {
     return [
       'the server certificate is signed by an unknown authority',
-      ca ? `${ca} is another authority` : 'give the authority: --tlsca FILE',
+      ca ? `the authority in ${ca} has not signed it` : 'give the authority: --tlsca FILE',
     ]
   }
   if (NOT_TLS.test(code) && (isWebSocket(server) || settings.tlsfirst.value)) {

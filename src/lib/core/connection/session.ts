@@ -5,6 +5,7 @@ import {Client, type Dial, type Dialer} from '../wire/client.ts'
 import type {Watcher} from '../wire/connection.ts'
 import {isFromServer} from '../wire/fault.ts'
 import {closeReason, getTransport, isConnected} from '../wire/internals.ts'
+import {getLink} from '../wire/link.ts'
 import {formatUrl, isIpAddress, type Route, type Server} from '../wire/server.ts'
 import type {Transport} from '../wire/transport.ts'
 import {Attempts, type Target} from './attempts.ts'
@@ -60,6 +61,8 @@ export class Session implements Dialer, Watcher {
   private lastError = {reason: '', at: -Infinity}
   /** Whether the server of the current connection has hung, or is shutting down. */
   private isUnhealthy = false
+  /** For how long it has hung before that was noticed. */
+  private silence = 0
   /** Why the server ended the last login. It does not repeat that when it refuses the next one. */
   private ending?: Error
 
@@ -169,7 +172,9 @@ export class Session implements Dialer, Watcher {
     this.ending = undefined
     this.lastError = {reason: '', at: -Infinity}
     const outage = this.attempts.connected()
-    if (outage !== undefined) this.warn(`>>> Reconnected to ${this.url} after ${duration(outage)}`)
+    if (outage === undefined) return
+    this.warn(`>>> Reconnected to ${this.url} after ${duration(this.silence + outage)}`)
+    this.silence = 0
   }
 
   status(status: Status): void {
@@ -188,6 +193,7 @@ export class Session implements Dialer, Watcher {
     } else if (status.type === 'staleConnection' && !this.recentError) {
       // nats.js also sends this status when it disconnects because of an error.
       this.isUnhealthy = true
+      this.silence = getLink(this.client.connection).silence
       this.lastError = {reason: 'the server does not answer pings', at: performance.now()}
     }
   }

@@ -6,10 +6,15 @@ import type {
 } from '@nats-io/nats-core'
 import {CliError, ExitCode, failure} from '../base/errors.ts'
 import {setCheckInterval} from '../base/timer.ts'
+import {getLink} from '../wire/link.ts'
 
 export type LifeEvents = {
-  /** Disconnected; nats.js reconnects. */
-  lost?(): void
+  /**
+   * Disconnected; nats.js reconnects.
+   *
+   * @param silence for how long (ms) the server has hung before
+   */
+  lost?(silence: number): void
   /** Reconnected; pending responses are lost. */
   renewed?(): void
   /** Closed for good. */
@@ -22,12 +27,17 @@ export type LifeEvents = {
 export function watchLife(connection: NatsConnection, events: LifeEvents): () => void {
   const statuses = connection.status() as QueuedIterator<Status>
   let stopped = false
+  let silence = 0
   const follow = async () => {
     for await (const status of statuses) {
       if (stopped) return
       const {type} = status
-      if (type === 'disconnect') events.lost?.()
-      if (type === 'reconnect') events.renewed?.()
+      if (type === 'staleConnection') silence = getLink(connection).silence
+      if (type === 'disconnect') events.lost?.(silence)
+      if (type === 'reconnect') {
+        silence = 0
+        events.renewed?.()
+      }
       if (type === 'error' && status.error.name === 'PermissionViolationError') {
         events.refused?.(status.error as PermissionViolationError)
       }

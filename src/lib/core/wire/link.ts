@@ -227,6 +227,11 @@ export class Link {
     if (this.measureSilence(start) >= timeout / 4) this.probe ??= peer.probe()
   }
 
+  /** The time since the last data from the server. */
+  get silence(): number {
+    return performance.now() - this.activeAt
+  }
+
   /** Reports why a wait continues after the timeout. */
   explainDelay(reason: string): void {
     const now = performance.now()

@@ -15,6 +15,7 @@ import {
   selectedContext,
   updateContext,
 } from '../../core/connection/context-store/store.ts'
+import {DESCRIPTOR} from '../../core/connection/login/location.ts'
 import {parseServers} from '../../core/connection/settings/servers.ts'
 import {booleanSettings, isOn} from '../../core/connection/settings/settings.ts'
 import {Flags, force, mayBeEmpty} from '../../core/flags/flags.ts'
@@ -160,6 +161,12 @@ export abstract class ContextCommand extends ContextBaseCommand {
       this.warn(
         'WARNING: the context has a password but no user; give --user and --password together',
       )
+    }
+
+    for (const [key, value] of Object.entries(context)) {
+      if (!DESCRIPTOR.test(String(value))) continue
+      const fix = key === 'creds' || key === 'nkey' ? 'add --embed' : 'give a file'
+      this.warn(`WARNING: ${key} is a pipe, which later commands cannot read; ${fix}`)
     }
 
     const saved = {name, path: contextPath(name), context}

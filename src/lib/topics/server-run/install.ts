@@ -8,6 +8,7 @@ import {CliError, ExitCode, NotFoundError} from '../../core/base/errors.ts'
 import {setDeadline} from '../../core/base/timer.ts'
 import {followUrl, requestUrl} from '../../core/connection/download.ts'
 import {resolveSettings} from '../../core/connection/settings/settings.ts'
+import {isUnknownAuthority} from '../../core/connection/tls/invalid-certificate.ts'
 import {type OpenTls, openTls} from '../../core/connection/tls/tls.ts'
 import {archiver, renameFile, SYSTEM} from '../../core/os/platform.ts'
 import {writeWarning} from '../../core/output/warning.ts'
@@ -23,11 +24,13 @@ type InstallOptions = {
   timeout: number
   /** The authority to trust in place of those of the system. */
   tlsca?: string
+  /** The HTTP proxy in place of that of the environment. */
+  proxy?: string
   onStep?: (step: string) => void
 }
 
 /** `timeout` is the maximum time without data, in milliseconds. */
-type Network = {tls: OpenTls; timeout: number}
+type Network = {tls: OpenTls; proxy?: string; timeout: number}
 
 export type Installed = {path: string; version: string; source: 'release' | 'package' | 'cache'}
 
@@ -80,13 +83,17 @@ export async function installServer(options: InstallOptions): Promise<Installed>
 /** After these errors, the next source is used. */
 const UNAVAILABLE = new Set<number>([ExitCode.Unreachable, ExitCode.NotFound])
 
-function sources({version, suite, timeout, tlsca}: InstallOptions) {
+function sources({version, suite, timeout, tlsca, proxy}: InstallOptions) {
   const base = releasesUrl()
   const release = {
     name: 'release' as const,
     title: `the release from ${base}`,
     async fetch(folder: string) {
-      const network = {tls: await openTls(resolveSettings({tlsca}, {}), writeWarning), timeout}
+      const network = {
+        tls: await openTls(resolveSettings({tlsca}, {}), writeWarning),
+        proxy,
+        timeout,
+      }
       return fetchRelease(folder, base, await releaseVersion(base, version, network), network)
     },
   }
@@ -139,7 +146,7 @@ const releasesUrl = () => (process.env.NATS_SERVER_RELEASES || RELEASES).replace
 async function releaseVersion(
   base: string,
   wanted: string | undefined,
-  {tls, timeout}: Network,
+  {timeout, ...network}: Network,
 ): Promise<string> {
   if (wanted !== undefined) {
     if (/^\d+\.\d+\.\d+/.test(wanted)) return wanted
@@ -151,7 +158,7 @@ async function releaseVersion(
   const url = `${base}/latest`
   const late = new AbortController()
   const cancel = setDeadline(timeout, () => late.abort())
-  const response = await requestUrl(url, {tls, signal: late.signal})
+  const response = await requestUrl(url, {...network, signal: late.signal})
     .finally(cancel)
     .catch((error) => {
       throw unreachable(url, error, late.signal, timeout)
@@ -231,12 +238,12 @@ async function download(url: string, file: string, network: Network): Promise<st
 }
 
 /** Downloads a URL in chunks. */
-async function* body(url: string, {tls, timeout}: Network): AsyncGenerator<Uint8Array> {
+async function* body(url: string, {timeout, ...network}: Network): AsyncGenerator<Uint8Array> {
   const stall = new AbortController()
   const watch = () => setDeadline(timeout, () => stall.abort())
   let cancel = watch()
   try {
-    const response = await followUrl(url, {tls, signal: stall.signal})
+    const response = await followUrl(url, {...network, signal: stall.signal})
     if (response.statusCode === 404) throw new NotFoundError(`${url} does not exist`)
     if (response.statusCode !== 200) {
       throw new CliError(`${url} answers ${response.statusCode}`, {exitCode: ExitCode.Unreachable})
@@ -259,5 +266,6 @@ function unreachable(url: string, error: unknown, late: AbortSignal, timeout: nu
   if (error instanceof CliError) return error
   const {message, code} = error as NodeJS.ErrnoException
   const why = late.aborted ? `no data for ${timeout / 1000} s` : message || code
-  return new CliError(`${url}: ${why}`, {exitCode: ExitCode.Unreachable, cause: error})
+  const advice = isUnknownAuthority(error as Error) ? '; give its authority with --tlsca FILE' : ''
+  return new CliError(`${url}: ${why}${advice}`, {exitCode: ExitCode.Unreachable, cause: error})
 }

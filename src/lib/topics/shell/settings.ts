@@ -10,6 +10,7 @@ import {
   type SavedContext,
   selectedContext,
 } from '../../core/connection/context-store/store.ts'
+import {namesPipe} from '../../core/connection/login/embed.ts'
 import {
   resolveSettings,
   type Settings,
@@ -220,7 +221,10 @@ export class ShellSettings {
 export function withoutSecrets(
   argv: string[],
   isMoved = (name: string, value: string) =>
-    isSecretName(name) || name === 'user' || maskValue(name, value) !== value,
+    isSecretName(name) ||
+    name === 'user' ||
+    maskValue(name, value) !== value ||
+    namesPipe(name, value),
 ): {words: string[]; env: Variables} {
   const words: string[][] = argv.map((word) => [word])
   const env: Variables = {}

@@ -10,6 +10,7 @@ import {
   type Session,
   SHELL_FLAGS,
 } from '../../core/command.ts'
+import {embedPipesOfVariables} from '../../core/connection/login/embed.ts'
 import {ConnectionPool} from '../../core/connection/pool.ts'
 import {globalFlags} from '../../core/flags/flags.ts'
 import {isWindows} from '../../core/os/platform.ts'
@@ -349,7 +350,8 @@ export class Shell implements Session {
     process.once('exit', end)
     try {
       const stdin = this.options.input ? 'ignore' : 'inherit'
-      return await runCommand(argv, {...process.env, ...env}, listen, {stdin, shell})
+      const variables = embedPipesOfVariables({...process.env, ...env})
+      return await runCommand(argv, variables, listen, {stdin, shell})
     } finally {
       process.off('exit', end)
       this.pass = () => {}

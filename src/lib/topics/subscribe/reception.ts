@@ -205,15 +205,15 @@ export class Reception implements Listener {
     let since = 0
 
     const stopWatching = watchLife(nc, {
-      lost: () => {
+      lost: (silence) => {
         if (this.closed) return
 
         times++
-        since = performance.now()
+        since = performance.now() - silence
 
         // A server buffers a limited amount for a connection that does not read, and then closes it
         // without an error.
-        if (!this.paused && since - this.resumed > SLOW_MS) return
+        if (!this.paused && performance.now() - this.resumed > SLOW_MS) return
         slow++
         this.hooks.warn(
           'The output is taken too slowly: the server ended the connection, and messages are lost',

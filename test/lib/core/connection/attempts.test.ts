@@ -180,6 +180,29 @@ describe('a reconnect', () => {
     expect(client.connect((host) => (host === 'b' ? 'accepts' : 'closed'))).toBe('b')
   })
 
+  test.each([
+    ['a given one', ['a', 'b'], []],
+    ['one of the cluster that it is connected to directly', ['a'], ['a', 'b']],
+  ])('fails over to a distant server at the first attempt: %s', (_, given, advertised) => {
+    const client = connected(given, advertised)
+    client.latency = (host) => (host === 'b' ? 2000 : ROUND_TRIP)
+    client.lose()
+    client.connect((host) => (host === 'b' ? 'accepts' : 'closed'))
+    expect(client.outage).toBeLessThan(2100)
+  })
+
+  test('returns to a load balancer soon after a long outage, also with a long timeout', () => {
+    const client = simulate(['lb'], CLUSTER, {timeout: 600_000})
+    client.connect(() => 'accepts')
+    const end = client.time + 60_000
+    client.lose()
+    client.connect((host) => {
+      if (host !== 'lb') return 'silent'
+      return client.time < end ? 'closed' : 'accepts'
+    })
+    expect(client.outage).toBeLessThan(60_000 + 7000)
+  })
+
   test('gives the only server the whole timeout', () => {
     const client = connected(['a'])
     client.latency = () => TIMEOUT - 100
@@ -237,7 +260,6 @@ describe('the reason of a failed reconnect', () => {
     }
     expect(client.reports.map((report) => report.split(': ')[1])).toEqual([
       'certificate',
-      'closed',
       'full',
       'certificate',
     ])
@@ -248,6 +270,13 @@ describe('the reason of a failed reconnect', () => {
     client.lose()
     client.connect(() => (client.tried.length % 2 ? 'full' : 'certificate'), client.time + 60_000)
     expect(client.reports).toEqual(['lb: full', 'lb: certificate'])
+  })
+
+  test('is that of a given server, if all are down', () => {
+    const client = connected(['lb'], CLUSTER)
+    client.lose()
+    client.connect((host) => (host === 'lb' ? 'closed' : 'silent'), client.time + 15_000)
+    expect(client.reports).toEqual(['lb: closed'])
   })
 
   test('is not reported for a short restart', () => {

@@ -27,7 +27,8 @@ test('disconnects from a stuck server although the system still accepts writes, 
   await until(() => warnings.length >= 2)
   expect(warnings).toEqual([
     '>>> Disconnected due to: the server does not answer pings, will attempt reconnect',
-    expect.stringMatching(`^>>> Reconnected to ${other.url} after `),
+    // The outage began when the server stopped, seconds ago.
+    expect.stringMatching(`^>>> Reconnected to ${other.url} after [\\d.m]+(?<!m)s$`),
   ])
 })
 

@@ -1,13 +1,14 @@
 // Passes secrets on to threads and programs that cannot read them again.
-import type {Settings} from '../settings/settings.ts'
+import {type Settings, textSettings} from '../settings/settings.ts'
 import {LOCATIONS} from './location.ts'
 import {
   hasOutput,
   isPipe,
+  isReference,
   listPasswordManagerSettings,
   openSecret,
   openTextSecrets,
-  REFERENCE,
+  readLocation,
   TEXTS,
 } from './secrets.ts'
 
@@ -23,9 +24,25 @@ export async function withSharedSecrets(settings: Settings): Promise<Settings> {
   return embedSecrets(await embedPipes(settings), known)
 }
 
+/** The variables of a program, with the content of the pipes that they name. */
+export function embedPipesOfVariables(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
+  const changed = {...env}
+  for (const name of [...TEXTS, ...LOCATIONS]) {
+    const variable = textSettings[name].env
+    const value = env[variable]
+    if (namesPipe(name, value)) changed[variable] = toDataUrl(readLocation(value!, variable))
+  }
+  return changed
+}
+
+/** Whether the value of a setting is the location of a pipe. */
+export function namesPipe(name: string, value = ''): boolean {
+  const isIn = (names: readonly string[]) => names.includes(name)
+  return (isIn(LOCATIONS) || (isIn(TEXTS) && isReference(value))) && isPipe(value)
+}
+
 function embedPipes(settings: Settings): Promise<Settings> {
-  const references = TEXTS.filter((name) => REFERENCE.test(settings[name]?.value ?? ''))
-  const names = [...references, ...LOCATIONS].filter((name) => isPipe(settings[name]?.value))
+  const names = [...TEXTS, ...LOCATIONS].filter((name) => namesPipe(name, settings[name]?.value))
   return embedSecrets(settings, names)
 }
 

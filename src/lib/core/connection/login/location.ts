@@ -5,10 +5,18 @@ import {homeFolder} from '../../os/platform.ts'
 /** These settings are a location. The JWT and the seed may also be the secret itself. */
 export const LOCATIONS = ['creds', 'nkey', 'jwt', 'seed', 'tlscert', 'tlskey', 'tlsca'] as const
 
+/** A file that only this process has, such as `<(pass show nats)`. */
+export const DESCRIPTOR = /^\/(dev\/stdin|(dev|proc\/self)\/fd\/\d+)$/
+
 /** The path of a location with `~`, `file://`, or environment variables, like in the Go client. */
 export function filePath(location: string): string {
   if (location.startsWith('file://')) {
-    return process.getBuiltinModule('node:url').fileURLToPath(location)
+    try {
+      return process.getBuiltinModule('node:url').fileURLToPath(location)
+    } catch {
+      // What follows is a relative path, not a host.
+      return filePath(location.slice('file://'.length))
+    }
   }
   return location
     .replace(/^~(?=[/\\]|$)/, () => homeFolder())

@@ -10,7 +10,14 @@ import {
   type SettingName,
   type Settings,
 } from '../settings/settings.ts'
-import {describeReadError, filePath, LOCATIONS, NOT_A_FILE, shownLocation} from './location.ts'
+import {
+  DESCRIPTOR,
+  describeReadError,
+  filePath,
+  LOCATIONS,
+  NOT_A_FILE,
+  shownLocation,
+} from './location.ts'
 
 /** A program runs once for a setting: it may be slow, or ask the user. */
 const outputs = new WeakMap<Setting, Promise<string>>()
@@ -70,14 +77,15 @@ function openFile(location: string, where: string, orSecret = false): () => stri
 
 /** These settings are the secret itself, unless they begin like a location. */
 export const TEXTS = ['user', 'password', 'token'] as const
-export const REFERENCE = /^((env|file|op):\/\/|data:[^,]*,)/
+export const isReference = (text: string): boolean =>
+  /^((env|file|op):\/\/|data:[^,]*,)/.test(text) || DESCRIPTOR.test(text)
 
 /** Returns a function that replaces user, password and token by the secrets that they refer to. */
 export async function openTextSecrets(settings: Settings): Promise<() => Settings> {
   const readers: [(typeof TEXTS)[number], () => Setting][] = []
   for (const name of TEXTS) {
     const setting = settings[name]
-    if (!setting || !REFERENCE.test(setting.value)) continue
+    if (!setting || !isReference(setting.value)) continue
     const read = await openSecret(setting, name)
     readers.push([name, () => ({...setting, value: read().replace(/\r?\n$/, '')})])
   }

@@ -95,7 +95,12 @@ const FAILURES: {[code: string]: string} = {
   EPROTO: 'it does not use TLS; try http://',
 }
 
-function describeFailure({code = '', message}: NodeJS.ErrnoException): string {
+function describeFailure({
+  code = '',
+  message,
+  hint,
+}: NodeJS.ErrnoException & {hint?: string}): string {
+  if (hint) return `${message}; ${hint}`
   const invalid = explainInvalidCertificate({code, message})
   if (invalid) return invalid.join('; ')
   if (code.startsWith('HPE_')) return 'it does not speak HTTP; give the monitoring port'

@@ -2,7 +2,7 @@ import {expect, test} from 'vitest'
 import {findDownloadProxy} from '../../../../../src/lib/core/connection/settings/download-proxy.ts'
 
 const find = (url: string, env: Record<string, string>) =>
-  findDownloadProxy(new URL(url), env)?.href
+  findDownloadProxy(new URL(url), undefined, env)?.href
 
 test('the variable depends on the scheme, and its URL may lack one', () => {
   const env = {HTTPS_PROXY: 'secure:3128', http_proxy: 'https://plain'}
