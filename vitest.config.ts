@@ -28,11 +28,11 @@ const WINDOWS = {
     'test/lib/core/wire/liveness.*',
   ],
 }
-/** What Node loads, which other programs do not have. */
+/** What Node loads: other programs, and the build for coverage, differ. */
 const NODE_ONLY = ['test/program/{startup,loader}.*']
 
 /** `all`, `rest` for what `npm test` leaves out, or nothing. Tests that are named always run. */
-const {TESTS, NATS_PROGRAM} = process.env
+const {TESTS, NATS_PROGRAM, COVERAGE_RECORDS} = process.env
 const hasFilter = process.argv.slice(3).some((word) => !word.startsWith('-'))
 const isQuick = !TESTS && !hasFilter
 
@@ -44,7 +44,7 @@ const {include, exclude} =
     ? WINDOWS
     : {
         include: TESTS === 'rest' ? SLOW : ALL,
-        exclude: [...(isQuick ? SLOW : []), ...(NATS_PROGRAM ? NODE_ONLY : [])],
+        exclude: [...(isQuick ? SLOW : []), ...(NATS_PROGRAM || COVERAGE_RECORDS ? NODE_ONLY : [])],
       }
 
 /**

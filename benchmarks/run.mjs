@@ -2,6 +2,7 @@ import {runNamed} from '../scripts/lib/run-named.mjs'
 
 runNamed('npm run bench -- NAME [ARGUMENTS]', import.meta.dirname, {
   startup: ['startup.mjs', 'the start of short commands'],
+  patches: ['patches.mjs', 'what each patch of a library gains'],
   messaging: ['messaging.mjs', 'publish, subscribe, request and reply'],
   jetstream: ['jetstream.mjs', 'streams and consumers'],
   'stores-kv': ['stores-kv.mjs', 'key-value buckets'],

@@ -7,6 +7,9 @@ declare const BUILD_ID: string
 /** The runtime in the executable, or '' in the npm package. Inserted by the build scripts. */
 declare const EXECUTABLE: '' | 'bun'
 
+/** Whether bin/dev.js runs the program. */
+declare const FROM_SOURCE: boolean
+
 /** A socket of Bun. */
 type BunHandle = {
   /** Returns the number of bytes that were accepted, or -1 if the socket is closed. */

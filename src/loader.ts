@@ -22,19 +22,16 @@ const loaded = new Map<string, Module>()
 /** The files that the last command has loaded. */
 let used = new Set<string>()
 
-const wrap = (name: string) =>
-  `function (exports, require, module, __filename, __dirname) { ${readBuildFile(name)}\n}`
-
-function compile(source: string, filename: string, cachedData?: Buffer) {
-  const {Script} = process.getBuiltinModule('node:vm')
-  return new Script(source, {filename, cachedData})
-}
+const PARAMETERS = ['exports', 'require', 'module', '__filename', '__dirname']
+const wrap = (name: string) => `function (${PARAMETERS}) { ${readBuildFile(name)}\n}`
 
 /** Takes the files of a command from the cache, and updates that when the process ends. */
 function useCache(command: string): void {
   const name = command.replace('commands/', '').replaceAll('/', '.')
   const {source, code} = readCache(name) ?? {source: '({})', code: Buffer.alloc(0)}
-  const script = compile(source, `${BUILD}/${command}`, code.length > 0 ? code : undefined)
+  const {Script} = process.getBuiltinModule('node:vm')
+  const cachedData = code.length > 0 ? code : undefined
+  const script = new Script(source, {filename: `${BUILD}/${command}`, cachedData})
   const wrappers: typeof cached = script.runInThisContext()
   Object.assign(cached, wrappers)
 
@@ -64,7 +61,9 @@ function loadFile(name: string): unknown {
   if (known) return known.exports
 
   const filename = `${BUILD}/${name}`
-  const run: Wrapper = cached[name] ?? compile(`(${wrap(name)})`, filename).runInThisContext()
+  const {compileFunction} = process.getBuiltinModule('node:vm')
+  const run =
+    cached[name] ?? (compileFunction(readBuildFile(name), PARAMETERS, {filename}) as Wrapper)
   const module = {exports: {}}
   loaded.set(name, module)
   used.add(name)

@@ -17,7 +17,7 @@ import {writePlainError} from './lib/core/output/plain-error.ts'
 import type {Text} from './lib/core/output/sanitize.ts'
 import {isErrorTerminal, leaveTerminal} from './lib/core/output/terminal.ts'
 import {mayHidePlugin} from './lib/topics/plugins/first-names.ts'
-import {readIndex} from './read-index.ts'
+import {readCommandIndex} from './read-index.ts'
 
 type Command = {execute: (id: string, argv: string[], program: RunningProgram) => Promise<Ending>}
 type OldForm = typeof import('./lib/topics/bench/old-form.ts')
@@ -69,7 +69,7 @@ async function runLine(argv: string[], session?: Session): Promise<Ending | numb
     const [, shell] = /^--completion-script-(bash|zsh)$/.exec(argv[0] ?? '') ?? []
     if (shell) return await runLine(['completion', shell])
 
-    index ??= readIndex(readBuildFile)
+    index ??= readCommandIndex(readBuildFile)
     const request = await findRequest(argv, index)
     if ('id' in request) await warnOfHiddenPlugin(request.id, index)
 

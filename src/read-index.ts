@@ -1,7 +1,7 @@
 import type {Index, Node} from './argv.ts'
 
 /** Reads the first words of all commands. The rest of a topic is read when it is used. */
-export function readIndex(readFile: (name: string) => string): Index {
+export function readCommandIndex(readFile: (name: string) => string): Index {
   const index: Index = JSON.parse(readFile('index/first-words.json'))
   for (const [name, topic] of Object.entries(index.root.children)) {
     if (topic.children) continue

@@ -37,7 +37,7 @@ import {build, version as esbuildVersion, transform} from 'esbuild'
 import {writeManPages} from '../docs/man.mjs'
 import {findBundledPackages, renderLicences} from '../package/licences.mjs'
 import {renderSbom} from '../package/sbom.mjs'
-import {bundling} from './bundling.mjs'
+import {bundling, sourceMaps} from './bundling.mjs'
 import {convertCached} from './cache.mjs'
 import {describeCommands} from './describe.mjs'
 import {checkOclifUse} from './oclif-use.mjs'
@@ -61,28 +61,30 @@ const SEPARATE = [
 ].map((path) => ({in: join(root, `src/${path}.ts`), out: basename(path)}))
 /** Placeholder in main.cjs for the ID of the build, which depends on the content of main.cjs. */
 const ID_PLACEHOLDER = '0'.repeat(16)
+/** Nothing is written there, but the paths in source maps are relative to it. */
+const BUILD = join(dist, ID_PLACEHOLDER)
 
 /** Writes everything except main.cjs to the staging folder. */
 async function stage() {
   checkOclifUse(join(root, 'src'))
-  const help = await bundleAlone('help/help')
-  const stdout = await bundleAlone('lib/core/output/stdout')
+  const help = await bundleAlone('help/help', BUILD)
+  const stdout = await bundleAlone('lib/core/output/stdout', BUILD)
   const split = await build({
     ...bundling,
     entryPoints: [join(root, 'src/commands/**/*.ts'), ...SEPARATE],
     outbase: join(root, 'src'),
-    outdir: staging,
+    outdir: BUILD,
     format: 'esm',
     splitting: true,
     chunkNames: 'chunks/[name]-[hash]',
     outExtension: {'.js': '.cjs'},
-    define: {VERSION: JSON.stringify(version), EXECUTABLE: "''"},
+    define: {VERSION: JSON.stringify(version), EXECUTABLE: "''", FROM_SOURCE: 'false'},
   })
 
   const modules = split.outputFiles.map(({text}) => text)
-  const recipe = `${esbuildVersion} ${toCommonJs}`
+  const recipe = `${esbuildVersion} ${toCommonJs} ${Boolean(sourceMaps)}`
   const scripts = await convertCached(modules, toCommonJs, {root, name: 'commonjs', recipe})
-  const files = new Map(split.outputFiles.map(({path}, i) => [relative(staging, path), scripts[i]]))
+  const files = new Map(split.outputFiles.map(({path}, i) => [relative(BUILD, path), scripts[i]]))
 
   files.set('help.cjs', help.text)
   files.set('stdout.cjs', stdout.text)
@@ -90,7 +92,7 @@ async function stage() {
   const descriptions = await describeCommands(root, relative(root, join(staging, 'commands')))
   await writeAll(descriptions)
 
-  const main = await bundleAlone('main')
+  const main = await bundleAlone('main', dist)
   checkAllRulesMatched()
 
   const hash = createHash('sha256').update(main.text)
@@ -104,8 +106,14 @@ async function stage() {
 }
 
 async function toCommonJs(text) {
-  const options = {format: 'cjs', platform: 'node', target: 'node20', minifyWhitespace: true}
-  const {code} = await transform(text, {...options, supported: {'dynamic-import': false}})
+  const options = {
+    format: 'cjs',
+    platform: 'node',
+    target: 'node20',
+    supported: {'dynamic-import': false},
+  }
+  const {code} = await transform(text, {...options, ...(sourceMaps || {minifyWhitespace: true})})
+  if (sourceMaps) return code
 
   // esbuild copies the exports to another object, which delays the start.
   const direct = code.replace(
@@ -113,7 +121,7 @@ async function toCommonJs(text) {
     'module.exports=Object.defineProperty($1,"__esModule",{value:true})',
   )
   // This drops the functions for copying, which each file would otherwise still have.
-  return (await transform(direct, {...options, treeShaking: true})).code
+  return (await transform(direct, {...options, minifyWhitespace: true, treeShaking: true})).code
 }
 
 async function writeAll(files) {
@@ -124,10 +132,11 @@ async function writeAll(files) {
 }
 
 /** Bundles a module that starts faster as a single file. */
-async function bundleAlone(name) {
+async function bundleAlone(name, outdir) {
   const {outputFiles, metafile} = await build({
     ...bundling,
     entryPoints: [join(root, `src/${name}.ts`)],
+    outdir,
     format: 'cjs',
     define: {
       VERSION: JSON.stringify(version),

@@ -1,5 +1,7 @@
-import {join} from 'node:path'
 import {slim} from './slim.mjs'
+
+/** For `npm run test:coverage`: readable code with source maps. */
+export const sourceMaps = process.env.SOURCE_MAPS && {sourcemap: 'inline', sourcesContent: false}
 
 /** Options of esbuild for all bundles. */
 export const bundling = {
@@ -11,7 +13,5 @@ export const bundling = {
   write: false,
   metafile: true,
   plugins: [slim],
-  inject: [join(import.meta.dirname, 'slim', 'clock.mjs')],
-  minifySyntax: true,
-  minifyWhitespace: true,
+  ...(sourceMaps || {minifySyntax: true, minifyWhitespace: true}),
 }

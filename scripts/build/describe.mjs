@@ -1,41 +1,40 @@
 import {readFile} from 'node:fs/promises'
-import {createRequire} from 'node:module'
 import {join} from 'node:path'
-import {build} from 'esbuild'
+import {tsImport} from 'tsx/esm/api'
 import {readManifest} from './manifest.mjs'
+
+const {guides} = await tsImport('../../src/help/guides.ts', import.meta.url)
+const {commandTree} = await tsImport('../../src/help/tree.ts', import.meta.url)
 
 /**
  * Creates the index and the help files of a build, by file name. Global flags are stored only once.
  *
- * @param commands the folder of the built commands, relative to the root
+ * @param folder that of the commands, relative to the root
  */
-export async function describeCommands(root, commands) {
-  const manifest = Object.values((await readManifest(root, commands)).commands)
-  const load = ({relativePath}) =>
-    createRequire(import.meta.url)(join(root, ...relativePath)).default
+export async function describeCommands(root, folder) {
+  const {commands, classes} = await readManifest(root, folder)
+  const manifest = Object.values(commands)
+  const load = ({id}) => classes.get(id)
   const anyCommand = load(manifest[0])
   const isGlobal = (name) => name in anyCommand.baseFlags && name !== 'json'
   const select = (flags, wanted) =>
     Object.fromEntries(Object.entries(flags).filter(([name]) => wanted(name)))
   const globalFlags = select(addFacts(manifest[0].flags, anyCommand), isGlobal)
 
-  const {guides} = await importSource(root, 'src/help/guides.ts')
-  const index = {
-    globalFlags: Object.fromEntries(
-      Object.entries(globalFlags).map(([name, {type, char, allowNo, aliases}]) => [
-        name,
-        {type, char, allowNo, aliases},
-      ]),
-    ),
-    root: (await importSource(root, 'src/help/tree.ts')).commandTree(manifest),
-    guides: Object.keys(guides),
-  }
-
   const shapes = JSON.parse(await readFile(join(root, 'src/shapes.json'), 'utf8'))
-  const files = {'index.json': index, ...splitIndex(index), 'help/global-flags.json': globalFlags}
+  const files = {'help/global-flags.json': globalFlags}
   for (const command of manifest) {
-    const {id, aliases, summary, description, examples, args, flags, contradictions, exitCodes} =
-      command
+    const {
+      id,
+      aliases,
+      summary,
+      description,
+      examples = [],
+      args,
+      flags,
+      contradictions,
+      exitCodes,
+    } = command
     const {impact, impactOfFlags} = new (load(command))([], {bin: 'nats'})
     if (!impact) {
       throw new Error(
@@ -61,16 +60,31 @@ export async function describeCommands(root, commands) {
     files[`shapes/${id.replaceAll(':', '/')}.json`] = shapes[id] ?? []
   }
 
-  const texts = new Map(
-    Object.entries(files).map(([path, content]) => [path, JSON.stringify(content)]),
-  )
-
+  const texts = new Map([...describeIndex(manifest, globalFlags), ...toTexts(files)])
   for (const [name, {page}] of Object.entries(guides)) {
     texts.set(`guides/${name}.md`, await readFile(join(root, 'docs', page), 'utf8'))
   }
 
   return texts
 }
+
+/** The files by which a command line finds its command. */
+export function describeIndex(commands, globalFlags) {
+  const index = {
+    globalFlags: Object.fromEntries(
+      Object.entries(globalFlags).map(([name, {type, char, allowNo, aliases}]) => [
+        name,
+        {type, char, allowNo, aliases},
+      ]),
+    ),
+    root: commandTree(commands),
+    guides: Object.keys(guides),
+  }
+  return toTexts({'index.json': index, ...splitIndex(index)})
+}
+
+const toTexts = (files) =>
+  new Map(Object.entries(files).map(([path, content]) => [path, JSON.stringify(content)]))
 
 /** Adds what help, completion and the shell need, and oclif's manifest leaves out. */
 function addFacts(flags, command) {
@@ -93,10 +107,4 @@ function splitIndex(index) {
     topic.children = undefined
   }
   return files
-}
-
-async function importSource(root, file) {
-  const options = {bundle: true, format: 'esm', write: false}
-  const {outputFiles} = await build({...options, entryPoints: [join(root, file)]})
-  return import(`data:text/javascript,${encodeURIComponent(outputFiles[0].text)}`)
 }

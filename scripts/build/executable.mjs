@@ -60,6 +60,7 @@ const {success, logs} = await Bun.build({
   define: {
     VERSION: JSON.stringify(version),
     EXECUTABLE: JSON.stringify('bun'),
+    FROM_SOURCE: 'false',
     BUILD_ID: JSON.stringify(relative(source, build)),
   },
   compile: {

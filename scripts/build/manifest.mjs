@@ -4,10 +4,10 @@ import {join} from 'node:path'
 import {Plugin} from '@oclif/core'
 
 /**
- * The declarations of the built commands, in the format of `oclif manifest`.
+ * The declarations of the commands in the format of `oclif manifest`, and their classes.
  *
  * @param root the folder of package.json
- * @param folder the built commands, relative to it
+ * @param folder the commands, relative to it
  */
 export async function readManifest(root, folder) {
   const pjson = JSON.parse(await readFile(join(root, 'package.json'), 'utf8'))
@@ -23,7 +23,9 @@ export async function readManifest(root, folder) {
 
   // oclif lists files in the order of the file system.
   const commands = Object.entries(plugin.manifest.commands).sort(([a], [b]) => (a < b ? -1 : 1))
-  return {...plugin.manifest, commands: Object.fromEntries(commands)}
+  const classes = new Map()
+  for (const [id] of commands) classes.set(id, await plugin.findCommand(id))
+  return {...plugin.manifest, commands: Object.fromEntries(commands), classes}
 }
 
 /**

@@ -12,6 +12,7 @@ const IN_FLAGS = [
   [/\b(Flags|Args)\.url\b/, 'Flags.custom or Args.custom, and throw a UsageError in its parse'],
   [/\bFlags\.(help|version)\b/, 'the global flags --help and --version'],
   [/\ballowStdin\b/, 'lib/core/message/stdin.ts'],
+  [/\bdeprecate(d|Aliases):/, 'this.warn in run'],
 ]
 
 /** @type {Rule[]} */

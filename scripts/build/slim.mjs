@@ -15,31 +15,34 @@ const OCLIF_FILES = /@oclif[\\/]core[\\/]lib[\\/](command|args|flags|parser[\\/]
 const FZSTD = /[\\/]fzstd[\\/](esm|lib)[\\/]index\.m?js$/
 
 /** Modules by name and importer, with their replacements. */
-const REPLACED = [
+const PATCHES = {
   // Signatures: node:crypto is a hundred times faster.
-  [/^\.\/nacl$/, /@nats-io[\\/]nkeys/, 'nacl.cjs'],
+  nacl: [[/^\.\/nacl$/, /@nats-io[\\/]nkeys/, 'nacl.cjs']],
   // src/lib/core/connection/login/credentials.ts loads nkeys only for a login that needs it.
-  [/^\.\/nkeys(\.js)?$/, /@nats-io[\\/]nats-core/, 'unused.cjs'],
-  [/^@nats-io\/nats-core(\/internal)?$/, /\.ts$/, 'nats-core.mjs'],
-  // src/lib/core/output/terminal.ts decides about colours.
-  [/^#supports-color$/, /chalk/, 'no-colors.cjs'],
+  nkeys: [[/^\.\/nkeys(\.js)?$/, /@nats-io[\\/]nats-core/, 'unused.cjs']],
   // cli-table3 measures each cell six times.
-  [/^string-width$/, /cli-table3/, 'string-width.cjs'],
-  [/^\.\/layout-manager$/, /cli-table3/, 'table-layout.cjs'],
-  // src/lib/core/output/layout/table.ts colours the frames.
-  [/^@colors\/colors\/safe$/, /cli-table3/, 'unused.cjs'],
-  // 50 KB of WebAssembly, and a zlib in JavaScript.
-  [/^\.\/wasm$/, /hdr-histogram-js/, 'no-wasm.cjs'],
-  [/^pako/, /hdr-histogram-js/, 'zlib.cjs'],
-  // Creates number formatters when it is loaded.
-  [/^\.\/HistogramLogWriter$/, /hdr-histogram-js/, 'unused.cjs'],
-  // Only gauges and counters are used.
-  [
-    /^\.\/lib\/(cluster|defaultMetrics|histogram|pushgateway|summary)$/,
-    /prom-client/,
-    'unused.cjs',
+  'string-width': [[/^string-width$/, /cli-table3/, 'string-width.cjs']],
+  'table-layout': [[/^\.\/layout-manager$/, /cli-table3/, 'table-layout.cjs']],
+  histogram: [
+    // 50 KB of WebAssembly, and a zlib in JavaScript.
+    [/^\.\/wasm$/, /hdr-histogram-js/, 'no-wasm.cjs'],
+    [/^pako/, /hdr-histogram-js/, 'zlib.cjs'],
+    // Creates number formatters when it is loaded.
+    [/^\.\/HistogramLogWriter$/, /hdr-histogram-js/, 'unused.cjs'],
   ],
-]
+  // Only gauges and counters are used. The others need parts of Bun that the executable lacks.
+  prometheus: [
+    [
+      /^\.\/lib\/(cluster|defaultMetrics|histogram|pushgateway|summary)$/,
+      /prom-client/,
+      'unused.cjs',
+    ],
+  ],
+}
+
+/** `npm run bench -- patches` compiles the program without each of them. */
+const isWanted = (name) => name !== process.env.WITHOUT_PATCH
+const REPLACED = Object.entries(PATCHES).flatMap(([name, rules]) => (isWanted(name) ? rules : []))
 
 /** The rules that have not matched yet, in any build of this process. */
 const unmatched = new Set([OCLIF_UNUSED, OCLIF_FILES, FZSTD, ...REPLACED.map(([name]) => name)])
@@ -74,7 +77,7 @@ export const slim = {
   name: 'slim',
   setup(build) {
     build.onResolve({filter: OCLIF_UNUSED}, ({importer, path}) => {
-      if (!/@oclif[\\/]core[\\/]lib/.test(importer)) return undefined
+      if (!isWanted('oclif') || !/@oclif[\\/]core[\\/]lib/.test(importer)) return undefined
       // The parser's own ./help is needed.
       if (path === './help' && /[\\/]parser[\\/]/.test(importer)) return undefined
       unmatched.delete(OCLIF_UNUSED)

@@ -158,7 +158,7 @@ export default class Browse extends NatsCommand {
     const isNamed = given.context !== undefined || process.env.NATS_CONTEXT
     const selected = settings.context ? ['--context', settings.context] : ['--no-context']
     const flags = [...globalWords(given), ...(isNamed ? [] : selected)]
-    return new Shell({program: NatsCommand.program!, flags, isFixed: true, warn: this.warn})
+    return new Shell({program: this.wholeProgram, flags, isFixed: true, warn: this.warn})
   }
 
   /** Opens another context. Nothing changes if that fails. */

@@ -26,7 +26,7 @@ export default class Cheat extends NatsCommand {
 
   async run() {
     const {args, flags} = await this.parse(Cheat)
-    const {commands, readFile} = NatsCommand.program!
+    const {commands, readFile} = this.wholeProgram
     const listIds = ({id, hidden, children}: Topic): string[] => [
       ...(id && !hidden ? [id] : []),
       ...Object.values(children).flatMap(listIds),

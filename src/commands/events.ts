@@ -14,7 +14,7 @@ import {checkName} from '../lib/core/jetstream/api/name.ts'
 import {checkSubject} from '../lib/core/message/subject.ts'
 import {warnOfUnlikelySubjects} from '../lib/core/message/unlikely-subject.ts'
 import {OutputStream} from '../lib/core/output/pipe/stream.ts'
-import {SEVERITIES} from '../lib/topics/events/describe.ts'
+import {EVENT_SEVERITIES} from '../lib/topics/events/describe.ts'
 import {eventWriter} from '../lib/topics/events/event.ts'
 import {listen, readStoredEvents, selectSources} from '../lib/topics/events/follow.ts'
 
@@ -76,7 +76,7 @@ export default class Events extends NatsCommand<Json> {
         }),
         account: textFlag('ACCOUNT', 'Only events of this account, and those without an account'),
         about: textFlag('STREAM', 'Only events of this stream and its consumers'),
-        severity: Flags.option({options: SEVERITIES})({
+        severity: Flags.option({options: EVENT_SEVERITIES})({
           summary: 'Only events of this severity or higher',
         }),
         filter: filterFlag('REGEX', 'Only events with JSON that matches this regular expression'),

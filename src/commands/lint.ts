@@ -2,7 +2,12 @@ import {Exit, ExitCode} from '../lib/core/base/errors.ts'
 import {NatsCommand} from '../lib/core/command.ts'
 import {Args, durationFlag, examples, Flags, withFallbacks} from '../lib/core/flags/flags.ts'
 import {shortList} from '../lib/core/output/human.ts'
-import {lint, RULE_NAMES, renderReport, sameConnection} from '../lib/topics/diagnosis/lint/lint.ts'
+import {
+  lint,
+  RULE_NAMES,
+  renderLintReport,
+  sameConnection,
+} from '../lib/topics/diagnosis/lint/lint.ts'
 import type {RuleName} from '../lib/topics/diagnosis/lint/rules.ts'
 
 const MONTH_MS = 30 * 86_400_000
@@ -60,7 +65,7 @@ export default class Lint extends NatsCommand {
     } = await lint(await this.jetstream(), () => this.servers(), options)
 
     const gaps = [...missing, ...unchecked]
-    this.log(await renderReport(report, gaps.length === 0))
+    this.log(await renderLintReport(report, gaps.length === 0))
     for (const warning of shortList(gaps)) this.warn(`WARNING: ${warning}`)
     const {status} = report
     const shouldFail =

@@ -41,7 +41,7 @@ export default class ShellCommand extends NatsCommand {
     await this.settings()
     const isInteractive = flags.file === undefined && isInputTerminal() && isOutputTerminal()
     const shell = new Shell({
-      program: NatsCommand.program!,
+      program: this.wholeProgram,
       flags: globalWords(this.globals),
       // The script is read from stdin, which commands must not read.
       input: flags.file === undefined && !isInteractive ? () => Readable.from([]) : undefined,

@@ -7,7 +7,7 @@ import {openDelivery} from '../lib/topics/subscribe/delivery.ts'
 import {
   checkRequest,
   contradictions,
-  listIgnored,
+  listIgnoredSubjects,
   readsStream,
   subscribeFlags,
 } from '../lib/topics/subscribe/flags.ts'
@@ -62,7 +62,7 @@ ${COMMAND_HELP}`
     const isQuiet = flags.dump === '-' && followsGoClient()
     const host = this.createHost(isQuiet ? () => {} : this.notice)
     checkRequest(subjects, flags)
-    warnOfUnlikelySubjects([...subjects, ...listIgnored(flags)], this.warn)
+    warnOfUnlikelySubjects([...subjects, ...listIgnoredSubjects(flags)], this.warn)
     explainTimeout(this.globals.timeout, flags, host.notice)
 
     const delivery = await openDelivery(host, subjects, flags)

@@ -22,7 +22,7 @@ export async function renderGuide(name: string, text: string): Promise<Text> {
   const width = Math.min(columns(), MAX_WIDTH)
   const tokens = lexer(text)
   walkTokens(tokens, (token) => {
-    if (token.type === 'link') token.href = findTarget(token.href, guides[name]!.page) ?? ''
+    if (token.type === 'link') token.href = findLinkTarget(token.href, guides[name]!.page) ?? ''
   })
 
   const blocks = tokens.flatMap((token): Text[] => {
@@ -95,7 +95,7 @@ function linkText({href, tokens}: Tokens.Link): string {
  *
  * @param page that has the link, from docs/
  */
-export function findTarget(href: string, page: string): string | undefined {
+export function findLinkTarget(href: string, page: string): string | undefined {
   if (/^https?:/.test(href)) return href
   const [file, anchor] = href.split('#')
   if (!file) return undefined

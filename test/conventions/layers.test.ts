@@ -39,6 +39,7 @@ const JETSTREAM = [
 const TOPIC_IMPORTS: {[topic: string]: string[]} = {
   backup: ['stream'],
   bench: ['consumer', 'kv', 'object', 'publish', 'service'],
+  bucket: ['apply'],
   browse: ['consumer', 'dead-letters', 'diagnosis', 'kv', 'object', 'server', 'service', 'stream'],
   'dead-letters': ['stream'],
   diagnosis: ['account', 'kv', 'object'],

@@ -2,7 +2,7 @@ import {readdirSync, readFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {expect, test} from 'vitest'
 import {interpret} from '../../src/argv.ts'
-import {findTarget, renderGuide} from '../../src/help/guide.ts'
+import {findLinkTarget, renderGuide} from '../../src/help/guide.ts'
 import {guides} from '../../src/help/guides.ts'
 import {pass, type Text} from '../../src/lib/core/output/sanitize.ts'
 import {index, ROOT, readBuildFile} from '../support/program/build.ts'
@@ -56,7 +56,7 @@ const isHelp = (line: string) => /help|guide/.test(interpret(line.split(' ').sli
 test('each link of a guide leads to a URL, or to a command that shows help', () => {
   const targets = Object.entries(guides).flatMap(([name, {page}]) => {
     const links = readBuildFile(`guides/${name}.md`).matchAll(/(?<!!)\[[^\]]*\]\(([^)]+)\)/g)
-    return [...links].flatMap(([, href]) => findTarget(href!, page) ?? [])
+    return [...links].flatMap(([, href]) => findLinkTarget(href!, page) ?? [])
   })
   expect(targets).toEqual(expect.arrayContaining(['nats help limits', 'nats backup edit --help']))
 

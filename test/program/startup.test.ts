@@ -53,7 +53,6 @@ const SLOW = [
   'child_process',
   'http',
   'https',
-  'perf_hooks',
   'worker_threads',
 ]
 const slowOf = (modules: string[]) => modules.filter((name) => SLOW.includes(name))

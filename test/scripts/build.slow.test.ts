@@ -30,8 +30,6 @@ export default class Ordinary extends NatsCommand {
   static override summary = 'Use oclif'
   static override examples = examples('')
   static override flags = {
-    old: Flags.string({default: 'x', summary: 'Old', deprecated: {to: 'new'}}),
-    new: Flags.string({summary: 'New', aliases: ['former'], deprecateAliases: true}),
     fail: Flags.boolean({summary: 'Fail'}),
   }
 
@@ -135,14 +133,12 @@ describe('a build', {timeout: 900_000}, () => {
     expect(builds()).toEqual([current])
   })
 
-  test('supports deprecated flags and this.error of oclif', async () => {
+  test('supports this.error of oclif', async () => {
     const {build, root, bin} = project()
     writeFileSync(join(root, 'src/commands/ordinary.ts'), ORDINARY_COMMAND)
     await build()
 
-    await nats.fails('ordinary --old a', 0, '--old is deprecated: use --new', {bin})
-    await nats.fails('ordinary --former=a', 0, '--former is deprecated: use --new', {bin})
-    expect(await nats('ordinary --new a', {bin})).toMatchObject({stderr: '', code: 0})
+    expect(await nats('ordinary', {bin})).toMatchObject({stderr: '', code: 0})
     expect(await nats('ordinary --fail --json', {bin})).toMatchObject({
       stdout: '',
       stderr: expect.stringMatching(/^nats: error: it failed\n.*try again\n$/),

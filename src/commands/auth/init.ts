@@ -22,7 +22,7 @@ import {
   addSystemAccount,
   createAccount,
   createOperator,
-  SYSTEM,
+  SYSTEM_ACCOUNT,
 } from '../../lib/topics/auth/change.ts'
 import {refuseExisting, writeCredentials, writeNew} from '../../lib/topics/auth/files.ts'
 import {serviceUrl} from '../../lib/topics/auth/flags.ts'
@@ -108,7 +108,7 @@ export default class AuthInit extends NatsCommand {
       createOperator(name, {operator_service_urls: urls, account_server_url: urls[0]}),
     )
     const system = existing && listAccounts(existing).find(isSystem)
-    await add('Accounts', system?.name ?? SYSTEM, system !== undefined, () =>
+    await add('Accounts', system?.name ?? SYSTEM_ACCOUNT, system !== undefined, () =>
       addSystemAccount(readOperator(name)!),
     )
 

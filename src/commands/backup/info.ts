@@ -2,8 +2,8 @@ import {NatsCommand} from '../../lib/core/command.ts'
 import {Args, examples, Flags} from '../../lib/core/flags/flags.ts'
 import {listAccountStreams} from '../../lib/topics/backup/folder.ts'
 import {readEachBackup} from '../../lib/topics/backup/inspect/account.ts'
-import {readContents} from '../../lib/topics/backup/inspect/contents.ts'
-import {renderContents, renderSubjects} from '../../lib/topics/backup/inspect/render.ts'
+import {readBackupContents} from '../../lib/topics/backup/inspect/contents.ts'
+import {renderBackupContents, renderSubjects} from '../../lib/topics/backup/inspect/render.ts'
 import {progressFlag, StoredBackup} from '../../lib/topics/backup/inspect/stored.ts'
 
 export default class BackupInfo extends NatsCommand {
@@ -41,10 +41,10 @@ The backup must be from nats-server 2.15 or later.`
     })
 
     backup.announce('Reading')
-    const contents = await readContents(backup, {withSubjects: flags.subjects})
+    const contents = await readBackupContents(backup, {withSubjects: flags.subjects})
 
     const {config, subjects} = contents
-    this.log(renderContents(folder, contents))
+    this.log(renderBackupContents(folder, contents))
     if (subjects && contents.messages > 0) {
       this.log()
       this.log(() => renderSubjects(config.name, subjects))

@@ -2,7 +2,7 @@ import {NatsCommand} from '../../lib/core/command.ts'
 import {Args, examples} from '../../lib/core/flags/flags.ts'
 import {listAccountStreams} from '../../lib/topics/backup/folder.ts'
 import {readEachBackup} from '../../lib/topics/backup/inspect/account.ts'
-import {readContents} from '../../lib/topics/backup/inspect/contents.ts'
+import {readBackupContents} from '../../lib/topics/backup/inspect/contents.ts'
 import {progressFlag, StoredBackup} from '../../lib/topics/backup/inspect/stored.ts'
 
 export default class BackupValidate extends NatsCommand {
@@ -40,7 +40,7 @@ The backup must be from nats-server 2.15 or later.`
     })
 
     backup.announce('Validating')
-    const contents = await readContents(backup, {checkSizes: true})
+    const contents = await readBackupContents(backup, {checkSizes: true})
 
     const {config, entries, consumers, messages, num_subjects, first_seq, last_seq} = contents
     const counts = `${entries} entries, ${consumers.length} consumers, ${messages} messages, ${num_subjects} subjects`

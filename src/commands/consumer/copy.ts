@@ -12,7 +12,7 @@ import {CONSUMER_FIELDS} from '../../lib/core/jetstream/config/consumer-fields.t
 import {withFieldNames} from '../../lib/core/jetstream/config/field-names.ts'
 import {checkConfig} from '../../lib/core/jetstream/config/fields.ts'
 import {withoutServerMetadata} from '../../lib/core/jetstream/config/metadata.ts'
-import {buildConsumer, named} from '../../lib/topics/consumer/config/build.ts'
+import {buildConsumer, withName} from '../../lib/topics/consumer/config/build.ts'
 import {
   consumerFlags,
   consumerGroups,
@@ -62,7 +62,7 @@ export default class ConsumerCopy extends NatsCommand {
       pickConsumerInfo(api, {stream: args.stream, consumer: args.source}, {all: flags.all}),
     )
     const config = buildConsumer(
-      named(withoutServerMetadata(source.config), args.destination, flags.ephemeral),
+      withName(withoutServerMetadata(source.config), args.destination, flags.ephemeral),
       flags,
     )
     checkConfig(config, CONSUMER_FIELDS, source.config)

@@ -4,11 +4,11 @@ import {checkComplete} from '../../lib/core/jetstream/api/pages.ts'
 import {all, noSelect, pickStream, streamArg} from '../../lib/core/jetstream/api/pick.ts'
 import {styled} from '../../lib/core/output/sanitize.ts'
 import {
+  filterConsumers,
   findConsumers,
   listFlags,
   needsState,
   refuseStream,
-  selectConsumers,
 } from '../../lib/topics/consumer/list.ts'
 import {renderConsumers} from '../../lib/topics/consumer/table.ts'
 
@@ -54,7 +54,7 @@ export default class ConsumerLs extends NatsCommand {
     }
 
     const found = await findConsumers(api, stream, {all, unhealthy})
-    const consumers = selectConsumers(found.consumers, flags)
+    const consumers = filterConsumers(found.consumers, flags)
     const other = found.missing.length > 0 ? 'other ' : ''
 
     if (names) {

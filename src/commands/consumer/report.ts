@@ -11,10 +11,10 @@ import {counted, number, shortList} from '../../lib/core/output/human.ts'
 import {join, styled, type Text} from '../../lib/core/output/sanitize.ts'
 import {csvAndWatch} from '../../lib/core/system-api/flags.ts'
 import {
+  filterConsumers,
   findConsumers,
   listFlags,
   refuseStream,
-  selectConsumers,
 } from '../../lib/topics/consumer/list.ts'
 import {renderConsumerCsv, renderConsumerReport} from '../../lib/topics/consumer/table.ts'
 
@@ -86,7 +86,7 @@ async function createReport(
     stream === undefined ? undefined : streamInfo(api, stream),
   ])
   const streams = one ? [one] : found.streams
-  const consumers = selectConsumers(found.consumers, flags)
+  const consumers = filterConsumers(found.consumers, flags)
   const leaders = countLeaders(consumers.map(({cluster}) => cluster))
 
   const where = stream ?? counted(streams.length, 'stream')

@@ -1,6 +1,11 @@
 import {NatsCommand} from '../../lib/core/command.ts'
 import {examples} from '../../lib/core/flags/flags.ts'
-import {counterStream, readCounter, stream, subjectArg} from '../../lib/topics/stream/counter.ts'
+import {
+  counterStream,
+  counterStreamFlag,
+  readCounter,
+  subjectArg,
+} from '../../lib/topics/stream/counter.ts'
 
 export default class CounterGet extends NatsCommand {
   readonly impact = 'reads'
@@ -8,7 +13,7 @@ export default class CounterGet extends NatsCommand {
   static override aliases = ['counter:g']
   static override examples = examples('hits.home')
   static override args = {subject: subjectArg}
-  static override flags = {stream}
+  static override flags = {stream: counterStreamFlag}
 
   async run() {
     const {args, flags} = await this.parse(CounterGet)

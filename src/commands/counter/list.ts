@@ -3,7 +3,7 @@ import {NatsCommand} from '../../lib/core/command.ts'
 import {Args, examples} from '../../lib/core/flags/flags.ts'
 import {listSubjects} from '../../lib/core/jetstream/read/subjects.ts'
 import {checkSubject, refusePartialWildcards} from '../../lib/core/message/subject.ts'
-import {counterStream, stream} from '../../lib/topics/stream/counter.ts'
+import {counterStream, counterStreamFlag} from '../../lib/topics/stream/counter.ts'
 
 export default class CounterList extends NatsCommand {
   readonly impact = 'reads'
@@ -13,7 +13,7 @@ export default class CounterList extends NatsCommand {
   static override args = {
     subject: Args.string({description: 'Only counters on this subject (wildcards allowed)'}),
   }
-  static override flags = {stream}
+  static override flags = {stream: counterStreamFlag}
 
   async run() {
     const {args, flags} = await this.parse(CounterList)

@@ -2,9 +2,9 @@ import {NatsCommand} from '../../lib/core/command.ts'
 import {examples} from '../../lib/core/flags/flags.ts'
 import {
   counterStream,
+  counterStreamFlag,
   readCounter,
   renderCounter,
-  stream,
   subjectArg,
 } from '../../lib/topics/stream/counter.ts'
 
@@ -14,7 +14,7 @@ export default class CounterView extends NatsCommand {
   static override aliases = ['counter:v']
   static override examples = examples('hits.home')
   static override args = {subject: subjectArg}
-  static override flags = {stream}
+  static override flags = {stream: counterStreamFlag}
 
   /** Numbers are exact, of any size. `sources` has the amounts of each source by subject. */
   async run() {

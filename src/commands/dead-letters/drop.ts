@@ -16,8 +16,8 @@ import {
   toLetterTarget,
 } from '../../lib/topics/dead-letters/remove.ts'
 import {
-  changeFlags,
   idArg,
+  letterChangeFlags,
   needSelection,
   selectionFlags,
   selectionGroups,
@@ -51,7 +51,7 @@ export default class DeadLettersDrop extends NatsCommand {
   static override commonFlags = ['stream', 'consumer', 'all', 'messages', 'dry-run']
   static override flags = withGroups(selectionGroups, {
     ...selectionFlags,
-    ...changeFlags,
+    ...letterChangeFlags,
     messages: Flags.boolean({
       summary: 'Also delete the messages from their streams, for all consumers',
     }),

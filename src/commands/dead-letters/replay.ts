@@ -25,7 +25,7 @@ import {
   describeEffect,
   describeOriginals,
   describeOthers,
-  describePlan,
+  describeReplay,
   describeSkipped,
   describeUnresolved,
   listProblems,
@@ -34,8 +34,8 @@ import {
   warnOfLeftovers,
 } from '../../lib/topics/dead-letters/replay/report.ts'
 import {
-  changeFlags,
   idArg,
+  letterChangeFlags,
   needSelection,
   type Selected,
   selectionFlags,
@@ -65,7 +65,7 @@ Nothing is published if a stream would drop a copy, or delete unprocessed messag
   static override commonFlags = ['stream', 'consumer', 'all', 'to', 'dry-run']
   static override flags = withGroups(selectionGroups, {
     ...selectionFlags,
-    ...changeFlags,
+    ...letterChangeFlags,
     to: textFlag('SUBJECT', 'Publish to this subject instead of the original ones'),
   })
 
@@ -96,7 +96,7 @@ Nothing is published if a stream would drop a copy, or delete unprocessed messag
     this.announcePlan(plan, missing, hasStores)
     const isChange = plan.copies.length + plan.earlier.length > 0
     if (flags['dry-run']) {
-      const effect = `publish ${describePlan(plan, to)}`
+      const effect = `publish ${describeReplay(plan, to)}`
       const planned = toResult(plan, missing)
       const failure = describeSkipped(plan, missing, 0, {...planned, dry_run: true})
       if (!failure) return this.changes.preview(effect, planned, isChange)
@@ -105,7 +105,7 @@ Nothing is published if a stream would drop a copy, or delete unprocessed messag
       throw failure
     }
 
-    const description = describePlan(plan, to)
+    const description = describeReplay(plan, to)
     const stores = selected.stores.map(({config}) => config.name)
     const origins = [...originals, ...listDeleted(plan)].map(({config}) => config.name)
     const streams = [...stores, ...origins, HELD_STREAM]

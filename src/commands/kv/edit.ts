@@ -8,7 +8,7 @@ import {bucketInfo, KV, toBucketName} from '../../lib/core/jetstream/bucket/kind
 import type {EditPreview} from '../../lib/core/jetstream/change/edit.ts'
 import {withFieldNames} from '../../lib/core/jetstream/config/field-names.ts'
 import {counted} from '../../lib/core/output/human.ts'
-import {BucketEditCommand} from '../../lib/topics/apply/report/edit-command.ts'
+import {BucketEditCommand} from '../../lib/topics/bucket/edit-command.ts'
 import {changeKvConfig, editFlags, kvGroups, renderKvInfo} from '../../lib/topics/kv/config.ts'
 import {countedEntries} from '../../lib/topics/kv/record.ts'
 

@@ -29,7 +29,7 @@ import {bytes, counted, goDuration} from '../../lib/core/output/human.ts'
 import {removeMarkers, removeObject} from '../../lib/topics/object/commit.ts'
 import {
   ABANDONED,
-  findOrphans,
+  findOrphanedChunks,
   readContents,
   refuseBroken,
   removeOrphans,
@@ -150,7 +150,7 @@ A killed upload leaves orphaned chunks; \`object info\` shows how many. --orphan
 
   private async removeOrphans(bucket: string, flags: FlagValues<typeof confirmation>, age: number) {
     const api = await this.jetstream()
-    const {contents, orphans} = await findOrphans(api, bucket, this.warn)
+    const {contents, orphans} = await findOrphanedChunks(api, bucket, this.warn)
     refuseBroken(bucket, contents, undefined)
     const abandoned = orphans.filter(({newest}) => Date.parse(newest) <= Date.now() - age)
 

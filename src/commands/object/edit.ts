@@ -6,7 +6,7 @@ import {bucketArg, bucketFlags} from '../../lib/core/jetstream/bucket/flags.ts'
 import {bucketInfo, OBJECT} from '../../lib/core/jetstream/bucket/kind.ts'
 import type {EditPreview} from '../../lib/core/jetstream/change/edit.ts'
 import {withFieldNames} from '../../lib/core/jetstream/config/field-names.ts'
-import {BucketEditCommand} from '../../lib/topics/apply/report/edit-command.ts'
+import {BucketEditCommand} from '../../lib/topics/bucket/edit-command.ts'
 import {renderObjectStoreInfo} from '../../lib/topics/object/render.ts'
 
 export default class ObjectEdit extends BucketEditCommand {

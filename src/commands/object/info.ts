@@ -5,7 +5,7 @@ import {Args, examples} from '../../lib/core/flags/flags.ts'
 import {chosenBucketArg} from '../../lib/core/jetstream/bucket/flags.ts'
 import {bucketInfo, OBJECT, pickBucket} from '../../lib/core/jetstream/bucket/kind.ts'
 import {streamWarnings} from '../../lib/core/jetstream/health/stream.ts'
-import {findOrphans, refuseBroken} from '../../lib/topics/object/contents.ts'
+import {findOrphanedChunks, refuseBroken} from '../../lib/topics/object/contents.ts'
 import {findMeta} from '../../lib/topics/object/find.ts'
 import {renderObject, renderObjectStoreInfo} from '../../lib/topics/object/render.ts'
 
@@ -35,7 +35,7 @@ export default class ObjectInfo extends NatsCommand {
     }
 
     const info = await bucketInfo(api, OBJECT, bucket)
-    const found = findOrphans(api.asOptional, bucket, this.warn)
+    const found = findOrphanedChunks(api.asOptional, bucket, this.warn)
     const {contents, orphans} = await found.catch((error) => {
       // Show the configuration even if the user is not permitted to read the objects.
       if (!api.isDeniedOrNotImported(error)) throw error

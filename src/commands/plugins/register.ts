@@ -4,7 +4,7 @@ import {quote} from '../../lib/core/base/text.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
 import {Args, examples, Flags, filterFlag} from '../../lib/core/flags/flags.ts'
 import {writeOwnFile} from '../../lib/core/os/files.ts'
-import {findProgram, nameFault, registrationFile} from '../../lib/topics/plugins/find.ts'
+import {findProgram, pluginNameFault, registrationFile} from '../../lib/topics/plugins/find.ts'
 
 export default class PluginsRegister extends NatsCommand {
   readonly impact = 'writes'
@@ -32,7 +32,7 @@ Arguments are passed through unchanged, and nats returns the program's exit code
   async run() {
     const {args, flags} = await this.parse(PluginsRegister)
     const {name} = args
-    const fault = nameFault(name, NatsCommand.program?.commands)
+    const fault = pluginNameFault(name, NatsCommand.program?.commands)
     if (fault) throw new UsageError(fault)
     const command = findProgram(args.command)
     if (command === undefined) {

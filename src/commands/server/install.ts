@@ -3,7 +3,7 @@ import {quote} from '../../lib/core/base/text.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
 import {resolveTimeout} from '../../lib/core/connection/settings/settings.ts'
 import {examples, Flags, textFlag} from '../../lib/core/flags/flags.ts'
-import {SUITES, type Suite} from '../../lib/topics/server-run/apt.ts'
+import {DEBIAN_SUITES, type Suite} from '../../lib/topics/server-run/apt.ts'
 import {installServer} from '../../lib/topics/server-run/install.ts'
 
 export default class ServerInstall extends NatsCommand {
@@ -18,7 +18,7 @@ export default class ServerInstall extends NatsCommand {
   static override flags = {
     version: textFlag('VERSION', 'Version, for example 2.10.27; for a package also 2.10'),
     suite: Flags.string({
-      options: [...SUITES],
+      options: [...DEBIAN_SUITES],
       summary: 'Install the package of this Debian suite instead of a release',
     }),
   }

@@ -9,7 +9,7 @@ import {
   selectInstances,
   withEndpoints,
 } from '../../lib/topics/service/info.ts'
-import {complete, Services} from '../../lib/topics/service/services.ts'
+import {failIfIncomplete, Services} from '../../lib/topics/service/services.ts'
 
 export default class ServiceInfo extends NatsCommand {
   readonly impact = 'reads'
@@ -42,7 +42,7 @@ export default class ServiceInfo extends NatsCommand {
     const known = matchStats(infos.instances, stats.instances)
     const instances = pattern ? withEndpoints(known.instances, pattern) : known.instances
     this.log(() => renderInfo(instances))
-    return complete({...instances[0], instances}, [
+    return failIfIncomplete({...instances[0], instances}, [
       ...infos.faults,
       ...stats.faults,
       ...known.faults,

@@ -2,7 +2,7 @@ import {NatsCommand} from '../../lib/core/command.ts'
 import {Args, examples} from '../../lib/core/flags/flags.ts'
 import {checkName} from '../../lib/core/jetstream/api/name.ts'
 import {renderInstances} from '../../lib/topics/service/info.ts'
-import {complete, Services} from '../../lib/topics/service/services.ts'
+import {failIfIncomplete, Services} from '../../lib/topics/service/services.ts'
 
 export default class ServiceList extends NatsCommand {
   readonly impact = 'reads'
@@ -21,6 +21,6 @@ export default class ServiceList extends NatsCommand {
     const {instances, faults} = await services.all('INFO', {name})
 
     this.log(renderInstances(instances, name))
-    return complete(instances, faults)
+    return failIfIncomplete(instances, faults)
   }
 }

@@ -4,7 +4,7 @@ import {NatsCommand} from '../../lib/core/command.ts'
 import {Args, examples} from '../../lib/core/flags/flags.ts'
 import {checkName} from '../../lib/core/jetstream/api/name.ts'
 import {goDuration} from '../../lib/core/output/human.ts'
-import {complete, type Info, Services} from '../../lib/topics/service/services.ts'
+import {failIfIncomplete, type Info, Services} from '../../lib/topics/service/services.ts'
 
 const LABEL_WIDTH = 50
 
@@ -31,6 +31,6 @@ export default class ServicePing extends NatsCommand {
       this.log(`${`${instance.name} ${instance.id}`.padEnd(LABEL_WIDTH)} rtt=${goDuration(rtt)}`)
       pinged.push({...instance, rtt: Math.round(rtt * 1e6)})
     })
-    return complete(pinged, faults)
+    return failIfIncomplete(pinged, faults)
   }
 }

@@ -6,7 +6,7 @@ import {
   renderStats,
   selectInstances,
 } from '../../lib/topics/service/info.ts'
-import {complete, Services} from '../../lib/topics/service/services.ts'
+import {failIfIncomplete, Services} from '../../lib/topics/service/services.ts'
 
 export default class ServiceStats extends NatsCommand {
   readonly impact = 'reads'
@@ -24,6 +24,6 @@ export default class ServiceStats extends NatsCommand {
     const {instances, faults} = await services.all('STATS', whose)
 
     this.log(renderStats(args.service, instances))
-    return complete(instances, faults)
+    return failIfIncomplete(instances, faults)
   }
 }

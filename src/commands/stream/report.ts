@@ -6,7 +6,7 @@ import {checkComplete, describeMissing} from '../../lib/core/jetstream/api/pages
 import {listReachableStreams} from '../../lib/core/jetstream/api/streams.ts'
 import {countLeaders, renderLeaders} from '../../lib/core/jetstream/cluster/leaders.ts'
 import {warningsOfAll} from '../../lib/core/jetstream/health/consumer.ts'
-import {findOrigin} from '../../lib/core/jetstream/health/mirror.ts'
+import {findMirrorOrigin} from '../../lib/core/jetstream/health/mirror.ts'
 import {streamWarnings} from '../../lib/core/jetstream/health/stream.ts'
 import {streamAt, writeNamedFile} from '../../lib/core/os/files.ts'
 import {shortList} from '../../lib/core/output/human.ts'
@@ -104,7 +104,7 @@ async function createReport(api: JetStreamApi, flags: FlagValues<typeof StreamRe
   }
 
   const problems = [
-    ...streams.flatMap((info) => streamWarnings(info, findOrigin(info, items))),
+    ...streams.flatMap((info) => streamWarnings(info, findMirrorOrigin(info, items))),
     ...(await warningsOfAll(api, streams)),
   ]
   const warnings = shortList(problems).map((problem) => `WARNING: ${problem}`)

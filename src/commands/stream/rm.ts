@@ -10,7 +10,7 @@ import type {StreamInfo} from '../../lib/core/jetstream/api/streams.ts'
 import {forecastCopiers} from '../../lib/core/jetstream/loss/copiers.ts'
 import {forecastDeletedStream} from '../../lib/core/jetstream/loss/forecast.ts'
 import {
-  describeContent,
+  describeStreamContent,
   infoForRemoval,
   isRemovable,
   removeStream,
@@ -73,7 +73,7 @@ export default class StreamRm extends BulkCommand {
       infoForRemoval(api, stream),
       forecastCopiers(api, [stream]),
     ])
-    const effect = `delete Stream ${stream}${describeContent(info)}`
+    const effect = `delete Stream ${stream}${describeStreamContent(info)}`
     const forecasts = info ? [await forecastDeletedStream(api, info), ...copiers] : copiers
     const remove: Remove = async (announcement) => {
       if (!flags.force) return removeStream(api, stream, info, announcement)
@@ -96,7 +96,7 @@ export default class StreamRm extends BulkCommand {
       expected: removed(name, info),
       run: async (announcement) => {
         const last = await remove(announcement)
-        this.changes.reportDeletion(`Deleted Stream ${name}${describeContent(last)}`)
+        this.changes.reportDeletion(`Deleted Stream ${name}${describeStreamContent(last)}`)
         return removed(name, last)
       },
     }

@@ -145,8 +145,17 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
   }
 
   /**
-   * Runs the command `id` (`context:add`) with its arguments. Never throws.
+   * The way in which oclif itself runs a command, as do programs: `KvGet.run(['CONFIG', 'theme'])`.
+   *
+   * @returns the result that --json prints
+   * @throws an error with the exit code in `oclif.exit`, after the command has printed its own
    */
+  static override async run(argv = process.argv.slice(2)): Promise<Loose> {
+    const {runForOclif} = await import('./flags/oclif-run.ts')
+    return runForOclif(this, argv)
+  }
+
+  /** Runs the command `id` (`context:add`) with its arguments. Never throws. */
   static async execute(id: string, argv: string[], program?: RunningProgram): Promise<Ending> {
     NatsCommand.id = id
     NatsCommand.program = program
@@ -160,6 +169,8 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
     }
 
     const signalCode = await Promise.race([finish(), interruption.expired])
+    // Our own program ends the process now, and a late signal must not change its exit code.
+    if (!program) interruption.stopListening()
     return ending ?? {goClient: command.ctor.goClient, exitCode: signalCode!}
   }
 
@@ -171,10 +182,11 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
     try {
       checkCompatVariable()
       const running = this.run().finally(finishOutput)
-      printResult(await Promise.race([running, forced, closed]), this.jsonOutput)
+      const result = await Promise.race([running, forced, closed])
+      printResult(result, this.jsonOutput)
       checkOutput()
       if (this.lostWildcard) this.warn(`WARNING: ${this.lostWildcard}`)
-      return {goClient, exitCode: ExitCode.Done, signalCode: this.interruption.exitCode}
+      return {goClient, exitCode: ExitCode.Done, signalCode: this.interruption.exitCode, result}
     } catch (error) {
       const exitCode = await this.fail(error)
       return {goClient, exitCode, kind: (error as CliError | undefined)?.kind}
@@ -362,6 +374,12 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
     const nc = await (account === 'own' ? this.connect() : this.connections.connectSystem())
     const {LiveServers} = await import('./system-api/live.ts')
     return new LiveServers(nc, timeout.value)
+  }
+
+  /** For commands that run or describe other commands. */
+  protected get wholeProgram(): RunningProgram {
+    if (NatsCommand.program) return NatsCommand.program
+    throw new CliError('this command needs the other commands: start it with bin/nats.js')
   }
 
   protected get jsonOutput(): boolean {

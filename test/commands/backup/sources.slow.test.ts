@@ -56,6 +56,23 @@ describe.each(['2.10', 'newest'] as const)(
   },
 )
 
+test('removing the start sequence warns, and is safe after a new message', async () => {
+  const {cwd} = await startWithBackup('newest')
+  const target = await start('newest')
+  await target.nats('backup restore account .', {cwd})
+  await target.readAfter('c')
+  await target.nats.fails('stream edit ALL --source ORDERS -f', 0, 'loses the start sequence 3')
+  expect(await target.readAfter('d')).toEqual(['a', 'b', 'c', 'd'])
+})
+
+test('a restore warns if the copied messages are gone, and with them the position', async () => {
+  const {server} = await startWithBackup('newest')
+  const cwd = temporaryFolder()
+  await server.nats.each(['stream purge ALL --force', 'backup account . --force'], {cwd})
+  const target = await start('newest')
+  await target.nats.fails('backup restore account . --dry-run', 10, 'messages come back', {cwd})
+})
+
 test('a restore before that of the origin warns', async () => {
   const {cwd} = await startWithBackup('newest')
   const target = await start('newest')

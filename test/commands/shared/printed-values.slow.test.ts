@@ -8,7 +8,7 @@ import type {Field, Fields} from '../../../src/lib/core/jetstream/config/fields.
 import {STREAM_FIELDS} from '../../../src/lib/core/jetstream/config/stream-fields.ts'
 import {bytes, number, span} from '../../../src/lib/core/output/human.ts'
 import {PUSH_ONLY} from '../../../src/lib/topics/consumer/config/flags.ts'
-import {words} from '../../../src/lib/topics/consumer/info.ts'
+import {formatPolicy} from '../../../src/lib/topics/consumer/info.ts'
 import {commandClasses, parseWith} from '../../support/program/classes.ts'
 import {startServer} from '../../support/servers/server.ts'
 
@@ -23,7 +23,7 @@ function listValues({kind, unset}: Field): [value: unknown, ...printed: string[]
   if (kind === 'flag') return [[true, 'true']]
   if (kind === 'duration') return [[hours, String(hours), span(hours), formatNanoseconds(hours)]]
   if (typeof kind === 'string') return []
-  if ('oneOf' in kind) return kind.oneOf.map((one) => [one, one, words(one)])
+  if ('oneOf' in kind) return kind.oneOf.map((one) => [one, one, formatPolicy(one)])
   if (!('least' in kind)) return []
 
   const size = Math.min(2048, Number(kind.most ?? Infinity))

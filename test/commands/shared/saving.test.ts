@@ -166,14 +166,21 @@ describe('where sizes are required', () => {
     expect(JSON.parse(stdout).config.max_bytes).toBe(256 * MIB)
   })
 
-  test('a benchmark does not start if it would overfill a size that nobody asked for', async () => {
-    const {run} = open('hosted')
-    const line = 'bench js pub async s --create --size 1000000 --no-progress --msgs'
-    const {code, stderr} = await run(`${line} 60`)
-    expect({code, stderr}).toEqual({code: 9, stderr: expect.stringContaining('limited to 50 MiB')})
-    expect(stderr).not.toContain('publishing')
-    expect((await run(`${line} 5`)).code).toBe(0)
-  })
+  test.each(['js pub async', 'js pubsub'])(
+    'bench %s does not start if it would overfill a size that nobody asked for',
+    async (kind) => {
+      const {run} = open('hosted')
+      const line = `bench ${kind} s --create --size 1000000 --no-progress --msgs`
+      const {code, stderr} = await run(`${line} 60`)
+      expect({code, stderr}).toEqual({
+        code: 9,
+        stderr: expect.stringContaining('limited to 50 MiB'),
+      })
+      expect(stderr).not.toMatch(/publishing|not deleted/)
+      expect((await run('stream info benchstream')).code).toBe(3)
+      expect((await run(`${line} 5`)).code).toBe(0)
+    },
+  )
 
   test('apply and a restore leave room for each stream, and for its data', async () => {
     const [origin, target, other] = [open(), open('hosted'), open('hosted')]

@@ -62,6 +62,19 @@ describe('a message that cannot pass the link', () => {
     expect(countDisconnects()).toBeLessThanOrEqual(2)
   })
 
+  test.each([
+    ['NEXT', '--pull', 'consumer next ORDERS NEXT --count 3'],
+    ['PULL', '--pull', 'sub --stream ORDERS --durable PULL'],
+    ['PUSH', '--target pushed --ack explicit', 'consumer sub ORDERS PUSH'],
+  ])('ends a reader of the durable consumer %s', async (name, mode, line) => {
+    await hub.nats(`consumer add ORDERS ${name} ${mode} --defaults`)
+    const {nats, countDisconnects} = await startLeaf()
+    const {stderr, code} = await nats(line)
+    expect(stderr).toMatch(/sequence 2 .* max_payload/)
+    expect(code).toBe(6)
+    expect(countDisconnects()).toBeLessThanOrEqual(2)
+  })
+
   test('does not disturb readers of other messages', async () => {
     const {nats, countDisconnects} = await startLeaf()
     expect(await nats('stream cat ORDERS --subject orders.c --raw')).toMatchObject({code: 0})

@@ -267,12 +267,20 @@ const PASSED_ON = Object.fromEntries(
   Object.entries(process.env).filter(([name]) => !NOT_PASSED_ON.test(name)),
 )
 
+/** Set by `npm run test:coverage`. The code cache would join the files of the build. */
+const {COVERAGE_RECORDS} = process.env
+const COVERAGE = COVERAGE_RECORDS && {
+  NODE_V8_COVERAGE: COVERAGE_RECORDS,
+  NODE_DISABLE_COMPILE_CACHE: '1',
+}
+
 function environment({env, home}: Options & {home: string}): NodeJS.ProcessEnv {
   const own = {
     HOME: home,
     // Windows uses this instead.
     USERPROFILE: home,
     NODE_COMPILE_CACHE: CODE_CACHE,
+    ...COVERAGE,
   }
   return {...PASSED_ON, ...own, ...env}
 }

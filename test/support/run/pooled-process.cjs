@@ -37,4 +37,7 @@ process.on('message', async (job) => {
   for (const output of outputs) output.write(`\0${token}${String(code).padStart(3)}\0`)
 })
 // The parent has ended, and a command may still be running.
-process.on('disconnect', () => process.kill(process.pid, 'SIGKILL'))
+process.on('disconnect', () => {
+  if (process.env.NODE_V8_COVERAGE) require('node:v8').takeCoverage()
+  process.kill(process.pid, 'SIGKILL')
+})

@@ -1,6 +1,6 @@
 import {examples, filterFlag} from '../../../lib/core/flags/flags.ts'
 import type {Accountz} from '../../../lib/topics/server/answers.ts'
-import {requestFlags, ServerRequest, wait} from '../../../lib/topics/server/request.ts'
+import {ServerRequest, serverRequestFlags, wait} from '../../../lib/topics/server/request.ts'
 
 export default class ServerRequestAccounts extends ServerRequest<Accountz> {
   readonly impact = 'reads'
@@ -9,7 +9,7 @@ export default class ServerRequestAccounts extends ServerRequest<Accountz> {
   static override examples = examples('', '1 --account APP')
   static override args = {wait}
   static override flags = {
-    ...requestFlags,
+    ...serverRequestFlags,
     account: filterFlag('ACCOUNT', 'Show the details of this account'),
   }
   static override contradictions = [{archive: ['limit', 'offset']}]

@@ -1,7 +1,12 @@
 import {UsageError} from '../../../lib/core/base/errors.ts'
 import {examples, Flags, filterFlag, sequence, withGroups} from '../../../lib/core/flags/flags.ts'
 import type {Connz} from '../../../lib/topics/server/answers.ts'
-import {pagedFlags, requestGroups, ServerRequest, wait} from '../../../lib/topics/server/request.ts'
+import {
+  pagedFlags,
+  ServerRequest,
+  serverRequestGroups,
+  wait,
+} from '../../../lib/topics/server/request.ts'
 
 const SORTS = [
   'cid',
@@ -32,7 +37,7 @@ export default class ServerRequestConnections extends ServerRequest<Connz> {
   )
   static override args = {wait}
   static override commonFlags = ['filter-account', 'filter-user', 'subscriptions', 'limit', 'name']
-  static override flags = withGroups(requestGroups, {
+  static override flags = withGroups(serverRequestGroups, {
     ...pagedFlags,
     sort: Flags.string({
       options: SORTS,

@@ -1,6 +1,6 @@
 import {Args, examples, Flags, filterFlag, withFallback} from '../../../lib/core/flags/flags.ts'
 import type {Gatewayz} from '../../../lib/topics/server/answers.ts'
-import {requestFlags, ServerRequest, wait} from '../../../lib/topics/server/request.ts'
+import {ServerRequest, serverRequestFlags, wait} from '../../../lib/topics/server/request.ts'
 
 export default class ServerRequestGateways extends ServerRequest<Gatewayz> {
   readonly impact = 'reads'
@@ -17,7 +17,7 @@ export default class ServerRequestGateways extends ServerRequest<Gatewayz> {
   }
   static override commonFlags = ['name', 'cluster', 'accounts', 'subscriptions']
   static override flags = {
-    ...requestFlags,
+    ...serverRequestFlags,
     'filter-account': filterFlag('ACCOUNT', 'Include the subject interest of this account'),
     accounts: Flags.boolean({summary: 'Include the subject interest of all accounts'}),
     subscriptions: withFallback(

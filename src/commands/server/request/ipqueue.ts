@@ -1,6 +1,6 @@
 import {examples, Flags, filterFlag, withFallback} from '../../../lib/core/flags/flags.ts'
 import type {Ipqueuesz} from '../../../lib/topics/server/answers.ts'
-import {requestFlags, ServerRequest} from '../../../lib/topics/server/request.ts'
+import {ServerRequest, serverRequestFlags} from '../../../lib/topics/server/request.ts'
 
 export default class ServerRequestIpqueue extends ServerRequest<Ipqueuesz> {
   readonly impact = 'reads'
@@ -8,7 +8,7 @@ export default class ServerRequestIpqueue extends ServerRequest<Ipqueuesz> {
   static override aliases = ['server:request:ipq', 'server:request:ipqueuesz']
   static override examples = examples('--no-all', '--filter "JetStream API queue"')
   static override flags = {
-    ...requestFlags,
+    ...serverRequestFlags,
     all: withFallback('true', Flags.boolean({allowNo: true, summary: 'Include empty queues'})),
     filter: filterFlag('TEXT', 'Only queues with this text in their name'),
   }

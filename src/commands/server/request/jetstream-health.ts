@@ -1,6 +1,6 @@
 import {examples, Flags, filterFlag, withFallback} from '../../../lib/core/flags/flags.ts'
 import type {Healthz} from '../../../lib/topics/server/answers.ts'
-import {requestFlags, ServerRequest, wait} from '../../../lib/topics/server/request.ts'
+import {ServerRequest, serverRequestFlags, wait} from '../../../lib/topics/server/request.ts'
 
 export default class ServerRequestJetstreamHealth extends ServerRequest<Healthz> {
   readonly impact = 'reads'
@@ -10,7 +10,7 @@ export default class ServerRequestJetstreamHealth extends ServerRequest<Healthz>
   static override args = {wait}
   static override commonFlags = ['name', 'account', 'stream', 'details']
   static override flags = {
-    ...requestFlags,
+    ...serverRequestFlags,
     'js-enabled': Flags.boolean({
       char: 'J',
       allowNo: true,

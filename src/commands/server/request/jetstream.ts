@@ -2,7 +2,12 @@ import {examples, Flags, filterFlag, withGroups} from '../../../lib/core/flags/f
 import type {Answer} from '../../../lib/core/system-api/answer.ts'
 import {conform} from '../../../lib/core/system-api/conform.ts'
 import type {Jsz} from '../../../lib/topics/server/answers.ts'
-import {pagedFlags, requestGroups, ServerRequest, wait} from '../../../lib/topics/server/request.ts'
+import {
+  pagedFlags,
+  ServerRequest,
+  serverRequestGroups,
+  wait,
+} from '../../../lib/topics/server/request.ts'
 
 export default class ServerRequestJetstream extends ServerRequest<Jsz> {
   readonly impact = 'reads'
@@ -15,7 +20,7 @@ export default class ServerRequestJetstream extends ServerRequest<Jsz> {
   )
   static override args = {wait}
   static override commonFlags = ['streams', 'consumer', 'config', 'account', 'leader', 'name']
-  static override flags = withGroups(requestGroups, {
+  static override flags = withGroups(serverRequestGroups, {
     ...pagedFlags,
     account: filterFlag('ACCOUNT', 'Only this account'),
     accounts: Flags.boolean({summary: 'Include accounts'}),

@@ -7,9 +7,13 @@ import {conform} from '../../../lib/core/system-api/conform.ts'
 import {commandServer} from '../../../lib/core/system-api/requests.ts'
 import {askOne, byNameOrId, isSelected, noSuchServer} from '../../../lib/core/system-api/servers.ts'
 import type {Connection} from '../../../lib/topics/server/answers.ts'
-import {requestFlags, toServerSelection, warnOfPages} from '../../../lib/topics/server/request.ts'
+import {
+  serverRequestFlags,
+  toServerSelection,
+  warnOfPages,
+} from '../../../lib/topics/server/request.ts'
 
-const {archive: _, ...flags} = requestFlags
+const {archive: _, ...flags} = serverRequestFlags
 const CLIENT = {cid: 0, kind: '', name: '', ip: '', port: 0, authorized_user: '', account: ''}
 
 export default class ServerRequestKick extends NatsCommand {

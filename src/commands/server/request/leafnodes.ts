@@ -1,6 +1,6 @@
 import {examples, Flags} from '../../../lib/core/flags/flags.ts'
 import type {Leafz} from '../../../lib/topics/server/answers.ts'
-import {requestFlags, ServerRequest, wait} from '../../../lib/topics/server/request.ts'
+import {ServerRequest, serverRequestFlags, wait} from '../../../lib/topics/server/request.ts'
 
 export default class ServerRequestLeafnodes extends ServerRequest<Leafz> {
   readonly impact = 'reads'
@@ -9,7 +9,7 @@ export default class ServerRequestLeafnodes extends ServerRequest<Leafz> {
   static override examples = examples('', '--subscriptions --cluster C1')
   static override args = {wait}
   static override flags = {
-    ...requestFlags,
+    ...serverRequestFlags,
     subscriptions: Flags.boolean({summary: 'Include the subscriptions of each leaf node'}),
   }
   static override contradictions = [{archive: ['limit', 'offset', 'subscriptions']}]

@@ -7,7 +7,11 @@ import {fileTime} from '../../../lib/core/output/human.ts'
 import type {Answer, Fault} from '../../../lib/core/system-api/answer.ts'
 import {conform} from '../../../lib/core/system-api/conform.ts'
 import {requireAllServers} from '../../../lib/core/system-api/servers.ts'
-import {requestFlags, toServerSelection, warnOfPages} from '../../../lib/topics/server/request.ts'
+import {
+  serverRequestFlags,
+  toServerSelection,
+  warnOfPages,
+} from '../../../lib/topics/server/request.ts'
 
 const SECOND = 1e9
 
@@ -26,7 +30,7 @@ export default class ServerRequestProfile extends NatsCommand<Written> {
     dir: Args.string({default: '.', description: 'Output folder, created if missing'}),
   }
   static override flags = {
-    ...requestFlags,
+    ...serverRequestFlags,
     level: count({
       helpValue: 'LEVEL',
       summary: 'Write text: 1 for a summary, 2 for the stacks of all goroutines',

@@ -1,6 +1,6 @@
 import {examples, filterFlag} from '../../../lib/core/flags/flags.ts'
 import type {Raftz} from '../../../lib/topics/server/answers.ts'
-import {requestFlags, ServerRequest} from '../../../lib/topics/server/request.ts'
+import {ServerRequest, serverRequestFlags} from '../../../lib/topics/server/request.ts'
 
 export default class ServerRequestRaft extends ServerRequest<Raftz> {
   readonly impact = 'reads'
@@ -8,7 +8,7 @@ export default class ServerRequestRaft extends ServerRequest<Raftz> {
   static override aliases = ['server:request:raftz']
   static override examples = examples('', '--group _meta_ | jq .server.name')
   static override flags = {
-    ...requestFlags,
+    ...serverRequestFlags,
     account: filterFlag('ACCOUNT', 'Groups of this account instead of the meta group'),
     group: filterFlag('GROUP', 'Only this group'),
   }

@@ -1,6 +1,6 @@
 import {examples, Flags} from '../../../lib/core/flags/flags.ts'
 import type {Routez} from '../../../lib/topics/server/answers.ts'
-import {requestFlags, ServerRequest, wait} from '../../../lib/topics/server/request.ts'
+import {ServerRequest, serverRequestFlags, wait} from '../../../lib/topics/server/request.ts'
 
 export default class ServerRequestRoutes extends ServerRequest<Routez> {
   readonly impact = 'reads'
@@ -9,7 +9,7 @@ export default class ServerRequestRoutes extends ServerRequest<Routez> {
   static override examples = examples('', '--subscriptions --name n1')
   static override args = {wait}
   static override flags = {
-    ...requestFlags,
+    ...serverRequestFlags,
     subscriptions: Flags.boolean({summary: 'Include the subscriptions of each route'}),
   }
   static override contradictions = [{archive: ['limit', 'offset', 'subscriptions']}]

@@ -1,6 +1,6 @@
 import type {Varz} from '../../../api-types/monitoring.ts'
 import {examples} from '../../../lib/core/flags/flags.ts'
-import {requestFlags, ServerRequest, wait} from '../../../lib/topics/server/request.ts'
+import {ServerRequest, serverRequestFlags, wait} from '../../../lib/topics/server/request.ts'
 
 export default class ServerRequestVariables extends ServerRequest<Varz> {
   readonly impact = 'reads'
@@ -8,7 +8,7 @@ export default class ServerRequestVariables extends ServerRequest<Varz> {
   static override aliases = ['server:request:var', 'server:request:varz']
   static override examples = examples('', '--name n1 | jq .data.max_payload')
   static override args = {wait}
-  static override flags = requestFlags
+  static override flags = serverRequestFlags
   static override contradictions = [{archive: ['limit', 'offset']}]
 
   async run() {

@@ -34,6 +34,8 @@ export type Ending = {
   kind?: EndingKind
   /** 128 + the number of the signal after which the command drained. */
   signalCode?: number
+  /** What a successful command has returned. */
+  result?: unknown
 }
 
 const {Done, Failed} = ExitCode

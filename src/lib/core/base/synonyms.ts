@@ -74,6 +74,7 @@ export const FLAG_SYNONYMS: Synonyms = {
   '--terminate-at-end': 'e exit eof',
   '--follow': 'f w watch',
   '--jetstream': 'js qos persistent ack stream wait sync',
+  '--reply': 'replyto reply-to',
   '--header Nats-Msg-Id:ID': 'id msg-id',
   '--header Nats-TTL:DURATION': 'ttl expire expiry',
   '--header Content-Type:TYPE': 'content-type',

@@ -1,7 +1,7 @@
 import {UsageError} from '../base/errors.ts'
 import {parseJson} from '../base/json.ts'
 import {ALL, followPath, type PathStep, parseJsonPath} from '../documents/json-path.ts'
-import {suggest} from '../expression/suggest.ts'
+import {suggestSimilar} from '../expression/suggest.ts'
 import {
   findEntryType,
   findFieldType,
@@ -75,7 +75,7 @@ function checkPath(path: string, steps: PathStep[], body: ValueType): void {
     if (!next) {
       const hint = hasKind(type, 'list')
         ? `write [0].${name} or [*].${name}`
-        : suggest(name, listFields(type))
+        : suggestSimilar(name, listFields(type))
       throw new UsageError(
         `--format: unknown field ${name} in {{Field ${JSON.stringify(path)}}}`,
         hint,

@@ -42,7 +42,7 @@ export function checkPrintedSize(value: unknown): Size {
 let counted: {value: unknown; size: Size} | undefined
 
 /** The number of keys in all maps of a value. */
-export function countKeys(value: unknown): number {
+export function countJsonKeys(value: unknown): number {
   counted = {value, size: new Size(value, false)}
   return counted.size.keys
 }

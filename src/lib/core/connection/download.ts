@@ -17,7 +17,7 @@ export type DownloadOptions = {tls: OpenTls; proxy?: string; signal: AbortSignal
 export async function followUrl(first: string, options: DownloadOptions): Promise<IncomingMessage> {
   let url = first
   for (let count = 0; count <= MAX_REDIRECTS; count++) {
-    const response = await requestUrl(url, options)
+    const response = await sendHttpRequest(url, options)
     const {statusCode = 0, headers} = response
     if (statusCode < 300 || statusCode >= 400 || !headers.location) return response
 
@@ -31,7 +31,10 @@ export async function followUrl(first: string, options: DownloadOptions): Promis
  * Sends a GET request, through the proxy of the environment. `fetch` is no help here: that of Node
  * takes neither authorities nor a proxy.
  */
-export async function requestUrl(text: string, options: DownloadOptions): Promise<IncomingMessage> {
+export async function sendHttpRequest(
+  text: string,
+  options: DownloadOptions,
+): Promise<IncomingMessage> {
   const url = new URL(text)
   if (!/^https?:$/.test(url.protocol)) throw new Error('it is not an http:// or https:// URL')
 

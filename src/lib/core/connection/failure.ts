@@ -21,7 +21,7 @@ import {
 import {type Login, readClaims} from './login/auth.ts'
 import {findProxy} from './settings/proxy.ts'
 import {describeSource, type Settings} from './settings/settings.ts'
-import {describeCertificate} from './tls/files.ts'
+import {readClientCertificate} from './tls/files.ts'
 import {explainInvalidCertificate, isUnknownAuthority} from './tls/invalid-certificate.ts'
 
 export type FailedAttempt = {
@@ -258,7 +258,7 @@ function explainRefusal({error, login, certificate}: FailedAttempt): Explanation
   if (sent.length === 0 && certificate) {
     // A server does not say whether it maps certificates to users.
     return [
-      `${reason}: the client certificate (${describeCertificate(certificate).names}) maps to no user, or the server requires credentials, but none were sent${notSent}`,
+      `${reason}: the client certificate (${readClientCertificate(certificate).names}) maps to no user, or the server requires credentials, but none were sent${notSent}`,
       'with `verify_and_map`, a user of the server needs one of these names; otherwise give --user and --password, --token, --creds or --nkey',
       Auth,
     ]
@@ -373,7 +373,7 @@ function explainCertificate({settings: {tlscert}, certificate}: FailedAttempt): 
 }
 
 function findInvalidity(certificate: string): string | undefined {
-  const {validFrom, validTo} = describeCertificate(certificate)
+  const {validFrom, validTo} = readClientCertificate(certificate)
   if (validTo.getTime() < Date.now()) return `expired on ${dateTime(validTo)}`
   if (validFrom.getTime() > Date.now()) return `is not valid before ${dateTime(validFrom)}`
 }

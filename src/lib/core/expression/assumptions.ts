@@ -2,7 +2,7 @@ import {isEqual} from './compare.ts'
 import {compileTree, type Evaluate, type Scope} from './evaluate.ts'
 import {isNumeric} from './numbers.ts'
 import {type Tree, usesName} from './parse.ts'
-import {findSimilar, suggest} from './suggest.ts'
+import {findSimilar, suggestSimilar} from './suggest.ts'
 import {findNumber, isNil, listEntries, listKeys, readField, toText, unwrap} from './values.ts'
 
 /**
@@ -120,7 +120,11 @@ class Observation {
     const known = [...new Set([...assumption.known, ...seen])]
     if (assumption.kind === 'enum') {
       const name = toText(assumption.value)
-      return {text: `no ${noun} has the value ${name} in ${path}`, hint: suggest(name, known), at}
+      return {
+        text: `no ${noun} has the value ${name} in ${path}`,
+        hint: suggestSimilar(name, known),
+        at,
+      }
     }
 
     const {name, isKey} = assumption
@@ -128,7 +132,7 @@ class Observation {
     if (known.includes(name)) return {text: `no ${noun} has the field ${path}`, at}
 
     const key = isKey ? {hasSimilar: findSimilar(name, known) !== undefined} : undefined
-    return {text: `no ${noun} has the field ${path}`, hint: suggest(name, known), at, key}
+    return {text: `no ${noun} has the field ${path}`, hint: suggestSimilar(name, known), at, key}
   }
 }
 

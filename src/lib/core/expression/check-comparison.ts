@@ -12,7 +12,7 @@ import {
 } from './check-context.ts'
 import {isNumeric, parseNumber} from './numbers.ts'
 import {formatTree} from './parse.ts'
-import {suggest} from './suggest.ts'
+import {suggestSimilar} from './suggest.ts'
 import {isDate, isPartOfTime, parseInstant} from './times.ts'
 import {
   DURATION,
@@ -21,7 +21,7 @@ import {
   isNumberType,
   isOnly,
   isOpen,
-  listOptions,
+  listUnionMembers,
   mayBe,
   NUMBER,
   type ValueType,
@@ -195,7 +195,9 @@ function checkConstant(context: CheckContext, field: Checked, constant: Checked)
 function checkEnumValue(context: CheckContext, field: Checked, constant: Checked): void {
   const {type, tree} = field
   const value = readConstant(constant)
-  const known = listOptions(type).flatMap((option) => (option.kind === 'enum' ? option.names : []))
+  const known = listUnionMembers(type).flatMap((option) =>
+    option.kind === 'enum' ? option.names : [],
+  )
   const isName = typeof value === 'string'
   if (isName && (known.includes(value) || hasKind(type, 'text'))) return
   if (!isName && (!isNumeric(value) || hasKind(type, 'number'))) return
@@ -207,7 +209,7 @@ function checkEnumValue(context: CheckContext, field: Checked, constant: Checked
     return
   }
   const message = `${formatTree(tree)} has no value ${formatTree(constant.tree)}`
-  throw fault(context, constant.tree, message, suggest(String(value), known))
+  throw fault(context, constant.tree, message, suggestSimilar(String(value), known))
 }
 
 /** Kinds that can be equal to each other. */

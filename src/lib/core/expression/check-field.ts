@@ -8,7 +8,7 @@ import {
   readConstant,
 } from './check-context.ts'
 import type {Tree} from './parse.ts'
-import {suggest} from './suggest.ts'
+import {suggestSimilar} from './suggest.ts'
 import {
   ANY,
   findEntryType,
@@ -16,13 +16,13 @@ import {
   hasKind,
   isOpen,
   listFields,
-  listOptions,
+  listUnionMembers,
   type ValueType,
 } from './types.ts'
 import {isNil} from './values.ts'
 
 /** @throws UsageError for a name that does not exist */
-export function checkName(context: CheckContext, tree: Tree & {type: 'name'}): Checked {
+export function checkFieldName(context: CheckContext, tree: Tree & {type: 'name'}): Checked {
   const {root, lists} = context
   const {name} = tree
   if (name === '#') {
@@ -91,7 +91,7 @@ function suggestName({root, lists}: CheckContext, name: string): string | undefi
   if (list && hasField(findEntryType(list.type), name)) return `did you mean .${name}?`
 
   const parent = findParent(root, name)
-  return parent ? `did you mean ${parent}.${name}?` : suggest(name, listFields(root))
+  return parent ? `did you mean ${parent}.${name}?` : suggestSimilar(name, listFields(root))
 }
 
 /**
@@ -136,11 +136,14 @@ export function checkMember(
 function unknownField(context: CheckContext, object: Checked, key: Tree, name: string) {
   const {type} = object
   if (hasKind(type, 'object')) {
-    return fault(context, key, `unknown field ${name}`, suggest(name, listFields(type)))
+    return fault(context, key, `unknown field ${name}`, suggestSimilar(name, listFields(type)))
   }
 
   let hint: string | undefined
-  if (name === 'length') hint = 'use len(…)'
-  else if (listOptions(type)[0]?.kind === 'list') hint = `use [0].${name}, or any(…, .${name} == …)`
+  if (name === 'length') {
+    hint = 'use len(…)'
+  } else if (listUnionMembers(type)[0]?.kind === 'list') {
+    hint = `use [0].${name}, or any(…, .${name} == …)`
+  }
   return fault(context, key, `${describe(object)}, which has no field ${name}`, hint)
 }

@@ -13,13 +13,13 @@ import {
   readConstant,
   withoutDefault,
 } from './check-context.ts'
-import {checkMember, checkName} from './check-field.ts'
+import {checkFieldName, checkMember} from './check-field.ts'
 import {refuseWildcards} from './check-wildcards.ts'
 import {FUNCTIONS} from './functions.ts'
 import {watchListSearch} from './list-search.ts'
 import {isNumeric, negate} from './numbers.ts'
 import {formatTree, type Tree} from './parse.ts'
-import {suggest} from './suggest.ts'
+import {suggestSimilar} from './suggest.ts'
 import {
   BOOLEAN,
   DURATION,
@@ -74,7 +74,7 @@ function check(context: CheckContext, tree: Tree): Checked {
     case 'value':
       return {tree, type: findConstantType(tree.value)}
     case 'name':
-      return checkName(context, tree)
+      return checkFieldName(context, tree)
     case 'member':
       return checkMember(context, check(context, tree.object), check(context, tree.key))
     case 'list':
@@ -243,7 +243,12 @@ function checkCall(context: CheckContext, tree: Tree & {type: 'call'}): Checked 
   const {name} = tree
   const called = FUNCTIONS.get(name)
   if (!called) {
-    throw fault(context, tree, `unknown function ${name}`, suggest(name, [...FUNCTIONS.keys()]))
+    throw fault(
+      context,
+      tree,
+      `unknown function ${name}`,
+      suggestSimilar(name, [...FUNCTIONS.keys()]),
+    )
   }
 
   const [least, most] = called.arity

@@ -10,7 +10,7 @@ import {
   DURATION,
   findEntryType,
   hasKind,
-  listOptions,
+  listUnionMembers,
   NUMBER,
   TEXT_OR_NUMBER,
   TIME,
@@ -106,7 +106,7 @@ const choose = (isBetter: (order: number) => boolean): PlainFunction => ({
   result: (args) =>
     union(
       ...args
-        .flatMap(listOptions)
+        .flatMap(listUnionMembers)
         .map((type) => (hasKind(type, 'list') ? findEntryType(type) : type)),
     ),
   apply(...values) {

@@ -37,7 +37,7 @@ function findRelated(name: string, known: string[]): string | undefined {
 }
 
 /** A hint with the name that was probably meant, or else with the known ones. */
-export function suggest(name: string, known: string[]): string | undefined {
+export function suggestSimilar(name: string, known: string[]): string | undefined {
   const near = findSimilar(name, known) ?? findRelated(name, known)
   if (near !== undefined) return `did you mean ${near}?`
   if (known.length === 0) return undefined

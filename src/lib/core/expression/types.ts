@@ -51,20 +51,20 @@ export function objectType(fields: {[name: string]: ValueType}, isOpen = false):
 }
 
 /** The types that a value can have if it is not nil. */
-export function listOptions(type: ValueType): ValueType[] {
-  if (type.kind === 'union') return type.options.flatMap(listOptions)
+export function listUnionMembers(type: ValueType): ValueType[] {
+  if (type.kind === 'union') return type.options.flatMap(listUnionMembers)
   return type.kind === 'nil' ? [] : [type]
 }
 
 export const hasKind = (type: ValueType, ...kinds: TypeKind[]): boolean =>
-  listOptions(type).some(({kind}) => kinds.includes(kind))
+  listUnionMembers(type).some(({kind}) => kinds.includes(kind))
 
 /** Whether a value can be of one of these kinds. Nil can stand for any. */
 export const mayBe = (type: ValueType, ...kinds: TypeKind[]): boolean =>
-  listOptions(type).length === 0 || hasKind(type, 'any', ...kinds)
+  listUnionMembers(type).length === 0 || hasKind(type, 'any', ...kinds)
 
 function isAlways(type: ValueType, test: (option: ValueType) => boolean): boolean {
-  const options = listOptions(type)
+  const options = listUnionMembers(type)
   return options.length > 0 && options.every(test)
 }
 
@@ -84,7 +84,7 @@ export const hasFormat = (type: ValueType, format: Format): boolean =>
 
 /** The type of the items of a list, or of the values of a map or object. */
 export function findEntryType(type: ValueType): ValueType {
-  const entries = listOptions(type).flatMap((option) => {
+  const entries = listUnionMembers(type).flatMap((option) => {
     if (option.kind === 'list') return [option.item]
     if (option.kind === 'map') return [option.value]
     return option.kind === 'object' || option.kind === 'any' ? [ANY] : []
@@ -94,7 +94,7 @@ export function findEntryType(type: ValueType): ValueType {
 
 /** The type of a field; undefined if the type has no such field. */
 export function findFieldType(type: ValueType, name: string): ValueType | undefined {
-  const found = listOptions(type).flatMap((option) => {
+  const found = listUnionMembers(type).flatMap((option) => {
     if (option.kind === 'object') return option.fields().get(name) ?? []
     if (option.kind === 'map') return [option.value]
     return option.kind === 'any' ? [ANY] : []
@@ -103,14 +103,14 @@ export function findFieldType(type: ValueType, name: string): ValueType | undefi
 }
 
 export function listFields(type: ValueType): string[] {
-  const names = listOptions(type).flatMap((option) =>
+  const names = listUnionMembers(type).flatMap((option) =>
     option.kind === 'object' ? [...option.fields().keys()] : [],
   )
   return [...new Set(names)]
 }
 
 export const isOpen = (type: ValueType): boolean =>
-  listOptions(type).some((option) => 'isOpen' in option && option.isOpen)
+  listUnionMembers(type).some((option) => 'isOpen' in option && option.isOpen)
 
 const KIND_NAMES: {[kind in TypeKind]?: string} = {
   boolean: 'true or false',
@@ -124,7 +124,7 @@ const KIND_NAMES: {[kind in TypeKind]?: string} = {
 
 /** `a number`, for messages. Of several options it is the first. */
 export function describeType(type: ValueType): string {
-  const [option] = listOptions(type)
+  const [option] = listUnionMembers(type)
   if (!option) return 'nil'
   if ('format' in option && option.format) return `a ${option.format}`
   return KIND_NAMES[option.kind] ?? 'a value'

@@ -5,7 +5,7 @@ import {quote, truncate} from '../base/text.ts'
 import {ASCII_DASH, TYPOGRAPHIC_DASH} from '../base/typography.ts'
 import {describeAlteration, findAlterations} from './altered-words.ts'
 import {globalFlags} from './flags.ts'
-import {type ExplainSetting, listFlags, suggestFlag} from './suggest-flag.ts'
+import {type ExplainSetting, suggestCommonFlags, suggestFlag} from './suggest-flag.ts'
 import {joinHints, type Syntax, withUsage} from './syntax.ts'
 import {hasStrayValue, isFlagToken, type Token, type UnknownToken} from './tokens.ts'
 
@@ -100,7 +100,7 @@ function refuseFlag(
 
   const mayBeText = isText || (findTextArg(command) && (letters || !near))
   const hints = [
-    near ?? (!isText && listFlags(command)),
+    near ?? (!isText && suggestCommonFlags(command)),
     mayBeText && 'if an argument begins with a dash, put all flags first, and -- before it',
   ]
   return new UsageError(`unknown flag '${shownFlag(written)}'`, joinHints(hints))
@@ -128,7 +128,7 @@ function adviseOnSurplus(word: string, command: Syntax, tokens: Token[]): string
   const text = findTextArg(command)
   return text
     ? `put ${text} in quotes if it has spaces`
-    : (command.argumentAdvice?.invalid ?? listFlags(command))
+    : (command.argumentAdvice?.invalid ?? suggestCommonFlags(command))
 }
 
 function explain(error: ParseError, command: Syntax, tokens: Token[]): UsageError {

@@ -58,10 +58,6 @@ export async function parseWords(
     }
 
     warnings.push(...tokens.flatMap((token) => checkValue(token, flags) ?? []))
-    if (Object.values(flags).some((flag) => flag.deprecated || flag.deprecateAliases)) {
-      const {describeDeprecated} = await import('./deprecated.ts')
-      warnings.push(...describeDeprecated(flags, tokens))
-    }
     const parsed = {...(await parseValues(tokens, command, flags)), tokens, warnings}
     if (!tokens.some(mayBeAltered)) return parsed
 

@@ -52,7 +52,7 @@ export function suggestFlag(
 }
 
 /** The hint if no flag is similar: the flags that there are. */
-export function listFlags({id, flags = {}, commonFlags}: Syntax): string {
+export function suggestCommonFlags({id, flags = {}, commonFlags}: Syntax): string {
   const help = `see: nats ${words(id)} --help`
   const names = commonFlags ?? Object.keys(flags).filter((name) => !flags[name]?.hidden)
   if (names.length === 0 || names.length > MAX_LISTED) return help
@@ -124,8 +124,11 @@ function suggestSpelling(name: string, own: string[], all: string[]): string | u
 
 /** In shorter names, two differences make another word: `retries` and `replies`. */
 const TWO_ERRORS_FROM = 9
+const SHORT_BELOW = 6
 
 function isMistyped(typed: string, flag: string): boolean {
+  // In a short name, another first letter makes another word: `nack` and `ack`.
+  if (typed[0] !== flag[0] && flag.length < SHORT_BELOW) return false
   const errors = editDistance(typed, flag)
   return flag.startsWith(typed) || errors <= (flag.length >= TWO_ERRORS_FROM ? 2 : 1)
 }

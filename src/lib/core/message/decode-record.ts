@@ -49,7 +49,7 @@ function readRecord(record: Fields, defaultSubject?: string): Recorded {
     subject: checkSubject(subject),
     reply: reply || undefined,
     headers: sequence === undefined ? list : withoutFirstWrite(list),
-    data: readBody('data', data, encoding),
+    data: decodeRecordBody('data', data, encoding),
     time,
   }
 }
@@ -105,7 +105,7 @@ function readEntry(
   return {
     subject,
     headers: list.length > 0 ? list : undefined,
-    data: readBody('value', value, encoding),
+    data: decodeRecordBody('value', value, encoding),
     time: created,
   }
 }
@@ -121,7 +121,7 @@ function checkSubject(subject: unknown): string {
  *
  * @throws CliError
  */
-export function readBody(name: string, body: unknown, encoding: unknown = 'utf8'): Buffer {
+export function decodeRecordBody(name: string, body: unknown, encoding: unknown = 'utf8'): Buffer {
   if (body === undefined) {
     throw new CliError(`it has no body: "${name}" is missing`, {
       hint: `for an empty body, write "${name}": ""`,

@@ -75,7 +75,9 @@ export function readMsgHeaders(msg: Msg): HeaderList | undefined {
  * shown.
  */
 export function decodeHeaders(block: Uint8Array): HeaderList {
-  const lines = toText(Buffer.from(block.buffer, block.byteOffset, block.byteLength)).split('\r\n')
+  const lines = decodeHeaderText(
+    Buffer.from(block.buffer, block.byteOffset, block.byteLength),
+  ).split('\r\n')
   const list: HeaderList = []
 
   // Most messages have no status.
@@ -113,7 +115,7 @@ const SEQUENCE =
  * Decodes UTF-8. Every other byte becomes half a surrogate pair (see HeaderList), so that `toBytes`
  * restores it.
  */
-export function toText(bytes: Buffer): string {
+export function decodeHeaderText(bytes: Buffer): string {
   if (isUtf8(bytes)) return bytes.toString()
   return bytes.toString('latin1').replace(SEQUENCE, (sequence) => {
     const isOdd = sequence.length === 1 && sequence > '\x7f'

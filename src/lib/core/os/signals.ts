@@ -68,6 +68,9 @@ export class Interrupted extends CliError {
 /** Handles signals for a command. */
 export class Interruption {
   private readonly controller = new AbortController()
+  private readonly listeners = SIGNALS.map(
+    (signal) => [signal, () => this.receive(signal)] as const,
+  )
   private handled = false
   /** When the first signal arrived. */
   private at = 0
@@ -95,35 +98,41 @@ export class Interruption {
   listen(): Promise<never> {
     // Each concurrent transfer listens to it. Node warns about more than ten listeners.
     setMaxListeners(0, this.controller.signal)
+    for (const [signal, listener] of this.listeners) process.on(signal, listener)
     const forced = new Promise<never>((_, reject) => {
       this.reject = reject
-      for (const signal of SIGNALS) {
-        process.on(signal, () => {
-          if (signal === 'SIGHUP' && this.onHangup) return this.onHangup()
-          if (this.handOver) return this.handOver(signal)
-
-          const interrupted = new Interrupted(signal)
-          const end = () => {
-            reject(interrupted)
-            const left = Math.max(0, this.at + GRACE_MS - performance.now()) + CLOSE_MS
-            setTimeout(this.expire, left, interrupted.exitCode).unref()
-          }
-          const first = this.at
-          this.at ||= performance.now()
-          if (!this.handled) return end()
-
-          if (this.controller.signal.aborted) {
-            if (performance.now() - first >= REPEATED_SIGNAL_MS) end()
-            return
-          }
-
-          this.controller.abort(interrupted)
-          setTimeout(end, this.grace).unref()
-        })
-      }
     })
     forced.catch(() => {})
     return forced
+  }
+
+  /** Removes the signal handlers, for a process that outlives the command. */
+  stopListening(): void {
+    for (const [signal, listener] of this.listeners) process.off(signal, listener)
+  }
+
+  private receive(signal: keyof typeof CODES): void {
+    if (signal === 'SIGHUP' && this.onHangup) this.onHangup()
+    else if (this.handOver) this.handOver(signal)
+    else this.interrupt(new Interrupted(signal))
+  }
+
+  private interrupt(interrupted: Interrupted): void {
+    const end = () => {
+      this.fail(interrupted)
+      const left = Math.max(0, this.at + GRACE_MS - performance.now()) + CLOSE_MS
+      setTimeout(this.expire, left, interrupted.exitCode).unref()
+    }
+
+    this.at ||= performance.now()
+    if (!this.handled) {
+      end()
+    } else if (!this.controller.signal.aborted) {
+      this.controller.abort(interrupted)
+      setTimeout(end, this.grace).unref()
+    } else if (performance.now() - this.at >= REPEATED_SIGNAL_MS) {
+      end()
+    }
   }
 
   /**

@@ -10,9 +10,9 @@ import {
   describeFaults,
   type EndpointKind,
   isSelected,
-  KINDS,
   noSuchServer,
   type Question,
+  REQUEST_KINDS,
   type RequestOutcome,
   type ServerSelection,
   type Servers,
@@ -150,7 +150,9 @@ export class Archive implements Servers {
       (name) => faults.find(({server}) => server === name) ?? this.absence(kind, name),
     )
     const of = describeFaults(problems) || (owner ? `account ${owner}` : 'any server')
-    throw new NotFoundError(`the archive ${quote(this.path)} has no ${KINDS[kind].file} of ${of}`)
+    throw new NotFoundError(
+      `the archive ${quote(this.path)} has no ${REQUEST_KINDS[kind].file} of ${of}`,
+    )
   }
 
   /** Names of the selected servers, except those in `known`. */
@@ -177,7 +179,7 @@ export class Archive implements Servers {
 
   /** Why a response is missing. */
   private absence(kind: EndpointKind, server: string | undefined): Fault {
-    const {file} = KINDS[kind]
+    const {file} = REQUEST_KINDS[kind]
     const own = this.metadata.problems.filter((problem) => server && problem.server === server)
     const {problem} = own.find(({artifact}) => !artifact || artifact === file) ?? {
       problem: 'it is not in the archive',
@@ -209,7 +211,7 @@ export class Archive implements Servers {
     {account, acc: owner = account}: Owner,
   ): AsyncIterable<string> {
     const place = owner === undefined ? undefined : answersOfAccount(kind, owner)
-    const {folder, file} = place ?? {folder: 'capture/clusters/', file: KINDS[kind].file}
+    const {folder, file} = place ?? {folder: 'capture/clusters/', file: REQUEST_KINDS[kind].file}
     for (const entry of this.answers.get(`${folder}${file}`) ?? []) {
       const text = await this.textOf(entry)
       const answer = place?.read ? place.read(text) : text

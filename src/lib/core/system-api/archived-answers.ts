@@ -6,8 +6,8 @@ import {toFolderName} from './archive-format.ts'
 import {conform, conformEach, integers, pick} from './conform.ts'
 import {
   type EndpointKind,
-  KINDS,
   type Question,
+  REQUEST_KINDS,
   type RequestOutcome,
   type Servers,
 } from './servers.ts'
@@ -44,7 +44,7 @@ export function answersOfAccount(kind: EndpointKind, account: string): Place {
       // The file of the account has totals, but no streams.
       return {
         folder: 'capture/clusters/',
-        file: KINDS.JSZ.file,
+        file: REQUEST_KINDS.JSZ.file,
         read: changing((data) => selectAccount(data, account)),
       }
     case 'CONNZ':
@@ -55,7 +55,7 @@ export function answersOfAccount(kind: EndpointKind, account: string): Place {
         read: changing((data) => withAccount(data, account)),
       }
     default:
-      return {folder, file: `account_${KINDS[kind].file}`}
+      return {folder, file: `account_${REQUEST_KINDS[kind].file}`}
   }
 }
 

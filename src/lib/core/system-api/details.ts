@@ -4,7 +4,7 @@ import {getServerInfo} from '../connection/settings/servers.ts'
 import {type Answer, type Fault, isFault, MAY_BE_TOO_LARGE, mayBeTooLarge} from './answer.ts'
 import {conform} from './conform.ts'
 import type {PageOptions} from './paging.ts'
-import {type EndpointKind, KINDS, type Question} from './servers.ts'
+import {type EndpointKind, type Question, REQUEST_KINDS} from './servers.ts'
 
 /*
  * A page of accounts or connections has no limit on their consumers or subscriptions. So we first
@@ -29,7 +29,7 @@ const SUBSCRIPTION_BYTES = 40
 
 const LISTS: {[kind in EndpointKind]?: DetailedList} = {
   JSZ: {
-    list: KINDS.JSZ.list,
+    list: REQUEST_KINDS.JSZ.list,
     options: ['consumer'],
     implied: {accounts: true, streams: true},
     key: 'id',
@@ -41,7 +41,7 @@ const LISTS: {[kind in EndpointKind]?: DetailedList} = {
       ),
   },
   CONNZ: {
-    list: KINDS.CONNZ.list,
+    list: REQUEST_KINDS.CONNZ.list,
     options: ['subscriptions', 'subscriptions_detail'],
     key: 'cid',
     selector: 'cid',

@@ -24,11 +24,11 @@ import {askServer, requestByName, requestFrom} from './requests.ts'
 import {
   getRequestSubject,
   isSelected,
-  KINDS,
   noSuchServer,
   noSystemAccount,
   noUsableAnswer,
   type Question,
+  REQUEST_KINDS,
   type RequestOutcome,
   type ServerSelection,
   type Servers,
@@ -189,7 +189,7 @@ class Broadcast {
     })
 
     try {
-      if ('subject' in KINDS[this.question.kind]) {
+      if ('subject' in REQUEST_KINDS[this.question.kind]) {
         // Servers without data of the account do not respond.
         this.withoutResponders.add(PING_REPLY)
         this.askAll()

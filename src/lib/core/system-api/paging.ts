@@ -1,7 +1,7 @@
 import {readInteger} from '../base/integers.ts'
 import type {Json} from '../base/json.ts'
 import {number} from '../output/human.ts'
-import {KINDS, type KindFacts, type Question} from './servers.ts'
+import {type KindFacts, type Question, REQUEST_KINDS} from './servers.ts'
 
 /** The options that select a part of a list. The first request has none. */
 export type PageOptions = {offset?: number; limit?: number}
@@ -30,7 +30,7 @@ export const isFirstPage = ({offset, limit}: PageOptions): boolean =>
  */
 export function planNextPage(question: Question, data: Json, page: PageOptions): PageStep {
   const {kind} = question
-  const {list = '', total = ''}: KindFacts = KINDS[kind]
+  const {list = '', total = ''}: KindFacts = REQUEST_KINDS[kind]
   const entries = data[list]
   if (!isPaged(question) || !Array.isArray(entries)) return {isUsed: true}
 

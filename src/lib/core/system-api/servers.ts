@@ -16,7 +16,7 @@ import {conform} from './conform.ts'
  * Monitoring endpoints of servers. `list` and `total` are the fields of paged responses with the
  * entries and the length of the whole list.
  */
-export const KINDS = {
+export const REQUEST_KINDS = {
   ACCOUNTZ: {file: 'accounts'},
   CONNZ: {file: 'connections', list: 'connections', total: 'total'},
   EXPVARZ: {file: 'exp_variables'},
@@ -37,10 +37,10 @@ export const KINDS = {
 
 /** @param file the folder of its responses in an archive */
 export type KindFacts = {file: string; subject?: string; list?: string; total?: string}
-export type EndpointKind = keyof typeof KINDS
+export type EndpointKind = keyof typeof REQUEST_KINDS
 
 export const getRequestSubject = (kind: EndpointKind): string =>
-  (KINDS[kind] as KindFacts).subject ?? `$SYS.REQ.SERVER.PING.${kind}`
+  (REQUEST_KINDS[kind] as KindFacts).subject ?? `$SYS.REQ.SERVER.PING.${kind}`
 
 /** Selects the servers that match all of these. */
 export type ServerSelection = {

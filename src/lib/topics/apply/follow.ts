@@ -12,7 +12,7 @@ import {formatAssetTitle} from './config/defaults.ts'
 import {applyChanges} from './perform/apply.ts'
 import {type Change, isStreamChange} from './plan/change.ts'
 import {planChanges} from './plan/plan.ts'
-import {listFiles} from './read/files.ts'
+import {expandPath} from './read/files.ts'
 import {readManifests, type Wanted} from './read/read.ts'
 import {renderChange} from './report/render.ts'
 
@@ -152,7 +152,7 @@ export class FollowedFiles {
   private files(): string[] {
     return this.paths.flatMap((path) => {
       try {
-        return listFiles(path)
+        return expandPath(path)
       } catch {
         // Reading reports the error.
         return []

@@ -34,7 +34,7 @@ import {
 import {refuseCopies, warnAboutNewOperator} from './store/two-stores.ts'
 
 /** The name of the system account of new operators. */
-export const SYSTEM = 'SYSTEM'
+export const SYSTEM_ACCOUNT = 'SYSTEM'
 
 /**
  * Changes an operator's part of the store under a lock. `work` must be synchronous, and read the files that it changes,
@@ -140,7 +140,7 @@ export async function createOperator(
   const jwt = signJwt({name, iss: '', sub, nats: {type: 'operator', ...nats, system_account}}, key)
 
   const account = {
-    name: SYSTEM,
+    name: SYSTEM_ACCOUNT,
     iss: '',
     sub: system_account,
     nats: {type: 'account' as const, limits: UNLIMITED},
@@ -148,7 +148,7 @@ export async function createOperator(
 
   const accounts = [
     {
-      name: SYSTEM,
+      name: SYSTEM_ACCOUNT,
       jwt: signJwt(account, nats.strict_signing_key_usage ? keys[0]! : key),
       users: [],
     },
@@ -162,8 +162,8 @@ export async function addSystemAccount(operator: Operator): Promise<void> {
   // Fails before anything is changed if the identity key is not stored.
   signerAmong([operator.claims.sub], `operator ${operator.name}`)
   const {claims} =
-    readAccount(operator, SYSTEM) ??
-    (await createAccount(operator, SYSTEM, {nats: {type: 'account', limits: UNLIMITED}}))
+    readAccount(operator, SYSTEM_ACCOUNT) ??
+    (await createAccount(operator, SYSTEM_ACCOUNT, {nats: {type: 'account', limits: UNLIMITED}}))
   await changeOperator(operator, (nats) => {
     nats.system_account = claims.sub
   })

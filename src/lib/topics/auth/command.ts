@@ -1,7 +1,7 @@
 import type {KeyPair} from '@nats-io/nkeys'
 import type {Interfaces} from '@oclif/core'
 import {NatsCommand} from '../../core/command.ts'
-import {describeReplacement, type PlannedImport, saveImport} from './store/import.ts'
+import {describeImportConflict, type PlannedImport, saveImport} from './store/import.ts'
 import {chooseAccount, operatorFlag} from './store/select.ts'
 
 /** The base of commands for one account. */
@@ -19,7 +19,7 @@ export abstract class AccountCommand extends NatsCommand {
   /** Saves a JWT from outside. Asks before it replaces another version. */
   protected async store(plan: PlannedImport, flags: {force?: boolean}, keys: KeyPair[] = []) {
     if (plan.differences.length > 0) {
-      this.changes.show(describeReplacement(plan), flags)
+      this.changes.show(describeImportConflict(plan), flags)
       for (const gain of plan.gains) this.warn(gain)
       await this.changes.confirm(`Replace the stored ${plan.title}?`, flags)
     }

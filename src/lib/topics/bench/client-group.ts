@@ -18,9 +18,9 @@ import {
   createRunOrder,
   estimateScheduledBytes,
   getMeasuredClients,
+  limitMessages,
   type RunOrder,
   splitsMessages,
-  within,
 } from './shares.ts'
 import {type ClientReport, Tally} from './tally.ts'
 import {measureUtilization} from './utilization.ts'
@@ -87,7 +87,7 @@ export async function prepareAll(
   shift?: number,
 ): Promise<void> {
   const {plan, facts, members, counters, pool} = options
-  const possible = within(plan, facts.available)
+  const possible = limitMessages(plan, facts.available)
   const roles = assignRoles(plan)
   new Float64Array(counters).fill(0)
   new MessagePool(pool).fill(countPoolMessages(possible, number, members, roles.length))

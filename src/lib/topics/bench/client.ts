@@ -12,7 +12,7 @@ import type {Receiver} from '../../core/wire/receiver.ts'
 import {tapSubscription} from '../../core/wire/tap.ts'
 import {clock, Pace, whenAborted} from './clock.ts'
 import type {RunTime, Share} from './plan.ts'
-import {orderServers} from './servers.ts'
+import {orderForClient} from './servers.ts'
 import type {Tally, Unsent} from './tally.ts'
 
 /**
@@ -210,7 +210,7 @@ export class BenchClient {
       life.fail(error)
     }
 
-    const servers = orderServers(settings.server.value, number)
+    const servers = orderForClient(settings.server.value, number)
     const connection = await openConnection(settings, {warn, lost: life.fail, refused}, {servers})
     client = new BenchClient(connection, settings, life)
     return client

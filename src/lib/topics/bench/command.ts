@@ -8,7 +8,7 @@ import type {Announcement, LossFlags} from '../../core/jetstream/api/destructive
 import type {StreamConfig} from '../../core/jetstream/api/streams.ts'
 import {counted, duration, number} from '../../core/output/human.ts'
 import {RateBar} from '../../core/output/live/progress.ts'
-import {listAgentFaults} from './compare/outdated.ts'
+import {listOutdated} from './compare/outdated.ts'
 import {createPlan, unusedFlags} from './create-plan.ts'
 import type {BenchmarkObserver, EngineEnvironment} from './engine.ts'
 import {type BenchOptions, readPayload} from './flags.ts'
@@ -134,7 +134,7 @@ export abstract class BenchCommand extends NatsCommand {
   }
 
   protected warnAbout(result: BenchmarkResult): void {
-    for (const warning of [...listAgentFaults(result), ...result.warnings]) {
+    for (const warning of [...listOutdated(result), ...result.warnings]) {
       this.warn(result.name === undefined ? warning : `${result.name}: ${warning}`)
     }
   }

@@ -43,7 +43,7 @@ import {
   TimelineRecorder,
 } from './totals.ts'
 import {runNumber} from './workload/messages.ts'
-import type {WorkloadSetup} from './workload/workload.ts'
+import type {SetupContext, WorkloadSetup} from './workload/workload.ts'
 
 /** Time between the order to run and the start of the run, so that all threads are ready. */
 const LEAD_MS = 50
@@ -126,13 +126,9 @@ export async function runBench(
   const {plan} = task
   const {settings, connection, api, announcement, warn, version, command, receiving} = host
   await host.agents?.find()
-  const setup: WorkloadSetup = (await kinds[plan.kind].setUp?.({
-    plan,
-    api,
-    announcement,
-    warn,
-  })) ?? {facts: {}}
-  const explainFull = await watchCapacity(plan, setup, warn)
+  const context = {plan, api, announcement, warn}
+  const setup: WorkloadSetup = (await kinds[plan.kind].setUp?.(context)) ?? {facts: {}}
+  const explainFull = await watchCapacity(context, setup)
 
   const bench = new Bench(task, host, setup, schedule)
   const started = new Date().toISOString()
@@ -171,11 +167,17 @@ export async function runBench(
 }
 
 /** Warns if a benchmark overfills its stream. Returns a function for the hint after its runs. */
-async function watchCapacity(plan: BenchmarkPlan, {target}: WorkloadSetup, warn: Host['warn']) {
+async function watchCapacity(
+  context: SetupContext & {plan: BenchmarkPlan},
+  {target, close}: WorkloadSetup,
+) {
   if (!target) return undefined
   const {checkCapacity, explainOverfill} = await import('./setup/capacity.ts')
-  checkCapacity(plan, target, warn)
-  return (runs: Run[]) => explainOverfill(plan, target, runs)
+  await checkCapacity(context, target).catch(async (error) => {
+    await close?.()
+    throw error
+  })
+  return (runs: Run[]) => explainOverfill(context.plan, target, runs)
 }
 
 /**

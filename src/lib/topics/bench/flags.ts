@@ -101,7 +101,7 @@ export const assert = assertFlag(
 )
 
 /** Kinds that cannot search have it too, in order to name the kind to use. */
-export const findRate = (hidden: boolean) => ({
+export const findRateFlags = (hidden: boolean) => ({
   'find-rate': Flags.boolean({
     hidden,
     summary:
@@ -157,8 +157,8 @@ export const throughput = {
     summary: 'Messages per second over all clients, sent on schedule (also --rate); 0 for no limit',
   }),
 }
-export const sleep = {sleep: durationFlag({summary: 'Time between two messages of a client'})}
-export const publish = {...payload, ...subjects, ...throughput, ...sleep}
+export const sleepFlags = {sleep: durationFlag({summary: 'Time between two messages of a client'})}
+export const publishFlags = {...payload, ...subjects, ...throughput, ...sleepFlags}
 
 const purge = (what: string) => ({
   purge: Flags.boolean({summary: `Purge the ${what} first; asks unless a benchmark created it`}),
@@ -180,8 +180,8 @@ const newStream = {
   dedupwindow: nanoseconds({summary: 'Duplicate window of a new stream'}),
   persistasync: Flags.boolean({summary: 'Let a new stream acknowledge before writing to disk'}),
 }
-export const publishToStream = {...publish, ...stream, ...purge('stream'), ...newStream}
-export const readStream = {...stream, ...purge('stream')}
+export const streamPublishFlags = {...publishFlags, ...stream, ...purge('stream'), ...newStream}
+export const streamReadFlags = {...stream, ...purge('stream')}
 export const batch = (summary: string) => ({batch: positiveCount('a batch', summary, 100_000)})
 
 export const filter = {
@@ -325,7 +325,7 @@ export function createBenchFlags(
   own: Interfaces.FlagInput,
   defaults: typeof DEFAULTS = {},
 ): Interfaces.FlagInput {
-  const flags = withGroups(GROUPS, {...run, ...findRate(!('throughput' in own)), ...own})
+  const flags = withGroups(GROUPS, {...run, ...findRateFlags(!('throughput' in own)), ...own})
   const known = Object.entries({...DEFAULTS, ...defaults}).filter(
     ([name, value]) => name in flags && value,
   )
@@ -335,7 +335,7 @@ export function createBenchFlags(
 /** The flags of a benchmark, or the fields of a job in a plan file. */
 export type BenchOptions = FlagValues<
   typeof run &
-    typeof publishToStream &
+    typeof streamPublishFlags &
     Omit<typeof consumer, 'filter'> &
     typeof keys &
     typeof newKeys &

@@ -8,7 +8,7 @@ import {formatAddress, formatUrl, hostAndPort, type Server} from '../../core/wir
  *
  * @param client from 0
  */
-export function orderServers(servers: Server[], client: number): Server[] {
+export function orderForClient(servers: Server[], client: number): Server[] {
   const own = client % servers.length
   const others = [...servers.slice(own + 1), ...servers.slice(0, own)]
   const turn = Math.floor(client / servers.length) % Math.max(1, others.length)

@@ -41,7 +41,7 @@ export type RunOrder = {
   shift?: number
 }
 
-export const within = (plan: BenchmarkPlan, available = Infinity): BenchmarkPlan =>
+export const limitMessages = (plan: BenchmarkPlan, available = Infinity): BenchmarkPlan =>
   plan.messages === undefined || plan.messages <= available ? plan : {...plan, messages: available}
 
 /**

@@ -71,6 +71,9 @@ export async function startHere(
  * original path.
  */
 function startThread(workerData: GroupOptions): Worker {
+  if (FROM_SOURCE) {
+    return new Worker(new URL('../../../../bin/dev.js', import.meta.url), {workerData})
+  }
   if (EXECUTABLE === 'bun') return new Worker('./lib/topics/bench/thread.ts', {workerData})
   return new Worker(join(__dirname, '..', 'thread.cjs'), {workerData})
 }

@@ -11,7 +11,7 @@ import {
   toBucketName,
   toStreamName,
 } from '../../core/jetstream/bucket/kind.ts'
-import {limit} from '../../core/jetstream/config/metadata.ts'
+import {formatLimit} from '../../core/jetstream/config/metadata.ts'
 import {getMessage} from '../../core/jetstream/read/get.ts'
 import {toMessage} from '../../core/jetstream/read/stored-message.ts'
 import {age, bytes, dateTime, number, serverClock, span} from '../../core/output/human.ts'
@@ -36,11 +36,11 @@ const kvCells = ({config, state}: StreamInfo) => [
   number(state.messages),
   bytes(state.bytes),
   number(config.max_msgs_per_subject ?? 1),
-  limit(config.max_age, span),
+  formatLimit(config.max_age, span),
 ]
 const objectCells = ({config, state}: StreamInfo) => [
   bytes(state.bytes),
-  limit(config.max_age, span),
+  formatLimit(config.max_age, span),
 ]
 
 /** @param open shows the content of a bucket */

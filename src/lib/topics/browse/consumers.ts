@@ -15,7 +15,7 @@ import {sparkline} from '../../core/output/live/progress.ts'
 import {renderConsumerInfo} from '../consumer/info.ts'
 import {byProblem, completeList, type ListSource} from './list.ts'
 import {MessageView} from './messages.ts'
-import {describeState, getLag, getLeader, newLeader, perSecond, rates} from './rows.ts'
+import {describeState, formatRate, getLag, getLeader, newLeader, trackRates} from './rows.ts'
 import {readConsumers, readInfo} from './stream-source.ts'
 import {TextView} from './text.ts'
 import {type BrowsePage, formatCommandLine, type KeyAction} from './view.ts'
@@ -24,7 +24,7 @@ import {type BrowsePage, formatCommandLine, type KeyAction} from './view.ts'
 const PLOTTED = 15
 
 export function consumerList(api: JetStreamApi, decoder: Decoder, stream: string): ListSource {
-  const delivered = rates()
+  const delivered = trackRates()
   const lags = new Map<string, number[]>()
   const observe = createObserver(api)
   let progressProblems: HealthProblem[] = []
@@ -83,7 +83,7 @@ Press a to create one, or tab for the messages.`,
         sparkline(lags.get(name) ?? []),
         number(info.num_ack_pending ?? 0),
         number(info.num_redelivered ?? 0),
-        perSecond(delivered(name, info.delivered?.consumer_seq ?? 0)),
+        formatRate(delivered(name, info.delivered?.consumer_seq ?? 0)),
         isPush(config) ? '' : number(info.num_waiting ?? 0),
         getLeader(cluster),
         describeState(problem, cluster),

@@ -3,7 +3,7 @@ import {type Integer, minus, plus} from '../../core/base/integers.ts'
 import {toJson} from '../../core/base/json.ts'
 import type {Decoder} from '../../core/codecs/decoder.ts'
 import type {JetStreamApi} from '../../core/jetstream/api/api.ts'
-import {isWhole, type SequenceRange, streamState} from '../../core/jetstream/api/stream-state.ts'
+import {hasNoGaps, type SequenceRange, streamState} from '../../core/jetstream/api/stream-state.ts'
 import {checkPosition} from '../../core/jetstream/read/check-sequence.ts'
 import {getMessage} from '../../core/jetstream/read/get.ts'
 import {startOfLast} from '../../core/jetstream/read/last.ts'
@@ -219,7 +219,7 @@ export class MessageView implements View {
     const end = place === 'newest' ? lastSequence : minus(place.before, 1)
     if (end < firstSequence) return {sequence: firstSequence}
 
-    const messages = isWhole(state) ? minus(plus(end, 1), firstSequence) : state.messages
+    const messages = hasNoGaps(state) ? minus(plus(end, 1), firstSequence) : state.messages
     return {
       sequence: await startOfLast(this.api, this.stream, this.subjects, count, {
         ...state,

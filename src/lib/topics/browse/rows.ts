@@ -15,11 +15,11 @@ import {formatCommandLine, type KeyAction, problemCell} from './view.ts'
 export const getLag = ({num_pending = 0, num_ack_pending = 0}: ConsumerInfo): Integer =>
   plus(num_pending, num_ack_pending)
 
-export const perSecond = (rate: number | undefined): string =>
+export const formatRate = (rate: number | undefined): string =>
   rate === undefined ? '-' : number(Math.round(rate))
 
 /** Computes the rates at which several counters grow, each with its own name. */
-export function rates(): (name: string, count: Integer) => number | undefined {
+export function trackRates(): (name: string, count: Integer) => number | undefined {
   const known = new Map<string, ReturnType<typeof growth>>()
   return (name, count) => {
     const grown = known.get(name) ?? growth()

@@ -24,7 +24,7 @@ import {worstFirst} from '../../core/output/layout/findings.ts'
 import {findProblems, URGENT} from '../diagnosis/lint/rules.ts'
 import {createLintSetup} from '../diagnosis/lint/setup.ts'
 import {type Item, type ListSource, matchesFilter, type SortOrders, sortBy} from './list.ts'
-import {rates} from './rows.ts'
+import {trackRates} from './rows.ts'
 
 /**
  * How long (ms) information about a stream is reused, so that scrolling only reads the streams that
@@ -72,8 +72,8 @@ export type StreamListOptions = Pick<ListSource, 'head' | 'layout' | 'empty' | '
  */
 export function streamSource(api: JetStreamApi, options: StreamListOptions): ListSource {
   const {orders, isShown, label = String, item, onRead, ...source} = options
-  const stored = rates()
-  const delivered = rates()
+  const stored = trackRates()
+  const delivered = trackRates()
   const observe = createObserver(api)
   const limitListing = createListingLimiter()
   const read = cacheBriefly(async (name: string) => {

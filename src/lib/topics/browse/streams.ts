@@ -11,7 +11,7 @@ import {consumerList} from './consumers.ts'
 import {letterList} from './dead-letters.ts'
 import {byProblem, completeList, type ListSource, ListView} from './list.ts'
 import {MessageView} from './messages.ts'
-import {describeState, getLag, getLeader, newLeader, perSecond} from './rows.ts'
+import {describeState, formatRate, getLag, getLeader, newLeader} from './rows.ts'
 import {
   findWorstProblem,
   type StreamListOptions,
@@ -83,8 +83,8 @@ Press a to create one, 2 for key-value buckets, : for any other command, or ? fo
         config.subjects?.join(', ') ?? '',
         number(state.messages),
         size(state.bytes),
-        perSecond(rates?.stored),
-        consumers.length > 0 ? perSecond(rates?.delivered) : '',
+        formatRate(rates?.stored),
+        consumers.length > 0 ? formatRate(rates?.delivered) : '',
         number(state.consumer_count),
         consumers.length > 0 ? number(largestLag(stream)) : '',
         getLeader(cluster),

@@ -36,7 +36,7 @@ const title = ({stream_name, name, created}: ConsumerInfo) =>
   `${stream_name} > ${name} created ${localTime(created)}`
 
 /** Converts `last_per_subject` to `Last Per Subject`. */
-export const words = (name = 'none') =>
+export const formatPolicy = (name = 'none') =>
   name.replace(/(?:^|_)([a-z])/g, (_, letter) => ` ${letter.toUpperCase()}`).trim()
 
 function configuration(info: ConsumerInfo): Row[] {
@@ -53,9 +53,9 @@ function configuration(info: ConsumerInfo): Row[] {
     ['Filter Subjects', filters?.length ? filters.join(', ') : undefined],
     ['Deliver Policy', deliverPolicy(config)],
     ['Deliver Queue Group', config.deliver_group || undefined],
-    ['Ack Policy', words(config.ack_policy)],
+    ['Ack Policy', formatPolicy(config.ack_policy)],
     ['Ack Wait', config.ack_policy === 'none' ? undefined : ifPositive(config.ack_wait, span)],
-    ['Replay Policy', words(config.replay_policy)],
+    ['Replay Policy', formatPolicy(config.replay_policy)],
     ['Maximum Deliveries', ifPositive(config.max_deliver)],
     ['Sampling Rate', config.sample_freq || undefined],
     [
@@ -83,7 +83,7 @@ function configuration(info: ConsumerInfo): Row[] {
     ['Replicas', config.num_replicas || undefined],
     ['Memory Storage', config.mem_storage || undefined],
     ['Paused Until Deadline', pauseDeadline(info)],
-    ['Priority Policy', grouped ? words(config.priority_policy) : undefined],
+    ['Priority Policy', grouped ? formatPolicy(config.priority_policy) : undefined],
     ['Priority Groups', groups?.length ? groups.join(', ') : undefined],
     [
       'Pinned TTL',
@@ -99,7 +99,7 @@ function deliverPolicy({deliver_policy, opt_start_seq, opt_start_time}: Consumer
   if (deliver_policy === 'by_start_time' && isTime(opt_start_time)) {
     return `Since ${utcTime(opt_start_time)}`
   }
-  return words(deliver_policy)
+  return formatPolicy(deliver_policy)
 }
 
 /** `2026-11-21 23:19:28 (2h0m0s remaining)`, or `(passed)` after the end. */

@@ -119,7 +119,7 @@ export type ListedConsumer = ConsumerInfo & {
 }
 
 /** The consumers that the flags select, in their order. */
-export function selectConsumers(
+export function filterConsumers(
   consumers: ListedConsumer[],
   options: ListOptions,
 ): ListedConsumer[] {

@@ -7,7 +7,7 @@ import {age, duration, goDuration, localTime, number, serverClock} from '../../c
 import {renderCsv} from '../../core/output/layout/csv.ts'
 import {renderTable} from '../../core/output/layout/table.ts'
 import type {Span} from '../../core/output/sanitize.ts'
-import {words} from './info.ts'
+import {formatPolicy} from './info.ts'
 import type {ListedConsumer} from './list.ts'
 
 /** Columns that only some lists have. */
@@ -86,7 +86,7 @@ export function renderConsumerReport(list: ConsumerInfo[], options: ConsumerRepo
     ...(streams && streamColumn),
     Consumer: ({name}) => name,
     Mode: ({config}) => (isPush(config) ? 'Push' : 'Pull'),
-    'Ack Policy': ({config}) => words(config.ack_policy),
+    'Ack Policy': ({config}) => formatPolicy(config.ack_policy),
     'Ack Wait': ({config}) => wait(Number(config.ack_wait ?? 0) / 1e6),
     'Ack Pending': ({num_ack_pending = 0}) => count(num_ack_pending),
     Redelivered: ({num_redelivered = 0}) => count(num_redelivered),

@@ -12,7 +12,7 @@ import {
 const referenceKeys = ['creds', 'nkey', 'user_jwt', 'user_seed', 'cert', 'key', 'ca'] as const
 export type ReferenceKey = (typeof referenceKeys)[number]
 
-export const isReference = (key: string): key is ReferenceKey =>
+export const isReferenceKey = (key: string): key is ReferenceKey =>
   (referenceKeys as readonly string[]).includes(key)
 
 /** Whether a setting may contain the secret itself. */

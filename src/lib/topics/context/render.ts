@@ -7,7 +7,7 @@ import {
   selectedContext,
 } from '../../core/connection/context-store/store.ts'
 import {shownLocation} from '../../core/connection/login/location.ts'
-import {checkReference, isReference, mayHoldSecret, type ReferenceKey} from './references.ts'
+import {checkReference, isReferenceKey, mayHoldSecret, type ReferenceKey} from './references.ts'
 
 export type ConnectionResult = {ok: true} | {ok: false; error: string; exitCode: number}
 
@@ -101,7 +101,7 @@ export function maskedValue(key: keyof Context, value: Context[keyof Context]) {
   if (key === 'token' || key === 'password') return MASK
   if (key === 'url' || key.endsWith('_proxy')) return maskUrls(value)
   if (key === 'nsc') return shownLocation(value)
-  if (!isReference(key)) return value
+  if (!isReferenceKey(key)) return value
   return checkReference(key, value).state === 'embedded'
     ? MASK
     : shownLocation(value, mayHoldSecret(key))

@@ -3,7 +3,7 @@ import {CliError} from '../../core/base/errors.ts'
 import {compareValues, type Integer, minus} from '../../core/base/integers.ts'
 import {CONCURRENCY} from '../../core/base/limits.ts'
 import {isNotFound, type JetStreamApi} from '../../core/jetstream/api/api.ts'
-import {toReceived} from '../../core/jetstream/read/direct-message.ts'
+import {storedToFrame} from '../../core/jetstream/read/direct-message.ts'
 import {getMessage} from '../../core/jetstream/read/get.ts'
 import {readSlice} from '../../core/jetstream/read/reader.ts'
 import type {Receiver} from '../../core/wire/receiver.ts'
@@ -199,7 +199,7 @@ async function readEach({api, config}: LetterOrigin, sequences: Integer[]): Prom
   const messages = new Map<Integer, StreamMessage>()
   const read = async (seq: Integer) => {
     const stored = await getMessage(api, config.name, {seq})
-    if (stored) messages.set(seq, toStored(...toReceived(stored)))
+    if (stored) messages.set(seq, toStored(...storedToFrame(stored)))
   }
   await Promise.all(sequences.map(read))
   return {messages, count: sequences.length}

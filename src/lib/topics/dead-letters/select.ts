@@ -46,7 +46,7 @@ export const selectionFlags = {
 }
 
 /** Flags of commands that change something. */
-export const changeFlags = {
+export const letterChangeFlags = {
   all: Flags.boolean({summary: 'Select all dead letters'}),
   ...confirmation,
 }

@@ -104,7 +104,7 @@ export const STREAM_THRESHOLDS = {
   'subjects-critical': atCount('Critical at this many subjects or more'),
 }
 
-export const streamFlags = toFlags(STREAM_THRESHOLDS)
+export const streamThresholdFlags = toFlags(STREAM_THRESHOLDS)
 /** Durations are in milliseconds. */
 export type StreamThresholds = Thresholds<typeof STREAM_THRESHOLDS>
 
@@ -260,7 +260,7 @@ export const CONSUMER_THRESHOLDS = {
   },
 }
 
-export const consumerFlags = toFlags(CONSUMER_THRESHOLDS)
+export const consumerThresholdFlags = toFlags(CONSUMER_THRESHOLDS)
 export type ConsumerThresholds = Thresholds<typeof CONSUMER_THRESHOLDS>
 
 /** Compares the state of a consumer with thresholds, like `monitorStream`. */

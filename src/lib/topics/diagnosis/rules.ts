@@ -13,7 +13,7 @@ import {type Advice, advise, hasAdviser} from './lint/advice/advise.ts'
 import type {StreamRule} from './lint/rules.ts'
 import {createLintSetup} from './lint/setup.ts'
 import {
-  describeCertificate,
+  describeCertificateExpiry,
   describeSpace,
   isNear,
   type ServerFacts,
@@ -93,7 +93,7 @@ export const expiringCertificates = (
       .filter(({expires}) => expires - now < limits.warning)
       .map((certificate) => ({
         object,
-        evidence: describeCertificate(certificate, now),
+        evidence: describeCertificateExpiry(certificate, now),
         severity: certificate.expires - now < limits.critical ? 'critical' : 'warning',
       })),
   )

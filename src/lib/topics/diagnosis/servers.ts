@@ -49,7 +49,7 @@ function readCertificates(data: Json): Certificate[] {
 }
 
 /** `the certificate for routes expires in 6d23h` */
-export function describeCertificate({use, expires}: Certificate, now: number): string {
+export function describeCertificateExpiry({use, expires}: Certificate, now: number): string {
   const left = expires - now
   return `the certificate for ${use} ${left > 0 ? `expires in ${duration(left)}` : `expired ${duration(-left)} ago`}`
 }

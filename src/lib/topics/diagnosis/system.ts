@@ -4,7 +4,7 @@ import {isObject, type Json} from '../../core/base/json.ts'
 import {type ConsumerInfo, readConsumer} from '../../core/jetstream/api/consumers.ts'
 import {readStreamInfo, type StreamInfo} from '../../core/jetstream/api/streams.ts'
 import {isJoining, isMoveProgressing} from '../../core/jetstream/cluster/cluster-info.ts'
-import {findOrigin} from '../../core/jetstream/health/mirror.ts'
+import {findMirrorOrigin} from '../../core/jetstream/health/mirror.ts'
 import {effectOfLimits} from '../../core/jetstream/health/stream.ts'
 import {serverClock} from '../../core/output/human.ts'
 import type {Violation} from '../../core/output/layout/findings.ts'
@@ -353,7 +353,7 @@ function findOrigins(streams: SystemStream[]): Map<SystemStream, StreamInfo | un
     const neighbours = streams
       .filter(({account, domain}) => account === mirror.account && domain === mirror.domain)
       .flatMap(({info}) => info ?? [])
-    origins.set(mirror, findOrigin(mirror.info, neighbours))
+    origins.set(mirror, findMirrorOrigin(mirror.info, neighbours))
   }
   return origins
 }

@@ -1,8 +1,8 @@
 import type {Integer} from '../../core/base/integers.ts'
 import type {Json} from '../../core/base/json.ts'
 
-export const SEVERITIES = ['info', 'warning', 'critical'] as const
-export type EventSeverity = (typeof SEVERITIES)[number]
+export const EVENT_SEVERITIES = ['info', 'warning', 'critical'] as const
+export type EventSeverity = (typeof EVENT_SEVERITIES)[number]
 
 /** Values by their labels. Empty values are omitted, and lists have one line per entry. */
 export type EventFacts = {[label: string]: string | string[]}

@@ -13,11 +13,11 @@ import type {Numbered, Recipient} from '../subscribe/reception.ts'
 import {
   CLIENT,
   type Describe,
+  EVENT_SEVERITIES,
   type EventDescription,
   type EventFacts,
   type EventSeverity,
   getAccountName,
-  SEVERITIES,
 } from './describe.ts'
 import {JETSTREAM_KINDS} from './jetstream-kinds.ts'
 import {BY_SUBJECT, SERVER_KINDS} from './server-kinds.ts'
@@ -85,7 +85,7 @@ function isWanted(event: Event, {account, about, severity, filter}: Selection): 
   }
 
   const own = severity && event.description?.severity
-  return !own || SEVERITIES.indexOf(own) >= SEVERITIES.indexOf(severity)
+  return !own || EVENT_SEVERITIES.indexOf(own) >= EVENT_SEVERITIES.indexOf(severity)
 }
 
 /**

@@ -24,8 +24,8 @@ import {checkBucket, KV, toBucketName, toStreamName} from '../../core/jetstream/
 import {clusterSection, headline} from '../../core/jetstream/bucket/render.ts'
 import {moveSection} from '../../core/jetstream/cluster/move-section.ts'
 import {
+  formatLimit,
   ifPositive,
-  limit,
   metadataRows,
   placementRows,
 } from '../../core/jetstream/config/metadata.ts'
@@ -202,9 +202,9 @@ function configuration({config, state}: StreamInfo): Row[] {
     ['Backing Store Kind', 'JetStream'],
     ['Description', config.description || undefined],
     ['Bucket Size', bytes(state.bytes)],
-    ['Maximum Bucket Size', limit(config.max_bytes, bytes)],
-    ['Maximum Value Size', limit(config.max_msg_size, bytes)],
-    ['Maximum Age', limit(config.max_age, span)],
+    ['Maximum Bucket Size', formatLimit(config.max_bytes, bytes)],
+    ['Maximum Value Size', formatLimit(config.max_msg_size, bytes)],
+    ['Maximum Age', formatLimit(config.max_age, span)],
     ['JetStream Stream', config.name],
     ['Storage', config.storage === 'memory' ? 'Memory' : 'File'],
     [

@@ -19,8 +19,8 @@ import {
   createEntryHeaders,
   isBlank,
   type NewEntry,
-  readInput,
-  readLine,
+  readEntries,
+  readEntryLine,
 } from './record.ts'
 import {KeyIndex, scanKeys} from './scan.ts'
 import {revisionHeader} from './write.ts'
@@ -136,11 +136,11 @@ export class BucketImport {
 
   private async send(input: AsyncIterable<Uint8Array>, ended: AbortSignal): Promise<void> {
     const {publisher, condition, pendingKeys} = this
-    for await (const lines of readInput(this.bucket, input, this.options.warn)) {
+    for await (const lines of readEntries(this.bucket, input, this.options.warn)) {
       for (const bytes of lines) {
         this.line++
         if (this.line >= this.options.fromLine && !isBlank(bytes)) {
-          const entry = readLine(bytes)
+          const entry = readEntryLine(bytes)
           const {key} = entry
           if (this.existing.has(key)) {
             this.skipped++

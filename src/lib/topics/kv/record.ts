@@ -5,7 +5,7 @@ import {parseJson} from '../../core/base/json.ts'
 import type {DecodedCheck} from '../../core/codecs/edited.ts'
 import {getServerInfo} from '../../core/connection/settings/servers.ts'
 import {type Bucket, type KeyOperation, operationHeaders} from '../../core/jetstream/bucket/keys.ts'
-import {parseObject, readBody, readHeaders} from '../../core/message/decode-record.ts'
+import {decodeRecordBody, parseObject, readHeaders} from '../../core/message/decode-record.ts'
 import type {HeaderList} from '../../core/message/headers.ts'
 import {readLines, readObjects} from '../../core/message/stdin.ts'
 import {checkSubject} from '../../core/message/subject.ts'
@@ -41,7 +41,7 @@ export function readEntry(line: string): NewEntry {
   const kept = (readHeaders(headers, hdrs) ?? []).filter(isKept)
   if (operation !== 'PUT') return {key, operation, value: Buffer.alloc(0), headers: kept}
   if (value === undefined) throw new CliError('"value" is missing')
-  return {key, operation, value: readBody('value', value, encoding), headers: kept}
+  return {key, operation, value: decodeRecordBody('value', value, encoding), headers: kept}
 }
 
 export const createEntryHeaders = ({operation, headers}: NewEntry): HeaderList => [
@@ -54,7 +54,7 @@ export const createEntryHeaders = ({operation, headers}: NewEntry): HeaderList =
  *
  * @throws CliError for a line that is too long, or whose `decoded` was edited
  */
-export async function* readInput(
+export async function* readEntries(
   bucket: Bucket,
   input: AsyncIterable<Uint8Array>,
   warn: Warn,
@@ -141,7 +141,7 @@ async function* splitInput(
  *
  * @throws CliError that describes the problem
  */
-export function readLine(line: Buffer): NewEntry {
+export function readEntryLine(line: Buffer): NewEntry {
   if (!isUtf8(line)) throw new CliError('it is not valid UTF-8', {hint: 'save the file as UTF-8'})
   return readEntry(line.toString())
 }
@@ -160,14 +160,14 @@ export async function checkEntries(
 ) {
   let line = 0
   let entries = 0
-  for await (const lines of readInput(bucket, input, warn)) {
+  for await (const lines of readEntries(bucket, input, warn)) {
     for (const bytes of lines) {
       if (++line < fromLine || isBlank(bytes)) continue
 
       entries++
       let entry: NewEntry
       try {
-        entry = readLine(bytes)
+        entry = readEntryLine(bytes)
       } catch (error) {
         if (!(error instanceof CliError)) throw error
         throw new CliError(`line ${number(line)}: ${error.message}`, {

@@ -112,7 +112,7 @@ export const ABANDONED = 24 * 3_600_000
  *
  * @throws as readContents
  */
-export async function findOrphans(api: JetStreamApi, bucket: string, warn: Warn) {
+export async function findOrphanedChunks(api: JetStreamApi, bucket: string, warn: Warn) {
   const stream = toStreamName(OBJECT, bucket)
   // Chunks are listed before the metadata. Otherwise, those of an upload that completes meanwhile
   // would seem to have no object.
@@ -173,7 +173,7 @@ export async function removeOrphans(
   announcement: Announcement,
   warn: Warn,
 ): Promise<Orphan[]> {
-  const {orphans} = await findOrphans(forDeletion(api), bucket, warn)
+  const {orphans} = await findOrphanedChunks(forDeletion(api), bucket, warn)
   const unchanged = orphans.filter(({subject, newest}) =>
     found.some((before) => before.subject === subject && before.newest === newest),
   )

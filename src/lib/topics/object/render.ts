@@ -2,7 +2,7 @@ import type {StreamInfo} from '../../core/jetstream/api/streams.ts'
 import {OBJECT, toBucketName} from '../../core/jetstream/bucket/kind.ts'
 import {clusterSection, headline} from '../../core/jetstream/bucket/render.ts'
 import {moveSection} from '../../core/jetstream/cluster/move-section.ts'
-import {limit, metadataRows, placementRows} from '../../core/jetstream/config/metadata.ts'
+import {formatLimit, metadataRows, placementRows} from '../../core/jetstream/config/metadata.ts'
 import {bytes, dateTime, number, span} from '../../core/output/human.ts'
 import {type Row, renderRecord} from '../../core/output/layout/record.ts'
 import {renderTable} from '../../core/output/layout/table.ts'
@@ -65,13 +65,13 @@ function configuration({config, state}: StreamInfo, counts?: Counts): Row[] {
     ['Bucket Name', toBucketName(OBJECT, config.name)],
     ['Description', config.description || undefined],
     ['Replicas', number(config.num_replicas ?? 1)],
-    ['TTL', limit(config.max_age, span)],
+    ['TTL', formatLimit(config.max_age, span)],
     ['Sealed', String(config.sealed === true)],
     ['Size', bytes(state.bytes)],
     ['Objects', counts && number(counts.objects)],
     ['Deleted Objects', counts?.deleted ? number(counts.deleted) : undefined],
     ['Orphaned Chunks', counts?.orphans.length ? orphanedChunks(counts.orphans) : undefined],
-    ['Maximum Bucket Size', limit(config.max_bytes, bytes)],
+    ['Maximum Bucket Size', formatLimit(config.max_bytes, bytes)],
     ['Storage', config.storage === 'memory' ? 'Memory' : 'File'],
     ['Compressed', config.compression === 's2' ? 'true' : undefined],
     ['Backing Store Kind', 'JetStream'],

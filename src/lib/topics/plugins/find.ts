@@ -33,7 +33,7 @@ const isCommand = (name: string, {children, names}: Commands) =>
 const isName = (name: string) => /^[a-z\d][\w.-]*$/i.test(name)
 
 /** Returns the reason why a plugin cannot have this name, if any. */
-export function nameFault(name: string, commands = NONE): string | undefined {
+export function pluginNameFault(name: string, commands = NONE): string | undefined {
   if (!isName(name)) return `${quote(name)} is not a name: give letters, digits, dots and dashes`
   return isCommand(name, commands) ? `${quote(name)} is a command of nats already` : undefined
 }

@@ -5,8 +5,8 @@ import {newestVersion} from './find.ts'
 import {runTool} from './processes.ts'
 
 /** Debian suites with a nats-server package, from the oldest to the newest. */
-export const SUITES = ['bookworm', 'trixie', 'sid'] as const
-export type Suite = (typeof SUITES)[number]
+export const DEBIAN_SUITES = ['bookworm', 'trixie', 'sid'] as const
+export type Suite = (typeof DEBIAN_SUITES)[number]
 
 /**
  * Downloads Debian's nats-server package from the machine's mirror with apt, which verifies its
@@ -26,7 +26,7 @@ export async function fetchPackage(
     })
   }
 
-  const defaultSuites = version ? [...SUITES] : SUITES.slice(-1)
+  const defaultSuites = version ? [...DEBIAN_SUITES] : DEBIAN_SUITES.slice(-1)
   const suites = suite ? [suite] : defaultSuites
   const config = await configure(
     folder,

@@ -6,7 +6,7 @@ import {text} from 'node:stream/consumers'
 import {pipeline} from 'node:stream/promises'
 import {CliError, ExitCode, NotFoundError} from '../../core/base/errors.ts'
 import {setDeadline} from '../../core/base/timer.ts'
-import {followUrl, requestUrl} from '../../core/connection/download.ts'
+import {followUrl, sendHttpRequest} from '../../core/connection/download.ts'
 import {resolveSettings} from '../../core/connection/settings/settings.ts'
 import {isUnknownAuthority} from '../../core/connection/tls/invalid-certificate.ts'
 import {type OpenTls, openTls} from '../../core/connection/tls/tls.ts'
@@ -158,7 +158,7 @@ async function releaseVersion(
   const url = `${base}/latest`
   const late = new AbortController()
   const cancel = setDeadline(timeout, () => late.abort())
-  const response = await requestUrl(url, {...network, signal: late.signal})
+  const response = await sendHttpRequest(url, {...network, signal: late.signal})
     .finally(cancel)
     .catch((error) => {
       throw unreachable(url, error, late.signal, timeout)

@@ -9,7 +9,7 @@ import {selection, sourceFlags} from '../../core/system-api/flags.ts'
 import {
   describeUnchecked,
   type EndpointKind,
-  KINDS,
+  REQUEST_KINDS,
   requireAllServers,
   type ServerSelection,
 } from '../../core/system-api/servers.ts'
@@ -36,7 +36,7 @@ const unused = {
   summary: 'Accepted for compatibility, without effect: these responses have no pages',
 }
 /** For all other responses. */
-export const requestFlags = {...pagedFlags, limit: count(unused), offset: count(unused)}
+export const serverRequestFlags = {...pagedFlags, limit: count(unused), offset: count(unused)}
 
 export type RequestFlags = FlagValues<typeof pagedFlags>
 
@@ -71,7 +71,7 @@ export abstract class ServerRequest<Data> extends NatsCommand<ServerAnswer<Data>
     {options = {}, wait, wanted}: Request = {},
   ): Promise<void> {
     const {limit, offset} = flags
-    const isPaged = 'list' in KINDS[kind]
+    const isPaged = 'list' in REQUEST_KINDS[kind]
     if (!isPaged) warnOfPages(flags, this.warn)
     const given = Object.entries({...options, limit, offset}).filter(
       ([, value]) => value !== undefined,
@@ -102,7 +102,7 @@ export abstract class ServerRequest<Data> extends NatsCommand<ServerAnswer<Data>
 }
 
 /** The headings in the help of requests with many flags. */
-export const requestGroups = {
+export const serverRequestGroups = {
   Filtering: [
     'account',
     'filter-cid',

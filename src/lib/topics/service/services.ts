@@ -157,7 +157,7 @@ const silent = (subject: string, waited: string): CliError =>
   })
 
 /** Returns a command's result, or fails with exit code 9 if there are faults. */
-export function complete<T>(result: T, faults: string[]): T {
+export function failIfIncomplete<T>(result: T, faults: string[]): T {
   if (faults.length === 0) return result
   throw new CliError(`the result is incomplete: ${faults.join('; ')}`, {
     exitCode: ExitCode.Partial,

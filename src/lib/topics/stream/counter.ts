@@ -161,7 +161,7 @@ export const subjectArg = Args.string({
   parse: async (text) => checkSubject(refusePartialWildcards(text, 'subject')),
 })
 export const valueArg = Args.string({required: true, description: 'Whole number of any size'})
-export const stream = filterFlag(
+export const counterStreamFlag = filterFlag(
   'STREAM',
   'Stream of the counter; by default it is found by its subject',
 )

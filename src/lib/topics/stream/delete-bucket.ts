@@ -9,7 +9,7 @@ import {
 } from '../../core/jetstream/bucket/kind.ts'
 import {forecastCopiers} from '../../core/jetstream/loss/copiers.ts'
 import {
-  describeContent,
+  describeStreamContent,
   infoForRemoval,
   isRemovable,
   removeStream,
@@ -40,7 +40,7 @@ export async function deleteBucket(
     forecastCopiers(api, [stream]),
   ])
   reportForecasts(copiers, reporter)
-  const effect = `delete bucket ${bucket}${describeContent(shown)}`
+  const effect = `delete bucket ${bucket}${describeStreamContent(shown)}`
   const result = {bucket, deleted: true, messages: shown?.state.messages}
   if (flags['dry-run']) return changes.preview(effect, result, isRemovable(api, stream))
 
@@ -52,6 +52,6 @@ export async function deleteBucket(
     : removeStream(api, stream, shown, announcement)
   const removed = await withBucketNotFound(kind, bucket, removal)
 
-  changes.reportDeletion(`Deleted bucket ${bucket}${describeContent(removed)}`)
+  changes.reportDeletion(`Deleted bucket ${bucket}${describeStreamContent(removed)}`)
   return {...result, messages: removed?.state.messages}
 }

@@ -12,9 +12,9 @@ import {
 import {clusterRows} from '../../core/jetstream/cluster/cluster-info.ts'
 import {moveSection} from '../../core/jetstream/cluster/move-section.ts'
 import {
+  formatLimit,
   hostRows,
   ifPositive,
-  limit,
   metadataRows,
   placementRows,
 } from '../../core/jetstream/config/metadata.ts'
@@ -121,12 +121,12 @@ function options(config: StreamConfig): Row[] {
 function limits(config: StreamConfig): Row[] {
   const {consumer_limits: consumers} = config
   return [
-    ['Maximum Messages', limit(config.max_msgs, number)],
-    ['Maximum Per Subject', limit(config.max_msgs_per_subject, number)],
-    ['Maximum Bytes', limit(config.max_bytes, bytes)],
-    ['Maximum Age', limit(config.max_age, span)],
-    ['Maximum Message Size', limit(config.max_msg_size, bytes)],
-    ['Maximum Consumers', limit(config.max_consumers, number)],
+    ['Maximum Messages', formatLimit(config.max_msgs, number)],
+    ['Maximum Per Subject', formatLimit(config.max_msgs_per_subject, number)],
+    ['Maximum Bytes', formatLimit(config.max_bytes, bytes)],
+    ['Maximum Age', formatLimit(config.max_age, span)],
+    ['Maximum Message Size', formatLimit(config.max_msg_size, bytes)],
+    ['Maximum Consumers', formatLimit(config.max_consumers, number)],
     ['Consumer Inactive Threshold', ifPositive(consumers?.inactive_threshold, span)],
     ['Consumer Max Ack Pending', ifPositive(consumers?.max_ack_pending)],
   ]

@@ -10,7 +10,7 @@ import {planLimits} from './limits.ts'
 import type {LimitOptions} from './reception.ts'
 import type {ReportResult} from './report.ts'
 import {openSink} from './sinks.ts'
-import {type MessageSink, toMessage} from './writers.ts'
+import {frameToMessage, type MessageSink} from './writers.ts'
 
 /** How long to wait for confirmed acknowledgements, normally and after an interruption. */
 const SETTLE_MS = 5000
@@ -43,7 +43,7 @@ export async function openDelivery(
   const {filter} = printing
   const limits: LimitOptions = {
     ...(await planLimits(host, flags)),
-    isWanted: filter && ((frame, delivered) => filter.matches(toMessage(frame), delivered)),
+    isWanted: filter && ((frame, delivered) => filter.matches(frameToMessage(frame), delivered)),
   }
   const {trigger} = limits
 

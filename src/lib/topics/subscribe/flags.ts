@@ -222,7 +222,7 @@ export const contradictions = [
   atMostOne(STARTS),
 ]
 
-export const listIgnored = ({'ignore-subject': values}: SubscribeFlags): string[] =>
+export const listIgnoredSubjects = ({'ignore-subject': values}: SubscribeFlags): string[] =>
   values ? splitList('--ignore-subject', values) : []
 
 /**
@@ -232,7 +232,7 @@ export const listIgnored = ({'ignore-subject': values}: SubscribeFlags): string[
  */
 export function checkRequest(subjects: string[], flags: SubscribeFlags): void {
   for (const subject of subjects) checkSubject(subject, 'subject', {wildcards: true})
-  for (const subject of listIgnored(flags)) {
+  for (const subject of listIgnoredSubjects(flags)) {
     checkSubject(subject, '--ignore-subject:', {wildcards: true})
   }
 

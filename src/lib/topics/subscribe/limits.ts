@@ -1,4 +1,4 @@
-import {listIgnored, type SubscribeFlags} from './flags.ts'
+import {listIgnoredSubjects, type SubscribeFlags} from './flags.ts'
 import type {Host} from './host.ts'
 import type {LimitOptions} from './reception.ts'
 
@@ -21,7 +21,7 @@ export async function planLimits(
   flags: SubscribeFlags,
 ): Promise<LimitOptions> {
   const {expect, count = expect ?? 0} = flags
-  const limits: LimitOptions = {ignore: listIgnored(flags), count, wait: flags.wait}
+  const limits: LimitOptions = {ignore: listIgnoredSubjects(flags), count, wait: flags.wait}
 
   if (expect) {
     limits.tally = {received: 0}

@@ -20,7 +20,7 @@ import type {Delivered} from '../../core/wire/receiver.ts'
 import type {Frame} from '../../core/wire/scanner.ts'
 import {type ChildExit, runChild} from './child.ts'
 import {type MessageCommand, TERMINATE_CODE} from './command-flags.ts'
-import {type Details, type MessageSink, toMessage} from './writers.ts'
+import {type Details, frameToMessage, type MessageSink} from './writers.ts'
 
 type WorkerOptions = MessageCommand & {
   /** The connection settings, for the program. */
@@ -69,7 +69,7 @@ export class Worker implements MessageSink {
   }
 
   add(frame: Frame, {sequence, deliveries}: Delivered): void {
-    const message = {...toMessage(frame), data: Buffer.from(frame.body)}
+    const message = {...frameToMessage(frame), data: Buffer.from(frame.body)}
     this.jobs.push({message, reply: frame.reply, sequence, deliveries})
     this.working ??= this.work()
 

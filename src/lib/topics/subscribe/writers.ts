@@ -80,7 +80,7 @@ export abstract class Writer implements MessageSink {
 export type Parts = PrintedParts & {timestamp?: boolean; deltaTime?: boolean}
 
 /** The body is only valid as long as the frame. */
-export function toMessage(frame: Frame): Message {
+export function frameToMessage(frame: Frame): Message {
   const message: Message = {subject: frame.subject, data: frame.body}
   if (frame.start > frame.headersStart) message.headers = decodeHeaders(frame.headers)
   return message
@@ -88,7 +88,7 @@ export function toMessage(frame: Frame): Message {
 
 /** The body is only valid as long as the frame. */
 export function toReceived(frame: Frame, {number, isReply, from}: Details): Received {
-  const message = toMessage(frame)
+  const message = frameToMessage(frame)
   const reply = frame.replyEnd > frame.replyStart ? frame.reply : undefined
   const isAcknowledged = from ? from.origin.acknowledged : reply?.startsWith('$JS.ACK.')
 

@@ -16,7 +16,7 @@ import {
   countPoolMessages,
   createRunOrder,
   getRunDuration,
-  within,
+  limitMessages,
 } from '../../../../src/lib/topics/bench/shares.ts'
 import {readWords} from '../../../../src/lib/topics/bench/words.ts'
 
@@ -201,7 +201,7 @@ test('the shortest round trip determines the clock of an agent', () => {
 
 test('with fewer messages than clients, the last clients have an empty share', () => {
   const get = plan('js get sync', {msgs: 10, clients: 3})
-  const {shares} = createRunOrder(within(get, 2), 0, assignRoles(get))
+  const {shares} = createRunOrder(limitMessages(get, 2), 0, assignRoles(get))
   expect(shares).toMatchObject([{count: 1}, {count: 1}, {count: 0}])
 })
 

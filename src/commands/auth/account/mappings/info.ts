@@ -1,7 +1,7 @@
 import {examples} from '../../../../lib/core/flags/flags.ts'
 import {
   askSource,
-  listTargets,
+  listDestinations,
   renderMapping,
   sourceArg,
 } from '../../../../lib/topics/auth/account/mappings.ts'
@@ -19,7 +19,7 @@ export default class AuthAccountMappingsInfo extends AccountCommand {
     const {args, account} = await this.parseAccount(AuthAccountMappingsInfo)
     const {claims} = account
     const source = args.source ?? (await askSource())
-    const targets = listTargets(claims.nats.mappings, source)
+    const targets = listDestinations(claims.nats.mappings, source)
 
     this.log(renderMapping(source, targets))
     return {[source]: targets}

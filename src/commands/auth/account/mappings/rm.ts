@@ -1,5 +1,9 @@
 import {confirmation, examples} from '../../../../lib/core/flags/flags.ts'
-import {askSource, listTargets, sourceArg} from '../../../../lib/topics/auth/account/mappings.ts'
+import {
+  askSource,
+  listDestinations,
+  sourceArg,
+} from '../../../../lib/topics/auth/account/mappings.ts'
 import {changeAccount} from '../../../../lib/topics/auth/change.ts'
 import {AccountCommand} from '../../../../lib/topics/auth/command.ts'
 import {accountArg, operatorFlag} from '../../../../lib/topics/auth/store/select.ts'
@@ -15,7 +19,7 @@ export default class AuthAccountMappingsRm extends AccountCommand {
   async run() {
     const {args, flags, account} = await this.parseAccount(AuthAccountMappingsRm)
     const source = args.source ?? (await askSource())
-    const removed = listTargets(account.claims.nats.mappings, source)
+    const removed = listDestinations(account.claims.nats.mappings, source)
     if (flags['dry-run']) {
       return this.changes.preview(`delete mapping {${source}}`, {[source]: removed})
     }

@@ -1,7 +1,7 @@
 import crc32c from 'crc-32/crc32c.js'
 import {SnappyCompressor} from 'snappyjs/snappy_compressor.js'
 import type {Compression} from '../codec.ts'
-import {tooLarge} from './limit.ts'
+import {tooLargeDecompressed} from './limit.ts'
 
 /*
  * S2 (https://github.com/klauspost/compress/tree/master/s2#format-extensions) is Snappy with larger blocks and with
@@ -106,7 +106,7 @@ function readStream(body: Buffer, limit: number): Buffer {
     const part = readChunk(type, body.subarray(start, at), left)
     parts.push(part)
     left -= part.length
-    if (left < 0) throw tooLarge()
+    if (left < 0) throw tooLargeDecompressed()
   }
 
   return Buffer.concat(parts)
@@ -120,7 +120,7 @@ export function readBlock(
 ): Buffer {
   const input = new Input(block)
   const size = input.varint()
-  if (size > limit) throw tooLarge()
+  if (size > limit) throw tooLargeDecompressed()
 
   const output = allocate(size)
   let end = 0

@@ -1,5 +1,5 @@
 import {decompress} from 'fzstd'
-import {tooLarge} from './limit.ts'
+import {tooLargeDecompressed} from './limit.ts'
 import {computeChecksum} from './xxhash.ts'
 import {CHECKSUM_BYTES, MAX_BLOCK_BYTES, type ZstdFrame} from './zstd-frames.ts'
 
@@ -33,7 +33,9 @@ export function decompressWithLibrary(frame: ZstdFrame, limit: number): Buffer {
   } catch (error) {
     shared.fill(0)
     const isLimited = size === undefined && maxSize > limit
-    throw isLimited && error instanceof RangeError ? tooLarge() : new Error('it is damaged')
+    throw isLimited && error instanceof RangeError
+      ? tooLargeDecompressed()
+      : new Error('it is damaged')
   }
 
   if (

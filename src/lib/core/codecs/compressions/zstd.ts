@@ -1,6 +1,6 @@
 import * as zlib from 'node:zlib'
 import type {Compression} from '../codec.ts'
-import {limited, tooLarge} from './limit.ts'
+import {limited, tooLargeDecompressed} from './limit.ts'
 import {decompressWithLibrary} from './zstd-fallback.ts'
 import {splitFrames, type ZstdFrame} from './zstd-frames.ts'
 
@@ -22,14 +22,14 @@ export function decompressFrames(frames: ZstdFrame[], limit: number): Buffer {
   const parts = frames.map((frame) => {
     const part = decompressFrame(frame, left)
     left -= part.length
-    if (left < 0) throw tooLarge()
+    if (left < 0) throw tooLargeDecompressed()
     return part
   })
   return parts.length === 1 && parts[0] ? parts[0] : Buffer.concat(parts)
 }
 
 function decompressFrame(frame: ZstdFrame, limit: number): Buffer {
-  if ((frame.size ?? 0) > limit) throw tooLarge()
+  if ((frame.size ?? 0) > limit) throw tooLargeDecompressed()
   if (!zstdDecompressSync) return decompressWithLibrary(frame, limit)
   // Node refuses a limit of 0.
   return limited(() => zstdDecompressSync(frame.bytes, {maxOutputLength: Math.max(limit, 1)}))

@@ -1,6 +1,6 @@
 import type {Codec} from '../codec.ts'
-import {isContainer, readContainer} from './avro/container.ts'
-import {listTypeNames, loadSchema} from './avro/files.ts'
+import {isContainerFile, readContainer} from './avro/container.ts'
+import {listTypeNames, loadAvroSchema} from './avro/files.ts'
 import {createBodyReader} from './avro/framing.ts'
 import {describeType} from './avro/types.ts'
 import {toValueType} from './avro/value-type.ts'
@@ -23,7 +23,7 @@ export function openAvro(
   name?: string,
   {otherFiles = []}: {otherFiles?: string[]} = {},
 ): Codec {
-  const type = loadSchema(path, name, otherFiles)
+  const type = loadAvroSchema(path, name, otherFiles)
   return {
     name: `avro ${describeType(type)}`,
     mayBeEmpty: true,
@@ -57,7 +57,7 @@ export function openAvroTypes(path: string, options: {otherFiles: string[]}): Co
 export const schemalessAvro: Codec = {
   name: 'avro',
   decode(body, note) {
-    if (!isContainer(body)) {
+    if (!isContainerFile(body)) {
       throw new Error('it is no container file, so it needs a schema: add --schema order.avsc')
     }
     return readContainer(body, note)

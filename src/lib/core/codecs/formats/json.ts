@@ -5,7 +5,7 @@ import {jsonProblem} from '../../documents/json-file.ts'
 import type {Codec} from '../codec.ts'
 import {MAX_DEPTH, MAX_VALUES, tooDeep, tooManyValues} from '../limits.ts'
 import {REPEATED_KEY, toPlainInteger} from '../plain.ts'
-import {countKeys} from '../print-json.ts'
+import {countJsonKeys} from '../print-json.ts'
 import {Decimal} from './decimal.ts'
 import {isPlainNumber, toWhole} from './json-numbers.ts'
 
@@ -18,7 +18,7 @@ export const json: Codec = {
       if (hasPlainNumbers) {
         // This is several times as fast, but hides repeated keys.
         const value = parsePlainJson(text, 'brief')
-        if (countKeys(value) === keys) return value
+        if (countJsonKeys(value) === keys) return value
       }
 
       return parseJsonWith(text, {

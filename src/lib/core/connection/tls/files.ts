@@ -14,7 +14,7 @@ type ClientCertificate = {
   validTo: Date
 }
 
-export function describeCertificate(pem: string): ClientCertificate {
+export function readClientCertificate(pem: string): ClientCertificate {
   const {X509Certificate} = process.getBuiltinModule('node:crypto')
   const {subject, subjectAltName, validFrom, validTo} = new X509Certificate(pem)
   const names = [subject?.split('\n').reverse().join(','), subjectAltName]

@@ -37,7 +37,7 @@ export type SequenceRange = {
 export const isBucket = (stream: string): boolean => /^(KV|OBJ)_/.test(stream)
 
 /** Whether no message between the first and the last sequence is deleted. */
-export const isWhole = ({messages, firstSequence, lastSequence}: SequenceRange): boolean =>
+export const hasNoGaps = ({messages, firstSequence, lastSequence}: SequenceRange): boolean =>
   messages === minus(plus(lastSequence, 1), firstSequence)
 
 /**

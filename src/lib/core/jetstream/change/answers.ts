@@ -25,7 +25,7 @@ type Questions<Options, Question> = {
  *
  * @throws as `check`, if the given options are invalid already
  */
-export async function collectAnswers<Options extends object, Question extends {option: string}>(
+export async function askQuestions<Options extends object, Question extends {option: string}>(
   given: Options,
   {listOpen, ask, check}: Questions<Options, Question>,
 ): Promise<Options> {

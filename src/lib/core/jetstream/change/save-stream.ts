@@ -25,7 +25,7 @@ import {
 import {createStream, toOverwritten, updateStream, updateSubjects} from './send.ts'
 import {listUnsaved, warnOfIgnored} from './verify.ts'
 import {formatTitle, getFields, type WantedStream} from './wanted.ts'
-import {findOrphans, findStreamWarnings} from './warnings.ts'
+import {findOrphanedConsumers, findStreamWarnings} from './warnings.ts'
 
 /**
  * Creates a stream or bucket. An existing one with the same configuration is left unchanged.
@@ -130,7 +130,7 @@ export async function editStream(
       {...operation, after: derived},
       flags.interactive ? undefined : existing,
     ),
-    findOrphans(api, title, existing, after),
+    findOrphanedConsumers(api, title, existing, after),
   ])
   const plan = {
     operation,

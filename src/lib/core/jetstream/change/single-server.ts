@@ -37,7 +37,7 @@ const refuseReplicas = () =>
  * @returns a warning if there seem to be too few servers; only the system account can count them
  * @throws ApiError if the API responds as a single server
  */
-export async function checkReplicas(api: JetStreamApi, config: StreamConfig) {
+export async function checkReplicasPossible(api: JetStreamApi, config: StreamConfig) {
   const {num_replicas: replicas = 1, placement} = config
   const problem = `it has ${replicas} replicas, but`
   if (replicas > 1 && seemsSingle(api)) {

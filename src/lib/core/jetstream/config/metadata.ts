@@ -33,7 +33,7 @@ export const ifPositive = (
 ) => (value !== undefined && value > 0 ? show(value) : undefined)
 
 /** Renders a limit; `unlimited` if it is absent, 0 or -1. */
-export const limit = (value: Integer | undefined, show: (value: Integer) => string): string =>
+export const formatLimit = (value: Integer | undefined, show: (value: Integer) => string): string =>
   ifPositive(value, show) ?? 'unlimited'
 
 export const placementRows = ({placement}: StreamConfig): Row[] => [

@@ -1,8 +1,10 @@
 import {CliError, ExitCode, NotFoundError} from '../../base/errors.ts'
+import type {Integer} from '../../base/integers.ts'
 import {shellLine} from '../../base/text.ts'
 import {goDuration, number} from '../../output/human.ts'
 import {isNotFound, type JetStreamApi} from '../api/api.ts'
 import {type ConsumerInfo, consumerInfo} from '../api/consumers.ts'
+import {mayCrossLeaf} from '../api/response-size.ts'
 import {consumerProblems} from '../health/consumer.ts'
 import {SHORT_TOKENS} from '../read/protocol/delivery.ts'
 
@@ -17,6 +19,12 @@ export type LookUp = {
   /** `ORDERS > DISPATCH` */
   name: string
   look(): Promise<ConsumerStatus>
+  /**
+   * Like `look`, for a reader that has waited in vain.
+   *
+   * @throws OversizedMessageError if a message cannot pass a leaf node connection
+   */
+  lookForCause(): Promise<ConsumerStatus>
   /** Why the last status was `silent` or `denied`. */
   error?: unknown
   /**
@@ -47,8 +55,21 @@ export function createConsumerLookup(
     }
   }
 
+  /** The last delivery whose size was checked. */
+  let checked: Integer | undefined
+  const lookForCause = async () => {
+    const info = await look()
+    if (typeof info === 'string' || !info.num_ack_pending || info.config.headers_only) return info
+    if (!mayCrossLeaf(api) || checked === info.delivered?.consumer_seq) return info
+
+    checked = info.delivered?.consumer_seq
+    const {checkUnacknowledged} = await import('./oversized.ts')
+    await checkUnacknowledged(api.asOptional, info)
+    return info
+  }
+
   const gone = (received = '') => new NotFoundError(`consumer ${name} was deleted${received}`)
-  const lookUp: LookUp = {name, look, gone}
+  const lookUp: LookUp = {name, look, lookForCause, gone}
   return lookUp
 }
 

@@ -315,7 +315,7 @@ export class Pull implements Listener {
       this.options.warn(`Consumer ${this.lookUp.name} ${reason}; asking it again`)
     }
 
-    const info = await this.lookUp.look()
+    const info = await this.lookUp.lookForCause()
     if (info === 'gone') throw this.gone()
     if (this.waitLimit.left <= NEAR_MS) throw await this.late()
 
@@ -328,7 +328,7 @@ export class Pull implements Listener {
   private async late(): Promise<CliError> {
     const {received, options} = this
     const time = waitedTime(options.timeout, this.waitLimit.since)
-    const info = await this.lookUp.look()
+    const info = await this.lookUp.lookForCause()
     if (info === 'gone') return this.gone()
 
     const error = lateError({...options, received, time, info})

@@ -182,7 +182,7 @@ export class Push implements Listener {
 
     this.silence.restart()
     checkLiveness(this.api.connection)
-    const info = await this.lookUp.look()
+    const info = await this.lookUp.lookForCause()
     if (info === 'gone') throw this.lookUp.gone()
     if (info === 'silent') return this.outage.report(this.lookUp.error)
 

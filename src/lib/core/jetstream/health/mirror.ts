@@ -10,7 +10,7 @@ import {critical, type HealthProblem} from './health.ts'
 const MAX_READ_DELAY_MS = 10_000
 
 /** The origin of a mirror among streams of its own account and domain. */
-export function findOrigin({config: {mirror}}: StreamInfo, streams: StreamInfo[]) {
+export function findMirrorOrigin({config: {mirror}}: StreamInfo, streams: StreamInfo[]) {
   if (!mirror || mirror.external?.api) return undefined
   const named = streams.filter(({config}) => config.name === mirror.name)
   return named.length === 1 ? named[0] : undefined

@@ -38,7 +38,7 @@ export async function estimateConsumerLoss(
 ): Promise<Loss> {
   switch (operation.action) {
     case 'create':
-      return isTemporary(operation.after) ? estimateTemporaryConsumer(api, stream) : NO_LOSS
+      return isTemporaryConsumer(operation.after) ? estimateTemporaryConsumer(api, stream) : NO_LOSS
     case 'update':
       return estimateUpdate(api, operation, stream)
     case 'reset': {
@@ -54,7 +54,7 @@ export async function estimateConsumerLoss(
   }
 }
 
-export const isTemporary = ({durable_name, inactive_threshold}: ConsumerConfig): boolean =>
+export const isTemporaryConsumer = ({durable_name, inactive_threshold}: ConsumerConfig): boolean =>
   !durable_name || Boolean(inactive_threshold)
 
 /**
@@ -99,7 +99,8 @@ async function estimateUpdate(
   const {before, after} = operation
   const threshold = after.inactive_threshold || stream.config.consumer_limits?.inactive_threshold
   const endsSooner =
-    isLower(threshold, before.inactive_threshold) || (isTemporary(after) && !isTemporary(before))
+    isLower(threshold, before.inactive_threshold) ||
+    (isTemporaryConsumer(after) && !isTemporaryConsumer(before))
   const isMoved = (before.num_replicas ?? 0) !== (after.num_replicas ?? 0)
   const losses = [
     await estimateNewFilters(api, operation, stream),

@@ -6,7 +6,7 @@ import type {Operation} from '../api/destructive/operation.ts'
 import {describeRefusal} from '../api/permissions.ts'
 import {type StreamConfig, type StreamInfo, streamInfo} from '../api/streams.ts'
 import {checkAsAnnounced, checkUnchanged} from './check.ts'
-import {estimateDeletedConsumers, isTemporary} from './consumers.ts'
+import {estimateDeletedConsumers, isTemporaryConsumer} from './consumers.ts'
 import {estimateLoss} from './estimate.ts'
 import {estimateOriginLoss, listOrigins} from './origins.ts'
 
@@ -59,7 +59,7 @@ export async function forecastNewStream(
 
 /** Whether saving a consumer with this configuration can make the server delete messages. */
 export const mayCauseLoss = (config: ConsumerConfig): boolean =>
-  Boolean(config.filter_subject || config.filter_subjects?.length) || isTemporary(config)
+  Boolean(config.filter_subject || config.filter_subjects?.length) || isTemporaryConsumer(config)
 
 /** Creating a consumer that exists updates it. */
 export async function forecastSavedConsumer(
@@ -83,7 +83,7 @@ export async function forecastSavedConsumer(
     })
   }
 
-  return isTemporary(config)
+  return isTemporaryConsumer(config)
     ? forecastLoss(api, title, creation)
     : toForecast(title, creation, NO_LOSS)
 }

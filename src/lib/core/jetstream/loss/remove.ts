@@ -10,7 +10,7 @@ import {type StreamConfig, type StreamInfo, streamInfo} from '../api/streams.ts'
 const MAX_WAIT_MS = 1000
 
 /** ` with 34 messages (12 KiB)`; empty if the state of the stream is unknown. */
-export const describeContent = (info: StreamInfo | undefined): string =>
+export const describeStreamContent = (info: StreamInfo | undefined): string =>
   info ? ` with ${counted(info.state.messages, 'message')} (${bytes(info.state.bytes)})` : ''
 
 /**

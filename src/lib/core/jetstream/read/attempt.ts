@@ -13,11 +13,11 @@ import {mayCrossLeaf} from '../api/response-size.ts'
 import {isBucket, type SequenceRange, streamServerHas} from '../api/stream-state.ts'
 import {mayEndWithGap, searchNewestSequence} from './last.ts'
 import {BATCH, type Mode, OrderedConsumer, type OrderedReader} from './ordered.ts'
-import {checkMessageSize, OversizedMessageError} from './oversized.ts'
+import {OversizedMessageError, refuseOversized} from './oversized.ts'
 import type {Start} from './position.ts'
 import type {Delivery} from './protocol/delivery.ts'
 import {ReadSession} from './session.ts'
-import {isBehind, reachedEnd, type Slice} from './slice.ts'
+import {isAfterEnd, reachedEnd, type Slice} from './slice.ts'
 import {HEARTBEAT_MS} from './temporary.ts'
 
 /**
@@ -149,7 +149,7 @@ export async function checkNextMessage(session: ReadSession, slice: Slice): Prom
   if (slice.headersOnly || !allowsConsumer || !mayCrossLeaf(api, state)) return
 
   const message: Receiver['message'] = (frame, {sequence}) => {
-    checkMessageSize(api, stream, frame, sequence)
+    refuseOversized(api, stream, frame, sequence)
     return true
   }
   const headers = {...slice, headersOnly: true, end: slice.end ?? ('pending' as const)}
@@ -329,7 +329,7 @@ class Attempt implements OrderedReader {
     plan.lostEarly = 0
     this.outstanding--
 
-    let isDone = isBehind(slice, delivery)
+    let isDone = isAfterEnd(slice, delivery)
     if (!isDone && sequence > session.position) {
       plan.left--
       isDone = session.deliver(plan.isWanted(frame) ? this.receiver : DISCARD, frame, delivery)

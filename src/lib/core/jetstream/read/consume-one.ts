@@ -2,7 +2,7 @@ import {CliError} from '../../base/errors.ts'
 import {parseInteger} from '../../base/integers.ts'
 import {headerBlock} from '../../wire/internals.ts'
 import type {JetStreamApi} from '../api/api.ts'
-import {createFrame, type DirectMessage, parseTime} from './direct-message.ts'
+import {createFrame, type DirectMessage, parseStoredTime} from './direct-message.ts'
 import {SHORT_TOKENS} from './protocol/delivery.ts'
 import type {MessageQuery} from './stored-message.ts'
 import {createConsumer, removeConsumer} from './temporary.ts'
@@ -54,7 +54,7 @@ async function pull(
   const headers = Buffer.from(headerBlock(message) ?? [])
   return {
     frame: createFrame(message.subject, headers, Buffer.from(message.data)),
-    delivered: {sequence: parseInteger(sequence) ?? 0, pending: 0, ...parseTime(time)},
+    delivered: {sequence: parseInteger(sequence) ?? 0, pending: 0, ...parseStoredTime(time)},
     time,
     stream,
     previous: 0,

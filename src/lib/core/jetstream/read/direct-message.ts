@@ -47,7 +47,7 @@ export function readDirectMessage(
     delivered: {
       sequence: parseInteger(field('Sequence')) ?? 0,
       pending: Number(field('Num-Pending')),
-      ...parseTime(field('Time-Stamp')),
+      ...parseStoredTime(field('Time-Stamp')),
     },
     time: field('Time-Stamp'),
     stream: field('Stream'),
@@ -96,7 +96,7 @@ export function createFrame(subject: string, headers: Buffer, body: Buffer): Fra
 }
 
 /** Converts a stored message to the format of a received one. */
-export const toReceived = ({
+export const storedToFrame = ({
   subject,
   hdrs = '',
   data = '',
@@ -104,11 +104,11 @@ export const toReceived = ({
   time,
 }: StoredMessage): [Frame, Delivered] => [
   createFrame(subject, Buffer.from(hdrs, 'base64'), Buffer.from(data, 'base64')),
-  {sequence: seq, pending: 0, ...parseTime(time)},
+  {sequence: seq, pending: 0, ...parseStoredTime(time)},
 ]
 
 /** Keeps the fractions of a millisecond, unlike Date.parse. */
-export function parseTime(text: string): Pick<Delivered, 'time' | 'nanoseconds'> {
+export function parseStoredTime(text: string): Pick<Delivered, 'time' | 'nanoseconds'> {
   const [fraction = '', digits = ''] = /\.(\d+)/.exec(text) ?? []
   const padded = digits.padEnd(9, '0')
   const time = Date.parse(text.replace(fraction, '')) + Number(padded.slice(0, 6)) / 1000

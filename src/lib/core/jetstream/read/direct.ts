@@ -21,7 +21,7 @@ import {getNewestSequence} from './last.ts'
 import {formatStartTime, type Start} from './position.ts'
 import {readStatus} from './protocol/status.ts'
 import type {ReadSession} from './session.ts'
-import {isBehind, reachedEnd, type Slice} from './slice.ts'
+import {isAfterEnd, reachedEnd, type Slice} from './slice.ts'
 
 const BATCH = 1000
 /** Maximum bytes of a batch, because its messages may wait in memory. */
@@ -202,7 +202,8 @@ class Batch implements Listener {
     const {delivered} = answer
     if (this.countsOwn && delivered.pending > 0) delivered.pending--
     this.previous = delivered.sequence
-    const isDone = isBehind(slice, delivered) || session.deliver(receiver, answer.frame, delivered)
+    const isDone =
+      isAfterEnd(slice, delivered) || session.deliver(receiver, answer.frame, delivered)
     if (isDone) this.end('done')
     else if (this.isSingle) this.end('more')
   }

@@ -2,7 +2,7 @@ import {half, type Integer, minus, plus, times} from '../../base/integers.ts'
 import type {Delivered} from '../../wire/receiver.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import {jetstreamHas} from '../api/requirements.ts'
-import {isWhole, type SequenceRange, streamServerHas} from '../api/stream-state.ts'
+import {hasNoGaps, type SequenceRange, streamServerHas} from '../api/stream-state.ts'
 
 /** Finds the first message from a sequence on. */
 export type FindNext = (
@@ -22,7 +22,7 @@ export async function canSearchByTime(
   if (!state) return jetstreamHas(api, 'searchesByTimeWithGaps')
 
   // In a memory stream of 2.10, a single message is found for any time.
-  const isEasy = isWhole(state) && state.messages > 1
+  const isEasy = hasNoGaps(state) && state.messages > 1
   return streamServerHas(api, state, isEasy ? 'searchesByTime' : 'searchesByTimeWithGaps')
 }
 

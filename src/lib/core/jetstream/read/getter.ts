@@ -8,7 +8,7 @@ import {canListDeleted} from '../api/response-size.ts'
 import {type SequenceRange, toSequenceRange} from '../api/stream-state.ts'
 import {readStreamInfo, type StreamInfo} from '../api/streams.ts'
 import {countSubjects} from '../api/subject-list.ts'
-import {type DirectMessage, toReceived} from './direct-message.ts'
+import {type DirectMessage, storedToFrame} from './direct-message.ts'
 import {getFromReplica, getMessage, mayCloseLeaf} from './get.ts'
 import type {MessageQuery, StoredMessage} from './stored-message.ts'
 
@@ -81,7 +81,7 @@ export class Getter {
     try {
       const stored = await (sent?.leader ?? askLeader(this.source, query))
       if (!stored) return undefined
-      const [frame, delivered] = toReceived(stored)
+      const [frame, delivered] = storedToFrame(stored)
       return {frame, delivered, time: stored.time}
     } catch (error) {
       if (!isDeniedOrAbsent(api, error) || !allowsDirect || this.needsCurrent) throw error

@@ -1,7 +1,7 @@
 import {greatest, half, type Integer, minus, plus, times} from '../../base/integers.ts'
 import {serverHas} from '../../base/server-versions.ts'
 import type {JetStreamApi} from '../api/api.ts'
-import {isWhole, type SequenceRange} from '../api/stream-state.ts'
+import {hasNoGaps, type SequenceRange} from '../api/stream-state.ts'
 import {getBatches} from './batches.ts'
 import {Getter} from './getter.ts'
 import {chooseGetter, replaceConsumer} from './method.ts'
@@ -18,7 +18,7 @@ export async function startOfLast(
   last: number,
   state: SequenceRange,
 ): Promise<Integer> {
-  if (last === 0 || (isWhole(state) && subjects.length === 0)) return before(state, last)
+  if (last === 0 || (hasNoGaps(state) && subjects.length === 0)) return before(state, last)
 
   // The consumers of server 2.9 would count the messages on all subjects.
   if (subjects.length > 1 && !serverHas(state.version, 'severalFilters')) {
@@ -40,7 +40,7 @@ export async function startOfLast(
  * or an earlier one.
  */
 export const mayEndWithGap = (state: SequenceRange): boolean =>
-  state.messages > 0 && !isWhole(state)
+  state.messages > 0 && !hasNoGaps(state)
 
 /** The sequence of the newest message on the subjects, found with gets; undefined if there is none. */
 export async function getNewestSequence(

@@ -13,7 +13,7 @@ import {isBucket, type SequenceRange, streamState} from '../api/stream-state.ts'
 import {countSubjects} from '../api/subject-list.ts'
 import {consumeOne} from './consume-one.ts'
 import {type DirectMessage, getDirect} from './direct-message.ts'
-import {checkMessageSize} from './oversized.ts'
+import {refuseOversized} from './oversized.ts'
 import {
   BASE64_GROWTH,
   describeQuery,
@@ -215,7 +215,7 @@ export class LeafGetter {
 
     const readHeaders = (api: JetStreamApi) => consumeOne(api, stream, query, {headersOnly: true})
     const headers = this.allowsConsumer ? await this.attempt(readHeaders) : undefined
-    if (headers) checkMessageSize(api, stream, headers.frame, headers.delivered.sequence)
+    if (headers) refuseOversized(api, stream, headers.frame, headers.delivered.sequence)
     return toLargeResponseError(api, error, describeQuery(query), remedy)
   }
 

@@ -14,7 +14,7 @@ export class OversizedMessageError extends LargeResponseError {}
  * @param frame the message as a consumer with `headers_only` delivers it
  * @throws OversizedMessageError (6)
  */
-export function checkMessageSize(
+export function refuseOversized(
   api: JetStreamApi,
   stream: string,
   {headers}: Frame,

@@ -33,7 +33,7 @@ export type ReadContext = {
 }
 
 /** Whether a message is after the end of the slice. */
-export function isBehind({end, until}: Slice, delivered: Delivered): boolean {
+export function isAfterEnd({end, until}: Slice, delivered: Delivered): boolean {
   // Most slices have no `until`, and reading the time of each message is slow.
   return (
     delivered.sequence > getLastSequence(end) || (until !== undefined && delivered.time > until)

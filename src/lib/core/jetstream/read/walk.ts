@@ -10,7 +10,7 @@ import {findTime} from './find-time.ts'
 import type {Fetched, Getter} from './getter.ts'
 import {getNewestSequence} from './last.ts'
 import type {ReadSession} from './session.ts'
-import {getLastSequence, isBehind, type Slice} from './slice.ts'
+import {getLastSequence, isAfterEnd, type Slice} from './slice.ts'
 
 /** Time between the checks for new messages. */
 const POLL_MS = 250
@@ -138,7 +138,7 @@ class Walker {
     for (const {frame, delivered} of batch) {
       delivered.pending = countPending(delivered.sequence)
       this.isOver =
-        isBehind(slice, delivered) ||
+        isAfterEnd(slice, delivered) ||
         session.deliver(receiver, slice.headersOnly ? omitBody(frame) : frame, delivered)
       if (this.isOver) break
     }

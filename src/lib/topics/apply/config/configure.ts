@@ -96,7 +96,8 @@ function withEqual(before: Json, config: Json, fields: Fields): Json {
 }
 
 /** Applies the fields of a later file to those of an earlier file. */
-export const override = (before: Json = {}, changes: Json): Json => changeFields(before, changes)
+export const overrideFields = (before: Json = {}, changes: Json): Json =>
+  changeFields(before, changes)
 
 type Origin = Json & {name: string; subject_transforms?: unknown[]}
 

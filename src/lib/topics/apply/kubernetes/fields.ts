@@ -8,9 +8,9 @@ import {createDialect, type Dialect} from '../read/values.ts'
 // Manifests of the JetStream controller for Kubernetes: the resources of jetstream.nats.io/v1beta1
 // and v1beta2.
 
-export const GROUP = 'jetstream.nats.io/'
+export const API_GROUP = 'jetstream.nats.io/'
 /** The version that `export` writes. */
-export const VERSION = `${GROUP}v1beta2`
+export const VERSION = `${API_GROUP}v1beta2`
 
 /** Names that are not the camel-case form of our names. */
 const RENAMED: {[field: string]: string} = {

@@ -3,15 +3,15 @@ import type {YamlEntry, YamlValue} from '../../../core/documents/yaml.ts'
 import {CONSUMER_FIELDS} from '../../../core/jetstream/config/consumer-fields.ts'
 import {bucketFields} from '../config/configure.ts'
 import type {Keys} from '../read/keys.ts'
-import {CONNECTION, type FileTarget, readTarget} from '../read/targets.ts'
+import {CONNECTION_FIELDS, type FileTarget, readTarget} from '../read/targets.ts'
 import {
   type FileSource,
   type Protection,
-  readFields,
+  readConfigFields,
   readProtection,
-  readText,
+  readTextValue,
 } from '../read/values.ts'
-import {GROUP, PROTECTION, RESOURCES, type Resource} from './fields.ts'
+import {API_GROUP, PROTECTION, RESOURCES, type Resource} from './fields.ts'
 
 /** Resources of the controller that configure nothing on a server. */
 const OTHERS = ['Account', 'StreamTemplate']
@@ -54,8 +54,8 @@ export function readResource(
   }
 
   const resource = new Map<string, Resource>(Object.entries(RESOURCES)).get(kind ?? '')
-  if (!version?.startsWith(GROUP)) {
-    if (resource) notice(`ignored a ${kind} of ${version}: only those of ${GROUP} are read`)
+  if (!version?.startsWith(API_GROUP)) {
+    if (resource) notice(`ignored a ${kind} of ${version}: only those of ${API_GROUP} are read`)
     return []
   }
 
@@ -94,8 +94,8 @@ function readSpec(
 ): Resolved {
   const {document, notice} = source
   const isConsumer = fields === CONSUMER_FIELDS
-  const others = [...CONNECTION, ...PROTECTION, ...(isConsumer ? ['streamName'] : [])]
-  const read = readFields(source, spec, fields, what, others)
+  const others = [...CONNECTION_FIELDS, ...PROTECTION, ...(isConsumer ? ['streamName'] : [])]
+  const read = readConfigFields(source, spec, fields, what, others)
 
   // The default of a resource also replaces null and an empty text.
   const given = Object.entries(read).filter(
@@ -107,7 +107,7 @@ function readSpec(
   if (isConsumer && config.ack_wait === 1) delete config.ack_wait
   const entries = document.entries(spec, what)
   const target = readTarget(source, entries)
-  const ignored = CONNECTION.filter((name) => target[name])
+  const ignored = CONNECTION_FIELDS.filter((name) => target[name])
   if (ignored.length > 0) notice(`ignored ${ignored.join(', ')} of ${what}`)
 
   const found = {config, at: spec.at, target, ...readProtection(source, entries, PROTECTION)}
@@ -124,7 +124,7 @@ function readSpec(
   const stream = entries.get('streamName')
   return {
     ...found,
-    stream: (stream && readText(source, stream, 'streamName')) ?? '',
+    stream: (stream && readTextValue(source, stream, 'streamName')) ?? '',
     consumer: String(config.durable_name ?? config.name ?? ''),
   }
 }

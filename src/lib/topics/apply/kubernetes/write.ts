@@ -11,7 +11,7 @@ import {findFileSection, shortOrigin} from '../export/export.ts'
 import {type FindProtection, keepProtection} from '../export/export-replaced.ts'
 import {readRendered, renderYaml} from '../export/render-yaml.ts'
 import type {StoredAsset} from '../export/stored.ts'
-import {CONNECTION} from '../read/targets.ts'
+import {CONNECTION_FIELDS} from '../read/targets.ts'
 import {writeProtection} from '../read/values.ts'
 import {PROTECTION, RESOURCES, type Resource, type ResourceKind, VERSION} from './fields.ts'
 import {resourceNames} from './resource-names.ts'
@@ -241,7 +241,7 @@ export function hasOnlyManifests(text: string): boolean {
   return found.every(isOwn) && manifestsToYaml(found) === text
 }
 
-const ADDED = CONNECTION.filter((field) => field !== 'jsDomain')
+const ADDED = CONNECTION_FIELDS.filter((field) => field !== 'jsDomain')
 
 function isOwn(content: unknown): content is Manifest {
   if (!isObject(content) || !isObject(content.metadata) || !isObject(content.spec)) return false

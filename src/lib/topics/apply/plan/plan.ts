@@ -18,7 +18,7 @@ import {
 import {KV} from '../../../core/jetstream/bucket/kind.ts'
 import {
   findConsumerWarnings,
-  findOrphans,
+  findOrphanedConsumers,
   findStreamWarnings,
   hasSubjects,
 } from '../../../core/jetstream/change/warnings.ts'
@@ -171,7 +171,9 @@ async function findWarnings(
     .filter(([, {config}]) => 'filter_subject' in config || 'filter_subjects' in config)
     .filter(([, {config}]) => hasSubjects(config, change.after))
     .map(([name]) => name)
-  const orphans = info ? await findOrphans(api, title, info, change.after, refiltered) : []
+  const orphans = info
+    ? await findOrphanedConsumers(api, title, info, change.after, refiltered)
+    : []
   return [...findStreamWarnings(title, change.after, change.before), ...orphans]
 }
 

@@ -1,7 +1,7 @@
 import {CliError} from '../../../core/base/errors.ts'
 import type {Json} from '../../../core/base/json.ts'
 import {serverHas} from '../../../core/base/server-versions.ts'
-import {isWhole, toSequenceRange} from '../../../core/jetstream/api/stream-state.ts'
+import {hasNoGaps, toSequenceRange} from '../../../core/jetstream/api/stream-state.ts'
 import type {StreamInfo} from '../../../core/jetstream/api/streams.ts'
 
 /**
@@ -20,7 +20,7 @@ export function checkStartTime(
 
   const state = toSequenceRange(stream)
   const needsSearch = state.messages > 0 && Date.parse(String(time)) > state.firstTime
-  if (!needsSearch || isWhole(state)) return
+  if (!needsSearch || hasNoGaps(state)) return
 
   throw new CliError(
     `consumer ${stream.config.name} > ${consumer}: opt_start_time can crash server 2.9 in a memory stream with deleted messages`,

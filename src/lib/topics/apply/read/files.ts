@@ -12,12 +12,12 @@ const isFolder = (path: string) => statIfExists(path)?.isDirectory() === true
  *
  * @throws UsageError for a folder without files
  */
-export function listFiles(path: string): string[] {
+export function expandPath(path: string): string[] {
   const pattern = compileWildcards(basename(path))
   const folder = dirname(path)
   if (pattern && isFolder(folder)) {
     const matches = readdirSync(folder).filter((name) => pattern.test(name) && name[0] !== '.')
-    if (matches.length > 0) return matches.sort().flatMap((name) => listFiles(join(folder, name)))
+    if (matches.length > 0) return matches.sort().flatMap((name) => expandPath(join(folder, name)))
   }
 
   if (path === '-' || !isFolder(path)) return [path]

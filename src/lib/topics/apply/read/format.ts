@@ -7,7 +7,7 @@ import {STREAM_FIELDS} from '../../../core/jetstream/config/stream-fields.ts'
 import {bucketFields} from '../config/configure.ts'
 import {isResource, type Resolved, readResource} from '../kubernetes/read.ts'
 import {type KeySource, readKeys} from './keys.ts'
-import {createDialect, readFields, readProtection, readText} from './values.ts'
+import {createDialect, readConfigFields, readProtection, readTextValue} from './values.ts'
 
 /** Our format has the names of `stream info --json`, and shorter names for common fields. */
 const dialect = createDialect((fields) => {
@@ -120,7 +120,7 @@ function readItems({document}: FileReading, list: YamlEntry): YamlValue[] {
 /** Adds an error if a file is for another context. */
 function checkContext(source: FileReading, entry: YamlEntry | undefined): void {
   if (!entry) return
-  const wanted = readText(source, entry, 'context')
+  const wanted = readTextValue(source, entry, 'context')
   if (wanted === undefined || wanted === source.context) return
 
   const used =
@@ -140,7 +140,7 @@ function readInfo(source: FileReading, config: YamlEntry, stream?: YamlEntry): R
     return [readConsumer(source, config, source.document.text(stream, 'stream_name') ?? '')]
   }
 
-  const read = readFields(
+  const read = readConfigFields(
     {...source, dialect},
     config,
     STREAM_FIELDS,
@@ -165,7 +165,7 @@ function readConsumerFile(
 }
 
 function readConsumer(source: FileReading, value: YamlValue, stream: string): Resolved {
-  const read = readFields(
+  const read = readConfigFields(
     {...source, dialect},
     value,
     CONSUMER_FIELDS,
@@ -185,7 +185,7 @@ function readStream(
   const {document} = source
   const own = {...source, dialect}
   const others = [...PROTECTION, 'consumers', ...(prefix === KV.prefix ? ['keys'] : [])]
-  const read = readFields(own, item, STREAM_FIELDS, what, others)
+  const read = readConfigFields(own, item, STREAM_FIELDS, what, others)
   const entries = document.entries(item, what)
 
   // An invalid name was reported already.
@@ -207,7 +207,7 @@ function readStream(
   if (!consumers) return [found]
 
   const inner = readItems(source, consumers).map((entry): Resolved => {
-    const read = readFields(own, entry, CONSUMER_FIELDS, 'a consumer', [...PROTECTION])
+    const read = readConfigFields(own, entry, CONSUMER_FIELDS, 'a consumer', [...PROTECTION])
     const protection = readProtection(own, document.entries(entry, 'a consumer'), PROTECTION)
     return {
       stream,

@@ -1,7 +1,7 @@
 import {CliError, UsageError} from '../../../core/base/errors.ts'
 import type {YamlEntry} from '../../../core/documents/yaml.ts'
 import {checkNewKey} from '../../kv/entry.ts'
-import {type FileSource, readText} from './values.ts'
+import {type FileSource, readTextValue} from './values.ts'
 
 /**
  * The wanted values of the keys of a bucket. They can be secrets, so no error or plan contains
@@ -69,14 +69,14 @@ function readValue(source: KeySource, entry: YamlEntry): Buffer | undefined {
   if (document.isList(entry) || /^!./.test(entry.node?.tag ?? '')) return fault(FORMS)
 
   if (!document.isMapping(entry)) {
-    const text = readText(source, entry, name)
+    const text = readTextValue(source, entry, name)
     return text === undefined ? undefined : Buffer.from(text)
   }
 
   const [reference, ...others] = document.entries(entry, name).values()
   if (!reference || document.isNull(reference)) return fault(FORMS)
 
-  const text = readText(source, reference, name)
+  const text = readTextValue(source, reference, name)
   if (!text || others.length > 0) return fault(FORMS)
 
   if (reference.key === 'env') {

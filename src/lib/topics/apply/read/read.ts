@@ -7,10 +7,10 @@ import {checkName} from '../../../core/jetstream/api/name.ts'
 import {ownMetadata} from '../../../core/jetstream/config/metadata.ts'
 import {inputName, readInputText} from '../../../core/message/stdin.ts'
 import {readNamedBytes} from '../../../core/os/files.ts'
-import {override} from '../config/configure.ts'
+import {overrideFields} from '../config/configure.ts'
 import {formatAssetTitle} from '../config/defaults.ts'
 import type {Resolved} from '../kubernetes/read.ts'
-import {listFiles} from './files.ts'
+import {expandPath} from './files.ts'
 import {type FileReading, readRoot} from './format.ts'
 import {type Keys, MAX_VALUE_SIZE} from './keys.ts'
 import {type FileCandidate, selectFiles} from './select-files.ts'
@@ -60,7 +60,7 @@ type Found = Located & {file: string; argument: number}
 export async function readManifests(paths: string[], options: Options): Promise<Wanted> {
   const candidates: ReadFile[] = []
   for (const [argument, path] of paths.entries()) {
-    for (const file of listFiles(path)) {
+    for (const file of expandPath(path)) {
       candidates.push(await readCandidate(file, path, argument, options))
     }
   }
@@ -232,7 +232,7 @@ function merge(all: Found[]): Wanted {
 
     if (consumer === undefined) {
       protect(item, protection)
-      item.config = override(item.config, rest)
+      item.config = overrideFields(item.config, rest)
       if (keys) item.keys = new Map([...(item.keys ?? []), ...keys])
     } else {
       const inner: WantedConsumer = item.consumers.get(consumer) ?? {
@@ -240,7 +240,7 @@ function merge(all: Found[]): Wanted {
       }
       item.consumers.set(consumer, inner)
       protect(inner, protection)
-      inner.config = override(inner.config, rest)
+      inner.config = overrideFields(inner.config, rest)
     }
   }
   return wanted

@@ -1,10 +1,10 @@
 import {UsageError} from '../../../core/base/errors.ts'
 import {maskUrls} from '../../../core/base/secrets.ts'
 import type {YamlEntry} from '../../../core/documents/yaml.ts'
-import {type FileSource, readText} from './values.ts'
+import {type FileSource, readTextValue} from './values.ts'
 
 /** Fields of manifests for Kubernetes that determine how the controller connects. */
-export const CONNECTION = [
+export const CONNECTION_FIELDS = [
   'account',
   'servers',
   'jsDomain',
@@ -15,7 +15,7 @@ export const CONNECTION = [
 ] as const
 
 /** The connection of a resource; without fields that are empty. */
-export type FileTarget = {[field in (typeof CONNECTION)[number]]?: string}
+export type FileTarget = {[field in (typeof CONNECTION_FIELDS)[number]]?: string}
 
 /**
  * Fields whose values differ only for different servers or accounts, with their names for errors.
@@ -34,12 +34,14 @@ export function readTarget(source: FileSource, entries: Map<string, YamlEntry>):
     const entry = entries.get(name)
     if (!entry || document.isNull(entry)) return ''
     if (document.isMapping(entry)) return name
-    if (!document.isList(entry)) return readText(source, entry, name)?.replace(/^false$/, '') ?? ''
-    const items = document.items(entry, name).map((item) => readText(source, item, name) ?? '')
+    if (!document.isList(entry)) {
+      return readTextValue(source, entry, name)?.replace(/^false$/, '') ?? ''
+    }
+    const items = document.items(entry, name).map((item) => readTextValue(source, item, name) ?? '')
     return items.sort().join(',')
   }
 
-  const texts = CONNECTION.map((name) => [name, readEntryText(name)])
+  const texts = CONNECTION_FIELDS.map((name) => [name, readEntryText(name)])
   return Object.fromEntries(texts.filter(([, text]) => text !== ''))
 }
 

@@ -82,7 +82,7 @@ export function writeProtection(
  * @param what the owner of the fields in errors: `a stream`
  * @param others keys that the caller reads
  */
-export function readFields(
+export function readConfigFields(
   source: FileSource,
   value: YamlValue,
   fields: Fields,
@@ -149,7 +149,7 @@ function refuseBlank(source: FileSource, entry: YamlEntry): boolean {
 
   const isBlank = document.isNull(entry)
     ? document.isBlank(entry)
-    : readText(source, entry, key)?.trim() === ''
+    : readTextValue(source, entry, key)?.trim() === ''
 
   if (isBlank) {
     document.fault(
@@ -219,7 +219,7 @@ function readValue(source: FileSource, value: YamlValue, kind: FieldKind, name: 
   if (kind === 'notes') {
     const notes = [...document.entries(value, name).values()]
     return Object.fromEntries(
-      notes.map((note) => [note.key, readText(source, note, `${name}.${note.key}`) ?? '']),
+      notes.map((note) => [note.key, readTextValue(source, note, `${name}.${note.key}`) ?? '']),
     )
   }
 
@@ -244,7 +244,7 @@ function readList(
   const {document} = source
   const item = kind === 'texts' ? 'text' : 'duration'
   if (!document.isList(value)) {
-    const words = readText(source, value, name)?.split(/[\s,]+/) ?? []
+    const words = readTextValue(source, value, name)?.split(/[\s,]+/) ?? []
     return words.filter(Boolean).map((word) => convertChecked(source, value, word, item, name))
   }
 
@@ -259,7 +259,7 @@ function readList(
 function readObject(source: FileSource, value: YamlValue, fields: Fields, name: string): Json {
   const {document} = source
   const isName = fields.name && !document.isMapping(value) && !document.isList(value)
-  const readMapping = fields.external ? readSource : readFields
+  const readMapping = fields.external ? readSource : readConfigFields
   const read = isName
     ? {name: readScalar(source, value, 'name', name)}
     : readMapping(source, value, fields, name)
@@ -272,7 +272,7 @@ function readObject(source: FileSource, value: YamlValue, fields: Fields, name: 
 /** Reads a mirror or source, which may have a domain. */
 function readSource(source: FileSource, value: YamlValue, fields: Fields, name: string): Json {
   const {document} = source
-  const read = readFields(source, value, fields, name, ['domain'])
+  const read = readConfigFields(source, value, fields, name, ['domain'])
   const entry = document.isMapping(value) ? document.entries(value, name).get('domain') : undefined
   if (!entry || refuseBlank(source, entry)) return read
 
@@ -288,7 +288,7 @@ function readSource(source: FileSource, value: YamlValue, fields: Fields, name: 
 /** Reads a single value. Empty means null, except for a text. */
 function readScalar(source: FileSource, value: YamlValue, kind: FieldKind, name: string): unknown {
   if (source.document.isNull(value)) return null
-  const text = readText(source, value, name)
+  const text = readTextValue(source, value, name)
   if (text === undefined || kind === 'text' || kind === 'name') {
     return text && checked(source, value, text, kind, name)
   }
@@ -392,7 +392,7 @@ const PROSE = /^(description$|metadata\.|keys\.)/
  * Reads a text and inserts variables, except into descriptions, metadata and keys of JSON and
  * formats of other programs.
  */
-export function readText(
+export function readTextValue(
   {document, env, isForeign}: Pick<FileSource, 'document' | 'env' | 'isForeign'>,
   value: YamlValue,
   name: string,

@@ -67,7 +67,7 @@ const findTargets = (mappings: Mappings, source: string): Mapping[] | undefined 
   Object.hasOwn(mappings, source) ? mappings[source] : undefined
 
 /** The targets of a source subject. */
-export function listTargets(mappings: Mappings = {}, source: string): Mapping[] {
+export function listDestinations(mappings: Mappings = {}, source: string): Mapping[] {
   const targets = findTargets(mappings, source)
   if (targets) return targets
   throw new NotFoundError(

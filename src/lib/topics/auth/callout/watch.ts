@@ -5,7 +5,7 @@ import {tryJson} from '../../../core/base/json.ts'
 import {delay} from '../../../core/base/timer.ts'
 import {conform} from '../../../core/system-api/conform.ts'
 import type {AuthorizationResponseClaims} from '../jwt/claims.ts'
-import {findOrigin} from '../jwt/explain.ts'
+import {findClaimsOrigin} from '../jwt/explain.ts'
 import {readJwt} from '../jwt/jwt.ts'
 import {describeClient, elapsedSince, type LoginRecord} from './login.ts'
 import {type OpenedRequest, openRequest} from './request.ts'
@@ -169,7 +169,10 @@ function readResponse(text: string): Partial<LoginRecord> {
 
     const {claims} = readJwt(jwt, 'the user in the response')
     const key = claims.nats.issuer_account ?? claims.iss
-    return {verdict: 'admitted', account: findOrigin(claims).signer.account ?? claims.aud ?? key}
+    return {
+      verdict: 'admitted',
+      account: findClaimsOrigin(claims).signer.account ?? claims.aud ?? key,
+    }
   } catch (error) {
     return {verdict: 'refused', reason: describeError(error).message}
   }

@@ -14,7 +14,7 @@ import type {
   Type,
   UserLimits,
 } from './claims.ts'
-import {findOrigin, renderHeadline, responseSections, userSections} from './explain.ts'
+import {findClaimsOrigin, renderHeadline, responseSections, userSections} from './explain.ts'
 import {readJwt, readOriginalClaims} from './jwt.ts'
 
 /** The fields of `nats` that the view of each type shows. The rest are "Additional Settings". */
@@ -62,7 +62,7 @@ export function decodeJwt(text: string, where: string): {claims: AnyClaims; rend
 }
 
 function renderClaims(claims: Claims): string {
-  const origin = findOrigin(claims)
+  const origin = findClaimsOrigin(claims)
   const token: Row[] = [
     ['Id', claims.jti],
     ['Audience', claims.aud],
@@ -147,7 +147,7 @@ function toRows(label: string, value: unknown): Row[] {
   return lines.length > 0 ? [[label, lines]] : []
 }
 
-function listIssues({exp, nbf}: Claims, origin: ReturnType<typeof findOrigin>): Row[] {
+function listIssues({exp, nbf}: Claims, origin: ReturnType<typeof findClaimsOrigin>): Row[] {
   const now = Date.now() / 1000
   const issues: Row[] = []
   if (exp && exp <= now) issues.push(['Expired', `the JWT expired at ${shownTime(exp)}`])

@@ -74,7 +74,7 @@ type Explanation = {
 }
 
 /** What the store knows about a JWT: who signed it, and whether servers still accept that. */
-export function findOrigin(claims: Claims) {
+export function findClaimsOrigin(claims: Claims) {
   const {signer, role, account} = findSigner(claims)
   const {iss, nats} = claims
   const names = [
@@ -119,7 +119,7 @@ export function responseSections({error, jwt}: AuthorizationResponseClaims): Sec
   if (error || !jwt) return [{title: 'Refused', rows: [['Error', error || 'no reason']]}]
 
   const {claims} = readJwt<UserLimits>(jwt, 'the user in the response', 'user')
-  const {signer} = findOrigin(claims)
+  const {signer} = findClaimsOrigin(claims)
   const rows: Row[] = [
     ['User', claims.name || claims.sub],
     ['Account', claims.aud ?? signer.account ?? claims.nats.issuer_account ?? claims.iss],
@@ -136,7 +136,7 @@ export function renderHeadline({name, sub, nats}: Claims): string {
 
 /** Explains the permissions, validity and signer of a JWT, as text and as JSON. */
 export function explainClaims(claims: Claims): {text: string; result: Explanation} {
-  const {signer, account, signedBy, isRemoved, revoked} = findOrigin(claims)
+  const {signer, account, signedBy, isRemoved, revoked} = findClaimsOrigin(claims)
   if (signer.operator) warnAboutCopies(signer.operator)
   const {sub, iss, name = '', iat, nats} = claims
   const about: Row[] = [

@@ -101,7 +101,7 @@ function compare<T extends Entity<unknown>>(
   return {name, differences: []}
 }
 
-export const describeReplacement = ({title, differences}: PlannedImport): string =>
+export const describeImportConflict = ({title, differences}: PlannedImport): string =>
   [`The store has another version of ${title}, which this changes:`, ...differences].join('\n  ')
 
 export const saveImport = (

@@ -12,7 +12,7 @@ import {type EditFlags, listOptions} from './flags.ts'
 import type {EditReport} from './report.ts'
 import {Selection} from './selection.ts'
 import {EditTarget} from './target.ts'
-import {listWarnings} from './warnings.ts'
+import {listEditWarnings} from './warnings.ts'
 
 export type EditRequest = {target: string; filter: MessageFilter; flags: EditFlags; version: string}
 
@@ -106,7 +106,7 @@ class EditedCopy {
       consumers_dropped: this.consumers.dropped,
       tombstones_removed: droppedMarkers,
       subject_state: selection.needsFirstPass ? selection.subjectState : undefined,
-      warnings: listWarnings({
+      warnings: listEditWarnings({
         before: description.config,
         config,
         restored,

@@ -13,7 +13,7 @@ type EditResult = {
 }
 
 /** Says where a restored stream will differ from what the report suggests. */
-export function listWarnings(result: EditResult): string[] {
+export function listEditWarnings(result: EditResult): string[] {
   const {before, config, restored, droppedMarkers, droppedChunks, flags} = result
   const warnings = listExceededLimits(config, restored).map(
     (limit) => `the copy exceeds the stream's limit of ${limit}, which can remove messages`,

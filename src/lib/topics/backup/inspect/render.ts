@@ -7,7 +7,7 @@ import type {Text} from '../../../core/output/sanitize.ts'
 import type {CaptureRecord, EditRecord} from '../folder.ts'
 import type {BackupContents} from './contents.ts'
 
-export function renderContents(folder: string, contents: BackupContents): string {
+export function renderBackupContents(folder: string, contents: BackupContents): string {
   const {config, consumers, edit, source} = contents
   const consumerRows: Row[] = [
     ['Count', number(consumers.length)],

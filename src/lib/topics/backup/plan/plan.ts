@@ -34,7 +34,7 @@ import {
 } from './losses.ts'
 import {describeFollowers, isolateCopy} from './neighbours.ts'
 import {continueSources} from './sources.ts'
-import {checkServer, checkServerCount, checkSettings, checkSubjects} from './target.ts'
+import {checkRestoreTarget, checkServerCount, checkSettings, checkSubjects} from './target.ts'
 
 export type RestoreRequest = {
   folder: string
@@ -103,7 +103,7 @@ export async function planRestore(
   const config = await defaults.complete({config: given, open}, Number(request.backup.state.bytes))
   const backup = {...request.backup, config}
 
-  if (isNew) checkServer(await defaults.readAccount(), folder)
+  if (isNew) checkRestoreTarget(await defaults.readAccount(), folder)
   notes.push(...(await checkSettings(api, config)))
   notes.push(...(await checkServerCount(api, config)))
   await checkSubjects(api, config)
@@ -112,7 +112,7 @@ export async function planRestore(
   const contents = new RestoredContents(config, {withConsumers, isCopy}, maxPayload)
   await readContents(contents, {...file, isNew}, backup, options)
 
-  const continued = continueSources(config, contents.sources, {together, streams})
+  const continued = continueSources({...backup, config}, contents.sources, {together, streams})
   backup.config = continued.config
   continued.notes.forEach(writeWarning)
 

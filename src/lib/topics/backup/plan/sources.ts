@@ -16,17 +16,20 @@ type Copy = {sequence: Integer; time: number}
 /** Finds out from the messages of a backup how far each source was copied. */
 export class SourcePositions {
   private readonly copies = new Map<string, Copy>()
+  /** Whether a server before 2.15 has copied messages, after which servers continue by themselves. */
+  hasOld = false
 
   add({headers, time}: ArchivedMessage): void {
     const [, name, sequence, filters] = SOURCE_HEADER.exec(headers.toString()) ?? []
-    if (sequence === undefined) return
+    if (sequence === undefined) {
+      this.hasOld ||= headers.includes('Nats-Stream-Source')
+      return
+    }
     const copy = {sequence: parseInteger(sequence)!, time: Number(time / 1_000_000n)}
     this.copies.set(`${name} ${filters}`, copy)
   }
 
-  /** Undefined for a source in another account or domain, and one with its own consumer. */
-  find({name, filter_subject, subject_transforms, external, consumer}: StreamSource) {
-    if (external || consumer) return undefined
+  find({name, filter_subject, subject_transforms}: StreamSource) {
     const filters = subject_transforms?.length
       ? subject_transforms.map(({src}) => src || '>').join('\f')
       : filter_subject || '>'
@@ -43,7 +46,7 @@ type Origins = {
 
 /** Lets the sources of a restored stream continue where they were, if their origins are restored too. */
 export function continueSources(
-  config: StreamConfig,
+  {config, state}: BackupDescription,
   positions: SourcePositions,
   {together, streams}: Origins,
 ): {config: StreamConfig; notes: string[]; warnings: string[]} {
@@ -51,25 +54,35 @@ export function continueSources(
   const warnings: string[] = []
   const continueSource = (source: StreamSource): StreamSource => {
     const {name} = source
-    const copy = positions.find(source)
-    if (!copy) return source
+    if (source.external || source.consumer) return source
 
     const existing = streams?.find((info) => info.config.name === name)
     const origin = existing ?? together.find((backup) => backup.config.name === name)
+    // A work queue has deleted what was copied.
+    if (origin?.config.retention === 'workqueue') return source
+
+    const copy = positions.find(source)
+    if (!copy) {
+      if (state.messages < state.last_seq && origin?.state.messages !== 0 && !positions.hasOld) {
+        warnings.push(
+          `the backup does not show how far its source ${name} was copied, so the server starts again, and consumed or deleted messages come back; to prevent that, set opt_start_seq of the source in a copy of backup.json, and restore the stream with --config`,
+        )
+      }
+      return source
+    }
+
     if (!origin) {
       warnings.push(
         `if its source ${name} is restored ${streams ? 'later' : 'too'}, the server copies its messages a second time; restore ${name} first${streams ? '' : ', with the permission to list streams'}`,
       )
       return source
     }
-    // A work queue has deleted what was copied.
-    if (origin.config.retention === 'workqueue') return source
     if (existing && !isRestored(existing, copy)) return source
 
     // The origin may have been saved a moment before it got the last of the copied messages.
     const start = plus(least(copy.sequence, origin.state.last_seq), 1)
     notes.push(
-      `Stream ${config.name}: its source ${name} gets the start sequence ${start} (opt_start_seq), so that the server copies no message twice`,
+      `Stream ${config.name}: its source ${name} gets the start sequence ${start} (opt_start_seq), so that the server copies no message twice. Remove it when a new message has been copied: it would also apply if ${name} is created again`,
     )
     return {...source, opt_start_seq: start, opt_start_time: undefined}
   }

@@ -14,7 +14,7 @@ import {
   type StreamConfig,
   streamNames,
 } from '../../../core/jetstream/api/streams.ts'
-import {checkReplicas} from '../../../core/jetstream/change/single-server.ts'
+import {checkReplicasPossible} from '../../../core/jetstream/change/single-server.ts'
 import {configNeeds} from '../../../core/jetstream/config/fields.ts'
 import {STREAM_FIELDS} from '../../../core/jetstream/config/stream-fields.ts'
 
@@ -29,7 +29,7 @@ export const REPLICAS_HINT =
  */
 export async function checkServerCount(api: JetStreamApi, config: StreamConfig): Promise<string[]> {
   const {name, num_replicas: replicas} = config
-  const warning = await checkReplicas(api, config).catch(() => {
+  const warning = await checkReplicasPossible(api, config).catch(() => {
     throw new CliError(`Stream ${name} has ${replicas} replicas, and the server is not clustered`, {
       hint: REPLICAS_HINT,
     })
@@ -37,7 +37,7 @@ export async function checkServerCount(api: JetStreamApi, config: StreamConfig):
   return warning ? [`${warning}; see --replicas`] : []
 }
 
-export function checkServer(info: AccountInfo | undefined, folder: string): void {
+export function checkRestoreTarget(info: AccountInfo | undefined, folder: string): void {
   const version = findLevelVersion(info?.api?.level ?? 0) ?? OLDEST_VERSION
   if (!info || serverHas(version, 'newArchive')) return
 

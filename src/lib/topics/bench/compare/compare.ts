@@ -16,7 +16,7 @@ import {
 } from '../report/figures.ts'
 import type {BenchmarkResult} from '../result.ts'
 import {listLeaderWarnings} from './leader.ts'
-import {listKnownFaults} from './outdated.ts'
+import {listOutdated} from './outdated.ts'
 import type {Read} from './read.ts'
 
 type Entry = Read & {label: string}
@@ -98,7 +98,7 @@ export function listComparisonWarnings({entries}: ResultGroup, withinFile: boole
   const [first, ...others] = entries
   const own = entries.flatMap(({label, result}) =>
     [
-      ...listKnownFaults(result),
+      ...listOutdated(result),
       ...(result.incomplete ? ['the benchmark is incomplete'] : []),
       ...(result.agents ?? []).flatMap(({host, lost}) =>
         lost ? [`the agent ${host} was lost`] : [],

@@ -32,7 +32,7 @@ const MARGIN_MS = 60_000
  * @returns undefined if the stream does not keep delivered messages, or only some of each subject
  * @throws as readSlice
  */
-export async function readStored(
+export async function readStoredRun(
   api: JetStreamApi,
   {stream, subjects, run, elapsed}: Search,
   interrupt: AbortSignal,

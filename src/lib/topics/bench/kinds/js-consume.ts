@@ -1,10 +1,17 @@
-import {batch, consumer, createBenchFlags, expectedSize, readStream, sleep} from '../flags.ts'
+import {
+  batch,
+  consumer,
+  createBenchFlags,
+  expectedSize,
+  sleepFlags,
+  streamReadFlags,
+} from '../flags.ts'
 import {type BenchmarkKind, FROM_START} from './kind.ts'
 import {getBatchSize, planConsumer, planStream} from './settings.ts'
 
 export const createConsumerFlags = (batchSummary: string) =>
   createBenchFlags(
-    {...readStream, ...consumer, ...batch(batchSummary), ...sleep, ...expectedSize},
+    {...streamReadFlags, ...consumer, ...batch(batchSummary), ...sleepFlags, ...expectedSize},
     {size: undefined},
   )
 

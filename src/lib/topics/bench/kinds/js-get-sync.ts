@@ -1,4 +1,4 @@
-import {createBenchFlags, expectedSize, sleep, stream} from '../flags.ts'
+import {createBenchFlags, expectedSize, sleepFlags, stream} from '../flags.ts'
 import {type BenchmarkKind, FROM_START} from './kind.ts'
 import {planStream} from './settings.ts'
 
@@ -7,7 +7,7 @@ export const jsGetSync: BenchmarkKind<'stream'> = {
   clients: {role: 'getter', share: 'split', latencyOf: 'get'},
   timed: `${FROM_START} the last message. The latency is that of a request for one message.`,
   args: {},
-  flags: createBenchFlags({...stream, ...sleep, ...expectedSize}, {size: undefined}),
+  flags: createBenchFlags({...stream, ...sleepFlags, ...expectedSize}, {size: undefined}),
   receives: true,
   settings: (options) => ({stream: planStream(options)}),
   setUp: async (context) => (await import('../setup/read.ts')).setUpGetting(context),

@@ -1,4 +1,11 @@
-import {batch, createBenchFlags, expectedSize, filter, readStream, sleep} from '../flags.ts'
+import {
+  batch,
+  createBenchFlags,
+  expectedSize,
+  filter,
+  sleepFlags,
+  streamReadFlags,
+} from '../flags.ts'
 import {type BenchmarkKind, FROM_START} from './kind.ts'
 import {planFilter, planStream} from './settings.ts'
 
@@ -9,10 +16,10 @@ export const jsOrdered: BenchmarkKind<'stream'> = {
   args: {},
   flags: createBenchFlags(
     {
-      ...readStream,
+      ...streamReadFlags,
       ...filter,
       ...batch('Pull up to this many messages at a time (default push, which is faster)'),
-      ...sleep,
+      ...sleepFlags,
       ...expectedSize,
     },
     {size: undefined, batch: undefined},

@@ -1,4 +1,4 @@
-import {batch, createBenchFlags, publishToStream, subjectArg} from '../flags.ts'
+import {batch, createBenchFlags, streamPublishFlags, subjectArg} from '../flags.ts'
 import {type BenchmarkKind, FROM_START, oneBatch} from './kind.ts'
 import {getBatchSize, planStream} from './settings.ts'
 
@@ -8,7 +8,7 @@ export const jsPubAsync: BenchmarkKind<'subject' | 'stream' | 'batch'> = {
   timed: `${FROM_START} the last acknowledgement. The latency is that of a message, from when it was first sent (with a rate: from when it was due) to its acknowledgement.`,
   args: subjectArg('Subject to publish to, which the stream stores'),
   flags: createBenchFlags({
-    ...publishToStream,
+    ...streamPublishFlags,
     ...batch('Maximum unacknowledged messages of a client'),
   }),
   settings: (options) => ({stream: planStream(options), batch: getBatchSize(options)}),

@@ -1,4 +1,4 @@
-import {batch, createBenchFlags, positiveCount, publishToStream, subjectArg} from '../flags.ts'
+import {batch, createBenchFlags, positiveCount, streamPublishFlags, subjectArg} from '../flags.ts'
 import {type BenchmarkKind, FROM_START} from './kind.ts'
 import {getBatchSize, planStream} from './settings.ts'
 import {chooseMaxFlow} from './windows.ts'
@@ -21,7 +21,7 @@ export const jsPubFast: BenchmarkKind<'subject' | 'stream'> = {
   timed: `${FROM_START} the answer to the last message. The latency is the time from writing a block of messages to the answer that covers it.`,
   args: subjectArg('Subject to publish to, which the stream stores'),
   flags: createBenchFlags({
-    ...publishToStream,
+    ...streamPublishFlags,
     ...batch('Maximum messages between two acknowledgements'),
     'max-outstanding-acks': positiveCount(
       'a number',

@@ -1,4 +1,4 @@
-import {createBenchFlags, publishToStream, subjectArg} from '../flags.ts'
+import {createBenchFlags, streamPublishFlags, subjectArg} from '../flags.ts'
 import {type BenchmarkKind, FROM_START, oneAtATime} from './kind.ts'
 import {planStream} from './settings.ts'
 
@@ -12,7 +12,7 @@ export const jsPubSync: BenchmarkKind<'subject' | 'stream'> = {
   },
   timed: `${FROM_START} the last acknowledgement. The latency is that of a message, from when it was first sent (with a rate: from when it was due) to its acknowledgement.`,
   args: subjectArg('Subject to publish to, which the stream stores'),
-  flags: createBenchFlags(publishToStream),
+  flags: createBenchFlags(streamPublishFlags),
   settings: (options) => ({stream: planStream(options)}),
   countsDuplicates: ({stream}) => stream?.dedup === true,
   setUp: async (context) => (await import('../setup/publish.ts')).setUpStream(context),

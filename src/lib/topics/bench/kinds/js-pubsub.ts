@@ -3,7 +3,7 @@ import {
   createBenchFlags,
   MAX_CLIENTS,
   positiveCount,
-  publishToStream,
+  streamPublishFlags,
   subjectArg,
 } from '../flags.ts'
 import {STAMP_BYTES} from '../plan.ts'
@@ -14,7 +14,7 @@ const MESSAGES = 10_000
 const RATE = 1000
 
 // Latencies and pauses are measured against a schedule, which --sleep does not have.
-const {sleep: _, ...publishOnSchedule} = publishToStream
+const {sleep: _, ...publishOnSchedule} = streamPublishFlags
 
 export const jsPubsub: BenchmarkKind<'subject' | 'stream' | 'batch'> = {
   title: 'JetStream publisher and subscriber',

@@ -1,4 +1,4 @@
-import {createBenchFlags, expectedSize, keys, sleep} from '../flags.ts'
+import {createBenchFlags, expectedSize, keys, sleepFlags} from '../flags.ts'
 import {type BenchmarkKind, FROM_START} from './kind.ts'
 import {planKvBucket} from './settings.ts'
 
@@ -7,7 +7,7 @@ export const kvGet: BenchmarkKind<'bucket'> = {
   clients: {role: 'getter', share: 'split', latencyOf: 'get'},
   timed: `${FROM_START} the last value. The latency is that of a request for one value.`,
   args: {},
-  flags: createBenchFlags({...keys, ...sleep, ...expectedSize}, {size: undefined}),
+  flags: createBenchFlags({...keys, ...sleepFlags, ...expectedSize}, {size: undefined}),
   receives: true,
   settings: (options) => ({bucket: planKvBucket(options)}),
   setUp: async (context) => (await import('../setup/buckets.ts')).setUpGettingKeys(context),

@@ -1,4 +1,4 @@
-import {createBenchFlags, keys, messageSize, newKeys, sleep, throughput} from '../flags.ts'
+import {createBenchFlags, keys, messageSize, newKeys, sleepFlags, throughput} from '../flags.ts'
 import {type BenchmarkKind, FROM_START, oneAtATime} from './kind.ts'
 import {planKvBucket, planStorage} from './settings.ts'
 
@@ -7,7 +7,7 @@ export const kvPut: BenchmarkKind<'bucket'> = {
   clients: {role: 'putter', share: 'split', latencyOf: 'put', window: oneAtATime},
   timed: `${FROM_START} the last acknowledgement. The latency is that of a put, from when it was sent (with a rate: from when it was due) to its acknowledgement.`,
   args: {},
-  flags: createBenchFlags({...keys, ...newKeys, ...messageSize, ...throughput, ...sleep}),
+  flags: createBenchFlags({...keys, ...newKeys, ...messageSize, ...throughput, ...sleepFlags}),
   settings: (options) => ({
     bucket: {
       ...planKvBucket(options),

@@ -1,4 +1,4 @@
-import {createBenchFlags, findRate, publish, subjectArg} from '../flags.ts'
+import {createBenchFlags, findRateFlags, publishFlags, subjectArg} from '../flags.ts'
 import {type BenchmarkKind, FROM_START} from './kind.ts'
 
 export const pub: BenchmarkKind<'subject'> = {
@@ -6,7 +6,7 @@ export const pub: BenchmarkKind<'subject'> = {
   clients: {role: 'publisher', share: 'split', latencyOf: 'flush round trip'},
   timed: `${FROM_START} the PONG behind the last message: a message counts when the server has received it. The latency is that of a PING behind some blocks of messages (with a rate: from when the first of them was due) to its PONG.`,
   args: subjectArg('Subject to publish to'),
-  flags: createBenchFlags({...publish, ...findRate(true)}),
+  flags: createBenchFlags({...publishFlags, ...findRateFlags(true)}),
   searchedWith: 'pubsub',
   workload: async (options) => (await import('../workload/pubsub.ts')).publish(options),
 }

@@ -1,4 +1,4 @@
-import {createBenchFlags, MAX_CLIENTS, positiveCount, publish, subjectArg} from '../flags.ts'
+import {createBenchFlags, MAX_CLIENTS, positiveCount, publishFlags, subjectArg} from '../flags.ts'
 import {STAMP_BYTES} from '../plan.ts'
 import {type BenchmarkKind, FROM_START} from './kind.ts'
 
@@ -9,7 +9,7 @@ export const pubsub: BenchmarkKind<'subject'> = {
   timed: `${FROM_START} the last message received. The latency is the time from publishing a message (with a rate: from when it was due) to its delivery.`,
   args: subjectArg('Subject to publish and subscribe to'),
   flags: createBenchFlags({
-    ...publish,
+    ...publishFlags,
     subscribers: positiveCount(
       'a number of subscribers',
       'Number of subscribers; each expects all messages',

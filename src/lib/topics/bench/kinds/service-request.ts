@@ -1,4 +1,4 @@
-import {createBenchFlags, payload, sleep, subjectArg, throughput} from '../flags.ts'
+import {createBenchFlags, payload, sleepFlags, subjectArg, throughput} from '../flags.ts'
 import {type BenchmarkKind, FROM_START, oneAtATime} from './kind.ts'
 
 export const serviceRequest: BenchmarkKind = {
@@ -6,6 +6,6 @@ export const serviceRequest: BenchmarkKind = {
   clients: {role: 'requester', share: 'split', latencyOf: 'request', window: oneAtATime},
   timed: `${FROM_START} the last reply. The latency is that of a request, from when it was sent (with a rate: from when it was due) to its reply.`,
   args: subjectArg('Subject of the requests'),
-  flags: createBenchFlags({...payload, ...throughput, ...sleep}),
+  flags: createBenchFlags({...payload, ...throughput, ...sleepFlags}),
   workload: async (options) => (await import('../workload/latency.ts')).request(options),
 }

@@ -1,4 +1,11 @@
-import {createBenchFlags, positiveCount, randomPayload, size, sleep, subjectArg} from '../flags.ts'
+import {
+  createBenchFlags,
+  positiveCount,
+  randomPayload,
+  size,
+  sleepFlags,
+  subjectArg,
+} from '../flags.ts'
 import type {BenchmarkKind} from './kind.ts'
 
 export const serviceServe: BenchmarkKind<'subject'> = {
@@ -15,12 +22,12 @@ export const serviceServe: BenchmarkKind<'subject'> = {
       ),
       size: size({summary: 'Size of a reply'}),
       ...randomPayload,
-      ...sleep,
+      ...sleepFlags,
     },
     {msgs: undefined},
   ),
   settings: ({msgs}) => ({messages: msgs}),
   isEndless: true,
   searchedWith: 'service request',
-  workload: async (options) => (await import('../workload/latency.ts')).serve(options),
+  workload: async (options) => (await import('../workload/latency.ts')).respond(options),
 }

@@ -48,7 +48,7 @@ export type Work = {plan: BenchmarkPlan; words: string[]; readPayload: () => Uin
  *
  * @param others further valid fields
  */
-export function readFields(
+export function readJobFields(
   document: YamlDocument,
   entries: Map<string, YamlEntry>,
   what: string,
@@ -163,7 +163,7 @@ export const readSweep = (
   sweep: Map<string, YamlEntry>,
   job?: number,
 ): MatrixAxis[] =>
-  [...readFields(document, sweep, 'a sweep')].map(([name, entry]) => {
+  [...readJobFields(document, sweep, 'a sweep')].map(([name, entry]) => {
     const {key, keyAt} = entry
     const values = document.items(entry, key, '[16, 128, 1KiB]').flatMap((item) => {
       const text = document.text(item, key)

@@ -16,7 +16,7 @@ import {
   type JobField,
   type MatrixAxis,
   planJob,
-  readFields,
+  readJobFields,
   readSweep,
   type Work,
 } from './jobs.ts'
@@ -49,7 +49,7 @@ export async function readPlan(text: string, file: string): Promise<PlanFile> {
   document.checkKeys(plan, ['name', 'defaults', 'stages'], 'a plan')
 
   const name = optionalText(document, plan, 'name')
-  const defaults = readFields(document, optionalEntries(document, plan, 'defaults'), 'a job')
+  const defaults = readJobFields(document, optionalEntries(document, plan, 'defaults'), 'a job')
   const drafts = readItems(document, plan, 'stages', '- name: first', {
     what: 'a plan',
     at: root.at,
@@ -137,10 +137,10 @@ function readStage(document: YamlDocument, item: YamlValue): StageDraft {
 function readJob(document: YamlDocument, item: YamlValue): JobDraft {
   const entries = document.entries(item, 'a job')
   const sweep = optionalEntries(document, entries, 'sweep')
-  const fields = readFields(document, entries, 'a job', ['name', 'sweep'])
+  const fields = readJobFields(document, entries, 'a job', ['name', 'sweep'])
   fields.delete('sweep')
 
-  for (const [name, {key, keyAt}] of readFields(document, sweep, 'a sweep')) {
+  for (const [name, {key, keyAt}] of readJobFields(document, sweep, 'a sweep')) {
     if (fields.has(name)) {
       document.fault(keyAt, `${key} is both a field and in the sweep of this job; remove one`)
     }

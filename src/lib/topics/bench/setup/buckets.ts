@@ -43,7 +43,7 @@ export const setUpPuttingObjects = (context: SetupContext<'bucket'>): Promise<Wo
   setUpPutting(context, OBJECT)
 
 /** For a dry run: whether the bucket exists, or can be created. */
-export async function checkBucket(
+export async function checkBenchBucket(
   {plan, api, dryRun, defaults, info}: SetupCheck,
   creates: boolean,
 ): Promise<void> {

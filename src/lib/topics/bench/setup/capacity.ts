@@ -1,4 +1,5 @@
 import {CliError, ExitCode} from '../../../core/base/errors.ts'
+import {deleteStream} from '../../../core/jetstream/api/destructive/requests.ts'
 import type {StreamInfo} from '../../../core/jetstream/api/streams.ts'
 import {storedSize} from '../../../core/jetstream/loss/publication.ts'
 import {encodeHeaders, parseHeaders} from '../../../core/message/headers.ts'
@@ -7,6 +8,7 @@ import {type BenchmarkPlan, kinds} from '../kinds/index.ts'
 import {GIB} from '../kinds/settings.ts'
 import type {Run} from '../result.ts'
 import {subjectDigits} from '../subjects.ts'
+import type {SetupContext} from '../workload/workload.ts'
 import {isCreatedByBenchmark, isOwnStream} from './own-stream.ts'
 
 const MIB = 1024 ** 2
@@ -22,16 +24,19 @@ const RESERVE_BYTES = 256
  * @param info the stream before --purge
  * @throws CliError (9) if nobody asked for its size, which the account has forced on us
  */
-export function checkCapacity(
-  plan: BenchmarkPlan,
+export async function checkCapacity(
+  context: SetupContext & {plan: BenchmarkPlan},
   info: StreamInfo,
-  warn: (text: string) => void,
-): void {
+): Promise<void> {
+  const {plan, api, announcement, warn} = context
   const overfill = describeOverfill(plan, info)
   if (!overfill) return
 
   const hint = suggestRoom(plan, info)
   if (hasReducedSize(plan, info)) {
+    // An unused stream would keep its share of the account.
+    const {last_seq: last, consumer_count: consumers} = info.state
+    if (last === 0 && consumers === 0) await deleteStream(api, info.config.name, announcement)
     throw new CliError(`messages would fail: ${overfill}`, {exitCode: ExitCode.Partial, hint})
   }
   warn(`Messages will fail: ${overfill}; ${hint}`)

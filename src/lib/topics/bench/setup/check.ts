@@ -6,7 +6,7 @@ import {DryRun, look} from '../../../core/jetstream/change/refusals/dry-run.ts'
 import {checkDeletable} from '../../../core/jetstream/loss/remove.ts'
 import {counted} from '../../../core/output/human.ts'
 import {type BenchmarkPlan, kinds} from '../kinds/index.ts'
-import {checkBucket} from './buckets.ts'
+import {checkBenchBucket} from './buckets.ts'
 import type {SetupCheck} from './check-context.ts'
 import {findStreamName} from './loss.ts'
 import {checkPublishing} from './publish.ts'
@@ -39,7 +39,7 @@ async function checkBenchmark(check: SetupCheck & {plan: BenchmarkPlan}): Promis
   const {plan, info} = check
   const {clients, subscribers} = kinds[plan.kind]
   if (info && subscribers) checkSubscribable(info)
-  if (plan.bucket) await checkBucket(check, clients.role === 'putter')
+  if (plan.bucket) await checkBenchBucket(check, clients.role === 'putter')
   else if (clients.role === 'publisher') await checkPublishing(check)
   else await checkReading(check)
   if (!info) return

@@ -51,14 +51,14 @@ export async function setUpOwnConsumer(
     facts: {consumer: {...config, name}},
     async beforeRun() {
       if (!isNew) {
-        await removeConsumer(context, stream, name)
-        await createConsumer(context, stream, name, config)
+        await removeOwnConsumer(context, stream, name)
+        await createOwnConsumer(context, stream, name, config)
       }
       isNew = false
     },
     async close() {
       const isRemoved = await api.ifPermitted((api) =>
-        removeConsumer({...context, api}, stream, name).then(() => true),
+        removeOwnConsumer({...context, api}, stream, name).then(() => true),
       )
       if (!isRemoved) warn(`Not permitted to delete the consumer ${name} of this benchmark`)
       subscription.unsubscribe()
@@ -79,9 +79,9 @@ async function createUnused(
     if (found && (await isInUse(api, found))) continue
 
     // A benchmark that was killed left it behind.
-    if (found) await removeConsumer(context, stream, name)
+    if (found) await removeOwnConsumer(context, stream, name)
     try {
-      await createConsumer(context, stream, name, config)
+      await createOwnConsumer(context, stream, name, config)
       return name
     } catch (error) {
       // Another benchmark created it in the meantime.
@@ -111,7 +111,7 @@ async function isInUse(
   }
 }
 
-export async function createConsumer(
+export async function createOwnConsumer(
   {api, announcement}: SetupContext,
   stream: string,
   name: string,
@@ -131,8 +131,11 @@ export async function createConsumer(
   }
 }
 
-export const removeConsumer = ({api, announcement}: SetupContext, stream: string, name: string) =>
-  ifFound(deleteConsumer(api, stream, name, announcement))
+export const removeOwnConsumer = (
+  {api, announcement}: SetupContext,
+  stream: string,
+  name: string,
+) => ifFound(deleteConsumer(api, stream, name, announcement))
 
 export function createConsumerConfig({
   consumer,

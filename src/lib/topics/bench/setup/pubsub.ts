@@ -3,10 +3,10 @@ import {CliError, describeError, NotFoundError} from '../../../core/base/errors.
 import {ifFound} from '../../../core/jetstream/api/api.ts'
 import {type ConsumerConfig, consumerInfo} from '../../../core/jetstream/api/consumers.ts'
 import {type StreamInfo, streamInfo} from '../../../core/jetstream/api/streams.ts'
-import {readStored} from '../delivery/stored.ts'
+import {readStoredRun} from '../delivery/stored.ts'
 import {getSubjectFilter, getSubscriberConsumer, OWN_CONSUMER} from '../plan.ts'
 import type {SetupContext, WorkloadSetup} from '../workload/workload.ts'
-import {createConsumer, createConsumerConfig, removeConsumer} from './own-consumer.ts'
+import {createConsumerConfig, createOwnConsumer, removeOwnConsumer} from './own-consumer.ts'
 import {setUpStream} from './publish.ts'
 import {accepts} from './reach.ts'
 
@@ -34,14 +34,16 @@ export async function setUpPubsub(context: Context): Promise<WorkloadSetup> {
   // The result must be reported even if the server is gone.
   const close = async () => {
     try {
-      for (const {name} of consumers) await removeConsumer(context, stream, name)
+      for (const {name} of consumers) await removeOwnConsumer(context, stream, name)
     } catch (error) {
       warn(`The consumers ${common.name}-* were not deleted: ${describeError(error).message}`)
     }
   }
 
   try {
-    for (const consumer of consumers) await createConsumer(context, stream, consumer.name, consumer)
+    for (const consumer of consumers) {
+      await createOwnConsumer(context, stream, consumer.name, consumer)
+    }
   } catch (error) {
     await close()
     throw error
@@ -53,7 +55,7 @@ export async function setUpPubsub(context: Context): Promise<WorkloadSetup> {
     facts: {consumer: common},
     repair: () => repair(context, consumers),
     readStored: ({stamp, elapsed}, signal) =>
-      readStored(api, {stream, subjects, run: stamp, elapsed}, signal).catch((error) => {
+      readStoredRun(api, {stream, subjects, run: stamp, elapsed}, signal).catch((error) => {
         warn(`Cannot check that the messages are still stored: ${describeError(error).message}`)
         return 'unknown' as const
       }),
@@ -109,7 +111,7 @@ async function repair(context: Context, consumers: NamedConsumer[]): Promise<voi
 
   for (const consumer of consumers) {
     if (await ifFound(consumerInfo(api, stream, consumer.name))) continue
-    await createConsumer(context, stream, consumer.name, consumer)
+    await createOwnConsumer(context, stream, consumer.name, consumer)
     warn(`Consumer ${consumer.name} no longer existed, and was created again`)
   }
 }

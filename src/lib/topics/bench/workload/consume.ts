@@ -8,7 +8,12 @@ import type {Frame} from '../../../core/wire/scanner.ts'
 import type {ClientRun} from '../client.ts'
 import {clock, sleep} from '../clock.ts'
 import {Acks, PullInbox} from './pull-requests.ts'
-import {type Workload, type WorkloadOptions, whileConnected, withPeriodicCheck} from './workload.ts'
+import {
+  guardWithConnection,
+  type Workload,
+  type WorkloadOptions,
+  withPeriodicCheck,
+} from './workload.ts'
 
 const RETRY_MS = 250
 
@@ -94,7 +99,7 @@ class Puller implements Workload, Receiver<void> {
   }
 
   async work(run: ClientRun): Promise<void> {
-    const check = whileConnected(this.options.client, (isNew) => this.check(isNew))
+    const check = guardWithConnection(this.options.client, (isNew) => this.check(isNew))
     this.inbox.open()
     await withPeriodicCheck(check, this.pull(run))
     this.acks.reset()

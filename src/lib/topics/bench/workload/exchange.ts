@@ -11,7 +11,7 @@ import {clock, pause} from '../clock.ts'
 import {MAX_IN_FLIGHT_BYTES} from '../kinds/windows.ts'
 import type {BenchmarkSettings} from '../plan.ts'
 import {createFrames, type FrameTemplate, SendTimes} from './messages.ts'
-import {whileConnected, withPeriodicCheck} from './workload.ts'
+import {guardWithConnection, withPeriodicCheck} from './workload.ts'
 
 const NUMBER_DIGITS = 10
 const RETRY_DELAY_MS = 100
@@ -122,7 +122,7 @@ export class Exchange implements Receiver<void> {
     this.dialogue = dialogue
     this.window = Math.min(options.window, Math.max(1, Math.floor(MAX_IN_FLIGHT_BYTES / bytes)))
     this.maxWrite = Math.max(1, Math.floor(MAX_WRITE_BYTES / bytes))
-    const check = whileConnected(client, (isNew) => this.check(run, isNew))
+    const check = guardWithConnection(client, (isNew) => this.check(run, isNew))
     await withPeriodicCheck(check, this.work(run))
     inFlight.reset()
   }

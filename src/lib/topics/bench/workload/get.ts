@@ -12,7 +12,12 @@ import {clock, sleep} from '../clock.ts'
 import type {GetFacts} from '../setup/read.ts'
 import {Exchange, type ReplyVerdict} from './exchange.ts'
 import {isNoResponders} from './messages.ts'
-import {type Workload, type WorkloadOptions, whileConnected, withPeriodicCheck} from './workload.ts'
+import {
+  guardWithConnection,
+  type Workload,
+  type WorkloadOptions,
+  withPeriodicCheck,
+} from './workload.ts'
 
 /** Digits of the largest exact number. */
 const DIGITS = 16
@@ -195,7 +200,7 @@ export function getInBatches({plan, client, facts}: WorkloadOptions<'stream' | '
 
   return {
     async work(run) {
-      const check = whileConnected(client, (isNew) => {
+      const check = guardWithConnection(client, (isNew) => {
         const isLate = isOverdue(connection, clock() - answeredAt, api.timeout)
         if (isLate && !isNew) checkLiveness(connection)
         if (isLate || isNew) end('again')

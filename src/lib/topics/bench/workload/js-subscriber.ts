@@ -14,7 +14,12 @@ import {SubscriberRecorder} from '../delivery/records.ts'
 import {getSubscriberConsumer} from '../plan.ts'
 import {isStamp, readIndex, readPublisher, readTime, runNumber} from './messages.ts'
 import {Acks, PullInbox} from './pull-requests.ts'
-import {type Workload, type WorkloadOptions, whileConnected, withPeriodicCheck} from './workload.ts'
+import {
+  guardWithConnection,
+  type Workload,
+  type WorkloadOptions,
+  withPeriodicCheck,
+} from './workload.ts'
 
 export type StreamSubscriberOptions = WorkloadOptions<'subject' | 'stream' | 'batch'>
 
@@ -58,7 +63,7 @@ export class StreamSubscriber implements Workload, Receiver<void> {
     const {inbox, recorder} = this
     const {tally, cancelled} = run
     const finished = new AbortController()
-    const check = whileConnected(this.options.client, (isNew) => this.check(isNew))
+    const check = guardWithConnection(this.options.client, (isNew) => this.check(isNew))
     inbox.open()
     this.request()
 

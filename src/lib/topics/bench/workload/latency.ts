@@ -31,7 +31,7 @@ const MAX_REPLY_BYTES = 1024 * 1024
  * `bench service serve`: replies to each request with a body of the planned size. Requests before
  * the start of a run are answered too, and count in the next run.
  */
-export function serve(options: WorkloadOptions<'subject'>): Workload {
+export function respond(options: WorkloadOptions<'subject'>): Workload {
   const {plan, client, pool} = options
   const body = getBody(options)
   checkSize(client, body.length)

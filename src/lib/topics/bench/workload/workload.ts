@@ -66,7 +66,10 @@ export async function withPeriodicCheck(check: () => void, work: Promise<unknown
 }
 
 /** Returns a check that only runs while connected, and learns whether the connection is new. */
-export function whileConnected(client: BenchClient, check: (isNew: boolean) => void): () => void {
+export function guardWithConnection(
+  client: BenchClient,
+  check: (isNew: boolean) => void,
+): () => void {
   let {reconnects} = client
   return () => {
     if (!client.run || !client.isConnected) return

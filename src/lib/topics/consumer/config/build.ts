@@ -149,7 +149,7 @@ function applyGroups(config: ConsumerConfig, options: ConsumerOptions): void {
 }
 
 /** Replaces the name of a consumer, which becomes durable unless `ephemeral` is set. */
-export function named(config: ConsumerConfig, name: string, ephemeral = false): ConsumerConfig {
+export function withName(config: ConsumerConfig, name: string, ephemeral = false): ConsumerConfig {
   checkName('consumer', name)
   const {name: _name, durable_name: _durable, ...rest} = config
   return ephemeral ? {name, ...rest} : {name, durable_name: name, ...rest}

@@ -68,7 +68,7 @@ export const editableFlags = {
   'max-pull-batch': orDefault({summary: 'Maximum number of messages of one pull request'}),
   'max-pull-expire': nanoseconds({summary: 'Maximum wait of one pull request'}),
   'max-pull-bytes': sizeLimit(0)({summary: 'Maximum size of the messages of one pull request'}),
-  sample: percent({summary: 'Percentage of acknowledgements to publish metrics for'}),
+  sample: percent({summary: 'Percentage of acknowledgements to publish metrics for; -1 for none'}),
   target: textFlag('SUBJECT', 'Deliver subject, which makes it a push consumer'),
   wait: durationLimit({
     summary: 'Ack wait: redeliver messages not acknowledged within this time',
@@ -106,7 +106,12 @@ export const consumerFlags = {
       translate: translateStart,
     },
   ),
-  'deliver-group': textFlag('GROUP', 'Deliver group: queue group of a push consumer'),
+  'deliver-group': Flags.custom<string | undefined>({
+    helpValue: 'GROUP',
+    summary: 'Deliver group: queue group of a push consumer',
+    // The default of the Go client.
+    parse: async (text) => (text === '_unset_' ? undefined : text),
+  })(),
   ephemeral: Flags.boolean({summary: 'Create an ephemeral consumer, deleted when inactive'}),
   'flow-control': Flags.boolean({summary: 'Flow control of a push consumer; needs --heartbeat'}),
   heartbeat: durationLimit({summary: 'Idle heartbeat of a push consumer', meaning: 'none'}),
@@ -144,11 +149,7 @@ const orNone = <F extends object>(flag: F): F => ({...flag, ...emptyIsNone})
 /** Flags of `consumer add`, with the defaults of a new consumer. */
 const newFlags = {
   ...consumerFlags,
-  'deliver-group': orNone({
-    ...consumerFlags['deliver-group'],
-    // The default of the Go client.
-    parse: async (text: string) => (text === '_unset_' ? '' : text),
-  }),
+  'deliver-group': orNone(consumerFlags['deliver-group']),
   filter: orNone(consumerFlags.filter),
   target: orNone(consumerFlags.target),
 }

@@ -1,7 +1,7 @@
 import {MissingArgument} from '../../../core/base/errors.ts'
 import {readDurationLimit, readLimit, readNanoseconds} from '../../../core/flags/flags.ts'
 import {checkName} from '../../../core/jetstream/api/name.ts'
-import {collectAnswers} from '../../../core/jetstream/change/answers.ts'
+import {askQuestions} from '../../../core/jetstream/change/answers.ts'
 import {proposeMaxPending} from '../../../core/jetstream/change/compare.ts'
 import {DEFAULT_MAX_PENDING} from '../../../core/jetstream/config/consumer-fields.ts'
 import {
@@ -162,7 +162,7 @@ export async function askConsumer(
   place: Place | undefined,
 ): Promise<ConsumerOptions> {
   const {createConsumerCheck} = await import('./objections.ts')
-  return collectAnswers(flags, {
+  return askQuestions(flags, {
     listOpen: (options) => listOpenQuestions(options, given),
     ask: ({option, ask}, options) => ask(`--${option}`, options, place),
     check: await createConsumerCheck(name, place),

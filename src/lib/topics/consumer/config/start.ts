@@ -6,7 +6,7 @@ import {
 } from '../../../core/jetstream/api/consumers.ts'
 import {describeRefusal} from '../../../core/jetstream/api/permissions.ts'
 import {jetstreamHas} from '../../../core/jetstream/api/requirements.ts'
-import {isWhole, type SequenceRange} from '../../../core/jetstream/api/stream-state.ts'
+import {hasNoGaps, type SequenceRange} from '../../../core/jetstream/api/stream-state.ts'
 import {streamInfo} from '../../../core/jetstream/api/streams.ts'
 import {checkPosition} from '../../../core/jetstream/read/check-sequence.ts'
 import {findSequence} from '../../../core/jetstream/read/find-sequence.ts'
@@ -38,7 +38,7 @@ async function mayCrashServer(
   stream: string,
   state: SequenceRange,
 ): Promise<boolean> {
-  if (isWhole(state) || (await jetstreamHas(api, 'searchesByTime'))) return false
+  if (hasNoGaps(state) || (await jetstreamHas(api, 'searchesByTime'))) return false
   return (await streamInfo(api, stream)).config.storage === 'memory'
 }
 
@@ -57,7 +57,7 @@ export async function correctStart(
   const state = await ifFound(stateIfPermitted(api, stream))
   if (!state || state.messages === 0) return config
   // In a memory stream of 2.10, a single message is found for any time.
-  if (isWhole(state) && state.messages > 1 && filters.length <= 1) return config
+  if (hasNoGaps(state) && state.messages > 1 && filters.length <= 1) return config
 
   const name = config.name || config.durable_name
   const existing = name

@@ -9,7 +9,7 @@ import {INDIRECT_FLAGS} from '../../../core/jetstream/config/indirect-flags.ts'
 import {describeDefaults, describeFixed} from '../../../core/output/prompt/ask.ts'
 import {shouldAsk} from '../../../core/output/prompt/questions.ts'
 import {writeWarning} from '../../../core/output/warning.ts'
-import {applyOptions, buildConsumer, named, newConsumer, type Place} from './build.ts'
+import {applyOptions, buildConsumer, newConsumer, type Place, withName} from './build.ts'
 import type {ConsumerOptions} from './flags.ts'
 import {askConsumer, askName, listOpenQuestions} from './questions.ts'
 import {checkStart, correctStart} from './start.ts'
@@ -44,7 +44,7 @@ export async function fromFlags(
 
   const now = new Date()
   const unnamed = buildConsumer(newConsumer(options), options, now)
-  const config = name ? named(unnamed, name, flags.ephemeral) : unnamed
+  const config = name ? withName(unnamed, name, flags.ephemeral) : unnamed
   const hasPrompted = asks || name !== consumer
   if (!place || !hasPrompted) return {config, assumesDefaults}
 
@@ -66,7 +66,7 @@ export function fromFile(
 ): NewConsumer {
   const {config} = file
   const name = given || (config.name || config.durable_name ? undefined : file.name)
-  return {config: buildConsumer(name ? named(config, name, flags.ephemeral) : config, flags)}
+  return {config: buildConsumer(name ? withName(config, name, flags.ephemeral) : config, flags)}
 }
 
 /**

@@ -2,7 +2,7 @@ import {createHash} from 'node:crypto'
 import {type Integer, parseInteger} from '../../../core/base/integers.ts'
 import type {StreamConfig} from '../../../core/jetstream/api/streams.ts'
 import {listLocalSources, type Routes} from '../../../core/jetstream/loss/routes.ts'
-import {toReceived} from '../../../core/jetstream/read/direct-message.ts'
+import {storedToFrame} from '../../../core/jetstream/read/direct-message.ts'
 import {getMessage} from '../../../core/jetstream/read/get.ts'
 import {encodeHeaders} from '../../../core/message/headers.ts'
 import {type StreamMessage, toStored} from '../../stream/messages.ts'
@@ -120,7 +120,7 @@ export async function findFirstPosition(routes: Routes, original: Original) {
     if (!config || !answer) break
 
     // That stream may have been created again.
-    const stored = toStored(...toReceived(answer))
+    const stored = toStored(...storedToFrame(answer))
     if (
       stored.time > first.time + CLOCK_MS ||
       digestBody(stored.message.data) !== original.digest

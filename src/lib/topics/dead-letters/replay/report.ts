@@ -77,7 +77,7 @@ export function listRefused({refused}: Plan): [Copy, Unresolved][] {
 }
 
 /** `12 messages again (also received by ORDERS > MAIL), and delete 3 originals from ORDERS` */
-export function describePlan(plan: Plan, to: string | undefined): string {
+export function describeReplay(plan: Plan, to: string | undefined): string {
   const target = to === undefined ? '' : ` to ${to}`
   const others = plan.others.length > 0 ? ` (${describeOthers(plan, to)})` : ''
 

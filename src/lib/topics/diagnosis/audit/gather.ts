@@ -20,7 +20,7 @@ import {
 } from '../../../core/system-api/archive-format.ts'
 import {conform} from '../../../core/system-api/conform.ts'
 import {askServer} from '../../../core/system-api/requests.ts'
-import {KINDS, type Question} from '../../../core/system-api/servers.ts'
+import {type Question, REQUEST_KINDS} from '../../../core/system-api/servers.ts'
 import {userInfo} from '../../../core/system-api/user-info.ts'
 import {type ArchiveFile, withoutNames} from './archive-file.ts'
 import {type GatherSettings, type Scope, selectProfiles} from './gather-settings.ts'
@@ -130,7 +130,7 @@ async function planSteps(
     const isInfo = kind === 'ACCOUNTZ' && account !== undefined
     const file = isInfo
       ? 'account_info'
-      : `${account === undefined ? '' : 'account_'}${KINDS[kind].file}`
+      : `${account === undefined ? '' : 'account_'}${REQUEST_KINDS[kind].file}`
 
     return ask(question, file, async (answer) => {
       if (!isWanted(answer)) return

@@ -203,7 +203,7 @@ export function createCheckCommand<F extends Interfaces.FlagInput>(check: Check<
         {
           json: () => toJson(record, 2),
           nagios: () => renderNagios(result),
-          text: async () => (await import('./render-text.ts')).renderText(result),
+          text: async () => (await import('./render-text.ts')).renderCheckText(result),
           prometheus: async () =>
             (await import('./prometheus.ts')).renderMetrics([result], namespace),
         },

@@ -13,7 +13,7 @@ const painted = ({red, green, bold}: Styles, level: Level): Text => {
   return level === 'critical' ? red(text) : bold(text)
 }
 
-export async function renderText({item, statuses, measures}: CheckResult): Promise<Text> {
+export async function renderCheckText({item, statuses, measures}: CheckResult): Promise<Text> {
   const found = statuses.map(({level, text}) => [level.toUpperCase(), text])
   const tables = [
     ...(found.length > 0 ? [renderTable('Status Detail', ['Status', 'Message'], found)] : []),

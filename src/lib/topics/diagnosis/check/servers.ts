@@ -3,7 +3,7 @@ import {bytesFlag, count, durationFlag, Flags} from '../../../core/flags/flags.t
 import {bytes, counted, duration} from '../../../core/output/human.ts'
 import {readMetaGroup} from '../../../core/system-api/meta.ts'
 import {collectAnswers} from '../../../core/system-api/servers.ts'
-import {describeCertificate, readVariables, type ServerFacts} from '../servers.ts'
+import {describeCertificateExpiry, readVariables, type ServerFacts} from '../servers.ts'
 import {
   alertFlags,
   type CheckLimits,
@@ -132,7 +132,7 @@ function checkCertificates(
   }
   return certificates.map((certificate) => {
     const left = certificate.expires - time
-    const text = describeCertificate(certificate, time)
+    const text = describeCertificateExpiry(certificate, time)
     return left > 0 ? timed(text, left, limits) : criticalUnless(false, text)
   })
 }

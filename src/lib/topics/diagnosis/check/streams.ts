@@ -11,7 +11,12 @@ import {getMessage} from '../../../core/jetstream/read/get.ts'
 import {toMessage} from '../../../core/jetstream/read/stored-message.ts'
 import {checkSubject} from '../../../core/message/subject.ts'
 import {counted, duration, serverClock} from '../../../core/output/human.ts'
-import {consumerFlags, monitorConsumer, monitorStream, streamFlags} from '../monitor.ts'
+import {
+  consumerThresholdFlags,
+  monitorConsumer,
+  monitorStream,
+  streamThresholdFlags,
+} from '../monitor.ts'
 import {checkMove} from '../replicas.ts'
 import {
   alertFlags,
@@ -32,7 +37,7 @@ export const stream = defineCheck({
   suite: 'stream',
   flags: {
     stream: Flags.string({required: true, helpValue: 'STREAM', summary: 'Stream to check'}),
-    ...streamFlags,
+    ...streamThresholdFlags,
   },
   prepare(options) {
     const {stream: name} = options
@@ -56,7 +61,7 @@ export const consumer = defineCheck({
       summary: 'Stream that the consumer reads',
     }),
     consumer: Flags.string({required: true, helpValue: 'CONSUMER', summary: 'Consumer to check'}),
-    ...consumerFlags,
+    ...consumerThresholdFlags,
   },
   prepare(options) {
     const {stream, consumer: name} = options

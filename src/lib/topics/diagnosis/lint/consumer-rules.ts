@@ -10,7 +10,7 @@ import {
   type Find,
   type LintSetup,
   type LintViolation,
-  listFilters,
+  listOwnFilters,
   type Rule,
   rule,
 } from './setup.ts'
@@ -48,7 +48,7 @@ const checkConsumers = (
 
 /** Returns the flags that create a consumer with the same filters, ack wait and limits. */
 export function toFlags({config}: Pick<Consumer, 'config'>): string[] {
-  const wanted = listFilters({config})
+  const wanted = listOwnFilters({config})
   return [
     ...(wanted.length > 0 ? ['--filter', wanted.join(',')] : []),
     ...(config.backoff.length > 0 ? [] : ['--wait', formatNanoseconds(config.ack_wait)]),
@@ -113,13 +113,13 @@ function replaceWithPull(consumer: Consumer, {config}: LintSetup['stream']): Lin
 
 /** Whether the stream stores none of the subjects of a consumer. */
 export function receivesNothing(consumer: Consumer, {config}: LintSetup['stream']): boolean {
-  const wanted = listFilters(consumer)
+  const wanted = listOwnFilters(consumer)
   // The consumer still has messages from before a change of the stream.
   const isBusy = consumer.num_pending > 0 || consumer.num_ack_pending > 0
   return !isBusy && wanted.length > 0 && wanted.every((filter) => isOutside(filter, config))
 }
 
-export const CONSUMER_RULES = {
+export const CONSUMER_LINT_RULES = {
   filters: checkConsumers(
     'critical',
     'Consumers with subjects that their stream does not store',
@@ -127,7 +127,7 @@ export const CONSUMER_RULES = {
     (consumer, stream) => {
       if (!receivesNothing(consumer, stream)) return
 
-      const wanted = listFilters(consumer)
+      const wanted = listOwnFilters(consumer)
       const evidence = `filters on ${formatNames(wanted)}, but its stream stores ${formatNames(stream.config.subjects)}`
       const correction = correctFilters(wanted, stream.config)
       return correction ? [evidence, ...correction] : {evidence}

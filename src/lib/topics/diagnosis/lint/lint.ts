@@ -228,7 +228,7 @@ function buildReport(
 }
 
 /** @param isComplete false if warnings say what could not be checked */
-export function renderReport(report: LintReport, isComplete: boolean): Promise<Text> {
+export function renderLintReport(report: LintReport, isComplete: boolean): Promise<Text> {
   const {findings, checks, streams, consumers, servers} = report
   const objects =
     servers > 0

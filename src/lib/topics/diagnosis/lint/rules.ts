@@ -1,14 +1,19 @@
 import type {ConsumerInfo} from '../../../core/jetstream/api/consumers.ts'
 import {readStreamInfo, type StreamInfo} from '../../../core/jetstream/api/streams.ts'
 import type {Severity} from '../../../core/output/layout/findings.ts'
-import {CONSUMER_RULES} from './consumer-rules.ts'
+import {CONSUMER_LINT_RULES} from './consumer-rules.ts'
 import {createLintSetup, type LintSetup, type LintViolation, type Rule} from './setup.ts'
 import {STATE_RULES} from './state-rules.ts'
-import {STREAM_RULES} from './stream-rules.ts'
+import {STREAM_LINT_RULES} from './stream-rules.ts'
 import {UNLIKELY_RULE} from './unlikely-rule.ts'
 
 /** Rules for streams and consumers, by the names that `--check` accepts. */
-export const RULES = {...STATE_RULES, ...STREAM_RULES, ...CONSUMER_RULES, unlikely: UNLIKELY_RULE}
+export const RULES = {
+  ...STATE_RULES,
+  ...STREAM_LINT_RULES,
+  ...CONSUMER_LINT_RULES,
+  unlikely: UNLIKELY_RULE,
+}
 
 /** Rules for the account as a whole. */
 export const ACCOUNT_RULES = {

@@ -195,7 +195,7 @@ export const rule = (severity: Severity, title: string, why: string, find: Find)
 })
 
 /** The subject filters of a consumer; empty if it receives everything. */
-export const listFilters = ({
+export const listOwnFilters = ({
   config: {filter_subject: one, filter_subjects: many},
 }: Pick<Consumer, 'config'>) => (one ? [one] : many)
 

@@ -8,7 +8,7 @@ import {covers, overlap} from '../../../core/message/subject.ts'
 import {bytes, counted, isTime, number, serverClock, span} from '../../../core/output/human.ts'
 import {conform} from '../../../core/system-api/conform.ts'
 import type {Consumer, LintedStream, LintSetup, LintViolation, Rule} from './setup.ts'
-import {command, listFilters, ORIGIN, rule} from './setup.ts'
+import {command, listOwnFilters, ORIGIN, rule} from './setup.ts'
 
 /** Recommended by the NATS documentation. */
 const MAX_TOKENS = 16
@@ -42,7 +42,7 @@ const isSingle = ({name, leader, replicas}: LintedStream['cluster']): boolean =>
   replicas.length === 0 && (!name || name === leader)
 
 const listConsumedSubjects = (consumer: Consumer) => {
-  const filters = listFilters(consumer)
+  const filters = listOwnFilters(consumer)
   return filters.length > 0 ? filters : ['>']
 }
 
@@ -54,7 +54,7 @@ function withoutShared(stream: string, consumer: Consumer, other: Consumer): Lin
   const others = listConsumedSubjects(other)
   const isShared = (subject: string) => others.some((one) => overlap(subject, one))
   const shared = listConsumedSubjects(consumer).filter(isShared)
-  const own = listFilters(consumer).filter((one) => !isShared(one))
+  const own = listOwnFilters(consumer).filter((one) => !isShared(one))
   if (!shared.every((subject) => others.some((one) => covers(one, subject)))) return undefined
 
   const names = [stream, consumer.name]
@@ -129,7 +129,7 @@ const twice = ({twins, domain}: LintSetup): LintViolation[] =>
     }
   })
 
-export const STREAM_RULES = {
+export const STREAM_LINT_RULES = {
   interest: rule(
     'critical',
     'Interest streams without a consumer',

@@ -19,12 +19,12 @@ import {
 } from '../../../core/jetstream/api/streams.ts'
 import {OBJECT, toBucketName} from '../../../core/jetstream/bucket/kind.ts'
 import {describeDown, listOfflinePeers} from '../../../core/jetstream/cluster/cluster-info.ts'
-import {findOrigin} from '../../../core/jetstream/health/mirror.ts'
+import {findMirrorOrigin} from '../../../core/jetstream/health/mirror.ts'
 import {observeStreams} from '../../../core/jetstream/health/progress/observe.ts'
 import {createSample, type Sample} from '../../../core/jetstream/health/progress/sample.ts'
 import {serverClock} from '../../../core/output/human.ts'
 import {conform} from '../../../core/system-api/conform.ts'
-import {ABANDONED, findOrphans, type Orphan} from '../../object/contents.ts'
+import {ABANDONED, findOrphanedChunks, type Orphan} from '../../object/contents.ts'
 import {PROGRESS_RULES} from './rules.ts'
 import {createLintSetup, type LintSetup, ORIGIN, type Twin} from './setup.ts'
 
@@ -105,7 +105,7 @@ export async function inspectStreams(
     const {mirror} = info.config
     const needsOrigin = mirror && checks.includes('origin')
     const origin = needsOrigin
-      ? (findOrigin(info, items) ?? (await readOrigin(api, info)))
+      ? (findMirrorOrigin(info, items) ?? (await readOrigin(api, info)))
       : undefined
     if (needsOrigin && !origin) {
       const reason = mirror.external?.api ? ', which may be unreachable' : ''
@@ -194,7 +194,7 @@ export async function abandonedChunks(
   const bucket = toBucketName(OBJECT, info.config.name)
   if (bucket === undefined) return []
   try {
-    const {orphans} = await findOrphans(api, bucket, (text) => unchecked.push(text))
+    const {orphans} = await findOrphanedChunks(api, bucket, (text) => unchecked.push(text))
     return orphans.filter(({newest}) => serverClock(info) - Date.parse(newest) > ABANDONED)
   } catch (error) {
     if (!(error instanceof CliError)) throw error

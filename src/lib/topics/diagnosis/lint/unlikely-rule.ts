@@ -8,7 +8,7 @@ import {
   command,
   type LintedStream,
   type LintViolation,
-  listFilters,
+  listOwnFilters,
   rule,
 } from './setup.ts'
 
@@ -25,7 +25,7 @@ function checkConsumer(consumer: Consumer, stream: LintedStream): LintViolation[
   // The check `filters` reports the first case. In the second, the filters do match messages.
   const skipsFilters =
     receivesNothing(consumer, stream) ||
-    (listFilters(consumer).length === 1 &&
+    (listOwnFilters(consumer).length === 1 &&
       (consumer.num_pending > 0 || consumer.num_ack_pending > 0))
   const names = [stream.config.name, consumer.name]
   return findUnlikelyInConsumer(consumer.config, stream.config)

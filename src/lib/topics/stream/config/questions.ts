@@ -10,7 +10,7 @@ import {ifFound} from '../../../core/jetstream/api/api.ts'
 import {checkName} from '../../../core/jetstream/api/name.ts'
 import type {StreamSource, Transform} from '../../../core/jetstream/api/streams.ts'
 import {streamInfo} from '../../../core/jetstream/api/streams.ts'
-import {collectAnswers} from '../../../core/jetstream/change/answers.ts'
+import {askQuestions} from '../../../core/jetstream/change/answers.ts'
 import {checkSubject} from '../../../core/message/subject.ts'
 import {subjectMapping} from '../../../core/message/subject-mapping.ts'
 import {goDuration} from '../../../core/output/human.ts'
@@ -207,7 +207,7 @@ export async function askStream(
   if (open.length > 0) {
     await checkFree(await openApi(), stream)
     const {createStreamCheck} = await import('./objections.ts')
-    options = await collectAnswers(options, {
+    options = await askQuestions(options, {
       listOpen,
       ask: ({option, ask}, answers) => ask(option, answers),
       check: await createStreamCheck(stream, await openApi()),

@@ -5,7 +5,7 @@ import type {SubscribeFlags} from '../flags.ts'
 import type {LimitOptions} from '../reception.ts'
 import type {MessageSink} from '../writers.ts'
 import {Intake} from './intake.ts'
-import {describeStart, describeStartFlags, findStream, planSlice} from './source.ts'
+import {describeStart, describeStartFlags, findSourceStream, planSlice} from './source.ts'
 
 /** Reads a stream into the sink until a limit is reached or it is interrupted. */
 export async function readStream(
@@ -19,7 +19,7 @@ export async function readStream(
 ): Promise<void> {
   const {durable, direct} = flags
   const {ignore} = limits
-  const stream = await findStream(api, subjects, flags.stream)
+  const stream = await findSourceStream(api, subjects, flags.stream)
   await sink.useStream?.(api, stream)
   let intake: Intake
 

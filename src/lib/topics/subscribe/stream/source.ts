@@ -17,7 +17,7 @@ import type {SubscribeFlags} from '../flags.ts'
  *
  * @throws NotFoundError if there is none; UsageError if there are several
  */
-export async function findStream(
+export async function findSourceStream(
   api: JetStreamApi,
   subjects: string[],
   name?: string,

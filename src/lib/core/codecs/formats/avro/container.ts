@@ -34,7 +34,7 @@ const CODECS = new Map<string, Decompress>([
   ['zstandard', decompressZstd],
 ])
 
-export const isContainer = (body: Buffer): boolean =>
+export const isContainerFile = (body: Buffer): boolean =>
   body.length >= MAGIC_BYTES && body.readUInt32BE() === MAGIC
 
 /**

@@ -10,7 +10,11 @@ import {type Definition, isSameDefinition, SchemaDocument} from './definitions.t
 import type {AvroType} from './types.ts'
 
 /** Reads a type, and those that it uses from other files. @see openAvro */
-export function loadSchema(path: string, name: string | undefined, otherFiles: string[]): AvroType {
+export function loadAvroSchema(
+  path: string,
+  name: string | undefined,
+  otherFiles: string[],
+): AvroType {
   const files = new SchemaFiles([path, ...otherFiles])
   const compiler = new Compiler((wanted, user) => files.find(wanted, user))
   try {

@@ -1,5 +1,5 @@
 import type {Codec} from '../../codec.ts'
-import {isContainer, readContainer} from './container.ts'
+import {isContainerFile, readContainer} from './container.ts'
 import {computeFingerprint} from './fingerprint.ts'
 import {AvroReader} from './reader.ts'
 import type {AvroType} from './types.ts'
@@ -65,7 +65,7 @@ export function createBodyReader(type: AvroType): Codec['decode'] {
       return accept(readSingleObject(body), note)
     }
     if (body[0] === 0 && body.length >= CONFLUENT_BYTES) return accept(readAfterZero(body), note)
-    if (isContainer(body)) return accept(readWithOwnSchema(body), note)
+    if (isContainerFile(body)) return accept(readWithOwnSchema(body), note)
     return new AvroReader(body, note).readBody(type)
   }
 }

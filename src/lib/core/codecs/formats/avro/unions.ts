@@ -80,11 +80,11 @@ const isTextOrNumber = (type: AvroType) =>
 /** Whether a decoded value needs the name of its branch to be encoded as the same value again. */
 export function needsWrapping(union: UnionType, branch: AvroType, value: unknown): boolean {
   if (isMap(value)) {
-    const wrapped = unwrap(union, value)
+    const wrapped = unwrapUnion(union, value)
     return wrapped !== undefined && rank(wrapped.branch, wrapped.value) !== undefined
   }
 
-  for (const candidate of findCandidates(union, value)) {
+  for (const candidate of findBranches(union, value)) {
     if (candidate === branch) return false
     if (!isScalar(candidate) || convertScalar(candidate, value) instanceof Mismatch) continue
     return !(isPlainNumber(candidate) && isPlainNumber(branch))
@@ -93,7 +93,7 @@ export function needsWrapping(union: UnionType, branch: AvroType, value: unknown
 }
 
 /** The branch that a value names, with or without its namespace, and the value inside. */
-export function unwrap(
+export function unwrapUnion(
   {branches}: UnionType,
   value: unknown,
 ): {branch: AvroType; value: unknown} | undefined {
@@ -108,7 +108,7 @@ export function unwrap(
 }
 
 /** The branches that can have a bare value of this kind, in the order in which they are tried. */
-export function findCandidates({branches}: UnionType, value: unknown): AvroType[] {
+export function findBranches({branches}: UnionType, value: unknown): AvroType[] {
   const ranks: AvroType[][] = [[], [], []]
   for (const branch of branches) ranks[rank(branch, value) ?? ranks.length]?.push(branch)
   return ranks.flat()

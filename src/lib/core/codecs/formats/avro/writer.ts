@@ -11,7 +11,7 @@ import {
   type RecordType,
   type UnionType,
 } from './types.ts'
-import {findCandidates, isScalar, unwrap} from './unions.ts'
+import {findBranches, isScalar, unwrapUnion} from './unions.ts'
 
 /** Pieces of a body, which are joined at the end. */
 type Parts = Buffer | Parts[]
@@ -118,13 +118,13 @@ class Writer {
   }
 
   private chooseBranch(union: UnionType, value: unknown, depth: number): Result {
-    const wrapped = this.isDefault ? undefined : unwrap(union, value)
+    const wrapped = this.isDefault ? undefined : unwrapUnion(union, value)
     const named = wrapped && this.writeBranch(union, wrapped.branch, wrapped.value, depth)
     if (named && !(named instanceof Mismatch)) return named
 
     const mismatches: Mismatch[] = []
     const fitting = new Map<string, Parts>()
-    for (const branch of this.isDefault ? union.branches : findCandidates(union, value)) {
+    for (const branch of this.isDefault ? union.branches : findBranches(union, value)) {
       const result = this.writeBranch(union, branch, value, depth)
       if (result instanceof Mismatch) mismatches.push(result)
       else if (this.isDefault || (isScalar(branch) && fitting.size === 0)) return result

@@ -17,7 +17,7 @@ import {
   createValueError,
   isDefaultScalar,
   type ProtoScalar,
-  parseBytes,
+  parseBytesField,
   parseEnum,
   parseKey,
   parseScalar,
@@ -193,7 +193,7 @@ class MessageWriter {
   private encodeAnyContent(url: string, content: Json, place: Place): Buffer {
     const {path} = place
     if (Object.hasOwn(content, '@value')) {
-      return parseBytes(getOnlyValue(content, '@value', path), path)
+      return parseBytesField(getOnlyValue(content, '@value', path), path)
     }
 
     const type = this.findType(url)

@@ -50,7 +50,7 @@ export function parseScalar(kind: ScalarName, value: unknown, path: string): Pro
       }
       return value
     case 'bytes':
-      return parseBytes(value, path)
+      return parseBytesField(value, path)
     case 'float':
     case 'double': {
       const number = parseFloatingPoint(value, kind)
@@ -74,7 +74,7 @@ function parseInteger(kind: ScalarName, value: unknown, path: string): number | 
 }
 
 /** Accepts both alphabets of base64, with or without padding. */
-export function parseBytes(value: unknown, path: string): Buffer {
+export function parseBytesField(value: unknown, path: string): Buffer {
   if (typeof value === 'string') {
     // Node skips characters that are not base64.
     const bytes = Buffer.from(value, 'base64')

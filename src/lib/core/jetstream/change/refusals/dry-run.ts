@@ -24,7 +24,7 @@ import {configNeeds, differences, type Fields} from '../../config/fields.ts'
 import {isFixed} from '../../config/fixed.ts'
 import {STREAM_FIELDS} from '../../config/stream-fields.ts'
 import {checkFirstSequence} from '../send.ts'
-import {checkReplicas} from '../single-server.ts'
+import {checkReplicasPossible} from '../single-server.ts'
 import {CONSUMER_RULES, LIMITED_FIELDS, OLD_CONSUMER_RULES} from './consumer-rules.ts'
 import {checkOrigins} from './origins.ts'
 import {checkRules, exceeds, toRefusal} from './refusal.ts'
@@ -183,7 +183,7 @@ export class DryRun {
     checkVersion(this.version, configNeeds(config, fields, before))
     checkRules(STREAM_RULES, config, this.version)
     const isScaled = exceeds(config.num_replicas, before?.num_replicas || 1)
-    const guess = isScaled && (await checkReplicas(this.api, config))
+    const guess = isScaled && (await checkReplicasPossible(this.api, config))
     if (guess) writeWarning(`WARNING: Stream ${config.name}: ${guess}`)
   }
 

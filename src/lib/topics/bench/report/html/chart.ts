@@ -64,7 +64,7 @@ export function drawChart(chart: Chart, {width, height}: Size): Markup {
 
   return html`<svg viewBox="0 0 ${width} ${height}" role="img" aria-labelledby="${id}-t ${id}-d">
 <title id="${id}-t">${chart.title}</title><desc id="${id}-d">${chart.description}</desc>
-${rows}${columns(x, left, bottom, right)}
+${rows}${renderAxisMarks(x, left, bottom, right)}
 ${lines.map((line) => drawLine(line, left, top, bottom))}
 ${markers.map((marker) => drawMarker(marker, left, top))}
 ${goal && drawGoal(goal, top, right)}
@@ -73,7 +73,12 @@ ${tips.map((tip) => drawTip(tip, left, top, {width, height}))}
 }
 
 /** The marks of the horizontal axis, without labels that would overlap. */
-export function columns({ticks}: ChartAxis, left: Scale, bottom: number, right: number): Markup[] {
+export function renderAxisMarks(
+  {ticks}: ChartAxis,
+  left: Scale,
+  bottom: number,
+  right: number,
+): Markup[] {
   let end = -Infinity
   return ticks.flatMap(({value, label}) => {
     const at = left(value)

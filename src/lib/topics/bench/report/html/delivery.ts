@@ -3,7 +3,7 @@ import type {DeliveryCheck} from '../../delivery/check.ts'
 import {findLongestPause, type Pause} from '../../delivery/pauses.ts'
 import type {Run} from '../../result.ts'
 import {describePause, listDeliveryRows} from '../delivery.ts'
-import {COLORS, columns, timeAxis} from './chart.ts'
+import {COLORS, renderAxisMarks, timeAxis} from './chart.ts'
 import type {Shown} from './charts.ts'
 import {html, type Markup, px} from './markup.ts'
 
@@ -62,5 +62,5 @@ function drawPauses(
     const longest = findLongestPause(pauses)
     return html`<text x="${MARGIN}" y="${y - 6}">${name}${longest && `: longest ${describePause(longest)}`}</text><rect class="lane" x="${MARGIN}" y="${y}" width="${right - MARGIN}" height="${BAR_HEIGHT}"/>${pauses.map((pause) => drawBar(pause, y))}`
   })
-  return html`<svg viewBox="0 0 ${width} ${bottom + AXIS_HEIGHT}" role="img" aria-label="Pauses over time">${drawn}${columns(axis, left, bottom, right)}</svg>`
+  return html`<svg viewBox="0 0 ${width} ${bottom + AXIS_HEIGHT}" role="img" aria-label="Pauses over time">${drawn}${renderAxisMarks(axis, left, bottom, right)}</svg>`
 }

@@ -4,7 +4,7 @@ import {findBucketKind} from '../../../../core/jetstream/bucket/kind.ts'
 import type {Finding} from '../../../../core/output/layout/findings.ts'
 import {findPullStart} from '../consumer-rules.ts'
 import type {LintFinding, StreamRule} from '../rules.ts'
-import {command, formatFix, type LintSetup, listFilters} from '../setup.ts'
+import {command, formatFix, type LintSetup, listOwnFilters} from '../setup.ts'
 import {fitToAccount} from './account.ts'
 import {toBucketCommand} from './bucket.ts'
 import * as consumerWays from './consumer-ways.ts'
@@ -61,7 +61,7 @@ const ADVISERS: {[check in StreamRule]?: Adviser} = {
   skipped: forConsumer(consumerWays.endSkipped),
   ahead: forConsumer(consumerWays.endAhead, consumerWays.showAhead),
   filters: forConsumer(({stream: {config}, consumer, problem}) => {
-    const wanted = listFilters(consumer).join(',')
+    const wanted = listOwnFilters(consumer).join(',')
     return [
       !problem.fix && way('correct the filter with `nats consumer edit --filter`'),
       way(

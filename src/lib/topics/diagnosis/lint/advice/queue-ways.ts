@@ -1,5 +1,5 @@
 import {covers} from '../../../../core/message/subject.ts'
-import {command, listFilters} from '../setup.ts'
+import {command, listOwnFilters} from '../setup.ts'
 import {resetTo} from './consumer-ways.ts'
 import {type Situation, type Ways, way} from './way.ts'
 
@@ -20,7 +20,7 @@ export function endStuckMessages(situation: Situation): Ways {
 }
 
 function endUnmatched({stream: {config}, consumers, subjects}: Situation): Ways {
-  const filters = consumers.flatMap(listFilters)
+  const filters = consumers.flatMap(listOwnFilters)
   const unmatched = subjects.filter((name) => !filters.some((filter) => covers(filter, name)))
   // As the value of a flag, such a subject would stand for others.
   const isAmbiguous = unmatched.some((name) => /[*>,]/.test(name))

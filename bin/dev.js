@@ -1,0 +1,13 @@
+#!/usr/bin/env node
+// Runs the program from src/, without a build. The threads of a benchmark start here too.
+'use strict'
+
+const {isMainThread} = require('node:worker_threads')
+
+async function run() {
+  await import('../scripts/dev/register.mjs')
+  if (isMainThread) await (await import('../src/main.ts')).start()
+  else await import('../src/lib/topics/bench/thread.ts')
+}
+
+run()

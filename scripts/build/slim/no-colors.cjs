@@ -1,1 +1,0 @@
-module.exports = {stdout: false, stderr: false}

@@ -1,0 +1,21 @@
+// Runs a command for stock oclif, whose `execute` and `run` call the static `run` of its class.
+import {chooseExitCode, type Ending} from '../base/compat.ts'
+
+type CommandClass = {id: string; name: string; execute(id: string, argv: string[]): Promise<Ending>}
+
+export async function runForOclif(command: CommandClass, argv: string[]): Promise<unknown> {
+  const ending = await command.execute(findId(command), argv)
+  const exit = chooseExitCode(ending)
+  if (exit === 0) return ending.result
+
+  // Like oclif's ExitError, which ends the process without a further message.
+  const details = {code: 'EEXIT', oclif: {exit}, skipOclifErrorHandling: true}
+  throw Object.assign(new Error(`EEXIT: ${exit}`), details)
+}
+
+/** oclif sets the ID when it loads a class. Otherwise the name has it: `KvGet` is `kv:get`. */
+function findId(command: CommandClass): string {
+  if (Object.hasOwn(command, 'id')) return command.id
+  const words = command.name.match(/[A-Z][a-z]*/g) ?? []
+  return words.join(':').toLowerCase()
+}

@@ -1,0 +1,35 @@
+import {greatest, minus, plus} from '../../base/integers.ts'
+import type {Receiver} from '../../wire/receiver.ts'
+import type {JetStreamApi} from '../api/api.ts'
+import {type ConsumerInfo, listFilters} from '../api/consumers.ts'
+import {mayCrossLeaf} from '../api/response-size.ts'
+import {streamState} from '../api/stream-state.ts'
+import {OversizedMessageError, refuseOversized} from '../read/oversized.ts'
+import {readSlice} from '../read/reader.ts'
+
+const MAX_SEQUENCES = 1000
+
+/**
+ * Reads the headers of the last unacknowledged messages of a consumer, to see whether one is too
+ * large to arrive through a leaf node. Each redelivery would close that connection again.
+ *
+ * @throws OversizedMessageError
+ */
+export async function checkUnacknowledged(api: JetStreamApi, info: ConsumerInfo): Promise<void> {
+  const {stream_name: stream, config, delivered, ack_floor: floor} = info
+  const end = delivered?.stream_seq ?? 0
+  const sequence = greatest(plus(floor?.stream_seq ?? 0, 1), minus(end, MAX_SEQUENCES))
+  const message: Receiver['message'] = (frame, {sequence}) =>
+    refuseOversized(api, stream, frame, sequence)
+
+  try {
+    const state = await streamState(api, stream)
+    // With other retention policies, a consumer can delete messages.
+    if (state.retention !== 'limits' || !mayCrossLeaf(api, state)) return
+    const slice = {stream, state, subjects: listFilters(config), start: {sequence}, end}
+    await readSlice(api, {...slice, headersOnly: true}, {message}, {warn() {}})
+  } catch (error) {
+    // The caller deals with all other problems.
+    if (error instanceof OversizedMessageError) throw error
+  }
+}

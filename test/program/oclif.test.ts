@@ -1,0 +1,68 @@
+// The commands are oclif commands: its own `execute` finds them with oclif.manifest.json.
+import {writeFileSync} from 'node:fs'
+import {join} from 'node:path'
+import {expect, test} from 'vitest'
+import {temporaryFolder} from '../support/lifetime.ts'
+import {ROOT} from '../support/program/build.ts'
+import {startServer} from '../support/servers/server.ts'
+
+const {nats} = await startServer({jetstream: true})
+await nats.each([
+  'stream add ORDERS --subjects orders --defaults',
+  'pub orders first --jetstream',
+  'consumer add ORDERS BILLING --pull --defaults',
+  'kv add CONFIG',
+  'kv put CONFIG theme dark',
+  'object add FILES',
+])
+
+/** Writes a program whose `require` finds the packages and the build of this project. */
+function writeProgram(code: string): string {
+  const file = join(temporaryFolder(), 'program.cjs')
+  const root = JSON.stringify(`${ROOT}/`)
+  writeFileSync(file, `require = require('node:module').createRequire(${root})\n${code}`)
+  return file
+}
+
+const bin = writeProgram(`require('@oclif/core').execute({dir: ${JSON.stringify(ROOT)}})`)
+
+test.each([
+  ['context ls --json', '[]'],
+  ['pub greetings hello --json', '"subject"'],
+  ['sub --stream ORDERS --count 1 --raw', 'first'],
+  ['request $JS.API.INFO "" --raw', 'account_info_response'],
+  ['stream info ORDERS', 'Information for Stream ORDERS'],
+  ['consumer ls ORDERS --names', 'BILLING'],
+  ['kv get CONFIG theme --raw', 'dark'],
+  ['object ls --names', 'FILES'],
+  ['bench pub greetings --msgs 10 --json', '"nats-bench/1"'],
+])("oclif's execute runs %s", async (line, expected) => {
+  const {stdout, code} = await nats(line, {bin})
+  expect({stdout, code}).toEqual({stdout: expect.stringContaining(expected), code: 0})
+})
+
+test("oclif's execute runs reply", async () => {
+  const service = nats.start('reply help.please ok --count 1', {bin})
+  await service.waitFor('stderr', /Listening/)
+  expect((await nats('request help.please "" --raw')).stdout).toContain('ok')
+  expect((await service.done).code).toBe(0)
+})
+
+test("an error has our message and exit code, and none of oclif's", async () => {
+  const {stderr, code} = await nats('kv get CONFIG missing', {bin})
+  expect({stderr, code}).toEqual({stderr: (await nats('kv get CONFIG missing')).stderr, code: 3})
+})
+
+test('the static run of a class returns its result or throws, and leaves nothing behind', async () => {
+  const bin = writeProgram(`
+    const KvGet = require('./dist/commands/kv/get.cjs').default
+    KvGet.run(['CONFIG', 'theme', '--raw'])
+      .then(({revision}) => console.log(' revision', revision))
+      .then(() => KvGet.run(['CONFIG']))
+      .catch(({oclif}) => console.log(oclif.exit, process.listenerCount('SIGINT')))`)
+  expect(await nats('', {bin})).toMatchObject({
+    stdout: 'dark revision 1\n2 0\n',
+    stderr: expect.stringContaining('usage: nats kv get BUCKET KEY'),
+    code: 0,
+  })
+})
