@@ -80,6 +80,8 @@ export default defineConfig({
       'test/support/servers/global-setup.ts',
       'test/support/global-setup.ts',
     ],
+    // In a pipe, only failures and the totals.
+    reporters: process.stdout.isTTY ? ['default'] : ['minimal'],
     runner: 'test/support/runner.ts',
     setupFiles: 'test/support/setup.ts',
     // A limit only ends what would never end: a busy machine takes ten times as long as a quiet

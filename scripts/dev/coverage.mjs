@@ -21,6 +21,7 @@ function measure() {
     '--merge-async',
     '--exclude-after-remap',
     '--include=src/**/*.ts',
+    '--all',
     ...['text-summary', 'html', 'json'].map((name) => `--reporter=${name}`),
   ])
   console.log('Each file is in coverage/index.html')

@@ -260,7 +260,7 @@ describe('context explain --connect', () => {
     const authority = await certificateAuthority('Our CA')
     const {cert, key} = await authority.issue('our server')
     const [port] = await freePorts(1)
-    const websocket = `websocket { port: ${port}, tls { cert_file: "${cert}", key_file: "${key}" } }`
+    const websocket = `websocket { port: ${port}, handshake_timeout: "100s", tls { cert_file: "${cert}", key_file: "${key}" } }`
     const secure = await startServer({config: `${tlsConfig({cert, key})}\n${websocket}`})
     const proxy = await startSocksProxy()
 

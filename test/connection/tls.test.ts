@@ -39,7 +39,7 @@ beforeAll(async () => {
     tls: tlsConfig(certificate, {timeout: 60}),
     mutual: tlsConfig(certificate, {ca: authority.ca, verify: true}),
     first: tlsConfig(certificate, {first: true}),
-    wss: `websocket { port: ${wssPort}, tls { cert_file: "${cert}", key_file: "${key}" } }\n`,
+    wss: `websocket { port: ${wssPort}, handshake_timeout: "100s", tls { cert_file: "${cert}", key_file: "${key}" } }\n`,
     elsewhere: tlsConfig(await authority.issue('other', {hosts: ['other.example', '10.1.2.3']})),
     expired: tlsConfig(await authority.issue('late', {expired: true})),
   }

@@ -1,4 +1,5 @@
 import {beforeAll, expect, test} from 'vitest'
+import {createDeletable} from '../support/fixtures/deletable.ts'
 import {temporaryFolder} from '../support/lifetime.ts'
 import {commands, typed} from '../support/program/build.ts'
 import {startSystem} from '../support/servers/system.ts'
@@ -88,45 +89,7 @@ const TESTED_ELSEWHERE = [
   'stream edit',
 ]
 
-beforeAll(async () => {
-  const lines = [
-    'stream add ORDERS --subjects "orders.*" --replicas 3 --defaults',
-    'stream add EVENTS --subjects events --defaults',
-    'stream add TEST_1 --subjects test --defaults',
-    'stream add TEST_2 --subjects test2 --defaults',
-    'publish orders.a text --count 3 --jetstream',
-    'publish orders.b text --count 8 --jetstream',
-    'publish events text --count 2 --jetstream',
-    'publish test text --count 3 --jetstream',
-    ...['WORKER', 'C1', 'C2'].map((name) => `consumer add ORDERS ${name} --pull --defaults`),
-    'dead-letters setup',
-    'consumer next ORDERS WORKER --term',
-    'kv add CONFIG --history 5',
-    ...['a 1', 'a 2', 'b 1', 'c.1 1', 'd 1'].map((entry) => `kv put CONFIG ${entry}`),
-    'kv add SHORT --history 5',
-    ...['a 1', 'a 2', 'a 3'].map((entry) => `kv put SHORT ${entry}`),
-    'object add FILES',
-    'object add REPORTS',
-    'object put REPORTS --name large /etc/hostname',
-    'object put FILES --name large /etc/hostname',
-    'context add old',
-    'plugins register greet sh',
-    'auth operator add ACME',
-    'auth account add APP --defaults',
-    'auth user add ann APP --defaults',
-    'auth account exports add prices "prices.>" APP',
-    'auth account mappings add APP old new 100',
-    'auth account keys add APP reader',
-    'auth account add BUYER --defaults',
-    'auth account imports add prices "prices.>" BUYER --source APP',
-  ]
-
-  const prepared = await system.app.each(lines, {home})
-  const failed = prepared.flatMap(({code, stderr}, i) =>
-    code === 0 ? [] : [`${lines[i]}: ${stderr}`],
-  )
-  expect(failed).toEqual([])
-})
+beforeAll(() => createDeletable(system.app, {home}))
 
 // The numbers of the second run show that the first one changed nothing.
 test.each(DELETIONS)(

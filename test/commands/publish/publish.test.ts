@@ -375,3 +375,12 @@ test('a missing permission is reported for one message and for many', async () =
     expect(code, more).toBe(4)
   }
 })
+
+testRefusals('publish', [
+  ['--count 2', "'subject' not provided"],
+  ['a body --ndjson', 'a body and --ndjson contradict each other'],
+  ['a body --pace 2', '--pace needs --ndjson'],
+  ['a --send-on newline --count=-1', 'would repeat the first message of stdin forever'],
+  ['a body --count=-1 --jetstream --keep-going', '--count=-1 with --keep-going'],
+  ['a body --header :value', 'header'],
+])

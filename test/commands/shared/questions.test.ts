@@ -217,8 +217,9 @@ test('only a timed question continues by itself, and only without a key', async 
     return {terminal, run}
   }
 
-  const waiting = await Promise.all([RESET, ...LOSSES].map((one) => ask(one)))
-  await stopTimer(waiting[0]!.terminal)
+  const stopped = await ask(RESET)
+  await stopTimer(stopped.terminal)
+  const waiting = [stopped, ...(await Promise.all(LOSSES.map((one) => ask(one))))]
 
   const reset = await ask(RESET, {endsInput: true})
   for (const {terminal} of [reset, ...(await Promise.all(TIMED.map((one) => ask(one))))]) {

@@ -163,3 +163,16 @@ describe('two flags that go together', () => {
     },
   )
 })
+
+testRefusals('subscribe', [
+  ['a --expect 0', '--expect'],
+  ['a --expect 3 --count 2', '--count 2 stops before the 3 messages'],
+  ['a --stream S --durable D', 'both subjects and --durable'],
+  ['--durable D', '--durable needs a stream'],
+  ['--stream S --command true', '--command needs a consumer'],
+  ['a --ack --backup folder', '--ack with --backup needs --durable'],
+  ['a b --stream S --direct', '--direct reads one subject'],
+  ['--stream S --start-sequence 0', '--start-sequence'],
+  ['--stream S --durable D --nak-delay 1s', '--nak-delay needs --command'],
+  ['--stream S --durable D --command "echo {{Subject}}"', 'is not replaced'],
+])

@@ -165,6 +165,17 @@ export async function waitForMessages(first: TestServer, second: TestServer): Pr
   await atSecond.nc.close()
 }
 
+/**
+ * The server's 2 seconds for a login are too few on a busy machine. A timeout in the configuration
+ * comes later, and wins. For an auth callout, the time is also that for its response.
+ */
+function withLoginTime(config: string): string {
+  if (config.includes('auth_callout')) return config
+  const block = /\bauthorization\s*[:=]?\s*\{/g
+  const longer = config.replace(block, '$&\ntimeout: 100\n')
+  return longer === config ? `authorization {timeout: 100}\n${config}` : longer
+}
+
 async function toStartOptions(
   options: TestServerOptions,
 ): Promise<start.ServerOptions & {name: string}> {
@@ -176,7 +187,7 @@ async function toStartOptions(
   const name = options.name ?? `t${process.pid}-${++count}`
   const folder = temporaryFolder(`${name}-`)
   const config = options.config === undefined ? undefined : join(folder, 'server.conf')
-  if (config) await writeFile(config, options.config!)
+  if (config) await writeFile(config, withLoginTime(options.config!))
 
   return {
     binary,

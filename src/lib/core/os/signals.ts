@@ -73,7 +73,7 @@ export class Interruption {
   )
   private handled = false
   /** When the first signal arrived. */
-  private at = 0
+  private at?: number
   private handOver?: (signal: NodeJS.Signals) => void
   private reject?: (error: Error) => void
   private expire!: (exitCode: number) => void
@@ -118,19 +118,20 @@ export class Interruption {
   }
 
   private interrupt(interrupted: Interrupted): void {
+    this.at ??= performance.now()
+    const first = this.at
     const end = () => {
       this.fail(interrupted)
-      const left = Math.max(0, this.at + GRACE_MS - performance.now()) + CLOSE_MS
+      const left = Math.max(0, first + GRACE_MS - performance.now()) + CLOSE_MS
       setTimeout(this.expire, left, interrupted.exitCode).unref()
     }
 
-    this.at ||= performance.now()
     if (!this.handled) {
       end()
     } else if (!this.controller.signal.aborted) {
       this.controller.abort(interrupted)
       setTimeout(end, this.grace).unref()
-    } else if (performance.now() - this.at >= REPEATED_SIGNAL_MS) {
+    } else if (performance.now() - first >= REPEATED_SIGNAL_MS) {
       end()
     }
   }
@@ -150,7 +151,7 @@ export class Interruption {
   }
 
   get isInterrupted(): boolean {
-    return this.at > 0
+    return this.at !== undefined
   }
 
   /** Ends the command at once, as when its connection is lost for good. */
