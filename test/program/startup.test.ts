@@ -87,25 +87,29 @@ describe('the Node modules that a command loads', () => {
   })
 })
 
-// Limits for the bytes that a command loads. Code that exceeds them should be loaded
-// where it is needed.
+// On Node, 100 KiB of code add about 2 ms to every start. If a test fails, load the new code with
+// `await import` where it is needed, and do not raise the limit.
 describe('the program files that a command loads', () => {
   test('begin with one small file', () => {
     expect(statSync(join(ROOT, 'dist', 'main.cjs')).size).toBeLessThan(30 * 1024)
   })
 
   test.each([
-    ['context ls', 280],
-    ['pub startup hello', 485],
-    ['stream info ORDERS', 485],
-    ['stream state ORDERS', 485],
-    ['consumer info ORDERS C', 485],
-    ['consumer state ORDERS C', 485],
-    ['stream ls', 525],
-    ['stream report', 560],
-    ['consumer ls ORDERS', 540],
-    ['consumer report ORDERS', 550],
-    ['account info', 475],
+    // No client: neither nats.js nor the connection.
+    ['context ls', 270],
+    // The client, but no JetStream, codecs or prompts. Scripts call this in loops.
+    ['pub startup hello', 480],
+    // One request, without tables and the hints for its errors.
+    ['stream info ORDERS', 470],
+    ['stream state ORDERS', 470],
+    ['consumer info ORDERS C', 470],
+    ['consumer state ORDERS C', 470],
+    ['account info', 465],
+    // Tables, but neither the expression language nor the checks of `lint`.
+    ['stream ls', 520],
+    ['stream report', 545],
+    ['consumer ls ORDERS', 530],
+    ['consumer report ORDERS', 545],
     // Without the workloads of other kinds of benchmarks.
     ['bench pub startup --msgs 1', 860],
   ])('%s: at most %i KiB', async (line, limit) => {

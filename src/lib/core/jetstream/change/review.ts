@@ -1,9 +1,5 @@
-// Every change of a stream, bucket or consumer takes these steps:
-//
-//   complete → compare with what exists → check and warn → dry run or confirm → send → verify
-//
-// save-stream.ts and save-consumer.ts take them for one change, and this file is their middle.
-// Commands that confirm many changes at once, such as `apply`, call the same steps for each.
+// Warns about a change of a stream, bucket or consumer, and ends a dry run or asks for confirmation.
+// docs/contributing/architecture.md has the steps before and after.
 import type {Replacement} from '../../output/layout/replaced.ts'
 import {styled, type Text} from '../../output/sanitize.ts'
 import {writeError} from '../../output/stdout.ts'

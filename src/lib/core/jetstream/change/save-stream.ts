@@ -1,4 +1,4 @@
-// Creates and edits streams and buckets, in the steps that review.ts lists.
+// Creates and edits streams and buckets.
 import {Exit, ExitCode} from '../../base/errors.ts'
 import type {Json} from '../../base/json.ts'
 import {writeWarning} from '../../output/warning.ts'
