@@ -1,4 +1,4 @@
-// Creates and edits consumers, in the steps that review.ts lists.
+// Creates and edits consumers.
 import {CliError, ExitCode} from '../../base/errors.ts'
 import {writeWarning} from '../../output/warning.ts'
 import {ApiError, hasErrorCode, ifFound, type JetStreamApi, withErrorPrefix} from '../api/api.ts'
