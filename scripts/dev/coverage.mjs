@@ -1,8 +1,8 @@
 // Runs the quick tests, or those that are named, and reports which lines of src/ the program has run.
 import {spawnSync} from 'node:child_process'
-import {mkdtempSync, rmSync} from 'node:fs'
+import {mkdtempSync, readdirSync, readFileSync, realpathSync, rmSync, writeFileSync} from 'node:fs'
 import {tmpdir} from 'node:os'
-import {join} from 'node:path'
+import {dirname, join, resolve} from 'node:path'
 
 const root = join(import.meta.dirname, '..', '..')
 const records = mkdtempSync(join(tmpdir(), 'nats-coverage-'))
@@ -12,7 +12,25 @@ function run(script, args, variables) {
   return spawnSync(process.execPath, [script, ...args], options).status ?? 1
 }
 
+/** c8 compares the paths in source maps with --include as they are, and counts others as covered. */
+function makeSourcesAbsolute() {
+  const build = dirname(realpathSync(join(root, 'dist', 'commands')))
+  const names = readdirSync(build, {recursive: true}).filter((name) => name.endsWith('.cjs'))
+  for (const file of [join(root, 'dist', 'main.cjs'), ...names.map((name) => join(build, name))]) {
+    const replace = (encoded) => {
+      const map = JSON.parse(Buffer.from(encoded, 'base64'))
+      map.sources = map.sources.map((source) => resolve(dirname(file), source))
+      return Buffer.from(JSON.stringify(map)).toString('base64')
+    }
+    writeFileSync(
+      file,
+      readFileSync(file, 'utf8').replace(/(?<=^\/\/# sourceMappingURL=\S+,)\S+/m, replace),
+    )
+  }
+}
+
 function measure() {
+  makeSourcesAbsolute()
   const tests = ['run', ...process.argv.slice(2)]
   const status = run('node_modules/vitest/vitest.mjs', tests, {COVERAGE_RECORDS: records})
   const report = run('node_modules/c8/bin/c8.js', [

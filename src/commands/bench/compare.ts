@@ -1,7 +1,6 @@
 import {CliError, ExitCode, UsageError} from '../../lib/core/base/errors.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
 import {Args, textFlag} from '../../lib/core/flags/flags.ts'
-import {join} from '../../lib/core/output/sanitize.ts'
 import {
   checkAll,
   describeFailed,
@@ -12,7 +11,7 @@ import {
   groupResults,
   listComparisonWarnings,
   listUnmatched,
-  renderGroup,
+  renderComparison,
   toComparisonJson,
 } from '../../lib/topics/bench/compare/compare.ts'
 import {readResults} from '../../lib/topics/bench/compare/read.ts'
@@ -73,7 +72,7 @@ export default class BenchCompare extends NatsCommand {
       ...groups.flatMap((group) => listComparisonWarnings(group, isSingle)),
     ]
     for (const warning of warnings) this.warn(warning)
-    this.logBeside(reports, () => join(groups.map(renderGroup), '\n\n'))
+    this.logBeside(reports, () => renderComparison(files))
     const checked = checkAll(groups, assertions)
     const found = checked.map(({text: _, ...finding}) => finding)
     const comparison = {groups: toComparisonJson(groups), assertions: found, warnings}

@@ -78,8 +78,13 @@ export default class BenchRun extends BenchCommand {
     const {runStages} = await import('../../lib/topics/bench/plan-file/run.ts')
     const host = await this.host(flags)
     const announcement = await this.announcePlans(plans, flags)
+    const observer = await this.showProgress()
 
-    const {results, failure} = await runStages(stages, {...host, announcement}, this.notice)
+    const {results, failure} = await runStages(
+      stages,
+      {...host, announcement, observer},
+      this.reportProgress,
+    )
     for (const result of results) this.warnAbout(result)
 
     if (results.length > 0) {

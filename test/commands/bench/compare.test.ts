@@ -244,3 +244,42 @@ test('a ratio needs a second result', async () => {
     {cwd},
   )
 })
+
+describe('a sweep', () => {
+  /** Searches over a link with this many bytes per second. */
+  const sweep = (bandwidth: number) =>
+    [1, 3].flatMap((replicas) =>
+      [128, 16_384].map((size) => ({
+        ...requests([100]),
+        name: `sizing replicas=${replicas} size=${size}B: js pub async`,
+        plan: {...before.plan, findRate: true, assertions: ['p99 < 20ms']},
+        highest_rate: Math.floor(bandwidth / size),
+        limit: {by: 'assertion', reason: 'p99 < 20ms: 31ms', wanted_rate: 1e6},
+        steps: [],
+      })),
+    )
+  const cwd = folderWith({'a.json': sweep(2e7), 'b.json': sweep(1e7).slice(1)})
+
+  test('has a row for each result, without ratios, and fits 80 columns', async () => {
+    const {stdout, code} = await nats('bench compare a.json --html a.html', {cwd})
+    expect(stdout).toMatch(/│ replicas │ +size │ Messages\/s │ +P50 │ +P99 │ Limited By │/)
+    expect(stdout).toMatch(/│ +3 │ 16384B │ +1,220 │.*│ assertion +│/)
+    expect(stdout).toContain('Highest rates with p99 < 20ms')
+    expect(stdout).not.toMatch(/\dx|worse/)
+    expect(stdout.split('\n').filter((line) => line.length > 80)).toEqual([])
+    expect(code).toBe(0)
+
+    const page = readFileSync(join(cwd, 'a.html'), 'utf8')
+    expect(/<h2>(.*?)</.exec(page)![1]).toBe('sizing')
+    expect(page.match(/class="bar"/g)).toHaveLength(4)
+    expect(page).not.toContain('over time')
+  })
+
+  test('is compared with another one row by row', async () => {
+    const line = `bench compare a.json b.json --assert 'highest_rate >= 0.9x'`
+    const {stdout, stderr, code} = await nats(line, {cwd})
+    expect(stdout.match(/0.50x, worse/g)).toHaveLength(3)
+    expect(stderr).toContain('size=128B: js pub async is missing in b.json')
+    expect(code).toBe(10)
+  })
+})

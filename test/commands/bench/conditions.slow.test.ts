@@ -163,7 +163,7 @@ describe('a benchmark that overfills its stream', () => {
         'accounts {A {jetstream {max_file: 4MB, max_mem: 4MB}, users [{user: a, password: a}]}}, no_auth_user: a',
     })
     const {stderr} = await hosted.nats('bench js pub async x --create --size 16KiB --msgs 300')
-    expect(stderr).toMatch(/limited to 2.0 MiB; .* if the account allows it.*max-bytes=2,097,152,/s)
+    expect(stderr).toMatch(/limited to 2.0 MiB\n.* if the account allows it/s)
   })
 })
 

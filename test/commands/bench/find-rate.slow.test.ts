@@ -57,18 +57,24 @@ test('purges the stream of a benchmark before each step, and no other', async ()
   expect((await nats.json('stream info benchstream')).state.first_seq).toBe(1)
 })
 
-test('stops at a full stream that it may not purge, and its result fails a gate', async () => {
-  await nats('stream add FULL --subjects full --max-bytes 20KB --discard new --defaults')
-  const words = `bench js pub sync full --stream FULL --size 1KiB --find-rate --duration 100ms --json`
-  const {code, stdout, stderr} = await nats(words)
-  expect(code).toBe(9)
-  expect(stderr).toContain('the stream is full')
-  expect(JSON.parse(stdout).steps.length).toBeLessThan(4)
+test.each(['--max-bytes 20KB', '--max-msgs 15'])(
+  'stops at a stream that is full by %s, and its result fails a gate',
+  async (limit) => {
+    await nats.each([
+      'stream rm FULL --force',
+      `stream add FULL --subjects full ${limit} --discard new --defaults`,
+    ])
+    const words = `bench js pub sync full --stream FULL --size 1KiB --find-rate --duration 100ms --json`
+    const {code, stdout, stderr} = await nats(words)
+    expect(code).toBe(9)
+    expect(stderr).toContain('the stream is full')
+    expect(JSON.parse(stdout).steps.length).toBeLessThan(4)
 
-  const gate = await nats(`bench compare - --assert 'highest_rate >= 0'`, {stdin: stdout})
-  expect(gate.code).toBe(10)
-  expect(gate.stderr).toContain('the search did not finish')
-})
+    const gate = await nats(`bench compare - --assert 'highest_rate >= 0'`, {stdin: stdout})
+    expect(gate.code).toBe(10)
+    expect(gate.stderr).toContain('the search did not finish')
+  },
+)
 
 test('shortens the steps that would overfill its stream, and says so', async () => {
   const flags = '--create --stream SMALL --size 16KiB --maxbytes 100KiB'
@@ -106,6 +112,28 @@ test('waits for the backlog of a failed step', async () => {
   const {steps} = await search(`latency queue --request ${SHORT} --timeout 1s --idle-timeout 1s`)
   expect(steps[0].passed).toBe(false)
   expect(steps[1].limit?.by).not.toBe('errors')
+})
+
+test('a slow response is no backlog, also in a run without a search', async () => {
+  const {nc} = await connectTo(url)
+  let count = 0
+  nc.subscribe('uneven', {
+    callback: (_, request) => void setTimeout(() => request.respond(), ++count % 10 ? 0 : 300),
+  })
+  await nc.flush()
+  const {runs, warnings} = await search('latency uneven --request --rate 100 --duration 5s')
+  expect(runs[0].seconds).toBeGreaterThan(5.2)
+  expect(warnings).toEqual([])
+})
+
+test('the other jobs of a stage run for as long as its search', async () => {
+  const jobs = `[{kind: pubsub, subject: a, rate: 50, find-rate: true}, {kind: js pub async, subject: logs, stream: LOGS, create: true, rate: 50}]`
+  const [{steps}, load] = await search(
+    `run '{defaults: {duration: 200ms}, stages: [{name: mix, jobs: ${jobs}}]}'`,
+  )
+  const searched = steps.reduce((sum: number, {seconds}: {seconds: number}) => sum + seconds, 0)
+  expect(load.runs[0].seconds).toBeGreaterThan(0.9 * searched)
+  expect(load.incomplete).toBeUndefined()
 })
 
 test('Ctrl+C prints what is known', async () => {

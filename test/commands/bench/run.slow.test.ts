@@ -158,9 +158,15 @@ describe('a run', () => {
       /^Stage 3 of 3: mix \(pub, other\)\nmix: pub: [\d,]+ msgs\/sec\nmix: other: [\d,]+ msgs\/sec\n/m,
     )
 
-    for (const name of ['sizes size=16: pub', 'sizes size=1KiB: pub', 'mix: pub', 'mix: other']) {
-      expect(stdout).toContain(name)
-    }
+    expect(stdout).toMatch(/mix: pub .*mix: other .* sizes .*│ size │.*│ +16 │.*│ 1KiB │/s)
+  })
+
+  test('shows its progress in a terminal, also with --json', async () => {
+    const options = {cwd: folderWith(TWO)}
+    const {stdout} = await nats.shellInTerminal('nats bench run plan.yaml --json >out', options)
+      .done
+    expect(stdout).toContain('Stage 3 of 3')
+    expect((await nats('bench run plan.yaml --json', options)).stderr).not.toContain('Stage')
   })
 
   test('prints the results of all jobs with --json', async () => {

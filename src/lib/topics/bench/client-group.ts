@@ -239,7 +239,7 @@ export class LocalGroup implements ClientGroup {
     const sample = () => {
       for (const latencies of all) latencies.flush()
       const now = clock()
-      recorder.sample((previous + now) / 2 - start)
+      recorder.sample((previous + now) / 2 - start, now - previous)
       previous = now
     }
     const timer = setInterval(sample, INTERVAL_MS).unref()

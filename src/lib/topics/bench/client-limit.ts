@@ -8,6 +8,8 @@ import type {ClientResult, Run} from './result.ts'
 export const CPU_BOUND = 0.97
 /** Share of the target rate that counts as reached. */
 const TARGET_SHARE = 0.99
+/** Share of the messages that can wait to be sent at the end, because of a pause. */
+const MAX_UNSENT = 0.1
 /** In seconds: how late a timer can be, and the last answer of a healthy run. */
 const TIMER_S = 0.003
 const JITTER_S = 0.02
@@ -22,11 +24,18 @@ export function countOnce({messages, clients}: Run): number {
   return messages / Math.max(1, subscribers.length)
 }
 
+/** Whether a run has not kept up with a rate. It can also end late because of one slow response. */
+export function isBehind(run: Run, rate: number): boolean {
+  const {sent = 0, not_sent: unsent = 0} = run.publishers ?? run
+  const wasHeldUp = unsent > MAX_UNSENT * (sent + unsent) + run.clients.length
+  return endsLate(run, rate) && (run.backlog_grew !== false || wasHeldUp)
+}
+
 /**
  * Whether a run took longer than its messages need at a rate. A run that keeps up still waits for
  * its last answer, and its time can end just before the next message is due.
  */
-export function isBehind(run: Run, rate: number): boolean {
+function endsLate(run: Run, rate: number): boolean {
   const scheduled = (countOnce(run) + 1) / rate
   // The shortest latency, because the others grow if the run falls behind.
   const answer = (run.latency?.min ?? 0) / 1e6
@@ -34,8 +43,16 @@ export function isBehind(run: Run, rate: number): boolean {
   return run.seconds > scheduled / TARGET_SHARE + answer + jitter
 }
 
-/** Describes how the client itself kept a run from reaching its rate, if it did. */
-export function findClientLimit(plan: BenchmarkPlan, run: Run): string | undefined {
+/**
+ * Describes how the client itself kept a run from reaching its rate, if it did.
+ *
+ * @param responseTime the mean latency at a lower rate, in milliseconds
+ */
+export function findClientLimit(
+  plan: BenchmarkPlan,
+  run: Run,
+  responseTime?: number,
+): string | undefined {
   const rate = run.wanted_rate ?? plan.rate
   if (!rate || !isBehind(run, rate)) return undefined
 
@@ -52,9 +69,16 @@ export function findClientLimit(plan: BenchmarkPlan, run: Run): string | undefin
     const window = group.window?.(paced)
     if (!window) continue
 
-    const isFull = (client: ClientResult) =>
-      (client.rate * estimateRoundTrip(paced, client, window)) / 1000 >=
-      WINDOW_SHARE * window.messages
+    // If response times vary, the quickest one says little about a client that waits for each.
+    const waitsForEach = window.messages === 1 && plan.size <= SMALL_BYTES
+    const isAlone = waitsForEach && plan.clients === 1 && run.backlog_grew === true
+    const isFull = (client: ClientResult) => {
+      const roundTrip = Math.max(
+        estimateRoundTrip(paced, client, window),
+        (waitsForEach && responseTime) || 0,
+      )
+      return isAlone || (client.rate * roundTrip) / 1000 >= WINDOW_SHARE * window.messages
+    }
     const members = run.clients.filter(({role}) => role === group.role)
     if (2 * members.filter(isFull).length < Math.max(1, members.length)) continue
 

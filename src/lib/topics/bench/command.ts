@@ -66,7 +66,7 @@ export abstract class BenchCommand extends NatsCommand {
     host.agents?.checkClients(assignRoles(plan).length)
 
     const announcement = await this.announcePlans([plan], options)
-    if (options.progress !== false) this.progress = await progressView()
+    if (options.progress !== false) await this.showProgress()
     let hasStarted = false
     const observer: BenchmarkObserver = {
       ...this.progress,
@@ -74,7 +74,10 @@ export abstract class BenchCommand extends NatsCommand {
         if (!hasStarted) this.reportStart(plan, agents, stream)
         hasStarted = true
       },
-      stepped: (step, number) => this.logBeside(reports, () => renderStep(step, number)),
+      stepped: (step, number) => {
+        if (this.jsonOutput) this.reportProgress(renderStep(step, number))
+        else this.logBeside(reports, () => renderStep(step, number))
+      },
     }
     const task = {plan, payload, words}
     const {result, failure} = await measure(task, {...host, announcement, observer})
@@ -84,6 +87,18 @@ export abstract class BenchCommand extends NatsCommand {
     for (const saved of await reports.write(labelled([result]), result)) this.notice(saved)
     if (failure) throw failure
     return result
+  }
+
+  /** Undefined without a terminal. */
+  protected async showProgress(): Promise<BenchmarkObserver | undefined> {
+    this.progress = await progressView()
+    return this.progress
+  }
+
+  /** Like `notice`, but whoever watches the progress gets it also with --json. */
+  protected readonly reportProgress = (text: string): void => {
+    if (this.progress) this.warn(text)
+    else this.notice(text)
   }
 
   protected async host(flags: AgentFlags = {}): Promise<EngineEnvironment> {

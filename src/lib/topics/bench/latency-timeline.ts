@@ -27,17 +27,30 @@ export class LatencyRecorder {
    * Assigns the latencies since the last call to their interval.
    *
    * @param elapsed milliseconds from the start to the middle of that time
+   * @param length of that time. After a late timer, it covers several intervals.
    */
-  sample(elapsed: number): void {
-    while (elapsed / this.recorded.interval >= MAX_INTERVALS) {
+  sample(elapsed: number, length = 0): void {
+    while ((elapsed + length / 2) / this.recorded.interval >= MAX_INTERVALS) {
       this.recorded = mergeIntervals([this.recorded], 2 * this.recorded.interval)
     }
 
     const {interval, histograms} = this.recorded
-    const index = Math.floor(Math.max(0, elapsed) / interval)
-    while (histograms.length <= index) histograms.push([])
-    const added = [...this.counts.entries()].filter(([, count]) => count > 0)
-    histograms[index] = addUp([histograms[index]!, added])
+    const toIndex = (time: number) => Math.floor(Math.max(0, time) / interval)
+    // The intervals whose middles lie in that time, or else the one that it lies in.
+    const first = Math.min(toIndex(elapsed - length / 2 + interval / 2), toIndex(elapsed))
+    const last = Math.max(toIndex(elapsed + length / 2 - interval / 2), toIndex(elapsed))
+    while (histograms.length <= last) histograms.push([])
+
+    let index = first
+    for (const [bucket, count] of this.counts.entries()) {
+      for (let left = count, shares = last - first + 1; left > 0; shares--) {
+        const share = Math.ceil(left / shares)
+        histograms[index]!.push([bucket, share])
+        left -= share
+        index = index === last ? first : index + 1
+      }
+    }
+    for (let i = first; i <= last; i++) histograms[i] = addUp([histograms[i]!])
     this.counts.fill(0)
   }
 
@@ -65,12 +78,24 @@ export function mergeIntervals(parts: LatencyIntervals[], least = INTERVAL_MS): 
   return {interval, histograms}
 }
 
+const toNanoseconds = (bucket: number): number => 2 ** ((bucket + 0.5) / RESOLUTION)
+
+/** The latencies, and roughly when they ended. Times are in milliseconds. */
+export const listSamples = ({interval, histograms}: LatencyIntervals) =>
+  histograms.flatMap((histogram, i) =>
+    histogram.map(([bucket, count]) => ({
+      answered: (i + 0.5) * interval,
+      latency: toNanoseconds(bucket) / 1e6,
+      count,
+    })),
+  )
+
 /** In microseconds; null without latencies. */
 function readPercentile(histogram: Histogram, share: number): number | null {
   let below = share * histogram.reduce((sum, [, count]) => sum + count, 0)
   for (const [bucket, count] of histogram) {
     below -= count
-    if (below <= 0) return Number((2 ** ((bucket + 0.5) / RESOLUTION) / 1000).toPrecision(3))
+    if (below <= 0) return Number((toNanoseconds(bucket) / 1000).toPrecision(3))
   }
   return null
 }

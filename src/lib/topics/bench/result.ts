@@ -53,6 +53,8 @@ export type BenchmarkResult = {
   highest_rate?: number
   /** What kept --find-rate from a higher rate. */
   limit?: RateLimit
+  /** If its steps contradict each other: the highest rate is somewhere in this range. */
+  unsteady?: RateRange
   /** The steps of --find-rate, in their order. */
   steps?: RateStep[]
 }
@@ -82,10 +84,15 @@ export type RateStep = {
   /** Microseconds. */
   p50?: number
   p99?: number
+  /** Whether its backlog grew. Missing in results of older versions. */
+  overloaded?: boolean
   passed: boolean
   /** Why it did not pass. */
   limit?: RateLimit
 }
+
+/** Messages per second. */
+export type RateRange = {min: number; max: number}
 
 export type Spread = {min: number; median: number; max: number}
 
@@ -147,6 +154,8 @@ export type Run = Totals & {
   timeline: Timeline
   /** Missing without latencies, and in results of older versions. */
   latency_timeline?: LatencyTimeline
+  /** With a rate: whether later messages waited longer than earlier ones. Missing if not measured. */
+  backlog_grew?: boolean
   client_load: ClientLoad
   interrupted?: boolean
 }

@@ -1,13 +1,14 @@
 import {CliError, describeError, type ErrorDescription, ExitCode} from '../../core/base/errors.ts'
 import {largest, smallest} from '../../core/base/integers.ts'
 import {counted, duration, number} from '../../core/output/human.ts'
+import {hasBacklogGrown} from './backlog.ts'
 import {type GroupReport, worstLoad} from './client-group.ts'
 import {CPU_BOUND, countOnce, findClientLimit, isBehind} from './client-limit.ts'
 import {checkDelivery} from './delivery/check.ts'
 import {describeLostSequences} from './delivery/describe.ts'
 import type {StoredMessages} from './delivery/stored.ts'
 import {type BenchmarkPlan, kinds, measuresLoss} from './kinds/index.ts'
-import {toTimeline} from './latency-timeline.ts'
+import {mergeIntervals, toTimeline} from './latency-timeline.ts'
 import type {AgentFacts, BenchmarkResult, ClientResult, Run, Spread, Timeline} from './result.ts'
 import {assignRoles, countExpectedMessages, getMeasuredClients} from './shares.ts'
 import {type ClientReport, includeUnsent, mergeLatencies, type Totals} from './tally.ts'
@@ -104,8 +105,18 @@ export function combineRun(
       return {client, role, agent: hosts.get(client), server, rtt, quickest_answer, ...totals}
     }),
     latency_timeline: toTimeline(reports.map(({latencies}) => latencies)),
+    backlog_grew: checkBacklog(plan, reports),
     client_load: worstLoad(reports.map(({load}) => load)),
   }
+}
+
+/** Only the kinds that can search count their latencies from when a message was due. */
+function checkBacklog({kind, rate}: BenchmarkPlan, reports: GroupReport[]): boolean | undefined {
+  const {searchedWith, fillsBatches} = kinds[kind]
+  const parts = reports.map(({latencies}) => latencies)
+  if (!rate || searchedWith || !parts.every((part) => part !== undefined)) return undefined
+  // The last batch is shorter than the others, so a few batches say nothing.
+  return hasBacklogGrown(mergeIntervals(parts), fillsBatches ? 12 : 3)
 }
 
 /** False if the kind cannot detect loss, or a run ended before it was known that there is none. */
@@ -302,19 +313,29 @@ const MAX_POINTS = 600
 export class TimelineRecorder {
   private interval = INTERVAL_MS
   private points: number[] = []
+  private previous = {elapsed: 0, messages: 0}
 
   /**
    * @param elapsed milliseconds since the start
    * @param messages in all by now
    */
   sample(elapsed: number, messages: number): void {
-    while (this.points.length <= Math.floor(elapsed / this.interval)) this.points.push(messages)
+    // Timers are late, so the value at the end of each interval is between those of two samples.
+    const {previous} = this
+    for (let at = this.points.length * this.interval; at <= elapsed; at += this.interval) {
+      const share = (at - previous.elapsed) / (elapsed - previous.elapsed || 1)
+      this.points.push(Math.round(previous.messages + share * (messages - previous.messages)))
+    }
+    this.previous = {elapsed, messages}
     if (this.points.length <= MAX_POINTS) return
     this.points = this.points.filter((_, i) => i % 2 === 0)
     this.interval *= 2
   }
 
   get timeline(): Timeline {
-    return {interval_ms: this.interval, messages: this.points}
+    const {interval, points, previous} = this
+    // The last interval can be incomplete.
+    const rest = previous.messages > (points.at(-1) ?? 0) ? [previous.messages] : []
+    return {interval_ms: interval, messages: [...points, ...rest]}
   }
 }

@@ -211,17 +211,20 @@ describe('a reconnect', () => {
     expect(client.tried).toEqual(['a'])
   })
 
-  test.each([0, 3, 50])('goes on for ten minutes at a modest rate, with %i other servers', (count) => {
-    const others = Array.from({length: count}, (_, i) => `n${i}`)
-    const client = connected(['lb'], others)
-    const end = client.time + 600_000
-    client.lose()
-    client.connect(() => (client.time < end ? 'certificate' : 'accepts'))
-    expect(client.tried.length / 600).toBeGreaterThan(0.6)
-    expect(client.tried.length / 600).toBeLessThan(4)
-    expect(client.outage).toBeGreaterThanOrEqual(600_000)
-    expect(client.reports).toEqual(['lb: certificate'])
-  })
+  test.each([0, 3, 50])(
+    'goes on for ten minutes at a modest rate, with %i other servers',
+    (count) => {
+      const others = Array.from({length: count}, (_, i) => `n${i}`)
+      const client = connected(['lb'], others)
+      const end = client.time + 600_000
+      client.lose()
+      client.connect(() => (client.time < end ? 'certificate' : 'accepts'))
+      expect(client.tried.length / 600).toBeGreaterThan(0.6)
+      expect(client.tried.length / 600).toBeLessThan(4)
+      expect(client.outage).toBeGreaterThanOrEqual(600_000)
+      expect(client.reports).toEqual(['lb: certificate'])
+    },
+  )
 
   test('slows down if each connection is lost at once', () => {
     const client = connected(['lb'], CLUSTER)

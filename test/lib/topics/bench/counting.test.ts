@@ -177,7 +177,7 @@ describe('latencies', () => {
 })
 
 describe('the timeline', () => {
-  test('has a value for each interval', () => {
+  test('has a value for each interval, also if a timer is late', () => {
     const recorder = new TimelineRecorder()
     for (const [elapsed, messages] of [
       [10, 1],
@@ -186,7 +186,7 @@ describe('the timeline', () => {
     ]) {
       recorder.sample(elapsed!, messages!)
     }
-    expect(recorder.timeline).toEqual({interval_ms: 100, messages: [1, 5, 9, 9]})
+    expect(recorder.timeline).toEqual({interval_ms: 100, messages: [0, 5, 7, 8, 9]})
   })
 
   test('doubles its interval when it is long', () => {

@@ -41,3 +41,16 @@ test('is missing without latencies, and if an older agent has recorded none', ()
   expect(toTimeline([record([[50]])])).toBeUndefined()
   expect(toTimeline([record([[50, [1, 1]]]), undefined])).toBeUndefined()
 })
+
+test('a late timer makes no gap', () => {
+  const recorder = new LatencyRecorder()
+  for (const [from, to] of [
+    [0, 104],
+    [104, 420],
+    [420, 521],
+  ] as const) {
+    recorder.add(1e6, to - from)
+    recorder.sample((from + to) / 2, to - from)
+  }
+  expect(inMilliseconds(toTimeline([recorder.intervals])!.p50)).toEqual([1, 1, 1, 1, 1])
+})

@@ -21,3 +21,8 @@ test.each([
 test.each(['0.5.0', '0.6.0', '1.0.0'])('a result of %s gets none', (version) => {
   expect(listOutdated(resultOf(version, [version]))).toEqual([])
 })
+
+test('a search of 0.6.0 gets one', () => {
+  const result = resultOf('0.6.0', [])
+  expect(listOutdated({...result, plan: {...result.plan, findRate: true}})).toHaveLength(1)
+})

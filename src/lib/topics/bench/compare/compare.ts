@@ -14,6 +14,7 @@ import {
   NOT_MEASURED,
   summarizeFigure,
 } from '../report/figures.ts'
+import {getRateFigure, isSwept, listSweeps, renderSweep} from '../report/sweep.ts'
 import type {BenchmarkResult} from '../result.ts'
 import {listLeaderWarnings} from './leader.ts'
 import {listOutdated} from './outdated.ts'
@@ -73,7 +74,8 @@ function labelled(reads: Read[], withinFile: boolean): Entry[] {
 
 export const forReport = (groups: ResultGroup[], isSingle: boolean): LabelledResult[] =>
   groups.flatMap(({title, entries}) =>
-    entries.map(({label, result}) => ({
+    entries.map(({label, file, result}) => ({
+      file: isSingle ? undefined : file,
       label: groups.length > 1 && !isSingle ? `${title}, ${label}` : label,
       result,
       base: entries[0].result,
@@ -322,6 +324,32 @@ const byName = <T>(
   Object.fromEntries(
     names.map((name) => [name, of(name)]).filter(([, value]) => value !== undefined),
   )
+
+/** A table for each sweep, and for each group of the other results. */
+export function renderComparison(files: Read[][]): Text {
+  const results = files.map((reads) => reads.map(({result}) => result))
+  const hasPlan = files.some((reads) => reads.length > 1)
+  const names = labelled(
+    files.map(([first]) => first!),
+    false,
+  ).map(({label}) => label)
+  const compared = files.length > 1 ? {files: names, compare: compareRates} : undefined
+
+  const sweeps = hasPlan ? listSweeps(results) : []
+  const groups = groupResults(files).flatMap(({title, entries}) =>
+    toGroups(
+      title,
+      entries.filter(({result}) => !hasPlan || !isSwept(result)),
+    ),
+  )
+  return join(
+    [...sweeps.map((sweep) => renderSweep(sweep, compared)), ...groups.map(renderGroup)],
+    '\n\n',
+  )
+}
+
+export const compareRates = (first: BenchmarkResult, other: BenchmarkResult): string =>
+  renderDifference(computeDifference(first, other, getRateFigure(first)))
 
 export function renderGroup({title, entries}: ResultGroup): Text {
   const [first, ...others] = entries

@@ -5,8 +5,9 @@ import {YamlDocument, type YamlEntry, type YamlValue} from '../../../core/docume
 import {readInputText} from '../../../core/message/stdin.ts'
 import {bytes, counted, duration, number} from '../../../core/output/human.ts'
 import {renderTable} from '../../../core/output/layout/table.ts'
-import type {Text} from '../../../core/output/sanitize.ts'
+import {join, type Text} from '../../../core/output/sanitize.ts'
 import {isUnmeasured, NOT_MEASURED} from '../report/figures.ts'
+import {isSwept, listSweeps, renderSweep} from '../report/sweep.ts'
 import type {BenchmarkResult} from '../result.ts'
 import {describeLimit} from '../search/render.ts'
 import {mergeLatencies} from '../tally.ts'
@@ -191,7 +192,7 @@ async function resolve(
       const work = await planJob(document, fields, draft.at)
       if (work) jobs.push({name: names[i]!, ...work})
     }
-    stages.push({name: written + label, written, jobs})
+    stages.push({name: written + label, written, jobs: followSearch(jobs)})
   }
 
   for (const axis of sweeps) {
@@ -201,6 +202,18 @@ async function resolve(
   }
 
   return stages
+}
+
+/** The other jobs of a stage are the load beside its search, so they get no end of their own. */
+function followSearch(jobs: PlanJob[]): PlanJob[] {
+  if (!jobs.some(({plan}) => plan.findRate)) return jobs
+  return jobs.map((job) => {
+    if (job.plan.findRate) return job
+    const words = job.words.filter((word) => !/^--(msgs|duration|repeat)=/.test(word))
+    const plan = {...job.plan, messages: undefined, duration: undefined, repeat: 1}
+    // Agents would use the default number of messages.
+    return {...job, plan, words: ['--duration=24h', ...words]}
+  })
 }
 
 /** The name of each job, or its kind, with a number if necessary: `pub 2`. */
@@ -283,6 +296,12 @@ export function renderPlanFile({name, stages}: PlanFile): Text {
 }
 
 export function renderResults(results: BenchmarkResult[]): Text {
+  const others = results.filter((result) => !isSwept(result))
+  const sweeps = listSweeps([results]).map((sweep) => renderSweep(sweep))
+  return join(others.length > 0 ? [renderJobs(others), ...sweeps] : sweeps, '\n\n')
+}
+
+function renderJobs(results: BenchmarkResult[]): Text {
   const hasSearch = results.some(({limit}) => limit)
   const head = [
     'Stage and job',

@@ -18,11 +18,13 @@ import type {PlanJob, PlanStage} from './read.ts'
 export async function runStages(stages: PlanStage[], host: Host, notice: (text: string) => void) {
   const results: BenchmarkResult[] = []
   const failures: CliError[] = []
-  const observer: BenchmarkObserver = {stepped: (step, count) => notice(renderStep(step, count))}
+  const stepped: BenchmarkObserver['stepped'] = (step, count) => notice(renderStep(step, count))
   for (const [i, stage] of stages.entries()) {
     notice(
       `Stage ${i + 1} of ${stages.length}: ${stage.name} (${stage.jobs.map(({name}) => name).join(', ')})`,
     )
+    // One bar cannot show several jobs.
+    const observer = {...(stage.jobs.length === 1 && host.observer), stepped}
     const outcomes = await runStage(stage, {...host, observer})
     const found = outcomes.flatMap(({result}) => result ?? [])
     for (const {name, rate, highest_rate: highest} of found) {
@@ -51,12 +53,14 @@ function combine(failures: CliError[], result: BenchmarkResult[]): CliError | un
  * failed.
  */
 const STOPPED = new CliError('stopped with the other jobs of the stage')
+const ENDED_EARLY = 'It ended before the search of its stage, whose later steps ran without it'
 
 /** Connects the jobs of a stage one after the other, and starts their runs together. */
 async function runStage(stage: PlanStage, host: Host): Promise<Partial<BenchmarkOutcome>[]> {
   const rendezvous = new Rendezvous(stage.jobs.length, (lead) => clock() + lead)
   const stop = new AbortController()
   const signal = AbortSignal.any([host.signal, stop.signal])
+  const searching = new Set(stage.jobs.filter(({plan}) => plan.findRate))
   let unfinished = stage.jobs.filter((job) => !isEndless(job)).length
 
   const run = async (job: PlanJob, ready: () => void): Promise<Partial<BenchmarkOutcome>> => {
@@ -88,6 +92,7 @@ async function runStage(stage: PlanStage, host: Host): Promise<Partial<Benchmark
       if (isStopped) return {result: {...(isEndless(job) ? completed(result) : result), name}}
 
       if (result.incomplete) stop.abort(STOPPED)
+      else if ([...searching].some((other) => other !== job)) result.warnings.push(ENDED_EARLY)
       return {result: {...result, name}, failure: failure && named(name, failure)}
     } catch (error) {
       stop.abort(STOPPED)
@@ -95,6 +100,7 @@ async function runStage(stage: PlanStage, host: Host): Promise<Partial<Benchmark
     } finally {
       leave()
       ready()
+      searching.delete(job)
       if (!isEndless(job) && --unfinished === 0) stop.abort(STOPPED)
     }
   }

@@ -199,7 +199,13 @@ export function createPercentileReader({
 }
 
 /** A result in a report, and the result that it is compared with (`base`). */
-export type LabelledResult = {result: BenchmarkResult; label: string; base: BenchmarkResult}
+export type LabelledResult = {
+  result: BenchmarkResult
+  label: string
+  base: BenchmarkResult
+  /** If several files are compared. */
+  file?: string
+}
 
 /** Labels results with their names or numbers. All are compared with the first one. */
 export function labelled(results: BenchmarkResult[]): LabelledResult[] {

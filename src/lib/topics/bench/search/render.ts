@@ -1,6 +1,6 @@
 import {bytes, duration} from '../../../core/output/human.ts'
 import {formatLatency, rate} from '../report/figures.ts'
-import type {BenchmarkResult, RateLimit, RateStep} from '../result.ts'
+import type {BenchmarkResult, RateLimit, RateRange, RateStep} from '../result.ts'
 
 const listLatencies = ({p50, p99}: {p50?: number; p99?: number} = {}): string[] =>
   p50 === undefined || p99 === undefined
@@ -28,6 +28,9 @@ export const describeLimit = ({by, reason, wanted_rate: failed}: RateLimit): str
   by === 'interruption'
     ? LIMITS[by]
     : `${LIMITS[by]}${failed ? ` at ${rate(failed)} msgs/sec` : ''}: ${reason}`
+
+export const describeUnsteady = ({min, max}: RateRange): string =>
+  `The system is unsteady: its highest rate varied between ${rate(min)} and ${rate(max)} msgs/sec. Repeat the search, or try a longer --duration`
 
 /** The answer of a search, and what ended it. */
 export function renderSearch(result: BenchmarkResult): string {

@@ -6,18 +6,19 @@ import {ifFound} from '../../../core/jetstream/api/api.ts'
 import {purgeStream} from '../../../core/jetstream/api/destructive/requests.ts'
 import {streamInfo} from '../../../core/jetstream/api/streams.ts'
 import {bytes, duration} from '../../../core/output/human.ts'
-import {countOnce, findClientLimit, isBehind} from '../client-limit.ts'
 import {clock} from '../clock.ts'
-import {checkResult, isAboutEachStep, parseAssertion} from '../compare/assertions.ts'
+import {parseAssertion} from '../compare/assertions.ts'
 import {createPlan} from '../create-plan.ts'
 import {type BenchmarkOutcome, type Host, runBench, type ScheduleRun, type Task} from '../engine.ts'
 import {type BenchmarkPlan, kinds} from '../kinds/index.ts'
-import {figure, rate as formatRate} from '../report/figures.ts'
-import type {BenchmarkResult, RateLimit, RateStep} from '../result.ts'
+import {figure} from '../report/figures.ts'
+import type {BenchmarkResult, RateStep} from '../result.ts'
 import {hasFullStream} from '../setup/capacity.ts'
 import {findStreamName} from '../setup/loss.ts'
 import {isCreatedByBenchmark} from '../setup/own-stream.ts'
 import {readWords} from '../words.ts'
+import {StepJudge} from './judge.ts'
+import {describeUnsteady} from './render.ts'
 import {type Found, searchRate} from './search.ts'
 
 /** What a stream stores for a message besides its body, at most: subject, headers and record. */
@@ -77,6 +78,7 @@ function findFirstRate({kind, batch = 1, clients, assertions = []}: BenchmarkPla
 class Steps {
   private readonly task: Task
   private readonly host: Host
+  private readonly judge: StepJudge
   private schedule: ScheduleRun | undefined
   private readonly steps: RateStep[] = []
   private latest: BenchmarkResult | undefined
@@ -92,6 +94,7 @@ class Steps {
     }
     this.task = task
     this.host = {...host, warn}
+    this.judge = new StepJudge(task.plan.assertions)
     this.schedule = schedule
   }
 
@@ -124,7 +127,7 @@ class Steps {
     // A stream that is not purged stays full at any rate.
     if (failure && space === Infinity && hasFullStream(result.runs)) throw failure
 
-    const step = this.judge(rate, result, failure)
+    const step = this.judge.judge(rate, result, failure?.message)
     if (isShortened && step.seconds < plan.duration! / 1000) {
       result.warnings.push(
         `The size limit of ${bytes(space)} shortened the run to ${duration(1000 * step.seconds)}; raise --maxbytes`,
@@ -189,32 +192,11 @@ class Steps {
     return Number(config.max_bytes) > 0 ? Number(config.max_bytes) : Infinity
   }
 
-  private judge(wanted: number, result: BenchmarkResult, failure?: CliError): RateStep {
-    const run = result.runs[0]
-    const rate = run?.seconds ? countOnce(run) / run.seconds : 0
-    const {p50, p99} = run?.latency ?? {}
-    const limit = failure
-      ? ({by: 'errors', reason: failure.message} as const)
-      : this.findLimit(wanted, rate, result)
-    return {wanted_rate: wanted, rate, seconds: run?.seconds ?? 0, p50, p99, passed: !limit, limit}
-  }
-
-  private findLimit(wanted: number, rate: number, result: BenchmarkResult): RateLimit | undefined {
-    const run = result.runs[0]!
-    const isSlow = isBehind(run, wanted) || Boolean((run.publishers ?? run).not_sent)
-    const client = isSlow && findClientLimit(result.plan, run)
-    if (client) return {by: 'client', reason: client}
-
-    const assertions = (this.task.plan.assertions ?? []).map(parseAssertion).filter(isAboutEachStep)
-    const broken = checkResult(assertions, result).find(({held}) => !held)
-    if (broken) return {by: 'assertion', reason: broken.text}
-    return isSlow ? {by: 'system', reason: `reached only ${formatRate(rate)} msgs/sec`} : undefined
-  }
-
   /** The run at the rate that was found, or else the last one. */
-  toResult({rate, limit}: Found): BenchmarkResult {
+  toResult({rate, limit, unsteady}: Found): BenchmarkResult {
     const result = this.passed.get(rate) ?? this.latest!
     const plan = {...this.task.plan, stream: result.plan.stream}
-    return {...result, plan, highest_rate: rate, limit, steps: this.steps}
+    const warnings = [...result.warnings, ...(unsteady ? [describeUnsteady(unsteady)] : [])]
+    return {...result, plan, warnings, highest_rate: rate, limit, unsteady, steps: this.steps}
   }
 }

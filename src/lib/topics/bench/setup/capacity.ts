@@ -62,7 +62,9 @@ function describeOverfill(plan: BenchmarkPlan, info: StreamInfo): string | undef
 
 export function hasFullStream(runs: Run[]): boolean {
   const errors = runs.flatMap((run) => (run.publishers ?? run).error_messages)
-  return errors.some(({message}) => message.includes('maximum bytes exceeded'))
+  return errors.some(({message}) =>
+    /maximum (bytes|messages( per subject)?) exceeded/.test(message),
+  )
 }
 
 /** The hint for runs whose messages were rejected by a full stream or bucket. */
@@ -92,9 +94,12 @@ function suggestRoom(plan: BenchmarkPlan, info: StreamInfo): string {
 }
 
 /** The messages of a run, and of all runs. Without a rate, a duration allows any number. */
-function countMessages({messages = Infinity, duration, rate, repeat, warmup = 0}: BenchmarkPlan) {
+function countMessages({messages, duration, rate, repeat, warmup = 0}: BenchmarkPlan) {
   const within = (ms: number) => Math.ceil(((rate ?? 0) * ms) / 1000)
-  const perRun = Math.max(1, duration ? Math.min(messages, within(duration)) : messages)
+  const perRun = Math.max(
+    1,
+    duration ? Math.min(messages ?? Infinity, within(duration)) : (messages ?? 0),
+  )
   return {perRun, total: perRun * repeat + within(warmup)}
 }
 

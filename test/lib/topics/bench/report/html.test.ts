@@ -131,6 +131,13 @@ describe('the rate over time', () => {
     ])
   })
 
+  test('goes on to the end of a run in which nothing happens any more', () => {
+    expect(of([0, 10, 10, 10], 0.3).slice(2)).toEqual([
+      [0.2, 0],
+      [0.3, 0],
+    ])
+  })
+
   test('starts with the first message', () => {
     expect(of([0, 0, 0, 0, 10, 20], 0.2)).toEqual([
       [0, 100],

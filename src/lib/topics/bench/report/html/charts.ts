@@ -140,16 +140,21 @@ export function rateChart(shown: Shown[]): Markup | undefined {
 export function listRates({timeline, seconds}: Run): Point[] {
   const {messages} = timeline
   const interval = timeline.interval_ms / 1000
-  const last = messages.indexOf(messages.at(-1) ?? 0)
+  const done = messages.indexOf(messages.at(-1) ?? 0)
 
   // A client that waits for its first message is timed from then on.
-  const first = last * interval - interval > seconds ? Math.max(0, messages.lastIndexOf(0)) : 0
+  const first = done * interval - interval > seconds ? Math.max(0, messages.lastIndexOf(0)) : 0
+  // Nothing may have been done at the end of the run.
+  const last = Math.max(done, Math.min(messages.length - 1, first + Math.ceil(seconds / interval)))
   const points: Point[] = []
   for (let i = first + 1; i <= last; i++) {
     const from = (i - 1 - first) * interval
     const length = i === last && seconds > from ? Math.min(seconds - from, interval) : interval
     // The last interval can be too short for a meaningful rate.
-    if (length < interval / 5 && points.length > 0) continue
+    if (length < interval / 5 && points.length > 0) {
+      points.at(-1)![0] += length
+      continue
+    }
     const perSecond = (messages[i]! - messages[i - 1]!) / length
     if (points.length === 0) points.push([from, perSecond])
     points.push([from + length, perSecond])

@@ -108,6 +108,8 @@ details{margin-top:14px}summary{cursor:pointer;color:var(--soft);font-size:13.5p
 summary:focus-visible,a:focus-visible{outline:2px solid var(--c0);outline-offset:3px;border-radius:3px}
 .columns{display:grid;grid-template-columns:1fr 1fr;gap:0 40px}
 dl{display:grid;grid-template-columns:max-content 1fr;gap:3px 16px;margin:0;font-size:13.5px}
+dl.bars{margin-top:20px;gap:6px 16px;grid-template-columns:fit-content(45%) 1fr;white-space:nowrap}dl.bars dt{white-space:normal}
+.bar{display:inline-block;height:12px;min-width:1px;margin-right:8px;border-radius:2px;background:currentColor}
 dt{color:var(--soft)}dd{margin:0;min-width:0}
 pre{font:12.5px/1.5 ui-monospace,SFMono-Regular,Menlo,Consolas,"DejaVu Sans Mono",monospace;background:var(--bg);border-radius:8px;padding:12px 14px;margin:10px 0 0;overflow-x:auto;overflow-wrap:normal}
 footer{margin-top:26px;color:var(--soft);font-size:13px;display:flex;flex-wrap:wrap;gap:6px 20px;justify-content:space-between}

@@ -3,11 +3,13 @@ import {dateTime} from '../../../../core/output/human.ts'
 import {kinds} from '../../kinds/index.ts'
 import type {BenchmarkResult} from '../../result.ts'
 import {type LabelledResult, medianRun} from '../figures.ts'
+import {isSwept} from '../sweep.ts'
 import {COLORS} from './chart.ts'
 import {latencyChart, latencyTimeChart, rateChart, type Shown, stepChart} from './charts.ts'
 import {deliveryCard} from './delivery.ts'
 import {failuresCard, highestRateCard} from './findings.ts'
 import {html, type Markup, STYLE} from './markup.ts'
+import {sweepCards} from './sweep.ts'
 import {
   clientTable,
   facts,
@@ -35,6 +37,8 @@ export function toHtml(entries: LabelledResult[], warnings?: string[]): string {
   if (!first) throw new Error('a report needs at least one result')
 
   const only = results.length === 1 ? first : undefined
+  // Charts with a line for each result of a sweep would be unreadable.
+  const others = shown.filter(({result}) => only || !isSwept(result))
   const titles = [...new Set(results.map(({plan}) => kinds[plan.kind].title))]
   const title = only
     ? kinds[only.plan.kind].title
@@ -45,10 +49,10 @@ export function toHtml(entries: LabelledResult[], warnings?: string[]): string {
 <meta http-equiv="Content-Security-Policy" content="${POLICY}"><title>${title} - nats bench</title><style>${STYLE}</style></head>
 <body><main>
 <header><div class="eyebrow">nats bench${only?.name && ` · ${only.name}`} · ${dateTime(new Date(first.started))}</div><h1>${title}</h1>${only && facts(only)}</header>
-${failuresCard(shown)}${highestRateCard(shown)}
+${!only && sweepCards(shown)}${failuresCard(shown)}${highestRateCard(others)}
 ${warningsCard(warnings ?? collectWarnings(shown))}
-${only ? headline(only) : resultsCard(shown)}
-${stepsCard(shown)}${deliveryCard(shown)}${charts(shown)}
+${others.length > 0 && (only ? headline(only) : resultsCard(others))}
+${stepsCard(shown)}${deliveryCard(shown)}${others.length > 0 && charts(others)}
 ${shown.map((entry) => details(entry, results.length > 1))}
 <footer><span>Written by nats ${first.environment.nats}</span><a download="bench.json" href="data:application/json;base64,${download(results)}">Download the ${only ? 'result' : 'results'} as JSON</a></footer>
 </main></body></html>
@@ -86,10 +90,12 @@ function stepsCard(shown: Shown[]): Markup | undefined {
   const searches = shown.filter(({result}) => result.steps?.length)
   if (searches.length === 0) return undefined
 
-  const chart = stepChart(shown)
+  const drawn = searches.filter(({result}) => shown.length === 1 || !isSwept(result))
+  const chart = stepChart(drawn)
   const markers = html`<li>● passed</li><li>✕ failed</li>`
   const tables = searches.map((entry) => stepTable(entry, shown.length === 1))
-  return html`<section class="card"><h2>Latency by rate</h2><p>P50 and P99 of each step by its target rate, on logarithmic axes. Steps without latencies are only in the table.</p>${chart && percentileLegend(shown.length > 1 ? searches : [], markers)}${chart}${tables}</section>`
+  if (drawn.length === 0) return html`<section class="card"><h2>Steps</h2>${tables}</section>`
+  return html`<section class="card"><h2>Latency by rate</h2><p>P50 and P99 of each step by its target rate, on logarithmic axes. Steps without latencies are only in the table.</p>${chart && percentileLegend(shown.length > 1 ? drawn : [], markers)}${chart}${tables}</section>`
 }
 
 function latencyTimeCard(shown: Shown[]): Markup | undefined {

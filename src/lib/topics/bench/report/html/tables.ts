@@ -271,7 +271,7 @@ type Cells = (Markup | string | number | undefined)[]
  *
  * @param hasTotal whether the last row is a total
  */
-const table = (caption: string, head: string[], rows: Cells[], hasTotal = false): Markup =>
+export const table = (caption: string, head: string[], rows: Cells[], hasTotal = false): Markup =>
   html`<div class="scroll" tabindex="0" role="region" aria-label="${caption}"><table><thead><tr>${head.map((cell) => html`<th scope="col">${cell}</th>`)}</tr></thead><tbody>${rows.map(
     ([first, ...rest], i) =>
       html`<tr class="${hasTotal && i === rows.length - 1 ? 'total' : ''}"><th scope="row">${first}</th>${rest.map((cell) => html`<td>${cell}</td>`)}</tr>`,

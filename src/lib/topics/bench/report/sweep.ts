@@ -1,0 +1,130 @@
+// The results of a sweep as a table with one row for each combination, for the terminal and HTML.
+import {renderTable} from '../../../core/output/layout/table.ts'
+import {join, styled, type Text} from '../../../core/output/sanitize.ts'
+import type {BenchmarkResult} from '../result.ts'
+import {FAILURES, type FigureName, figure, formatCell, summarizeFigure} from './figures.ts'
+
+/** A stage of a plan that was repeated with several values. */
+export type Sweep = {stage: string; rows: SweepRow[]}
+/** `results` has one for each file, or undefined if that lacks the row. */
+export type SweepRow = {values: Map<string, string>; results: (BenchmarkResult | undefined)[]}
+
+/** `sizing replicas=3 size=1KiB: js pub async` */
+const NAME = /^(.+?)( [\w.-]+=.+): (.+)$/
+const JOB = 'job'
+
+export const isSwept = ({name = ''}: BenchmarkResult): boolean => NAME.test(name)
+
+/** @param files the results of each file */
+export function listSweeps(files: BenchmarkResult[][]): Sweep[] {
+  const stages = new Map<string, Map<string, SweepRow>>()
+  for (const [i, results] of files.entries()) {
+    const swept = results.filter(isSwept)
+    const jobs = new Set(swept.map(({name}) => NAME.exec(name!)![3]!))
+    for (const result of swept) {
+      // A field can begin with the name of its job, which can have spaces.
+      let name = result.name!
+      for (const job of jobs) name = name.replaceAll(` ${job}.`, ` ${job.replaceAll(' ', '-')}.`)
+      const [, stage = '', label = '', job = ''] = NAME.exec(name)!
+      const fields = [...label.matchAll(/ ([\w.-]+)=(.+?)(?= [\w.-]+=|$)/g)]
+      const values = new Map(fields.map(([, field, value]) => [field!, value!])).set(JOB, job)
+      const rows = stages.get(stage) ?? new Map<string, SweepRow>()
+      const row = rows.get(name) ?? {values, results: files.map(() => undefined)}
+      row.results[i] = result
+      stages.set(stage, rows.set(name, row))
+    }
+  }
+  return [...stages].map(([stage, rows]) => ({stage, rows: [...rows.values()]}))
+}
+
+/** The swept fields, and the job if that differs otherwise. */
+export function listFields({rows}: Sweep): string[] {
+  const fields = new Set(rows.flatMap(({values}) => [...values.keys()]))
+  fields.delete(JOB)
+  const jobs = new Set(rows.map(({values}) => values.get(JOB)))
+  return jobs.size > 1 ? [...fields, JOB] : [...fields]
+}
+
+export const listResults = ({rows}: Sweep): BenchmarkResult[] =>
+  rows.flatMap(({results}) => results.filter((result) => result !== undefined))
+
+export const getRateFigure = ({highest_rate}: BenchmarkResult): FigureName =>
+  highest_rate === undefined ? 'rate' : 'highest_rate'
+
+const formatFigure = (result: BenchmarkResult | undefined, name: FigureName): string => {
+  const value = result && summarizeFigure(result, name)?.value
+  return value === undefined ? '' : formatCell(name, value)
+}
+const formatRate = (result?: BenchmarkResult) =>
+  formatFigure(result, result ? getRateFigure(result) : 'rate')
+
+function formatLimit({limit, unsteady, incomplete}: BenchmarkResult): string {
+  if (incomplete) return 'incomplete'
+  return `${limit?.by ?? ''}${unsteady ? ', unsteady' : ''}`
+}
+
+/** Describes how a result differs from that of the first file. */
+export type Compare = (first: BenchmarkResult, other: BenchmarkResult) => string
+
+type Column = [head: string, cell: (results: SweepRow['results']) => string]
+
+/** The rows of one file are not compared: they differ on purpose. */
+export function toSweepTable(sweep: Sweep, compared?: {files: string[]; compare: Compare}) {
+  const results = listResults(sweep)
+  const has = (name: FigureName) => results.some((one) => summarizeFigure(one, name)?.value)
+  const figures = (['p50', 'p99', ...FAILURES] as FigureName[]).filter(has)
+  const hasLimit = results.some(({limit, incomplete}) => limit || incomplete)
+
+  const columns: Column[] = compared
+    ? listComparedColumns(compared.files, compared.compare, figures)
+    : [
+        ['Messages/s', ([one]) => formatRate(one)],
+        ...figures.map((name): Column => [figure(name).head, ([one]) => formatFigure(one, name)]),
+      ]
+  if (hasLimit && !compared) columns.push(['Limited By', ([one]) => formatLimit(one!)])
+
+  const fields = listFields(sweep)
+  return {
+    head: [...fields, ...columns.map(([head]) => head)],
+    rows: sweep.rows.map(({values, results}) => [
+      ...fields.map((field) => values.get(field) ?? ''),
+      ...columns.map(([, cell]) => cell(results)),
+    ]),
+  }
+}
+
+function listComparedColumns(files: string[], compare: Compare, figures: FigureName[]): Column[] {
+  const rates = files.flatMap((file, i): Column[] => {
+    const ratio = ({0: first, [i]: other}: SweepRow['results']) =>
+      first && other ? compare(first, other) : ''
+    const rate: Column = [file, (results) => formatRate(results[i])]
+    return i === 0 ? [rate] : [rate, ['Ratio', ratio]]
+  })
+  const others = figures
+    .filter((name) => name !== 'p50')
+    .map(
+      (name): Column => [
+        figure(name).head,
+        (results) => results.map((one) => formatFigure(one, name) || '-').join(' → '),
+      ],
+    )
+  return [...rates, ...others]
+}
+
+/** What the rates mean, and what to do about a limit of the client. */
+export function listSweepNotes(sweep: Sweep): string[] {
+  const results = listResults(sweep)
+  const notes = results.flatMap(({plan, limit}) => [
+    ...(plan.findRate
+      ? [`Highest rates${plan.assertions ? ` with ${plan.assertions.join(', ')}` : ''}`]
+      : []),
+    ...(limit?.by === 'client' ? [`Limited by the client: ${limit.reason}`] : []),
+  ])
+  return [...new Set(notes)]
+}
+
+export function renderSweep(sweep: Sweep, compared?: Parameters<typeof toSweepTable>[1]): Text {
+  const {head, rows} = toSweepTable(sweep, compared)
+  const table = renderTable(sweep.stage, head, rows, {drop: ['P50', 'P99']})
+  return join([table, ...listSweepNotes(sweep).map((note) => styled`${note}`)], '\n')
+}

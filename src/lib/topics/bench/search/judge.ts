@@ -1,0 +1,49 @@
+// Decides whether a step of a search has passed, and what has limited it.
+import {countOnce, findClientLimit, isBehind} from '../client-limit.ts'
+import {checkResult, isAboutEachStep, parseAssertion} from '../compare/assertions.ts'
+import {rate as formatRate} from '../report/figures.ts'
+import type {BenchmarkResult, RateLimit, RateStep} from '../result.ts'
+
+export class StepJudge {
+  private readonly assertions: ReturnType<typeof parseAssertion>[]
+  /** The lowest mean latency of a step without a backlog, in milliseconds. */
+  private responseTime: number | undefined
+
+  constructor(assertions: string[] = []) {
+    this.assertions = assertions.map(parseAssertion).filter(isAboutEachStep)
+  }
+
+  /** @param error why messages have failed */
+  judge(wanted: number, result: BenchmarkResult, error?: string): RateStep {
+    const [run] = result.runs
+    const {p50, p99, mean} = run?.latency ?? {}
+    const step = {
+      wanted_rate: wanted,
+      rate: run?.seconds ? countOnce(run) / run.seconds : 0,
+      seconds: run?.seconds ?? 0,
+      p50,
+      p99,
+      overloaded: run !== undefined && isBehind(run, wanted),
+    }
+    const limit: RateLimit | undefined =
+      error === undefined ? this.findLimit(step, result) : {by: 'errors', reason: error}
+
+    if (!limit && mean !== undefined) {
+      this.responseTime = Math.min(this.responseTime ?? Infinity, mean / 1000)
+    }
+    return {...step, passed: !limit, limit}
+  }
+
+  private findLimit(
+    {rate, overloaded}: Pick<RateStep, 'rate' | 'overloaded'>,
+    result: BenchmarkResult,
+  ): RateLimit | undefined {
+    const client = overloaded && findClientLimit(result.plan, result.runs[0]!, this.responseTime)
+    if (client) return {by: 'client', reason: client}
+
+    const broken = checkResult(this.assertions, result).find(({held}) => !held)
+    if (broken) return {by: 'assertion', reason: broken.text}
+    if (overloaded) return {by: 'system', reason: `reached only ${formatRate(rate)} msgs/sec`}
+    return undefined
+  }
+}
