@@ -29,10 +29,24 @@ function makeSourcesAbsolute() {
   }
 }
 
+/** Node adds its own copy of some source maps, with URLs in place of those paths. */
+function removeCopiedMaps() {
+  for (const name of readdirSync(records)) {
+    const file = join(records, name)
+    try {
+      writeFileSync(file, JSON.stringify({result: JSON.parse(readFileSync(file)).result}))
+    } catch {
+      // A test has killed the process while it wrote this.
+      rmSync(file)
+    }
+  }
+}
+
 function measure() {
   makeSourcesAbsolute()
   const tests = ['run', ...process.argv.slice(2)]
   const status = run('node_modules/vitest/vitest.mjs', tests, {COVERAGE_RECORDS: records})
+  removeCopiedMaps()
   const report = run('node_modules/c8/bin/c8.js', [
     'report',
     `--temp-directory=${records}`,
