@@ -123,7 +123,8 @@ describe('watch explains', async () => {
 })
 
 test('in operator mode, a sentinel logs in with a password, in a role', async () => {
-  const {options, server, run, codes, json} = await createAuthFixture()
+  const config = 'authorization {timeout: 5}'
+  const {options, server, run, codes, json} = await createAuthFixture({config})
   await run(
     'auth account add AUTH --defaults',
     'auth user add service AUTH --defaults --credential service.creds',
@@ -149,7 +150,7 @@ test('in operator mode, a sentinel logs in with a password, in a role', async ()
   await watcher.waitFor('stdout', /kim from 127.0.0.1: admitted to SHOP/)
   await stop(service)
 
-  expect(await codes('rtt --context kim')).toEqual([4])
+  expect(await codes('rtt --context kim --timeout 1m')).toEqual([4])
   await watcher.waitFor('stdout', /no answer in time \(start the service/)
   await listen(`auth callout serve --account BUYER --allow-all ${as}`, options)
   expect(await codes('rtt --context kim')).toEqual([4])

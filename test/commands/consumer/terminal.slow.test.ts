@@ -116,9 +116,9 @@ describe('consumer add asks', () => {
 })
 
 describe('at a terminal', () => {
-  test('a list of consumers is offered if the named one does not exist', async () => {
+  test('a list of consumers is offered if none is named', async () => {
     const {stdout, code} = await answer(
-      ['info', 'ORDERS', 'NONE'],
+      ['info', 'ORDERS'],
       [
         [/Select a Consumer[\s\S]*WC1[\s\S]*WC2/, 'WC2'],
         [/❯ WC2/, ENTER],
@@ -128,8 +128,8 @@ describe('at a terminal', () => {
     expect(code).toBe(0)
   })
 
-  test('no list is offered with --no-select, or if the stream has no consumers', async () => {
-    const unknown = await open(['info', 'ORDERS', 'NONE', '--no-select']).done
+  test('no list is offered for a name that does not exist, or if the stream has no consumers', async () => {
+    const unknown = await open(['info', 'ORDERS', 'NONE']).done
     expect(unknown.stdout).toContain('consumer not found (10014)')
     expect(unknown.code).toBe(3)
     const none = await open(['info', 'EMPTY']).done

@@ -26,6 +26,7 @@ test.each([
     expect((await add(`--max-bytes ${free + 1} --dry-run`)).stderr).toContain('10047')
     expect((await add(`--max-bytes ${free + 1}`)).stderr).toContain('10047')
     expect(await add(`--max-bytes ${free} --dry-run`)).toMatchObject({code: 10})
-    expect(JSON.parse((await add('--json')).stdout)).toMatchObject({config: {max_bytes: free / 2}})
+    // The default size counts each replica of FIRST, also where the server does not.
+    expect(JSON.parse((await add('--json')).stdout)).toMatchObject({config: {max_bytes: 5 * MIB}})
   },
 )

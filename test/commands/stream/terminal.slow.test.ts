@@ -248,8 +248,8 @@ describe('stream commands at a terminal', () => {
     expect(stdout).toMatch(/Information for Stream (OTHER|ORIGIN|MIR)/)
   })
 
-  test('offer a list if the named stream does not exist, except with --no-select or --force', async () => {
-    const running = terminal('stream state NOSUCH --all')
+  test('offer a list only if no stream is named', async () => {
+    const running = terminal('stream state --all')
     await answer(running, [['KV_HIDDEN', 'KV_']])
 
     // Wait until the most recent list shows only the streams that match the typed text.
@@ -259,7 +259,11 @@ describe('stream commands at a terminal', () => {
     running.write(ENTER)
     expect((await running.done).stdout).toContain('State for Stream KV_HIDDEN')
 
-    for (const line of ['stream info NOSUCH --no-select', 'stream rm NOSUCH --force']) {
+    for (const line of [
+      'stream info NOSUCH',
+      'stream info NOSUCH --no-select',
+      'stream rm NOSUCH --force',
+    ]) {
       const refused = await terminal(line).done
       expect(refused).toMatchObject({
         code: 3,
