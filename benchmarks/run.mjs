@@ -9,6 +9,7 @@ runNamed('npm run bench -- NAME [ARGUMENTS]', import.meta.dirname, {
   'stores-object': ['stores-object.mjs', 'object stores'],
   filters: ['filters.mjs', 'filters of messages'],
   'dead-letters': ['dead-letters.mjs', 'listing and replaying dead letters'],
+  'consumer-watch': ['consumer-watch.mjs', 'the memory of `consumer watch` at 50,000 acks/sec'],
   backup: ['backup.mjs', 'the memory for large backups'],
   protobuf: ['protobuf.mjs', 'decoding Protobuf'],
   decode: ['decode.mjs', 'decoding other formats, and its limits'],

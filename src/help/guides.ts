@@ -34,6 +34,10 @@ export const guides: {[name: string]: Guide} = {
   },
   checks: {page: 'guides/checks.md', summary: 'Monitoring checks and their thresholds'},
   'apply-files': {page: 'guides/apply.md', summary: 'Files for apply, diff and export'},
+  'work-queues': {
+    page: 'guides/work-queues.md',
+    summary: 'Process jobs, and find out why they are redelivered',
+  },
   'poison-messages': {
     page: 'guides/dead-letters.md',
     summary: 'Keep and replay dead letters',

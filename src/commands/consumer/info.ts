@@ -1,8 +1,9 @@
+import {shellLine} from '../../lib/core/base/text.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
 import {examples} from '../../lib/core/flags/flags.ts'
 import {pickConsumerInfo} from '../../lib/core/jetstream/api/consumers.ts'
 import {all, consumerArgs, noSelect} from '../../lib/core/jetstream/api/pick.ts'
-import {consumerWarnings} from '../../lib/core/jetstream/health/consumer.ts'
+import {consumerWarnings, countRedeliveries} from '../../lib/core/jetstream/health/consumer.ts'
 import {renderConsumerInfo} from '../../lib/topics/consumer/info.ts'
 
 export default class ConsumerInfo extends NatsCommand {
@@ -20,6 +21,10 @@ export default class ConsumerInfo extends NatsCommand {
 
     this.log(renderConsumerInfo(info))
     for (const warning of consumerWarnings(info)) this.notice(`WARNING: ${warning}`)
+    if (countRedeliveries(info) > 0) {
+      const watch = shellLine`nats consumer watch ${info.stream_name} ${info.name}`
+      this.notice(`To see why messages are redelivered: ${watch}`)
+    }
     return info
   }
 }

@@ -2,6 +2,7 @@ import {UsageError} from '../../lib/core/base/errors.ts'
 import {compareValues} from '../../lib/core/base/integers.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
 import {Args, examples} from '../../lib/core/flags/flags.ts'
+import {GONE} from '../../lib/topics/dead-letters/messages.ts'
 import {type LetterSummary, toLetterSummary} from '../../lib/topics/dead-letters/record.ts'
 import {renderLetters} from '../../lib/topics/dead-letters/render.ts'
 import {selectionFlags, selector} from '../../lib/topics/dead-letters/select.ts'
@@ -12,7 +13,7 @@ export default class DeadLettersLs extends NatsCommand {
   static override description =
     `A consumer gives up on a message after --max-deliver attempts, or when a client terminates it. \`nats dead-letters setup\` creates the stream that keeps a list of these dead letters.
 
-The list does not contain the messages. Work queues and interest streams delete a message as soon as a client terminates it: it is "no longer stored".`
+The list does not contain the messages. Work queues and interest streams delete a message as soon as a client terminates it, or acknowledges it late: it is then "no longer stored".`
   static override aliases = ['dead-letters:list']
   static override examples = examples(
     '',
@@ -51,6 +52,11 @@ The list does not contain the messages. Work queues and interest streams delete 
     )
 
     this.log(letters.length > 0 ? renderLetters(letters) : 'No dead letters')
+    if (letters.some(({cause, problem}) => cause === 'max_deliver' && problem === GONE)) {
+      this.notice(
+        `In a work queue or interest stream, a message that reached the delivery limit and is ${GONE} was probably finished, but acknowledged too late`,
+      )
+    }
     decoder?.finish(letters)
     return letters
   }

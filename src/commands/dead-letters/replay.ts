@@ -25,6 +25,7 @@ import {
   describeEffect,
   describeOriginals,
   describeOthers,
+  describePossiblyFinished,
   describeReplay,
   describeSkipped,
   describeUnresolved,
@@ -145,6 +146,9 @@ Nothing is published if a stream would drop a copy, or delete unprocessed messag
     for (const line of [...describeUnresolved(listRefused(plan), hasStores), ...plan.warnings]) {
       this.warn(line)
     }
+
+    const possiblyFinished = describePossiblyFinished(plan)
+    if (possiblyFinished) this.notice(possiblyFinished)
 
     if (plan.inTheWay.length > 0) {
       this.notice(

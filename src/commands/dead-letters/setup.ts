@@ -22,7 +22,7 @@ import {
 } from '../../lib/core/jetstream/health/dead-letters.ts'
 import {covers} from '../../lib/core/message/subject.ts'
 import {counted} from '../../lib/core/output/human.ts'
-import {describeReplicatedLoss} from '../../lib/topics/dead-letters/replicated.ts'
+import {describeLosses} from '../../lib/topics/dead-letters/losses.ts'
 
 const MONTH = 30 * 86_400 * 1e9
 const SIZE = 64 * 2 ** 20
@@ -31,7 +31,7 @@ export default class DeadLettersSetup extends NatsCommand {
   readonly impact = 'writes'
   static override summary = 'Create the stream that keeps dead letters'
   static override description =
-    `Creates the stream DEAD_LETTERS. It stores the advisories that servers publish when a consumer gives up on a message, from now on. The messages themselves are not copied: with several replicas, interest streams soon delete them, and so do work queues before nats-server 2.12.5.
+    `Creates the stream DEAD_LETTERS. It stores the advisories that servers publish when a consumer gives up on a message, from now on. The messages themselves are not copied. A warning names the work queues and interest streams that can delete them.
 
 Any other stream with the same subjects works as well, for example one in a file for \`nats apply\`. If there is one, nothing is changed. It is an error if that stream would lose dead letters, for example with interest retention.`
   static override examples = examples('', '--max-age 90d --max-bytes 1GiB')
@@ -54,8 +54,8 @@ Any other stream with the same subjects works as well, for example one in a file
     const {flags} = await this.parse(DeadLettersSetup)
     const api = await this.jetstream()
 
-    const [stores, loss] = await Promise.all([deadLetterStreams(api), describeReplicatedLoss(api)])
-    if (loss) this.warn(loss)
+    const [stores, losses] = await Promise.all([deadLetterStreams(api), describeLosses(api)])
+    losses.forEach(this.warn)
 
     const [existing] = stores
     if (existing) {

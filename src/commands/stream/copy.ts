@@ -1,4 +1,4 @@
-import {UsageError} from '../../lib/core/base/errors.ts'
+import {InvalidArgument, UsageError} from '../../lib/core/base/errors.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
 import {Args, examples, lossFlags, withGroups} from '../../lib/core/flags/flags.ts'
 import {checkName} from '../../lib/core/jetstream/api/name.ts'
@@ -24,7 +24,9 @@ export default class StreamCopy extends NatsCommand {
   readonly impact = 'writes'
   static override summary = "Copy a stream's configuration"
   static override description =
-    'Messages and consumers are not copied. Two streams cannot store the same subjects, so pass --subjects.'
+    `Messages and consumers are not copied. Two streams cannot store the same subjects, so pass --subjects.
+
+To copy a stream with its messages to another server, run \`nats backup stream STREAM FOLDER\`, and then \`nats backup restore stream FOLDER --context OTHER\`.`
   static override aliases = ['stream:cp']
   static override examples = examples('ORDERS ORDERS-TEST --subjects "test.orders.>"')
   static override args = {
@@ -41,6 +43,12 @@ export default class StreamCopy extends NatsCommand {
 
   async run() {
     const {args, flags} = await this.parse(StreamCopy)
+    if (args.source.includes('/') || args.destination.includes('/')) {
+      throw new InvalidArgument(
+        'stream copy takes no CONTEXT/STREAM: it copies a configuration within one account',
+        'to copy a stream with its messages to another server: nats backup stream STREAM FOLDER, then nats backup restore stream FOLDER --context OTHER',
+      )
+    }
     checkName('stream', args.destination)
     if (args.source === args.destination) {
       throw new UsageError('source and destination are the same stream')

@@ -2,7 +2,12 @@ import {beforeAll, beforeEach, expect, test} from 'vitest'
 import {Viewer} from '../../support/run/screen.ts'
 import {unwrap} from '../../support/run/terminal.ts'
 import {type Client, connectTo, until} from '../../support/servers/client.ts'
-import {startCluster, startLeafNode, type TestCluster} from '../../support/servers/server.ts'
+import {
+  startCluster,
+  startLeafNode,
+  startServer,
+  type TestCluster,
+} from '../../support/servers/server.ts'
 
 const GIVEN_UP = '$JS.EVENT.ADVISORY.CONSUMER.MAX_DELIVERIES'
 
@@ -343,4 +348,20 @@ test('drop reports what it deleted before a failure', async () => {
   )
   expect(code).toBe(9)
   expect(await letters()).toMatchObject([{stored: false}, {stored: true}])
+})
+
+test('at 80 columns, ls shortens the date, and keeps the subject and the reason', async () => {
+  const {nats, url} = await startServer({jetstream: true})
+  await nats.each(['dead-letters setup', 'stream add ORDERS --subjects orders.> --defaults'])
+  const {store} = await connectTo(url)
+  const advisory = {stream: 'ORDERS', consumer: 'DISPATCH', stream_seq: 1, deliveries: 5}
+  await store([
+    {subject: 'orders.eu.created'},
+    {
+      subject: '$JS.EVENT.ADVISORY.CONSUMER.MAX_DELIVERIES.ORDERS.DISPATCH',
+      body: JSON.stringify({...advisory, timestamp: '2100-06-15T12:00:00Z'}),
+    },
+  ])
+  const {stdout} = await nats.shownInTerminal('dead-letters ls', {cols: 80})
+  expect(stdout).toMatch(/ 2100-06-1\d │ ORDERS │ DISPATCH │ orders.eu.created │ delivery limit │/)
 })

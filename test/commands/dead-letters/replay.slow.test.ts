@@ -406,7 +406,9 @@ describe.each([
 
     const {stdout, stderr, code} = await nats(`${REPLAY} --json`)
     expect(code).toBe(9)
-    expect(stderr).toContain('1 message no longer stored, and possibly published by an earlier run')
+    expect(stderr).toContain(
+      '1 message no longer stored: probably acknowledged too late by a slow worker, or else published by an earlier run',
+    )
     expect(JSON.parse(stdout)).toMatchObject({
       already_published: 1,
       originals_deleted: 0,

@@ -61,6 +61,7 @@ const COMMANDS: Record<string, Commands> = {
       `sub --stream ORDERS --durable PACKER --count ${COUNT} --raw`,
     ],
   },
+  WATCHER: {succeed: ['consumer watch ORDERS PACKER --duration 200ms']},
   READER: {
     succeed: [
       'stream get ORDERS 1',

@@ -213,8 +213,10 @@ export const COMMANDS: Record<string, [args: string[], more?: Case][]> = {
     [[STREAM, CONSUMER]],
     [[STREAM, CONSUMER, ...LIAR]],
     [[STREAM, CONSUMER, '--json']],
-    [[STREAM, 'NOSUCH'], {keys: [[/\(cancel\)/, '\u001b[B\r']]}],
+    [[STREAM, 'NOSUCH']],
+    [[STREAM], {keys: [[/Select a Consumer.*pwned/s, '\r']]}],
   ],
+  'consumer:watch': [[[STREAM, CONSUMER, '--duration', '200ms']]],
   'consumer:ls': [
     [[STREAM]],
     [[STREAM, '--names']],

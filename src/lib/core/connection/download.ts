@@ -13,7 +13,7 @@ const MAX_REDIRECTS = 10
 /** `proxy` is the value of --http-proxy. */
 export type DownloadOptions = {tls: OpenTls; proxy?: string; signal: AbortSignal}
 
-/** Like `requestUrl`, and follows redirects. */
+/** Like `sendHttpRequest`, and follows redirects. */
 export async function followUrl(first: string, options: DownloadOptions): Promise<IncomingMessage> {
   let url = first
   for (let count = 0; count <= MAX_REDIRECTS; count++) {

@@ -1,4 +1,4 @@
-import {localTime, number} from '../../core/output/human.ts'
+import {dateTime, localTime, number} from '../../core/output/human.ts'
 import {renderTable} from '../../core/output/layout/table.ts'
 import type {Span} from '../../core/output/sanitize.ts'
 import type {Letter} from './letters.ts'
@@ -13,30 +13,34 @@ export const renderLetter = (letter: Letter, problem = ''): string => {
   return `Dead letter ${id} of ${stream} > ${consumer}, ${localTime(given_up)} (${facts})${problem && `: ${problem}`}`
 }
 
-export function renderLetters(letters: LetterSummary[]): Span {
-  const head = [
-    'ID',
-    'Given Up',
-    'Stream',
-    'Consumer',
-    'Sequence',
-    'Subject',
-    'Deliveries',
-    'Reason',
-  ]
+const WIDE = ['ID', 'Given Up', 'Stream', 'Consumer', 'Sequence', 'Subject', 'Deliveries', 'Reason']
+const NARROW = ['ID', 'Given Up', 'Stream', 'Consumer', 'Subject', 'Reason']
 
-  const rows = letters.map((letter) => [
-    String(letter.id),
-    localTime(letter.given_up),
-    letter.stream,
-    letter.consumer,
-    String(letter.sequence),
-    letter.subject ?? letter.problem ?? '',
-    number(letter.deliveries),
-    formatReason(letter),
-  ])
-  return renderTable('Dead Letters', head, rows, {
-    shorten: ['Stream', 'Subject', 'Reason', 'Consumer'],
-    drop: ['Sequence', 'Deliveries'],
+/** The time of day for today, otherwise the date. */
+function formatShortTime(time: string): string {
+  const [date = '', timeOfDay = ''] = localTime(time).split(' ')
+  return dateTime(new Date()).startsWith(date) ? timeOfDay : date
+}
+
+/** If the table is too wide, the subject and the reason are the last to be shortened. */
+export function renderLetters(letters: LetterSummary[]): Span {
+  const toRows = (head: string[], formatTime: (time: string) => string) =>
+    letters.map((letter) => {
+      const cells: Record<string, string> = {
+        ID: String(letter.id),
+        'Given Up': formatTime(letter.given_up),
+        Stream: letter.stream,
+        Consumer: letter.consumer,
+        Sequence: String(letter.sequence),
+        Subject: letter.subject ?? letter.problem ?? '',
+        Deliveries: number(letter.deliveries),
+        Reason: formatReason(letter),
+      }
+      return head.map((title) => cells[title]!)
+    })
+
+  const shorten = ['Stream', 'Consumer', 'Reason', 'Subject']
+  return renderTable('Dead Letters', WIDE, toRows(WIDE, localTime), {
+    narrower: () => renderTable('Dead Letters', NARROW, toRows(NARROW, formatShortTime), {shorten}),
   })
 }

@@ -18,15 +18,19 @@ import {clusterProblems, critical, type HealthProblem, warning} from './health.t
  */
 export const SILENCE_MS = 60_000
 
-/** Finds problems in the state of a consumer. */
-export const consumerProblems = (info: ConsumerInfo): HealthProblem[] => [
+/**
+ * Finds problems in the state of a consumer.
+ *
+ * @param silence the time (ms) without a request after which it has no client
+ */
+export const consumerProblems = (info: ConsumerInfo, silence = SILENCE_MS): HealthProblem[] => [
   ...clusterProblems(info),
   ...(info.paused
     ? [warning('paused', `is paused until ${localTime(info.config.pause_until)}`)]
     : []),
   ...blocked(info),
   ...redelivered(info),
-  ...withoutClient(info),
+  ...withoutClient(info, silence),
 ]
 
 /** Describes problems of a consumer: `ORDERS > DISPATCH is paused …`. */
@@ -112,15 +116,13 @@ function redelivered(info: ConsumerInfo): HealthProblem[] {
 }
 
 /** Finds messages that nobody requests. Clients may pause between two requests. */
-function withoutClient(info: ConsumerInfo): HealthProblem[] {
+function withoutClient(info: ConsumerInfo, silence: number): HealthProblem[] {
   const {config, created, delivered, ack_floor, num_pending: pending = 0} = info
   const isUsed = isPush(config)
     ? info.push_bound
     : (info.num_waiting ?? 0) > 0 || (info.num_ack_pending ?? 0) > 0
   if (pending === 0 || isUsed || info.paused || !isTime(created)) return []
-  if (
-    measureSilence(info, [created, delivered?.last_active, ack_floor?.last_active]) < SILENCE_MS
-  ) {
+  if (measureSilence(info, [created, delivered?.last_active, ack_floor?.last_active]) < silence) {
     return []
   }
 

@@ -15,6 +15,8 @@ export type TableOptions = {
   shorten?: string[]
   /** Columns that may be omitted if that is not enough, in this order. */
   drop?: string[]
+  /** Another table that is shown if this one cannot fit. */
+  narrower?: () => Span
   /** Without a frame. */
   plain?: boolean
 }
@@ -59,6 +61,7 @@ export function renderTable(
     const totals = options.totals?.map(clean)
     const available = framed ? screen.columns - 1 : screen.columns + 2
     const fitted = fitColumns({head, rows, totals}, options, available, framed ? 3 : 2)
+    if (!fitted && options.narrower) return options.narrower().pieces(screen)
     if (!fitted) return records(title, head, totals ? [...rows, totals] : rows, screen.columns)
 
     const parts = {title, ...fitted}

@@ -104,7 +104,21 @@ function applyDelivery(config: ConsumerConfig, options: ConsumerOptions, now: Da
 /** In nanoseconds. */
 const MINUTE = 60_000_000_000
 
-const backoffSteps = (options: ConsumerOptions) => options['backoff-steps'] ?? 10
+const BACKOFF_STEPS = 10
+
+/**
+ * The number of waits of a linear backoff. Servers refuse more than there are deliveries.
+ *
+ * @param limit the delivery limit of the consumer
+ */
+export function backoffSteps(
+  options: ConsumerOptions,
+  limit: Integer | undefined = options['max-deliver'],
+  usual = BACKOFF_STEPS,
+): number {
+  const isTooMany = limit !== undefined && limit > 0 && limit < usual
+  return options['backoff-steps'] ?? (isTooMany ? Math.max(1, Number(limit) - 1) : usual)
+}
 
 function applyBackoff(config: ConsumerConfig, options: ConsumerOptions): void {
   const {
@@ -120,7 +134,9 @@ function applyBackoff(config: ConsumerConfig, options: ConsumerOptions): void {
     delete config.backoff
   }
 
-  if (backoff === 'linear') config.backoff = linearBackoff(backoffSteps(options), min, max)
+  if (backoff === 'linear') {
+    config.backoff = linearBackoff(backoffSteps(options, config.max_deliver), min, max)
+  }
 }
 
 /** `steps` waits that grow evenly from `min` to less than `max`, as in the Go client. */

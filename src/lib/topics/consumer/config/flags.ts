@@ -49,7 +49,11 @@ export const editableFlags = {
       'backoff-min': nanoseconds({summary: 'Shortest delay of a linear backoff'}),
       'backoff-max': nanoseconds({summary: 'Longest delay of a linear backoff'}),
     },
-    {'backoff-steps': '10', 'backoff-min': '1m', 'backoff-max': '20m'},
+    {
+      'backoff-steps': '10, or one less than a lower --max-deliver',
+      'backoff-min': '1m',
+      'backoff-max': '20m',
+    },
   ),
   description: Flags.string({
     ...mayBeEmpty,

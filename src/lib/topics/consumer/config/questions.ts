@@ -13,7 +13,7 @@ import {
   needAnswers,
 } from '../../../core/output/prompt/ask.ts'
 import {shouldAsk} from '../../../core/output/prompt/questions.ts'
-import {newConsumer, type Place} from './build.ts'
+import {backoffSteps, newConsumer, type Place} from './build.ts'
 import type {ConsumerOptions} from './flags.ts'
 import {dropModeFlags} from './redundant.ts'
 import {startPolicy} from './time.ts'
@@ -196,8 +196,9 @@ async function askBackoff(flag: string, options: ConsumerOptions): Promise<'line
 
   const atLeastOne: AnswerCheck = (answer) =>
     (readCount(answer) ?? 0) > 0 ? undefined : 'give a whole number from 1 up'
+  const proposed = String(backoffSteps(options, options['max-deliver'], 20))
   options['backoff-steps'] ??= Number(
-    await askText('Number of steps to generate in the policy', flag, '20', atLeastOne),
+    await askText('Number of steps to generate in the policy', flag, proposed, atLeastOne),
   )
   return 'linear'
 }

@@ -44,7 +44,10 @@ export type Original = OriginalPosition & {
 export type Missing = {
   letter: Letter
   problem: string
-  /** An earlier run may have deleted it, and a consumer may have processed its copy since. */
+  /**
+   * A late acknowledgement has probably deleted it. But an earlier run may have, too, and a
+   * consumer may have processed its copy since.
+   */
   mayBePublished?: boolean
 }
 

@@ -129,7 +129,16 @@ const OUTCOMES = {
 }
 
 const describeDeleted = (count: number) =>
-  `${counted(count, 'message')} ${GONE}, and possibly published by an earlier run`
+  `${counted(count, 'message')} ${GONE}: probably acknowledged too late by a slow worker, or else published by an earlier run`
+
+/** The consumer has not seen whether a worker finished a message after its last ack wait. */
+export function describePossiblyFinished({copies}: Plan): string | undefined {
+  const hasReachedLimit = (copy: Copy) =>
+    listLetters(copy).some(({cause}) => cause === 'max_deliver')
+  const count = copies.filter(hasReachedLimit).length
+  if (count === 0) return undefined
+  return `${counted(count, 'message')} reached the delivery limit. A slow worker may have finished such a job after the ack wait; a replay then runs it twice`
+}
 
 /** A line for each problem, with the IDs of its letters. */
 export function describeUnresolved(

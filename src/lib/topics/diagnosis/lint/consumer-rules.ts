@@ -146,7 +146,7 @@ export const CONSUMER_LINT_RULES = {
   'ack-wait': checkConsumers(
     'warning',
     'Consumers whose ack wait may be too short',
-    'The server does not say whether clients rejected these messages, failed, or needed longer.',
+    '`nats consumer watch` shows whether clients reject these messages, fail, or need longer.',
     (consumer, stream) => {
       const {config, ack_floor, num_ack_pending: all} = consumer
       const again = countRedeliveries(consumer)

@@ -124,7 +124,7 @@ export const STATE_RULES = {
     'redelivered',
     'warning',
     'Consumers that deliver messages again',
-    'The server does not say why these messages were not acknowledged.',
+    'Clients rejected these messages, or did not acknowledge them in time.',
   ),
   paused: withFix(
     stateRule('paused', 'warning', 'Paused consumers', 'They deliver nothing until then.'),

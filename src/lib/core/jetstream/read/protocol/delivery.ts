@@ -26,7 +26,7 @@ export class Delivery implements Delivered {
   private timestamp = 0
 
   /** Returns false if the frame is a status of the consumer. */
-  read({chunk, replyStart, replyEnd}: Frame): boolean {
+  read({chunk, replyStart, replyEnd}: Pick<Frame, 'chunk' | 'replyStart' | 'replyEnd'>): boolean {
     if (replyEnd - replyStart < PREFIX.length || !hasBytes(chunk, replyStart, PREFIX)) return false
 
     const {starts} = this

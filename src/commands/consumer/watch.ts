@@ -1,0 +1,64 @@
+import {after} from '../../lib/core/base/timer.ts'
+import {NatsCommand} from '../../lib/core/command.ts'
+import {examples, positiveDuration} from '../../lib/core/flags/flags.ts'
+import {pickConsumerInfo} from '../../lib/core/jetstream/api/consumers.ts'
+import {all, consumerArgs} from '../../lib/core/jetstream/api/pick.ts'
+import {OutputStream} from '../../lib/core/output/pipe/stream.ts'
+import {isOutputTerminal} from '../../lib/core/output/terminal.ts'
+import {
+  type AnswerEvent,
+  type OverdueEvent,
+  printJson,
+  printLines,
+  TerminalPrinter,
+} from '../../lib/topics/consumer/watch/events.ts'
+import {
+  renderSummary,
+  summarize,
+  type WatchSummary,
+} from '../../lib/topics/consumer/watch/summary.ts'
+import {ConsumerWatcher} from '../../lib/topics/consumer/watch/watcher.ts'
+
+export default class ConsumerWatch extends NatsCommand<AnswerEvent | OverdueEvent | WatchSummary> {
+  readonly impact = 'reads'
+  static override summary = 'Show why messages are redelivered'
+  static override description =
+    `Prints the acknowledgements of a consumer's workers as they happen. It consumes nothing. At Ctrl+C, after --duration, or when the consumer is deleted, a summary says whether workers answer late, reject messages, or do not answer. Watch for longer than the ack wait.
+
+In a terminal, a busy consumer gets one line a second, and single lines only for what went wrong.`
+  static override examples = examples(
+    'ORDERS DISPATCH',
+    'ORDERS DISPATCH --duration 2m --json | tail -1 | jq .causes',
+  )
+  static override args = consumerArgs
+  static override flags = {all, duration: positiveDuration({summary: 'Stop after this time'})}
+
+  /** One line for each event. The last line is the summary. */
+  async run() {
+    const {args, flags} = await this.parse(ConsumerWatch)
+    const api = await this.jetstream()
+    const {info} = await pickConsumerInfo(api, args, {all: flags.all})
+
+    const output = new OutputStream()
+    const {notice, warn} = this
+    const printer = this.choosePrinter(output)
+    const watcher = new ConsumerWatcher(api, info, {output, printer, notice, warn})
+
+    const timeUp = new AbortController()
+    const cancel = flags.duration && after(flags.duration, () => timeUp.abort())
+    const watching = watcher.run(AbortSignal.any([this.interrupt, timeUp.signal]))
+    const observation = await Promise.race([watching, output.failed]).finally(() => {
+      timeUp.abort()
+      if (cancel) cancel()
+    })
+
+    const summary = summarize(observation)
+    this.log(renderSummary(summary, observation))
+    this.emit(summary)
+  }
+
+  private choosePrinter(output: OutputStream) {
+    if (this.jsonOutput) return printJson(output)
+    return isOutputTerminal() ? new TerminalPrinter(output) : printLines(output)
+  }
+}

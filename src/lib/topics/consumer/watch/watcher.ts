@@ -1,0 +1,193 @@
+import {CliError, describeError, isDenied} from '../../../core/base/errors.ts'
+import {delay} from '../../../core/base/timer.ts'
+import {watchLife} from '../../../core/connection/watch.ts'
+import {isNotFound, type JetStreamApi} from '../../../core/jetstream/api/api.ts'
+import {type ConsumerInfo, consumerInfo} from '../../../core/jetstream/api/consumers.ts'
+import type {OutputStream} from '../../../core/output/pipe/stream.ts'
+import type {Frame} from '../../../core/wire/scanner.ts'
+import {Reception, type Recipient} from '../../subscribe/reception.ts'
+import {listAnswerSubjects, readAnswer} from './answer.ts'
+import {Deliveries, listWaits} from './deliveries.ts'
+import type {EventPrinter} from './events.ts'
+import {AnswerCounts, type Observation} from './summary.ts'
+
+/** The time between two snapshots is a tenth of the ack wait, within these limits. */
+const MIN_INTERVAL_MS = 100
+const MAX_INTERVAL_MS = 500
+
+const NOT_VISIBLE = {
+  interrupted: 'Some answers of workers were not visible, because the watch was interrupted',
+  unseen:
+    'Some answers of workers are not visible here: the server has processed more than have arrived',
+  remote:
+    'No answer of a worker was visible. Watch from the account and the servers of the workers',
+}
+
+type Options = {
+  output: OutputStream
+  printer: EventPrinter
+  notice(text: string): void
+  warn(text: string): void
+}
+
+/**
+ * Listens to the answers of a consumer's workers, and reads its state regularly. It must not
+ * subscribe to their inboxes or pull requests: the server would treat them differently.
+ */
+export class ConsumerWatcher implements Recipient {
+  private readonly api: JetStreamApi
+  private readonly options: Options
+  private readonly deliveries: Deliveries
+  private readonly answers = new AnswerCounts()
+  private readonly started = performance.now()
+  private readonly warned = new Set<string>()
+  private info: ConsumerInfo
+  private hasSeenAnswer = false
+  private wasInterrupted = false
+  private isDeleted = false
+  /** Why the server refused subscriptions. */
+  private readonly refusals: string[] = []
+
+  constructor(api: JetStreamApi, info: ConsumerInfo, options: Options) {
+    this.api = api
+    this.info = info
+    this.options = options
+    this.deliveries = new Deliveries({info, requested: this.started, received: this.started})
+  }
+
+  /**
+   * Watches until the signal, or until the consumer is deleted.
+   *
+   * @throws CliError (4) if the user may not subscribe to any answers
+   */
+  async run(signal: AbortSignal): Promise<Observation> {
+    const {connection} = this.api
+    const {printer, output, notice, warn} = this.options
+    const {stream_name: stream, name} = this.info
+    const subjects = listAnswerSubjects(stream, name)
+    const ended = new AbortController()
+    const stop = AbortSignal.any([signal, ended.signal])
+
+    let failure: unknown
+    const hooks = {
+      warn,
+      refused: (error: unknown) => {
+        this.refusals.push(describeError(error).message)
+        return isDenied(error) && this.refusals.length < subjects.length
+      },
+      ready: () =>
+        this.takeSnapshots(stop, () => notice(`Watching ${stream} > ${name}`))
+          .catch((error) => {
+            if (!stop.aborted) failure = error
+          })
+          .finally(() => ended.abort()),
+    }
+
+    const stopWatching = watchLife(connection, {lost: () => this.interrupt()})
+    const timer = setInterval(() => {
+      printer.tick?.()
+      output.commit()
+    }, 1000)
+    try {
+      await new Reception({subjects, ignore: [], count: 0}, this, hooks).run(connection, stop)
+    } finally {
+      ended.abort()
+      clearInterval(timer)
+      stopWatching()
+    }
+    if (failure) throw failure
+    return this.observe()
+  }
+
+  message(frame: Frame): void {
+    const answer = readAnswer(frame)
+    if (!answer) return
+
+    const late = this.deliveries.addAnswer(answer, performance.now())
+    this.hasSeenAnswer = true
+    this.answers.add(answer, late)
+    this.options.printer.answer(answer, late)
+  }
+
+  chunk(): void {
+    this.options.output.commit()
+  }
+
+  get busy(): Promise<void> | undefined {
+    return this.options.output.busy
+  }
+
+  end(): Promise<void> {
+    this.options.printer.tick?.()
+    return this.options.output.end()
+  }
+
+  /** @param begun called after the first snapshot: later deliveries are watched from their start */
+  private async takeSnapshots(stop: AbortSignal, begun: () => void): Promise<void> {
+    await this.takeSnapshot(stop)
+    begun()
+    while (!this.isDeleted) {
+      const tenth = Math.min(...listWaits(this.info.config)) / 10 || MAX_INTERVAL_MS
+      await delay(Math.min(MAX_INTERVAL_MS, Math.max(MIN_INTERVAL_MS, tenth)), stop)
+      await this.takeSnapshot(stop)
+    }
+    this.options.warn(`Consumer ${this.info.stream_name} > ${this.info.name} was deleted`)
+  }
+
+  private async takeSnapshot(stop: AbortSignal): Promise<void> {
+    const requested = performance.now()
+    try {
+      this.info = await consumerInfo(this.api.until(stop), this.info.stream_name, this.info.name)
+    } catch (error) {
+      if (stop.aborted || isDenied(error)) throw error
+      this.isDeleted = isNotFound(error)
+      if (!this.isDeleted) this.interrupt(error)
+      return
+    }
+
+    const received = performance.now()
+    const overdue = this.deliveries.addSnapshot({info: this.info, requested, received})
+    const {hasUnseenAnswers} = this.deliveries.countOpen()
+    if (hasUnseenAnswers) this.warnOnce(NOT_VISIBLE.unseen)
+    if (overdue > 0 && !hasUnseenAnswers && !this.describeDoubt()) {
+      this.options.printer.overdue(overdue)
+      this.options.output.commit()
+    }
+  }
+
+  /** The connection is lost, or the state of the consumer cannot be read. */
+  private interrupt(error?: unknown): void {
+    this.deliveries.forget()
+    this.wasInterrupted = true
+    if (error instanceof CliError) this.warnOnce(`Cannot read the consumer: ${error.message}`)
+  }
+
+  private warnOnce(text: string): void {
+    if (!this.warned.has(text)) this.options.warn(text)
+    this.warned.add(text)
+  }
+
+  /** Why answers may not reach us at all. The first one that does removes the doubt. */
+  private describeDoubt(): string | undefined {
+    if (this.hasSeenAnswer || this.deliveries.count === 0) return undefined
+    if (this.refusals[0]) return `No answer of a worker was visible: ${this.refusals[0]}`
+    const isRemote = this.api.isForeign || !this.api.connection.info?.jetstream
+    return isRemote ? NOT_VISIBLE.remote : undefined
+  }
+
+  private observe(): Observation {
+    const {open, unanswered, hasUnseenAnswers} = this.deliveries.countOpen()
+    const reason = this.describeDoubt() ?? (hasUnseenAnswers ? NOT_VISIBLE.unseen : undefined)
+    return {
+      info: this.info,
+      elapsed: performance.now() - this.started,
+      deliveries: this.deliveries.count,
+      answers: this.answers,
+      open,
+      // The deliveries from before an interruption are forgotten, and later ones can be judged.
+      unanswered: reason ? 0 : unanswered,
+      notVisible: reason ?? (this.wasInterrupted ? NOT_VISIBLE.interrupted : undefined),
+      isDeleted: this.isDeleted,
+    }
+  }
+}
