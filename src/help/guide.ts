@@ -37,10 +37,7 @@ export async function renderGuide(name: string, text: string): Promise<Text> {
 function block(token: Token, width: number): string[] {
   switch (token.type) {
     case 'code':
-      return token.text
-        .trimEnd()
-        .split('\n')
-        .map((line: string) => `    ${line}`)
+      return codeLines(token as Tokens.Code)
     case 'list':
       return listLines(token as Tokens.List, width)
     case 'table':
@@ -51,6 +48,15 @@ function block(token: Token, width: number): string[] {
     default:
       return []
   }
+}
+
+/** Commands get a prompt, so that they differ from their output. */
+function codeLines({text, lang}: Tokens.Code): string[] {
+  const lines = text.trimEnd().split('\n')
+  return lines.map((line, i) => {
+    const isContinued = /^(\s|done\b|fi\b|$)/.test(line) || lines[i - 1]?.endsWith('\\')
+    return lang === 'bash' && !isContinued ? `  $ ${line}` : `    ${line}`
+  })
 }
 
 const listLines = ({items, ordered, start}: Tokens.List, width: number): string[] =>

@@ -24,6 +24,15 @@ See **this** [page](checks.md#top), [that](https://nats.io) and \`a_b\`.
 | \`a\` | ${'long '.repeat(20)}|
 
     nats sub '*'
+
+\`\`\`bash
+nats pub a \\
+--count 2
+\`\`\`
+
+\`\`\`text
+Published
+\`\`\`
 `
   expect(plain(await renderGuide('scripts', page))).toBe(`Title
 
@@ -37,6 +46,11 @@ name  meaning
       ${'long '.repeat(5).trim()}
 
     nats sub '*'
+
+  $ nats pub a \\
+    --count 2
+
+    Published
 `)
 })
 
