@@ -106,7 +106,7 @@ async function requestNames(
   place: Place,
   found: Set<string>,
 ): Promise<boolean> {
-  // To read such a setting, 1Password would prompt the user.
+  // Reading an op:// secret would make 1Password prompt the user at each Tab.
   if (listPasswordManagerSettings(settings).length > 0) return false
 
   const timeout = {...settings.timeout, value: MAX_WAIT_MS}

@@ -221,7 +221,7 @@ const isTopic = ({children}: Node): boolean =>
   Object.values(children).some((child) => isCommand(child) || isTopic(child))
 const isListed = (node: Node) => isCommand(node) || isTopic(node)
 
-/** They keep working, but `nats backup` has the same. */
+/** These commands keep working, but `nats backup` does the same. */
 const OLD_BACKUP_COMMAND = /^(stream|account):(backup|restore)$/
 
 function rows({children}: Node, wanted: (node: Node) => boolean): Row[] {

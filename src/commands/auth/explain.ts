@@ -54,7 +54,10 @@ export default class AuthExplain extends NatsCommand {
   }
 }
 
-/** A missing file is looked up as a context, whose error would mislead. */
+/**
+ * A name that is no file is tried as a context. If it was meant as a file, an error about a context
+ * would mislead.
+ */
 function explainMissingFile(target: string, cause: unknown): unknown {
   const isFileName = /[/\\]|\.(creds|jwt)$/.test(target)
   if (!isFileName || contextNames().includes(target)) return cause

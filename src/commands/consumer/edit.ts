@@ -58,7 +58,8 @@ export default class ConsumerEdit extends NatsCommand {
     const file = await readEditFile(flags.config, CONSUMER_FIELDS, args)
     const api = await this.jetstream()
     const interactive = wantsEditor(namesOfGiven(raw), flags.interactive)
-    // The stream is requested with the consumer. After an editor, it would be outdated.
+    // Requesting the stream together with the consumer saves a round trip. With an editor, the
+    // response would be outdated by the time it is used.
     const parent = !interactive && args.consumer ? requestStream(api, args.stream) : undefined
     const {stream, consumer, info: present} = await pickConsumerInfo(api, args, {all: flags.all})
     checkStreamOfFile(file, stream)
@@ -80,7 +81,7 @@ export default class ConsumerEdit extends NatsCommand {
   }
 }
 
-/** Its error only counts if the result is needed. */
+/** Starts the request early. If it fails, the error is thrown only where the stream is used. */
 function requestStream(api: JetStreamApi, name = ''): Promise<StreamInfo | undefined> | undefined {
   if (!isName(name)) return undefined
   const request = api.safetyCheck((api) => ifFound(streamInfo(api, name)))

@@ -167,7 +167,10 @@ Nothing is published if a stream would drop a copy, or delete unprocessed messag
     }
   }
 
-  /** Other commands and clients go on while the user reads the question. */
+  /**
+   * Plans again after the prompt, because streams and dead letters can change while the user reads
+   * it.
+   */
   private async planAgain(
     api: JetStreamApi,
     confirmed: Plan,

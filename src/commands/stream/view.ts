@@ -30,7 +30,7 @@ import {
 } from '../../lib/topics/stream/messages.ts'
 
 const MAX_PAGE = 25
-/** Without a terminal, these limit what is read before it is printed. */
+/** Without a terminal, messages are read and printed in batches, which these limit. */
 const MAX_BATCH = 10_000
 const MAX_BATCH_BYTES = 16 * 1024 ** 2
 

@@ -159,7 +159,8 @@ export class Changes {
    * Says what has happened in the last line of a terminal, where the start of a long result scrolls
    * away. Call it when the change is made.
    *
-   * @param otherwise prints at once what pipes, --json and NATS_COMPAT=go get instead
+   * @param otherwise is called at once if that line is not printed: in a pipe, with --json, and
+   *   with NATS_COMPAT=go
    * @returns whether the line is printed
    */
   conclude(outcome: string, otherwise?: (outcome: string) => void): boolean {

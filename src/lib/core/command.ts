@@ -145,7 +145,7 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
   }
 
   /**
-   * The way in which oclif itself runs a command, as do programs: `KvGet.run(['CONFIG', 'theme'])`.
+   * oclif calls this to run a command. Programs can call it too: `KvGet.run(['CONFIG', 'theme'])`.
    *
    * @returns the result that --json prints
    * @throws an error with the exit code in `oclif.exit`, after the command has printed its own

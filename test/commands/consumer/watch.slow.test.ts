@@ -122,6 +122,23 @@ test('a paused consumer is reported, in a read-only context', async () => {
   expect([stdout, code]).toEqual([expect.stringContaining('JOBS > C is paused until'), 0])
 })
 
+test('a second acknowledgement is not counted, and a new consumer ends the watch', async () => {
+  const {nats, url} = await startServer({jetstream: true})
+  const client = await connectTo(url)
+  const store = await create(client, 'JOBS')
+  const watch = await startWatch(nats, 'JOBS')
+  startWorker(client, 'JOBS', (message) => acknowledge(message) && acknowledge(message))
+  await store(3)
+  await watch.seen('ack', 6)
+  await watch.snapshots(3)
+
+  await client.api('CONSUMER.DELETE.JOBS.C')
+  const config = {durable_name: 'C', ack_policy: 'explicit', deliver_policy: 'new'}
+  await client.api('CONSUMER.CREATE.JOBS.C', {stream_name: 'JOBS', config})
+  expect((await watch.running.done).stderr).toContain('was deleted')
+  expect(watch.lines().at(-1)).toMatchObject({deliveries: 3, acknowledged: 3})
+})
+
 test('a watch that was suspended does not blame the workers', async () => {
   const {nats, url} = await startServer({jetstream: true})
   const client = await connectTo(url)
@@ -158,6 +175,7 @@ test('healthy workers have no cause when the leader changes', async () => {
   const summary = await watch.stop()
   expect(summary.causes).toEqual([])
   expect(summary.acknowledged).toBeGreaterThanOrEqual(1000)
+  expect(summary.deliveries).toBeLessThan(1500)
 })
 
 describe('acknowledgements that are not visible', () => {
@@ -199,6 +217,31 @@ describe('acknowledgements that are not visible', () => {
     expect(watch.lines()).toMatchObject([{causes: [], not_visible: expect.any(String)}])
   })
 
+  test.each([
+    ['progress reports', '+WPI'],
+    ['a delayed rejection', '-NAK 1h'],
+  ])('nothing shows that the API is imported, and a worker sends %s', async (_, answer) => {
+    const config = `accounts {
+      APP {jetstream: enabled, users: [{user: app, password: p}], exports: [{service: "$JS.API.>"}]}
+      OPS {users: [{user: ops, password: p}], imports: [{service: {account: APP, subject: "$JS.API.>"}}]}
+    }`
+    const {nats, url} = await startServer({jetstream: true, config})
+    const client = await connectTo(url, {user: 'app', pass: 'p'})
+    const store = await create(client, 'JOBS', {ack_wait: 2 * SECOND})
+    const watch = await startWatch(nats, 'JOBS', '--user ops --password p')
+    startWorker(client, 'JOBS', async (message) => {
+      message.respond(answer)
+      while (answer === '+WPI') {
+        await sleep(300)
+        message.respond(answer)
+      }
+    })
+    await store(1)
+    await watch.running.waitFor('stderr', /Some answers are not visible/)
+    await watch.snapshots(12)
+    expect(await watch.stop()).toMatchObject({causes: [], not_visible: expect.any(String)})
+  })
+
   test('only some of the workers are visible through a leaf node', async () => {
     const [port] = await freePorts(1)
     const config = `leafnodes { port: ${port} }\njetstream { domain: hub }`
@@ -221,7 +264,7 @@ describe('acknowledgements that are not visible', () => {
     const summary = await watch.stop()
     expect(summary.acknowledged).toBeGreaterThan(0)
     expect(summary.causes).not.toContain('unanswered')
-    expect(summary.not_visible).toContain('the server has processed more')
+    expect(summary.not_visible).toContain('Some answers are not visible')
   })
 
   test('the server restarts', async () => {
@@ -236,7 +279,7 @@ describe('acknowledgements that are not visible', () => {
     await watch.snapshots(14)
     expect(await watch.stop()).toMatchObject({
       causes: [],
-      not_visible: expect.stringContaining('interrupted'),
+      not_visible: expect.stringContaining('during a reconnect'),
     })
   })
 })

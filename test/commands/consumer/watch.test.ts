@@ -40,7 +40,7 @@ describe('consumer watch', () => {
         '#3  delivery 1  terminated: no such address',
         '3 deliveries: 1 acknowledged; 1 rejected; 1 terminated',
         'Workers reject messages, most recently #2.',
-        '  → Read the log of the workers, and show such a message: nats stream get TEXT 2\n',
+        "  → Read the workers' log, and show such a message: nats stream get TEXT 2\n",
       ].join('\n'),
     )
   })

@@ -15,13 +15,18 @@ export function checkCompatVariable(): void {
 
 /** What a command declares about its counterpart in the Go client. */
 export type GoClient = {
-  /** Results for which it exits with 0. Only for commands that store and delete nothing. */
+  /**
+   * Failures for which the Go client exits with 0. Only for commands that store and delete nothing.
+   */
   successes?: readonly (number | EndingKind)[]
   /** Monitoring systems read its exit codes as OK, warning, critical and unknown. */
   isCheck?: boolean
   /** A signal does not kill it. */
   drains?: boolean
-  /** What differs if all these flags are given, and a script would not notice. */
+  /**
+   * A warning for when all these flags are given: the result then differs from that of the Go
+   * client without an error.
+   */
   difference?: {flags: readonly string[]; text: string}
   /** The flags and arguments in which it reads a time without a zone as UTC. */
   times?: readonly string[]

@@ -53,9 +53,15 @@ const BEHAVIOURS = {
   // Limits of an account
   /** The limit of a tier is for one replica. Without tiers, see `countsOwnReplicas`. */
   limitsPerReplica: ['2.10.0'],
-  /** Before, other streams count with the replicas of the requested one. */
+  /**
+   * In the limit of an account, each stream may count with its own replicas. Earlier versions count
+   * all streams with the replicas of the one that is being created.
+   */
   mayCountOtherReplicas: ['2.11.0'],
-  /** Before, a change of `consumer_limits` takes a missing one for 0. Not known for 2.11 to 2.14. */
+  /**
+   * Earlier versions treat a limit that is missing in an update of `consumer_limits` as 0. Not
+   * known for 2.11 to 2.14.
+   */
   mayIgnoreUnsetConsumerLimits: ['2.11.0'],
   /** Without tiers, each replica of the requested stream counts, as before `limitsPerReplica`. */
   countsOwnReplicas: ['2.12.9', '2.14.1'],

@@ -5,7 +5,10 @@
 /** What to type, and the words for it, separated by spaces. The first row that fits is used. */
 export type Synonyms = {[ours: string]: string}
 
-/** Flags, and in capitals arguments. A row fits if the command has them. */
+/**
+ * Synonyms of flags, and of arguments, which are in capitals. A row applies only to commands that
+ * have that flag or argument.
+ */
 export const FLAG_SYNONYMS: Synonyms = {
   // Settings. The names of their fields need no entry.
   '--max-age': 'ttl expire expiry expiration retention-ms retention-time retention-period',
@@ -130,7 +133,7 @@ export const FLAG_SYNONYMS: Synonyms = {
   '--trace': 'v verbose debug',
 }
 
-/** Flags for which we have something other than a flag. `commands` matches `stream:ls`. */
+/** Advice for flags of other programs that are not flags here. `commands` matches `stream:ls`. */
 export const FLAG_ADVICE: {commands: RegExp; words: string; advice: string}[] = [
   {
     commands: /^(publish|request|service:request|kv:(put|create|update))$/,
@@ -210,7 +213,7 @@ export const FLAG_ADVICE: {commands: RegExp; words: string; advice: string}[] = 
   },
 ]
 
-/** Commands. A row fits if the topic has the command. */
+/** Synonyms of commands. A row applies only to topics that have that command. */
 export const COMMAND_SYNONYMS: Synonyms = {
   select: 'use switch set activate use-context',
   put: 'set write upload cp copy store',
@@ -284,7 +287,7 @@ export const HINT_ONLY = {
   commands: /^(backup:(edit|stream)|(kv:)?export|bench:.*|shell|browse)$/,
 }
 
-/** Commands for which we have something in another topic, or no command. */
+/** Advice for commands of other programs that are in another topic here, or do not exist. */
 export const COMMAND_ADVICE = new Map([
   ['account ls', 'use `nats server report accounts`, or `nats auth account ls` for your own store'],
   ['server logs', '`nats events` shows what happens on the servers'],

@@ -29,10 +29,16 @@ export type AttemptOptions = {
 
 /** The time from one round through all addresses to the next. Up to half of it is added at random. */
 const ROUND_MS = 1000
-/** The rounds of a large cluster take longer: this time for each address. */
+/**
+ * A round takes at least this long for each address, so that a large cluster gets no more attempts
+ * a second than a small one.
+ */
 const ADDRESS_MS = 250
 const MIN_RESPONSE_MS = 500
-/** A long --timeout applies to an address that may be unreachable only in some rounds. */
+/**
+ * The longest wait for an advertised address that was never reached. Only one of PATIENT_ROUNDS
+ * rounds gives it the whole --timeout.
+ */
 const MAX_RESPONSE_MS = 5000
 const PATIENT_ROUNDS = 10
 /** Servers are down during every restart, so that is only reported after this time. */
@@ -186,7 +192,10 @@ export class Attempts {
     throw connectionError(failures)
   }
 
-  /** The given addresses come first, and the lost one is the last of its kind, or of all. */
+  /**
+   * Given addresses come before advertised ones. If the lost address is a given one, it follows the
+   * other given ones. It comes last of all if it was advertised, or if its server was unhealthy.
+   */
   private orderFirstRound(isUnhealthy: boolean): Target[] {
     const {server, given} = this.current
     const lost = {server, given}
@@ -252,7 +261,10 @@ export class Attempts {
     return {...target, wait, timeout, responseTimeout: Math.min(timeout, limit)}
   }
 
-  /** @throws CliError if an address refuses the login again: the first time, it may not be ready */
+  /**
+   * @throws CliError if an address refuses the login for the second time. One refusal is tolerated,
+   *   because a server that has just started may not know all users yet.
+   */
   private judgeFailure(outage: Outage, {failure, kind}: NonNullable<Attempts['result']>): void {
     const {server} = this.current
     if (kind === 'login') {

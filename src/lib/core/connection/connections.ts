@@ -144,9 +144,9 @@ export class Connections {
   }
 
   /**
-   * The connection for requests to all servers. For those of `server exec` and `server run`, or with
-   * a context NAME-sys and a user that servers do not answer, it has the login of the system account.
-   * `connect` then returns it too, unless it was called before.
+   * The connection for requests to all servers. It logs in to the system account if the server was
+   * started by `server exec` or `server run`, or if servers do not answer the own user and there is
+   * a context NAME-sys. `connect` then returns it too, unless it was called before.
    */
   connectSystem(): Promise<NatsConnection> {
     this.system ??= this.chooseSystem()
@@ -168,7 +168,7 @@ export class Connections {
     const own = this.connection ?? this.open(settings)
     if (await isSystemUser(own, settings.timeout.value)) return this.keep(own)
 
-    // It would be counted among the clients of the server.
+    // Close the unused connection, or reports would count it among the clients of the server.
     if (own !== this.connection) await this.release(own, true)
     return this.switchToSystemContext()
   }
@@ -187,7 +187,7 @@ export class Connections {
     const name = hasOwnLogin(own) || withSystemLogin(own) ? undefined : findSystemContext(own)
     if (!this.options.change) return name
 
-    // A change is only made as the user that was asked for.
+    // A command that changes something never switches to another user by itself.
     this.unusedSystemContext = name
     return undefined
   }

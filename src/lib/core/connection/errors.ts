@@ -72,8 +72,8 @@ export const lostError = ({server, problem, hint, exitCode}: ConnectionFailure):
  * least.
  */
 export function connectionError(failures: ConnectionFailure[]): CliError {
-  const rank = ({exitCode}: ConnectionFailure) =>
-    [Auth, Unreachable, Timeout].indexOf(exitCode as 4)
+  const order: number[] = [Auth, Unreachable, Timeout]
+  const rank = ({exitCode}: ConnectionFailure) => order.indexOf(exitCode)
   const [first] = failures.toSorted((a, b) => rank(a) - rank(b))
   const {exitCode, hint, server, problem} = first!
   const message =

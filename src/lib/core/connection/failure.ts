@@ -80,7 +80,10 @@ function suggestContext({settings}: FailedAttempt): string {
   }
 }
 
-/** Scripts have HTTPS_PROXY set for other programs, so it is not used. */
+/**
+ * Connections ignore HTTPS_PROXY, because scripts often set it for other programs. So a hint names
+ * the flag.
+ */
 function suggestProxy({stage, settings}: FailedAttempt): string {
   const name = ['HTTPS_PROXY', 'https_proxy'].find((variable) => process.env[variable])
   const isUnreached = ['resolve', 'connect', 'info', 'websocket'].includes(stage)
@@ -110,7 +113,7 @@ function explain(attempt: FailedAttempt): Explanation {
 
   const {code = '', message} = rootCause(error)
   if (code === 'ECONNREFUSED') {
-    // A server with JetStream serves this command and the next one, whichever they are.
+    // Always suggest a server with JetStream, because the user's next command may need it.
     const port = server.port === 4222 ? '' : ` --port ${server.port}`
     return [
       'connection refused',

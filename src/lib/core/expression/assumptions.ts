@@ -6,8 +6,8 @@ import {findSimilar, suggestSimilar} from './suggest.ts'
 import {findNumber, isNil, listEntries, listKeys, readField, toText, unwrap} from './values.ts'
 
 /**
- * What an expression assumes about a value, and only the data can confirm. A typing error is never
- * confirmed.
+ * Something that an expression assumes about a value, such as the name of a field, and that only
+ * the data can confirm. If no message confirms it, it is probably a typing error.
  */
 export type Assumption = {
   /** The value; undefined for the scope itself. */

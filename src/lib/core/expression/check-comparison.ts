@@ -82,7 +82,8 @@ export function assumeComparable(
   const values = constants.map(readConstant).filter((value) => !isNil(value))
   if (values.length === 0 || !hasKind(field.type, 'any')) return
 
-  // One of the types is enough in `paid == true or paid == "true"`.
+  // A field can be compared with several types, as in `paid == true or paid == "true"`. It is
+  // enough if the data has one of them.
   const path = formatPath(context, field.tree)
   const earlier = context.assumptions.find(
     (one) =>

@@ -85,7 +85,7 @@ const hasField = (type: ValueType | undefined, name: string): boolean =>
 const findParent = (root: ValueType, name: string): string | undefined =>
   listFields(root).find((field) => hasField(findFieldType(root, field), name))
 
-/** A name is often a field whose object was left out. */
+/** An unknown name is often a field without its parent: `messages` for `state.messages`. */
 function suggestName({root, lists}: CheckContext, name: string): string | undefined {
   const list = lists.at(-1)
   if (list && hasField(findEntryType(list.type), name)) return `did you mean .${name}?`

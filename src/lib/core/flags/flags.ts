@@ -207,8 +207,8 @@ export const force = withFacts(boolean({char: 'f', summary: 'Skip the confirmati
 export const dryRunFlag = (summary: string) => withFacts(boolean({summary}), {isNoSetting: true})
 
 /**
- * A flag `force` that overrides a refusal, such as that to replace a file. --yes does not stand for
- * it.
+ * A flag `force` that overrides a refusal, such as that to replace a file. Unlike with a prompt,
+ * --yes is no alias of this flag.
  */
 export const override = (summary: string) => boolean({char: 'f', summary})
 

@@ -4,7 +4,7 @@ import {CliError} from '../base/errors.ts'
 
 /** How long (ms) an interrupted command may take to drain. */
 const GRACE_MS = 900
-/** The time (ms) after that for its last words, and for closing its connections. */
+/** The time (ms) after that for printing its error, and for closing its connections. */
 const CLOSE_MS = 50
 /**
  * `timeout` and service managers signal the process and its group. A second signal within this time

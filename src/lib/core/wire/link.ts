@@ -6,7 +6,10 @@ import {Window} from './window.ts'
 export const SMALL_BYTES = 4 * 1024
 /** In bytes per millisecond: 128 kbit/s. Slower links need a longer timeout for large messages. */
 export const MIN_RATE = 16
-/** During an upload, PINGs show progress: one follows the data of this time, or these bytes. */
+/**
+ * During an upload, PINGs show progress. One is sent after as much data as the link carries in this
+ * time, or after a minimum number of bytes.
+ */
 const PING_MS = 10
 const MIN_PING_BYTES = 64 * 1024
 /** During a download, PINGs show whether the link is slow. */

@@ -27,7 +27,8 @@ export function hasBacklogGrown(intervals: LatencyIntervals, least: number): boo
 
   const parts = split(samples, total, Math.min(PARTS, total)).map(summarize)
   const length = samples.at(-1)!.due - samples[0]!.due
-  // Of two parts, a pause usually affects only one.
+  // Compare the first and the last third of the run. In each, take the quicker part, because a
+  // short pause usually slows down only one.
   const third = Math.ceil(parts.length / 3)
   const early = findQuickest(parts.slice(0, third))
   const late = findQuickest(parts.slice(-third))

@@ -46,7 +46,7 @@ export type GroupReport = {
   clients: ClientReport[]
   load: ClientLoad
   latencies?: LatencyIntervals
-  /** That of the first client, unless it is the one of the options. */
+  /** The server of the first client, if that is not the server in the group's options. */
   server?: BenchServerFacts
 }
 
@@ -122,7 +122,8 @@ function describeLatency({kind, way}: BenchmarkPlan, role: ClientRole): string {
 }
 
 /**
- * A client that waits for its server until the time is up may have no failed or open message.
+ * Fails if a client is disconnected at the end of a run. Nothing else may show that: while it
+ * waited to reconnect, it sent no message that could fail.
  *
  * @throws CliError if it could not send messages that were due
  */

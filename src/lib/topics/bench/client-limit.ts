@@ -56,7 +56,8 @@ export function findClientLimit(
   const rate = run.wanted_rate ?? plan.rate
   if (!rate || !isBehind(run, rate)) return undefined
 
-  // A client that waits for exact times is busy while it keeps up, but idle while the server is late.
+  // A client spins while it waits for the exact time of its next message, so it looks busy even if
+  // it keeps up. It is idle only while it waits for the server.
   const {utilization} = run.client_load
   const missed = 1 - countOnce(run) / run.seconds / rate
   if (utilization >= CPU_BOUND && 1 - utilization < missed / 2) {

@@ -28,11 +28,17 @@ const MIN_WINDOW_BYTES = 16 * 1024
 const MAX_WINDOW_BYTES = 16 * 1024 * 1024
 /** In bytes per millisecond: 1 Mbit/s. The clients assume that they share at least this. */
 const ASSUMED_RATE = 125
-/** The data of this time, and of a few round trips, keeps a link busy until the end of a run. */
+/**
+ * To keep a link busy until the end of a run, the data for this time and for a few round trips may
+ * be in flight.
+ */
 const RESERVE_MS = 200
 /** After this many round trips of a run, the speed of the link is known. */
 const START_ROUND_TRIPS = 5
-/** A schedule needs the data of a round trip in flight, and a consumer asks again at half of it. */
+/**
+ * How many round trips of data must be in flight to keep a rate. A consumer needs more than a
+ * publisher, because it requests more only after half has arrived.
+ */
 const SCHEDULED_ROUND_TRIPS = {upload: 1.5, download: 3}
 /** 100 Mbit/s. A rate far above what the link carries must not keep it busy long after the run. */
 const MAX_START_RATE = 12_500

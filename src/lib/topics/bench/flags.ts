@@ -100,7 +100,10 @@ export const assert = assertFlag(
   'Exit with 10 unless this is true, for example "p99 < 20ms" (repeatable); see `bench compare`',
 )
 
-/** Kinds that cannot search have it too, in order to name the kind to use. */
+/**
+ * Benchmarks that cannot search also have --find-rate, hidden, so that their error can name the
+ * benchmark to use.
+ */
 export const findRateFlags = (hidden: boolean) => ({
   'find-rate': Flags.boolean({
     hidden,

@@ -55,7 +55,7 @@ export async function startHere(
     parts.map((members) => ThreadGroup.start({...options, members, settings, receiving}, events)),
   )
 
-  // One after the other, and when no thread is busy starting.
+  // Do this for one group after the other, and only now that no thread is busy starting.
   try {
     for (const group of groups) await group.alignClock()
   } catch (error) {

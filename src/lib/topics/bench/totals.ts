@@ -110,7 +110,10 @@ export function combineRun(
   }
 }
 
-/** Only the kinds that can search count their latencies from when a message was due. */
+/**
+ * Needs latencies that count from when a message was due. Only benchmarks that support --find-rate
+ * measure those.
+ */
 function checkBacklog({kind, rate}: BenchmarkPlan, reports: GroupReport[]): boolean | undefined {
   const {searchedWith, fillsBatches} = kinds[kind]
   const parts = reports.map(({latencies}) => latencies)

@@ -132,7 +132,7 @@ export abstract class ContextCommand extends ContextBaseCommand {
       return mergeSettings(copied ?? existing, given, givenSettings(flags, {}))
     }
 
-    // The question comes before the lock, for which other commands would wait.
+    // Ask before taking the lock. Otherwise other commands would wait for the user's answer.
     const title = copied ? `the copy "${name}"` : `context "${name}"`
     const before = readIfSaved(name)
     let merged = merge(before)

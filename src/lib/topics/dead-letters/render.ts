@@ -1,5 +1,5 @@
 import {dateTime, localTime, number} from '../../core/output/human.ts'
-import {renderTable} from '../../core/output/layout/table.ts'
+import {renderTable, type TableOptions} from '../../core/output/layout/table.ts'
 import type {Span} from '../../core/output/sanitize.ts'
 import type {Letter} from './letters.ts'
 import type {LetterSummary} from './record.ts'
@@ -13,6 +13,7 @@ export const renderLetter = (letter: Letter, problem = ''): string => {
   return `Dead letter ${id} of ${stream} > ${consumer}, ${localTime(given_up)} (${facts})${problem && `: ${problem}`}`
 }
 
+const TITLE = 'Dead Letters'
 const WIDE = ['ID', 'Given Up', 'Stream', 'Consumer', 'Sequence', 'Subject', 'Deliveries', 'Reason']
 const NARROW = ['ID', 'Given Up', 'Stream', 'Consumer', 'Subject', 'Reason']
 
@@ -22,7 +23,7 @@ function formatShortTime(time: string): string {
   return dateTime(new Date()).startsWith(date) ? timeOfDay : date
 }
 
-/** If the table is too wide, the subject and the reason are the last to be shortened. */
+/** A narrow terminal first loses the date and the frame, and only then parts of the texts. */
 export function renderLetters(letters: LetterSummary[]): Span {
   const toRows = (head: string[], formatTime: (time: string) => string) =>
     letters.map((letter) => {
@@ -39,8 +40,10 @@ export function renderLetters(letters: LetterSummary[]): Span {
       return head.map((title) => cells[title]!)
     })
 
+  const renderNarrow = (options: TableOptions) =>
+    renderTable(TITLE, NARROW, toRows(NARROW, formatShortTime), options)
   const shorten = ['Stream', 'Consumer', 'Reason', 'Subject']
-  return renderTable('Dead Letters', WIDE, toRows(WIDE, localTime), {
-    narrower: () => renderTable('Dead Letters', NARROW, toRows(NARROW, formatShortTime), {shorten}),
+  return renderTable(TITLE, WIDE, toRows(WIDE, localTime), {
+    narrower: () => renderNarrow({narrower: () => renderNarrow({plain: true, shorten})}),
   })
 }

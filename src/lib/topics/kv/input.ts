@@ -40,7 +40,8 @@ export async function readValue(bucket: Bucket, args: Arguments, warn: (text: st
 }
 
 function describeUnlikelyInput({name}: Bucket, {key, value}: Arguments, size: number) {
-  // Neither /dev/null nor a terminal is the output of a failed program, or the input of a loop.
+  // The warnings are about a program that failed before the pipe, and about a loop that shares
+  // stdin. Neither applies if stdin is /dev/null or a terminal.
   if ((value === '' || followsGoClient()) && fstatSync(0).isCharacterDevice()) return undefined
 
   const forEmpty = "'' < /dev/null for an empty value"

@@ -250,8 +250,8 @@ function findBoolean(
 }
 
 /**
- * The variable cannot unlock a context. Unknown values count as on, so that a typo does not allow
- * changes.
+ * The variable can make a command read-only, but cannot make a read-only context writable. Unknown
+ * values count as on, so that a typo does not allow changes.
  */
 function findReadOnly(
   {NATS_READ_ONLY: value = ''}: NodeJS.ProcessEnv,

@@ -45,8 +45,8 @@ export function connectionVariables(settings: Settings): Variables {
     if ('env' in setting) variables[setting.env] = value
   }
 
-  // As variables, the logins that lost would have the same precedence as the one that is used. A user
-  // without a password would be read as a token.
+  // Pass on only the login that is used. As variables, the overruled ones would have the same
+  // precedence. A user without a password would be read as a token.
   const {pair, key} = chooseLoginMethod(settings)
   if (!pair) variables.NATS_USER = undefined
   if (!pair && settings.user) variables.NATS_PASSWORD = undefined

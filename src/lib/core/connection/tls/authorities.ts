@@ -57,8 +57,9 @@ function readSystemAuthorities(stored: string[]): Trust {
 
   if (authorities.length === 0 && stored.length === 0) return {}
 
-  // A list replaces the authorities of the runtime, which are the only public ones on a system
-  // without such a file. Windows fetches most of its own when they are first needed.
+  // Passing any authorities turns off those of the runtime. So add these if the system has no file
+  // of public ones. The store of Windows is not enough: it downloads most authorities only when
+  // they are first needed.
   if (!system) authorities.push(...process.getBuiltinModule('node:tls').rootCertificates)
   // A store also has intermediate authorities that are only trusted through their roots.
   return stored.length > 0 ? {ca: [...authorities, ...stored]} : trustFiles(authorities)

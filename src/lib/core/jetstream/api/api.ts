@@ -166,7 +166,8 @@ export class JetStreamApi {
     if (!this.isForeign || !hasNoResponders(error)) return isDenied(error)
     if (readDomain(this.prefix) === undefined) return true
 
-    // An import can have the prefix of a domain, but a domain can also be unreachable.
+    // With a prefix such as `$JS.hub.API`, "no responders" can mean a subject that is not imported,
+    // or a domain that is unreachable. It is the former if that prefix has answered before.
     const isOptional = this.need === 'optional' || this.need === 'safetyCheck'
     return isOptional && this.permissions.hasAnswered(this.prefix)
   }
@@ -343,6 +344,7 @@ const MISSING = new Set<number>([ErrorCode.ClusterPeerNotMember, ErrorCode.Seque
 
 /** Hints that are right for every cause and command. `explain.ts` has the others. */
 const HINTS: Record<number, string> = {
+  [ErrorCode.ConsumerMaxDeliverBackoff]: 'raise --max-deliver, or lower --backoff-steps',
   [ErrorCode.ClusterNotAvail]:
     'the cluster, stream or consumer has no leader; an election needs most of its servers',
   [ErrorCode.NotEnabledForAccount]:

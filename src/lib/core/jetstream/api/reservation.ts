@@ -11,8 +11,9 @@ const readReplicas = (config?: Placed): number => config?.num_replicas || 1
  * the account do not tell, because they count each stream once.
  *
  * @param streams all of the account, including this one if it exists
- * @param rule some versions count too few replicas. They may accept a `mild` size, and certainly an
- *   `accepted` one. With a `strict` size, all replicas really fit into the account.
+ * @param rule how to treat servers that count too few replicas. `mild` gives the largest size that
+ *   such a server may accept, `accepted` one that it certainly accepts, and `strict` one with which
+ *   all replicas really fit into the account.
  */
 export function findReservable(
   account: AccountInfo,
@@ -40,7 +41,8 @@ export function findReservable(
     return Math.max(0, strict)
   }
 
-  // Server 2.10 counts other streams with the replicas of this one, and what this one adds once.
+  // Server 2.10 multiplies the sizes of all other streams by the replicas of this stream. It counts
+  // the growth of this stream only once.
   const before = streams.find(({name}) => name === config.name)
   const old = findFree(() => count(config)) - readSize(before) * (count(before) - 1)
   const later = serverHas(version, 'mayCountOtherReplicas') ? findFree(count) : old

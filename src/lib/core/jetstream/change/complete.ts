@@ -21,7 +21,9 @@ const MIB = 1024 * 1024
 
 export type Chosen = Pick<StreamConfig, 'max_bytes' | 'num_replicas'>
 
-/** Reads the account once, and counts each stream for the following ones. */
+/**
+ * Reads the account once. The storage that it gives to one stream is no longer free for later ones.
+ */
 export class AccountDefaults {
   private readonly api: JetStreamApi
   private reading: Promise<AccountInfo | undefined> | undefined
@@ -57,7 +59,8 @@ export class AccountDefaults {
     const account = isOpen ? await this.readAccount() : undefined
     const chosen: Chosen = {}
     if (account && open.includes('num_replicas') && lacksTier(account, config)) {
-      // The most replicas that are not more than wanted, or else the fewest.
+      // Of the account's tiers, take the largest that does not exceed the wanted replicas, or else
+      // the smallest.
       const counts = listTiers(account).map(([name]) => Number(name.slice(1)))
       const fewer = counts.filter((count) => count < Number(config.num_replicas))
       chosen.num_replicas = fewer.length > 0 ? largest(fewer) : smallest(counts)
@@ -92,7 +95,10 @@ export class AccountDefaults {
     return greatest(size > 0 && size < allowed ? size : allowed, stored)
   }
 
-  /** @param enough if that many bytes are certainly free, the result may be too low */
+  /**
+   * @param enough the caller needs no more bytes than this. If they are certainly free, the streams
+   *   are not listed, and the result is only a lower bound.
+   */
   private async readFree(account: AccountInfo, config: Placed, enough: number): Promise<number> {
     const {api, planned} = this
     if (lacksTier(account, config) || findStorageLimit(account, config) === Infinity) {

@@ -211,7 +211,8 @@ export function overlay<T extends Json>(
   }
 
   for (const name of names) config[name] = before[name]
-  // `apply` allows direct gets for a file without this field, and `add` does not.
+  // For a file without this field, `apply` allows direct gets and `add` does not. Keeping the
+  // present value lets both kinds of file be used again without a difference.
   const keepsDirect = !('allow_direct' in file) && !(isWhole && followsGoClient())
   if (keepsDirect) config.allow_direct = before.allow_direct
   if (isWhole || 'metadata' in file) {

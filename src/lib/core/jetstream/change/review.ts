@@ -30,7 +30,10 @@ export type Plan = {
   forecast: Forecast
 }
 
-/** The result of `add` and `copy`. `isNew` is only false if it is known to have existed. */
+/**
+ * The result of `add` and `copy`. `isNew` is true unless the stream or consumer is known to have
+ * existed.
+ */
 export type Added<Info> = {info: Info; isNew: boolean; isChanged?: boolean}
 
 /** @param title `Stream ORDERS` */

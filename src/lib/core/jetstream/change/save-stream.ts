@@ -56,7 +56,8 @@ export async function addStream(
     if (given.bucket) throw new Exit(ExitCode.Done, {dry_run: true})
   }
 
-  // Otherwise a refusal of the server shows that a value must be chosen.
+  // Read the account first only if necessary. Otherwise we try the creation, and choose a size or
+  // replicas after the server has refused it.
   const needsAccount = !existing && (isDry || (size > 0 && given.open?.includes('max_bytes')))
   const defaults = new AccountDefaults(isDry ? api.asOptional : api)
   const config = needsAccount ? await defaults.complete(given) : given.config
@@ -79,8 +80,9 @@ export async function addStream(
 }
 
 /**
- * Only a new stream with a mirror or sources can delete something. Others are looked for if the
- * user is told whether they existed: servers claim to have created a stream in both cases.
+ * Looks the stream up only where that is worth a round trip. A new stream with a mirror or sources
+ * can delete messages, so that must be known first. And the response to a creation does not show
+ * whether the stream existed, so look if we report that to the user.
  */
 function findExisting(api: JetStreamApi, config: StreamConfig, isDry = false, isReported = false) {
   const find = (api: JetStreamApi) => ifFound(streamInfo(api, config.name))
@@ -151,8 +153,9 @@ export async function editStream(
 }
 
 /**
- * The changes that are sent even if the server is expected to replace them: it may accept or refuse
- * them. Generated files have zero values for all that is not set, so these name nothing.
+ * The settings that the user has changed. They are sent even if we expect the server to ignore
+ * them, because it may accept or refuse them. Zero values in a file are left out: generated files
+ * have them for every setting that is not set.
  */
 function pickNamed(before: StreamConfig, wanted: StreamConfig, isFromFile: boolean): Json {
   const isNamed = ([field, value]: [string, unknown]) =>

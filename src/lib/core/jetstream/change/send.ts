@@ -32,7 +32,8 @@ import {formatTitle, getFields, type OpenField, type WantedStream} from './wante
 /**
  * Creates a stream. An existing one with the same configuration is left unchanged.
  *
- * @returns `isExisting` only if a refusal has shown that
+ * @returns `isExisting` is true only if the server has refused the request because the stream
+ *   exists
  * @throws CliError if the server is too old for the configuration, or (8) if the name is in use
  */
 export async function createStream(
@@ -115,7 +116,8 @@ async function findSame(
   error: unknown,
   isIncomplete: boolean,
 ): Promise<StreamInfo | undefined> {
-  // Server 2.9 takes the same sources for others, and clusters before 2.15 may not respond.
+  // If a stream with sources is created again, server 2.9 wrongly reports another configuration,
+  // and clusters before 2.15 may not respond.
   const hasSources = !isZero(wanted.config.sources)
   const isUnanswered = hasSources && describeError(error).exitCode === ExitCode.Timeout
   if (!isIncomplete && !isUnanswered && !hasErrorCode(error, ErrorCode.StreamNameExist)) {

@@ -17,18 +17,27 @@ export type WantedStream = {
   open?: OpenField[]
   /** Set if the user knows the stream as a bucket. */
   bucket?: BucketKind
-  /** Whether nobody chose the defaults, so that a note lists them if the stream is new. */
+  /**
+   * Whether defaults are used without --defaults or a prompt. A note then lists them if the stream
+   * is new.
+   */
   assumesDefaults?: boolean
 }
 
 export type WantedConsumer = {
   stream: string
   config: ConsumerConfig
-  /** The fields that the user gave. Answers do not count, because prompts offer the defaults. */
+  /**
+   * The fields that the user gave. Answers to prompts do not count, because the user may only have
+   * accepted a default.
+   */
   named?: string[]
   /** The times that were given as durations, which mean another time in each run. */
   relative?: ('opt_start_time' | 'pause_until')[]
-  /** Whether nobody chose the defaults, so that they must not change an existing consumer. */
+  /**
+   * Whether defaults are used without --defaults or a prompt. They must then not change an existing
+   * consumer.
+   */
   assumesDefaults?: boolean
 }
 

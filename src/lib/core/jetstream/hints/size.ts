@@ -125,7 +125,7 @@ export async function explainSize(failure: Failure): Promise<string | undefined>
 
   const least = Math.max(stored, current + 1)
   if (wanted === 0 && largest >= least) {
-    // What a stream reserves is lost to the others, so this is never all that is left.
+    // Never suggest all of the free storage: other streams cannot use what this one reserves.
     const modest = Math.min(DEFAULT_MAX_BYTES, perStream, reservable / 2)
     const size = Math.floor(modest > least ? modest : Math.min(2 * least, (least + largest) / 2))
     const example = suggestValue(failure, 'max_bytes', formatSize(size, least + 1), size)
@@ -154,7 +154,10 @@ function explainUnknown(failure: Failure, isShort: boolean, wanted: number): str
   return `the account or the server has too little storage left: ${remedy}; ${SEE_LIMITS}`
 }
 
-/** The reservations of the account leave enough, so it is the stored data, or the server. */
+/**
+ * Explains a refusal although the size limits of the other streams leave enough room. The cause is
+ * then the stored data, or a limit of the server.
+ */
 function explainUsage(failure: Failure, config: StreamConfig, {account, stored}: Room): string {
   const storage = config.storage ?? 'file'
   const unused = findUnused(account, config) / (config.num_replicas || 1)

@@ -53,8 +53,9 @@ type Plan = {
   /** Whether the consumer decides where the end is, because the leader may not be asked. */
   trustsConsumer: boolean
   /**
-   * Whether a pull consumer may replace a push consumer on a slow link, whether one has replaced
-   * it, whether this user may not send pull requests, or may not answer flow control.
+   * Whether a pull consumer replaces the push consumer on a slow link. `push`: never. `may pull`:
+   * if necessary. `pulls`: it has. `denied`: this user may not send pull requests. `must pull`:
+   * this user may not answer flow control.
    */
   fallback: 'push' | 'may pull' | 'pulls' | 'denied' | 'must pull'
 }
@@ -130,7 +131,10 @@ export async function readWithConsumers(session: ReadSession, slice: Slice, rece
   }
 }
 
-/** Without a limit of bytes, a run of large messages may have been too much for the server. */
+/**
+ * Requests fewer messages after a loss. Requests for the last message of each subject have no limit
+ * in bytes, so many large messages may have made the server drop the connection.
+ */
 function reduceBatch(plan: Plan): void {
   const isUnlimited = 'lastPerSubject' in plan.start && plan.mode === 'pull'
   if (isUnlimited) plan.batch = Math.min(plan.batch, Math.max(MIN_BATCH, plan.batch >> 2))
@@ -290,7 +294,7 @@ class Attempt implements OrderedReader {
       return this.end({kind: 'again'})
     }
 
-    // These starts would mean another message the next time.
+    // Remember the position: for a later consumer, "new" and "last" would mean another message.
     if ('new' in plan.start || ('last' in plan.start && isUnused)) {
       plan.start = {sequence: plus(after, 1)}
     }

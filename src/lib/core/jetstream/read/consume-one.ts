@@ -40,7 +40,8 @@ async function pull(
   stream: string,
   consumer: string,
 ): Promise<DirectMessage> {
-  // The message keeps its own subject, by which the shared inbox would not find the request.
+  // The request needs its own subscription. The message arrives with its original subject, so the
+  // shared inbox of nats.js could not match it to the request.
   const message = await connection.request(
     `${prefix}.CONSUMER.MSG.NEXT.${stream}.${consumer}`,
     '',

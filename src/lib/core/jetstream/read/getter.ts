@@ -117,8 +117,9 @@ export class Getter {
   }
 
   /**
-   * Confirms a "not found", which does not say whether a mirror has sent it. The message after or
-   * before the missing one does, and only the stream itself reports its state.
+   * Confirms a "not found", which may have come from a mirror that is behind. That response does
+   * not name its sender. So get the message after or before the missing one, which does, or the
+   * state, which only the stream itself reports.
    */
   private async isMissing(query: MessageQuery, state: SequenceRange): Promise<boolean> {
     const {api, stream} = this.source

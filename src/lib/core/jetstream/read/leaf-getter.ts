@@ -118,7 +118,10 @@ export class LeafGetter {
     return isNewer || !fitsResponse(api, Number(state.bytes) * growth)
   }
 
-  /** Whether the headers of a direct get could be too much. Otherwise that is the cheapest way. */
+  /**
+   * Whether messages may be so close to `max_payload` that the headers of a direct get exceed it.
+   * If not, a direct get is the cheapest way to read one.
+   */
   private get hasLargeMessages(): boolean {
     const {bytes = 0, messages = 0} = this.state ?? {}
     return !fitsResponse(this.api, (FEW_MESSAGES * Number(bytes)) / Math.max(1, Number(messages)))
@@ -143,7 +146,10 @@ export class LeafGetter {
     return found ?? this.consume(query)
   }
 
-  /** A direct get that is not repeated. If its headers were too much, a consumer gets the message. */
+  /**
+   * A direct get that is not repeated. If the response is lost, perhaps because its added headers
+   * exceeded `max_payload`, a consumer gets the message.
+   */
   private async getOnce(api: JetStreamApi, query: MessageQuery): Promise<Found> {
     try {
       return {message: await getDirect(api, this.stream, query, {canRepeat: false})}

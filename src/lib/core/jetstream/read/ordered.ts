@@ -55,7 +55,10 @@ const SINGLES = 100
 const KEEP_BEATS = 2
 /** How long to wait for the creation of a consumer before removing it. */
 const RELEASE_MS = 300
-/** How long the first message waits for the response to the creation, which knows more. */
+/**
+ * How long the first message is held back for the response to the creation, which has more details
+ * about the consumer.
+ */
 const RESPONSE_MS = 100
 const NO_RESPONDERS = 503
 
@@ -94,7 +97,10 @@ export class OrderedConsumer {
   /** What has arrived before `start`. */
   private early: Frame[] | undefined = []
   private created: Promise<CreatedConsumer> | undefined
-  /** Resolves with what the first message says, if the response to the creation is behind it. */
+  /**
+   * Resolves if messages arrive long before the response to the creation. The consumer's details
+   * are then taken from the first message.
+   */
   private readonly overtaken = deferred<CreatedConsumer>()
   private requests: PullRequests | undefined
 

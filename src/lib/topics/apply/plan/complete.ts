@@ -28,7 +28,8 @@ export async function completeStreams(
     const {config: given} = stream
     const before = existing.get(name)?.config
     const isOpen = (field: OpenField) => given?.[field] === null || (!given?.[field] && !before)
-    // Files of `--output` and `info --json` have -1, although nobody chose it.
+    // A size of -1 counts as not given, because `--output` and `info --json` write it for every
+    // stream without a limit.
     const isUnlimited = given?.max_bytes === -1 && before?.max_bytes !== -1
     const open = (['max_bytes', 'num_replicas'] as const).filter(
       (field) => isOpen(field) || (field === 'max_bytes' && isUnlimited),
@@ -38,7 +39,8 @@ export async function completeStreams(
     const config = {...before, ...given, name}
     const chosen = await defaults.choose({config, open})
     if (!before) describeChosen({config}, chosen).forEach(warn)
-    // A share of the free storage would be another one in each run.
+    // Keep the present size. A share of the free storage would differ in each run, so that `apply`
+    // would always find a change.
     const own = before?.max_bytes ?? 0
     if (own > 0 && chosen.max_bytes && (isUnlimited || chosen.max_bytes < DEFAULT_MAX_BYTES)) {
       chosen.max_bytes = isUnlimited ? own : least(own, DEFAULT_MAX_BYTES)

@@ -10,7 +10,7 @@ import {SourcePositions} from './sources.ts'
 /** Why a server deletes a message after it has restored it. */
 export type DropReason = 'max_age' | 'ttl' | 'failed' | 'no_interest'
 
-/** Finds out from the entries of an archive what a server will make of them. */
+/** Finds out which messages and consumers of an archive a server will keep after a restore. */
 export class RestoredContents {
   /** The state in the archive. */
   state: StreamState | undefined

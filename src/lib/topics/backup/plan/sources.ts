@@ -16,7 +16,10 @@ type Copy = {sequence: Integer; time: number}
 /** Finds out from the messages of a backup how far each source was copied. */
 export class SourcePositions {
   private readonly copies = new Map<string, Copy>()
-  /** Whether a server before 2.15 has copied messages, after which servers continue by themselves. */
+  /**
+   * Whether a server before 2.15 has copied some of the messages. These lack the identity of the
+   * origin, so the server continues after them without our help.
+   */
   hasOld = false
 
   add({headers, time}: ArchivedMessage): void {

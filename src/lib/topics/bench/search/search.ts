@@ -69,7 +69,10 @@ class Search {
     return this.latest.find(({step}) => !step.passed)
   }
 
-  /** Short steps can hide a backlog that grows slowly. If a long one has failed, they do not count. */
+  /**
+   * The highest rate below `upper` that has passed. If `upper` failed in a long step, only long
+   * steps count: short ones can hide a backlog that grows slowly.
+   */
   private get lower(): Tried | undefined {
     const {rate = Infinity, length = 1} = this.upper ?? {}
     return this.latest.findLast((one) => one.rate < rate && one.length >= length)
@@ -92,7 +95,8 @@ class Search {
     const isNarrow = this.above(lower) >= upper.rate
     if (this.hasFailedAgain(upper)) return isNarrow ? confirmation : this.narrow(lower, upper)
 
-    // What has disturbed one step may have disturbed the steps before it, too.
+    // If a rate has failed and now passes, something has disturbed the system. The upper bound may
+    // have failed for the same reason, so try that again before narrowing down.
     const last = tried.at(-1)!
     const wasDisturbed = last.step.passed && this.listFailures(last.rate).length > 0
     if (!isNarrow && !wasDisturbed) return this.narrow(lower, upper)
@@ -173,7 +177,10 @@ class Search {
     return {min: Math.min(lower.rate, ...rates), max: Math.max(lower.rate, ...rates)}
   }
 
-  /** If twice the rate was hardly slower, then pauses have broken the assertion, and not the rate. */
+  /**
+   * Lists much higher rates whose latency was about the same as that of `upper`. If there are some,
+   * pauses of the system have broken the assertion, and not the rate.
+   */
   private listEquallySlow(lower: Tried): number[] {
     const {upper} = this
     if (!upper || !isOnlySlow(upper)) return []

@@ -23,7 +23,7 @@ import {type Found, searchRate} from './search.ts'
 
 /** What a stream stores for a message besides its body, at most: subject, headers and record. */
 const OVERHEAD_BYTES = 256
-/** A lower rate does not help against these, unless one has worked. */
+/** These errors end the search if no step has passed yet, because a lower rate would not help. */
 const FATAL: number[] = [
   ExitCode.Auth,
   ExitCode.NoResponders,

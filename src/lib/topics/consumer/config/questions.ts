@@ -63,8 +63,9 @@ const choosesFlow = (options: ConsumerOptions) => isPush(options) && options.ack
 const choices = <T extends string>(...values: T[]) => values.map((value) => ({name: value, value}))
 
 /**
- * All questions. Each offers the value that results. The order is that of the Go client, except for
- * --max-deliver, which depends on the backoff.
+ * All questions. Each offers as its default the value that the consumer would get without an
+ * answer. The order is that of the Go client, except for --max-deliver, which depends on the
+ * backoff.
  */
 const QUESTIONS: Question[] = [
   {option: 'target', when: ({pull}) => !pull && shouldAsk('optional'), ask: askTarget},

@@ -2,11 +2,10 @@ import {largest} from '../../../core/base/integers.ts'
 import type {ConsumerConfig, ConsumerInfo} from '../../../core/jetstream/api/consumers.ts'
 import {countRedeliveries} from '../../../core/jetstream/health/consumer.ts'
 import type {Answer} from './answer.ts'
+import {ROUTE_MS, UnseenAnswers} from './unseen.ts'
 
 /** Limits the memory. Beyond it, the older half of the open deliveries is forgotten. */
 const MAX_OPEN = 100_000
-/** In a cluster, an answer can reach the consumer this much (ms) earlier or later than us. */
-const ROUTE_MS = 1000
 
 /** The state of a consumer at some time between the request and its response. */
 export type Snapshot = {info: ConsumerInfo; requested: number; received: number}
@@ -40,9 +39,6 @@ export const listWaits = ({backoff, ack_wait: wait = 0}: ConsumerConfig): number
 export const needsAnswers = ({ack_policy: policy}: ConsumerConfig): boolean =>
   policy === 'explicit' || policy === 'all'
 
-/** When the server last processed an acknowledgement, by its own clock; 0 if it has not. */
-const readLastAck = ({info}: Snapshot): number => Date.parse(info.ack_floor?.last_active ?? '') || 0
-
 /**
  * Matches the answers of workers with the deliveries of a consumer.
  *
@@ -65,9 +61,10 @@ export class Deliveries {
   private snapshot: Snapshot
   private lastAtSnapshot = 0
   private waits: number[]
-  private lastAck = Number.NEGATIVE_INFINITY
-  /** When the server first reported an acknowledgement that we had not seen. */
-  private unseenAck: number | undefined
+  /** The highest consumer sequence at the first snapshot. */
+  private first: number | undefined
+  private hasOverflowed = false
+  private readonly unseen = new UnseenAnswers()
 
   constructor(first: Snapshot) {
     this.snapshot = first
@@ -88,101 +85,106 @@ export class Deliveries {
     this.earlier = undefined
   }
 
-  /** Returns how late the answer is, if it is. */
-  addAnswer(answer: Answer, now: number): Lateness | undefined {
+  /** @returns `isRepeated` if its delivery was answered before, and how late it is */
+  addAnswer(answer: Answer, now: number): {isRepeated: boolean; late?: Lateness} {
     const {type, consumer_sequence: sequence, deliveries} = answer
-    const isFinal = type === 'ack' || type === 'term'
-    if (isFinal) this.noteAck(now)
-
+    this.unseen.addAnswer(now)
     this.addDeliveries(sequence, now)
+
     const own = this.open.get(sequence) ?? this.findEarlier(sequence)
-    const late = own && this.judge(own, deliveries)
+    if (!own) return {isRepeated: !this.hasOverflowed}
+
+    const late = this.judge(own, deliveries)
     if (type === 'progress') {
-      if (!own) return undefined
       const earliest = this.clock
       this.open.set(sequence, {earliest, latest: now, deliveries, late, state: 'waiting'})
-      return late
+      return {isRepeated: false, late}
     }
 
     this.open.delete(sequence)
-    const coversOthers = isFinal && this.snapshot.info.config.ack_policy === 'all'
+    const coversOthers = type !== 'nak' && this.snapshot.info.config.ack_policy === 'all'
     const lateForOthers = coversOthers ? this.cover(sequence) : undefined
-    return late ?? lateForOthers
+    return {isRepeated: false, late: late ?? lateForOthers}
   }
 
   /** Returns the number of deliveries that have become overdue. */
   addSnapshot(snapshot: Snapshot): number {
     const previous = this.snapshot
-    const {config, cluster, delivered, ack_floor: floor} = snapshot.info
+    const {config, delivered, ack_floor: floor} = snapshot.info
     const last = Number(delivered?.consumer_seq ?? 0)
-    this.waits = listWaits(config)
-
-    // An election can lose deliveries and answers.
-    if (cluster?.leader !== previous.info.cluster?.leader) this.forget()
-
-    if (last < this.lastAtSnapshot) {
-      // The consumer was reset, and its sequences begin again.
+    const isReset = last < this.lastAtSnapshot
+    if (isReset) {
       this.forget()
-      this.last = 0
-    } else if (this.earlier) {
-      this.addDeliveries(last, snapshot.received)
-      const hasNewAck = readLastAck(snapshot) > readLastAck(previous)
-      if (hasNewAck && this.lastAck < previous.requested - ROUTE_MS) {
-        this.unseenAck ??= snapshot.received
-      }
-    } else {
-      this.last = Math.max(this.last, last)
+      this.last = last
+    }
+
+    const isFirst = !this.earlier
+    this.addDeliveries(last, snapshot.received)
+    if (isFirst && !isReset) {
+      this.first ??= this.last
       this.covered = Number(floor?.consumer_seq ?? 0)
       this.earlier = {floor: this.covered, last: this.last, time: snapshot.received}
     }
 
     this.snapshot = snapshot
     this.lastAtSnapshot = this.last
+    this.waits = listWaits(config)
     if (this.open.size >= MAX_OPEN) this.forgetOlderHalf()
+
     // The answers from before the previous snapshot have had time to arrive.
-    return this.markEnded(previous) + this.markOverdue()
+    const overdue = this.markEnded(previous) + this.markOverdue()
+    const [oldest] = this.open.values()
+    const age = this.clock - (oldest?.latest ?? Infinity)
+    this.unseen.addSnapshot(snapshot, isFirst, age > largest(this.waits) + ROUTE_MS)
+    return overdue
+  }
+
+  /** Whether the server has processed answers that we have certainly missed. */
+  get hasMissedAnswers(): boolean {
+    return this.unseen.exist
   }
 
   /**
-   * Counts the open deliveries. Those that a slow worker may still answer are neither `unanswered`
-   * nor a reason for `hasUnseenAnswers`.
+   * Counts the open deliveries. A slow worker may still answer those that are overdue, so they are
+   * only `unanswered` if some are much older than the slowest answer.
    */
-  countOpen(): {open: number; unanswered: number; hasUnseenAnswers: boolean} {
-    let unanswered = 0
-    let hasUnseenAnswers = this.clock - (this.unseenAck ?? Infinity) > ROUTE_MS
-    for (const {state, latest} of this.open.values()) {
-      const age = this.clock - latest
-      if (age <= 2 * this.slowest) continue
-      if (state === 'overdue') unanswered++
-      if (state === 'settled' && age > ROUTE_MS) hasUnseenAnswers = true
-    }
-    return {open: this.open.size, unanswered, hasUnseenAnswers}
-  }
+  countOpen(): {open: number; overdue: number; unanswered: number; hasUnseenAnswers: boolean} {
+    const all = [...this.open.values()]
+    const overdue = all.filter(({state}) => state === 'overdue')
+    const isOld = ({latest}: OpenDelivery) => this.clock - latest > 2 * this.slowest
+    const isMissed = (one: OpenDelivery) =>
+      one.state === 'settled' && isOld(one) && this.clock - one.latest > ROUTE_MS
 
-  private noteAck(now: number): void {
-    this.lastAck = now
-    if (this.unseenAck !== undefined && now - this.unseenAck < ROUTE_MS) this.unseenAck = undefined
+    // A late acknowledgement also settles the redelivery of its message.
+    const hasLateAnswers = this.slowest > Math.min(...this.waits)
+    return {
+      open: all.length,
+      overdue: overdue.length,
+      unanswered: overdue.some(isOld) ? overdue.length : 0,
+      hasUnseenAnswers: this.hasMissedAnswers || (!hasLateAnswers && all.some(isMissed)),
+    }
   }
 
   /** Notes that the deliveries up to this consumer sequence have been made. */
   private addDeliveries(last: number, now: number): void {
     const previous = this.last
     this.last = Math.max(previous, last)
+    if (this.first !== undefined) this.count += this.last - previous
     if (!this.earlier) return
 
-    this.count += this.last - previous
     const room = needsAnswers(this.snapshot.info.config) ? MAX_OPEN - this.open.size : 0
+    this.hasOverflowed ||= last - previous > room
     for (let sequence = Math.max(previous, last - room) + 1; sequence <= last; sequence++) {
       this.open.set(sequence, {earliest: this.clock, latest: now, state: 'waiting'})
     }
   }
 
-  /** A delivery from before the first snapshot is counted when its first answer arrives. */
   private findEarlier(sequence: number): OpenDelivery | undefined {
     const {earlier} = this
     if (earlier && sequence > earlier.last) return undefined
 
-    this.count++
+    // A delivery from before the first snapshot is counted when its first answer arrives.
+    if (sequence <= (this.first ?? Infinity)) this.count++
     const isKnown = earlier && sequence > earlier.floor
     return {earliest: -Infinity, latest: isKnown ? earlier.time : Infinity, state: 'waiting'}
   }
@@ -252,6 +254,7 @@ export class Deliveries {
   }
 
   private forgetOlderHalf(): void {
+    this.hasOverflowed = true
     for (const sequence of this.open.keys()) {
       if (this.open.size <= MAX_OPEN / 2) return
       this.open.delete(sequence)

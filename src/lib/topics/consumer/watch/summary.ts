@@ -25,7 +25,7 @@ export type WatchSummary = {
   late: number
   /** Deliveries without an answer so far; at most 100,000. */
   open: number
-  /** Of the open deliveries, the ones that have outlasted their ack wait. */
+  /** Of the open deliveries, those beyond their ack wait; 0 if slow workers may still answer all. */
   unanswered: number
   /** The reasons for redeliveries that were seen, the most frequent first. */
   causes: Cause[]
@@ -71,7 +71,9 @@ export type Observation = {
   elapsed: number
   deliveries: number
   answers: AnswerCounts
+  hasSeenAnswer: boolean
   open: number
+  overdue: number
   unanswered: number
   notVisible: string | undefined
   isDeleted: boolean
@@ -112,11 +114,11 @@ const ADVICE: Record<Cause, (seen: Observation) => {evidence: string; action: st
   late({info, answers}) {
     const wait = formatNanoseconds(toNanoseconds(roundUp(2 * answers.slowest)))
     const longerWait = info.config.backoff?.length
-      ? `raise the delays of the backoff to ${wait}`
-      : shellLine`nats consumer edit ${info.stream_name} ${info.name} --wait ${wait}`
+      ? `or raise the backoff to ${wait}`
+      : shellLine`or: nats consumer edit ${info.stream_name} ${info.name} --wait ${wait}`
     return {
       evidence: 'Workers answer after the ack wait, so messages are processed twice.',
-      action: `Fetch fewer messages at a time, report progress, or: ${longerWait}`,
+      action: `Fetch fewer messages at a time, report progress, ${longerWait}`,
     }
   },
   rejected({info, answers}) {
@@ -124,13 +126,16 @@ const ADVICE: Record<Cause, (seen: Observation) => {evidence: string; action: st
     const get = shellLine`nats stream get ${info.stream_name} ${sequences.at(-1)!}`
     return {
       evidence: `Workers reject messages, most recently #${sequences.join(', #')}.`,
-      action: `Read the log of the workers, and show such a message: ${get}`,
+      action: `Read the workers' log, and show such a message: ${get}`,
     }
   },
-  unanswered: ({unanswered}) => ({
-    evidence: `${countDeliveries(unanswered)} got no answer within the ack wait, nor since.`,
-    action: 'Check whether a worker crashes, forgets to acknowledge, or may not publish to $JS.ACK',
-  }),
+  unanswered({unanswered, hasSeenAnswer}) {
+    const doubt = hasSeenAnswer ? '' : ' Workers in another account may answer unseen.'
+    return {
+      evidence: `${countDeliveries(unanswered)} got no answer.${doubt}`,
+      action: 'Check whether a worker crashes, forgets to acknowledge, or lacks permission',
+    }
+  },
 }
 
 /** Rounds milliseconds up to a wait that a person would choose. */
@@ -154,7 +159,7 @@ export function renderSummary(summary: WatchSummary, observation: Observation): 
 }
 
 /** `120 deliveries in 60s: 71 acknowledged, 40 of them late; 3 rejected; 46 open` */
-function describeCounts({deliveries, elapsed, answers, open}: Observation): string {
+function describeCounts({deliveries, elapsed, answers, open, overdue}: Observation): string {
   const names = {ack: 'acknowledged', nak: 'rejected', term: 'terminated'}
   const parts = (['ack', 'nak', 'term'] as const)
     .filter((type) => answers.all[type] > 0)
@@ -162,13 +167,14 @@ function describeCounts({deliveries, elapsed, answers, open}: Observation): stri
       const late = answers.late[type] > 0 ? `, ${number(answers.late[type])} of them late` : ''
       return `${number(answers.all[type])} ${names[type]}${late}`
     })
-  if (open > 0) parts.push(`${number(open)} open`)
+  const ofThem = overdue > 0 ? `, ${number(overdue)} of them overdue` : ''
+  if (open > 0) parts.push(`${number(open)} open${ofThem}`)
 
   const total = `${countDeliveries(deliveries)} in ${formatLowerBound(elapsed)}`
   return parts.length > 0 ? `${total}: ${parts.join('; ')}` : total
 }
 
-function describeNoCause({info, deliveries, open}: Observation): string {
+function describeNoCause({info, deliveries, hasSeenAnswer}: Observation): string {
   if (!needsAnswers(info.config)) {
     return `The ack policy is ${info.config.ack_policy}, so workers do not answer.`
   }
@@ -179,7 +185,7 @@ function describeNoCause({info, deliveries, open}: Observation): string {
     return `No worker has answered or received anything. Unacknowledged from before: ${messages}.`
   }
   if (deliveries === 0) return 'Nothing was delivered.'
-  return deliveries > open
+  return hasSeenAnswer
     ? 'No late, rejected or unanswered delivery was seen.'
     : 'No worker has answered yet. Watch for longer than the ack wait.'
 }

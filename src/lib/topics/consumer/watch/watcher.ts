@@ -16,12 +16,18 @@ const MIN_INTERVAL_MS = 100
 const MAX_INTERVAL_MS = 500
 
 const NOT_VISIBLE = {
-  interrupted: 'Some answers of workers were not visible, because the watch was interrupted',
+  interrupted:
+    'Answers were not visible during a reconnect or an election. The deliveries of that time were not judged',
   unseen:
-    'Some answers of workers are not visible here: the server has processed more than have arrived',
+    'Some answers are not visible here, so missing ones prove nothing. Workers may be in another account or behind a leaf node, or the stream has deleted their messages',
   remote:
     'No answer of a worker was visible. Watch from the account and the servers of the workers',
 }
+
+/** Old clusters report slightly different times of creation after an election. */
+const isReplaced = (before: ConsumerInfo, now: ConsumerInfo): boolean =>
+  Date.parse(now.created) > Date.parse(before.created) + 1000 &&
+  (now.delivered?.consumer_seq ?? 0) <= (before.delivered?.consumer_seq ?? 0)
 
 type Options = {
   output: OutputStream
@@ -103,9 +109,9 @@ export class ConsumerWatcher implements Recipient {
     const answer = readAnswer(frame)
     if (!answer) return
 
-    const late = this.deliveries.addAnswer(answer, performance.now())
+    const {isRepeated, late} = this.deliveries.addAnswer(answer, performance.now())
     this.hasSeenAnswer = true
-    this.answers.add(answer, late)
+    if (!isRepeated) this.answers.add(answer, late)
     this.options.printer.answer(answer, late)
   }
 
@@ -135,9 +141,11 @@ export class ConsumerWatcher implements Recipient {
   }
 
   private async takeSnapshot(stop: AbortSignal): Promise<void> {
+    const before = this.info
     const requested = performance.now()
+    let info: ConsumerInfo
     try {
-      this.info = await consumerInfo(this.api.until(stop), this.info.stream_name, this.info.name)
+      info = await consumerInfo(this.api.until(stop), before.stream_name, before.name)
     } catch (error) {
       if (stop.aborted || isDenied(error)) throw error
       this.isDeleted = isNotFound(error)
@@ -145,17 +153,21 @@ export class ConsumerWatcher implements Recipient {
       return
     }
 
-    const received = performance.now()
-    const overdue = this.deliveries.addSnapshot({info: this.info, requested, received})
-    const {hasUnseenAnswers} = this.deliveries.countOpen()
-    if (hasUnseenAnswers) this.warnOnce(NOT_VISIBLE.unseen)
-    if (overdue > 0 && !hasUnseenAnswers && !this.describeDoubt()) {
+    this.isDeleted = isReplaced(before, info)
+    if (this.isDeleted) return
+
+    // An election can lose deliveries and answers.
+    if (info.cluster?.leader !== before.cluster?.leader) this.interrupt()
+    this.info = info
+    const overdue = this.deliveries.addSnapshot({info, requested, received: performance.now()})
+    if (this.deliveries.hasMissedAnswers) this.warnOnce(NOT_VISIBLE.unseen)
+    if (overdue > 0 && !this.deliveries.countOpen().hasUnseenAnswers && !this.describeDoubt()) {
       this.options.printer.overdue(overdue)
       this.options.output.commit()
     }
   }
 
-  /** The connection is lost, or the state of the consumer cannot be read. */
+  /** The connection or the leader is lost, or the state of the consumer cannot be read. */
   private interrupt(error?: unknown): void {
     this.deliveries.forget()
     this.wasInterrupted = true
@@ -176,14 +188,16 @@ export class ConsumerWatcher implements Recipient {
   }
 
   private observe(): Observation {
-    const {open, unanswered, hasUnseenAnswers} = this.deliveries.countOpen()
+    const {open, overdue, unanswered, hasUnseenAnswers} = this.deliveries.countOpen()
     const reason = this.describeDoubt() ?? (hasUnseenAnswers ? NOT_VISIBLE.unseen : undefined)
     return {
       info: this.info,
       elapsed: performance.now() - this.started,
       deliveries: this.deliveries.count,
       answers: this.answers,
+      hasSeenAnswer: this.hasSeenAnswer,
       open,
+      overdue: reason ? 0 : overdue,
       // The deliveries from before an interruption are forgotten, and later ones can be judged.
       unanswered: reason ? 0 : unanswered,
       notVisible: reason ?? (this.wasInterrupted ? NOT_VISIBLE.interrupted : undefined),

@@ -6,7 +6,8 @@ import {command, type Rule, rule} from './setup.ts'
 /**
  * Finds problems in the present state.
  *
- * @param action what to do outside; without it, `advice/` names the fixes
+ * @param action what the user has to do, if no command can fix the problem; otherwise `advice/`
+ *   names the commands
  */
 const stateRule = (
   check: HealthProblem['check'],
