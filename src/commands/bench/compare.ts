@@ -67,10 +67,8 @@ export default class BenchCompare extends NatsCommand {
       )
     }
 
-    const warnings = [
-      ...listUnmatched(groups, files),
-      ...groups.flatMap((group) => listComparisonWarnings(group, isSingle)),
-    ]
+    const ofGroups = new Set(groups.flatMap((group) => listComparisonWarnings(group, isSingle)))
+    const warnings = [...listUnmatched(groups, files), ...ofGroups]
     for (const warning of warnings) this.warn(warning)
     this.logBeside(reports, () => renderComparison(files))
     const checked = checkAll(groups, assertions)

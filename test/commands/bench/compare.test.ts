@@ -282,4 +282,26 @@ describe('a sweep', () => {
     expect(stderr).toContain('size=128B: js pub async is missing in b.json')
     expect(code).toBe(10)
   })
+
+  test('keeps its rows at 80 columns with long file names, and marks doubtful rates', async () => {
+    const [before, after] = ['results-before-the-upgrade.json', 'results-after-the-upgrade.json']
+    const unsteady = sweep(2e7).map((result) => ({...result, unsteady: {min: 1, max: 2}}))
+    const cwd = folderWith({[before]: sweep(2e7), [after]: unsteady})
+    const {stdout} = await nats.shownInTerminal(['bench', 'compare', before, after], {
+      cwd,
+      cols: 80,
+    })
+    expect(stdout).toMatch(/│ +3 │ 16384B │ +1,220 │ +~1,220 │/)
+    expect(stdout).toContain('~ the system was unsteady')
+  })
+
+  test('asserts the highest rate only for searches, not for the load beside them', async () => {
+    const load = (stage: string) => ({...requests([100]), name: `${stage}: load`})
+    const cwd = folderWith({
+      'beside.json': [...sweep(2e7), load('sizing replicas=1 size=128B')],
+      'apart.json': [...sweep(2e7), load('other')],
+    })
+    const check = (file: string) => nats(`bench compare ${file} --assert highest_rate>=10`, {cwd})
+    expect([(await check('beside.json')).code, (await check('apart.json')).code]).toEqual([0, 10])
+  })
 })

@@ -98,15 +98,20 @@ const IGNORED_FIELDS = new Set([
  */
 export function listComparisonWarnings({entries}: ResultGroup, withinFile: boolean): string[] {
   const [first, ...others] = entries
+  const outdated = entries.flatMap(({file, result}) =>
+    listOutdated(result).map((warning) => `${file}: ${warning}`),
+  )
   const own = entries.flatMap(({label, result}) =>
     [
-      ...listOutdated(result),
       ...(result.incomplete ? ['the benchmark is incomplete'] : []),
       ...(result.agents ?? []).flatMap(({host, lost}) =>
         lost ? [`the agent ${host} was lost`] : [],
       ),
       ...result.warnings,
-    ].map((warning) => `${label}: ${warning}`),
+    ].map((warning) => {
+      const row = !withinFile && isSwept(result) ? `, ${result.name}` : ''
+      return `${label}${row}: ${warning}`
+    }),
   )
 
   const between = others.flatMap(({label, result}) => {
@@ -127,7 +132,7 @@ export function listComparisonWarnings({entries}: ResultGroup, withinFile: boole
         : []),
     ]
   })
-  return [...between, ...listLeaderWarnings(entries), ...own]
+  return [...between, ...listLeaderWarnings(entries), ...outdated, ...own]
 }
 
 /** Names the jobs of plans that are not in all files, so that nothing compares or checks them. */

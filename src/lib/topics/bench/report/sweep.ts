@@ -1,7 +1,9 @@
 // The results of a sweep as a table with one row for each combination, for the terminal and HTML.
+
 import {renderTable} from '../../../core/output/layout/table.ts'
 import {join, styled, type Text} from '../../../core/output/sanitize.ts'
 import type {BenchmarkResult} from '../result.ts'
+import {LIMITS} from '../search/render.ts'
 import {FAILURES, type FigureName, figure, formatCell, summarizeFigure} from './figures.ts'
 
 /** A stage of a plan that was repeated with several values. */
@@ -37,12 +39,12 @@ export function listSweeps(files: BenchmarkResult[][]): Sweep[] {
   return [...stages].map(([stage, rows]) => ({stage, rows: [...rows.values()]}))
 }
 
-/** The swept fields, and the job if that differs otherwise. */
+/** The fields that tell the rows apart. The name of the job counts as one. */
 export function listFields({rows}: Sweep): string[] {
   const fields = new Set(rows.flatMap(({values}) => [...values.keys()]))
   fields.delete(JOB)
-  const jobs = new Set(rows.map(({values}) => values.get(JOB)))
-  return jobs.size > 1 ? [...fields, JOB] : [...fields]
+  const differs = (field: string) => new Set(rows.map(({values}) => values.get(field))).size > 1
+  return rows.length > 1 ? [...fields, JOB].filter(differs) : [...fields]
 }
 
 export const listResults = ({rows}: Sweep): BenchmarkResult[] =>
@@ -61,6 +63,17 @@ const formatRate = (result?: BenchmarkResult) =>
 function formatLimit({limit, unsteady, incomplete}: BenchmarkResult): string {
   if (incomplete) return 'incomplete'
   return `${limit?.by ?? ''}${unsteady ? ', unsteady' : ''}`
+}
+
+const MARKS = {
+  '≥': 'the search ended before a rate had failed',
+  '~': 'the system was unsteady, or the benchmark is incomplete',
+}
+
+/** For compared sweeps, which have no column for the limit. */
+function markDoubt(result: BenchmarkResult | undefined): keyof typeof MARKS | '' {
+  if (result?.unsteady || result?.incomplete) return '~'
+  return result?.limit?.by === 'ceiling' ? '≥' : ''
 }
 
 /** Describes how a result differs from that of the first file. */
@@ -97,7 +110,7 @@ function listComparedColumns(files: string[], compare: Compare, figures: FigureN
   const rates = files.flatMap((file, i): Column[] => {
     const ratio = ({0: first, [i]: other}: SweepRow['results']) =>
       first && other ? compare(first, other) : ''
-    const rate: Column = [file, (results) => formatRate(results[i])]
+    const rate: Column = [file, (results) => markDoubt(results[i]) + formatRate(results[i])]
     return i === 0 ? [rate] : [rate, ['Ratio', ratio]]
   })
   const others = figures
@@ -114,17 +127,35 @@ function listComparedColumns(files: string[], compare: Compare, figures: FigureN
 /** What the rates mean, and what to do about a limit of the client. */
 export function listSweepNotes(sweep: Sweep): string[] {
   const results = listResults(sweep)
-  const notes = results.flatMap(({plan, limit}) => [
-    ...(plan.findRate
-      ? [`Highest rates${plan.assertions ? ` with ${plan.assertions.join(', ')}` : ''}`]
-      : []),
-    ...(limit?.by === 'client' ? [`Limited by the client: ${limit.reason}`] : []),
-  ])
-  return [...new Set(notes)]
+  const isCompared = sweep.rows.some((row) => row.results.length > 1)
+  const notes = new Set<string>()
+  for (const {plan} of results.filter(({plan}) => plan.findRate)) {
+    const condition = plan.assertions?.join(', ') ?? 'no growing backlog'
+    notes.add(`Highest rates with ${condition}`)
+  }
+  for (const result of results) {
+    const {limit} = result
+    const mark = isCompared && markDoubt(result)
+    if (mark) notes.add(`${mark} ${MARKS[mark]}`)
+    if (limit?.by === 'client') notes.add(`Limited by the client: ${limit.reason}`)
+    if (limit?.by === 'system' && !isCompared) notes.add(`system: ${LIMITS.system}`)
+  }
+  return [...notes]
 }
 
 export function renderSweep(sweep: Sweep, compared?: Parameters<typeof toSweepTable>[1]): Text {
   const {head, rows} = toSweepTable(sweep, compared)
-  const table = renderTable(sweep.stage, head, rows, {drop: ['P50', 'P99']})
+  const drop = ['P50', 'P99']
+  const narrower = () => {
+    // Long file names move from the head to the title.
+    const numbers = new Map(compared?.files.map((file, i) => [file, `File ${i + 1}`]))
+    const legend = [...numbers].map(([file, number]) => `${number}: ${file}`)
+    const shortHead = head.map((cell) => numbers.get(cell) ?? cell)
+    return renderTable([sweep.stage, ...legend].join(', '), shortHead, rows, {
+      drop,
+      right: [...numbers.values()],
+    })
+  }
+  const table = renderTable(sweep.stage, head, rows, {narrower, right: compared?.files})
   return join([table, ...listSweepNotes(sweep).map((note) => styled`${note}`)], '\n')
 }

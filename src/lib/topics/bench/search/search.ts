@@ -172,6 +172,8 @@ class Search {
           .flatMap(({rate}) => [failed.rate, rate]),
       )
     if (upper && upper.rate >= CONTRADICTION * lower.rate) rates.push(upper.rate)
+    // Buffers let short steps pass above the capacity, but hardly at twice that rate.
+    rates.push(...passed.map(({rate}) => rate).filter((rate) => rate >= 2 * lower.rate))
     rates.push(...this.listEquallySlow(lower))
     if (rates.length === 0) return undefined
     return {min: Math.min(lower.rate, ...rates), max: Math.max(lower.rate, ...rates)}
