@@ -68,3 +68,13 @@ test('a first rate skips those at which batches fill too slowly', async () => {
   const {rate} = await search((wanted) => wanted >= 25_000 && wanted <= 80_000, {first: 50_000})
   expect(rate / 80_000).toBeGreaterThan(0.95)
 })
+
+test('a capacity that falls to a third during the confirmation is unsteady', async () => {
+  let hasFallen = false
+  const {rate, unsteady} = await search((wanted, length) => {
+    hasFallen ||= length > 1
+    return wanted <= (hasFallen ? 150 : 450)
+  })
+  expect(rate).toBeLessThanOrEqual(150)
+  expect(unsteady?.max).toBeGreaterThan(400)
+})

@@ -45,12 +45,14 @@ export const editableFlags = {
         }),
         {translate: refuseDelays},
       ),
-      'backoff-steps': count({summary: 'Number of steps of a linear backoff'}),
+      'backoff-steps': count({
+        summary: 'Number of steps of a linear backoff; by default fewer than a low --max-deliver',
+      }),
       'backoff-min': nanoseconds({summary: 'Shortest delay of a linear backoff'}),
       'backoff-max': nanoseconds({summary: 'Longest delay of a linear backoff'}),
     },
     {
-      'backoff-steps': '10, or one less than a lower --max-deliver',
+      'backoff-steps': '10',
       'backoff-min': '1m',
       'backoff-max': '20m',
     },
