@@ -3,6 +3,7 @@ import {spawnSync} from 'node:child_process'
 import {mkdtempSync, readdirSync, readFileSync, realpathSync, rmSync, writeFileSync} from 'node:fs'
 import {tmpdir} from 'node:os'
 import {dirname, join, resolve} from 'node:path'
+import {setTimeout} from 'node:timers/promises'
 
 const root = join(import.meta.dirname, '..', '..')
 const records = mkdtempSync(join(tmpdir(), 'nats-coverage-'))
@@ -42,10 +43,12 @@ function removeCopiedMaps() {
   }
 }
 
-function measure() {
+async function measure() {
   makeSourcesAbsolute()
   const tests = ['run', ...process.argv.slice(2)]
   const status = run('node_modules/vitest/vitest.mjs', tests, {COVERAGE_RECORDS: records})
+  // The processes of the tests save their records when they notice that vitest has ended.
+  await setTimeout(5000)
   removeCopiedMaps()
   const report = run('node_modules/c8/bin/c8.js', [
     'report',
@@ -60,6 +63,6 @@ function measure() {
   return status || report
 }
 
-process.exitCode = run('scripts/build/build.mjs', [], {SOURCE_MAPS: '1'}) || measure()
+process.exitCode = run('scripts/build/build.mjs', [], {SOURCE_MAPS: '1'}) || (await measure())
 rmSync(records, {recursive: true})
 run('scripts/build/build.mjs', [])

@@ -72,7 +72,8 @@ class PooledProcess {
     return {
       kill: (signal) => {
         this.wasSignalled = true
-        this.child.kill(signal)
+        if (signal === 'SIGKILL' && job.env.NODE_V8_COVERAGE) this.killAfterCoverage()
+        else this.child.kill(signal)
       },
     }
   }
@@ -108,6 +109,14 @@ class PooledProcess {
     // Remove the one that has been idle longest, such as a terminal of an unusual size.
     const [oldest] = idle
     if (idle.size > IDLE) oldest!.stop()
+  }
+
+  /** The process kills itself, after it has saved the coverage of its earlier commands. */
+  private killAfterCoverage(): void {
+    if (!this.child.connected) return
+    // After a disconnect, Node does not emit `close`.
+    this.child.once('exit', (code, signal) => this.listener?.end(code, signal))
+    this.stop()
   }
 
   private stop(): void {
