@@ -73,7 +73,7 @@ const MEANINGS: Record<keyof typeof ExitCode, string> = {
   NoResponders: 'no responders',
   Conflict: 'conflict: already exists, or a wrong last sequence or revision',
   Partial: 'partial failure',
-  Different: 'a dry run, diff or comparison found a difference',
+  Different: 'a dry run or diff found a difference, or an assertion failed',
 }
 const INTERRUPTED = "interrupted before completion: 128 + the signal's number"
 

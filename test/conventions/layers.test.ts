@@ -41,6 +41,7 @@ const TOPIC_IMPORTS: {[topic: string]: string[]} = {
   bench: ['consumer', 'kv', 'object', 'publish', 'service'],
   bucket: ['apply'],
   browse: ['consumer', 'dead-letters', 'diagnosis', 'kv', 'object', 'server', 'service', 'stream'],
+  consumer: ['subscribe'],
   'dead-letters': ['stream'],
   diagnosis: ['account', 'kv', 'object'],
   events: ['subscribe'],

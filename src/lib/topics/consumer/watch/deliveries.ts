@@ -1,14 +1,11 @@
-import {largest} from '../../../core/base/integers.ts'
-import type {ConsumerConfig, ConsumerInfo} from '../../../core/jetstream/api/consumers.ts'
+import {largest, smallest} from '../../../core/base/integers.ts'
+import type {ConsumerConfig} from '../../../core/jetstream/api/consumers.ts'
 import {countRedeliveries} from '../../../core/jetstream/health/consumer.ts'
 import type {Answer} from './answer.ts'
-import {ROUTE_MS, UnseenAnswers} from './unseen.ts'
+import {ROUTE_MS, type Snapshot, UnseenAnswers} from './unseen.ts'
 
 /** Limits the memory. Beyond it, the older half of the open deliveries is forgotten. */
 const MAX_OPEN = 100_000
-
-/** The state of a consumer at some time between the request and its response. */
-export type Snapshot = {info: ConsumerInfo; requested: number; received: number}
 
 /** An answer after the ack wait. Both are in milliseconds; `after` is a lower bound. */
 export type Lateness = {after: number; wait: number}
@@ -156,7 +153,7 @@ export class Deliveries {
       one.state === 'settled' && isOld(one) && this.clock - one.latest > ROUTE_MS
 
     // A late acknowledgement also settles the redelivery of its message.
-    const hasLateAnswers = this.slowest > Math.min(...this.waits)
+    const hasLateAnswers = this.slowest > smallest(this.waits)
     return {
       open: all.length,
       overdue: overdue.length,
@@ -228,7 +225,7 @@ export class Deliveries {
         sequence <= last && state === 'waiting' && deliveries === undefined,
     )
     const excess = waiting.length - Number(info.num_ack_pending ?? 0)
-    const shortestWait = Math.min(...this.waits)
+    const shortestWait = smallest(this.waits)
 
     let overdue = 0
     for (const [i, [sequence, delivery]] of waiting.entries()) {

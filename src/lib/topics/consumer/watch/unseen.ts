@@ -1,5 +1,7 @@
-import {isPush} from '../../../core/jetstream/api/consumers.ts'
-import type {Snapshot} from './deliveries.ts'
+import {type ConsumerInfo, isPush} from '../../../core/jetstream/api/consumers.ts'
+
+/** The state of a consumer at some time between the request and its response. */
+export type Snapshot = {info: ConsumerInfo; requested: number; received: number}
 
 /** In a cluster, an answer can reach the consumer this much (ms) earlier or later than us. */
 export const ROUTE_MS = 1000
