@@ -1,4 +1,5 @@
 import {describe, expect, test} from 'vitest'
+import {startProxy} from '../../support/proxies/proxy.ts'
 import {connectTo} from '../../support/servers/client.ts'
 import {startCluster, startServer, waitForMessages} from '../../support/servers/server.ts'
 
@@ -25,6 +26,7 @@ async function startLeaf() {
   })
   await waitForMessages(hub[0]!, leaf)
   return {
+    leaf,
     nats: (line: string) => leaf.nats(`${line} --js-domain hub`),
     countDisconnects: () => leaf.log().match(/connection closed: Maximum/g)?.length ?? 0,
   }
@@ -150,6 +152,25 @@ describe('a message that is above max_payload in base64', () => {
       expect(await nats(line), line).toMatchObject({stdout, code})
     }
     expect(countDisconnects()).toBe(0)
+  })
+
+  test('is requested again if the new consumer has missed the request', async () => {
+    const {leaf} = await startLeaf()
+    await client.createStream('MISSED')
+    await client.store([{subject: 'missed.a', body: 'x'.repeat(55_000)}, {subject: 'missed.b'}])
+
+    let hasDropped = false
+    const {url} = await startProxy(leaf, (socket, upstream) => {
+      upstream.pipe(socket)
+      socket.on('data', (data) => {
+        const text = data.toString('latin1')
+        const rest = hasDropped ? text : text.replace(/PUB \S+MSG\.NEXT.* 0\r\n\r\n/, '')
+        hasDropped ||= rest !== text
+        upstream.write(rest, 'latin1')
+      })
+    })
+    const message = await leaf.nats.json(`stream get MISSED 1 --js-domain hub --server ${url}`)
+    expect([message.seq, hasDropped]).toEqual([1, true])
   })
 
   test('ends a reader that has no other way to it', async () => {

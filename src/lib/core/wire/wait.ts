@@ -151,7 +151,11 @@ export function explainIfLate<T>(
 ): Promise<T> {
   const link = getLink(nc)
   const left = Math.max(0, start + link.timeout - performance.now())
-  return work.finally(setDeadline(left + NOTICE_MS, () => link.explainDelay(reason)))
+  const explain = () => {
+    // In `nats shell`, the process outlives a command that was interrupted during the wait.
+    if (!nc.isClosed()) link.explainDelay(reason)
+  }
+  return work.finally(setDeadline(left + NOTICE_MS, explain))
 }
 
 /**

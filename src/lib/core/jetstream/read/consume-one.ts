@@ -1,7 +1,9 @@
 import {CliError} from '../../base/errors.ts'
 import {parseInteger} from '../../base/integers.ts'
+import {within} from '../../base/timer.ts'
 import {headerBlock} from '../../wire/internals.ts'
 import type {JetStreamApi} from '../api/api.ts'
+import {consumerInfo} from '../api/consumers.ts'
 import {createFrame, type DirectMessage, parseStoredTime} from './direct-message.ts'
 import {SHORT_TOKENS} from './protocol/delivery.ts'
 import type {MessageQuery} from './stored-message.ts'
@@ -27,12 +29,29 @@ export async function consumeOne(
   })
 
   try {
-    const message = pending > 0 ? await pull(api, stream, name) : undefined
+    const message = pending > 0 ? await pullUntilReceived(api, stream, name) : undefined
     const isOther = !isLast && !subject && message?.delivered.sequence !== query.seq
     return isOther ? undefined : message
   } finally {
     await removeConsumer(api, stream, name)
   }
+}
+
+/** After this time without a message, the consumer is asked whether it has got the request. */
+const CHECK_MS = 1000
+
+/**
+ * In a cluster, a request that follows the creation at once can be lost. It is repeated only if the
+ * consumer has not got it, because a second one would return the next message.
+ */
+async function pullUntilReceived(api: JetStreamApi, stream: string, consumer: string) {
+  const first = pull(api, stream, consumer)
+  const repeatIfLost = async () => {
+    const info = await consumerInfo(api.asOptional, stream, consumer).catch(() => undefined)
+    const isLost = info?.delivered?.consumer_seq === 0 && info.num_waiting === 0
+    return isLost ? pull(api, stream, consumer) : first
+  }
+  return (await within(CHECK_MS, first)) ?? Promise.race([first, repeatIfLost()])
 }
 
 async function pull(

@@ -46,7 +46,6 @@ export function endBlocked(situation: ConsumerSituation): Ways {
 export function endRedelivered(situation: ConsumerSituation): Ways {
   const {stream, consumer} = situation
   return [
-    way('shows why they are redelivered', onConsumer(situation, 'watch')),
     way('if clients reject these messages or fail on them, fix the clients'),
     mayHaveTimedOut(consumer, stream) &&
       way(
