@@ -26,10 +26,7 @@ export default class ConsumerWatch extends NatsCommand<AnswerEvent | OverdueEven
     `Prints the acknowledgements of a consumer's workers as they happen. It consumes nothing. At Ctrl+C, after --duration, or when the consumer is deleted, a summary says whether workers answer late, reject messages, or do not answer. Watch for longer than the ack wait.
 
 In a terminal, a busy consumer gets one line a second, and single lines only for what went wrong.`
-  static override examples = examples(
-    'ORDERS DISPATCH',
-    'ORDERS DISPATCH --duration 2m --json | tail -1 | jq .causes',
-  )
+  static override examples = examples('ORDERS DISPATCH', 'ORDERS DISPATCH --duration 2m --json')
   static override args = consumerArgs
   static override flags = {all, duration: positiveDuration({summary: 'Stop after this time'})}
 

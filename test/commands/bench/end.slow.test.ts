@@ -46,8 +46,8 @@ await Promise.all([
   nats.start('reply service ok', {timeout: 600_000}).waitFor('stderr', /Listening/),
 ])
 
-async function measure(kind: string, {url}: {url: string}, end: string) {
-  const words = `${kind} ${WORDS[kind]} ${end} --timeout 60s`
+async function measure(kind: string, {url}: {url: string}, end: string, own = WORDS[kind]) {
+  const words = `${kind} ${own} ${end} --timeout 60s`
   const {run, code, stderr} = await bench(nats, words, {env: {NATS_URL: url}})
   expect(code, `${kind}: ${stderr}`).toBe(0)
   return run
@@ -113,7 +113,10 @@ test.each(['--duration 1s', '--msgs 20'])(
 test('in a short run, no kind queues seconds of data', async () => {
   const link = await startSlowProxy(server, LINK_BYTES)
   const check = async (kind: string) => {
-    const {bytes} = await measure(kind, link, '--duration 200ms')
+    // The first window grows with the rate and the round trip, which is long on a busy machine.
+    // This rate still schedules 5 seconds of data.
+    const words = /^(pub|latency)$/.test(kind) ? `${kind} ${SIZE} --rate 200` : WORDS[kind]
+    const {bytes} = await measure(kind, link, '--duration 200ms', words)
     expect.soft(bytes / LINK_BYTES, kind).toBeLessThan(2)
   }
   await Promise.all(['pub', 'latency', 'js pub async', 'js get batch'].map(check))

@@ -223,7 +223,9 @@ test('browse lists dead letters, and publishes one again', async () => {
   viewer.press('/', 'dead', 'return', 'return')
   await viewer.sees(/\[Dead Letters\][\s\S]*❯ \d+ .*shown\.x/)
   viewer.press('y')
-  await viewer.sees(/dead-letters replay \d+ --store=DEAD_LETTERS\n.*Publish 1 message again/)
+  await viewer.sees(
+    /dead-letters replay \d+ --store=DEAD_LETTERS\n.*\n.*twice\n.*Publish 1 message again/,
+  )
   viewer.press('y', 'return')
   await viewer.sees(/Published 1 message again/)
   viewer.press(' ')

@@ -61,7 +61,6 @@ const COMMANDS: Record<string, Commands> = {
       `sub --stream ORDERS --durable PACKER --count ${COUNT} --raw`,
     ],
   },
-  WATCHER: {succeed: ['consumer watch ORDERS PACKER --duration 200ms']},
   READER: {
     succeed: [
       'stream get ORDERS 1',
@@ -124,6 +123,7 @@ const COMMANDS: Record<string, Commands> = {
       'server check consumer --stream OTHER --consumer PACKER',
     ],
   },
+  WATCHER: {succeed: ['consumer watch ORDERS PACKER --duration 200ms']},
 }
 
 const STREAMS = {

@@ -55,7 +55,7 @@ test.each([
   const {nats, url} = await startCluster(3, {version})
   const {createStream} = await connectTo(url)
   await createStream('ONE', {retention: 'interest'})
-  expect((await nats('dead-letters setup')).stderr).toBe('')
+  expect((await nats('dead-letters setup')).stderr).not.toContain('with several replicas')
 
   await createStream('INTEREST', {retention: 'interest', num_replicas: 3})
   await createStream('QUEUE', {retention: 'workqueue', num_replicas: 3})

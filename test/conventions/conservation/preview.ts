@@ -17,8 +17,15 @@ export async function runPreview(run: (flags: string) => Promise<Result>): Promi
 
 export const isAccepted = ({code}: Result): boolean => code === 0 || code === 10
 
-/** Whether messages arrive for a benchmark depends on other clients, and on the machine. */
-const isIdle = ({stderr}: Result): boolean => stderr.includes('error: nothing happened for')
+/**
+ * Whether messages arrive for a benchmark depends on other clients, and on the machine: a full
+ * stream can delete a message before the subscriber has read it.
+ */
+const isIdle = ({stderr}: Result): boolean =>
+  /error: (nothing happened for|\d+ acknowledged messages? lost)/.test(stderr)
+
+/** Only the system account can find out whether a cluster has a server for another replica. */
+const lacksServer = ({stderr}: Result): boolean => stderr.includes('peer remap failed (10075)')
 
 /**
  * Compares a dry run with the real one: it fails in the same way or not at all, and announces what
@@ -33,7 +40,8 @@ export function findWrongPreview(
 ): string | undefined {
   const output = `${text.stdout}${text.stderr}`
   if (text.code !== json.code) return `exits with ${text.code}, but with ${json.code} for --json`
-  if (isAccepted(text) ? real.code !== 0 && !isIdle(real) : real.code !== text.code) {
+  const isUnpredictable = isIdle(real) || (lacksServer(real) && lost === 0)
+  if (isAccepted(text) ? real.code !== 0 && !isUnpredictable : real.code !== text.code) {
     return `exits with ${text.code}, the real run with ${real.code}: ${text.stderr}${real.stderr}`
   }
   if (!isAccepted(text) && !(text.stderr.includes('error:') && json.stderr.includes('error:'))) {

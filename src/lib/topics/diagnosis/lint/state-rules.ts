@@ -125,7 +125,7 @@ export const STATE_RULES = {
     'redelivered',
     'warning',
     'Consumers that deliver messages again',
-    'Clients rejected these messages, or did not acknowledge them in time.',
+    '`nats consumer watch` shows why these messages were not acknowledged.',
   ),
   paused: withFix(
     stateRule('paused', 'warning', 'Paused consumers', 'They deliver nothing until then.'),
