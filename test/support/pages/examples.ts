@@ -43,6 +43,7 @@ const EXCEPTIONS: [RegExp, RegExp][] = [
   [/subscribe .*--command/, /nats: error: interrupted/],
   // No fourth server can take over a replica, and there is no n4.
   [/cluster evacuate/, /peer remap failed|has no server|is on all servers/],
+  [/dead-letters replay .*--dry-run/, /^(\S+ \d+ messages? reached the delivery limit.*\n)?$/],
   [/--dry-run/, /would change|^$/],
   [/browse|graph|view|consumer rm/, /terminal/],
   [/--ocsp/, /no such host|this executable cannot request/],

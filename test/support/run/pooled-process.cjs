@@ -24,9 +24,10 @@ process.on('message', async (job) => {
   const home = process.cwd()
   process.chdir(cwd)
   if (!tty.isatty(0)) {
-    // An opened file gets the lowest free descriptor: 0.
+    // An opened file gets the lowest free descriptor: 0, unless another thread of Node has just
+    // taken that for a moment.
     closeSync(0)
-    openSync(stdin)
+    for (let fd = openSync(stdin); fd !== 0; fd = openSync(stdin)) closeSync(fd)
   }
 
   const code = await isolate(() => main(words))

@@ -31,7 +31,11 @@ function connect({timeout = 1000, bytes = 0, arrival = 0, isStuck = false, isPau
   }
   const link = new Link(peer, timeout)
   link.sent = bytes
-  return {nc: {protocol: {link}} as unknown as NatsConnection, timeout, notices}
+  return {
+    nc: {protocol: {link}, isClosed: () => false} as unknown as NatsConnection,
+    timeout,
+    notices,
+  }
 }
 
 /** Waits for a response that never arrives. */
@@ -85,4 +89,11 @@ test.each([
   const {nc, notices} = connect({})
   await Promise.all([explainIfLate(nc, 'an election', delay(ms)), vi.runAllTimersAsync()])
   expect(notices).toEqual(expected)
+})
+
+test('work that outlives its connection is not explained', async () => {
+  const {nc, notices} = connect({})
+  nc.isClosed = () => true
+  await Promise.all([explainIfLate(nc, 'an election', delay(3000)), vi.runAllTimersAsync()])
+  expect(notices).toEqual([])
 })
