@@ -95,7 +95,7 @@ export abstract class BenchCommand extends NatsCommand {
     return this.progress
   }
 
-  /** Like `notice`, but whoever watches the progress gets it also with --json. */
+  /** Like `notice`, but also printed with --json if a progress bar is shown. */
   protected readonly reportProgress = (text: string): void => {
     if (this.progress) this.warn(text)
     else this.notice(text)

@@ -4,7 +4,7 @@ import {parseNanoseconds} from '../../../core/base/units.ts'
 import {Delivery} from '../../../core/jetstream/read/protocol/delivery.ts'
 import type {Frame} from '../../../core/wire/scanner.ts'
 
-/** What a worker has told the server about a delivery. */
+/** The answer of a worker to a delivery. */
 export type Answer = {
   type: 'ack' | 'nak' | 'term' | 'progress'
   /** Of the message in its stream. */
