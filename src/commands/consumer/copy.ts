@@ -1,17 +1,23 @@
 import type {GoClient} from '../../lib/core/base/compat.ts'
-import {UsageError} from '../../lib/core/base/errors.ts'
+import {CliError, ExitCode, UsageError} from '../../lib/core/base/errors.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
 import {Args, examples, lossFlags, withGroups} from '../../lib/core/flags/flags.ts'
 import {namesOfGiven} from '../../lib/core/flags/usage.ts'
-import {withErrorPrefix} from '../../lib/core/jetstream/api/api.ts'
-import {pickConsumerInfo} from '../../lib/core/jetstream/api/consumers.ts'
+import {type JetStreamApi, withErrorPrefix} from '../../lib/core/jetstream/api/api.ts'
+import {
+  type ConsumerInfo,
+  consumerInfo,
+  pickConsumerInfo,
+} from '../../lib/core/jetstream/api/consumers.ts'
 import {all} from '../../lib/core/jetstream/api/pick.ts'
 import {describeAdded} from '../../lib/core/jetstream/change/review.ts'
 import {addConsumer} from '../../lib/core/jetstream/change/save-consumer.ts'
 import {CONSUMER_FIELDS} from '../../lib/core/jetstream/config/consumer-fields.ts'
 import {withFieldNames} from '../../lib/core/jetstream/config/field-names.ts'
 import {checkConfig} from '../../lib/core/jetstream/config/fields.ts'
-import {withoutServerMetadata} from '../../lib/core/jetstream/config/metadata.ts'
+import {toCopiedConfig} from '../../lib/core/jetstream/config/metadata.ts'
+import {ifSuccessful} from '../../lib/core/jetstream/hints/failure.ts'
+import {inboxPrefix} from '../../lib/core/wire/internals.ts'
 import {buildConsumer, withName} from '../../lib/topics/consumer/config/build.ts'
 import {
   consumerFlags,
@@ -25,7 +31,7 @@ export default class ConsumerCopy extends NatsCommand {
   readonly impact = 'writes'
   static override summary = 'Copy a consumer'
   static override description =
-    'The state is not copied: the new consumer starts where its deliver policy says.'
+    'The state is not copied: the new consumer starts where its deliver policy says. For a push consumer, pass --target or --pull: otherwise its subscribers get the messages twice.'
   static override aliases = ['consumer:cp']
   static override examples = examples('ORDERS DISPATCH DISPATCH-EU --filter orders.eu')
   static override args = {
@@ -62,10 +68,13 @@ export default class ConsumerCopy extends NatsCommand {
       pickConsumerInfo(api, {stream: args.stream, consumer: args.source}, {all: flags.all}),
     )
     const config = buildConsumer(
-      withName(withoutServerMetadata(source.config), args.destination, flags.ephemeral),
+      withName(toCopiedConfig(source.config), args.destination, flags.ephemeral),
       flags,
     )
     checkConfig(config, CONSUMER_FIELDS, source.config)
+    if (config.deliver_subject && !flags.target) {
+      await this.checkTarget(api, source, config.name)
+    }
 
     const wanted = await toWantedConsumer({api, stream}, {config}, flags, namesOfGiven(raw))
     const added = await addConsumer(this.changes, api, wanted, flags)
@@ -75,5 +84,23 @@ export default class ConsumerCopy extends NatsCommand {
     const outcome = describeAdded(`Consumer ${stream} > ${info.name}`, added)
     this.changes.conclude(outcome, isChanged ? this.notice : undefined)
     return info
+  }
+
+  /** @throws CliError (8) if the copy would deliver to the inbox of a running application */
+  private async checkTarget(api: JetStreamApi, source: ConsumerInfo, copy?: string): Promise<void> {
+    const {deliver_subject: target = ''} = source.config
+    const effect = `the copy delivers to ${target}, as ${source.name} does, so its subscribers get the messages twice`
+    const hint = 'give the copy its own subject with --target, or use --pull'
+    const isInbox =
+      target.startsWith('_INBOX') || target.startsWith(`${inboxPrefix(api.connection)}.`)
+    if (!isInbox || !source.push_bound) {
+      this.warn(`WARNING: ${effect}; ${hint}`)
+      return
+    }
+
+    // Repeating an earlier copy delivers nothing.
+    const existing = copy && (await ifSuccessful(consumerInfo(api, source.stream_name, copy)))
+    if (existing && existing.config.deliver_subject === target) return
+    throw new CliError(`nothing was copied: ${effect}`, {exitCode: ExitCode.Conflict, hint})
   }
 }

@@ -67,7 +67,7 @@ An existing object is replaced atomically. If two uploads use one name at the sa
     try {
       const api = await this.jetstream()
       const chunkSize = checkChunkSize(api, flags['chunk-size'])
-      const before = await findStored(api, bucket, name)
+      const before = await findStored(api, bucket, name, {mayBeNew: true})
       const old = before?.meta && !before.meta.deleted ? {...before, meta: before.meta} : undefined
       if (old && !flags.force && shouldAsk('required')) {
         this.changes.showOnStdout(`${renderObject(old)}\n`)

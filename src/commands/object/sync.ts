@@ -1,5 +1,6 @@
 import {resolve} from 'node:path'
 import {CliError, describeError, Exit, ExitCode, UsageError} from '../../lib/core/base/errors.ts'
+import {shellLine} from '../../lib/core/base/text.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
 import {Args, examples, Flags, force, repeatable} from '../../lib/core/flags/flags.ts'
 import type {LossFlags, LossPlan} from '../../lib/core/jetstream/api/destructive/announcement.ts'
@@ -16,6 +17,7 @@ import {
   listFiles,
   planDownload,
   planUpload,
+  RefusedName,
   type SyncAction,
   type SyncPlan,
   summarize,
@@ -99,6 +101,9 @@ Symbolic links are skipped. Objects whose names lead out of the folder are not d
       } else {
         errors.push(error)
         this.warn(`${isDry ? 'Would fail' : 'Failed'}: ${what} ${name}: ${problem}`)
+        if (error instanceof RefusedName) {
+          this.warn(shellLine`To get it: nats object get --output FILE -- ${bucket} ${name}`)
+        }
       }
     }
 

@@ -9,8 +9,9 @@ import {addStream} from '../../lib/core/jetstream/change/save-stream.ts'
 import {listOpenInFile} from '../../lib/core/jetstream/change/wanted.ts'
 import {withFieldNames} from '../../lib/core/jetstream/config/field-names.ts'
 import {checkConfig} from '../../lib/core/jetstream/config/fields.ts'
-import {withoutServerMetadata} from '../../lib/core/jetstream/config/metadata.ts'
+import {toCopiedConfig} from '../../lib/core/jetstream/config/metadata.ts'
 import {STREAM_FIELDS} from '../../lib/core/jetstream/config/stream-fields.ts'
+import {listOrigins} from '../../lib/core/jetstream/loss/origins.ts'
 import {streamAdvice} from '../../lib/topics/diagnosis/lint/rules.ts'
 import {
   buildStream,
@@ -55,9 +56,20 @@ To copy a stream with its messages to another server, run \`nats backup stream S
     }
     const api = await this.jetstream()
     const source = await pickStreamInfo(api, args.source, {all: flags.all})
-    const {sealed: _, ...base} = withoutServerMetadata(source.config)
+    const {sealed: _, ...base} = toCopiedConfig(source.config)
     const config = buildStream({...base, name: args.destination}, flags)
     checkConfig(config, STREAM_FIELDS, base)
+    const origins = listOrigins(config)
+    if (origins.length > 0 && config.republish && config.republish.dest === base.republish?.dest) {
+      this.warn(
+        `WARNING: the copy also republishes to ${config.republish.dest}, so subscribers get the messages twice; give it another --republish-destination`,
+      )
+    }
+    if (origins.some((origin) => origin.consumer && listOrigins(base).includes(origin))) {
+      this.warn(
+        `WARNING: the copy reads its origin with the same consumer as ${args.source}, so both can miss messages; name another one in --source or --mirror`,
+      )
+    }
 
     const open = listOpenInFile(config, flags['max-bytes'])
     const added = await addStream(this.changes, api, {config, open}, flags)

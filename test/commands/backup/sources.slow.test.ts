@@ -1,92 +1,232 @@
 // Since 2.15, a server takes a restored origin for a new stream, and would copy it again.
+import {readFileSync, writeFileSync} from 'node:fs'
+import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
 import {temporaryFolder} from '../../support/lifetime.ts'
 import {connectTo, until} from '../../support/servers/client.ts'
-import {startServer} from '../../support/servers/server.ts'
+import {startCluster, startServer} from '../../support/servers/server.ts'
 import type {ServerVersion} from '../../support/servers/versions.ts'
 
-async function start(version: ServerVersion) {
+const ADD_ORIGIN = 'stream add ORDERS --subjects orders.* --defaults'
+
+async function start(version: ServerVersion, cwd = temporaryFolder()) {
   const server = await startServer({jetstream: true, version})
   const client = await connectTo(server.url)
-  const readLast = async () =>
-    (await server.nats('stream get ALL --last-for orders.new --raw')).stdout
+  const read = async () => (await server.nats('stream cat ALL --raw')).stdout.replaceAll('\n', '')
+  const store = (bodies: string) =>
+    client.store([...bodies].map((body) => ({subject: 'orders.new', body})))
 
-  /** Publishes one more message, and returns all that ALL has when that has arrived. */
-  const readAfter = async (body: string) => {
-    await client.store([{subject: 'orders.new', body}])
-    await until(async () => (await readLast()) === body)
-    return (await server.nats('stream cat ALL --raw')).stdout.trim().split('\n')
+  /** Publishes each letter, and returns all that ALL has when the last one has arrived. */
+  const readAfter = async (bodies: string) => {
+    await store(bodies)
+    await until(async () => (await read()).endsWith(bodies.at(-1)!))
+    return read()
   }
-  return {...server, readAfter}
+  /** Returns the warnings of command lines, which must succeed. */
+  const run = async (...lines: string[]) => {
+    const results = await server.nats.each(lines, {cwd})
+    expect(results.map(({code}) => code)).toEqual(
+      lines.map((line) => (/dry-run/.test(line) ? 10 : 0)),
+    )
+    return results.flatMap(({stderr}) => stderr.match(/WARNING.*/g) ?? []).join('\n')
+  }
+  const waitForSource = () =>
+    until(async () => (await client.api('STREAM.INFO.ALL')).sources[0].active >= 0)
+  return {...server, cwd, client, store, readAfter, run, waitForSource}
 }
 
-async function startWithBackup(version: ServerVersion, source = 'ORDERS') {
+/** A server with a backup in which ALL has copied `ab`, and an empty one. */
+async function startBoth(version: ServerVersion, flags = '--source ORDERS', next = version) {
   const server = await start(version)
-  await server.nats.each([
-    'stream add ORDERS --subjects orders.* --defaults',
-    `stream add ALL --source '${source}' --defaults`,
-  ])
-  await server.readAfter('a')
-  await server.readAfter('b')
-  const cwd = temporaryFolder()
-  expect((await server.nats('backup account . --force', {cwd})).code).toBe(0)
-  return {server, cwd}
+  await server.run(ADD_ORIGIN, `stream add ALL ${flags} --defaults`)
+  await server.readAfter('ab')
+  await server.run('backup account . --force')
+  return {server, target: await start(next, server.cwd)}
 }
 
-describe.each(['2.10', 'newest'] as const)(
-  'on server %s, no message is copied twice',
-  (version) => {
-    test.each([
-      ['ORDERS', 'backup restore account .'],
-      ['{"name": "ORDERS", "filter_subject": "orders.new"}', 'backup restore account .'],
-      ['ORDERS', 'backup restore stream ORDERS && nats backup restore stream ALL'],
-    ])('from the source %s after %s', async (source, line) => {
-      const {cwd} = await startWithBackup(version, source)
-      const target = await start(version)
-      expect((await target.nats.shell(`nats ${line}`, {cwd})).code).toBe(0)
-      expect(await target.readAfter('c')).toEqual(['a', 'b', 'c'])
-    })
+/** The same, but ALL was saved again when it had `abcd`. */
+async function startAhead(...options: Parameters<typeof startBoth>) {
+  const {server, target} = await startBoth(...options)
+  await server.readAfter('cd')
+  await server.run('backup stream ALL ALL')
+  // Later messages must be newer by more than the clocks of servers may differ.
+  const saved = Date.now()
+  await until(() => Date.now() > saved + 50)
+  return target
+}
 
-    test('if the origin has stayed, and the source is not changed', async () => {
-      const {server, cwd} = await startWithBackup(version)
-      await server.nats.each(['stream rm ALL --force', 'backup restore stream ALL'], {cwd})
-      expect(await server.readAfter('c')).toEqual(['a', 'b', 'c'])
-      expect((await server.nats.json('stream info ALL')).config.sources).toEqual([{name: 'ORDERS'}])
-    })
+const ACCOUNT = 'backup restore account .'
+const ORIGIN = 'backup restore stream ORDERS'
+const COPY = 'backup restore stream ALL'
+
+describe.each(['2.10', 'newest'] as const)('on server %s', (version) => {
+  test.each([
+    ['ORDERS', [ACCOUNT]],
+    ['{"name": "ORDERS", "filter_subject": "orders.new"}', [`${ACCOUNT} --dry-run`, ACCOUNT]],
+    ['{"name": "ORDERS", "subject_transforms": [{"src": "orders.*", "dest": "ä.$1"}]}', [ACCOUNT]],
+    ['ORDERS', [ORIGIN, COPY]],
+  ])('the source %s continues after %s, with its configuration', async (source, lines) => {
+    const {target} = await startBoth(version, `--source '${source}'`)
+    expect(await target.run(...lines, `stream add ALL --source '${source}' --defaults`)).toBe('')
+    expect(await target.readAfter('c')).toBe('abc')
+  })
+
+  test('a source continues with an origin that has stayed', async () => {
+    const {server} = await startBoth(version)
+    await server.readAfter('c')
+    expect(await server.run('stream rm ALL --force', COPY)).toBe('')
+    expect(await server.readAfter('d')).toBe('abcd')
+  })
+
+  test('a source continues at the end of an origin that was saved earlier', async () => {
+    const target = await startAhead(version)
+    expect(await target.run(ACCOUNT)).toBe('')
+    await target.waitForSource()
+    expect(await target.readAfter('efg')).toBe('abcdefg')
+  })
+
+  test('deleting older copies is no reason for a warning', async () => {
+    const {server, target} = await startBoth(version)
+    await server.run('stream purge ALL --keep 1 --force', 'backup account . --force')
+    expect(await target.run(ACCOUNT)).toBe('')
+    expect(await target.readAfter('c')).toBe('bc')
+  })
+
+  test('a mirror that is ahead gets a warning, also if its origin has caught up', async () => {
+    const target = await startAhead(version, '--mirror ORDERS')
+    const warning = 'the mirror is at sequence 4, and its origin ORDERS ended at 2'
+    expect(await target.run(`${ACCOUNT} --dry-run`, ORIGIN)).toContain(warning)
+    await target.store('efg')
+    expect(await target.run(COPY)).toContain(warning)
+  })
+
+  test('in the backup of a busy account, no copy is ahead of its origin', async () => {
+    const {server, target} = await startBoth(version)
+    await server.run('stream add SPARE --mirror ORDERS --defaults')
+    const publisher = server.nats.start('publish orders.new x --count 1000000 --sleep 1ms')
+    await until(async () => (await server.client.api('STREAM.INFO.SPARE')).state.messages > 2)
+    await server.run('backup account . --force')
+    publisher.kill('SIGINT')
+    expect(await target.run(ACCOUNT)).toBe('')
+  })
+})
+
+test('messages that an origin gets before its copy is restored are copied once', async () => {
+  const target = await startAhead('newest')
+  await target.run(ORIGIN)
+  await target.store('efg')
+  expect(await target.run(COPY)).toBe('')
+  expect(await target.readAfter('h')).toBe('abcdefgh')
+})
+
+test('an older backup cannot be changed, so the restore warns of such messages', async () => {
+  const target = await startAhead('2.10')
+  await target.run(ORIGIN)
+  await target.store('efg')
+  expect(await target.run(COPY)).toContain(
+    'may skip messages of its source ORDERS up to sequence 4',
+  )
+})
+
+test('the advice for an older backup that is ahead prevents skipped messages', async () => {
+  const target = await startAhead('2.10', '--source ORDERS', 'newest')
+  expect(await target.run(ACCOUNT)).toContain('back up the restored account, and restore that')
+  await target.run('backup account . --force', 'stream rm ALL -f', 'stream rm ORDERS -f')
+  expect(await target.run(ACCOUNT)).toBe('')
+  expect(await target.readAfter('efg')).toBe('abcdefg')
+})
+
+test('a new origin is copied from its start', async () => {
+  const {target} = await startBoth('newest')
+  await target.run(ADD_ORIGIN)
+  await target.store('xy')
+  expect(await target.run(COPY)).toBe('')
+  expect(await target.readAfter('z')).toBe('abxyz')
+})
+
+test.each(['x', 'ab', 'xyw'])(
+  'nothing of another saved origin with %s is skipped',
+  async (bodies) => {
+    const {server, target} = await startBoth('newest')
+    await server.run('stream rm ORDERS --force', ADD_ORIGIN)
+    await server.store(bodies)
+    await server.run('backup stream ORDERS ORDERS')
+    expect(await target.run(ACCOUNT)).toContain('they differ from those that were copied')
+    expect(await target.readAfter('z')).toBe(`ab${bodies}z`)
   },
 )
 
-test('removing the start sequence warns, and is safe after a new message', async () => {
-  const {cwd} = await startWithBackup('newest')
-  const target = await start('newest')
-  await target.nats('backup restore account .', {cwd})
-  await target.readAfter('c')
-  await target.nats.fails('stream edit ALL --source ORDERS -f', 0, 'loses the start sequence 3')
-  expect(await target.readAfter('d')).toEqual(['a', 'b', 'c', 'd'])
+test.each([
+  ['stream purge ALL --force', 'abc'],
+  ['stream rmm ALL 2 --force', 'abc'],
+])('after %s, the restore warns that messages come back', async (line, bodies) => {
+  const {server, target} = await startBoth('newest')
+  await server.run(line, 'stream add NEXT --source ALL --defaults', 'backup account . --force')
+  const warning = /Stream ALL: .* messages may come back. This also affects NEXT/
+  expect(await target.run(`${ACCOUNT} --dry-run`)).toMatch(warning)
+  expect(await target.run(ACCOUNT)).toMatch(warning)
+  expect(await target.readAfter('c')).toBe(bodies)
 })
 
-test('a restore warns if the copied messages are gone, and with them the position', async () => {
-  const {server} = await startWithBackup('newest')
-  const cwd = temporaryFolder()
-  await server.nats.each(['stream purge ALL --force', 'backup account . --force'], {cwd})
-  const target = await start('newest')
-  await target.nats.fails('backup restore account . --dry-run', 10, 'messages come back', {cwd})
+test('a start sequence of --config applies', async () => {
+  const {server, target} = await startBoth('newest')
+  await server.run('stream rmm ALL 2 --force', 'backup account . --force')
+  const {config} = JSON.parse(readFileSync(join(server.cwd, 'ALL', 'backup.json'), 'utf8'))
+  config.sources[0].opt_start_seq = 3
+  writeFileSync(join(server.cwd, 'changed.json'), JSON.stringify(config))
+  expect(await target.run(ORIGIN, `${COPY} --config changed.json`)).toBe('')
+  expect(await target.readAfter('c')).toBe('ac')
 })
 
 test('a restore before that of the origin warns', async () => {
-  const {cwd} = await startWithBackup('newest')
-  const target = await start('newest')
-  await target.nats.fails('backup restore stream ALL --dry-run', 10, 'restore ORDERS first', {cwd})
+  const {target} = await startBoth('newest')
+  expect(await target.run(`${COPY} --dry-run`)).toContain('restore ORDERS first')
 })
 
 test('the restore of an origin warns, and its advice prevents the second copy', async () => {
-  const {server, cwd} = await startWithBackup('newest')
-  await server.nats('stream rm ORDERS --force')
-  const {stderr} = await server.nats('backup restore stream ORDERS --dry-run', {cwd})
-  const [, advice] = /will copy its messages a second time.*first run: (.*)/.exec(stderr)!
-  expect((await server.nats.shell(`${advice} --force`)).code).toBe(0)
+  const {server} = await startBoth('newest')
+  const warning = await server.run('stream rm ORDERS --force', `${ORIGIN} --dry-run`)
+  expect(warning).toContain('back up and delete ALL first, and restore it after ORDERS')
+  expect(await server.run('backup stream ALL ALL', 'stream rm ALL -f', ORIGIN, COPY)).toBe('')
+  expect(await server.readAfter('c')).toBe('abc')
+})
 
-  const restored = await server.nats('backup restore stream ORDERS', {cwd})
-  expect(restored).toMatchObject({code: 0, stderr: expect.not.stringContaining('second time')})
-  expect(await server.readAfter('c')).toEqual(['a', 'b', 'c'])
+test('lint reports a start sequence that skips messages, and its advice copies them', async () => {
+  const server = await start('newest')
+  const lint = 'lint --check source-start --fail-on warning'
+  await server.run(ADD_ORIGIN)
+  await server.store('a')
+  await server.run(`stream add ALL --source '{"name": "ORDERS", "opt_start_seq": 3}' --defaults`)
+  const {code, stdout} = await server.nats(lint)
+  expect(stdout).toContain('at sequence 3 (opt_start_seq), but that stream ends at 1')
+  expect(code).toBe(10)
+
+  await server.store('b')
+  await server.run(lint, 'stream edit ALL --source ORDERS -f')
+  await server.restart()
+  await until(() =>
+    server.client.nc.flush().then(
+      () => true,
+      () => false,
+    ),
+  )
+  expect(await server.readAfter('c')).toBe('abc')
+})
+
+// When this fails, the server is fixed: limit `adviseOneReplica` to the versions before it.
+test('the replicas of a restored stream still differ in their time of creation', async () => {
+  const {server} = await startBoth('newest')
+  const cluster = await startCluster(3)
+  await cluster.nats.fails(`${ORIGIN} --replicas 3`, 0, '--replicas 1', {cwd: server.cwd})
+
+  const times = new Map<string, string>()
+  await until(async () => {
+    const {code, stdout} = await cluster.nats('stream info ORDERS --json')
+    const info = code === 0 ? JSON.parse(stdout) : undefined
+    if (info?.cluster.leader) times.set(info.cluster.leader, info.created)
+    const next = cluster.find(({name}) => !times.has(name))
+    if (next) await cluster.nats(`stream cluster step-down ORDERS --preferred ${next.name} --force`)
+    return !next
+  })
+  expect(new Set(times.values()).size).toBeGreaterThan(1)
 })

@@ -149,10 +149,11 @@ test('finds each problem, and its commands fix it', async () => {
   const commands = await found()
   expect([...commands.keys()]).toEqual(MISTAKES)
   // Chunks are orphans only after a day: see test/lib/topics/diagnosis/lint-streams.test.ts.
-  // Single servers are tested in server-versions.test.ts.
+  // Single servers are tested in server-versions.test.ts, and the start of sources with backups.
   // Rules about the current state are tested in test/commands/lint/scenarios/advice.slow.test.ts.
   const rules = Object.keys(RULES).filter(
-    (name) => !['orphans', 'single-server'].includes(name) && !(name in STATE_RULES),
+    (name) =>
+      !['orphans', 'single-server', 'source-start'].includes(name) && !(name in STATE_RULES),
   )
   rules.push('no-dead-letters')
   expect([...new Set(MISTAKES.map((mistake) => mistake.split(':')[0]))].sort()).toEqual(

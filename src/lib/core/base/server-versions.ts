@@ -91,6 +91,8 @@ const BEHAVIOURS = {
   searchesByTime: ['2.10.0'],
   /** In a batched direct get, `Nats-Num-Pending` leaves out the message that carries it. */
   pendingExcludesOwn: ['2.12.0'],
+  /** The ack floor of a new consumer is just before its start. Not known for 2.11 to 2.14. */
+  reportsStartAsFloor: ['2.15'],
   searchesByTimeWithGaps: ['2.15.0'],
 } as const satisfies {[name: string]: readonly [string, ...string[]]}
 

@@ -145,7 +145,7 @@ function decodeBase64(text: unknown, name: string): Buffer {
  * server would reject or drop the message, or delete a schedule. docs/reference/output.md lists them.
  */
 const FIRST_WRITE_HEADER =
-  /^Nats-(Stream-Source|Scheduler|Schedule-Next|Counter-Sources|Pin-Id|(Expected|Batch|Trace)-.*)$/i
+  /^Nmqtt-(Pub|Subject|Mapped)$|^Nats-(Stream-Source|Scheduler|Schedule-Next|Counter-Sources|Pin-Id|(Expected|Batch|Trace)-.*)$/i
 
 /** The headers for another copy of a stored message. */
 export const withoutFirstWrite = (list: HeaderList | undefined) =>

@@ -6,6 +6,8 @@ import {writeError} from './stdout.ts'
 /** Prints a line with the time on stderr. */
 export function writeWarning(text: string): void {
   const start = `${clock()} `
-  const line = text.includes('WARNING: ') ? paragraph(start, text, start.length) : start + text
-  writeError(styled`${line}\n`)
+  // Commands on their own lines are not wrapped, so that they can be copied.
+  const [prose = ''] = text.split('\n  nats ')
+  const line = text.includes('WARNING: ') ? paragraph(start, prose, start.length) : start + prose
+  writeError(styled`${line}${text.slice(prose.length)}\n`)
 }

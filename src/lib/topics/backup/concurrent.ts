@@ -2,6 +2,7 @@ import {defaultMaxListeners} from 'node:events'
 import {createLimiter} from '../../core/base/concurrent.ts'
 import {CONCURRENCY} from '../../core/base/limits.ts'
 import type {StreamInfo} from '../../core/jetstream/api/streams.ts'
+import {copiesFrom, sortByNeeds} from './order.ts'
 
 /**
  * Bytes of the streams that are backed up at the same time. A larger stream runs alone: it fills
@@ -12,7 +13,15 @@ const MAX_BYTES = 1024 * 1024
 /** Calls `write` when the output of all earlier streams is complete. */
 export type Print = (write: () => void) => void
 
-/** Starts the backups of streams in the order of their names, several at a time if they are small. */
+/**
+ * A copy is saved before its origin, so that it is not ahead after a restore. But a work queue or
+ * interest stream deletes what was copied, which would then be in neither backup.
+ */
+const mustPrecede = ({config: one}: StreamInfo, {config: other}: StreamInfo): boolean =>
+  (other.retention === 'limits' && copiesFrom(one, other)) ||
+  (one.retention !== 'limits' && copiesFrom(other, one))
+
+/** Starts the backups of streams, several at a time if they are small. */
 export function startBackups<T>(
   streams: StreamInfo[],
   save: (stream: string, print: Print) => Promise<T>,
@@ -22,17 +31,25 @@ export function startBackups<T>(
 
   const limit = createLimiter(CONCURRENCY.tasks, MAX_BYTES)
   const stopped = new AbortController()
-  const start = (info: StreamInfo) => {
+  const copies = streams.filter(({config}) => config.mirror || config.sources)
+  const listEarlier = (info: StreamInfo) =>
+    (copies.includes(info) ? streams : copies).filter((other) => mustPrecede(other, info))
+  const start = (info: StreamInfo, earlier: Promise<unknown>) => {
     const output = holdOutput()
-    const saving = limit(() => {
+    const work = () => {
       stopped.signal.throwIfAborted()
       return save(info.config.name, output.print)
-    }, estimateSize(info))
+    }
+    const saving = earlier.then(() => limit(work, estimateSize(info)))
     return {output, saving, ended: saving.catch(() => {})}
   }
 
   const sorted = streams.toSorted((a, b) => (a.config.name < b.config.name ? -1 : 1))
-  const backups = new Map(sorted.map((info) => [info.config.name, start(info)]))
+  const backups = new Map<string, ReturnType<typeof start>>()
+  for (const info of sortByNeeds(sorted, listEarlier)) {
+    const earlier = listEarlier(info).map(({config}) => backups.get(config.name)?.ended)
+    backups.set(info.config.name, start(info, Promise.all(earlier)))
+  }
 
   return {
     /** Shows the output of a backup, and returns its result. */

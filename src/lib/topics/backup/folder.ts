@@ -51,6 +51,24 @@ export type BackupDescription = {
   source?: CaptureRecord
 }
 
+/** Like `readDescription`; undefined for an invalid backup. */
+export function tryDescription(folder: string): BackupDescription | undefined {
+  try {
+    return readDescription(folder)
+  } catch {
+    return undefined
+  }
+}
+
+/** The configurations of the valid backups in a folder; none if it cannot be listed. */
+export function readSavedConfigs(folder: string): StreamConfig[] {
+  try {
+    return readdirSync(folder).flatMap((name) => tryDescription(join(folder, name))?.config ?? [])
+  } catch {
+    return []
+  }
+}
+
 /**
  * Returns the path of the archive in a folder, which has one of two names. The name does not tell
  * the format.

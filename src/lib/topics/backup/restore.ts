@@ -22,6 +22,7 @@ import {renderStreamInfo} from '../stream/info.ts'
 import {ArchiveSource} from './archive/source.ts'
 import type {BackupDescription} from './folder.ts'
 import type {RestorePlan} from './plan/plan.ts'
+import {readHeaderChanges} from './plan/sources.ts'
 import {REPLICAS_HINT} from './plan/target.ts'
 import {undoRestore} from './undo.ts'
 import {startUpload, type Upload} from './upload.ts'
@@ -85,7 +86,7 @@ export async function restoreWithProgress(api: JetStreamApi, plan: RestorePlan, 
 
 async function transfer(
   api: JetStreamApi,
-  {folder, file, backup}: RestorePlan,
+  {folder, file, backup, sources}: RestorePlan,
   source: ArchiveSource,
   {log, notice, warn, signal, progress: showProgress, announcement}: Reporter,
 ): Promise<StreamInfo> {
@@ -99,6 +100,7 @@ async function transfer(
   let progress: Progress | undefined
   const send = async () => {
     signal.throwIfAborted()
+    source.changes = await readHeaderChanges(api, sources, warn)
     const chunks = upload.chunksOf(size)
     log(`Starting restore of Stream "${name}" from file "${folder}"\n`)
     notice(`Starting restore of "${name}" from ${file.path} using ${chunks} chunks`)

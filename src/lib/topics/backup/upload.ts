@@ -164,19 +164,17 @@ export function startUpload({connection, timeout}: JetStreamApi, subject: string
       )
     })
 
-    let sent = 0
-    while (sent < source.size && !isStopped) {
+    for (let isFirst = true; !isStopped; isFirst = false) {
       const buffer = unused.pop() ?? Buffer.allocUnsafeSlow(chunkSize)
-      const chunk = await source.read(buffer, sent)
+      const chunk = await source.read(buffer)
       if (chunk.length === 0) break
 
-      await sendChunk(chunk, buffer, sent === 0)
-      sent += chunk.length
-      progress?.(sent)
+      await sendChunk(chunk, buffer, isFirst)
+      progress?.(source.position)
     }
 
     source.checkUnchanged()
-    if (sent < source.size) throw new CliError('the archive was not sent completely')
+    if (isStopped) throw new CliError('the archive was not sent completely')
     while (unacknowledged.length > 0) await nextAck()
     stop()
   }

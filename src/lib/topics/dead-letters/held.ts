@@ -92,8 +92,10 @@ export class HeldMessages {
     if (!(await this.subjects).has(subject)) return undefined
 
     const stored = await getMessage(this.api, HELD_STREAM, {last_by_subj: subject})
-    // An older one is from an earlier stream with the same name.
-    if (!stored || Date.parse(stored.time) < Date.parse(origin.created ?? '')) return undefined
+    // An older one is from an earlier stream with the same name. After a restore, the stream is
+    // newer than its letters.
+    const earliest = Math.min(Date.parse(origin.created ?? ''), Date.parse(letter.given_up))
+    if (!stored || Date.parse(stored.time) < earliest) return undefined
 
     const {headers, data} = toMessage(stored)
     const fields = new Map(headers)

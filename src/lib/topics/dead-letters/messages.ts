@@ -24,7 +24,6 @@ const DENSITY = 10
 
 export const GONE = 'no longer stored'
 const DELETED = 'stream deleted'
-const REPLACED = 'stream restored or created again'
 
 /**
  * A letter with its message, or the reason why that cannot be read. `held` is where a replay has
@@ -40,7 +39,7 @@ export type LetterWithMessage = {letter: Letter} & (
  * temporary.
  */
 export const isStored = (problem: string | undefined): boolean =>
-  problem !== GONE && problem !== DELETED && problem !== REPLACED
+  problem !== GONE && problem !== DELETED
 
 /** Reads the messages of letters, in the order in which each stream has them. */
 export async function* readMessages(
@@ -134,12 +133,11 @@ function matchMessage(
   held?: RemovalTarget,
 ): LetterWithMessage {
   const givenUp = Date.parse(letter.given_up)
-  // Mirrors and restored streams have messages that are older than the stream.
-  if (Date.parse(origin.created ?? '') > givenUp) {
-    return {letter, problem: message.time > givenUp ? GONE : REPLACED}
-  }
-  // A stream in memory starts again with its server, but keeps its time of creation.
-  if (message.time > givenUp + CLOCK_MS) return {letter, problem: GONE}
+  // A restored stream is newer than the letter too, but its messages keep their times. A stream in
+  // memory starts again with its server, and keeps its time of creation.
+  const created = Date.parse(origin.created ?? '')
+  const isOfNewStream = created > givenUp && message.time >= created
+  if (isOfNewStream || message.time > givenUp + CLOCK_MS) return {letter, problem: GONE}
   return {letter, origin, message, held}
 }
 

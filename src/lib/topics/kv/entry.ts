@@ -234,7 +234,8 @@ export function toRecord(entry: Entry): EntryRecord {
  * is. Other headers only apply to the message that was stored, such as an expected revision or a
  * message ID.
  */
-export const describesValue = ([name]: HeaderList[number]) => !/^(Nats-|KV-Operation$)/.test(name)
+export const describesValue = ([name]: HeaderList[number]) =>
+  !/^(Nats-|Nmqtt-|KV-Operation$)/.test(name)
 
 /** Whether a header belongs to an entry: those that describe the value, and its TTL (ADR-48). */
 export const isKept = (header: HeaderList[number]) =>

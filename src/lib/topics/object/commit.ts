@@ -11,7 +11,6 @@ import {UnknownOutcomeError} from '../../core/jetstream/publish/outcome.ts'
 import type {HeaderList} from '../../core/message/headers.ts'
 import {
   chunkSubject,
-  findStored,
   getChunkSubject,
   metaSubject,
   type ObjectMeta,
@@ -63,7 +62,7 @@ export async function commit(
       if (error instanceof UnknownOutcomeError) unknown = error
       else if ((error as CliError).exitCode !== ExitCode.Conflict) throw error
 
-      const found = await findStored(api, bucket, name).catch(() => undefined)
+      const found = await storedAt(api, bucket, subject).catch(() => undefined)
       // It was stored, but the acknowledgement was lost.
       if (found?.meta?.nuid === nuid && !found.meta.deleted === !meta.deleted) {
         return {...found, meta}

@@ -2,18 +2,15 @@ import {CliError, ExitCode, NotFoundError} from '../../core/base/errors.ts'
 import {nearestName} from '../../core/base/flag-words.ts'
 import {quote, shellLine} from '../../core/base/text.ts'
 import type {JetStreamApi} from '../../core/jetstream/api/api.ts'
-import {requestSubjects} from '../../core/jetstream/api/subject-list.ts'
-import {bucketInfo, OBJECT, toStreamName} from '../../core/jetstream/bucket/kind.ts'
+import {bucketInfo, OBJECT} from '../../core/jetstream/bucket/kind.ts'
 import {
   brokenMetadata,
   decodeName,
+  exists,
   findStored,
-  metaSubject,
   metaSubjects,
   nameOfFile,
   type StoredMeta,
-  type StoredObject,
-  storedAt,
 } from './meta.ts'
 
 export class ObjectNotFound extends NotFoundError {}
@@ -23,8 +20,6 @@ type FindOptions = {
   mayBePath?: boolean
 }
 
-const exists = (stored: StoredObject | undefined) => stored !== undefined && !stored.meta?.deleted
-
 async function findByName(
   api: JetStreamApi,
   bucket: string,
@@ -32,33 +27,9 @@ async function findByName(
   {mayBePath}: FindOptions,
 ) {
   const stored = await findStored(api, bucket, name)
-  if (exists(stored)) return stored
-
-  const listed = await api.optional((api) => findOnOtherSubject(api, bucket, name))
-  if (listed || !mayBePath || nameOfFile(name) === name) return listed ?? stored
+  if (exists(stored) || !mayBePath || nameOfFile(name) === name) return stored
 
   return (await api.ifPermitted((api) => findStored(api, bucket, nameOfFile(name)))) ?? stored
-}
-
-/** `object ls` shows the name in the metadata, whatever subject a client has derived from it. */
-async function findOnOtherSubject(api: JetStreamApi, bucket: string, name: string) {
-  const isWanted = (stored?: StoredObject) => exists(stored) && stored?.meta?.name === name
-  for (const subject of listOtherSubjects(bucket, name)) {
-    const {total} = await requestSubjects(api, toStreamName(OBJECT, bucket), subject)
-    if (total === 0) continue
-    const stored = await storedAt(api, bucket, subject)
-    if (isWanted(stored)) return stored
-  }
-}
-
-/** The name without padding, in standard base64, and with its dots and spaces replaced. */
-function listOtherSubjects(bucket: string, name: string): string[] {
-  const usual = metaSubject(bucket, name)
-  return [
-    usual.replace(/=+$/, ''),
-    `$O.${bucket}.M.${Buffer.from(name).toString('base64')}`,
-    metaSubject(bucket, name.replaceAll(/[. ]/g, '_')),
-  ].filter((subject) => subject !== usual)
 }
 
 /**

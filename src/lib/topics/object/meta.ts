@@ -1,4 +1,5 @@
 import {posix} from 'node:path'
+import {allInOrder} from '../../core/base/concurrent.ts'
 import {CliError, ExitCode, UsageError} from '../../core/base/errors.ts'
 import {type Integer, isInteger} from '../../core/base/integers.ts'
 import {isObject, type Json, toJson, tryJson} from '../../core/base/json.ts'
@@ -10,7 +11,12 @@ import {purgeStream} from '../../core/jetstream/api/destructive/requests.ts'
 import type {SequenceRange} from '../../core/jetstream/api/stream-state.ts'
 import {requestSubjects} from '../../core/jetstream/api/subject-list.ts'
 import {OBJECT, toStreamName, withBucketNotFound} from '../../core/jetstream/bucket/kind.ts'
-import {type Fetched, Getter, prepareGet} from '../../core/jetstream/read/getter.ts'
+import {
+  type Fetched,
+  Getter,
+  isDeniedOrAbsent,
+  prepareGet,
+} from '../../core/jetstream/read/getter.ts'
 import {withoutDrive, withSlashes} from '../../core/os/platform.ts'
 import {counted, number} from '../../core/output/human.ts'
 
@@ -120,23 +126,57 @@ export function readMeta(body: Uint8Array, bucket: string): ObjectMeta | undefin
   return isValid ? (meta as ObjectMeta) : undefined
 }
 
+export const exists = (stored: StoredObject | undefined) =>
+  stored !== undefined && !stored.meta?.deleted
+
 /**
- * The newest metadata of a name; undefined if there is none.
+ * The newest metadata of a name, whichever client has encoded it; undefined if there is none.
  *
+ * @param mayBeNew tries all encodings at once, which saves a round trip if the usual one is missing
  * @throws NotFoundError (3) for a missing bucket
  */
 export async function findStored(
   api: JetStreamApi,
   bucket: string,
   name: string,
+  {mayBeNew = false} = {},
 ): Promise<StoredObject | undefined> {
-  const stored = await storedAt(api, bucket, metaSubject(bucket, name))
-  // Only names with characters from Latin-1 outside ASCII have another subject in nats.js.
-  if ((stored && !stored.meta?.deleted) || !/^[\0-\xff]*[\x80-\xff][\0-\xff]*$/.test(name)) {
-    return stored
+  const findOthers = () => findOnOtherSubjects(api, bucket, name)
+  const [usual, early] = await allInOrder([
+    storedAt(api, bucket, metaSubject(bucket, name)),
+    mayBeNew ? findOthers() : undefined,
+  ])
+  if (exists(usual)) return usual
+
+  const others = early ?? (await findOthers())
+  return others.find(exists) ?? usual ?? others[0]
+}
+
+/** Looks for the name without padding, in standard base64, with underscores, and in Latin-1. */
+async function findOnOtherSubjects(api: JetStreamApi, bucket: string, name: string) {
+  const usual = metaSubject(bucket, name)
+  const subjects = new Set([
+    usual.replace(/=+$/, ''),
+    `$O.${bucket}.M.${Buffer.from(name).toString('base64')}`,
+    metaSubject(bucket, name.replaceAll(/[. ]/g, '_')),
+  ])
+  subjects.delete(usual)
+
+  // A user may be permitted to get only some objects, so ask first whether the subject exists.
+  const lookups = [...subjects].map(async (subject) => {
+    try {
+      const {total} = await requestSubjects(api.asOptional, toStreamName(OBJECT, bucket), subject)
+      const stored = total > 0 ? await storedAt(api.asOptional, bucket, subject) : undefined
+      return stored?.meta?.name === name ? stored : undefined
+    } catch (error) {
+      if (!isDeniedOrAbsent(api, error)) throw error
+      return undefined
+    }
+  })
+  if (/^[\0-\xff]*[\x80-\xff][\0-\xff]*$/.test(name)) {
+    lookups.unshift(storedAt(api, bucket, metaSubject(bucket, name, 'latin1')))
   }
-  const other = await storedAt(api, bucket, metaSubject(bucket, name, 'latin1'))
-  return other && !other.meta?.deleted ? other : (stored ?? other)
+  return (await Promise.all(lookups)).filter((stored) => stored !== undefined)
 }
 
 /** The newest metadata on a subject; undefined if there is none. */

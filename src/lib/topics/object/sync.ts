@@ -59,6 +59,9 @@ export async function listFiles(
   return files
 }
 
+/** An object whose name is no file in the folder. `object get --output` can still save it. */
+export class RefusedName extends CliError {}
+
 /**
  * The path of an object in a folder.
  *
@@ -66,7 +69,8 @@ export async function listFiles(
  */
 function locate(folder: string, name: string): {path: string; stats: Stats | undefined} {
   const parts = name.split('/')
-  const refuse = (why: string) => new CliError(`${quote(name)} is no place in the folder: ${why}`)
+  const refuse = (why: string) =>
+    new RefusedName(`${quote(name)} is no place in the folder: ${why}`)
   if (parts.some((part) => ['', '.', '..'].includes(part))) {
     throw refuse('it has an empty part, . or ..')
   }
@@ -158,7 +162,7 @@ export async function planDownload(
     try {
       const owner = owners.get(key)
       if (owner !== undefined) {
-        throw new CliError(`${quote(name)} and ${quote(owner)} are one file on this system`)
+        throw new RefusedName(`${quote(name)} and ${quote(owner)} are one file on this system`)
       }
 
       owners.set(key, name)

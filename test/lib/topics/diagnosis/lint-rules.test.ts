@@ -1,8 +1,8 @@
 import {expect, test} from 'vitest'
+import {sameConnection} from '../../../../src/lib/core/connection/same-connection.ts'
 import type {StreamInfo} from '../../../../src/lib/core/jetstream/api/streams.ts'
 import {pick} from '../../../../src/lib/core/system-api/conform.ts'
 import {advise} from '../../../../src/lib/topics/diagnosis/lint/advice/advise.ts'
-import {sameConnection} from '../../../../src/lib/topics/diagnosis/lint/lint.ts'
 import {
   findProblems,
   RULES,

@@ -100,6 +100,10 @@ export type StreamInfo = Json & {
   ts?: string
 }
 
+/** Whether a stream has messages from before its creation: it is a mirror, or was restored. */
+export const hasOlderMessages = ({created = '', state}: Pick<StreamInfo, 'created' | 'state'>) =>
+  state.messages > 0 && Date.parse(state.first_ts ?? '') < Date.parse(created)
+
 /** Fields of responses that do not describe the stream. */
 const ENVELOPE = ['type', 'total', 'offset', 'limit', 'did_create']
 
@@ -156,17 +160,18 @@ export async function streamInfo(
 /** Other accounts often export only what a mirror needs, and a leaf node may be offline. */
 const MAX_ORIGIN_WAIT_MS = 1000
 
-/** The origin of a mirror; undefined for other streams, and if it cannot be seen from here. */
+/** The origin of a mirror or source; undefined if there is none, or if it cannot be seen from here. */
 export async function readOrigin(
   api: JetStreamApi,
-  {config: {mirror}}: StreamInfo,
+  {config}: StreamInfo,
+  origin = config.mirror,
 ): Promise<StreamInfo | undefined> {
-  if (!isNamed(mirror)) return undefined
+  if (!isNamed(origin)) return undefined
 
-  const prefix = mirror.external?.api || api.prefix
+  const prefix = origin.external?.api || api.prefix
   const timeout = Math.min(api.timeout, MAX_ORIGIN_WAIT_MS)
   try {
-    return await streamInfo(api.asOptional.with({prefix, timeout}), mirror.name)
+    return await streamInfo(api.asOptional.with({prefix, timeout}), origin.name)
   } catch (error) {
     if (!(error instanceof CliError)) throw error
     return undefined

@@ -10,10 +10,10 @@ import {ifOnline, type JetStreamApi} from '../api/api.ts'
 import type {ConsumerConfig, ConsumerInfo} from '../api/consumers.ts'
 import {ErrorCode} from '../api/error-codes.ts'
 import {accountInfo} from '../api/requirements.ts'
-import {type StreamConfig, streamInfo} from '../api/streams.ts'
+import {hasOlderMessages, type StreamConfig, streamInfo} from '../api/streams.ts'
 import {toBucketName} from '../bucket/kind.ts'
 import {CONSUMER_FIELDS, DEFAULT_MAX_PENDING, deriveConsumer} from '../config/consumer-fields.ts'
-import {type Difference, differences} from '../config/fields.ts'
+import {type Difference, differences, sameValue} from '../config/fields.ts'
 import {isFixed} from '../config/fixed.ts'
 import {withoutServerMetadata} from '../config/metadata.ts'
 import {toReplacedSetting} from '../config/replaced.ts'
@@ -23,7 +23,12 @@ import {toRefusal} from './refusals/refusal.ts'
 import {getFields, type WantedConsumer, type WantedStream} from './wanted.ts'
 
 /** Clients differ in these settings of a bucket. */
-const CLIENT_SPECIFIC = ['deny_delete', 'allow_direct', 'duplicate_window']
+function isClientSpecific({field, old, new: fresh}: Difference): boolean {
+  // Java lists the subjects of an object store in another order, and Python always allows TTLs.
+  if (field === 'subjects') return sameValue([old].flat().sort(), [fresh].flat().sort())
+  if (field === 'allow_msg_ttl') return old === true
+  return ['deny_delete', 'allow_direct', 'duplicate_window'].includes(field)
+}
 
 /**
  * Compares a new stream with the one that has its name.
@@ -43,10 +48,10 @@ export async function checkSameStream(
   const config = deriveStream(withoutServerMetadata(await keepChosen(api, wanted, before)), before)
 
   // Without a duplicate window in the request, the limits of the server choose one.
-  const isOpen = (field: string) =>
-    bucket ? CLIENT_SPECIFIC.includes(field) : field === 'duplicate_window' && !config[field]
+  const isOpen = (one: Difference) =>
+    bucket ? isClientSpecific(one) : one.field === 'duplicate_window' && !config.duplicate_window
   const all = differences(before, config, fields)
-  const requested = all.filter(({field}) => !isOpen(field))
+  const requested = all.filter((one) => !isOpen(one))
   if (requested.length === 0 && !isRefused) return
 
   const found = requested.length > 0 ? requested : all
@@ -153,14 +158,28 @@ export async function proposeMaxPending(api: JetStreamApi, name: string): Promis
 const CLOCK_TOLERANCE = 60_000
 
 /** Keeps the times that the same duration gave an existing consumer. */
-export function keepRelativeTimes(wanted: WantedConsumer, existing: ConsumerInfo): ConsumerConfig {
+export async function keepRelativeTimes(
+  api: JetStreamApi,
+  wanted: WantedConsumer,
+  existing: ConsumerInfo,
+): Promise<ConsumerConfig> {
   const config = {...wanted.config}
   for (const field of wanted.relative ?? []) {
     const duration = Date.parse(config[field] ?? '') - Date.now()
     const earlier = Date.parse(existing.config[field] ?? '') - Date.parse(existing.created)
-    if (Math.abs(duration - earlier) < CLOCK_TOLERANCE) config[field] = existing.config[field]
+    const isSame =
+      Math.abs(duration - earlier) < CLOCK_TOLERANCE ||
+      (earlier < duration && (await isRestored(api, existing)))
+    if (isSame) config[field] = existing.config[field]
   }
   return config
+}
+
+/** A restored consumer has the time of the restore, as its stream has. */
+async function isRestored(api: JetStreamApi, consumer: ConsumerInfo): Promise<boolean> {
+  const stream = await api.optional((api) => streamInfo(api, consumer.stream_name))
+  if (!stream || stream.config.mirror || !hasOlderMessages(stream)) return false
+  return Date.parse(consumer.created) - Date.parse(stream.created ?? '') < CLOCK_TOLERANCE
 }
 
 const formatEdit = (stream: string, name = ''): string =>

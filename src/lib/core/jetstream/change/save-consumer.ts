@@ -51,7 +51,7 @@ export async function addConsumer(
     readStreamForFilters(api, stream, given.config),
   ])
 
-  const config = existing ? keepRelativeTimes(given, existing) : given.config
+  const config = existing ? await keepRelativeTimes(api, given, existing) : given.config
   const wanted = {...given, config}
   const compared = existing ? await compareConsumer(api, wanted, existing) : []
   // Only `consumer edit` and `resume` end a pause.

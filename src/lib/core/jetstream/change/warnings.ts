@@ -4,12 +4,7 @@ import {covers} from '../../message/subject.ts'
 import {bytes, shortList} from '../../output/human.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import {type ConsumerConfig, listFilters, listReachableConsumers} from '../api/consumers.ts'
-import {
-  listStoredSubjects,
-  type StreamConfig,
-  type StreamInfo,
-  type StreamSource,
-} from '../api/streams.ts'
+import {listStoredSubjects, type StreamConfig, type StreamInfo} from '../api/streams.ts'
 import {ifSuccessful} from '../hints/failure.ts'
 import {findUnlikelyInConsumer, findUnlikelyInStream, isOutside} from './plausibility.ts'
 
@@ -26,19 +21,7 @@ export function findStreamWarnings(title: string, after: StreamConfig, before?: 
     ...findUnlikelyInStream(config).map(({text}) => text),
     ...checkSize(config),
   ]
-  return [...toWarnings(title, find, after, before), ...checkStartOfSources(title, after, before)]
-}
-
-/** A restore sets these sequences: see topics/backup/plan/sources.ts. */
-function checkStartOfSources(title: string, after: StreamConfig, before?: StreamConfig): string[] {
-  const losesStart = ({name, opt_start_seq: start}: StreamSource) =>
-    start && after.sources?.some((source) => source.name === name && !source.opt_start_seq)
-  return (before?.sources ?? [])
-    .filter(losesStart)
-    .map(
-      ({name, opt_start_seq: start}) =>
-        `WARNING: ${title}: its source ${name} loses the start sequence ${start}. If nothing was copied since a restore, the server copies the earlier messages a second time; keep opt_start_seq until a new message has arrived`,
-    )
+  return toWarnings(title, find, after, before)
 }
 
 /** @param stream undefined if it is not known */

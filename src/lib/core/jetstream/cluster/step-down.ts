@@ -8,7 +8,7 @@ import type {ClusterInfo} from '../api/cluster.ts'
 import {consumerInfo} from '../api/consumers.ts'
 import {checkFeatures} from '../api/requirements.ts'
 import {streamInfo} from '../api/streams.ts'
-import {listPeers} from './cluster-info.ts'
+import {isMoveProgressing, listPeers} from './cluster-info.ts'
 
 /** A replicated stream or consumer, or the meta group. */
 export type RaftGroup = {
@@ -66,7 +66,10 @@ export async function stepDown(
 ): Promise<string> {
   const {preferred, flag = '--preferred', placement = {}, notice} = options
   if (preferred) await checkFeatures(api, [toRequirement(flag, 'preferredLeader')])
-  const cluster = await group.cluster()
+  const timeout = Math.max(api.timeout, 5000)
+  // A group that has just got more replicas has nobody to elect yet.
+  const isSettled = (now?: ClusterInfo | null) => !isMoveProgressing(now, Date.now())
+  const cluster = await poll(group.cluster, {timeout, interval: POLL_MS, until: isSettled})
   const peers = listPeers(cluster)
   if (!cluster || peers.length === 0) throw new CliError(`${group.title} is not clustered`)
 
@@ -88,7 +91,6 @@ export async function stepDown(
   }
 
   await delay(POLL_MS)
-  const timeout = Math.max(api.timeout, 5000)
   const elected = poll(findNewLeader, {timeout, interval: POLL_MS, until: Boolean})
   const leader = await explainIfLate(api.connection, 'an election can take longer', elected)
   if (leader) return leader

@@ -7,6 +7,12 @@ import type {StreamConfig} from '../api/streams.ts'
 /** Keys that the server adds to the metadata of streams and consumers (ADR-44). */
 const SERVER_KEYS = ['_nats.ver', '_nats.level', '_nats.req.level']
 
+/**
+ * The metadata key for the name of the set. `apply --set` adds it to the streams and consumers that
+ * it creates.
+ */
+export const SET = 'nats-cli-set'
+
 type Metadata = {[key: string]: string}
 type WithMetadata = {metadata?: unknown}
 
@@ -24,6 +30,12 @@ export function withoutServerMetadata<T extends Json>(config: T): T {
   const {metadata: _, ...rest} = config
   const own = ownMetadata(config)
   return (Object.keys(own).length > 0 ? {...rest, metadata: own} : rest) as T
+}
+
+/** A copy is not in the files of its original, so `apply --prune` would delete it from the set. */
+export function toCopiedConfig<T extends Json>(config: T): T {
+  const {[SET]: set, ...metadata} = ownMetadata(config)
+  return withoutServerMetadata(set === undefined ? config : {...config, metadata})
 }
 
 /** Renders a setting or counter; undefined if it is absent, 0 or -1. */

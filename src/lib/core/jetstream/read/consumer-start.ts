@@ -1,6 +1,7 @@
 import {greatest, type Integer, minus, plus} from '../../base/integers.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import {type ConsumerInfo, listFilters} from '../api/consumers.ts'
+import {jetstreamHas} from '../api/requirements.ts'
 import {streamState} from '../api/stream-state.ts'
 import {findSequence} from './find-sequence.ts'
 import {startOfLast} from './last.ts'
@@ -18,6 +19,10 @@ export async function findFirstUnfinished(
   const {config, ack_floor: floor, delivered, num_ack_pending: unacknowledged = 0} = info
   if (unacknowledged === 0) return plus(delivered?.stream_seq ?? 0, 1)
   if (floor?.stream_seq) return greatest(plus(floor.stream_seq, 1), config.opt_start_seq ?? 1)
+
+  // On these servers, `created` can also be the time of a restore.
+  const startsAtCreation = config.deliver_policy === 'new' || config.deliver_policy === 'last'
+  if (startsAtCreation && (await jetstreamHas(api, 'reportsStartAsFloor'))) return 1
 
   const find = (time = '') =>
     findSequence(api, info.stream_name, {time: parseMicroseconds(time) ?? 0}, warn)

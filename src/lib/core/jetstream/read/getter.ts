@@ -235,7 +235,7 @@ async function unlessRefused<T>(api: JetStreamApi, work: (api: JetStreamApi) => 
 }
 
 /** An import can have the prefix of a domain. If a domain is unreachable, the next request fails too. */
-const isDeniedOrAbsent = (api: JetStreamApi, error: unknown): boolean =>
+export const isDeniedOrAbsent = (api: JetStreamApi, error: unknown): boolean =>
   isDenied(error) || (api.isForeign && (error as CliError).exitCode === ExitCode.NoResponders)
 
 /** A direct get is not permitted, the stream does not allow it, or its subject is too long. */

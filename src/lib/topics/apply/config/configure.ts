@@ -6,7 +6,7 @@ import {checkBucket, KV} from '../../../core/jetstream/bucket/kind.ts'
 import {changeConsumer} from '../../../core/jetstream/config/consumer-fields.ts'
 import {changeFields} from '../../../core/jetstream/config/exclusions.ts'
 import {differences, type Fields, isZero} from '../../../core/jetstream/config/fields.ts'
-import {ownMetadata, serverMetadata} from '../../../core/jetstream/config/metadata.ts'
+import {ownMetadata, SET, serverMetadata} from '../../../core/jetstream/config/metadata.ts'
 import {withoutUnknownFields} from '../../../core/jetstream/config/newer.ts'
 import {
   changeStream,
@@ -15,12 +15,6 @@ import {
 } from '../../../core/jetstream/config/stream-fields.ts'
 import {MAX_HISTORY} from '../../kv/config.ts'
 import {type Asset, getAssetFields, newConfig} from './defaults.ts'
-
-/**
- * The metadata key for the name of the set. `apply --set` adds it to the streams and consumers that
- * it creates.
- */
-export const SET = 'nats-cli-set'
 
 /**
  * Applies the fields of a file to the configuration on the server, as `stream edit`, `kv edit` and

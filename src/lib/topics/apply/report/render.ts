@@ -9,10 +9,10 @@ import {
   findFieldKind,
   unsetValue,
 } from '../../../core/jetstream/config/fields.ts'
+import {SET} from '../../../core/jetstream/config/metadata.ts'
 import {counted} from '../../../core/output/human.ts'
 import {paragraph} from '../../../core/output/layout/paragraph.ts'
 import {join, type Span, styles, type Text} from '../../../core/output/sanitize.ts'
-import {SET} from '../config/configure.ts'
 import {formatAssetTitle, getAssetFields, newConfig} from '../config/defaults.ts'
 import {isTemporaryStream} from '../perform/rehearse.ts'
 import type {Change, ChangeAction, ConsumerChange, KeyChange, StreamChange} from '../plan/change.ts'

@@ -5,18 +5,35 @@ import {
   MAX_CHUNK_BYTES,
   storeChunk,
 } from '../../../core/codecs/compressions/s2.ts'
+import {type ArchivedMessage, MAX_HEAD_BYTES} from './format.ts'
+import {encodeHead} from './head.ts'
 
-/** Writes bytes to a file as S2 chunks. */
+const END_MARK = Buffer.alloc(5)
+
+/** Compresses the entries of an archive to S2 chunks. */
 export class ArchiveOutput {
   private readonly pending = Buffer.allocUnsafe(CHUNK_BYTES)
   private readonly chunk = Buffer.allocUnsafe(MAX_CHUNK_BYTES)
   private size = 0
-  private readonly file: number
-  private position: number
+  private readonly head = Buffer.alloc(MAX_HEAD_BYTES)
+  private readonly onChunk: (chunk: Buffer) => void
 
-  constructor(file: number, position: number) {
-    this.file = file
-    this.position = position
+  /** @param onChunk its buffer is only valid during the call */
+  constructor(onChunk: (chunk: Buffer) => void) {
+    this.onChunk = onChunk
+  }
+
+  writeEntry(name: Buffer, {time, sequence, headers, body}: Omit<ArchivedMessage, 'subject'>) {
+    const sizes = {nameBytes: name.length, headerBytes: headers.length, bodyBytes: body.length}
+    this.write(this.head.subarray(0, encodeHead({time, sequence, ...sizes}, this.head, 0)))
+    this.write(name)
+    this.write(headers)
+    this.write(body)
+  }
+
+  end(): void {
+    this.write(END_MARK)
+    this.flush()
   }
 
   write(data: Uint8Array): void {
@@ -36,9 +53,7 @@ export class ArchiveOutput {
   flush(): void {
     const data = this.pending.subarray(0, this.size)
     const compressed = compressChunk(data, this.chunk)
-    const chunk = compressed.length < data.length ? compressed : storeChunk(data, this.chunk)
-    writeAt(this.file, chunk, this.position)
-    this.position += chunk.length
+    this.onChunk(compressed.length < data.length ? compressed : storeChunk(data, this.chunk))
     this.size = 0
   }
 }

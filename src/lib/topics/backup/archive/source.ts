@@ -1,39 +1,82 @@
 import {type Stats, statSync} from 'node:fs'
 import {type FileHandle, open} from 'node:fs/promises'
 import {CliError} from '../../../core/base/errors.ts'
-import type {ArchiveStart} from './start.ts'
+import {S2_IDENTIFIER} from '../../../core/codecs/compressions/s2.ts'
+import {ArchiveOutput} from './output.ts'
+import {readArchive, skipEntries} from './reader.ts'
+import {changeSourceHeader, type HeaderChange} from './source-header.ts'
+
+/** Each message of an upload holds a large buffer, so it should not be too small. */
+const CHUNKS_TOGETHER = 16
 
 /** An archive that was checked, with the state of its file before that. */
-export type CheckedFile = {path: string; stats: Stats; start?: ArchiveStart}
+export type CheckedFile = {
+  path: string
+  stats: Stats
+  /** Only in the format of 2.15: the bytes that can replace the entries before the messages. */
+  start?: {bytes: Buffer; entries: number; isChanged: boolean}
+}
 
-const SAME_START: ArchiveStart = {bytes: Buffer.alloc(0), offset: 0}
-
-/** The bytes that a restore sends. */
+/** The bytes that a restore sends: the part of the archive that changes, and then the rest of the file. */
 export class ArchiveSource {
   readonly size: number
+  /** The bytes of the file that were read. */
+  position = 0
+  /** Set it before the first `read`. */
+  changes = new Map<string, HeaderChange>()
   private readonly file: FileHandle
   private readonly checked: CheckedFile
-  private readonly start: ArchiveStart
+  private readonly changed = this.encodeChanged()
+  private unread: Buffer = Buffer.alloc(0)
 
   private constructor(file: FileHandle, checked: CheckedFile) {
     this.file = file
     this.checked = checked
-    this.start = checked.start ?? SAME_START
-    this.size = this.start.bytes.length + checked.stats.size - this.start.offset
+    this.size = checked.stats.size
   }
 
   static async open(checked: CheckedFile): Promise<ArchiveSource> {
     return new ArchiveSource(await open(checked.path, 'r'), checked)
   }
 
-  /** @returns the part of the buffer that was filled */
-  async read(buffer: Buffer, position: number): Promise<Buffer> {
-    const {bytes, offset} = this.start
-    if (position < bytes.length) return buffer.subarray(0, bytes.copy(buffer, 0, position))
+  /** @returns the part of the buffer that was filled; it is empty at the end */
+  async read(buffer: Buffer): Promise<Buffer> {
+    if (this.unread.length === 0) this.unread = (await this.changed.next()).value ?? this.unread
+    const copied = this.unread.copy(buffer)
+    this.unread = this.unread.subarray(copied)
+    if (copied > 0) return buffer.subarray(0, copied)
 
-    const inFile = offset + position - bytes.length
-    const {bytesRead} = await this.file.read(buffer, 0, buffer.length, inFile)
+    const {bytesRead} = await this.file.read(buffer, 0, buffer.length, this.position)
+    this.position += bytesRead
     return buffer.subarray(0, bytesRead)
+  }
+
+  private async *encodeChanged(): AsyncGenerator<Buffer, undefined> {
+    const {path, start} = this.checked
+    if (!start || (!start.isChanged && this.changes.size === 0)) return
+
+    const chunks: Buffer[] = [S2_IDENTIFIER]
+    const output = new ArchiveOutput((chunk) => chunks.push(Buffer.from(chunk)))
+    output.write(start.bytes)
+    if (this.changes.size === 0) {
+      // Chunks are independent, so those of the messages can be sent as they are.
+      const {rest, offset} = await skipEntries(path, start.entries)
+      output.write(rest)
+      output.flush()
+      this.position = offset
+    } else {
+      const onRead = (piece: Buffer) => {
+        this.position += piece.length
+      }
+      for await (const entry of readArchive(path, {onRead, reuseBuffers: true})) {
+        if (entry.kind !== 'message') continue
+        entry.headers = changeSourceHeader(entry.headers, this.changes)
+        output.writeEntry(entry.rawSubject ?? Buffer.from(entry.subject), entry)
+        if (chunks.length >= CHUNKS_TOGETHER) yield Buffer.concat(chunks.splice(0))
+      }
+      output.end()
+    }
+    yield Buffer.concat(chunks)
   }
 
   /**
@@ -48,7 +91,8 @@ export class ArchiveSource {
     if (!isSame) throw new CliError('the archive was modified during the restore')
   }
 
-  close(): Promise<void> {
-    return this.file.close()
+  async close(): Promise<void> {
+    await this.changed.return(undefined)
+    await this.file.close()
   }
 }

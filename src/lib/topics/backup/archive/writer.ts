@@ -10,17 +10,15 @@ import {
   CONSUMER_PREFIX,
   MAGIC,
   MAX_CONTENT_BYTES,
-  MAX_HEAD_BYTES,
   MAX_NAME_BYTES,
   STATE_NAME,
 } from './format.ts'
-import {encodeHead} from './head.ts'
 import {ArchiveOutput, writeAt} from './output.ts'
 import {PendingFolder} from './pending-folder.ts'
+import {encodeEntry} from './start.ts'
 import {MessageTotals} from './totals.ts'
 
 const EMPTY = Buffer.alloc(0)
-const END_MARK = Buffer.alloc(5)
 /** The state is padded with spaces to this size. With the largest numbers it has about 300 bytes. */
 const STATE_BYTES = 384
 
@@ -46,14 +44,17 @@ export class BackupWriter {
   private readonly folder: PendingFolder
   private readonly output: ArchiveOutput
   private readonly time = BigInt(Date.now()) * 1_000_000n
-  private readonly head = Buffer.alloc(MAX_HEAD_BYTES)
 
   /** @throws CliError (8) unless the folder is missing or empty */
   constructor(folder: string, config: StreamConfig) {
     this.config = config
     this.totals = new MessageTotals(config)
     this.folder = new PendingFolder(folder)
-    this.output = new ArchiveOutput(this.folder.file, this.encodeStart({}).length)
+    let position = this.encodeStart({}).length
+    this.output = new ArchiveOutput((chunk) => {
+      writeAt(this.folder.file, chunk, position)
+      position += chunk.length
+    })
   }
 
   addConsumer({name, time, config, state}: ArchivedConsumer): void {
@@ -84,8 +85,7 @@ export class BackupWriter {
   }: FinishOptions = {}): BackupDescription {
     try {
       const state = this.totals.toState(this.consumers, lastSequence)
-      this.output.write(END_MARK)
-      this.output.flush()
+      this.output.end()
       writeAt(this.folder.file, this.encodeStart(state), 0)
 
       const description = {config, state, edit, source}
@@ -108,23 +108,11 @@ export class BackupWriter {
       throw new CliError(`the entry with sequence ${entry.sequence} is too large for a backup`)
     }
 
-    this.output.write(this.encodeHead(name, entry))
-    this.output.write(name)
-    this.output.write(headers)
-    this.output.write(body)
-  }
-
-  /** The result is valid until the next call. */
-  private encodeHead(name: Buffer, entry: Omit<ArchivedMessage, 'subject'>): Buffer {
-    const {time, sequence, headers, body} = entry
-    const sizes = {nameBytes: name.length, headerBytes: headers.length, bodyBytes: body.length}
-    return this.head.subarray(0, encodeHead({time, sequence, ...sizes}, this.head, 0))
+    this.output.writeEntry(name, entry)
   }
 
   private encodeStart(state: Partial<StreamState>): Buffer {
-    const name = Buffer.from(STATE_NAME)
-    const body = Buffer.from(toJson(state).padEnd(STATE_BYTES))
-    const head = this.encodeHead(name, {time: this.time, sequence: 0, headers: EMPTY, body})
-    return Buffer.concat([S2_IDENTIFIER, storeChunk(Buffer.concat([MAGIC, head, name, body]))])
+    const entry = encodeEntry(STATE_NAME, this.time, toJson(state).padEnd(STATE_BYTES))
+    return Buffer.concat([S2_IDENTIFIER, storeChunk(Buffer.concat([MAGIC, entry]))])
   }
 }

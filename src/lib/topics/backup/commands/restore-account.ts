@@ -1,4 +1,4 @@
-import {join} from 'node:path'
+import {basename, join} from 'node:path'
 import {Exit, NotFoundError} from '../../../core/base/errors.ts'
 import {Args, Flags, filterFlag, repeatable, splitList} from '../../../core/flags/flags.ts'
 import type {JetStreamApi} from '../../../core/jetstream/api/api.ts'
@@ -8,7 +8,8 @@ import {counted} from '../../../core/output/human.ts'
 import type {Text} from '../../../core/output/sanitize.ts'
 import {tagsFlag} from '../../../core/system-api/flags.ts'
 import {asError, eachStream, type FailedStream, listFailures} from '../each.ts'
-import {type BackupDescription, backupFolders, readDescription} from '../folder.ts'
+import {backupFolders, readDescription, readSavedConfigs, tryDescription} from '../folder.ts'
+import {copiesFrom, sortByNeeds} from '../order.ts'
 import {overrideConfig} from '../override.ts'
 import {findExisting} from '../plan/existing.ts'
 import {checkRestore, planRestore, type RestorePlan, readAccount} from '../plan/plan.ts'
@@ -51,39 +52,49 @@ export abstract class RestoreAccountCommand extends RestoreCommand {
     }
 
     const together = folders.flatMap((name) => tryDescription(join(directory, name)) ?? [])
-    const options = {withConsumers: flags.consumers, signal, together, ...(await readAccount(api))}
+    const options = {withConsumers: flags.consumers, signal, ...(await readAccount(api))}
     for (const {config: saved, state} of together) {
       const config = overrideConfig(saved, {replicas})
       options.defaults.upcoming.set(config.name, {config, stored: Number(state.bytes)})
     }
     const dryRun = flags['dry-run'] ? await DryRun.begin(api) : undefined
+    const order = sortFolders(directory, folders)
     const plans = new Map<string, RestorePlan>()
     const plan = async (name: string) => {
       const folder = join(directory, name)
       const saved = readDescription(folder)
       const backup = {...saved, config: overrideConfig(saved.config, {cluster, tags, replicas})}
-      const made = await planRestore(api, {folder, backup, savedName: saved.config.name}, options)
+      const request = {folder, backup, savedName: saved.config.name}
+      const followers = [...plans.values()].flatMap(({sources}) => sources)
+      const made = await planRestore(api, request, {...options, followers})
       if (dryRun) await checkRestore(dryRun, made)
       plans.set(name, made)
     }
-    const planned = await eachStream(api, folders, plan, report, signal)
+    const planned = await eachStream(api, order.planning, plan, report, signal)
     if (flags['dry-run'] && plans.size === 0 && planned.failed.length === 0) {
       this.log('Nothing to restore')
       return {directory, streams: [], failed: [], skipped}
     }
 
+    const names = order.restoring.filter((name) => plans.has(name))
+    const sorted = names.map((name) => plans.get(name)!)
+    const others = {saved: readSavedConfigs(directory), existing: options.streams}
+    const advice = await this.reviewCopies(sorted, others, flags, (some) => {
+      const streams = some.map(({folder}) => basename(folder))
+      return ['account', directory, '--stream', streams.join(',')]
+    })
+
     const effect = `restore ${counted(plans.size, 'stream')}`
-    const announcement = await this.announcePlans(effect, [...plans.values()], flags).catch(
-      (error) => {
-        const {failed} = planned
-        if (!(error instanceof Exit) || failed.length === 0) throw error
-        const result = {...(error.result as object), failed}
-        throw asError('the restore would fail', planned, result)
-      },
-    )
+    const announcement = await this.announcePlans(effect, sorted, flags).catch((error) => {
+      const {failed} = planned
+      if (!(error instanceof Exit) || failed.length === 0) throw error
+      const result = {...(error.result as object), failed}
+      throw asError('the restore would fail', planned, result)
+    })
     const restore = (name: string) =>
       restoreWithProgress(api, plans.get(name)!, {log, notice, warn, signal, announcement})
-    const restored = await eachStream(api, [...plans.keys()], restore, report, signal)
+    const restored = await eachStream(api, names, restore, report, signal)
+    if (advice && restored.hasEffect) warn(advice)
 
     const failed = [...planned.failed, ...restored.failed]
     const result = {directory, streams: restored.done, failed, skipped}
@@ -134,11 +145,21 @@ function selectFolders(directory: string, wanted: string[] | undefined): string[
   return folders.filter((name) => wanted?.includes(name) ?? true)
 }
 
-/** An invalid backup is reported when its restore is planned. */
-function tryDescription(folder: string): BackupDescription | undefined {
-  try {
-    return readDescription(folder)
-  } catch {
-    return undefined
-  }
+/**
+ * An origin is restored before its copies, which need its new identity. It is planned after them,
+ * so that one pass over its archive compares it with their positions.
+ */
+function sortFolders(directory: string, folders: string[]) {
+  const configs = new Map(
+    folders.map((name) => [name, tryDescription(join(directory, name))?.config]),
+  )
+  const follows = (copy: string, origin: string) =>
+    copiesFrom(configs.get(copy), configs.get(origin))
+  const copies = folders.filter((name) => configs.get(name)?.mirror || configs.get(name)?.sources)
+  const restoring = sortByNeeds(folders, (name) =>
+    copies.includes(name) ? folders.filter((origin) => follows(name, origin)) : [],
+  )
+  const others = folders.filter((name) => !copies.includes(name))
+  const planning = [...restoring.filter((name) => copies.includes(name)).reverse(), ...others]
+  return {restoring, planning}
 }

@@ -1,3 +1,4 @@
+import {join} from 'node:path'
 import {
   Args,
   emptyIsNone,
@@ -11,7 +12,7 @@ import {readConfigFile} from '../../../core/jetstream/change/edit.ts'
 import {DryRun} from '../../../core/jetstream/change/refusals/dry-run.ts'
 import {STREAM_FIELDS} from '../../../core/jetstream/config/stream-fields.ts'
 import type {Text} from '../../../core/output/sanitize.ts'
-import {readDescription} from '../folder.ts'
+import {readDescription, readSavedConfigs} from '../folder.ts'
 import {overrideConfig} from '../override.ts'
 import {findExisting} from '../plan/existing.ts'
 import {checkRestore, planRestore, readAccount} from '../plan/plan.ts'
@@ -53,13 +54,18 @@ export abstract class RestoreStreamCommand extends RestoreCommand {
     const existing = await findExisting(api, backup)
     if (existing) throw existing.error
 
+    const account = await readAccount(api)
     const plan = await planRestore(
       api,
       {folder, backup, savedName: saved.config.name},
-      {withConsumers: flags.consumers, progress, ...(await readAccount(api))},
+      {withConsumers: flags.consumers, progress, ...account},
     )
     if (flags['dry-run']) await checkRestore(await DryRun.begin(api), plan)
 
+    // The backups beside this one are likely to be restored next.
+    const beside = Number(config.num_replicas) > 1 ? readSavedConfigs(join(folder, '..')) : []
+    const others = {saved: beside, existing: account.streams}
+    const advice = await this.reviewCopies([plan], others, flags, () => ['stream', folder])
     const announcement = await this.announcePlans(`restore Stream ${config.name}`, [plan], flags)
 
     const {notice, warn, interrupt: signal} = this
@@ -73,6 +79,7 @@ export abstract class RestoreStreamCommand extends RestoreCommand {
       announcement,
     })
     this.changes.conclude(`Stream ${config.name} was restored`)
+    if (advice) warn(advice)
     return info
   }
 }

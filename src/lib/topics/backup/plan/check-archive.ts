@@ -14,6 +14,8 @@ type Hooks = {
   signal?: AbortSignal
   progress(bytes: number): void
   onEntry(entry: ArchiveEntry): void
+  /** Receives an older archive in parts that overlap. */
+  onFiles?: (data: Buffer) => void
 }
 
 /**
@@ -24,7 +26,7 @@ type Hooks = {
 export async function checkArchive(
   {path, isNew}: {path: string; isNew: boolean},
   {archive}: BackupDescription,
-  {signal, progress, onEntry}: Hooks,
+  {signal, progress, onEntry, onFiles}: Hooks,
 ): Promise<void> {
   const hash = createHash('sha256')
   let size = 0
@@ -35,7 +37,7 @@ export async function checkArchive(
     progress(size)
   }
 
-  await (isNew ? checkEntries(path, onRead, onEntry) : checkTar(path, onRead))
+  await (isNew ? checkEntries(path, onRead, onEntry) : checkTar(path, onRead, onFiles))
   if (archive && archive.digest !== `SHA-256=${hash.digest('base64url')}`) {
     throw new CliError('the archive was modified after the backup: its digest differs')
   }
@@ -50,13 +52,15 @@ async function checkEntries(
 }
 
 /** Only servers know the files in the older format, so this checks the checksums and the end. */
-async function checkTar(path: string, onRead: ReadOptions['onRead']): Promise<void> {
+async function checkTar(path: string, onRead: ReadOptions['onRead'], onFiles: Hooks['onFiles']) {
   const input = await ArchiveInput.open(path, onRead)
   try {
     await input.start()
     let end = Buffer.alloc(0)
     while (!(await input.isOver())) {
-      const tail = input.take(input.available).subarray(-TAR_END.length)
+      const data = input.take(input.available)
+      onFiles?.(Buffer.concat([end, data]))
+      const tail = data.subarray(-TAR_END.length)
       end = Buffer.concat([end, tail]).subarray(-TAR_END.length)
     }
 

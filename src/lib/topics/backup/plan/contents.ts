@@ -1,11 +1,13 @@
 import {CliError, PAYLOAD_LIMITS} from '../../../core/base/errors.ts'
+import {greatest, type Integer, minus} from '../../../core/base/integers.ts'
 import type {StreamConfig, StreamState} from '../../../core/jetstream/api/streams.ts'
 import type {ArchivedConsumer, ArchivedMessage, ArchiveEntry} from '../archive/format.ts'
+import {findSourceHeaders, readSourceHeader} from '../archive/source-header.ts'
 import {checkMessageSize} from '../archive/validate.ts'
 import {type ConsumerChoice, chooseConsumers, SavedPosition} from './consumers.ts'
 import {findExpiry} from './expiry.ts'
 import {LimitCounter} from './limits.ts'
-import {SourcePositions} from './sources.ts'
+import type {SourcePosition} from './position.ts'
 
 /** Why a server deletes a message after it has restored it. */
 export type DropReason = 'max_age' | 'ttl' | 'failed' | 'no_interest'
@@ -19,7 +21,10 @@ export class RestoredContents {
   readonly dropped: Record<DropReason, number> = {max_age: 0, ttl: 0, failed: 0, no_interest: 0}
   /** The messages that are stored, if only for a moment. */
   readonly stored: LimitCounter
-  readonly sources = new SourcePositions()
+  /** The sources of this stream, by their keys. */
+  readonly sources = new Map<string, SourcePosition>()
+  /** The sources of other streams that have this one as their origin. */
+  followers: SourcePosition[] = []
   private positions: SavedPosition[] | undefined
   private readonly config: StreamConfig
   private readonly choice: ConsumerChoice
@@ -42,11 +47,36 @@ export class RestoredContents {
     checkMessageSize(entry, this.config)
     this.checkPayload(entry)
     this.messages++
-    if (this.config.sources?.length) this.sources.add(entry)
     const reason = findExpiry(entry, this.config, this.now) ?? this.checkRetention(entry)
     if (reason) this.dropped[reason]++
     // Limits delete the oldest messages, which include those that are too old.
     if (reason !== 'ttl' && reason !== 'max_age') this.stored.add(entry)
+    if (reason !== 'ttl') this.addToPositions(entry)
+  }
+
+  /** Takes a part of an archive in the older format. */
+  addFiles(data: Buffer): void {
+    for (const header of findSourceHeaders(data)) {
+      const position = this.sources.get(header.key)
+      if (position) position.header = header
+    }
+  }
+
+  /** The number of sequences whose messages the server will not see. */
+  get gaps(): Integer {
+    return this.countGaps(this.state?.last_seq ?? 0)
+  }
+
+  private countGaps(last: Integer): Integer {
+    const unused = minus(this.config.first_seq || 1, 1)
+    return greatest(0, minus(minus(last, unused), this.messages - this.dropped.ttl))
+  }
+
+  private addToPositions(message: ArchivedMessage): void {
+    for (const follower of this.followers) follower.addOriginal(message)
+    const header = this.sources.size > 0 && readSourceHeader(message.headers)
+    if (!header) return
+    this.sources.get(header.key)?.addCopy(header, message, this.countGaps(message.sequence))
   }
 
   chooseConsumers() {

@@ -1,33 +1,32 @@
-import {plus} from '../../../core/base/integers.ts'
-import {toJson} from '../../../core/base/json.ts'
 import {joinWithAnd, shellLine} from '../../../core/base/text.ts'
 import {ifFound, type JetStreamApi} from '../../../core/jetstream/api/api.ts'
 import {jetstreamHas} from '../../../core/jetstream/api/requirements.ts'
 import {
   type StreamConfig,
   type StreamInfo,
-  type StreamSource,
   streamInfo,
 } from '../../../core/jetstream/api/streams.ts'
+import {toCopiedConfig} from '../../../core/jetstream/config/metadata.ts'
 import {listOrigins} from '../../../core/jetstream/loss/origins.ts'
 import type {BackupDescription} from '../folder.ts'
+import {copiesFrom} from '../order.ts'
 
 // What a restored stream does to other streams and to subscribers.
 
 /** Removes the settings with which a copy would change something that is live. */
 export async function isolateCopy(api: JetStreamApi, config: StreamConfig, savedName: string) {
-  const {republish, ...copy} = config
+  const {republish, ...copy} = toCopiedConfig(config)
   const notes: string[] = []
   if (republish) {
     notes.push('republish is left out of the copy, because it would publish to live subscribers')
   }
 
   const consumed: string[] = []
-  for (const {name, external} of listOrigins(config)) {
+  for (const {name, external, consumer} of listOrigins(config)) {
     const origin = external?.api
       ? undefined
       : await api.ifPermitted((api) => ifFound(streamInfo(api, name)))
-    if (origin && origin.config.retention !== 'limits') consumed.push(name)
+    if (consumer || (origin && origin.config.retention !== 'limits')) consumed.push(name)
   }
   if (consumed.length > 0) {
     copy.mirror = undefined
@@ -45,45 +44,31 @@ export async function isolateCopy(api: JetStreamApi, config: StreamConfig, saved
 
 /**
  * Streams that copy from this one continue at their own position, which may be after its end. Since
- * 2.15, a source starts again instead: see sources.ts.
+ * 2.15, a source starts again instead, if the stream gets a new identity.
  */
 export async function describeFollowers(
   api: JetStreamApi,
   backup: BackupDescription,
   streams: StreamInfo[],
+  isNewFormat: boolean,
 ) {
   const {config, state} = backup
-  const follows = (other: StreamInfo) =>
-    listOrigins(other.config).some(({name, external}) => name === config.name && !external?.api)
-
-  const followers = streams.filter(follows)
-  const startsAgain = followers.length > 0 && (await jetstreamHas(api, 'detectsRecreatedSource'))
+  const followers = streams.filter((other) => copiesFrom(other.config, config))
+  const isClustered = followers.some(({cluster}) => cluster?.name)
+  const startsAgain =
+    isNewFormat || (isClustered && (await jetstreamHas(api, 'detectsRecreatedSource')))
   return followers.flatMap((other) => {
     const {name, mirror} = other.config
     const {last_seq: position} = other.state
     if (!mirror && position === 0) return []
-    if (!mirror && startsAgain) return describeSecondCopy(backup, other.config)
+    if (!mirror && startsAgain) {
+      if (state.messages === 0) return []
+      return `${name} has it as a source, and will copy its messages a second time. To prevent that, back up and delete ${name} first, and restore it after ${config.name}`
+    }
     if (!mirror) {
       return `${name} has it as a source, and skips new messages if it has copied beyond sequence ${state.last_seq}; then create ${name} again`
     }
     if (position <= state.last_seq) return []
     return `its mirror ${name} is at sequence ${position}, and the backup at ${state.last_seq}: the mirror will skip new messages. Save it with \`${shellLine`nats backup stream ${name} FOLDER`}\`, and create it again`
   })
-}
-
-function describeSecondCopy({config, state}: BackupDescription, follower: StreamConfig): string[] {
-  const start = plus(state.last_seq, 1)
-  const sources = follower.sources ?? []
-  const isAffected = ({name, external, opt_start_seq = 0}: StreamSource) =>
-    name === config.name && !external && opt_start_seq < start
-  if (state.messages === 0 || !sources.some(isAffected)) return []
-
-  const flags = sources.map((source) => {
-    const changed = isAffected(source) ? {opt_start_seq: start, opt_start_time: undefined} : {}
-    return shellLine`--source ${toJson({...source, ...changed})}`
-  })
-  const edit = [shellLine`nats stream edit ${follower.name}`, ...flags].join(' ')
-  return [
-    `${follower.name} has it as a source, and will copy its messages a second time. To copy only new messages, first run: ${edit}`,
-  ]
 }

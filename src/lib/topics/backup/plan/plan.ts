@@ -17,10 +17,10 @@ import {forecastNewStream} from '../../../core/jetstream/loss/forecast.ts'
 import {discardsOld, isLower} from '../../../core/jetstream/loss/limits.ts'
 import {counted} from '../../../core/output/human.ts'
 import {Progress} from '../../../core/output/live/progress.ts'
-import {writeWarning} from '../../../core/output/warning.ts'
 import {isNewFormat} from '../archive/reader.ts'
 import type {CheckedFile} from '../archive/source.ts'
-import {replaceConsumers} from '../archive/start.ts'
+import {toSourceKey} from '../archive/source-header.ts'
+import {encodeStart} from '../archive/start.ts'
 import {archivePath, type BackupDescription, readDescription} from '../folder.ts'
 import {checkArchive} from './check-archive.ts'
 import {RestoredContents} from './contents.ts'
@@ -33,7 +33,7 @@ import {
   refuseLosingFailed,
 } from './losses.ts'
 import {describeFollowers, isolateCopy} from './neighbours.ts'
-import {continueSources} from './sources.ts'
+import {SourcePosition} from './position.ts'
 import {checkRestoreTarget, checkServerCount, checkSettings, checkSubjects} from './target.ts'
 
 export type RestoreRequest = {
@@ -54,6 +54,10 @@ export type RestorePlan = {
   size: RestoredSize
   /** The messages that the consumers deliver again, because they were not acknowledged. */
   redeliveries: number
+  /** The number of sequences without a message; 0 for the older format. */
+  gaps: Integer
+  /** The sources in the same account. */
+  sources: SourcePosition[]
   forecasts: Forecast[]
   /** Why the restore needs --force. */
   refusal?: CliError
@@ -64,8 +68,8 @@ export type PlanOptions = {
   /** The streams of the account; undefined if they cannot be listed. */
   streams: StreamInfo[] | undefined
   defaults: AccountDefaults
-  /** All backups that the command restores. */
-  together?: BackupDescription[]
+  /** The sources of the streams that are restored after this one. */
+  followers?: SourcePosition[]
   signal?: AbortSignal
   progress?: boolean
 }
@@ -93,7 +97,7 @@ export async function planRestore(
   options: PlanOptions,
 ): Promise<RestorePlan> {
   const {folder, savedName} = request
-  const {withConsumers, streams, defaults, together = []} = options
+  const {withConsumers, streams, defaults, followers = []} = options
   const isCopy = request.backup.config.name !== savedName
   const {file, isNew} = await openArchive(request, withConsumers)
   const {config: given, notes} = isCopy
@@ -110,23 +114,26 @@ export async function planRestore(
 
   const maxPayload = findOwnServer(api)?.max_payload
   const contents = new RestoredContents(config, {withConsumers, isCopy}, maxPayload)
+  const savedConfig = readDescription(folder).config
+  for (const source of config.sources?.filter(({external}) => !external?.api) ?? []) {
+    contents.sources.set(toSourceKey(source), new SourcePosition(config, source, savedConfig))
+  }
+  contents.followers = followers.filter(({source}) => source.name === config.name)
   await readContents(contents, {...file, isNew}, backup, options)
-
-  const continued = continueSources({...backup, config}, contents.sources, {together, streams})
-  backup.config = continued.config
-  continued.notes.forEach(writeWarning)
 
   const {consumers, notes: aboutConsumers} = contents.chooseConsumers()
   const {saved, state, dropped} = contents
-  if (state && saved.some((consumer) => !consumers.includes(consumer))) {
-    file.start = await replaceConsumers(file.path, state, consumers)
-    backup.state = {...backup.state, consumer_count: consumers.length}
+  if (state) {
+    const isChanged = saved.some((consumer) => !consumers.includes(consumer))
+    file.start = {bytes: encodeStart(state, consumers), entries: 1 + saved.length, isChanged}
+    if (isChanged) backup.state = {...backup.state, consumer_count: consumers.length}
   }
 
   const known = isNew ? contents : undefined
-  const {loss, descriptions} = await findLoss(api, backup, readDescription(folder).config, known)
+  const {loss, descriptions} = await findLoss(api, backup, savedConfig, known)
   const unchecked = [
     streams ? [] : 'which streams copy from it',
+    config.sources?.some(({external}) => external?.api) ? 'where external sources continue' : [],
     !isNew && config.allow_msg_ttl ? 'which messages have outlived their Nats-TTL' : [],
   ].flat()
   const own: Forecast = {
@@ -137,8 +144,7 @@ export async function planRestore(
       ...descriptions,
       ...notes,
       ...aboutConsumers,
-      ...continued.warnings,
-      ...(await describeFollowers(api, backup, streams ?? [])),
+      ...(await describeFollowers(api, backup, streams ?? [], isNew)),
     ],
   }
 
@@ -152,6 +158,8 @@ export async function planRestore(
       (sum, one) => sum + Object.keys(one.state.pending ?? {}).length,
       0,
     ),
+    gaps: contents.gaps,
+    sources: [...contents.sources.values()],
     forecasts: [own, await forecastNewStream(api, own.title, config)],
     refusal: dropped.failed > 0 ? refuseLosingFailed(backup, dropped.failed) : undefined,
   }
@@ -233,6 +241,7 @@ async function readContents(
     signal,
     progress: (read) => bar?.update(read),
     onEntry: (entry) => contents.add(entry),
+    onFiles: contents.sources.size > 0 ? (data) => contents.addFiles(data) : undefined,
   }).finally(() => bar?.finish())
 }
 

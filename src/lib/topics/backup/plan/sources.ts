@@ -1,99 +1,167 @@
-// Since 2.15, each message that a stream copies from a source names the identity of that origin, which
-// is a hash of its time of creation. A restored origin has a new one. The server takes it for another
-// stream and copies it again, from the `opt_start_seq` of the source or else from its first message
-// (`trySetupSourceConsumer` in stream.go).
-import {type Integer, least, parseInteger, plus} from '../../../core/base/integers.ts'
-import type {StreamConfig, StreamInfo, StreamSource} from '../../../core/jetstream/api/streams.ts'
-import type {ArchivedMessage} from '../archive/format.ts'
+// Lets the sources of restored streams continue where they were: see archive/source-header.ts.
+// Where that position is uncertain, the server copies messages twice, and the restore warns.
+
+import {forEachConcurrently} from '../../../core/base/concurrent.ts'
+import {type Integer, least, minus} from '../../../core/base/integers.ts'
+import {CONCURRENCY} from '../../../core/base/limits.ts'
+import {ifFound, type JetStreamApi} from '../../../core/jetstream/api/api.ts'
+import {jetstreamHas} from '../../../core/jetstream/api/requirements.ts'
+import {type StreamInfo, streamInfo} from '../../../core/jetstream/api/streams.ts'
+import {findSequence} from '../../../core/jetstream/read/find-sequence.ts'
+import {getMessage} from '../../../core/jetstream/read/get.ts'
+import {parseMicroseconds} from '../../../core/jetstream/read/position.ts'
+import {isTime} from '../../../core/output/human.ts'
+import {writeWarning} from '../../../core/output/warning.ts'
+import {getIdentity, type HeaderChange} from '../archive/source-header.ts'
 import type {BackupDescription} from '../folder.ts'
+import type {RestorePlan} from './plan.ts'
+import type {SourcePosition} from './position.ts'
 
-/** `Nats-Stream-Source: STREAM SEQUENCE FILTERS DESTINATIONS SUBJECT IDENTITY` */
-const SOURCE_HEADER = /\r\nNats-Stream-Source: ([^ ]+) (\d+) ([^ ]+) [^ ]+ [^ \r]+ [^ \r]+\r\n/
+/** How much later than its copy a message may seem to be, because the clocks of servers differ. */
+const CLOCK_MS = 50
 
-/** The last message that was copied from a source. `time` is in milliseconds. */
-type Copy = {sequence: Integer; time: number}
+const toNanoseconds = (time = '') =>
+  BigInt(Math.round((parseMicroseconds(time) ?? 0) * 1e3)) * 1000n
 
-/** Finds out from the messages of a backup how far each source was copied. */
-export class SourcePositions {
-  private readonly copies = new Map<string, Copy>()
-  /**
-   * Whether a server before 2.15 has copied some of the messages. These lack the identity of the
-   * origin, so the server continues after them without our help.
-   */
-  hasOld = false
+const describeUnknown = ({source, header}: SourcePosition, reason: string): string =>
+  header?.identity
+    ? `may copy the messages of its source ${source.name} a second time: ${reason}`
+    : `may skip messages of its source ${source.name} up to sequence ${header?.sequence}: ${reason}`
 
-  add({headers, time}: ArchivedMessage): void {
-    const [, name, sequence, filters] = SOURCE_HEADER.exec(headers.toString()) ?? []
-    if (sequence === undefined) {
-      this.hasOld ||= headers.includes('Nats-Stream-Source')
-      return
-    }
-    const copy = {sequence: parseInteger(sequence)!, time: Number(time / 1_000_000n)}
-    this.copies.set(`${name} ${filters}`, copy)
+/**
+ * Decides whether the headers of a source are changed, and sets `end` of its position if so.
+ *
+ * @param plans in the order of the restore
+ * @returns a warning
+ */
+export async function planSource(
+  api: JetStreamApi,
+  position: SourcePosition,
+  plan: RestorePlan,
+  plans: RestorePlan[],
+): Promise<string | undefined> {
+  const {source, header} = position
+  if (!header && plan.gaps === 0) return undefined
+
+  const saved = plans.find(({backup}) => backup.config.name === source.name)
+  if (saved && header?.identity && plans.indexOf(saved) >= plans.indexOf(plan)) {
+    return describeUnknown(position, 'the streams copy from each other')
+  }
+  const origin = saved
+    ? {...saved.backup, end: saved.backup.state.last_seq, isSame: false}
+    : await api.ifPermitted((api) => ifFound(inspectOrigin(api, position, plan.backup)))
+  if (!origin) {
+    const reason = `it is missing or cannot be read; restore ${source.name} first`
+    return header?.identity && describeUnknown(position, reason)
   }
 
-  find({name, filter_subject, subject_transforms}: StreamSource) {
-    const filters = subject_transforms?.length
-      ? subject_transforms.map(({src}) => src || '>').join('\f')
-      : filter_subject || '>'
-    return this.copies.get(`${name} ${filters}`)
-  }
-}
-
-type Origins = {
-  /** The backups that are restored by the same command. */
-  together: BackupDescription[]
-  /** The streams of the account; undefined if they cannot be listed. */
-  streams: StreamInfo[] | undefined
-}
-
-/** Lets the sources of a restored stream continue where they were, if their origins are restored too. */
-export function continueSources(
-  {config, state}: BackupDescription,
-  positions: SourcePositions,
-  {together, streams}: Origins,
-): {config: StreamConfig; notes: string[]; warnings: string[]} {
-  const notes: string[] = []
-  const warnings: string[] = []
-  const continueSource = (source: StreamSource): StreamSource => {
-    const {name} = source
-    if (source.external || source.consumer) return source
-
-    const existing = streams?.find((info) => info.config.name === name)
-    const origin = existing ?? together.find((backup) => backup.config.name === name)
-    // A work queue has deleted what was copied.
-    if (origin?.config.retention === 'workqueue') return source
-
-    const copy = positions.find(source)
-    if (!copy) {
-      if (state.messages < state.last_seq && origin?.state.messages !== 0 && !positions.hasOld) {
-        warnings.push(
-          `the backup does not show how far its source ${name} was copied, so the server starts again, and consumed or deleted messages come back; to prevent that, set opt_start_seq of the source in a copy of backup.json, and restore the stream with --config`,
-        )
-      }
-      return source
+  if (!header || origin.isSame) return describeDeleted(position, plan)
+  const isAhead = header.sequence > origin.end
+  if (!plan.file.start) {
+    // The older format cannot be changed. Older servers continue at the end of the origin.
+    if (isAhead && origin.end < origin.state.last_seq) {
+      return describeUnknown(position, 'it has reused those sequences; create this stream again')
     }
-
-    if (!origin) {
-      warnings.push(
-        `if its source ${name} is restored ${streams ? 'later' : 'too'}, the server copies its messages a second time; restore ${name} first${streams ? '' : ', with the permission to list streams'}`,
-      )
-      return source
-    }
-    if (existing && !isRestored(existing, copy)) return source
-
-    // The origin may have been saved a moment before it got the last of the copied messages.
-    const start = plus(least(copy.sequence, origin.state.last_seq), 1)
-    notes.push(
-      `Stream ${config.name}: its source ${name} gets the start sequence ${start} (opt_start_seq), so that the server copies no message twice. Remove it when a new message has been copied: it would also apply if ${name} is created again`,
-    )
-    return {...source, opt_start_seq: start, opt_start_time: undefined}
+    if (!isAhead || !(await jetstreamHas(api, 'detectsRecreatedSource'))) return undefined
+    const remedy = 'before applications start, back up the restored account, and restore that'
+    return describeUnknown(position, `it ends at ${origin.end}; ${remedy}`)
   }
 
-  const sources = config.sources?.map(continueSource)
-  return {config: notes.length > 0 ? {...config, sources} : config, notes, warnings}
+  // With the saved identity, the server begins at the start of the source.
+  const startsLater = position.hasOwnStart && (source.opt_start_seq ?? 0) > position.next
+  if (header.identity && (startsLater || origin.end === 0)) return undefined
+  if (position.differs) return describeUnknown(position, 'they differ from those that were copied')
+
+  position.end = origin.end
+  if (isAhead && (origin.config.mirror || origin.config.sources?.length)) {
+    return `may copy some messages of its source ${source.name} a second time: that stream was saved earlier, and will receive them again`
+  }
+  return describeDeleted(position, plan)
 }
 
-/** Whether a stream was created after a message was copied, and yet has older messages. */
-const isRestored = ({created = '', state}: StreamInfo, {time}: Copy): boolean =>
-  Date.parse(created) > time && Date.parse(state.first_ts ?? '') <= time
+/** Shows a position the messages of an existing origin that matter to it. */
+async function inspectOrigin(
+  api: JetStreamApi,
+  position: SourcePosition,
+  backup: BackupDescription,
+) {
+  const {source, header, copy, filters, next} = position
+  const info = await streamInfo(api, source.name)
+  const isSame = header?.identity === getIdentity(info)
+  const end = isSame ? info.state.last_seq : await findOriginEnd(api, info, backup)
+  // A stream that existed while another one of its name was copied.
+  if (header?.identity && copy && !isSame) {
+    position.differs = toNanoseconds(info.created) < copy.time
+  }
+
+  const last = least(header?.sequence ?? 0, end)
+  const queries = filters.map((filter) => ({seq: next, next_by_subj: filter}))
+  const found = await Promise.all(
+    (last > 0 ? [{seq: last}, ...queries] : queries).map((query) =>
+      getMessage(api, source.name, query),
+    ),
+  )
+  const messages = found.filter((one) => one !== undefined).sort((a, b) => (a.seq < b.seq ? -1 : 1))
+  for (const {subject, seq: sequence, time, data = ''} of messages) {
+    const body = Buffer.from(data, 'base64')
+    position.addOriginal({subject, sequence, time: toNanoseconds(time), body})
+  }
+  return {...info, end, isSame}
+}
+
+/**
+ * The last sequence of an existing origin that a saved stream can have copied. Restored messages
+ * keep their times, and later ones can reuse the sequences of those that the restore has lost.
+ */
+export async function findOriginEnd(
+  api: JetStreamApi,
+  {config, created = '', state}: StreamInfo,
+  copy: BackupDescription,
+): Promise<Integer> {
+  if (!isTime(copy.state.last_ts)) return state.last_seq
+  const saved = parseMicroseconds(copy.state.last_ts) ?? 0
+  const restored = parseMicroseconds(created) ?? 0
+  // Older servers restore the time of creation, too.
+  const time = restored > saved ? restored : saved + CLOCK_MS
+  return minus(await findSequence(api, config.name, {time}, writeWarning), 1)
+}
+
+/** A backup lacks the headers of deleted messages, such as finished jobs and deleted keys. */
+function describeDeleted(
+  {source, copy, nextTime}: SourcePosition,
+  {backup: {state}, gaps}: RestorePlan,
+): string | undefined {
+  if (nextTime === undefined || gaps === (copy?.gaps ?? 0)) return undefined
+  // A message that is newer than the last one of the stream was never copied.
+  const lastTime = toNanoseconds(state.last_ts)
+  if (lastTime > 0 && nextTime > lastTime) return undefined
+
+  const warning = `the backup does not show how far its source ${source.name} was copied, so consumed or deleted messages may come back`
+  const startsByTime = state.messages > 0 && (state.first_seq > 1 || source.opt_start_time)
+  if (copy || source.opt_start_seq || !startsByTime) return warning
+  return `${warning}. The server continues at the time of the last saved message, and skips older ones if the source was behind; to copy all, give the source "opt_start_seq": 1 in --config`
+}
+
+/**
+ * Reads the identities of the origins. A cluster changes the time of creation right after it has
+ * confirmed a restore, so call this as late as possible.
+ */
+export async function readHeaderChanges(
+  api: JetStreamApi,
+  positions: SourcePosition[],
+  warn: (text: string) => void,
+): Promise<Map<string, HeaderChange>> {
+  const changes = new Map<string, HeaderChange>()
+  await forEachConcurrently(positions, CONCURRENCY.requests, async (position) => {
+    const {stream, source, header, end} = position
+    if (!header || end === undefined || (!header.identity && header.sequence <= end)) return
+
+    const origin = await api.ifPermitted((api) => ifFound(streamInfo(api, source.name)))
+    if (origin) {
+      changes.set(header.key, {saved: header.identity, identity: getIdentity(origin), end})
+    } else {
+      warn(`WARNING: Stream ${stream.name}: ${describeUnknown(position, 'it cannot be read')}`)
+    }
+  })
+  return changes
+}

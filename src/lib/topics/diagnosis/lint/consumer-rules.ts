@@ -1,5 +1,6 @@
 import {greatest, largest, plus, times} from '../../../core/base/integers.ts'
 import {formatNanoseconds} from '../../../core/base/units.ts'
+import {hasOlderMessages} from '../../../core/jetstream/api/streams.ts'
 import {correctFilters, isOutside} from '../../../core/jetstream/change/plausibility.ts'
 import {countRedeliveries, isAcknowledging} from '../../../core/jetstream/health/consumer.ts'
 import {counted, duration, isTime, number, serverClock, span} from '../../../core/output/human.ts'
@@ -86,17 +87,24 @@ export function mayHaveTimedOut(consumer: Consumer, stream: LintSetup['stream'])
  * that is not known. Until the first acknowledgement, older servers report an ack floor of 0,
  * wherever the consumer starts.
  */
-export function findPullStart(consumer: Consumer): string[] | undefined {
+export function findPullStart(
+  consumer: Consumer,
+  stream: LintSetup['stream'],
+): string[] | undefined {
   const {config, ack_floor: floor, delivered, num_ack_pending: unacknowledged} = consumer
   const finished = unacknowledged === 0 ? delivered.stream_seq : floor.stream_seq
   if (finished > 0) return ['--deliver', String(greatest(plus(finished, 1), config.opt_start_seq))]
-  if (config.deliver_policy === 'new') return ['--deliver', consumer.created]
+  if (config.deliver_policy === 'new') {
+    // After a restore, `created` is later than the messages that the consumer waits for.
+    return hasOlderMessages(stream) ? undefined : ['--deliver', consumer.created]
+  }
 
   // The copy has the same deliver policy, but the last message may be another one by now.
   return unacknowledged > 0 && config.deliver_policy.startsWith('last') ? undefined : []
 }
 
-function replaceWithPull(consumer: Consumer, {config}: LintSetup['stream']): LintViolation['fix'] {
+function replaceWithPull(consumer: Consumer, stream: LintSetup['stream']): LintViolation['fix'] {
+  const {config} = stream
   const names = [config.name, consumer.name]
   const remove = command('consumer', 'rm', names)
 
@@ -106,7 +114,7 @@ function replaceWithPull(consumer: Consumer, {config}: LintSetup['stream']): Lin
     return [command('consumer', 'info', names), remove, add]
   }
 
-  const start = findPullStart(consumer)
+  const start = findPullStart(consumer, stream)
   const copy = [...names, `${consumer.name}_PULL`]
   return start && [command('consumer', 'copy', copy, '--pull', ...start), remove]
 }

@@ -1,6 +1,7 @@
+import type {Integer} from '../../../core/base/integers.ts'
 import {shellLine} from '../../../core/base/text.ts'
 import type {ConsumerInfo} from '../../../core/jetstream/api/consumers.ts'
-import type {StreamInfo} from '../../../core/jetstream/api/streams.ts'
+import type {StreamInfo, StreamSource} from '../../../core/jetstream/api/streams.ts'
 import {consumerProblems} from '../../../core/jetstream/health/consumer.ts'
 import type {HealthProblem} from '../../../core/jetstream/health/health.ts'
 import {findProgressProblems} from '../../../core/jetstream/health/progress/problems.ts'
@@ -23,6 +24,7 @@ export const ORIGIN = {
 
 /** The fields of a stream that rules need. Mirrors and sources keep all fields, see `ORIGIN`. */
 export const STREAM = {
+  created: '',
   ts: '',
   config: {
     name: '',
@@ -121,6 +123,8 @@ export type LintSetup = {
   /** The subjects that have messages; empty unless they were read for a problem. */
   subjects: string[]
   twins: Twin[]
+  /** The sources that have a start sequence, with the last sequence of their origin. */
+  starts: {source: StreamSource; last: Integer}[]
   /** Chunks of interrupted uploads in an object store. */
   orphans: Orphan[]
   /** The domain of the stream; '' without one. */
@@ -135,7 +139,7 @@ const alertsIn = ({statuses}: CheckVerdict): HealthProblem[] =>
   )
 
 /** Facts that the server does not report with the stream. */
-type Facts = Pick<LintSetup, 'twins' | 'orphans' | 'domain'> & {
+export type Facts = Pick<LintSetup, 'twins' | 'starts' | 'orphans' | 'domain'> & {
   observation: Observation
   /** Of a mirror. */
   origin: StreamInfo
@@ -166,6 +170,7 @@ export function createLintSetup(
     ],
     subjects: observation.subjects?.map(({name}) => name).sort() ?? [],
     twins: [],
+    starts: [],
     orphans: [],
     domain: '',
     ...facts,

@@ -1,3 +1,4 @@
+import {plus} from '../../../core/base/integers.ts'
 import {toJson} from '../../../core/base/json.ts'
 import {formatNanoseconds} from '../../../core/base/units.ts'
 import {formatOrigin} from '../../../core/jetstream/api/domains.ts'
@@ -176,6 +177,21 @@ export const STREAM_LINT_RULES = {
     'They are processed twice. Each subject should reach a stream in only one way.',
     (setup) => [...doubled(setup.stream), ...twice(setup)],
   ),
+  'source-start': {
+    ...rule(
+      'warning',
+      'Sources that start beyond the end of their origin',
+      'They skip its messages up to that sequence. A restore with nats 0.7.0 left such a setting.',
+      ({starts}) =>
+        starts
+          .filter(({source, last}) => (source.opt_start_seq ?? 0) > plus(last, 1))
+          .map(({source, last}) => ({
+            evidence: `starts its source ${formatOrigin(source)} at sequence ${source.opt_start_seq} (opt_start_seq), but that stream ends at ${last}`,
+          })),
+    ),
+    action:
+      'remove opt_start_seq with `nats stream edit -i`; then restart the server, or step down the leader of the stream',
+  },
   'single-server': rule(
     'critical',
     'Streams with several replicas on a single server',

@@ -26,7 +26,7 @@ import {serverClock} from '../../../core/output/human.ts'
 import {conform} from '../../../core/system-api/conform.ts'
 import {ABANDONED, findOrphanedChunks, type Orphan} from '../../object/contents.ts'
 import {PROGRESS_RULES} from './rules.ts'
-import {createLintSetup, type LintSetup, ORIGIN, type Twin} from './setup.ts'
+import {createLintSetup, type Facts, type LintSetup, ORIGIN, type Twin} from './setup.ts'
 
 type Seen = {
   /** The number of checked objects. */
@@ -88,7 +88,7 @@ export async function inspectStreams(
   }
 
   const domain = readDomain(api.prefix) ?? getOwnDomain(api) ?? ''
-  const found: {sample: Sample; twins: Twin[]; orphans: Orphan[]; origin?: StreamInfo}[] = []
+  const found: ({sample: Sample} & Partial<Facts>)[] = []
   const limitListing = createListingLimiter()
   const limitTask = createLimiter(CONCURRENCY.tasks)
   await forEachConcurrently(streams, CONCURRENCY.requests, async (info) => {
@@ -113,7 +113,8 @@ export async function inspectStreams(
         `cannot compare mirror ${stream} with its origin ${formatOrigin(mirror)}${reason}`,
       )
     }
-    found.push({sample, twins, orphans, origin})
+    const starts = checks.includes('source-start') ? await readStarts(api, info, seen) : []
+    found.push({sample, twins, starts, orphans, origin})
   })
 
   const samples = found.map(({sample}) => sample)
@@ -125,6 +126,18 @@ export async function inspectStreams(
     look(createLintSetup(sample.info, sample.consumers, more), sample.info)
   }
   return seen
+}
+
+async function readStarts(api: JetStreamApi, info: StreamInfo, seen: Seen) {
+  const starts: LintSetup['starts'] = []
+  for (const source of info.config.sources ?? []) {
+    if ((source.opt_start_seq ?? 0) <= 1) continue
+    const origin = await readOrigin(api, info, source)
+    const names = `${info.config.name} with its source ${formatOrigin(source)}`
+    if (origin) starts.push({source, last: origin.state.last_seq})
+    else seen.unchecked.push(`cannot compare the start sequence of ${names}`)
+  }
+  return starts
 }
 
 async function fetchConsumers(

@@ -1,11 +1,9 @@
-import {createHash} from 'node:crypto'
 import {CliError, MissingArgument, NotFoundError} from '../../../base/errors.ts'
 import {pickName} from '../../../output/prompt/ask.ts'
 import {shouldAsk} from '../../../output/prompt/questions.ts'
 import type {ClusterInfo} from '../../api/cluster.ts'
 import {listPeers} from '../cluster-info.ts'
-
-const DIGITS = '0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz'
+import {toServerHash} from '../hash.ts'
 
 /** The servers of a stream or consumer, including the leader, sorted. */
 export function listServers(cluster: ClusterInfo | null | undefined): string[] {
@@ -21,10 +19,7 @@ export function isLeaving(cluster: ClusterInfo | null | undefined, server: strin
 }
 
 /** Servers derive a peer id from the name. They do not report that of a leader. */
-function toPeerId(name: string): string {
-  const hash = createHash('sha256').update(name).digest().subarray(0, 8)
-  return Array.from(hash, (byte) => DIGITS[byte % DIGITS.length]).join('')
-}
+const toPeerId = toServerHash
 
 /**
  * The name of the server that is given by its name or peer id, or selected from a list.

@@ -1,6 +1,6 @@
 import {bytes, counted, isTime, serverClock, span} from '../../../output/human.ts'
 import type {ConsumerInfo} from '../../api/consumers.ts'
-import type {StreamInfo} from '../../api/streams.ts'
+import {hasOlderMessages, type StreamInfo} from '../../api/streams.ts'
 import {critical, type HealthProblem} from '../health.ts'
 import {isNearLimit} from '../stream.ts'
 import {receivesAll} from './backlog.ts'
@@ -146,9 +146,10 @@ function hasNoRoom({config: {max_bytes: limit = 0}, state}: StreamInfo, count: n
   return limit > 0 && needed > subtract(limit, state.bytes)
 }
 
-/** A mirror keeps the times of its origin, so its messages can be older than itself. */
+/** The messages of a mirror or a restored stream can be older than the stream. */
 const mayHaveExpired = (info: StreamInfo): boolean =>
-  isExpired(info, info.created) || Boolean(info.config.mirror && info.config.max_age)
+  isExpired(info, info.created) ||
+  Boolean(info.config.max_age && (info.config.mirror || hasOlderMessages(info)))
 
 function mayHaveReachedLimit({info, size}: Gap): boolean {
   const {config, state} = info

@@ -79,7 +79,7 @@ const ADVISERS: {[check in StreamRule]?: Adviser} = {
   copies: withoutFix('give the streams of each domain subjects of their own'),
   push: forConsumer(({stream, consumer}) => [
     stream.config.retention !== 'workqueue' &&
-      !findPullStart(consumer) &&
+      !findPullStart(consumer, stream) &&
       way('run this again when a message is acknowledged: until then, its position is unknown'),
   ]),
   ephemerals: {

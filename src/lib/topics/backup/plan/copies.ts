@@ -1,0 +1,50 @@
+// What only the plans of all streams together show: how mirrors and sources fit their origins.
+import type {JetStreamApi} from '../../../core/jetstream/api/api.ts'
+import {readOrigin, type StreamConfig} from '../../../core/jetstream/api/streams.ts'
+import {shortList} from '../../../core/output/human.ts'
+import {copiesFrom, sortByNeeds} from '../order.ts'
+import type {RestorePlan} from './plan.ts'
+import {findOriginEnd, planSource} from './sources.ts'
+
+/**
+ * Plans the sources of all streams, and returns the warnings about sources and mirrors.
+ *
+ * @param plans in the order of the restore
+ */
+export async function planCopies(api: JetStreamApi, plans: RestorePlan[]): Promise<string[]> {
+  const configs = plans.map(({backup}) => backup.config)
+  const listCopies = (origin: StreamConfig) => configs.filter((one) => copiesFrom(one, origin))
+  const warnings: string[] = []
+  for (const plan of plans) {
+    const {config} = plan.backup
+    const found = [await checkMirror(api, plan, plans)]
+    for (const position of plan.sources) found.push(await planSource(api, position, plan, plans))
+
+    for (const text of new Set(found.filter(Boolean))) {
+      const others = sortByNeeds([config], listCopies).filter((other) => other !== config)
+      const names = shortList(others.map(({name}) => name)).join(', ')
+      warnings.push(
+        `WARNING: Stream ${config.name}: ${text}${names && `. This also affects ${names}`}`,
+      )
+    }
+  }
+  return warnings
+}
+
+async function checkMirror(api: JetStreamApi, {backup}: RestorePlan, plans: RestorePlan[]) {
+  const {config, state} = backup
+  if (!config.mirror || state.last_seq < (config.mirror.opt_start_seq ?? 0)) return undefined
+
+  const saved = plans.find((plan) => copiesFrom(config, plan.backup.config))
+  const origin = saved?.backup ?? (await readOrigin(api, backup))
+  // An origin that is a mirror gets the missing sequences again.
+  if (!origin || origin.config.mirror) return undefined
+
+  const isLive = !saved && !config.mirror.external?.api
+  const found = isLive
+    ? await api.safetyCheck((api) => findOriginEnd(api, origin, backup))
+    : undefined
+  const end = found ?? origin.state.last_seq
+  if (state.last_seq <= end) return undefined
+  return `the mirror is at sequence ${state.last_seq}, and its origin ${origin.config.name} ended at ${end}: it will skip new messages. Delete the mirror, and create it again`
+}

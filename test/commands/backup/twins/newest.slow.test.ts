@@ -1,0 +1,3 @@
+import {testTwins} from './play.ts'
+
+testTwins({before: 'newest', after: 'newest', replicas: 1}, 2)

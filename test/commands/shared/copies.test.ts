@@ -1,0 +1,96 @@
+// A copy does not keep what belongs only to its original, and other clients' data is recognized.
+import {createHash} from 'node:crypto'
+import {readFileSync} from 'node:fs'
+import {join} from 'node:path'
+import {expect, test} from 'vitest'
+import {temporaryFolder} from '../../support/lifetime.ts'
+import {connectTo, until} from '../../support/servers/client.ts'
+import {startServer} from '../../support/servers/server.ts'
+
+const {nats, url} = await startServer({jetstream: true})
+const client = await connectTo(url)
+
+test.each([
+  ['BOUND', '_INBOX.bound', true, 8],
+  ['IDLE', '_INBOX.idle', false, 0],
+  ['SHARED', 'deliveries', true, 0],
+])('consumer copy in %s with the target %s', async (stream, target, isBound, code) => {
+  await client.createStream(stream)
+  if (isBound) await client.listen(target)
+  await nats.json(`consumer add ${stream} A --target ${target} --defaults`)
+  await until(async () => !isBound || (await client.api(`CONSUMER.INFO.${stream}.A`)).push_bound)
+
+  await nats.fails(`consumer copy ${stream} A B`, code, 'with --target, or use --pull')
+  expect((await client.api(`CONSUMER.NAMES.${stream}`)).total).toBe(code === 0 ? 2 : 1)
+  await nats.json(`consumer copy ${stream} A PULL --pull`)
+  await nats.json(`consumer copy ${stream} A PUSH --target other`)
+})
+
+test('apply --prune does not delete the copies of what it has created', async () => {
+  const stdin = 'streams: [{name: OWNED, subjects: [owned], consumers: [{name: A}]}]'
+  const apply = 'apply -f - --set shop --prune --yes'
+  expect((await nats(apply, {stdin})).code).toBe(0)
+  const stream = await nats.json('stream copy OWNED MINE --subjects mine')
+  const consumer = await nats.json('consumer copy OWNED A B')
+  expect(JSON.stringify([stream, consumer])).not.toContain('shop')
+  expect((await nats(apply, {stdin})).code).toBe(0)
+  await client.api('STREAM.INFO.MINE')
+})
+
+test('stream copy warns if it republishes the messages of a source once more', async () => {
+  const republish = {src: '>', dest: 'live.>'}
+  await client.createStream('FEED', {subjects: [], sources: [{name: 'NEWS'}], republish})
+  await nats.fails('stream copy FEED LOUD', 0, 'also republishes to live.>')
+  await nats.json('stream copy FEED QUIET --republish-destination other.>')
+})
+
+test('a replay drops the header with which servers mark MQTT messages', async () => {
+  await client.createStream('HOME')
+  await client.store([{subject: 'home.a', headers: {'Nmqtt-Pub': '1', Room: 'hall'}}])
+  const inbox = await client.listen('home.a')
+  await nats('publish --ndjson', {stdin: (await nats('stream cat HOME --json')).stdout})
+  const [message] = await inbox.until(1)
+  expect(message!.headers!.keys()).toEqual(['Room'])
+})
+
+test.each([
+  ['STANDARD', '图片.png', Buffer.from('图片.png').toString('base64')],
+  ['UNPADDED', 'a', 'YQ'],
+  ['UNDERSCORES', 'a.b', btoa('a_b')],
+  ['LATIN', 'ä', btoa('ä')],
+])('object put replaces an object whose name is encoded as %s', async (bucket, name, token) => {
+  await nats.json(`object add ${bucket}`)
+  const subject = `$O.${bucket}.M.${token}`
+  const digest = `SHA-256=${createHash('sha256').update('old').digest('base64url')}`
+  await client.store([
+    {subject: `$O.${bucket}.C.first`, body: 'old'},
+    {subject, body: JSON.stringify({name, bucket, nuid: 'first', size: 3, chunks: 1, digest})},
+  ])
+
+  expect((await nats(`object put ${bucket} --name ${name} --force`, {stdin: 'newer'})).code).toBe(0)
+  const {message} = await client.api(`STREAM.MSG.GET.OBJ_${bucket}`, {last_by_subj: subject})
+  expect(JSON.parse(atob(message.data)).size).toBe(5)
+  expect((await client.api(`STREAM.INFO.OBJ_${bucket}`)).state.messages).toBe(2)
+  await nats(`object del ${bucket} ${name} --force`)
+  await nats.fails(`object cat ${bucket} ${name}`, 3, 'object not found')
+})
+
+test('add accepts the default buckets of Python and Java, but no other settings', async () => {
+  const bucket = {discard: 'new', allow_rollup_hdrs: true}
+  const python = {subjects: ['$KV.PYTHON.>'], max_msgs_per_subject: 1, allow_msg_ttl: true}
+  await client.createStream('KV_PYTHON', {...bucket, ...python})
+  await client.createStream('OBJ_JAVA', {...bucket, subjects: ['$O.JAVA.M.>', '$O.JAVA.C.>']})
+  await nats.json('kv add PYTHON')
+  await nats.json('object add JAVA')
+  await nats.fails('kv add PYTHON --marker-ttl 1m', 8, 'other settings: --marker-ttl')
+  await nats.fails('object add JAVA --ttl 1h', 8, 'other settings: --ttl')
+})
+
+test('object sync says how to get an object whose name it refuses', async () => {
+  const cwd = temporaryFolder()
+  await nats.json('object add PATHS')
+  await nats('object put PATHS --name "/a b"', {stdin: 'content'})
+  const {stderr} = await nats('object sync . PATHS --down', {cwd})
+  await nats(/To get it: nats (.*)/.exec(stderr)![1]!, {cwd})
+  expect(readFileSync(join(cwd, 'FILE'), 'utf8')).toBe('content')
+})
