@@ -1,6 +1,7 @@
 import type {Integer} from '../../core/base/integers.ts'
 import type {ClusterInfo} from '../../core/jetstream/api/cluster.ts'
 import {
+  describeDown,
   describeMove,
   isJoining,
   listPeers,
@@ -15,6 +16,7 @@ import {
   criticalUnless,
   expectCount,
   formatNames,
+  isOver,
   readFollower,
 } from './status.ts'
 
@@ -25,6 +27,35 @@ type PeerThresholds = {
   'peer-expect'?: Integer
   'peer-lag-critical'?: Integer
   'peer-seen-critical'?: number
+}
+
+/** A replica that its leader has not seen for this long (ms) is down, unless a flag says otherwise. */
+export const REPLICA_SILENCE_MS = 5000
+
+/**
+ * Servers take minutes to mark a replica as offline that was killed or hangs.
+ *
+ * @param silence a threshold that was given, which alone decides
+ */
+export function listDownReplicas(cluster: Replicated['cluster'], silence?: number) {
+  return listPeers(cluster).filter((peer) => {
+    if (peer.pending) return false
+    const isSilent = isOver(readFollower(peer).silence, silence ?? REPLICA_SILENCE_MS)
+    return isSilent || (peer.offline && silence === undefined)
+  })
+}
+
+/** Checks that a stream or consumer can work at all. A leader notices a lost quorum only later. */
+export function checkLeader({cluster}: Replicated, silence?: number): CheckVerdict {
+  const fail = (text: string) => ({statuses: [criticalUnless(false, text)], measures: []})
+  if (cluster?.name && !cluster.leader) return fail('there is no leader')
+
+  // Right after its election, a leader has not seen anybody yet.
+  const down = listDownReplicas(cluster, silence)
+  const isLost = down.some((peer) => readFollower(peer).silence < Infinity)
+  const size = 1 + listPeers(cluster).filter(({pending}) => !pending).length
+  if (!isLost || down.length < size / 2) return {statuses: [], measures: []}
+  return fail(`there is no quorum: ${describeDown(down.map(({name}) => name))}`)
 }
 
 /** Compares the replicas of a stream or consumer with thresholds. */
@@ -45,13 +76,17 @@ export function checkPeers(
 
   const members = listPeers(cluster).filter(({pending}) => !pending)
   const size = members.length + (cluster.leader ? 1 : 0)
+  const silent = listDownReplicas(cluster, silence)
+  const down = members.filter(
+    (peer) => expected && cluster.leader && (peer.offline || silent.includes(peer)),
+  )
   const lagStatuses = checkLag(cluster, lag)
   const silenceStatuses = checkFollowers('replica', members.map(readFollower), {silence})
 
   return {
     statuses: [
-      ...(cluster.leader ? [] : [criticalUnless(false, 'there is no leader')]),
       ...(expected ? [expectCount(size, 'peer', expected, expected)] : []),
+      ...down.map(({name}) => criticalUnless(false, `${name} is down`)),
       ...lagStatuses.statuses,
       ...silenceStatuses.statuses,
     ],

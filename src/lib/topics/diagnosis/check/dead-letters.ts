@@ -7,6 +7,7 @@ import {DEAD_LETTER_SUBJECTS, findStoreDefect} from '../../../core/jetstream/hea
 import {listSubjects} from '../../../core/jetstream/read/subjects.ts'
 import {overlap} from '../../../core/message/subject.ts'
 import {counted} from '../../../core/output/human.ts'
+import {checkLeader} from '../replicas.ts'
 import {alertFlags, compareWithLimits, countLimit, criticalUnless, readLimits} from '../status.ts'
 import {defineCheck, ready} from './run.ts'
 
@@ -70,7 +71,7 @@ function findProblem(stores: StreamInfo[], filters: string[]): string | undefine
   }
 
   for (const store of used) {
-    const defect = findStoreDefect(store)
+    const defect = findStoreDefect(store) ?? checkLeader(store).statuses[0]?.text
     if (defect) return `stream ${store.config.name} does not keep dead letters: ${defect}`
   }
   return undefined

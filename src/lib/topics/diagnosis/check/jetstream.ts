@@ -19,6 +19,7 @@ import {
   stuckMoveWarning,
 } from '../../../core/jetstream/cluster/cluster-info.ts'
 import {bytes, counted, number, serverClock} from '../../../core/output/human.ts'
+import {listDownReplicas, REPLICA_SILENCE_MS} from '../replicas.ts'
 import type {CheckLimits, CheckVerdict} from '../status.ts'
 import {
   alertFlags,
@@ -28,7 +29,6 @@ import {
   isOver,
   merged,
   percentLimit,
-  readFollower,
   readLimits,
 } from '../status.ts'
 import {defineCheck, ready} from './run.ts'
@@ -67,7 +67,10 @@ export const jetstream = defineCheck({
     },
   ),
   prepare(options) {
-    const {'replica-seen-critical': silence = 5000, 'replica-lag-critical': lag = 200} = options
+    const {
+      'replica-seen-critical': silence = REPLICA_SILENCE_MS,
+      'replica-lag-critical': lag = 200,
+    } = options
     const limits = {
       memory: readLimits(options, 'mem-warn', 'mem-critical', FULL),
       storage: readLimits(options, 'store-warn', 'store-critical', FULL),
@@ -195,12 +198,9 @@ export function checkReplicas(
   const clustered = listing.items.filter(({cluster}) => cluster?.name)
   const named = (isWrong: (stream: StreamInfo) => boolean) =>
     clustered.filter(isWrong).map(({config}) => config.name)
-  const followers = ({cluster}: StreamInfo) =>
-    listPeers(cluster)
-      .filter(({pending}) => !pending)
-      .map(readFollower)
-  const streamsOver = (limit: 'lag' | 'silence') =>
-    named((stream) => followers(stream).some((follower) => isOver(follower[limit], limits[limit])))
+  const behind = named(({cluster}) =>
+    listPeers(cluster).some(({pending, lag = 0}) => !pending && isOver(lag, limits.lag)),
+  )
   // Servers report no lag for a pending replica, which may have no messages yet.
   const incomplete = named(
     ({cluster}) =>
@@ -218,8 +218,10 @@ export function checkReplicas(
     'with too few replicas': named(
       ({config, cluster}) => listPeers(cluster).length + 1 < (config.num_replicas ?? 1),
     ),
-    'with a replica that is behind': [...new Set([...streamsOver('lag'), ...incomplete])],
-    'with a replica that is silent': streamsOver('silence'),
+    'with a replica that is behind': [...new Set([...behind, ...incomplete])],
+    'with a replica that is silent': named(
+      ({cluster}) => listDownReplicas(cluster, limits.silence).length > 0,
+    ),
     'with a move that is stuck': stuck,
   }
 

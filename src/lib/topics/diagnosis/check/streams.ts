@@ -17,7 +17,7 @@ import {
   monitorStream,
   streamThresholdFlags,
 } from '../monitor.ts'
-import {checkMove} from '../replicas.ts'
+import {checkLeader, checkMove} from '../replicas.ts'
 import {
   alertFlags,
   type CheckStatus,
@@ -47,7 +47,11 @@ export const stream = defineCheck({
         'could not load info',
         streamInfo(await target.jetstream(), name),
       )
-      return merged([monitorStream(info, options), checkMove(info)])
+      return merged([
+        checkLeader(info, options['peer-seen-critical']),
+        monitorStream(info, options),
+        checkMove(info),
+      ])
     })
   },
 })
@@ -72,7 +76,11 @@ export const consumer = defineCheck({
         'could not load info',
         consumerInfo(await target.jetstream(), stream, name),
       )
-      return merged([monitorConsumer(info, options), checkMove(info)])
+      return merged([
+        checkLeader(info, options['peer-seen-critical']),
+        monitorConsumer(info, options),
+        checkMove(info),
+      ])
     })
   },
 })
@@ -97,6 +105,9 @@ export const kv = defineCheck({
     return ready(name, async (target) => {
       const api = await target.jetstream()
       const info = await bucketInfo(api, KV, name)
+      const leader = checkLeader(info)
+      if (leader.statuses.length > 0) return leader
+
       const bucket = Bucket.of(api, info)
       const {messages, bytes} = info.state
       const stored =
