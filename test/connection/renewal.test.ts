@@ -32,6 +32,14 @@ async function startWorker(server: {port: number}, flags: string) {
   return {worker, moveTo}
 }
 
+test('a context saves a relative file:// location as an absolute one', async () => {
+  const home = temporaryFolder()
+  const cwd = temporaryFolder('100% #')
+  writeFileSync(join(cwd, 'token'), 'first')
+  await nats(`context add saved --server ${withToken.url} --token file://token`, {home, cwd})
+  expect(await nats('pub a b --context saved', {home})).toMatchObject({code: 0})
+})
+
 describe('a running command', () => {
   test('uses renewed TLS files, and outlasts each step of their renewal', async () => {
     const folder = temporaryFolder()
@@ -63,6 +71,40 @@ describe('a running command', () => {
         next.nats(`request work now --raw --tlsca ${ca} --tlscert ${cert} --tlskey ${key}`),
       )
       .toMatchObject({code: 0, stdout: 'done\n'})
+  })
+
+  test('gives its programs the token of its last login, through two renewals', async () => {
+    const file = await secretFile('token', 'first\r\n\r\n')
+    const main = await secretFile('server.conf', '')
+    const write = (token: string) => writeFileSync(main, tokenAuth(token))
+    write('first')
+    const server = await startServer({jetstream: true, args: ['--config', main]})
+    await server.nats('stream add JOBS --subjects jobs --defaults --token first')
+    const worker = server.nats.start(
+      `sub --stream JOBS --durable WORK --all --token 'file://${file}' --command 'printenv NATS_TOKEN'`,
+      {alone: true},
+    )
+    let expected = ''
+    const expectJob = async (token: string) => {
+      await server.nats(`pub jobs job --jetstream --token ${token}`)
+      expected += `${token}\n`
+      await expect.poll(worker.stdout).toBe(expected)
+      await expect
+        .poll(() => server.nats.json(`consumer info JOBS WORK --token ${token}`))
+        .toMatchObject({num_ack_pending: 0})
+    }
+
+    await expectJob('first')
+    for (const [old, next] of [
+      ['first', 'second'],
+      ['second', 'third'],
+    ] as const) {
+      writeFileSync(file, next)
+      await expectJob(old)
+      write(next)
+      await server.restart()
+      await expectJob(next)
+    }
   })
 
   test('uses a renewed token', async () => {

@@ -91,7 +91,7 @@ ${COMMAND_HELP}`
     if (command) {
       const {processMessages} = await import('../../lib/topics/subscribe/worker.ts')
       const {interrupt, warn} = this
-      const env = await this.connections.exportSettings()
+      const env = () => this.connections.exportSettings()
       return processMessages(api, info, {...command, env, interrupt, warn, count: flags.count})
     }
 

@@ -47,7 +47,7 @@ export default class ConsumerSub extends NatsCommand<DeliveredRecord> {
     if (command) {
       const {processMessages} = await import('../../lib/topics/subscribe/worker.ts')
       const {interrupt, warn} = this
-      const env = await this.connections.exportSettings()
+      const env = () => this.connections.exportSettings()
       const group = flags['deliver-group']
       return processMessages(api, info, {...command, env, interrupt, warn, count: 1, group})
     }

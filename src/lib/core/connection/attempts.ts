@@ -69,6 +69,8 @@ export class Attempts {
   private readonly random: () => number
   private plan: Generator<Attempt, never>
   private advertised: Target[] = []
+  /** The address of the last connection, if that was an advertised one. */
+  private used: string[] = []
   /** Behind a load balancer or NAT, advertised addresses are often unreachable. */
   private reachesAdvertised = false
   private outage?: Outage
@@ -123,6 +125,7 @@ export class Attempts {
     const {outage} = this
     this.outage = undefined
     this.reachesAdvertised ||= !isGiven(this.current)
+    this.used = isGiven(this.current) ? [] : [formatAddress(this.current.server)]
     return outage && this.now() - outage.since
   }
 
@@ -154,7 +157,9 @@ export class Attempts {
 
     const {given} = this.current
     const known = servers.map(formatAddress)
-    const all = [...new Set(addresses)].map((address) => ({
+    // nats.js does not list the server that it is connected to as advertised, and a cluster stops
+    // advertising a server that is down.
+    const all = [...new Set([...addresses, ...this.used])].map((address) => ({
       server: {...given, ...hostAndPort(address), address: undefined},
       given,
     }))

@@ -17,14 +17,9 @@ import {dirname, join, resolve} from 'node:path'
 import {decodeText} from '../base/decode-text.ts'
 import {CliError, ExitCode, UsageError} from '../base/errors.ts'
 import {quote} from '../base/text.ts'
-import {
-  findNullDevice,
-  isClosed,
-  renameFile,
-  retryWhileLocked,
-  writeToDescriptor,
-} from './platform.ts'
+import {findNullDevice, isClosed, renameFile, retryWhileLocked} from './platform.ts'
 import {withDefaultSignals} from './signals.ts'
+import {writeToDescriptor} from './write.ts'
 
 export {decodeText}
 
@@ -312,12 +307,15 @@ export function readWhole(path: string, maxSize = MAX_FILE_SIZE, name = quote(pa
 function readToEnd(fd: number, maxSize: number, name: string): Buffer {
   const {size} = fstatSync(fd)
   const chunks: Buffer[] = []
+  const buffer = Buffer.allocUnsafe(64 * 1024)
   for (let total = 0; ; ) {
     if (Math.max(size, total) > maxSize) throw tooLarge(name, maxSize)
-    const chunk = Buffer.allocUnsafe(Math.max(size - total + 1, 64 * 1024))
+    const chunk = size > total ? Buffer.allocUnsafe(size - total) : buffer
     const length = readSync(fd, chunk)
     if (length === 0) return Buffer.concat(chunks, total)
-    chunks.push(chunk.subarray(0, length))
+    // A pipe may return a few bytes at a time, so these are copied out of the shared buffer.
+    const part = chunk.subarray(0, length)
+    chunks.push(chunk === buffer ? Buffer.from(part) : part)
     total += length
   }
 }

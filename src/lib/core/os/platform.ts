@@ -1,4 +1,4 @@
-import {renameSync, writeSync} from 'node:fs'
+import {constants, openSync, renameSync} from 'node:fs'
 import {isAbsolute, join} from 'node:path'
 import {CliError} from '../base/errors.ts'
 
@@ -190,16 +190,16 @@ export function compileWildcards(name: string, platform = SYSTEM): RegExp | unde
 export const isClosed = (error: unknown) =>
   ['EPIPE', 'EOF'].includes((error as NodeJS.ErrnoException).code ?? '')
 
-/** Blocks until all bytes are written. */
-export function writeToDescriptor(fd: number, bytes: Uint8Array): void {
-  let offset = 0
-  while (offset < bytes.length) {
-    try {
-      offset += writeSync(fd, bytes, offset)
-    } catch (error) {
-      if ((error as NodeJS.ErrnoException).code !== 'EAGAIN') throw error
-      // Another process made the pipe non-blocking, and it is full.
-      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 2)
-    }
+/**
+ * Opens a pipe again, so that it is non-blocking only for this process.
+ *
+ * @returns undefined without /proc
+ */
+export function reopenPipe(fd: number): number | undefined {
+  if (isWindows) return undefined
+  try {
+    return openSync(`/proc/self/fd/${fd}`, constants.O_WRONLY | constants.O_NONBLOCK)
+  } catch {
+    return undefined
   }
 }

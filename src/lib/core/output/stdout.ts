@@ -1,5 +1,6 @@
 import {type ErrorDescription, failure} from '../base/errors.ts'
-import {isClosed, isWindows, writeToDescriptor} from '../os/platform.ts'
+import {isClosed, isWindows} from '../os/platform.ts'
+import {writeToDescriptor} from '../os/write.ts'
 import {clearLine, gate, styled, styles, type Text} from './sanitize.ts'
 import {isErrorTerminal, isTerminal, screen} from './terminal.ts'
 

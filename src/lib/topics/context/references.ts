@@ -53,6 +53,13 @@ export function checkReference(key: ReferenceKey, value: string): ReferenceState
 /** Makes relative paths absolute, so that the context works in every folder. */
 export function withAbsolutePaths(settings: Partial<Context>): Partial<Context> {
   const resolved = {...settings}
+  for (const key of [...referenceKeys, 'user', 'password', 'token'] as const) {
+    const value = settings[key] ?? ''
+    const path = /^file:\/\/[^~$]/.test(value) ? filePath(value) : undefined
+    if (path && !isAbsolute(path)) {
+      resolved[key] = `file://${resolve(path)}`.replace(/[%#?]/g, encodeURIComponent)
+    }
+  }
   for (const key of referenceKeys) {
     const value = settings[key]
     if (!value || /^(\w+:\/\/|data:)/.test(value) || /^[~$]/.test(value)) continue

@@ -96,7 +96,7 @@ async function openWorker({connections, warn}: Host, flags: SubscribeFlags, stop
   if (!command) return undefined
 
   const {Worker} = await import('./worker.ts')
-  return new Worker({...command, env: await connections.exportSettings(), interrupt: stop, warn})
+  return new Worker({...command, env: () => connections.exportSettings(), interrupt: stop, warn})
 }
 
 async function openAcknowledger({jetstream}: Host, {expect, count = expect}: SubscribeFlags) {

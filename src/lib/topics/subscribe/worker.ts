@@ -23,8 +23,8 @@ import {type MessageCommand, TERMINATE_CODE} from './command-flags.ts'
 import {type Details, frameToMessage, type MessageSink} from './writers.ts'
 
 type WorkerOptions = MessageCommand & {
-  /** The connection settings, for the program. */
-  env: Variables
+  /** The connection settings, for the program. A reconnect can renew their secrets. */
+  env: () => Promise<Variables>
   interrupt: AbortSignal
   warn: (text: string) => void
 }
@@ -130,10 +130,11 @@ export class Worker implements MessageSink {
     const [program] = argv
     const {message, sequence, deliveries} = job
     const hint = `message ${sequence} was not acknowledged`
+    const connection = await env()
     this.signal.throwIfAborted()
 
     const variables = {
-      ...env,
+      ...connection,
       ...toVariables(message),
       NATS_REQUEST_HEADERS: fitVariable(headerLines(message.headers ?? []).join('\n')),
       NATS_REQUEST_SEQUENCE: String(sequence),

@@ -22,9 +22,9 @@ function simulate(given: string[], advertised: string[] = [], options = {}) {
     reports: [] as string[],
     /** @returns the host that accepted, or undefined if none did until this time */
     connect,
-    lose(isUnhealthy = false) {
+    lose(isUnhealthy = false, listed = addresses) {
       world.tried = []
-      attempts.lost(addresses, isUnhealthy)
+      attempts.lost(listed, isUnhealthy)
     },
     outage: undefined as number | undefined,
   }
@@ -65,6 +65,17 @@ function simulate(given: string[], advertised: string[] = [], options = {}) {
   }
   return world
 }
+
+test('in a second outage, the advertised server of the last connection is tried in each round', () => {
+  const world = connected(['a'], ['a', 'b'])
+  world.lose()
+  expect(world.connect((host) => (host === 'b' ? 'accepts' : 'closed'))).toBe('b')
+
+  world.lose(false, [])
+  const back = world.time + 60_000
+  const behave = (host: string) => (host === 'b' && world.time > back ? 'accepts' : 'closed')
+  expect(world.connect(behave, back + 5000)).toBe('b')
+})
 
 /** A client that has been connected to the first given host for an hour. */
 function connected(given: string[], advertised: string[] = []) {

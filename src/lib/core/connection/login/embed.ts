@@ -14,7 +14,7 @@ import {
 
 /** The settings for another program, which has no locations for user, password and token. */
 export async function withSecrets(settings: Settings): Promise<Settings> {
-  const readSettings = await openTextSecrets(await embedPipes(settings))
+  const readSettings = await openTextSecrets(await embedPipes(settings), {usesLast: true})
   return readSettings()
 }
 

@@ -80,14 +80,30 @@ export const TEXTS = ['user', 'password', 'token'] as const
 export const isReference = (text: string): boolean =>
   /^((env|file|op):\/\/|data:[^,]*,)/.test(text) || DESCRIPTOR.test(text)
 
-/** Returns a function that replaces user, password and token by the secrets that they refer to. */
-export async function openTextSecrets(settings: Settings): Promise<() => Settings> {
+/** The text that each setting had when it was last read, which is that of the last login. */
+const lastTexts = new WeakMap<Setting, string>()
+
+/**
+ * Returns a function that replaces user, password and token by the secrets that they refer to.
+ *
+ * @param usesLast prefers the secrets of the last login: a file may be renewed before the server
+ */
+export async function openTextSecrets(
+  settings: Settings,
+  {usesLast = false} = {},
+): Promise<() => Settings> {
   const readers: [(typeof TEXTS)[number], () => Setting][] = []
   for (const name of TEXTS) {
     const setting = settings[name]
     if (!setting || !isReference(setting.value)) continue
-    const read = await openSecret(setting, name)
-    readers.push([name, () => ({...setting, value: read().replace(/\r?\n$/, '')})])
+    const last = usesLast ? lastTexts.get(setting) : undefined
+    const read = last === undefined ? await openSecret(setting, name) : () => last
+    const readSetting = () => {
+      const value = read().replace(/(\r?\n)+$/, '')
+      lastTexts.set(setting, value)
+      return {...setting, value}
+    }
+    readers.push([name, readSetting])
   }
 
   return () => {

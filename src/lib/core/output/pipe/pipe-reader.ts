@@ -1,6 +1,7 @@
 import {delay} from '../../base/timer.ts'
+import {reopenPipe} from '../../os/platform.ts'
 import {OutputClosed} from '../stdout.ts'
-import {classifyOutput, reopenPipe} from './pipes.ts'
+import {classifyOutput} from './pipes.ts'
 
 /** Notices immediately when the reader of a pipe exits, not only with the next write. */
 export class PipeReader {

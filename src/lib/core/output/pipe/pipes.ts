@@ -1,7 +1,7 @@
 // Writing to pipes and sockets without blocking the program.
-import {constants, fstatSync, openSync, write} from 'node:fs'
+import {fstatSync, write} from 'node:fs'
 import {Writable} from 'node:stream'
-import {isWindows} from '../../os/platform.ts'
+import {isWindows, reopenPipe} from '../../os/platform.ts'
 import {beforeEnd} from '../stdout.ts'
 import {isTerminal} from '../terminal.ts'
 
@@ -19,20 +19,6 @@ export function classifyOutput(fd: number): 'pipe' | 'socket' | undefined {
     // On Windows, some outputs have no status.
   }
   return (fd === 1 || fd === 2) && isTerminal(fd) ? undefined : 'pipe'
-}
-
-/**
- * Opens a pipe again, so that it is non-blocking only for this process.
- *
- * @returns undefined without /proc
- */
-export function reopenPipe(fd: number): number | undefined {
-  if (isWindows) return undefined
-  try {
-    return openSync(`/proc/self/fd/${fd}`, constants.O_WRONLY | constants.O_NONBLOCK)
-  } catch {
-    return undefined
-  }
 }
 
 export function openPipe(kind: 'pipe' | 'socket', given: number): Writable {
