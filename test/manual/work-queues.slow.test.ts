@@ -7,7 +7,8 @@ import {ROOT} from '../support/program/build.ts'
 import {startServer} from '../support/servers/server.ts'
 
 /** The times that the watch has measured or derived. */
-const hideTimes = (text: string) => text.replace(/\b(in|least|to) [\d.]+m?s\b/g, '$1 <duration>')
+const hideTimes = (text: string) =>
+  text.replace(/\b(in|least|min|max) [\d.]+m?s\b/g, '$1 <duration>')
 
 test('the commands of docs/guides/work-queues.md find each fault', async () => {
   const server = await startServer({jetstream: true})

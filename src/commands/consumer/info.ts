@@ -4,6 +4,7 @@ import {examples} from '../../lib/core/flags/flags.ts'
 import {pickConsumerInfo} from '../../lib/core/jetstream/api/consumers.ts'
 import {all, consumerArgs, noSelect} from '../../lib/core/jetstream/api/pick.ts'
 import {consumerWarnings, countRedeliveries} from '../../lib/core/jetstream/health/consumer.ts'
+import {LIMIT_BUFFERS, mayBufferTooMuch} from '../../lib/core/jetstream/health/remedies.ts'
 import {renderConsumerInfo} from '../../lib/topics/consumer/info.ts'
 
 export default class ConsumerInfo extends NatsCommand {
@@ -21,6 +22,7 @@ export default class ConsumerInfo extends NatsCommand {
 
     this.log(renderConsumerInfo(info))
     for (const warning of consumerWarnings(info)) this.notice(`WARNING: ${warning}`)
+    if (mayBufferTooMuch(info)) this.notice(`Hint: ${LIMIT_BUFFERS.text}`)
     if (countRedeliveries(info) > 0) {
       const watch = shellLine`nats consumer watch ${info.stream_name} ${info.name}`
       this.notice(`To see why messages are redelivered: ${watch}`)

@@ -1,5 +1,6 @@
 import {after} from '../../lib/core/base/timer.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
+import {sameConnection} from '../../lib/core/connection/same-connection.ts'
 import {examples, positiveDuration} from '../../lib/core/flags/flags.ts'
 import {pickConsumerInfo} from '../../lib/core/jetstream/api/consumers.ts'
 import {all, consumerArgs} from '../../lib/core/jetstream/api/pick.ts'
@@ -49,7 +50,7 @@ In a terminal, a busy consumer gets one line a second, and single lines only for
       if (cancel) cancel()
     })
 
-    const summary = summarize(observation)
+    const summary = summarize(observation, sameConnection(flags))
     this.log(renderSummary(summary, observation))
     this.emit(summary)
   }

@@ -40,7 +40,8 @@ describe('consumer watch', () => {
         '#3  delivery 1  terminated: no such address',
         '3 deliveries: 1 acknowledged; 1 rejected; 1 terminated',
         'Workers reject messages, most recently #2.',
-        "  → Read the workers' log, and show such a message: nats stream get TEXT 2\n",
+        "  → Read the workers' log, and show such a message:",
+        '    nats stream get TEXT 2\n',
       ].join('\n'),
     )
   })
@@ -58,7 +59,9 @@ describe('consumer watch', () => {
 
     const summary = await watch.stop()
     expect(summary).toMatchObject({causes: ['late'], late: 1, open: 2})
-    expect(summary.advice[0].action).toMatch(/nats consumer edit LATE C --wait \d/)
+    expect(summary.advice[0].action).toMatch(
+      /nats consumer edit LATE C --max-pending \d+ --wait \d/,
+    )
     expect(findMismatches('consumer:watch', watch.running.stdout())).toEqual([])
   })
 

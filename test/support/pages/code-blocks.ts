@@ -22,29 +22,24 @@ export async function typeInto(
     },
   )
 
-  const output = () => shell.stdout() + shell.stderr()
   for (const [i, line] of lines.entries()) {
-    const before = output().length
+    const {length: stdoutBefore} = shell.stdout()
+    const {length: stderrBefore} = shell.stderr()
+    const added = () => shell.stdout().slice(stdoutBefore) + shell.stderr().slice(stderrBefore)
     shell.write(`${line}\0`)
     const codes = () => shell.stdout().match(/(?<=^|[^\n])exit code \d+$|^exit code \d+$/gm) ?? []
     await expect.poll(() => codes().length, {message: line, timeout: 120_000}).toBe(i + 1)
 
     const code = `exit code ${line.includes('--dry-run') ? 10 : 0}`
-    expect(codes()[i], `${line}\n${output().slice(before)}`).toBe(code)
+    expect(codes()[i], `${line}\n${added()}`).toBe(code)
     if (line.endsWith('&')) {
       await expect
-        .poll(
-          () =>
-            output()
-              .slice(before)
-              .replace(/exit code 0\n/, ''),
-          {message: line},
-        )
+        .poll(() => added().replace(/exit code 0\n/, ''), {message: line})
         .toMatch(line.includes('auth callout') ? /Listening/ : /./s)
     }
   }
 
   shell.end()
   await shell.done
-  return output()
+  return shell.stdout() + shell.stderr()
 }

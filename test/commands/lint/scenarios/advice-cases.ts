@@ -18,6 +18,7 @@ export type Lab = {
   url: string
   client: Client
   app: Nats
+  inbox?: Awaited<ReturnType<Client['listen']>>
 }
 
 /** A way that a finding names. */
@@ -81,7 +82,6 @@ const blocked: Case = {
         work(lab)
       },
     },
-    {says: /^nats consumer edit S C --max-pending 1000$/},
     {says: /^nats consumer reset S C$/, on: 'new', verify: delivers('C', 20)},
   ],
 }
@@ -300,6 +300,23 @@ export const CASES: Case[] = [
   {
     ...ahead('it has a start sequence', {}, FROM_FIRST, [{says: COPY}]),
     isOnlyNew: true,
+  },
+  {
+    rule: 'ahead',
+    name: 'it pushes to a running application',
+    isOnlyNew: true,
+    async begin(lab) {
+      await create(lab, 0, {}, {...FROM_FIRST, deliver_subject: '_INBOX.application'})
+      await lab.client.api('CONSUMER.RESET.S.C', {seq: 500})
+      await lab.client.storeNumbers('s.a', 3)
+      lab.inbox = await lab.client.listen('_INBOX.application')
+    },
+    ways: [
+      {
+        says: /^nats consumer copy S C C_COPY .* --target /,
+        verify: ({inbox}) => expect.poll(inbox!.bodies).toEqual(['0', '1', '2']),
+      },
+    ],
   },
   ahead('it reads a work queue', QUEUE, {}, [
     {says: /^nats consumer reset S C --from \S+$/, on: 'new'},

@@ -103,6 +103,7 @@ type Change = {
   /** Changes to the consumer above, for each consumer. */
   consumers?: {config?: object; [field: string]: unknown}[]
   twins?: LintSetup['twins']
+  starts?: LintSetup['starts']
   orphans?: LintSetup['orphans']
 }
 
@@ -114,6 +115,7 @@ function toSetup({
   origin,
   consumers = [{}],
   twins = [],
+  starts = [],
   orphans = [],
 }: Change): LintSetup {
   const stream = {
@@ -132,6 +134,7 @@ function toSetup({
 
   return createLintSetup(stream as StreamInfo, all, {
     twins,
+    starts,
     orphans,
     domain: 'leaf',
     origin:
@@ -356,7 +359,17 @@ const FOUND: [StreamRule, Change, evidence: string, ...fix: string[]][] = [
     'ack-wait',
     {consumers: [{...redelivering(2), config: {ack_wait: 10e9}}]},
     'redelivered 2 of 5 unacknowledged messages; its ack wait is 10.00s',
+  ],
+  [
+    'ack-wait',
+    {consumers: [{...redelivering(1), config: {ack_wait: 10e9}}]},
+    'redelivered 1 of 5 unacknowledged messages; its ack wait is 10.00s',
     'consumer edit S C --wait 40s',
+  ],
+  [
+    'source-start',
+    {starts: [{source: {name: 'O', opt_start_seq: 21}, last: 5}]},
+    'starts its source O at sequence 21 (opt_start_seq), but that stream ends at 5',
   ],
   [
     'ack-pending',
@@ -368,7 +381,6 @@ const FOUND: [StreamRule, Change, evidence: string, ...fix: string[]][] = [
     'ack-pending',
     {consumers: [{num_ack_pending: 1000, num_waiting: 3}]},
     'reached its limit of 1,000 unacknowledged messages, with 3 requests waiting',
-    'consumer edit S C --max-pending 2000',
   ],
   [
     'push',
@@ -468,7 +480,10 @@ test('a higher max ack pending stays within the limit of the stream', () => {
   const commands = (limit: number) =>
     adviceOf(
       'blocked',
-      {config: {consumer_limits: {max_ack_pending: limit}}, consumers: [{num_ack_pending: 1000}]},
+      {
+        config: {consumer_limits: {max_ack_pending: limit}},
+        consumers: [{num_ack_pending: 1000, num_waiting: 512}],
+      },
       '2.10.0',
     ).ways?.flatMap(({command}) => command ?? [])
   expect(commands(1500)).toEqual(['nats consumer edit S C --max-pending 1500'])
@@ -576,6 +591,7 @@ const HEALTHY: [StreamRule, Change][] = [
   ['replicas', {config: {num_replicas: 1, storage: 'memory'}}],
   ['single-server', {cluster: {name: 'N1', leader: 'N1', replicas: [{name: 'N2'}]}}],
   ['even-replicas', {config: {num_replicas: 5}}],
+  ['source-start', {starts: [{source: {name: 'O', opt_start_seq: 21}, last: 20}]}],
   ['max-deliver', {config: {retention: 'workqueue'}}],
   ['max-deliver', {consumers: [{config: {max_deliver: -1}}]}],
   ['behind', {consumers: [{num_pending: 0}]}],
@@ -690,6 +706,7 @@ test('supports numbers above 2^53, and empty answers', () => {
       stream: pick({}, STREAM as object),
       consumers: [pick({}, CONSUMER as object)],
       twins: [],
+      starts: [],
       orphans: [],
       health: [],
       domain: '',

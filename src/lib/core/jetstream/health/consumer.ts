@@ -81,7 +81,7 @@ const isFirstAttempt = (info: ConsumerInfo): boolean =>
   countRedeliveries(info) === 0 &&
   measureSilence(info, [info.delivered?.last_active]) < Number(info.config.ack_wait ?? 0) / 1e6
 
-type Deliveries = Pick<
+export type Deliveries = Pick<
   ConsumerInfo,
   'config' | 'delivered' | 'ack_floor' | 'num_redelivered' | 'num_ack_pending'
 >

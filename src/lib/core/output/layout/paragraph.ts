@@ -19,7 +19,7 @@ export const paragraph = (
     return [...pass(start, screen), ...pass(paint(lines), screen)].join('')
   })
 
-function breakLines(text: string, offset: number, indent: number, columns: number): string {
+export function breakLines(text: string, offset: number, indent: number, columns: number): string {
   const [first = '', ...words] = text.split(' ')
   let lines = first
   let used = offset + first.length

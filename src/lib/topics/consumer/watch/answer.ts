@@ -24,6 +24,12 @@ export const listAnswerSubjects = (stream: string, consumer: string): string[] =
   `$JS.ACK.*.*.${stream}.${consumer}.*.*.*.*.>`,
 ]
 
+/** The domain (`_` for none) and the hash of the account, if the subject of an answer has them. */
+export function readOwner(subject: string): {domain: string; account: string} | undefined {
+  const [, , domain = '', account = '', ...rest] = subject.split('.')
+  return rest.length > 5 ? {domain, account} : undefined
+}
+
 const delivery = new Delivery()
 
 const isCount = (value: number) => value > 0 && Number.isSafeInteger(value)

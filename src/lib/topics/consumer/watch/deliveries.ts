@@ -1,4 +1,4 @@
-import {largest, smallest} from '../../../core/base/integers.ts'
+import {type Integer, largest, minus, plus, smallest} from '../../../core/base/integers.ts'
 import type {ConsumerConfig} from '../../../core/jetstream/api/consumers.ts'
 import {countRedeliveries} from '../../../core/jetstream/health/consumer.ts'
 import type {Answer} from './answer.ts'
@@ -8,13 +8,15 @@ import {ROUTE_MS, type Snapshot, UnseenAnswers} from './unseen.ts'
 const MAX_OPEN = 100_000
 
 /** An answer after the ack wait. Both are in milliseconds; `after` is a lower bound. */
-export type Lateness = {after: number; wait: number}
+export type Lateness = {after: number; wait: number; isFromBefore: boolean}
 
 /** A delivery without an answer, other than progress reports. */
 type OpenDelivery = {
   /** Its wait began between these two times. */
   earliest: number
   latest: number
+  /** The sequence of its message, if the snapshots show it. */
+  message?: Integer
   /** Known after a progress report. */
   deliveries?: number
   /** Set if a progress report was late. */
@@ -47,6 +49,10 @@ export class Deliveries {
   count = 0
   /** The longest time (ms) that an answer has taken, at least. */
   slowest = 0
+  /** The time (ms) in which workers had unacknowledged messages, and the most of these. */
+  readonly load = {time: 0, peak: 0}
+  /** Whether there were answers to deliveries that this consumer has not made. */
+  hasForeignAnswers = false
   /** By consumer sequence, in ascending order. */
   private readonly open = new Map<number, OpenDelivery>()
   /** The highest consumer sequence that was delivered. */
@@ -94,7 +100,14 @@ export class Deliveries {
     const late = this.judge(own, deliveries)
     if (type === 'progress') {
       const earliest = this.clock
-      this.open.set(sequence, {earliest, latest: now, deliveries, late, state: 'waiting'})
+      this.open.set(sequence, {
+        earliest,
+        latest: now,
+        message: answer.sequence,
+        deliveries,
+        late,
+        state: 'waiting',
+      })
       return {isRepeated: false, late}
     }
 
@@ -110,6 +123,10 @@ export class Deliveries {
     const {config, delivered, ack_floor: floor} = snapshot.info
     const last = Number(delivered?.consumer_seq ?? 0)
     const isReset = last < this.lastAtSnapshot
+    // The state of a replicated consumer can be a moment behind its deliveries.
+    const isCurrent = this.earlier !== undefined && !snapshot.info.cluster?.replicas
+    const hasGoneBack = last < Number(previous.info.delivered?.consumer_seq ?? 0)
+    this.hasForeignAnswers ||= isReset && isCurrent && !hasGoneBack
     if (isReset) {
       this.forget()
       this.last = last
@@ -123,6 +140,11 @@ export class Deliveries {
       this.earlier = {floor: this.covered, last: this.last, time: snapshot.received}
     }
 
+    this.nameMessages(previous, snapshot)
+    const pending = Number(snapshot.info.num_ack_pending ?? 0)
+    this.load.peak = Math.max(this.load.peak, pending)
+    if (pending > 0) this.load.time += snapshot.received - previous.received
+
     this.snapshot = snapshot
     this.lastAtSnapshot = this.last
     this.waits = listWaits(config)
@@ -134,6 +156,27 @@ export class Deliveries {
     const age = this.clock - (oldest?.latest ?? Infinity)
     this.unseen.addSnapshot(snapshot, isFirst, age > largest(this.waits) + ROUTE_MS)
     return overdue
+  }
+
+  /** If each delivery between two snapshots took the next message, their sequences are known. */
+  private nameMessages(
+    {info: {delivered: from}}: Snapshot,
+    {info: {delivered: to}}: Snapshot,
+  ): void {
+    const first = Number(from?.consumer_seq ?? 0)
+    const count = Number(to?.consumer_seq ?? 0) - first
+    if (count !== minus(to?.stream_seq ?? 0, from?.stream_seq ?? 0)) return
+    for (let i = 1; i <= Math.min(count, MAX_OPEN); i++) {
+      const delivery = this.open.get(first + i)
+      if (delivery) delivery.message = plus(from?.stream_seq ?? 0, i)
+    }
+  }
+
+  /** The known messages of overdue deliveries, and the age (ms) of the oldest delivery. */
+  describeOverdue(): {messages: Integer[]; age: number} {
+    const overdue = [...this.open.values()].filter(({state}) => state === 'overdue')
+    const messages = overdue.flatMap(({message}) => message ?? [])
+    return {messages, age: this.clock - (overdue[0]?.latest ?? this.clock)}
   }
 
   /** Whether the server has processed answers that we have certainly missed. */
@@ -190,7 +233,8 @@ export class Deliveries {
     const after = this.clock - delivery.latest
     const wait = this.findWait(deliveries)
     this.slowest = Math.max(this.slowest, after)
-    return delivery.late ?? (after > wait ? {after, wait} : undefined)
+    const isFromBefore = delivery.earliest === -Infinity
+    return delivery.late ?? (after > wait ? {after, wait, isFromBefore} : undefined)
   }
 
   /** @param deliveries of the message; if that is unknown, the result is the longest wait */

@@ -60,10 +60,7 @@ function describeAnswer(answer: Answer, late: Lateness | undefined): string {
   const parts = [{ack: 'ack', nak: 'nak', term: 'terminated', progress: 'in progress'}[type]]
   if (reason) parts[0] += `: ${reason.replace(/\s+/g, ' ')}`
   if (delay) parts.push(`again in ${goDuration(Number(delay) / 1e6)}`)
-  if (late) {
-    const after = formatLowerBound(late.after)
-    parts.push(`late: after at least ${after}, and the ack wait is ${goDuration(late.wait)}`)
-  }
+  if (late) parts.push(`late: at least ${formatLowerBound(late.after)}`)
   return `#${sequence}  delivery ${deliveries}  ${parts.join(', ')}`
 }
 

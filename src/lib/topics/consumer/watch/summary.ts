@@ -1,12 +1,17 @@
-import type {Integer} from '../../../core/base/integers.ts'
+import {type Integer, plus} from '../../../core/base/integers.ts'
 import {shellLine} from '../../../core/base/text.ts'
-import {formatNanoseconds} from '../../../core/base/units.ts'
 import type {ConsumerInfo} from '../../../core/jetstream/api/consumers.ts'
-import {consumerProblems, SILENCE_MS} from '../../../core/jetstream/health/consumer.ts'
+import {
+  consumerProblems,
+  countRedeliveries,
+  SILENCE_MS,
+} from '../../../core/jetstream/health/consumer.ts'
 import type {HealthProblem} from '../../../core/jetstream/health/health.ts'
-import {counted, number} from '../../../core/output/human.ts'
+import {adviseOnLateAnswers} from '../../../core/jetstream/health/remedies.ts'
+import {counted, goDuration, number} from '../../../core/output/human.ts'
+import {breakLines} from '../../../core/output/layout/paragraph.ts'
 import type {Answer} from './answer.ts'
-import {type Lateness, needsAnswers} from './deliveries.ts'
+import {type Deliveries, type Lateness, listWaits, needsAnswers} from './deliveries.ts'
 import {countDeliveries, formatLowerBound, toNanoseconds} from './events.ts'
 
 type Cause = 'late' | 'rejected' | 'unanswered'
@@ -23,21 +28,25 @@ export type WatchSummary = {
   terminated: number
   /** Of these answers, the ones that came after the ack wait. */
   late: number
+  /** Of these answers, the ones for a second or later delivery of a message. */
+  redelivered: number
   /** Deliveries without an answer so far; at most 100,000. */
   open: number
   /** Of the open deliveries, those beyond their ack wait; 0 if slow workers may still answer all. */
   unanswered: number
   /** The reasons for redeliveries that were seen, the most frequent first. */
   causes: Cause[]
-  /** For each of the causes: what was seen, and what to do. */
-  advice: {cause: Cause; evidence: string; action: string}[]
+  /** For each of the causes: what was seen, and what to do. `action` ends with `command`. */
+  advice: {cause: Cause; evidence: string; action: string; command?: string}[]
+  /** Set if messages are redelivered, and no cause was seen. */
+  unexplained?: string
   /** Why answers of workers may be missing. Absent if there is no sign of that. */
   not_visible?: string
   /** The problems that the consumer had at the end. */
   problems: HealthProblem[]
 }
 
-/** The number of rejected messages that the summary names. */
+/** The number of messages that the summary names. */
 const MAX_SEQUENCES = 5
 
 /** Counts the answers that end a delivery. */
@@ -46,16 +55,21 @@ export class AnswerCounts {
   readonly late = {ack: 0, nak: 0, term: 0}
   /** The latest messages that were rejected. */
   readonly rejected = new Set<Integer>()
-  /** The longest time (ms) that a late answer has taken, at least. */
-  slowest = 0
+  /** The late answer that has taken longest. */
+  slowest: Lateness | undefined
+  redelivered = 0
+  /** The highest delivery number, also of progress reports. */
+  mostDeliveries = 0
 
-  add({type, sequence}: Answer, late: Lateness | undefined): void {
+  add({type, sequence, deliveries}: Answer, late: Lateness | undefined): void {
+    this.mostDeliveries = Math.max(this.mostDeliveries, deliveries)
     if (type === 'progress') return
 
     this.all[type]++
+    if (deliveries > 1) this.redelivered++
     if (late) {
       this.late[type]++
-      this.slowest = Math.max(this.slowest, late.after)
+      if (late.after > (this.slowest?.after ?? 0)) this.slowest = late
     }
     if (type === 'nak') {
       this.rejected.add(sequence)
@@ -72,6 +86,9 @@ export type Observation = {
   deliveries: number
   answers: AnswerCounts
   hasSeenAnswer: boolean
+  hasForeignAnswers: boolean
+  load: Deliveries['load']
+  waiting: ReturnType<Deliveries['describeOverdue']>
   open: number
   overdue: number
   unanswered: number
@@ -82,13 +99,22 @@ export type Observation = {
 /** Workers that request nothing for this long (ms) are absent, if the watch is short. */
 const MIN_SILENCE_MS = 500
 
-export function summarize(observation: Observation): WatchSummary {
+const total = ({ack, nak, term}: AnswerCounts['all']) => ack + nak + term
+
+/** @param connection the flags with which advised commands reach the same servers */
+export function summarize(observation: Observation, connection: string[]): WatchSummary {
   const {info, elapsed, deliveries, answers, open, unanswered, notVisible, isDeleted} = observation
-  const late = answers.late.ack + answers.late.nak + answers.late.term
+  const late = total(answers.late)
   const counts = {late, rejected: answers.all.nak, unanswered}
   const causes = (Object.keys(counts) as Cause[])
-    .filter((cause) => counts[cause] > 0)
+    .filter((cause) => counts[cause] > 0 && !observation.hasForeignAnswers)
     .sort((a, b) => counts[b] - counts[a])
+
+  const advice = causes.map((cause) => {
+    const {evidence, action, words} = ADVICE[cause](observation)
+    const command = words && shellLine`nats ${[...words, ...connection]}`
+    return {cause, evidence, action: command ? `${action}: ${command}` : action, command}
+  })
 
   const silence = Math.min(SILENCE_MS, Math.max(MIN_SILENCE_MS, elapsed / 2))
   return {
@@ -101,59 +127,94 @@ export function summarize(observation: Observation): WatchSummary {
     rejected: answers.all.nak,
     terminated: answers.all.term,
     late,
+    redelivered: answers.redelivered,
     open,
     unanswered,
     causes,
-    advice: causes.map((cause) => ({cause, ...ADVICE[cause](observation)})),
+    advice,
+    unexplained: causes.length === 0 ? describeUnexplained(observation) : undefined,
     not_visible: notVisible,
     problems: isDeleted ? [] : consumerProblems(info, silence),
   }
 }
 
-const ADVICE: Record<Cause, (seen: Observation) => {evidence: string; action: string}> = {
-  late({info, answers}) {
-    const wait = formatNanoseconds(toNanoseconds(roundUp(2 * answers.slowest)))
-    const longerWait = info.config.backoff?.length
-      ? `or raise the backoff to ${wait}`
-      : shellLine`or: nats consumer edit ${info.stream_name} ${info.name} --wait ${wait}`
+type Advice = {evidence: string; action: string; words?: string[]}
+
+const ADVICE: Record<Cause, (seen: Observation) => Advice> = {
+  late({info, answers, load}) {
+    const {after: slowest, wait, isFromBefore: isMinimum} = answers.slowest!
+    // With only a few late answers, the workers are not at the limit of their speed.
+    const isBusy =
+      load.peak > 1 && 4 * (total(answers.late) + answers.redelivered) >= total(answers.all)
+    const rate = isBusy ? total(answers.all) / load.time : undefined
+    const {text, flags} = adviseOnLateAnswers(info.config, {slowest, isMinimum, rate})
+    const doubt = isMinimum ? ' That is only a minimum: it began before the watch.' : ''
     return {
-      evidence: 'Workers answer after the ack wait, so messages are processed twice.',
-      action: `Fetch fewer messages at a time, report progress, ${longerWait}`,
+      evidence: `Workers answer after the ack wait, so messages are processed twice. The wait is ${goDuration(wait)}, and a delivery took at least ${formatLowerBound(slowest)}.${doubt}`,
+      action: text,
+      words: flags && ['consumer', 'edit', info.stream_name, info.name, ...flags],
     }
   },
   rejected({info, answers}) {
     const sequences = [...answers.rejected]
-    const get = shellLine`nats stream get ${info.stream_name} ${sequences.at(-1)!}`
     return {
       evidence: `Workers reject messages, most recently #${sequences.join(', #')}.`,
-      action: `Read the workers' log, and show such a message: ${get}`,
+      action: "Read the workers' log, and show such a message",
+      words: ['stream', 'get', info.stream_name, String(sequences.at(-1))],
     }
   },
-  unanswered({unanswered, hasSeenAnswer}) {
+  unanswered(observation) {
+    const {unanswered, hasSeenAnswer} = observation
     const doubt = hasSeenAnswer ? '' : ' Workers in another account may answer unseen.'
     return {
-      evidence: `${countDeliveries(unanswered)} got no answer.${doubt}`,
-      action: 'Check whether a worker crashes, forgets to acknowledge, or lacks permission',
+      evidence: `${countDeliveries(unanswered)} got no answer.${nameWaiting(observation)}${doubt}`,
+      action: `A worker may still be working, or have them in its buffer. ${adviseDuration(observation)} If no answer comes, check whether a worker crashes, forgets to acknowledge, or lacks permission`,
     }
   },
 }
 
-/** Rounds milliseconds up to a wait that a person would choose. */
-function roundUp(milliseconds: number): number {
-  const unit = [60_000, 10_000].find((step) => milliseconds > 5 * step) ?? 1000
-  return Math.ceil(milliseconds / unit) * unit
+function nameWaiting({info, waiting}: Observation): string {
+  const messages = [...new Set(waiting.messages)].slice(0, MAX_SEQUENCES)
+  if (messages.length > 0) return ` This affects #${messages.join(', #')}.`
+  if (!info.num_ack_pending) return ''
+
+  const first = plus(info.ack_floor?.stream_seq ?? 0, 1)
+  return ` The unacknowledged messages are among #${first} to #${info.delivered?.stream_seq}.`
 }
 
+function adviseDuration({info, waiting}: Observation): string {
+  const [wait = 0] = listWaits(info.config)
+  const minutes = Math.ceil((3 * Math.max(wait, waiting.age)) / 60_000)
+  return `Watch for ${minutes}m, and for longer than your slowest job.`
+}
+
+function describeUnexplained(observation: Observation): string | undefined {
+  const {info, answers, hasForeignAnswers} = observation
+  const isSeen = answers.mostDeliveries > 1 && !hasForeignAnswers
+  if (!isSeen && countRedeliveries(info) === 0) return undefined
+
+  const [wait = 0] = listWaits(info.config)
+  const count = isSeen ? ` (up to delivery ${answers.mostDeliveries})` : ''
+  return `Messages are redelivered${count}, but the cause is unknown: the watch has not seen their earlier deliveries fail. The ack wait is ${goDuration(wait)}. Likely causes are a worker that buffers more than it finishes in that time, slow jobs, rejections and crashes. ${adviseDuration(observation)}`
+}
+
+const COLUMNS = 80
+const wrap = (text: string, indent = 0) => breakLines(text, 0, indent, COLUMNS)
+
 export function renderSummary(summary: WatchSummary, observation: Observation): string {
-  const {stream, consumer, advice, problems, not_visible: notVisible} = summary
-  const lines = [describeCounts(observation)]
-  for (const {evidence, action} of advice) lines.push(evidence, `  → ${action}`)
-  if (notVisible) lines.push(`${notVisible}.`)
-  if (advice.length === 0 && !notVisible) lines.push(describeNoCause(observation))
+  const {stream, consumer, advice, unexplained, problems, not_visible: notVisible} = summary
+  const lines = [wrap(describeCounts(observation))]
+  for (const {evidence, action, command = ''} of advice) {
+    lines.push(wrap(evidence), wrap(`  → ${action.replace(command, '').trimEnd()}`, 4))
+    if (command) lines.push(`    ${command}`)
+  }
+  if (unexplained) lines.push(wrap(unexplained))
+  if (notVisible) lines.push(wrap(`${notVisible}.`))
+  if (lines.length === 1) lines.push(wrap(describeNoCause(observation)))
 
   for (const {check, evidence} of problems) {
     const isExplained = check === 'redelivered' && advice.length > 0
-    if (!isExplained) lines.push(`WARNING: ${stream} > ${consumer} ${evidence}`)
+    if (!isExplained) lines.push(wrap(`WARNING: ${stream} > ${consumer} ${evidence}`, 2))
   }
   return lines.join('\n')
 }
@@ -167,25 +228,29 @@ function describeCounts({deliveries, elapsed, answers, open, overdue}: Observati
       const late = answers.late[type] > 0 ? `, ${number(answers.late[type])} of them late` : ''
       return `${number(answers.all[type])} ${names[type]}${late}`
     })
+  if (answers.redelivered > 0) parts.push(`${number(answers.redelivered)} redelivered`)
   const ofThem = overdue > 0 ? `, ${number(overdue)} of them overdue` : ''
   if (open > 0) parts.push(`${number(open)} open${ofThem}`)
 
-  const total = `${countDeliveries(deliveries)} in ${formatLowerBound(elapsed)}`
-  return parts.length > 0 ? `${total}: ${parts.join('; ')}` : total
+  const start = `${countDeliveries(deliveries)} in ${formatLowerBound(elapsed)}`
+  return parts.length > 0 ? `${start}: ${parts.join('; ')}` : start
 }
 
-function describeNoCause({info, deliveries, hasSeenAnswer}: Observation): string {
+function describeNoCause(observation: Observation): string {
+  const {info, deliveries, overdue, hasSeenAnswer} = observation
   if (!needsAnswers(info.config)) {
     return `The ack policy is ${info.config.ack_policy}, so workers do not answer.`
   }
 
   const pending = info.num_ack_pending ?? 0
+  const working = `${nameWaiting(observation)} A worker may still be working. ${adviseDuration(observation)}`
+  if (overdue > 0) return `Some deliveries are overdue.${working}`
   if (deliveries === 0 && pending > 0) {
     const messages = counted(pending, 'message')
-    return `No worker has answered or received anything. Unacknowledged from before: ${messages}.`
+    return `No worker has answered or received anything. Unacknowledged from before: ${messages}.${working}`
   }
   if (deliveries === 0) return 'Nothing was delivered.'
   return hasSeenAnswer
     ? 'No late, rejected or unanswered delivery was seen.'
-    : 'No worker has answered yet. Watch for longer than the ack wait.'
+    : `No worker has answered yet.${working}`
 }

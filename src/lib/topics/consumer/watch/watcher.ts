@@ -2,12 +2,15 @@ import {CliError, describeError, isDenied} from '../../../core/base/errors.ts'
 import {smallest} from '../../../core/base/integers.ts'
 import {delay} from '../../../core/base/timer.ts'
 import {watchLife} from '../../../core/connection/watch.ts'
-import {isNotFound, type JetStreamApi} from '../../../core/jetstream/api/api.ts'
+import {isNotFound, type JetStreamApi, readDomain} from '../../../core/jetstream/api/api.ts'
 import {type ConsumerInfo, consumerInfo} from '../../../core/jetstream/api/consumers.ts'
+import {getOwnDomain} from '../../../core/jetstream/api/domains.ts'
+import {toServerHash} from '../../../core/jetstream/cluster/hash.ts'
 import type {OutputStream} from '../../../core/output/pipe/stream.ts'
+import {userInfo} from '../../../core/system-api/user-info.ts'
 import type {Frame} from '../../../core/wire/scanner.ts'
 import {Reception, type Recipient} from '../../subscribe/reception.ts'
-import {listAnswerSubjects, readAnswer} from './answer.ts'
+import {type Answer, listAnswerSubjects, readAnswer, readOwner} from './answer.ts'
 import {Deliveries, listWaits} from './deliveries.ts'
 import type {EventPrinter} from './events.ts'
 import {AnswerCounts, type Observation} from './summary.ts'
@@ -21,6 +24,8 @@ const NOT_VISIBLE = {
     'Answers were not visible during a reconnect or an election. The deliveries of that time were not judged',
   unseen:
     'Some answers are not visible here, so missing ones prove nothing. Workers may be in another account or behind a leaf node, or the stream has deleted their messages',
+  foreign:
+    'A consumer in another domain or account has the same names. Its answers look the same, so the counts include them, and no cause is named',
   remote:
     'No answer of a worker was visible. Watch from the account and the servers of the workers',
 }
@@ -49,6 +54,8 @@ export class ConsumerWatcher implements Recipient {
   private readonly started = performance.now()
   private readonly warned = new Set<string>()
   private info: ConsumerInfo
+  /** The hash of our account. It is requested for the first answer that names one. */
+  private account: Promise<string | undefined> | undefined
   private hasSeenAnswer = false
   private wasInterrupted = false
   private isDeleted = false
@@ -110,6 +117,31 @@ export class ConsumerWatcher implements Recipient {
     const answer = readAnswer(frame)
     if (!answer) return
 
+    const owner = readOwner(frame.subject)
+    if (owner) void this.addIfOwn(answer, owner)
+    else this.add(answer)
+  }
+
+  private async addIfOwn(answer: Answer, owner: {domain: string; account: string}): Promise<void> {
+    const {api} = this
+    const isLocal = !api.isForeign && api.connection.info?.jetstream
+    const domain = isLocal ? (getOwnDomain(api) ?? '_') : readDomain(api.prefix)
+    let isOwn = domain === undefined || domain === owner.domain
+    // In another domain, our account can have another name.
+    if (isOwn && (isLocal || (api.isForeign && !domain)) && !api.isMinimal) {
+      this.account ??= userInfo(api.connection).then(
+        ({account}) => account && toServerHash(account),
+      )
+      const account = await this.account
+      if (account) isOwn = isLocal ? account === owner.account : account !== owner.account
+    }
+
+    if (isOwn) this.add(answer)
+    else this.warnOnce('Ignoring answers for a consumer in another domain or account')
+    this.chunk()
+  }
+
+  private add(answer: Answer): void {
     const {isRepeated, late} = this.deliveries.addAnswer(answer, performance.now())
     this.hasSeenAnswer = true
     if (!isRepeated) this.answers.add(answer, late)
@@ -182,6 +214,7 @@ export class ConsumerWatcher implements Recipient {
 
   /** Why answers may not reach us at all. The first one that does removes the doubt. */
   private describeDoubt(): string | undefined {
+    if (this.deliveries.hasForeignAnswers) return NOT_VISIBLE.foreign
     if (this.hasSeenAnswer || this.deliveries.count === 0) return undefined
     if (this.refusals[0]) return `No answer of a worker was visible: ${this.refusals[0]}`
     const isRemote = this.api.isForeign || !this.api.connection.info?.jetstream
@@ -197,6 +230,9 @@ export class ConsumerWatcher implements Recipient {
       deliveries: this.deliveries.count,
       answers: this.answers,
       hasSeenAnswer: this.hasSeenAnswer,
+      hasForeignAnswers: this.deliveries.hasForeignAnswers,
+      load: this.deliveries.load,
+      waiting: this.deliveries.describeOverdue(),
       open,
       overdue: reason ? 0 : overdue,
       // The deliveries from before an interruption are forgotten, and later ones can be judged.

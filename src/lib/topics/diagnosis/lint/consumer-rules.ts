@@ -1,8 +1,9 @@
-import {greatest, largest, plus, times} from '../../../core/base/integers.ts'
+import {greatest, largest, plus} from '../../../core/base/integers.ts'
 import {formatNanoseconds} from '../../../core/base/units.ts'
 import {hasOlderMessages} from '../../../core/jetstream/api/streams.ts'
 import {correctFilters, isOutside} from '../../../core/jetstream/change/plausibility.ts'
 import {countRedeliveries, isAcknowledging} from '../../../core/jetstream/health/consumer.ts'
+import {adviseOnTimeouts} from '../../../core/jetstream/health/remedies.ts'
 import {counted, duration, isTime, number, serverClock, span} from '../../../core/output/human.ts'
 import {formatNames} from '../status.ts'
 import {
@@ -16,9 +17,6 @@ import {
   rule,
 } from './setup.ts'
 
-/** Defaults of the server; the wait in nanoseconds. */
-const ACK_WAIT = 30e9
-export const MAX_ACK_PENDING = 1000
 const MINUTE_MS = 60_000
 
 /** The evidence, and the flags that fix the consumer; or a problem with another solution. */
@@ -64,11 +62,6 @@ export function toFlags({config}: Pick<Consumer, 'config'>): string[] {
 export const toDeliveryLimit = ({config}: Consumer): string[] => [
   '--max-deliver',
   String(Math.max(10, config.backoff.length + 1)),
-]
-
-export const toLongerWait = ({config}: Consumer): string[] => [
-  '--wait',
-  formatNanoseconds(greatest(ACK_WAIT, times(4, config.ack_wait))),
 ]
 
 /**
@@ -165,7 +158,9 @@ export const CONSUMER_LINT_RULES = {
       if (!isTime(ack_floor.last_active) || silence > Math.max(MINUTE_MS, (10 * wait) / 1e6)) return
 
       const messages = `${number(again)} of ${counted(all, 'unacknowledged message')}`
-      return [`redelivered ${messages}; its ack wait is ${span(wait)}`, ...toLongerWait(consumer)]
+      const evidence = `redelivered ${messages}; its ack wait is ${span(wait)}`
+      const {flags} = adviseOnTimeouts(consumer)
+      return flags ? [evidence, ...flags] : {evidence}
     },
   ),
   'ack-pending': checkConsumers(
@@ -178,22 +173,17 @@ export const CONSUMER_LINT_RULES = {
       const {max_ack_pending: limit, max_batch: batch} = config
       if (limit <= 0) return
 
-      const flags = [
-        '--max-pending',
-        String(greatest(MAX_ACK_PENDING, greatest(times(2, limit), batch))),
-      ]
       if (batch > limit) {
-        return [
-          `allows pulls of ${number(batch)} messages, but only ${counted(limit, 'unacknowledged one')}`,
-          ...flags,
-        ]
+        const evidence = `allows pulls of ${number(batch)} messages, but only ${counted(limit, 'unacknowledged one')}`
+        const isRisky = limit === 1 || countRedeliveries(consumer) > 0
+        return isRisky ? {evidence} : [evidence, '--max-pending', String(batch)]
       }
       if (unacknowledged < limit || waiting === 0 || num_pending === 0) return
       // A higher limit does not help clients that fail.
       if (countRedeliveries(consumer) > 0 || !isAcknowledging(consumer)) return
 
       const evidence = `reached its limit of ${counted(unacknowledged, 'unacknowledged message')}`
-      return [`${evidence}, with ${counted(waiting, 'request')} waiting`, ...flags]
+      return {evidence: `${evidence}, with ${counted(waiting, 'request')} waiting`}
     },
   ),
   push: checkConsumers(

@@ -57,6 +57,8 @@ const canLimitConsumers = ({has}: Situation) => has('changesMaxConsumers')
 const ADVISERS: {[check in StreamRule]?: Adviser} = {
   blocked: forConsumer(consumerWays.endBlocked, showWaiting),
   redelivered: forConsumer(consumerWays.endRedelivered, showWaiting),
+  'ack-pending': forConsumer(consumerWays.endAckPending),
+  'ack-wait': forConsumer(consumerWays.endAckWait),
   behind: forConsumer(consumerWays.endBehind, showWaiting),
   skipped: forConsumer(consumerWays.endSkipped),
   ahead: forConsumer(consumerWays.endAhead, consumerWays.showAhead),

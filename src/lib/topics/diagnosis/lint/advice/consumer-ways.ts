@@ -1,12 +1,15 @@
-import {greatest, type Integer, least, plus, times} from '../../../../core/base/integers.ts'
+import {type Integer, plus} from '../../../../core/base/integers.ts'
 import {findBucketKind, KV} from '../../../../core/jetstream/bucket/kind.ts'
+import {isAcknowledging} from '../../../../core/jetstream/health/consumer.ts'
 import {
-  MAX_ACK_PENDING,
-  mayHaveTimedOut,
-  toDeliveryLimit,
-  toFlags,
-  toLongerWait,
-} from '../consumer-rules.ts'
+  adviseOnLimit,
+  adviseOnTimeouts,
+  describeHigherLimit,
+  LIMIT_BUFFERS,
+  mayBufferTooMuch,
+  type Remedy,
+} from '../../../../core/jetstream/health/remedies.ts'
+import {mayHaveTimedOut, toDeliveryLimit, toFlags} from '../consumer-rules.ts'
 import {command} from '../setup.ts'
 import {keepLonger} from './stream-ways.ts'
 import {type ConsumerSituation, type Ways, way} from './way.ts'
@@ -22,23 +25,28 @@ export function resetTo(situation: ConsumerSituation, sequence: Integer): string
   return onConsumer(situation, 'reset', '--sequence', String(sequence))
 }
 
-export function endBlocked(situation: ConsumerSituation): Ways {
-  const {stream, consumer, has} = situation
-  const limit = consumer.config.max_ack_pending
-  const wanted = greatest(MAX_ACK_PENDING, times(2, greatest(limit, consumer.num_ack_pending)))
-  const allowed = stream.config.consumer_limits.max_ack_pending
-  const higher = allowed > 0 ? least(wanted, allowed) : wanted
+const toWay = (situation: ConsumerSituation, {text, flags}: Remedy) =>
+  flags ? way(text, onConsumer(situation, 'edit', ...flags)) : way(text)
 
+function endLimit(situation: ConsumerSituation) {
+  const allowed = situation.stream.config.consumer_limits.max_ack_pending
+  return toWay(situation, adviseOnLimit(situation.consumer, allowed > 0 ? allowed : Infinity))
+}
+
+export function endAckPending(situation: ConsumerSituation): Ways {
+  const {config} = situation.consumer
+  const isPullTooLarge = config.max_batch > config.max_ack_pending
+  return [isPullTooLarge ? way(describeHigherLimit(config)) : endLimit(situation)]
+}
+
+export const endAckWait = ({problem}: ConsumerSituation): Ways => [!problem.fix && LIMIT_BUFFERS]
+
+export function endBlocked(situation: ConsumerSituation): Ways {
+  const {consumer, has} = situation
   return [
-    way('fix or restart its clients: they get the messages again after the ack wait'),
-    higher > limit &&
-      way(
-        limit === 1
-          ? 'gives up the order of processing'
-          : 'delivers more, until it reaches the new limit',
-        onConsumer(situation, 'edit', '--max-pending', String(higher)),
-      ),
+    endLimit(situation),
     has('consumerReset') &&
+      !isAcknowledging(consumer) &&
       way('delivers them again now; some may be processed twice', onConsumer(situation, 'reset')),
   ]
 }
@@ -47,12 +55,10 @@ export function endRedelivered(situation: ConsumerSituation): Ways {
   const {stream, consumer} = situation
   return [
     way('if clients reject these messages or fail on them, fix the clients'),
-    mayHaveTimedOut(consumer, stream) &&
-      way(
-        'if clients need longer; retries come later',
-        onConsumer(situation, 'edit', ...toLongerWait(consumer)),
-      ),
+    (mayHaveTimedOut(consumer, stream) || mayBufferTooMuch(consumer)) &&
+      toWay(situation, adviseOnTimeouts(consumer)),
     consumer.config.max_deliver <= 0 &&
+      !mayBufferTooMuch(consumer) &&
       way(
         'gives up on messages that always fail',
         onConsumer(situation, 'edit', ...toDeliveryLimit(consumer)),
@@ -66,9 +72,7 @@ export function endBehind(situation: ConsumerSituation): Ways {
   const isBlocked = limit > 0 && consumer.num_ack_pending >= limit
   const skip = resetTo(situation, plus(stream.state.last_seq, 1))
   return [
-    isBlocked
-      ? way('fix its clients, or raise --max-pending: more clients get nothing at max ack pending')
-      : way('start more clients, or make them faster'),
+    isBlocked ? endLimit(situation) : way('start more clients, or make them faster'),
     ...(problem.severity === 'critical' ? keepLonger(stream) : []),
     skip !== undefined && way('skips the backlog, which is never processed', skip),
   ]
@@ -121,12 +125,22 @@ export function endAhead(situation: ConsumerSituation): Ways {
   const at = stream.config.name
   const copy = `${consumer.name}_COPY`
   const start = findLastDelivery(situation)
+  // The copy of a push consumer must not deliver to its clients.
+  const {deliver_subject: target} = consumer.config
+  const toTarget = (subject: string) => (target ? ['--target', subject] : [])
   return [
     way(
       `creates it again; ${cost}`,
-      command('consumer', 'copy', [at, consumer.name, copy], '--deliver', start),
+      command(
+        'consumer',
+        'copy',
+        [at, consumer.name, copy],
+        '--deliver',
+        start,
+        ...toTarget(`_INBOX.${copy}`),
+      ),
       remove,
-      command('consumer', 'copy', [at, copy, consumer.name]),
+      command('consumer', 'copy', [at, copy, consumer.name], ...toTarget(target)),
       command('consumer', 'rm', [at, copy]),
     ),
   ]

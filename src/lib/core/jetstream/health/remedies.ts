@@ -1,0 +1,104 @@
+// What ends the trouble of a consumer, for `consumer watch`, `consumer info`, `lint` and
+// `server doctor`. test/commands/consumer/advice.slow.test.ts follows each command with real workers.
+import {largest} from '../../base/integers.ts'
+import {formatNanoseconds} from '../../base/units.ts'
+import type {ConsumerConfig, ConsumerInfo} from '../api/consumers.ts'
+import {countRedeliveries, type Deliveries, isAcknowledging} from './consumer.ts'
+
+/** What to do and what that costs, with the flags of `consumer edit` if they are known. */
+export type Remedy = {text: string; flags?: string[]}
+
+type State = Deliveries & Pick<ConsumerInfo, 'num_waiting' | 'ts'>
+
+/** The default ack wait of the server, in milliseconds. */
+const ACK_WAIT_MS = 30_000
+
+export const LIMIT_BUFFERS: Remedy = {
+  text: 'if clients buffer more than they finish within the ack wait, lower --max-pending; `nats consumer watch` measures the value',
+}
+
+/** Whether clients work, hold several messages, and get some again. Only a watch can tell why. */
+export const mayBufferTooMuch = (info: State): boolean =>
+  countRedeliveries(info) > 1 && isAcknowledging(info)
+
+/** The flags for an ack wait in milliseconds. A backoff replaces the ack wait, so it is raised. */
+function toWaitFlags({backoff}: ConsumerConfig, milliseconds: number): string[] {
+  const wait = milliseconds * 1e6
+  if (!backoff?.length) return ['--wait', formatNanoseconds(wait)]
+
+  const longest = largest([2 * wait, ...backoff.map(Number)])
+  const range = `--backoff-min ${formatNanoseconds(wait)} --backoff-max ${formatNanoseconds(longest)}`
+  return `--backoff linear ${range} --backoff-steps ${backoff.length}`.split(' ')
+}
+
+/** For redeliveries that may be timeouts, if nothing was measured. */
+export function adviseOnTimeouts(info: State): Remedy {
+  if (mayBufferTooMuch(info)) return LIMIT_BUFFERS
+  const wait = Math.max(ACK_WAIT_MS, Math.ceil((4 * Number(info.config.ack_wait)) / 1e6))
+  return {text: 'if clients need longer; retries come later', flags: toWaitFlags(info.config, wait)}
+}
+
+/**
+ * For a consumer that has reached max ack pending.
+ *
+ * @param allowed the highest limit that its stream allows
+ */
+export function adviseOnLimit(info: State, allowed: number): Remedy {
+  if (mayBufferTooMuch(info)) return LIMIT_BUFFERS
+  if (!isAcknowledging(info) || countRedeliveries(info) > 0) {
+    return {text: 'fix or restart its clients: they get the messages again after the ack wait'}
+  }
+
+  // A client that buffers also has a request waiting, so only many requests mean idle clients.
+  const limit = Number(info.config.max_ack_pending)
+  const waiting = Number(info.num_waiting ?? 0)
+  const cost = describeHigherLimit(info.config)
+  const higher = Math.min(limit + waiting, allowed)
+  if (waiting < Math.max(2, limit / 2) || higher <= limit) {
+    return {
+      text: `make the clients faster: more clients get nothing at max ack pending, and ${cost}`,
+    }
+  }
+  return {text: `feeds the waiting clients; ${cost}`, flags: ['--max-pending', String(higher)]}
+}
+
+export const describeHigherLimit = ({max_ack_pending: limit}: ConsumerConfig): string =>
+  limit === 1
+    ? 'a higher limit gives up the order of processing'
+    : 'with a higher limit, clients that buffer can miss the ack wait'
+
+export type LateAnswers = {
+  /** The longest time (ms) that an answer has taken. */
+  slowest: number
+  /** Whether its delivery was before the watch, so that it may have taken much longer. */
+  isMinimum: boolean
+  /** Answers a millisecond, if the workers were busy with several messages. */
+  rate?: number
+}
+
+/**
+ * Slow jobs need a longer wait, and a full buffer needs a lower limit. The answers do not show which
+ * it is, so this cures both: the limit is what the workers finish in half of the new wait.
+ */
+export function adviseOnLateAnswers(
+  config: ConsumerConfig,
+  {slowest, isMinimum, rate}: LateAnswers,
+): Remedy {
+  const wait = roundUp(2 * slowest)
+  const limit = Math.ceil(((rate ?? Infinity) * wait) / 2)
+  const present = Number(config.max_ack_pending) > 0 ? Number(config.max_ack_pending) : Infinity
+  const flags = toWaitFlags(config, wait)
+  const name = config.backoff?.length ? 'backoff' : 'ack wait'
+  if (limit < present) {
+    const text = `Let the workers hold fewer messages, and raise the ${name}. Retries then come later, and more workers need a higher limit. Afterwards, restart the workers to empty their buffers, and watch again`
+    return {text, flags: ['--max-pending', String(limit), ...flags]}
+  }
+  if (isMinimum) return {text: `Watch for longer, to measure the ${name} that the workers need`}
+  return {text: `Raise the ${name}. Retries then come later`, flags}
+}
+
+/** Rounds milliseconds up to a wait that a person would choose. */
+function roundUp(milliseconds: number): number {
+  const unit = [60_000, 10_000].find((step) => milliseconds > 5 * step) ?? 1000
+  return Math.ceil(milliseconds / unit) * unit
+}

@@ -1,0 +1,141 @@
+// Real workers cause the trouble, the advised command runs as it is printed, and the trouble ends.
+import {setTimeout as sleep} from 'node:timers/promises'
+import type {Msg} from '@nats-io/nats-core'
+import {describe, expect, test} from 'vitest'
+import {countDeliveries, startWatch, startWorker} from '../../support/fixtures/workers.ts'
+import {follow} from '../../support/run/follow.ts'
+import {connectTo, until} from '../../support/servers/client.ts'
+import {startServer} from '../../support/servers/server.ts'
+import type {ServerVersion} from '../../support/servers/versions.ts'
+
+const SECOND = 1e9
+type Workers = {ms: number; count?: number; batch?: number}
+
+async function start(version: ServerVersion, config: object, {ms, count = 1, batch = 1}: Workers) {
+  const {nats, url} = await startServer({jetstream: true, version})
+  const client = await connectTo(url)
+  await client.createStream('S')
+  await client.api('CONSUMER.DURABLE.CREATE.S.C', {
+    stream_name: 'S',
+    config: {durable_name: 'C', ack_policy: 'explicit', ack_wait: SECOND, ...config},
+  })
+  const info = () => client.api('CONSUMER.INFO.S.C')
+
+  async function startWorkers() {
+    const own = await connectTo(url)
+    const handle = async (message: Msg) => {
+      await sleep(ms)
+      message.respond()
+    }
+    const work = async () => {
+      for await (const message of own.nc.subscribe('out')) await handle(message)
+    }
+    if ('deliver_subject' in config) work().catch(() => {})
+    else for (let i = 0; i < count; i++) startWorker(own, 'S', handle, {batch})
+    return own.nc
+  }
+  const workers = await startWorkers()
+
+  /** Restarts the workers, gives them new jobs, and returns the number of redeliveries. */
+  async function workAgain(jobs: number) {
+    await workers.close()
+    await client.api('STREAM.PURGE.S')
+    await until(async () => !(await info()).push_bound)
+    const before = (await info()).delivered
+    await startWorkers()
+    await client.storeNumbers('s.x', jobs)
+    await expect.poll(info).toMatchObject({num_pending: 0, num_ack_pending: 0})
+    return (await info()).delivered.consumer_seq - before.consumer_seq - jobs
+  }
+
+  /** The commands of lint that change the consumer. */
+  async function lint() {
+    const text = JSON.stringify(await nats.json('lint --fail-on never'))
+    return {text, edits: [...new Set(text.match(/nats consumer (edit|reset)[^"]*/g))]}
+  }
+  return {nats, client, info, workAgain, lint}
+}
+
+describe.each(['2.10', 'newest'] as const)('on server %s', (version) => {
+  test.each([
+    ['a push worker is flooded', {deliver_subject: 'out'}, {ms: 50}, 150, /--max-pending/],
+    ['a worker fetches too many', {}, {ms: 50, batch: 500}, 150, /--max-pending/],
+    ['one job is slow', {}, {ms: 2000}, 2, /C --wait \w+$/],
+    ['many workers are slow', {}, {ms: 2000, count: 5}, 10, /--wait/],
+    [
+      'the backoff is short',
+      {backoff: [SECOND, SECOND], max_deliver: 3},
+      {ms: 2000},
+      2,
+      /--backoff/,
+    ],
+  ])('the command of the watch helps if %s', async (_, config, workers, jobs, flags) => {
+    const {nats, client, workAgain} = await start(version, config, workers)
+    const watch = await startWatch(nats, 'S')
+    await client.storeNumbers('s.x', jobs)
+    await watch.seen('ack', Math.ceil(jobs / 3))
+    const {advice} = await watch.stop()
+    const {command} = advice.find(({cause}: {cause: string}) => cause === 'late')
+    expect(command).toMatch(flags)
+    await follow(nats, command)
+    expect(await workAgain(jobs)).toBe(0)
+  })
+})
+
+test('for a flooded worker, lint and info lead to a watch, which helps although it starts late', async () => {
+  const config = {deliver_subject: 'out', max_ack_pending: 100}
+  const {nats, client, info, workAgain, lint} = await start('newest', config, {ms: 100})
+  await client.storeNumbers('s.x', 500)
+  await until(async () => (await info()).num_redelivered > 10)
+  expect(await lint()).toEqual({text: expect.stringContaining('lower --max-pending'), edits: []})
+  await nats.fails('consumer info S C', 0, 'lower --max-pending')
+
+  const {stdout} = await nats('consumer watch S C --duration 3s')
+  expect(stdout.replaceAll('\n', ' ')).toContain('That is only a minimum')
+  expect(stdout.split('\n').filter((line) => line.length > 80)).toEqual([])
+  await follow(nats, /^ +(nats .*)$/m.exec(stdout)![1]!)
+  expect(await workAgain(100)).toBe(0)
+})
+
+test('the longer wait of lint helps a slow worker', async () => {
+  const {nats, client, workAgain, lint} = await start(
+    'newest',
+    {max_deliver: 100},
+    {ms: 6000, count: 2},
+  )
+  await client.storeNumbers('s.x', 1)
+  const edit = 'nats consumer edit S C --wait 30s'
+  await expect.poll(lint).toMatchObject({edits: [edit]})
+  await follow(nats, edit)
+  expect(await workAgain(1)).toBe(0)
+})
+
+test.each([
+  [3, 'clients that buffer can miss the ack wait'],
+  [1, 'gives up the order of processing'],
+])('the higher limit of lint feeds workers that wait at a limit of %i', async (limit, cost) => {
+  const config = {max_ack_pending: limit, ack_wait: 60 * SECOND}
+  const {nats, client, info, lint} = await start('newest', config, {ms: 300, count: 8})
+  await client.storeNumbers('s.x', 5000)
+  const edit = 'nats consumer edit S C --max-pending 8'
+  await expect.poll(lint).toEqual({text: expect.stringContaining(cost), edits: [edit]})
+  await follow(nats, edit)
+  await expect.poll(info).toMatchObject({num_ack_pending: 8, num_waiting: 0, num_redelivered: 0})
+})
+
+test('a watch that sees only redeliveries counts them, and gives no all-clear', async () => {
+  const {nats, client} = await start('newest', {deliver_subject: 'held'}, {ms: 0})
+  const inbox = await client.listen('held')
+  await client.storeNumbers('s.x', 1)
+  const [first, ...copies] = await inbox.until(3)
+  await client.nc.request(first!.reply!, '', {timeout: 60_000})
+  await expect.poll(() => client.api('CONSUMER.INFO.S.C')).toMatchObject({num_ack_pending: 0})
+
+  const watch = await startWatch(nats, 'S')
+  for (const copy of copies) copy.respond()
+  await watch.seen('ack', copies.length)
+  const summary = await watch.stop()
+  expect(summary).toMatchObject({redelivered: copies.length, causes: []})
+  expect(summary.unexplained).toContain(`(up to delivery ${countDeliveries(copies.at(-1)!)})`)
+  expect(summary.unexplained).toContain('The ack wait is 1s')
+})
