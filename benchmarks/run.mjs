@@ -16,6 +16,7 @@ runNamed('npm run bench -- NAME [ARGUMENTS]', import.meta.dirname, {
   system: ['system.mjs', 'the responses of many servers'],
   browse: ['browse.mjs', '`nats browse` with many streams'],
   bench: ['bench.mjs', 'each kind of `nats bench`'],
+  'bench-exchange': ['bench-exchange.mjs', 'the kinds of `nats bench` that wait for each answer'],
   'bench-steady': ['bench-steady.mjs', '`nats bench` in long runs'],
   'find-rate': ['find-rate.mjs', 'how exact `nats bench --find-rate` is'],
   compare: ['compare.mjs', 'this program next to another `nats`'],

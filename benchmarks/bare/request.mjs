@@ -8,8 +8,9 @@ import {digits, frame, now, open, report} from './socket.mjs'
 
 const [url, kind, target, count, size, only] = process.argv.slice(2)
 const messages = Number(count)
-const reply = `_INBOX.bare${process.pid}`
 const DIGITS = 10
+const inbox = `_INBOX.${String(process.pid).padStart(22, '0')}`
+const reply = `${inbox}.${'0'.repeat(DIGITS)}`
 // With a subject, gets its last message; otherwise gets messages by sequence.
 const bySequence = kind === 'get' && only === undefined
 const subject =
@@ -20,6 +21,7 @@ const numbered = subject.endsWith('*')
       Buffer.from(frame(subject.replace('*', i), createBody(), {reply})),
     )
   : undefined
+const replyEnd = bytes.indexOf(reply) + reply.length
 const sequenceEnd = bytes.length - 3
 const wanted = kind === 'get' ? Number(size) : 0
 let done = 0
@@ -53,11 +55,13 @@ function isFailure(chunk, headers, start, end) {
 }
 
 function next() {
+  // Several services may answer, so each request has its own reply subject, as with any client.
+  if (kind === 'request') digits(bytes, replyEnd, DIGITS, done)
   if (bySequence) digits(bytes, sequenceEnd, String(done + 1).length, done + 1)
   socket.write(numbered ? numbered[done] : bytes)
 }
 
-socket.write(`SUB ${reply} 1\r\n`)
+socket.write(`SUB ${inbox}.* 1\r\n`)
 await flush()
 const start = now()
 next()

@@ -73,7 +73,10 @@ const PIPELINED = {
 describe('a known delay', () => {
   test('is tested for each kind that measures a latency', () => {
     const measuring = KINDS.filter((kind) => kinds[kind].clients.latencyOf)
-    expect(Object.keys({...SEQUENTIAL, ...PIPELINED}).sort()).toEqual(measuring.sort())
+    // `js consume` needs a publisher beside it: see workers.slow.test.ts.
+    expect([...Object.keys({...SEQUENTIAL, ...PIPELINED}), 'js consume'].sort()).toEqual(
+      measuring.sort(),
+    )
   })
 
   test.each(Object.entries(SEQUENTIAL))('is in each latency of %s, once', async (kind, words) => {

@@ -35,6 +35,8 @@ export type System = {
   link?: {rate: number; burst: number}
   /** The client has at most this many messages in flight. Otherwise, the buffers are endless. */
   window?: number
+  /** Which waiting request a free worker takes, if not the oldest. It needs fixed times. */
+  order?: 'newest' | 'random'
 }
 
 export function getCapacity({workers, time, stall, link}: System): number {
@@ -107,6 +109,18 @@ class Simulation {
     return this.free[worker] + distances[number % distances.length]!
   }
 
+  /** Gives each start of a worker to another of the requests that were waiting then. */
+  private reorder(answers: {at: number; latency: number}[]): void {
+    const {order, time} = this.system
+    const arrivals = answers.map(({at, latency}) => at - latency)
+    const waiting: number[] = []
+    for (const answer of answers) {
+      while (arrivals[0]! <= answer.at - time) waiting.push(arrivals.shift()!)
+      const index = order === 'newest' ? -1 : Math.floor(this.next() * waiting.length)
+      answer.latency = answer.at - waiting.splice(index, 1)[0]!
+    }
+  }
+
   run(rate: number, duration: number): GroupReport {
     const {window = Infinity} = this.system
     const start = this.now
@@ -119,6 +133,8 @@ class Simulation {
       const at = this.answer(sent, i)
       answers.push({at, latency: at - due})
     }
+
+    if (this.system.order) this.reorder(answers)
 
     const tally = new Tally(new Float64Array(2), 0)
     const recorder = new LatencyRecorder()

@@ -378,16 +378,21 @@ export function sendOperations(connection: NatsConnection, bytes: Uint8Array): v
   if (isLarge) flushPending(protocol)
 }
 
-/** Like `sendOperations`, without waiting for further operations to write with these. */
-export function sendNow(connection: NatsConnection, bytes: Uint8Array): void {
+/**
+ * Like `sendOperations`, without waiting for further operations to write with these.
+ *
+ * @returns whether the operating system has the bytes, so that they may be changed
+ */
+export function sendNow(connection: NatsConnection, bytes: Uint8Array): boolean {
   const {protocol} = connection as Connection
   if (!protocol.connected || protocol.outbound.size() > 0 || protocol.link.isPingDue) {
     sendOperations(connection, bytes)
-    return
+    return false
   }
 
   protocol.count(bytes.length)
   protocol.transport.send(bytes)
+  return (protocol.transport as Transport).stream?.writableLength === 0
 }
 
 /** Writes what nats.js has collected for the next write. */

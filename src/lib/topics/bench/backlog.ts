@@ -1,6 +1,7 @@
 // Decides whether the backlog of a run with a rate has grown. It has if messages that were due late in
 // the run waited longer than early ones. Slow responses alone prove nothing: they occur at any rate.
-import {type LatencyIntervals, listSamples} from './latency-timeline.ts'
+import {largest} from '../../core/base/integers.ts'
+import {INTERVAL_MS, type LatencyIntervals, listSamples} from './latency-timeline.ts'
 
 /** The run is cut into parts with equally many messages. */
 const PARTS = 6
@@ -11,6 +12,7 @@ const MAX_PAUSE = 0.1
 /** Standard errors by which the latencies of two parts can differ by chance. */
 const CHANCE = 2.5
 const JITTER_MS = 5
+const FEW = 20
 
 /** In milliseconds. */
 type Sample = {due: number; latency: number; count: number}
@@ -33,11 +35,35 @@ export function hasBacklogGrown(intervals: LatencyIntervals, least: number): boo
   const early = findQuickest(parts.slice(0, third))
   const late = findQuickest(parts.slice(-third))
   const last = parts.at(-1)!
+  // With few samples, the variance within a part says little. That between neighbours is a minimum.
+  const steps = samples
+    .slice(1)
+    .map((one, i) => ({...one, latency: one.latency - samples[i]!.latency}))
+  const noise = total < FEW && steps.length > 0 ? summarize(steps).variance * parts.length : 0
   const isSlower = (part: Part, allowed: number) =>
     part.latency - early.latency >
-    allowed + CHANCE * Math.sqrt(early.variance + part.variance) + JITTER_MS
+    allowed + CHANCE * Math.sqrt(Math.max(noise, early.variance + part.variance)) + JITTER_MS
 
-  return isSlower(late, MIN_GROWTH * (late.due - early.due)) || isSlower(last, MAX_PAUSE * length)
+  return (
+    isSlower(late, MIN_GROWTH * (late.due - early.due)) ||
+    isSlower(last, MAX_PAUSE * length) ||
+    hasStarved(samples, total)
+  )
+}
+
+/**
+ * A service that answers the newest request first is quick for most, and leaves its backlog until the
+ * run has ended. Then messages from the first half waited much longer than any of the last ones.
+ */
+function hasStarved(samples: Sample[], total: number): boolean {
+  const start = samples[0]!.due
+  const end = samples.at(-1)!.due
+  const last = samples.filter(({due}) => due > end - (end - start) / 4)
+  const usual = largest(last.map(({latency}) => latency))
+  const isStarved = ({due, latency}: Sample) =>
+    due < (start + end) / 2 && due + latency > end - INTERVAL_MS && latency > 1.5 * usual
+  const starved = samples.filter(isStarved).reduce((sum, {count}) => sum + count, 0)
+  return starved >= Math.max(2, (MIN_GROWTH * total) / 2)
 }
 
 const findQuickest = (parts: Part[]): Part =>

@@ -17,6 +17,9 @@ const JITTER_S = 0.02
 const WINDOW_SHARE = 0.75
 /** How much later the first answers of a run can be. */
 const COLD_MS = 40
+/** The slowest of many random response times is about this many times their mean. */
+const SLOWEST_RESPONSE = 6
+const MIN_SAMPLES = 20
 
 /** Counts each message once, although every subscriber receives it. */
 export function countOnce({messages, clients}: Run): number {
@@ -24,11 +27,19 @@ export function countOnce({messages, clients}: Run): number {
   return messages / Math.max(1, subscribers.length)
 }
 
-/** Whether a run has not kept up with a rate. It can also end late because of one slow response. */
-export function isBehind(run: Run, rate: number): boolean {
+/**
+ * Whether a run has not kept up with a rate. Without a growing backlog, it can end late because of
+ * one slow response, but must still reach half of the rate.
+ *
+ * @param responseTime the mean latency at a lower rate, in milliseconds
+ */
+export function isBehind(run: Run, rate: number, responseTime = 0): boolean {
   const {sent = 0, not_sent: unsent = 0} = run.publishers ?? run
   const wasHeldUp = unsent > MAX_UNSENT * (sent + unsent) + run.clients.length
-  return endsLate(run, rate) && (run.backlog_grew !== false || wasHeldUp)
+  if (run.backlog_grew !== false || wasHeldUp) return endsLate(run, rate)
+
+  const seconds = run.seconds - (SLOWEST_RESPONSE * responseTime) / 1000
+  return sent >= MIN_SAMPLES && endsLate({...run, seconds}, rate / 2)
 }
 
 /**
@@ -36,7 +47,7 @@ export function isBehind(run: Run, rate: number): boolean {
  * its last answer, and its time can end just before the next message is due.
  */
 function endsLate(run: Run, rate: number): boolean {
-  const scheduled = (countOnce(run) + 1) / rate
+  const scheduled = (countOnce(run) + run.errors + 1) / rate
   // The shortest latency, because the others grow if the run falls behind.
   const answer = (run.latency?.min ?? 0) / 1e6
   const jitter = Math.min(TIMER_S + scheduled, JITTER_S)

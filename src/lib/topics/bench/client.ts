@@ -53,6 +53,8 @@ export class ClientRun {
   /** Resolves to the number of messages that each publisher sent, when all are done. */
   readonly published: Promise<Map<number, number>>
   pace: Pace | undefined
+  /** The same as `signal.aborted`, which is slow to read for each message. */
+  isOver = false
   startsAt = Infinity
   endsAt = Infinity
   /** The number of clients in the benchmark. */
@@ -71,6 +73,9 @@ export class ClientRun {
     this.number = options.number
     this.cancelled = options.cancelled
     this.published = options.published
+    this.signal.addEventListener('abort', () => {
+      this.isOver = true
+    })
     this.cancelled.addEventListener('abort', () => {
       this.cancelledAt = clock()
       this.end.abort()
@@ -109,10 +114,6 @@ export class ClientRun {
   /** Aborted when the run is interrupted or its time is up. */
   get signal(): AbortSignal {
     return this.end.signal
-  }
-
-  get isOver(): boolean {
-    return this.signal.aborted
   }
 
   /** Whether the run was interrupted so long ago that unfinished work is abandoned. */

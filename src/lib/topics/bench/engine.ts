@@ -53,6 +53,7 @@ const CHECK_INTERVAL_MS = 50
 const REPAIR_INTERVAL_MS = 250
 /** How long the result of a stopped benchmark waits for the server, whatever --timeout is. */
 const STOPPED_MS = 5000
+const BACKLOG_MS = 1000
 /**
  * A subscriber waits this many times longer for its first message: the publisher is started
  * separately.
@@ -294,7 +295,10 @@ class Bench {
     const run = {stamp: runNumber(options.id, number), elapsed: clock() - start}
     const isChecked = number >= 0 && !this.ending
     const stored = isChecked ? await this.setup.readStored?.(run, host.signal) : undefined
-    return {started, ...combineRun(plan, reports, this.agents, stored), timeline, interrupted}
+    const reading = this.setup.readBacklog?.()
+    const backlog = await (reading && this.ending ? within(BACKLOG_MS, reading) : reading)
+    const combined = combineRun(plan, reports, this.agents, stored)
+    return {started, ...combined, backlog, timeline, interrupted}
   }
 
   /**

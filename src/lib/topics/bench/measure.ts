@@ -14,7 +14,7 @@ export async function measure(
 
 /** Assertions decide about failed messages. Any other failure keeps its exit code. */
 async function judge({result: measured, failure}: BenchmarkOutcome): Promise<BenchmarkOutcome> {
-  const {allowsErrors, checkResult, describeFailed, parseAssertion} = await import(
+  const {acceptsFailure, checkResult, describeFailed, parseAssertion} = await import(
     './compare/assertions.ts'
   )
   const assertions = measured.plan.assertions!.map(parseAssertion)
@@ -29,9 +29,7 @@ async function judge({result: measured, failure}: BenchmarkOutcome): Promise<Ben
     return {result, failure: new CliError(message, {hint, exitCode: ExitCode.Different, result})}
   }
 
-  const hasOnlyErrors =
-    !result.incomplete && result.runs.every((run) => !run.lost && !run.unanswered)
-  if (!failure || (isPartial && hasOnlyErrors && allowsErrors(assertions, result))) return {result}
+  if (!failure || acceptsFailure(assertions, result, failure)) return {result}
   const {message, hint, exitCode} = failure
   return {result, failure: new CliError(message, {hint, exitCode, result})}
 }

@@ -150,6 +150,8 @@ export type Run = Totals & {
   publishers?: Totals
   /** Only for `js pubsub`. */
   delivery?: DeliveryCheck
+  /** For `js consume` and `js fetch`: the pending and unacknowledged messages at the end. */
+  backlog?: number
   clients: ClientResult[]
   timeline: Timeline
   /** Missing without latencies, and in results of older versions. */

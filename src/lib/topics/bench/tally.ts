@@ -159,10 +159,10 @@ export class Tally {
     this.counters[this.cell] = this.messages + Math.min(part, MAX_PARTIAL)
   }
 
-  failed(count: number, error: unknown): void {
+  failed(count: number, error: unknown, now = clock()): void {
     const {counters, errorMessages} = this
     this.errors += count
-    this.ended = clock()
+    this.ended = now
     counters[this.cell + counters.length / 2] = this.errors
     const {message} = describeError(error)
     const kind =
@@ -217,9 +217,12 @@ export class Latencies {
     highestTrackableValue: 10_000_000_000,
     numberOfSignificantValueDigits: 3,
   })
-  /** The latest value and its count: messages that are answered together have the same latency. */
-  private latest = 0
-  private times = 0
+  /**
+   * Pairs of a value and its count: messages that are answered together have the same latency. Adding
+   * many to the histogram at once is faster than one between two round trips.
+   */
+  private readonly recent = new Float64Array(128)
+  private used = 0
   /** Calculates the mean and the standard deviation faster than the histogram. */
   private readonly spread = new Spread()
 
@@ -229,24 +232,33 @@ export class Latencies {
   timeline: LatencyRecorder | undefined
 
   record(milliseconds: number, times = 1): void {
-    if (milliseconds !== this.latest) this.flush()
-    this.latest = milliseconds
-    this.times += times
+    const {recent, used} = this
+    if (used > 0 && recent[used - 2] === milliseconds) {
+      recent[used - 1]! += times
+      return
+    }
+    recent[this.used++] = milliseconds
+    recent[this.used++] = times
+    if (this.used === recent.length) this.flush()
   }
 
-  /** Adds the latest value to the histogram. `record` and `summary` do that if necessary. */
+  /** Adds the recent values to the histogram. `record` and `summary` do that if necessary. */
   flush(): void {
-    if (this.times === 0) return
-    const nanoseconds = Math.min(Math.round(this.latest * 1e6), MAX_LATENCY)
+    for (let i = 0; i < this.used; i += 2) this.store(this.recent[i]!, this.recent[i + 1]!)
+    this.used = 0
+  }
+
+  private store(milliseconds: number, times: number): void {
+    if (times === 0) return
+    const nanoseconds = Math.min(Math.round(milliseconds * 1e6), MAX_LATENCY)
     if (nanoseconds >= 0) {
-      this.histogram.recordValueWithCount(nanoseconds, this.times)
-      this.spread.add(this.times, nanoseconds, 0)
-      this.timeline?.add(nanoseconds, this.times)
+      this.histogram.recordValueWithCount(nanoseconds, times)
+      this.spread.add(times, nanoseconds, 0)
+      this.timeline?.add(nanoseconds, times)
     } else {
       this.problem =
         'messages seemed to arrive before they were sent, so the clocks of the clients differ'
     }
-    this.times = 0
   }
 
   add({histogram, count, mean, stddev}: LatencyStats): void {

@@ -10,6 +10,11 @@ test.each<[string, System]>([
   ['a long tail', {workers: 10, time: 24.5, shape: 'tail'}],
   ['a distant client', {workers: 1, time: 4, distances: [0.2, 600]}],
   ['a link with burst credit', {...QUICK, link: {rate: 490, burst: 1000}}],
+  ['the newest request first', {workers: 1, time: 10 / 3, order: 'newest'}],
+  ['the newest first, at 40 a second', {workers: 2, time: 50, order: 'newest'}],
+  ['a random order', {workers: 1, time: 8, order: 'random'}],
+  ['10 requests a second', {workers: 1, time: 100}],
+  ['two seconds for each request', {workers: 60, time: 2000}],
   ['stalls', {workers: 1, time: 4, stall: {first: 1000, every: 4000, length: 150}}],
 ])('the capacity is found with %s', async (_, system) => {
   const {rate, limit, unsteady, seconds, steps} = await searchSystem(system)

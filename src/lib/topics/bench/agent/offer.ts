@@ -156,6 +156,7 @@ const FACTS: {[fact in keyof WorkloadFacts]-?: (value: unknown) => boolean} = {
   direct: isFlag,
   values: isCount,
   consumer: isConsumer,
+  serverOffset: Number.isFinite,
   retention: (value) => typeof value === 'string',
 }
 

@@ -1,4 +1,4 @@
-import {UsageError} from '../../../core/base/errors.ts'
+import {type CliError, ExitCode, UsageError} from '../../../core/base/errors.ts'
 import type {Integer} from '../../../core/base/integers.ts'
 import {quote} from '../../../core/base/text.ts'
 import {parseBytes, parseDecimal, parseDuration} from '../../../core/base/units.ts'
@@ -140,11 +140,22 @@ export function describeAssertion(
 }
 
 /** Whether the user accepts the failed messages of a result, and would accept one. */
-export function allowsErrors(assertions: Assertion[], result: BenchmarkResult, first = result) {
+function allowsErrors(assertions: Assertion[], result: BenchmarkResult, first = result) {
   const errors = Math.max(1, readFigure(result, 'errors') ?? 0)
   return assertions
     .filter(({name}) => name === 'errors')
     .some((one) => OPERATORS[one.operator](errors, check(one, result, first).wanted ?? 0))
+}
+
+/** Whether a benchmark has failed only because of errors that its assertions allow. */
+export function acceptsFailure(
+  assertions: Assertion[],
+  result: BenchmarkResult,
+  failure: CliError,
+) {
+  const hasOnlyErrors =
+    !result.incomplete && result.runs.every((run) => !run.lost && !run.unanswered)
+  return failure.exitCode === ExitCode.Partial && hasOnlyErrors && allowsErrors(assertions, result)
 }
 
 /** Why the rates and latencies of a result leave out some of its messages. */
@@ -183,11 +194,11 @@ export function checkResult(assertions: Assertion[], result: BenchmarkResult, fi
     })
 }
 
-/** Checks all assertions for all results. */
 /** `sizing size=128B:` for the job `sizing size=128B: load`. */
 const readStage = ({name = ''}: BenchmarkResult): string =>
   name.slice(0, name.lastIndexOf(': ') + 1)
 
+/** Checks all assertions for all results. */
 export function checkAll(groups: ResultGroup[], assertions: Assertion[]) {
   const all = groups.flatMap(({entries}) => entries)
   /** Whether a job is only the load beside the search of its stage. */

@@ -226,6 +226,7 @@ const COMPARED = [
   'p999',
   'lost',
   'errors',
+  'backlog',
 ] as const satisfies FigureName[]
 /** The table has these only if a result has some. */
 const RARE_FAULTS: FigureName[] = ['not_sent', 'unanswered']
@@ -388,6 +389,9 @@ export function renderGroup({title, entries}: ResultGroup): Text {
   const table = renderTable(title, head, [
     ...rows,
     ...(hasSearch ? [describe('Limited By', ({limit}) => limit?.by ?? '')] : []),
+    ...(figures.includes('p50')
+      ? [describe('Latency Of', ({runs}) => runs[0]?.latency?.of ?? '')]
+      : []),
     describe('Runs', ({runs}) => number(runs.length)),
   ])
   if (others.length === 0) return table

@@ -203,6 +203,7 @@ const result = object({
       ...totals,
       started: time,
       wanted_rate: optional(count),
+      backlog: optional(count),
       publishers: optional(object(totals)),
       delivery: optional(delivery),
       clients: list(

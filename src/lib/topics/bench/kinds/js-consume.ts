@@ -17,8 +17,8 @@ export const createConsumerFlags = (batchSummary: string) =>
 
 export const jsConsume: BenchmarkKind<'stream' | 'consumer' | 'batch'> = {
   title: 'JetStream durable consumer (callback)',
-  clients: {role: 'consumer', share: 'pool'},
-  timed: `${FROM_START} the last message, acknowledgements included where they are asked for.`,
+  clients: {role: 'consumer', share: 'pool', latencyOf: 'end-to-end processing'},
+  timed: `${FROM_START} the last message, acknowledgements included where they are asked for. The latency is from the timestamp of a message to the end of --sleep, without messages from before the run.`,
   args: {},
   flags: createConsumerFlags('Maximum messages requested by a client at a time'),
   receives: true,

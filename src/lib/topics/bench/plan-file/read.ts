@@ -6,7 +6,15 @@ import {readInputText} from '../../../core/message/stdin.ts'
 import {bytes, counted, duration, number} from '../../../core/output/human.ts'
 import {renderTable} from '../../../core/output/layout/table.ts'
 import {join, type Text} from '../../../core/output/sanitize.ts'
-import {isUnmeasured, NOT_MEASURED} from '../report/figures.ts'
+import {
+  describeLatencies,
+  figure,
+  formatCell,
+  isUnmeasured,
+  NOT_MEASURED,
+  selectWorkerColumns,
+  summarizeFigure,
+} from '../report/figures.ts'
 import {isSwept, listSweeps, renderSweep} from '../report/sweep.ts'
 import type {BenchmarkResult} from '../result.ts'
 import {describeLimit} from '../search/render.ts'
@@ -204,12 +212,12 @@ async function resolve(
   return stages
 }
 
-/** The other jobs of a stage are the load beside its search, so they get no end of their own. */
+/** The other jobs of a stage are the load beside its search, so only `msgs` ends them earlier. */
 function followSearch(jobs: PlanJob[]): PlanJob[] {
   if (!jobs.some(({plan}) => plan.findRate)) return jobs
   return jobs.map((job) => {
-    if (job.plan.findRate) return job
-    const words = job.words.filter((word) => !/^--(msgs|duration|repeat)=/.test(word))
+    if (job.plan.findRate || job.words.some((word) => word.startsWith('--msgs='))) return job
+    const words = job.words.filter((word) => !/^--(duration|repeat)=/.test(word))
     const plan = {...job.plan, messages: undefined, duration: undefined, repeat: 1}
     // Agents would use the default number of messages.
     return {...job, plan, words: ['--duration=24h', ...words]}
@@ -303,6 +311,7 @@ export function renderResults(results: BenchmarkResult[]): Text {
 
 function renderJobs(results: BenchmarkResult[]): Text {
   const hasSearch = results.some(({limit}) => limit)
+  const ofWorkers = selectWorkerColumns(results)
   const head = [
     'Stage and job',
     'Messages',
@@ -312,6 +321,7 @@ function renderJobs(results: BenchmarkResult[]): Text {
     'p99',
     'Errors',
     'Lost',
+    ...ofWorkers.map((name) => figure(name).head),
     ...(hasSearch ? ['Limited by'] : []),
   ]
 
@@ -332,11 +342,13 @@ function renderJobs(results: BenchmarkResult[]): Text {
       time(latency?.p99),
       number(total('errors')),
       isUnmeasured(result, 'lost') ? NOT_MEASURED : number(total('lost')),
+      ...ofWorkers.map((name) => formatCell(name, summarizeFigure(result, name)?.value)),
       ...(hasSearch ? [limit ? describeLimit(limit) : ''] : []),
     ]
   })
-  return renderTable('Results', head, rows, {
+  const table = renderTable('Results', head, rows, {
     shorten: ['Limited by', 'Stage and job'],
     drop: ['Lost', 'Errors', 'Bytes/s', 'Messages'],
   })
+  return join([table, ...describeLatencies(results)], '\n')
 }

@@ -30,12 +30,27 @@ export async function runStages(stages: PlanStage[], host: Host, notice: (text: 
     for (const {name, rate, highest_rate: highest} of found) {
       notice(`${name}: ${number(Math.round(highest ?? rate.median))} msgs/sec`)
     }
+    warnOfSlowWorkers(found)
     results.push(...found)
     failures.push(...outcomes.flatMap(({failure}) => failure ?? []))
     if (outcomes.some(({result}) => !result || result.incomplete)) break
   }
 
   return {results, failure: combine(host.signal.aborted ? [host.signal.reason] : failures, results)}
+}
+
+/** A search judges only its own messages, not the workers that consume them. */
+function warnOfSlowWorkers(results: BenchmarkResult[]): void {
+  for (const {name, plan, runs} of results) {
+    const {backlog = 0, rate = 0} = runs.at(-1) ?? {}
+    // More than the jobs in progress, and a second of work.
+    if (backlog <= plan.clients + rate) continue
+    for (const search of results.filter((result) => result.plan.findRate)) {
+      search.warnings.push(
+        `The workers of ${name} fell behind: they finished ${number(Math.round(rate))} msgs/sec, and left a backlog of ${number(backlog)}`,
+      )
+    }
+  }
 }
 
 function combine(failures: CliError[], result: BenchmarkResult[]): CliError | undefined {

@@ -48,7 +48,7 @@ type Definition = {
   unit: FigureUnit
   /** What a larger value means. */
   more?: 'better' | 'worse'
-  of: (totals: Totals & Pick<Run, 'delivery' | 'publishers'>) => number | undefined
+  of: (totals: Totals & Pick<Run, 'delivery' | 'publishers' | 'backlog'>) => number | undefined
   /** Combines the runs of a result; the default is the median. */
   over?: 'sum' | 'min' | 'max'
 }
@@ -99,6 +99,7 @@ export const FIGURES = {
   ),
   duplicates: fault('Duplicates', (run) => run.duplicates),
   redelivered: fault('Redelivered', (run) => run.redelivered),
+  backlog: {head: 'Backlog', unit: 'count', more: 'worse', of: (run) => run.backlog, over: 'max'},
   retries: faultOfAll('Retries', 'retries'),
   reconnects: faultOfAll('Reconnects', 'reconnects'),
   out_of_order: fault('Out of Order', (run) => run.delivery?.out_of_order),
@@ -153,6 +154,21 @@ export const selectColumns = (totals: Totals[], names: FigureName[]): FigureName
     const {of, over} = figure(name)
     return totals.map(of).some((value) => value !== undefined && (value > 0 || over !== 'sum'))
   })
+
+/** The figures of workers that a table of these results shows. */
+export const selectWorkerColumns = (results: BenchmarkResult[]): FigureName[] =>
+  selectColumns(
+    results.flatMap(({runs}) => runs),
+    ['backlog', 'redelivered'],
+  )
+
+/** What the latencies of a table measure: `js fetch: latency of fetch`. */
+export function describeLatencies(results: BenchmarkResult[]): string[] {
+  const lines = results.flatMap(({plan, runs}) =>
+    runs.flatMap(({latency}) => (latency ? `${plan.kind}: latency of ${latency.of}` : [])),
+  )
+  return [...new Set(lines)]
+}
 
 /**
  * The run with the median rate and its index; the slower of the two middle runs if their number is

@@ -182,6 +182,7 @@ export function toCsv(results: BenchmarkResult[]): string {
   const hasFaults = results.some(({runs}) =>
     runs.some((run) => run.clients.some((client) => listFaults(client).some(Boolean))),
   )
+  const hasBacklog = results.some(({runs}) => runs.some(({backlog}) => backlog !== undefined))
   const row = (
     id: string,
     client: string,
@@ -211,12 +212,14 @@ export function toCsv(results: BenchmarkResult[]): string {
         ...row(runId, client, totals),
         isUnmeasured(result, 'lost') ? NOT_MEASURED : totals.lost,
         ...(hasFaults ? listFaults(totals).map((count) => count ?? '') : []),
+        ...(hasBacklog ? [(totals === run ? run.backlog : undefined) ?? ''] : []),
       ])
     }),
   )
 
   const heads = Object.keys(LATENCIES).map((name) => `${name}LatencyMicroSecs`)
   const faults = hasFaults ? ['Errors', 'NotSent', 'Unanswered'] : []
+  if (hasBacklog) faults.push('Backlog')
   return renderCsv([...COLUMNS, ...(hasLatency ? heads : []), 'Lost', ...faults], rows)
 }
 

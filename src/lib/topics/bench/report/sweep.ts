@@ -4,7 +4,15 @@ import {renderTable} from '../../../core/output/layout/table.ts'
 import {join, styled, type Text} from '../../../core/output/sanitize.ts'
 import type {BenchmarkResult} from '../result.ts'
 import {LIMITS} from '../search/render.ts'
-import {FAILURES, type FigureName, figure, formatCell, summarizeFigure} from './figures.ts'
+import {
+  describeLatencies,
+  FAILURES,
+  type FigureName,
+  figure,
+  formatCell,
+  selectWorkerColumns,
+  summarizeFigure,
+} from './figures.ts'
 
 /** A stage of a plan that was repeated with several values. */
 export type Sweep = {stage: string; rows: SweepRow[]}
@@ -86,6 +94,7 @@ export function toSweepTable(sweep: Sweep, compared?: {files: string[]; compare:
   const results = listResults(sweep)
   const has = (name: FigureName) => results.some((one) => summarizeFigure(one, name)?.value)
   const figures = (['p50', 'p99', ...FAILURES] as FigureName[]).filter(has)
+  figures.push(...selectWorkerColumns(results))
   const hasLimit = results.some(({limit, incomplete}) => limit || incomplete)
 
   const columns: Column[] = compared
@@ -140,7 +149,7 @@ export function listSweepNotes(sweep: Sweep): string[] {
     if (limit?.by === 'client') notes.add(`Limited by the client: ${limit.reason}`)
     if (limit?.by === 'system' && !isCompared) notes.add(`system: ${LIMITS.system}`)
   }
-  return [...notes]
+  return [...notes, ...describeLatencies(results)]
 }
 
 export function renderSweep(sweep: Sweep, compared?: Parameters<typeof toSweepTable>[1]): Text {

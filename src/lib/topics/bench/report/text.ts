@@ -42,7 +42,8 @@ export function renderResult(result: BenchmarkResult): Text {
   const {run, index} = median
   const isShownBelow = run.delivery !== undefined
   const loss = isUnmeasured(result, 'lost') && !isShownBelow ? `Lost: ${NOT_MEASURED}\n` : ''
-  const parts: Text[] = [join([renderLines(result.plan, run), loss], '')]
+  const backlog = run.backlog === undefined ? '' : `Backlog: ${number(run.backlog)}\n`
+  const parts: Text[] = [join([renderLines(result.plan, run), loss, backlog], '')]
   if (result.runs.length > 1) {
     parts.push(`Run ${index + 1} of ${result.runs.length}, with the median rate.\n`)
   }
@@ -103,6 +104,7 @@ function renderRuns(result: BenchmarkResult): Text {
     'p99',
     'p999',
     ...FAILURES,
+    'backlog',
     'ack_pause',
     'delivery_pause',
   ])

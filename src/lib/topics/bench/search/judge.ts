@@ -1,6 +1,13 @@
 // Decides whether a step of a search has passed, and what has limited it.
+
+import type {CliError} from '../../../core/base/errors.ts'
 import {countOnce, findClientLimit, isBehind} from '../client-limit.ts'
-import {checkResult, isAboutEachStep, parseAssertion} from '../compare/assertions.ts'
+import {
+  acceptsFailure,
+  checkResult,
+  isAboutEachStep,
+  parseAssertion,
+} from '../compare/assertions.ts'
 import {rate as formatRate} from '../report/figures.ts'
 import type {BenchmarkResult, RateLimit, RateStep} from '../result.ts'
 
@@ -13,8 +20,7 @@ export class StepJudge {
     this.assertions = assertions.map(parseAssertion).filter(isAboutEachStep)
   }
 
-  /** @param error why messages have failed */
-  judge(wanted: number, result: BenchmarkResult, error?: string): RateStep {
+  judge(wanted: number, result: BenchmarkResult, failure?: CliError): RateStep {
     const [run] = result.runs
     const {p50, p99, mean} = run?.latency ?? {}
     const step = {
@@ -23,10 +29,12 @@ export class StepJudge {
       seconds: run?.seconds ?? 0,
       p50,
       p99,
-      overloaded: run !== undefined && isBehind(run, wanted),
+      overloaded: run !== undefined && isBehind(run, wanted, this.responseTime),
     }
     const limit: RateLimit | undefined =
-      error === undefined ? this.findLimit(step, result) : {by: 'errors', reason: error}
+      !failure || acceptsFailure(this.assertions, result, failure)
+        ? this.findLimit(step, result)
+        : {by: 'errors', reason: failure.message}
 
     if (!limit && mean !== undefined) {
       this.responseTime = Math.min(this.responseTime ?? Infinity, mean / 1000)

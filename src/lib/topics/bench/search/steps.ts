@@ -6,7 +6,7 @@ import {ifFound} from '../../../core/jetstream/api/api.ts'
 import {purgeStream} from '../../../core/jetstream/api/destructive/requests.ts'
 import {streamInfo} from '../../../core/jetstream/api/streams.ts'
 import {bytes, duration} from '../../../core/output/human.ts'
-import {clock} from '../clock.ts'
+import {clock, sleep} from '../clock.ts'
 import {parseAssertion} from '../compare/assertions.ts'
 import {createPlan} from '../create-plan.ts'
 import {type BenchmarkOutcome, type Host, runBench, type ScheduleRun, type Task} from '../engine.ts'
@@ -32,6 +32,7 @@ const FATAL: number[] = [
 ]
 /** How long the backlog of a step may take to be worked off, at least. */
 const MIN_DRAIN_MS = 60_000
+const RETRY_MS = 250
 
 /**
  * Finds the highest rate. Errors before the first step has run are thrown, later ones are part of
@@ -109,7 +110,11 @@ class Steps {
   async run(rate: number, length: number): Promise<RateStep> {
     const {task, host, steps} = this
     const {plan} = task
-    if (steps.at(-1)?.passed === false) await this.drain(rate)
+    const last = steps.at(-1)
+    if (last?.passed === false) {
+      await this.drain(rate)
+      this.passed.delete(last.wanted_rate)
+    }
 
     // Long enough for a message of each client.
     const time = Math.max(plan.duration! * length, Math.ceil((1000 * plan.clients) / rate))
@@ -127,14 +132,15 @@ class Steps {
     // A stream that is not purged stays full at any rate.
     if (failure && space === Infinity && hasFullStream(result.runs)) throw failure
 
-    const step = this.judge.judge(rate, result, failure?.message)
+    const step = this.judge.judge(rate, result, failure)
     if (isShortened && step.seconds < plan.duration! / 1000) {
       result.warnings.push(
         `The size limit of ${bytes(space)} shortened the run to ${duration(1000 * step.seconds)}; raise --maxbytes`,
       )
     }
+    // Errors count against a rate only when `drain` has shown that the service is alive.
     if (step.passed) this.passed.set(rate, result)
-    else this.passed.delete(rate)
+    else if (!failure) this.passed.delete(rate)
     steps.push(step)
     host.observer?.stepped?.(step, steps.length)
     return step
@@ -160,7 +166,7 @@ class Steps {
    */
   private async drain(rate: number): Promise<void> {
     const {plan} = this.task
-    const end = clock() + Math.max(MIN_DRAIN_MS, 10 * plan.duration!)
+    const start = clock()
     const words = [`--throughput=${Math.max(rate, 10 * plan.clients)}`, `--msgs=${plan.clients}`]
     const host = {...this.host, observer: undefined}
     for (;;) {
@@ -171,8 +177,11 @@ class Steps {
 
       // An error that comes at once has another cause, which the next step shows.
       const isLate = result.runs.some(({seconds}) => 1000 * seconds >= host.api.timeout / 2)
-      if (!isLate) return
-      if (clock() > end) throw failure
+      const isGone = FATAL.includes(failure.exitCode)
+      if (!isLate && !isGone) return
+      const limit = isGone ? host.api.timeout : Math.max(MIN_DRAIN_MS, 10 * plan.duration!)
+      if (clock() - start > limit) throw failure
+      await sleep(RETRY_MS, host.signal)
     }
   }
 

@@ -142,10 +142,12 @@ export function createConsumerConfig({
   clients,
   batch = 1,
   idleTimeout,
+  sleep = 0,
 }: SettingsWith<'consumer'>): ConsumerConfig {
   const {acks = 'explicit', filter = []} = consumer
   // Messages that are lost with a connection must be delivered again before the run counts as idle.
-  const ackWait = Math.floor(Math.min(MAX_ACK_WAIT_MS, Math.max(MIN_ACK_WAIT_MS, idleTimeout / 3)))
+  const usual = Math.min(MAX_ACK_WAIT_MS, Math.max(MIN_ACK_WAIT_MS, idleTimeout / 3))
+  const ackWait = Math.floor(Math.max(usual, 2 * sleep))
   return {
     deliver_policy: 'all',
     ack_policy: acks,

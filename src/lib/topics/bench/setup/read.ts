@@ -2,13 +2,16 @@ import {CliError, NotFoundError} from '../../../core/base/errors.ts'
 import {didYouMean} from '../../../core/base/flag-words.ts'
 import {toRequirement} from '../../../core/base/server-versions.ts'
 import {shellLine} from '../../../core/base/text.ts'
-import {ifFound} from '../../../core/jetstream/api/api.ts'
+import {ifFound, type JetStreamApi} from '../../../core/jetstream/api/api.ts'
 import {type ConsumerConfig, consumerInfo, isPush} from '../../../core/jetstream/api/consumers.ts'
 import {purgeStream} from '../../../core/jetstream/api/destructive/requests.ts'
 import {checkFeatures} from '../../../core/jetstream/api/requirements.ts'
 import {type StreamInfo, streamInfo} from '../../../core/jetstream/api/streams.ts'
+import {ifSuccessful} from '../../../core/jetstream/hints/failure.ts'
 import {readDirectMessage} from '../../../core/jetstream/read/direct-message.ts'
+import {parseMicroseconds} from '../../../core/jetstream/read/position.ts'
 import {headerBlock} from '../../../core/wire/internals.ts'
+import {clock} from '../clock.ts'
 import {OWN_CONSUMER, type SettingsWith} from '../plan.ts'
 import type {SetupContext, WorkloadSetup} from '../workload/workload.ts'
 import type {SetupCheck} from './check-context.ts'
@@ -154,11 +157,33 @@ export async function setUpConsumer(
   context: SetupContext<'stream' | 'consumer'>,
 ): Promise<WorkloadSetup> {
   const {config: stream, cluster} = await findStream(context)
-  const leader = cluster?.leader
-  if (context.plan.consumer.name === OWN_CONSUMER) {
-    return {...(await setUpOwnConsumer(context, stream.name)), stream, leader}
+  const {api, plan} = context
+  const serverOffset = await measureServerOffset(api, stream.name)
+  const setup =
+    plan.consumer.name === OWN_CONSUMER
+      ? await setUpOwnConsumer(context, stream.name)
+      : {facts: {consumer: await findConsumer(context)}}
+
+  const readBacklog = async () => {
+    const info = await ifSuccessful(consumerInfo(api, stream.name, setup.facts.consumer!.name!))
+    return info && Number(info.num_pending ?? 0) + Number(info.num_ack_pending ?? 0)
   }
-  return {facts: {consumer: await findConsumer(context)}, stream, leader}
+  const facts = {...setup.facts, serverOffset}
+  return {...setup, facts, readBacklog, stream, leader: cluster?.leader}
+}
+
+/** As in NTP, the quickest of some round trips counts. The error is at most half of it. */
+async function measureServerOffset(api: JetStreamApi, stream: string) {
+  let best = {roundTrip: Infinity, offset: 0}
+  for (let round = 0; round < 3; round++) {
+    const sent = clock()
+    const {ts = ''} = await streamInfo(api, stream)
+    const roundTrip = clock() - sent
+    const time = parseMicroseconds(ts)
+    if (time === undefined) return undefined
+    if (roundTrip < best.roundTrip) best = {roundTrip, offset: time - sent - roundTrip / 2}
+  }
+  return best.offset
 }
 
 async function findConsumer({

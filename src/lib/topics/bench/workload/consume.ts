@@ -16,12 +16,16 @@ import {
 } from './workload.ts'
 
 const RETRY_MS = 250
+/** Later pauses make up for a late timer, up to this many milliseconds. */
+const MAX_CREDIT_MS = 10
 
 /** Handles items one after the other, with a pause before each. */
 class DelayedQueue<T> {
   items: T[] = []
   /** Pending until the queue is empty, or the signal of the first item is aborted. */
   busy: Promise<void> | undefined
+  /** By how much the pauses so far were too long. A timer waits for at least a millisecond. */
+  private credit = 0
   private readonly pause: number
   private readonly handle: (item: T) => void
 
@@ -36,9 +40,13 @@ class DelayedQueue<T> {
   }
 
   private async empty(signal: AbortSignal): Promise<void> {
+    let due = clock() - this.credit
     while (this.items.length > 0) {
-      await sleep(this.pause, signal)
+      due = Math.max(due, clock() - MAX_CREDIT_MS) + this.pause
+      const left = due - clock()
+      await (left > 0 ? sleep(left, signal) : undefined)
       if (signal.aborted) break
+      this.credit = clock() - due
       const item = this.items.shift()
       if (item !== undefined) this.handle(item)
     }
@@ -47,7 +55,14 @@ class DelayedQueue<T> {
 }
 
 type PullerOptions = WorkloadOptions<'stream' | 'consumer' | 'batch'>
-type Delayed = {reply: Buffer; sequence: number; bytes: number}
+type Delayed = {reply: Buffer; sequence: number; bytes: number; stored: number}
+
+/** With --sleep, a client holds no more messages than it finishes in half of the ack wait. */
+function limitBatch({plan, facts}: PullerOptions): number {
+  const wait = Number(facts.consumer?.ack_wait ?? 0) / 1e6
+  if (!plan.sleep || wait === 0) return plan.batch
+  return Math.max(1, Math.min(plan.batch, Math.floor(wait / 2 / plan.sleep)))
+}
 
 /** `bench js consume`: requests more messages when half of --batch has arrived. */
 export const consumeMessages = (options: PullerOptions): Workload => new Puller(options, false)
@@ -65,6 +80,9 @@ export const fetchMessages = (options: PullerOptions): Workload => new Puller(op
 class Puller implements Workload, Receiver<void> {
   private readonly options: PullerOptions
   private readonly fetches: boolean
+  private readonly batch: number
+  /** By how much the server's clock is ahead; Infinity if the latency is not measured. */
+  private readonly serverOffset: number
   private readonly acknowledges: boolean
   private readonly confirmsEach: boolean
   private readonly delivery = new Delivery()
@@ -83,6 +101,8 @@ class Puller implements Workload, Receiver<void> {
     this.options = options
     this.inbox = new PullInbox(options, this)
     this.fetches = fetches
+    this.batch = limitBatch(options)
+    this.serverOffset = options.facts.serverOffset ?? Infinity
     this.acknowledges = acks !== 'none'
     this.confirmsEach = doubleAck && this.acknowledges
 
@@ -121,9 +141,9 @@ class Puller implements Workload, Receiver<void> {
     if (!run || run.isOver || !inbox.canAsk) return
 
     const held = inbox.expected + (delayed?.items.length ?? 0)
-    if (held > (this.fetches ? 0 : plan.batch / 2)) return
+    if (held > (this.fetches ? 0 : this.batch / 2)) return
 
-    const wanted = pool.take(plan.batch - held, plan.clients)
+    const wanted = pool.take(this.batch - held, plan.clients)
     if (wanted === 0) {
       if (held === 0) run.completed.resolve()
       return
@@ -156,11 +176,13 @@ class Puller implements Workload, Receiver<void> {
     const bytes = frame.end - frame.headersStart
     if (delivery.deliveries > 1 && this.isDuplicate(run, sequence)) return
 
+    const stored = this.fetches ? -Infinity : delivery.time - this.serverOffset
     if (!delayed) {
+      recordLatency(run, stored, this.chunkTime)
       this.handle(chunk, replyStart, replyEnd, sequence, bytes)
     } else {
       delayed.add(
-        {reply: Buffer.from(chunk.subarray(replyStart, replyEnd)), sequence, bytes},
+        {reply: Buffer.from(chunk.subarray(replyStart, replyEnd)), sequence, bytes, stored},
         run.signal,
       )
     }
@@ -191,7 +213,8 @@ class Puller implements Workload, Receiver<void> {
     if (this.acknowledges) this.acks.add(chunk, replyStart, replyEnd, sequence, bytes)
   }
 
-  private handleDelayed({reply, sequence, bytes}: Delayed): void {
+  private handleDelayed({reply, sequence, bytes, stored}: Delayed): void {
+    recordLatency(this.options.client.currentRun, stored, clock())
     this.handle(reply, 0, reply.length, sequence, bytes)
     this.acknowledgeAndRequest()
   }
@@ -256,6 +279,11 @@ class Puller implements Workload, Receiver<void> {
     if (isNew || inbox.isLost()) this.abandonRequests()
     this.request()
   }
+}
+
+/** Leaves out messages from before the run. The offset of the clock can make a latency negative. */
+function recordLatency({startsAt, tally}: ClientRun, stored: number, now: number): void {
+  if (stored >= startsAt) tally.latencies.record(Math.max(0, now - stored))
 }
 
 /**

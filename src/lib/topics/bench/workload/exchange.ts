@@ -2,6 +2,7 @@ import {CliError, ExitCode} from '../../../core/base/errors.ts'
 import {goDuration} from '../../../core/output/human.ts'
 import {sendNow} from '../../../core/wire/connection.ts'
 import {readDigits, writeDigits} from '../../../core/wire/frames.ts'
+import {getLink} from '../../../core/wire/link.ts'
 import {checkLiveness} from '../../../core/wire/liveness.ts'
 import type {Receiver} from '../../../core/wire/receiver.ts'
 import type {Frame} from '../../../core/wire/scanner.ts'
@@ -39,8 +40,11 @@ export type Dialogue = {
 export type BenchExchangeOptions = {
   /** Maximum number of unanswered messages. */
   window: number
-  /** Fails if there are no responders to the first message. */
-  needsResponder?: boolean
+  /**
+   * Whether a service answers. It must exist at the first message, and gets no message again because
+   * it is late: that would double its work.
+   */
+  isService?: boolean
   /** Sends messages exactly when they are due, not with the next tick of a timer. */
   isPrecise?: boolean
   /**
@@ -70,6 +74,13 @@ export class Exchange implements Receiver<void> {
   private dialogue!: Dialogue
   private window = 1
   private maxWrite = 1
+  /** The messages that had no responders, and are to be sent again. */
+  private readonly refused = new Set<number>()
+  /** Late requests to a service, by their numbers. They leave the window, but their answers count. */
+  private readonly late = new Map<number, {index: number; begun: number; sent: number}>()
+  /** The highest index that was answered in this run, and the longest wait for a late answer. */
+  private newest = -1
+  private slowest = 0
   private hasAnswer = false
   /** When the current chunk arrived; 0 before its first answer. */
   private chunkTime = 0
@@ -125,6 +136,9 @@ export class Exchange implements Receiver<void> {
     const check = guardWithConnection(client, (isNew) => this.check(run, isNew))
     await withPeriodicCheck(check, this.work(run))
     inFlight.reset()
+    this.late.clear()
+    this.refused.clear()
+    this.newest = -1
   }
 
   /** Sends messages as fast as they are answered, or on schedule. */
@@ -149,15 +163,27 @@ export class Exchange implements Receiver<void> {
       await this.change(signal)
     }
 
-    await run.settle(this.allAnswered())
+    await run.settle(this.allAnswered(run))
   }
 
   private get isPaced(): boolean {
     return this.plan.rate !== undefined || this.plan.sleep !== undefined
   }
 
-  private async allAnswered(): Promise<void> {
-    while (this.inFlight.waiting > 0) await this.change()
+  /** How long a request to a service keeps its place in the window. */
+  private get patience(): number {
+    return Math.max(this.client.api.timeout, 2 * this.slowest)
+  }
+
+  private async allAnswered({tally}: ClientRun): Promise<void> {
+    const {inFlight, late} = this
+    // A service that has answered a later request, and has then been silent, has lost the others.
+    const areLost = () => {
+      const [oldest] = late.values()
+      return oldest!.index < this.newest && clock() - tally.ended > this.patience
+    }
+    while (inFlight.waiting > 0 || (late.size > 0 && !areLost())) await this.change()
+    if (late.size > 0) tally.failed(late.size, new Error('the service did not answer'), tally.ended)
   }
 
   /** Resolves after the next answers, or at the end of the run. */
@@ -204,7 +230,9 @@ export class Exchange implements Receiver<void> {
   message(frame: Frame): void {
     const {inFlight, options, client} = this
     const {chunk, subjectEnd} = frame
-    const index = inFlight.find(readDigits(chunk, subjectEnd - NUMBER_DIGITS, subjectEnd))
+    const number = readDigits(chunk, subjectEnd - NUMBER_DIGITS, subjectEnd)
+    const late = this.late.size > 0 ? this.late.get(number) : undefined
+    const index = late?.index ?? inFlight.find(number)
     if (!client.run || index === undefined) return
 
     const {tally} = client.run
@@ -212,16 +240,19 @@ export class Exchange implements Receiver<void> {
 
     const verdict = this.dialogue.judge(frame, index, this.chunkTime)
     if (verdict === 'again') {
-      if (options.needsResponder && !this.hasAnswer) client.fail(noRespondersError())
+      if (options.isService && !this.hasAnswer) client.fail(noRespondersError())
+      if (late) return
+      this.refused.add(index)
       inFlight.sentAgain(index, this.chunkTime + RETRY_DELAY_MS - client.api.timeout)
       return
     }
 
     this.hasAnswer = true
+    this.newest = Math.max(this.newest, index)
     if (typeof verdict === 'number') {
-      tally.latencies.record(this.chunkTime - inFlight.begunAt(index))
+      tally.latencies.record(this.chunkTime - (late?.begun ?? inFlight.begunAt(index)))
       tally.did(1, verdict, this.chunkTime)
-      if (this.window === 1 && client.run.pace) {
+      if (this.window === 1 && client.run.pace && !late) {
         const time = this.chunkTime - inFlight.firstSent(index)
         tally.quickestAnswer = Math.min(tally.quickestAnswer ?? time, time)
       }
@@ -229,22 +260,24 @@ export class Exchange implements Receiver<void> {
       tally.failed(1, verdict)
     }
 
-    inFlight.remove(index)
+    if (late) {
+      this.late.delete(number)
+      this.slowest = Math.max(this.slowest, this.chunkTime - late.sent)
+    } else {
+      inFlight.remove(index)
+    }
   }
 
   chunk(): void {
     if (this.chunkTime === 0) return
     this.chunkTime = 0
     this.refill()
-
-    // Update the histogram while the server works on the next messages.
-    this.client.run?.tally.latencies.flush()
     if (this.isPaced || this.inFlight.waiting === 0 || this.client.run?.isOver) this.wake()
   }
 
   /**
-   * Repeats late messages, and after a reconnect all unanswered ones. Gives up on a message after
-   * `maxWait`.
+   * Repeats late messages unless a service has them, and after a reconnect all unanswered ones. Gives
+   * up on a message after `maxWait`.
    */
   private check(run: ClientRun, isNew: boolean): void {
     const {client, inFlight, plan} = this
@@ -259,7 +292,10 @@ export class Exchange implements Receiver<void> {
       if (isOverdue(connection, waited, maxWait)) {
         run.tally.failed(1, new Error(`no answer within ${goDuration(maxWait)}`))
         inFlight.remove(i, false)
+      } else if (isLate && !isNew && this.options.isService && !this.refused.has(i)) {
+        this.setAside(i, now)
       } else if (isNew || isLate) {
+        this.refused.delete(i)
         if (isLate) checkLiveness(connection)
         inFlight.sentAgain(i, now)
         run.tally.retries++
@@ -269,6 +305,17 @@ export class Exchange implements Receiver<void> {
 
     this.refill()
     this.wake()
+  }
+
+  /** Lets the run go on without a late request, once the connection is known to be alive. */
+  private setAside(index: number, now: number): void {
+    const {inFlight, client} = this
+    const sent = inFlight.lastSent(index)
+    const start = performance.now() - (now - sent)
+    if (now - sent < this.patience || !getLink(client.connection).hasCaughtUp(start)) return
+
+    this.late.set(inFlight.numberOf(index), {index, begun: inFlight.begunAt(index), sent})
+    inFlight.remove(index, false)
   }
 
   /** Sends new messages in place of those that are answered. */

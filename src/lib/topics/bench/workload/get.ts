@@ -8,7 +8,7 @@ import {checkLiveness} from '../../../core/wire/liveness.ts'
 import {type Frame, hasBytes} from '../../../core/wire/scanner.ts'
 import {isOverdue} from '../../../core/wire/wait.ts'
 import type {ClientRun} from '../client.ts'
-import {clock, sleep} from '../clock.ts'
+import {clock, pause, sleep} from '../clock.ts'
 import type {GetFacts} from '../setup/read.ts'
 import {Exchange, type ReplyVerdict} from './exchange.ts'
 import {isNoResponders} from './messages.ts'
@@ -194,7 +194,7 @@ export function getInBatches({plan, client, facts}: WorkloadOptions<'stream' | '
         next = first
       }
 
-      if (plan.sleep) await sleep(plan.sleep, signal)
+      if (plan.sleep) await pause(plan.sleep, signal)
     }
   }
 

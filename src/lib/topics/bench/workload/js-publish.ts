@@ -1,4 +1,5 @@
-import {deferred, nuid} from '@nats-io/nats-core'
+import {randomBytes} from 'node:crypto'
+import {deferred} from '@nats-io/nats-core'
 import {ApiError} from '../../../core/jetstream/api/api.ts'
 import {ErrorCode} from '../../../core/jetstream/api/error-codes.ts'
 import {readOutcome} from '../../../core/jetstream/publish/outcome.ts'
@@ -73,7 +74,9 @@ export function publishAtomic(options: WorkloadOptions<'batch'>): Workload {
   const body = getBody(options)
   const {connection, api} = client
   const ids = messageIds(client, plan)
-  const batchId = nuid.next()
+  // The server stores these headers with each message, so they are short.
+  const batchId = randomBytes(6).toString('base64url')
+  const {length: sequenceDigits} = String(plan.batch)
 
   /** The number of the current batch, and of its first message. */
   let batch = 0
@@ -97,7 +100,7 @@ export function publishAtomic(options: WorkloadOptions<'batch'>): Workload {
     const headers = [
       `Nats-Batch-Id:${batchId}${'0'.repeat(DIGITS)}`,
       ...own,
-      `Nats-Batch-Sequence:${'0'.repeat(DIGITS)}`,
+      `Nats-Batch-Sequence:${'0'.repeat(sequenceDigits)}`,
     ]
 
     const {message, vary} = createTemplate(client, plan, body, {headers, ids})
@@ -105,7 +108,7 @@ export function publishAtomic(options: WorkloadOptions<'batch'>): Workload {
       const idEnd = at.headers + findDigitsEnd(message.headers!, batchId, DIGITS)
       return (block, from, index) => {
         writeDigits(block, from + idEnd, DIGITS, batch)
-        writeDigits(block, from + at.body - BLOCK_END, DIGITS, index - begin + 1)
+        writeDigits(block, from + at.body - BLOCK_END, sequenceDigits, index - begin + 1)
         if (to) writeDigits(block, from + at.replyEnd, DIGITS, batch)
       }
     })

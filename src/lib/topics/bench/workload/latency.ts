@@ -24,6 +24,7 @@ import {getBody, type Workload, type WorkloadOptions, withPeriodicCheck} from '.
 const NEVER = new AbortController().signal
 /** The queue group of services (ADR-32). */
 const QUEUE = 'q'
+const PUB = Buffer.from('PUB ')
 /** Replies are collected for one write up to this size. */
 const MAX_REPLY_BYTES = 1024 * 1024
 
@@ -35,12 +36,12 @@ export function respond(options: WorkloadOptions<'subject'>): Workload {
   const {plan, client, pool} = options
   const body = getBody(options)
   checkSize(client, body.length)
-  const toTail = (bytes: Buffer) => ` ${bytes.length}\r\n${bytes.toString('latin1')}\r\n`
-  const copy = Buffer.from(body)
-  const fixedTail = plan.randomPayload ? undefined : toTail(copy)
-  /** The operations for the requests of the current chunk, one character for each byte. */
-  let replies = ''
-  let replyCount = 0
+  const head = ` ${body.length}\r\n`
+  const tail = Buffer.concat([Buffer.from(head), body, Buffer.from('\r\n')])
+  /** The operations for the requests of the current chunk. */
+  let replies: Buffer[] = []
+  /** The last operation. The next one usually differs only in the bytes of its subject. */
+  let operation = Buffer.alloc(0)
 
   /** Requests that do not count yet, and the times of the first and last reply. */
   let answered = 0
@@ -53,17 +54,18 @@ export function respond(options: WorkloadOptions<'subject'>): Workload {
     if (!run || answered === 0) return
 
     const {tally} = run
-    const messages = pool.take(answered)
+    const messages = plan.messages === undefined ? answered : pool.take(answered)
     answered = 0
     if (messages === 0) return
 
     if (tally.messages === 0) tally.started = first
     tally.did(messages, messages * body.length, last)
-    if (pool.isEmpty) run.completed.resolve()
+    if (plan.messages !== undefined && pool.isEmpty) run.completed.resolve()
   }
 
-  const send = (operations: string, messages: number) => {
-    sendNow(client.connection, Buffer.from(operations, 'latin1'))
+  const send = (operations: Buffer, messages: number) => {
+    // A buffer that still waits to be written cannot be used again.
+    if (!sendNow(client.connection, operations)) operation = Buffer.alloc(0)
     last = clock()
     first ||= last
     answered += messages
@@ -71,28 +73,34 @@ export function respond(options: WorkloadOptions<'subject'>): Workload {
   }
 
   const sendReplies = () => {
-    if (replyCount > 0) send(replies, replyCount)
-    replies = ''
-    replyCount = 0
+    const {length} = replies
+    if (length > 0) send(length === 1 ? replies[0]! : Buffer.concat(replies), length)
+    replies = []
   }
 
   const receiver = {
     message({chunk, replyStart, replyEnd}: Frame) {
       if (replyEnd === replyStart) return
 
-      const tail = fixedTail ?? toTail(writeRandom(copy, 0, copy.length))
-      const operation = `PUB ${chunk.toString('latin1', replyStart, replyEnd)}${tail}`
       const {sleep} = plan
+      const tailAt = PUB.length + replyEnd - replyStart
+      if (sleep || replies.length > 0 || operation.length !== tailAt + tail.length) {
+        operation = Buffer.allocUnsafe(tailAt + tail.length)
+        operation.set(PUB)
+        operation.set(tail, tailAt)
+      }
+      const reply = operation
+      for (let i = PUB.length; i < tailAt; i++) reply[i] = chunk[replyStart + i - PUB.length]!
+      if (plan.randomPayload) writeRandom(reply.subarray(tailAt + head.length), 0, body.length)
+
       if (!sleep) {
-        replies += operation
-        replyCount++
-        if (replies.length >= MAX_REPLY_BYTES) sendReplies()
+        if (replies.push(reply) * reply.length >= MAX_REPLY_BYTES) sendReplies()
         return
       }
 
       delayed = delayed.then(async () => {
         await pause(sleep, client.run?.signal ?? NEVER)
-        send(operation, 1)
+        send(reply, 1)
       })
     },
     chunk: sendReplies,
@@ -120,7 +128,7 @@ export function respond(options: WorkloadOptions<'subject'>): Workload {
  */
 export function request(options: WorkloadOptions, window = 1): Workload {
   const {plan, client} = options
-  const exchange = new Exchange(client, plan, {window, needsResponder: true, isPrecise: true})
+  const exchange = new Exchange(client, plan, {window, isService: true, isPrecise: true})
   const framed = exchange.frame(createTemplate(client, plan, getBody(options)))
   const dialogue = {...framed, judge: (frame: Frame) => judgeReply(frame, framed.bytes)}
   return {work: (run) => exchange.run(run, dialogue)}

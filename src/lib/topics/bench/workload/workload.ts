@@ -23,6 +23,8 @@ export type WorkloadFacts = {
   /** The number of keys or objects. */
   values?: number
   consumer?: ConsumerConfig
+  /** The time of the stream's leader minus `clock()`, in milliseconds. Server 2.9 has no time. */
+  serverOffset?: number
   /** The retention policy of the stream. */
   retention?: string
 }
@@ -146,6 +148,8 @@ export type WorkloadSetup = {
     run: {stamp: number; elapsed: number},
     signal: AbortSignal,
   ): Promise<StoredMessages | 'unknown' | undefined>
+  /** Called after each run; undefined if the consumer cannot be read. */
+  readBacklog?(): Promise<number | undefined>
   close?(): Promise<void>
 }
 

@@ -37,7 +37,7 @@ const FAULTS: FigureName[] = [
 ]
 const COLUMNS: FigureName[] = [
   ...(['rate', 'byte_rate', 'p50', 'p90', 'p99', 'p999', 'max'] as const),
-  ...([...FAILURES, 'duplicates', 'redelivered'] as const),
+  ...([...FAILURES, 'duplicates', 'redelivered', 'backlog'] as const),
   ...(['out_of_order', 'unknown', 'ack_pause', 'delivery_pause'] as const),
 ]
 const CLIENT_COLUMNS: FigureName[] = [
@@ -223,15 +223,16 @@ export function headline(result: BenchmarkResult): Markup {
       title,
       amount,
       unit,
-      runs.length > 1 ? `median of ${runs.length} runs` : run?.latency?.of,
+      `${run?.latency?.of ?? ''}${runs.length > 1 ? `, median of ${runs.length} runs` : ''}`,
     )
   }
 
+  const backlog = summarizeFigure(result, 'backlog')
   const [size = '', unit = ''] = bytes(summarizeFigure(result, 'byte_rate')?.value ?? 0).split(' ')
   return html`<section class="tiles" aria-label="Headline figures">
 ${tile('Messages per second', rate(all.median), '', range && range + target, 'main')}
 ${tile('Bytes per second', size, unit, 'including headers')}
-${time('p50', 'P50 latency')}${time('p99', 'P99 latency')}${faultTile(result)}
+${time('p50', 'P50 latency')}${time('p99', 'P99 latency')}${backlog && tile('Backlog', number(backlog.value), '', 'at the end')}${faultTile(result)}
 </section>`
 }
 

@@ -1,0 +1,159 @@
+// Slow services and workers, whose true figures are known.
+import {readFileSync} from 'node:fs'
+import {join} from 'node:path'
+import type {Msg} from '@nats-io/nats-core'
+import {describe, expect, test} from 'vitest'
+import {temporaryFolder} from '../../support/lifetime.ts'
+import {connectTo} from '../../support/servers/client.ts'
+import {startServer} from '../../support/servers/server.ts'
+
+async function start() {
+  const server = await startServer({jetstream: true})
+  const client = await connectTo(server.url)
+  await client.createStream('JOBS')
+  async function bench(line: string | string[]) {
+    const words = typeof line === 'string' ? line.split(' ') : line
+    const {stdout, stderr, code} = await server.nats(['bench', ...words, '--json'], {alone: true})
+    return {result: JSON.parse(stdout), stderr, code}
+  }
+  async function serve(handle: (request: Msg, count: number) => unknown) {
+    const service = client.nc.subscribe('work', {
+      callback: (_, request) => void handle(request, service.getReceived()),
+    })
+    await client.nc.flush()
+    return service
+  }
+  return {nats: server.nats, client, bench, serve}
+}
+
+const toPlan = (...jobs: object[]) => JSON.stringify({stages: [{name: 'work', jobs}]})
+const PUBLISHER = {
+  kind: 'js pub async',
+  subject: 'jobs.a',
+  stream: 'JOBS',
+  rate: 20,
+  duration: '10s',
+}
+const WORKERS = {kind: 'js consume', stream: 'JOBS', sleep: '200ms', duration: '10s'}
+const near = (value: number, share: number) =>
+  expect.toSatisfy((found: number) => Math.abs(found / value - 1) <= share)
+
+describe('a service', () => {
+  test.each(['service request work', 'latency work --request --rate 100'])(
+    'gets each request of %s once, and its late answers count',
+    async (line) => {
+      const {bench, serve} = await start()
+      const service = await serve((request) => setTimeout(() => request.respond(), 3000))
+      const {result, code} = await bench(`${line} --msgs 2 --timeout 2s`)
+      expect(result.runs[0]).toMatchObject({messages: 2, retries: 0, errors: 0})
+      expect([service.getReceived(), code]).toEqual([2, 0])
+    },
+  )
+
+  test('that loses a request does not stop the run', async () => {
+    const {bench, serve} = await start()
+    const service = await serve((request, count) => count !== 3 && request.respond())
+    const {result, stderr, code} = await bench('service request work --msgs 10 --timeout 2s')
+    expect(result.runs[0]).toMatchObject({sent: 10, messages: 9, errors: 1})
+    expect(stderr).toContain('1 message failed: the service did not answer')
+    expect([service.getReceived(), code]).toEqual([10, 9])
+  })
+
+  const SEARCH = 'latency work --request --find-rate --duration 1s --timeout 2s'
+
+  test('may fail as often in a search as the assertions allow', async () => {
+    const {bench, serve} = await start()
+    await serve((request, count) => count % 10 !== 3 && request.respond())
+    const {result, code} = await bench(`${SEARCH} --rate 10 --assert errors<5`)
+    expect([result.highest_rate, code]).toEqual([10, 0])
+  })
+
+  test('that dies leaves the search with its best rate', async () => {
+    const {nats, serve} = await start()
+    const service = await serve((request) => request.respond())
+    const search = nats.start(`bench ${SEARCH} --idle-timeout 3s`, {alone: true})
+    await expect.poll(() => search.stdout() + search.stderr()).toContain('passed')
+    service.unsubscribe()
+    const {stdout, stderr, code} = await search.done
+    expect(stdout).toMatch(/Highest rate so far, not confirmed: \d/)
+    expect([stderr, code]).toEqual([expect.stringContaining('no responders'), 7])
+  })
+})
+
+describe('20 jobs a second, of 200 ms each', () => {
+  async function run(workers: object) {
+    const {nats, bench} = await start()
+    await nats('consumer add JOBS LIMITED --pull --max-pending 3 --defaults')
+    const {result, code} = await bench([
+      'run',
+      toPlan(PUBLISHER, {...WORKERS, assert: 'backlog < 25', ...workers}),
+      '--force',
+    ])
+    return {...result[1].runs[0], code}
+  }
+
+  test('five workers keep up', async () => {
+    expect(await run({clients: 5})).toMatchObject({latency: {p50: near(200_000, 0.15)}, code: 0})
+  })
+
+  test('two workers fall behind', async () => {
+    expect(await run({clients: 2})).toMatchObject({
+      backlog: near(100, 0.15),
+      latency: {max: near(5e6, 0.15)},
+      redelivered: 0,
+      code: 10,
+    })
+  })
+
+  test('max ack pending limits eight workers', async () => {
+    expect(await run({clients: 8, consumer: 'LIMITED'})).toMatchObject({rate: near(15, 0.2)})
+  })
+})
+
+test.each(['consume', 'fetch'])(
+  'js %s takes only what it finishes within the ack wait',
+  async (kind) => {
+    const {bench, client} = await start()
+    await client.storeNumbers('jobs.a', 200)
+    const {result} = await bench(
+      `js ${kind} --stream JOBS --msgs 200 --clients 2 --sleep 50ms --idle-timeout 9s`,
+    )
+    expect(result.runs[0]).toMatchObject({messages: 200, redelivered: 0, backlog: 0})
+    // The messages are older than the run.
+    expect(result.runs[0].latency?.of).toBe(kind === 'fetch' ? 'fetch' : undefined)
+  },
+)
+
+test('the table, CSV and HTML of a sweep show the backlog, and say what the latency is', async () => {
+  const {nats, client} = await start()
+  const cwd = temporaryFolder()
+  await client.storeNumbers('jobs.a', 787)
+  const plan = toPlan({kind: 'js fetch', stream: 'JOBS', msgs: 10, sweep: {clients: [1, 2]}})
+  const {stdout} = await nats(['bench', 'run', plan, '--html=r.html'], {
+    cwd,
+    alone: true,
+  })
+  const page = readFileSync(join(cwd, 'r.html'), 'utf8')
+  for (const text of [stdout, page]) {
+    expect(text).toMatch(/Backlog.*\b777\b/s)
+    expect(text).toContain('js fetch: latency of fetch')
+  }
+  const csv = await nats('bench js fetch --stream JOBS --msgs 10 --csv -', {alone: true})
+  expect(csv.stdout).toMatch(/,Backlog$.*,total,[^\n]*,777$/ms)
+})
+
+test.each([
+  ['500ms', true],
+  ['1ms', false],
+])('beside a search, workers that need %s get a warning: %s', async (sleep, warns) => {
+  const {bench} = await start()
+  const search = {...PUBLISHER, 'find-rate': true, duration: '1s'}
+  const load = {kind: 'pub', subject: 'other', msgs: 5, rate: 50}
+  const {result, stderr} = await bench([
+    'run',
+    toPlan(search, {...WORKERS, sleep}, load),
+    '--force',
+  ])
+  expect(stderr.includes('fell behind')).toBe(warns)
+  expect(result[2].runs[0].messages).toBe(5)
+})
