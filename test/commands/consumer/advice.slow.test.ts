@@ -48,12 +48,24 @@ async function start(version: ServerVersion, config: object, {ms, count = 1, bat
     return (await info()).delivered.consumer_seq - before.consumer_seq - jobs
   }
 
+  /** Restarts the workers, and returns how many more deliveries than jobs they need for the rest. */
+  async function finishBacklog() {
+    await workers.close()
+    await until(async () => !(await info()).push_bound)
+    const {delivered, num_pending, num_ack_pending} = await info()
+    await startWorkers()
+    await expect.poll(info, {timeout: 200_000}).toMatchObject({num_pending: 0, num_ack_pending: 0})
+    return (
+      (await info()).delivered.consumer_seq - delivered.consumer_seq - num_pending - num_ack_pending
+    )
+  }
+
   /** The commands of lint that change the consumer. */
   async function lint() {
     const text = JSON.stringify(await nats.json('lint --fail-on never'))
     return {text, edits: [...new Set(text.match(/nats consumer (edit|reset)[^"]*/g))]}
   }
-  return {nats, client, info, workAgain, lint}
+  return {nats, client, info, workAgain, finishBacklog, lint}
 }
 
 describe.each(['2.10', 'newest'] as const)('on server %s', (version) => {
@@ -61,7 +73,7 @@ describe.each(['2.10', 'newest'] as const)('on server %s', (version) => {
     ['a push worker is flooded', {deliver_subject: 'out'}, {ms: 50}, 150, /--max-pending/],
     ['a worker fetches too many', {}, {ms: 50, batch: 500}, 150, /--max-pending/],
     ['one job is slow', {}, {ms: 2000}, 2, /C --wait \w+$/],
-    ['many workers are slow', {}, {ms: 2000, count: 5}, 10, /--wait/],
+    ['many workers are slow', {}, {ms: 2000, count: 5}, 10, /C --wait/],
     [
       'the backoff is short',
       {backoff: [SECOND, SECOND], max_deliver: 3},
@@ -84,8 +96,8 @@ describe.each(['2.10', 'newest'] as const)('on server %s', (version) => {
 
 test('for a flooded worker, lint and info lead to a watch, which helps although it starts late', async () => {
   const config = {deliver_subject: 'out', max_ack_pending: 100}
-  const {nats, client, info, workAgain, lint} = await start('newest', config, {ms: 100})
-  await client.storeNumbers('s.x', 500)
+  const {nats, client, info, finishBacklog, lint} = await start('newest', config, {ms: 100})
+  await client.storeNumbers('s.x', 200)
   await until(async () => (await info()).num_redelivered > 10)
   expect(await lint()).toEqual({text: expect.stringContaining('lower --max-pending'), edits: []})
   await nats.fails('consumer info S C', 0, 'lower --max-pending')
@@ -94,7 +106,16 @@ test('for a flooded worker, lint and info lead to a watch, which helps although 
   expect(stdout.replaceAll('\n', ' ')).toContain('That is only a minimum')
   expect(stdout.split('\n').filter((line) => line.length > 80)).toEqual([])
   await follow(nats, /^ +(nats .*)$/m.exec(stdout)![1]!)
-  expect(await workAgain(100)).toBe(0)
+  expect(await finishBacklog()).toBe(0)
+})
+
+test('a watch that is shorter than the ack wait finds answers from a buffer that are late', async () => {
+  const {nats, client, info} = await start('newest', {ack_wait: 5 * SECOND}, {ms: 500, batch: 200})
+  await client.storeNumbers('s.x', 200)
+  await until(async () => (await info()).ack_floor.stream_seq > 12)
+  const watch = await startWatch(nats, 'S')
+  await watch.seen('ack', watch.lines().length + 1)
+  expect(await watch.stop()).toMatchObject({causes: ['late']})
 })
 
 test('the longer wait of lint helps a slow worker', async () => {

@@ -59,9 +59,7 @@ describe('consumer watch', () => {
 
     const summary = await watch.stop()
     expect(summary).toMatchObject({causes: ['late'], late: 1, open: 2})
-    expect(summary.advice[0].action).toMatch(
-      /nats consumer edit LATE C --max-pending \d+ --wait \d/,
-    )
+    expect(summary.advice[0].action).toMatch(/nats consumer edit LATE C --wait \d/)
     expect(findMismatches('consumer:watch', watch.running.stdout())).toEqual([])
   })
 

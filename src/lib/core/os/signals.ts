@@ -1,6 +1,7 @@
 import {setMaxListeners} from 'node:events'
 import {readFileSync} from 'node:fs'
 import {CliError} from '../base/errors.ts'
+import {signalState} from './write.ts'
 
 /** How long (ms) an interrupted command may take to drain. */
 const GRACE_MS = 900
@@ -67,8 +68,6 @@ export class Interrupted extends CliError {
 
 /** Handles signals for a command. */
 export class Interruption {
-  /** Set once the running command has received a signal, with the time at which it must end. */
-  static interrupted: {error: Interrupted; deadline: number} | undefined
   private readonly controller = new AbortController()
   private readonly listeners = SIGNALS.map(
     (signal) => [signal, () => this.receive(signal)] as const,
@@ -98,7 +97,7 @@ export class Interruption {
    *   did not drain in time or received a second signal, or `fail` was called
    */
   listen(): Promise<never> {
-    Interruption.interrupted = undefined
+    Object.assign(signalState, {interrupted: undefined, withDefaultSignals})
     // Each concurrent transfer listens to it. Node warns about more than ten listeners.
     setMaxListeners(0, this.controller.signal)
     for (const [signal, listener] of this.listeners) process.on(signal, listener)
@@ -124,7 +123,7 @@ export class Interruption {
     this.at ??= performance.now()
     const first = this.at
     // A command with more time to drain has no more time for a reader that has stalled.
-    Interruption.interrupted = {error: interrupted, deadline: first + GRACE_MS}
+    signalState.interrupted = {error: interrupted, deadline: first + GRACE_MS}
     const end = () => {
       this.fail(interrupted)
       const left = Math.max(0, first + GRACE_MS - performance.now()) + CLOSE_MS

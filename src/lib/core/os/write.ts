@@ -1,11 +1,17 @@
 import {closeSync, fstatSync, writeSync} from 'node:fs'
 import {isWindows, reopenPipe} from './platform.ts'
-import {Interruption, withDefaultSignals} from './signals.ts'
 
 /** A reader that takes nothing for this long (ms) has stalled. */
 const STALL_MS = 50
 /** More than a pipe holds. */
 const LARGE_BYTES = 128 * 1024
+
+/** What a running command does with signals. signals.ts sets it: `--version` must not load that. */
+export const signalState = {
+  /** After a signal: its error, and the time at which the command must end. */
+  interrupted: undefined as {error: Error; deadline: number} | undefined,
+  withDefaultSignals: (call: () => unknown) => call(),
+}
 
 /**
  * Blocks until all bytes are written. No signal handler can run meanwhile, so if the reader of a
@@ -16,12 +22,12 @@ const LARGE_BYTES = 128 * 1024
 export function writeToDescriptor(fd: number, bytes: Uint8Array): void {
   const stats = isWindows ? undefined : fstatSync(fd)
   const own = stats?.isFIFO() ? reopenPipe(fd) : undefined
-  const {interrupted} = Interruption
+  const {interrupted, withDefaultSignals} = signalState
   try {
     // A blocking descriptor does not show a stall, so assume one where it is likely.
     const mayBlock = own === undefined && (stats?.isFIFO() || stats?.isSocket())
     const isStalled = mayBlock && !interrupted && bytes.length > LARGE_BYTES
-    const patience = Math.max(STALL_MS, (interrupted?.deadline ?? 0) - performance.now())
+    const patience = Math.max(STALL_MS, interrupted ? interrupted.deadline - performance.now() : 0)
     const rest = isStalled ? bytes : writeWhileRead(own ?? fd, bytes, patience)
     if (rest.length === 0) return
     if (interrupted) throw interrupted.error

@@ -1,9 +1,11 @@
 import type {Integer} from '../../core/base/integers.ts'
+import {poll} from '../../core/base/retry.ts'
 import type {ClusterInfo} from '../../core/jetstream/api/cluster.ts'
 import {
   describeDown,
   describeMove,
   isJoining,
+  leaderWarning,
   listPeers,
   listTargets,
   stuckMoveWarning,
@@ -45,6 +47,15 @@ export function listDownReplicas(cluster: Replicated['cluster'], silence?: numbe
   })
 }
 
+/** Reads a second time if there is no leader, so that a step-down raises no alert. */
+export const readAfterElection = <T extends Replicated>(read: () => Promise<T>): Promise<T> =>
+  poll(read, {
+    timeout: 0,
+    minAttempts: 2,
+    interval: 300,
+    until: ({cluster}) => !leaderWarning(cluster),
+  })
+
 /** Checks that a stream or consumer can work at all. A leader notices a lost quorum only later. */
 export function checkLeader({cluster}: Replicated, silence?: number): CheckVerdict {
   const fail = (text: string) => ({statuses: [criticalUnless(false, text)], measures: []})
@@ -85,7 +96,9 @@ export function checkPeers(
 
   return {
     statuses: [
-      ...(expected ? [expectCount(size, 'peer', expected, expected)] : []),
+      ...(expected && (down.length === 0 || size !== expected)
+        ? [expectCount(size, 'peer', expected, expected)]
+        : []),
       ...down.map(({name}) => criticalUnless(false, `${name} is down`)),
       ...lagStatuses.statuses,
       ...silenceStatuses.statuses,

@@ -109,7 +109,7 @@ describe('monitorStream', () => {
     [{'subjects-critical': 0, 'msgs-critical': 0, 'lag-critical': 0, 'peer-expect': 0}, {}, []],
     [{'peer-expect': 3}, {}, ['critical: the stream is not clustered']],
     [{'peer-expect': 3}, {cluster: {leader: 'alone'}}, ['critical: the stream is not clustered']],
-    [{'peer-expect': 3}, {cluster}, ['ok: 3 peers', 'critical: n3 is down']],
+    [{'peer-expect': 3}, {cluster}, ['critical: n3 is down']],
     [
       {'peer-expect': 3, 'peer-seen-critical': 60_000},
       {cluster},

@@ -72,25 +72,28 @@ export type LateAnswers = {
   slowest: number
   /** Whether its delivery was before the watch, so that it may have taken much longer. */
   isMinimum: boolean
-  /** Answers a millisecond, if the workers were busy with several messages. */
-  rate?: number
+  /** If the workers were busy with many messages: their number, and the answers a millisecond. */
+  load?: {held: number; rate: number}
 }
 
 /**
  * Slow jobs need a longer wait, and a full buffer needs a lower limit. The answers do not show which
- * it is, so this cures both: the limit is what the workers finish in half of the new wait.
+ * it is, so this cures both, with a limit that keeps the rate.
  */
 export function adviseOnLateAnswers(
   config: ConsumerConfig,
-  {slowest, isMinimum, rate}: LateAnswers,
+  {slowest, isMinimum, load}: LateAnswers,
 ): Remedy {
-  const wait = roundUp(2 * slowest)
-  const limit = Math.ceil(((rate ?? Infinity) * wait) / 2)
-  const present = Number(config.max_ack_pending) > 0 ? Number(config.max_ack_pending) : Infinity
-  const flags = toWaitFlags(config, wait)
+  // Messages that are unacknowledged already are redelivered whatever the limit is.
+  const flags = toWaitFlags(
+    config,
+    roundUp(2 * Math.max(slowest, load ? load.held / load.rate : 0)),
+  )
   const name = config.backoff?.length ? 'backoff' : 'ack wait'
-  if (limit < present) {
-    const text = `Let the workers hold fewer messages, and raise the ${name}. Retries then come later, and more workers need a higher limit. Afterwards, restart the workers to empty their buffers, and watch again`
+  if (load) {
+    const limit = Math.min(load.held, Math.ceil(load.rate * slowest))
+    const lowest = Math.ceil((load.rate * Number(config.ack_wait)) / 2e6)
+    const text = `Limit the messages that workers hold, raise the ${name}, and restart the workers to empty their buffers. Retries then come later. If single jobs are quick, a max ack pending of ${lowest} lets you go back to the present ${name} once redeliveries have ended. If you add workers, raise the limit`
     return {text, flags: ['--max-pending', String(limit), ...flags]}
   }
   if (isMinimum) return {text: `Watch for longer, to measure the ${name} that the workers need`}

@@ -137,7 +137,10 @@ export class Deliveries {
     if (isFirst && !isReset) {
       this.first ??= this.last
       this.covered = Number(floor?.consumer_seq ?? 0)
-      this.earlier = {floor: this.covered, last: this.last, time: snapshot.received}
+      // No wait began after the last activity, which progress reports renew, too.
+      const idle = Date.parse(snapshot.info.ts ?? '') - Date.parse(delivered?.last_active ?? '')
+      const time = snapshot.received - (idle > 0 && last === this.last ? idle : 0)
+      this.earlier = {floor: this.covered, last: this.last, time}
     }
 
     this.nameMessages(previous, snapshot)
@@ -172,11 +175,15 @@ export class Deliveries {
     }
   }
 
-  /** The known messages of overdue deliveries, and the age (ms) of the oldest delivery. */
-  describeOverdue(): {messages: Integer[]; age: number} {
+  /**
+   * The known messages of overdue deliveries, the age (ms) of the oldest, and whether the ack floor
+   * is still before the start of the watch.
+   */
+  describeOverdue(): {messages: Integer[]; age: number; hasEarlier: boolean} {
     const overdue = [...this.open.values()].filter(({state}) => state === 'overdue')
     const messages = overdue.flatMap(({message}) => message ?? [])
-    return {messages, age: this.clock - (overdue[0]?.latest ?? this.clock)}
+    const hasEarlier = (this.snapshot.info.ack_floor?.consumer_seq ?? 0) < (this.first ?? 0)
+    return {messages, hasEarlier, age: this.clock - (overdue[0]?.latest ?? this.clock)}
   }
 
   /** Whether the server has processed answers that we have certainly missed. */

@@ -138,6 +138,9 @@ export function summarize(observation: Observation, connection: string[]): Watch
   }
 }
 
+/** Fewer unacknowledged messages are more likely one for each worker than a buffer. */
+const MANY_HELD = 10
+
 type Advice = {evidence: string; action: string; words?: string[]}
 
 const ADVICE: Record<Cause, (seen: Observation) => Advice> = {
@@ -145,9 +148,10 @@ const ADVICE: Record<Cause, (seen: Observation) => Advice> = {
     const {after: slowest, wait, isFromBefore: isMinimum} = answers.slowest!
     // With only a few late answers, the workers are not at the limit of their speed.
     const isBusy =
-      load.peak > 1 && 4 * (total(answers.late) + answers.redelivered) >= total(answers.all)
-    const rate = isBusy ? total(answers.all) / load.time : undefined
-    const {text, flags} = adviseOnLateAnswers(info.config, {slowest, isMinimum, rate})
+      load.peak >= MANY_HELD &&
+      4 * (total(answers.late) + answers.redelivered) >= total(answers.all)
+    const busy = isBusy ? {held: load.peak, rate: total(answers.all) / load.time} : undefined
+    const {text, flags} = adviseOnLateAnswers(info.config, {slowest, isMinimum, load: busy})
     const doubt = isMinimum ? ' That is only a minimum: it began before the watch.' : ''
     return {
       evidence: `Workers answer after the ack wait, so messages are processed twice. The wait is ${goDuration(wait)}, and a delivery took at least ${formatLowerBound(slowest)}.${doubt}`,
@@ -248,6 +252,9 @@ function describeNoCause(observation: Observation): string {
   if (deliveries === 0 && pending > 0) {
     const messages = counted(pending, 'message')
     return `No worker has answered or received anything. Unacknowledged from before: ${messages}.${working}`
+  }
+  if (pending > 0 && observation.waiting.hasEarlier) {
+    return `Messages from before the watch are still unacknowledged.${working}`
   }
   if (deliveries === 0) return 'Nothing was delivered.'
   return hasSeenAnswer

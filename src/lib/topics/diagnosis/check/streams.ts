@@ -17,7 +17,7 @@ import {
   monitorStream,
   streamThresholdFlags,
 } from '../monitor.ts'
-import {checkLeader, checkMove} from '../replicas.ts'
+import {checkLeader, checkMove, readAfterElection} from '../replicas.ts'
 import {
   alertFlags,
   type CheckStatus,
@@ -43,9 +43,10 @@ export const stream = defineCheck({
     const {stream: name} = options
     checkName('stream', name)
     return ready(name, async (target) => {
+      const api = await target.jetstream()
       const info = await withErrorPrefix(
         'could not load info',
-        streamInfo(await target.jetstream(), name),
+        readAfterElection(() => streamInfo(api, name)),
       )
       return merged([
         checkLeader(info, options['peer-seen-critical']),
@@ -72,9 +73,10 @@ export const consumer = defineCheck({
     checkName('stream', stream)
     checkName('consumer', name)
     return ready(`${stream}_${name}`, async (target) => {
+      const api = await target.jetstream()
       const info = await withErrorPrefix(
         'could not load info',
-        consumerInfo(await target.jetstream(), stream, name),
+        readAfterElection(() => consumerInfo(api, stream, name)),
       )
       return merged([
         checkLeader(info, options['peer-seen-critical']),
@@ -104,7 +106,7 @@ export const kv = defineCheck({
 
     return ready(name, async (target) => {
       const api = await target.jetstream()
-      const info = await bucketInfo(api, KV, name)
+      const info = await readAfterElection(() => bucketInfo(api, KV, name))
       const leader = checkLeader(info)
       if (leader.statuses.length > 0) return leader
 
