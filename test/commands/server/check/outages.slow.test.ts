@@ -55,16 +55,19 @@ test.each([
   const checks = CHECKS.map(([, kind, properties], i) => ({name: `c${i}`, kind, properties}))
   writeFileSync(file, JSON.stringify({checks}))
   const [port] = await freePorts(1)
-  app.start([
-    'server',
-    'check',
-    'exporter',
-    '--config',
-    file,
-    `--port=${port}`,
-    '--host=127.0.0.1',
-    '--timeout=6s',
-  ])
+  app.start(
+    [
+      'server',
+      'check',
+      'exporter',
+      '--config',
+      file,
+      `--port=${port}`,
+      '--host=127.0.0.1',
+      '--timeout=6s',
+    ],
+    {timeout: 300_000},
+  )
 
   const readCodes = (metrics: string) =>
     checks.map(
@@ -94,7 +97,10 @@ test.each([
   await expectCodes(0)
   await servers[2]![fail]()
   await client.storeDuringFailover('s.a', 100)
-  await expect.poll(() => app('consumer next S C --count 10')).toMatchObject({code: 0})
+  // The lag counts Raft entries, and a leader puts deliveries at the same time into one entry.
+  for (let entry = 0; entry < 6; entry++) {
+    await expect.poll(() => app('consumer next S C')).toMatchObject({code: 0})
+  }
   await expectCodes(1)
   await expect
     .poll(() => app('server check jetstream --replica-lag-critical 5'))
