@@ -176,7 +176,7 @@ describe('requests that can remove something', () => {
     // `auth` only writes subjects into exports.
     expect(containing(ofOthers)).toEqual([
       'lib/core/jetstream/api/destructive/requests.ts',
-      'lib/topics/auth/account/exports.ts',
+      'lib/topics/auth/change/exports.ts',
     ])
   })
 

@@ -3,7 +3,7 @@ import {NatsCommand} from '../../lib/core/command.ts'
 import {Args, durationFlag, examples, withFallbacks} from '../../lib/core/flags/flags.ts'
 import {counted} from '../../lib/core/output/human.ts'
 import {renderFindings, worstFirst} from '../../lib/core/output/layout/findings.ts'
-import {CHECKS, checkStore} from '../../lib/topics/auth/store/check.ts'
+import {CHECKS, checkStore} from '../../lib/topics/auth/check.ts'
 import {chooseOperator} from '../../lib/topics/auth/store/select.ts'
 
 const TWO_WEEKS_MS = 14 * 86_400_000

@@ -5,8 +5,8 @@ import {contextNames} from '../../lib/core/connection/context-store/store.ts'
 import {openSecret} from '../../lib/core/connection/login/secrets.ts'
 import {Args, examples} from '../../lib/core/flags/flags.ts'
 import {readText, shownFile} from '../../lib/topics/auth/files.ts'
-import {explainClaims} from '../../lib/topics/auth/jwt/explain.ts'
 import {readJwt} from '../../lib/topics/auth/jwt/jwt.ts'
+import {explainClaims} from '../../lib/topics/auth/show/explain.ts'
 
 export default class AuthExplain extends NatsCommand {
   readonly impact = 'reads'

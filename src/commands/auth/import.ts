@@ -1,12 +1,12 @@
 import type {KeyPair} from '@nats-io/nkeys'
 import {UsageError} from '../../lib/core/base/errors.ts'
 import {Args, examples, override} from '../../lib/core/flags/flags.ts'
+import {planAccountImport, planUserImport} from '../../lib/topics/auth/change/import.ts'
 import {AccountCommand} from '../../lib/topics/auth/command.ts'
 import {readKey, readText, shownFile} from '../../lib/topics/auth/files.ts'
 import type {AccountClaims, Claims} from '../../lib/topics/auth/jwt/claims.ts'
 import {readJwt} from '../../lib/topics/auth/jwt/jwt.ts'
 import {extractKey, hasSeed, requireSeed} from '../../lib/topics/auth/jwt/nkeys.ts'
-import {planAccountImport, planUserImport} from '../../lib/topics/auth/store/import.ts'
 import {chooseOperator, operatorFlag} from '../../lib/topics/auth/store/select.ts'
 import {hasKey} from '../../lib/topics/auth/store/store.ts'
 

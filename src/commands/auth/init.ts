@@ -18,12 +18,14 @@ import {
 } from '../../lib/core/flags/flags.ts'
 import {type Row, renderRecord} from '../../lib/core/output/layout/record.ts'
 import {applyAccountFlags, UNLIMITED} from '../../lib/topics/auth/account/limits.ts'
+import {NO_LIMITS} from '../../lib/topics/auth/account/user-limits.ts'
 import {
   addSystemAccount,
   createAccount,
   createOperator,
   SYSTEM_ACCOUNT,
-} from '../../lib/topics/auth/change.ts'
+} from '../../lib/topics/auth/change/change.ts'
+import {createUser} from '../../lib/topics/auth/change/user.ts'
 import {refuseExisting, writeCredentials, writeNew} from '../../lib/topics/auth/files.ts'
 import {serviceUrl} from '../../lib/topics/auth/flags.ts'
 import {serverConfig, untrustedAccounts} from '../../lib/topics/auth/resolver/server-config.ts'
@@ -35,8 +37,6 @@ import {
   readOperator,
   readUser,
 } from '../../lib/topics/auth/store/store.ts'
-import {createUser} from '../../lib/topics/auth/user/change.ts'
-import {NO_LIMITS} from '../../lib/topics/auth/user/limits.ts'
 
 const URL = 'nats://127.0.0.1:4222'
 

@@ -16,8 +16,8 @@ import {
   applyAccountFlags,
   UNLIMITED,
 } from '../../../lib/topics/auth/account/limits.ts'
-import {createAccount} from '../../../lib/topics/auth/change.ts'
-import {renderAccount, storedAccount} from '../../../lib/topics/auth/render.ts'
+import {createAccount} from '../../../lib/topics/auth/change/change.ts'
+import {renderAccount, storedAccount} from '../../../lib/topics/auth/show/render.ts'
 import {chooseOperator, operatorFlag} from '../../../lib/topics/auth/store/select.ts'
 
 export default class AuthAccountAdd extends NatsCommand {

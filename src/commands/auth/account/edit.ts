@@ -13,20 +13,20 @@ import {
   applyRevocationFlags,
   revocationFlags,
 } from '../../../lib/topics/auth/account/revocations.ts'
-import {applyCalloutFlags, calloutFlags} from '../../../lib/topics/auth/callout/settings.ts'
-import {changeAccount} from '../../../lib/topics/auth/change.ts'
-import {AccountCommand} from '../../../lib/topics/auth/command.ts'
-import {tagFlag, withTags} from '../../../lib/topics/auth/flags.ts'
-import type {AccountClaims} from '../../../lib/topics/auth/jwt/claims.ts'
-import {renderAccount, storedAccount} from '../../../lib/topics/auth/render.ts'
-import {accountArg, operatorFlag} from '../../../lib/topics/auth/store/select.ts'
 import {
   applyPermissionFlags,
   clearPermissions,
   hasPermissions,
   permissionFlags,
   splitPermissionFlags,
-} from '../../../lib/topics/auth/user/limits.ts'
+} from '../../../lib/topics/auth/account/user-limits.ts'
+import {applyCalloutFlags, calloutFlags} from '../../../lib/topics/auth/callout/settings.ts'
+import {changeAccount} from '../../../lib/topics/auth/change/change.ts'
+import {AccountCommand} from '../../../lib/topics/auth/command.ts'
+import {tagFlag, withTags} from '../../../lib/topics/auth/flags.ts'
+import type {AccountClaims} from '../../../lib/topics/auth/jwt/claims.ts'
+import {renderAccount, storedAccount} from '../../../lib/topics/auth/show/render.ts'
+import {accountArg, operatorFlag} from '../../../lib/topics/auth/store/select.ts'
 
 const defaultPermissionFlags = {...permissionFlags, 'clear-permissions': clearPermissions}
 

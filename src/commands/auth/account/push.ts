@@ -2,7 +2,6 @@ import {CliError, ExitCode, UsageError} from '../../../lib/core/base/errors.ts'
 import {confirmation, examples, Flags} from '../../../lib/core/flags/flags.ts'
 import {counted} from '../../../lib/core/output/human.ts'
 import {describeDifferences} from '../../../lib/topics/auth/differences.ts'
-import {shownTime} from '../../../lib/topics/auth/render.ts'
 import {ResolverCommand} from '../../../lib/topics/auth/resolver/command.ts'
 import {
   checkSigner,
@@ -20,6 +19,7 @@ import {
   type ResolvedAccount,
   type Update,
 } from '../../../lib/topics/auth/resolver/resolver.ts'
+import {shownTime} from '../../../lib/topics/auth/show/render.ts'
 import {
   accountArg,
   chooseAccount,

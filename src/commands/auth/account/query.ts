@@ -1,9 +1,9 @@
 import {Args, examples, Flags, override, textFlag} from '../../../lib/core/flags/flags.ts'
+import {planAccountImport} from '../../../lib/topics/auth/change/import.ts'
 import {writeNew} from '../../../lib/topics/auth/files.ts'
-import {renderAccountClaims} from '../../../lib/topics/auth/render.ts'
 import {ResolverCommand} from '../../../lib/topics/auth/resolver/command.ts'
 import {query} from '../../../lib/topics/auth/resolver/resolver.ts'
-import {planAccountImport} from '../../../lib/topics/auth/store/import.ts'
+import {renderAccountClaims} from '../../../lib/topics/auth/show/render.ts'
 import {chooseAccount, chooseOperator} from '../../../lib/topics/auth/store/select.ts'
 
 export default class AuthAccountQuery extends ResolverCommand {

@@ -2,14 +2,14 @@ import {UsageError} from '../../../lib/core/base/errors.ts'
 import {joinWithAnd} from '../../../lib/core/base/text.ts'
 import {Args, confirmation, examples, Flags} from '../../../lib/core/flags/flags.ts'
 import {counted} from '../../../lib/core/output/human.ts'
-import {ResolverCommand} from '../../../lib/topics/auth/resolver/command.ts'
-import {removeFromServers} from '../../../lib/topics/auth/resolver/resolver.ts'
-import {listAccountKeys} from '../../../lib/topics/auth/store/keys.ts'
 import {
   describeKeptSeeds,
   listImporters,
   removeFolder,
-} from '../../../lib/topics/auth/store/remove.ts'
+} from '../../../lib/topics/auth/change/remove.ts'
+import {ResolverCommand} from '../../../lib/topics/auth/resolver/command.ts'
+import {removeFromServers} from '../../../lib/topics/auth/resolver/resolver.ts'
+import {listAccountKeys} from '../../../lib/topics/auth/store/keys.ts'
 import {isSystem, operatorFlag} from '../../../lib/topics/auth/store/select.ts'
 import {listAccounts, listUsers} from '../../../lib/topics/auth/store/store.ts'
 import {refuseCopies} from '../../../lib/topics/auth/store/two-stores.ts'

@@ -1,14 +1,14 @@
 import {NatsCommand} from '../../../lib/core/command.ts'
 import {Args, override, textFlag} from '../../../lib/core/flags/flags.ts'
 import {readWhole, statIfExists} from '../../../lib/core/os/files.ts'
-import {readKey, writeNew} from '../../../lib/topics/auth/files.ts'
-import {readJwt} from '../../../lib/topics/auth/jwt/jwt.ts'
 import {
   createBackup,
   isEncrypted,
   MAX_BACKUP_SIZE,
   readBackup,
-} from '../../../lib/topics/auth/store/backup.ts'
+} from '../../../lib/topics/auth/change/backup.ts'
+import {readKey, writeNew} from '../../../lib/topics/auth/files.ts'
+import {readJwt} from '../../../lib/topics/auth/jwt/jwt.ts'
 import {chooseOperator} from '../../../lib/topics/auth/store/select.ts'
 import type {Operator} from '../../../lib/topics/auth/store/store.ts'
 

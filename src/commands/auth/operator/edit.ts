@@ -3,10 +3,10 @@ import {shellLine} from '../../../lib/core/base/text.ts'
 import {NatsCommand} from '../../../lib/core/command.ts'
 import {examples, Flags, textFlag} from '../../../lib/core/flags/flags.ts'
 import {hasJetStream} from '../../../lib/topics/auth/account/limits.ts'
-import {changeOperator} from '../../../lib/topics/auth/change.ts'
+import {changeOperator} from '../../../lib/topics/auth/change/change.ts'
 import {applyOperatorFlags, operatorFlags, tagFlag} from '../../../lib/topics/auth/flags.ts'
-import {renderOperator, storedOperator} from '../../../lib/topics/auth/render.ts'
 import {untrustedAccounts} from '../../../lib/topics/auth/resolver/server-config.ts'
+import {renderOperator, storedOperator} from '../../../lib/topics/auth/show/render.ts'
 import {chooseOperator, findAccountKey, operatorArg} from '../../../lib/topics/auth/store/select.ts'
 import {
   listAccounts,

@@ -1,11 +1,11 @@
 import {UsageError} from '../../../lib/core/base/errors.ts'
 import {NatsCommand} from '../../../lib/core/command.ts'
 import {Args, examples} from '../../../lib/core/flags/flags.ts'
-import {addOperator} from '../../../lib/topics/auth/change.ts'
+import {addOperator} from '../../../lib/topics/auth/change/change.ts'
 import {readKey, readText, shownFile} from '../../../lib/topics/auth/files.ts'
 import type {OperatorClaims} from '../../../lib/topics/auth/jwt/claims.ts'
 import {readJwt} from '../../../lib/topics/auth/jwt/jwt.ts'
-import {renderOperator, storedOperator} from '../../../lib/topics/auth/render.ts'
+import {renderOperator, storedOperator} from '../../../lib/topics/auth/show/render.ts'
 
 export default class AuthOperatorImport extends NatsCommand {
   readonly impact = 'writes'

@@ -1,7 +1,7 @@
 import {NatsCommand} from '../../../lib/core/command.ts'
 import {examples} from '../../../lib/core/flags/flags.ts'
 import {secretsFlag} from '../../../lib/topics/auth/flags.ts'
-import {renderOperator, storedOperator} from '../../../lib/topics/auth/render.ts'
+import {renderOperator, storedOperator} from '../../../lib/topics/auth/show/render.ts'
 import {chooseOperator, operatorArg} from '../../../lib/topics/auth/store/select.ts'
 
 export default class AuthOperatorInfo extends NatsCommand {

@@ -1,8 +1,8 @@
 import {NatsCommand} from '../../../lib/core/command.ts'
 import {Args, confirmation, examples} from '../../../lib/core/flags/flags.ts'
 import {counted} from '../../../lib/core/output/human.ts'
+import {describeKeptSeeds, removeFolder} from '../../../lib/topics/auth/change/remove.ts'
 import {listOperatorKeys} from '../../../lib/topics/auth/store/keys.ts'
-import {describeKeptSeeds, removeFolder} from '../../../lib/topics/auth/store/remove.ts'
 import {
   chooseOperator,
   selectedOperator,

@@ -10,20 +10,20 @@ import {
 } from '../../../lib/core/flags/flags.ts'
 import {checkSubject} from '../../../lib/core/message/subject.ts'
 import {askText, checkWith} from '../../../lib/core/output/prompt/ask.ts'
-import {AccountCommand} from '../../../lib/topics/auth/command.ts'
-import {refuseExisting, writeCredentials} from '../../../lib/topics/auth/files.ts'
-import {tagFlag, withTags} from '../../../lib/topics/auth/flags.ts'
-import {renderUser, storedUser} from '../../../lib/topics/auth/render.ts'
-import {compareCredentials} from '../../../lib/topics/auth/replaced.ts'
-import {accountArg, findRole, operatorFlag} from '../../../lib/topics/auth/store/select.ts'
-import {createUser} from '../../../lib/topics/auth/user/change.ts'
 import {
   applyUserFlags,
   isLimiting,
   NO_LIMITS,
   userFlags,
   userGroups,
-} from '../../../lib/topics/auth/user/limits.ts'
+} from '../../../lib/topics/auth/account/user-limits.ts'
+import {createUser} from '../../../lib/topics/auth/change/user.ts'
+import {AccountCommand} from '../../../lib/topics/auth/command.ts'
+import {refuseExisting, writeCredentials} from '../../../lib/topics/auth/files.ts'
+import {tagFlag, withTags} from '../../../lib/topics/auth/flags.ts'
+import {renderUser, storedUser} from '../../../lib/topics/auth/show/render.ts'
+import {compareCredentials} from '../../../lib/topics/auth/show/replaced.ts'
+import {accountArg, findRole, operatorFlag} from '../../../lib/topics/auth/store/select.ts'
 
 /** The default of the Go client. */
 const MAX_PAYLOAD = 2 ** 20

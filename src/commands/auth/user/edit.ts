@@ -1,13 +1,6 @@
 import {UsageError} from '../../../lib/core/base/errors.ts'
 import {NatsCommand} from '../../../lib/core/command.ts'
 import {examples, force, textFlag, withGroups} from '../../../lib/core/flags/flags.ts'
-import {writeCredentials} from '../../../lib/topics/auth/files.ts'
-import {tagFlag, withTags} from '../../../lib/topics/auth/flags.ts'
-import {renderUser, storedUser} from '../../../lib/topics/auth/render.ts'
-import {listReplacedCredentials} from '../../../lib/topics/auth/replaced.ts'
-import {chooseUser, operatorFlag, userArgs} from '../../../lib/topics/auth/store/select.ts'
-import {findUserRole} from '../../../lib/topics/auth/store/store.ts'
-import {changeUser} from '../../../lib/topics/auth/user/change.ts'
 import {
   applyUserFlags,
   clearPermissions,
@@ -15,7 +8,14 @@ import {
   NO_PERMISSIONS,
   userFlags,
   userGroups,
-} from '../../../lib/topics/auth/user/limits.ts'
+} from '../../../lib/topics/auth/account/user-limits.ts'
+import {changeUser} from '../../../lib/topics/auth/change/user.ts'
+import {writeCredentials} from '../../../lib/topics/auth/files.ts'
+import {tagFlag, withTags} from '../../../lib/topics/auth/flags.ts'
+import {renderUser, storedUser} from '../../../lib/topics/auth/show/render.ts'
+import {listReplacedCredentials} from '../../../lib/topics/auth/show/replaced.ts'
+import {chooseUser, operatorFlag, userArgs} from '../../../lib/topics/auth/store/select.ts'
+import {findUserRole} from '../../../lib/topics/auth/store/store.ts'
 
 export default class AuthUserEdit extends NatsCommand {
   readonly impact = 'writes'

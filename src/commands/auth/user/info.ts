@@ -1,7 +1,7 @@
 import {NatsCommand} from '../../../lib/core/command.ts'
 import {examples} from '../../../lib/core/flags/flags.ts'
 import {secretsFlag} from '../../../lib/topics/auth/flags.ts'
-import {renderUser, storedUser} from '../../../lib/topics/auth/render.ts'
+import {renderUser, storedUser} from '../../../lib/topics/auth/show/render.ts'
 import {chooseUser, operatorFlag, userArgs} from '../../../lib/topics/auth/store/select.ts'
 
 export default class AuthUserInfo extends NatsCommand {

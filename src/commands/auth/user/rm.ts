@@ -7,10 +7,11 @@ import {readIfExists} from '../../../lib/core/os/files.ts'
 import {compareAccess} from '../../../lib/topics/auth/access/compare.ts'
 import {announceEdit} from '../../../lib/topics/auth/access/effect.ts'
 import {addRevocation} from '../../../lib/topics/auth/account/revocations.ts'
-import {changeAccount} from '../../../lib/topics/auth/change.ts'
+import {changeAccount} from '../../../lib/topics/auth/change/change.ts'
+import {removeUser} from '../../../lib/topics/auth/change/user.ts'
 import {AccountCommand} from '../../../lib/topics/auth/command.ts'
 import {kindOfKey} from '../../../lib/topics/auth/jwt/nkeys.ts'
-import {findUserInFile} from '../../../lib/topics/auth/replaced.ts'
+import {findUserInFile} from '../../../lib/topics/auth/show/replaced.ts'
 import {chooseUser, operatorFlag, userArgs} from '../../../lib/topics/auth/store/select.ts'
 import {
   type Account,
@@ -20,7 +21,6 @@ import {
   type User,
   userFile,
 } from '../../../lib/topics/auth/store/store.ts'
-import {removeUser} from '../../../lib/topics/auth/user/change.ts'
 
 export default class AuthUserRm extends AccountCommand {
   readonly impact = 'deletes'

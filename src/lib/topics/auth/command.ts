@@ -1,7 +1,7 @@
 import type {KeyPair} from '@nats-io/nkeys'
 import type {Interfaces} from '@oclif/core'
 import {NatsCommand} from '../../core/command.ts'
-import {describeImportConflict, type PlannedImport, saveImport} from './store/import.ts'
+import {describeImportConflict, type PlannedImport, saveImport} from './change/import.ts'
 import {chooseAccount, operatorFlag} from './store/select.ts'
 
 /** The base of commands for one account. */

@@ -8,8 +8,8 @@ import {
   textFlag,
 } from '../../../../lib/core/flags/flags.ts'
 import {checkSubject, covers} from '../../../../lib/core/message/subject.ts'
-import {findExported, sharedArgs} from '../../../../lib/topics/auth/account/exports.ts'
-import {signActivation} from '../../../../lib/topics/auth/account/imports.ts'
+import {findExported, sharedArgs} from '../../../../lib/topics/auth/change/exports.ts'
+import {signActivation} from '../../../../lib/topics/auth/change/imports.ts'
 import {AccountCommand} from '../../../../lib/topics/auth/command.ts'
 import {writeNew} from '../../../../lib/topics/auth/files.ts'
 import {findAccountKey, operatorFlag} from '../../../../lib/topics/auth/store/select.ts'

@@ -1,12 +1,12 @@
 import {UsageError} from '../../../../lib/core/base/errors.ts'
 import {Args, examples, Flags} from '../../../../lib/core/flags/flags.ts'
+import {changeAccount} from '../../../../lib/topics/auth/change/change.ts'
 import {
   applyExportFlags,
   exportFlags,
   renderExport,
   withExport,
-} from '../../../../lib/topics/auth/account/exports.ts'
-import {changeAccount} from '../../../../lib/topics/auth/change.ts'
+} from '../../../../lib/topics/auth/change/exports.ts'
 import {AccountCommand} from '../../../../lib/topics/auth/command.ts'
 import type {Export} from '../../../../lib/topics/auth/jwt/claims.ts'
 import {accountArg, operatorFlag} from '../../../../lib/topics/auth/store/select.ts'

@@ -1,12 +1,12 @@
 import {examples} from '../../../../lib/core/flags/flags.ts'
+import {changeAccount} from '../../../../lib/topics/auth/change/change.ts'
 import {
   applyExportFlags,
   exportFlags,
   findShared,
   renderExport,
   sharedArgs,
-} from '../../../../lib/topics/auth/account/exports.ts'
-import {changeAccount} from '../../../../lib/topics/auth/change.ts'
+} from '../../../../lib/topics/auth/change/exports.ts'
 import {AccountCommand} from '../../../../lib/topics/auth/command.ts'
 import {operatorFlag} from '../../../../lib/topics/auth/store/select.ts'
 

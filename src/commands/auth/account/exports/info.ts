@@ -1,5 +1,5 @@
 import {Args, examples} from '../../../../lib/core/flags/flags.ts'
-import {findShared, renderExport} from '../../../../lib/topics/auth/account/exports.ts'
+import {findShared, renderExport} from '../../../../lib/topics/auth/change/exports.ts'
 import {AccountCommand} from '../../../../lib/topics/auth/command.ts'
 import {accountArg} from '../../../../lib/topics/auth/store/select.ts'
 

@@ -1,7 +1,7 @@
 import {examples} from '../../../../lib/core/flags/flags.ts'
 import {bucketArg} from '../../../../lib/core/jetstream/bucket/flags.ts'
-import {exportsOfBucket, withExport} from '../../../../lib/topics/auth/account/exports.ts'
-import {changeAccount} from '../../../../lib/topics/auth/change.ts'
+import {changeAccount} from '../../../../lib/topics/auth/change/change.ts'
+import {exportsOfBucket, withExport} from '../../../../lib/topics/auth/change/exports.ts'
 import {AccountCommand} from '../../../../lib/topics/auth/command.ts'
 import {accountArg} from '../../../../lib/topics/auth/store/select.ts'
 

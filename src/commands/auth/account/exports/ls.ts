@@ -1,6 +1,6 @@
 import {examples} from '../../../../lib/core/flags/flags.ts'
 import {renderTable} from '../../../../lib/core/output/layout/table.ts'
-import {kindName} from '../../../../lib/topics/auth/account/exports.ts'
+import {kindName} from '../../../../lib/topics/auth/change/exports.ts'
 import {AccountCommand} from '../../../../lib/topics/auth/command.ts'
 import {accountArg} from '../../../../lib/topics/auth/store/select.ts'
 

@@ -4,7 +4,7 @@ import {
   kindName,
   removeShared,
   sharedArgs,
-} from '../../../../lib/topics/auth/account/exports.ts'
+} from '../../../../lib/topics/auth/change/exports.ts'
 import {AccountCommand} from '../../../../lib/topics/auth/command.ts'
 import {operatorFlag} from '../../../../lib/topics/auth/store/select.ts'
 

@@ -2,6 +2,7 @@ import {MissingArgument} from '../../../../lib/core/base/errors.ts'
 import {Args, examples, Flags, textFlag} from '../../../../lib/core/flags/flags.ts'
 import {checkSubject} from '../../../../lib/core/message/subject.ts'
 import {askText} from '../../../../lib/core/output/prompt/ask.ts'
+import {changeAccount} from '../../../../lib/topics/auth/change/change.ts'
 import {
   applyImportFlags,
   completeImport,
@@ -11,8 +12,7 @@ import {
   readActivation,
   renderImport,
   withImport,
-} from '../../../../lib/topics/auth/account/imports.ts'
-import {changeAccount} from '../../../../lib/topics/auth/change.ts'
+} from '../../../../lib/topics/auth/change/imports.ts'
 import {AccountCommand} from '../../../../lib/topics/auth/command.ts'
 import {readText} from '../../../../lib/topics/auth/files.ts'
 import type {Import} from '../../../../lib/topics/auth/jwt/claims.ts'

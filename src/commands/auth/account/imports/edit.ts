@@ -1,5 +1,6 @@
 import {examples} from '../../../../lib/core/flags/flags.ts'
-import {findShared, sharedArgs} from '../../../../lib/topics/auth/account/exports.ts'
+import {changeAccount} from '../../../../lib/topics/auth/change/change.ts'
+import {findShared, sharedArgs} from '../../../../lib/topics/auth/change/exports.ts'
 import {
   applyImportFlags,
   checkCycle,
@@ -8,8 +9,7 @@ import {
   renderImport,
   sourceName,
   withImport,
-} from '../../../../lib/topics/auth/account/imports.ts'
-import {changeAccount} from '../../../../lib/topics/auth/change.ts'
+} from '../../../../lib/topics/auth/change/imports.ts'
 import {AccountCommand} from '../../../../lib/topics/auth/command.ts'
 import {operatorFlag} from '../../../../lib/topics/auth/store/select.ts'
 

@@ -1,6 +1,6 @@
 import {Args, examples} from '../../../../lib/core/flags/flags.ts'
-import {findShared} from '../../../../lib/topics/auth/account/exports.ts'
-import {renderImport, sourceName} from '../../../../lib/topics/auth/account/imports.ts'
+import {findShared} from '../../../../lib/topics/auth/change/exports.ts'
+import {renderImport, sourceName} from '../../../../lib/topics/auth/change/imports.ts'
 import {AccountCommand} from '../../../../lib/topics/auth/command.ts'
 import {accountArg} from '../../../../lib/topics/auth/store/select.ts'
 

@@ -1,13 +1,13 @@
 import {quoteForShell} from '../../../../lib/core/base/text.ts'
 import {Args, examples} from '../../../../lib/core/flags/flags.ts'
 import {bucketArg} from '../../../../lib/core/jetstream/bucket/flags.ts'
-import {importsOfBucket} from '../../../../lib/topics/auth/account/exports.ts'
+import {changeAccount} from '../../../../lib/topics/auth/change/change.ts'
+import {importsOfBucket} from '../../../../lib/topics/auth/change/exports.ts'
 import {
   completeImport,
   findSourceAccount,
   withImport,
-} from '../../../../lib/topics/auth/account/imports.ts'
-import {changeAccount} from '../../../../lib/topics/auth/change.ts'
+} from '../../../../lib/topics/auth/change/imports.ts'
 import {AccountCommand} from '../../../../lib/topics/auth/command.ts'
 import {accountArg} from '../../../../lib/topics/auth/store/select.ts'
 

@@ -1,8 +1,8 @@
 import {NatsCommand} from '../../../../lib/core/command.ts'
 import {examples} from '../../../../lib/core/flags/flags.ts'
 import {renderTable} from '../../../../lib/core/output/layout/table.ts'
-import {kindName, localSubject} from '../../../../lib/topics/auth/account/exports.ts'
-import {sourceName} from '../../../../lib/topics/auth/account/imports.ts'
+import {kindName, localSubject} from '../../../../lib/topics/auth/change/exports.ts'
+import {sourceName} from '../../../../lib/topics/auth/change/imports.ts'
 import {accountArg, chooseAccount, operatorArg} from '../../../../lib/topics/auth/store/select.ts'
 
 const HEAD = [

@@ -5,7 +5,7 @@ import {
   localSubject,
   removeShared,
   sharedArgs,
-} from '../../../../lib/topics/auth/account/exports.ts'
+} from '../../../../lib/topics/auth/change/exports.ts'
 import {AccountCommand} from '../../../../lib/topics/auth/command.ts'
 import {operatorFlag} from '../../../../lib/topics/auth/store/select.ts'
 

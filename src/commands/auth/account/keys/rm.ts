@@ -1,7 +1,7 @@
 import {shellLine} from '../../../../lib/core/base/text.ts'
 import {confirmation, examples, textFlag} from '../../../../lib/core/flags/flags.ts'
 import {counted} from '../../../../lib/core/output/human.ts'
-import {changeAccount} from '../../../../lib/topics/auth/change.ts'
+import {changeAccount} from '../../../../lib/topics/auth/change/change.ts'
 import {AccountCommand} from '../../../../lib/topics/auth/command.ts'
 import {accountArg, findRole, operatorFlag} from '../../../../lib/topics/auth/store/select.ts'
 import {listUsers} from '../../../../lib/topics/auth/store/store.ts'

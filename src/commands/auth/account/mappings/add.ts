@@ -10,7 +10,7 @@ import {
   sourceArg,
   withMapping,
 } from '../../../../lib/topics/auth/account/mappings.ts'
-import {changeAccount} from '../../../../lib/topics/auth/change.ts'
+import {changeAccount} from '../../../../lib/topics/auth/change/change.ts'
 import {AccountCommand} from '../../../../lib/topics/auth/command.ts'
 import {readText, shownFile} from '../../../../lib/topics/auth/files.ts'
 import type {Mappings} from '../../../../lib/topics/auth/jwt/claims.ts'

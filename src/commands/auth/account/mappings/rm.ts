@@ -4,7 +4,7 @@ import {
   listDestinations,
   sourceArg,
 } from '../../../../lib/topics/auth/account/mappings.ts'
-import {changeAccount} from '../../../../lib/topics/auth/change.ts'
+import {changeAccount} from '../../../../lib/topics/auth/change/change.ts'
 import {AccountCommand} from '../../../../lib/topics/auth/command.ts'
 import {accountArg, operatorFlag} from '../../../../lib/topics/auth/store/select.ts'
 

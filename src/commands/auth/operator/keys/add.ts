@@ -1,6 +1,6 @@
 import {NatsCommand} from '../../../../lib/core/command.ts'
 import {examples} from '../../../../lib/core/flags/flags.ts'
-import {changeOperator} from '../../../../lib/topics/auth/change.ts'
+import {changeOperator} from '../../../../lib/topics/auth/change/change.ts'
 import {newKey} from '../../../../lib/topics/auth/jwt/nkeys.ts'
 import {chooseOperator, operatorArg} from '../../../../lib/topics/auth/store/select.ts'
 

@@ -2,7 +2,7 @@ import {shellLine} from '../../../../lib/core/base/text.ts'
 import {NatsCommand} from '../../../../lib/core/command.ts'
 import {Args, confirmation, examples} from '../../../../lib/core/flags/flags.ts'
 import {counted} from '../../../../lib/core/output/human.ts'
-import {changeOperator} from '../../../../lib/topics/auth/change.ts'
+import {changeOperator} from '../../../../lib/topics/auth/change/change.ts'
 import {chooseOperator, findOne} from '../../../../lib/topics/auth/store/select.ts'
 import {listAccounts} from '../../../../lib/topics/auth/store/store.ts'
 

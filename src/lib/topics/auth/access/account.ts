@@ -1,7 +1,7 @@
+import {hasPermissions} from '../account/user-limits.ts'
 import type {Callout, UserLimits} from '../jwt/claims.ts'
 import {listSigningKeys} from '../store/select.ts'
 import {type Account, ignoreBroken, isTrusted, listAccounts, listUsers} from '../store/store.ts'
-import {hasPermissions} from '../user/limits.ts'
 import {applyToRole} from './applied.ts'
 import {dropped, type Effect, implied, named, ownedBy, without} from './effect.ts'
 import {compareAccountLimits, compareUserLimits, compareValidity} from './limits.ts'

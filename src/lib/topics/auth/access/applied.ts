@@ -1,6 +1,6 @@
+import {hasPermissions} from '../account/user-limits.ts'
 import type {AccountClaims, Claims, Permissions, Rules, UserLimits} from '../jwt/claims.ts'
 import {findUserRole, type User} from '../store/store.ts'
-import {hasPermissions} from '../user/limits.ts'
 
 /*
  * The permissions that servers apply: `buildInternalNkeyUser` and `processUserPermissionsTemplate`

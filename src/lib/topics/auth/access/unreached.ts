@@ -1,4 +1,5 @@
 import {shellLine} from '../../../core/base/text.ts'
+import {hasPermissions} from '../account/user-limits.ts'
 import {
   type Account,
   ignoreBroken,
@@ -7,7 +8,6 @@ import {
   listUsers,
   type User,
 } from '../store/store.ts'
-import {hasPermissions} from '../user/limits.ts'
 import {applyToRole} from './applied.ts'
 import {type Effect, implied} from './effect.ts'
 import {comparePermissions} from './permissions.ts'

@@ -5,8 +5,8 @@ import {quote, truncate} from '../../../core/base/text.ts'
 import {parseDuration, parseTime} from '../../../core/base/units.ts'
 import {OUTPUT_LEFT_OPEN, runProgram} from '../../../core/message/program.ts'
 import {goDuration} from '../../../core/output/human.ts'
+import {applyPermissionFlags} from '../account/user-limits.ts'
 import type {Permissions} from '../jwt/claims.ts'
-import {applyPermissionFlags} from '../user/limits.ts'
 import type {CalloutRequest} from './response.ts'
 
 /** What a client is admitted with. `expires` is in seconds since 1970. */

@@ -6,9 +6,9 @@ import {collectAnswers, type Servers} from '../../../core/system-api/servers.ts'
 import {compareAccess} from '../access/compare.ts'
 import {describeGains, without} from '../access/effect.ts'
 import {describeDifferences} from '../differences.ts'
+import {descendsFrom, isEditedHere} from '../store/lineage.ts'
 import {listSigningKeys} from '../store/select.ts'
 import type {Account} from '../store/store.ts'
-import {descendsFrom, isEditedHere} from './lineage.ts'
 import type {ResolvedAccount, Update} from './resolver.ts'
 
 // What servers do not say about a push: they store any version, signed by any key.

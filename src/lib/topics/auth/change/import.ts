@@ -5,7 +5,6 @@ import {checkName} from '../../../core/connection/context-store/context.ts'
 import {writeOwnFile} from '../../../core/os/files.ts'
 import {compareAccess} from '../access/compare.ts'
 import {describeGains} from '../access/effect.ts'
-import {changing} from '../change.ts'
 import {describeDifferences} from '../differences.ts'
 import type {Claims} from '../jwt/claims.ts'
 import {
@@ -17,7 +16,8 @@ import {
   type Operator,
   saveKey,
   userFile,
-} from './store.ts'
+} from '../store/store.ts'
+import {changing} from './change.ts'
 
 /** Where a JWT from outside goes in the store, and what it replaces there. */
 export type PlannedImport = {

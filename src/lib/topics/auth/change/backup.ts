@@ -3,12 +3,12 @@ import {decodeText} from '../../../core/base/decode-text.ts'
 import {CliError} from '../../../core/base/errors.ts'
 import {isObject, type Json, toJson} from '../../../core/base/json.ts'
 import {parseDocument} from '../../../core/documents/json-file.ts'
-import type {WholeOperator} from '../change.ts'
 import type {Type} from '../jwt/claims.ts'
 import {readJwt} from '../jwt/jwt.ts'
 import {extractKey, fromBase64, seal, unseal} from '../jwt/nkeys.ts'
-import {storedOperator} from '../render.ts'
-import type {Operator} from './store.ts'
+import {storedOperator} from '../show/render.ts'
+import type {Operator} from '../store/store.ts'
+import type {WholeOperator} from './change.ts'
 
 /**
  * Creates a backup in the format of the Go client, with all seeds.

@@ -1,9 +1,16 @@
 import {rmSync} from 'node:fs'
 import {dirname} from 'node:path'
 import {counted} from '../../../core/output/human.ts'
-import {changing} from '../change.ts'
-import type {KeyUse} from './keys.ts'
-import {type Account, credsFile, hasKey, keysFolder, type Operator, type User} from './store.ts'
+import type {KeyUse} from '../store/keys.ts'
+import {
+  type Account,
+  credsFile,
+  hasKey,
+  keysFolder,
+  type Operator,
+  type User,
+} from '../store/store.ts'
+import {changing} from './change.ts'
 
 /**
  * Removes the folder of an account or operator. Seeds stay, and so does a credentials file that has

@@ -1,11 +1,11 @@
 import {resolve} from 'node:path'
-import {quote, shellLine} from '../../core/base/text.ts'
-import {readIfExists, streamAt} from '../../core/os/files.ts'
-import type {ReplacedSetting, Replacement} from '../../core/output/layout/replaced.ts'
-import type {Claims} from './jwt/claims.ts'
-import {readJwt} from './jwt/jwt.ts'
+import {quote, shellLine} from '../../../core/base/text.ts'
+import {readIfExists, streamAt} from '../../../core/os/files.ts'
+import type {ReplacedSetting, Replacement} from '../../../core/output/layout/replaced.ts'
+import type {Claims} from '../jwt/claims.ts'
+import {readJwt} from '../jwt/jwt.ts'
+import {credsFile, type User} from '../store/store.ts'
 import {shownTime} from './render.ts'
-import {credsFile, type User} from './store/store.ts'
 
 /** The user in a file, if it has a readable one. Pipes and devices are not read. */
 export function findUserInFile(file: string): Claims | undefined {

@@ -1,8 +1,16 @@
 import {duration} from '../../../core/output/human.ts'
 import {type Row, renderRecord, type Section} from '../../../core/output/layout/record.ts'
 import {applyToUser} from '../access/applied.ts'
-import {appliedSections, calloutRow, renderAccountClaims, shownTime} from '../render.ts'
-import {hideSecrets} from '../secrets.ts'
+import {hasPermissions, permissionSections} from '../account/user-limits.ts'
+import type {
+  AccountClaims,
+  AuthorizationResponseClaims,
+  Claims,
+  OperatorClaims,
+  Role,
+  UserLimits,
+} from '../jwt/claims.ts'
+import {isCurrent, readJwt} from '../jwt/jwt.ts'
 import {
   type Account,
   ignoreBroken,
@@ -14,16 +22,8 @@ import {
   operators,
 } from '../store/store.ts'
 import {warnAboutCopies} from '../store/two-stores.ts'
-import {hasPermissions, permissionSections} from '../user/limits.ts'
-import type {
-  AccountClaims,
-  AuthorizationResponseClaims,
-  Claims,
-  OperatorClaims,
-  Role,
-  UserLimits,
-} from './claims.ts'
-import {isCurrent, readJwt} from './jwt.ts'
+import {appliedSections, calloutRow, renderAccountClaims, shownTime} from './render.ts'
+import {hideSecrets} from './secrets.ts'
 
 type Signer = {operator?: string; account?: string; role?: string}
 

@@ -1,17 +1,17 @@
-import {quote} from '../../../core/base/text.ts'
-import {covers} from '../../../core/message/subject.ts'
-import {statIfExists} from '../../../core/os/files.ts'
-import {isWindows} from '../../../core/os/platform.ts'
-import {duration} from '../../../core/output/human.ts'
-import type {Finding, Severity} from '../../../core/output/layout/findings.ts'
-import {localSubject} from '../account/exports.ts'
-import {checkRenaming} from '../account/imports.ts'
-import {checkNumbers} from '../account/limits.ts'
-import {checkCallout} from '../callout/settings.ts'
-import {cleanTag} from '../flags.ts'
-import type {Claims, Permissions} from '../jwt/claims.ts'
-import {isCurrent, readJwt} from '../jwt/jwt.ts'
-import {hasPermissions, splitSubjects} from '../user/limits.ts'
+import {quote} from '../../core/base/text.ts'
+import {covers} from '../../core/message/subject.ts'
+import {statIfExists} from '../../core/os/files.ts'
+import {isWindows} from '../../core/os/platform.ts'
+import {duration} from '../../core/output/human.ts'
+import type {Finding, Severity} from '../../core/output/layout/findings.ts'
+import {checkNumbers} from './account/limits.ts'
+import {hasPermissions, splitSubjects} from './account/user-limits.ts'
+import {checkCallout} from './callout/settings.ts'
+import {localSubject} from './change/exports.ts'
+import {checkRenaming} from './change/imports.ts'
+import {cleanTag} from './flags.ts'
+import type {Claims, Permissions} from './jwt/claims.ts'
+import {isCurrent, readJwt} from './jwt/jwt.ts'
 import {
   type Account,
   credsFile,
@@ -26,8 +26,8 @@ import {
   listUserSigners,
   listUsers,
   operators,
-} from './store.ts'
-import {describeCopies} from './two-stores.ts'
+} from './store/store.ts'
+import {describeCopies} from './store/two-stores.ts'
 
 export const CHECKS = {
   damaged: {title: 'Unreadable JWTs'},

@@ -1,8 +1,6 @@
 import {CliError} from '../../../core/base/errors.ts'
 import {isObject, toJson} from '../../../core/base/json.ts'
 import {type Row, renderRecord, type Section} from '../../../core/output/layout/record.ts'
-import {accountSections, shownTime} from '../render.ts'
-import {hideSecrets} from '../secrets.ts'
 import type {
   AccountClaims,
   ActivationClaims,
@@ -13,9 +11,11 @@ import type {
   Role,
   Type,
   UserLimits,
-} from './claims.ts'
+} from '../jwt/claims.ts'
+import {readJwt, readOriginalClaims} from '../jwt/jwt.ts'
 import {findClaimsOrigin, renderHeadline, responseSections, userSections} from './explain.ts'
-import {readJwt, readOriginalClaims} from './jwt.ts'
+import {accountSections, shownTime} from './render.ts'
+import {hideSecrets} from './secrets.ts'
 
 /** The fields of `nats` that the view of each type shows. The rest are "Additional Settings". */
 const SHOWN: {[type in Type]: string[]} = {

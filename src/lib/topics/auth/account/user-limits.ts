@@ -14,8 +14,8 @@ import {
 import {checkSubject} from '../../../core/message/subject.ts'
 import {span} from '../../../core/output/human.ts'
 import type {Row, Section} from '../../../core/output/layout/record.ts'
-import {PERMISSION_GROUP, shownLimit} from '../account/limits.ts'
 import type {Permissions, Role, Rules, UserLimits} from '../jwt/claims.ts'
+import {PERMISSION_GROUP, shownLimit} from './limits.ts'
 
 /** The types of connections: their names on the command line, and those that servers use. */
 const CONNECTIONS: Record<string, string> = {

@@ -2,7 +2,7 @@ import {createHash} from 'node:crypto'
 import {join} from 'node:path'
 import {nscFolder} from '../../../core/connection/login/nsc-folders.ts'
 import {readIfExists, writeOwnFile} from '../../../core/os/files.ts'
-import type {Account} from '../store/store.ts'
+import type {Account} from './store.ts'
 
 /*
  * The versions from which an account was edited on this machine, as hashes, oldest first. They tell

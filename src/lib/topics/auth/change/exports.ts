@@ -3,12 +3,12 @@ import {quote, quoteForShell} from '../../../core/base/text.ts'
 import {Args, count, Flags, type FlagValues, mayBeEmpty} from '../../../core/flags/flags.ts'
 import {checkSubject, covers, overlap} from '../../../core/message/subject.ts'
 import {type Row, renderRecord} from '../../../core/output/layout/record.ts'
-import {changeAccount} from '../change.ts'
 import {checkWebUrl} from '../flags.ts'
 import type {Export, Import} from '../jwt/claims.ts'
-import {shownTime} from '../render.ts'
+import {shownTime} from '../show/render.ts'
 import {accountArg, findOne} from '../store/select.ts'
 import type {Account} from '../store/store.ts'
+import {changeAccount} from './change.ts'
 
 /** Length of the longest description or URL that servers accept. */
 const MAX_INFO_BYTES = 8192

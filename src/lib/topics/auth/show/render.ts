@@ -1,11 +1,12 @@
-import {MASK} from '../../core/base/secrets.ts'
-import {dateTime} from '../../core/output/human.ts'
-import {type Row, renderRecord, type Section} from '../../core/output/layout/record.ts'
-import {type Applied, applyToRole, applyToUser} from './access/applied.ts'
-import {hasJetStream, limitSections} from './account/limits.ts'
-import type {AccountClaims, Claims, Export, Import, Role, Seconds} from './jwt/claims.ts'
-import {getSeed} from './jwt/nkeys.ts'
-import {isSystem} from './store/select.ts'
+import {MASK} from '../../../core/base/secrets.ts'
+import {dateTime} from '../../../core/output/human.ts'
+import {type Row, renderRecord, type Section} from '../../../core/output/layout/record.ts'
+import {type Applied, applyToRole, applyToUser} from '../access/applied.ts'
+import {hasJetStream, limitSections} from '../account/limits.ts'
+import {hasPermissions, permissionSections, subjectSections} from '../account/user-limits.ts'
+import type {AccountClaims, Claims, Export, Import, Role, Seconds} from '../jwt/claims.ts'
+import {getSeed} from '../jwt/nkeys.ts'
+import {isSystem} from '../store/select.ts'
 import {
   type Account,
   findKey,
@@ -16,8 +17,7 @@ import {
   listUsers,
   type Operator,
   type User,
-} from './store/store.ts'
-import {hasPermissions, permissionSections, subjectSections} from './user/limits.ts'
+} from '../store/store.ts'
 
 /* Renders operators, accounts and users as text (`render…`), or as the JSON of the Go client (`stored…`). */
 

@@ -1,21 +1,21 @@
 import {join} from 'node:path'
 import {isDeepStrictEqual} from 'node:util'
 import type {KeyPair} from '@nats-io/nkeys'
-import {CliError, ExitCode, UsageError} from '../../core/base/errors.ts'
-import {copyDeeply} from '../../core/base/objects.ts'
-import {quote} from '../../core/base/text.ts'
-import {checkName} from '../../core/connection/context-store/context.ts'
-import {nscFolder} from '../../core/connection/login/nsc-folders.ts'
-import {readIfExists, withLock, writeOwnFile} from '../../core/os/files.ts'
-import {compareAccess} from './access/compare.ts'
-import {announceEdit} from './access/effect.ts'
-import {findUnreachedUsers} from './access/unreached.ts'
-import {checkNumbers, UNLIMITED} from './account/limits.ts'
-import {withTags} from './flags.ts'
-import type {AccountClaims, Claims, OperatorClaims, Type} from './jwt/claims.ts'
-import {readJwt, signJwt} from './jwt/jwt.ts'
-import {newKey} from './jwt/nkeys.ts'
-import {recordEdit} from './resolver/lineage.ts'
+import {CliError, ExitCode, UsageError} from '../../../core/base/errors.ts'
+import {copyDeeply} from '../../../core/base/objects.ts'
+import {quote} from '../../../core/base/text.ts'
+import {checkName} from '../../../core/connection/context-store/context.ts'
+import {nscFolder} from '../../../core/connection/login/nsc-folders.ts'
+import {readIfExists, withLock, writeOwnFile} from '../../../core/os/files.ts'
+import {compareAccess} from '../access/compare.ts'
+import {announceEdit} from '../access/effect.ts'
+import {findUnreachedUsers} from '../access/unreached.ts'
+import {checkNumbers, UNLIMITED} from '../account/limits.ts'
+import {withTags} from '../flags.ts'
+import type {AccountClaims, Claims, OperatorClaims, Type} from '../jwt/claims.ts'
+import {readJwt, signJwt} from '../jwt/jwt.ts'
+import {newKey} from '../jwt/nkeys.ts'
+import {recordEdit} from '../store/lineage.ts'
 import {
   type Account,
   accountFile,
@@ -30,8 +30,8 @@ import {
   readOperator,
   saveKey,
   signerAmong,
-} from './store/store.ts'
-import {refuseCopies, warnAboutNewOperator} from './store/two-stores.ts'
+} from '../store/store.ts'
+import {refuseCopies, warnAboutNewOperator} from '../store/two-stores.ts'
 
 /** The name of the system account of new operators. */
 export const SYSTEM_ACCOUNT = 'SYSTEM'

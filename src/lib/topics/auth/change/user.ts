@@ -8,7 +8,7 @@ import {writeWarning} from '../../../core/output/warning.ts'
 import {compareAccess} from '../access/compare.ts'
 import {announceEdit} from '../access/effect.ts'
 import {findUnreachedCredentials} from '../access/unreached.ts'
-import {changing, refuseTaken, resigned} from '../change.ts'
+import {checkRoleTags} from '../account/user-limits.ts'
 import {credentials} from '../files.ts'
 import type {UserLimits} from '../jwt/claims.ts'
 import {readJwt, signJwt} from '../jwt/jwt.ts'
@@ -32,7 +32,7 @@ import {
   type User,
   userFile,
 } from '../store/store.ts'
-import {checkRoleTags} from './limits.ts'
+import {changing, refuseTaken, resigned} from './change.ts'
 
 export const warnAboutBearer = ({name}: Account): void =>
   writeWarning(
