@@ -20,22 +20,7 @@ const CORE = [
   'command',
 ]
 
-/** The folders of src/lib/core/jetstream, each of which imports only from earlier ones. */
-const JETSTREAM = [
-  'api',
-  'config',
-  'cluster',
-  'read',
-  'publish',
-  'loss',
-  'health',
-  'bucket',
-  'hints',
-  'change',
-  'consume',
-]
-
-/** The only imports between the folders of src/lib/topics. They must not form a cycle. */
+/** The only imports between the folders of src/lib/topics. */
 const TOPIC_IMPORTS: {[topic: string]: string[]} = {
   backup: ['stream'],
   bench: ['consumer', 'kv', 'object', 'publish', 'service'],
@@ -79,6 +64,13 @@ function importsOf(file: string): string[] {
     (match) => match[1]!,
   )
   return specifiers.map((specifier) => relative(SRC, join(SRC, dirname(file), specifier)))
+}
+
+/** The file or subfolder that contains `file`, in the deepest folder that it shares with `other`. */
+function partOf(file: string, other: string): string {
+  const path = file.split('/')
+  const depth = other.split('/').findIndex((name, i) => name !== path[i])
+  return path.slice(0, depth + 1).join('/')
 }
 
 /** Finds cycles that start at a node. */
@@ -143,23 +135,15 @@ describe('layers', () => {
     expect(wrong).toEqual([])
   })
 
-  test('each file of jetstream/ is in a folder, which imports only from earlier ones', () => {
-    const isInside = (file: string) => file.startsWith('lib/core/jetstream/')
-    const levelOf = (file: string) => JETSTREAM.indexOf(file.split('/')[3]!)
-    const inside = files.filter(isInside)
-    expect(inside.filter((file) => levelOf(file) < 0)).toEqual([])
-
-    const wrong = inside.flatMap((file) =>
-      importsOf(file)
-        .filter((imported) => isInside(imported) && levelOf(imported) > levelOf(file))
-        .map((imported) => `${file} imports ${imported}`),
-    )
-    expect(wrong).toEqual([])
-  })
-
-  test('neither files nor topics import each other in a cycle', () => {
-    expect(cyclesOf(new Map(files.map((file) => [file, importsOf(file)])))).toEqual([])
-    expect(cyclesOf(new Map(Object.entries(TOPIC_IMPORTS)))).toEqual([])
+  test('the files and subfolders of each folder do not import each other in a cycle', () => {
+    const graph = new Map<string, string[]>()
+    for (const file of files) {
+      for (const imported of importsOf(file)) {
+        const from = partOf(file, imported)
+        graph.set(from, [...(graph.get(from) ?? []), partOf(imported, file)])
+      }
+    }
+    expect(cyclesOf(graph)).toEqual([])
   })
 })
 

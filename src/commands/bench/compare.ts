@@ -16,7 +16,7 @@ import {
 } from '../../lib/topics/bench/compare/compare.ts'
 import {readResults} from '../../lib/topics/bench/compare/read.ts'
 import {assertFlag} from '../../lib/topics/bench/flags.ts'
-import {openReports} from '../../lib/topics/bench/report/files.ts'
+import {openReports} from '../../lib/topics/bench/report-files.ts'
 
 export default class BenchCompare extends NatsCommand {
   readonly impact = 'reads'

@@ -14,7 +14,7 @@ import {
   renderResults,
   selectStages,
 } from '../../lib/topics/bench/plan-file/read.ts'
-import {openReports} from '../../lib/topics/bench/report/files.ts'
+import {openReports} from '../../lib/topics/bench/report-files.ts'
 
 export default class BenchRun extends BenchCommand {
   readonly impact = 'deletes'

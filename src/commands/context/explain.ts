@@ -1,5 +1,4 @@
 import {CliError} from '../../lib/core/base/errors.ts'
-import type {Probe} from '../../lib/core/connection/probe.ts'
 import {
   probeSections,
   type ShownLogin,
@@ -7,7 +6,8 @@ import {
   settingsSections,
   showLogins,
   showSettings,
-} from '../../lib/core/connection/settings/explain.ts'
+} from '../../lib/core/connection/explain.ts'
+import type {Probe} from '../../lib/core/connection/probe.ts'
 import {Args, examples, Flags} from '../../lib/core/flags/flags.ts'
 import {renderRecord} from '../../lib/core/output/layout/record.ts'
 import {ContextBaseCommand} from '../../lib/topics/context/base-command.ts'

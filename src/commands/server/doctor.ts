@@ -1,13 +1,13 @@
 import type {GoClient} from '../../lib/core/base/compat.ts'
 import {Exit, UsageError} from '../../lib/core/base/errors.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
+import {withSystemLogin} from '../../lib/core/connection/login/local-login.ts'
 import {
   findAccountContext,
   findSystemContext,
   hasOwnLogin,
   withLoginOf,
-} from '../../lib/core/connection/context-store/partner.ts'
-import {withSystemLogin} from '../../lib/core/connection/login/local-login.ts'
+} from '../../lib/core/connection/settings/partner.ts'
 import {
   durationFlag,
   examples,

@@ -1,7 +1,7 @@
 import {beforeAll, expect, test} from 'vitest'
-import type {LintReport} from '../../../src/lib/topics/diagnosis/lint/lint.ts'
 import {RULES} from '../../../src/lib/topics/diagnosis/lint/rules.ts'
 import {STATE_RULES} from '../../../src/lib/topics/diagnosis/lint/state-rules.ts'
+import type {LintReport} from '../../../src/lib/topics/diagnosis/lint-report.ts'
 import {leadsWithDeletion} from '../../support/program/advice.ts'
 import {type Client, connectTo} from '../../support/servers/client.ts'
 import {startLeafNode} from '../../support/servers/server.ts'

@@ -1,5 +1,5 @@
 import type {ValueType} from '../expression/types.ts'
-import type {Part} from './formats/unedited.ts'
+import type {Part} from './unedited.ts'
 
 /** Reads and writes bodies in one format. The methods throw an error for a wrong body or value. */
 export type Codec = {

@@ -5,11 +5,11 @@ import type {BodyEncoder} from '../message/encoding.ts'
 import type {HeaderList} from '../message/headers.ts'
 import type {Codec, Compression} from './codec.ts'
 import {encodeJson} from './formats/json-input.ts'
-import {keepUnedited, type Part} from './formats/unedited.ts'
 import {type BodyKind, createKindHeaders, parseKind} from './kind.ts'
 import {MAX_BYTES} from './limits.ts'
 import {loadCodecs, loadCompressions} from './load.ts'
 import {needsSchema, type SchemaOptions, Schemas} from './schemas.ts'
+import {keepUnedited, type Part} from './unedited.ts'
 
 type FindCodec = (subject: string, headers: HeaderList | undefined) => Codec
 

@@ -7,7 +7,7 @@ import {
   type SavedContext,
 } from './context-store/store.ts'
 import type {GivenFlags, Settings} from './settings/settings.ts'
-import type {Variables} from './settings/variables.ts'
+import type {Variables} from './variables.ts'
 
 /** Opens and keeps the connections of the commands in a shell. */
 export type ConnectionPool = {
@@ -133,7 +133,7 @@ export class Connections {
 
   /** The variables with which a program that the command runs connects in the same way. */
   async exportSettings(): Promise<Variables> {
-    const {exportSettings} = await import('./settings/variables.ts')
+    const {exportSettings} = await import('./variables.ts')
     return exportSettings(await this.settings(), this.context)
   }
 
@@ -181,7 +181,7 @@ export class Connections {
 
   /** The context NAME-sys, if the command may use its login. */
   async findSystemContext(): Promise<string | undefined> {
-    const {findSystemContext, hasOwnLogin} = await import('./context-store/partner.ts')
+    const {findSystemContext, hasOwnLogin} = await import('./settings/partner.ts')
     const {withSystemLogin} = await import('./login/local-login.ts')
     const own = await this.settings()
     const name = hasOwnLogin(own) || withSystemLogin(own) ? undefined : findSystemContext(own)
@@ -203,7 +203,7 @@ export class Connections {
     const local = withRunLogin(await this.settings())
     if (local) return local
 
-    const {withLoginOf} = await import('./context-store/partner.ts')
+    const {withLoginOf} = await import('./settings/partner.ts')
     const name = (await this.findSystemContext())!
     this.options.events.warn(`Using the context ${name}, which has the system account`)
     return withLoginOf(name, await this.settings())

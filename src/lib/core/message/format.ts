@@ -1,6 +1,6 @@
 import type {Integer} from '../base/integers.ts'
 import {toJson} from '../base/json.ts'
-import {decodeHeaderText, type Message, toBytes} from './headers.ts'
+import {decodeLosslessly, type Message, toBytes} from './headers.ts'
 import {
   type Builtin,
   kitchenTime,
@@ -19,7 +19,7 @@ const numberField = (get: (printed: Printed) => Integer | undefined) =>
 const dateField = (write: (date: Date) => string) => textField(({time}) => write(new Date(time)))
 
 const body = textField(({message: {data}}) =>
-  decodeHeaderText(Buffer.from(data.buffer, data.byteOffset, data.byteLength)),
+  decodeLosslessly(Buffer.from(data.buffer, data.byteOffset, data.byteLength)),
 )
 
 /** All values of a header, because one can occur more than once. */

@@ -75,7 +75,7 @@ export function readMsgHeaders(msg: Msg): HeaderList | undefined {
  * shown.
  */
 export function decodeHeaders(block: Uint8Array): HeaderList {
-  const lines = decodeHeaderText(
+  const lines = decodeLosslessly(
     Buffer.from(block.buffer, block.byteOffset, block.byteLength),
   ).split('\r\n')
   const list: HeaderList = []
@@ -115,7 +115,7 @@ const SEQUENCE =
  * Decodes UTF-8. Every other byte becomes half a surrogate pair (see HeaderList), so that `toBytes`
  * restores it.
  */
-export function decodeHeaderText(bytes: Buffer): string {
+export function decodeLosslessly(bytes: Buffer): string {
   if (isUtf8(bytes)) return bytes.toString()
   return bytes.toString('latin1').replace(SEQUENCE, (sequence) => {
     const isOdd = sequence.length === 1 && sequence > '\x7f'

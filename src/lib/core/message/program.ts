@@ -1,5 +1,5 @@
 import {CliError, UsageError} from '../base/errors.ts'
-import type {Variables} from '../connection/settings/variables.ts'
+import type {Variables} from '../connection/variables.ts'
 import {isWindows} from '../os/platform.ts'
 import type {Message} from './headers.ts'
 

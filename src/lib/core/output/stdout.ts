@@ -193,7 +193,7 @@ export async function printError(
 export const printHint = (hint: string) => printLabelled('hint:', 'cyan', hint)
 
 async function printLabelled(label: string, color: 'red' | 'cyan', text: string): Promise<void> {
-  const {paragraph} = await import('./layout/paragraph.ts')
+  const {paragraph} = await import('./paragraph.ts')
   const start = (await styles())[color](label)
   writeError(styled`${paragraph(styled`nats: ${start} `, text, 6)}\n`)
 }

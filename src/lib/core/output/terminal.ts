@@ -1,6 +1,6 @@
 import {closeSync, fstatSync, openSync, readdirSync, statSync} from 'node:fs'
 import {isWindows} from '../os/platform.ts'
-import {isBackground} from './live/job.ts'
+import {isBackground} from './job.ts'
 
 export type Screen = {
   /** Whether this is a terminal. If not, text is written unchanged. */

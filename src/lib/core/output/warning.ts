@@ -1,5 +1,5 @@
 import {clock} from './human.ts'
-import {paragraph} from './layout/paragraph.ts'
+import {paragraph} from './paragraph.ts'
 import {styled} from './sanitize.ts'
 import {writeError} from './stdout.ts'
 

@@ -15,7 +15,7 @@ import {type BenchOptions, readPayload} from './flags.ts'
 import {type BenchKindName, type BenchmarkPlan, getGroupTitle, kinds} from './kinds/index.ts'
 import {type ClientRole, planFacts} from './plan.ts'
 import {labelled} from './report/figures.ts'
-import {openReports, type ReportPaths} from './report/files.ts'
+import {openReports, type ReportPaths} from './report-files.ts'
 import type {AgentFacts, BenchmarkResult} from './result.ts'
 import {assignRoles, assignShares, countExpectedMessages, getMeasuredClients} from './shares.ts'
 import {toAgentWords} from './words.ts'
@@ -60,7 +60,7 @@ export abstract class BenchCommand extends NatsCommand {
     const reports = openReports(options, this.warn, this.jsonOutput)
     const [{measure}, {renderSearch, renderStep}] = await Promise.all([
       import('./measure.ts'),
-      import('./search/render.ts'),
+      import('./report/search.ts'),
     ])
     const host = await this.host(options)
     host.agents?.checkClients(assignRoles(plan).length)
@@ -167,12 +167,12 @@ export abstract class BenchCommand extends NatsCommand {
   /** @throws with --dry-run, the error with which a benchmark would end */
   protected async forecastPlans(plans: BenchmarkPlan[], {'dry-run': isDry}: LossFlags) {
     const api = await this.jetstream()
-    const {forecastBenchmarks} = await import('./setup/loss.ts')
+    const {forecastBenchmarks} = await import('./preflight/loss.ts')
     const forecast = await forecastBenchmarks(api, plans, isDry)
     for (const warning of forecast.warnings) this.warn(warning)
     if (!isDry) return forecast
 
-    const {checkBenchmarks} = await import('./setup/check.ts')
+    const {checkBenchmarks} = await import('./preflight/check.ts')
     await checkBenchmarks(api, plans).catch(async (error) => {
       // A benchmark can purge its stream before it fails.
       const {reportForecasts} = await import('../../core/jetstream/api/destructive/announcement.ts')

@@ -173,7 +173,7 @@ async function watchCapacity(
   {target, close}: WorkloadSetup,
 ) {
   if (!target) return undefined
-  const {checkCapacity, explainOverfill} = await import('./setup/capacity.ts')
+  const {checkCapacity, explainOverfill} = await import('./preflight/capacity.ts')
   await checkCapacity(context, target).catch(async (error) => {
     await close?.()
     throw error

@@ -180,3 +180,6 @@ export function planFacts(plan: BenchmarkSettings): {[name: string]: unknown} {
     randomize: bucket?.randomize,
   }
 }
+
+/** The default size of the streams and buckets of benchmarks. */
+export const GIB = 1024 ** 3

@@ -2,7 +2,7 @@ import {PassedOnExit, UsageError} from '../../core/base/errors.ts'
 import {NatsCommand} from '../../core/command.ts'
 import {withSecrets} from '../../core/connection/login/embed.ts'
 import {textSettings} from '../../core/connection/settings/settings.ts'
-import {connectionVariables} from '../../core/connection/settings/variables.ts'
+import {connectionVariables} from '../../core/connection/variables.ts'
 import {Args, mayBeEmpty} from '../../core/flags/flags.ts'
 import {runCommand} from '../../core/output/programs.ts'
 

@@ -1,5 +1,5 @@
 import {CliError, ExitCode} from '../../core/base/errors.ts'
-import type {Variables} from '../../core/connection/settings/variables.ts'
+import type {Variables} from '../../core/connection/variables.ts'
 import type {JetStreamApi} from '../../core/jetstream/api/api.ts'
 import {type ConsumerInfo, isPush} from '../../core/jetstream/api/consumers.ts'
 import {Pull} from '../../core/jetstream/consume/pull.ts'

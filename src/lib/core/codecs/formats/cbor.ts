@@ -1,8 +1,8 @@
 import {encode} from 'cborg'
 import {bigIntEncoder} from 'cborg/taglib'
 import type {Codec} from '../codec.ts'
+import {PartRecorder} from '../unedited.ts'
 import {CborReader} from './cbor-reader.ts'
-import {PartRecorder} from './unedited.ts'
 
 class PartReader extends CborReader {
   readonly recorder = new PartRecorder()

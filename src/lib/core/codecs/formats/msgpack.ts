@@ -3,9 +3,9 @@ import {MAX_UINT64} from '../../base/integers.ts'
 import {copyDeeply} from '../../base/objects.ts'
 import type {Codec} from '../codec.ts'
 import {MAX_DEPTH} from '../limits.ts'
+import {PartRecorder} from '../unedited.ts'
 import {Decimal} from './decimal.ts'
 import {MsgpackReader} from './msgpack-reader.ts'
-import {PartRecorder} from './unedited.ts'
 
 const MIN_INT64 = -(2n ** 63n)
 

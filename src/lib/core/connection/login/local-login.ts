@@ -5,7 +5,7 @@ import {parsePlainJson} from '../../base/json.ts'
 import {isAlive} from '../../os/partial-file.ts'
 import {ownCache} from '../../os/platform.ts'
 import type {Server} from '../../wire/server.ts'
-import {findSystemContext, LOGINS} from '../context-store/partner.ts'
+import {findSystemContext, LOGINS} from '../settings/partner.ts'
 import type {Settings} from '../settings/settings.ts'
 import {findSystemLogin, LOOPBACK} from './exec-login.ts'
 

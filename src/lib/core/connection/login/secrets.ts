@@ -45,7 +45,7 @@ export async function openSecret(setting: Setting, name: SettingName): Promise<(
       return () => text
     }
     case 'op': {
-      const {runCredentialProgram} = await import('./programs.ts')
+      const {runCredentialProgram} = await import('../credential-stores/programs.ts')
       const hint = 'install the 1Password command line, or give a file'
       const output =
         outputs.get(setting) ?? runCredentialProgram(where, 'op', ['read', value], hint)
@@ -54,7 +54,7 @@ export async function openSecret(setting: Setting, name: SettingName): Promise<(
       return () => secret
     }
     case 'nsc': {
-      const {credsOfNsc} = await import('./programs.ts')
+      const {credsOfNsc} = await import('../credential-stores/programs.ts')
       const found = await credsOfNsc(where, setting)
       return typeof found === 'string' ? openFile(found, where) : found
     }

@@ -183,7 +183,7 @@ export async function withServersOfNsc(settings: Settings): Promise<Settings> {
   const {nsc, server} = settings
   if (!nsc || server.source.from !== 'default') return settings
 
-  const {serversOfNsc} = await import('../login/programs.ts')
+  const {serversOfNsc} = await import('../credential-stores/programs.ts')
   const where = describeSource(nsc, 'nsc')
   const value = parseServers(await serversOfNsc(where, nsc), where)
   return value.length > 0

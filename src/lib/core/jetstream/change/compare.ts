@@ -19,7 +19,7 @@ import {withoutServerMetadata} from '../config/metadata.ts'
 import {toReplacedSetting} from '../config/replaced.ts'
 import {deriveStream} from '../config/stream-fields.ts'
 import {keepChosen} from './complete.ts'
-import {toRefusal} from './refusals/refusal.ts'
+import {toRefusal} from './refusal.ts'
 import {getFields, type WantedConsumer, type WantedStream} from './wanted.ts'
 
 /** Clients differ in these settings of a bucket. */

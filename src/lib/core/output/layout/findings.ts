@@ -1,6 +1,6 @@
 import {counted, number} from '../human.ts'
+import {paragraph} from '../paragraph.ts'
 import {join, styled, styles, type Text} from '../sanitize.ts'
-import {paragraph} from './paragraph.ts'
 
 // Results of `server doctor`, `audit analyze`, `lint` and `auth check`.
 

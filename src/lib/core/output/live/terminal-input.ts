@@ -1,8 +1,8 @@
 import {createReadStream, read} from 'node:fs'
 import {Readable} from 'node:stream'
 import type {ReadStream} from 'node:tty'
+import {isBackground} from '../job.ts'
 import {isTerminal} from '../terminal.ts'
-import {isBackground} from './job.ts'
 
 /** The terminal at stdin, to set its mode. With Node, it is also read through this stream. */
 let device: ReadStream | undefined

@@ -1,13 +1,13 @@
 import {fileKey} from '../../../core/os/platform.ts'
+import {type Exported, isExported, toSections, toYaml} from './export.ts'
+import type {FindProtection} from './export-replaced.ts'
 import {
   hasOnlyManifests,
   type Manifest,
   manifestNames,
   manifestsToYaml,
   toManifests,
-} from '../kubernetes/write.ts'
-import {type Exported, isExported, toSections, toYaml} from './export.ts'
-import type {FindProtection} from './export-replaced.ts'
+} from './kubernetes.ts'
 import type {StoredAsset} from './stored.ts'
 
 /** A list of resources, as kubectl prints it. */

@@ -15,7 +15,7 @@ import type {StreamConfig} from '../../../core/jetstream/api/streams.ts'
 import {KV, OBJECT, toBucketName} from '../../../core/jetstream/bucket/kind.ts'
 import {listAtLeast} from '../../../core/jetstream/bucket/named-streams.ts'
 import {counted} from '../../../core/output/human.ts'
-import {isTemporaryStream} from '../perform/rehearse.ts'
+import {isTemporaryStream} from '../config/temporary.ts'
 
 /** Consumers that servers create for mirrors and sources. */
 const isInternal = ({name, config}: ConsumerInfo) =>

@@ -10,6 +10,7 @@ import {ErrorCode} from '../../../core/jetstream/api/error-codes.ts'
 import type {StreamConfig, StreamSource, Transform} from '../../../core/jetstream/api/streams.ts'
 import {listStoredSubjects} from '../../../core/jetstream/api/streams.ts'
 import {createStream, putConsumer} from '../../../core/jetstream/change/send.ts'
+import {DESCRIPTION, TEMPORARY} from '../config/temporary.ts'
 import {remove} from './retry.ts'
 
 /** Errors for exceeded limits of the account or server. */
@@ -19,13 +20,6 @@ export const NO_ROOM: number[] = [
   ErrorCode.MemoryResourcesExceeded,
   ErrorCode.StorageResourcesExceeded,
 ]
-
-/** The prefix of the names of temporary streams. */
-export const TEMPORARY = 'nats-apply-'
-const DESCRIPTION = 'temporary: `nats apply --recreate` checks a configuration with it'
-
-export const isTemporaryStream = ({name, description}: StreamConfig): boolean =>
-  name.startsWith(TEMPORARY) && description === DESCRIPTION
 
 /**
  * Creates a stream with its consumers under a temporary name and deletes it, to learn whether the

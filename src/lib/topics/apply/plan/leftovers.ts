@@ -3,7 +3,7 @@ import {CONCURRENCY} from '../../../core/base/limits.ts'
 import {ifFound, type JetStreamApi} from '../../../core/jetstream/api/api.ts'
 import {streamInfo, streamNames} from '../../../core/jetstream/api/streams.ts'
 import {estimateLoss} from '../../../core/jetstream/loss/estimate.ts'
-import {isTemporaryStream, TEMPORARY} from '../perform/rehearse.ts'
+import {isTemporaryStream, TEMPORARY} from '../config/temporary.ts'
 import type {Wanted} from '../read/read.ts'
 import type {Change} from './change.ts'
 

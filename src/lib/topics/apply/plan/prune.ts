@@ -17,7 +17,7 @@ import {listReachableStreams, type StreamInfo} from '../../../core/jetstream/api
 import {SET} from '../../../core/jetstream/config/metadata.ts'
 import {estimateLoss} from '../../../core/jetstream/loss/estimate.ts'
 import {formatAssetTitle} from '../config/defaults.ts'
-import {isTemporaryStream} from '../perform/rehearse.ts'
+import {isTemporaryStream} from '../config/temporary.ts'
 import type {Wanted} from '../read/read.ts'
 import type {Protection} from '../read/values.ts'
 import type {Change} from './change.ts'

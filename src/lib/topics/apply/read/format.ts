@@ -5,8 +5,8 @@ import {KV, OBJECT} from '../../../core/jetstream/bucket/kind.ts'
 import {CONSUMER_FIELDS} from '../../../core/jetstream/config/consumer-fields.ts'
 import {STREAM_FIELDS} from '../../../core/jetstream/config/stream-fields.ts'
 import {bucketFields} from '../config/configure.ts'
-import {isResource, type Resolved, readResource} from '../kubernetes/read.ts'
 import {type KeySource, readKeys} from './keys.ts'
+import {isResource, type Resolved, readResource} from './kubernetes.ts'
 import {createDialect, readConfigFields, readProtection, readTextValue} from './values.ts'
 
 /** Our format has the names of `stream info --json`, and shorter names for common fields. */

@@ -9,7 +9,7 @@ import {
   listStoreFolders,
   locate,
   locateSeed,
-} from '../../../core/connection/login/nsc-folders.ts'
+} from '../../../core/connection/credential-stores/nsc-folders.ts'
 import {isMissing, readIfExists, replaceFile, writeOwnFile} from '../../../core/os/files.ts'
 import type {AccountClaims, Claims, OperatorClaims, Role, Type, UserLimits} from '../jwt/claims.ts'
 import {readJwt} from '../jwt/jwt.ts'

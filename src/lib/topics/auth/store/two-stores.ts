@@ -1,7 +1,7 @@
 import {existsSync, realpathSync} from 'node:fs'
 import {join} from 'node:path'
 import {CliError, ExitCode} from '../../../core/base/errors.ts'
-import {listStoreFolders} from '../../../core/connection/login/nsc-folders.ts'
+import {listStoreFolders} from '../../../core/connection/credential-stores/nsc-folders.ts'
 import {writeWarning} from '../../../core/output/warning.ts'
 
 // There are two stores if nsc.json names one and the usual folder exists too.

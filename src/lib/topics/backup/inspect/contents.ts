@@ -1,7 +1,7 @@
 import {compareValues, type Integer} from '../../../core/base/integers.ts'
 import {nanoTime} from '../../../core/base/units.ts'
 import type {StreamConfig, StreamState} from '../../../core/jetstream/api/streams.ts'
-import {decodeHeaderText} from '../../../core/message/headers.ts'
+import {decodeLosslessly} from '../../../core/message/headers.ts'
 import type {ArchivedMessage} from '../archive/format.ts'
 import {checkMessageSize, validateArchive} from '../archive/validate.ts'
 import type {CaptureRecord, EditRecord} from '../folder.ts'
@@ -36,7 +36,7 @@ export type BackupContents = {
 
 /** The subject as a text that differs for all different subjects, also if they are not UTF-8. */
 export const getExactSubject = ({subject, rawSubject}: ArchivedMessage): string =>
-  rawSubject ? decodeHeaderText(rawSubject) : subject
+  rawSubject ? decodeLosslessly(rawSubject) : subject
 
 /** Validates a backup and counts what it contains. */
 export async function readBackupContents(

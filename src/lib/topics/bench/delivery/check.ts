@@ -1,9 +1,7 @@
 import {largest} from '../../../core/base/integers.ts'
-import type {ClientReport} from '../tally.ts'
 import {mergePauses, type Pause} from './pauses.ts'
 import {countNumbers, type NumberRange, RangeSet} from './ranges.ts'
-import type {PublisherRecord, SubscriberRecord} from './records.ts'
-import type {StoredMessages} from './stored.ts'
+import type {ClientRecord, PublisherRecord, StoredMessages, SubscriberRecord} from './records.ts'
 
 /** What became of the messages of a run of `js pubsub`. */
 export type DeliveryCheck = {
@@ -58,7 +56,7 @@ const sumBy = <T>(items: T[], count: (item: T) => number): number =>
  * @returns undefined for kinds whose clients keep no records
  */
 export function checkDelivery(
-  reports: ClientReport[],
+  reports: {client: number; duplicates: number; record?: ClientRecord}[],
   planned: number,
   stored?: StoredMessages | 'unknown',
 ) {

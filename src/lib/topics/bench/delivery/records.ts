@@ -4,6 +4,13 @@
 import {type Pause, PauseRecorder} from './pauses.ts'
 import {type NumberRange, RangeSet} from './ranges.ts'
 
+/** The messages of a run that its stream has at the end. */
+export type StoredMessages = {
+  record: SubscriberRecord
+  /** Whether a limit of the stream may have removed the oldest ones. */
+  isTrimmed: boolean
+}
+
 /** Where the stream stored some messages of a publisher. */
 export type Segment = {
   numbers: NumberRange

@@ -1,7 +1,7 @@
 import {batch, createBenchFlags, positiveCount, streamPublishFlags, subjectArg} from '../flags.ts'
+import {chooseMaxFlow} from '../workload/windows.ts'
 import {type BenchmarkKind, FROM_START} from './kind.ts'
 import {getBatchSize, planStream} from './settings.ts'
-import {chooseMaxFlow} from './windows.ts'
 
 export const jsPubFast: BenchmarkKind<'subject' | 'stream'> = {
   title: 'JetStream fast batch publisher',

@@ -8,9 +8,9 @@ import {
   throughput,
 } from '../flags.ts'
 import {type BenchmarkSettings, MARK_BYTES} from '../plan.ts'
+import {MAX_REQUESTS} from '../workload/windows.ts'
 import {type BenchmarkKind, FROM_START} from './kind.ts'
 import {getMessageCount} from './settings.ts'
-import {MAX_REQUESTS} from './windows.ts'
 
 const request = Flags.boolean({summary: 'Send requests to a service on the subject'})
 

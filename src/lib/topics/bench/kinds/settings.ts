@@ -3,11 +3,9 @@ import {checkName} from '../../../core/jetstream/api/name.ts'
 import {checkBucket} from '../../../core/jetstream/bucket/kind.ts'
 import {checkSubject} from '../../../core/message/subject.ts'
 import type {BenchOptions} from '../flags.ts'
-import {type BucketPlan, type ConsumerPlan, OWN_CONSUMER, type StreamPlan} from '../plan.ts'
+import {type BucketPlan, type ConsumerPlan, GIB, OWN_CONSUMER, type StreamPlan} from '../plan.ts'
 
 // Settings that several kinds have in common.
-
-export const GIB = 1024 ** 3
 
 /** The number of messages. With --duration there is no default. */
 export const getMessageCount = (

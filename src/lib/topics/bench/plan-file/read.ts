@@ -15,9 +15,9 @@ import {
   selectWorkerColumns,
   summarizeFigure,
 } from '../report/figures.ts'
+import {describeLimit} from '../report/search.ts'
 import {isSwept, listSweeps, renderSweep} from '../report/sweep.ts'
 import type {BenchmarkResult} from '../result.ts'
-import {describeLimit} from '../search/render.ts'
 import {mergeLatencies} from '../tally.ts'
 import {sum} from '../totals.ts'
 import {

@@ -5,8 +5,8 @@ import {clock} from '../clock.ts'
 import type {BenchmarkObserver, BenchmarkOutcome, Host} from '../engine.ts'
 import {kinds} from '../kinds/index.ts'
 import {measure} from '../measure.ts'
+import {renderStep} from '../report/search.ts'
 import type {BenchmarkResult} from '../result.ts'
-import {renderStep} from '../search/render.ts'
 import type {PlanJob, PlanStage} from './read.ts'
 
 /**

@@ -3,7 +3,6 @@
 import {renderTable} from '../../../core/output/layout/table.ts'
 import {join, styled, type Text} from '../../../core/output/sanitize.ts'
 import type {BenchmarkResult} from '../result.ts'
-import {LIMITS} from '../search/render.ts'
 import {
   describeLatencies,
   FAILURES,
@@ -13,6 +12,7 @@ import {
   selectWorkerColumns,
   summarizeFigure,
 } from './figures.ts'
+import {LIMITS} from './search.ts'
 
 /** A stage of a plan that was repeated with several values. */
 export type Sweep = {stage: string; rows: SweepRow[]}

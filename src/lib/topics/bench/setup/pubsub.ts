@@ -3,12 +3,12 @@ import {CliError, describeError, NotFoundError} from '../../../core/base/errors.
 import {ifFound} from '../../../core/jetstream/api/api.ts'
 import {type ConsumerConfig, consumerInfo} from '../../../core/jetstream/api/consumers.ts'
 import {type StreamInfo, streamInfo} from '../../../core/jetstream/api/streams.ts'
-import {readStoredRun} from '../delivery/stored.ts'
 import {getSubjectFilter, getSubscriberConsumer, OWN_CONSUMER} from '../plan.ts'
 import type {SetupContext, WorkloadSetup} from '../workload/workload.ts'
 import {createConsumerConfig, createOwnConsumer, removeOwnConsumer} from './own-consumer.ts'
 import {setUpStream} from './publish.ts'
 import {accepts} from './reach.ts'
+import {readStoredRun} from './stored-run.ts'
 
 type Context = SetupContext<'subject' | 'stream'>
 type NamedConsumer = ConsumerConfig & {name: string}

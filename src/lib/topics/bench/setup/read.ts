@@ -13,6 +13,7 @@ import {parseMicroseconds} from '../../../core/jetstream/read/position.ts'
 import {headerBlock} from '../../../core/wire/internals.ts'
 import {clock} from '../clock.ts'
 import {OWN_CONSUMER, type SettingsWith} from '../plan.ts'
+import type {GetFacts} from '../workload/get.ts'
 import type {SetupContext, WorkloadSetup} from '../workload/workload.ts'
 import type {SetupCheck} from './check-context.ts'
 import {createConsumerConfig, setUpOwnConsumer} from './own-consumer.ts'
@@ -85,17 +86,6 @@ const toGetSetup = (
   available: facts.messages,
   where: `${filter ? `on ${filter} ` : ''}in stream ${config.name}`,
 })
-
-export type GetFacts = {
-  /** Sequence of the first message. */
-  first: number
-  last: number
-  messages: number
-  /** Whether the stream allows direct gets (ADR-31). */
-  direct: boolean
-  /** Whether sequences are missing. */
-  gaps: boolean
-}
 
 function collectFacts({config, state}: StreamInfo): GetFacts {
   const first = Number(state.first_seq)

@@ -9,9 +9,9 @@ import type {Frame} from '../../../core/wire/scanner.ts'
 import {isOverdue} from '../../../core/wire/wait.ts'
 import type {BenchClient, ClientRun} from '../client.ts'
 import {clock, pause} from '../clock.ts'
-import {MAX_IN_FLIGHT_BYTES} from '../kinds/windows.ts'
 import type {BenchmarkSettings} from '../plan.ts'
 import {createFrames, type FrameTemplate, SendTimes} from './messages.ts'
+import {MAX_IN_FLIGHT_BYTES} from './windows.ts'
 import {guardWithConnection, withPeriodicCheck} from './workload.ts'
 
 const NUMBER_DIGITS = 10

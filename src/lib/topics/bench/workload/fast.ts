@@ -8,9 +8,9 @@ import type {Frame} from '../../../core/wire/scanner.ts'
 import {isOverdue} from '../../../core/wire/wait.ts'
 import type {BenchClient, ClientRun} from '../client.ts'
 import {clock, pause} from '../clock.ts'
-import {chooseMaxFlow, MAX_FLOW} from '../kinds/windows.ts'
 import {getMaxWait} from './exchange.ts'
 import {createFrames, createTemplate, type FrameTemplate} from './messages.ts'
+import {chooseMaxFlow, MAX_FLOW} from './windows.ts'
 import {getBody, type Workload, type WorkloadOptions, withPeriodicCheck} from './workload.ts'
 
 const BATCH_DIGITS = 6

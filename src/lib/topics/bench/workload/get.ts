@@ -9,7 +9,6 @@ import {type Frame, hasBytes} from '../../../core/wire/scanner.ts'
 import {isOverdue} from '../../../core/wire/wait.ts'
 import type {ClientRun} from '../client.ts'
 import {clock, pause, sleep} from '../clock.ts'
-import type {GetFacts} from '../setup/read.ts'
 import {Exchange, type ReplyVerdict} from './exchange.ts'
 import {isNoResponders} from './messages.ts'
 import {
@@ -18,6 +17,17 @@ import {
   type WorkloadOptions,
   withPeriodicCheck,
 } from './workload.ts'
+
+export type GetFacts = {
+  /** Sequence of the first message. */
+  first: number
+  last: number
+  messages: number
+  /** Whether the stream allows direct gets (ADR-31). */
+  direct: boolean
+  /** Whether sequences are missing. */
+  gaps: boolean
+}
 
 /** Digits of the largest exact number. */
 const DIGITS = 16

@@ -5,7 +5,6 @@ import {sendNow} from '../../../core/wire/connection.ts'
 import type {Frame} from '../../../core/wire/scanner.ts'
 import {BenchClient, type ClientRun} from '../client.ts'
 import {clock, pause} from '../clock.ts'
-import {MAX_REQUESTS} from '../kinds/windows.ts'
 import {Exchange, type ReplyVerdict} from './exchange.ts'
 import {
   checkSize,
@@ -19,6 +18,7 @@ import {
 } from './messages.ts'
 import {waitForLate} from './pubsub.ts'
 import {writeRandom} from './random-bytes.ts'
+import {MAX_REQUESTS} from './windows.ts'
 import {getBody, type Workload, type WorkloadOptions, withPeriodicCheck} from './workload.ts'
 
 const NEVER = new AbortController().signal

@@ -5,7 +5,7 @@ import type {ConsumerConfig} from '../../../core/jetstream/api/consumers.ts'
 import type {Announcement} from '../../../core/jetstream/api/destructive/announcement.ts'
 import type {StreamConfig, StreamInfo} from '../../../core/jetstream/api/streams.ts'
 import type {BenchClient, ClientRun} from '../client.ts'
-import type {StoredMessages} from '../delivery/stored.ts'
+import type {StoredMessages} from '../delivery/records.ts'
 import type {GroupMember, SettingName, SettingsWith} from '../plan.ts'
 
 /** Facts about a stream or bucket, which the setup of a kind collects for its workloads. */

@@ -9,7 +9,7 @@ import {
 import type {HealthProblem} from '../../../core/jetstream/health/health.ts'
 import {adviseOnLateAnswers} from '../../../core/jetstream/health/remedies.ts'
 import {counted, goDuration, number} from '../../../core/output/human.ts'
-import {breakLines} from '../../../core/output/layout/paragraph.ts'
+import {breakLines} from '../../../core/output/paragraph.ts'
 import type {Answer} from './answer.ts'
 import {type Deliveries, type Lateness, listWaits, needsAnswers} from './deliveries.ts'
 import {countDeliveries, formatLowerBound, toNanoseconds} from './events.ts'

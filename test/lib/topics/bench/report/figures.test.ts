@@ -3,15 +3,15 @@
 import {describe, expect, test} from 'vitest'
 import {check, parseAssertion} from '../../../../../src/lib/topics/bench/compare/assertions.ts'
 import {computeDifference} from '../../../../../src/lib/topics/bench/compare/compare.ts'
+import {toHtml} from '../../../../../src/lib/topics/bench/html/page.ts'
 import {
   FIGURES,
   type FigureName,
   labelled,
   summarizeFigure,
 } from '../../../../../src/lib/topics/bench/report/figures.ts'
-import {toCsv, toHgrm} from '../../../../../src/lib/topics/bench/report/files.ts'
-import {toHtml} from '../../../../../src/lib/topics/bench/report/html/page.ts'
 import {renderResult} from '../../../../../src/lib/topics/bench/report/text.ts'
+import {toCsv, toHgrm} from '../../../../../src/lib/topics/bench/report-files.ts'
 import type {Run} from '../../../../../src/lib/topics/bench/result.ts'
 import {
   type ClientReport,

@@ -2,7 +2,7 @@ import {covers, hasWildcard, overlap} from '../../../message/subject.ts'
 import {type ConsumerConfig, isPush, listFilters} from '../../api/consumers.ts'
 import {ErrorCode} from '../../api/error-codes.ts'
 import {listStoredSubjects, type StreamConfig} from '../../api/streams.ts'
-import {exceeds, hasPair, isTooShort, type Rule, type RulesByVersion} from './refusal.ts'
+import {exceeds, hasPair, isTooShort, type Rule, type RulesByVersion} from '../refusal.ts'
 
 export type ConsumerRequest = {
   config: ConsumerConfig

@@ -2,7 +2,7 @@ import {overlap} from '../../../message/subject.ts'
 import {ErrorCode} from '../../api/error-codes.ts'
 import type {StreamConfig} from '../../api/streams.ts'
 import {listOrigins} from '../../loss/origins.ts'
-import {exceeds, toRefusal} from './refusal.ts'
+import {exceeds, toRefusal} from '../refusal.ts'
 import {INVALID_STREAM} from './stream-rules.ts'
 
 /**

@@ -4,8 +4,8 @@ import {consumerInfo} from '../../api/consumers.ts'
 import {ErrorCode} from '../../api/error-codes.ts'
 import {findSequence} from '../../read/find-sequence.ts'
 import {parseMicroseconds} from '../../read/position.ts'
+import {toRefusal} from '../refusal.ts'
 import {look} from './dry-run.ts'
-import {toRefusal} from './refusal.ts'
 
 type Reset = {stream: string; consumer: string; sequence?: Integer}
 

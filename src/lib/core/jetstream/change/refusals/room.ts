@@ -13,7 +13,7 @@ import {type AccountInfo, accountInfo, listTiers, type Usage} from '../../api/re
 import {findReservable} from '../../api/reservation.ts'
 import type {StreamConfig} from '../../api/streams.ts'
 import {listReachableStreams} from '../../api/streams.ts'
-import {exceeds, toRefusal} from './refusal.ts'
+import {exceeds, toRefusal} from '../refusal.ts'
 
 /** The bytes that a restore needs. */
 export type RestoredSize = {

@@ -5,7 +5,7 @@ import {ErrorCode} from '../../api/error-codes.ts'
 import {listStoredSubjects, type StreamConfig, type Transform} from '../../api/streams.ts'
 import {sameValue} from '../../config/fields.ts'
 import {listOrigins} from '../../loss/origins.ts'
-import {exceeds, hasPair, isTooShort, type Rule, type RulesByVersion} from './refusal.ts'
+import {exceeds, hasPair, isTooShort, type Rule, type RulesByVersion} from '../refusal.ts'
 
 export const INVALID_STREAM = ErrorCode.StreamInvalidConfig
 

@@ -3,8 +3,8 @@ import type {JetStreamApi} from '../../api/api.ts'
 import {ErrorCode} from '../../api/error-codes.ts'
 import {accountInfo} from '../../api/requirements.ts'
 import type {StreamConfig, StreamInfo} from '../../api/streams.ts'
+import {toRefusal} from '../refusal.ts'
 import {look} from './dry-run.ts'
-import {toRefusal} from './refusal.ts'
 
 /**
  * For a dry run that would publish to a stream.

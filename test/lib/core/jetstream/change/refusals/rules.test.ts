@@ -5,12 +5,12 @@ import {
   type StreamConfig,
   streamNames,
 } from '../../../../../../src/lib/core/jetstream/api/streams.ts'
+import type {Rule} from '../../../../../../src/lib/core/jetstream/change/refusal.ts'
 import {
   CONSUMER_RULES,
   OLD_CONSUMER_RULES,
 } from '../../../../../../src/lib/core/jetstream/change/refusals/consumer-rules.ts'
 import {DryRun} from '../../../../../../src/lib/core/jetstream/change/refusals/dry-run.ts'
-import type {Rule} from '../../../../../../src/lib/core/jetstream/change/refusals/refusal.ts'
 import {STREAM_RULES} from '../../../../../../src/lib/core/jetstream/change/refusals/stream-rules.ts'
 import {type Client, connectTo} from '../../../../../support/servers/client.ts'
 import {connectAsCommand} from '../../../../../support/servers/connection.ts'

@@ -11,7 +11,7 @@ import {KV, OBJECT, toStreamName} from '../../../core/jetstream/bucket/kind.ts'
 import type {Routes} from '../../../core/jetstream/loss/routes.ts'
 import {counted} from '../../../core/output/human.ts'
 import {type BenchmarkPlan, kinds} from '../kinds/index.ts'
-import {findFixedSetting, isCreatedByBenchmark, isOwnStream} from './own-stream.ts'
+import {findFixedSetting, isCreatedByBenchmark, isOwnStream} from '../setup/own-stream.ts'
 
 /** Maximum time to look up streams. It is short, because JetStream may not respond at all. */
 const MAX_WAIT_MS = 500

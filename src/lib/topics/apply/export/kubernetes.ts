@@ -6,15 +6,21 @@ import {KV, OBJECT, toBucketName} from '../../../core/jetstream/bucket/kind.ts'
 import {type FieldKind, type Fields, isZero} from '../../../core/jetstream/config/fields.ts'
 import {newStream} from '../../../core/jetstream/config/stream-fields.ts'
 import {type Asset, formatAssetTitle} from '../config/defaults.ts'
-import {essential} from '../export/essential.ts'
-import {findFileSection, shortOrigin} from '../export/export.ts'
-import {type FindProtection, keepProtection} from '../export/export-replaced.ts'
-import {readRendered, renderYaml} from '../export/render-yaml.ts'
-import type {StoredAsset} from '../export/stored.ts'
+import {
+  PROTECTION,
+  RESOURCES,
+  type Resource,
+  type ResourceKind,
+  VERSION,
+} from '../read/kubernetes-fields.ts'
 import {CONNECTION_FIELDS} from '../read/targets.ts'
 import {writeProtection} from '../read/values.ts'
-import {PROTECTION, RESOURCES, type Resource, type ResourceKind, VERSION} from './fields.ts'
+import {essential} from './essential.ts'
+import {findFileSection, shortOrigin} from './export.ts'
+import {type FindProtection, keepProtection} from './export-replaced.ts'
+import {readRendered, renderYaml} from './render-yaml.ts'
 import {resourceNames} from './resource-names.ts'
+import type {StoredAsset} from './stored.ts'
 
 /** A resource for the JetStream controller. */
 export type Manifest = {apiVersion: string; kind: string; metadata: {name: string}; spec: Json}

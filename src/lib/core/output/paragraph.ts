@@ -1,4 +1,4 @@
-import {pass, perScreen, type Span, type Text} from '../sanitize.ts'
+import {pass, perScreen, type Span, type Text} from './sanitize.ts'
 
 /**
  * On a terminal, breaks a line between words; further lines are indented. Long words, such as paths,

@@ -1,6 +1,4 @@
-import {largest, smallest} from '../../../../core/base/integers.ts'
-import type {RateStep, Run} from '../../result.ts'
-import type {LatencyStats} from '../../tally.ts'
+import {largest, smallest} from '../../../core/base/integers.ts'
 import {
   createPercentileReader,
   formatLatency,
@@ -8,7 +6,9 @@ import {
   medianRun,
   rate,
   tick,
-} from '../figures.ts'
+} from '../report/figures.ts'
+import type {RateStep, Run} from '../result.ts'
+import type {LatencyStats} from '../tally.ts'
 import {
   type Chart,
   type ChartAxis,

@@ -3,14 +3,14 @@ import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
 import type {Json} from '../../../../../src/lib/core/base/json.ts'
 import {configure} from '../../../../../src/lib/topics/apply/config/configure.ts'
-import type {StoredAsset} from '../../../../../src/lib/topics/apply/export/stored.ts'
-import {resourceNames} from '../../../../../src/lib/topics/apply/kubernetes/resource-names.ts'
 import {
   hasOnlyManifests,
   manifestNames,
   manifestsToYaml,
   toManifests,
-} from '../../../../../src/lib/topics/apply/kubernetes/write.ts'
+} from '../../../../../src/lib/topics/apply/export/kubernetes.ts'
+import {resourceNames} from '../../../../../src/lib/topics/apply/export/resource-names.ts'
+import type {StoredAsset} from '../../../../../src/lib/topics/apply/export/stored.ts'
 import {readManifests} from '../../../../../src/lib/topics/apply/read/read.ts'
 import {CONTROLLER_FIELDS} from '../../../../support/fixtures/controller.ts'
 import {temporaryFolder} from '../../../../support/lifetime.ts'

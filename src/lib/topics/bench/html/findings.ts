@@ -1,7 +1,7 @@
-import {counted, number} from '../../../../core/output/human.ts'
-import type {BenchmarkResult} from '../../result.ts'
-import {describeLimit} from '../../search/render.ts'
-import {FAILURES, formatAmount, summarizeFigure} from '../figures.ts'
+import {counted, number} from '../../../core/output/human.ts'
+import {FAILURES, formatAmount, summarizeFigure} from '../report/figures.ts'
+import {describeLimit} from '../report/search.ts'
+import type {BenchmarkResult} from '../result.ts'
 import type {Shown} from './charts.ts'
 import {html, type Markup} from './markup.ts'
 

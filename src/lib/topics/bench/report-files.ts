@@ -1,19 +1,19 @@
 import {accessSync, constants, lstatSync, realpathSync, statSync} from 'node:fs'
 import {basename, dirname, join, resolve} from 'node:path'
-import {CliError, UsageError} from '../../../core/base/errors.ts'
-import {quote} from '../../../core/base/text.ts'
+import {CliError, UsageError} from '../../core/base/errors.ts'
+import {quote} from '../../core/base/text.ts'
 import {
   followLink,
   replaceFile,
   statIfExists,
   streamAt,
   watchReplacement,
-} from '../../../core/os/files.ts'
-import {renderCsv} from '../../../core/output/layout/csv.ts'
-import type {ClientRole} from '../plan.ts'
-import type {BenchmarkResult, Run} from '../result.ts'
-import {decodeHistogram, type LatencyStats, mergeLatencies, type Totals} from '../tally.ts'
-import {isUnmeasured, type LabelledResult, NOT_MEASURED} from './figures.ts'
+} from '../../core/os/files.ts'
+import {renderCsv} from '../../core/output/layout/csv.ts'
+import type {ClientRole} from './plan.ts'
+import {isUnmeasured, type LabelledResult, NOT_MEASURED} from './report/figures.ts'
+import type {BenchmarkResult, Run} from './result.ts'
+import {decodeHistogram, type LatencyStats, mergeLatencies, type Totals} from './tally.ts'
 
 type Report = {
   title: string

@@ -4,15 +4,9 @@ import {type StreamInfo, streamInfo} from '../../../core/jetstream/api/streams.t
 import {readSlice} from '../../../core/jetstream/read/reader.ts'
 import {serverClock} from '../../../core/output/human.ts'
 import type {Receiver} from '../../../core/wire/receiver.ts'
+import type {StoredMessages} from '../delivery/records.ts'
+import {SubscriberRecorder} from '../delivery/records.ts'
 import {isStamp, readIndex, readPublisher} from '../workload/messages.ts'
-import {type SubscriberRecord, SubscriberRecorder} from './records.ts'
-
-/** The messages of a run that its stream has at the end. */
-export type StoredMessages = {
-  record: SubscriberRecord
-  /** Whether a limit of the stream may have removed the oldest ones. */
-  isTrimmed: boolean
-}
 
 type Search = {
   stream: string

@@ -1,8 +1,6 @@
-import {toJson} from '../../../../core/base/json.ts'
-import {bytes, counted, number} from '../../../../core/output/human.ts'
-import {planFacts} from '../../plan.ts'
-import type {BenchmarkResult, Environment, Run} from '../../result.ts'
-import type {Totals} from '../../tally.ts'
+import {toJson} from '../../../core/base/json.ts'
+import {bytes, counted, number} from '../../../core/output/human.ts'
+import {planFacts} from '../plan.ts'
 import {
   createPercentileReader,
   FAILURES,
@@ -16,8 +14,10 @@ import {
   rate,
   selectColumns,
   summarizeFigure,
-} from '../figures.ts'
-import {listGroups} from '../text.ts'
+} from '../report/figures.ts'
+import {listGroups} from '../report/text.ts'
+import type {BenchmarkResult, Environment, Run} from '../result.ts'
+import type {Totals} from '../tally.ts'
 import {describeOutcome, type Shown} from './charts.ts'
 import {html, type Markup} from './markup.ts'
 

@@ -1,5 +1,5 @@
-import {type Behaviour, serverHas} from '../../../base/server-versions.ts'
-import {ApiError} from '../../api/api.ts'
+import {type Behaviour, serverHas} from '../../base/server-versions.ts'
+import {ApiError} from '../api/api.ts'
 
 /** The code and the description with which servers refuse a request, if it breaks the rule. */
 export type Rule<T> = [errCode: number, description: string, isBroken: (request: T) => unknown]

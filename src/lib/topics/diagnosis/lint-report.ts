@@ -1,26 +1,24 @@
-import {CliError} from '../../../core/base/errors.ts'
-import {getServerInfo} from '../../../core/connection/settings/servers.ts'
-import {ApiError, type JetStreamApi} from '../../../core/jetstream/api/api.ts'
-import {ErrorCode} from '../../../core/jetstream/api/error-codes.ts'
-import {accountInfo, jetstreamVersion} from '../../../core/jetstream/api/requirements.ts'
-import {listDeadLetterStreams} from '../../../core/jetstream/health/dead-letter-streams.ts'
-import {limitReports, unrecorded} from '../../../core/jetstream/health/dead-letters.ts'
-import {inTime} from '../../../core/jetstream/hints/failure.ts'
-import {counted} from '../../../core/output/human.ts'
+import {CliError} from '../../core/base/errors.ts'
+import {getServerInfo} from '../../core/connection/settings/servers.ts'
+import {ApiError, type JetStreamApi} from '../../core/jetstream/api/api.ts'
+import {ErrorCode} from '../../core/jetstream/api/error-codes.ts'
+import {accountInfo, jetstreamVersion} from '../../core/jetstream/api/requirements.ts'
+import {listDeadLetterStreams} from '../../core/jetstream/health/dead-letter-streams.ts'
+import {limitReports, unrecorded} from '../../core/jetstream/health/dead-letters.ts'
+import {inTime} from '../../core/jetstream/hints/failure.ts'
+import {counted} from '../../core/output/human.ts'
 import {
   type Finding,
   renderFindings,
   type Severity,
   type Violation,
   worstFirst,
-} from '../../../core/output/layout/findings.ts'
-import type {Text} from '../../../core/output/sanitize.ts'
-import {collectAnswers, describeFaults, type Servers} from '../../../core/system-api/servers.ts'
-import {accountWarnings} from '../../account/info.ts'
-import {openMonitoring} from '../rules.ts'
-import {readVariables} from '../servers.ts'
-import {advise, hasAdviser} from './advice/advise.ts'
-import {mergeReplicaProblems} from './replicas.ts'
+} from '../../core/output/layout/findings.ts'
+import type {Text} from '../../core/output/sanitize.ts'
+import {collectAnswers, describeFaults, type Servers} from '../../core/system-api/servers.ts'
+import {accountWarnings} from '../account/info.ts'
+import {advise, hasAdviser} from './lint/advice/advise.ts'
+import {mergeReplicaProblems} from './lint/replicas.ts'
 import {
   ACCOUNT_RULES,
   type AccountRule,
@@ -30,9 +28,11 @@ import {
   type RuleName,
   SERVER_RULES,
   type StreamRule,
-} from './rules.ts'
-import {formatFix, type LintSetup, type LintViolation} from './setup.ts'
-import {inspectStreams} from './streams.ts'
+} from './lint/rules.ts'
+import {formatFix, type LintSetup, type LintViolation} from './lint/setup.ts'
+import {inspectStreams} from './lint/streams.ts'
+import {openMonitoring} from './rules.ts'
+import {readVariables} from './servers.ts'
 
 const ALL_RULES = {...RULES, ...ACCOUNT_RULES}
 const ALL = {...ALL_RULES, ...SERVER_RULES}

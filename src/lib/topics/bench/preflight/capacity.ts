@@ -5,11 +5,11 @@ import {storedSize} from '../../../core/jetstream/loss/publication.ts'
 import {encodeHeaders, parseHeaders} from '../../../core/message/headers.ts'
 import {bytes} from '../../../core/output/human.ts'
 import {type BenchmarkPlan, kinds} from '../kinds/index.ts'
-import {GIB} from '../kinds/settings.ts'
+import {GIB} from '../plan.ts'
 import type {Run} from '../result.ts'
+import {isCreatedByBenchmark, isOwnStream} from '../setup/own-stream.ts'
 import {subjectDigits} from '../subjects.ts'
 import type {SetupContext} from '../workload/workload.ts'
-import {isCreatedByBenchmark, isOwnStream} from './own-stream.ts'
 
 const MIB = 1024 ** 2
 /** The header of --dedup. */

@@ -1,16 +1,16 @@
 import {mkdirSync, readdirSync, readFileSync, statSync, symlinkSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
-import {labelled} from '../../../../../src/lib/topics/bench/report/figures.ts'
-import {openReports, toCsv, toHgrm} from '../../../../../src/lib/topics/bench/report/files.ts'
+import {labelled} from '../../../../src/lib/topics/bench/report/figures.ts'
+import {openReports, toCsv, toHgrm} from '../../../../src/lib/topics/bench/report-files.ts'
 import {
   createLatency,
   createResult,
   createRun,
   tail,
   totals,
-} from '../../../../support/fixtures/bench-results.ts'
-import {temporaryFolder} from '../../../../support/lifetime.ts'
+} from '../../../support/fixtures/bench-results.ts'
+import {temporaryFolder} from '../../../support/lifetime.ts'
 
 const cellsOf = (csv: string) =>
   csv

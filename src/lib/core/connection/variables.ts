@@ -1,9 +1,9 @@
-import {goDuration} from '../../output/human.ts'
-import {requestUrl, type Server} from '../../wire/server.ts'
-import {keepContext, type SavedContext} from '../context-store/store.ts'
-import {chooseLogin, chooseLoginMethod} from '../login/auth.ts'
-import {withSecrets} from '../login/embed.ts'
-import {type Settings, textSettings} from './settings.ts'
+import {goDuration} from '../output/human.ts'
+import {requestUrl, type Server} from '../wire/server.ts'
+import {keepContext, type SavedContext} from './context-store/store.ts'
+import {chooseLogin, chooseLoginMethod} from './login/auth.ts'
+import {withSecrets} from './login/embed.ts'
+import {type Settings, textSettings} from './settings/settings.ts'
 
 export type Variables = {[name: string]: string | undefined}
 

@@ -1,18 +1,18 @@
-import {MASK, maskUrls} from '../../base/secrets.ts'
-import {bytes, duration, goDuration} from '../../output/human.ts'
-import type {Row, Section} from '../../output/layout/record.ts'
-import {formatUrl} from '../../wire/server.ts'
-import {chooseLogin} from '../login/auth.ts'
-import {LOCATIONS, shownLocation} from '../login/location.ts'
-import type {Probe, ProbeStep} from '../probe.ts'
-import {formatMaskedUrl} from './servers.ts'
+import {MASK, maskUrls} from '../base/secrets.ts'
+import {bytes, duration, goDuration} from '../output/human.ts'
+import type {Row, Section} from '../output/layout/record.ts'
+import {formatUrl} from '../wire/server.ts'
+import {chooseLogin} from './login/auth.ts'
+import {LOCATIONS, shownLocation} from './login/location.ts'
+import type {Probe, ProbeStep} from './probe.ts'
+import {formatMaskedUrl} from './settings/servers.ts'
 import {
   describeSource,
   type Setting,
   type SettingName,
   type SettingSource,
   type Settings,
-} from './settings.ts'
+} from './settings/settings.ts'
 
 /** A setting without secrets; `value` and `source` are null if it is not set. */
 export type ShownSetting = {

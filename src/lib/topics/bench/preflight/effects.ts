@@ -14,7 +14,7 @@ import {counted} from '../../../core/output/human.ts'
 import {metaSubjects} from '../../object/meta.ts'
 import type {BenchmarkPlan} from '../kinds/index.ts'
 import {OWN_CONSUMER} from '../plan.ts'
-import {isOwnStream} from './own-stream.ts'
+import {isOwnStream} from '../setup/own-stream.ts'
 
 /** Bytes of the headers that a benchmark adds, such as the ID of a message or batch. */
 const OWN_HEADER_BYTES = 128

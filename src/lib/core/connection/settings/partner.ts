@@ -1,6 +1,6 @@
 import {formatAddress, type Server} from '../../wire/server.ts'
-import {resolveSettings, type Settings} from '../settings/settings.ts'
-import {contextNames, findContext} from './store.ts'
+import {contextNames, findContext} from '../context-store/store.ts'
+import {resolveSettings, type Settings} from './settings.ts'
 
 // `server run --context NAME` and `auth init NAME` save two contexts for the same servers: NAME,
 // and NAME-sys with a user of the system account.

@@ -2,16 +2,16 @@ import type {Json} from '../../../core/base/json.ts'
 import type {YamlEntry, YamlValue} from '../../../core/documents/yaml.ts'
 import {CONSUMER_FIELDS} from '../../../core/jetstream/config/consumer-fields.ts'
 import {bucketFields} from '../config/configure.ts'
-import type {Keys} from '../read/keys.ts'
-import {CONNECTION_FIELDS, type FileTarget, readTarget} from '../read/targets.ts'
+import type {Keys} from './keys.ts'
+import {API_GROUP, PROTECTION, RESOURCES, type Resource} from './kubernetes-fields.ts'
+import {CONNECTION_FIELDS, type FileTarget, readTarget} from './targets.ts'
 import {
   type FileSource,
   type Protection,
   readConfigFields,
   readProtection,
   readTextValue,
-} from '../read/values.ts'
-import {API_GROUP, PROTECTION, RESOURCES, type Resource} from './fields.ts'
+} from './values.ts'
 
 /** Resources of the controller that configure nothing on a server. */
 const OTHERS = ['Account', 'StreamTemplate']

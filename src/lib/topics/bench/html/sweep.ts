@@ -1,6 +1,6 @@
-import {largest} from '../../../../core/base/integers.ts'
-import {compareRates} from '../../compare/compare.ts'
-import {formatCell, summarizeFigure} from '../figures.ts'
+import {largest} from '../../../core/base/integers.ts'
+import {compareRates} from '../compare/compare.ts'
+import {formatCell, summarizeFigure} from '../report/figures.ts'
 import {
   getRateFigure,
   listFields,
@@ -9,7 +9,7 @@ import {
   listSweeps,
   type Sweep,
   toSweepTable,
-} from '../sweep.ts'
+} from '../report/sweep.ts'
 import {COLORS} from './chart.ts'
 import type {Shown} from './charts.ts'
 import {html, type Markup} from './markup.ts'

@@ -6,12 +6,12 @@ import {DryRun, look} from '../../../core/jetstream/change/refusals/dry-run.ts'
 import {checkDeletable} from '../../../core/jetstream/loss/remove.ts'
 import {counted} from '../../../core/output/human.ts'
 import {type BenchmarkPlan, kinds} from '../kinds/index.ts'
-import {checkBenchBucket} from './buckets.ts'
-import type {SetupCheck} from './check-context.ts'
+import {checkBenchBucket} from '../setup/buckets.ts'
+import type {SetupCheck} from '../setup/check-context.ts'
+import {checkPublishing} from '../setup/publish.ts'
+import {checkSubscribable} from '../setup/pubsub.ts'
+import {checkReading} from '../setup/read.ts'
 import {findStreamName} from './loss.ts'
-import {checkPublishing} from './publish.ts'
-import {checkSubscribable} from './pubsub.ts'
-import {checkReading} from './read.ts'
 
 /**
  * For a dry run: finds out whether benchmarks could start. Only the first one on a stream is
