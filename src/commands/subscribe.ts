@@ -58,8 +58,8 @@ ${COMMAND_HELP}`
   async run() {
     const {args, flags} = await this.parse(Subscribe)
     const {subjects = []} = args
-    // The Go client prints nothing beside these records, and scripts merge stderr into them.
-    const isQuiet = flags.dump === '-' && followsGoClient()
+    // Except for a stream, the Go client prints only these records, and scripts merge stderr into them.
+    const isQuiet = flags.dump === '-' && followsGoClient() && !readsStream(flags)
     const host = this.createHost(isQuiet ? () => {} : this.notice)
     checkRequest(subjects, flags)
     warnOfUnlikelySubjects([...subjects, ...listIgnoredSubjects(flags)], this.warn)

@@ -63,7 +63,7 @@ const GROUPS = {
 /** The commands that -h describes, for topics that have too many for one screen. */
 const COMMON_COMMANDS: Record<string, string[]> = {
   stream: ['add', 'ls', 'info', 'edit', 'view', 'cat', 'get', 'report', 'purge', 'rm'],
-  consumer: ['add', 'ls', 'info', 'edit', 'next', 'sub', 'report', 'pause', 'resume', 'rm'],
+  consumer: ['add', 'ls', 'info', 'edit', 'next', 'watch', 'report', 'pause', 'resume', 'rm'],
   server: ['run', 'exec', 'list', 'info', 'ping', 'doctor', 'report', 'check', 'watch'],
 }
 

@@ -45,8 +45,10 @@ export function suggest(
   const guide = isHelp && Object.keys(guides).find((name) => name.startsWith(word))
   if (guide) return `did you mean: nats help ${guide}?`
 
-  const advice = COMMAND_ADVICE.get(`${words(id)} ${word}`.trim())
-  if (advice) return advice
+  const known = COMMAND_ADVICE.find(
+    (row) => row.topic === id && row.words.split(' ').includes(word),
+  )
+  if (known) return known.advice
 
   const commands = id ? suggestInTopic(error, root) : suggestFirstWords(error, root)
   if (commands.length > 0) return `did you mean: nats ${commands.join(' or nats ')}?`

@@ -66,3 +66,10 @@ test('the static run of a class returns its result or throws, and leaves nothing
     code: 0,
   })
 })
+
+test('a second class loads after the first has written to a pipe', async () => {
+  const bin = writeProgram(`
+    const run = (name, ...words) => require('./dist/commands/kv/' + name + '.cjs').default.run(words)
+    run('get', 'CONFIG', 'theme', '--raw').then(() => run('ls', '--names'))`)
+  expect(await nats('', {bin})).toMatchObject({stdout: 'darkCONFIG\n', code: 0})
+})

@@ -53,6 +53,7 @@ export default class ConsumerCopy extends NatsCommand {
     }),
   )
   static override takesPrintedValues = true
+  static override keepsSettings = true
   static override contradictions = [contradictions]
   static override goClient: GoClient = {times: ['deliver', 'pause']}
 

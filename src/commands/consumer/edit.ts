@@ -51,6 +51,7 @@ export default class ConsumerEdit extends NatsCommand {
     }),
   )
   static override takesPrintedValues = true
+  static override keepsSettings = true
   static override contradictions = [contradictions, {interactive: ['config']}]
 
   async run(): Promise<ConsumerInfo | EditPreview> {

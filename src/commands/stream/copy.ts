@@ -40,6 +40,7 @@ To copy a stream with its messages to another server, run \`nats backup stream S
     withGroups(streamGroups, {all, ...newStreamFlags, ...lossFlags}),
   )
   static override takesPrintedValues = true
+  static override keepsSettings = true
   static override contradictions = [contradictions]
 
   async run() {

@@ -60,6 +60,7 @@ export default class StreamEdit extends NatsCommand {
     }),
   )
   static override takesPrintedValues = true
+  static override keepsSettings = true
   static override contradictions = [contradictions, {interactive: ['config']}]
 
   async run(): Promise<StreamInfo | EditPreview> {

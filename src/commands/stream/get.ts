@@ -14,6 +14,7 @@ import {all, askSequence, pickStream} from '../../lib/core/jetstream/api/pick.ts
 import {getMessage} from '../../lib/core/jetstream/read/get.ts'
 import {toMessage, withMessage} from '../../lib/core/jetstream/read/stored-message.ts'
 import {Translation} from '../../lib/core/message/program.ts'
+import {shouldAsk} from '../../lib/core/output/prompt/questions.ts'
 import {renderItem} from '../../lib/topics/stream/messages.ts'
 
 export default class StreamGet extends NatsCommand {
@@ -56,7 +57,8 @@ export default class StreamGet extends NatsCommand {
       'stored',
     )
     const api = await this.jetstream()
-    const stream = await pickStream(api, args.stream, {all: flags.all})
+    const willAsk = args.id === undefined && subject === undefined && shouldAsk('required')
+    const stream = await pickStream(api, args.stream, {all: flags.all, mustExist: willAsk})
 
     const query =
       subject !== undefined

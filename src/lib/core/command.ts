@@ -112,6 +112,9 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
   /** Whether its flags take values as `info` and --json print them: `unlimited`, `1,000`. */
   static takesPrintedValues = false
 
+  /** Whether it starts from an existing stream or consumer, and keeps the settings without a flag. */
+  static keepsSettings = false
+
   protected static program?: RunningProgram
 
   /** Read-only contexts refuse to connect, unless this is `reads`. */

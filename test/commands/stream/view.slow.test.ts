@@ -81,3 +81,8 @@ test('get asks for the sequence in a terminal', async () => {
   running.write('1\r')
   expect((await running.done).stdout).toContain('hello 1')
 })
+
+test('get does not ask for the sequence in a stream that does not exist', async () => {
+  const {stdout, code} = await nats.inTerminal('stream get NOPE').done
+  expect({stdout, code}).toEqual({stdout: expect.stringContaining('stream not found'), code: 3})
+})

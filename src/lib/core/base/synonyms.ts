@@ -216,7 +216,7 @@ export const FLAG_ADVICE: {commands: RegExp; words: string; advice: string}[] = 
 /** Synonyms of commands. A row applies only to topics that have that command. */
 export const COMMAND_SYNONYMS: Synonyms = {
   select: 'use switch set activate use-context',
-  put: 'set write upload cp copy store',
+  put: 'set write upload store',
   add: 'create new make mk mb init',
   ls: 'list keys scan names buckets get-contexts',
   list: 'ls discover',
@@ -288,17 +288,37 @@ export const HINT_ONLY = {
 }
 
 /** Advice for commands of other programs that are in another topic here, or do not exist. */
-export const COMMAND_ADVICE = new Map([
-  ['account ls', 'use `nats server report accounts`, or `nats auth account ls` for your own store'],
-  ['server logs', '`nats events` shows what happens on the servers'],
-  ['server stop', 'press Ctrl+C where `nats server run` is running'],
-  ['stream mirror', 'use: nats stream add NAME --mirror STREAM'],
-  [
-    'stream rename',
-    'a name cannot be changed; `nats stream add NEW --source OLD` copies the messages',
-  ],
-  ['unsubscribe', 'press Ctrl+C where `nats subscribe` is running'],
-])
+export const COMMAND_ADVICE: {topic: string; words: string; advice: string}[] = [
+  {
+    topic: 'account',
+    words: 'ls',
+    advice: 'use `nats server report accounts`, or `nats auth account ls` for your own store',
+  },
+  {
+    topic: 'consumer',
+    words: 'peek cat messages',
+    advice: 'to read without consuming: nats stream cat STREAM --consumer CONSUMER',
+  },
+  {
+    topic: 'kv',
+    words: 'copy cp clone',
+    advice: 'after `nats kv add NEW`, use: nats kv export OLD | nats kv import NEW',
+  },
+  {
+    topic: 'object',
+    words: 'copy cp',
+    advice: '`nats object put` uploads a file, `get` downloads one, and `sync` copies folders',
+  },
+  {topic: 'server', words: 'logs', advice: '`nats events` shows what happens on the servers'},
+  {topic: 'server', words: 'stop', advice: 'press Ctrl+C where `nats server run` is running'},
+  {topic: 'stream', words: 'mirror', advice: 'use: nats stream add NAME --mirror STREAM'},
+  {
+    topic: 'stream',
+    words: 'rename',
+    advice: 'a name cannot be changed; `nats stream add NEW --source OLD` copies the messages',
+  },
+  {topic: '', words: 'unsubscribe', advice: 'press Ctrl+C where `nats subscribe` is running'},
+]
 
 const SHORT_FORMS = new Map([
   ['maximum', 'max'],

@@ -25,6 +25,7 @@ type Declaration = Omit<Syntax, 'flags' | 'args'> & {
   args?: Interfaces.ArgInput
   strict?: boolean
   takesPrintedValues?: boolean
+  keepsSettings?: boolean
 }
 
 export type ParsedLine = Interfaces.ParserOutput & {
@@ -47,7 +48,8 @@ export async function parseWords(
 ): Promise<ParsedLine> {
   const flags = {...command.baseFlags, ...command.flags}
   const table = flagTableWithAliases(flags)
-  let tokens = [...readTokens(words, table)].filter((token) => !isHelpOff(token))
+  const typed = [...readTokens(words, table)].filter((token) => !isHelpOff(token))
+  let tokens = typed
   const warnings: string[] = []
 
   try {
@@ -59,6 +61,10 @@ export async function parseWords(
 
     warnings.push(...tokens.flatMap((token) => checkValue(token, flags) ?? []))
     const parsed = {...(await parseValues(tokens, command, flags)), tokens, warnings}
+    if (command.keepsSettings) {
+      const {dropGoDefaults} = await import('./go-defaults.ts')
+      dropGoDefaults(typed, parsed.flags, (text) => warnings.push(text))
+    }
     if (!tokens.some(mayBeAltered)) return parsed
 
     const {addAlterations} = await import('./altered-words.ts')

@@ -101,8 +101,8 @@ function suggestSynonym(name: string, command: Syntax, flags: string[]): string 
 }
 
 /**
- * Corrects a typing error, or finds the flags with further words at their end, or with fewer words:
- * `--max-age` for `--max`, and `--sort` for `--sort-by`.
+ * Corrects a typing error, or finds the flags with more or fewer words: `--max-age` for `--max` and
+ * for `--age`, and `--sort` for `--sort-by`.
  */
 function suggestSpelling(name: string, own: string[], all: string[]): string | undefined {
   // --no-force must not lead to --force.
@@ -116,8 +116,11 @@ function suggestSpelling(name: string, own: string[], all: string[]): string | u
 
   const beginsWith = (long: string, short: string) =>
     splitName(short).every((word, at) => splitName(long)[at] === word)
+  const ending = `-${splitName(name).join('-')}`
+  const endsWithName = (flag: string) => splitName(flag).join('-').endsWith(ending)
   return (
     offer(own.filter((flag) => isCandidate(flag) && beginsWith(flag, name))) ??
+    offer(own.filter((flag) => isCandidate(flag) && endsWithName(flag))) ??
     offer(all.filter((flag) => isCandidate(flag) && beginsWith(name, flag)))
   )
 }

@@ -74,7 +74,7 @@ export const editableFlags = {
   'max-pull-batch': orDefault({summary: 'Maximum number of messages of one pull request'}),
   'max-pull-expire': nanoseconds({summary: 'Maximum wait of one pull request'}),
   'max-pull-bytes': sizeLimit(0)({summary: 'Maximum size of the messages of one pull request'}),
-  sample: percent({summary: 'Percentage of acknowledgements to publish metrics for; -1 for none'}),
+  sample: percent({summary: 'Percentage of acknowledgements to publish metrics for; 0 for none'}),
   target: textFlag('SUBJECT', 'Deliver subject, which makes it a push consumer'),
   wait: durationLimit({
     summary: 'Ack wait: redeliver messages not acknowledged within this time',
