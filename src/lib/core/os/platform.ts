@@ -1,4 +1,4 @@
-import {constants, openSync, renameSync} from 'node:fs'
+import {constants, openSync, readlinkSync, renameSync} from 'node:fs'
 import {isAbsolute, join} from 'node:path'
 import {CliError} from '../base/errors.ts'
 
@@ -202,4 +202,16 @@ export function reopenPipe(fd: number): number | undefined {
   } catch {
     return undefined
   }
+}
+
+let zoneFile: string | undefined
+
+/** Whether local time is known to be UTC, as on most servers and in containers. */
+export function isSystemInUtc(): boolean {
+  try {
+    zoneFile ??= isWindows ? '' : readlinkSync('/etc/localtime')
+  } catch {
+    zoneFile = ''
+  }
+  return /(^|\/)UTC$/.test(process.env.TZ ?? zoneFile)
 }

@@ -1,14 +1,24 @@
+import {isSystemInUtc} from '../os/platform.ts'
+
 const BYTE_UNITS = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB', 'EiB']
 
 const two = (value: number) => String(value).padStart(2, '0')
 
+/** A date whose UTC fields have the local time. Loading a time zone takes 2 ms, so UTC skips that. */
+const toLocal = (date: Date): Date =>
+  isSystemInUtc() ? date : new Date(date.getTime() - 60_000 * date.getTimezoneOffset())
+
 /** Local time of day: `HH:MM:SS`. */
-export const clock = (date = new Date()): string =>
-  `${two(date.getHours())}:${two(date.getMinutes())}:${two(date.getSeconds())}`
+export function clock(date = new Date()): string {
+  const local = toLocal(date)
+  return `${two(local.getUTCHours())}:${two(local.getUTCMinutes())}:${two(local.getUTCSeconds())}`
+}
 
 /** Local date and time: `2026-11-21 21:13:05`. */
-export const dateTime = (date: Date): string =>
-  `${date.getFullYear()}-${two(date.getMonth() + 1)}-${two(date.getDate())} ${clock(date)}`
+export function dateTime(date: Date): string {
+  const local = toLocal(date)
+  return `${local.getUTCFullYear()}-${two(local.getUTCMonth() + 1)}-${two(local.getUTCDate())} ${clock(date)}`
+}
 
 /** For file names: `20261121-211305`. */
 export const fileTime = (date: Date): string =>

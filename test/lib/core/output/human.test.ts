@@ -1,4 +1,4 @@
-import {expect, test} from 'vitest'
+import {expect, onTestFinished, test, vi} from 'vitest'
 import {
   bytes,
   clock,
@@ -83,4 +83,15 @@ test('shortList shows 40 items, and the number of the others', () => {
   const items = Array.from({length: 1041}, (_, i) => `w${i}`)
   expect(shortList(items)).toEqual([...items.slice(0, 40), 'and 1,001 more'])
   expect(shortList(items.slice(0, 40))).toEqual(items.slice(0, 40))
+})
+
+test.each([
+  ['UTC', '2026-07-01 23:30:05'],
+  ['Etc/UTC', '2026-07-01 23:30:05'],
+  ['Europe/Berlin', '2026-07-02 01:30:05'],
+  ['America/St_Johns', '2026-07-01 21:00:05'],
+])('times are local in %s', (zone, text) => {
+  vi.stubEnv('TZ', zone)
+  onTestFinished(() => void vi.unstubAllEnvs())
+  expect(dateTime(new Date('2026-07-01T23:30:05Z'))).toBe(text)
 })
