@@ -157,3 +157,14 @@ test.each([
   expect(stderr.includes('fell behind')).toBe(warns)
   expect(result[2].runs[0].messages).toBe(5)
 })
+
+test.each([
+  [{sleep: '1ms'}, 0],
+  [{sleep: '500ms'}, 10],
+  [{sleep: '500ms', acks: 'none'}, 10],
+])('beside a search, the assertion of workers with %o exits with %i', async (settings, code) => {
+  const {bench} = await start()
+  const search = {...PUBLISHER, 'find-rate': true, duration: '1s'}
+  const workers = {...WORKERS, ...settings, assert: 'backlog < 20'}
+  expect(await bench(['run', toPlan(search, workers), '--force'])).toMatchObject({code})
+})

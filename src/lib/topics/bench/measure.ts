@@ -8,16 +8,18 @@ export async function measure(
   schedule?: ScheduleRun,
 ): Promise<BenchmarkOutcome> {
   const run = task.plan.findRate ? (await import('./search/steps.ts')).findRate : runBench
-  const outcome = await run(task, host, schedule)
-  return task.plan.assertions ? judge(outcome) : outcome
+  return judge(await run(task, host, schedule))
 }
 
 /** Assertions decide about failed messages. Any other failure keeps its exit code. */
-async function judge({result: measured, failure}: BenchmarkOutcome): Promise<BenchmarkOutcome> {
+export async function judge(outcome: BenchmarkOutcome): Promise<BenchmarkOutcome> {
+  const {result: measured, failure} = outcome
+  if (!measured.plan.assertions) return outcome
+
   const {acceptsFailure, checkResult, describeFailed, parseAssertion} = await import(
     './compare/assertions.ts'
   )
-  const assertions = measured.plan.assertions!.map(parseAssertion)
+  const assertions = measured.plan.assertions.map(parseAssertion)
   const checked = checkResult(assertions, measured)
   const result = {...measured, assertions: checked.map(({text: _, ...finding}) => finding)}
   const failed = checked.filter(({held}) => !held).map(({text}) => text)

@@ -4,7 +4,7 @@ import {number} from '../../../core/output/human.ts'
 import {clock} from '../clock.ts'
 import type {BenchmarkObserver, BenchmarkOutcome, Host} from '../engine.ts'
 import {kinds} from '../kinds/index.ts'
-import {measure} from '../measure.ts'
+import {judge, measure} from '../measure.ts'
 import {renderStep} from '../report/search.ts'
 import type {BenchmarkResult} from '../result.ts'
 import type {PlanJob, PlanStage} from './read.ts'
@@ -47,7 +47,7 @@ function warnOfSlowWorkers(results: BenchmarkResult[]): void {
     if (backlog <= plan.clients + rate) continue
     for (const search of results.filter((result) => result.plan.findRate)) {
       search.warnings.push(
-        `The workers of ${name} fell behind: they finished ${number(Math.round(rate))} msgs/sec, and left a backlog of ${number(backlog)}`,
+        `The workers (${name}) fell behind, so this rate is too high for them. They finished ${number(Math.round(rate))} msgs/sec, and left a backlog of ${number(backlog)}`,
       )
     }
   }
@@ -63,11 +63,9 @@ function combine(failures: CliError[], result: BenchmarkResult[]): CliError | un
   return new CliError(failures.map(({message}) => message).join('\n'), {hint, exitCode, result})
 }
 
-/**
- * The reason for stopping a job when the other jobs of its stage are done, or one of them has
- * failed.
- */
+/** The reasons for stopping a job: another job of its stage has failed, or all others are done. */
 const STOPPED = new CliError('stopped with the other jobs of the stage')
+const DONE = new CliError(STOPPED.message)
 const ENDED_EARLY = 'It ended before the search of its stage, whose later steps ran without it'
 
 /** Connects the jobs of a stage one after the other, and starts their runs together. */
@@ -104,7 +102,12 @@ async function runStage(stage: PlanStage, host: Host): Promise<Partial<Benchmark
       )
 
       const isStopped = result.runs.at(-1)?.interrupted && !host.signal.aborted
-      if (isStopped) return {result: {...(isEndless(job) ? completed(result) : result), name}}
+      if (isStopped) {
+        const stopped = {result: {...(isEndless(job) ? completed(result) : result), name}}
+        if (signal.reason !== DONE) return stopped
+        const judged = await judge(stopped)
+        return {...judged, failure: judged.failure && named(name, judged.failure)}
+      }
 
       if (result.incomplete) stop.abort(STOPPED)
       else if ([...searching].some((other) => other !== job)) result.warnings.push(ENDED_EARLY)
@@ -116,7 +119,7 @@ async function runStage(stage: PlanStage, host: Host): Promise<Partial<Benchmark
       leave()
       ready()
       searching.delete(job)
-      if (!isEndless(job) && --unfinished === 0) stop.abort(STOPPED)
+      if (!isEndless(job) && --unfinished === 0) stop.abort(DONE)
     }
   }
 

@@ -155,6 +155,8 @@ export async function setUpConsumer(
       : {facts: {consumer: await findConsumer(context)}}
 
   const readBacklog = async () => {
+    // Without acknowledgements, the server does not know what slow workers still have to do.
+    if (plan.sleep && setup.facts.consumer!.ack_policy === 'none') return undefined
     const info = await ifSuccessful(consumerInfo(api, stream.name, setup.facts.consumer!.name!))
     return info && Number(info.num_pending ?? 0) + Number(info.num_ack_pending ?? 0)
   }

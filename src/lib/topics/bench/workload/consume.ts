@@ -142,6 +142,8 @@ class Puller implements Workload, Receiver<void> {
 
     const held = inbox.expected + (delayed?.items.length ?? 0)
     if (held > (this.fetches ? 0 : this.batch / 2)) return
+    // The server serves requests in turn, so a slow worker with two would get twice its share.
+    if (this.batch < plan.batch && inbox.expected > 0) return
 
     const wanted = pool.take(this.batch - held, plan.clients)
     if (wanted === 0) {
