@@ -79,7 +79,7 @@ const listFalseAlarms = (record: StreamRecord, alarms: Alarm[]): string[] =>
       ({command, consumer = '', evidence}) => `false alarm of ${command}: ${consumer} ${evidence}`,
     )
 
-/** Lists the losses that the figures prove, and that a command does not report. */
+/** Lists the losses that the stream and consumer state shows, and that a command does not report. */
 const listUnreported = (record: StreamRecord, alarms: Alarm[]): string[] =>
   [...record.consumers].flatMap(([name, consumer]) => {
     if (findObstacle(record, consumer)) return []

@@ -48,7 +48,7 @@ function listGaps({info, consumers}: Sample): Gap[] {
   })
 }
 
-/** Describes the limit that has deleted a message of the consumer, if the figures prove that. */
+/** Describes the limit that has deleted a message of the consumer, if their state shows that. */
 function proveLoss(gap: Gap): string | undefined {
   if (!wantedAny(gap) || isOutdated(gap)) return undefined
   if (hasExpiredAll(gap)) return describeAge(gap.info)
