@@ -32,6 +32,6 @@ for (const line of [
 }
 
 testOnLinux('/proc', 'a reader that stalls for a while gets all output', async () => {
-  const {stdout} = await nats.shell('nats kv get K large --raw | (sleep 1; wc -c)')
+  const {stdout} = await nats.shell('nats kv get K large --raw | (sleep 1; wc -c | xargs)')
   expect(stdout).toBe('500000\n')
 })

@@ -55,8 +55,10 @@ export async function perform(
   }
 }
 
-/** How servers refuse a consumer while the new replicas of its stream have not joined yet. */
+/** How servers refuse a consumer while the replicas of its stream are changing. */
 const NOT_SCALED_YET: number[] = [
+  // A server loses its replica of the stream before that of the consumer, and still answers for it.
+  ErrorCode.StreamNotFound,
   ErrorCode.InsufficientResources,
   ErrorCode.ConsumerReplicasExceedsStream,
   ErrorCode.ConsumerReplicasShouldMatchStream,
