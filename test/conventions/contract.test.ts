@@ -274,6 +274,8 @@ describe('what users guess from similar commands', () => {
     ['stream add S --window 1', 'did you mean --dupe-window?'],
     ['consumer add S C --pending 1', 'did you mean --max-pending?'],
     ['kv add K --value-size 1', 'did you mean --max-value-size?'],
+    ['stream add S --msgs 1', 'did you mean --max-msgs?'],
+    ['sub a --time', 'did you mean --timestamp?'],
     ['streams', 'did you mean: nats stream?'],
     ['systen', 'did you mean: nats server?'],
     ['server cpu', 'did you mean: nats server report cpu?'],

@@ -5,7 +5,7 @@ import {Args, Flags, lossFlags, textFlag, withGroups} from '../../lib/core/flags
 import {namesOfGiven} from '../../lib/core/flags/usage.ts'
 import type {ConsumerConfig, ConsumerInfo} from '../../lib/core/jetstream/api/consumers.ts'
 import type {LossRecord} from '../../lib/core/jetstream/api/destructive/announcement.ts'
-import {all, pickStream, streamArg} from '../../lib/core/jetstream/api/pick.ts'
+import {all, type PickOptions, pickStream, streamArg} from '../../lib/core/jetstream/api/pick.ts'
 import {
   type ConfigFile,
   checkKnownFields,
@@ -20,6 +20,7 @@ import {CONSUMER_FIELDS} from '../../lib/core/jetstream/config/consumer-fields.t
 import {withFieldNames} from '../../lib/core/jetstream/config/field-names.ts'
 import {checkConfig} from '../../lib/core/jetstream/config/fields.ts'
 import {writeNamedFile} from '../../lib/core/os/files.ts'
+import {shouldAsk} from '../../lib/core/output/prompt/questions.ts'
 import type {Place} from '../../lib/topics/consumer/config/build.ts'
 import {addFlags, consumerGroups, contradictions} from '../../lib/topics/consumer/config/flags.ts'
 import {checkAnswers} from '../../lib/topics/consumer/config/questions.ts'
@@ -91,7 +92,9 @@ export default class ConsumerAdd extends NatsCommand {
     const isDraft = flags.validate || flags.output !== undefined
     if (!file) checkAnswers(args, flags, isDraft)
 
-    const place = isDraft ? undefined : await this.pickPlace(args.stream, flags.all)
+    const asksName = !file && !args.consumer && !flags.ephemeral && shouldAsk('required')
+    const options = {all: flags.all, mustExist: asksName}
+    const place = isDraft ? undefined : await this.pickPlace(args.stream, options)
     const built = file
       ? fromFile(file, args.consumer, flags)
       : await fromFlags(args.consumer, flags, given, place)
@@ -120,9 +123,9 @@ export default class ConsumerAdd extends NatsCommand {
     return info
   }
 
-  private async pickPlace(name: string | undefined, all: boolean): Promise<Place> {
+  private async pickPlace(name: string | undefined, options: PickOptions): Promise<Place> {
     const api = await this.jetstream()
-    return {api, stream: await pickStream(api, name, {all})}
+    return {api, stream: await pickStream(api, name, options)}
   }
 
   private writeDraft(

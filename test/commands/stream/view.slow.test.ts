@@ -82,7 +82,7 @@ test('get asks for the sequence in a terminal', async () => {
   expect((await running.done).stdout).toContain('hello 1')
 })
 
-test('get does not ask for the sequence in a stream that does not exist', async () => {
-  const {stdout, code} = await nats.inTerminal('stream get NOPE').done
+test.each(['stream get', 'consumer add'])('%s asks nothing for a missing stream', async (line) => {
+  const {stdout, code} = await nats.inTerminal(`${line} NOPE`).done
   expect({stdout, code}).toEqual({stdout: expect.stringContaining('stream not found'), code: 3})
 })

@@ -12,7 +12,7 @@ export type Synonyms = {[ours: string]: string}
 export const FLAG_SYNONYMS: Synonyms = {
   // Settings. The names of their fields need no entry.
   '--max-age': 'ttl expire expiry expiration retention-ms retention-time retention-period',
-  '--ttl': 'ex px expire expiry expiration max-age',
+  '--ttl': 'ex px expire expiry expiration max-age age',
   '--max-bytes': 'max-size size retention-bytes',
   '--max-msgs': 'maxlen max-length limit',
   '--max-msgs-per-subject': 'max-per-subject history-kept revisions',
@@ -60,6 +60,7 @@ export const FLAG_SYNONYMS: Synonyms = {
   '--subject': 't topic channel filter filter-subject',
   '--filter': 'topic subject',
   '--last-for': 'subject last',
+  '--timestamp': 'time',
   '--count': 'n c num number max max-msgs msgs batch repeat times',
   '--last': 'n tail lines',
   '--limit': 'c head max max-msgs first',

@@ -119,8 +119,8 @@ function suggestSpelling(name: string, own: string[], all: string[]): string | u
   const ending = `-${splitName(name).join('-')}`
   const endsWithName = (flag: string) => splitName(flag).join('-').endsWith(ending)
   return (
-    offer(own.filter((flag) => isCandidate(flag) && beginsWith(flag, name))) ??
     offer(own.filter((flag) => isCandidate(flag) && endsWithName(flag))) ??
+    offer(own.filter((flag) => isCandidate(flag) && beginsWith(flag, name))) ??
     offer(all.filter((flag) => isCandidate(flag) && beginsWith(name, flag)))
   )
 }
