@@ -86,11 +86,27 @@ export async function startSystem(options: SystemOptions = {}): Promise<System> 
   const url = as('sys')
   const appUrl = as('app')
   await formed(servers, url, appUrl)
-  await waitForPlacement(
-    appUrl,
-    Math.min(3, members.filter((cluster) => cluster === names[0]).length),
-  )
+  const size = members.filter((cluster) => cluster === names[0]).length
+  // About one new cluster of 2.10 in sixty never adds its last member; see server-run/cluster.ts.
+  if (Object.values(versions).includes('2.10') && !(await hasMembers(url, size))) {
+    await Promise.all(servers.map((server) => server.kill()))
+    return startSystem(options)
+  }
+
+  await waitForPlacement(appUrl, Math.min(3, size))
   return {servers, url, appUrl, nats: nats.on(() => url), app: nats.on(() => appUrl)}
+}
+
+/** Whether the meta group has this many members within 10 seconds. */
+async function hasMembers(url: string, size: number): Promise<boolean> {
+  const end = Date.now() + 10_000
+  let isComplete = false
+  await askUntil(url, '$SYS.REQ.SERVER.PING.JSZ', ({server, data}) => {
+    const {leader, replicas = []} = data?.meta_cluster ?? {}
+    isComplete = leader === server.name && replicas.length === size - 1
+    return isComplete || Date.now() > end
+  })
+  return isComplete
 }
 
 /** Waits until all servers are connected to each other, and JetStream has a leader. */
