@@ -5,6 +5,7 @@ import {readWallClock} from '../../core/base/timer.ts'
 import type {JetStreamApi} from '../../core/jetstream/api/api.ts'
 import type {ConsumerInfo} from '../../core/jetstream/api/consumers.ts'
 import type {Acknowledger} from '../../core/jetstream/consume/acknowledger.ts'
+import {localSecond} from '../../core/jetstream/read/output.ts'
 import {decodeHeaders, type Message, omittedSize} from '../../core/message/headers.ts'
 import {
   encodeRecord,
@@ -13,7 +14,7 @@ import {
   renderMessage,
   toRecord,
 } from '../../core/message/record.ts'
-import {dateTime, goDuration} from '../../core/output/human.ts'
+import {goDuration} from '../../core/output/human.ts'
 import type {OutputStream} from '../../core/output/pipe/stream.ts'
 import type {Delivered} from '../../core/wire/receiver.ts'
 import type {Frame} from '../../core/wire/scanner.ts'
@@ -181,7 +182,7 @@ export class TextWriter extends StreamWriter {
 
 function formatOrigin({subject}: Message, place: MessageOrigin & Delivered): string {
   const {stream, direct, sequence, deliveries = 1, pending} = place
-  const time = dateTime(new Date(place.time))
+  const time = localSecond(place.time)
   if (direct) {
     return `JetStream message (direct): stream: ${stream} seq ${sequence} / subject: ${subject} / time: ${time}`
   }
