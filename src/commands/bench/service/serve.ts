@@ -7,9 +7,7 @@ export default class BenchServiceServe extends KindCommand {
   static override summary = 'Run a service for request benchmarks'
   static override description =
     'Runs until interrupted, or until it has answered --msgs requests. All clients share the requests in one queue group, like the instances of a service.'
-  static override examples = examples(
-    'bench.service --size 1KiB & nats bench service request bench.service --msgs 1k; kill $!',
-  )
+  static override examples = examples('services.ping --size 1KiB --duration 10s')
   static override args = serviceServe.args
   static override commonFlags = ['clients', 'duration', 'sleep', 'size']
   static override flags = serviceServe.flags
