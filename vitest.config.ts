@@ -19,7 +19,7 @@ const WINDOWS = {
     'test/scripts/smoke.*',
   ],
   exclude: [
-    'test/lib/core/os/{files,make-folder,whole-file}.*',
+    'test/lib/core/os/{files,make-folder,pipe-queue,whole-file}.*',
     'test/lib/topics/bench/report/files.*',
     'test/lib/core/connection/context-store/store.*',
     'test/lib/topics/server-run/{find,start}.*',

@@ -19,5 +19,6 @@ runNamed('npm run bench -- NAME [ARGUMENTS]', import.meta.dirname, {
   'bench-exchange': ['bench-exchange.mjs', 'the kinds of `nats bench` that wait for each answer'],
   'bench-steady': ['bench-steady.mjs', '`nats bench` in long runs'],
   'find-rate': ['find-rate.mjs', 'how exact `nats bench --find-rate` is'],
+  pipes: ['pipes.mjs', 'output into pipes and sockets, next to another build'],
   compare: ['compare.mjs', 'this program next to another `nats`'],
 })

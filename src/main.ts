@@ -100,8 +100,7 @@ async function runLine(argv: string[], session?: Session): Promise<Ending | numb
           request.argv,
           index.globalFlags,
         )
-        const {writeError} = await loadOutput()
-        for (const note of notes) writeError(`nats: ${note}\n`)
+        for (const note of notes) await printOnStderr(`nats: ${note}\n`)
         return runLine(line)
       }
       case 'plugin': {
@@ -176,8 +175,7 @@ async function showHelp({id, kind}: Request & {id: string}, index: Index): Promi
       : await renderHelp(id, index, readBuildFile, plugins)
   if (kind !== 'incomplete') return print(text)
 
-  const {writeError} = await loadOutput()
-  writeError(text)
+  await printOnStderr(text)
   return ExitCode.Usage
 }
 
@@ -185,7 +183,7 @@ async function showHelp({id, kind}: Request & {id: string}, index: Index): Promi
 async function reportError(error: unknown): Promise<number> {
   const described = describeError(error)
   try {
-    const {OutputClosed, printError} = await loadOutput()
+    const {OutputClosed, finishOutput, printError} = await loadOutput()
     if (error instanceof OutputClosed) return ExitCode.Done
 
     if (index && (error instanceof UnknownCommand || error instanceof UnknownLeadingFlag)) {
@@ -193,6 +191,7 @@ async function reportError(error: unknown): Promise<number> {
         error.advice ?? ((await load('help')) as Help).suggest(error, index) ?? error.hint
     }
     await printError(described)
+    await finishOutput()
   } catch {
     writePlainError(described.message)
   }
@@ -210,7 +209,7 @@ async function warnOfHiddenPlugin(id: string, {root}: Index): Promise<void> {
   const [name = ''] = id.split(':', 1)
   if (!name || !mayHidePlugin(name)) return
   const warning = ((await load('plugins')) as Plugins).hiddenPluginWarning(name, root)
-  if (warning) (await loadOutput()).writeError(`nats: warning: ${warning}\n`)
+  if (warning) await printOnStderr(`nats: warning: ${warning}\n`)
 }
 
 /** Prints completions for the word at the cursor, and nothing if that fails. */
@@ -221,10 +220,16 @@ async function completeLine(argv: string[]): Promise<number> {
 }
 
 async function print(text: Text): Promise<number> {
-  const {flush, write} = await loadOutput()
+  const {finishOutput, write} = await loadOutput()
   write(text)
-  flush()
+  await finishOutput()
   return ExitCode.Done
+}
+
+async function printOnStderr(text: Text): Promise<void> {
+  const {finishOutput, writeError} = await loadOutput()
+  writeError(text)
+  await finishOutput()
 }
 
 function showVersion(argv: string[]): Promise<number> {

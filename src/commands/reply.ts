@@ -12,6 +12,7 @@ import {
   withFallback,
 } from '../lib/core/flags/flags.ts'
 import {warnOfFileBody} from '../lib/core/message/body-notes.ts'
+import {describeDraining, drainFlags} from '../lib/core/message/drain.ts'
 import {encodeFlags} from '../lib/core/message/encoding.ts'
 import {type Message, parseHeaders} from '../lib/core/message/headers.ts'
 import {
@@ -22,7 +23,8 @@ import {
 } from '../lib/core/message/record.ts'
 import {checkQueue, checkSubject, hasWildcard} from '../lib/core/message/subject.ts'
 import {warnOfUnlikelySubjects} from '../lib/core/message/unlikely-subject.ts'
-import {write} from '../lib/core/output/stdout.ts'
+import {printHint, write} from '../lib/core/output/stdout.ts'
+import {BACKLOG_LIMIT} from '../lib/topics/service/backlog.ts'
 import {compileAnswer, MAX_COMMANDS, respond} from '../lib/topics/service/responder.ts'
 
 export default class Reply extends NatsCommand<MessageRecord> {
@@ -33,7 +35,7 @@ export default class Reply extends NatsCommand<MessageRecord> {
 
 A command gets the request on stdin, its subject in NATS_REQUEST_SUBJECT and its body in NATS_REQUEST_BODY; what it writes to stdout is the answer. It is run without a shell. When it fails, the answer is empty and has the header Nats-Service-Error.
 
-Members of the same queue group share the requests.`
+Members of the same queue group share the requests. If ${BACKLOG_LIMIT} wait for an answer, further ones are dropped with a warning.`
   static override examples = examples(
     '"weather.*" "fine in {{1}}"',
     'upper --command "tr a-z A-Z"',
@@ -71,6 +73,7 @@ Members of the same queue group share the requests.`
     header,
     ...encodeFlags,
     count: count({summary: 'Stop after this many replies; 0 for no limit', default: 0}),
+    ...drainFlags,
   }
   static override contradictions = [{command: ['echo']}]
   static override goClient: GoClient = {drains: true}
@@ -95,17 +98,18 @@ Members of the same queue group share the requests.`
       encoder.encode(Buffer.from(args.body), args.subject, parseHeaders(flags.header))
     }
 
-    const signal = this.changes.untilClosed(this.interrupt)
+    const stop = this.changes.untilClosed(this.interrupt)
     const nc = await this.connect()
     if (args.body === undefined && flags.command === undefined && !flags.echo) {
       this.notice('No body or command supplied, enabling echo mode')
     }
 
-    await respond(nc, answer, {
+    const drain = this.interruption.allowDraining(flags['drain-timeout'])
+    const isFinished = await respond(nc, answer, {
       ...flags,
       subject: args.subject,
       concurrent: flags.command === undefined ? Infinity : MAX_COMMANDS,
-      signal,
+      signal: drain ? AbortSignal.any([stop, drain]) : stop,
       interrupt: this.interrupt,
       onReady: () =>
         this.notice(`Listening on "${args.subject}"${flags.queue && ` in group "${flags.queue}"`}`),
@@ -113,6 +117,7 @@ Members of the same queue group share the requests.`
       onProblem: this.warn,
       onEnd: () => this.notice('Draining...'),
     })
+    if (!isFinished) await printHint(describeDraining(flags['drain-timeout']))
     this.notice('Exiting')
   }
 

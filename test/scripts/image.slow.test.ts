@@ -1,5 +1,5 @@
-import {execFileSync} from 'node:child_process'
-import {mkdirSync, readFileSync, symlinkSync, writeFileSync} from 'node:fs'
+import {execFileSync, spawnSync} from 'node:child_process'
+import {existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync} from 'node:fs'
 import {hostname} from 'node:os'
 import {join} from 'node:path'
 import {expect, test} from 'vitest'
@@ -63,6 +63,16 @@ test('the entrypoint becomes the command, or a shell if there is none', async ()
     stdout: expect.stringMatching(/^(\d+)\n\1\n\[a b\]\[\]$/),
   })
   expect((await nats.shell(`echo 'echo $0' | '${entrypoint}'`, options)).stdout).toBe('bash\n')
+})
+
+const canBeFirst =
+  existsSync('/proc/self/ns/pid') &&
+  spawnSync('unshare', ['-rpf', 'tini', '--version']).status === 0
+
+test.runIf(canBeFirst)('as process 1, the entrypoint runs the command below tini', async () => {
+  const {entrypoint, options} = prepareImage()
+  const script = `unshare -rpf '${entrypoint}' sh -c 'echo $PPID; exit 3'`
+  expect(await nats.shell(script, options)).toMatchObject({code: 3, stdout: '1\n'})
 })
 
 test('the container of the manifest for agents logs in, runs a benchmark, and leaves on SIGTERM', async () => {

@@ -3,11 +3,8 @@ import {CliError, ExitCode} from '../../lib/core/base/errors.ts'
 import {quoteForShell, shellLine} from '../../lib/core/base/text.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
 import {checkName, emptyContext} from '../../lib/core/connection/context-store/context.ts'
-import {
-  contextExists,
-  readContext,
-  updateContext,
-} from '../../lib/core/connection/context-store/store.ts'
+import {contextExists, readContext} from '../../lib/core/connection/context-store/store.ts'
+import {updateContext} from '../../lib/core/connection/context-store/write.ts'
 import {
   Args,
   examples,

@@ -22,7 +22,7 @@ import {type DeliveredRecord, printMessages} from '../../lib/topics/subscribe/de
 
 const GROUPS = {
   'Receiving messages': ['count', 'wait', 'raw', 'format'],
-  Acknowledging: ['ack', 'nak', 'term', 'command', 'nak-delay'],
+  Acknowledging: ['ack', 'nak', 'term', 'command', 'nak-delay', 'drain-timeout'],
   'Decoding bodies': ['decode', 'schema', 'import-path', 'emit-defaults'],
 }
 
@@ -90,9 +90,9 @@ ${COMMAND_HELP}`
 
     if (command) {
       const {processMessages} = await import('../../lib/topics/subscribe/worker.ts')
-      const {interrupt, warn} = this
+      const {interruption, warn} = this
       const env = () => this.connections.exportSettings()
-      return processMessages(api, info, {...command, env, interrupt, warn, count: flags.count})
+      return processMessages(api, info, {...command, env, interruption, warn, count: flags.count})
     }
 
     const needsNoAck = info.config.ack_policy === 'none'

@@ -46,10 +46,10 @@ export default class ConsumerSub extends NatsCommand<DeliveredRecord> {
 
     if (command) {
       const {processMessages} = await import('../../lib/topics/subscribe/worker.ts')
-      const {interrupt, warn} = this
+      const {interruption, warn} = this
       const env = () => this.connections.exportSettings()
       const group = flags['deliver-group']
-      return processMessages(api, info, {...command, env, interrupt, warn, count: 1, group})
+      return processMessages(api, info, {...command, env, interruption, warn, count: 1, group})
     }
 
     const {ack_policy: policy, ack_wait: wait = 0, deliver_subject: subject} = info.config

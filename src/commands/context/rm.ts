@@ -1,9 +1,9 @@
 import {
   contextExists,
   notFound,
-  removeContext,
   selectedContext,
 } from '../../lib/core/connection/context-store/store.ts'
+import {removeContext} from '../../lib/core/connection/context-store/write.ts'
 import {Args, confirmation, examples, override, yes} from '../../lib/core/flags/flags.ts'
 import {ContextCommand, pickContext} from '../../lib/topics/context/command.ts'
 

@@ -1,4 +1,4 @@
-import {unselectContext} from '../../lib/core/connection/context-store/store.ts'
+import {unselectContext} from '../../lib/core/connection/context-store/write.ts'
 import {examples} from '../../lib/core/flags/flags.ts'
 import {ContextBaseCommand} from '../../lib/topics/context/base-command.ts'
 

@@ -43,6 +43,7 @@ export default class DeadLettersShow extends NatsCommand<LetterRecord> {
       if (form === 'json') {
         if (message) decoder?.apply(message.message)
         this.emit(toLetterRecord(found))
+        await output.busy
         continue
       }
 

@@ -6,6 +6,7 @@ import {Args} from '../../lib/core/flags/flags.ts'
 import {openStdin, readLines} from '../../lib/core/message/stdin.ts'
 import {checkSubject, MAX_SUBJECT_LENGTH} from '../../lib/core/message/subject.ts'
 import {subjectMapping} from '../../lib/core/message/subject-mapping.ts'
+import {outputBusy} from '../../lib/core/os/pipe-queue.ts'
 import {number} from '../../lib/core/output/human.ts'
 import {askText} from '../../lib/core/output/prompt/ask.ts'
 import {shouldAsk} from '../../lib/core/output/prompt/questions.ts'
@@ -66,6 +67,7 @@ export default class ServerMappings extends NatsCommand<{subject: string; mapped
 
       this.log(mapped)
       this.emit({subject, mapped})
+      await outputBusy()
     }
 
     if (failed === 0 || shouldAsk('required')) return

@@ -3,6 +3,7 @@ import {CliError, ExitCode, UsageError} from '../../lib/core/base/errors.ts'
 import {delay} from '../../lib/core/base/timer.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
 import {count, countArg, examples, Flags} from '../../lib/core/flags/flags.ts'
+import {outputBusy} from '../../lib/core/os/pipe-queue.ts'
 import {duration, goDuration} from '../../lib/core/output/human.ts'
 import {renderTable} from '../../lib/core/output/layout/table.ts'
 import {plot} from '../../lib/core/output/live/plot.ts'
@@ -97,6 +98,7 @@ export default class ServerPing extends NatsCommand {
       }
 
       addRound(known, answers)
+      await outputBusy()
       if (round < rounds - 1) {
         await delay(Math.max(0, next - performance.now()), this.interrupt).catch(() => {})
       }

@@ -106,7 +106,7 @@ export default class ServerRun extends LaunchCommand<
 
     let saved: SavedContexts | undefined
     const {currentSelection, removeTemporaryContexts} = await import(
-      '../../lib/core/connection/context-store/store.ts'
+      '../../lib/core/connection/context-store/write.ts'
     )
 
     const selection = currentSelection()

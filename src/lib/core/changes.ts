@@ -165,7 +165,7 @@ export class Changes {
    */
   conclude(outcome: string, otherwise?: (outcome: string) => void): boolean {
     const isWatched = this.isWatched()
-    if (isWatched) beforeEnd(async () => this.output.log(outcome))
+    if (isWatched) beforeEnd(() => this.output.log(outcome))
     else otherwise?.(outcome)
     return isWatched
   }

@@ -19,6 +19,7 @@ import {
 } from './base/errors.ts'
 import {toJson} from './base/json.ts'
 import {quoteForShell} from './base/text.ts'
+import {useZoneCheck} from './base/units.ts'
 import {Changes} from './changes.ts'
 import {Codecs} from './codecs/codecs.ts'
 import {type ConnectionPool, Connections} from './connection/connections.ts'
@@ -32,6 +33,7 @@ import type {ArgumentAdvice} from './flags/syntax.ts'
 import type {Token} from './flags/tokens.ts'
 import {type Contradictions, refuseContradictions} from './flags/usage.ts'
 import type {JetStreamApi} from './jetstream/api/api.ts'
+import {closeQueues} from './os/pipe-queue.ts'
 import {Interruption} from './os/signals.ts'
 import type {Text} from './output/sanitize.ts'
 import {styled, useColorScheme} from './output/sanitize.ts'
@@ -40,6 +42,7 @@ import {
   finishOutput,
   flush,
   OutputClosed,
+  printLastLines,
   watchOutput,
   write,
   writeError,
@@ -169,12 +172,27 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
     const finish = async () => {
       ending = await command.runAndReport()
       await command.connections?.close(interruption.isInterrupted)
+      ending = await command.waitForReaders(ending)
     }
 
     const signalCode = await Promise.race([finish(), interruption.expired])
     // Our own program ends the process now, and a late signal must not change its exit code.
     if (!program) interruption.stopListening()
-    return ending ?? {goClient: command.ctor.goClient, exitCode: signalCode!}
+    const isOutputComplete = closeQueues()
+    if (ending && (isOutputComplete || signalCode === undefined)) return ending
+    return {goClient: command.ctor.goClient, exitCode: signalCode!}
+  }
+
+  /** Waits until slow pipes have taken the output, which can still fail. */
+  private async waitForReaders(ending: Ending): Promise<Ending> {
+    this.interruption.limitGrace()
+    try {
+      await finishOutput()
+      return ending
+    } catch (error) {
+      if (ending.exitCode !== ExitCode.Done) return ending
+      return {...ending, exitCode: await this.fail(error)}
+    }
   }
 
   /** Runs the command, and prints its result or its error. */
@@ -184,7 +202,7 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
     const closed = watchOutput()
     try {
       checkCompatVariable()
-      const running = this.run().finally(finishOutput)
+      const running = this.run().finally(printLastLines)
       const result = await Promise.race([running, forced, closed])
       printResult(result, this.jsonOutput)
       checkOutput()
@@ -255,6 +273,7 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
     A extends Interfaces.OutputArgs<Loose>,
   >(options: Interfaces.Input<F, B, A>): Promise<Interfaces.ParserOutput<F, B, A>> {
     const command = this.ctor
+    await this.checkLocalTimes()
     const parsed = await parseWords(this.argv, command, () => import('./jetstream/hints/fields.ts'))
     const {flags, tokens, warnings} = parsed
     this.tokens = tokens
@@ -276,6 +295,15 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
       () => this.globals.colors || process.env.NATS_COLOR || this.connections.colorScheme,
     )
     return parsed as Interfaces.ParserOutput<Loose, Loose, Loose>
+  }
+
+  /** A command that deletes can also read a time from a file or a prompt. */
+  private async checkLocalTimes(): Promise<void> {
+    useZoneCheck(undefined)
+    const isDeleting = this.impact === 'deletes'
+    if (!isDeleting && !this.argv.some((word) => /\d{4}[-:]\d\d/.test(word))) return
+    const {createZoneCheck} = await import('./os/time-zone.ts')
+    useZoneCheck(createZoneCheck(isDeleting, this.warn))
   }
 
   private useFlags(flags: GlobalFlags): void {

@@ -28,7 +28,7 @@ import {installedServer} from '../servers/versions.ts'
  * message.
  */
 const ENDLESS =
-  /nats (?!.*--expect \d)(sub|subscribe|reply|service serve|auth callout|server run|server check exporter|server watch|top \S+ --sort|top --monitor|traffic|events|(kv|object|consumer) watch|bench agent --)|tail -f|--follow/
+  /nats (?!.*(--expect \d|--terminate-at-end))(sub|subscribe|reply|service serve|auth callout|server run|server check exporter|server watch|top \S+ --sort|top --monitor|traffic|events|(kv|object|consumer) watch|bench agent --)|tail -f|--follow/
 /** Commands that run another `nats`, which the test of the shell does not have in its PATH. */
 const NESTED = /--trigger/
 /** The exit code after SIGINT. */

@@ -142,7 +142,16 @@ export function toRfc3339(text: string): string | undefined {
   // Date would accept February 30 as a day in March.
   if (new Date(`${date}T00:00Z`).getUTCDate() !== Number(day)) return undefined
   const time = new Date(`${date}T${hour}:${minute}:${second}${zone.toUpperCase()}`)
-  return Number.isNaN(time.getTime()) ? undefined : formatUtc(time, fraction)
+  if (Number.isNaN(time.getTime())) return undefined
+  if (!zone) checkLocalTime?.(text, time)
+  return formatUtc(time, fraction)
+}
+
+let checkLocalTime: ((text: string, time: Date) => void) | undefined
+
+/** Sets the check for each time without a zone that `toRfc3339` reads. It may throw. */
+export function useZoneCheck(check: typeof checkLocalTime): void {
+  checkLocalTime = check
 }
 
 const formatUtc = (seconds: Date, fraction: string | undefined): string =>

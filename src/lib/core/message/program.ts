@@ -77,6 +77,7 @@ export async function runProgram(
     const end = (failure?: string) =>
       resolve({stdout: Buffer.concat(chunks), stderr: Buffer.concat(errors), failure})
     try {
+      options.signal?.throwIfAborted()
       const child = spawn(file!, args, {
         env: {...process.env, ...options.env},
         stdio: ['pipe', 'pipe', options.keepsStderr ? 'pipe' : 'inherit'],

@@ -17,9 +17,9 @@ import {dirname, join, resolve} from 'node:path'
 import {decodeText} from '../base/decode-text.ts'
 import {CliError, ExitCode, UsageError} from '../base/errors.ts'
 import {quote} from '../base/text.ts'
-import {findNullDevice, isClosed, renameFile, retryWhileLocked} from './platform.ts'
+import {findNullDevice, isClosed, renameFile} from './platform.ts'
 import {withDefaultSignals} from './signals.ts'
-import {writeToDescriptor} from './write.ts'
+import {writeToDescriptor, writeToOutput} from './write.ts'
 
 export {decodeText}
 
@@ -78,8 +78,9 @@ export function replaceFile(path: string, text: string | Uint8Array, mode = 0o60
 /** The reader of stdout may exit early (`| head -1`). That does not change the exit code. */
 function writeToStream(stream: string | number, text: string | Uint8Array): void {
   try {
-    if (typeof stream === 'number') writeToDescriptor(stream, Buffer.from(text))
-    else writeFileSync(stream, text)
+    if (stream === 1 || stream === 2) writeToOutput(stream, Buffer.from(text))
+    else if (typeof stream === 'string') writeFileSync(stream, text)
+    else withDefaultSignals(() => writeToDescriptor(stream, Buffer.from(text)))
   } catch (error) {
     if (stream !== 1 || !isClosed(error)) throw error
   }
@@ -94,6 +95,9 @@ export function streamAt(path: string): string | number | undefined {
   if (descriptor !== undefined) return Number(descriptor)
   return findNullDevice(path) ?? (statIfExists(path)?.isFile() === false ? path : undefined)
 }
+
+/** The folder that a new file system has at its root. Usually only root may read it. */
+export const LOST_AND_FOUND = 'lost+found'
 
 const STANDARD: {[path: string]: number} = {'-': 1, '/dev/stdout': 1, '/dev/stderr': 2}
 
@@ -138,75 +142,6 @@ export function followLink(path: string): string {
     if (!isMissing(error)) throw error
     const link = lstatSync(path, {throwIfNoEntry: false})?.isSymbolicLink()
     return link ? resolve(dirname(path), readlinkSync(path)) : path
-  }
-}
-
-/**
- * A process that holds the lock longer than this (ms) is considered dead. The work takes
- * milliseconds.
- */
-const LOCK_TIMEOUT_MS = 5000
-
-/**
- * Runs `work` while holding a lock file, whose folder is created if missing (0700). A lock is
- * broken if its holder does not change for five seconds. Clocks, process IDs and host names are not
- * compared, because machines and containers may share a home folder. `work` is synchronous, so that
- * a signal handler cannot interrupt it.
- */
-export async function withLock<T>(
-  path: string,
-  work: () => T,
-  timeout = LOCK_TIMEOUT_MS,
-): Promise<T> {
-  makeFolder(dirname(path), 0o700)
-  const holder = crypto.randomUUID()
-  await acquire(path, holder, timeout)
-
-  try {
-    return work()
-  } finally {
-    if (readIfExists(path) === holder) rmSync(path, {force: true})
-  }
-}
-
-async function acquire(path: string, holder: string, timeout: number): Promise<void> {
-  let seen: string | undefined
-  let since = 0
-  while (!createFile(path, holder)) {
-    const other = readIfExists(path)
-    const now = performance.now()
-    if (other !== seen || other === undefined) {
-      seen = other
-      since = now
-    } else if (now - since > 2 * timeout) {
-      throw new CliError(`the lock is stuck: ${path}`, {hint: `remove it: rm ${path}*`})
-    } else if (now - since > timeout) {
-      breakLock(path, other)
-    }
-
-    await new Promise((resolve) => setTimeout(resolve, 2 + Math.random() * 10))
-  }
-}
-
-/**
- * Removes the lock of a dead process. Only the process that creates the marker may do so, after
- * checking again. Otherwise a slow process could remove a new lock.
- */
-function breakLock(path: string, dead: string): void {
-  const marker = `${path}.${dead}`
-  if (!createFile(marker, '')) return
-  if (readIfExists(path) === dead) rmSync(path, {force: true})
-  rmSync(marker, {force: true})
-}
-
-/** @returns false if the file exists */
-function createFile(path: string, text: string): boolean {
-  try {
-    retryWhileLocked(() => writeWhole(path, text, {flags: 'wx', mode: 0o600}))
-    return true
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'EEXIST') return false
-    throw error
   }
 }
 

@@ -1,6 +1,7 @@
 import {setMaxListeners} from 'node:events'
 import {readFileSync} from 'node:fs'
 import {CliError} from '../base/errors.ts'
+import {MAX_TIMER_MS} from '../base/timer.ts'
 import {signalState} from './write.ts'
 
 /** How long (ms) an interrupted command may take to drain. */
@@ -72,7 +73,11 @@ export class Interruption {
   private readonly listeners = SIGNALS.map(
     (signal) => [signal, () => this.receive(signal)] as const,
   )
+  private readonly drainController = new AbortController()
   private handled = false
+  private drainTimeout: number | undefined
+  /** When SIGTERM began the time of --drain-timeout. */
+  private drainingSince: number | undefined
   /** When the first signal arrived. */
   private at?: number
   private handOver?: (signal: NodeJS.Signals) => void
@@ -116,13 +121,25 @@ export class Interruption {
   private receive(signal: keyof typeof CODES): void {
     if (signal === 'SIGHUP' && this.onHangup) this.onHangup()
     else if (this.handOver) this.handOver(signal)
+    else if (signal === 'SIGTERM' && this.drainTimeout && !this.isInterrupted) this.drain()
     else this.interrupt(new Interrupted(signal))
+  }
+
+  private drain(): void {
+    const interrupt = () => this.isInterrupted || this.interrupt(new Interrupted('SIGTERM'))
+    if (this.drainingSince === undefined) {
+      this.drainingSince = performance.now()
+      this.drainController.abort(new Interrupted('SIGTERM'))
+      setTimeout(interrupt, Math.min(this.drainTimeout!, MAX_TIMER_MS)).unref()
+    } else if (performance.now() - this.drainingSince >= REPEATED_SIGNAL_MS) {
+      interrupt()
+    }
   }
 
   private interrupt(interrupted: Interrupted): void {
     this.at ??= performance.now()
     const first = this.at
-    // A command with more time to drain has no more time for a reader that has stalled.
+    // A command with more time to drain has no more time for a terminal that has stalled.
     signalState.interrupted = {error: interrupted, deadline: first + GRACE_MS}
     const end = () => {
       this.fail(interrupted)
@@ -149,9 +166,30 @@ export class Interruption {
     return this.controller.signal
   }
 
+  /**
+   * For --drain-timeout: from now on, SIGTERM only aborts the returned signal. It interrupts the
+   * command after the timeout, or when it is repeated.
+   */
+  allowDraining(timeout: number | undefined): AbortSignal | undefined {
+    this.drainTimeout = timeout
+    return timeout === undefined ? undefined : this.drainController.signal
+  }
+
+  /** Call this when the work is done: a reader that has stalled gets only the usual time. */
+  limitGrace(): void {
+    this.grace = GRACE_MS
+    const {aborted, reason} = this.controller.signal
+    if (aborted) setTimeout(this.expire, GRACE_MS, reason.exitCode).unref()
+  }
+
+  /** The error for work that a signal has left incomplete, also with --drain-timeout. */
+  get reason(): Interrupted | undefined {
+    return this.controller.signal.reason ?? this.drainController.signal.reason
+  }
+
   /** The exit code for the signal that the command drains after, if there was one. */
   get exitCode(): number | undefined {
-    return (this.controller.signal.reason as Interrupted | undefined)?.exitCode
+    return this.reason?.exitCode
   }
 
   get isInterrupted(): boolean {

@@ -1,10 +1,8 @@
-import {closeSync, fstatSync, writeSync} from 'node:fs'
-import {isWindows, reopenPipe} from './platform.ts'
+import {writeSync} from 'node:fs'
+import {findQueue} from './pipe-queue.ts'
 
-/** A reader that takes nothing for this long (ms) has stalled. */
+/** An output that takes nothing for this long (ms) has stalled. */
 const STALL_MS = 50
-/** More than a pipe holds. */
-const LARGE_BYTES = 128 * 1024
 
 /** What a running command does with signals. signals.ts sets it: `--version` must not load that. */
 export const signalState = {
@@ -14,27 +12,31 @@ export const signalState = {
 }
 
 /**
- * Blocks until all bytes are written. No signal handler can run meanwhile, so if the reader of a
- * pipe stalls, a signal ends the process.
+ * Writes to stdout or stderr. A pipe gets the bytes through its queue, so they must not be changed
+ * afterwards.
  *
- * @throws Interrupted if the reader stalls after a signal
+ * @throws also the error of an earlier write to that queue
+ */
+export function writeToOutput(fd: number, bytes: Uint8Array): void {
+  const queue = findQueue(fd)
+  if (queue) queue.write(bytes)
+  else writeToDescriptor(fd, bytes)
+  if (queue?.error) throw queue.error
+}
+
+/**
+ * Blocks until a file or terminal has all bytes. No signal handler can run meanwhile, so if a
+ * terminal stalls, a signal ends the process.
+ *
+ * @throws Interrupted if it stalls after a signal
  */
 export function writeToDescriptor(fd: number, bytes: Uint8Array): void {
-  const stats = isWindows ? undefined : fstatSync(fd)
-  const own = stats?.isFIFO() ? reopenPipe(fd) : undefined
   const {interrupted, withDefaultSignals} = signalState
-  try {
-    // A blocking descriptor does not show a stall, so assume one where it is likely.
-    const mayBlock = own === undefined && (stats?.isFIFO() || stats?.isSocket())
-    const isStalled = mayBlock && !interrupted && bytes.length > LARGE_BYTES
-    const patience = Math.max(STALL_MS, interrupted ? interrupted.deadline - performance.now() : 0)
-    const rest = isStalled ? bytes : writeWhileRead(own ?? fd, bytes, patience)
-    if (rest.length === 0) return
-    if (interrupted) throw interrupted.error
-    withDefaultSignals(() => writeWhileRead(fd, rest, Infinity))
-  } finally {
-    if (own !== undefined) closeSync(own)
-  }
+  const patience = Math.max(STALL_MS, interrupted ? interrupted.deadline - performance.now() : 0)
+  const rest = writeWhileRead(fd, bytes, patience)
+  if (rest.length === 0) return
+  if (interrupted) throw interrupted.error
+  withDefaultSignals(() => writeWhileRead(fd, rest, Infinity))
 }
 
 /** Returns what is left when a non-blocking descriptor has been full for `patience` ms. */

@@ -5,6 +5,7 @@ import {dirname, join} from 'node:path'
 import crossSpawn from 'cross-spawn'
 import {decodeText} from '../base/decode-text.ts'
 import {CliError, describeError, UsageError} from '../base/errors.ts'
+import {waitForReaders} from '../os/pipe-queue.ts'
 import {defaultEditor, isWindows, shellCommand} from '../os/platform.ts'
 import {IGNORES_HANGUP} from '../os/signals.ts'
 import {askYes} from './prompt/ask.ts'
@@ -118,6 +119,8 @@ export async function runCommand(
   // A hangup reaches the whole job, and `spawn` does not pass on which signals are ignored.
   const needsNohup = IGNORES_HANGUP && !atTerminal && !shell && existsSync(NOHUP)
   const [command = '', ...args] = needsNohup ? [NOHUP, ...argv] : argv
+  // The output of the command must follow ours.
+  await waitForReaders()
   const child = crossSpawn(command, args, {stdio: [stdin, 'inherit', 'inherit'], env, shell})
 
   // The terminal sends ^C to the command too, and many commands stop immediately after a second

@@ -1,6 +1,7 @@
 import {type ErrorDescription, failure} from '../base/errors.ts'
+import {findQueue, waitForReaders} from '../os/pipe-queue.ts'
 import {isClosed, isWindows} from '../os/platform.ts'
-import {writeToDescriptor} from '../os/write.ts'
+import {writeToOutput} from '../os/write.ts'
 import {clearLine, gate, styled, styles, type Text} from './sanitize.ts'
 import {isErrorTerminal, isTerminal, screen} from './terminal.ts'
 
@@ -22,21 +23,33 @@ let ignored: {error?: unknown; closed?: () => void} | undefined
 export function watchOutput(): Promise<never> {
   const watched = failure()
   ignored = undefined
-  unfinished = []
+  lastLines = []
   takeUnseen()
   fail = watched.fail
   return watched.failed
 }
 
-let unfinished: (() => Promise<void>)[] = []
+let lastLines: (() => void)[] = []
 
-/** Registers output that is written in the background, and would be lost if the program ended. */
-export function beforeEnd(wait: () => Promise<void>): void {
-  unfinished.push(wait)
+/** Registers output that follows everything else that the command prints. */
+export function beforeEnd(print: () => void): void {
+  lastLines.push(print)
 }
 
+export function printLastLines(): void {
+  for (const print of lastLines.splice(0)) print()
+}
+
+/**
+ * Waits until the readers of pipes have taken all output.
+ *
+ * @throws the error of a write to stdout, unless its reader has exited
+ */
 export async function finishOutput(): Promise<void> {
-  for (const wait of unfinished.splice(0)) await wait()
+  flush()
+  await waitForReaders()
+  const error = findQueue(1)?.error
+  if (error && !isClosed(error)) throw error
 }
 
 /**
@@ -56,13 +69,14 @@ export function checkOutput(): void {
 }
 
 const BATCH_BYTES = 64 * 1024
+const NEWLINE = 10
 let pending: Uint8Array[] = []
 let pendingBytes = 0
 let scheduled = false
 
 /**
- * Writes to stdout, buffered until the end of the current turn of the event loop or 64 KiB. Blocks
- * while a reader is slow, to limit memory.
+ * Writes to stdout, buffered until the end of the current turn of the event loop or 64 KiB. It does not
+ * wait for a slow pipe, so a loop has to wait for `outputBusy`.
  *
  * @throws OutputClosed if the reader has exited, or any other write error
  */
@@ -73,7 +87,7 @@ export function write(chunk: Text | Uint8Array): void {
 function gather(bytes: Uint8Array): void {
   pending.push(bytes)
   pendingBytes += bytes.length
-  if (pendingBytes >= BATCH_BYTES) {
+  if (pendingBytes >= BATCH_BYTES && bytes.at(-1) === NEWLINE) {
     flush()
   } else if (!scheduled) {
     scheduled = true
@@ -159,16 +173,16 @@ export function writeError(text: Text): void {
 }
 
 /** @throws OutputClosed if the reader has exited */
-export function writeFully(fd: number, bytes: Uint8Array): void {
+export function writeFully(fd: 1 | 2, bytes: Uint8Array): void {
   // The Windows console needs text, which only Node's stream can write.
-  if (isWindows && (fd === 1 || fd === 2) && screen(fd).terminal) {
+  if (isWindows && screen(fd).terminal) {
     const stream = fd === 1 ? process.stdout : process.stderr
     stream.write(bytes)
     return
   }
 
   try {
-    writeToDescriptor(fd, bytes)
+    writeToOutput(fd, bytes)
   } catch (error) {
     throw isClosed(error) ? new OutputClosed() : error
   }

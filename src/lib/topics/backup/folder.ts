@@ -1,5 +1,13 @@
 import {createHash} from 'node:crypto'
-import {existsSync, readdirSync, rmdirSync, rmSync, utimesSync, writeFileSync} from 'node:fs'
+import {
+  type Dirent,
+  existsSync,
+  readdirSync,
+  rmdirSync,
+  rmSync,
+  utimesSync,
+  writeFileSync,
+} from 'node:fs'
 import {join} from 'node:path'
 import {CliError, NotFoundError, UsageError} from '../../core/base/errors.ts'
 import {isObject, toJson} from '../../core/base/json.ts'
@@ -9,7 +17,8 @@ import {
   type StreamConfig,
   type StreamState,
 } from '../../core/jetstream/api/streams.ts'
-import {makeFolder, readNamedFile, statIfExists, withLock} from '../../core/os/files.ts'
+import {LOST_AND_FOUND, makeFolder, readNamedFile, statIfExists} from '../../core/os/files.ts'
+import {withLock} from '../../core/os/lock.ts'
 import {partialPath, removeAbandoned} from '../../core/os/partial-file.ts'
 import {renameFile} from '../../core/os/platform.ts'
 import {counted} from '../../core/output/human.ts'
@@ -128,11 +137,17 @@ export function readDescription(folder: string): BackupDescription {
  */
 export function backupFolders(directory: string): string[] {
   checkFolder(directory)
-  return readdirSync(directory, {withFileTypes: true})
+  return listEntries(directory)
     .filter((entry) => entry.isDirectory())
     .map(({name}) => name)
     .sort()
 }
+
+/** Omits the `lost+found` of a volume, but not the backup of a stream with that name. */
+export const listEntries = (folder: string): Dirent[] =>
+  readdirSync(folder, {withFileTypes: true}).filter(
+    ({name}) => name !== LOST_AND_FOUND || existsSync(join(folder, name, DESCRIPTION)),
+  )
 
 /** The streams in the backup of an account; none for another folder. */
 export function listAccountStreams(folder: string): string[] {

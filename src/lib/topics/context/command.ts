@@ -11,10 +11,9 @@ import {
   readContext,
   readIfSaved,
   type SavedContext,
-  selectContext,
   selectedContext,
-  updateContext,
 } from '../../core/connection/context-store/store.ts'
+import {selectContext, updateContext} from '../../core/connection/context-store/write.ts'
 import {DESCRIPTOR} from '../../core/connection/login/location.ts'
 import {parseServers} from '../../core/connection/settings/servers.ts'
 import {booleanSettings, isOn} from '../../core/connection/settings/settings.ts'

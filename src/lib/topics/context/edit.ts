@@ -7,7 +7,8 @@ import {
   contextKeys,
   emptyContext,
 } from '../../core/connection/context-store/context.ts'
-import {readContext, updateContext} from '../../core/connection/context-store/store.ts'
+import {readContext} from '../../core/connection/context-store/store.ts'
+import {updateContext} from '../../core/connection/context-store/write.ts'
 import {parseServers} from '../../core/connection/settings/servers.ts'
 import {parseYaml} from '../../core/documents/yaml.ts'
 import {editText} from '../../core/output/programs.ts'

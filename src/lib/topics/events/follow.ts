@@ -80,6 +80,7 @@ export async function readStoredEvents(
   )
   await readSlice(api, {stream, subjects: [], start, end}, writer, {warn, interrupt})
   await writer.end()
+  if (ends) interrupt.throwIfAborted()
 }
 
 /** The description and the subject of events. */

@@ -9,8 +9,9 @@ import type {JetStreamApi} from '../../core/jetstream/api/api.ts'
 import {statIfExists} from '../../core/os/files.ts'
 import {partialPath} from '../../core/os/partial-file.ts'
 import {findNullDevice, nameFault, renameFile} from '../../core/os/platform.ts'
+import {writeToDescriptor} from '../../core/os/write.ts'
 import {bytes} from '../../core/output/human.ts'
-import {OutputClosed, writeFully} from '../../core/output/stdout.ts'
+import {OutputClosed} from '../../core/output/stdout.ts'
 import {findObject} from './find.ts'
 import {getChunkSubject, MODIFIED, type ObjectMeta, type StoredMeta} from './meta.ts'
 import {
@@ -151,7 +152,7 @@ async function download(
     await withFile(partial, resume ? O_RDWR | O_CREAT | O_APPEND : 'wx', async (file) => {
       const resumed = resume ? await resumePart(api, stored, file, hooks) : undefined
       // Writing in another thread would need a copy, which takes longer.
-      const sink: ChunkSink = {write: (bytes) => writeFully(file.fd, bytes)}
+      const sink: ChunkSink = {write: (bytes) => writeToDescriptor(file.fd, bytes)}
       await readObject(api, stored, sink, {resumed, ignoreDigest}, hooks)
     })
     if (target.stats) await chmod(partial, target.stats.mode & 0o7777).catch(() => {})

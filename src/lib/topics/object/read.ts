@@ -160,7 +160,7 @@ function digestProblem({bucket, name, digest}: ObjectMeta, hash: Hash): CorruptE
  * before an error is kept.
  */
 export async function writeOutput(read: (sink: ChunkSink) => Promise<void>, fd = 1): Promise<void> {
-  const output = new OutputStream(fd)
+  const output = new OutputStream(fd, {isBinary: true})
   const sink: ChunkSink = {
     write: (bytes) => output.write(bytes),
     get busy() {

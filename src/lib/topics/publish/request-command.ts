@@ -33,6 +33,7 @@ import {
 } from '../../core/message/requester.ts'
 import {readServiceError} from '../../core/message/service-error.ts'
 import {openStdin} from '../../core/message/stdin.ts'
+import {outputBusy} from '../../core/os/pipe-queue.ts'
 import {counted, goDuration, number} from '../../core/output/human.ts'
 import {write} from '../../core/output/stdout.ts'
 import {isOutputTerminal} from '../../core/output/terminal.ts'
@@ -171,6 +172,7 @@ export abstract class RequestCommand extends NatsCommand<MessageRecord & {rtt: n
     if (composer.fromStdin) announceStdin({notice: this.notice, warn: this.warn}, raw)
     for await (const bodies of composer.bodies(openStdin, getServerInfo(nc).max_payload)) {
       for (const composed of composer.messages(bodies, count)) {
+        await outputBusy()
         const request = {...composed, subject: subject ?? composed.subject}
         sent++
         if (!raw) this.notice(`Sending request on "${request.subject}"`)

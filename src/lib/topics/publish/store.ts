@@ -11,6 +11,7 @@ import type {Composer, NumberedOutgoing} from '../../core/message/composer.ts'
 import {parseHeaders} from '../../core/message/headers.ts'
 import type {Outgoing} from '../../core/message/outgoing.ts'
 import {openStdin} from '../../core/message/stdin.ts'
+import {outputBusy, waitForOutput} from '../../core/os/pipe-queue.ts'
 import {clock, counted, duration, number} from '../../core/output/human.ts'
 import {Progress} from '../../core/output/live/progress.ts'
 import {LAST_WAIT_MS, publishBatch} from './batch.ts'
@@ -167,6 +168,7 @@ class StoreRun {
         const wait = getDelay(message)
         if (wait > 0) await delay(wait, ended)
         if (publisher.full) await publisher.ready()
+        if (outputBusy()) await waitForOutput(ended)
         if (ended.aborted) return
 
         message.headers = withSchedule(message.headers, flags, Date.now())

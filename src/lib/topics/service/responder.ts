@@ -17,7 +17,10 @@ import {
 import {createHeaderBlock} from '../../core/message/outgoing.ts'
 import {runProgram, splitCommand, toVariables} from '../../core/message/program.ts'
 import {compileBodyTemplate, compileHeaders, compileTemplate} from '../../core/message/templates.ts'
+import {waitForOutput} from '../../core/os/pipe-queue.ts'
+import {counted} from '../../core/output/human.ts'
 import {encodedHeaders} from '../../core/wire/internals.ts'
+import {Backlog} from './backlog.ts'
 import {serviceError} from './service.ts'
 
 export type RespondOptions = {
@@ -50,13 +53,14 @@ const GRACE_MS = 500
 /**
  * Replies to requests.
  *
+ * @returns whether all requests that had arrived were finished in time
  * @throws PermissionViolationError if the server refuses the subscription or a reply
  */
 export async function respond(
   nc: NatsConnection,
   answer: Answerer,
   options: RespondOptions,
-): Promise<void> {
+): Promise<boolean> {
   const {subject, queue, count, concurrent, sleep, signal, interrupt, onRequest, onProblem} =
     options
   const deadline = new AbortController()
@@ -67,6 +71,8 @@ export async function respond(
   const expired = new Promise<void>((resolve) =>
     deadline.signal.addEventListener('abort', () => resolve()),
   )
+
+  let isFinished = true
 
   /** Sends the reply, and returns the problem if there is one. */
   const respondTo = async (
@@ -85,12 +91,16 @@ export async function respond(
       )
       nc.publish(reply, data, {headers: encodedHeaders(block)})
       options.onAnswered?.(performance.now() - begun, problem)
-      return problem
+      if (!problem || !deadline.signal.aborted) return problem
+
+      isFinished = false
+      return `Killed the command of request #${number} on "${request.subject}"`
     } catch (error) {
       return (error as Error).message
     }
   }
 
+  const backlog = new Backlog(onProblem)
   const running = new Set<Promise<void>>()
   let number = 0
   let ready = false
@@ -101,6 +111,7 @@ export async function respond(
     const subscription = nc.subscribe(subject, {
       queue: queue || undefined,
       max: count ? count - number : undefined,
+      callback: (error, msg) => void (error || backlog.add(msg)),
     })
     const stop = () => void subscription.drain().catch(() => {})
     signal.addEventListener('abort', stop)
@@ -110,9 +121,13 @@ export async function respond(
     // If the server has refused it, the loop below throws.
     if (!ready && !subscription.isClosed()) options.onReady()
     ready = true
-    for await (const msg of subscription) {
+    for await (const msg of backlog.read(subscription)) {
+      await waitForOutput(signal)
+      if (deadline.signal.aborted) break
+
       const request = fromMsg(msg)
       if (!request.reply) {
+        backlog.remove(msg)
         onRequest(request, number)
         onProblem('not answered: the message has no reply subject')
         continue
@@ -125,6 +140,7 @@ export async function respond(
 
       const done = responded.then((problem) => {
         running.delete(done)
+        backlog.remove(msg)
         if (problem) onProblem(problem)
       })
       running.add(done)
@@ -136,7 +152,10 @@ export async function respond(
 
   if (!signal.aborted) options.onEnd()
   await Promise.all(running)
+  backlog.reportDropped()
+  if (backlog.length > 0) onProblem(`Dropped ${counted(backlog.length, 'waiting request')}`)
   await Promise.race([nc.flush(), expired])
+  return isFinished && backlog.length === 0
 }
 
 /** Replaces a reply that is too large with an error, so that the requester does not wait for it. */

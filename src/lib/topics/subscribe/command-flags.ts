@@ -1,5 +1,6 @@
 import {UsageError} from '../../core/base/errors.ts'
 import {durationFlag, type FlagValues, textFlag, withFallbacks} from '../../core/flags/flags.ts'
+import {drainFlags} from '../../core/message/drain.ts'
 import {splitCommand} from '../../core/message/program.ts'
 
 /** The exit code that terminates a message: EX_DATAERR of sysexits.h. */
@@ -15,11 +16,12 @@ export const commandFlags = withFallbacks(
       'Run this program for each message, and acknowledge it on success',
     ),
     'nak-delay': durationFlag({summary: 'Time until a message is redelivered if --command fails'}),
+    ...drainFlags,
   },
   {'nak-delay': '5s'},
 )
 
-export const COMMAND_HELP = `--command runs a program for one message at a time, without a shell. It gets the body on stdin and in NATS_REQUEST_BODY, and the subject in NATS_REQUEST_SUBJECT. Exit code 0 acknowledges the message, ${TERMINATE_CODE} terminates it, and any other has it redelivered after --nak-delay. If the program failed for a message, the exit code is 9.`
+export const COMMAND_HELP = `--command runs a program for one message at a time, without a shell. It gets the body on stdin and in NATS_REQUEST_BODY, and the subject in NATS_REQUEST_SUBJECT. Exit code 0 acknowledges the message, ${TERMINATE_CODE} terminates it, and any other has it redelivered after --nak-delay. If the program failed for a message, the exit code is 9. A signal kills the running program, unless it is SIGTERM and --drain-timeout is given.`
 
 /** The program gets the messages as they were published, and nothing else is printed. */
 export const COMMAND_CONTRADICTIONS = [
@@ -35,6 +37,8 @@ export type MessageCommand = {
   argv: [string, ...string[]]
   /** In milliseconds. */
   nakDelay: number
+  /** In milliseconds. */
+  drainTimeout?: number
 }
 
 /**
@@ -43,10 +47,11 @@ export type MessageCommand = {
  * @throws UsageError
  */
 export function readCommand(flags: FlagValues<typeof commandFlags>): MessageCommand | undefined {
-  const {command, 'nak-delay': nakDelay} = flags
+  const {command, 'nak-delay': nakDelay, 'drain-timeout': drainTimeout} = flags
   if (command === undefined) {
-    if (nakDelay === undefined) return undefined
-    throw new UsageError('--nak-delay needs --command', 'add --command, or omit --nak-delay')
+    if (nakDelay === undefined && drainTimeout === undefined) return undefined
+    const flag = nakDelay === undefined ? '--drain-timeout' : '--nak-delay'
+    throw new UsageError(`${flag} needs --command`, `add --command, or omit ${flag}`)
   }
 
   const [template] = TEMPLATE.exec(command) ?? []
@@ -57,5 +62,6 @@ export function readCommand(flags: FlagValues<typeof commandFlags>): MessageComm
     )
   }
 
-  return {argv: splitCommand(command, '--command'), nakDelay: nakDelay ?? NAK_DELAY_MS}
+  const argv = splitCommand(command, '--command')
+  return {argv, nakDelay: nakDelay ?? NAK_DELAY_MS, drainTimeout}
 }

@@ -3,7 +3,7 @@ import {OutputStream} from '../../core/output/pipe/stream.ts'
 import {OutputClosed} from '../../core/output/stdout.ts'
 import type {CaptureResult} from './backup.ts'
 import {readCommand} from './command-flags.ts'
-import {checkExpected} from './expect.ts'
+import {checkEnd, checkExpected} from './expect.ts'
 import {hidesBodies, mayAcknowledge, printedKind, type SubscribeFlags} from './flags.ts'
 import type {Host} from './host.ts'
 import {planLimits} from './limits.ts'
@@ -33,7 +33,7 @@ export async function openDelivery(
   subjects: string[],
   flags: SubscribeFlags,
 ): Promise<Delivery> {
-  const {interrupt, warn} = host
+  const {interrupt, interruption, warn} = host
   const printing = await host.codecs.printing(
     hidesBodies(flags) ? {...flags, decode: 'none'} : flags,
     printedKind(flags),
@@ -64,14 +64,15 @@ export async function openDelivery(
     } catch (error) {
       // These failures must not pass as success because the reader of stdout has exited.
       if (error instanceof OutputClosed || stop.aborted) await trigger?.finish()
-      if (error instanceof OutputClosed) checkExpected(flags, limits, interrupt)
+      if (error instanceof OutputClosed) checkExpected(flags, limits, interruption.reason)
       throw error
     } finally {
       backup?.stop()
       await Promise.all([worker?.stop(), trigger?.stop()])
     }
 
-    checkExpected(flags, limits, interrupt, result?.())
+    checkExpected(flags, limits, interruption.reason, result?.())
+    checkEnd(flags, limits, interruption.reason, result?.())
     return result?.()
   }
 
@@ -91,12 +92,16 @@ async function openBackup(
   return new BackupSink({folder: flags.backup, subjects, acknowledger, notice, warn})
 }
 
-async function openWorker({connections, warn}: Host, flags: SubscribeFlags, stop: AbortSignal) {
+async function openWorker(
+  {connections, interruption, warn}: Host,
+  flags: SubscribeFlags,
+  stop: AbortSignal,
+) {
   const command = readCommand(flags)
   if (!command) return undefined
 
   const {Worker} = await import('./worker.ts')
-  return new Worker({...command, env: () => connections.exportSettings(), interrupt: stop, warn})
+  return new Worker({...command, env: () => connections.exportSettings(), interruption, stop, warn})
 }
 
 async function openAcknowledger({jetstream}: Host, {expect, count = expect}: SubscribeFlags) {

@@ -1,4 +1,5 @@
 import {CliError, ExitCode} from '../../core/base/errors.ts'
+import type {Interrupted} from '../../core/os/signals.ts'
 import {counted, goDuration, number} from '../../core/output/human.ts'
 import type {SubscribeFlags} from './flags.ts'
 import type {LimitOptions} from './reception.ts'
@@ -12,14 +13,14 @@ import type {LimitOptions} from './reception.ts'
 export function checkExpected(
   {expect = 0}: SubscribeFlags,
   {tally, wait}: LimitOptions,
-  interrupt: AbortSignal,
+  interrupted: Interrupted | undefined,
   result?: unknown,
 ): void {
   if (!tally || tally.received >= expect) return
 
   const message = `expected ${counted(expect, 'message')}, received ${number(tally.received)}`
-  if (interrupt.aborted) {
-    const {exitCode} = interrupt.reason as CliError
+  if (interrupted) {
+    const {exitCode} = interrupted
     throw new CliError(`interrupted: ${message}`, {exitCode, result})
   }
 
@@ -27,4 +28,21 @@ export function checkExpected(
     ? `the limit between messages is ${goDuration(wait)}; --wait sets it`
     : undefined
   throw new CliError(message, {exitCode: ExitCode.Timeout, hint, result})
+}
+
+/**
+ * Fails if a signal has stopped --terminate-at-end before the end.
+ *
+ * @param result is still printed with --json
+ * @throws CliError with the exit code of the signal
+ */
+export function checkEnd(
+  flags: SubscribeFlags,
+  {tally}: LimitOptions,
+  interrupted: Interrupted | undefined,
+  result?: unknown,
+): void {
+  if (!interrupted || !flags['terminate-at-end'] || tally?.isComplete) return
+  const {exitCode} = interrupted
+  throw new CliError('interrupted before the end of the stream', {exitCode, result})
 }

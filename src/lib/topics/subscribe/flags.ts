@@ -112,7 +112,7 @@ const GROUPS = {
     'terminate-at-end',
     'direct',
   ],
-  'Processing messages': ['durable', 'ack', 'command', 'nak-delay'],
+  'Processing messages': ['durable', 'ack', 'command', 'nak-delay', 'drain-timeout'],
   'Decoding bodies': ['decode', 'schema', 'import-path', 'emit-defaults', 'translate'],
   'Saving messages': ['dump', 'backup'],
   'Counting messages': ['report-subjects', 'report-subscriptions', 'report-top', 'graph'],

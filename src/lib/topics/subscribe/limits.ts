@@ -23,10 +23,9 @@ export async function planLimits(
   const {expect, count = expect ?? 0} = flags
   const limits: LimitOptions = {ignore: listIgnoredSubjects(flags), count, wait: flags.wait}
 
-  if (expect) {
-    limits.tally = {received: 0}
-    if (!flags['terminate-at-end']) limits.wait ??= (await connections.settings()).timeout.value
-  }
+  const hasEnd = flags['terminate-at-end']
+  if (expect || hasEnd) limits.tally = {received: 0}
+  if (expect && !hasEnd) limits.wait ??= (await connections.settings()).timeout.value
 
   if (flags.trigger !== undefined) {
     const {Trigger} = await import('./trigger.ts')

@@ -25,8 +25,13 @@ export type LimitOptions = {
   wait?: number
   /** Messages for which this returns false are dropped. */
   isWanted?: (frame: Frame, delivered?: Delivered) => boolean
-  /** Counts the messages that are not dropped, for a caller that needs this after a failure too. */
-  tally?: {received: number}
+  /** How far the reception got, for a caller that needs this after a failure too. */
+  tally?: {
+    /** The messages that were not dropped. */
+    received: number
+    /** Whether the last message of a stream, or of the count, was processed. */
+    isComplete?: boolean
+  }
   /** Started when the server is ready to send messages. `wait` begins when it has ended. */
   trigger?: Trigger
 }

@@ -10,9 +10,12 @@ import {
   requireSingleAcks,
   sendConfirmed,
 } from '../../core/jetstream/consume/replies.ts'
+import {describeDraining} from '../../core/message/drain.ts'
 import type {Message} from '../../core/message/headers.ts'
 import {describeFailure, fitVariable, toVariables} from '../../core/message/program.ts'
 import {headerLines} from '../../core/message/record.ts'
+import {waitForOutput} from '../../core/os/pipe-queue.ts'
+import {Interrupted, type Interruption} from '../../core/os/signals.ts'
 import {counted, goDuration, number} from '../../core/output/human.ts'
 import {PipeReader} from '../../core/output/pipe/pipe-reader.ts'
 import {OutputStream} from '../../core/output/pipe/stream.ts'
@@ -25,7 +28,9 @@ import {type Details, frameToMessage, type MessageSink} from './writers.ts'
 type WorkerOptions = MessageCommand & {
   /** The connection settings, for the program. A reconnect can renew their secrets. */
   env: () => Promise<Variables>
-  interrupt: AbortSignal
+  interruption: Interruption
+  /** Has the effect of an interruption. */
+  stop?: AbortSignal
   warn: (text: string) => void
 }
 
@@ -33,6 +38,7 @@ type WorkerOptions = MessageCommand & {
 const SIGPIPE_CODE = 141
 /** Time for the system to report that the reader of a pipe has exited. */
 const READER_MS = 20
+const LAST_DELIVERY = 'that was its last delivery'
 
 type Job = Pick<Delivered, 'sequence' | 'deliveries'> & {message: Message; reply: string}
 
@@ -48,20 +54,32 @@ export class Worker implements MessageSink {
   private readonly readers = [new PipeReader(1), new PipeReader(2)] as const
   /** Where the system does not report the exit of a reader, a write of our own has to show it. */
   private readonly copy = this.readers[0].needsProbe ? new OutputStream() : undefined
+  private isRunning = false
   private total = 0
   private failures = 0
   /** Stays rejected after an error, so that no further program starts. */
   working: Promise<void> | undefined
+  /** With --drain-timeout, once there is a consumer. The source must then take no new messages. */
+  drain: AbortSignal | undefined
 
   constructor(options: WorkerOptions) {
     this.options = options
-    this.signal = AbortSignal.any([options.interrupt, this.stopped.signal])
+    this.signal = AbortSignal.any([
+      options.stop ?? options.interruption.signal,
+      this.stopped.signal,
+    ])
+    // A second signal would leave no time to do this after the program has ended.
+    this.signal.addEventListener('abort', () => this.reportUnfinished())
   }
 
   /** @throws as requireSingleAcks */
   useConsumer(api: JetStreamApi, info: ConsumerInfo): void {
     requireSingleAcks(info)
     this.consumer = {api, info}
+
+    const {interruption, drainTimeout, warn} = this.options
+    this.drain = interruption.allowDraining(drainTimeout)
+    this.drain?.addEventListener('abort', () => warn('Draining...'))
   }
 
   message(frame: Frame, {from}: Details): void {
@@ -100,6 +118,24 @@ export class Worker implements MessageSink {
     for (const reader of this.readers) reader.close()
   }
 
+  private reportUnfinished(): void {
+    const {argv, drainTimeout, warn} = this.options
+    for (const [index, job] of this.jobs.entries()) {
+      const isKilled = index === 0 && this.isRunning
+      const isLast = this.isLastDelivery(job)
+      if (!isKilled && !isLast) continue
+
+      const what = isKilled ? `${argv[0]} was killed` : 'not finished'
+      const outcome = isLast ? LAST_DELIVERY : 'it will be delivered again'
+      warn(`${describeJob(job)}: ${what}; ${outcome}`)
+    }
+
+    const {reason} = this.signal
+    if (this.jobs.length > 0 && reason instanceof Interrupted) {
+      reason.hint = describeDraining(drainTimeout)
+    }
+  }
+
   private async work(): Promise<void> {
     const {jobs} = this
     const {api, info} = this.consumer
@@ -130,6 +166,7 @@ export class Worker implements MessageSink {
     const [program] = argv
     const {message, sequence, deliveries} = job
     const hint = `message ${sequence} was not acknowledged`
+    await waitForOutput(this.signal)
     const connection = await env()
     this.signal.throwIfAborted()
 
@@ -142,9 +179,14 @@ export class Worker implements MessageSink {
     }
     const stdout = this.copy ?? 1
     const options = {env: variables, input: message.data, stdout, stop: this.signal} as const
-    const {code, signal} = await runChild(argv, options).catch((error: Error) => {
-      throw new CliError(`--command: cannot start ${program}: ${error.message}`, {hint})
-    })
+    this.isRunning = true
+    const {code, signal} = await runChild(argv, options)
+      .catch((error: Error) => {
+        throw new CliError(`--command: cannot start ${program}: ${error.message}`, {hint})
+      })
+      .finally(() => {
+        this.isRunning = false
+      })
 
     // A program may exit with 0 after SIGTERM.
     this.signal.throwIfAborted()
@@ -161,7 +203,7 @@ export class Worker implements MessageSink {
     this.failures++
     const isFinal = code === TERMINATE_CODE
     const outcome = isFinal ? 'terminated' : this.describeNak(job)
-    warn(`Message ${sequence} on "${message.subject}": ${program}: ${failure}; ${outcome}`)
+    warn(`${describeJob(job)}: ${program}: ${failure}; ${outcome}`)
     return isFinal ? '+TERM' : encodeNak(nakDelay)
   }
 
@@ -180,12 +222,18 @@ export class Worker implements MessageSink {
     }
   }
 
-  private describeNak({deliveries = 1}: Job): string {
-    const max = Number(this.consumer.info.config.max_deliver)
-    if (max > 0 && deliveries >= max) return 'that was its last delivery'
+  private describeNak(job: Job): string {
+    if (this.isLastDelivery(job)) return LAST_DELIVERY
     return `redelivery in ${goDuration(this.options.nakDelay)}`
   }
+
+  private isLastDelivery({deliveries = 1}: Job): boolean {
+    const max = Number(this.consumer.info.config.max_deliver)
+    return max > 0 && deliveries >= max
+  }
 }
+
+const describeJob = ({sequence, message}: Job) => `Message ${sequence} on "${message.subject}"`
 
 /**
  * Runs a program for `count` messages of a pull consumer, or for those of a push consumer until it
@@ -207,13 +255,15 @@ export async function processMessages(
     },
   }
 
+  const {interruption, count} = options
+  const source = {...options, interrupt: interruption.signal, drain: worker.drain}
   try {
     if (isPush(info.config)) {
-      await new Push(api, info, receiver, options).run()
+      await new Push(api, info, receiver, source).run()
     } else {
-      const pull = new Pull(api, info, receiver, {...options, timeout: api.timeout, batch: 1})
+      const pull = new Pull(api, info, receiver, {...source, timeout: api.timeout, batch: 1})
       await pull.run()
-      if (pull.received < options.count) options.interrupt.throwIfAborted()
+      if (pull.received < count && interruption.reason) throw interruption.reason
     }
 
     await worker.end()

@@ -41,6 +41,8 @@ export interface MessageSink extends Recipient {
   useConsumer?(api: JetStreamApi, info: ConsumerInfo): void
   /** Resolves when all messages so far are processed; undefined if they are. */
   readonly working?: Promise<void> | undefined
+  /** Aborted when a consumer is to deliver no further messages, for --drain-timeout. */
+  readonly drain?: AbortSignal | undefined
 }
 
 export type Received = {

@@ -1,13 +1,13 @@
-import {existsSync, lstatSync, readdirSync, readFileSync, rmSync} from 'node:fs'
+import {existsSync, lstatSync, readdirSync, readFileSync} from 'node:fs'
 import {basename, dirname, join, normalize, resolve, sep} from 'node:path'
-import {CliError, describeError, ExitCode, NotFoundError} from '../../base/errors.ts'
+import {CliError, ExitCode, NotFoundError} from '../../base/errors.ts'
 import {didYouMean} from '../../base/flag-words.ts'
 import {parsePlainJson} from '../../base/json.ts'
 import {quote, quoteForShell} from '../../base/text.ts'
-import {isMissing, makeFolder, readIfExists, replaceFile, withLock} from '../../os/files.ts'
+import {isMissing, readIfExists} from '../../os/files.ts'
 import {configFolder, fileKey, homeFolder} from '../../os/platform.ts'
-import {type Context, checkName, contextFromText, contextToText, nameProblem} from './context.ts'
-import {isSelectedOutside, recordSelection} from './exec.ts'
+import {type Context, checkName, contextFromText, nameProblem} from './context.ts'
+import {isSelectedOutside} from './exec.ts'
 
 /*
  * Saved contexts, in the files of the Go client: `context/NAME.json`, `context.txt` with the name of the selected
@@ -17,9 +17,9 @@ import {isSelectedOutside, recordSelection} from './exec.ts'
 
 export type SavedContext = {name: string; path: string; context: Context}
 
-const contextFolder = () => join(configFolder(), 'context')
-const selectedFile = () => join(configFolder(), 'context.txt')
-const previousFile = () => join(configFolder(), 'previous-context.txt')
+export const contextFolder = () => join(configFolder(), 'context')
+export const selectedFile = () => join(configFolder(), 'context.txt')
+export const previousFile = () => join(configFolder(), 'previous-context.txt')
 
 /** The file of a context, which need not exist. */
 export function contextPath(name: string): string {
@@ -142,14 +142,14 @@ export const contextExists = (name: string) =>
   lstatSync(contextPath(name), {throwIfNoEntry: false}) !== undefined
 
 /** The name of the context that has this file: macOS and Windows ignore the case of file names. */
-function findSpelling(name: string): string {
+export function findSpelling(name: string): string {
   const names = contextNames()
   if (names.includes(name) || nameProblem(name) || !contextExists(name)) return name
   return names.find((other) => fileKey(other, 'darwin') === fileKey(name, 'darwin')) ?? name
 }
 
 /** @throws CliError (8) if the file of this name belongs to another context */
-function refuseOtherSpelling(name: string): void {
+export function refuseOtherSpelling(name: string): void {
   const other = findSpelling(name)
   if (other === name) return
   throw new CliError(`context "${name}" would have the same file as context "${other}"`, {
@@ -191,93 +191,6 @@ export function readSelectedContext(): SavedContext | undefined {
 }
 
 /**
- * Changes or creates a context while no other process does. `change` gets undefined for a new
- * context.
- */
-export async function updateContext(name: string, change: (saved: Context | undefined) => Context) {
-  const path = contextPath(name)
-  return changing(`save context "${name}"`, () => {
-    refuseOtherSpelling(name)
-    const saved = readIfSaved(name)
-    const context = change(saved)
-    const text = contextToText(context)
-    if (saved && text === readIfExists(path)) return {context, changed: false}
-    makeFolder(contextFolder(), 0o700)
-    replaceFile(path, text)
-    return {context, changed: true}
-  })
-}
-
-/** Removes a context, even an unreadable one, and its selection. */
-export async function removeContext(name: string): Promise<{unselected: boolean}> {
-  if (!contextExists(name) || findSpelling(name) !== name) throw notFound(name)
-
-  const path = contextPath(name)
-  return changing(`remove context "${name}"`, () => {
-    const unselected = findSpelling(selectedContext() ?? '') === name
-    rmSync(path, {force: true})
-    if (unselected) rmSync(selectedFile())
-    return {unselected}
-  })
-}
-
-export async function selectContext(given: string): Promise<Context> {
-  const context = readContext(given)
-  const name = findSpelling(given)
-  recordSelection(name)
-  if (selectedContext() === name) return context
-
-  await changing(`select context "${name}"`, () => {
-    const before = selectedContext()
-    if (before !== undefined && before !== name) replaceFile(previousFile(), before)
-    replaceFile(selectedFile(), name)
-  })
-  return context
-}
-
-export type ContextSelection = {selected?: string; previous?: string}
-
-export const currentSelection = (): ContextSelection => ({
-  selected: selectedContext(),
-  previous: previousContext(),
-})
-
-/** Removes contexts, and restores an earlier selection if one of them is selected. */
-export async function removeTemporaryContexts(
-  names: string[],
-  {selected, previous}: ContextSelection,
-): Promise<void> {
-  await changing('remove temporary contexts', () => {
-    const isSelected = names.includes(selectedContext() ?? '')
-    for (const name of names) rmSync(contextPath(name), {force: true})
-    if (!isSelected) return
-
-    const restore = (file: string, name?: string) =>
-      name !== undefined && contextExists(name)
-        ? replaceFile(file, name)
-        : rmSync(file, {force: true})
-    restore(selectedFile(), selected)
-    restore(previousFile(), previous)
-  })
-}
-
-/**
- * Clears the selection.
- *
- * @returns the name of the context that was selected
- */
-export async function unselectContext(): Promise<string | undefined> {
-  if (selectedContext() === undefined) return undefined
-  return changing('unselect the context', () => {
-    const name = selectedContext()
-    if (name === undefined) return undefined
-    replaceFile(previousFile(), name)
-    rmSync(selectedFile())
-    return name
-  })
-}
-
-/**
  * Reads a name, which may end with a newline. A file in an inaccessible folder counts as missing.
  */
 function readName(path: string): string | undefined {
@@ -297,26 +210,9 @@ function reading<T>(object: string, read: () => T): T {
   }
 }
 
-function unreadable(object: string, cause: unknown): CliError {
+export function unreadable(object: string, cause: unknown): CliError {
   return new CliError(`${object} cannot be read: ${(cause as Error).message}`, {
     cause,
     hint: 'check the owner and the mode of the file',
   })
-}
-
-/**
- * Changes contexts while no other process does.
- *
- * @param action for errors
- */
-async function changing<T>(action: string, work: () => T): Promise<T> {
-  try {
-    return await withLock(join(configFolder(), 'context.lock'), work)
-  } catch (cause) {
-    if (!('code' in (cause as Error))) throw cause
-    throw new CliError(`cannot ${action}: ${describeError(cause).message}`, {
-      cause,
-      hint: `contexts are kept in ${contextFolder()}; set XDG_CONFIG_HOME to a folder that can be written`,
-    })
-  }
 }

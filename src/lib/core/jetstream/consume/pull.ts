@@ -31,6 +31,8 @@ const RETRY_MS = 250
 const NEAR_MS = 50
 /** How long a consumer that responded before may be unavailable. */
 const OUTAGE_MS = 30_000
+/** The duration of a request if the reader may have to drain. */
+const DRAIN_REQUEST_MS = 1000
 const UNSEEN_HINT =
   'this user is not permitted to look it up: check its name, or create it with `nats consumer add`'
 
@@ -42,6 +44,11 @@ export type PullOptions = {
   /** Ends when the consumer has no more messages. */
   untilEmpty?: boolean
   interrupt?: AbortSignal
+  /**
+   * Ends after the open request. That is not cancelled, because the server counts a delivery before
+   * it sends it.
+   */
+  drain?: AbortSignal
   /** Maximum number of messages of a request. */
   batch?: number
   warn: (text: string) => void
@@ -127,6 +134,7 @@ export class Pull implements Listener {
   private check(): void {
     const {connection} = this.api
     if (!isConnected(connection)) {
+      if (this.options.drain?.aborted) this.end('lost')
       const error = createDisconnectedError()
       this.outage.report(error)
       if (this.waitLimit.left <= 0 && !this.receiver.busy) throw error
@@ -146,7 +154,7 @@ export class Pull implements Listener {
 
   private async receiveAll(): Promise<void> {
     this.subscribe()
-    while (this.received < this.options.count && !this.over) {
+    while (this.wantsMore) {
       const how = await this.request()
       const {busy} = this.receiver
       if (busy) {
@@ -156,8 +164,12 @@ export class Pull implements Listener {
         this.waitLimit.progress()
       }
 
-      if (this.received < this.options.count && !this.over) await this.react(how)
+      if (this.wantsMore) await this.react(how)
     }
+  }
+
+  private get wantsMore(): boolean {
+    return this.received < this.options.count && !this.over && !this.options.drain?.aborted
   }
 
   private subscribe(): void {
@@ -179,7 +191,7 @@ export class Pull implements Listener {
     const fitting = limitsBytes ? Infinity : this.requests!.fitting
     const {body, times, maxSilence} = planRequest(info.config, {
       wanted: Math.min(options.count - this.received, options.batch ?? Infinity, fitting),
-      left: this.waitLimit.left,
+      left: Math.min(this.waitLimit.left, options.drain ? DRAIN_REQUEST_MS : Infinity),
       maxPayload,
       window,
       noWait: options.untilEmpty,

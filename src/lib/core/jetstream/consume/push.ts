@@ -25,6 +25,8 @@ export type PushOptions = {
   /** The caller ends reading when the consumer is empty, so an outage must end it too. */
   untilEmpty?: boolean
   interrupt?: AbortSignal
+  /** Unsubscribes, and ends when the messages that were on their way have arrived. */
+  drain?: AbortSignal
   warn: (text: string) => void
 }
 
@@ -93,7 +95,7 @@ export class Push implements Listener {
   async run(): Promise<void> {
     const {connection} = this.api
     try {
-      await whileConnected(connection, this.failure.failed, {
+      await whileConnected(connection, Promise.race([this.drained(), this.failure.failed]), {
         interrupt: this.options.interrupt,
         check: () => this.check(),
         refused: (error) => error.subject.startsWith('$JS.FC.') && this.failure.fail(error),
@@ -101,6 +103,15 @@ export class Push implements Listener {
     } finally {
       if (!connection.isClosed()) this.subscription.unsubscribe()
     }
+  }
+
+  private async drained(): Promise<void> {
+    const {drain} = this.options
+    await new Promise((resolve) => {
+      if (drain?.aborted) resolve(undefined)
+      drain?.addEventListener('abort', resolve)
+    })
+    await new Wait(this.api.connection).within(this.api.timeout, this.subscription.drain())
   }
 
   message(frame: Frame): void {

@@ -3,6 +3,7 @@ import {emitKeypressEvents, type Interface, type Key} from 'node:readline'
 import {UsageError} from '../../base/errors.ts'
 import {toJson} from '../../base/json.ts'
 import {after} from '../../base/timer.ts'
+import {outputBusy} from '../../os/pipe-queue.ts'
 import {isWindows} from '../../os/platform.ts'
 import {pass, Span, styled, type Text} from '../sanitize.ts'
 import {beforeErrors, flush, write, writeError} from '../stdout.ts'
@@ -160,6 +161,7 @@ export class LiveView<T extends object> {
         const cancel = after(interval, this.wake)
         await woken
         cancel()
+        await outputBusy()
       }
     } finally {
       interrupt.removeEventListener('abort', this.end)

@@ -1,7 +1,8 @@
 import {delay} from '../../base/timer.ts'
+import {findPipe} from '../../os/pipes.ts'
 import {reopenPipe} from '../../os/platform.ts'
 import {OutputClosed} from '../stdout.ts'
-import {classifyOutput} from './pipes.ts'
+import {isTerminal} from '../terminal.ts'
 
 /** Notices immediately when the reader of a pipe exits, not only with the next write. */
 export class PipeReader {
@@ -12,13 +13,13 @@ export class PipeReader {
   /** Undefined if the system does not report it. */
   private readonly stop: (() => void) | undefined
 
-  constructor(fd = 1) {
+  constructor(fd: 1 | 2 = 1) {
     let exited = () => {}
     this.gone = new Promise((_, reject) => {
       exited = () => reject(new OutputClosed())
     })
     this.gone.catch(() => {})
-    const kind = classifyOutput(fd)
+    const kind = isTerminal(fd) ? undefined : findPipe(fd)?.kind
     this.isPipe = kind !== undefined
     if (kind === 'pipe') this.stop = watch(fd, exited)
   }

@@ -1,22 +1,20 @@
-import type {Writable} from 'node:stream'
+import {ATOMIC_BYTES, findQueue, outputBusy, type PipeQueue} from '../../os/pipe-queue.ts'
 import {isClosed} from '../../os/platform.ts'
+import {writeToDescriptor} from '../../os/write.ts'
 import {sanitize} from '../sanitize.ts'
 import {OutputClosed, writeFully} from '../stdout.ts'
 import {isOutputTerminal} from '../terminal.ts'
-import {classifyOutput, openPipe} from './pipes.ts'
 import {ReaderProbe} from './reader-probe.ts'
 
 const BLOCK_BYTES = 256 * 1024
-/** Pending bytes for a slow reader at which `busy` waits. */
-const QUEUE_BYTES = 1024 * 1024
 /** Fewer bytes are copied faster by a loop than by `set`, which needs another object. */
 const SHORT = 64
 const NEWLINE = 10
 
 /**
  * Writes many messages to stdout or an open file, in large blocks: when one is full, or after
- * `commit`. Unlike `write` in stdout.ts, a slow pipe does not block the program, which can still
- * handle signals and the connection: the producer has to wait for `busy`.
+ * `commit`. A slow pipe does not block the program, which can still handle signals and the
+ * connection: the producer has to wait for `busy`.
  */
 export class OutputStream {
   /**
@@ -24,7 +22,7 @@ export class OutputStream {
    * is discarded.
    */
   readonly failed: Promise<never>
-  private readonly pipe: Writable | undefined
+  private readonly pipe: PipeQueue | undefined
   private probe: ReaderProbe | undefined
   private readonly fd: number
   private readonly terminal: boolean
@@ -35,9 +33,8 @@ export class OutputStream {
   private block = Buffer.allocUnsafe(BLOCK_BYTES)
   private used = 0
   private scheduled = false
-  private waiting: {promise: Promise<void>; resolve: () => void} | undefined
 
-  constructor(fd = 1) {
+  constructor(fd = 1, {isBinary = false} = {}) {
     this.fd = fd
     this.terminal = fd === 1 && isOutputTerminal()
     this.failed = new Promise((_, reject) => {
@@ -48,14 +45,10 @@ export class OutputStream {
     })
     this.failed.catch(() => {})
 
-    const kind = classifyOutput(fd)
-    this.pipe = kind && openPipe(kind, fd)
-    const caughtUp = () => {
-      this.waiting?.resolve()
-      this.waiting = undefined
-    }
-
-    this.pipe?.on('error', this.fail).on('drain', caughtUp).on('close', caughtUp)
+    this.pipe = this.terminal ? undefined : findQueue(fd)
+    this.pipe?.onError.push(this.fail)
+    if (this.pipe?.error) this.fail(this.pipe.error)
+    if (this.pipe && isBinary) this.pipe.keepsLines = false
   }
 
   /**
@@ -77,8 +70,9 @@ export class OutputStream {
 
   private put(bytes: Uint8Array, start: number, end: number, line: boolean): void {
     const length = end - start
-    if (this.used + length + 1 > BLOCK_BYTES) this.flush()
-    if (length + 1 > BLOCK_BYTES) {
+    if (this.used + length + 1 > BLOCK_BYTES) this.flushLines()
+    if (this.used + length + 1 > BLOCK_BYTES) {
+      this.flush()
       this.hand(Buffer.from(bytes.subarray(start, end)))
     } else if (length < SHORT) {
       const {block} = this
@@ -94,20 +88,20 @@ export class OutputStream {
   private putText(text: string): void {
     // A UTF-16 unit has at most 3 bytes in UTF-8.
     const most = text.length * 3
-    if (most > BLOCK_BYTES) {
+    if (most > BLOCK_BYTES - ATOMIC_BYTES) {
       const bytes = Buffer.from(text)
       this.put(bytes, 0, bytes.length, false)
       return
     }
 
-    if (this.used + most > BLOCK_BYTES) this.flush()
+    if (this.used + most > BLOCK_BYTES) this.flushLines()
     this.used += this.block.write(text, this.used)
   }
 
   /** From now on, `taken` also waits until the reader of a pipe has had time to exit. */
   probeReader(): void {
     const {pipe} = this
-    if (pipe) this.probe ??= new ReaderProbe((bytes) => this.broken || pipe.write(bytes))
+    if (pipe) this.probe ??= new ReaderProbe((bytes) => pipe.write(bytes))
   }
 
   /** Writes the pending output soon. */
@@ -119,15 +113,7 @@ export class OutputStream {
 
   /** Resolves when a slow reader has caught up; undefined if there is no need to wait. */
   get busy(): Promise<void> | undefined {
-    const {pipe} = this
-    if (!this.waiting && !this.broken && pipe && pipe.writableLength >= QUEUE_BYTES) {
-      let resolve!: () => void
-      const promise = new Promise<void>((done) => {
-        resolve = done
-      })
-      this.waiting = {promise, resolve}
-    }
-    return this.waiting?.promise
+    return outputBusy()
   }
 
   /**
@@ -138,16 +124,24 @@ export class OutputStream {
     this.flush()
     const {pipe, probe} = this
     if (this.broken) return this.failed
-    if (!pipe) return undefined
 
-    const written = () =>
-      new Promise<void>((resolve) => pipe.write('', (error) => error || resolve()))
-    return Promise.race([probe ? probe.probed().then(written) : written(), this.failed])
+    const written = probe ? probe.probed().then(() => pipe?.taken()) : pipe?.taken()
+    return written?.then(() => (this.broken ? this.failed : undefined))
   }
 
   /** Waits for all output. Nothing is closed, because other processes may share the socket. */
   async end(): Promise<void> {
     if (!this.broken) await this.taken()
+  }
+
+  /** Empties the block, except for a short last line that is incomplete. */
+  private flushLines(): void {
+    const bytes = this.block.subarray(0, this.used)
+    const rest = bytes.subarray(bytes.lastIndexOf(NEWLINE) + 1)
+    const kept = rest.length < ATOMIC_BYTES ? rest : Buffer.alloc(0)
+    this.used -= kept.length
+    this.flush()
+    this.used = kept.copy(this.block)
   }
 
   private flush(): void {
@@ -175,7 +169,8 @@ export class OutputStream {
     }
 
     try {
-      writeFully(this.fd, bytes)
+      if (this.terminal) writeFully(1, bytes)
+      else writeToDescriptor(this.fd, bytes)
     } catch (error) {
       this.fail(error as Error)
     }

@@ -2,7 +2,7 @@ import {readdirSync, realpathSync} from 'node:fs'
 import {basename, dirname, join} from 'node:path'
 import {UsageError} from '../../../core/base/errors.ts'
 import {inputName} from '../../../core/message/stdin.ts'
-import {statIfExists} from '../../../core/os/files.ts'
+import {LOST_AND_FOUND, statIfExists} from '../../../core/os/files.ts'
 import {compileWildcards} from '../../../core/os/platform.ts'
 
 const isFolder = (path: string) => statIfExists(path)?.isDirectory() === true
@@ -35,7 +35,7 @@ function filesIn(folder: string, parents: string[]): string[] {
 
   // Names that begin with a dot are of tools, such as .git and .github.
   const names = readdirSync(folder).filter(
-    (name) => !name.startsWith('.') && name !== 'node_modules',
+    (name) => !name.startsWith('.') && name !== 'node_modules' && name !== LOST_AND_FOUND,
   )
   return names.sort().flatMap((name) => {
     const path = join(folder, name)

@@ -2,7 +2,9 @@ import {once} from 'node:events'
 import type {Msg, NatsConnection} from '@nats-io/nats-core'
 import {failure} from '../../../core/base/errors.ts'
 import {NatsCommand} from '../../../core/command.ts'
+import {outputBusy} from '../../../core/os/pipe-queue.ts'
 import {flush} from '../../../core/output/stdout.ts'
+import {pauseReading, resumeReading} from '../../../core/wire/tap.ts'
 import {type LoginRecord, renderLogin} from './login.ts'
 
 type Listener = {subject: string; queue?: string; receive(message: Msg): void}
@@ -10,6 +12,7 @@ type Listener = {subject: string; queue?: string; receive(message: Msg): void}
 /** The base of the commands that run as the user of a callout service. */
 export abstract class CalloutCommand extends NatsCommand<LoginRecord> {
   private readonly failure = failure()
+  private connection: NatsConnection | undefined
 
   /** Subscribes until the command is interrupted. */
   protected async listen(
@@ -20,6 +23,7 @@ export abstract class CalloutCommand extends NatsCommand<LoginRecord> {
     const {interrupt} = this
     const {failed, fail} = this.failure
     const connection = await this.connect()
+    this.connection = connection
     onConnected?.(connection)
     for (const {subject, queue, receive} of listeners) {
       connection.subscribe(subject, {
@@ -41,5 +45,11 @@ export abstract class CalloutCommand extends NatsCommand<LoginRecord> {
     } catch (error) {
       this.failure.fail(error)
     }
+
+    const {connection} = this
+    const busy = outputBusy()
+    if (!busy || !connection) return
+    pauseReading(connection)
+    void busy.then(() => resumeReading(connection))
   }
 }

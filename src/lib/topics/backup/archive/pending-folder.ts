@@ -1,12 +1,4 @@
-import {
-  closeSync,
-  fsyncSync,
-  futimesSync,
-  mkdtempSync,
-  openSync,
-  readdirSync,
-  rmSync,
-} from 'node:fs'
+import {closeSync, fsyncSync, futimesSync, mkdtempSync, openSync, rmSync} from 'node:fs'
 import {dirname, join, resolve} from 'node:path'
 import {CliError, ExitCode} from '../../../core/base/errors.ts'
 import {toJson} from '../../../core/base/json.ts'
@@ -14,7 +6,13 @@ import {quote} from '../../../core/base/text.ts'
 import {makeFolder, replaceFile, statIfExists} from '../../../core/os/files.ts'
 import {isPartial, partialPath, removeAbandoned} from '../../../core/os/partial-file.ts'
 import {renameFile} from '../../../core/os/platform.ts'
-import {type BackupDescription, DESCRIPTION, NEW_ARCHIVE, refuseDash} from '../folder.ts'
+import {
+  type BackupDescription,
+  DESCRIPTION,
+  listEntries,
+  NEW_ARCHIVE,
+  refuseDash,
+} from '../folder.ts'
 
 /** The archive is touched this often (ms), so that a quiet capture does not seem abandoned. */
 const TOUCH_MS = 60_000
@@ -24,7 +22,7 @@ export function checkTarget(folder: string): void {
   refuseDash(folder)
   const found = statIfExists(folder)
   if (!found) return
-  if (found.isDirectory() && readdirSync(folder).every(isPartial)) return
+  if (found.isDirectory() && listEntries(folder).every(({name}) => isPartial(name))) return
 
   const problem = found.isDirectory() ? 'is not empty' : 'is not a folder'
   throw new CliError(`${quote(folder)} ${problem}`, {

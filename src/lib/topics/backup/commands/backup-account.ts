@@ -1,4 +1,3 @@
-import {readdirSync} from 'node:fs'
 import {join} from 'node:path'
 import {CliError, NotFoundError} from '../../../core/base/errors.ts'
 import {type Integer, plus} from '../../../core/base/integers.ts'
@@ -10,7 +9,7 @@ import {fileKey} from '../../../core/os/platform.ts'
 import {bytes, number} from '../../../core/output/human.ts'
 import {type Print, startBackups} from '../concurrent.ts'
 import {asError, eachStream, type FailedStream, listFailures} from '../each.ts'
-import {refuseDash} from '../folder.ts'
+import {listEntries, refuseDash} from '../folder.ts'
 import {type ArchiveNaming, renderSaved, saveStream, UnsupportedError} from '../save.ts'
 
 /** `backup account` and `account backup`. */
@@ -109,7 +108,8 @@ export abstract class BackupAccountCommand extends NatsCommand {
    * them, too.
    */
   private warnOfOtherFiles(target: string, streams: string[]): void {
-    const others = readdirSync(target)
+    const others = listEntries(target)
+      .map(({name}) => name)
       .sort()
       .filter((name) => !streams.includes(name))
     if (others.length > 0) {

@@ -138,6 +138,8 @@ export type DurableOptions = {
   untilEmpty?: boolean
   /** Request one message at a time, because processing takes long. */
   oneByOne?: boolean
+  /** See `PullOptions` and `PushOptions`. */
+  drain?: AbortSignal
   warn: (text: string) => void
 }
 
@@ -150,7 +152,7 @@ export async function readDurable(
   api: JetStreamApi,
   info: ConsumerInfo,
   intake: Intake,
-  {count, untilEmpty, oneByOne, warn}: DurableOptions,
+  {count, untilEmpty, oneByOne, drain, warn}: DurableOptions,
 ): Promise<void> {
   const interrupt = intake.signal
   if (!isPush(info.config)) {
@@ -160,13 +162,13 @@ export async function readDurable(
       untilEmpty,
       batch: oneByOne ? 1 : undefined,
     }
-    return new Pull(api, info, intake, {...limits, interrupt, warn}).run()
+    return new Pull(api, info, intake, {...limits, interrupt, drain, warn}).run()
   }
 
   if (untilEmpty && !info.num_pending) return
   const stopChecking = untilEmpty ? endWhenEmpty(api, info, intake) : undefined
   try {
-    await new Push(api, info, intake, {untilEmpty, interrupt, warn}).run()
+    await new Push(api, info, intake, {untilEmpty, interrupt, drain, warn}).run()
   } finally {
     stopChecking?.()
   }

@@ -12,6 +12,7 @@ export class Intake implements Receiver {
   /** Aborted when no more messages are wanted. */
   readonly signal = this.over.signal
   private readonly limits: ReceptionLimits
+  private readonly tally: LimitOptions['tally']
   private readonly subscriptions: ((subject: string) => boolean)[]
   /** Reused for all messages. */
   private readonly details: Required<Details>
@@ -25,6 +26,7 @@ export class Intake implements Receiver {
   ) {
     const {subjects} = options
     this.sink = sink
+    this.tally = options.tally
     this.interrupt = interrupt
     this.limits = new ReceptionLimits(
       options,
@@ -97,5 +99,9 @@ export class Intake implements Receiver {
   async end(): Promise<void> {
     this.finish()
     await this.sink.end(this.interrupt.aborted)
+
+    const isLast = this.received > 0 && this.details.from.delivered.pending === 0
+    const isComplete = !this.interrupt.aborted && (isLast || this.limits.isReached)
+    if (this.tally) this.tally.isComplete = isComplete
   }
 }

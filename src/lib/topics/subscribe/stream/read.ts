@@ -42,7 +42,7 @@ export async function readStream(
 
     const untilEmpty = flags['terminate-at-end']
     const oneByOne = flags.translate !== undefined || flags.command !== undefined
-    await readDurable(api, info, intake, {count, untilEmpty, oneByOne, warn})
+    await readDurable(api, info, intake, {count, untilEmpty, oneByOne, drain: sink.drain, warn})
   } else {
     const slice = await planSlice(api, stream, subjects, flags, warn)
     notice(await describe(api, stream, subjects, flags))

@@ -28,12 +28,14 @@ import {
   previousContext,
   readContext,
   readSelectedContext,
+  selectedContext,
+} from '../../../../../src/lib/core/connection/context-store/store.ts'
+import {
   removeContext,
   selectContext,
-  selectedContext,
   unselectContext,
   updateContext,
-} from '../../../../../src/lib/core/connection/context-store/store.ts'
+} from '../../../../../src/lib/core/connection/context-store/write.ts'
 import {filePath} from '../../../../../src/lib/core/connection/login/location.ts'
 
 let home: string
@@ -362,7 +364,7 @@ describe('processes', () => {
     const bundle = join(home, 'store.mjs')
     if (!existsSync(bundle)) {
       buildSync({
-        entryPoints: ['src/lib/core/connection/context-store/store.ts'],
+        entryPoints: ['src/lib/core/connection/context-store/write.ts'],
         bundle: true,
         platform: 'node',
         format: 'esm',

@@ -1,0 +1,174 @@
+import {findPipe, PipeWriter} from './pipes.ts'
+
+/** A pipe on Linux takes this many bytes whole or not at all (PIPE_BUF). */
+export const ATOMIC_BYTES = 4096
+/** Waiting bytes at which producers have to wait. */
+const MAX_WAITING_BYTES = 1024 * 1024
+/** Smaller buffers are joined before they are written. */
+const SMALL_BYTES = 64 * 1024
+const NEWLINE = 10
+
+/** The output that waits for the reader of one pipe or socket. */
+export class PipeQueue {
+  /** The first write error. Later output is discarded. */
+  error: Error | undefined
+  /** Called with that error. */
+  readonly onError: ((error: Error) => void)[] = []
+  /** Whether a signal must not leave half a line in the pipe. Binary data is faster without. */
+  keepsLines: boolean
+  private readonly writer: PipeWriter
+  private current: Uint8Array = Buffer.alloc(0)
+  private waiting: Uint8Array[] = []
+  private added = 0
+  private written = 0
+  private isWriting = false
+  private isClosed = false
+  /** Promises that resolve when `written` reaches their position. */
+  private readonly marks: {position: number; resolve: () => void}[] = []
+  private caughtUp: Promise<void> | undefined
+
+  constructor(writer: PipeWriter) {
+    this.writer = writer
+    this.keepsLines = writer.isPrivate
+  }
+
+  /** The bytes must not be changed afterwards. */
+  write(bytes: Uint8Array): void {
+    if (this.isClosed || bytes.length === 0) return
+    this.waiting.push(bytes)
+    this.added += bytes.length
+    this.send()
+  }
+
+  get isEmpty(): boolean {
+    return this.written === this.added
+  }
+
+  /** Resolves when a slow reader has caught up; undefined if there is no need to wait. */
+  get busy(): Promise<void> | undefined {
+    if (this.added - this.written >= MAX_WAITING_BYTES) {
+      this.caughtUp ??= this.taken()?.then(() => {
+        this.caughtUp = undefined
+      })
+    }
+    return this.caughtUp
+  }
+
+  /**
+   * Resolves when the system has accepted the output so far, or after an `error`. Undefined if that
+   * has already happened.
+   */
+  taken(): Promise<void> | undefined {
+    if (this.isEmpty || this.error) return undefined
+    return new Promise((resolve) => this.marks.push({position: this.added, resolve}))
+  }
+
+  /** Discards the output that still waits. */
+  close(): void {
+    if (!this.isClosed) this.writer.close()
+    this.isClosed = true
+    this.waiting = []
+  }
+
+  private send(): void {
+    try {
+      while (!this.isWriting && !this.isEmpty && !this.isClosed) {
+        const piece = this.nextPiece()
+        const length = this.writer.writeNow(piece)
+        this.advance(length)
+        if (length < piece.length) this.sendLater(piece.subarray(length))
+      }
+    } catch (error) {
+      this.fail(error as Error)
+    }
+  }
+
+  private sendLater(piece: Uint8Array): void {
+    this.isWriting = true
+    this.writer.writeLater(piece, (error) => {
+      if (this.isClosed) return
+      if (error) return this.fail(error)
+      this.isWriting = false
+      this.advance(piece.length)
+      this.send()
+    })
+  }
+
+  private nextPiece(): Uint8Array {
+    if (this.current.length === 0) {
+      const large = this.waiting.findIndex(({length}) => length >= SMALL_BYTES)
+      const buffers = this.waiting.splice(0, large < 0 ? Infinity : Math.max(1, large))
+      this.current = buffers.length === 1 ? buffers[0]! : Buffer.concat(buffers)
+    }
+    return this.keepsLines ? takeWholeLines(this.current) : this.current
+  }
+
+  private advance(length: number): void {
+    this.current = this.current.subarray(length)
+    this.written += length
+    while (this.marks[0] && this.marks[0].position <= this.written) this.marks.shift()!.resolve()
+  }
+
+  private fail(error: Error): void {
+    this.error = error
+    this.close()
+    for (const report of this.onError) report(error)
+    for (const {resolve} of this.marks.splice(0)) resolve()
+  }
+}
+
+/** The first lines that a pipe takes whole or not at all, or else the first line. */
+export function takeWholeLines(bytes: Uint8Array): Uint8Array {
+  if (bytes.length <= ATOMIC_BYTES) return bytes
+  const last = bytes.lastIndexOf(NEWLINE, ATOMIC_BYTES - 1)
+  const end = last < 0 ? bytes.indexOf(NEWLINE, ATOMIC_BYTES) : last
+  return end < 0 ? bytes : bytes.subarray(0, end + 1)
+}
+
+const queues = new Map<string, PipeQueue>()
+
+/**
+ * Returns undefined for files and terminals. Descriptors of the same pipe share a queue, so that
+ * `2>&1` keeps its order.
+ */
+export function findQueue(fd: number): PipeQueue | undefined {
+  const pipe = findPipe(fd)
+  if (!pipe) return undefined
+  if (!queues.has(pipe.id)) queues.set(pipe.id, new PipeQueue(new PipeWriter(fd, pipe)))
+  return queues.get(pipe.id)
+}
+
+/** Every loop that produces output must wait for this. Undefined if no reader is slow. */
+export function outputBusy(): Promise<void> | undefined {
+  for (const {busy} of queues.values()) {
+    if (busy) return busy
+  }
+  return undefined
+}
+
+/** Like `outputBusy`, for a loop that has work to finish after a signal. */
+export async function waitForOutput(signal: AbortSignal): Promise<void> {
+  const busy = outputBusy()
+  if (!busy || signal.aborted) return
+
+  let stop = () => {}
+  await new Promise<void>((resolve) => {
+    stop = resolve
+    signal.addEventListener('abort', stop)
+    void busy.then(resolve)
+  })
+  signal.removeEventListener('abort', stop)
+}
+
+/** Waits until all queues are empty or broken. Their output is lost if the program ends before. */
+export async function waitForReaders(): Promise<void> {
+  for (const queue of queues.values()) await queue.taken()
+}
+
+/** Ends the queues of a command. Returns false if a reader has not got all of its output. */
+export function closeQueues(): boolean {
+  const all = [...queues.values()]
+  queues.clear()
+  for (const queue of all) queue.close()
+  return all.every(({isEmpty, error}) => isEmpty || error)
+}

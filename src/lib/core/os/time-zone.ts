@@ -1,0 +1,44 @@
+import {UsageError} from '../base/errors.ts'
+import {SYSTEM} from './platform.ts'
+
+/** Each check starts a program, and a filter can read a time in every message. */
+const MAX_CHECKS = 10
+const DATE_TIMEOUT_MS = 2000
+
+/**
+ * Returns a function that compares a local time with the time zone of the system. The runtime
+ * trusts the name of the link /etc/localtime, so it misses a zone that is mounted over it.
+ *
+ * @param isDeleting whether a difference is a UsageError instead of a warning
+ */
+export function createZoneCheck(isDeleting: boolean, warn: (text: string) => void) {
+  const checked = new Set<string>()
+  return (text: string, time: Date): void => {
+    if (SYSTEM !== 'linux' || process.env.TZ !== undefined) return
+    if (checked.has(text) || checked.size >= MAX_CHECKS) return
+
+    const system = readSystemOffset(time)
+    const own = formatOffset(-time.getTimezoneOffset())
+    if (system !== undefined && system !== own) {
+      const problem = `${text} has no time zone: it is read as ${own}, but the system uses ${system}`
+      const hint = `write the offset in the time: ${text.includes(':') ? text : `${text}T00:00`}${system}`
+      if (isDeleting) throw new UsageError(problem, hint)
+      warn(`WARNING: ${problem}; ${hint}`)
+    }
+    checked.add(text)
+  }
+}
+
+/** Returns an offset such as `+0900`, or undefined if `date` fails. */
+function readSystemOffset(time: Date): string | undefined {
+  const {spawnSync} = process.getBuiltinModule('node:child_process')
+  const args = ['-d', `@${Math.floor(time.getTime() / 1000)}`, '+%z']
+  const {stdout} = spawnSync('date', args, {encoding: 'utf8', timeout: DATE_TIMEOUT_MS})
+  return /^[+-]\d{4}$/m.exec(stdout ?? '')?.[0].replace('-0000', '+0000')
+}
+
+function formatOffset(minutes: number): string {
+  const whole = Math.trunc(Math.abs(minutes))
+  const digits = Math.trunc(whole / 60) * 100 + (whole % 60)
+  return `${minutes < 0 ? '-' : '+'}${String(digits).padStart(4, '0')}`
+}

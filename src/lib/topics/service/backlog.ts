@@ -1,0 +1,72 @@
+import type {Msg, Subscription} from '@nats-io/nats-core'
+import {bytes, counted, number} from '../../core/output/human.ts'
+
+const MAX_REQUESTS = 250_000
+const MAX_BYTES = 64 * 1024 * 1024
+/** After this many requests in a row, signals and timers get their turn. */
+const BATCH = 1000
+
+export const BACKLOG_LIMIT = `${number(MAX_REQUESTS)} requests or ${bytes(MAX_BYTES)}`
+
+/** The requests that are not answered yet. Beyond its limit, new ones are dropped. */
+export class Backlog {
+  length = 0
+  private readonly warn: (text: string) => void
+  private readonly waiting: Msg[][] = []
+  private bytes = 0
+  private dropped = 0
+  private wake = () => {}
+
+  constructor(warn: (text: string) => void) {
+    this.warn = warn
+  }
+
+  add(request: Msg): void {
+    if (this.length >= MAX_REQUESTS || this.bytes >= MAX_BYTES) {
+      if (this.dropped++ > 0) return
+      this.warn(`WARNING: The backlog has reached ${BACKLOG_LIMIT}: new requests are dropped`)
+      return
+    }
+
+    const batch = this.waiting.at(-1)
+    if (batch && batch.length < BATCH) batch.push(request)
+    else this.waiting.push([request])
+    this.length++
+    this.bytes += getSize(request)
+    this.wake()
+  }
+
+  /**
+   * Yields the requests until the subscription is closed and none waits. Each must be removed when
+   * it is answered.
+   *
+   * @throws PermissionViolationError if the server refuses the subscription
+   */
+  async *read(subscription: Subscription): AsyncIterable<Msg> {
+    void subscription.closed.then(() => this.wake())
+    while (this.waiting.length > 0 || !subscription.isClosed()) {
+      const batch = this.waiting.shift()
+      if (batch) yield* batch
+      else await new Promise<void>((resolve) => (this.wake = resolve))
+      if (batch?.length === BATCH) await new Promise(setImmediate)
+    }
+
+    const error = await subscription.closed
+    if (error) throw error
+  }
+
+  remove(request: Msg): void {
+    this.length--
+    this.bytes -= getSize(request)
+    if (this.length === 0) this.reportDropped()
+  }
+
+  reportDropped(): void {
+    if (this.dropped === 0) return
+    this.warn(`Dropped ${counted(this.dropped, 'request')} because the backlog was full`)
+    this.dropped = 0
+  }
+}
+
+/** The bytes of the subjects, the headers and the body. */
+const getSize = (request: Msg): number => (request as Msg & {size(): number}).size()

@@ -1,0 +1,73 @@
+import {mkdirSync, writeFileSync} from 'node:fs'
+import {join} from 'node:path'
+import {describe, expect, test} from 'vitest'
+import {temporaryFolder} from '../../support/lifetime.ts'
+import {testOnLinux} from '../../support/linux.ts'
+import {connectTo} from '../../support/servers/client.ts'
+import {startServer} from '../../support/servers/server.ts'
+
+const {nats, url} = await startServer({jetstream: true})
+const client = await connectTo(url)
+await client.createStream('ORDERS')
+await client.storeNumbers('orders.a', 5)
+
+describe('a time without a zone', () => {
+  /** The options for a system whose `date` runs this script. */
+  function withDate(script: string) {
+    const folder = temporaryFolder()
+    writeFileSync(join(folder, 'date'), `#!/bin/sh\n${script}\n`, {mode: 0o755})
+    return {alone: true, env: {TZ: undefined, PATH: `${folder}:${process.env.PATH}`}}
+  }
+  const purge = (time: string) => `stream purge ORDERS --force --before '${time}'`
+
+  testOnLinux('date', 'is refused for a deletion if the system has another zone', async () => {
+    const {stderr} = await nats.fails(purge('2099-01-02 03:04'), 2, '+1307', withDate('echo +1307'))
+    expect(stderr).toContain('write the offset in the time: 2099-01-02 03:04+1307')
+    expect((await client.api('STREAM.INFO.ORDERS')).state.messages).toBe(5)
+  })
+
+  testOnLinux('date', 'gets one warning from other commands', async () => {
+    const line = 'stream cat ORDERS --raw --since 2020-01-02'
+    const {stdout, stderr} = await nats(line, withDate('echo +1307'))
+    expect(stderr.match(/WARNING: 2020-01-02 has no time zone/g)).toHaveLength(1)
+    expect(stdout).toBe('0\n1\n2\n3\n4\n')
+  })
+
+  test.each([
+    ['with an offset', '2020-01-02 03:04+1307', () => withDate('echo +1307')],
+    ['if date fails', '2020-01-02', () => withDate('exit 1')],
+    ['if the zones agree', '2020-01-02', () => ({alone: true, env: {TZ: undefined}})],
+    ['with TZ', '2020-01-02', () => ({env: {...withDate('echo +1307').env, TZ: 'UTC'}})],
+  ])('is accepted %s', async (_, time, options) => {
+    const {stderr, code} = await nats(purge(time), options())
+    expect(stderr).not.toContain('zone')
+    expect(code).toBe(0)
+  })
+})
+
+test('the lost+found of a volume is skipped', async () => {
+  const own = await startServer({jetstream: true})
+  const cwd = temporaryFolder()
+  for (const volume of ['account', 'capture', 'files']) {
+    mkdirSync(join(cwd, volume, 'lost+found'), {recursive: true})
+  }
+  writeFileSync(join(cwd, 'files', 'lost+found', '1.yaml'), 'broken: [')
+
+  const lines = [
+    'stream add S --subjects s --defaults',
+    'pub s one --jetstream',
+    'export --output files/s.yaml',
+    'diff files',
+    'apply files --force',
+    'sub --stream S --terminate-at-end --backup capture',
+    'backup account account --force',
+    'backup validate account',
+    'stream rm S --force',
+    'backup restore account account',
+  ]
+  for (const line of lines) {
+    const {stdout, stderr, code} = await own.nats(line, {cwd})
+    expect(code, `${line}: ${stderr}`).toBe(0)
+    expect(stdout + stderr).not.toContain('lost+found')
+  }
+})
