@@ -5,7 +5,8 @@ import {didYouMean, expandExamples} from '../lib/core/base/flag-words.ts'
 import {quote} from '../lib/core/base/text.ts'
 import {NatsCommand, type Topic} from '../lib/core/command.ts'
 import {Args, examples, Flags, force, textFlag} from '../lib/core/flags/flags.ts'
-import {makeFolder, readIfExists, replaceFile} from '../lib/core/os/files.ts'
+import {makeFolder, readIfExists} from '../lib/core/os/files.ts'
+import {writeReport} from '../lib/core/os/output-file.ts'
 import {counted} from '../lib/core/output/human.ts'
 
 export default class Cheat extends NatsCommand {
@@ -63,7 +64,7 @@ export default class Cheat extends NatsCommand {
       }
 
       makeFolder(flags.save, 0o755)
-      for (const {path, text} of files) replaceFile(path, text, 0o644)
+      for (const {path, text} of files) writeReport(path, text, 0o644)
       this.log(`Wrote ${counted(files.length, 'file')} to ${flags.save}`)
       return {folder: flags.save, topics}
     }

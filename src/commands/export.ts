@@ -2,7 +2,8 @@ import {existsSync, readdirSync, statSync} from 'node:fs'
 import {join} from 'node:path'
 import {NatsCommand} from '../lib/core/command.ts'
 import {Args, examples, Flags, force, textFlag, withFallbacks} from '../lib/core/flags/flags.ts'
-import {makeFolder, replaceFile} from '../lib/core/os/files.ts'
+import {makeFolder} from '../lib/core/os/files.ts'
+import {writeReport} from '../lib/core/os/output-file.ts'
 import {describeUnknown} from '../lib/topics/apply/export/essential.ts'
 import {chooseExportFormat, splitIntoFiles} from '../lib/topics/apply/export/export-files.ts'
 import {
@@ -88,7 +89,7 @@ export default class Export extends NatsCommand {
     }
 
     if (isFolder) makeFolder(output)
-    for (const [path, text] of texts) replaceFile(path, text, 0o644)
+    for (const [path, text] of texts) writeReport(path, text, 0o644)
     this.notice(`Wrote ${describeStored(found)} to ${output}`)
     if (isFolder && !args.names) this.warnOfOtherFiles(output, [...files.keys()])
     return whole.content

@@ -22,7 +22,9 @@ export default class Publish extends NatsCommand<PublishRecord> {
 
 Argument, subject and header values can contain Go templates: {{Count}}, {{Random 5 10}}, {{Time}}, {{TimeStamp}}, {{Unix}}, {{UnixNano}}, {{ID}}, {{printf "%03d" Count}}. In stdin they are rendered only with --templates.
 
-Without --jetstream nothing confirms that a stream has stored the messages: if a server fails, they can be lost although the exit code is 0.`
+Without --jetstream nothing confirms that a stream has stored the messages: if a server fails, they can be lost although the exit code is 0.
+
+A schedule needs a subject of its own. It is refused if it would delete other messages there, and a later message there cancels it.`
   static override examples = [
     'nats publish orders.new "order 17"',
     'nats publish "orders.{{Count}}" "at {{TimeStamp}}" --count 3 --sleep 100ms',

@@ -11,7 +11,7 @@ import {
   valueFlag,
   withFallbacks,
 } from '../lib/core/flags/flags.ts'
-import {writeNamedFile} from '../lib/core/os/files.ts'
+import {writeNamedFile} from '../lib/core/os/output-file.ts'
 import {showLive} from '../lib/core/output/live/live-screen.ts'
 import {monitor, parseSeconds} from '../lib/core/system-api/flags.ts'
 import {onlyServer} from '../lib/core/system-api/servers.ts'

@@ -162,7 +162,7 @@ const lists: Record<LiveKind, List> = {
   key: async (api, {bucket: name = '', filter}, add) => {
     const bucket = await Bucket.open(api, name)
     const message = ({subject}: {subject: string}) => add(bucket.keyOf(subject)!)
-    await scanKeys(bucket, {message}, {keys: [filter], headersOnly: true, warn})
+    await scanKeys(bucket, {message}, {keys: [filter], headersOnly: true, withdraw() {}, warn})
   },
   'object store': async (api, _, add) => (await bucketNames(api, OBJECT)).forEach(add),
   object: async (api, {bucket = ''}, add) => {

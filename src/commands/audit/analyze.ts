@@ -4,7 +4,8 @@ import {CliError, Exit, ExitCode, UsageError} from '../../lib/core/base/errors.t
 import {toJson} from '../../lib/core/base/json.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
 import {Args, count, examples, Flags, filterFlag, force} from '../../lib/core/flags/flags.ts'
-import {readNamedFile, replaceFile} from '../../lib/core/os/files.ts'
+import {readNamedFile} from '../../lib/core/os/files.ts'
+import {writeReport} from '../../lib/core/os/output-file.ts'
 import {counted} from '../../lib/core/output/human.ts'
 import {Archive} from '../../lib/core/system-api/archive.ts'
 import {describeProblem} from '../../lib/core/system-api/archive-format.ts'
@@ -73,7 +74,7 @@ export default class AuditAnalyze extends NatsCommand {
 
     if (save) {
       if (existsSync(save)) await this.changes.confirm(`Replace ${save}?`, flags)
-      replaceFile(save, `${toJson(analysis, 2)}\n`)
+      writeReport(save, `${toJson(analysis, 2)}\n`, 0o600)
     }
 
     this.log(markdown ? renderMarkdown(analysis) : await renderAnalysis(file, analysis))

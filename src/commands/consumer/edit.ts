@@ -34,6 +34,7 @@ export default class ConsumerEdit extends NatsCommand {
   static override summary = 'Edit a consumer'
   static override description = changeDescription(
     'name, deliver policy and ack policy of the consumer',
+    ', but a pause continues',
   )
   static override aliases = ['consumer:update']
   static override examples = examples(

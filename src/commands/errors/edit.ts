@@ -1,4 +1,4 @@
-import {existsSync, statSync} from 'node:fs'
+import {existsSync} from 'node:fs'
 import {LineCounter, stringify} from 'yaml'
 import {CliError} from '../../lib/core/base/errors.ts'
 import {largest} from '../../lib/core/base/integers.ts'
@@ -6,7 +6,7 @@ import {isObject, toJson} from '../../lib/core/base/json.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
 import {parseYaml} from '../../lib/core/documents/yaml.ts'
 import {Args, countArg, examples} from '../../lib/core/flags/flags.ts'
-import {replaceFile} from '../../lib/core/os/files.ts'
+import {writeReport} from '../../lib/core/os/output-file.ts'
 import {editText} from '../../lib/core/output/programs.ts'
 import {conform} from '../../lib/core/system-api/conform.ts'
 import {
@@ -51,8 +51,7 @@ export default class ErrorsEdit extends NatsCommand {
       {file: `${number}.yaml`, text, what: args.file},
       (edited) => errorFromYaml(edited, errors.toSpliced(index, 1)),
       async (error) => {
-        const mode = exists ? statSync(args.file).mode & 0o777 : 0o644
-        replaceFile(args.file, `${toJson(errors.toSpliced(index, 1, error), 2)}\n`, mode)
+        writeReport(args.file, `${toJson(errors.toSpliced(index, 1, error), 2)}\n`, 0o644)
         return error
       },
     )

@@ -1,22 +1,24 @@
+import {shellLine} from '../../lib/core/base/text.ts'
 import {confirmation, examples, withGroups} from '../../lib/core/flags/flags.ts'
 import type {JetStreamApi} from '../../lib/core/jetstream/api/api.ts'
-import type {Announcement} from '../../lib/core/jetstream/api/destructive/announcement.ts'
-import type {StreamInfo} from '../../lib/core/jetstream/api/streams.ts'
+import type {StreamConfig, StreamInfo} from '../../lib/core/jetstream/api/streams.ts'
 import {BUCKET_FIELDS} from '../../lib/core/jetstream/bucket/fields.ts'
 import {bucketArg} from '../../lib/core/jetstream/bucket/flags.ts'
-import {bucketInfo, KV, toBucketName} from '../../lib/core/jetstream/bucket/kind.ts'
+import {bucketInfo, KV} from '../../lib/core/jetstream/bucket/kind.ts'
 import type {EditPreview} from '../../lib/core/jetstream/change/edit.ts'
 import {withFieldNames} from '../../lib/core/jetstream/config/field-names.ts'
+import {OLD_PREFIX} from '../../lib/core/jetstream/config/metadata.ts'
 import {counted} from '../../lib/core/output/human.ts'
 import {BucketEditCommand} from '../../lib/topics/bucket/edit-command.ts'
 import {changeKvConfig, editFlags, kvGroups, renderKvInfo} from '../../lib/topics/kv/config.ts'
+import type {Lifetimes} from '../../lib/topics/kv/detach/originals.ts'
 import {countedEntries} from '../../lib/topics/kv/record.ts'
 
 export default class KvEdit extends BucketEditCommand {
   readonly impact = 'deletes'
   static override summary = "Edit a bucket's configuration"
   static override description =
-    'Only the given settings change. If that deletes values, it reports how many, and asks on a terminal. --source adds to the existing sources. With --no-mirror the bucket keeps the mirrored keys, stored under new revisions.'
+    'Only the given settings change. If that deletes values, it reports how many, and asks on a terminal. --source adds to the existing sources. With --no-mirror the bucket keeps the mirrored keys, stored under new revisions; if it is stopped, run it again. The --ttl of the bucket starts again for these keys.'
   static override examples = examples('CONFIG --history 10 --ttl 30d')
   static override args = {bucket: bucketArg}
   static override commonFlags = ['history', 'ttl', 'max-bucket-size', 'replicas', 'dry-run']
@@ -31,28 +33,41 @@ export default class KvEdit extends BucketEditCommand {
     const api = await this.jetstream()
     const before = await bucketInfo(api, KV, args.bucket)
     const config = changeKvConfig(before.config, args.bucket, flags)
+    const isDetaching = flags['no-mirror'] && before.mirror
+    const renaming = isDetaching ? await this.prepareRenaming(api, before, config) : undefined
+    if (renaming && !flags['dry-run']) {
+      config.metadata = {...config.metadata, [OLD_PREFIX]: renaming.prefix}
+    }
+
     const wanted = {config, bucket: KV}
     const {info: changed, announcement} = await this.editBucket(api, before, wanted, flags)
-    const isDetached = flags['no-mirror'] && before.mirror && announcement
-    const info = isDetached ? await this.adoptKeys(api, before, announcement) : changed
+    const {lag = 0} = (isDetaching && before.mirror) || {}
+    const isUnfinished = config.metadata?.[OLD_PREFIX] !== undefined
+    const renames = isUnfinished && flags['no-mirror']
+    const info = renames ? await this.renameKeys(api, args.bucket, renaming?.lifetimes) : changed
+    if (lag > 0) this.warn(`WARNING: ${counted(lag, 'message')} of the origin had not been copied`)
+    if (isUnfinished && !renames) {
+      const again = shellLine`nats kv edit ${args.bucket} --no-mirror`
+      this.warn(`WARNING: ${args.bucket} may still lack keys of its origin; to copy them: ${again}`)
+    }
 
     this.log(renderKvInfo(info))
     this.changes.conclude(
-      `Bucket ${args.bucket} ${announcement ? 'was updated' : 'was not changed'}`,
+      `Bucket ${args.bucket} ${announcement || renames ? 'was updated' : 'was not changed'}`,
     )
     return {bucket: args.bucket, ...info}
   }
 
+  private async prepareRenaming(api: JetStreamApi, before: StreamInfo, config: StreamConfig) {
+    const {prepareRenaming} = await import('../../lib/topics/kv/detach/detach.ts')
+    return prepareRenaming(api, before, config, {warn: this.warn})
+  }
+
   /** Stores the mirrored keys under the name of this bucket. */
-  private async adoptKeys(
-    api: JetStreamApi,
-    before: StreamInfo,
-    announcement: Announcement,
-  ): Promise<StreamInfo> {
-    const {adoptKeys} = await import('../../lib/topics/kv/detach.ts')
-    const {interrupt: signal, warn} = this
-    const bucket = toBucketName(KV, before.config.name)!
-    const {stored, removed} = await adoptKeys(api, before, {signal, warn, announcement})
+  private async renameKeys(api: JetStreamApi, bucket: string, lifetimes?: Lifetimes) {
+    const {renameKeys} = await import('../../lib/topics/kv/detach/detach.ts')
+    const {interrupt, warn} = this
+    const {stored, removed} = await renameKeys(api, bucket, {interrupt, warn}, lifetimes)
     if (stored > 0) this.notice(`Stored ${countedEntries(stored)} again, as keys of ${bucket}`)
 
     if (removed > 0) {
@@ -61,8 +76,6 @@ export default class KvEdit extends BucketEditCommand {
       )
     }
 
-    const {lag = 0} = before.mirror!
-    if (lag > 0) this.warn(`WARNING: ${counted(lag, 'message')} of the origin had not been copied`)
     return bucketInfo(api, KV, bucket)
   }
 }

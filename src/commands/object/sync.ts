@@ -1,3 +1,4 @@
+import {rmSync} from 'node:fs'
 import {resolve} from 'node:path'
 import {CliError, describeError, Exit, ExitCode, UsageError} from '../../lib/core/base/errors.ts'
 import {shellLine} from '../../lib/core/base/text.ts'
@@ -7,6 +8,7 @@ import type {LossFlags, LossPlan} from '../../lib/core/jetstream/api/destructive
 import {bucketArg} from '../../lib/core/jetstream/bucket/flags.ts'
 import {OBJECT, toStreamName} from '../../lib/core/jetstream/bucket/kind.ts'
 import {refuseStdout} from '../../lib/core/os/files.ts'
+import {isAbandoned} from '../../lib/core/os/partial-file.ts'
 import {bytes, counted, shortList} from '../../lib/core/output/human.ts'
 import {shouldAsk} from '../../lib/core/output/prompt/questions.ts'
 import {forDeletion, readContents, refuseBroken} from '../../lib/topics/object/contents.ts'
@@ -80,7 +82,12 @@ Symbolic links are skipped. Objects whose names lead out of the folder are not d
         .filter(({meta}) => !isExcluded(meta.name))
         .map((stored) => [stored.meta.name, stored]),
     )
-    const files = isFolder(folder) ? await listFiles(folder, warn, isExcluded) : new Map()
+    const onPartial = (path: string) => {
+      if (down && !isDry && isAbandoned(path)) rmSync(path, {force: true})
+    }
+    const files = isFolder(folder)
+      ? await listFiles(folder, warn, isExcluded, onPartial)
+      : new Map()
     const plan = down
       ? await planDownload(api, folder, files, objects, {deleting})
       : await planUpload(files, objects, {deleting})
@@ -126,6 +133,7 @@ Symbolic links are skipped. Objects whose names lead out of the folder are not d
         signal,
         warn,
         done: report,
+        unchanged: () => plan.unchanged++,
       })
 
       const deleted = done.filter(({action}) => action === 'delete').length

@@ -23,7 +23,7 @@ import {findStreamWarnings} from '../../lib/core/jetstream/change/warnings.ts'
 import {withFieldNames} from '../../lib/core/jetstream/config/field-names.ts'
 import {checkConfig} from '../../lib/core/jetstream/config/fields.ts'
 import {STREAM_FIELDS} from '../../lib/core/jetstream/config/stream-fields.ts'
-import {writeNamedFile} from '../../lib/core/os/files.ts'
+import {writeNamedFile} from '../../lib/core/os/output-file.ts'
 import {streamAdvice} from '../../lib/topics/diagnosis/lint/rules.ts'
 import {
   addFlags,

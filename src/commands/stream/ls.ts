@@ -1,3 +1,4 @@
+import {followsGoClient} from '../../lib/core/base/compat.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
 import {examples, Flags, filterFlag} from '../../lib/core/flags/flags.ts'
 import {isSystemStream} from '../../lib/core/jetstream/api/name.ts'
@@ -11,7 +12,7 @@ export default class StreamLs extends NatsCommand {
   readonly impact = 'reads'
   static override summary = 'List streams'
   static override description =
-    'The table and JSON omit the streams of key-value buckets and object stores unless --all is given; --names always includes them.'
+    'The table and JSON omit the streams of key-value buckets and object stores unless --all is given; --names without --json includes them.'
   static override aliases = ['stream:list', 'stream:l']
   static override examples = examples('', '--names --subject orders.new')
   static override flags = {
@@ -30,7 +31,11 @@ export default class StreamLs extends NatsCommand {
     if (flags.names || this.jsonOutput) {
       const names = await streamNames(api, flags.subject)
       if (names.length > 0) this.log(names.join('\n'))
-      return names.filter(isShown)
+      const shown = names.filter(isShown)
+      if (flags.names && this.jsonOutput && followsGoClient() && shown.length < names.length) {
+        this.warn('WARNING: unlike the Go client, this omits the streams of buckets; add --all')
+      }
+      return shown
     }
 
     const listing = await listReachableStreams(api, flags.subject)

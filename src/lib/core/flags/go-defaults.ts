@@ -1,11 +1,9 @@
-import {followsGoClient} from '../base/compat.ts'
 import type {Token} from './tokens.ts'
 
-/** The values that mean "not given" to the Go client, and nothing else here. */
-const NOT_GIVEN = ['sample=-1', 'wait=-1s']
-
-/** These also mean "not given" to the Go client, but remove a limit here. */
-const NOT_GIVEN_IN_GO = [
+/** The values that mean "not given" to the Go client, but reset a setting here. */
+const NOT_GIVEN = [
+  'sample=-1',
+  'wait=-1s',
   'max-consumers=-1',
   'max-deliver=0',
   'max-msgs=0',
@@ -13,18 +11,17 @@ const NOT_GIVEN_IN_GO = [
   'max-pending=-1',
 ]
 
-/** Removes the flags whose value must leave an existing setting unchanged. */
+/** For NATS_COMPAT=go: removes the flags whose value must leave an existing setting unchanged. */
 export function dropGoDefaults(
   tokens: Token[],
   flags: {[name: string]: unknown},
   warn: (text: string) => void,
 ): void {
-  const ignored = followsGoClient() ? [...NOT_GIVEN, ...NOT_GIVEN_IN_GO] : NOT_GIVEN
   const options = tokens.filter((token) => token.kind === 'option')
   const lastValues = new Map(options.map(({flag, value}) => [flag.name, value]))
 
   for (const [name, value] of lastValues) {
-    if (!ignored.includes(`${name}=${value}`)) continue
+    if (!NOT_GIVEN.includes(`${name}=${value}`)) continue
     delete flags[name]
     const reset = name.startsWith('max-') ? 'unlimited' : '0'
     warn(`--${name}=${value} is ignored, as in the Go client; --${name}=${reset} resets it`)

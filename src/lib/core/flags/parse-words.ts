@@ -1,6 +1,7 @@
 import {existsSync} from 'node:fs'
 import type {Interfaces} from '@oclif/core'
 import {parse} from '@oclif/core/parser'
+import {followsGoClient} from '../base/compat.ts'
 import {UsageError} from '../base/errors.ts'
 import {type FlagTable, flagTable} from '../base/flag-words.ts'
 import {flagTableWithAliases} from './aliases.ts'
@@ -61,7 +62,7 @@ export async function parseWords(
 
     warnings.push(...tokens.flatMap((token) => checkValue(token, flags) ?? []))
     const parsed = {...(await parseValues(tokens, command, flags)), tokens, warnings}
-    if (command.keepsSettings) {
+    if (command.keepsSettings && followsGoClient()) {
       const {dropGoDefaults} = await import('./go-defaults.ts')
       dropGoDefaults(typed, parsed.flags, (text) => warnings.push(text))
     }

@@ -8,8 +8,10 @@ export const findTtlText = (block: Buffer): string | undefined =>
   block.includes(NAME) ? decodeHeaders(block).find(([name]) => name === NAME)?.[1] : undefined
 
 /** The TTL in a header block, in nanoseconds; Infinity for `never`. */
-export function findTtl(block: Buffer): number | undefined {
-  const value = findTtlText(block)
+export const findTtl = (block: Buffer): number | undefined => parseTtl(findTtlText(block))
+
+/** Like `findTtl`, for the value of the header. */
+export function parseTtl(value: string | undefined): number | undefined {
   if (!value) return undefined
 
   if (value.toLowerCase() === 'never') return Infinity

@@ -76,7 +76,7 @@ export function replaceFile(path: string, text: string | Uint8Array, mode = 0o60
 }
 
 /** The reader of stdout may exit early (`| head -1`). That does not change the exit code. */
-function writeToStream(stream: string | number, text: string | Uint8Array): void {
+export function writeToStream(stream: string | number, text: string | Uint8Array): void {
   try {
     if (stream === 1 || stream === 2) writeToOutput(stream, Buffer.from(text))
     else if (typeof stream === 'string') writeFileSync(stream, text)
@@ -105,33 +105,6 @@ const STANDARD: {[path: string]: number} = {'-': 1, '/dev/stdout': 1, '/dev/stde
 export function writeOwnFile(path: string, text: string | Uint8Array): void {
   makeFolder(dirname(path), 0o700)
   replaceFile(path, text)
-}
-
-/** Like `writeOwnFile`, for a file named on the command line: reports if it replaces one. */
-export function writeNamedFile(path: string, text: string, warn: (text: string) => void): void {
-  const reportReplaced = watchReplacement(path, warn)
-  writeOwnFile(path, text)
-  reportReplaced()
-}
-
-/**
- * Call this before writing a file that the user named, and the returned function afterwards. It
- * reports if a file with content was replaced.
- */
-export function watchReplacement(path: string, warn: (text: string) => void): () => void {
-  const isReplacing = hasContent(path)
-  return () => {
-    if (isReplacing) warn(`Replaced the existing file ${path}`)
-  }
-}
-
-function hasContent(path: string): boolean {
-  try {
-    return streamAt(path) === undefined && statSync(path).size > 0
-  } catch {
-    // If the path is invalid, writing fails with a better error.
-    return false
-  }
 }
 
 /** The target of a path, which may not exist yet. */

@@ -1,7 +1,9 @@
 import {createHash, randomUUID} from 'node:crypto'
 import {readdirSync, readFileSync, readlinkSync, rmSync} from 'node:fs'
+import {hostname} from 'node:os'
 import {basename, dirname, join} from 'node:path'
 import {statIfExists} from './files.ts'
+import {SYSTEM} from './platform.ts'
 
 /** A file that was not written or touched for this long (ms) is abandoned. */
 const ABANDONED_MS = 3600_000
@@ -15,8 +17,16 @@ const getPartialPrefix = (path: string) => `.${basename(path).slice(0, MAX_PREFI
  * the program is killed, the file remains until `removeAbandoned`.
  */
 export function partialPath(path: string): string {
-  const owner = `${processSpace() ?? ''}-${process.pid}`
-  return join(dirname(path), `${getPartialPrefix(path)}.${owner}.${randomUUID()}`)
+  return join(dirname(path), `${getPartialPrefix(path)}.${describeOwner()}.${randomUUID()}`)
+}
+
+/** Names this process in the name of a file. */
+export const describeOwner = (): string => `${processSpace() ?? ''}-${process.pid}`
+
+/** Whether the process of `describeOwner` is known to have ended. */
+export function hasOwnerEnded(owner: string): boolean {
+  const [space, pid] = owner.split('-')
+  return space === processSpace() && !isAlive(Number(pid))
 }
 
 /** Whether a name is that of a partial file. */
@@ -45,25 +55,24 @@ function filesIn(folder: string): string[] {
   }
 }
 
-function isAbandoned(file: string): boolean {
-  const [, space, pid] = /\.partial\.(\w+)-(\d+)\./.exec(basename(file)) ?? []
-  if (space && space === processSpace() && !isAlive(Number(pid))) return true
+/** Whether a partial file belongs to a process that was killed. */
+export function isAbandoned(file: string): boolean {
+  const [, owner] = /\.partial\.(\w+-\d+)\./.exec(basename(file)) ?? []
+  if (owner && hasOwnerEnded(owner)) return true
   const touched = statIfExists(file)?.mtimeMs ?? 0
   return Date.now() - touched > ABANDONED_MS
 }
 
 /**
  * Identifies the boot and the container, in which process IDs are unique: several machines and
- * containers can share a folder. Undefined on systems other than Linux.
+ * containers can share a folder. Other systems than Linux have only the host name.
  */
 function processSpace(): string | undefined {
+  const digest = (text: string) => createHash('sha256').update(text).digest('hex').slice(0, 12)
+  if (SYSTEM !== 'linux') return digest(hostname())
   try {
     const boot = readFileSync('/proc/sys/kernel/random/boot_id', 'utf8')
-    return createHash('sha256')
-      .update(boot)
-      .update(readlinkSync('/proc/self/ns/pid'))
-      .digest('hex')
-      .slice(0, 12)
+    return digest(boot + readlinkSync('/proc/self/ns/pid'))
   } catch {
     return undefined
   }

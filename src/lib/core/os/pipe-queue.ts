@@ -1,3 +1,4 @@
+import {untilAborted} from '../base/timer.ts'
 import {findPipe, PipeWriter} from './pipes.ts'
 
 /** A pipe on Linux takes this many bytes whole or not at all (PIPE_BUF). */
@@ -149,15 +150,7 @@ export function outputBusy(): Promise<void> | undefined {
 /** Like `outputBusy`, for a loop that has work to finish after a signal. */
 export async function waitForOutput(signal: AbortSignal): Promise<void> {
   const busy = outputBusy()
-  if (!busy || signal.aborted) return
-
-  let stop = () => {}
-  await new Promise<void>((resolve) => {
-    stop = resolve
-    signal.addEventListener('abort', stop)
-    void busy.then(resolve)
-  })
-  signal.removeEventListener('abort', stop)
+  if (busy) await untilAborted(busy, signal)
 }
 
 /** Waits until all queues are empty or broken. Their output is lost if the program ends before. */

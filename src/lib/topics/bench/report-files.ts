@@ -2,13 +2,8 @@ import {accessSync, constants, lstatSync, realpathSync, statSync} from 'node:fs'
 import {basename, dirname, join, resolve} from 'node:path'
 import {CliError, UsageError} from '../../core/base/errors.ts'
 import {quote} from '../../core/base/text.ts'
-import {
-  followLink,
-  replaceFile,
-  statIfExists,
-  streamAt,
-  watchReplacement,
-} from '../../core/os/files.ts'
+import {followLink, statIfExists, streamAt} from '../../core/os/files.ts'
+import {isWrittenInPlace, watchReplacement, writeReport} from '../../core/os/output-file.ts'
 import {renderCsv} from '../../core/output/layout/csv.ts'
 import type {ClientRole} from './plan.ts'
 import {isUnmeasured, type LabelledResult, NOT_MEASURED} from './report/figures.ts'
@@ -103,7 +98,7 @@ export function openReports(
 
         const reportReplaced = watchReplacement(path, warn)
         try {
-          replaceFile(path, text, MODE)
+          writeReport(path, text, MODE)
         } catch (error) {
           throw new CliError(
             `--${format}: cannot write ${quote(path)}: ${(error as Error).message}`,
@@ -132,7 +127,7 @@ function checkTarget(flag: string, path: string): string {
     const folder = dirname(target)
     if (!statSync(folder).isDirectory()) throw cannot(`${quote(folder)} is not a folder`)
     // A regular file is replaced by a new one in its folder; pipes and devices are written to.
-    accessSync(isReplaced(target) ? folder : target, constants.W_OK)
+    accessSync(isReplaced(target) && !isWrittenInPlace(target) ? folder : target, constants.W_OK)
     return join(realpathSync(folder), basename(target))
   } catch (error) {
     if (error instanceof UsageError) throw error

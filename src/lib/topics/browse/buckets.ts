@@ -143,21 +143,22 @@ const preview = (data: Uint8Array): string =>
 
 /** The first keys that match a filter. */
 async function readKeys(bucket: Bucket, filter: string): Promise<Key[]> {
-  const keys: Key[] = []
+  const keys = new Map<string, Key>()
   const enough = new AbortController()
   const message: Receiver['message'] = (frame, delivered) => {
     const {key, revision, created} = frameEntry(bucket, frame, delivered)!
-    if (keys.length < MAX_KEYS) keys.push({key, revision, created, size: valueSize(frame)})
+    if (keys.size < MAX_KEYS) keys.set(key, {key, revision, created, size: valueSize(frame)})
     else enough.abort()
   }
 
   const patterns = hasWildcards(filter) ? [filter] : []
+  const withdraw = (key: string) => keys.delete(key)
   await scanKeys(
     bucket,
     {message},
-    {keys: patterns, headersOnly: true, warn() {}, interrupt: enough.signal},
+    {keys: patterns, headersOnly: true, withdraw, warn() {}, interrupt: enough.signal},
   )
-  return keys
+  return [...keys.values()]
 }
 
 function keyPage(api: JetStreamApi, decoder: Decoder, name: string): BrowsePage {

@@ -54,7 +54,7 @@ export async function diffBuckets(
           sequence,
           chunk.subarray(start, end),
         ),
-      (receiver) => scanKeys(bucket, receiver, {...options, headersOnly}),
+      (receiver) => scanKeys(bucket, receiver, {...options, headersOnly, namesOnly: headersOnly}),
     )
   }
 

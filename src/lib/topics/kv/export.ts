@@ -4,9 +4,9 @@ import {CliError} from '../../core/base/errors.ts'
 import type {Bucket} from '../../core/jetstream/bucket/keys.ts'
 import {writeMessages} from '../../core/jetstream/read/output.ts'
 import type {ReadContext} from '../../core/jetstream/read/slice.ts'
-import {followLink, streamAt, watchReplacement} from '../../core/os/files.ts'
-import {partialPath, removeAbandoned} from '../../core/os/partial-file.ts'
-import {renameFile} from '../../core/os/platform.ts'
+import {followLink, streamAt} from '../../core/os/files.ts'
+import {chooseDraft, replaceWithDraft, watchReplacement} from '../../core/os/output-file.ts'
+import {removeAbandoned} from '../../core/os/partial-file.ts'
 import {OutputStream} from '../../core/output/pipe/stream.ts'
 import type {Receiver} from '../../core/wire/receiver.ts'
 import {entryLine, frameEntry, keyFilter} from './entry.ts'
@@ -65,11 +65,11 @@ async function writeFileAtomically<T>(path: string, work: (fd: number) => Promis
   const target = stream ?? followLink(path)
   if (!stream) removeAbandoned(target)
 
-  const written = stream ?? partialPath(target)
+  const written = stream ?? chooseDraft(target, 0o600).path
   const fd = openOutput(written, stream ? 'w' : 'wx', path)
   try {
     const result = await work(fd).finally(() => closeSync(fd))
-    if (!stream) renameFile(written, target)
+    if (!stream) replaceWithDraft(written, target)
     return result
   } catch (error) {
     if (!stream) rmSync(written, {force: true})

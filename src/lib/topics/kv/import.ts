@@ -298,6 +298,8 @@ const VALIDITY_MS = 10_000
  */
 function existingKeys(bucket: Bucket, context: ReadContext) {
   let keys = new KeyIndex()
+  /** Keys that changed while all were read. */
+  const changed = new Set<string>()
   let validUntil = 0
   let conflicts = 0
   let reading: Promise<void> | undefined
@@ -308,9 +310,11 @@ function existingKeys(bucket: Bucket, context: ReadContext) {
       found.add(chunk, subjectStart, subjectEnd)
     }
 
+    const withdraw = (key: string) => changed.add(key)
+
     // Without the permission to read all keys, they are looked up one by one.
     await bucket.api.optional((api) =>
-      scanKeys({...bucket, api}, {message}, {...context, keys: [], headersOnly: true}),
+      scanKeys({...bucket, api}, {message}, {...context, keys: [], headersOnly: true, withdraw}),
     )
     keys = found
     validUntil = performance.now() + VALIDITY_MS
@@ -320,7 +324,9 @@ function existingKeys(bucket: Bucket, context: ReadContext) {
 
   /** Whether a key is known to have a value. */
   const has = (key: string) =>
-    performance.now() < validUntil && keys.find(Buffer.from(bucket.subject(key))) >= 0
+    performance.now() < validUntil &&
+    !changed.has(key) &&
+    keys.find(Buffer.from(bucket.subject(key))) >= 0
 
   /**
    * Like `has`, for a key that could not be created. After many conflicts, all keys are read first.

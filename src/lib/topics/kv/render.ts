@@ -112,7 +112,7 @@ export function writeKeys(
       ({chunk, subjectStart, subjectEnd}) =>
         output.write(chunk, subjectStart + prefix, subjectEnd, true)
 
-  const options = {keys, headersOnly: !(json && values), warn}
+  const options = {keys, headersOnly: !(json && values), namesOnly: !json, warn}
   return writeMessages(output, message, (receiver) => scanKeys(bucket, receiver, options))
 }
 
@@ -122,17 +122,18 @@ export function writeKeys(
  * @throws as scanKeys
  */
 export async function renderKeys(bucket: Bucket, {keys, values, warn}: ListOptions) {
-  const rows: Cell[][] = []
+  const rows = new Map<string, Cell[]>()
   const message: Receiver['message'] = (frame, delivered) => {
     const {key, revision, created, value} = frameEntry(bucket, frame, delivered)!
     // Only newest values are listed, so the delta to the newest one is always 0.
     const row = [key, localSecond(created), 0, String(revision)]
-    rows.push(values ? [...row, shownValue(value)] : row)
+    rows.set(key, values ? [...row, shownValue(value)] : row)
   }
 
-  const count = await scanKeys(bucket, {message}, {keys, headersOnly: !values, warn})
+  const withdraw = (key: string) => rows.delete(key)
+  const count = await scanKeys(bucket, {message}, {keys, headersOnly: !values, withdraw, warn})
   const head = ['Key', 'Created', 'Delta', 'Revision', ...(values ? ['Value'] : [])]
-  const table = renderTable(`Contents for bucket '${bucket.name}'`, head, rows, {
+  const table = renderTable(`Contents for bucket '${bucket.name}'`, head, [...rows.values()], {
     shorten: ['Value', 'Key'],
     drop: ['Delta'],
   })

@@ -1,4 +1,5 @@
-import {NotFoundError} from '../../core/base/errors.ts'
+import {CliError, ExitCode, NotFoundError} from '../../core/base/errors.ts'
+import type {Integer} from '../../core/base/integers.ts'
 import {isNotFound} from '../../core/jetstream/api/api.ts'
 import {currentEnd, toSequenceRange} from '../../core/jetstream/api/stream-state.ts'
 import type {Bucket} from '../../core/jetstream/bucket/keys.ts'
@@ -6,6 +7,7 @@ import {KV, noBucket} from '../../core/jetstream/bucket/kind.ts'
 import {intercept, readNewest} from '../../core/jetstream/read/newest.ts'
 import {readSlice} from '../../core/jetstream/read/reader.ts'
 import type {ReadContext} from '../../core/jetstream/read/slice.ts'
+import {shortList} from '../../core/output/human.ts'
 import type {Receiver} from '../../core/wire/receiver.ts'
 import {type Entry, frameEntry, isValue, keyFilter} from './entry.ts'
 import {noKey} from './read.ts'
@@ -14,6 +16,13 @@ export type ScanOptions = ReadContext & {
   /** Keys, wildcards allowed; all if empty. */
   keys: string[]
   headersOnly?: boolean
+  /** The receiver uses only the names, so an outdated value does not matter. */
+  namesOnly?: boolean
+  /**
+   * For a receiver that collects its results: takes back the value of a key, because it has a newer
+   * entry. If that is a value, the receiver gets it next.
+   */
+  withdraw?(key: string): void
 }
 
 /**
@@ -22,30 +31,60 @@ export type ScanOptions = ReadContext & {
  * deleted first.
  *
  * @returns the number of keys
- * @throws as readSlice; NotFoundError (3) if the bucket is deleted during the scan
+ * @throws as readSlice; NotFoundError (3) if the bucket is deleted during the scan; CliError (9)
+ *   without `withdraw`, if the receiver got an outdated value from a replica that was catching up
  */
 export async function scanKeys(
   bucket: Bucket,
   receiver: Receiver,
-  {keys, headersOnly, ...context}: ScanOptions,
+  {keys, headersOnly, namesOnly, withdraw, ...context}: ScanOptions,
 ): Promise<number> {
   const {api, stream, info} = bucket
   const {subjects, wanted} = keyFilter(bucket, keys)
   const seen = new KeyIndex()
-  let count = 0
+  const initialEnd = info?.state.last_seq ?? 0
+  /** By the number of each key: whether the receiver has a value of it. */
+  const hasValue: boolean[] = []
+  const outdated = new Set<string>()
+  let highest: Integer = 0
+  let isLagging = false
 
   const inner = intercept(receiver, (frame, delivered) => {
-    if (seen.add(frame.chunk, frame.subjectStart, frame.subjectEnd) < 0) return
-    if (wanted?.(bucket.keyOf(frame.subject)!) === false || !isValue(frame)) return
-    count++
-    receiver.message(frame, delivered)
+    const {chunk, subjectStart, subjectEnd} = frame
+    const isNewer = delivered.sequence > highest
+    if (isNewer) highest = delivered.sequence
+
+    let number = seen.add(chunk, subjectStart, subjectEnd)
+    if (number < 0) {
+      // Only a replica that is behind sends two entries of a key that are older than the scan.
+      isLagging ||= isNewer && delivered.sequence <= initialEnd
+      if (!isNewer || !(isLagging || withdraw)) return
+      number = seen.find(chunk, subjectStart, subjectEnd)
+    }
+
+    if (hasValue[number]) {
+      const key = bucket.keyOf(frame.subject)!
+      if (withdraw) withdraw(key)
+      else if (namesOnly && isValue(frame)) return void outdated.delete(key)
+      else return void outdated.add(key)
+    }
+
+    hasValue[number] = wanted?.(bucket.keyOf(frame.subject)!) !== false && isValue(frame)
+    if (hasValue[number]) receiver.message(frame, delivered)
   })
 
   const isKnown = (subject: string) => seen.find(Buffer.from(subject)) >= 0
   const source = {stream, subjects, headersOnly, state: info && toSequenceRange(info)}
   await withBucketErrors(bucket, readNewest(api, source, inner, isKnown, context))
-  return count
+  if (outdated.size > 0) throw createOutdatedError(bucket, [...outdated])
+  return hasValue.reduce((count, isSet) => count + Number(isSet), 0)
 }
+
+const createOutdatedError = ({name}: Bucket, keys: string[]) =>
+  new CliError(
+    `a replica of ${name} was catching up, so these keys are outdated or deleted: ${shortList(keys).join(', ')}`,
+    {exitCode: ExitCode.Partial, hint: 'run the command again'},
+  )
 
 /** Replaces errors about a missing stream with errors about the bucket. */
 export function withBucketErrors<T>(bucket: Bucket, reading: Promise<T>): Promise<T> {
@@ -69,7 +108,7 @@ export const countKeys = (
   warn: (text: string) => void,
 ): Promise<number | undefined> =>
   bucket.api.optional((api) =>
-    scanKeys({...bucket, api}, {message() {}}, {keys: [], headersOnly: true, warn}),
+    scanKeys({...bucket, api}, {message() {}}, {keys: [], headersOnly: true, withdraw() {}, warn}),
   )
 
 /**

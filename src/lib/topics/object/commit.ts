@@ -7,7 +7,7 @@ import type {Announcement} from '../../core/jetstream/api/destructive/announceme
 import {ErrorCode} from '../../core/jetstream/api/error-codes.ts'
 import {OBJECT, purgeSubjects} from '../../core/jetstream/bucket/kind.ts'
 import {compareAndSet, publishOne} from '../../core/jetstream/publish/one.ts'
-import {UnknownOutcomeError} from '../../core/jetstream/publish/outcome.ts'
+import {UnclearAnswerError, UnknownOutcomeError} from '../../core/jetstream/publish/outcome.ts'
 import type {HeaderList} from '../../core/message/headers.ts'
 import {
   chunkSubject,
@@ -59,8 +59,11 @@ export async function commit(
       const {seq} = await compareAndSet(expected, publish, current)
       return {subject, meta, revision: seq, time: new Date().toISOString()}
     } catch (error) {
+      // After an attempt with an unknown outcome, a plain failure proves nothing.
+      const isConflict = (error as CliError).exitCode === ExitCode.Conflict
       if (error instanceof UnknownOutcomeError) unknown = error
-      else if ((error as CliError).exitCode !== ExitCode.Conflict) throw error
+      else if (error instanceof UnclearAnswerError) unknown = toUnknown(error)
+      else if (!isConflict && !unknown) throw error
 
       const found = await storedAt(api, bucket, subject).catch(() => undefined)
       // It was stored, but the acknowledgement was lost.
@@ -82,6 +85,9 @@ export async function commit(
     }
   }
 }
+
+const toUnknown = ({exitCode}: CliError) =>
+  new UnknownOutcomeError('the answer does not come from the stream', exitCode)
 
 function createConflictError(
   {bucket, name, deleted}: ObjectMeta,

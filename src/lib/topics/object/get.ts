@@ -1,23 +1,25 @@
 import {createHash} from 'node:crypto'
 import {constants, rmSync, type Stats} from 'node:fs'
-import {chmod, type FileHandle, open, readdir, realpath, rm, stat, utimes} from 'node:fs/promises'
-import {basename, dirname, join, posix, resolve} from 'node:path'
-import {CliError, describeError, UsageError} from '../../core/base/errors.ts'
+import {type FileHandle, open, realpath, utimes} from 'node:fs/promises'
+import {dirname, posix, resolve} from 'node:path'
+import {CliError, describeError, ExitCode, UsageError} from '../../core/base/errors.ts'
 import {quote} from '../../core/base/text.ts'
 import {parseTime} from '../../core/base/units.ts'
 import type {JetStreamApi} from '../../core/jetstream/api/api.ts'
 import {statIfExists} from '../../core/os/files.ts'
-import {partialPath} from '../../core/os/partial-file.ts'
-import {findNullDevice, nameFault, renameFile} from '../../core/os/platform.ts'
+import {chooseDraft, replaceWithDraft} from '../../core/os/output-file.ts'
+import {findNullDevice, nameFault} from '../../core/os/platform.ts'
 import {writeToDescriptor} from '../../core/os/write.ts'
 import {bytes} from '../../core/output/human.ts'
 import {OutputClosed} from '../../core/output/stdout.ts'
 import {findObject} from './find.ts'
 import {getChunkSubject, MODIFIED, type ObjectMeta, type StoredMeta} from './meta.ts'
+import {Part} from './part.ts'
 import {
   type ChunkSink,
   CorruptError,
   completeChunks,
+  DeletedError,
   type ReadHooks,
   ReplacedError,
   readObject,
@@ -100,9 +102,9 @@ export async function getFile(
       if (isReplaceable) {
         await download(api, stored, target, options, hooks)
       } else {
-        await withFile(path, 'w', ({fd}) =>
-          writeOutput((sink) => readObject(api, stored, sink, {ignoreDigest}, hooks), fd),
-        )
+        const file = await open(path, 'w')
+        const read = (sink: ChunkSink) => readObject(api, stored, sink, {ignoreDigest}, hooks)
+        await writeOutput(read, file.fd).finally(() => file.close())
       }
       return stored
     } catch (error) {
@@ -115,18 +117,9 @@ export async function getFile(
   }
 }
 
-async function withFile(
-  path: string,
-  flags: string | number,
-  work: (file: FileHandle) => Promise<void>,
-) {
-  const file = await open(path, flags)
-  await work(file).finally(() => file.close())
-}
-
 /**
- * Writes to a temporary file, or to the part of an interrupted download, and renames it when it is
- * complete.
+ * Writes to a temporary file, or to the part of an interrupted download, which replaces the file
+ * when it is complete.
  */
 async function download(
   api: JetStreamApi,
@@ -142,27 +135,39 @@ async function download(
   const path = await realpath(target.path).catch(() => target.path)
   // Checks the nuid, which becomes part of a file name.
   getChunkSubject(meta)
-  const partial = resume && meta.nuid ? `${path}.${meta.nuid}.part` : partialPath(path)
-  if (resume) await removeOldParts(path, partial, hooks)
+  const draft = chooseDraft(path, 0o666)
+  const isBeside = dirname(draft.path) === dirname(path)
+  if (resume && !isBeside) hooks.warn(`--continue has no effect: ${dirname(path)} is read-only`)
+  const part = resume && isBeside && meta.nuid ? new Part(path, meta.nuid, hooks.warn) : undefined
+  const written = part?.path ?? draft.path
 
   // A signal can end the program without running `catch`.
-  const onExit = () => resume || rmSync(partial, {force: true})
+  const onExit = () => (part ? part.release() : rmSync(written, {force: true}))
   process.once('exit', onExit)
   try {
-    await withFile(partial, resume ? O_RDWR | O_CREAT | O_APPEND : 'wx', async (file) => {
-      const resumed = resume ? await resumePart(api, stored, file, hooks) : undefined
+    const file = await open(written, part ? O_RDWR | O_CREAT | O_APPEND : 'wx', draft.mode)
+    try {
+      const resumed = part && (await resumePart(api, stored, file, hooks))
       // Writing in another thread would need a copy, which takes longer.
       const sink: ChunkSink = {write: (bytes) => writeToDescriptor(file.fd, bytes)}
       await readObject(api, stored, sink, {resumed, ignoreDigest}, hooks)
-    })
-    if (target.stats) await chmod(partial, target.stats.mode & 0o7777).catch(() => {})
-    await restoreTime(partial, meta)
-    renameFile(partial, path)
+    } finally {
+      await file.close()
+    }
+
+    await restoreTime(written, meta)
+    if (part && !statIfExists(written)) {
+      throw new CliError(`another download has written ${path}`, {exitCode: ExitCode.Conflict})
+    }
+    replaceWithDraft(written, path)
+    part?.removeAll()
   } catch (error) {
-    const isUseless = !resume || error instanceof CorruptError || error instanceof ReplacedError
-    const kept = isUseless ? undefined : await stat(partial).catch(() => undefined)
-    if (isUseless || kept?.size === 0) await rm(partial, {force: true})
-    else if (kept) hooks.warn(`Kept ${bytes(kept.size)} in ${partial}: use --continue to resume`)
+    const isUseless = [CorruptError, ReplacedError, DeletedError].some(
+      (type) => error instanceof type,
+    )
+    const kept = isUseless ? undefined : part?.release()
+    if (kept) hooks.warn(`Kept ${bytes(kept.size)} in ${kept.path}: use --continue to resume`)
+    else rmSync(written, {force: true})
     throw error
   } finally {
     process.removeListener('exit', onExit)
@@ -194,18 +199,6 @@ async function resumePart(
 
   hooks.warn(`Resuming after ${bytes(progress.size)} of ${bytes(stored.meta.size)}`)
   return {progress, hash}
-}
-
-/** Removes partial downloads of objects that were stored under the name before. */
-async function removeOldParts(path: string, partial: string, {warn}: ReadHooks): Promise<void> {
-  const folder = dirname(path)
-  const file = basename(path)
-  for (const name of await readdir(folder)) {
-    const isPart = name.startsWith(`${file}.`) && /^\.[\w-]+\.part$/.test(name.slice(file.length))
-    if (!isPart || join(folder, name) === partial) continue
-    warn('Starting over: the object was replaced since the last download')
-    await rm(join(folder, name), {force: true})
-  }
 }
 
 /** Sets the modification time of the uploaded file, if it is known. */

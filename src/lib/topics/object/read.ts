@@ -36,12 +36,14 @@ export class CorruptError extends CliError {
 
 export class ReplacedError extends CliError {}
 
+export class DeletedError extends CliError {}
+
 /**
  * Reads the chunks of an object in order, and verifies their number, their size and, unless
  * `ignoreDigest` is set, their digest.
  *
  * @param resumed the part that was read before, with its hash
- * @throws CorruptError (9); ReplacedError (9); the reason of the signal; as readSlice
+ * @throws CorruptError (9); ReplacedError (9); DeletedError (9); the reason of the signal; as readSlice
  */
 export async function readObject(
   api: JetStreamApi,
@@ -73,12 +75,13 @@ export async function readObject(
   if (!problem) return
 
   const now = await findStored(api, meta.bucket, meta.name)
-  if (now?.meta && now.meta.nuid !== meta.nuid && !now.meta.deleted) {
-    throw new ReplacedError(`${meta.bucket} > ${meta.name} was replaced while it was read`, {
-      exitCode: ExitCode.Partial,
-    })
+  const describe = (change: string) =>
+    `${meta.bucket} > ${meta.name} was ${change} while it was read`
+  const options = {exitCode: ExitCode.Partial}
+  if (!now || now.meta?.deleted) throw new DeletedError(describe('deleted'), options)
+  if (now.meta && now.meta.nuid !== meta.nuid) {
+    throw new ReplacedError(describe('replaced'), options)
   }
-
   throw problem
 }
 

@@ -3,18 +3,25 @@ import {createReadStream, lstatSync, type Stats} from 'node:fs'
 import {readdir, rm, rmdir} from 'node:fs/promises'
 import {dirname, join} from 'node:path'
 import {forEachConcurrently} from '../../core/base/concurrent.ts'
-import {CliError} from '../../core/base/errors.ts'
+import {CliError, ExitCode} from '../../core/base/errors.ts'
 import {CONCURRENCY} from '../../core/base/limits.ts'
 import {quote} from '../../core/base/text.ts'
 import type {JetStreamApi} from '../../core/jetstream/api/api.ts'
 import type {Announcement} from '../../core/jetstream/api/destructive/announcement.ts'
-import {makeFolder, statIfExists} from '../../core/os/files.ts'
+import {isMissing, makeFolder, statIfExists} from '../../core/os/files.ts'
 import {isPartial} from '../../core/os/partial-file.ts'
 import {fileKey, nameFault} from '../../core/os/platform.ts'
 import {bytes} from '../../core/output/human.ts'
 import type {IsExcluded} from './exclude.ts'
 import {findObject} from './find.ts'
-import {checkObjectName, MODIFIED, type ObjectMeta, readDigest, type StoredMeta} from './meta.ts'
+import {
+  checkObjectName,
+  findStored,
+  MODIFIED,
+  type ObjectMeta,
+  readDigest,
+  type StoredMeta,
+} from './meta.ts'
 
 export const isFolder = (path: string): boolean => statIfExists(path)?.isDirectory() ?? false
 
@@ -34,6 +41,7 @@ export async function listFiles(
   folder: string,
   warn: (text: string) => void,
   isExcluded: IsExcluded = () => false,
+  onPartial: (path: string) => void = () => {},
 ): Promise<Map<string, LocalFile>> {
   const files = new Map<string, LocalFile>()
   const visit = async (prefix: string) => {
@@ -46,6 +54,7 @@ export async function listFiles(
       if (entry.isDirectory()) {
         await visit(`${name}/`)
       } else if (isPartial(entry.name)) {
+        onPartial(path)
       } else if (entry.isFile()) {
         const {size, mtimeMs: modified} = lstatSync(path)
         files.set(name, {path, size, modified})
@@ -192,7 +201,10 @@ export async function planDownload(
   return plan
 }
 
-async function isSame({meta}: StoredMeta, {path, size}: LocalFile): Promise<boolean> {
+async function isSame(
+  {meta}: StoredMeta,
+  {path, size}: Omit<LocalFile, 'modified'>,
+): Promise<boolean> {
   const digest = readDigest(meta.digest)
   if (!digest || meta.deleted || meta.options?.link || meta.size !== size) return false
   const hash = createHash('sha256')
@@ -206,6 +218,8 @@ type SyncHooks = {
   warn(text: string): void
   /** Reports each action, with the error if it failed. */
   done(action: SyncAction, error?: unknown): void
+  /** Called instead if somebody else has done the same meanwhile. */
+  unchanged?(): void
 }
 type Sides = {folder: string; bucket: string}
 
@@ -226,11 +240,31 @@ export async function carryOut(
       hooks.done(action)
     } catch (error) {
       if (hooks.signal.aborted || api.connection.isClosed()) failure ??= error
+      else if (await isDoneAlready(api, sides, action, error)) hooks.unchanged?.()
       else hooks.done(action, error)
     }
   })
   if (failure) throw failure
   hooks.signal.throwIfAborted()
+}
+
+/** Whether an action has failed only because another client has done the same. */
+async function isDoneAlready(
+  api: JetStreamApi,
+  {bucket}: Sides,
+  action: SyncAction,
+  error: unknown,
+) {
+  if (action.action === 'delete' && 'file' in action) return isMissing(error)
+  if ((error as CliError).exitCode !== ExitCode.Conflict || 'problem' in action) return false
+  try {
+    const now = await findStored(api, bucket, action.name)
+    if (!now?.meta) return false
+    if (action.action === 'delete') return now.meta.deleted === true
+    return await isSame({...now, meta: now.meta}, {path: action.file, size: action.size})
+  } catch {
+    return false
+  }
 }
 
 async function perform(

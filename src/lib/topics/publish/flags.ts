@@ -49,7 +49,7 @@ export type ScheduleFlags = FlagValues<typeof scheduleFlags>
 const NAMES = Object.keys(scheduleFlags) as (keyof ScheduleFlags)[]
 const WHEN = ['schedule-at', 'schedule-after', 'schedule-every', 'schedule-cron'] as const
 
-const isScheduled = (flags: ScheduleFlags): boolean =>
+export const isScheduled = (flags: ScheduleFlags): boolean =>
   NAMES.some((name) => flags[name] !== undefined)
 
 /** @param given headers of -H, which can replace flags */

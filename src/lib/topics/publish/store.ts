@@ -1,6 +1,6 @@
-import {CliError, ExitCode} from '../../core/base/errors.ts'
+import {CliError, ExitCode, toCliError} from '../../core/base/errors.ts'
 import type {Integer} from '../../core/base/integers.ts'
-import {delay} from '../../core/base/timer.ts'
+import {delay, untilAborted} from '../../core/base/timer.ts'
 import {getServerInfo} from '../../core/connection/settings/servers.ts'
 import {ApiError, type JetStreamApi} from '../../core/jetstream/api/api.ts'
 import {checkFeatures} from '../../core/jetstream/api/requirements.ts'
@@ -17,6 +17,7 @@ import {Progress} from '../../core/output/live/progress.ts'
 import {LAST_WAIT_MS, publishBatch} from './batch.ts'
 import {
   hasPauses,
+  isScheduled,
   MAX_LOGGED_MESSAGES,
   type PublishFlags,
   waitBefore,
@@ -24,6 +25,7 @@ import {
 } from './flags.ts'
 import {publishNeeds} from './needs.ts'
 import {Refusals, type Unit} from './refusals.ts'
+import {ScheduleGuard} from './schedule-guard.ts'
 
 /** The JSON of a message: its acknowledgement, or why it is not stored. */
 export type PublishRecord = Partial<PubAck> & {
@@ -93,6 +95,7 @@ class StoreRun {
   private readonly maxPayload: number
   private readonly publisher: StreamPublisher<NumberedOutgoing>
   private readonly refusals: Refusals
+  private readonly schedules: ScheduleGuard | undefined
   private readonly stop = new AbortController()
   private acknowledged = 0
   /** Acknowledged messages that the stream discarded because of their id. */
@@ -117,6 +120,7 @@ class StoreRun {
     this.signal = signal
     this.unit = chooseUnit(composer, flags)
     this.refusals = new Refusals(this.unit)
+    this.schedules = isScheduled(flags) ? new ScheduleGuard(api, reporter.warn) : undefined
     this.isMany = composer.single && flags.count > MAX_LOGGED_MESSAGES
     this.progress = this.isMany && !flags.quiet ? new Progress(flags.count) : undefined
     this.maxPayload = getServerInfo(api.connection).max_payload
@@ -125,7 +129,10 @@ class StoreRun {
       signal,
       outOfOrder: flags['keep-going'] === true,
       onStored: (item, ack, isDiscarded) => this.onStored(item, ack, isDiscarded),
-      onRefused: (item, error) => this.onRefused(item, error),
+      onRefused: (item, error) => {
+        if (this.schedules?.isConflict(item, error)) void this.sendAgain(item, error)
+        else this.onRefused(item, error)
+      },
       onBatchEnd: () => this.printLines(),
     })
   }
@@ -142,6 +149,7 @@ class StoreRun {
       if (!this.stop.signal.aborted && !signal.aborted) failure = error
     }
 
+    await this.waitForSchedules()
     await publisher.answeredAll()
     if (signal.aborted) await publisher.answeredAll(LAST_WAIT_MS)
     this.printLines()
@@ -156,7 +164,7 @@ class StoreRun {
   }
 
   private async send(): Promise<void> {
-    const {composer, flags, publisher, progress} = this
+    const {composer, flags, publisher, progress, schedules} = this
     const ended = AbortSignal.any([this.signal, this.stop.signal])
     const isOneByOne = hasPauses(flags) || (composer.single && !this.isMany)
     const getDelay = waitBefore(flags)
@@ -167,16 +175,34 @@ class StoreRun {
       for (const message of composer.messages(bodies, flags.count, skip)) {
         const wait = getDelay(message)
         if (wait > 0) await delay(wait, ended)
+        if (schedules) await this.waitForSchedules(message.subject)
         if (publisher.full) await publisher.ready()
         if (outputBusy()) await waitForOutput(ended)
         if (ended.aborted) return
 
+        const isGuarded = schedules && ScheduleGuard.applies(message.headers)
         message.headers = withSchedule(message.headers, flags, Date.now())
+        if (isGuarded) schedules.begin(message)
         publisher.send(message)
-        if (isOneByOne) await publisher.answeredAll()
+        if (isOneByOne) await this.waitForSchedules().then(() => publisher.answeredAll())
         progress?.update(this.acknowledged)
       }
       if (ended.aborted) return
+    }
+  }
+
+  private async waitForSchedules(subject?: string): Promise<void> {
+    if (this.schedules) await untilAborted(this.schedules.waitFor(subject), this.signal)
+  }
+
+  private async sendAgain(schedule: NumberedOutgoing, conflict: ApiError): Promise<void> {
+    try {
+      await this.schedules!.resolve(schedule, conflict)
+      while (this.publisher.full && !this.signal.aborted) await this.publisher.ready()
+      if (!this.signal.aborted) this.publisher.send(schedule)
+    } catch (error) {
+      this.onRefused(schedule, toCliError(error as Error))
+      this.printLines()
     }
   }
 
@@ -186,6 +212,7 @@ class StoreRun {
    */
   private onStored(item: NumberedOutgoing, ack: PubAck | undefined, isDiscarded: boolean): void {
     const {subject, data, headers} = item
+    this.schedules?.end(item, ack)
     this.acknowledged++
     if (isDiscarded) this.duplicates++
     else if (item.number > (this.refusals.first?.number ?? Infinity)) this.storedAfter++
@@ -199,8 +226,10 @@ class StoreRun {
     )
   }
 
-  private onRefused({subject, number: at}: NumberedOutgoing, error: CliError): void {
+  private onRefused(item: NumberedOutgoing, error: CliError): void {
+    const {subject, number: at} = item
     const {refusals, unit, flags} = this
+    this.schedules?.end(item)
     refusals.add(at, error)
     const {cause = error} = error
     const server = cause instanceof ApiError ? {code: cause.code, err_code: cause.errCode} : {}

@@ -365,6 +365,8 @@ export class ApiError extends CliError {
    */
   readonly causeCode: number
   readonly description: string
+  /** The stream that has refused a message. */
+  stream?: string
 
   constructor(error: {code?: unknown; err_code?: unknown; description?: unknown}) {
     const code = Number(error.code) || 0

@@ -20,8 +20,9 @@ export type Bucket = {
   keyOf(subject: string): string | undefined
 }
 
-function bucketWith(api: JetStreamApi, name: string, info?: StreamInfo): Bucket {
-  const {prefix, targetPrefix} = resolvePrefixes(api, name, info?.config)
+function bucketWith(api: JetStreamApi, name: string, info?: StreamInfo, given?: string): Bucket {
+  const {prefix: usual, targetPrefix} = resolvePrefixes(api, name, info?.config)
+  const prefix = given ?? usual
   return {
     api,
     name,
@@ -43,8 +44,9 @@ export const Bucket = {
    */
   open: async (api: JetStreamApi, name: string) =>
     bucketWith(api, name, await api.ifPermitted((api) => bucketInfo(api, KV, name))),
-  of: (api: JetStreamApi, info: StreamInfo): Bucket =>
-    bucketWith(api, toBucketName(KV, info.config.name)!, info),
+  /** @param prefix reads keys under another prefix than the configuration implies */
+  of: (api: JetStreamApi, info: StreamInfo, prefix?: string): Bucket =>
+    bucketWith(api, toBucketName(KV, info.config.name)!, info, prefix),
   /** Assumes an ordinary bucket, without looking it up. */
   assume: (api: JetStreamApi, name: string): Bucket => bucketWith(api, name),
 }

@@ -18,7 +18,7 @@ import {
 import {ErrorCode} from '../api/error-codes.ts'
 import {jetstreamVersion, newerThan} from '../api/requirements.ts'
 import type {StreamConfig} from '../api/streams.ts'
-import {CONSUMER_FIELDS} from '../config/consumer-fields.ts'
+import {CONSUMER_FIELDS, withoutPastPause} from '../config/consumer-fields.ts'
 import {
   checkConfig,
   configNeeds,
@@ -215,6 +215,7 @@ export function overlay<T extends Json>(
   // present value lets both kinds of file be used again without a difference.
   const keepsDirect = !('allow_direct' in file) && !(isWhole && followsGoClient())
   if (keepsDirect) config.allow_direct = before.allow_direct
+  if (!('pause_until' in file)) config.pause_until = before.pause_until
   if (isWhole || 'metadata' in file) {
     config.metadata = {...serverMetadata(before), ...(file.metadata as object | undefined)}
   }
@@ -263,7 +264,7 @@ export function readConfigFile(path: string, fields: Fields): ConfigFile {
   const hasName = written !== flat && typeof document.name === 'string'
   return {
     path,
-    config: withoutServerMetadata(normalise(config, fields)),
+    config: withoutPastPause(withoutServerMetadata(normalise(config, fields))),
     name: hasName ? (document.name as string) : undefined,
     // The output of `consumer info --json` can be used for any stream.
     stream: hasStream && written === flat && !followsGoClient() ? stream : undefined,

@@ -180,6 +180,7 @@ export async function editConsumer(
     isOutdated: flags.interactive,
   }
   const announcement = await reviewEdit(reporter, api, plan, flags)
-  const info = announcement && (await putConsumer(api, stream, after, announcement, 'update'))
+  const info =
+    announcement && (await putConsumer(api, stream, after, announcement, 'update', before))
   return {info: info ?? existing, differences: found, forecast, announcement}
 }

@@ -20,7 +20,7 @@ import {checkFeatures} from '../api/requirements.ts'
 import {readStreamInfo, type StreamConfig, type StreamInfo, streamInfo} from '../api/streams.ts'
 import {CONSUMER_FIELDS, deriveConsumer} from '../config/consumer-fields.ts'
 import {configNeeds, isZero, sameValue} from '../config/fields.ts'
-import {withoutServerMetadata} from '../config/metadata.ts'
+import {toUpdatedConfig} from '../config/metadata.ts'
 import {defaultWindow} from '../config/stream-fields.ts'
 import {ifSuccessful} from '../hints/failure.ts'
 import {checkSameStream} from './compare.ts'
@@ -179,7 +179,7 @@ export async function updateStream(
   const needs = configNeeds(config, fields, before)
   await checkFeatures(api, needs)
   const request = checkReplicaChange(api, before, config, announcement)
-    .then(() => sendStreamUpdate(api, withoutServerMetadata(config), announcement))
+    .then(() => sendStreamUpdate(api, toUpdatedConfig(config), announcement))
     .catch((error) => {
       if (hasErrorCode(error, ErrorCode.StreamMirrorNotUpdatable) && !config.mirror) {
         error.hint = `a mirror can only stop mirroring on nats-server ${firstVersion('promotesMirror')} or newer; update the server`
@@ -237,6 +237,7 @@ export const toOverwritten = (title: string, fields: string[]): CliError =>
  * Creates or updates a consumer.
  *
  * @param action prevents the other one (server 2.10 or newer)
+ * @param before the configuration that an update is based on
  * @throws CliError if the server is too old for the configuration
  */
 export async function putConsumer(
@@ -245,6 +246,7 @@ export async function putConsumer(
   config: ConsumerConfig,
   announcement: Announcement,
   action?: 'create' | 'update',
+  before?: ConsumerConfig,
 ): Promise<ConsumerInfo> {
   const name = config.name || config.durable_name || randomName()
   checkName('consumer', name)
@@ -252,8 +254,11 @@ export async function putConsumer(
   await checkFeatures(api, needs)
 
   const response = await sendConsumer(api, stream, {...config, name}, announcement, action)
-  let info = await pauseUntilAsWanted(api, response, config, action)
-  const outcome = {sent: deriveConsumer(config), saved: info.config, fields: CONSUMER_FIELDS}
+  // Somebody may have paused or resumed the consumer since `before` was read.
+  const changesPause = !isSamePause(config, before)
+  let info = changesPause ? await pauseAsWanted(api, response, config) : response
+  const sent = changesPause ? config : {...config, pause_until: info.config.pause_until}
+  const outcome = {sent: deriveConsumer(sent), saved: info.config, fields: CONSUMER_FIELDS}
   const findError = () => findDropped(`consumer ${stream} > ${name} was saved, but`, needs, outcome)
 
   // The response to the first update of a restored consumer has its old configuration.
@@ -269,20 +274,18 @@ export async function putConsumer(
 }
 
 /** Pauses or resumes a consumer that existed, because servers ignore this field in updates. */
-async function pauseUntilAsWanted(
-  api: JetStreamApi,
-  info: ConsumerInfo,
-  {pause_until: until}: ConsumerConfig,
-  action?: 'create' | 'update',
-): Promise<ConsumerInfo> {
-  const isComplete = action === 'update' || !isZero(until)
-  const [wanted, present] = [until, info.config.pause_until].map((time) =>
-    isZero(time) ? undefined : time,
-  )
-  if (!isComplete || sameValue(wanted, present, 'time')) return info
+async function pauseAsWanted(api: JetStreamApi, info: ConsumerInfo, config: ConsumerConfig) {
+  if (isSamePause(config, info.config)) return info
+  const wanted = getPause(config)
   await api.request(`CONSUMER.PAUSE.${info.stream_name}.${info.name}`, {pause_until: wanted})
   return consumerInfo(api, info.stream_name, info.name)
 }
+
+const getPause = (config?: ConsumerConfig) =>
+  isZero(config?.pause_until) ? undefined : config?.pause_until
+
+const isSamePause = (one: ConsumerConfig, other?: ConsumerConfig) =>
+  sameValue(getPause(one), getPause(other), 'time')
 
 const LETTERS = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789'
 

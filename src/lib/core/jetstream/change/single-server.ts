@@ -7,7 +7,7 @@ import type {Announcement} from '../api/destructive/announcement.ts'
 import {sendStreamUpdate} from '../api/destructive/requests.ts'
 import {ErrorCode} from '../api/error-codes.ts'
 import type {StreamConfig} from '../api/streams.ts'
-import {withoutServerMetadata} from '../config/metadata.ts'
+import {toUpdatedConfig} from '../config/metadata.ts'
 import {ifSuccessful} from '../hints/failure.ts'
 
 /** What the connected server says about itself, if it seems to be the one that answers the API. */
@@ -71,7 +71,7 @@ export async function checkReplicaChange(
   if (server?.connect_urls?.length) return
   if (server && serverHas(server.version, 'refusesReplicasWithoutCluster')) return
   // Only a cluster names itself after an update. This one changes nothing, and is always permitted.
-  if ((await sendStreamUpdate(api, withoutServerMetadata(before), announcement)).cluster) return
+  if ((await sendStreamUpdate(api, toUpdatedConfig(before), announcement)).cluster) return
 
   const error = refuseReplicas()
   error.hint = 'a single server holds one replica: use --replicas 1'

@@ -140,3 +140,12 @@ export function changeConsumer(
   if (before && percent(before) === percent(config)) config.sample_freq = before.sample_freq
   return config
 }
+
+/**
+ * Omits a `pause_until` that is past, or the zero time of the Go client. In a file, it would end a
+ * pause that an operator has begun since.
+ */
+export function withoutPastPause<T extends Json>(config: T): T {
+  const {pause_until: until, ...rest} = config
+  return typeof until === 'string' && Date.parse(until) <= Date.now() ? (rest as T) : config
+}

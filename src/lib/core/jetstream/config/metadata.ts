@@ -4,8 +4,14 @@ import {number} from '../../output/human.ts'
 import type {Row} from '../../output/layout/record.ts'
 import type {StreamConfig} from '../api/streams.ts'
 
-/** Keys that the server adds to the metadata of streams and consumers (ADR-44). */
-const SERVER_KEYS = ['_nats.ver', '_nats.level', '_nats.req.level']
+/** The metadata key of a former mirror whose keys still have the prefix of its origin. */
+export const OLD_PREFIX = 'nats-cli-old-prefix'
+
+/**
+ * Keys that are state, not settings: edits keep them, and files and copies omit them. The server adds
+ * its own to streams and consumers (ADR-44).
+ */
+const SERVER_KEYS = ['_nats.ver', '_nats.level', '_nats.req.level', OLD_PREFIX]
 
 /**
  * The metadata key for the name of the set. `apply --set` adds it to the streams and consumers that
@@ -30,6 +36,13 @@ export function withoutServerMetadata<T extends Json>(config: T): T {
   const {metadata: _, ...rest} = config
   const own = ownMetadata(config)
   return (Object.keys(own).length > 0 ? {...rest, metadata: own} : rest) as T
+}
+
+/** The configuration for an update: the server adds only its own keys again. */
+export function toUpdatedConfig<T extends Json>(config: T): T {
+  const {[OLD_PREFIX]: prefix} = serverMetadata(config)
+  if (prefix === undefined) return withoutServerMetadata(config)
+  return {...config, metadata: {...ownMetadata(config), [OLD_PREFIX]: prefix}}
 }
 
 /** A copy is not in the files of its original, so `apply --prune` would delete it from the set. */

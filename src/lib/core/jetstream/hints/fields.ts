@@ -126,4 +126,4 @@ function isAlwaysFixed(field: string, topic: string): boolean {
 }
 
 const describeFixed = (what: string, topic: string) =>
-  `${what} cannot be changed after \`nats ${topic} add\`; add a new ${topic === 'kv' || topic === 'object' ? 'bucket' : topic} with that setting`
+  `leave the flag out: ${what} cannot be changed after \`nats ${topic} add\`; another value needs a new ${topic === 'kv' || topic === 'object' ? 'bucket' : topic}`

@@ -56,8 +56,9 @@ export function readOutcome(
   if (isObject(answer.error)) {
     const error = new ApiError(answer.error)
     if (error.errCode === IN_PROCESS) return {kind: 'pending'}
-    if (api && error.errCode === ErrorCode.StreamStoreFailed && typeof answer.stream === 'string') {
-      withRequest(error, {api, change: {action: 'store', stream: answer.stream}})
+    if (typeof answer.stream === 'string') error.stream = answer.stream
+    if (api && error.errCode === ErrorCode.StreamStoreFailed && error.stream !== undefined) {
+      withRequest(error, {api, change: {action: 'store', stream: error.stream}})
     }
     return {kind: isTemporary(error) ? 'unavailable' : 'refused', error}
   }
@@ -70,8 +71,11 @@ export function readOutcome(
 const NO_STREAM = 'the answer does not come from a stream'
 
 function unclear(why: string): PublishOutcome {
-  return {kind: 'refused', error: new CliError(`the message may not be stored: ${why}`)}
+  return {kind: 'refused', error: new UnclearAnswerError(`the message may not be stored: ${why}`)}
 }
+
+/** Somebody else has answered, and a stream may have stored the message too. */
+export class UnclearAnswerError extends CliError {}
 
 /** There was no acknowledgement: the message may or may not be stored. */
 export class UnknownOutcomeError extends CliError {

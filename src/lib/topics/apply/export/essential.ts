@@ -1,5 +1,6 @@
 import {isObject, type Json} from '../../../core/base/json.ts'
 import type {StreamConfig} from '../../../core/jetstream/api/streams.ts'
+import {withoutPastPause} from '../../../core/jetstream/config/consumer-fields.ts'
 import {differences, isZero, sameValue, unsetValue} from '../../../core/jetstream/config/fields.ts'
 import {ownMetadata, SET} from '../../../core/jetstream/config/metadata.ts'
 import {withoutUnknownSettings} from '../../../core/jetstream/config/newer.ts'
@@ -27,7 +28,7 @@ export function essential(asset: Asset, config: Json, options: Options = {}): Js
   const fields = getAssetFields(asset)
   const {[SET]: _, [PREVENT_DELETE]: __, ...metadata} = ownMetadata(config)
 
-  const whole: Json = {...config, metadata}
+  const whole: Json = {...withoutPastPause(config), metadata}
   const defaults: Json = {...fresh, ...implied}
   const isUsual = (name: string) => {
     const usual = defaults[name] ?? (fields[name] && unsetValue(fields[name], config))

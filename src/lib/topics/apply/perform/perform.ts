@@ -117,7 +117,14 @@ async function performOnConsumer(
   switch (change.action) {
     case 'create':
     case 'update':
-      return putConsumer(api, change.stream, change.after, announcement, change.action)
+      return putConsumer(
+        api,
+        change.stream,
+        change.after,
+        announcement,
+        change.action,
+        change.before,
+      )
     case 'recreate':
       return recreateConsumer(api, info!, change, announcement)
     case 'delete':

@@ -80,7 +80,8 @@ async function compareKeys(bucket: Bucket, keys: Keys, warn: (text: string) => v
     if (data) found.set(key, value.equals(data) ? 'same' : revision)
   }
 
-  const scan = (selected: string[]) => scanKeys(bucket, {message}, {keys: selected, warn})
+  const withdraw = (key: string) => found.delete(key)
+  const scan = (selected: string[]) => scanKeys(bucket, {message}, {keys: selected, withdraw, warn})
   if (readInteger(bucket.info?.state.num_subjects) <= MANY_OTHERS * keys.size) {
     await scan([])
     return found

@@ -4,6 +4,7 @@ import {isObject, type Json} from '../../../core/base/json.ts'
 import {quote} from '../../../core/base/text.ts'
 import {YamlDocument} from '../../../core/documents/yaml.ts'
 import {checkName} from '../../../core/jetstream/api/name.ts'
+import {withoutPastPause} from '../../../core/jetstream/config/consumer-fields.ts'
 import {ownMetadata} from '../../../core/jetstream/config/metadata.ts'
 import {inputName, readInputText} from '../../../core/message/stdin.ts'
 import {readNamedBytes} from '../../../core/os/files.ts'
@@ -227,7 +228,7 @@ function merge(all: Found[]): Wanted {
   for (const {stream, consumer, config, keys, ...protection} of all) {
     const item: WantedStream = wanted.get(stream) ?? {consumers: new Map()}
     wanted.set(stream, item)
-    const {name: _, ...rest} = config
+    const {name: _, ...rest} = withoutPastPause(config)
     if (isObject(rest.metadata)) rest.metadata = ownMetadata(rest)
 
     if (consumer === undefined) {

@@ -23,7 +23,6 @@ import {refuseDelays, translateRate, translateStart} from './field-values.ts'
 const unlimited = limit(-1)
 const orDefault = limit(0)
 
-const SAMPLE = 'Percentage of acknowledgements to publish metrics for'
 const percent = Flags.custom<number>({
   helpValue: 'PERCENT',
   async parse(input) {
@@ -75,7 +74,9 @@ export const editableFlags = {
   'max-pull-batch': orDefault({summary: 'Maximum number of messages of one pull request'}),
   'max-pull-expire': nanoseconds({summary: 'Maximum wait of one pull request'}),
   'max-pull-bytes': sizeLimit(0)({summary: 'Maximum size of the messages of one pull request'}),
-  sample: percent({summary: `${SAMPLE}; 0 for none`}),
+  sample: percent({
+    summary: 'Percentage of acknowledgements to publish metrics for; 0 or -1 for none',
+  }),
   target: textFlag('SUBJECT', 'Deliver subject, which makes it a push consumer'),
   wait: durationLimit({
     summary: 'Ack wait: redeliver messages not acknowledged within this time',
@@ -158,7 +159,6 @@ const newFlags = {
   ...consumerFlags,
   'deliver-group': orNone(consumerFlags['deliver-group']),
   filter: orNone(consumerFlags.filter),
-  sample: percent({summary: `${SAMPLE}; 0 or -1 for none`}),
   target: orNone(consumerFlags.target),
 }
 export const addFlags = withFallbacks(newFlags, {

@@ -1,5 +1,4 @@
 import {createWriteStream, lstatSync, openSync, rmSync, statSync} from 'node:fs'
-import {basename, dirname, join} from 'node:path'
 import {Readable} from 'node:stream'
 import {finished, pipeline} from 'node:stream/promises'
 import {ZipFile} from 'yazl'
@@ -7,7 +6,8 @@ import {CliError} from '../../../core/base/errors.ts'
 import {isObject, parseJson, toJson} from '../../../core/base/json.ts'
 import {quote} from '../../../core/base/text.ts'
 import {followLink} from '../../../core/os/files.ts'
-import {renameFile} from '../../../core/os/platform.ts'
+import {chooseDraft, replaceWithDraft} from '../../../core/os/output-file.ts'
+import {removeAbandoned} from '../../../core/os/partial-file.ts'
 import type {Answer, ServerInfo} from '../../../core/system-api/answer.ts'
 import {toFolderName, UNCLUSTERED} from '../../../core/system-api/archive-format.ts'
 
@@ -49,7 +49,8 @@ export class ArchiveFile {
       throw new CliError(`cannot write ${quote(path)}: it exists and is not a file`)
     }
 
-    this.draft = join(dirname(this.path), `.${basename(this.path)}.${crypto.randomUUID()}`)
+    this.draft = chooseDraft(this.path, 0o600).path
+    removeAbandoned(this.path)
     let fd: number
     try {
       fd = openSync(this.draft, 'wx', 0o600)
@@ -121,7 +122,7 @@ export class ArchiveFile {
     await this.written.catch(this.fail)
 
     const {size: bytes} = statSync(this.draft)
-    renameFile(this.draft, this.path)
+    replaceWithDraft(this.draft, this.path)
     process.removeListener('exit', this.abandon)
     return {bytes, files}
   }

@@ -1,0 +1,190 @@
+// Downloads and reports replace a file that other programs may own, hold open or have mounted.
+import {
+  accessSync,
+  chmodSync,
+  chownSync,
+  closeSync,
+  constants,
+  fstatSync,
+  fsyncSync,
+  ftruncateSync,
+  futimesSync,
+  openSync,
+  readSync,
+  rmSync,
+  type Stats,
+  statSync,
+} from 'node:fs'
+import {tmpdir} from 'node:os'
+import {basename, dirname, join} from 'node:path'
+import {CliError, describeError} from '../base/errors.ts'
+import {followLink, makeFolder, statIfExists, streamAt, writeToStream, writeWhole} from './files.ts'
+import {partialPath, removeAbandoned} from './partial-file.ts'
+import {renameFile} from './platform.ts'
+import {writeToDescriptor} from './write.ts'
+
+const COPY_BYTES = 1024 * 1024
+
+/** A file for new content, until that is complete. */
+export type Draft = {
+  path: string
+  /** The mode to create it with. Others must not read what the target hides from them. */
+  mode: number
+}
+
+/**
+ * Chooses a draft beside the target, or a temporary one if only the target itself can be written.
+ *
+ * @param mode of a new file
+ */
+export function chooseDraft(target: string, mode: number): Draft {
+  if (!statIfExists(target)) return {path: partialPath(target), mode}
+  const place = isWrittenInPlace(target) ? join(tmpdir(), basename(target)) : target
+  return {path: partialPath(place), mode: 0o600}
+}
+
+/** Whether a file can be written, but its folder cannot. */
+export const isWrittenInPlace = (target: string): boolean =>
+  !isWritable(dirname(target)) && isWritable(target)
+
+function isWritable(path: string): boolean {
+  try {
+    accessSync(path, constants.W_OK)
+    return true
+  } catch {
+    return false
+  }
+}
+
+/**
+ * Replaces a file with its complete draft, by renaming that. The mode stays, and the owner and group
+ * if this user may set them. The content is copied only where a rename cannot work, and into an
+ * empty file, which the caller may hold open.
+ *
+ * @throws CliError that names the file with the content if copying fails
+ */
+export function replaceWithDraft(draft: string, target: string): void {
+  const stats = statIfExists(target)
+  const isPlaceholder = stats?.size === 0 && stats.nlink === 1 && isWritable(target)
+  if (isPlaceholder || dirname(draft) !== dirname(target)) {
+    copyInto(draft, target)
+    return
+  }
+
+  if (stats) copyAccess(stats, draft)
+  try {
+    renameFile(draft, target)
+  } catch (error) {
+    const isMountPoint = (error as NodeJS.ErrnoException).code === 'EBUSY'
+    if (!isMountPoint || !isWritable(target)) throw error
+    copyInto(draft, target)
+  }
+}
+
+function copyAccess({uid, gid, mode}: Stats, path: string): void {
+  // Only root may give a file away, and some file systems have neither owners nor modes.
+  attempt(() => chownSync(path, -1, gid))
+  attempt(() => chmodSync(path, mode & 0o7777))
+  attempt(() => chownSync(path, uid, -1))
+  // A new owner clears the bits setuid and setgid.
+  attempt(() => chmodSync(path, mode & 0o7777))
+}
+
+function attempt(act: () => void): void {
+  try {
+    act()
+  } catch {}
+}
+
+function copyInto(draft: string, target: string): void {
+  try {
+    copyContent(draft, target)
+  } catch (cause) {
+    // Under the name of a draft, the next run would remove it.
+    const kept = join(dirname(draft), `nats-${crypto.randomUUID()}`)
+    attempt(() => renameFile(draft, kept))
+    const place = statIfExists(kept) ? `the complete content is in ${kept}` : undefined
+    throw new CliError(`cannot write ${target}: ${describeError(cause).message}`, {
+      cause,
+      hint: place,
+    })
+  }
+  rmSync(draft)
+}
+
+/** `copyFileSync` would change the mode of the target, and remove it after a failure. */
+function copyContent(draft: string, target: string): void {
+  const from = openSync(draft, 'r')
+  let to: number | undefined
+  try {
+    to = openSync(target, constants.O_WRONLY)
+    const buffer = Buffer.allocUnsafe(COPY_BYTES)
+    for (let length = readSync(from, buffer); length > 0; length = readSync(from, buffer)) {
+      writeToDescriptor(to, buffer.subarray(0, length))
+    }
+
+    const {size, atimeMs, mtimeMs} = fstatSync(from)
+    ftruncateSync(to, size)
+    fsyncSync(to)
+    attempt(() => futimesSync(to!, atimeMs / 1000, mtimeMs / 1000))
+  } finally {
+    closeSync(from)
+    if (to !== undefined) closeSync(to)
+  }
+}
+
+/**
+ * Writes a report that has no secrets. A symbolic link is kept, and its target replaced. Pipes and
+ * devices are written to.
+ *
+ * @param mode of a new file
+ */
+export function writeReport(path: string, text: string | Uint8Array, mode: number): void {
+  const stream = streamAt(path)
+  if (stream !== undefined) {
+    writeToStream(stream, text)
+    return
+  }
+
+  const target = followLink(path)
+  const draft = chooseDraft(target, mode)
+  removeAbandoned(target)
+  try {
+    writeWhole(draft.path, text, {flags: 'wx', mode: draft.mode, sync: true})
+    replaceWithDraft(draft.path, target)
+  } catch (error) {
+    rmSync(draft.path, {force: true})
+    const failed = error as NodeJS.ErrnoException
+    // Errors name the file that the user knows, or its missing folder.
+    if (failed.path === draft.path) failed.path = failed.code === 'ENOENT' ? dirname(target) : path
+    throw error
+  }
+}
+
+/** Like `writeReport`, for only this user. It creates missing folders, and reports a replaced file. */
+export function writeNamedFile(path: string, text: string, warn: (text: string) => void): void {
+  const reportReplaced = watchReplacement(path, warn)
+  makeFolder(dirname(path), 0o700)
+  writeReport(path, text, 0o600)
+  reportReplaced()
+}
+
+/**
+ * Call this before writing a file that the user named, and the returned function afterwards. It
+ * reports if a file with content was replaced.
+ */
+export function watchReplacement(path: string, warn: (text: string) => void): () => void {
+  const isReplacing = hasContent(path)
+  return () => {
+    if (isReplacing) warn(`Replaced the existing file ${path}`)
+  }
+}
+
+function hasContent(path: string): boolean {
+  try {
+    return streamAt(path) === undefined && statSync(path).size > 0
+  } catch {
+    // If the path is invalid, writing fails with a better error.
+    return false
+  }
+}

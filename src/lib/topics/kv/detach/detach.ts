@@ -1,0 +1,164 @@
+// A mirror stores keys under the name of its origin. When it stops mirroring, they are copied to
+// its own name, and then removed. Meanwhile, its metadata has the old prefix.
+
+import {CliError, describeError, ExitCode} from '../../../core/base/errors.ts'
+import {type Integer, plus} from '../../../core/base/integers.ts'
+import {shellLine} from '../../../core/base/text.ts'
+import type {JetStreamApi} from '../../../core/jetstream/api/api.ts'
+import {hasErrorCode} from '../../../core/jetstream/api/api.ts'
+import {Announcement} from '../../../core/jetstream/api/destructive/announcement.ts'
+import {purgeStream} from '../../../core/jetstream/api/destructive/requests.ts'
+import {ErrorCode} from '../../../core/jetstream/api/error-codes.ts'
+import type {StreamConfig, StreamInfo} from '../../../core/jetstream/api/streams.ts'
+import {Bucket} from '../../../core/jetstream/bucket/keys.ts'
+import {bucketInfo, KV, purgeSubjects} from '../../../core/jetstream/bucket/kind.ts'
+import {updateStream} from '../../../core/jetstream/change/send.ts'
+import {OLD_PREFIX} from '../../../core/jetstream/config/metadata.ts'
+import {getMessage} from '../../../core/jetstream/read/get.ts'
+import type {ReadContext} from '../../../core/jetstream/read/slice.ts'
+import {encodeHeaders} from '../../../core/message/headers.ts'
+import {bytes} from '../../../core/output/human.ts'
+import {Copier} from './copier.ts'
+import {type Lifetimes, readLifetimes} from './originals.ts'
+
+/** What a stream counts for each message at least, beside its subject, headers and body. */
+const OVERHEAD = {memory: 16, file: 30}
+
+const announceTtl = (name: string) =>
+  `WARNING: ${name} will allow a TTL per key, because a key has one; this cannot be undone`
+
+/**
+ * Inspects a mirror before it is detached.
+ *
+ * @param config its next configuration
+ * @returns undefined if its keys have the right names already
+ * @throws CliError if the copies cannot fit beside the originals
+ */
+export async function prepareRenaming(
+  api: JetStreamApi,
+  before: StreamInfo,
+  config: StreamConfig,
+  context: ReadContext,
+): Promise<{prefix: string; lifetimes: Lifetimes} | undefined> {
+  const mirrored = Bucket.of(api, before)
+  const own = Bucket.of(api, {...before, config})
+  if (own.prefix === mirrored.prefix) return undefined
+
+  const copier = new Copier(own, context)
+  const overhead = OVERHEAD[config.storage === 'memory' ? 'memory' : 'file']
+  const sizes = new Map<string, number>()
+  const lifetimes = await readLifetimes(mirrored, context, (entry) => {
+    if (!copier.isWanted(entry)) return
+    const headers = encodeHeaders(copier.completeHeaders(entry, 0).headers)?.length ?? 0
+    const size = overhead + own.subject(entry.key).length + headers + entry.value.length
+    sizes.set(entry.key, (sizes.get(entry.key) ?? 0) + size)
+  })
+
+  for (const key of lifetimes.expired.keys()) sizes.delete(key)
+  checkRoom(own.name, before, config, sizes.values())
+  if (lifetimes.needsTtl && !config.allow_msg_ttl) context.warn(announceTtl(own.name))
+  return {prefix: mirrored.prefix, lifetimes}
+}
+
+function checkRoom(name: string, before: StreamInfo, after: StreamConfig, sizes: Iterable<number>) {
+  // Another history or TTL can remove originals.
+  const keepsOriginals =
+    after.max_msgs_per_subject === before.config.max_msgs_per_subject &&
+    after.max_age === before.config.max_age
+  const limit = Number(after.max_bytes ?? -1)
+  let needed = Number(before.state.bytes)
+  for (const size of sizes) needed += size
+  if (limit <= 0 || needed <= limit || !keepsOriginals) return
+
+  const enough = `${Math.ceil((1.1 * needed) / 1024)}KiB`
+  throw new CliError(
+    `${name} is still a mirror: its keys are copied to its own name, which needs ${bytes(needed)} for a moment, but its limit is ${bytes(limit)}`,
+    {hint: `add --max-bucket-size ${enough}, and lower the limit afterwards`},
+  )
+}
+
+/**
+ * Renames the keys of a former mirror whose metadata has the old prefix. It can be stopped at any
+ * step, and run again.
+ *
+ * @param earlier what `prepareRenaming` has found and announced
+ * @returns the numbers of stored entries and of removed messages
+ */
+export async function renameKeys(
+  api: JetStreamApi,
+  name: string,
+  context: ReadContext,
+  earlier?: Lifetimes,
+): Promise<{stored: number; removed: Integer}> {
+  try {
+    return await copyAndPurge(api, name, context, earlier)
+  } catch (error) {
+    const {message, exitCode} = describeError(error)
+    const again = shellLine`nats kv edit ${name} --no-mirror`
+    const isFull = hasErrorCode(error, ErrorCode.StreamStoreFailed)
+    throw new CliError(`${name} has stopped mirroring, but may still lack keys: ${message}`, {
+      exitCode,
+      hint: `to copy the rest, run: ${again}${isFull ? ' --max-bucket-size SIZE' : ''}`,
+      cause: error,
+    })
+  }
+}
+
+async function copyAndPurge(
+  api: JetStreamApi,
+  name: string,
+  context: ReadContext,
+  earlier?: Lifetimes,
+) {
+  // Only now is the last sequence of the originals final.
+  const info = await bucketInfo(api, KV, name)
+  const own = Bucket.of(api, info)
+  const prefix = info.config.metadata?.[OLD_PREFIX]
+  if (!prefix || !/^\$KV\.[\w-]+\.$/.test(prefix) || prefix === own.prefix) {
+    return {stored: 0, removed: 0}
+  }
+
+  const originals = Bucket.of(api, info, prefix)
+  const copier = new Copier(own, context)
+  await copier.readKeys()
+  const lifetimes = await readLifetimes(originals, context, copier.recognize)
+  // With --marker-ttl, the server has removed expired entries by now, but not their history.
+  lifetimes.expired = new Map([...(earlier?.expired ?? []), ...lifetimes.expired])
+
+  const announcement = Announcement.forOwnData(own.stream)
+  let removed: Integer = 0
+  if (lifetimes.needsTtl && !copier.allowsTtl) {
+    if (!earlier?.needsTtl) context.warn(announceTtl(name))
+    // The server will remove expired entries, and a second run must not find the older values.
+    const requests = [...lifetimes.expired].map(([key, revision]) => ({
+      filter: originals.subject(key),
+      seq: plus(revision, 1),
+    }))
+    removed = (await purgeSubjects(api, KV, name, requests, announcement)).reduce(plus, 0)
+    await update(own, (config) => ({...config, allow_msg_ttl: true}))
+    copier.allowsTtl = true
+  }
+
+  await checkAllRead(originals, await copier.copyAll(originals, lifetimes))
+  const purged = await purgeStream(api, own.stream, {filter: `${prefix}>`}, announcement)
+  await update(own, (config) => {
+    const {[OLD_PREFIX]: _, ...metadata} = config.metadata ?? {}
+    return {...config, metadata}
+  })
+  return {stored: copier.stored, removed: plus(removed, purged)}
+}
+
+/** The originals may have come from a replica that is behind, so this asks the leader. */
+async function checkAllRead({api, stream, prefix}: Bucket, lastRead: Integer): Promise<void> {
+  const last = await api.safetyCheck((api) => getMessage(api, stream, {last_by_subj: `${prefix}>`}))
+  if (last && last.seq > lastRead) {
+    throw new CliError('a replica was catching up', {exitCode: ExitCode.Partial})
+  }
+}
+
+/** Changes the present configuration, which somebody may have edited meanwhile. */
+async function update({api, name, stream}: Bucket, change: (config: StreamConfig) => StreamConfig) {
+  const {config} = await bucketInfo(api, KV, name)
+  const wanted = {config: change(config), bucket: KV}
+  await updateStream(api, config, wanted, Announcement.forOwnData(stream))
+}

@@ -1,0 +1,72 @@
+// The files of `object get --continue`. A running download has its own, `FILE.NUID.OWNER.part`, and
+// renames it to `FILE.NUID.part` when it fails.
+import {constants, copyFileSync, existsSync, readdirSync, rmSync} from 'node:fs'
+import {basename, dirname, join} from 'node:path'
+import {isMissing, statIfExists} from '../../core/os/files.ts'
+import {describeOwner, hasOwnerEnded} from '../../core/os/partial-file.ts'
+import {renameFile} from '../../core/os/platform.ts'
+
+const SUFFIX = /^\.([\w-]+)(?:\.(\w*-\d+))?\.part$/
+
+type Found = {path: string; nuid: string; owner?: string; size: number}
+
+export class Part {
+  /** The file of this download. */
+  readonly path: string
+  private readonly target: string
+  private readonly nuid: string
+
+  /** Takes over the largest part of this object, and removes the parts of earlier objects. */
+  constructor(target: string, nuid: string, warn: (text: string) => void) {
+    this.target = target
+    this.nuid = nuid
+    this.path = `${target}.${nuid}.${describeOwner()}.part`
+
+    const found = this.list()
+    const outdated = found.filter((part) => part.nuid !== nuid)
+    if (outdated.length > 0) warn('Starting over: the object was replaced since the last download')
+    for (const {path} of outdated) rmSync(path, {force: true})
+
+    const [largest] = found.filter((part) => part.nuid === nuid).sort((a, b) => b.size - a.size)
+    if (largest && largest.path !== this.path) this.take(largest)
+  }
+
+  /** Leaves the file to the next download. Returns its name and size, unless it is empty. */
+  release(): {path: string; size: number} | undefined {
+    const size = statIfExists(this.path)?.size ?? 0
+    if (size === 0) {
+      rmSync(this.path, {force: true})
+      return undefined
+    }
+
+    const path = `${this.target}.${this.nuid}.part`
+    renameFile(this.path, path)
+    return {path, size}
+  }
+
+  /** Removes all parts, when the target is complete. */
+  removeAll(): void {
+    for (const {path} of this.list()) rmSync(path, {force: true})
+  }
+
+  private take({path, owner}: Found): void {
+    try {
+      // Its owner may still append to it, perhaps from another container.
+      if (owner && !hasOwnerEnded(owner)) copyFileSync(path, this.path, constants.COPYFILE_FICLONE)
+      else renameFile(path, this.path)
+    } catch (error) {
+      // Another download was faster.
+      if (!isMissing(error) || existsSync(path)) throw error
+    }
+  }
+
+  private list(): Found[] {
+    const folder = dirname(this.target)
+    const file = basename(this.target)
+    return readdirSync(folder).flatMap((name) => {
+      const [, nuid, owner] = (name.startsWith(file) && SUFFIX.exec(name.slice(file.length))) || []
+      const path = join(folder, name)
+      return nuid ? [{path, nuid, owner, size: statIfExists(path)?.size ?? 0}] : []
+    })
+  }
+}

@@ -1,0 +1,82 @@
+import {expect, test} from 'vitest'
+import {connectTo, until} from '../../support/servers/client.ts'
+import {startCluster, startServer} from '../../support/servers/server.ts'
+
+const config = `authorization {users: [
+  {user: all, password: p}
+  {user: publisher, password: p, permissions: {publish: ["s.>", "$JS.API.INFO"]}}
+]}
+no_auth_user: all
+mappings {"mapped": "s.mapped"}`
+const {nats, url} = await startServer({jetstream: true, config})
+const client = await connectTo(url)
+await client.createStream('S', {allow_msg_schedules: true, allow_msg_ttl: true})
+
+const schedule = (subject: string, flags = '') =>
+  `pub ${subject} 'reminder {{Count}}' --schedule-after 1h --schedule-dest s.due ${flags}`
+const read = async (subject: string) =>
+  (await nats(`stream cat S --raw --subject ${subject}`)).stdout
+
+test.each([
+  ['s.orders', 's.orders'],
+  ['mapped', 's.mapped'],
+])('a schedule on %s does not delete messages, unless it is told to', async (subject, stored) => {
+  await client.storeNumbers(stored, 2)
+  await nats.fails(schedule(subject), 8, '-H Nats-Rollup:sub')
+  expect(await read(stored)).toBe('0\n1\n')
+  expect((await nats(schedule(subject, '-H Nats-Rollup:sub'))).code).toBe(0)
+  expect(await read(stored)).toBe('reminder 1\n')
+})
+
+test('a new subject needs no request, and replacing a schedule is silent', async () => {
+  expect((await nats(schedule('s.new', '--trace'))).stderr).not.toContain('MSG.GET')
+  const {stderr, code} = await nats(schedule('s.new', '-H Nats-Msg-Id:1'))
+  expect(stderr).not.toMatch(/WARNING|Duplicate/i)
+  expect(code).toBe(0)
+})
+
+test('a schedule replaces a marker of the server', async () => {
+  await client.createStream('M', {
+    allow_msg_schedules: true,
+    subject_delete_marker_ttl: 3600e9,
+    max_age: 1e9,
+  })
+  await client.storeNumbers('m.a', 1)
+  await until(async () => (await client.api('STREAM.INFO.M')).state.last_seq === 2)
+  expect((await nats('pub m.a x --schedule-after 1h --schedule-dest m.due')).code).toBe(0)
+})
+
+test('a run that replaces its own schedules warns once, and the last one stays', async () => {
+  const {stderr, code} = await nats(schedule('s.own', '--count 50'))
+  expect(stderr.match(/WARNING: only the last schedule/g)).toHaveLength(1)
+  expect(await read('s.own')).toBe('reminder 50\n')
+  expect(code).toBe(0)
+})
+
+test('a user who may not read gets a warning', async () => {
+  await client.storeNumbers('s.unseen', 2)
+  const {stderr, code} = await nats(schedule('s.unseen', '--user publisher --password p'))
+  expect(stderr).toContain('WARNING: the schedule replaces all messages of "s.unseen"')
+  expect(code).toBe(0)
+})
+
+test.each([
+  ['s.expected', (seq: number) => `-H Nats-Expected-Last-Subject-Sequence:${seq}`],
+  ['s.typed', () => "-H 'Nats-Schedule:@every 1h'"],
+])('headers of the user skip the check: %s', async (subject, flags) => {
+  await client.storeNumbers(subject, 1)
+  const {state} = await client.api('STREAM.INFO.S')
+  expect((await nats(schedule(subject, flags(state.last_seq)))).code).toBe(0)
+})
+
+test('many schedules replace earlier ones in a replicated stream, beside another client', async () => {
+  const cluster = await startCluster(3)
+  const own = await connectTo(cluster.url)
+  await own.createStream('S', {allow_msg_schedules: true, num_replicas: 3})
+  const line = schedule("'s.{{Count}}'", '--count 200')
+  for (const {code, stderr} of await Promise.all([cluster.nats(line), cluster.nats(line)])) {
+    expect(code, stderr).toBe(0)
+    expect(stderr).not.toMatch(/WARNING|order/)
+  }
+  expect((await own.api('STREAM.INFO.S')).state.messages).toBe(200)
+})

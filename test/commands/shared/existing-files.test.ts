@@ -1,0 +1,86 @@
+import {spawnSync} from 'node:child_process'
+import * as fs from 'node:fs'
+import {join} from 'node:path'
+import {describe, expect, test} from 'vitest'
+import {atEnd, temporaryFolder} from '../../support/lifetime.ts'
+import {startServer} from '../../support/servers/server.ts'
+
+const {nats} = await startServer({jetstream: true})
+await nats.each(['object add O', 'kv add K', 'kv put K content 1'])
+await nats('object put O --name f', {stdin: 'content'})
+const isRoot = process.getuid!() === 0
+const canMount =
+  fs.existsSync('/proc/self/ns/mnt') && spawnSync('unshare', ['-rm', 'true']).status === 0
+
+describe.each([
+  'object get O f --force --output out',
+  'object get O f --force --continue --output out',
+  'kv export K --output out',
+  'stream add content --subjects a --defaults --output out',
+  'bench pub content --msgs 1 --html out',
+])('%s', (line) => {
+  function prepare(text: string) {
+    const cwd = temporaryFolder()
+    const file = join(cwd, 'out')
+    fs.writeFileSync(file, text)
+    const run = async (wrapper = '') => {
+      const {code, stderr} = await nats.shell(`${wrapper} nats ${line}`, {cwd})
+      expect(code, stderr).toBe(0)
+    }
+    return {cwd, file, run}
+  }
+
+  test('fills an empty file that its caller holds open', async () => {
+    const {cwd, file, run} = prepare('')
+    const fd = fs.openSync(file, 'r')
+    await run()
+    expect(fs.readFileSync(fd, 'utf8')).toContain('content')
+    expect(fs.readdirSync(cwd)).toEqual(['out'])
+    fs.closeSync(fd)
+  })
+
+  test.each(['', 'old'])(
+    'keeps mode, owner and the other links of a file with "%s"',
+    async (text) => {
+      const {cwd, file, run} = prepare(text)
+      fs.linkSync(file, join(cwd, 'snapshot'))
+      fs.chmodSync(file, 0o640)
+      if (isRoot) fs.chownSync(file, 1234, 2345)
+      const {mode, uid, gid} = fs.statSync(file)
+      await run()
+      expect(fs.statSync(file)).toMatchObject({mode, uid, gid})
+      expect(fs.readFileSync(file, 'utf8')).toContain('content')
+      expect(fs.readFileSync(join(cwd, 'snapshot'), 'utf8')).toBe(text)
+    },
+  )
+
+  test('writes a file in a read-only folder', async () => {
+    const {cwd, file, run} = prepare('old '.repeat(100_000))
+    fs.chmodSync(cwd, 0o555)
+    atEnd(() => fs.chmodSync(cwd, 0o755))
+    await run()
+    expect(fs.readFileSync(file, 'utf8')).toContain('content')
+    expect(fs.readFileSync(file, 'utf8')).not.toContain('old old')
+  })
+
+  test.runIf(canMount)('writes a mount point', async () => {
+    const {cwd, run} = prepare('hidden')
+    fs.writeFileSync(join(cwd, 'mounted'), 'old')
+    await run(`unshare -rm sh -c 'mount --bind mounted out && exec "$@"' -`)
+    expect(fs.readFileSync(join(cwd, 'mounted'), 'utf8')).toContain('content')
+    expect(fs.readdirSync(cwd).sort()).toEqual(['mounted', 'out'])
+  })
+})
+
+test.runIf(canMount)('a copy that fails names the file with the content', async () => {
+  const cwd = temporaryFolder()
+  await nats('object put O --name large', {stdin: 'x'.repeat(100_000)})
+  const mount =
+    'mount -t tmpfs -o size=8k none small && : > small/out && mount --bind small/out out'
+  const get = 'nats object get O large --force --output out'
+  const script = `mkdir small; : > out; unshare -rm sh -c '${mount} && ${get}'`
+  const {code, stderr} = await nats.shell(script, {cwd})
+  const [, kept] = /the complete content is in (.*)/.exec(stderr) ?? []
+  expect(fs.statSync(kept!).size).toBe(100_000)
+  expect(code).toBe(1)
+})
