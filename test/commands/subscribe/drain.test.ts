@@ -62,6 +62,22 @@ describe('after SIGTERM, a worker with --drain-timeout', () => {
     expect(await info()).toMatchObject({ack_floor: {stream_seq: 3}, num_pending: 7})
   })
 
+  test('finishes its job if the reader of stdout and stderr has exited', async () => {
+    const {stream, gate, info} = await prepare(2)
+    const program = `--command "sh -c 'echo begun; ${gate.wait.replaceAll('"', '')}'"`
+    const line = `${SUB.replace('STREAM', stream)} ${program} ${DRAIN} 2>&1`
+    const {running, waitForOutput, close} = startWithPipe(nats, line)
+    await waitForOutput('begun')
+    close()
+    running.kill('SIGTERM')
+    // The signal is handled by the time another command has run.
+    await nats('rtt')
+    gate.open()
+
+    expect((await running.done).code).toBe(0)
+    expect((await info()).ack_floor.stream_seq).toBe(1)
+  })
+
   test('ends when its pull has expired, if it has no job', async () => {
     const {start, info} = await prepare(0)
     const worker = start(`${SUB} ${DRAIN}`)
@@ -140,7 +156,7 @@ describe('after SIGTERM, reply', () => {
     expect((await responder.done).code).toBe(0)
     await answers.until(40)
     expect(new Set(answers.bodies())).toEqual(new Set(range(40).map((job) => `done ${job}\n`)))
-    expect(responder.stderr()).not.toContain('hint')
+    expect(responder.stderr()).not.toMatch(/hint|Warning/)
   })
 
   test('starts no program after the deadline, and names those that it kills', async () => {

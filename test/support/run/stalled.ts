@@ -33,7 +33,11 @@ export function startWithPipe(nats: Nats, line: string) {
   return {
     running,
     close,
-    waitForOutput: () => until(() => read(1) > 0),
+    waitForOutput: (text = '') =>
+      until(() => {
+        while (read(1) > 0) if (output.includes(text)) return true
+        return false
+      }),
     /** Reads until the command has ended. */
     async readAll() {
       while (!running.hasEnded) {

@@ -13,8 +13,6 @@ const NEWLINE = 10
 export class PipeQueue {
   /** The first write error. Later output is discarded. */
   error: Error | undefined
-  /** Called with that error. */
-  readonly onError: ((error: Error) => void)[] = []
   /** Whether a signal must not leave half a line in the pipe. Binary data is faster without. */
   keepsLines: boolean
   private readonly writer: PipeWriter
@@ -113,7 +111,6 @@ export class PipeQueue {
   private fail(error: Error): void {
     this.error = error
     this.close()
-    for (const report of this.onError) report(error)
     for (const {resolve} of this.marks.splice(0)) resolve()
   }
 }

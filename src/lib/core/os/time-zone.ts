@@ -14,7 +14,8 @@ const DATE_TIMEOUT_MS = 2000
 export function createZoneCheck(isDeleting: boolean, warn: (text: string) => void) {
   const checked = new Set<string>()
   return (text: string, time: Date): void => {
-    if (SYSTEM !== 'linux' || process.env.TZ !== undefined) return
+    const isFromFile = /^:?\//.test(process.env.TZ ?? '/etc/localtime')
+    if (SYSTEM !== 'linux' || !isFromFile) return
     if (checked.has(text) || checked.size >= MAX_CHECKS) return
 
     const system = readSystemOffset(time)

@@ -1,5 +1,6 @@
-import type {Msg, Subscription} from '@nats-io/nats-core'
+import type {Msg, NatsConnection, Subscription} from '@nats-io/nats-core'
 import {bytes, counted, number} from '../../core/output/human.ts'
+import {pauseReading, resumeReading} from '../../core/wire/tap.ts'
 
 const MAX_REQUESTS = 250_000
 const MAX_BYTES = 64 * 1024 * 1024
@@ -11,13 +12,15 @@ export const BACKLOG_LIMIT = `${number(MAX_REQUESTS)} requests or ${bytes(MAX_BY
 /** The requests that are not answered yet. Beyond its limit, new ones are dropped. */
 export class Backlog {
   length = 0
+  private readonly connection: NatsConnection
   private readonly warn: (text: string) => void
   private readonly waiting: Msg[][] = []
   private bytes = 0
   private dropped = 0
   private wake = () => {}
 
-  constructor(warn: (text: string) => void) {
+  constructor(connection: NatsConnection, warn: (text: string) => void) {
+    this.connection = connection
     this.warn = warn
   }
 
@@ -48,11 +51,18 @@ export class Backlog {
       const batch = this.waiting.shift()
       if (batch) yield* batch
       else await new Promise<void>((resolve) => (this.wake = resolve))
-      if (batch?.length === BATCH) await new Promise(setImmediate)
+      if (batch?.length === BATCH) await this.letOthersRun()
     }
 
     const error = await subscription.closed
     if (error) throw error
+  }
+
+  /** Reading waits meanwhile, because new requests could arrive faster than they are answered. */
+  private async letOthersRun(): Promise<void> {
+    pauseReading(this.connection)
+    await new Promise(setImmediate)
+    resumeReading(this.connection)
   }
 
   remove(request: Msg): void {

@@ -1,3 +1,4 @@
+import {setMaxListeners} from 'node:events'
 import type {NatsConnection} from '@nats-io/nats-core'
 import {UsageError} from '../../core/base/errors.ts'
 import {delay} from '../../core/base/timer.ts'
@@ -64,6 +65,8 @@ export async function respond(
   const {subject, queue, count, concurrent, sleep, signal, interrupt, onRequest, onProblem} =
     options
   const deadline = new AbortController()
+  // Each running request listens to them. Node warns about more than ten listeners.
+  setMaxListeners(0, signal, deadline.signal)
   signal.addEventListener('abort', options.onEnd)
   interrupt.addEventListener('abort', () => setTimeout(() => deadline.abort(), GRACE_MS).unref())
 
@@ -100,7 +103,7 @@ export async function respond(
     }
   }
 
-  const backlog = new Backlog(onProblem)
+  const backlog = new Backlog(nc, onProblem)
   const running = new Set<Promise<void>>()
   let number = 0
   let ready = false

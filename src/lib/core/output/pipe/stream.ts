@@ -46,8 +46,6 @@ export class OutputStream {
     this.failed.catch(() => {})
 
     this.pipe = this.terminal ? undefined : findQueue(fd)
-    this.pipe?.onError.push(this.fail)
-    if (this.pipe?.error) this.fail(this.pipe.error)
     if (this.pipe && isBinary) this.pipe.keepsLines = false
   }
 
@@ -101,7 +99,7 @@ export class OutputStream {
   /** From now on, `taken` also waits until the reader of a pipe has had time to exit. */
   probeReader(): void {
     const {pipe} = this
-    if (pipe) this.probe ??= new ReaderProbe((bytes) => pipe.write(bytes))
+    if (pipe) this.probe ??= new ReaderProbe((bytes) => this.enqueue(pipe, bytes))
   }
 
   /** Writes the pending output soon. */
@@ -162,12 +160,20 @@ export class OutputStream {
     if (this.broken) return
 
     this.position += bytes.length
-    const writer = this.probe ?? this.pipe
-    if (writer) {
-      writer.write(bytes)
-      return
-    }
+    if (this.probe) this.probe.write(bytes)
+    else if (this.pipe) this.enqueue(this.pipe, bytes)
+    else this.writeDirectly(bytes)
+  }
 
+  /** Only its own bytes can fail: stderr may share the queue. */
+  private enqueue(pipe: PipeQueue, bytes: Buffer): void {
+    const check = () => pipe.error && this.fail(pipe.error)
+    pipe.write(bytes)
+    check()
+    void pipe.taken()?.then(check)
+  }
+
+  private writeDirectly(bytes: Buffer): void {
     try {
       if (this.terminal) writeFully(1, bytes)
       else writeToDescriptor(this.fd, bytes)
