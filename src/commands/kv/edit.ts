@@ -1,3 +1,4 @@
+import {Exit, ExitCode} from '../../lib/core/base/errors.ts'
 import {shellLine} from '../../lib/core/base/text.ts'
 import {confirmation, examples, withGroups} from '../../lib/core/flags/flags.ts'
 import type {JetStreamApi} from '../../lib/core/jetstream/api/api.ts'
@@ -40,10 +41,15 @@ export default class KvEdit extends BucketEditCommand {
     }
 
     const wanted = {config, bucket: KV}
-    const {info: changed, announcement} = await this.editBucket(api, before, wanted, flags)
     const {lag = 0} = (isDetaching && before.mirror) || {}
     const isUnfinished = config.metadata?.[OLD_PREFIX] !== undefined
     const renames = isUnfinished && flags['no-mirror']
+    const editing = this.editBucket(api, before, wanted, flags)
+    const {info: changed, announcement} = await editing.catch((error) => {
+      if (!(error instanceof Exit && renames)) throw error
+      this.log('Would copy the remaining keys of its origin')
+      throw new Exit(ExitCode.Different, error.result)
+    })
     const info = renames ? await this.renameKeys(api, args.bucket, renaming?.lifetimes) : changed
     if (lag > 0) this.warn(`WARNING: ${counted(lag, 'message')} of the origin had not been copied`)
     if (isUnfinished && !renames) {

@@ -15,7 +15,7 @@ export default class ObjectGet extends NatsCommand {
   static override description =
     `An existing file is replaced only when the object is complete and verified. The file gets the modification time of the uploaded file, if it is known.
 
-With --continue an interrupted download is kept in FILE.ID.part and resumed the next time, unless the object was replaced.`
+With --continue an interrupted download is kept in FILE.*.part and resumed the next time, unless the object was replaced.`
   static override examples = examples(
     'FILES report.pdf --output copy.pdf -f',
     'FILES report.pdf -O - | head -1',

@@ -61,6 +61,7 @@ describe('a second run finishes the renaming', () => {
   ])('after a kill at message %i of %s', async (at, pattern) => {
     const {nats, info, read, stopAt} = await prepare(HISTORY)
     expect(await stopAt(at, pattern)).toBe(true)
+    expect((await nats(`${DETACH} --dry-run`)).code).toBe(10)
     expect((await nats(DETACH)).code).toBe(0)
     expect(await read()).toEqual({a: ['1', '2', '1'], b: ['1', 'DEL']})
     expect((await info()).config.metadata).not.toHaveProperty('nats-cli-old-prefix')
@@ -137,6 +138,7 @@ describe('the room for copies', () => {
 
   test('is checked before detaching, and the hint works', async () => {
     const {nats, info, read} = await prepare(entries, '--max-bucket-size 17k')
+    await nats.fails(`${DETACH} --max-value-size 500`, 1, 'with at least 1000')
     const {stderr} = await nats.fails(DETACH, 1, 'SPARE is still a mirror')
     expect((await info()).config.mirror).toBeDefined()
 

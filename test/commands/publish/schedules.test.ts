@@ -80,3 +80,10 @@ test('many schedules replace earlier ones in a replicated stream, beside another
   }
   expect((await own.api('STREAM.INFO.S')).state.messages).toBe(200)
 })
+
+test('a stream without schedules says so, also if the subject has messages', async () => {
+  await client.createStream('PLAIN', {allow_rollup_hdrs: true})
+  await client.storeNumbers('plain.a', 2)
+  await nats.fails('pub plain.a x --schedule-after 1h --schedule-dest plain.b', 1, '10188')
+  expect((await client.api('STREAM.INFO.PLAIN')).state.messages).toBe(2)
+})

@@ -84,3 +84,13 @@ test.runIf(canMount)('a copy that fails names the file with the content', async 
   expect(fs.statSync(kept!).size).toBe(100_000)
   expect(code).toBe(1)
 })
+
+test('a download to a redirected /dev/stdout has no status line in it', async () => {
+  const script = 'nats object get O f --force --output /dev/stdout > out; cat out'
+  expect((await nats.shell(script, {cwd: temporaryFolder()})).stdout).toMatch(/^content/)
+})
+
+test('--continue accepts a long name', async () => {
+  const line = `object get O f --continue --output ${'x'.repeat(225)}`
+  expect((await nats(line, {cwd: temporaryFolder()})).code).toBe(0)
+})

@@ -65,7 +65,8 @@ function isWritable(path: string): boolean {
  */
 export function replaceWithDraft(draft: string, target: string): void {
   const stats = statIfExists(target)
-  const isPlaceholder = stats?.size === 0 && stats.nlink === 1 && isWritable(target)
+  const isEmpty = stats?.size === 0 && stats.nlink === 1
+  const isPlaceholder = isEmpty && isWritable(target) && !isOwnOutput(stats)
   if (isPlaceholder || dirname(draft) !== dirname(target)) {
     copyInto(draft, target)
     return
@@ -80,6 +81,10 @@ export function replaceWithDraft(draft: string, target: string): void {
     copyInto(draft, target)
   }
 }
+
+/** With `--output /dev/stdout > FILE`, status lines would overwrite the content. */
+const isOwnOutput = ({dev, ino}: Stats): boolean =>
+  [1, 2].map((output) => fstatSync(output)).some((own) => own.dev === dev && own.ino === ino)
 
 function copyAccess({uid, gid, mode}: Stats, path: string): void {
   // Only root may give a file away, and some file systems have neither owners nor modes.

@@ -2,7 +2,7 @@ import {createHash, randomUUID} from 'node:crypto'
 import {readdirSync, readFileSync, readlinkSync, rmSync} from 'node:fs'
 import {hostname} from 'node:os'
 import {basename, dirname, join} from 'node:path'
-import {statIfExists} from './files.ts'
+import {readIfExists, statIfExists} from './files.ts'
 import {SYSTEM} from './platform.ts'
 
 /** A file that was not written or touched for this long (ms) is abandoned. */
@@ -26,7 +26,11 @@ export const describeOwner = (): string => `${processSpace() ?? ''}-${process.pi
 /** Whether the process of `describeOwner` is known to have ended. */
 export function hasOwnerEnded(owner: string): boolean {
   const [space, pid] = owner.split('-')
-  return space === processSpace() && !isAlive(Number(pid))
+  return space === processSpace() && (!isAlive(Number(pid)) || isZombie(Number(pid)))
+}
+
+function isZombie(pid: number): boolean {
+  return /\) Z /.test(readIfExists(`/proc/${pid}/stat`) ?? '')
 }
 
 /** Whether a name is that of a partial file. */

@@ -1,5 +1,6 @@
 // The files of `object get --continue`. A running download has its own, `FILE.NUID.OWNER.part`, and
 // renames it to `FILE.NUID.part` when it fails.
+import {hash} from 'node:crypto'
 import {constants, copyFileSync, existsSync, readdirSync, rmSync} from 'node:fs'
 import {basename, dirname, join} from 'node:path'
 import {isMissing, statIfExists} from '../../core/os/files.ts'
@@ -7,6 +8,7 @@ import {describeOwner, hasOwnerEnded} from '../../core/os/partial-file.ts'
 import {renameFile} from '../../core/os/platform.ts'
 
 const SUFFIX = /^\.([\w-]+)(?:\.(\w*-\d+))?\.part$/
+const MAX_NAME_BYTES = 190
 
 type Found = {path: string; nuid: string; owner?: string; size: number}
 
@@ -18,9 +20,9 @@ export class Part {
 
   /** Takes over the largest part of this object, and removes the parts of earlier objects. */
   constructor(target: string, nuid: string, warn: (text: string) => void) {
-    this.target = target
+    this.target = shorten(target)
     this.nuid = nuid
-    this.path = `${target}.${nuid}.${describeOwner()}.part`
+    this.path = `${this.target}.${nuid}.${describeOwner()}.part`
 
     const found = this.list()
     const outdated = found.filter((part) => part.nuid !== nuid)
@@ -69,4 +71,10 @@ export class Part {
       return nuid ? [{path, nuid, owner, size: statIfExists(path)?.size ?? 0}] : []
     })
   }
+}
+
+/** Leaves room for the suffix in a name of 255 bytes. */
+function shorten(path: string): string {
+  const name = basename(path)
+  return Buffer.byteLength(name) > MAX_NAME_BYTES ? join(dirname(path), hash('sha256', name)) : path
 }

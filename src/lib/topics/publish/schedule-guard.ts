@@ -8,6 +8,7 @@ import {
   isWrongSequence,
   type JetStreamApi,
 } from '../../core/jetstream/api/api.ts'
+import {streamInfo} from '../../core/jetstream/api/streams.ts'
 import type {PubAck} from '../../core/jetstream/publish/outcome.ts'
 import {getMessage} from '../../core/jetstream/read/get.ts'
 import {toMessage} from '../../core/jetstream/read/stored-message.ts'
@@ -124,6 +125,10 @@ export class ScheduleGuard {
     const {last} = found
     if (!last) return false
     if (toMessage(last).headers?.some(([name]) => REPLACEABLE_HEADERS.test(name))) return true
+
+    // Such a stream refuses the schedule by itself, with the right reason.
+    const info = await this.api.optional((api) => streamInfo(api, stream))
+    if (info && !info.config.allow_msg_schedules) return true
     throw refuse(`it would delete the messages that ${stream} has on "${last.subject}"`, conflict)
   }
 

@@ -142,10 +142,10 @@ export function changeConsumer(
 }
 
 /**
- * Omits a `pause_until` that is past, or the zero time of the Go client. In a file, it would end a
+ * Omits a `pause_until` that is empty, past, or the zero time of the Go client. In a file, it would end a
  * pause that an operator has begun since.
  */
 export function withoutPastPause<T extends Json>(config: T): T {
   const {pause_until: until, ...rest} = config
-  return typeof until === 'string' && Date.parse(until) <= Date.now() ? (rest as T) : config
+  return until === '' || Date.parse(String(until)) <= Date.now() ? (rest as T) : config
 }

@@ -18,6 +18,7 @@ import {getMessage} from '../../../core/jetstream/read/get.ts'
 import type {ReadContext} from '../../../core/jetstream/read/slice.ts'
 import {encodeHeaders} from '../../../core/message/headers.ts'
 import {bytes} from '../../../core/output/human.ts'
+import type {Entry} from '../entry.ts'
 import {Copier} from './copier.ts'
 import {type Lifetimes, readLifetimes} from './originals.ts'
 
@@ -50,6 +51,7 @@ export async function prepareRenaming(
   const lifetimes = await readLifetimes(mirrored, context, (entry) => {
     if (!copier.isWanted(entry)) return
     const headers = encodeHeaders(copier.completeHeaders(entry, 0).headers)?.length ?? 0
+    checkValueSize(config, entry, headers + entry.value.length)
     const size = overhead + own.subject(entry.key).length + headers + entry.value.length
     sizes.set(entry.key, (sizes.get(entry.key) ?? 0) + size)
   })
@@ -58,6 +60,17 @@ export async function prepareRenaming(
   checkRoom(own.name, before, config, sizes.values())
   if (lifetimes.needsTtl && !config.allow_msg_ttl) context.warn(announceTtl(own.name))
   return {prefix: mirrored.prefix, lifetimes}
+}
+
+function checkValueSize(
+  {max_msg_size: limit = -1}: StreamConfig,
+  {bucket, key}: Entry,
+  size: number,
+) {
+  if (limit <= 0 || size <= limit) return
+  throw new CliError(`${bucket} is still a mirror: key ${key} exceeds its limit on values`, {
+    hint: `add --max-value-size with at least ${size}`,
+  })
 }
 
 function checkRoom(name: string, before: StreamInfo, after: StreamConfig, sizes: Iterable<number>) {
@@ -95,7 +108,7 @@ export async function renameKeys(
   } catch (error) {
     const {message, exitCode} = describeError(error)
     const again = shellLine`nats kv edit ${name} --no-mirror`
-    const isFull = hasErrorCode(error, ErrorCode.StreamStoreFailed)
+    const isFull = hasErrorCode(error, ErrorCode.StreamStoreFailed) && message.includes('bytes')
     throw new CliError(`${name} has stopped mirroring, but may still lack keys: ${message}`, {
       exitCode,
       hint: `to copy the rest, run: ${again}${isFull ? ' --max-bucket-size SIZE' : ''}`,
