@@ -69,10 +69,10 @@ export function tryDescription(folder: string): BackupDescription | undefined {
   }
 }
 
-/** The configurations of the valid backups in a folder; none if it cannot be listed. */
-export function readSavedConfigs(folder: string): StreamConfig[] {
+/** The valid backups in a folder; none if it cannot be listed. */
+export function readDescriptions(folder: string): BackupDescription[] {
   try {
-    return readdirSync(folder).flatMap((name) => tryDescription(join(folder, name))?.config ?? [])
+    return readdirSync(folder).flatMap((name) => tryDescription(join(folder, name)) ?? [])
   } catch {
     return []
   }

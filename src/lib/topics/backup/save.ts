@@ -16,6 +16,7 @@ import type {Frame} from '../../core/wire/scanner.ts'
 import {tapSubscription} from '../../core/wire/tap.ts'
 import {Wait} from '../../core/wire/wait.ts'
 import {isNewFormat} from './archive/reader.ts'
+import {readOldContents} from './archive/tar.ts'
 import {
   ARCHIVE,
   type ArchiveMark,
@@ -24,6 +25,7 @@ import {
   NEW_ARCHIVE,
   PendingBackup,
 } from './folder.ts'
+import {findOmissions} from './omissions.ts'
 import {createWindowChooser, WINDOW_BYTES} from './window.ts'
 
 /** Maximum number of attempts: an interrupted snapshot starts again from the beginning. */
@@ -59,6 +61,8 @@ type SaveHooks = {
   begun?(description: BackupDescription): void
   progress?(meter: ArchiveMeter): void
   warn(text: string): void
+  /** Gets the `redelivering` consumers of `findOmissions`. */
+  redelivering?(consumers: string[]): void
 }
 
 /** A complete backup. Sizes are in bytes, `elapsed` is in nanoseconds. */
@@ -99,8 +103,15 @@ export async function saveStream(
           {...options, windowSize},
           hooks,
         )
-        const hasNewName = options.naming === 'by-format' && (await isNewFormat(backup.partialPath))
+        const isNew = await isNewFormat(backup.partialPath)
+        const old = isNew ? undefined : await readOldContents(backup.partialPath)
+        const hasNewName = options.naming === 'by-format' && isNew
         await backup.complete(description, hasNewName ? NEW_ARCHIVE : ARCHIVE, hooks.warn)
+        if (options.consumers) {
+          const {warning, redelivering} = await findOmissions(api, description, old, started)
+          if (warning) hooks.warn(warning)
+          hooks.redelivering?.(redelivering)
+        }
 
         const {archive, state} = description
         const elapsed = Math.round((performance.now() - started) * 1e6)

@@ -5,8 +5,8 @@ import {join} from 'node:path'
 import {expect, test} from 'vitest'
 import type {ConsumerInfo} from '../../../../src/lib/core/jetstream/api/consumers.ts'
 import {generator} from '../../../support/random/random.ts'
-import {until} from '../../../support/servers/client.ts'
-import {type Setting, startTwin, type Twin} from './twin.ts'
+import {type ToStore, until} from '../../../support/servers/client.ts'
+import {type Setting, startTwin, TRAFFIC, type Twin} from './twin.ts'
 
 const SOURCES = [
   {name: 'ORDERS'},
@@ -33,6 +33,7 @@ async function play(setting: Setting, seed: number) {
   /** The streams that have lost their last copy, and those that a restore has warned about. */
   const unusual = new Set<string>()
   const warned = new Set<string>()
+  const published: ToStore[] = []
   let count = 0
 
   async function run(line: string) {
@@ -54,11 +55,17 @@ async function play(setting: Setting, seed: number) {
     `stream add ALL ${source()} --source EVENTS ${replicas} --defaults`,
     `stream add CHAIN --source ALL ${replicas} --defaults`,
     `stream add JOBS ${source()} --retention work ${replicas} --defaults`,
+    `stream add TRAFFIC --subjects traffic ${replicas} --defaults`,
+    `stream add TRAFFIC_COPY --source TRAFFIC ${replicas} --defaults`,
+    // Only a backup of 2.15 lets a work queue continue after its mirror.
+    `stream add QUEUE --subjects queue --retention ${setting.before === 'newest' ? 'work' : 'limits'} ${replicas} --defaults`,
+    `stream add QUEUE_COPY --mirror QUEUE ${replicas} --defaults --force`,
     `kv add BASE --history 64 ${replicas}`,
     `kv add SITE --source BASE ${replicas}`,
     `object add FILES ${replicas}`,
     `dead-letters setup ${replicas}`,
     'consumer add ORDERS BILLING --pull --deliver new --wait 1h --defaults',
+    'consumer add EVENTS AUDIT --pull --wait 1h --defaults',
     'consumer add JOBS WORKER --pull --wait 1h --defaults',
   ]
 
@@ -67,6 +74,7 @@ async function play(setting: Setting, seed: number) {
     const some = Array.from({length: below(6)}, () => pick(['orders.us', 'events', '$KV.BASE.a']))
     const subjects = [...some, 'orders.eu', 'orders.eu', 'orders.eu', 'events', '$KV.BASE.last']
     const messages = subjects.map((subject) => ({subject, body: `${subject}-${count++}`}))
+    published.push(...messages)
     await both(async (twin) => {
       await twin.store(messages)
       for (const [stream, origins] of Object.entries(COPIES)) {
@@ -86,7 +94,7 @@ async function play(setting: Setting, seed: number) {
   const work = {
     async consume() {
       await publish()
-      // The backup of a cluster has only the ack floor of a consumer.
+      // On a cluster, AUDIT has the open message.
       const answer = setting.replicas > 1 ? '--ack' : pick(['--ack', '--no-ack'])
       const [one, other] = await run(`consumer next ORDERS BILLING --raw --count 2 ${answer}`)
       expect(other).toBe(one)
@@ -116,12 +124,16 @@ async function play(setting: Setting, seed: number) {
   }
 
   async function restore() {
-    const [, warnings] = await Promise.all([original.restart(), restored.restore()])
+    const taken = pick([undefined, 'orders.*', 'events', 'traffic', '$KV.BASE.>'])
+    history.push(`taken: ${taken}`)
+    const [, warnings] = await Promise.all([original.restart(), restored.restore(taken)])
     for (const warning of warnings) {
       const [, stream = ''] = /^WARNING: Stream (\w+)/.exec(warning) ?? []
       expect([...unusual], `${history}: ${warning}`).toContain(stream)
+      expect(warning).toContain('may come back')
       warned.add(stream)
     }
+    await checkTraffic(restored, `last-${count++}`)
   }
 
   const steps = {
@@ -142,6 +154,7 @@ async function play(setting: Setting, seed: number) {
       await publish()
       await run('stream rm EVENTS --force')
       await run(addEvents)
+      await run('consumer add EVENTS AUDIT --pull --wait 1h --defaults')
       await both((twin) => twin.restart())
       await publish()
     },
@@ -163,9 +176,15 @@ async function play(setting: Setting, seed: number) {
   await run('consumer next ORDERS BILLING --term')
   await both((twin) => until(async () => (await countMessages(twin, 'DEAD_LETTERS')) === 1))
   await takeSteps(Object.keys(work), 3)
+  await publish()
+  await run('consumer next EVENTS AUDIT --no-ack')
+  const open = await restored.api('CONSUMER.INFO.EVENTS.AUDIT')
 
   history.push('restore')
   await restore()
+  // The backup of a cluster has only the ack floor of a consumer, so an open message waits again.
+  const again = await restored.api('CONSUMER.INFO.EVENTS.AUDIT')
+  expect(again.num_pending + again.num_ack_pending).toBe(open.num_pending + open.num_ack_pending)
   await takeSteps(Object.keys(steps), 5)
   await run('dead-letters replay --all --force')
   await work.finishJobs()
@@ -183,6 +202,26 @@ async function play(setting: Setting, seed: number) {
     const expected = warned.has(stream) ? {bodies: expect.arrayContaining(one!.bodies)} : one!
     expect(other, `${history}: ${stream}`).toMatchObject(expected)
   }
+
+  // Both twins can lose the same messages.
+  const orders = published
+    .filter(({subject}) => subject.startsWith('orders.'))
+    .map(({body}) => body)
+  for (const stream of ['ORDERS', 'MIRROR']) {
+    expect(new Set(await restored.readBodies(stream)), stream).toEqual(new Set(orders))
+  }
+}
+
+/** The copies of streams that were busy during the backup get new messages, and none twice. */
+async function checkTraffic(twin: Twin, body: string) {
+  await twin.store(TRAFFIC.map((subject) => ({subject, body})))
+  for (const stream of ['TRAFFIC_COPY', 'QUEUE_COPY']) {
+    const options = {message: stream, interval: 200, timeout: 120_000}
+    await expect.poll(() => twin.readBodies(stream), options).toContain(body)
+    const bodies = await twin.readBodies(stream)
+    expect(new Set(bodies).size, stream).toBe(bodies.length)
+  }
+  expect(await twin.readBodies('TRAFFIC_COPY')).toEqual(await twin.readBodies('TRAFFIC'))
 }
 
 async function describeStream(twin: Twin, stream: string) {
@@ -191,7 +230,7 @@ async function describeStream(twin: Twin, stream: string) {
   // Without `num_pending`, which is too low if a consumer began to lead on a replica that was
   // still catching up. `finishJobs` and `stream cat --consumer` show what is left.
   const positions = (consumers as ConsumerInfo[])
-    .filter(({config}) => config.durable_name)
+    .filter(({config}) => config.durable_name && config.durable_name !== 'AUDIT')
     .map((info) => [info.name, info.delivered?.stream_seq, info.num_ack_pending])
   return {bodies, positions}
 }

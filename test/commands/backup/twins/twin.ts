@@ -9,6 +9,9 @@ import type {ServerVersion} from '../../../support/servers/versions.ts'
 /** The version before the first backup, and after it. */
 export type Setting = {before: ServerVersion; after: ServerVersion; replicas: number}
 
+/** The subjects of streams that get messages during each backup. The twins differ in these. */
+export const TRAFFIC = ['traffic', 'queue']
+
 async function startServers(version: ServerVersion, replicas: number, store = temporaryFolder()) {
   const servers =
     replicas > 1
@@ -22,6 +25,7 @@ async function startServers(version: ServerVersion, replicas: number, store = te
 export async function startTwin({before, after, replicas}: Setting) {
   let place = await startServers(before, replicas)
   const cwd = temporaryFolder()
+  let traffic = 0
   const nats = (line: string) => place.nats(line, {cwd})
   const api = (subject: string, payload?: object) => place.client.api(subject, payload)
   const listStreams = async () => (await api('STREAM.LIST')).streams
@@ -62,19 +66,46 @@ export async function startTwin({before, after, replicas}: Setting) {
     await waitUntilReady()
   }
 
-  /** Restores a backup on empty servers, follows the advice, and returns the other warnings. */
-  async function restore(): Promise<string[]> {
-    const folder = temporaryFolder()
-    expect((await nats(`backup account '${folder}' --force`)).code).toBe(0)
-    await replaceServers()
-    const {code, stderr} = await nats(`backup restore account '${folder}'`)
-    expect(code, stderr).toBe(0)
+  /** Publishes to the streams of `traffic` until the work is done. */
+  async function underTraffic<T>(work: Promise<T>): Promise<T> {
+    let isDone = false
+    const done = work.finally(() => {
+      isDone = true
+    })
+    while (!isDone) await store(TRAFFIC.map((subject) => ({subject, body: `traffic-${traffic++}`})))
+    return done
+  }
 
-    const advice = stderr.split('before applications start:\n')[1]?.trim().split('\n') ?? []
-    expect(advice.length > 0).toBe(replicas > 1)
-    for (const line of advice) await follow(place.nats, line.trim())
+  async function restoreAndFollow(folder: string, flags: string, code: number) {
+    const result = await nats(`backup restore account '${folder}' ${flags}`)
+    expect(result.code, result.stderr).toBe(code)
+    const advice = result.stderr.split('before applications start:\n')[1]?.match(/^ {2}nats .*/gm)
+    if (replicas === 1) expect(advice).toBeUndefined()
+    for (const line of advice ?? []) await follow(place.nats, line.trim())
+    return result
+  }
+
+  /**
+   * Restores a backup on empty servers, follows the advice, and returns the other warnings.
+   *
+   * @param taken a subject that another stream has at first, so that the restore has to be repeated
+   */
+  async function restore(taken?: string): Promise<string[]> {
+    const folder = temporaryFolder()
+    const saved = await underTraffic(nats(`backup account '${folder}' --force`))
+    expect(saved.code).toBe(0)
+    expect(saved.stderr).not.toContain('WARNING')
+    await replaceServers()
+
+    let stderr = ''
+    if (taken) {
+      await place.client.createStream('STOPGAP', {subjects: [taken]})
+      stderr = (await restoreAndFollow(folder, '', 9)).stderr
+      await api('STREAM.DELETE.STOPGAP')
+    }
+    stderr += (await restoreAndFollow(folder, '--skip-existing', 0)).stderr
     await waitUntilReady()
-    return stderr.match(/WARNING: (?!after a restore with several replicas).*/g) ?? []
+    return [...new Set(stderr.match(/WARNING: (?!after a restore with several replicas).*/g))]
   }
 
   async function readBodies(stream: string): Promise<string[]> {

@@ -17,6 +17,8 @@ import {
 } from '../../../../src/lib/topics/diagnosis/lint/setup.ts'
 import {leadsWithDeletion} from '../../../support/program/advice.ts'
 
+const SINGLE = {name: '', leader: 'N1', replicas: []}
+const sourcing = (name: string) => ({name, config: {sourcing: true}})
 const NOW = '2026-12-18T16:00:00.5Z'
 
 /** The STREAM.INFO answer of a server 2.15. */
@@ -367,6 +369,11 @@ const FOUND: [StreamRule, Change, evidence: string, ...fix: string[]][] = [
     'consumer edit S C --wait 40s',
   ],
   [
+    'restart-loss',
+    {config: {retention: 'interest'}, cluster: SINGLE, consumers: [{}, sourcing('A')]},
+    "has a name that sorts after that of the server's own consumer JS_…",
+  ],
+  [
     'source-start',
     {starts: [{source: {name: 'O', opt_start_seq: 21}, last: 5}]},
     'starts its source O at sequence 21 (opt_start_seq), but that stream ends at 5',
@@ -592,6 +599,15 @@ const HEALTHY: [StreamRule, Change][] = [
   ['single-server', {cluster: {name: 'N1', leader: 'N1', replicas: [{name: 'N2'}]}}],
   ['even-replicas', {config: {num_replicas: 5}}],
   ['source-start', {starts: [{source: {name: 'O', opt_start_seq: 21}, last: 20}]}],
+  [
+    'restart-loss',
+    {config: {retention: 'interest'}, cluster: SINGLE, consumers: [{}, sourcing('JS_MIRROR_1')]},
+  ],
+  ['restart-loss', {config: {retention: 'interest'}, consumers: [{}, sourcing('A')]}],
+  [
+    'restart-loss',
+    {config: {retention: 'workqueue'}, cluster: SINGLE, consumers: [{}, sourcing('A')]},
+  ],
   ['max-deliver', {config: {retention: 'workqueue'}}],
   ['max-deliver', {consumers: [{config: {max_deliver: -1}}]}],
   ['behind', {consumers: [{num_pending: 0}]}],

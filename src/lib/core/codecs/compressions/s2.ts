@@ -91,6 +91,13 @@ export function readChunk(
   return data
 }
 
+/** The number of bytes that `readChunk` returns. A compressed block begins with it, as a varint. */
+export function measureChunk(type: number, content: Buffer): number {
+  if (type > LAST_RESERVED) return 0
+  const stored = content.subarray(4)
+  return type === COMPRESSED ? new Input(stored).varint() : stored.length
+}
+
 /** @throws Error for damaged data, or more than `limit` bytes */
 function readStream(body: Buffer, limit: number): Buffer {
   const parts: Buffer[] = []

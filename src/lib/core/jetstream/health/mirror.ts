@@ -48,13 +48,16 @@ function isAhead({config, state}: StreamInfo, origin: StreamInfo): boolean {
   )
 }
 
+/** A backup has no time of creation. */
+type SavedStream = Pick<StreamInfo, 'state' | 'created'>
+
 /** In one stream, a lower sequence never has a later time. */
-const hasEarlierMessages = ({state}: StreamInfo, origin: StreamInfo): boolean =>
+export const hasEarlierMessages = ({state}: SavedStream, origin: SavedStream): boolean =>
   state.messages > 0 &&
   origin.state.messages > 0 &&
   origin.state.first_seq <= state.first_seq &&
   isBefore(state.first_ts, origin.state.first_ts) &&
-  isBefore(state.first_ts, origin.created)
+  (origin.created === undefined || isBefore(state.first_ts, origin.created))
 
-const isBefore = (one: string | undefined, other: string | undefined): boolean =>
+export const isBefore = (one: string | undefined, other: string | undefined): boolean =>
   isTime(one) && isTime(other) && Date.parse(one) < Date.parse(other)

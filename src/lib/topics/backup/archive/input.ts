@@ -2,6 +2,7 @@ import {type FileHandle, open} from 'node:fs/promises'
 import {
   type Allocate,
   isStream,
+  measureChunk,
   readChunk,
   S2_IDENTIFIER,
 } from '../../../core/codecs/compressions/s2.ts'
@@ -13,6 +14,8 @@ const EMPTY: Buffer = Buffer.alloc(0)
 
 /** What is wrong with an archive. The reader adds the file and the last good entry. */
 export class Damage extends Error {}
+
+type StoredChunk = {type: number; offset: number; content: Buffer}
 
 type OnRead = (piece: Buffer) => void
 
@@ -84,12 +87,24 @@ export class ArchiveInput {
     return whole
   }
 
+  /** Drops bytes. Chunks that have no other bytes are neither decompressed nor checked. */
+  async skip(length: number): Promise<void> {
+    let left = length
+    while (left > this.available) {
+      left -= this.take(this.available).length
+      const chunk = await this.readStoredChunk()
+      const size = asDamage(chunk, () => measureChunk(chunk.type, chunk.content))
+      if (size <= left) left -= size
+      else this.unpack(chunk)
+    }
+    this.take(left)
+  }
+
   /** Whether all data was taken. If not, at least one byte is available afterwards. */
   async isOver(): Promise<boolean> {
     while (this.available === 0) {
       if (this.head.length === 0) return true
-      this.data = await this.readNextChunk()
-      this.at = 0
+      this.unpack(await this.readStoredChunk())
     }
     return false
   }
@@ -98,7 +113,7 @@ export class ArchiveInput {
     return this.file.close()
   }
 
-  private async readNextChunk(): Promise<Buffer> {
+  private async readStoredChunk(): Promise<StoredChunk> {
     if (this.head.length < CHUNK_HEAD_BYTES) throw new Damage('it is truncated')
 
     const offset = this.position - CHUNK_HEAD_BYTES
@@ -108,11 +123,13 @@ export class ArchiveInput {
     if (content.length < length) throw new Damage('it is truncated')
 
     this.head = content.subarray(length)
-    try {
-      return readChunk(type, content.subarray(0, length), MAX_BLOCK_BYTES, this.allocateData)
-    } catch {
-      throw new Damage(`the block at byte ${offset} is corrupt`)
-    }
+    return {type, offset, content: content.subarray(0, length)}
+  }
+
+  private unpack(chunk: StoredChunk): void {
+    const {type, content} = chunk
+    this.data = asDamage(chunk, () => readChunk(type, content, MAX_BLOCK_BYTES, this.allocateData))
+    this.at = 0
   }
 
   /** Returns fewer bytes only at the end of the file. */
@@ -129,5 +146,13 @@ export class ArchiveInput {
     this.position += size
     this.onRead?.(piece)
     return piece
+  }
+}
+
+function asDamage<T>({offset}: StoredChunk, read: () => T): T {
+  try {
+    return read()
+  } catch {
+    throw new Damage(`the block at byte ${offset} is corrupt`)
   }
 }

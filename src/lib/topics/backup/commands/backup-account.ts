@@ -10,6 +10,7 @@ import {bytes, number} from '../../../core/output/human.ts'
 import {type Print, startBackups} from '../concurrent.ts'
 import {asError, eachStream, type FailedStream, listFailures} from '../each.ts'
 import {listEntries, refuseDash} from '../folder.ts'
+import {describeRedelivering} from '../omissions.ts'
 import {type ArchiveNaming, renderSaved, saveStream, UnsupportedError} from '../save.ts'
 
 /** `backup account` and `account backup`. */
@@ -52,12 +53,14 @@ export abstract class BackupAccountCommand extends NatsCommand {
     await this.changes.confirm('Perform backup?', flags)
 
     const warnings: FailedStream[] = []
+    const redelivering: string[] = []
     const names = items.map(({config}) => config.name).sort()
     const save = async (stream: string, print: Print) => {
       const owner = names.find((name) => fileKey(name) === fileKey(stream))
       if (owner !== stream) throw new CliError(`${owner} uses the same folder on this system`)
 
       const hooks = {
+        redelivering: (names: string[]) => redelivering.push(...names),
         warn: (text: string) => print(() => this.warn(text)),
         begun: ({state}: {state: {bytes: Integer}}) =>
           print(() =>
@@ -80,6 +83,8 @@ export abstract class BackupAccountCommand extends NatsCommand {
 
     const result = {target, streams: outcome.done, warnings, failed}
     if (warnings.length > 0) this.log(listFailures('Backup Warnings', warnings))
+
+    if (redelivering.length > 0) this.notice(describeRedelivering(redelivering))
 
     // Without any backup, there may be no folder.
     if (outcome.done.length > 0) {

@@ -1,18 +1,26 @@
 import {basename, join} from 'node:path'
-import {Exit, NotFoundError} from '../../../core/base/errors.ts'
+import {CliError, Exit, NotFoundError} from '../../../core/base/errors.ts'
+import {shellLine} from '../../../core/base/text.ts'
 import {Args, Flags, filterFlag, repeatable, splitList} from '../../../core/flags/flags.ts'
 import type {JetStreamApi} from '../../../core/jetstream/api/api.ts'
 import {streamNames} from '../../../core/jetstream/api/streams.ts'
 import {DryRun} from '../../../core/jetstream/change/refusals/dry-run.ts'
 import {counted} from '../../../core/output/human.ts'
 import type {Text} from '../../../core/output/sanitize.ts'
+import {withStatusLine} from '../../../core/output/status-line.ts'
 import {tagsFlag} from '../../../core/system-api/flags.ts'
 import {asError, eachStream, type FailedStream, listFailures} from '../each.ts'
-import {backupFolders, readDescription, readSavedConfigs, tryDescription} from '../folder.ts'
+import {backupFolders, readDescription, readDescriptions, tryDescription} from '../folder.ts'
 import {copiesFrom, sortByNeeds} from '../order.ts'
 import {overrideConfig} from '../override.ts'
 import {findExisting} from '../plan/existing.ts'
-import {checkRestore, planRestore, type RestorePlan, readAccount} from '../plan/plan.ts'
+import {
+  checkRestore,
+  planRestore,
+  type RestorePlan,
+  readAccount,
+  renderRestorePlan,
+} from '../plan/plan.ts'
 import {restoreWithProgress} from '../restore.ts'
 import {RestoreCommand, restoreFlags} from './restore.ts'
 
@@ -44,7 +52,10 @@ export abstract class RestoreAccountCommand extends RestoreCommand {
 
     const {notice, warn, interrupt: signal} = this
     const log = (text: Text) => this.log(text)
+    /** The streams that are not restored. */
+    const lacking = new Set<string>()
     const report = ({stream, reason}: FailedStream, error: unknown) => {
+      lacking.add(tryDescription(join(directory, stream))?.config.name ?? stream)
       const {hint} = error as {hint?: string}
       log(
         `Restore of ${stream} ${flags['dry-run'] ? 'would fail' : 'failed'}: ${reason}${hint ? `; ${hint}` : ''}\n`,
@@ -52,9 +63,10 @@ export abstract class RestoreAccountCommand extends RestoreCommand {
     }
 
     const together = folders.flatMap((name) => tryDescription(join(directory, name)) ?? [])
-    const options = {withConsumers: flags.consumers, signal, ...(await readAccount(api))}
-    for (const {config: saved, state} of together) {
-      const config = overrideConfig(saved, {replicas})
+    const saved = readDescriptions(directory)
+    const options = {withConsumers: flags.consumers, saved, signal, ...(await readAccount(api))}
+    for (const {config: given, state} of together) {
+      const config = overrideConfig(given, {replicas})
       options.defaults.upcoming.set(config.name, {config, stored: Number(state.bytes)})
     }
     const dryRun = flags['dry-run'] ? await DryRun.begin(api) : undefined
@@ -62,49 +74,70 @@ export abstract class RestoreAccountCommand extends RestoreCommand {
     const plans = new Map<string, RestorePlan>()
     const plan = async (name: string) => {
       const folder = join(directory, name)
-      const saved = readDescription(folder)
-      const backup = {...saved, config: overrideConfig(saved.config, {cluster, tags, replicas})}
-      const request = {folder, backup, savedName: saved.config.name}
+      const found = readDescription(folder)
+      const backup = {...found, config: overrideConfig(found.config, {cluster, tags, replicas})}
+      const request = {folder, backup, savedName: found.config.name}
       const followers = [...plans.values()].flatMap(({sources}) => sources)
       const made = await planRestore(api, request, {...options, followers})
       if (dryRun) await checkRestore(dryRun, made)
       plans.set(name, made)
     }
-    const planned = await eachStream(api, order.planning, plan, report, signal)
+    const readable = await eachStream(api, order.planning, plan, report, signal)
+    const complete = async (name: string) => {
+      checkSources(plans.get(name)!, lacking)
+      return name
+    }
+    const candidates = order.restoring.filter((name) => plans.has(name))
+    const planned = await eachStream(api, candidates, complete, report, signal)
+    planned.failed.unshift(...readable.failed)
     if (flags['dry-run'] && plans.size === 0 && planned.failed.length === 0) {
       this.log('Nothing to restore')
       return {directory, streams: [], failed: [], skipped}
     }
 
-    const names = order.restoring.filter((name) => plans.has(name))
+    const names = planned.done
     const sorted = names.map((name) => plans.get(name)!)
-    const others = {saved: readSavedConfigs(directory), existing: options.streams}
+    const others = {saved, existing: options.streams}
     const advice = await this.reviewCopies(sorted, others, flags, (some) => {
       const streams = some.map(({folder}) => basename(folder))
       return ['account', directory, '--stream', streams.join(',')]
     })
 
-    const effect = `restore ${counted(plans.size, 'stream')}`
+    const effect = `restore ${counted(names.length, 'stream')}`
     const announcement = await this.announcePlans(effect, sorted, flags).catch((error) => {
       const {failed} = planned
       if (!(error instanceof Exit) || failed.length === 0) throw error
       const result = {...(error.result as object), failed}
       throw asError('the restore would fail', planned, result)
     })
-    const restore = (name: string) =>
-      restoreWithProgress(api, plans.get(name)!, {log, notice, warn, signal, announcement})
-    const restored = await eachStream(api, names, restore, report, signal)
-    if (advice && restored.hasEffect) warn(advice)
+    const restore = async (name: string) => {
+      const plan = plans.get(name)!
+      checkSources(plan, lacking)
+      const reporter = {log, notice, warn, signal, announcement}
+      if (!this.changes.isWatched()) return restoreWithProgress(api, plan, reporter)
 
-    const failed = [...planned.failed, ...restored.failed]
-    const result = {directory, streams: restored.done, failed, skipped}
-    if (failed.length === 0) {
-      this.changes.conclude(`Restored ${counted(restored.done.length, 'stream')}`)
-      return result
+      const restoring = (show: (text: string) => void) =>
+        restoreWithProgress(api, plan, {...reporter, log() {}, notice: show})
+      const info = await withStatusLine(restoring)
+      log(`Restored ${renderRestorePlan({...plan, messages: info.state.messages})}`)
+      return info
     }
 
-    this.log(`\n${listFailures('Restore Failures', failed)}`)
-    throw asError('the restore failed', restored, result)
+    if (names.length === 0) this.warnings.clear()
+    return this.withWarningsLast(async () => {
+      const restored = await eachStream(api, names, restore, report, signal)
+      if (advice && restored.hasEffect) warn(advice)
+
+      const failed = [...planned.failed, ...restored.failed]
+      const result = {directory, streams: restored.done, failed, skipped}
+      if (failed.length === 0) {
+        this.changes.conclude(`Restored ${counted(restored.done.length, 'stream')}`)
+        return result
+      }
+
+      this.log(`\n${listFailures('Restore Failures', failed)}`)
+      throw asError('the restore failed', restored, result)
+    })
   }
 
   /** @throws CliError (8) for a stream that exists and is not to be skipped, or is incomplete */
@@ -134,6 +167,19 @@ export abstract class RestoreAccountCommand extends RestoreCommand {
     }
     return skipped
   }
+}
+
+/**
+ * A stream that is restored before its source copies all of that again. A mirror cannot do so.
+ *
+ * @throws CliError if one of its sources is not restored
+ */
+function checkSources({folder, sources}: RestorePlan, lacking: Set<string>): void {
+  const origin = sources.find(({source}) => lacking.has(source.name))?.source.name
+  if (!origin) return
+  throw new CliError(`it is left out, because its source ${origin} is not restored`, {
+    hint: `repeat the restore with --skip-existing. If the backup of ${origin} is lost, restore this one alone: ${shellLine`nats backup restore stream ${folder}`}`,
+  })
 }
 
 function selectFolders(directory: string, wanted: string[] | undefined): string[] {

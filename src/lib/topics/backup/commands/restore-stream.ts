@@ -12,7 +12,7 @@ import {readConfigFile} from '../../../core/jetstream/change/edit.ts'
 import {DryRun} from '../../../core/jetstream/change/refusals/dry-run.ts'
 import {STREAM_FIELDS} from '../../../core/jetstream/config/stream-fields.ts'
 import type {Text} from '../../../core/output/sanitize.ts'
-import {readDescription, readSavedConfigs} from '../folder.ts'
+import {readDescription, readDescriptions} from '../folder.ts'
 import {overrideConfig} from '../override.ts'
 import {findExisting} from '../plan/existing.ts'
 import {checkRestore, planRestore, readAccount} from '../plan/plan.ts'
@@ -63,23 +63,19 @@ export abstract class RestoreStreamCommand extends RestoreCommand {
     if (flags['dry-run']) await checkRestore(await DryRun.begin(api), plan)
 
     // The backups beside this one are likely to be restored next.
-    const beside = Number(config.num_replicas) > 1 ? readSavedConfigs(join(folder, '..')) : []
+    const beside = Number(config.num_replicas) > 1 ? readDescriptions(join(folder, '..')) : []
     const others = {saved: beside, existing: account.streams}
     const advice = await this.reviewCopies([plan], others, flags, () => ['stream', folder])
     const announcement = await this.announcePlans(`restore Stream ${config.name}`, [plan], flags)
 
     const {notice, warn, interrupt: signal} = this
     const log = (text: Text) => this.log(text)
-    const info = await restoreWithProgress(api, plan, {
-      log,
-      notice,
-      warn,
-      signal,
-      progress,
-      announcement,
+    return this.withWarningsLast(async () => {
+      const reporter = {log, notice, warn, signal, progress, announcement}
+      const info = await restoreWithProgress(api, plan, reporter)
+      if (advice) warn(advice)
+      this.changes.conclude(`Stream ${config.name} was restored`)
+      return info
     })
-    this.changes.conclude(`Stream ${config.name} was restored`)
-    if (advice) warn(advice)
-    return info
   }
 }

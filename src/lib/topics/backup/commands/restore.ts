@@ -6,6 +6,7 @@ import {
   type LossFlags,
   reportForecasts,
 } from '../../../core/jetstream/api/destructive/announcement.ts'
+import {beforeEnd} from '../../../core/output/stdout.ts'
 import {planCopies} from '../plan/copies.ts'
 import {type RestorePlan, renderRestorePlan} from '../plan/plan.ts'
 import {adviseOneReplica, type OtherStreams} from '../plan/replicas.ts'
@@ -26,7 +27,31 @@ export abstract class RestoreCommand extends NatsCommand {
 
   readonly impact = 'writes'
 
-  /** Plans the sources, and warns. Returns the warning with which the command should end. */
+  /** The warnings with which the command ends, once a restore has begun. */
+  protected readonly warnings = new Set<string>()
+  private hasBegun = false
+
+  /** A restore prints many lines, so its warnings are repeated at the end, or wait until then. */
+  override warn(text: string): string {
+    const isWarning = text.includes('WARNING: ')
+    if (isWarning && (this.hasBegun || !this.jsonOutput)) this.warnings.add(text)
+    return isWarning && this.hasBegun ? text : super.warn(text)
+  }
+
+  /** Runs the restores, and ends the output with the warnings. */
+  protected async withWarningsLast<T>(restore: () => Promise<T>): Promise<T> {
+    this.hasBegun = true
+    try {
+      return await restore()
+    } finally {
+      beforeEnd(() => {
+        if (this.warnings.size > 0) this.notice('This restore had warnings:')
+        for (const text of this.warnings) super.warn(text)
+      })
+    }
+  }
+
+  /** Plans the sources, and warns. Returns the warning for after the restore. */
   protected async reviewCopies(
     plans: RestorePlan[],
     others: OtherStreams,
@@ -48,6 +73,8 @@ export abstract class RestoreCommand extends NatsCommand {
     const connection = sameConnection(flags)
     const advice = await adviseOneReplica(api, plans, others, {repeat, connection})
     if (advice) this.warn(advice.before)
+    // Its commands no longer apply after the restore.
+    if (advice) this.warnings.delete(advice.before)
     return advice?.after
   }
 
@@ -66,6 +93,11 @@ export abstract class RestoreCommand extends NatsCommand {
       reportForecasts(forecasts, {notice, warn})
       throw refusal
     }
-    return this.changes.announceLoss({effect, forecasts}, flags)
+
+    for (const {backup, notices} of plans) {
+      for (const text of notices) this.warn(`Stream ${backup.config.name}: ${text}`)
+    }
+    const asks = plans.some(({doubles}) => doubles) ? 'timed' : undefined
+    return this.changes.announceLoss({effect, forecasts, asks}, flags)
   }
 }

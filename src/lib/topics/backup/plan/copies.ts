@@ -1,10 +1,12 @@
 // What only the plans of all streams together show: how mirrors and sources fit their origins.
+
 import type {JetStreamApi} from '../../../core/jetstream/api/api.ts'
 import {readOrigin, type StreamConfig} from '../../../core/jetstream/api/streams.ts'
 import {shortList} from '../../../core/output/human.ts'
 import {copiesFrom, sortByNeeds} from '../order.ts'
+import {describeSkipping, hasStarted} from './mirrors.ts'
 import type {RestorePlan} from './plan.ts'
-import {findOriginEnd, planSource} from './sources.ts'
+import {describeHole, findOriginEnd, planSource} from './sources.ts'
 
 /**
  * Plans the sources of all streams, and returns the warnings about sources and mirrors.
@@ -33,12 +35,14 @@ export async function planCopies(api: JetStreamApi, plans: RestorePlan[]): Promi
 
 async function checkMirror(api: JetStreamApi, {backup}: RestorePlan, plans: RestorePlan[]) {
   const {config, state} = backup
-  if (!config.mirror || state.last_seq < (config.mirror.opt_start_seq ?? 0)) return undefined
+  if (!config.mirror || !hasStarted(backup)) return undefined
 
   const saved = plans.find((plan) => copiesFrom(config, plan.backup.config))
   const origin = saved?.backup ?? (await readOrigin(api, backup))
+  if (!origin) return undefined
+  const hole = state.last_seq > 0 && describeHole(config.mirror, state.last_seq, origin)
   // An origin that is a mirror gets the missing sequences again.
-  if (!origin || origin.config.mirror) return undefined
+  if (hole || origin.config.mirror) return hole || undefined
 
   const isLive = !saved && !config.mirror.external?.api
   const found = isLive
@@ -46,5 +50,5 @@ async function checkMirror(api: JetStreamApi, {backup}: RestorePlan, plans: Rest
     : undefined
   const end = found ?? origin.state.last_seq
   if (state.last_seq <= end) return undefined
-  return `the mirror is at sequence ${state.last_seq}, and its origin ${origin.config.name} ended at ${end}: it will skip new messages. Delete the mirror, and create it again`
+  return `the mirror is at sequence ${state.last_seq}, and its origin ${origin.config.name} ended at ${end}: ${describeSkipping(backup, origin, end)}`
 }

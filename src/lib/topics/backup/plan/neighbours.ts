@@ -1,4 +1,4 @@
-import {joinWithAnd, shellLine} from '../../../core/base/text.ts'
+import {joinWithAnd} from '../../../core/base/text.ts'
 import {ifFound, type JetStreamApi} from '../../../core/jetstream/api/api.ts'
 import {jetstreamHas} from '../../../core/jetstream/api/requirements.ts'
 import {
@@ -10,6 +10,7 @@ import {toCopiedConfig} from '../../../core/jetstream/config/metadata.ts'
 import {listOrigins} from '../../../core/jetstream/loss/origins.ts'
 import type {BackupDescription} from '../folder.ts'
 import {copiesFrom} from '../order.ts'
+import {describeSkipping} from './mirrors.ts'
 
 // What a restored stream does to other streams and to subscribers.
 
@@ -45,6 +46,8 @@ export async function isolateCopy(api: JetStreamApi, config: StreamConfig, saved
 /**
  * Streams that copy from this one continue at their own position, which may be after its end. Since
  * 2.15, a source starts again instead, if the stream gets a new identity.
+ *
+ * @returns the warnings, and whether a stream will have its messages twice
  */
 export async function describeFollowers(
   api: JetStreamApi,
@@ -57,18 +60,21 @@ export async function describeFollowers(
   const isClustered = followers.some(({cluster}) => cluster?.name)
   const startsAgain =
     isNewFormat || (isClustered && (await jetstreamHas(api, 'detectsRecreatedSource')))
-  return followers.flatMap((other) => {
+  let doubles = false
+  const warnings = followers.flatMap((other) => {
     const {name, mirror} = other.config
     const {last_seq: position} = other.state
     if (!mirror && position === 0) return []
     if (!mirror && startsAgain) {
       if (state.messages === 0) return []
-      return `${name} has it as a source, and will copy its messages a second time. To prevent that, back up and delete ${name} first, and restore it after ${config.name}`
+      doubles = true
+      return `${name} has it as a source, so this restore makes ${name} copy its messages a second time. A stream that is restored after its source does not do that`
     }
     if (!mirror) {
-      return `${name} has it as a source, and skips new messages if it has copied beyond sequence ${state.last_seq}; then create ${name} again`
+      return `${name} has it as a source, and skips new messages if it has copied beyond sequence ${state.last_seq}`
     }
     if (position <= state.last_seq) return []
-    return `its mirror ${name} is at sequence ${position}, and the backup at ${state.last_seq}: the mirror will skip new messages. Save it with \`${shellLine`nats backup stream ${name} FOLDER`}\`, and create it again`
+    return `its mirror ${name} is at sequence ${position}, and the backup at ${state.last_seq}: ${describeSkipping(other, backup, state.last_seq)}`
   })
+  return {warnings, doubles}
 }

@@ -1,6 +1,6 @@
 import {statSync} from 'node:fs'
 import {CliError} from '../../../core/base/errors.ts'
-import type {Integer} from '../../../core/base/integers.ts'
+import {type Integer, minus, plus} from '../../../core/base/integers.ts'
 import type {JetStreamApi} from '../../../core/jetstream/api/api.ts'
 import type {Forecast} from '../../../core/jetstream/api/destructive/announcement.ts'
 import {
@@ -32,6 +32,7 @@ import {
   type RestoreLoss,
   refuseLosingFailed,
 } from './losses.ts'
+import {describeRaised, findMirrorAhead, raiseEnd} from './mirrors.ts'
 import {describeFollowers, isolateCopy} from './neighbours.ts'
 import {SourcePosition} from './position.ts'
 import {checkRestoreTarget, checkServerCount, checkSettings, checkSubjects} from './target.ts'
@@ -54,11 +55,15 @@ export type RestorePlan = {
   size: RestoredSize
   /** The messages that the consumers deliver again, because they were not acknowledged. */
   redeliveries: number
-  /** The number of sequences without a message; 0 for the older format. */
+  /** The number of sequences without a message; see `estimateGaps` for the older format. */
   gaps: Integer
   /** The sources in the same account. */
   sources: SourcePosition[]
   forecasts: Forecast[]
+  /** What is worth knowing, but no trouble. */
+  notices: string[]
+  /** Whether an existing stream will copy its messages a second time. */
+  doubles: boolean
   /** Why the restore needs --force. */
   refusal?: CliError
 }
@@ -70,6 +75,8 @@ export type PlanOptions = {
   defaults: AccountDefaults
   /** The sources of the streams that are restored after this one. */
   followers?: SourcePosition[]
+  /** All streams in the backup of the account, also those that are not restored now. */
+  saved?: BackupDescription[]
   signal?: AbortSignal
   progress?: boolean
 }
@@ -123,9 +130,17 @@ export async function planRestore(
 
   const {consumers, notes: aboutConsumers} = contents.chooseConsumers()
   const {saved, state, dropped} = contents
+  const notices = describeExternalSources(config)
   if (state) {
-    const isChanged = saved.some((consumer) => !consumers.includes(consumer))
-    file.start = {bytes: encodeStart(state, consumers), entries: 1 + saved.length, isChanged}
+    const mirror = findMirrorAhead(backup, options.saved ?? [])
+    if (mirror) {
+      notices.push(describeRaised(backup, mirror))
+      backup.state = raiseEnd(backup.state, mirror.state.last_seq)
+    }
+
+    const sent = mirror ? raiseEnd(state, mirror.state.last_seq) : state
+    const isChanged = sent !== state || saved.some((consumer) => !consumers.includes(consumer))
+    file.start = {bytes: encodeStart(sent, consumers), entries: 1 + saved.length, isChanged}
     if (isChanged) backup.state = {...backup.state, consumer_count: consumers.length}
   }
 
@@ -133,19 +148,14 @@ export async function planRestore(
   const {loss, descriptions} = await findLoss(api, backup, savedConfig, known)
   const unchecked = [
     streams ? [] : 'which streams copy from it',
-    config.sources?.some(({external}) => external?.api) ? 'where external sources continue' : [],
     !isNew && config.allow_msg_ttl ? 'which messages have outlived their Nats-TTL' : [],
   ].flat()
+  const {warnings, doubles} = await describeFollowers(api, backup, streams ?? [], isNew)
   const own: Forecast = {
     title: `Stream ${config.name}`,
     stream: config.name,
     loss: {...loss, unchecked: unchecked.join(', and ') || undefined},
-    descriptions: [
-      ...descriptions,
-      ...notes,
-      ...aboutConsumers,
-      ...(await describeFollowers(api, backup, streams ?? [], isNew)),
-    ],
+    descriptions: [...descriptions, ...notes, ...aboutConsumers, ...warnings],
   }
 
   return {
@@ -158,11 +168,31 @@ export async function planRestore(
       (sum, one) => sum + Object.keys(one.state.pending ?? {}).length,
       0,
     ),
-    gaps: contents.gaps,
+    gaps: isNew ? contents.gaps : estimateGaps(backup),
+    notices,
+    doubles,
     sources: [...contents.sources.values()],
     forecasts: [own, await forecastNewStream(api, own.title, config)],
     refusal: dropped.failed > 0 ? refuseLosingFailed(backup, dropped.failed) : undefined,
   }
+}
+
+const describeExternalSources = ({sources}: StreamConfig): string[] =>
+  (sources ?? [])
+    .filter(({external}) => external?.api)
+    .map(
+      ({name}) =>
+        `if its external source ${name} was restored too, its messages may be copied a second time, or new ones skipped`,
+    )
+
+/**
+ * For the older format: the sequences without a message, if the last copies are likely to be among
+ * them. Limits delete the oldest messages first, but workers finish jobs in any order.
+ */
+function estimateGaps({config, state}: BackupDescription): Integer {
+  if (state.messages === 0) return minus(state.last_seq, minus(config.first_seq || 1, 1))
+  if ((config.retention ?? 'limits') === 'limits') return 0
+  return minus(plus(minus(state.last_seq, state.first_seq), 1), state.messages)
 }
 
 /** @param contents undefined for the older format */
@@ -220,6 +250,12 @@ async function openArchive({folder, backup, savedName}: RestoreRequest, withCons
   }
 
   const isNew = await isNewFormat(path)
+  if (!isNew && config.storage === 'memory') {
+    throw new CliError(`${folder} is from a server before 2.15, and cannot be restored to memory`, {
+      hint: 'restore it with file storage on nats-server 2.15, and back it up again',
+    })
+  }
+
   const isCopy = config.name !== savedName
   if (isNew || (!isCopy && withConsumers)) return {file, isNew}
 

@@ -1,15 +1,17 @@
 // The server that receives a replicated stream gives it another time of creation than its peers do,
 // so its identity changes with its leader. Raising the replicas after the restore avoids that.
+
 import {shellLine} from '../../../core/base/text.ts'
 import type {JetStreamApi} from '../../../core/jetstream/api/api.ts'
 import {jetstreamHas} from '../../../core/jetstream/api/requirements.ts'
 import type {StreamConfig, StreamInfo} from '../../../core/jetstream/api/streams.ts'
 import {shortList} from '../../../core/output/human.ts'
+import type {BackupDescription} from '../folder.ts'
 import {copiesFrom} from '../order.ts'
 import type {RestorePlan} from './plan.ts'
 
 /** The streams of backups that may be restored next, and those of the account. */
-export type OtherStreams = {saved: StreamConfig[]; existing?: StreamInfo[]}
+export type OtherStreams = {saved: BackupDescription[]; existing?: StreamInfo[]}
 
 type RestoreLine = {
   /** The words that repeat the restore for some streams. */
@@ -24,13 +26,13 @@ export async function adviseOneReplica(
   plans: RestorePlan[],
   {saved, existing = []}: OtherStreams,
   {repeat, connection}: RestoreLine,
-): Promise<{before: string; after?: string} | undefined> {
+): Promise<{before: string; after: string} | undefined> {
   const listSourcedBy = (configs: StreamConfig[]) => {
     const copies = configs.filter(({sources}) => sources?.length)
     return plans.filter(({backup}) => copies.some((copy) => copiesFrom(copy, backup.config)))
   }
   const live = existing.map(({config}) => config)
-  const origins = listSourcedBy([...saved, ...live])
+  const origins = listSourcedBy([...saved.map(({config}) => config), ...live])
   const replicated = origins
     .map(({backup}) => backup.config)
     .filter(({num_replicas: count = 1}) => count > 1)
@@ -55,10 +57,11 @@ export async function adviseOneReplica(
       .join('')
 
   const names = shortList(replicated.map(({name}) => name)).join(', ')
-  const start = `WARNING: after a restore with several replicas, the messages of ${names} may be copied a second time at the next change of a leader. To avoid that,`
+  const risk = `WARNING: after a restore with several replicas, the messages of ${names} may be copied a second time at the next change of a leader`
+  const start = `${risk}. To avoid that,`
   const before = `${start} restore with --replicas 1, and then raise the replicas:${render([], rest)}`
   // Existing streams would copy everything once more after a second restore.
-  if (listSourcedBy(live).length > 0) return {before}
+  if (listSourcedBy(live).length > 0) return {before, after: risk}
 
   const after = `${start} repeat the restore before applications start:${render(removals.reverse(), copies)}`
   return {before, after}

@@ -2,11 +2,17 @@
 // Where that position is uncertain, the server copies messages twice, and the restore warns.
 
 import {forEachConcurrently} from '../../../core/base/concurrent.ts'
-import {type Integer, least, minus} from '../../../core/base/integers.ts'
+import {type Integer, least, minus, plus} from '../../../core/base/integers.ts'
 import {CONCURRENCY} from '../../../core/base/limits.ts'
 import {ifFound, type JetStreamApi} from '../../../core/jetstream/api/api.ts'
-import {jetstreamHas} from '../../../core/jetstream/api/requirements.ts'
-import {type StreamInfo, streamInfo} from '../../../core/jetstream/api/streams.ts'
+import {
+  type StreamInfo,
+  type StreamSource,
+  type StreamState,
+  streamInfo,
+} from '../../../core/jetstream/api/streams.ts'
+import {findBucketKind} from '../../../core/jetstream/bucket/kind.ts'
+import {listTransforms} from '../../../core/jetstream/loss/routes.ts'
 import {findSequence} from '../../../core/jetstream/read/find-sequence.ts'
 import {getMessage} from '../../../core/jetstream/read/get.ts'
 import {parseMicroseconds} from '../../../core/jetstream/read/position.ts'
@@ -49,22 +55,24 @@ export async function planSource(
   }
   const origin = saved
     ? {...saved.backup, end: saved.backup.state.last_seq, isSame: false}
-    : await api.ifPermitted((api) => ifFound(inspectOrigin(api, position, plan.backup)))
-  if (!origin) {
-    const reason = `it is missing or cannot be read; restore ${source.name} first`
-    return header?.identity && describeUnknown(position, reason)
-  }
+    : await readOrExplain(api, source.name, (api) => inspectOrigin(api, position, plan.backup))
+  if (typeof origin === 'string') return header?.identity && describeUnknown(position, origin)
 
-  if (!header || origin.isSame) return describeDeleted(position, plan)
+  // After deleted copies, the last header does not show how far the source was copied.
+  const isPositionKnown = header && plan.gaps === (position.copy?.gaps ?? 0)
+  const describeLoss = () =>
+    describeDeleted(position, plan, origin.state) ??
+    (isPositionKnown ? describeHole(source, header.sequence, origin) : undefined)
+  if (!header || origin.isSame) return describeLoss()
   const isAhead = header.sequence > origin.end
   if (!plan.file.start) {
-    // The older format cannot be changed. Older servers continue at the end of the origin.
-    if (isAhead && origin.end < origin.state.last_seq) {
-      return describeUnknown(position, 'it has reused those sequences; create this stream again')
-    }
-    if (!isAhead || !(await jetstreamHas(api, 'detectsRecreatedSource'))) return undefined
-    const remedy = 'before applications start, back up the restored account, and restore that'
-    return describeUnknown(position, `it ends at ${origin.end}; ${remedy}`)
+    // The older format cannot be changed. Servers skip such sequences since 2.12.8.
+    if (!isAhead) return describeLoss()
+    const remedy =
+      origin.end < origin.state.last_seq
+        ? 'it has reused those sequences'
+        : 'on nats-server 2.15, back up the restored account before applications start, and restore that'
+    return describeUnknown(position, `it ended at ${origin.end}; ${remedy}`)
   }
 
   // With the saved identity, the server begins at the start of the source.
@@ -76,7 +84,41 @@ export async function planSource(
   if (isAhead && (origin.config.mirror || origin.config.sources?.length)) {
     return `may copy some messages of its source ${source.name} a second time: that stream was saved earlier, and will receive them again`
   }
-  return describeDeleted(position, plan)
+  return describeLoss()
+}
+
+/** Returns what was read about an origin, or the reason why that failed. */
+async function readOrExplain<T extends object>(
+  api: JetStreamApi,
+  name: string,
+  read: (api: JetStreamApi) => Promise<T>,
+): Promise<T | string> {
+  try {
+    const found = await ifFound(read(api.with({need: 'ifPermitted'})))
+    return found ?? `it does not exist; restore ${name} first`
+  } catch (error) {
+    if (!api.isDeniedOrNotImported(error)) throw error
+    const subjects = ['INFO', 'MSG.GET'].map((action) => `${api.prefix}.STREAM.${action}.${name}`)
+    return `this user may not read it, which needs the permission for ${subjects.join(' and ')}`
+  }
+}
+
+/**
+ * Warns if an origin has deleted messages that its copy has not got yet.
+ *
+ * @param copied the last sequence of the origin that the copy has
+ */
+export function describeHole(
+  source: StreamSource,
+  copied: Integer,
+  {config, state}: Pick<BackupDescription, 'config' | 'state'>,
+): string | undefined {
+  // A filter may not select these messages, and in a bucket newer values have replaced them.
+  const isFiltered = listTransforms(source).some(({src}) => src && src !== '>')
+  const isReplacing = findBucketKind(config.name) !== undefined
+  const next = plus(copied, 1)
+  if (isFiltered || isReplacing || state.first_seq <= next) return undefined
+  return `it will lack the sequences ${next} to ${minus(state.first_seq, 1)} of ${source.name}, which has deleted them`
 }
 
 /** Shows a position the messages of an existing origin that matter to it. */
@@ -129,17 +171,21 @@ export async function findOriginEnd(
 /** A backup lacks the headers of deleted messages, such as finished jobs and deleted keys. */
 function describeDeleted(
   {source, copy, nextTime}: SourcePosition,
-  {backup: {state}, gaps}: RestorePlan,
+  {backup: {state}, gaps, file}: RestorePlan,
+  origin: StreamState,
 ): string | undefined {
-  if (nextTime === undefined || gaps === (copy?.gaps ?? 0)) return undefined
+  // The messages of an older archive are not known.
+  const oldest = origin.messages > 0 ? toNanoseconds(origin.first_ts) : undefined
+  const time = file.start ? nextTime : oldest
+  if (time === undefined || gaps === (copy?.gaps ?? 0)) return undefined
   // A message that is newer than the last one of the stream was never copied.
   const lastTime = toNanoseconds(state.last_ts)
-  if (lastTime > 0 && nextTime > lastTime) return undefined
+  if (lastTime > 0 && time > lastTime) return undefined
 
   const warning = `the backup does not show how far its source ${source.name} was copied, so consumed or deleted messages may come back`
   const startsByTime = state.messages > 0 && (state.first_seq > 1 || source.opt_start_time)
   if (copy || source.opt_start_seq || !startsByTime) return warning
-  return `${warning}. The server continues at the time of the last saved message, and skips older ones if the source was behind; to copy all, give the source "opt_start_seq": 1 in --config`
+  return `${warning}. The server continues at the time of the last saved message, and skips older ones if the source was behind`
 }
 
 /**
@@ -156,11 +202,11 @@ export async function readHeaderChanges(
     const {stream, source, header, end} = position
     if (!header || end === undefined || (!header.identity && header.sequence <= end)) return
 
-    const origin = await api.ifPermitted((api) => ifFound(streamInfo(api, source.name)))
-    if (origin) {
-      changes.set(header.key, {saved: header.identity, identity: getIdentity(origin), end})
+    const origin = await readOrExplain(api, source.name, (api) => streamInfo(api, source.name))
+    if (typeof origin === 'string') {
+      warn(`WARNING: Stream ${stream.name}: ${describeUnknown(position, origin)}`)
     } else {
-      warn(`WARNING: Stream ${stream.name}: ${describeUnknown(position, 'it cannot be read')}`)
+      changes.set(header.key, {saved: header.identity, identity: getIdentity(origin), end})
     }
   })
   return changes

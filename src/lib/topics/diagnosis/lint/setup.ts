@@ -118,6 +118,8 @@ export type Twin = {
 export type LintSetup = {
   stream: LintedStream
   consumers: Consumer[]
+  /** The names of the server's own consumers, which copy messages to mirrors and sources. */
+  sourcing: string[]
   /** Problems in the present state of the stream and its consumers. */
   health: HealthProblem[]
   /** The subjects that have messages; empty unless they were read for a problem. */
@@ -162,6 +164,7 @@ export function createLintSetup(
   return {
     stream: pick(info as unknown as LintedStream, STREAM),
     consumers: own.map((consumer) => pick(consumer as unknown as Consumer, CONSUMER)),
+    sourcing: consumers.filter(({config}) => config.sourcing).map(({name}) => name),
     health: [
       ...streamProblems(info, origin),
       ...alertsIn(monitorStream(info)),

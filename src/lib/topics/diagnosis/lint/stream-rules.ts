@@ -192,6 +192,24 @@ export const STREAM_LINT_RULES = {
     action:
       'remove opt_start_seq with `nats stream edit -i`; then restart the server, or step down the leader of the stream',
   },
+  // At its start, the server resets its own consumer before it has loaded those whose names follow.
+  'restart-loss': {
+    ...rule(
+      'warning',
+      'Interest streams that lose messages when their server restarts',
+      'A single server 2.15.1 deletes unacknowledged messages if the stream has a mirror or is a source.',
+      ({stream: {config, cluster}, consumers, sourcing}) => {
+        if (config.retention !== 'interest' || !isSingle(cluster)) return []
+        const isLoadedLater = ({name}: Consumer) =>
+          sourcing.some((own) => Buffer.compare(Buffer.from(own), Buffer.from(name)) < 0)
+        return consumers.filter(isLoadedLater).map(({name}) => ({
+          consumer: name,
+          evidence: "has a name that sorts after that of the server's own consumer JS_…",
+        }))
+      },
+    ),
+    action: 'let these consumers finish their messages before a restart, or use a cluster',
+  },
   'single-server': rule(
     'critical',
     'Streams with several replicas on a single server',

@@ -1,0 +1,72 @@
+// What a server leaves out of a backup without saying so.
+import {minus} from '../../core/base/integers.ts'
+import type {JetStreamApi} from '../../core/jetstream/api/api.ts'
+import {type ConsumerInfo, listReachableConsumers} from '../../core/jetstream/api/consumers.ts'
+import {seemsSingle} from '../../core/jetstream/change/single-server.ts'
+import {ifSuccessful} from '../../core/jetstream/hints/failure.ts'
+import {shortList} from '../../core/output/human.ts'
+import type {OldContents} from './archive/tar.ts'
+import type {BackupDescription} from './folder.ts'
+
+const MAX_NAMES = 100
+
+export type Omissions = {
+  /** About durable consumers that an older archive lacks. */
+  warning?: string
+  /** The consumers that have acknowledged messages above their ack floor, as `STREAM > NAME`. */
+  redelivering: string[]
+}
+
+/**
+ * Compares a new backup with the consumers of its stream, if this user may list them.
+ *
+ * @param old undefined for the format of 2.15
+ */
+export async function findOmissions(
+  api: JetStreamApi,
+  {config, state}: BackupDescription,
+  old: OldContents | undefined,
+  started: number,
+): Promise<Omissions> {
+  const hasAll = old ? old.consumers.length >= state.consumer_count : true
+  // A cluster before 2.15 counts only the consumers on the leader of the stream.
+  const isComplete = seemsSingle(api) ? hasAll : !old && state.consumer_count === 0
+  const listing = isComplete
+    ? undefined
+    : await ifSuccessful(listReachableConsumers(api.asOptional, config.name))
+  const durable = (listing?.items ?? []).filter(({config}) => config.durable_name)
+
+  if (!old) {
+    // A work queue has deleted the acknowledged messages.
+    const affected = config.retention === 'workqueue' ? [] : durable.filter(losesAcks)
+    return {redelivering: affected.map(({name}) => `${config.name} > ${name}`)}
+  }
+
+  const isNew = ({created, ts}: ConsumerInfo) =>
+    Date.parse(ts ?? '') - Date.parse(created) < performance.now() - started
+  const saved = new Set(old.consumers.map(({name}) => name))
+  const names = [
+    ...durable.filter((info) => !isNew(info)).map(({name}) => name),
+    ...(listing?.missing ?? []),
+  ]
+  const missing = [...new Set(names)].filter((name) => !saved.has(name)).sort()
+  if (missing.length === 0) return {redelivering: []}
+  return {
+    warning: `WARNING: Stream ${config.name}: the backup lacks these consumers, because servers before 2.15 save only those on the disk of the stream's leader: ${listNames(missing)}`,
+    redelivering: [],
+  }
+}
+
+/** Filters raise the difference of stream sequences, and redeliveries that of consumer sequences. */
+function losesAcks({cluster, delivered, ack_floor: floor, num_ack_pending: open}: ConsumerInfo) {
+  const isClustered = cluster?.name && cluster.name !== cluster.leader
+  if (!isClustered || !open || !delivered || !floor) return false
+  return (['stream_seq', 'consumer_seq'] as const).every(
+    (field) => minus(delivered[field] ?? 0, floor[field] ?? 0) > open,
+  )
+}
+
+const listNames = (names: string[]): string => shortList(names, MAX_NAMES).join(', ')
+
+export const describeRedelivering = (consumers: string[]): string =>
+  `A cluster saves only the ack floor of a consumer. After a restore, acknowledged messages above it are delivered again, by ${listNames(consumers.toSorted())}`

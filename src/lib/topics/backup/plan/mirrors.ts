@@ -1,0 +1,50 @@
+// A mirror has the sequences of its origin. If it is ahead, it skips the messages that reuse them.
+import {greatest, type Integer, least, minus, plus} from '../../../core/base/integers.ts'
+import type {StreamState} from '../../../core/jetstream/api/streams.ts'
+import {hasEarlierMessages, isBefore} from '../../../core/jetstream/health/mirror.ts'
+import {counted} from '../../../core/output/human.ts'
+import type {BackupDescription} from '../folder.ts'
+import {copiesFrom} from '../order.ts'
+
+type Stream = Pick<BackupDescription, 'config' | 'state'>
+
+/** A mirror that waits for its start sequence has the one before it, without any message. */
+export const hasStarted = ({config, state}: Stream): boolean =>
+  state.last_seq >= (config.mirror?.opt_start_seq ?? 0)
+
+/**
+ * Finds the furthest mirror that is ahead of a work queue or interest stream, which is saved before
+ * its copies. In other streams, such as buckets, a gap would hide that the mirror has other data.
+ */
+export function findMirrorAhead(origin: Stream, others: Stream[]): Stream | undefined {
+  if ((origin.config.retention ?? 'limits') === 'limits' || origin.config.mirror) return undefined
+
+  const isAhead = (mirror: Stream) =>
+    mirror.config.mirror &&
+    copiesFrom(mirror.config, origin.config) &&
+    hasStarted(mirror) &&
+    mirror.state.last_seq > origin.state.last_seq &&
+    !hasEarlierMessages(mirror, origin) &&
+    !isBefore(mirror.state.last_ts, origin.state.last_ts)
+  return others.filter(isAhead).sort((a, b) => (a.state.last_seq > b.state.last_seq ? -1 : 1))[0]
+}
+
+/** Lets a stream continue after a sequence. The server refuses a first sequence of 0 then. */
+export const raiseEnd = (state: StreamState, end: Integer): StreamState => ({
+  ...state,
+  first_seq: state.first_seq || plus(end, 1),
+  last_seq: end,
+})
+
+export function describeRaised(origin: Stream, mirror: Stream): string {
+  const sequences = `${plus(origin.state.last_seq, 1)} to ${mirror.state.last_seq}`
+  return `the sequences ${sequences} are only in its mirror ${mirror.config.name}, and its consumers will not get them. It continues after them`
+}
+
+/** @param end the last sequence of the origin that the mirror can have */
+export function describeSkipping(mirror: Stream, origin: Stream, end: Integer): string {
+  const skipped = minus(mirror.state.last_seq, end)
+  const {messages} = mirror.state
+  const lost = greatest(least(skipped, messages), minus(messages, origin.state.messages))
+  return `it will skip the next ${counted(skipped, 'message')} of ${origin.config.name}. A new mirror would get them, but deleting this one loses about ${counted(lost, 'message')} that only it has`
+}
