@@ -1,5 +1,6 @@
 import {NatsCommand} from '../../lib/core/command.ts'
 import {examples, Flags} from '../../lib/core/flags/flags.ts'
+import {consumerNames} from '../../lib/core/jetstream/api/consumers.ts'
 import {checkComplete} from '../../lib/core/jetstream/api/pages.ts'
 import {all, noSelect, pickStream, streamArg} from '../../lib/core/jetstream/api/pick.ts'
 import {styled} from '../../lib/core/output/sanitize.ts'
@@ -48,7 +49,7 @@ export default class ConsumerLs extends NatsCommand {
       : await pickStream(api, args.stream, {all, select: !flags['no-select']})
 
     if (stream !== undefined && (names || this.jsonOutput) && !needsState(flags)) {
-      const list = (await api.list<string>(`CONSUMER.NAMES.${stream}`, 'consumers')).items.sort()
+      const list = (await consumerNames(api, stream)).sort()
       for (const name of list) this.log(name)
       return list
     }

@@ -97,6 +97,15 @@ export async function startSystem(options: SystemOptions = {}): Promise<System> 
   return {servers, url, appUrl, nats: nats.on(() => url), app: nats.on(() => appUrl)}
 }
 
+export async function findMetaLeader({servers, url}: System): Promise<TestServer> {
+  let leader: TestServer | undefined
+  await askUntil(url, '$SYS.REQ.SERVER.PING.JSZ', ({data}) => {
+    leader = servers.find(({name}) => name === data?.meta_cluster?.leader)
+    return leader !== undefined
+  })
+  return leader!
+}
+
 /** Whether the meta group has this many members within 10 seconds. */
 async function hasMembers(url: string, size: number): Promise<boolean> {
   const end = Date.now() + 10_000

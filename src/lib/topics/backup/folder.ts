@@ -227,6 +227,16 @@ export class PendingBackup {
     this.end()
   }
 
+  /** Keeps an incomplete archive as a backup in a new subfolder, and returns that. */
+  keepApart(description: BackupDescription): string {
+    const time = new Date().toISOString().replace(/\W/g, '')
+    const folder = join(this.folder, `incomplete-${time}`)
+    makeFolder(folder, 0o700)
+    renameFile(this.partialPath, join(folder, ARCHIVE))
+    writeFileSync(join(folder, DESCRIPTION), `${toJson(description, 2)}\n`)
+    return folder
+  }
+
   abandon(): void {
     this.end()
     rmSync(this.partialPath, {force: true})

@@ -21,6 +21,7 @@ import {explainIfLate} from '../../core/wire/wait.ts'
 import {renderStreamInfo} from '../stream/info.ts'
 import {ArchiveSource} from './archive/source.ts'
 import type {BackupDescription} from './folder.ts'
+import {describeSaving, isReplacedByPeers} from './plan/existing.ts'
 import type {RestorePlan} from './plan/plan.ts'
 import {readHeaderChanges} from './plan/sources.ts'
 import {REPLICAS_HINT} from './plan/target.ts'
@@ -31,6 +32,9 @@ import {startUpload, type Upload} from './upload.ts'
  * Maximum number of consecutive requests without a response after the server has the whole archive.
  */
 const MAX_MISSED = 3
+
+/** The stream exists without the messages of the backup, and others can publish to it. */
+class ReplacedError extends CliError {}
 
 type Reporter = {
   log(text: Text): void
@@ -74,7 +78,7 @@ export async function restoreWithProgress(api: JetStreamApi, plan: RestorePlan, 
   log(renderStreamInfo(info))
 
   const missing = minus(backup.state.messages, info.state.messages)
-  if (missing > 0) {
+  if (missing > 0 && !plan.damage) {
     const numbers = `${number(missing)} of the ${counted(backup.state.messages, 'message')} in the backup`
     report.warn(
       `WARNING: Stream ${config.name}: its limits or its retention policy removed ${numbers}`,
@@ -122,12 +126,17 @@ async function transfer(
     const delayed = ({message}: Error) =>
       warn(`Cannot delete the partially restored stream "${name}" yet: ${message}`)
 
+    const removal = `${describeSaving(backup)}, and delete it before you retry: ${shellLine`nats stream rm ${name}`}`
+    if (error instanceof ReplacedError) {
+      throw new CliError(error.message, {exitCode: ExitCode.Partial, hint: removal})
+    }
+
     const removed = await undoRestore(api, upload, backup, signal, delayed).catch((problem) => {
       const {message} = describeError(error)
       const {message: reason} = describeError(problem)
       throw new CliError(`${message}; stream "${name}" may be partially restored: ${reason}`, {
         exitCode: ExitCode.Partial,
-        hint: `check \`${shellLine`nats stream info ${name}`}\` and delete the stream before you retry: ${shellLine`nats stream rm ${name}`}`,
+        hint: `check \`${shellLine`nats stream info ${name}`}\`; ${removal}`,
         cause: error,
       })
     })
@@ -171,8 +180,9 @@ async function openUpload(
 async function finish(
   api: JetStreamApi,
   upload: Upload,
-  {config, state}: BackupDescription,
+  backup: BackupDescription,
 ): Promise<StreamInfo> {
+  const {config, state} = backup
   let missed = 0
   let resolveFound!: (info: StreamInfo) => void
   const found = new Promise<StreamInfo>((resolve) => {
@@ -182,8 +192,13 @@ async function finish(
   const findStream = async () => {
     try {
       const info = await streamInfo(api, config.name)
-      // The stream is complete, but the result of the restore may be late or lost.
-      if (info.state.last_seq >= state.last_seq) setTimeout(resolveFound, api.timeout, info).unref()
+      if (isReplacedByPeers(info, backup)) {
+        const message = `the server that received the backup has failed, and the cluster has created stream "${config.name}" without it`
+        upload.fail(new ReplacedError(message))
+      } else if (info.state.last_seq >= state.last_seq) {
+        // The stream is complete, but the result of the restore may be late or lost.
+        setTimeout(resolveFound, api.timeout, info).unref()
+      }
       missed = 0
     } catch (error) {
       missed = error instanceof ApiError ? 0 : missed + 1

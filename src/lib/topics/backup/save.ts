@@ -1,12 +1,16 @@
 import {type FileHandle, open} from 'node:fs/promises'
 import {createInbox} from '@nats-io/nats-core'
-import {CliError, ExitCode, failure} from '../../core/base/errors.ts'
+import {CliError, describeError, ExitCode, failure} from '../../core/base/errors.ts'
 import type {Integer} from '../../core/base/integers.ts'
 import {isObject} from '../../core/base/json.ts'
-import {retry} from '../../core/base/retry.ts'
+import {poll, retry} from '../../core/base/retry.ts'
+import {delay} from '../../core/base/timer.ts'
 import {watchLife} from '../../core/connection/watch.ts'
 import {ApiError, isNotFound, type JetStreamApi} from '../../core/jetstream/api/api.ts'
+import {listReachableConsumers} from '../../core/jetstream/api/consumers.ts'
+import {unreachable} from '../../core/jetstream/api/pages.ts'
 import {readStreamInfo, streamInfo} from '../../core/jetstream/api/streams.ts'
+import {seemsSingle} from '../../core/jetstream/change/single-server.ts'
 import {readStatus} from '../../core/jetstream/read/protocol/status.ts'
 import {bytes, duration, waitedTime} from '../../core/output/human.ts'
 import {inboxPrefix} from '../../core/wire/internals.ts'
@@ -32,6 +36,8 @@ import {createWindowChooser, WINDOW_BYTES} from './window.ts'
 const ATTEMPTS = 3
 /** How long a stream may be without a leader or unreachable, in milliseconds. */
 const GIVE_UP_MS = 60_000
+/** A consumer that has no leader for longer is offline. */
+const CONSUMER_ELECTION_MS = 20_000
 const PAUSE_MS = 250
 /** A server aborts a backup if no chunk is acknowledged for 5 s. This one takes 2 s at 256 kbit/s. */
 const CHUNK_BYTES = 64 * 1024
@@ -105,6 +111,13 @@ export async function saveStream(
         )
         const isNew = await isNewFormat(backup.partialPath)
         const old = isNew ? undefined : await readOldContents(backup.partialPath)
+        if (old?.error) {
+          const kept = backup.keepApart(description)
+          throw new CliError(`the server could save only a part of ${stream}: ${old.error}`, {
+            hint: `check its disk; that part is kept in ${kept}`,
+          })
+        }
+
         const hasNewName = options.naming === 'by-format' && isNew
         await backup.complete(description, hasNewName ? NEW_ARCHIVE : ARCHIVE, hooks.warn)
         if (options.consumers) {
@@ -130,6 +143,7 @@ export async function saveStream(
         if (attempt === ATTEMPTS) throw error
         hooks.warn(`Restarting the backup of ${stream}: ${error.message}`)
         await untilReachable(api, stream)
+        if (error.hint === CONSUMER_HINT && !(await haveConsumersLeaders(api, stream))) throw error
       }
     }
   } catch (error) {
@@ -145,11 +159,13 @@ export async function saveStream(
  */
 function untilReachable(api: JetStreamApi, stream: string): Promise<void> {
   const checkLeader = async () => {
-    const {cluster} = await streamInfo(api, stream).catch((error) => {
-      checkLiveness(api.connection)
-      throw error
-    })
-    if (cluster && !cluster.leader) {
+    const info = await api
+      .ifPermitted((api) => streamInfo(api, stream))
+      .catch((error) => {
+        checkLiveness(api.connection)
+        throw error
+      })
+    if (info?.cluster && !info.cluster.leader) {
       throw new CliError(`${stream} has no leader`, {exitCode: ExitCode.Timeout})
     }
   }
@@ -159,6 +175,17 @@ function untilReachable(api: JetStreamApi, stream: string): Promise<void> {
     interval: PAUSE_MS,
     shouldRetry: (error) => !isNotFound(error) && !api.connection.isClosed(),
   })
+}
+
+/** Waits for the elections of consumers. Without the permission to list them, it can only pause. */
+function haveConsumersLeaders(api: JetStreamApi, stream: string): Promise<boolean> {
+  const check = async () => {
+    const listing = await api.optional((api) => listReachableConsumers(api, stream))
+    if (!listing) return delay(CONSUMER_ELECTION_MS / ATTEMPTS).then(() => true)
+    return unreachable(listing).length === 0 && listing.items.every(({cluster}) => cluster?.leader)
+  }
+  const options = {timeout: CONSUMER_ELECTION_MS, interval: PAUSE_MS, until: Boolean}
+  return poll(() => check().catch(() => false), options)
 }
 
 export function renderSaved({stream, size, chunks, elapsed, uncompressed}: Saved): string {
@@ -224,6 +251,11 @@ async function takeSnapshot(
         cause: error,
       })
     }
+
+    // Nobody answers if the leader has just died.
+    const {message, exitCode, hint} = describeError(error)
+    const isUnanswered = exitCode === ExitCode.Timeout && !(error instanceof TransferError)
+    if (isUnanswered && !seemsSingle(api)) throw new TransferError(message, {exitCode, hint})
     throw error
   } finally {
     unwatch()

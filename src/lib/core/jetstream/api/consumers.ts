@@ -131,6 +131,9 @@ export async function listConsumersOfStreams(api: JetStreamApi, streams: StreamI
 
 type Sequences = {consumer_seq?: Integer; stream_seq?: Integer; last_active?: string}
 
+export const consumerNames = async (api: JetStreamApi, stream: string): Promise<string[]> =>
+  (await api.list<string>(`CONSUMER.NAMES.${stream}`, 'consumers')).items
+
 /** The response to `CONSUMER.INFO`: durations in nanoseconds, times in RFC 3339. */
 export type ConsumerInfo = {
   stream_name: string

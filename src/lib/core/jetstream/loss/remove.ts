@@ -4,7 +4,7 @@ import {isNotFound, type JetStreamApi} from '../api/api.ts'
 import type {Announcement} from '../api/destructive/announcement.ts'
 import {deleteStream} from '../api/destructive/requests.ts'
 import type {Need} from '../api/permissions.ts'
-import {type StreamConfig, type StreamInfo, streamInfo} from '../api/streams.ts'
+import {type StreamConfig, type StreamInfo, streamInfo, streamNames} from '../api/streams.ts'
 
 /** Short, because a stream without a leader never responds, and can be deleted nevertheless. */
 const MAX_WAIT_MS = 1000
@@ -24,10 +24,20 @@ export function infoForRemoval(
   name: string,
   need: Need = 'safetyCheck',
 ): Promise<StreamInfo | undefined> {
-  return streamInfo(api.with({need}), name, Math.min(api.timeout, MAX_WAIT_MS)).catch((error) => {
-    if (isNotFound(error)) throw error
-    return undefined
-  })
+  return streamInfo(api.with({need}), name, Math.min(api.timeout, MAX_WAIT_MS)).catch(
+    async (error) => {
+      if (isNotFound(error) && !(await isReserved(api, name))) throw error
+      return undefined
+    },
+  )
+}
+
+/** After a failed restore, a cluster of 2.10 keeps the name of a stream that no server has. */
+async function isReserved(api: JetStreamApi, name: string): Promise<boolean> {
+  const server = api.connection.info
+  if (server?.jetstream && !server.cluster && !api.isForeign) return false
+  const names = await api.optional((api) => streamNames(api)).catch(() => undefined)
+  return names?.includes(name) ?? false
 }
 
 /** For `preview`: whether the server has shown a stream or consumer, if only as offline. */

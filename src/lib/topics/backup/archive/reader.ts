@@ -11,6 +11,7 @@ import {
 import {decodeHead, type EntryHead} from './head.ts'
 import {ArchiveInput, Damage} from './input.ts'
 import {EntryParser, type RawEntry} from './parser.ts'
+import {readOldContents} from './tar.ts'
 
 export type ReadOptions = {
   /** Receives all bytes of the file in order, for progress and digests. */
@@ -53,7 +54,9 @@ export async function* readArchive(
   const parser = new EntryParser()
   try {
     if (!(await readMagic(input))) {
-      throw new CliError(`${quote(path)} is not a NATS Server 2.15 stream backup`, {
+      const {error} = await readOldContents(path)
+      const damage = error ? `, and it is incomplete: ${error}` : ''
+      throw new CliError(`${quote(path)} is not a NATS Server 2.15 stream backup${damage}`, {
         hint: 'backups of older servers can only be restored; restore it on nats-server 2.15 and back it up again',
       })
     }

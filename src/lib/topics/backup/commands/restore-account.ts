@@ -5,15 +5,16 @@ import {Args, Flags, filterFlag, repeatable, splitList} from '../../../core/flag
 import type {JetStreamApi} from '../../../core/jetstream/api/api.ts'
 import {streamNames} from '../../../core/jetstream/api/streams.ts'
 import {DryRun} from '../../../core/jetstream/change/refusals/dry-run.ts'
-import {counted} from '../../../core/output/human.ts'
+import {counted, shortList} from '../../../core/output/human.ts'
 import type {Text} from '../../../core/output/sanitize.ts'
 import {withStatusLine} from '../../../core/output/status-line.ts'
 import {tagsFlag} from '../../../core/system-api/flags.ts'
+import {RestoredStream, waitForCluster} from '../confirm.ts'
 import {asError, eachStream, type FailedStream, listFailures} from '../each.ts'
 import {backupFolders, readDescription, readDescriptions, tryDescription} from '../folder.ts'
 import {copiesFrom, sortByNeeds} from '../order.ts'
 import {overrideConfig} from '../override.ts'
-import {findExisting} from '../plan/existing.ts'
+import {findExisting, findMissingConsumers} from '../plan/existing.ts'
 import {
   checkRestore,
   planRestore,
@@ -47,7 +48,7 @@ export abstract class RestoreAccountCommand extends RestoreCommand {
     const api = await this.jetstream()
     const all = flags.stream ? '' : 'all '
     this.log(`Restoring backup of ${all}${selected.length} streams in directory "${directory}"\n`)
-    const skipped = await this.findSkipped(api, directory, selected, flags['skip-existing'])
+    const skipped = await this.findSkipped(api, directory, selected, flags)
     const folders = selected.filter((name) => !skipped.includes(name))
 
     const {notice, warn, interrupt: signal} = this
@@ -124,12 +125,20 @@ export abstract class RestoreAccountCommand extends RestoreCommand {
     }
 
     if (names.length === 0) this.warnings.clear()
+    const unconfirmed: RestoredStream[] = []
+    const restoreAndFollow = async (name: string) => {
+      const info = await restore(name)
+      unconfirmed.push(new RestoredStream(plans.get(name)!))
+      return info
+    }
+
     return this.withWarningsLast(async () => {
-      const restored = await eachStream(api, names, restore, report, signal)
+      const restored = await eachStream(api, names, restoreAndFollow, report, signal)
       if (advice && restored.hasEffect) warn(advice)
 
       const failed = [...planned.failed, ...restored.failed]
       const result = {directory, streams: restored.done, failed, skipped}
+      await waitForCluster(api, unconfirmed, {signal, warn}, result)
       if (failed.length === 0) {
         this.changes.conclude(`Restored ${counted(restored.done.length, 'stream')}`)
         return result
@@ -145,7 +154,7 @@ export abstract class RestoreAccountCommand extends RestoreCommand {
     api: JetStreamApi,
     directory: string,
     folders: string[],
-    skipsExisting: boolean,
+    {'skip-existing': skipsExisting, consumers}: {'skip-existing'?: boolean; consumers: boolean},
   ): Promise<string[]> {
     const names = new Set(await streamNames(api))
     const skipped: string[] = []
@@ -161,6 +170,15 @@ export abstract class RestoreAccountCommand extends RestoreCommand {
       if (isUnrelated) {
         this.warn(
           `WARNING: Stream ${backup.config.name} lacks the messages of the backup: it has used their sequences for newer ones`,
+        )
+      }
+      const {name} = backup.config
+      const missing = consumers
+        ? await findMissingConsumers(api, name, join(directory, folder))
+        : []
+      if (missing.length > 0) {
+        this.warn(
+          `WARNING: Stream ${name} lacks these consumers of the backup: ${shortList(missing).join(', ')}`,
         )
       }
       skipped.push(folder)

@@ -12,6 +12,7 @@ import {readConfigFile} from '../../../core/jetstream/change/edit.ts'
 import {DryRun} from '../../../core/jetstream/change/refusals/dry-run.ts'
 import {STREAM_FIELDS} from '../../../core/jetstream/config/stream-fields.ts'
 import type {Text} from '../../../core/output/sanitize.ts'
+import {RestoredStream, waitForCluster} from '../confirm.ts'
 import {readDescription, readDescriptions} from '../folder.ts'
 import {overrideConfig} from '../override.ts'
 import {findExisting} from '../plan/existing.ts'
@@ -74,6 +75,7 @@ export abstract class RestoreStreamCommand extends RestoreCommand {
       const reporter = {log, notice, warn, signal, progress, announcement}
       const info = await restoreWithProgress(api, plan, reporter)
       if (advice) warn(advice)
+      await waitForCluster(api, [new RestoredStream(plan)], {signal, warn}, info)
       this.changes.conclude(`Stream ${config.name} was restored`)
       return info
     })

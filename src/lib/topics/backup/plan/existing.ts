@@ -1,10 +1,14 @@
 import {CliError, ExitCode} from '../../../core/base/errors.ts'
 import {shellLine} from '../../../core/base/text.ts'
 import {ifFound, type JetStreamApi} from '../../../core/jetstream/api/api.ts'
+import {type ConsumerConfig, consumerNames} from '../../../core/jetstream/api/consumers.ts'
 import {type StreamInfo, streamInfo} from '../../../core/jetstream/api/streams.ts'
+import {ifSuccessful} from '../../../core/jetstream/hints/failure.ts'
 import {getMessage} from '../../../core/jetstream/read/get.ts'
 import {counted, isTime} from '../../../core/output/human.ts'
-import type {BackupDescription} from '../folder.ts'
+import {isNewFormat, readArchive} from '../archive/reader.ts'
+import {readOldContents} from '../archive/tar.ts'
+import {archivePath, type BackupDescription} from '../folder.ts'
 
 /** A stream that has the name of one to restore. */
 export type ExistingStream = {
@@ -33,14 +37,59 @@ export async function findExisting(
     }
   }
 
-  const {last_ts: end} = backup.state
-  const hasNewer = info.state.messages > 0 && Date.parse(info.state.last_ts!) > Date.parse(end!)
-  const save = `save its newer messages with \`${shellLine`nats stream cat ${name} --from ${end!} --json`}\`, `
+  const hasNewer = info.state.messages > 0 && isAfter(info.state.last_ts, backup)
+  const save = `${describeSaving(backup)}, `
   const error = conflict(
     `Stream "${name}" already exists, and is incomplete, as after an interrupted restore: it has ${counted(info.state.messages, 'message')}, and lacks the end of the backup`,
     `check with \`${shellLine`nats stream info ${name}`}\` that no other restore is adding messages, ${hasNewer ? save : ''}delete it with \`${shellLine`nats stream rm ${name}`}\`, and restore again`,
   )
   return {isPartial: true, error}
+}
+
+/** The advice that has to precede the deletion of a stream to which others may have published. */
+export function describeSaving({config, state}: BackupDescription): string {
+  const from = isTime(state.last_ts) ? ['--from', state.last_ts] : []
+  return `save its newer messages with \`${shellLine`nats stream cat ${config.name} ${[...from, '--json']}`}\``
+}
+
+/**
+ * Whether the peers of the server that received a restore have elected a leader for their own, empty
+ * stream. Only for a restore that has no answer yet.
+ */
+export function isReplacedByPeers({config, cluster, state}: StreamInfo, backup: BackupDescription) {
+  const {last_seq: end, last_ts: time, messages, consumer_count: consumers = 0} = backup.state
+  if (!cluster?.leader || (config.num_replicas ?? 1) <= 1) return false
+  if (state.messages > 0) {
+    return state.first_seq <= end && (!isTime(time) || isAfter(state.first_ts, backup))
+  }
+
+  // Without consumers, an interest stream stays empty beside a publisher.
+  const hadInterest = config.retention === 'interest' && messages > 0 && consumers > 0
+  return state.last_seq < end || (hadInterest && state.consumer_count === 0)
+}
+
+/** The durable consumers of a backup that an existing stream lacks, if this user may list them. */
+export async function findMissingConsumers(api: JetStreamApi, name: string, folder: string) {
+  const [saved = [], listed] = await Promise.all([
+    ifSuccessful(readSavedConsumers(folder)),
+    ifSuccessful(consumerNames(api.asOptional, name)),
+  ])
+  return saved
+    .filter((config) => config.durable_name && !config.inactive_threshold && !config.sourcing)
+    .map((config) => config.durable_name!)
+    .filter((durable) => listed && !listed.includes(durable))
+}
+
+async function readSavedConsumers(folder: string): Promise<ConsumerConfig[]> {
+  const path = archivePath(folder)
+  if (!(await isNewFormat(path))) return (await readOldContents(path)).consumers
+
+  const consumers: ConsumerConfig[] = []
+  for await (const entry of readArchive(path)) {
+    if (entry.kind === 'message') break
+    if (entry.kind === 'consumer') consumers.push(entry.config)
+  }
+  return consumers
 }
 
 const isAfter = (time: string | undefined, {state}: BackupDescription): boolean =>
@@ -67,7 +116,8 @@ async function mayBePartial(
   backup: BackupDescription,
 ): Promise<boolean> {
   const {state: saved} = backup
-  if (saved.messages === 0 || !isTime(saved.last_ts)) return false
+  if (saved.messages === 0) return state.last_seq === 0 && saved.last_seq > 0
+  if (!isTime(saved.last_ts)) return false
   if (state.messages === 0) {
     return state.last_seq < (isAfter(state.last_ts, backup) ? saved.first_seq : saved.last_seq)
   }

@@ -2,6 +2,7 @@ import {statSync} from 'node:fs'
 import {CliError} from '../../../core/base/errors.ts'
 import {type Integer, minus, plus} from '../../../core/base/integers.ts'
 import type {JetStreamApi} from '../../../core/jetstream/api/api.ts'
+import type {ConsumerConfig} from '../../../core/jetstream/api/consumers.ts'
 import type {Forecast} from '../../../core/jetstream/api/destructive/announcement.ts'
 import {
   listReachableStreams,
@@ -21,6 +22,7 @@ import {isNewFormat} from '../archive/reader.ts'
 import type {CheckedFile} from '../archive/source.ts'
 import {toSourceKey} from '../archive/source-header.ts'
 import {encodeStart} from '../archive/start.ts'
+import {readOldContents} from '../archive/tar.ts'
 import {archivePath, type BackupDescription, readDescription} from '../folder.ts'
 import {checkArchive} from './check-archive.ts'
 import {RestoredContents} from './contents.ts'
@@ -52,6 +54,9 @@ export type RestorePlan = {
   backup: BackupDescription
   file: CheckedFile
   messages: Integer
+  consumers: ConsumerConfig[]
+  /** Why the server could not save everything in an older archive. */
+  damage?: string
   size: RestoredSize
   /** The messages that the consumers deliver again, because they were not acknowledged. */
   redeliveries: number
@@ -144,6 +149,9 @@ export async function planRestore(
     if (isChanged) backup.state = {...backup.state, consumer_count: consumers.length}
   }
 
+  const old = isNew ? undefined : await readOldContents(file.path)
+  if (old?.error) notes.push(`the backup is incomplete, because its server reported: ${old.error}`)
+
   const known = isNew ? contents : undefined
   const {loss, descriptions} = await findLoss(api, backup, savedConfig, known)
   const unchecked = [
@@ -163,6 +171,8 @@ export async function planRestore(
     backup,
     file,
     messages: isNew ? contents.messages : backup.state.messages,
+    consumers: old?.consumers ?? consumers.map(({name, config}) => ({...config, name})),
+    damage: old?.error,
     size: measure(backup, known),
     redeliveries: consumers.reduce(
       (sum, one) => sum + Object.keys(one.state.pending ?? {}).length,

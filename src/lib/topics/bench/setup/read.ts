@@ -3,7 +3,12 @@ import {didYouMean} from '../../../core/base/flag-words.ts'
 import {toRequirement} from '../../../core/base/server-versions.ts'
 import {shellLine} from '../../../core/base/text.ts'
 import {ifFound, type JetStreamApi} from '../../../core/jetstream/api/api.ts'
-import {type ConsumerConfig, consumerInfo, isPush} from '../../../core/jetstream/api/consumers.ts'
+import {
+  type ConsumerConfig,
+  consumerInfo,
+  consumerNames,
+  isPush,
+} from '../../../core/jetstream/api/consumers.ts'
 import {purgeStream} from '../../../core/jetstream/api/destructive/requests.ts'
 import {checkFeatures} from '../../../core/jetstream/api/requirements.ts'
 import {type StreamInfo, streamInfo} from '../../../core/jetstream/api/streams.ts'
@@ -191,8 +196,7 @@ async function findConsumer({
     throw new NotFoundError(
       `consumer ${name} does not exist in stream ${stream}`,
       `omit --consumer to create one automatically, or run: ${shellLine`nats consumer add ${stream} ${name} --pull`}`,
-      async () =>
-        didYouMean(name, (await api.list<string>(`CONSUMER.NAMES.${stream}`, 'consumers')).items),
+      async () => didYouMean(name, await consumerNames(api, stream)),
     )
   }
 

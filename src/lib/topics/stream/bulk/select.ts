@@ -6,7 +6,11 @@ import {CONCURRENCY} from '../../../core/base/limits.ts'
 import {quote} from '../../../core/base/text.ts'
 import {Args} from '../../../core/flags/flags.ts'
 import {ifFound, type JetStreamApi} from '../../../core/jetstream/api/api.ts'
-import {type ConsumerInfo, consumerInfo} from '../../../core/jetstream/api/consumers.ts'
+import {
+  type ConsumerInfo,
+  consumerInfo,
+  consumerNames,
+} from '../../../core/jetstream/api/consumers.ts'
 import {checkName, isName, isSystemStream} from '../../../core/jetstream/api/name.ts'
 import {offerAll, streamArg} from '../../../core/jetstream/api/pick.ts'
 import {
@@ -137,7 +141,7 @@ export async function selectConsumers(
   words: string[],
 ): Promise<ConsumerInfo[]> {
   checkName('stream', stream)
-  const list = async () => (await api.list<string>(`CONSUMER.NAMES.${stream}`, 'consumers')).items
+  const list = () => consumerNames(api, stream)
   const existing = words.some(isPattern) ? await list() : []
 
   // Clusters return an empty list for a stream that does not exist.
