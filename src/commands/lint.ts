@@ -19,7 +19,7 @@ export default class Lint extends NatsCommand {
   readonly impact = 'reads'
   static override summary = 'Check streams, consumers and buckets for common mistakes'
   static override description =
-    'Shows the effect of each problem, and a command that shows more or fixes it, after asking for confirmation. Critical problems ' +
+    'Shows the effect of each problem, and a command that shows more or fixes it without deleting messages. Critical problems ' +
     'lose or stop messages, or process them twice. Warnings can be intentional, and do not change the exit code without --fail-on. In a system account, ' +
     'which has no streams, this command checks the servers.'
   static override examples = examples(

@@ -22,6 +22,8 @@ const ASKED: {[file: string]: string} = {
     'no command can show a context that cannot be read',
   'commands/server/cluster/rescue.ts': 'a rescue only serves to remove servers',
   'lib/topics/apply/follow.ts': 'the user has edited the files, and apply asks before it deletes',
+  'lib/topics/backup/plan/existing.ts':
+    'the leftover of a restore must go, after its messages are saved',
   'lib/topics/bench/old-form.ts': 'it translates a command line that consumes',
   'lib/core/jetstream/consume/push.ts': 'the user is consuming, and asked for these messages',
 }

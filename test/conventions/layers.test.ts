@@ -173,6 +173,7 @@ describe('requests that can remove something', () => {
       'lib/topics/apply/perform/rehearse.ts',
       'lib/topics/backup/undo.ts',
       'lib/topics/bench/workload/buckets.ts',
+      'lib/topics/kv/detach/detach.ts',
       'lib/topics/subscribe/stream/durable.ts',
     ])
   })

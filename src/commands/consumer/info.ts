@@ -3,7 +3,12 @@ import {NatsCommand} from '../../lib/core/command.ts'
 import {examples} from '../../lib/core/flags/flags.ts'
 import {pickConsumerInfo} from '../../lib/core/jetstream/api/consumers.ts'
 import {all, consumerArgs, noSelect} from '../../lib/core/jetstream/api/pick.ts'
-import {consumerWarnings, countRedeliveries} from '../../lib/core/jetstream/health/consumer.ts'
+import {
+  consumerWarnings,
+  countExhausted,
+  countRedeliveries,
+  describeGivingUp,
+} from '../../lib/core/jetstream/health/consumer.ts'
 import {LIMIT_BUFFERS, mayBufferTooMuch} from '../../lib/core/jetstream/health/remedies.ts'
 import {renderConsumerInfo} from '../../lib/topics/consumer/info.ts'
 
@@ -22,6 +27,10 @@ export default class ConsumerInfo extends NatsCommand {
 
     this.log(renderConsumerInfo(info))
     for (const warning of consumerWarnings(info)) this.notice(`WARNING: ${warning}`)
+    const exhausted = countExhausted(info)
+    if (exhausted > 0) {
+      this.notice(`WARNING: ${info.stream_name} > ${info.name} ${describeGivingUp(exhausted)}`)
+    }
     if (mayBufferTooMuch(info)) this.notice(`Hint: ${LIMIT_BUFFERS.text}`)
     if (countRedeliveries(info) > 0) {
       const watch = shellLine`nats consumer watch ${info.stream_name} ${info.name}`

@@ -1,5 +1,4 @@
 import {NotFoundError} from '../../lib/core/base/errors.ts'
-import {shellLine} from '../../lib/core/base/text.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
 import {Args, examples} from '../../lib/core/flags/flags.ts'
 import {chosenBucketArg} from '../../lib/core/jetstream/bucket/flags.ts'
@@ -55,7 +54,7 @@ export default class ObjectInfo extends NatsCommand {
     for (const warning of streamWarnings(info)) this.notice(`WARNING: ${warning}`)
     if (orphans?.length) {
       this.notice(
-        `Chunks without an object are of uploads in progress, or were left by interrupted ones: \`nats lint --check orphans\` finds the latter, and \`${shellLine`nats object del ${bucket} --orphans`}\` removes them`,
+        'Chunks without an object are of uploads in progress, or were left by interrupted ones: `nats lint --check orphans` finds the latter',
       )
     }
 

@@ -1,6 +1,7 @@
 import {allInOrder} from '../../lib/core/base/concurrent.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
 import {emptyIsNone, examples, Flags, readPattern} from '../../lib/core/flags/flags.ts'
+import {findMinWait} from '../../lib/core/message/requester.ts'
 import {
   instanceArgs,
   instanceFlags,
@@ -33,7 +34,7 @@ export default class ServiceInfo extends NatsCommand {
     const pattern = readPattern('--endpoint', flags.endpoint)
 
     const {timeout} = await this.settings()
-    const services = new Services(await this.connect(), timeout.value)
+    const services = new Services(await this.connect(), timeout.value, findMinWait(timeout))
     const [infos, stats] = await allInOrder([
       services.all('INFO', whose),
       services.all('STATS', whose),

@@ -1,6 +1,7 @@
 import {NatsCommand} from '../../lib/core/command.ts'
 import {Args, examples} from '../../lib/core/flags/flags.ts'
 import {checkName} from '../../lib/core/jetstream/api/name.ts'
+import {findMinWait} from '../../lib/core/message/requester.ts'
 import {renderInstances} from '../../lib/topics/service/info.ts'
 import {failIfIncomplete, Services} from '../../lib/topics/service/services.ts'
 
@@ -17,7 +18,7 @@ export default class ServiceList extends NatsCommand {
     if (name !== undefined) checkName('service', name)
 
     const {timeout} = await this.settings()
-    const services = new Services(await this.connect(), timeout.value)
+    const services = new Services(await this.connect(), timeout.value, findMinWait(timeout))
     const {instances, faults} = await services.all('INFO', {name})
 
     this.log(renderInstances(instances, name))

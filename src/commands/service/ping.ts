@@ -3,6 +3,7 @@ import {ExitCode} from '../../lib/core/base/errors.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
 import {Args, examples} from '../../lib/core/flags/flags.ts'
 import {checkName} from '../../lib/core/jetstream/api/name.ts'
+import {findMinWait} from '../../lib/core/message/requester.ts'
 import {goDuration} from '../../lib/core/output/human.ts'
 import {failIfIncomplete, type Info, Services} from '../../lib/topics/service/services.ts'
 
@@ -22,7 +23,7 @@ export default class ServicePing extends NatsCommand {
     if (name !== undefined) checkName('service', name)
 
     const {timeout} = await this.settings()
-    const services = new Services(await this.connect(), timeout.value)
+    const services = new Services(await this.connect(), timeout.value, findMinWait(timeout))
     // Exclude the first response: parsing it takes longer before V8 has compiled the code.
     await services.ask('PING', {name}, () => true)
     const pinged: (Pick<Info, 'type' | 'name' | 'id' | 'version' | 'metadata'> & {rtt: number})[] =

@@ -1,5 +1,6 @@
 import {NatsCommand} from '../../lib/core/command.ts'
 import {examples} from '../../lib/core/flags/flags.ts'
+import {findMinWait} from '../../lib/core/message/requester.ts'
 import {
   instanceArgs,
   instanceFlags,
@@ -20,7 +21,7 @@ export default class ServiceStats extends NatsCommand {
     const whose = selectInstances(args, flags)
 
     const {timeout} = await this.settings()
-    const services = new Services(await this.connect(), timeout.value)
+    const services = new Services(await this.connect(), timeout.value, findMinWait(timeout))
     const {instances, faults} = await services.all('STATS', whose)
 
     this.log(renderStats(args.service, instances))

@@ -9,7 +9,6 @@ import {warningsOfAll} from '../../lib/core/jetstream/health/consumer.ts'
 import {findMirrorOrigin} from '../../lib/core/jetstream/health/mirror.ts'
 import {streamWarnings} from '../../lib/core/jetstream/health/stream.ts'
 import {streamAt} from '../../lib/core/os/files.ts'
-import {writeNamedFile} from '../../lib/core/os/output-file.ts'
 import {shortList} from '../../lib/core/output/human.ts'
 import {join, styled, type Text} from '../../lib/core/output/sanitize.ts'
 import {csvAndWatch} from '../../lib/core/system-api/flags.ts'
@@ -66,7 +65,10 @@ export default class StreamReport extends NatsCommand {
     }
 
     const {text, result, warnings, unreachable} = await round()
-    if (flags.dot) writeNamedFile(flags.dot, toDot(result.replication), this.warn)
+    if (flags.dot) {
+      const {writeNamedFile} = await import('../../lib/core/os/output-file.ts')
+      writeNamedFile(flags.dot, toDot(result.replication), this.warn)
+    }
     const usesStdout = !this.jsonOutput && flags.dot !== undefined && streamAt(flags.dot) === 1
     if (flags.csv) {
       if (usesStdout) this.warn('WARNING: --csv and --dot both write to stdout; give a file name')

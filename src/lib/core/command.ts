@@ -399,12 +399,12 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
     if (account !== 'own' && (await this.connections.hasSecondLogin())) {
       if (account === 'system') await this.connections.connectSystem()
       const {OwnFirstServers} = await import('./system-api/own-first.ts')
-      return new OwnFirstServers(this.connections, timeout.value)
+      return new OwnFirstServers(this.connections, timeout)
     }
 
     const nc = await (account === 'own' ? this.connect() : this.connections.connectSystem())
     const {LiveServers} = await import('./system-api/live.ts')
-    return new LiveServers(nc, timeout.value)
+    return LiveServers.forCommand(nc, timeout)
   }
 
   /** For commands that run or describe other commands. */

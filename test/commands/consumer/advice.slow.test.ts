@@ -1,8 +1,10 @@
 // Real workers cause the trouble, the advised command runs as it is printed, and the trouble ends.
+
 import {setTimeout as sleep} from 'node:timers/promises'
 import type {Msg} from '@nats-io/nats-core'
 import {describe, expect, test} from 'vitest'
 import {countDeliveries, startWatch, startWorker} from '../../support/fixtures/workers.ts'
+import {atEnd} from '../../support/lifetime.ts'
 import {follow} from '../../support/run/follow.ts'
 import {connectTo, until} from '../../support/servers/client.ts'
 import {startServer} from '../../support/servers/server.ts'
@@ -99,8 +101,11 @@ test('for a flooded worker, lint and info lead to a watch, which helps although 
   const {nats, client, info, finishBacklog, lint} = await start('newest', config, {ms: 100})
   await client.storeNumbers('s.x', 200)
   await until(async () => (await info()).num_redelivered > 10)
-  expect(await lint()).toEqual({text: expect.stringContaining('lower --max-pending'), edits: []})
-  await nats.fails('consumer info S C', 0, 'lower --max-pending')
+  expect(await lint()).toEqual({
+    text: expect.stringContaining('a lower --max-pending helps, but limits the throughput'),
+    edits: [],
+  })
+  await nats.fails('consumer info S C', 0, 'a lower --max-pending helps, but limits the throughput')
 
   const {stdout} = await nats('consumer watch S C --duration 3s')
   expect(stdout.replaceAll('\n', ' ')).toContain('That is only a minimum')
@@ -108,6 +113,70 @@ test('for a flooded worker, lint and info lead to a watch, which helps although 
   await follow(nats, /^ +(nats .*)$/m.exec(stdout)![1]!)
   expect(await finishBacklog()).toBe(0)
 })
+
+test('after the advice of the watch, slow workers finish twice as many jobs', async () => {
+  const {nats, client, info} = await start('newest', {deliver_subject: 'parallel'}, {ms: 0})
+  const finished = new Set<string>()
+  client.nc.subscribe('parallel', {
+    callback(_, message) {
+      setTimeout(() => {
+        finished.add(message.string())
+        if (!client.nc.isClosed()) message.respond()
+      }, 2000)
+    },
+  })
+  let published = 0
+  const publish = () => client.nc.publish('s.x', String(published++))
+  const watch = await startWatch(nats, 'S')
+  const timers = [setInterval(publish, 100)]
+  atEnd(() => timers.forEach(clearInterval))
+  await watch.seen('ack', 60)
+  const [{command}] = (await watch.stop()).advice
+  expect(command).toMatch(/C --wait \w+$/)
+  await follow(nats, command)
+
+  timers.push(setInterval(publish, 100))
+  const wanted = published + 100
+  await until(() => finished.size >= wanted)
+  expect((await info()).num_pending).toBe(0)
+})
+
+test('the watch reports subscribers that all get each message', async () => {
+  const {nats, client} = await start(
+    'newest',
+    {deliver_subject: 'each', ack_wait: 60 * SECOND},
+    {ms: 0},
+  )
+  const subscribe = () => client.nc.subscribe('each', {callback: (_, m) => void m.respond()})
+  const watchJobs = async (answers: number) => {
+    const watch = await startWatch(nats, 'S')
+    await client.storeNumbers('s.x', 5)
+    await watch.seen('ack', answers)
+    return watch.stop()
+  }
+  subscribe()
+  expect(await watchJobs(5)).toMatchObject({causes: []})
+  subscribe()
+  expect(await watchJobs(10)).toMatchObject({acknowledged: 5, causes: ['repeated']})
+})
+
+test.each(['2.10', 'newest'] as const)(
+  'lint and info count the messages that a consumer has given up on, on server %s',
+  async (version) => {
+    const config = {deliver_subject: 'rejected', max_deliver: 2, ack_wait: 60 * SECOND}
+    const {nats, client, info, lint} = await start(version, config, {ms: 0})
+    client.nc.subscribe('rejected', {
+      callback: (_, message) => void message.respond(Number(message.string()) < 3 ? '-NAK' : ''),
+    })
+    expect((await lint()).text).not.toContain('given up')
+    await client.storeNumbers('s.x', 10)
+    await expect.poll(info).toMatchObject({num_pending: 0, num_ack_pending: 0})
+
+    const text = 'S > C has given up on 3 messages'
+    expect((await lint()).text).toContain(text)
+    await nats.fails('consumer info S C', 0, text)
+  },
+)
 
 test('a watch that is shorter than the ack wait finds answers from a buffer that are late', async () => {
   const {nats, client, info} = await start('newest', {ack_wait: 5 * SECOND}, {ms: 500, batch: 200})

@@ -52,16 +52,12 @@ test('all advice works with a free plan', async () => {
   expect(commands.join('\n')).not.toContain('--replicas')
   expect(commands.join('\n')).toContain('stream edit FULL --max-bytes 662KiB')
   expect(findings.find(({check}) => check === 'replicas')?.ways?.[0]?.text).toContain('operator')
-  for (const command of commands.filter((one) => !one.includes('purge'))) await follow(command)
+  for (const command of commands) await follow(command)
 })
 
 test('an account with a tier for three replicas is advised to use it', async () => {
   const {run, lint} = await logIn('paid')
   await run('stream add ONE --subjects one --defaults')
-
-  const [limits] = await lint('--check limits')
-  expect(limits?.command).toContain('stream edit ONE --max-bytes 512KiB')
-  await follow(limits!.command!)
 
   const [replicas] = await lint('--check replicas')
   expect(replicas?.command).toContain('stream edit ONE --replicas 3')

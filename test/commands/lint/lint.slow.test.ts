@@ -153,7 +153,8 @@ test('finds each problem, and its commands fix it', async () => {
   // Rules about the current state are tested in test/commands/lint/scenarios/advice.slow.test.ts.
   const rules = Object.keys(RULES).filter(
     (name) =>
-      !['orphans', 'single-server', 'source-start'].includes(name) && !(name in STATE_RULES),
+      !['orphans', 'single-server', 'source-start', 'restart-loss'].includes(name) &&
+      !(name in STATE_RULES),
   )
   rules.push('no-dead-letters')
   expect([...new Set(MISTAKES.map((mistake) => mistake.split(':')[0]))].sort()).toEqual(
@@ -168,6 +169,19 @@ test('finds each problem, and its commands fix it', async () => {
     const {stdout, code} = await running.done
     expect({command, stdout, code}).toEqual({command, stdout, code: 0})
   }
+  // Only a person can decide on these.
+  await system.app.each([
+    'consumer rm WORK B -f',
+    'stream edit COPIES --source FILTERS -f',
+    ['stream', 'edit', '--max-age', '1d', '-f', '--', ODD],
+    'stream edit STORM --max-consumers 200 -f',
+    'stream edit WINDOW --dupe-window 2m -f',
+    'kv edit B --history 5 -f',
+    'consumer edit WORK ENDLESS --max-deliver 10 -f',
+    ...['CONSUMERS PUSH', 'JOBS PUSH', 'CONSUMERS UNUSED'].map(
+      (names) => `consumer rm ${names} -f`,
+    ),
+  ])
   // With the longer ack wait, the client responds in time.
   slow!.respond('+ACK')
   await expect.poll(async () => [...(await found()).keys()]).toEqual([])
@@ -187,7 +201,7 @@ test('finds a mirror of another domain next to a stream with the same subjects',
         severity: 'warning',
         object: 'COPY',
         evidence: 'copies orders.> from ORDERS of domain hub, but OWN stores it here, too',
-        command: 'nats stream edit OWN --subjects leaf.orders.new,own',
+        command: 'nats stream info COPY',
       },
     ],
   })

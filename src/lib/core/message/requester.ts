@@ -1,5 +1,6 @@
 import {createInbox, type NatsConnection, type Subscription} from '@nats-io/nats-core'
 import {CliError, ExitCode, isDenied} from '../base/errors.ts'
+import type {Setting} from '../connection/settings/settings.ts'
 import {goDuration, number, waitedTime} from '../output/human.ts'
 import {encodedHeaders, inboxPrefix} from '../wire/internals.ts'
 import {checkLiveness} from '../wire/liveness.ts'
@@ -14,6 +15,15 @@ import {createHeaderBlock, type Outgoing} from './outgoing.ts'
 export const SILENCE_FACTOR = 5
 export const MIN_SILENCE_MS = 300
 
+const MAX_PATIENCE_MS = 2000
+
+/**
+ * How long (ms) to wait in any case for an unknown number of replies, so that distant ones count.
+ * NATS_TIMEOUT does not lengthen it, because every child process inherits that.
+ */
+export const findMinWait = ({value, source}: Setting<number>): number =>
+  source.from === 'flag' ? Math.min(value, MAX_PATIENCE_MS) : 0
+
 export type RequestOptions = {
   /** Number of replies to wait for; 0 for all within the timeout, or until the empty one. */
   replies: number
@@ -25,6 +35,8 @@ export type RequestOptions = {
   gap?: number
   /** Extends `gap` to this many times the round trip of the last reply. */
   silenceFactor?: number
+  /** No `gap` ends the request before this many milliseconds have passed. */
+  minWait?: number
 }
 
 export type Reply = {
@@ -66,7 +78,7 @@ export class Requester {
    * @throws IncompleteAnswer; PermissionViolationError
    */
   async *request(request: Outgoing, options: RequestOptions): AsyncGenerator<Reply> {
-    const {replies: wanted, untilEmpty, timeout, gap, silenceFactor = 0} = options
+    const {replies: wanted, untilEmpty, timeout, gap, silenceFactor = 0, minWait = 0} = options
     const inbox = this.newInbox()
     const replies: Reply[] = []
 
@@ -135,7 +147,8 @@ export class Requester {
         }
 
         if (gap !== undefined && received > 0) {
-          cancelGap = new Wait(this.nc).after(Math.max(gap, silenceFactor * lastRtt), end)
+          const silence = Math.max(gap, silenceFactor * lastRtt, minWait - lastRtt)
+          cancelGap = new Wait(this.nc).after(silence, end)
         }
         await new Promise<void>((resolve) => {
           wake = resolve

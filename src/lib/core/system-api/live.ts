@@ -3,7 +3,8 @@ import {createLimiter} from '../base/concurrent.ts'
 import {CliError, ExitCode, isDenied} from '../base/errors.ts'
 import {toJson} from '../base/json.ts'
 import {CONCURRENCY} from '../base/limits.ts'
-import {MIN_SILENCE_MS, SILENCE_FACTOR} from '../message/requester.ts'
+import type {Setting} from '../connection/settings/settings.ts'
+import {findMinWait, MIN_SILENCE_MS, SILENCE_FACTOR} from '../message/requester.ts'
 import {waitedTime} from '../output/human.ts'
 import {inboxPrefix} from '../wire/internals.ts'
 import {checkLiveness} from '../wire/liveness.ts'
@@ -44,18 +45,28 @@ const PING_REPLY = 'ping'
 export class LiveServers implements Servers {
   private readonly nc: NatsConnection
   private readonly timeout: number
+  private readonly minWait: number
   private readonly accounts = new Map<string, string>()
   /** See `Details.of`. */
   private readonly lost = new Set<string>()
 
-  /** @param timeout for the first response, in milliseconds */
-  constructor(nc: NatsConnection, timeout: number) {
+  /**
+   * @param timeout for the first response, in milliseconds
+   * @param minWait see `findMinWait`
+   */
+  constructor(nc: NatsConnection, timeout: number, minWait = 0) {
     this.nc = nc
     this.timeout = timeout
+    this.minWait = minWait
+  }
+
+  static forCommand(nc: NatsConnection, timeout: Setting<number>): LiveServers {
+    return new LiveServers(nc, timeout.value, findMinWait(timeout))
   }
 
   async ask(question: Question, read: (answer: Answer) => void): Promise<RequestOutcome> {
-    const translated = await withAccountId(this, question, this.accounts)
+    const withId = await withAccountId(this, question, this.accounts)
+    const translated = {...withId, minWait: this.minWait}
     if (question.server) return this.askOne(question.server, translated, read)
 
     const details = Details.of(this.nc, translated, this.lost)
@@ -340,7 +351,7 @@ class Broadcast {
   private wait(): void {
     this.cancel()
     const {timeout, last, question} = this
-    const unknown = Math.max(MIN_SILENCE_MS, SILENCE_FACTOR * last)
+    const unknown = Math.max(MIN_SILENCE_MS, SILENCE_FACTOR * last, (question.minWait ?? 0) - last)
     const silence = question.maxSilence ?? (this.active > 0 ? timeout / 2 : unknown)
     const limit = last === 0 ? timeout : Math.min(timeout, silence)
     this.cancel = new Wait(this.nc).after(limit, () => this.end())

@@ -1,6 +1,7 @@
 import type {NatsConnection} from '@nats-io/nats-core'
 import {describeError, ExitCode} from '../base/errors.ts'
 import type {Connections} from '../connection/connections.ts'
+import type {Setting} from '../connection/settings/settings.ts'
 import type {Answer} from './answer.ts'
 import {LiveServers} from './live.ts'
 import {namesAccount, type Question, type RequestOutcome, type Servers} from './servers.ts'
@@ -12,11 +13,10 @@ const isForAnyUser = (question: Question): boolean =>
 /** Asks as the user of the context NAME, and as that of NAME-sys once the first is refused. */
 export class OwnFirstServers implements Servers {
   private readonly connections: Connections
-  private readonly timeout: number
+  private readonly timeout: Setting<number>
   private readonly live = new Map<NatsConnection, LiveServers>()
 
-  /** @param timeout for the first response, in milliseconds */
-  constructor(connections: Connections, timeout: number) {
+  constructor(connections: Connections, timeout: Setting<number>) {
     this.connections = connections
     this.timeout = timeout
   }
@@ -41,7 +41,7 @@ export class OwnFirstServers implements Servers {
   }
 
   private over(connection: NatsConnection): LiveServers {
-    const servers = this.live.get(connection) ?? new LiveServers(connection, this.timeout)
+    const servers = this.live.get(connection) ?? LiveServers.forCommand(connection, this.timeout)
     this.live.set(connection, servers)
     return servers
   }

@@ -67,6 +67,8 @@ export type Question = {
   expect?: number
   /** Stop after this many milliseconds without a new response. */
   maxSilence?: number
+  /** The shortest wait (ms) for an unknown number of servers. */
+  minWait?: number
   /** Return only the page that the options select instead of the whole list. */
   onePage?: boolean
 }

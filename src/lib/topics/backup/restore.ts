@@ -21,7 +21,7 @@ import {explainIfLate} from '../../core/wire/wait.ts'
 import {renderStreamInfo} from '../stream/info.ts'
 import {ArchiveSource} from './archive/source.ts'
 import type {BackupDescription} from './folder.ts'
-import {describeSaving, isReplacedByPeers} from './plan/existing.ts'
+import {describeRemoval, isReplacedByPeers} from './plan/existing.ts'
 import type {RestorePlan} from './plan/plan.ts'
 import {readHeaderChanges} from './plan/sources.ts'
 import {REPLICAS_HINT} from './plan/target.ts'
@@ -126,7 +126,7 @@ async function transfer(
     const delayed = ({message}: Error) =>
       warn(`Cannot delete the partially restored stream "${name}" yet: ${message}`)
 
-    const removal = `${describeSaving(backup)}, and delete it before you retry: ${shellLine`nats stream rm ${name}`}`
+    const removal = describeRemoval(backup, true)
     if (error instanceof ReplacedError) {
       throw new CliError(error.message, {exitCode: ExitCode.Partial, hint: removal})
     }

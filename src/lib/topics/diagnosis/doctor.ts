@@ -16,6 +16,7 @@ import {CHECK_REMOTES, listUncheckedRemotes, missingRemotes} from './leaf-nodes.
 import {ACCOUNT_RULES, RULES, type StreamRule} from './lint/rules.ts'
 import {offlineStreams} from './offline.ts'
 import {listUndecided} from './progress.ts'
+import {readSettled} from './replicas.ts'
 import * as rules from './rules.ts'
 import {formatMetaTitle, formatStreamTitle, readSystem, type System} from './system.ts'
 
@@ -203,8 +204,8 @@ const ACTIONS: {[check in CheckName]?: string} = {
   health: 'read the log of the server',
   members: 'check the disk, CPU and network of the server',
   replicas: 'check the disk, CPU and network of the server',
-  storage: 'lower the limits of streams, or raise max_file_store or max_memory_store',
-  accounts: 'lower the limits of its streams, or raise those of the account',
+  storage: 'raise max_file_store or max_memory_store; lower limits of streams delete messages',
+  accounts: 'raise the limits of the account; lower limits of its streams delete messages',
   connections: 'raise max_connections, or find the clients that do not close theirs',
   certificates: 'renew them, then run `nats server config reload`',
   api: 'find the clients that create or list streams and consumers in a loop',
@@ -219,6 +220,16 @@ const ACTIONS: {[check in CheckName]?: string} = {
  *   answers in time (6)
  */
 export const readWholeSystem = (servers: Servers): Promise<System> =>
+  readSettled(() => readSystemOnce(servers), hasUnseenReplica)
+
+/** Whether a leader has never seen a member whose server answers: see `isUnsettled`. */
+function hasUnseenReplica({servers, meta, streams}: System): boolean {
+  const answered = new Set(servers.map(({name}) => name))
+  const peers = [...meta.values(), ...streams].flatMap(({leader, peers}) => (leader ? peers : []))
+  return peers.some(({name, silence}) => silence === Infinity && answered.has(name))
+}
+
+const readSystemOnce = (servers: Servers): Promise<System> =>
   readSystem(async (question, read) => {
     const isRequired = question.kind === 'VARZ'
     try {

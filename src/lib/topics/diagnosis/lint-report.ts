@@ -4,7 +4,11 @@ import {ApiError, type JetStreamApi} from '../../core/jetstream/api/api.ts'
 import {ErrorCode} from '../../core/jetstream/api/error-codes.ts'
 import {accountInfo, jetstreamVersion} from '../../core/jetstream/api/requirements.ts'
 import {listDeadLetterStreams} from '../../core/jetstream/health/dead-letter-streams.ts'
-import {limitReports, unrecorded} from '../../core/jetstream/health/dead-letters.ts'
+import {
+  type LimitedConsumer,
+  listLimited,
+  unrecorded,
+} from '../../core/jetstream/health/unrecorded.ts'
 import {inTime} from '../../core/jetstream/hints/failure.ts'
 import {counted} from '../../core/output/human.ts'
 import {
@@ -64,7 +68,7 @@ type Options = {
   flags: string[]
 }
 
-const FREE_ACCOUNT = 'remove streams or lower their limits, or ask the operator for higher limits'
+const FREE_ACCOUNT = 'ask the operator for higher limits; lower limits of streams delete messages'
 
 const isUnsupported = ({evidence}: Violation) => evidence.startsWith('is offline: unsupported')
 
@@ -101,14 +105,14 @@ async function lintStreams(
   const {stream, checks} = options
   const rules = checks.filter((check): check is StreamRule => check in RULES)
   const found: {problem: LintFinding; setup: LintSetup}[] = []
-  const reports: string[] = []
+  const limited: LimitedConsumer[] = []
 
   const {silent, unlisted, unchecked, ...seen} = await inspectStreams(
     api,
     stream,
     checks,
     (setup, {cluster}) => {
-      reports.push(...limitReports(setup.stream.config.name, setup.consumers))
+      limited.push(...listLimited(setup.stream.config.name, setup.consumers))
       const problems = mergeReplicaProblems(findProblems(setup, rules, options), cluster)
       for (const problem of problems) found.push({problem, setup})
     },
@@ -147,8 +151,8 @@ async function lintStreams(
     }
   }
 
-  if (checks.includes('no-dead-letters') && reports.length > 0) {
-    const evidence = await findUnrecorded(api, reports, unchecked)
+  if (checks.includes('no-dead-letters') && limited.length > 0) {
+    const evidence = await findUnrecorded(api, limited, unchecked)
     const problem = {object: 'the account', fix: [['dead-letters', 'setup']]}
     if (evidence) findings.push(toFinding('no-dead-letters', {...problem, evidence}, options))
   }
@@ -176,12 +180,12 @@ async function readVersion(api: JetStreamApi): Promise<string> {
  * Describes the reports that no stream stores. A user who checks one stream may not list the
  * others.
  */
-async function findUnrecorded(api: JetStreamApi, reports: string[], unchecked: string[]) {
+async function findUnrecorded(api: JetStreamApi, limited: LimitedConsumer[], unchecked: string[]) {
   try {
     const {stores, unreachable} = await listDeadLetterStreams(api.asOptional)
     const configs = stores.map(({config}) => config)
     // A stream that cannot be reached is reported anyway, and may keep the dead letters.
-    return unreachable.length > 0 ? undefined : unrecorded(reports, configs)
+    return unreachable.length > 0 ? undefined : unrecorded(limited, configs)
   } catch (error) {
     if (!(error instanceof CliError)) throw error
     unchecked.push(`cannot check whether a stream keeps dead letters: ${error.message}`)

@@ -1,5 +1,5 @@
 import {followsGoClient} from '../../core/base/compat.ts'
-import {type Integer, readInteger} from '../../core/base/integers.ts'
+import {greatest, type Integer, plus, readInteger} from '../../core/base/integers.ts'
 import {isObject} from '../../core/base/json.ts'
 import {quote} from '../../core/base/text.ts'
 import {parseCount, parseDuration} from '../../core/base/units.ts'
@@ -111,16 +111,25 @@ export type StreamThresholds = Thresholds<typeof STREAM_THRESHOLDS>
 /**
  * Compares a stream with the given thresholds and those in its metadata, such as
  * `io.nats.monitor.msgs-warn`.
+ *
+ * @param mirrorLag what a comparison with the origin has shown
  */
-export function monitorStream(info: StreamInfo, given: StreamThresholds = {}): CheckVerdict {
+export function monitorStream(
+  info: StreamInfo,
+  given: StreamThresholds = {},
+  mirrorLag?: Integer,
+): CheckVerdict {
   const {thresholds, problems} = readThresholds(STREAM_THRESHOLDS, info.config, given)
   return merged([
     {statuses: problems, measures: []},
     checkContent(info, thresholds),
     checkPeers('stream', info, thresholds),
-    checkSources(info, thresholds),
+    checkSources(info, thresholds, mirrorLag),
   ])
 }
+
+export const findLagLimit = ({config}: StreamInfo, given: StreamThresholds) =>
+  readThresholds(STREAM_THRESHOLDS, config, given).thresholds['lag-critical']
 
 function checkContent({state}: StreamInfo, thresholds: StreamThresholds): CheckVerdict {
   const {messages} = state
@@ -163,7 +172,12 @@ function checkOrder({warn, critical}: CheckLimits): CheckStatus[] {
   return [{level: followsGoClient() ? 'ok' : 'unknown', text}]
 }
 
-function checkSources({mirror, sources}: StreamInfo, thresholds: StreamThresholds): CheckVerdict {
+function checkSources(
+  {mirror: reported, sources}: StreamInfo,
+  thresholds: StreamThresholds,
+  mirrorLag: Integer | undefined,
+): CheckVerdict {
+  const mirror = reported && {...reported, lag: greatest(reported.lag ?? 0, mirrorLag ?? 0)}
   const {
     'lag-critical': lag,
     'seen-critical': silence,
@@ -185,6 +199,11 @@ function checkSources({mirror, sources}: StreamInfo, thresholds: StreamThreshold
         false,
         `${counted(unheard.length, 'source')} never connected: ${formatNames(unheard)}`,
       ),
+    )
+  }
+  if (lag && lagged + unheard.length === 0 && mirrorLag === undefined && !followsGoClient()) {
+    statuses.push(
+      criticalUnless(true, "the lag is the server's figure, without messages in transit"),
     )
   }
   const isWatched = Boolean(lag || silence)
@@ -274,7 +293,6 @@ export function monitorConsumer(info: ConsumerInfo, given: ConsumerThresholds = 
     critical: thresholds[flag],
   }))
 
-  const now = serverClock(info)
   const peers = checkPeers('consumer', info, thresholds)
   return {
     statuses: [
@@ -282,18 +300,8 @@ export function monitorConsumer(info: ConsumerInfo, given: ConsumerThresholds = 
       ...counts.flatMap(({title, value, critical}) =>
         compareWithLimits(value, {critical}, `${title}: ${number(value)}`),
       ),
-      ...checkAge(
-        'delivery',
-        info.delivered?.last_active,
-        now,
-        thresholds['last-delivery-critical'],
-      ),
-      ...checkAge(
-        'acknowledgement',
-        info.ack_floor?.last_active,
-        now,
-        thresholds['last-ack-critical'],
-      ),
+      ...checkAge('delivery', info.delivered, info, thresholds['last-delivery-critical']),
+      ...checkAge('acknowledgement', info.ack_floor, info, thresholds['last-ack-critical']),
       ...(thresholds.pinned ? checkPinned(info) : []),
       ...peers.statuses,
     ],
@@ -331,14 +339,21 @@ const COUNTS = [
 
 function checkAge(
   what: string,
-  last: string | undefined,
-  now: number,
+  {last_active: last, consumer_seq: count}: ConsumerInfo['delivered'] = {},
+  info: ConsumerInfo,
   critical: number | undefined,
 ): CheckStatus[] {
   if (!critical) return []
-  if (!isTime(last)) return [criticalUnless(false, `No ${what} yet`)]
-  const age = Math.max(0, now - Date.parse(last))
-  return compareWithLimits(age, {critical}, `Last ${what} ${duration(age)} ago`)
+  if (isTime(last)) {
+    const age = Math.max(0, serverClock(info) - Date.parse(last))
+    return compareWithLimits(age, {critical}, `Last ${what} ${duration(age)} ago`)
+  }
+  if (!count) return [criticalUnless(false, `No ${what} yet`)]
+
+  const text = `The time of the last ${what} is unknown, as after a restart of the server`
+  const waiting = plus(info.num_pending ?? 0, info.num_ack_pending ?? 0)
+  if (waiting === 0) return [{level: 'unknown', text}]
+  return [criticalUnless(false, `${text}; unprocessed: ${counted(waiting, 'message')}`)]
 }
 
 function checkPinned({config, priority_groups}: ConsumerInfo): CheckStatus[] {

@@ -1,6 +1,7 @@
 import type {Integer} from '../../core/base/integers.ts'
 import {poll} from '../../core/base/retry.ts'
 import type {ClusterInfo} from '../../core/jetstream/api/cluster.ts'
+import {type Listing, unreachable} from '../../core/jetstream/api/pages.ts'
 import {
   describeDown,
   describeMove,
@@ -47,14 +48,21 @@ export function listDownReplicas(cluster: Replicated['cluster'], silence?: numbe
   })
 }
 
-/** Reads a second time if there is no leader, so that a step-down raises no alert. */
-export const readAfterElection = <T extends Replicated>(read: () => Promise<T>): Promise<T> =>
-  poll(read, {
-    timeout: 0,
-    minAttempts: 2,
-    interval: 300,
-    until: ({cluster}) => !leaderWarning(cluster),
-  })
+/**
+ * Whether a group may be healthy a moment later. A step-down leaves it without a leader, and
+ * `active` is 0 for a replica that was never seen, but also for one that has just answered.
+ */
+export const isUnsettled = ({cluster}: Replicated): boolean =>
+  Boolean(leaderWarning(cluster)) ||
+  listPeers(cluster).some(({active, offline, pending}) => active === 0 && !offline && !pending)
+
+/** Servers take seconds for a list with unreachable streams, which raises an alert anyway. */
+export const hasUnsettled = (listing: Listing<Replicated>): boolean =>
+  unreachable(listing).length === 0 && listing.items.some(isUnsettled)
+
+/** Reads a second time if the first answer would raise an alert that may be false. */
+export const readSettled = <T>(read: () => Promise<T>, isDoubtful: (value: T) => boolean) =>
+  poll(read, {timeout: 0, minAttempts: 2, interval: 300, until: (value) => !isDoubtful(value)})
 
 /** Checks that a stream or consumer can work at all. A leader notices a lost quorum only later. */
 export function checkLeader({cluster}: Replicated, silence?: number): CheckVerdict {

@@ -6,7 +6,7 @@ import {
   listPeers,
   MAX_LAG,
 } from '../../core/jetstream/cluster/cluster-info.ts'
-import {limitReports, unrecorded} from '../../core/jetstream/health/dead-letters.ts'
+import {listLimited, unrecorded} from '../../core/jetstream/health/unrecorded.ts'
 import {bytes, counted, duration, serverClock} from '../../core/output/human.ts'
 import type {Violation} from '../../core/output/layout/findings.ts'
 import {type Advice, advise, hasAdviser} from './lint/advice/advise.ts'
@@ -398,9 +398,9 @@ export function withoutDeadLetters({streams}: System): Violation[] {
   const accounts = [...new Set(streams.map(({account}) => account))]
   return accounts.flatMap((object) => {
     const own = streams.filter(({account}) => account === object)
-    const reports = own.flatMap(({name, consumers}) => limitReports(name, [...consumers.values()]))
+    const limited = own.flatMap(({name, consumers}) => listLimited(name, [...consumers.values()]))
     const evidence = unrecorded(
-      reports,
+      limited,
       own.flatMap(({info}) => info?.config ?? []),
     )
     return evidence ? [{object: `account ${object}`, evidence}] : []

@@ -64,9 +64,12 @@ export async function scanKeys(
 
     if (hasValue[number]) {
       const key = bucket.keyOf(frame.subject)!
-      if (withdraw) withdraw(key)
-      else if (namesOnly && isValue(frame)) return void outdated.delete(key)
-      else return void outdated.add(key)
+      if (!withdraw) {
+        if (namesOnly && isValue(frame)) outdated.delete(key)
+        else outdated.add(key)
+        return
+      }
+      withdraw(key)
     }
 
     hasValue[number] = wanted?.(bucket.keyOf(frame.subject)!) !== false && isValue(frame)

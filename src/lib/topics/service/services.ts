@@ -46,11 +46,16 @@ export type Whose = {name?: string; id?: string}
 export class Services {
   private readonly nc: NatsConnection
   private readonly timeout: number
+  private readonly minWait: number
 
-  /** @param timeout for the first response, in milliseconds */
-  constructor(nc: NatsConnection, timeout: number) {
+  /**
+   * @param timeout for the first response, in milliseconds
+   * @param minWait see `findMinWait`
+   */
+  constructor(nc: NatsConnection, timeout: number, minWait = 0) {
     this.nc = nc
     this.timeout = timeout
+    this.minWait = minWait
   }
 
   /**
@@ -73,6 +78,7 @@ export class Services {
       timeout,
       gap: MIN_SILENCE_MS,
       silenceFactor: SILENCE_FACTOR,
+      minWait: this.minWait,
     }
 
     const started = performance.now()

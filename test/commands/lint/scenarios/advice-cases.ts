@@ -103,8 +103,11 @@ const poison: Case = {
   ways: [
     {says: /reject these messages .* fix the clients/, act: work},
     {
-      says: /^nats consumer edit S C --max-deliver 10$/,
-      act: ({client}) => failMessage(client, 'S', 'C', 8),
+      says: /^--max-deliver gives up .* during an outage on all/,
+      async act({app, client}) {
+        await app('consumer edit S C --max-deliver 10 --force')
+        await failMessage(client, 'S', 'C', 8)
+      },
     },
   ],
 }
@@ -137,8 +140,10 @@ const behind: Case = {
     {says: /^start more clients/, act: work},
     {says: /^nats stream edit S --max-msgs 10000$/, act: work},
     {
-      says: /^nats consumer reset S C --sequence \d+$/,
+      says: /never processes the backlog/,
       async act(lab) {
+        const {state} = await lab.client.api('STREAM.INFO.S')
+        await lab.app(`consumer reset S C --sequence ${state.last_seq + 1} --force`)
         // The backlog has numbers, and the publisher sends this.
         expect((await pull(lab)).string()).toBe('x')
         work(lab)
@@ -199,7 +204,7 @@ const FULL: Case[] = [
     'a stream refuses messages',
     (lab) => create(lab, 10, {max_msgs: 10, discard: 'new'}),
     {says: /^nats stream edit S --max-msgs 20$/},
-    {says: /^nats stream purge S --keep 5$/},
+    {says: /^a purge makes room/, act: ({app}) => app('stream purge S --keep 5 --force')},
   ),
   full(
     'a work queue drops messages',
@@ -263,29 +268,10 @@ const STUCK: Case[] = [
         says: /^nats consumer add S S_A --pull --filter s\.a --defaults$/,
         verify: delivers('S_A', 3),
       },
-      {says: /^nats stream purge S --subject s\.a$/},
+      {says: /deletes them unprocessed/, act: ({app}) => app('stream purge S --force')},
     ],
   },
 ]
-
-/** A push consumer that has two unacknowledged messages, after three that it does not want. */
-const push = (policy: object): Case => ({
-  rule: 'push',
-  name: `no message is acknowledged yet, with ${JSON.stringify(policy)}`,
-  async begin({client}) {
-    await client.createStream('S')
-    await client.storeNumbers('s.a', 3)
-    client.nc.subscribe('pushed', {queue: 'G', callback: () => {}})
-    const config = {durable_name: 'C', ack_policy: 'explicit', ack_wait: HOUR, ...policy}
-    await client.api('CONSUMER.DURABLE.CREATE.S.C', {
-      stream_name: 'S',
-      config: {...config, deliver_subject: 'pushed', deliver_group: 'G'},
-    })
-    await client.storeNumbers('s.a', 2, 3)
-    await until(async () => (await client.api('CONSUMER.INFO.S.C')).num_ack_pending === 2)
-  },
-  ways: [{says: /^nats consumer copy S C C_PULL --pull/, verify: delivers('C_PULL', 2, 3)}],
-})
 
 export const CASES: Case[] = [
   blocked,
@@ -331,7 +317,7 @@ export const CASES: Case[] = [
     begin: (lab) => exhaust(lab, {}),
     ways: [
       {says: /^nats dead-letters replay --all --store DEAD_LETTERS$/, verify: delivers('C', 1)},
-      {says: /^nats dead-letters drop --all --store DEAD_LETTERS$/},
+      {says: /never processed/, act: ({app}) => app('dead-letters drop --all --force')},
     ],
   },
   {
@@ -348,7 +334,7 @@ export const CASES: Case[] = [
       await app('kv add B --history 64')
       for (let key = 0; key < 17; key++) await client.storeNumbers(`$KV.B.${key}`, 64)
     },
-    ways: [{says: /^nats kv edit B --history 5$/}],
+    ways: [{says: /^a lower --history deletes/, act: ({app}) => app('kv edit B --history 5 -f')}],
   },
   {
     rule: 'ephemerals',
@@ -360,11 +346,6 @@ export const CASES: Case[] = [
         await client.api(`CONSUMER.CREATE.S.E${i}`, {stream_name: 'S', config})
       }
     },
-    ways: [
-      {says: /^nats stream edit S --max-consumers 200$/, on: 'new'},
-      {says: /reuse or delete/, on: 'old', act: ({client}) => client.api('CONSUMER.DELETE.S.E0')},
-    ],
+    ways: [{says: /reuse their consumers/, act: ({client}) => client.api('CONSUMER.DELETE.S.E0')}],
   },
-  push({deliver_policy: 'new'}),
-  push({deliver_policy: 'by_start_sequence', opt_start_seq: 4}),
 ]

@@ -220,3 +220,31 @@ test('rejects invalid files, ports and requests', async () => {
   await nats.fails('server check exporter', 3, 'required flag --config not provided')
   await nats.fails('server check exporter --config nosuch', 3, '"nosuch": there is no such file')
 })
+
+test('answers a scrape in time, although half of 200 checks get no response', async () => {
+  // Stands in for a cluster in which only ORDERS has a server.
+  const hub = await startServer()
+  const client = await connectTo(hub.url)
+  const info = JSON.stringify(await (await connectTo(server.url)).api('STREAM.INFO.ORDERS'))
+  client.nc.subscribe('$JS.API.>', {
+    callback: (_, request) => void (request.subject.endsWith('.ORDERS') && request.respond(info)),
+  })
+  await client.nc.flush()
+
+  const lost = Array.from({length: 100}, (_, i) => ({
+    name: `lost${i}`,
+    kind: 'stream',
+    properties: {stream: `LOST${i}`},
+  }))
+  const healthy = lost.map((_, i) => ({...ORDERS, name: `healthy${i}`}))
+  const file = join(temporaryFolder(), 'checks.yaml')
+  writeFileSync(file, JSON.stringify({checks: [...lost, ...healthy]}))
+  const line = `server check exporter --config ${file} --host 127.0.0.1 --port 0 --timeout 1h`
+  const running = hub.nats.start(line, {alone: true})
+  await running.waitFor('stdout', /\n/)
+
+  const headers = {'X-Prometheus-Scrape-Timeout-Seconds': '10'}
+  const metrics = await (await fetch(running.stdout().trim(), {headers})).text()
+  expect(metrics.match(/status_code.*"healthy\d+".* 0$/gm)).toHaveLength(100)
+  expect(metrics.match(/status_code.*"lost\d+".* 2$/gm)).toHaveLength(100)
+})

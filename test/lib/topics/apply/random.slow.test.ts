@@ -182,7 +182,9 @@ test('exported files are read back without differences', async () => {
     if (kind === 'flag') return random(2) === 0
     if (kind === 'duration') return random(1e6) * 10 ** random(10)
     if (kind === 'time') {
-      return new Date(random(2 ** 31) * 1000).toISOString().replace('.000Z', '.000000001Z')
+      // In the future, because a pause that is over is not exported.
+      const time = new Date((2 ** 32 + random(2 ** 31)) * 1000)
+      return time.toISOString().replace('.000Z', '.000000001Z')
     }
     if (kind === 'texts') return some(() => (/subjects/.test(name) ? `*.${token()}` : text()))
     if (kind === 'durations') return some(() => random(1e6) * 1000)

@@ -138,7 +138,6 @@ function toSetup({
     twins,
     starts,
     orphans,
-    domain: 'leaf',
     origin:
       origin &&
       ({...STREAM_INFO, ...origin, state: {...STREAM_INFO.state, ...origin.state}} as StreamInfo),
@@ -261,7 +260,6 @@ const FOUND: [StreamRule, Change, evidence: string, ...fix: string[]][] = [
       ],
     },
     'A and B both receive s.a.new',
-    'consumer edit S B --filter s.b',
   ],
   [
     'work-queue',
@@ -270,8 +268,6 @@ const FOUND: [StreamRule, Change, evidence: string, ...fix: string[]][] = [
       consumers: [{name: 'A', config: {filter_subject: 's.a'}}, {name: 'B'}],
     },
     'A and B both receive s.a',
-    'consumer info S A',
-    'consumer rm S A',
   ],
   [
     'work-queue',
@@ -282,7 +278,6 @@ const FOUND: [StreamRule, Change, evidence: string, ...fix: string[]][] = [
         {name: 'B', config: {filter_subject: 's.eu.*'}},
       ],
     },
-    // Neither receives all messages of the other, so there is no fix.
     'A and B both receive s.eu.*',
   ],
   [
@@ -297,13 +292,11 @@ const FOUND: [StreamRule, Change, evidence: string, ...fix: string[]][] = [
       },
     },
     'has two sources that copy a.*.c from X',
-    'stream edit S --source {"name":"X","filter_subject":"a.*.*"} --source Y',
   ],
   [
     'copies',
     {config: {sources: [{name: 'X'}, {name: 'X', filter_subject: 'a.>'}]}},
     'has two sources that copy a.> from X',
-    'stream edit S --source X',
   ],
   [
     'copies',
@@ -314,12 +307,11 @@ const FOUND: [StreamRule, Change, evidence: string, ...fix: string[]][] = [
           subject: 's.>',
           origin: 'S',
           domain: 'hub',
-          store: {name: 'OWN', subjects: ['own', 's.new']},
+          store: 'OWN',
         },
       ],
     },
     'copies s.> from S of domain hub, but OWN stores it here, too',
-    'stream edit OWN --subjects own,leaf.s.new',
   ],
   [
     'filters',
@@ -333,12 +325,11 @@ const FOUND: [StreamRule, Change, evidence: string, ...fix: string[]][] = [
     'max_age is only 604.8ms, because 604800000 is read as nanoseconds; did you mean "7d"?',
     'stream edit S --max-age 7d',
   ],
-  ['limits', {config: {max_age: 0}}, 'has 100 messages, 4.9 KiB', 'stream edit S --max-bytes 1GiB'],
+  ['limits', {config: {max_age: 0}}, 'has 100 messages, 4.9 KiB'],
   [
     'limits',
     {config: {max_age: 0, retention: 'workqueue'}, state: {bytes: 3 * 2 ** 30}},
     'has 100 messages, 3.0 GiB',
-    'stream edit S --max-bytes 8GiB --discard new',
   ],
   ['replicas', {config: {num_replicas: 1}}, 'is only on N1', 'stream edit S --replicas 3'],
   [
@@ -355,7 +346,6 @@ const FOUND: [StreamRule, Change, evidence: string, ...fix: string[]][] = [
       consumers: [{config: {max_deliver: -1, backoff: Array(12).fill(1e9)}}],
     },
     'has no delivery limit',
-    'consumer edit S C --max-deliver 13',
   ],
   [
     'ack-wait',
@@ -393,8 +383,6 @@ const FOUND: [StreamRule, Change, evidence: string, ...fix: string[]][] = [
     'push',
     {consumers: [{config: {deliver_subject: 'work', deliver_group: 'workers'}}]},
     'pushes to work for the group workers',
-    'consumer copy S C C_PULL --pull --deliver 946',
-    'consumer rm S C',
   ],
   [
     'unused',
@@ -408,20 +396,16 @@ const FOUND: [StreamRule, Change, evidence: string, ...fix: string[]][] = [
       ],
     },
     'had no activity for 45d0h0m0s and has 50 pending messages',
-    'consumer info S C',
-    'consumer rm S C',
   ],
   [
     'ephemerals',
     {consumers: Array(120).fill({num_waiting: 0, config: {durable_name: undefined}})},
     'has 120 without a client',
-    'stream edit S --max-consumers 240',
   ],
   [
     'duplicate-window',
     {config: {duplicate_window: 7200e9, max_msgs: 100}},
     'remembers IDs for 2h0m0s, and keeps messages for 1h0m0s',
-    'stream edit S --dupe-window 1h',
   ],
   [
     'tokens',
@@ -433,7 +417,6 @@ const FOUND: [StreamRule, Change, evidence: string, ...fix: string[]][] = [
     'history',
     {config: {name: 'KV_B', max_msgs_per_subject: 64}, state: {messages: 6400, num_subjects: 100}},
     'keeps 64 revisions of a key: 6,300 of its 6,400 values are old',
-    'stream edit KV_B --max-msgs-per-subject 5',
   ],
   [
     'orphans',
@@ -447,8 +430,6 @@ const FOUND: [StreamRule, Change, evidence: string, ...fix: string[]][] = [
       })),
     },
     'has 3 orphaned chunks (2.0 KiB)',
-    'object info FILES',
-    'object del FILES --orphans',
   ],
 ]
 
@@ -465,6 +446,8 @@ test.each(FOUND)('%s has advice for case %#, with commands of each server', (rul
   const isSolved = !/^nats \w+ (info|cat|subjects|ls)\b[^&]*$|--dry-run/.test(command)
   expect(isSolved || ways.length > 0 || RULES[rule].action !== undefined).toBe(true)
   expect(leadsWithDeletion(command)).toBe(false)
+  const commands = [command, ...ways.map((way) => way.command)].join('\n')
+  expect(commands).not.toMatch(/ (purge|drop|del) |--(max-deliver|history|dupe-window|discard)/)
 
   // Only newer servers can pause a consumer.
   if (rule === 'paused') return
@@ -483,6 +466,16 @@ test('the advice for a bucket has its commands, and never says to publish again'
   )
 })
 
+test('a consumer without a client names the limits that can refuse requests', () => {
+  const idle = {num_waiting: 0, num_ack_pending: 0, delivered: {}, ack_floor: {}}
+  const describe = (config: object) =>
+    problems('no-client', {consumers: [{...idle, config}]})[0]?.evidence
+  expect(describe({})).toMatch(/no active client$/)
+  expect(describe({max_batch: 10, max_expires: 5e9})).toMatch(
+    /no active client, or its requests exceed --max-pull-batch 10 or --max-pull-expire 5s$/,
+  )
+})
+
 test('a higher max ack pending stays within the limit of the stream', () => {
   const commands = (limit: number) =>
     adviceOf(
@@ -495,14 +488,6 @@ test('a higher max ack pending stays within the limit of the stream', () => {
     ).ways?.flatMap(({command}) => command ?? [])
   expect(commands(1500)).toEqual(['nats consumer edit S C --max-pending 1500'])
   expect(commands(1000)).toEqual([])
-})
-
-test('a push consumer is not replaced while its position is unknown', () => {
-  const config = {deliver_subject: 'work', deliver_group: 'workers', deliver_policy: 'last'}
-  expect(adviceOf('push', {consumers: [{config, ack_floor: {}}]})).toEqual({
-    command: 'nats consumer info S C',
-    ways: [{text: expect.stringContaining('position is unknown')}],
-  })
 })
 
 /** Similar setups without a problem. */

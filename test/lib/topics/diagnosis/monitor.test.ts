@@ -140,7 +140,14 @@ describe('monitorStream', () => {
     [{'max-sources': 1}, {sources}, ['critical: 2 sources, expected at most 1']],
     [{'lag-critical': 1}, {}, ['critical: the stream has neither a mirror nor sources']],
     [{'lag-critical': 5}, {sources: [sources[0]]}, ['critical: 1 source behind: EU by 5']],
-    [{'lag-critical': 6}, {sources: [sources[0]]}, ['ok: sources are current']],
+    [
+      {'lag-critical': 6},
+      {sources: [sources[0]]},
+      [
+        'ok: sources are current',
+        "ok: the lag is the server's figure, without messages in transit",
+      ],
+    ],
     [{'lag-critical': 6}, {sources}, ['critical: 1 source never connected: US']],
     [{'seen-critical': 5000}, {sources}, ['critical: 1 source not seen: US ever']],
     [

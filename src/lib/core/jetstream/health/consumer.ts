@@ -1,5 +1,6 @@
 import {describeError} from '../../base/errors.ts'
 import {largest, minus} from '../../base/integers.ts'
+import {formatNanoseconds} from '../../base/units.ts'
 import {counted, isTime, localTime, number, serverClock} from '../../output/human.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import {
@@ -107,6 +108,15 @@ export function countRedeliveries(info: Deliveries): number {
   return Math.max(0, Math.min(count, unacknowledged, deliveries - unacknowledged))
 }
 
+/** Servers keep counting a message as redelivered after its last delivery. */
+export const countExhausted = (info: Deliveries): number =>
+  (info.config.max_deliver ?? 0) > 0
+    ? Number(info.num_redelivered ?? 0) - countRedeliveries(info)
+    : 0
+
+export const describeGivingUp = (count: number): string =>
+  `has given up on ${counted(count, 'message')} after the last delivery`
+
 function redelivered(info: ConsumerInfo): HealthProblem[] {
   const count = countRedeliveries(info)
   if (count === 0) return []
@@ -126,7 +136,18 @@ function withoutClient(info: ConsumerInfo, silence: number): HealthProblem[] {
     return []
   }
 
-  return [warning('no-client', `has ${counted(pending, 'message')} waiting, no active client`)]
+  const evidence = `has ${counted(pending, 'message')} waiting, no active client`
+  return [warning('no-client', evidence + describePullLimits(config))]
+}
+
+/** The server refuses a request above these at once, so that it never counts as waiting. */
+function describePullLimits({max_batch, max_bytes, max_expires}: ConsumerInfo['config']): string {
+  const limits = [
+    Number(max_batch) > 0 && `--max-pull-batch ${max_batch}`,
+    Number(max_bytes) > 0 && `--max-pull-bytes ${max_bytes}`,
+    Number(max_expires) > 0 && `--max-pull-expire ${formatNanoseconds(max_expires!)}`,
+  ].filter(Boolean)
+  return limits.length > 0 ? `, or its requests exceed ${limits.join(' or ')}` : ''
 }
 
 /** Milliseconds since the last of these times; Infinity without one. */

@@ -1,6 +1,5 @@
 import {covers, overlap} from '../../message/subject.ts'
 import {counted} from '../../output/human.ts'
-import type {ConsumerConfig} from '../api/consumers.ts'
 import type {StreamConfig, StreamInfo} from '../api/streams.ts'
 
 /** The start of the subjects of all advisories about consumers. */
@@ -52,29 +51,3 @@ export const hasOnlyDeadLetters = ({subjects}: Pick<StreamConfig, 'subjects'>): 
   Array.isArray(subjects) &&
   subjects.length > 0 &&
   subjects.every((subject) => DEAD_LETTER_SUBJECTS.some((all) => covers(all, subject)))
-
-type Limited = {name: string; config: Pick<ConsumerConfig, 'max_deliver' | 'ack_policy'>}
-
-/**
- * The subjects on which servers report that a consumer of the stream reached its delivery limit.
- */
-export const limitReports = (stream: string, consumers: Limited[]): string[] =>
-  consumers
-    .filter(({config: {max_deliver = -1, ack_policy}}) => max_deliver > 0 && ack_policy !== 'none')
-    .map(({name}) => `${LIMIT_REACHED}.${stream}.${name}`)
-
-/** Describes consumers that give up on messages although no stream stores their reports. */
-export function unrecorded(
-  reports: string[],
-  streams: Pick<StreamConfig, 'subjects' | 'retention'>[],
-): string | undefined {
-  // There can be thousands of consumers and streams, but few streams store reports.
-  const stored = streams
-    .filter(({retention}) => retention !== 'interest')
-    .flatMap(({subjects = []}) => subjects)
-    .filter((subject) => overlap(subject, `${CONSUMER_ADVISORIES}.>`))
-  const lost = reports.filter((report) => !stored.some((subject) => covers(subject, report)))
-  return lost.length > 0
-    ? `${counted(lost.length, 'consumer')} with a delivery limit, and no stream for dead letters`
-    : undefined
-}

@@ -14,7 +14,7 @@ type State = Deliveries & Pick<ConsumerInfo, 'num_waiting' | 'ts'>
 const ACK_WAIT_MS = 30_000
 
 export const LIMIT_BUFFERS: Remedy = {
-  text: 'if clients buffer more than they finish within the ack wait, lower --max-pending; `nats consumer watch` measures the value',
+  text: 'if clients buffer more than they finish within the ack wait, a lower --max-pending helps, but limits the throughput; `nats consumer watch` measures the value',
 }
 
 /** Whether clients work, hold several messages, and get some again. Only a watch can tell why. */
@@ -77,8 +77,8 @@ export type LateAnswers = {
 }
 
 /**
- * Slow jobs need a longer wait, and a full buffer needs a lower limit. The answers do not show which
- * it is, so this cures both, with a limit that keeps the rate.
+ * A longer wait cures slow jobs. Only workers that hold over twice what they finish in the time of
+ * an answer have a buffer, and get a limit that keeps their rate.
  */
 export function adviseOnLateAnswers(
   config: ConsumerConfig,
@@ -90,13 +90,14 @@ export function adviseOnLateAnswers(
     roundUp(2 * Math.max(slowest, load ? load.held / load.rate : 0)),
   )
   const name = config.backoff?.length ? 'backoff' : 'ack wait'
-  if (load) {
-    const limit = Math.min(load.held, Math.ceil(load.rate * slowest))
-    const lowest = Math.ceil((load.rate * Number(config.ack_wait)) / 2e6)
-    const text = `Limit the messages that workers hold, raise the ${name}, and restart the workers to empty their buffers. Retries then come later. If single jobs are quick, a max ack pending of ${lowest} lets you go back to the present ${name} once redeliveries have ended. If you add workers, raise the limit`
+  const limit = load && Math.ceil(load.rate * slowest)
+  if (limit && limit < load.held / 2) {
+    const text = `Limit the messages that workers hold, raise the ${name}, and restart the workers to empty their buffers. Retries then come later, and the limit caps the throughput: raise it with the traffic`
     return {text, flags: ['--max-pending', String(limit), ...flags]}
   }
-  if (isMinimum) return {text: `Watch for longer, to measure the ${name} that the workers need`}
+  if (isMinimum && !load) {
+    return {text: `Watch for longer, to measure the ${name} that the workers need`}
+  }
   return {text: `Raise the ${name}. Retries then come later`, flags}
 }
 

@@ -29,7 +29,7 @@ export async function findExisting(
   const conflict = (message: string, hint: string) =>
     new CliError(message, {exitCode: ExitCode.Conflict, hint})
   if (!(await mayBePartial(api, info, backup))) {
-    const hint = `nothing was restored; see what it holds with \`${shellLine`nats stream info ${name}`}\`. To replace it, delete the stream first: ${shellLine`nats stream rm ${name}`}`
+    const hint = `nothing was restored; see what it holds with \`${shellLine`nats stream info ${name}`}\`. Replacing it deletes its newer messages; to restore a copy, see \`nats help backups\``
     return {
       isPartial: false,
       isUnrelated: isUnrelated(info, backup),
@@ -38,18 +38,19 @@ export async function findExisting(
   }
 
   const hasNewer = info.state.messages > 0 && isAfter(info.state.last_ts, backup)
-  const save = `${describeSaving(backup)}, `
   const error = conflict(
     `Stream "${name}" already exists, and is incomplete, as after an interrupted restore: it has ${counted(info.state.messages, 'message')}, and lacks the end of the backup`,
-    `check with \`${shellLine`nats stream info ${name}`}\` that no other restore is adding messages, ${hasNewer ? save : ''}delete it with \`${shellLine`nats stream rm ${name}`}\`, and restore again`,
+    `check with \`${shellLine`nats stream info ${name}`}\` that no other restore is adding messages, ${describeRemoval(backup, hasNewer)}`,
   )
   return {isPartial: true, error}
 }
 
-/** The advice that has to precede the deletion of a stream to which others may have published. */
-export function describeSaving({config, state}: BackupDescription): string {
+/** The advice for an incomplete stream, to which others may have published. */
+export function describeRemoval({config, state}: BackupDescription, hasNewer: boolean): string {
   const from = isTime(state.last_ts) ? ['--from', state.last_ts] : []
-  return `save its newer messages with \`${shellLine`nats stream cat ${config.name} ${[...from, '--json']}`}\``
+  const read = shellLine`nats stream cat ${config.name} ${[...from, '--json']}`
+  const save = hasNewer ? `save its newer messages with \`${read}\`, ` : ''
+  return `${save}delete it with \`${shellLine`nats stream rm ${config.name}`}\`, and restore again`
 }
 
 /**

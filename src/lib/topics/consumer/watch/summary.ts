@@ -1,6 +1,6 @@
 import {type Integer, plus} from '../../../core/base/integers.ts'
 import {shellLine} from '../../../core/base/text.ts'
-import type {ConsumerInfo} from '../../../core/jetstream/api/consumers.ts'
+import {type ConsumerInfo, isPush} from '../../../core/jetstream/api/consumers.ts'
 import {
   consumerProblems,
   countRedeliveries,
@@ -14,7 +14,7 @@ import type {Answer} from './answer.ts'
 import {type Deliveries, type Lateness, listWaits, needsAnswers} from './deliveries.ts'
 import {countDeliveries, formatLowerBound, toNanoseconds} from './events.ts'
 
-type Cause = 'late' | 'rejected' | 'unanswered'
+type Cause = 'late' | 'rejected' | 'unanswered' | 'repeated'
 
 export type WatchSummary = {
   type: 'summary'
@@ -34,7 +34,7 @@ export type WatchSummary = {
   open: number
   /** Of the open deliveries, those beyond their ack wait; 0 if slow workers may still answer all. */
   unanswered: number
-  /** The reasons for redeliveries that were seen, the most frequent first. */
+  /** The reasons for repeated work that were seen, the most frequent first. */
   causes: Cause[]
   /** For each of the causes: what was seen, and what to do. `action` ends with `command`. */
   advice: {cause: Cause; evidence: string; action: string; command?: string}[]
@@ -48,6 +48,7 @@ export type WatchSummary = {
 
 /** The number of messages that the summary names. */
 const MAX_SEQUENCES = 5
+const MAX_REMEMBERED = 100_000
 
 /** Counts the answers that end a delivery. */
 export class AnswerCounts {
@@ -60,6 +61,17 @@ export class AnswerCounts {
   redelivered = 0
   /** The highest delivery number, also of progress reports. */
   mostDeliveries = 0
+  /** Acknowledgements of a delivery that had one already. */
+  repeated = 0
+  /** The latest acknowledged deliveries, by consumer sequence. */
+  private readonly acknowledged = new Set<number>()
+
+  countRepeated({type, consumer_sequence: sequence}: Answer): void {
+    if (type !== 'ack') return
+    if (this.acknowledged.has(sequence)) this.repeated++
+    if (this.acknowledged.size === MAX_REMEMBERED) this.acknowledged.clear()
+    this.acknowledged.add(sequence)
+  }
 
   add({type, sequence, deliveries}: Answer, late: Lateness | undefined): void {
     this.mostDeliveries = Math.max(this.mostDeliveries, deliveries)
@@ -105,7 +117,9 @@ const total = ({ack, nak, term}: AnswerCounts['all']) => ack + nak + term
 export function summarize(observation: Observation, connection: string[]): WatchSummary {
   const {info, elapsed, deliveries, answers, open, unanswered, notVisible, isDeleted} = observation
   const late = total(answers.late)
-  const counts = {late, rejected: answers.all.nak, unanswered}
+  // Only one worker gets a pulled message, and it does no harm by acknowledging twice.
+  const repeated = isPush(info.config) ? answers.repeated : 0
+  const counts = {late, rejected: answers.all.nak, unanswered, repeated}
   const causes = (Object.keys(counts) as Cause[])
     .filter((cause) => counts[cause] > 0 && !observation.hasForeignAnswers)
     .sort((a, b) => counts[b] - counts[a])
@@ -175,6 +189,11 @@ const ADVICE: Record<Cause, (seen: Observation) => Advice> = {
       action: `A worker may still be working, or have them in its buffer. ${adviseDuration(observation)} If no answer comes, check whether a worker crashes, forgets to acknowledge, or lacks permission`,
     }
   },
+  repeated: ({answers}) => ({
+    evidence: `${countDeliveries(answers.repeated)} got a second acknowledgement, so messages may be processed twice.`,
+    action:
+      'Each subscriber outside of a queue group gets every message. Let the workers share a deliver group or a pull consumer',
+  }),
 }
 
 function nameWaiting({info, waiting}: Observation): string {

@@ -144,6 +144,7 @@ export class ConsumerWatcher implements Recipient {
   private add(answer: Answer): void {
     const {isRepeated, late} = this.deliveries.addAnswer(answer, performance.now())
     this.hasSeenAnswer = true
+    this.answers.countRepeated(answer)
     if (!isRepeated) this.answers.add(answer, late)
     this.options.printer.answer(answer, late)
   }

@@ -7,7 +7,7 @@ import {DEAD_LETTER_SUBJECTS, findStoreDefect} from '../../../core/jetstream/hea
 import {listSubjects} from '../../../core/jetstream/read/subjects.ts'
 import {overlap} from '../../../core/message/subject.ts'
 import {counted} from '../../../core/output/human.ts'
-import {checkLeader} from '../replicas.ts'
+import {checkLeader, isUnsettled, readSettled} from '../replicas.ts'
 import {alertFlags, compareWithLimits, countLimit, criticalUnless, readLimits} from '../status.ts'
 import {defineCheck, ready} from './run.ts'
 
@@ -27,7 +27,10 @@ export const deadLetters = defineCheck({
 
     return ready(item, async (target) => {
       const api = await target.jetstream()
-      const stores = await deadLetterStreams(api)
+      const stores = await readSettled(
+        () => deadLetterStreams(api),
+        (found) => found.some(isUnsettled),
+      )
       const filters = DEAD_LETTER_SUBJECTS.map((all) =>
         all.replace('>', `${stream ?? '*'}.${consumer ?? '*'}`),
       )

@@ -3,13 +3,14 @@ import {createServer, type IncomingMessage, type Server, type ServerResponse} fr
 import {createServer as createSecureServer, type Server as SecureServer} from 'node:https'
 import type {AddressInfo} from 'node:net'
 import {describeError} from '../../../core/base/errors.ts'
+import {MAX_TIMER_MS, within} from '../../../core/base/timer.ts'
 import {readNamedBytes} from '../../../core/os/files.ts'
 import {counted} from '../../../core/output/human.ts'
 import type {CheckJob} from './config-file.ts'
 import {type MetricSample, renderMetrics} from './prometheus.ts'
 import type {CheckFormat} from './render.ts'
 import {renderSummaryAs} from './render-text.ts'
-import {type CheckResult, runAll} from './run.ts'
+import {type CheckResult, runAll, toUnfinished} from './run.ts'
 
 type ExporterOptions = {
   port: number
@@ -26,6 +27,19 @@ type ExporterOptions = {
    */
   load: () => Promise<CheckJob[]>
   log: (text: string) => void
+}
+
+/** One run of all checks. `results` has gaps until it is done. */
+type Scrape = {jobs: CheckJob[]; results: CheckResult[]; done: Promise<unknown>; started: number}
+
+/** The part of the timeout of a scrape that is left for the answer, at most a second. */
+const RESERVE = {share: 0.2, most: 1000}
+
+/** The milliseconds that checks may take, if Prometheus has sent its timeout. */
+function readTimeLimit({headers}: IncomingMessage): number | undefined {
+  const timeout = Number(headers['x-prometheus-scrape-timeout-seconds']) * 1000
+  if (!(timeout > 0 && timeout < MAX_TIMER_MS)) return undefined
+  return timeout - Math.min(RESERVE.most, RESERVE.share * timeout)
 }
 
 /**
@@ -45,28 +59,33 @@ export async function startExporter({
   log,
 }: ExporterOptions) {
   let jobs = await load()
-  let running: Promise<{results: CheckResult[]; duration: number}> | undefined
+  let running: Scrape | undefined
   let scrapes = 0
   let failures = 0
   let isCurrent = true
 
-  const scrape = async () => {
-    const started = performance.now()
-    const results = await runAll(jobs)
-    scrapes++
-    failures += results.filter(({isReached}) => !isReached).length
-    return {results, duration: performance.now() - started}
-  }
-
-  const run = () => {
-    running ??= scrape().finally(() => {
+  const start = (): Scrape => {
+    const results: CheckResult[] = []
+    const done = runAll(jobs, undefined, results).finally(() => {
       running = undefined
+      failures += results.filter(({isReached}) => !isReached).length
     })
-    return running
+    scrapes++
+    return {jobs, results, done, started: performance.now()}
   }
 
-  const metrics = async () => {
-    const {results, duration} = await run()
+  const run = async (request: IncomingMessage) => {
+    running ??= start()
+    const {jobs, results, done, started} = running
+    const limit = readTimeLimit(request)
+    await (limit ? within(limit, done) : done)
+
+    const duration = performance.now() - started
+    return {results: jobs.map((job, i) => results[i] ?? toUnfinished(job, duration)), duration}
+  }
+
+  const metrics = async (request: IncomingMessage) => {
+    const {results, duration} = await run(request)
     const own: MetricSample[] = [
       {
         name: 'exporter_scrape_duration_seconds',
@@ -94,7 +113,8 @@ export async function startExporter({
     return renderMetrics(results, namespace, own)
   }
 
-  const answer = async ({method, url = ''}: IncomingMessage, response: ServerResponse) => {
+  const answer = async (request: IncomingMessage, response: ServerResponse) => {
+    const {method, url = ''} = request
     const [path] = url.split('?')
     const send = (code: number, text: string, type = 'text/plain; charset=utf-8') =>
       response.writeHead(code, {'content-type': type}).end(method === 'HEAD' ? '' : `${text}\n`)
@@ -103,9 +123,9 @@ export async function startExporter({
       if (method !== 'GET' && method !== 'HEAD') {
         send(405, 'only GET is supported')
       } else if (path === '/metrics') {
-        send(200, await metrics(), 'text/plain; version=0.0.4; charset=utf-8')
+        send(200, await metrics(request), 'text/plain; version=0.0.4; charset=utf-8')
       } else if (path === '/') {
-        send(200, `${await renderSummaryAs((await run()).results, namespace)[format]()}`)
+        send(200, `${await renderSummaryAs((await run(request)).results, namespace)[format]()}`)
       } else {
         send(404, 'use /metrics for Prometheus, or / for text')
       }
@@ -145,7 +165,7 @@ export async function startExporter({
     async stop() {
       server.close()
       server.closeAllConnections()
-      await running?.catch(() => {})
+      await running?.done.catch(() => {})
     },
   }
 }

@@ -19,7 +19,7 @@ import {
   stuckMoveWarning,
 } from '../../../core/jetstream/cluster/cluster-info.ts'
 import {bytes, counted, number, serverClock} from '../../../core/output/human.ts'
-import {listDownReplicas, REPLICA_SILENCE_MS} from '../replicas.ts'
+import {hasUnsettled, listDownReplicas, REPLICA_SILENCE_MS, readSettled} from '../replicas.ts'
 import type {CheckLimits, CheckVerdict} from '../status.ts'
 import {
   alertFlags,
@@ -85,7 +85,7 @@ export const jetstream = defineCheck({
 
       // The check of replicas reports streams that cannot be reached.
       const list = options.replicas ? listReachableStreams : listStreams
-      const listing = needsStreams ? await list(api) : undefined
+      const listing = needsStreams ? await readSettled(() => list(api), hasUnsettled) : undefined
       return merged([
         checkUsage(info, listing?.items, limits),
         ...(options.replicas ? [checkReplicas(listing!, {lag, silence})] : []),

@@ -3,7 +3,7 @@ import type {Interfaces} from '@oclif/core'
 import {forEachConcurrently} from '../../../core/base/concurrent.ts'
 import {describeError} from '../../../core/base/errors.ts'
 import {CONCURRENCY} from '../../../core/base/limits.ts'
-import {setDeadline} from '../../../core/base/timer.ts'
+import {setDeadline, within} from '../../../core/base/timer.ts'
 import {closeConnection, openConnection} from '../../../core/connection/connect.ts'
 import {withSystemLogin} from '../../../core/connection/login/local-login.ts'
 import {isSystemUser} from '../../../core/connection/login/system-user.ts'
@@ -103,13 +103,28 @@ export const defineCheck = <F extends Interfaces.FlagInput>(check: Check<F>): Ch
 /** A check to run, with the settings of its connection. Checks in a configuration have names. */
 export type Task = {name?: string; check: Check; ready: Ready; settings: Settings}
 
+/** A check that has no result after this time (ms) lets the next one start. */
+const TURN_MS = 50
+
+/** The result of a check that is still running or waiting. */
+export const toUnfinished = ({name, check, ready}: Task, duration: number): CheckResult => ({
+  name,
+  suite: check.suite,
+  item: ready.item,
+  ...failed('critical', 'no result within the timeout of the scrape'),
+  duration,
+})
+
 /**
  * Runs checks in parallel, with one connection for equal settings. Returns the results in the order
  * of the checks.
+ *
+ * @param results gets each result as soon as it is known
  */
 export async function runAll(
   tasks: readonly Task[],
   trace?: (text: string) => void,
+  results: CheckResult[] = [],
 ): Promise<CheckResult[]> {
   const targets = new Map<Settings, CheckTarget>()
   const ensureTarget = (settings: Settings) => {
@@ -118,15 +133,17 @@ export async function runAll(
     return target
   }
 
-  const results: CheckResult[] = []
+  const run = async ([i, {name, check, ready, settings}]: [number, Task]) => {
+    results[i] = {name, ...(await runCheck(check, ready, ensureTarget(settings)))}
+  }
+
+  const started: Promise<void>[] = []
   try {
-    await forEachConcurrently(
-      tasks.entries(),
-      CONCURRENCY.tasks,
-      async ([i, {name, check, ready, settings}]) => {
-        results[i] = {name, ...(await runCheck(check, ready, ensureTarget(settings)))}
-      },
-    )
+    await forEachConcurrently(tasks.entries(), CONCURRENCY.tasks, async (entry) => {
+      started.push(run(entry))
+      await within(TURN_MS, started.at(-1)!)
+    })
+    await Promise.all(started)
     return results
   } finally {
     await Promise.all([...targets.values()].map((target) => target.close()))

@@ -3,6 +3,7 @@ import {bytesFlag, count, durationFlag, Flags} from '../../../core/flags/flags.t
 import {bytes, counted, duration} from '../../../core/output/human.ts'
 import {readMetaGroup} from '../../../core/system-api/meta.ts'
 import {collectAnswers} from '../../../core/system-api/servers.ts'
+import {isUnsettled, readSettled} from '../replicas.ts'
 import {describeCertificateExpiry, readVariables, type ServerFacts} from '../servers.ts'
 import {
   alertFlags,
@@ -153,10 +154,11 @@ export const meta = defineCheck({
       const domain = target.settings['js-domain']?.value
       // Do not wait long for all members: the leader reports the state of those that do not answer.
       const maxSilence = target.timeout / 4
-      const {leader, replicas} = await readMetaGroup(await target.servers(), {
-        domain,
-        maxSilence,
-      }).catch(suggestDomain)
+      const servers = await target.servers()
+      const {leader, replicas} = await readSettled(
+        () => readMetaGroup(servers, {domain, maxSilence}).catch(suggestDomain),
+        (cluster) => isUnsettled({cluster}),
+      )
       const {statuses, lagged, inactive} = checkFollowers('server', replicas.map(readFollower), {
         lag,
         silence,

@@ -13,11 +13,12 @@ import {checkSubject} from '../../../core/message/subject.ts'
 import {counted, duration, serverClock} from '../../../core/output/human.ts'
 import {
   consumerThresholdFlags,
+  findLagLimit,
   monitorConsumer,
   monitorStream,
   streamThresholdFlags,
 } from '../monitor.ts'
-import {checkLeader, checkMove, readAfterElection} from '../replicas.ts'
+import {checkLeader, checkMove, isUnsettled, readSettled} from '../replicas.ts'
 import {
   alertFlags,
   type CheckStatus,
@@ -31,6 +32,7 @@ import {
   time,
   timed,
 } from '../status.ts'
+import {measureMirrorLag} from './mirror-lag.ts'
 import {defineCheck, ready} from './run.ts'
 
 export const stream = defineCheck({
@@ -46,11 +48,13 @@ export const stream = defineCheck({
       const api = await target.jetstream()
       const info = await withErrorPrefix(
         'could not load info',
-        readAfterElection(() => streamInfo(api, name)),
+        readSettled(() => streamInfo(api, name), isUnsettled),
       )
+      const limit = findLagLimit(info, options)
+      const lag = limit ? await measureMirrorLag(api, info, limit) : undefined
       return merged([
         checkLeader(info, options['peer-seen-critical']),
-        monitorStream(info, options),
+        monitorStream(info, options, lag),
         checkMove(info),
       ])
     })
@@ -76,7 +80,7 @@ export const consumer = defineCheck({
       const api = await target.jetstream()
       const info = await withErrorPrefix(
         'could not load info',
-        readAfterElection(() => consumerInfo(api, stream, name)),
+        readSettled(() => consumerInfo(api, stream, name), isUnsettled),
       )
       return merged([
         checkLeader(info, options['peer-seen-critical']),
@@ -106,7 +110,7 @@ export const kv = defineCheck({
 
     return ready(name, async (target) => {
       const api = await target.jetstream()
-      const info = await readAfterElection(() => bucketInfo(api, KV, name))
+      const info = await readSettled(() => bucketInfo(api, KV, name), isUnsettled)
       const leader = checkLeader(info)
       if (leader.statuses.length > 0) return leader
 

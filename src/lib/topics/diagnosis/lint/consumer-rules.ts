@@ -1,6 +1,4 @@
-import {greatest, largest, plus} from '../../../core/base/integers.ts'
-import {formatNanoseconds} from '../../../core/base/units.ts'
-import {hasOlderMessages} from '../../../core/jetstream/api/streams.ts'
+import {largest} from '../../../core/base/integers.ts'
 import {correctFilters, isOutside} from '../../../core/jetstream/change/plausibility.ts'
 import {countRedeliveries, isAcknowledging} from '../../../core/jetstream/health/consumer.ts'
 import {adviseOnTimeouts} from '../../../core/jetstream/health/remedies.ts'
@@ -45,25 +43,6 @@ const checkConsumers = (
     }),
   )
 
-/** Returns the flags that create a consumer with the same filters, ack wait and limits. */
-export function toFlags({config}: Pick<Consumer, 'config'>): string[] {
-  const wanted = listOwnFilters({config})
-  return [
-    ...(wanted.length > 0 ? ['--filter', wanted.join(',')] : []),
-    ...(config.backoff.length > 0 ? [] : ['--wait', formatNanoseconds(config.ack_wait)]),
-    '--max-deliver',
-    String(config.max_deliver),
-    '--max-pending',
-    String(config.max_ack_pending),
-  ]
-}
-
-/** Each wait of a backoff is followed by a delivery. */
-export const toDeliveryLimit = ({config}: Consumer): string[] => [
-  '--max-deliver',
-  String(Math.max(10, config.backoff.length + 1)),
-]
-
 /**
  * Whether the ack wait can have expired: the consumer and a message are old enough. The server does
  * not say whether it did. A backoff replaces the ack wait.
@@ -73,43 +52,6 @@ export function mayHaveTimedOut(consumer: Consumer, stream: LintSetup['stream'])
   const starts = [created, stream.state.first_ts].filter(isTime).map((time) => Date.parse(time))
   const age = serverClock(consumer) - largest(starts)
   return config.backoff.length === 0 && age >= Number(config.ack_wait) / 1e6
-}
-
-/**
- * The flags that let a copy of a consumer begin with its first unfinished message; undefined if
- * that is not known. Until the first acknowledgement, older servers report an ack floor of 0,
- * wherever the consumer starts.
- */
-export function findPullStart(
-  consumer: Consumer,
-  stream: LintSetup['stream'],
-): string[] | undefined {
-  const {config, ack_floor: floor, delivered, num_ack_pending: unacknowledged} = consumer
-  const finished = unacknowledged === 0 ? delivered.stream_seq : floor.stream_seq
-  if (finished > 0) return ['--deliver', String(greatest(plus(finished, 1), config.opt_start_seq))]
-  if (config.deliver_policy === 'new') {
-    // After a restore, `created` is later than the messages that the consumer waits for.
-    return hasOlderMessages(stream) ? undefined : ['--deliver', consumer.created]
-  }
-
-  // The copy has the same deliver policy, but the last message may be another one by now.
-  return unacknowledged > 0 && config.deliver_policy.startsWith('last') ? undefined : []
-}
-
-function replaceWithPull(consumer: Consumer, stream: LintSetup['stream']): LintViolation['fix'] {
-  const {config} = stream
-  const names = [config.name, consumer.name]
-  const remove = command('consumer', 'rm', names)
-
-  // A work queue allows no second consumer for the same messages, but keeps them for the new one.
-  if (config.retention === 'workqueue') {
-    const add = command('consumer', 'add', names, '--pull', ...toFlags(consumer), '--defaults')
-    return [command('consumer', 'info', names), remove, add]
-  }
-
-  const start = findPullStart(consumer, stream)
-  const copy = [...names, `${consumer.name}_PULL`]
-  return start && [command('consumer', 'copy', copy, '--pull', ...start), remove]
 }
 
 /** Whether the stream stores none of the subjects of a consumer. */
@@ -140,7 +82,7 @@ export const CONSUMER_LINT_RULES = {
     'A message that no client can process is redelivered forever, and delays others.',
     (consumer, stream) => {
       if (stream.config.retention !== 'workqueue' || consumer.config.max_deliver > 0) return
-      return ['has no delivery limit', ...toDeliveryLimit(consumer)]
+      return {evidence: 'has no delivery limit'}
     },
   ),
   /** Finds redeliveries to clients that do acknowledge other messages. */
@@ -190,20 +132,14 @@ export const CONSUMER_LINT_RULES = {
     'warning',
     'Push consumers that distribute work',
     'They deliver to busy clients as well. Change the clients to a pull consumer, from which they request what they can process.',
-    (consumer, stream) => {
-      const {deliver_subject: subject, deliver_group: group} = consumer.config
-      if (!subject || !group) return
-      return {
-        evidence: `pushes to ${subject} for the group ${group}`,
-        fix: replaceWithPull(consumer, stream),
-      }
-    },
+    ({config: {deliver_subject: subject, deliver_group: group}}) =>
+      subject && group ? {evidence: `pushes to ${subject} for the group ${group}`} : undefined,
   ),
   unused: checkConsumers(
     'warning',
     'Unused durable consumers',
     'Servers keep their state, and interest streams and work queues keep their messages.',
-    (consumer, stream, {idle}) => {
+    (consumer, _, {idle}) => {
       const {config, delivered, ack_floor, push_bound, num_waiting, num_pending, paused} = consumer
       if (!config.durable_name || push_bound || num_waiting > 0 || paused) return
 
@@ -214,12 +150,7 @@ export const CONSUMER_LINT_RULES = {
       if (!isKnown || !(silence >= idle)) return
 
       const pending = num_pending > 0 ? ` and has ${counted(num_pending, 'pending message')}` : ''
-      return {
-        evidence: `had no activity for ${duration(silence)}${pending}`,
-        fix: ['info', 'rm'].map((verb) =>
-          command('consumer', verb, [stream.config.name, consumer.name]),
-        ),
-      }
+      return {evidence: `had no activity for ${duration(silence)}${pending}`}
     },
   ),
 }

@@ -111,7 +111,7 @@ export type Twin = {
   origin: string
   domain: string
   /** The second stream of this domain. */
-  store: {name: string; subjects: string[]}
+  store: string
 }
 
 /** A stream with everything that the rules need. */
@@ -129,8 +129,6 @@ export type LintSetup = {
   starts: {source: StreamSource; last: Integer}[]
   /** Chunks of interrupted uploads in an object store. */
   orphans: Orphan[]
-  /** The domain of the stream; '' without one. */
-  domain: string
 }
 
 const alertsIn = ({statuses}: CheckVerdict): HealthProblem[] =>
@@ -141,7 +139,7 @@ const alertsIn = ({statuses}: CheckVerdict): HealthProblem[] =>
   )
 
 /** Facts that the server does not report with the stream. */
-export type Facts = Pick<LintSetup, 'twins' | 'starts' | 'orphans' | 'domain'> & {
+export type Facts = Pick<LintSetup, 'twins' | 'starts' | 'orphans'> & {
   observation: Observation
   /** Of a mirror. */
   origin: StreamInfo
@@ -175,7 +173,6 @@ export function createLintSetup(
     twins: [],
     starts: [],
     orphans: [],
-    domain: '',
     ...facts,
   }
 }

@@ -71,7 +71,7 @@ export const STATE_RULES = {
     'critical',
     'Mirrors that skip messages of their origin',
     'The origin was created again or restored, and a mirror copies each sequence only once.',
-    'delete the mirror and add it again; `nats backup stream` saves its old messages first',
+    'a new mirror gets them, but lacks what only this one has; see `nats help troubleshooting`',
   ),
   full: stateRule(
     'full',

@@ -1,8 +1,5 @@
 import {plus} from '../../../core/base/integers.ts'
-import {toJson} from '../../../core/base/json.ts'
-import {formatNanoseconds} from '../../../core/base/units.ts'
 import {formatOrigin} from '../../../core/jetstream/api/domains.ts'
-import {OBJECT, toBucketName} from '../../../core/jetstream/bucket/kind.ts'
 import {DUPLICATE_WINDOW} from '../../../core/jetstream/config/stream-fields.ts'
 import {isNearLimit} from '../../../core/jetstream/health/stream.ts'
 import {covers, overlap} from '../../../core/message/subject.ts'
@@ -17,11 +14,10 @@ const MAX_TOKENS = 16
 const MANY_CONSUMERS = 100
 /** Fewer old revisions do not matter. */
 const MANY_REVISIONS = 1000
-const GIB = 2 ** 30
 
 /**
  * Creates a warning about a stream. Its function returns the evidence, and the flags that fix the
- * stream.
+ * stream, if that is safe.
  */
 const checkStream = (
   title: string,
@@ -33,9 +29,8 @@ const checkStream = (
 ): Rule =>
   rule('warning', title, why, (setup) => {
     const [evidence, ...flags] = find(setup.stream, setup) ?? []
-    return evidence
-      ? [{evidence, fix: [command('stream', 'edit', [setup.stream.config.name], ...flags)]}]
-      : []
+    const edit = command('stream', 'edit', [setup.stream.config.name], ...flags)
+    return evidence ? [{evidence, fix: flags.length > 0 ? [edit] : undefined}] : []
   })
 
 /** A single leaf node uses its own name as that of its cluster. */
@@ -48,26 +43,10 @@ const listConsumedSubjects = (consumer: Consumer) => {
 }
 
 /**
- * The command that removes shared subjects from `consumer`; undefined if `other` does not cover
- * them completely.
- */
-function withoutShared(stream: string, consumer: Consumer, other: Consumer): LintViolation['fix'] {
-  const others = listConsumedSubjects(other)
-  const isShared = (subject: string) => others.some((one) => overlap(subject, one))
-  const shared = listConsumedSubjects(consumer).filter(isShared)
-  const own = listOwnFilters(consumer).filter((one) => !isShared(one))
-  if (!shared.every((subject) => others.some((one) => covers(one, subject)))) return undefined
-
-  const names = [stream, consumer.name]
-  if (own.length > 0) return [command('consumer', 'edit', names, '--filter', own.join(','))]
-  return [command('consumer', 'info', names), command('consumer', 'rm', names)]
-}
-
-/**
  * Finds two sources that copy the same messages from a stream. The server only refuses equal
  * filters.
  */
-function doubled({config: {name, sources}}: LintedStream): LintViolation[] {
+function doubled({config: {sources}}: LintedStream): LintViolation[] {
   const read = sources.map((source) => conform(source as unknown, ORIGIN))
   for (const [i, one] of read.entries()) {
     for (const [j, other] of read.entries()) {
@@ -79,56 +58,22 @@ function doubled({config: {name, sources}}: LintedStream): LintViolation[] {
       const isPlain = one.subject_transforms.length + other.subject_transforms.length === 0
       if (j <= i || !isSame || !isPlain || !overlap(a, b)) continue
 
-      const all = spanning(a, b)
-      const joined = {...sources[i]!, filter_subject: all === '>' ? undefined : all}
-      const left = sources.map((source, n) => (n === i ? joined : source)).filter((_, n) => n !== j)
-      const fix = [
-        command(
-          'stream',
-          'edit',
-          [name],
-          ...left.flatMap((source) => ['--source', formatSource(source)]),
-        ),
-      ]
-      return [
-        {
-          evidence: `has two sources that copy ${covers(a, b) ? b : a} from ${formatOrigin(one)}`,
-          fix,
-        },
-      ]
+      const subject = covers(a, b) ? b : a
+      return [{evidence: `has two sources that copy ${subject} from ${formatOrigin(one)}`}]
     }
   }
   return []
-}
-
-/** Formats a source for the flag: its name, or JSON if it has other settings. */
-const formatSource = (source: {name: string}): string =>
-  Object.values(source).filter((value) => value !== undefined).length > 1
-    ? toJson(source)
-    : source.name
-
-/** The narrowest subject that covers two overlapping subjects. */
-function spanning(one: string, other: string): string {
-  const a = one.split('.')
-  const b = other.split('.')
-  const rest = a.findIndex((token, i) => token === '>' || b[i] === '>')
-  const tokens = a.map((token, i) => (token === b[i] ? token : '*'))
-  return (rest < 0 ? tokens : [...tokens.slice(0, rest), '>']).join('.')
 }
 
 /**
  * Finds messages that the stream copies from another domain, although a stream of its own domain
  * stores them, too.
  */
-const twice = ({twins, domain}: LintSetup): LintViolation[] =>
-  twins.map(({subject, origin, domain: there, store: {name, subjects}}) => {
-    const apart = subjects.map((own) => (overlap(own, subject) ? `${domain}.${own}` : own))
-    return {
-      severity: 'warning',
-      evidence: `copies ${subject} from ${origin} of domain ${there}, but ${name} stores it here, too`,
-      fix: domain ? [command('stream', 'edit', [name], '--subjects', apart.join(','))] : undefined,
-    }
-  })
+const twice = ({twins}: LintSetup): LintViolation[] =>
+  twins.map(({subject, origin, domain, store}) => ({
+    severity: 'warning',
+    evidence: `copies ${subject} from ${origin} of domain ${domain}, but ${store} stores it here, too`,
+  }))
 
 export const STREAM_LINT_RULES = {
   interest: rule(
@@ -162,10 +107,7 @@ export const STREAM_LINT_RULES = {
 
           const [first] = shared
           const narrow = others.find((one) => covers(first!, one)) ?? first
-          const fix =
-            withoutShared(config.name, consumer, other) ??
-            withoutShared(config.name, other, consumer)
-          return [{evidence: `${other.name} and ${consumer.name} both receive ${narrow}`, fix}]
+          return [{evidence: `${other.name} and ${consumer.name} both receive ${narrow}`}]
         }
         return []
       })
@@ -228,17 +170,8 @@ export const STREAM_LINT_RULES = {
       const all = [config.max_age, config.max_msgs, config.max_bytes, config.max_msgs_per_subject]
       if (/^(KV|OBJ)_/.test(config.name) || all.some((limit) => limit > 0)) return
 
-      const size = 2 ** Math.ceil(Math.log2(Math.max(1, (2 * Number(state.bytes)) / GIB)))
-      // Pending work must not be dropped, so publishers get an error instead.
-      const discard = config.retention === 'limits' ? [] : ['--discard', 'new']
       const content = `has ${counted(state.messages, 'message')}, ${bytes(state.bytes)}`
-
-      return [
-        state.messages > 0 ? content : 'is still empty',
-        '--max-bytes',
-        `${size}GiB`,
-        ...discard,
-      ]
+      return [state.messages > 0 ? content : 'is still empty']
     },
   ),
   /** A cluster with JetStream has at least three servers. */
@@ -260,19 +193,14 @@ export const STREAM_LINT_RULES = {
   ),
   ephemerals: checkStream(
     'Streams with many abandoned ephemeral consumers',
-    'Clients create new ones instead of reusing one. A limit protects the servers.',
+    'Clients create new ones instead of reusing one. Each takes memory on the servers.',
     ({config}, {consumers}) => {
       const abandoned = consumers.filter(
         (consumer) =>
           !consumer.config.durable_name && !consumer.push_bound && consumer.num_waiting === 0,
       )
       if (abandoned.length < MANY_CONSUMERS || config.max_consumers > 0) return
-
-      return [
-        `has ${number(abandoned.length)} without a client`,
-        '--max-consumers',
-        String(2 * consumers.length),
-      ]
+      return [`has ${number(abandoned.length)} without a client`]
     },
   ),
   /** Finds streams whose limits removed messages that are younger than the window. */
@@ -288,11 +216,8 @@ export const STREAM_LINT_RULES = {
 
       const kept =
         Math.max(0, Math.floor((serverClock(stream) - Date.parse(state.first_ts)) / 1000)) * 1e9
-      const enough = Math.max(DUPLICATE_WINDOW, kept)
-      if (window <= enough) return
-
-      const evidence = `remembers IDs for ${span(window)}, and keeps messages for ${span(kept)}`
-      return [evidence, '--dupe-window', formatNanoseconds(enough)]
+      if (window <= Math.max(DUPLICATE_WINDOW, kept)) return
+      return [`remembers IDs for ${span(window)}, and keeps messages for ${span(kept)}`]
     },
   ),
   tokens: checkStream(
@@ -321,27 +246,18 @@ export const STREAM_LINT_RULES = {
       if (!config.name.startsWith('KV_') || old < MANY_REVISIONS || values < 10 * keys) return
 
       const evidence = `keeps ${number(config.max_msgs_per_subject)} revisions of a key`
-      return [
-        `${evidence}: ${number(old)} of its ${number(values)} values are old`,
-        '--max-msgs-per-subject',
-        '5',
-      ]
+      return [`${evidence}: ${number(old)} of its ${number(values)} values are old`]
     },
   ),
   orphans: rule(
     'warning',
     'Object stores with chunks of interrupted uploads',
     'They use storage but belong to no object.',
-    ({stream, orphans}) => {
-      const bucket = toBucketName(OBJECT, stream.config.name)
-      if (bucket === undefined || orphans.length === 0) return []
+    ({orphans}) => {
+      if (orphans.length === 0) return []
       const chunks = orphans.reduce((sum, orphan) => sum + orphan.chunks, 0)
       const size = orphans.reduce((sum, orphan) => sum + orphan.size, 0)
-      const fix = [
-        command('object', 'info', [bucket]),
-        command('object', 'del', [bucket], '--orphans'),
-      ]
-      return [{evidence: `has ${counted(chunks, 'orphaned chunk')} (${bytes(size)})`, fix}]
+      return [{evidence: `has ${counted(chunks, 'orphaned chunk')} (${bytes(size)})`}]
     },
   ),
 }

@@ -25,6 +25,7 @@ import {createSample, type Sample} from '../../../core/jetstream/health/progress
 import {serverClock} from '../../../core/output/human.ts'
 import {conform} from '../../../core/system-api/conform.ts'
 import {ABANDONED, findOrphanedChunks, type Orphan} from '../../object/contents.ts'
+import {hasUnsettled, readSettled} from '../replicas.ts'
 import {PROGRESS_RULES} from './rules.ts'
 import {createLintSetup, type Facts, type LintSetup, ORIGIN, type Twin} from './setup.ts'
 
@@ -72,10 +73,11 @@ export async function inspectStreams(
   checks: string[],
   look: (setup: LintSetup, info: StreamInfo) => void,
 ): Promise<Seen> {
-  const listing: Listing<StreamInfo> =
+  const list = async (): Promise<Listing<StreamInfo>> =>
     name === undefined
-      ? await listReachableStreams(api)
+      ? listReachableStreams(api)
       : {items: [await streamInfo(api, name)], missing: [], offline: {}}
+  const listing = await readSettled(list, hasUnsettled)
   const {items, silent} = separateSilent(listing, ({config}) => config.name)
   const streams = items.filter(({config}) => !config.name.startsWith('$'))
 
@@ -122,7 +124,7 @@ export async function inspectStreams(
     ? await observeStreams(api, samples, (text) => seen.unlisted.push(text))
     : samples
   for (const [i, {sample, ...facts}] of found.entries()) {
-    const more = {...facts, domain, observation: observations[i]}
+    const more = {...facts, observation: observations[i]}
     look(createLintSetup(sample.info, sample.consumers, more), sample.info)
   }
   return seen
@@ -177,15 +179,8 @@ async function findTwins(api: JetStreamApi, {config}: StreamInfo, ours: string):
         : ((await streamInfo(other, origin)).config.subjects ?? [])
 
       const found = subjects.map(async (subject) => {
-        const stores = await Promise.all(
-          (await streamNames(api, subject)).map((name) => streamInfo(api, name)),
-        )
-        return stores.map(({config: {name, subjects = []}}) => ({
-          subject,
-          origin,
-          domain,
-          store: {name, subjects},
-        }))
+        const stores = await streamNames(api, subject)
+        return stores.map((store) => ({subject, origin, domain, store}))
       })
       return (await Promise.all(found)).flat()
     },

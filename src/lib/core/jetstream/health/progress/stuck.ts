@@ -2,7 +2,7 @@ import {covers} from '../../../message/subject.ts'
 import {counted, isTime, shortList} from '../../../output/human.ts'
 import type {ConsumerInfo} from '../../api/consumers.ts'
 import {listStoredSubjects} from '../../api/streams.ts'
-import {countRedeliveries, SILENCE_MS} from '../consumer.ts'
+import {countExhausted, SILENCE_MS} from '../consumer.ts'
 import {hasOnlyDeadLetters} from '../dead-letters.ts'
 import type {HealthProblem} from '../health.ts'
 import {warning} from '../health.ts'
@@ -127,10 +127,6 @@ function findUnmatched({info, consumers, subjects}: Observation, stuck: number) 
 
 const mayHaveGivenUp = ({config, delivered}: ConsumerInfo): boolean =>
   (config.max_deliver ?? 0) > 0 && (delivered?.consumer_seq ?? 0) > 0
-
-/** Servers keep counting a message as redelivered after its last delivery. */
-const countExhausted = (consumer: ConsumerInfo): number =>
-  Number(consumer.num_redelivered ?? 0) - countRedeliveries(consumer)
 
 function describeExhausted(consumers: ConsumerInfo[], messages: string): HealthProblem {
   // A message that is delivered only once is never counted as redelivered.

@@ -25,8 +25,7 @@ function fitSize(wanted: number, {account, stream: {config, state}}: Situation) 
 /** Adapts the value of a flag to the account. Returns undefined if it allows none that helps. */
 function fitValue(flag: string | undefined, value: string, situation: Situation) {
   if (flag === '--replicas') {
-    // Only an even number of replicas is improved by going down to one.
-    const counts = [Number(value), 5, ...(situation.stream.config.num_replicas > 1 ? [1] : [])]
+    const counts = [Number(value), 5]
     return counts.find((count) => !lacksTier(situation.account, {num_replicas: count}))?.toString()
   }
   if (flag !== '--max-bytes') return value

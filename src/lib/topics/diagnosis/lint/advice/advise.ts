@@ -2,7 +2,6 @@ import {type Behaviour, serverHas} from '../../../../core/base/server-versions.t
 import type {AccountInfo} from '../../../../core/jetstream/api/requirements.ts'
 import {findBucketKind} from '../../../../core/jetstream/bucket/kind.ts'
 import type {Finding} from '../../../../core/output/layout/findings.ts'
-import {findPullStart} from '../consumer-rules.ts'
 import type {LintFinding, StreamRule} from '../rules.ts'
 import {command, formatFix, type LintSetup, listOwnFilters} from '../setup.ts'
 import {fitToAccount} from './account.ts'
@@ -10,7 +9,15 @@ import {toBucketCommand} from './bucket.ts'
 import * as consumerWays from './consumer-ways.ts'
 import {endStuckMessages} from './queue-ways.ts'
 import * as streamWays from './stream-ways.ts'
-import {type ConsumerSituation, type Situation, type Way, type Ways, way} from './way.ts'
+import {
+  type ConsumerSituation,
+  LIMIT_DELIVERIES,
+  riskyWay,
+  type Situation,
+  type Way,
+  type Ways,
+  way,
+} from './way.ts'
 
 /** The command and the fixes of a finding. */
 export type Advice = Pick<Finding, 'command' | 'ways'>
@@ -52,7 +59,7 @@ const withoutFix = (text: string): Adviser => ({ways: ({problem}) => [!problem.f
 
 const BEYOND_ACCOUNT = way('the account allows no more replicas or storage: ask its operator')
 
-const canLimitConsumers = ({has}: Situation) => has('changesMaxConsumers')
+const risky = (text: string): Adviser => ({ways: () => [riskyWay(text)]})
 
 const ADVISERS: {[check in StreamRule]?: Adviser} = {
   blocked: forConsumer(consumerWays.endBlocked, showWaiting),
@@ -77,19 +84,28 @@ const ADVISERS: {[check in StreamRule]?: Adviser} = {
   'stuck-moves': {ways: streamWays.endStuckMove},
   'stuck-messages': {ways: endStuckMessages},
   'dead-letters': {ways: streamWays.endDeadLetters},
-  'work-queue': withoutFix('change their filters, so that each subject has one consumer'),
-  copies: withoutFix('give the streams of each domain subjects of their own'),
-  push: forConsumer(({stream, consumer}) => [
-    stream.config.retention !== 'workqueue' &&
-      !findPullStart(consumer, stream) &&
-      way('run this again when a message is acknowledged: until then, its position is unknown'),
-  ]),
-  ephemerals: {
-    fix: (situation) => (canLimitConsumers(situation) ? situation.problem.fix : []),
-    ways: (situation) => [
-      !canLimitConsumers(situation) && way('change the clients to reuse or delete their consumers'),
-    ],
-  },
+  'work-queue': risky(
+    'give each subject one consumer: a narrower --filter skips the other subjects',
+  ),
+  copies: risky(
+    'let each subject reach it in one way: a source or subject that you remove is no longer stored',
+  ),
+  'max-deliver': {ways: () => [LIMIT_DELIVERIES]},
+  push: risky('its clients stop until they use a pull consumer, which needs the same position'),
+  unused: risky(
+    'if you remove it, its position is lost, and an interest stream deletes its messages',
+  ),
+  limits: risky('at --max-age or --max-bytes, a stream deletes its oldest messages, read or not'),
+  ephemerals: risky(
+    'change the clients to reuse their consumers: at max_consumers, a stream refuses any new one',
+  ),
+  'duplicate-window': risky(
+    'with a shorter --dupe-window, a message that is repeated later is stored twice',
+  ),
+  history: risky('a lower --history deletes the older revisions'),
+  orphans: risky(
+    '`object del --orphans` deletes them, which breaks an upload that is only stalled',
+  ),
 }
 
 /** Whether the advice of a check depends on more than its rule, such as the server's version. */

@@ -1,15 +1,11 @@
-import {findBucketKind, KV, OBJECT} from '../../../../core/jetstream/bucket/kind.ts'
+import {findBucketKind} from '../../../../core/jetstream/bucket/kind.ts'
 import {command} from '../setup.ts'
 
 /** Flags of `stream edit`, and their names in `kv edit` and `object edit`. */
-const SHARED_FLAGS = [
+const FLAGS = new Map([
   ['--replicas', '--replicas'],
   ['--max-bytes', '--max-bucket-size'],
   ['--max-age', '--ttl'],
-] as const
-const FLAGS = new Map([
-  [KV, new Map<string, string>([...SHARED_FLAGS, ['--max-msgs-per-subject', '--history']])],
-  [OBJECT, new Map<string, string>(SHARED_FLAGS)],
 ])
 
 /** Replaces `stream info` and `stream edit` of a bucket with its own command, if there is one. */
@@ -19,7 +15,7 @@ export function toBucketCommand(words: string[]): string[] {
   if (!kind || topic !== 'stream' || (verb !== 'info' && verb !== 'edit')) return words
 
   // Each flag is followed by its value.
-  const flags = rest.map((word, i) => (i % 2 === 0 ? FLAGS.get(kind)?.get(word) : word))
+  const flags = rest.map((word, i) => (i % 2 === 0 ? FLAGS.get(word) : word))
   if (!flags.every((word) => word !== undefined)) return words
   return command(kind.topic, verb, [stream.slice(kind.prefix.length)], ...flags)
 }

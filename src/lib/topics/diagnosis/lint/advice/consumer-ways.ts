@@ -1,4 +1,5 @@
-import {type Integer, plus} from '../../../../core/base/integers.ts'
+import type {Integer} from '../../../../core/base/integers.ts'
+import {formatNanoseconds} from '../../../../core/base/units.ts'
 import {findBucketKind, KV} from '../../../../core/jetstream/bucket/kind.ts'
 import {isAcknowledging} from '../../../../core/jetstream/health/consumer.ts'
 import {
@@ -9,10 +10,10 @@ import {
   mayBufferTooMuch,
   type Remedy,
 } from '../../../../core/jetstream/health/remedies.ts'
-import {mayHaveTimedOut, toDeliveryLimit, toFlags} from '../consumer-rules.ts'
-import {command} from '../setup.ts'
+import {mayHaveTimedOut} from '../consumer-rules.ts'
+import {type Consumer, command, listOwnFilters} from '../setup.ts'
 import {keepLonger} from './stream-ways.ts'
-import {type ConsumerSituation, type Ways, way} from './way.ts'
+import {type ConsumerSituation, LIMIT_DELIVERIES, riskyWay, type Ways, way} from './way.ts'
 
 const onConsumer = ({stream, consumer}: ConsumerSituation, verb: string, ...flags: string[]) =>
   command('consumer', verb, [stream.config.name, consumer.name], ...flags)
@@ -39,7 +40,9 @@ export function endAckPending(situation: ConsumerSituation): Ways {
   return [isPullTooLarge ? way(describeHigherLimit(config)) : endLimit(situation)]
 }
 
-export const endAckWait = ({problem}: ConsumerSituation): Ways => [!problem.fix && LIMIT_BUFFERS]
+export const endAckWait = ({problem}: ConsumerSituation): Ways => [
+  problem.fix ? way('with a longer wait, retries come later') : LIMIT_BUFFERS,
+]
 
 export function endBlocked(situation: ConsumerSituation): Ways {
   const {consumer, has} = situation
@@ -57,12 +60,7 @@ export function endRedelivered(situation: ConsumerSituation): Ways {
     way('if clients reject these messages or fail on them, fix the clients'),
     (mayHaveTimedOut(consumer, stream) || mayBufferTooMuch(consumer)) &&
       toWay(situation, adviseOnTimeouts(consumer)),
-    consumer.config.max_deliver <= 0 &&
-      !mayBufferTooMuch(consumer) &&
-      way(
-        'gives up on messages that always fail',
-        onConsumer(situation, 'edit', ...toDeliveryLimit(consumer)),
-      ),
+    consumer.config.max_deliver <= 0 && !mayBufferTooMuch(consumer) && LIMIT_DELIVERIES,
   ]
 }
 
@@ -70,11 +68,10 @@ export function endBehind(situation: ConsumerSituation): Ways {
   const {stream, consumer, problem} = situation
   const limit = consumer.config.max_ack_pending
   const isBlocked = limit > 0 && consumer.num_ack_pending >= limit
-  const skip = resetTo(situation, plus(stream.state.last_seq, 1))
   return [
     isBlocked ? endLimit(situation) : way('start more clients, or make them faster'),
     ...(problem.severity === 'critical' ? keepLonger(stream) : []),
-    skip !== undefined && way('skips the backlog, which is never processed', skip),
+    riskyWay('a consumer that starts at a later sequence never processes the backlog'),
   ]
 }
 
@@ -103,6 +100,19 @@ const rewind = (situation: ConsumerSituation, ...flags: string[]) =>
 
 export const showAhead = (situation: ConsumerSituation): string[] =>
   canRewind(situation) ? rewind(situation, '--dry-run') : onConsumer(situation, 'info')
+
+/** Returns the flags that create a consumer with the same filters, ack wait and limits. */
+function toFlags({config}: Consumer): string[] {
+  const wanted = listOwnFilters({config})
+  return [
+    ...(wanted.length > 0 ? ['--filter', wanted.join(',')] : []),
+    ...(config.backoff.length > 0 ? [] : ['--wait', formatNanoseconds(config.ack_wait)]),
+    '--max-deliver',
+    String(config.max_deliver),
+    '--max-pending',
+    String(config.max_ack_pending),
+  ]
+}
 
 export function endAhead(situation: ConsumerSituation): Ways {
   const {stream, consumer} = situation

@@ -1,7 +1,7 @@
 import {covers} from '../../../../core/message/subject.ts'
 import {command, listOwnFilters} from '../setup.ts'
 import {resetTo} from './consumer-ways.ts'
-import {type Situation, type Ways, way} from './way.ts'
+import {riskyWay, type Situation, type Ways, way} from './way.ts'
 
 /** With more subjects, a person has to choose a wildcard. */
 const MAX_SUBJECTS = 3
@@ -36,11 +36,10 @@ function endUnmatched({stream: {config}, consumers, subjects}: Situation): Ways 
     const flags = ['--pull', '--filter', subject, '--defaults']
     return command('consumer', 'add', [config.name, name], ...flags)
   }
-  const purge = (subject: string) => command('stream', 'purge', [config.name], '--subject', subject)
 
   return [
     way('then start clients for them', ...unmatched.map(add)),
-    !config.deny_purge && way('deletes them unprocessed', ...unmatched.map(purge)),
+    !config.deny_purge && riskyWay('a purge of their subjects deletes them unprocessed'),
   ]
 }
 

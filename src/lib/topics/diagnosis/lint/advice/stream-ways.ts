@@ -1,10 +1,10 @@
-import {greatest, half, type Integer, times} from '../../../../core/base/integers.ts'
+import {greatest, type Integer, times} from '../../../../core/base/integers.ts'
 import {formatBytes, formatNanoseconds} from '../../../../core/base/units.ts'
 import {findBucketKind} from '../../../../core/jetstream/bucket/kind.ts'
 import {hasOnlyDeadLetters} from '../../../../core/jetstream/health/dead-letters.ts'
 import {isNearLimit, isNearMaxBytes} from '../../../../core/jetstream/health/stream.ts'
 import {command, type LintedStream} from '../setup.ts'
-import {type Situation, type Ways, way} from './way.ts'
+import {riskyWay, type Situation, type Ways, way} from './way.ts'
 
 const double = (limit: Integer, used: Integer = 0) => times(2, greatest(limit, used))
 
@@ -43,7 +43,7 @@ export function endFull(situation: Situation): Ways {
   return [fix !== undefined && way('needs more storage', fix), ...makeRoom(stream)]
 }
 
-function makeRoom({config, state}: LintedStream): Ways {
+function makeRoom({config}: LintedStream): Ways {
   if (config.sealed) return [way('it is sealed: store new messages in another stream')]
   // Deleting a key or an object stores a marker, for which a full bucket has no room.
   if (findBucketKind(config.name)) return []
@@ -52,9 +52,7 @@ function makeRoom({config, state}: LintedStream): Ways {
     return [way('start or add clients: acknowledged messages are removed')]
   }
 
-  const keep = half(state.messages)
-  const purge = command('stream', 'purge', [config.name], '--keep', String(keep))
-  return [keep > 0 && !config.deny_purge && way('deletes the older half, read or not', purge)]
+  return [!config.deny_purge && riskyWay('a purge makes room, but deletes unread messages too')]
 }
 
 function allowConsumers({stream, has}: Situation): Ways {
@@ -67,10 +65,10 @@ function allowConsumers({stream, has}: Situation): Ways {
 }
 
 export const endDeadLetters = ({stream}: Situation): Ways => {
-  const all = ['--all', '--store', stream.config.name]
+  const replay = ['dead-letters', 'replay', '--all', '--store', stream.config.name]
   return [
-    way('all consumers of their subjects get them', ['dead-letters', 'replay', ...all]),
-    way('they are never processed', ['dead-letters', 'drop', ...all]),
+    way('all consumers of their subjects get them', replay),
+    riskyWay('dead letters that you drop are never processed', 'dead-letters'),
   ]
 }
 

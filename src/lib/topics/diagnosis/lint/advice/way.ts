@@ -27,3 +27,12 @@ export type Ways = (Way | false)[]
 /** @param text has no values, so that findings with the same ways can share their lines */
 export const way = (text: string, ...fix: string[][]): Way =>
   fix.length > 0 ? {text, fix} : {text}
+
+/** Takes the place of a command that would delete or skip messages if the diagnosis is wrong. */
+export const riskyWay = (text: string, guide = 'troubleshooting'): Way =>
+  way(`${text}; see \`nats help ${guide}\``)
+
+export const LIMIT_DELIVERIES = riskyWay(
+  '--max-deliver gives up on messages that fail, and during an outage on all of them',
+  'dead-letters',
+)
