@@ -104,8 +104,10 @@ test('an account waits after its last stream, and a single server not at all', a
 test('--skip-existing refuses the leftover of a drained work queue, and names missing consumers', async () => {
   await lose('LEFT', {retention: 'workqueue'}, drain('LEFT'))
   await createStream('LEFT', {retention: 'workqueue'})
+  await lose('MORE', {})
+  await createStream('MORE')
   const line = 'backup restore account saved --stream LEFT --skip-existing'
-  await cluster.nats.fails(line, 8, 'is incomplete', {cwd})
+  await cluster.nats.fails(`${line} --stream MORE`, 8, 'Also incomplete: MORE', {cwd})
 
   await storeNumbers('left.a', 1)
   const {code, stderr} = await nats(line)
@@ -123,7 +125,9 @@ test('a restore names a replica that is offline', async () => {
   await victim.kill()
   resume()
   const {code, stderr} = await running.done
+  const second = await nats('backup restore account saved --stream DEGRADED --skip-existing')
   await victim.restart()
+  expect(second.stderr).toContain(`the replica on ${victim.name} is offline`)
   expect(stderr).toContain(`the replica on ${victim.name} is offline; keep the backup`)
   expect(code).toBe(0)
 })

@@ -22,10 +22,12 @@ test('before 2.15, a backup fails if the server cannot read a block', async () =
   rmSync(join(store, 'jetstream/$G/streams/S/msgs/2.blk'))
   const reason = 'Could not read message block [2]'
   const {stderr} = await nats.fails('backup stream S saved', 1, reason, {cwd})
-  const kept = /kept in (.*)/.exec(stderr)![1]!
+  const kept = /kept in (\S+):/.exec(stderr)![1]!
   expect(readFileSync(join(cwd, 'saved/backup.json'), 'utf8')).toBe(good)
   expect(readdirSync(join(cwd, kept))).toEqual(['backup.json', 'stream.tar.s2'])
   await nats.fails(`backup validate ${kept}`, 1, reason, {cwd})
+  await nats.fails('backup stream S first', 1, reason, {cwd})
+  await nats.fails('backup restore stream first', 3, 'could save only a part', {cwd})
 
   await client.api('STREAM.DELETE.S')
   const partly = await nats(`backup restore stream ${kept}`, {cwd})

@@ -13,6 +13,7 @@ import {type StreamInfo, streamInfo} from '../../core/jetstream/api/streams.ts'
 import {seemsSingle} from '../../core/jetstream/change/single-server.ts'
 import {number, shortList} from '../../core/output/human.ts'
 import {withStatusLine} from '../../core/output/status-line.ts'
+import type {BackupDescription} from './folder.ts'
 import type {RestorePlan} from './plan/plan.ts'
 
 const POLL_MS = 250
@@ -21,7 +22,7 @@ const CURRENT_MS = 1000
 /** The wait ends after this time without progress. */
 const GIVE_UP_MS = 30_000
 /** A replica that has not answered for this long counts as offline. */
-const SILENT_MS = 10_000
+const SILENT_MS = 5000
 /** The inactive threshold of a consumer without a durable name, in nanoseconds. */
 const EPHEMERAL_NS = 5e9
 
@@ -33,18 +34,19 @@ export class RestoredStream {
   readonly name: string
   lacks: Lack[] = []
   offline: string[] = []
-  private readonly plan: RestorePlan
+  private readonly backup: BackupDescription
+  private leader: string | undefined
   private readonly restoredAt = performance.now()
   private unlisted: ConsumerConfig[]
   private currentSince: number | undefined
   private isReplicated: boolean
 
   /** To be created when the server has confirmed the restore. */
-  constructor(plan: RestorePlan) {
-    const {name, num_replicas: replicas = 1} = plan.backup.config
+  constructor({backup, consumers}: Pick<RestorePlan, 'backup' | 'consumers'>) {
+    const {name, num_replicas: replicas = 1} = backup.config
     this.name = name
-    this.plan = plan
-    this.unlisted = plan.consumers
+    this.backup = backup
+    this.unlisted = consumers
     this.isReplicated = replicas > 1
   }
 
@@ -72,7 +74,7 @@ export class RestoredStream {
 
     const names = shortList(this.unlisted.map(({name}) => name!)).join(', ')
     const amount = this.unlisted.length
-    return amount > 0 ? [{text: `the cluster does not list the consumers ${names}`, amount}] : []
+    return amount > 0 ? [{text: `its consumers are not listed yet: ${names}`, amount}] : []
   }
 
   private mayHaveExpired({durable_name: durable, inactive_threshold: threshold}: ConsumerConfig) {
@@ -83,16 +85,21 @@ export class RestoredStream {
   private async findLag(api: JetStreamApi): Promise<Lack[]> {
     if (!this.isReplicated) return []
     // As if no replica had anything.
-    const all = Number(this.plan.backup.state.last_seq) * this.plan.backup.config.num_replicas! + 1
+    const all = Number(this.backup.state.last_seq) * this.backup.config.num_replicas! + 1
+    const withoutLeader = () => {
+      const former = this.leader ? `; start ${this.leader}, which may have the only copy` : ''
+      return [{text: `no leader answers${former}`, amount: all}]
+    }
+
     try {
       const info = await api.optional((api) => streamInfo(api, this.name))
       this.isReplicated = info !== undefined && info.config.num_replicas! > 1
       if (!info || !this.isReplicated) return []
-      return info.cluster?.leader
-        ? this.describeReplicas(info)
-        : [{text: 'it has no leader', amount: all}]
-    } catch (error) {
-      return [{text: (error as Error).message, amount: all}]
+      if (!info.cluster?.leader) return withoutLeader()
+      this.leader = info.cluster.leader
+      return this.describeReplicas(info)
+    } catch {
+      return withoutLeader()
     }
   }
 
@@ -101,7 +108,7 @@ export class RestoredStream {
     this.offline = replicas.filter((peer) => this.isOffline(peer)).map(({name}) => name)
 
     // Beside publishers, a replica may never be current, although it has the restored messages.
-    const published = minus(state.last_seq, this.plan.backup.state.last_seq)
+    const published = minus(state.last_seq, this.backup.state.last_seq)
     const isBehind = ({name, current, lag = 0}: PeerInfo) =>
       !this.offline.includes(name) && (lag > 0 ? lag > published : !current)
     return replicas.filter(isBehind).map(({name, lag = 0}) => ({

@@ -95,6 +95,9 @@ export function archivePath(folder: string): string {
   })
 }
 
+/** Begins the name of a subfolder with an archive that its server could not finish. */
+const INCOMPLETE = 'incomplete-'
+
 /**
  * Reads the description of a backup.
  *
@@ -105,6 +108,10 @@ export function readDescription(folder: string): BackupDescription {
   if (!existsSync(path)) {
     checkFolder(folder)
     const [stream] = listAccountStreams(folder)
+    if (stream?.startsWith(INCOMPLETE)) {
+      const hint = `to restore that part, name ${join(folder, stream)}`
+      throw new NotFoundError(`no backup in ${folder}: its server could save only a part`, hint)
+    }
     if (stream) {
       const hint = `name one of its streams, such as ${join(folder, stream)}, or use nats backup restore account`
       throw new NotFoundError(`no backup in ${folder}: it has those of an account`, hint)
@@ -230,7 +237,7 @@ export class PendingBackup {
   /** Keeps an incomplete archive as a backup in a new subfolder, and returns that. */
   keepApart(description: BackupDescription): string {
     const time = new Date().toISOString().replace(/\W/g, '')
-    const folder = join(this.folder, `incomplete-${time}`)
+    const folder = join(this.folder, INCOMPLETE + time)
     makeFolder(folder, 0o700)
     renameFile(this.partialPath, join(folder, ARCHIVE))
     writeFileSync(join(folder, DESCRIPTION), `${toJson(description, 2)}\n`)

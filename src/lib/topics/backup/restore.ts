@@ -90,10 +90,11 @@ export async function restoreWithProgress(api: JetStreamApi, plan: RestorePlan, 
 
 async function transfer(
   api: JetStreamApi,
-  {folder, file, backup, sources}: RestorePlan,
+  plan: RestorePlan,
   source: ArchiveSource,
   {log, notice, warn, signal, progress: showProgress, announcement}: Reporter,
 ): Promise<StreamInfo> {
+  const {folder, file, backup, sources} = plan
   const {name} = backup.config
   const {size} = source
   signal.throwIfAborted()
@@ -115,7 +116,7 @@ async function transfer(
     notice(
       `Sent ${chunks} chunks, server will now restore the snapshot, this might take a long time`,
     )
-    return finish(api, upload, backup)
+    return finish(api, upload, plan)
   }
 
   try {
@@ -163,7 +164,7 @@ async function openUpload(
       error.hint ??= REPLICAS_HINT
     }
     if (!(error instanceof CliError) || error.exitCode !== ExitCode.Timeout) throw error
-    const hint = `the restore may have started: check \`${shellLine`nats stream info ${name}`}\` before you retry`
+    const hint = `a server may be down, and the restore may have started: check \`${shellLine`nats stream info ${name}`}\` before you retry`
     throw new CliError(error.message, {exitCode: error.exitCode, hint, cause: error})
   })
   if (typeof deliver_subject !== 'string') {
@@ -177,12 +178,8 @@ async function openUpload(
  * Waits for the stream after the whole archive is sent. This can take any time, and the connection
  * may be lost meanwhile, but the server must respond to requests.
  */
-async function finish(
-  api: JetStreamApi,
-  upload: Upload,
-  backup: BackupDescription,
-): Promise<StreamInfo> {
-  const {config, state} = backup
+async function finish(api: JetStreamApi, upload: Upload, plan: RestorePlan): Promise<StreamInfo> {
+  const {config, state} = plan.backup
   let missed = 0
   let resolveFound!: (info: StreamInfo) => void
   const found = new Promise<StreamInfo>((resolve) => {
@@ -192,7 +189,7 @@ async function finish(
   const findStream = async () => {
     try {
       const info = await streamInfo(api, config.name)
-      if (isReplacedByPeers(info, backup)) {
+      if (isReplacedByPeers(info, plan)) {
         const message = `the server that received the backup has failed, and the cluster has created stream "${config.name}" without it`
         upload.fail(new ReplacedError(message))
       } else if (info.state.last_seq >= state.last_seq) {

@@ -113,9 +113,8 @@ export async function saveStream(
         const old = isNew ? undefined : await readOldContents(backup.partialPath)
         if (old?.error) {
           const kept = backup.keepApart(description)
-          throw new CliError(`the server could save only a part of ${stream}: ${old.error}`, {
-            hint: `check its disk; that part is kept in ${kept}`,
-          })
+          const message = `the server could save only a part of ${stream}, which is kept in ${kept}`
+          throw new CliError(`${message}: ${old.error}`, {hint: 'check the disk of the server'})
         }
 
         const hasNewName = options.naming === 'by-format' && isNew

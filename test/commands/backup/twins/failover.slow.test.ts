@@ -6,7 +6,7 @@ import {waitForPlacement} from '../../../support/servers/server.ts'
 import {COUNT, followHint, saveOriginal, startHeldRestore, useStream} from './failover.ts'
 
 // An interest stream loses its messages with its consumer.
-const {nats: original, folder} = await saveOriginal('interest')
+const {nats: original, folder} = await saveOriginal({retention: 'interest'})
 const expected = await useStream(original)
 
 describe.each(['receiver', 'metaLeader', 'connected'] as const)('the loss of %s', (role) => {
@@ -44,24 +44,25 @@ describe.each(['receiver', 'metaLeader', 'connected'] as const)('the loss of %s'
   })
 })
 
-test.each(['limits', 'interest'])(
-  'new messages are not taken for the restored ones, with retention by %s',
-  async (retention) => {
-    const saved = await saveOriginal(retention)
-    const restore = await startHeldRestore(saved.folder, RESTORE_END)
-    const {app, appUrl, receiver} = restore
-    await receiver.kill()
-    await (await connectTo(appUrl)).storeDuringFailover('s.a', COUNT + 1)
-    restore.resume()
+test.each([
+  [{retention: 'limits'}, 2 * COUNT],
+  [{retention: 'interest'}, 0],
+  [{max_msgs: COUNT}, COUNT],
+])('new messages are not taken for the restored ones, with %j', async (config, kept) => {
+  const saved = await saveOriginal(config)
+  const restore = await startHeldRestore(saved.folder, RESTORE_END)
+  const {app, appUrl, receiver} = restore
+  await receiver.kill()
+  await (await connectTo(appUrl)).storeDuringFailover('s.a', 2 * COUNT)
+  restore.resume()
 
-    const {code, stdout, stderr} = await restore.running.done
-    expect(code, stderr).toBe(9)
-    expect(stdout).not.toContain('Restored')
-    await receiver.restart()
-    await waitForPlacement(appUrl, 3)
-    const published = (await followHint(app, stderr)).split('\n').filter(Boolean)
-    expect(published).toHaveLength(retention === 'limits' ? COUNT + 1 : 0)
-    expect((await app(restore.line)).code).toBe(0)
-    expect(await useStream(app)).toBe(await useStream(saved.nats))
-  },
-)
+  const {code, stdout, stderr} = await restore.running.done
+  expect(code, stderr).toBe(9)
+  expect(stdout).not.toContain('Restored')
+  await receiver.restart()
+  await waitForPlacement(appUrl, 3)
+  const published = (await followHint(app, stderr)).split('\n').filter(Boolean)
+  expect(published).toHaveLength(kept)
+  expect((await app(restore.line)).code).toBe(0)
+  expect(await useStream(app)).toBe(await useStream(saved.nats))
+})

@@ -10,11 +10,11 @@ import {findMetaLeader, startSystem} from '../../../support/servers/system.ts'
 export const COUNT = 30
 
 /** Saves the stream S of a single server, with its consumer W. */
-export async function saveOriginal(retention: string) {
+export async function saveOriginal(config: object) {
   const {nats, url} = await startServer({jetstream: true})
   const {createStream, storeNumbers} = await connectTo(url)
   const folder = temporaryFolder()
-  await createStream('S', {retention})
+  await createStream('S', config)
   await nats('consumer add S W --pull --defaults')
   await storeNumbers('s.a', COUNT)
   await nats.each(['consumer next S W --count 5', `backup stream S '${folder}'`])

@@ -125,7 +125,12 @@ export abstract class RestoreAccountCommand extends RestoreCommand {
     }
 
     if (names.length === 0) this.warnings.clear()
-    const unconfirmed: RestoredStream[] = []
+    // The run that restored the skipped streams may have been stopped while it waited for them.
+    const unconfirmed = (dryRun ? [] : skipped).map((folder) => {
+      const backup = readDescription(join(directory, folder))
+      const config = overrideConfig(backup.config, {replicas})
+      return new RestoredStream({backup: {...backup, config}, consumers: []})
+    })
     const restoreAndFollow = async (name: string) => {
       const info = await restore(name)
       unconfirmed.push(new RestoredStream(plans.get(name)!))
@@ -158,21 +163,29 @@ export abstract class RestoreAccountCommand extends RestoreCommand {
   ): Promise<string[]> {
     const names = new Set(await streamNames(api))
     const skipped: string[] = []
+    const incomplete = new Map<string, CliError>()
     for (const folder of folders) {
       const backup = tryDescription(join(directory, folder))
       const existing = backup && names.has(backup.config.name) && (await findExisting(api, backup))
       if (!existing) continue
 
       const {error, isPartial, isUnrelated} = existing
-      if (!skipsExisting) error.hint += '; --skip-existing skips complete streams'
-      if (!skipsExisting || isPartial) throw error
-      this.log(`Skipping Stream "${backup.config.name}", which exists`)
+      const {name} = backup.config
+      if (!skipsExisting) {
+        error.hint += '; --skip-existing skips complete streams'
+        throw error
+      }
+      if (isPartial) {
+        incomplete.set(name, error)
+        continue
+      }
+
+      this.log(`Skipping Stream "${name}", which exists`)
       if (isUnrelated) {
         this.warn(
-          `WARNING: Stream ${backup.config.name} lacks the messages of the backup: it has used their sequences for newer ones`,
+          `WARNING: Stream ${name} lacks the messages of the backup: it has used their sequences for newer ones`,
         )
       }
-      const {name} = backup.config
       const missing = consumers
         ? await findMissingConsumers(api, name, join(directory, folder))
         : []
@@ -183,6 +196,11 @@ export abstract class RestoreAccountCommand extends RestoreCommand {
       }
       skipped.push(folder)
     }
+
+    const [first] = incomplete.values()
+    const others = shortList([...incomplete.keys()].slice(1)).join(', ')
+    if (first && others) first.message += `. Also incomplete: ${others}`
+    if (first) throw first
     return skipped
   }
 }

@@ -57,17 +57,21 @@ export function describeRemoval({config, state}: BackupDescription, hasNewer: bo
  * Whether the peers of the server that received a restore have elected a leader for their own, empty
  * stream. Only for a restore that has no answer yet.
  */
-export function isReplacedByPeers({config, cluster, state}: StreamInfo, backup: BackupDescription) {
-  const {last_seq: end, last_ts: time, messages, consumer_count: consumers = 0} = backup.state
+export function isReplacedByPeers(
+  {config, cluster, state}: StreamInfo,
+  {backup, consumers}: {backup: BackupDescription; consumers: ConsumerConfig[]},
+): boolean {
+  const {last_seq: end, last_ts: time} = backup.state
   if (!cluster?.leader || (config.num_replicas ?? 1) <= 1) return false
-  if (state.messages > 0) {
-    return state.first_seq <= end && (!isTime(time) || isAfter(state.first_ts, backup))
-  }
+  if (state.messages > 0 && isTime(time) && !isAfter(state.first_ts, backup)) return false
 
-  // Without consumers, an interest stream stays empty beside a publisher.
-  const hadInterest = config.retention === 'interest' && messages > 0 && consumers > 0
-  return state.last_seq < end || (hadInterest && state.consumer_count === 0)
+  // Beside a publisher, limits or a lack of interest soon remove the sequences of the backup.
+  if (state.consumer_count === 0 && consumers.some(isLasting)) return true
+  return state.messages === 0 ? state.last_seq < end : state.first_seq <= end
 }
+
+const isLasting = (config: ConsumerConfig): boolean =>
+  Boolean(config.durable_name) && !config.inactive_threshold && !config.sourcing
 
 /** The durable consumers of a backup that an existing stream lacks, if this user may list them. */
 export async function findMissingConsumers(api: JetStreamApi, name: string, folder: string) {
@@ -76,7 +80,7 @@ export async function findMissingConsumers(api: JetStreamApi, name: string, fold
     ifSuccessful(consumerNames(api.asOptional, name)),
   ])
   return saved
-    .filter((config) => config.durable_name && !config.inactive_threshold && !config.sourcing)
+    .filter(isLasting)
     .map((config) => config.durable_name!)
     .filter((durable) => listed && !listed.includes(durable))
 }
