@@ -7,7 +7,7 @@ const {isMainThread} = require('node:worker_threads')
 async function run() {
   await import('../scripts/dev/register.mjs')
   if (isMainThread) await (await import('../src/main.ts')).start()
-  else await import('../src/lib/topics/bench/thread.ts')
+  else await import('../src/lib/topics/bench/run/thread.ts')
 }
 
 run()

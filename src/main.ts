@@ -20,7 +20,7 @@ import {mayHidePlugin} from './lib/topics/plugins/first-names.ts'
 import {readCommandIndex} from './read-index.ts'
 
 type Command = {execute: (id: string, argv: string[], program: RunningProgram) => Promise<Ending>}
-type OldForm = typeof import('./lib/topics/bench/old-form.ts')
+type OldForm = typeof import('./lib/topics/bench/commands/old-form.ts')
 type Help = typeof import('./help/help.ts')
 type Guide = typeof import('./help/guide.ts')
 type HelpJson = typeof import('./help/help-json.ts')

@@ -6,7 +6,7 @@ export const parts: {[name: string]: () => unknown} = {
   'help-json': () => import('./help/help-json.ts'),
   'help-llm': () => import('./help/help-llm.ts'),
   names: () => import('./completion/names.ts'),
-  'old-form': () => import('./lib/topics/bench/old-form.ts'),
+  'old-form': () => import('./lib/topics/bench/commands/old-form.ts'),
   plugins: () => import('./lib/topics/plugins/plugins.ts'),
   stdout: () => import('./lib/core/output/stdout.ts'),
 }

@@ -49,8 +49,8 @@ const staging = join(root, `.dist-${process.pid}`)
 const {version} = JSON.parse(await readFile(join(root, 'package.json'), 'utf8'))
 /** Entry points that are loaded separately from the commands. */
 const SEPARATE = [
-  'lib/topics/bench/thread',
-  'lib/topics/bench/old-form',
+  'lib/topics/bench/run/thread',
+  'lib/topics/bench/commands/old-form',
   'lib/topics/plugins/plugins',
   'help/guide',
   'help/help-json',

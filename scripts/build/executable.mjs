@@ -50,7 +50,7 @@ const commandImports = {
   },
 }
 
-const workers = isSmall ? [] : [join(source, 'lib', 'topics', 'bench', 'thread.ts')]
+const workers = isSmall ? [] : [join(source, 'lib', 'topics', 'bench', 'run', 'thread.ts')]
 const {success, logs} = await Bun.build({
   entrypoints: [join(source, 'executable.ts'), ...workers],
   root: source,

@@ -3,9 +3,9 @@ import {UsageError} from '../lib/core/base/errors.ts'
 import {type Settings, servers} from '../lib/core/connection/settings/settings.ts'
 import {durationFlag, examples, textFlag, withFallbacks} from '../lib/core/flags/flags.ts'
 import {streamAt} from '../lib/core/os/files.ts'
-import {BenchCommand} from '../lib/topics/bench/command.ts'
-import type {EngineEnvironment} from '../lib/topics/bench/engine.ts'
-import {assert, randomPayload, rateFlag, size} from '../lib/topics/bench/flags.ts'
+import {BenchCommand} from '../lib/topics/bench/commands/command.ts'
+import {assert, randomPayload, rateFlag, size} from '../lib/topics/bench/plan/flags.ts'
+import type {EngineEnvironment} from '../lib/topics/bench/run/engine.ts'
 
 export default class Latency extends BenchCommand {
   readonly impact = 'reads'

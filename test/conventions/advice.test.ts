@@ -24,7 +24,7 @@ const ASKED: {[file: string]: string} = {
   'lib/topics/apply/follow.ts': 'the user has edited the files, and apply asks before it deletes',
   'lib/topics/backup/plan/existing.ts':
     'the leftover of a restore must go, after its messages are saved',
-  'lib/topics/bench/old-form.ts': 'it translates a command line that consumes',
+  'lib/topics/bench/commands/old-form.ts': 'it translates a command line that consumes',
   'lib/core/jetstream/consume/push.ts': 'the user is consuming, and asked for these messages',
 }
 /** The descriptions of temporary streams name the command that made them. */

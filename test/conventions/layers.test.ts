@@ -37,6 +37,19 @@ const TOPIC_IMPORTS: {[topic: string]: string[]} = {
   subscribe: ['backup', 'stream'],
 }
 
+/** The stages of src/lib/topics/bench. Each imports only from those before it. */
+const BENCH = [
+  'plan',
+  'measure',
+  'workload',
+  'setup',
+  'kinds',
+  'result',
+  'report',
+  'run',
+  'commands',
+]
+
 const TOPIC = CORE.length
 const API_TYPES = TOPIC + 1
 const COMMANDS = API_TYPES + 1
@@ -133,6 +146,15 @@ describe('layers', () => {
         .map((imported) => `${file} imports ${imported}`),
     )
     expect(wrong).toEqual([])
+  })
+
+  test('each file of the benchmarks is in a stage, and imports from no later one', () => {
+    const isBench = (file: string) => file.startsWith('lib/topics/bench/')
+    const stageOf = (file: string) => BENCH.indexOf(file.split('/')[3]!)
+    const isWrong = (file: string) =>
+      stageOf(file) < 0 ||
+      importsOf(file).some((one) => isBench(one) && stageOf(one) > stageOf(file))
+    expect(files.filter(isBench).filter(isWrong)).toEqual([])
   })
 
   test('the files and subfolders of each folder do not import each other in a cycle', () => {

@@ -1,11 +1,8 @@
 import {CliError, ExitCode, UsageError} from '../../lib/core/base/errors.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
 import {Args, textFlag} from '../../lib/core/flags/flags.ts'
-import {
-  checkAll,
-  describeFailed,
-  parseAssertion,
-} from '../../lib/topics/bench/compare/assertions.ts'
+import {assertFlag} from '../../lib/topics/bench/plan/flags.ts'
+import {checkAll} from '../../lib/topics/bench/report/compare/check-all.ts'
 import {
   forReport,
   groupResults,
@@ -13,10 +10,10 @@ import {
   listUnmatched,
   renderComparison,
   toComparisonJson,
-} from '../../lib/topics/bench/compare/compare.ts'
-import {readResults} from '../../lib/topics/bench/compare/read.ts'
-import {assertFlag} from '../../lib/topics/bench/flags.ts'
-import {openReports} from '../../lib/topics/bench/report-files.ts'
+} from '../../lib/topics/bench/report/compare/compare.ts'
+import {readResults} from '../../lib/topics/bench/report/compare/read.ts'
+import {openReports} from '../../lib/topics/bench/report/files.ts'
+import {describeFailed, parseAssertion} from '../../lib/topics/bench/result/assertions.ts'
 
 export default class BenchCompare extends NatsCommand {
   readonly impact = 'reads'

@@ -1,5 +1,5 @@
 import {examples} from '../../lib/core/flags/flags.ts'
-import {KindCommand} from '../../lib/topics/bench/command.ts'
+import {KindCommand} from '../../lib/topics/bench/commands/command.ts'
 import {latency} from '../../lib/topics/bench/kinds/latency.ts'
 
 export default class BenchLatency extends KindCommand {

@@ -1,7 +1,7 @@
 import {readFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {expect, test} from 'vitest'
-import type {BenchmarkResult} from '../../../src/lib/topics/bench/result.ts'
+import type {BenchmarkResult} from '../../../src/lib/topics/bench/result/result.ts'
 import {temporaryFolder} from '../../support/lifetime.ts'
 import {testRefusals} from '../../support/run/refusals.ts'
 import {freePorts, startLeafNode, startServer} from '../../support/servers/server.ts'

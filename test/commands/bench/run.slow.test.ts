@@ -1,7 +1,7 @@
 import {readFileSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
-import type {BenchmarkResult} from '../../../src/lib/topics/bench/result.ts'
+import type {BenchmarkResult} from '../../../src/lib/topics/bench/result/result.ts'
 import {temporaryFolder} from '../../support/lifetime.ts'
 import {ROOT} from '../../support/program/build.ts'
 import type {Options} from '../../support/run/cli.ts'

@@ -4,7 +4,7 @@
 
 import {expect, test} from 'vitest'
 import {KINDS, kinds} from '../../../src/lib/topics/bench/kinds/index.ts'
-import type {Run} from '../../../src/lib/topics/bench/result.ts'
+import type {Run} from '../../../src/lib/topics/bench/result/result.ts'
 import {startDelayingProxy} from '../../support/proxies/delay.ts'
 import {startSlowProxy} from '../../support/proxies/slow.ts'
 import {startStallingProxy} from '../../support/proxies/stall.ts'

@@ -1,11 +1,10 @@
 // Simulated systems with a known capacity. Their steps have single latencies, which take the same way
 // to a verdict as measured ones. Times are in milliseconds.
-import type {GroupReport} from '../../../src/lib/topics/bench/client-group.ts'
-import {LatencyRecorder} from '../../../src/lib/topics/bench/latency-timeline.ts'
-import {StepJudge} from '../../../src/lib/topics/bench/search/judge.ts'
-import {searchRate} from '../../../src/lib/topics/bench/search/search.ts'
-import {Tally} from '../../../src/lib/topics/bench/tally.ts'
-import {combineRun} from '../../../src/lib/topics/bench/totals.ts'
+import {LatencyRecorder} from '../../../src/lib/topics/bench/measure/latency-timeline.ts'
+import {Tally} from '../../../src/lib/topics/bench/measure/tally.ts'
+import {combineRun, type GroupReport} from '../../../src/lib/topics/bench/result/totals.ts'
+import {StepJudge} from '../../../src/lib/topics/bench/run/search/judge.ts'
+import {searchRate} from '../../../src/lib/topics/bench/run/search/search.ts'
 import {createResult, createRun} from '../fixtures/bench-results.ts'
 import {generator} from './random.ts'
 

@@ -1,4 +1,4 @@
-import {KindCommand} from '../../../lib/topics/bench/command.ts'
+import {KindCommand} from '../../../lib/topics/bench/commands/command.ts'
 import {jsConsume} from '../../../lib/topics/bench/kinds/js-consume.ts'
 
 export default class BenchJsConsume extends KindCommand {

@@ -1,4 +1,4 @@
-import {KindCommand} from '../../../lib/topics/bench/command.ts'
+import {KindCommand} from '../../../lib/topics/bench/commands/command.ts'
 import {jsFetch} from '../../../lib/topics/bench/kinds/js-fetch.ts'
 
 export default class BenchJsFetch extends KindCommand {

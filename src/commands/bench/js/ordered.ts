@@ -1,4 +1,4 @@
-import {KindCommand} from '../../../lib/topics/bench/command.ts'
+import {KindCommand} from '../../../lib/topics/bench/commands/command.ts'
 import {jsOrdered} from '../../../lib/topics/bench/kinds/js-ordered.ts'
 
 export default class BenchJsOrdered extends KindCommand {

@@ -1,4 +1,4 @@
-import {KindCommand} from '../../../lib/topics/bench/command.ts'
+import {KindCommand} from '../../../lib/topics/bench/commands/command.ts'
 import {kvGet} from '../../../lib/topics/bench/kinds/kv-get.ts'
 
 export default class BenchKvGet extends KindCommand {

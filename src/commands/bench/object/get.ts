@@ -1,4 +1,4 @@
-import {KindCommand} from '../../../lib/topics/bench/command.ts'
+import {KindCommand} from '../../../lib/topics/bench/commands/command.ts'
 import {objectGet} from '../../../lib/topics/bench/kinds/object-get.ts'
 
 export default class BenchObjectGet extends KindCommand {

@@ -1,5 +1,5 @@
 import {examples} from '../../../lib/core/flags/flags.ts'
-import {KindCommand} from '../../../lib/topics/bench/command.ts'
+import {KindCommand} from '../../../lib/topics/bench/commands/command.ts'
 import {objectPut} from '../../../lib/topics/bench/kinds/object-put.ts'
 
 export default class BenchObjectPut extends KindCommand {

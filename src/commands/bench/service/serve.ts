@@ -1,5 +1,5 @@
 import {examples} from '../../../lib/core/flags/flags.ts'
-import {KindCommand} from '../../../lib/topics/bench/command.ts'
+import {KindCommand} from '../../../lib/topics/bench/commands/command.ts'
 import {serviceServe} from '../../../lib/topics/bench/kinds/service-serve.ts'
 
 export default class BenchServiceServe extends KindCommand {

@@ -1,4 +1,4 @@
-import {KindCommand} from '../../../../lib/topics/bench/command.ts'
+import {KindCommand} from '../../../../lib/topics/bench/commands/command.ts'
 import {jsGetBatch} from '../../../../lib/topics/bench/kinds/js-get-batch.ts'
 
 export default class BenchJsGetBatch extends KindCommand {

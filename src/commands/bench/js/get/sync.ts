@@ -1,4 +1,4 @@
-import {KindCommand} from '../../../../lib/topics/bench/command.ts'
+import {KindCommand} from '../../../../lib/topics/bench/commands/command.ts'
 import {jsGetSync} from '../../../../lib/topics/bench/kinds/js-get-sync.ts'
 
 export default class BenchJsGetSync extends KindCommand {

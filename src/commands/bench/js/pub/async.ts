@@ -1,5 +1,5 @@
 import {examples} from '../../../../lib/core/flags/flags.ts'
-import {KindCommand} from '../../../../lib/topics/bench/command.ts'
+import {KindCommand} from '../../../../lib/topics/bench/commands/command.ts'
 import {jsPubAsync} from '../../../../lib/topics/bench/kinds/js-pub-async.ts'
 
 export default class BenchJsPubAsync extends KindCommand {

@@ -1,5 +1,5 @@
 import {examples} from '../../../../lib/core/flags/flags.ts'
-import {KindCommand} from '../../../../lib/topics/bench/command.ts'
+import {KindCommand} from '../../../../lib/topics/bench/commands/command.ts'
 import {jsPubAtomic} from '../../../../lib/topics/bench/kinds/js-pub-atomic.ts'
 
 export default class BenchJsPubAtomic extends KindCommand {

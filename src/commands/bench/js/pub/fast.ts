@@ -1,5 +1,5 @@
 import {examples} from '../../../../lib/core/flags/flags.ts'
-import {KindCommand} from '../../../../lib/topics/bench/command.ts'
+import {KindCommand} from '../../../../lib/topics/bench/commands/command.ts'
 import {jsPubFast} from '../../../../lib/topics/bench/kinds/js-pub-fast.ts'
 
 export default class BenchJsPubFast extends KindCommand {

@@ -1,5 +1,5 @@
 import {examples} from '../../../../lib/core/flags/flags.ts'
-import {KindCommand} from '../../../../lib/topics/bench/command.ts'
+import {KindCommand} from '../../../../lib/topics/bench/commands/command.ts'
 import {jsPubSync} from '../../../../lib/topics/bench/kinds/js-pub-sync.ts'
 
 export default class BenchJsPubSync extends KindCommand {

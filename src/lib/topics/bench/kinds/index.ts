@@ -1,4 +1,4 @@
-import type {BenchmarkSettings, ClientRole} from '../plan.ts'
+import type {BenchmarkSettings, ClientRole} from '../plan/plan.ts'
 import {jsConsume} from './js-consume.ts'
 import {jsFetch} from './js-fetch.ts'
 import {jsGetBatch} from './js-get-batch.ts'

@@ -5,7 +5,7 @@ import {
   expectedSize,
   sleepFlags,
   streamReadFlags,
-} from '../flags.ts'
+} from '../plan/flags.ts'
 import {type BenchmarkKind, FROM_START} from './kind.ts'
 import {getBatchSize, planConsumer, planStream} from './settings.ts'
 

@@ -1,4 +1,4 @@
-import {createBenchFlags, expectedSize, sleepFlags, stream} from '../flags.ts'
+import {createBenchFlags, expectedSize, sleepFlags, stream} from '../plan/flags.ts'
 import {type BenchmarkKind, FROM_START} from './kind.ts'
 import {planStream} from './settings.ts'
 

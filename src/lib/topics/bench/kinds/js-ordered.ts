@@ -5,7 +5,7 @@ import {
   filter,
   sleepFlags,
   streamReadFlags,
-} from '../flags.ts'
+} from '../plan/flags.ts'
 import {type BenchmarkKind, FROM_START} from './kind.ts'
 import {planFilter, planStream} from './settings.ts'
 

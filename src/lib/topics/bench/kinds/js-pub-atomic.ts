@@ -1,4 +1,4 @@
-import {batch, createBenchFlags, streamPublishFlags, subjectArg} from '../flags.ts'
+import {batch, createBenchFlags, streamPublishFlags, subjectArg} from '../plan/flags.ts'
 import {type BenchmarkKind, FROM_START, oneBatch} from './kind.ts'
 import {getBatchSize, planStream} from './settings.ts'
 

@@ -1,4 +1,10 @@
-import {batch, createBenchFlags, positiveCount, streamPublishFlags, subjectArg} from '../flags.ts'
+import {
+  batch,
+  createBenchFlags,
+  positiveCount,
+  streamPublishFlags,
+  subjectArg,
+} from '../plan/flags.ts'
 import {chooseMaxFlow} from '../workload/windows.ts'
 import {type BenchmarkKind, FROM_START} from './kind.ts'
 import {getBatchSize, planStream} from './settings.ts'

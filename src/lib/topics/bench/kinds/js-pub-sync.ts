@@ -1,4 +1,4 @@
-import {createBenchFlags, streamPublishFlags, subjectArg} from '../flags.ts'
+import {createBenchFlags, streamPublishFlags, subjectArg} from '../plan/flags.ts'
 import {type BenchmarkKind, FROM_START, oneAtATime} from './kind.ts'
 import {planStream} from './settings.ts'
 

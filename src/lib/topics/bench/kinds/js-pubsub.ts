@@ -5,8 +5,8 @@ import {
   positiveCount,
   streamPublishFlags,
   subjectArg,
-} from '../flags.ts'
-import {STAMP_BYTES} from '../plan.ts'
+} from '../plan/flags.ts'
+import {STAMP_BYTES} from '../plan/plan.ts'
 import {type BenchmarkKind, FROM_START, oneBatch} from './kind.ts'
 import {getBatchSize, getMessageCount, planStream} from './settings.ts'
 

@@ -1,6 +1,6 @@
 import type {Interfaces} from '@oclif/core'
-import type {BenchOptions} from '../flags.ts'
-import type {BenchmarkSettings, ClientRole, SettingName, SettingsWith} from '../plan.ts'
+import type {BenchOptions} from '../plan/flags.ts'
+import type {BenchmarkSettings, ClientRole, SettingName, SettingsWith} from '../plan/plan.ts'
 import type {
   SetupContext,
   Workload,

@@ -1,4 +1,4 @@
-import {createBenchFlags, expectedSize, keys, sleepFlags} from '../flags.ts'
+import {createBenchFlags, expectedSize, keys, sleepFlags} from '../plan/flags.ts'
 import {type BenchmarkKind, FROM_START} from './kind.ts'
 import {planKvBucket} from './settings.ts'
 

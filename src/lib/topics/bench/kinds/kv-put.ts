@@ -1,4 +1,11 @@
-import {createBenchFlags, keys, messageSize, newKeys, sleepFlags, throughput} from '../flags.ts'
+import {
+  createBenchFlags,
+  keys,
+  messageSize,
+  newKeys,
+  sleepFlags,
+  throughput,
+} from '../plan/flags.ts'
 import {type BenchmarkKind, FROM_START, oneAtATime} from './kind.ts'
 import {planKvBucket, planStorage} from './settings.ts'
 

@@ -6,8 +6,8 @@ import {
   subjectArg,
   subjects,
   throughput,
-} from '../flags.ts'
-import {type BenchmarkSettings, MARK_BYTES} from '../plan.ts'
+} from '../plan/flags.ts'
+import {type BenchmarkSettings, MARK_BYTES} from '../plan/plan.ts'
 import {MAX_REQUESTS} from '../workload/windows.ts'
 import {type BenchmarkKind, FROM_START} from './kind.ts'
 import {getMessageCount} from './settings.ts'

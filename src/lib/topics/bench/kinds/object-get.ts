@@ -1,4 +1,4 @@
-import {createBenchFlags, objectSize, objects} from '../flags.ts'
+import {createBenchFlags, objectSize, objects} from '../plan/flags.ts'
 import {type BenchmarkKind, FROM_START} from './kind.ts'
 import {getMessageCount, planObjectStore} from './settings.ts'
 

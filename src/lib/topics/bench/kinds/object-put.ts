@@ -1,4 +1,4 @@
-import {createBenchFlags, newObjects, objects} from '../flags.ts'
+import {createBenchFlags, newObjects, objects} from '../plan/flags.ts'
 import {type BenchmarkKind, FROM_START} from './kind.ts'
 import {getMessageCount, planObjectStore, planStorage} from './settings.ts'
 

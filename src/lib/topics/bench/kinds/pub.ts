@@ -1,4 +1,4 @@
-import {createBenchFlags, findRateFlags, publishFlags, subjectArg} from '../flags.ts'
+import {createBenchFlags, findRateFlags, publishFlags, subjectArg} from '../plan/flags.ts'
 import {type BenchmarkKind, FROM_START} from './kind.ts'
 
 export const pub: BenchmarkKind<'subject'> = {

@@ -1,5 +1,11 @@
-import {createBenchFlags, MAX_CLIENTS, positiveCount, publishFlags, subjectArg} from '../flags.ts'
-import {STAMP_BYTES} from '../plan.ts'
+import {
+  createBenchFlags,
+  MAX_CLIENTS,
+  positiveCount,
+  publishFlags,
+  subjectArg,
+} from '../plan/flags.ts'
+import {STAMP_BYTES} from '../plan/plan.ts'
 import {type BenchmarkKind, FROM_START} from './kind.ts'
 
 export const pubsub: BenchmarkKind<'subject'> = {

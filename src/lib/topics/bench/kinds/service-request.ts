@@ -1,4 +1,4 @@
-import {createBenchFlags, payload, sleepFlags, subjectArg, throughput} from '../flags.ts'
+import {createBenchFlags, payload, sleepFlags, subjectArg, throughput} from '../plan/flags.ts'
 import {type BenchmarkKind, FROM_START, oneAtATime} from './kind.ts'
 
 export const serviceRequest: BenchmarkKind = {

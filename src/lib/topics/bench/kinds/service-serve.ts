@@ -5,7 +5,7 @@ import {
   size,
   sleepFlags,
   subjectArg,
-} from '../flags.ts'
+} from '../plan/flags.ts'
 import type {BenchmarkKind} from './kind.ts'
 
 export const serviceServe: BenchmarkKind<'subject'> = {

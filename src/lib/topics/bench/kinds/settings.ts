@@ -2,8 +2,14 @@ import {UsageError} from '../../../core/base/errors.ts'
 import {checkName} from '../../../core/jetstream/api/name.ts'
 import {checkBucket} from '../../../core/jetstream/bucket/kind.ts'
 import {checkSubject} from '../../../core/message/subject.ts'
-import type {BenchOptions} from '../flags.ts'
-import {type BucketPlan, type ConsumerPlan, GIB, OWN_CONSUMER, type StreamPlan} from '../plan.ts'
+import type {BenchOptions} from '../plan/flags.ts'
+import {
+  type BucketPlan,
+  type ConsumerPlan,
+  GIB,
+  OWN_CONSUMER,
+  type StreamPlan,
+} from '../plan/plan.ts'
 
 // Settings that several kinds have in common.
 

@@ -1,4 +1,4 @@
-import {createBenchFlags, expectedSize, multisubject, subjectArg} from '../flags.ts'
+import {createBenchFlags, expectedSize, multisubject, subjectArg} from '../plan/flags.ts'
 import type {BenchmarkKind} from './kind.ts'
 
 export const sub: BenchmarkKind<'subject'> = {

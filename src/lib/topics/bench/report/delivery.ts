@@ -1,8 +1,8 @@
 import {number} from '../../../core/output/human.ts'
-import {describeLostSequences} from '../delivery/describe.ts'
-import {findLongestPause, type Pause} from '../delivery/pauses.ts'
-import type {Run} from '../result.ts'
-import {formatLatency, NOT_MEASURED} from './figures.ts'
+import {describeLostSequences} from '../measure/delivery/describe.ts'
+import {findLongestPause, type Pause} from '../measure/delivery/pauses.ts'
+import {formatLatency, NOT_MEASURED} from '../result/figures.ts'
+import type {Run} from '../result/result.ts'
 
 /** `4.21s, from 12.3s` */
 export const describePause = ({start, duration}: Pause): string =>

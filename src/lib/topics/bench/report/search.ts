@@ -1,6 +1,6 @@
 import {bytes, duration} from '../../../core/output/human.ts'
-import type {BenchmarkResult, RateLimit, RateRange, RateStep} from '../result.ts'
-import {formatLatency, rate} from './figures.ts'
+import {formatLatency, rate} from '../result/figures.ts'
+import type {BenchmarkResult, RateLimit, RateRange, RateStep} from '../result/result.ts'
 
 const listLatencies = ({p50, p99}: {p50?: number; p99?: number} = {}): string[] =>
   p50 === undefined || p99 === undefined

@@ -2,7 +2,6 @@
 
 import {renderTable} from '../../../core/output/layout/table.ts'
 import {join, styled, type Text} from '../../../core/output/sanitize.ts'
-import type {BenchmarkResult} from '../result.ts'
 import {
   describeLatencies,
   FAILURES,
@@ -11,7 +10,8 @@ import {
   formatCell,
   selectWorkerColumns,
   summarizeFigure,
-} from './figures.ts'
+} from '../result/figures.ts'
+import type {BenchmarkResult} from '../result/result.ts'
 import {LIMITS} from './search.ts'
 
 /** A stage of a plan that was repeated with several values. */

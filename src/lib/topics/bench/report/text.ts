@@ -5,11 +5,8 @@ import {type Cell, renderTable} from '../../../core/output/layout/table.ts'
 import {type Bar, renderLogBars} from '../../../core/output/live/plot.ts'
 import {join, perScreen, type Span, styled, type Text} from '../../../core/output/sanitize.ts'
 import {type BenchmarkPlan, getGroupTitle, kinds} from '../kinds/index.ts'
-import type {ClientRole} from '../plan.ts'
-import type {BenchmarkResult, BenchServerFacts, ClientResult, Run} from '../result.ts'
-import type {LatencyStats, Totals} from '../tally.ts'
-import {spread, sum} from '../totals.ts'
-import {listDeliveryRows} from './delivery.ts'
+import type {LatencyStats, Totals} from '../measure/tally.ts'
+import type {ClientRole} from '../plan/plan.ts'
 import {
   createPercentileReader,
   FAILURES,
@@ -24,7 +21,10 @@ import {
   rates,
   selectColumns,
   tick,
-} from './figures.ts'
+} from '../result/figures.ts'
+import type {BenchmarkResult, BenchServerFacts, ClientResult, Run} from '../result/result.ts'
+import {spread, sum} from '../result/totals.ts'
+import {listDeliveryRows} from './delivery.ts'
 
 const MAX_ERRORS = 5
 /** Hides the faults that the delivery check of `js pubsub` shows in its own rows. */

@@ -18,7 +18,7 @@ import {
 import {listSubjects} from '../../../core/jetstream/read/subjects.ts'
 import {newObjectConfig} from '../../object/config.ts'
 import {metaSubject, metaSubjects} from '../../object/meta.ts'
-import type {BucketPlan} from '../plan.ts'
+import type {BucketPlan} from '../plan/plan.ts'
 import type {SetupContext, WorkloadSetup} from '../workload/workload.ts'
 import type {SetupCheck} from './check-context.ts'
 import {BUCKET_DESCRIPTION, isCreatedByBenchmark} from './own-stream.ts'

@@ -9,7 +9,7 @@ import {
 import {deleteConsumer, sendConsumer} from '../../../core/jetstream/api/destructive/requests.ts'
 import {ErrorCode} from '../../../core/jetstream/api/error-codes.ts'
 import {inboxPrefix} from '../../../core/wire/internals.ts'
-import {OWN_CONSUMER, type SettingsWith} from '../plan.ts'
+import {OWN_CONSUMER, type SettingsWith} from '../plan/plan.ts'
 import type {SetupContext, WorkloadSetup} from '../workload/workload.ts'
 
 /** The default of the server, in milliseconds. */

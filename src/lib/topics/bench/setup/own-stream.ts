@@ -1,5 +1,5 @@
 import type {StreamConfig} from '../../../core/jetstream/api/streams.ts'
-import type {BenchmarkSettings} from '../plan.ts'
+import type {BenchmarkSettings} from '../plan/plan.ts'
 
 const OWN_STREAMS = ['benchstream', 'KV_benchbucket']
 export const STREAM_DESCRIPTION = 'nats bench stream'

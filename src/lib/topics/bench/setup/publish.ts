@@ -17,7 +17,7 @@ import {
   streamInfo,
   streamNames,
 } from '../../../core/jetstream/api/streams.ts'
-import {getSubjectFilter, type SettingsWith} from '../plan.ts'
+import {getSubjectFilter, type SettingsWith} from '../plan/plan.ts'
 import type {SetupContext, WorkloadSetup} from '../workload/workload.ts'
 import type {SetupCheck} from './check-context.ts'
 import {findFixedSetting, isOwnStream, STREAM_DESCRIPTION} from './own-stream.ts'

@@ -3,7 +3,7 @@ import {CliError, describeError, NotFoundError} from '../../../core/base/errors.
 import {ifFound} from '../../../core/jetstream/api/api.ts'
 import {type ConsumerConfig, consumerInfo} from '../../../core/jetstream/api/consumers.ts'
 import {type StreamInfo, streamInfo} from '../../../core/jetstream/api/streams.ts'
-import {getSubjectFilter, getSubscriberConsumer, OWN_CONSUMER} from '../plan.ts'
+import {getSubjectFilter, getSubscriberConsumer, OWN_CONSUMER} from '../plan/plan.ts'
 import type {SetupContext, WorkloadSetup} from '../workload/workload.ts'
 import {createConsumerConfig, createOwnConsumer, removeOwnConsumer} from './own-consumer.ts'
 import {setUpStream} from './publish.ts'

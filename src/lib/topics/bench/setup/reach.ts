@@ -6,8 +6,8 @@ import {ErrorCode} from '../../../core/jetstream/api/error-codes.ts'
 import type {StreamConfig} from '../../../core/jetstream/api/streams.ts'
 import {matcher} from '../../../core/message/subject.ts'
 import {writeWarning} from '../../../core/output/warning.ts'
-import type {SettingsWith} from '../plan.ts'
-import {subjectDigits} from '../subjects.ts'
+import type {SettingsWith} from '../plan/plan.ts'
+import {subjectDigits} from '../plan/subjects.ts'
 
 type Plan = SettingsWith<'subject'>
 

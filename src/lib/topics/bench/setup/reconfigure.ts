@@ -17,7 +17,7 @@ import {describeUnfinished} from '../../../core/jetstream/cluster/move/wait.ts'
 import {sameValue} from '../../../core/jetstream/config/fields.ts'
 import {withoutServerMetadata} from '../../../core/jetstream/config/metadata.ts'
 import {bytes, counted} from '../../../core/output/human.ts'
-import {type BenchmarkSettings, GIB, OWN_CONSUMER} from '../plan.ts'
+import {type BenchmarkSettings, GIB, OWN_CONSUMER} from '../plan/plan.ts'
 import type {SetupContext} from '../workload/workload.ts'
 import {findFixedSetting, isCreatedByBenchmark} from './own-stream.ts'
 

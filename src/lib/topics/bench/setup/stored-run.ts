@@ -4,8 +4,8 @@ import {type StreamInfo, streamInfo} from '../../../core/jetstream/api/streams.t
 import {readSlice} from '../../../core/jetstream/read/reader.ts'
 import {serverClock} from '../../../core/output/human.ts'
 import type {Receiver} from '../../../core/wire/receiver.ts'
-import type {StoredMessages} from '../delivery/records.ts'
-import {SubscriberRecorder} from '../delivery/records.ts'
+import type {StoredMessages} from '../measure/delivery/records.ts'
+import {SubscriberRecorder} from '../measure/delivery/records.ts'
 import {isStamp, readIndex, readPublisher} from '../workload/messages.ts'
 
 type Search = {

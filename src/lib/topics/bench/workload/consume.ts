@@ -5,8 +5,8 @@ import {readSlice} from '../../../core/jetstream/read/reader.ts'
 import type {Slice} from '../../../core/jetstream/read/slice.ts'
 import type {Receiver} from '../../../core/wire/receiver.ts'
 import type {Frame} from '../../../core/wire/scanner.ts'
-import type {ClientRun} from '../client.ts'
-import {clock, sleep} from '../clock.ts'
+import {clock, sleep} from '../measure/clock.ts'
+import type {ClientRun} from './client.ts'
 import {Acks, PullInbox} from './pull-requests.ts'
 import {
   guardWithConnection,

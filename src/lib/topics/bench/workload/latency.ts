@@ -3,8 +3,8 @@ import {delay} from '../../../core/base/timer.ts'
 import {goDuration} from '../../../core/output/human.ts'
 import {sendNow} from '../../../core/wire/connection.ts'
 import type {Frame} from '../../../core/wire/scanner.ts'
-import {BenchClient, type ClientRun} from '../client.ts'
-import {clock, pause} from '../clock.ts'
+import {clock, pause} from '../measure/clock.ts'
+import {BenchClient, type ClientRun} from './client.ts'
 import {Exchange, type ReplyVerdict} from './exchange.ts'
 import {
   checkSize,

@@ -9,9 +9,9 @@ import {
   writeDigits,
 } from '../../../core/wire/frames.ts'
 import {type Frame, hasBytes} from '../../../core/wire/scanner.ts'
-import type {BenchClient} from '../client.ts'
-import {type BenchmarkSettings, MARK_BYTES, STAMP_BYTES} from '../plan.ts'
-import {subjectDigits, subjectOrder} from '../subjects.ts'
+import {type BenchmarkSettings, MARK_BYTES, STAMP_BYTES} from '../plan/plan.ts'
+import {subjectDigits, subjectOrder} from '../plan/subjects.ts'
+import type {BenchClient} from './client.ts'
 import {varyBody} from './random-bytes.ts'
 
 /** The offsets of the parts of a message in its operation. */

@@ -2,9 +2,9 @@ import {setImmediate as nextTurn} from 'node:timers/promises'
 import {delay} from '../../../core/base/timer.ts'
 import {getLink} from '../../../core/wire/link.ts'
 import type {Frame} from '../../../core/wire/scanner.ts'
-import type {BenchClient, ClientRun} from '../client.ts'
-import {clock, pause} from '../clock.ts'
-import {type BenchmarkSettings, getSubjectFilter} from '../plan.ts'
+import {clock, pause} from '../measure/clock.ts'
+import {type BenchmarkSettings, getSubjectFilter} from '../plan/plan.ts'
+import type {BenchClient, ClientRun} from './client.ts'
 import {
   createFrames,
   createTemplate,

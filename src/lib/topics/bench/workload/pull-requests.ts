@@ -8,8 +8,8 @@ import {checkLiveness} from '../../../core/wire/liveness.ts'
 import type {Receiver} from '../../../core/wire/receiver.ts'
 import type {Frame} from '../../../core/wire/scanner.ts'
 import {isOverdue} from '../../../core/wire/wait.ts'
-import type {BenchClient} from '../client.ts'
-import {clock} from '../clock.ts'
+import {clock} from '../measure/clock.ts'
+import type {BenchClient} from './client.ts'
 import type {WorkloadOptions} from './workload.ts'
 
 /**

@@ -1,4 +1,4 @@
-import type {BenchmarkSettings} from '../plan.ts'
+import type {BenchmarkSettings} from '../plan/plan.ts'
 
 // How much a client has in flight.
 

@@ -4,9 +4,9 @@ import type {JetStreamApi} from '../../../core/jetstream/api/api.ts'
 import type {ConsumerConfig} from '../../../core/jetstream/api/consumers.ts'
 import type {Announcement} from '../../../core/jetstream/api/destructive/announcement.ts'
 import type {StreamConfig, StreamInfo} from '../../../core/jetstream/api/streams.ts'
-import type {BenchClient, ClientRun} from '../client.ts'
-import type {StoredMessages} from '../delivery/records.ts'
-import type {GroupMember, SettingName, SettingsWith} from '../plan.ts'
+import type {StoredMessages} from '../measure/delivery/records.ts'
+import type {GroupMember, SettingName, SettingsWith} from '../plan/plan.ts'
+import type {BenchClient, ClientRun} from './client.ts'
 
 /** Facts about a stream or bucket, which the setup of a kind collects for its workloads. */
 export type WorkloadFacts = {

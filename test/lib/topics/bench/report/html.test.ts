@@ -5,12 +5,12 @@ import {
   percentileAxis,
   short,
   timeAxis,
-} from '../../../../../src/lib/topics/bench/html/chart.ts'
-import {listRates, splitAtGaps} from '../../../../../src/lib/topics/bench/html/charts.ts'
-import {html} from '../../../../../src/lib/topics/bench/html/markup.ts'
-import {toHtml} from '../../../../../src/lib/topics/bench/html/page.ts'
-import {labelled} from '../../../../../src/lib/topics/bench/report/figures.ts'
-import type {BenchmarkResult} from '../../../../../src/lib/topics/bench/result.ts'
+} from '../../../../../src/lib/topics/bench/report/html/chart.ts'
+import {listRates, splitAtGaps} from '../../../../../src/lib/topics/bench/report/html/charts.ts'
+import {html} from '../../../../../src/lib/topics/bench/report/html/markup.ts'
+import {toHtml} from '../../../../../src/lib/topics/bench/report/html/page.ts'
+import {labelled} from '../../../../../src/lib/topics/bench/result/figures.ts'
+import type {BenchmarkResult} from '../../../../../src/lib/topics/bench/result/result.ts'
 import {EVIL, evil, measured, searched} from '../../../../support/fixtures/bench-pages.ts'
 import {
   createLatency,

@@ -6,7 +6,7 @@ import {
   renderLines,
   renderResult,
 } from '../../../../../src/lib/topics/bench/report/text.ts'
-import type {BenchmarkResult} from '../../../../../src/lib/topics/bench/result.ts'
+import type {BenchmarkResult} from '../../../../../src/lib/topics/bench/result/result.ts'
 import {
   createLatency,
   createResult,

@@ -1,0 +1,300 @@
+import type {GoClient} from '../../../core/base/compat.ts'
+import {UsageError} from '../../../core/base/errors.ts'
+import {quoteForShell} from '../../../core/base/text.ts'
+import {NatsCommand} from '../../../core/command.ts'
+import {globalFlags} from '../../../core/flags/flags.ts'
+import {isFlagToken, type Token, toTypedWords} from '../../../core/flags/tokens.ts'
+import type {Announcement, LossFlags} from '../../../core/jetstream/api/destructive/announcement.ts'
+import type {StreamConfig} from '../../../core/jetstream/api/streams.ts'
+import {counted, duration, number} from '../../../core/output/human.ts'
+import {RateBar} from '../../../core/output/live/progress.ts'
+import {
+  assignRoles,
+  assignShares,
+  countExpectedMessages,
+  getMeasuredClients,
+} from '../kinds/client-shares.ts'
+import {type BenchKindName, type BenchmarkPlan, getGroupTitle, kinds} from '../kinds/index.ts'
+import {type BenchOptions, readPayload} from '../plan/flags.ts'
+import {type ClientRole, planFacts} from '../plan/plan.ts'
+import {listOutdated} from '../report/compare/outdated.ts'
+import {openReports, type ReportPaths} from '../report/files.ts'
+import {labelled} from '../result/figures.ts'
+import type {AgentFacts, BenchmarkResult} from '../result/result.ts'
+import {toAgentWords} from '../run/agent-arguments.ts'
+import {createPlan, unusedFlags} from '../run/create-plan.ts'
+import type {BenchmarkObserver, EngineEnvironment} from '../run/engine.ts'
+
+type ReportFlags = ReportPaths & LossFlags & {progress?: boolean}
+type AgentFlags = {agents?: string; 'control-context'?: string}
+type Options = BenchOptions & ReportFlags & AgentFlags
+
+/** Time to report the results after an interruption, even on a busy machine. */
+const GRACE_MS = 10_000
+
+/**
+ * The base of benchmark commands: creates a plan from the flags, runs it and reports the result.
+ */
+export abstract class BenchCommand extends NatsCommand {
+  static override goClient: GoClient = {
+    difference: {
+      flags: ['csv'],
+      text: '--csv counts each request and synchronous message once, not twice',
+    },
+  }
+
+  private progress: ProgressView | undefined
+
+  /** Clears the progress bar before it prints the warning. */
+  override warn(text: string): string {
+    this.progress?.clear()
+    return super.warn(text)
+  }
+
+  /** @param words the flags and the subject, for agents */
+  protected async bench(
+    kind: BenchKindName,
+    options: Options,
+    words: string[] = [],
+  ): Promise<BenchmarkResult> {
+    this.changes.begin()
+    const payload = readPayload(options)
+    const plan = createPlan(kind, options, payload?.length)
+    const unused = unusedFlags(kind, options).map((flag) => `--${flag}`)
+    if (unused.length > 0) this.warn(`Ignored without --create: ${unused.join(', ')}`)
+    const reports = openReports(options, this.warn, this.jsonOutput)
+    const [{measure}, {renderSearch, renderStep}] = await Promise.all([
+      import('../run/run-and-assert.ts'),
+      import('../report/search.ts'),
+    ])
+    const host = await this.host(options)
+    host.agents?.checkClients(assignRoles(plan).length)
+
+    const announcement = await this.announcePlans([plan], options)
+    if (options.progress !== false) await this.showProgress()
+    let hasStarted = false
+    const observer: BenchmarkObserver = {
+      ...this.progress,
+      gathered: (agents, stream) => {
+        if (!hasStarted) this.reportStart(plan, agents, stream)
+        hasStarted = true
+      },
+      stepped: (step, number) => {
+        if (this.jsonOutput) this.reportProgress(renderStep(step, number))
+        else this.logBeside(reports, () => renderStep(step, number))
+      },
+    }
+    const task = {plan, payload, words}
+    const {result, failure} = await measure(task, {...host, announcement, observer})
+    this.warnAbout(result)
+    const {renderResult} = await import('../report/text.ts')
+    this.logBeside(reports, () => (plan.findRate ? renderSearch(result) : renderResult(result)))
+    for (const saved of await reports.write(labelled([result]), result)) this.notice(saved)
+    if (failure) throw failure
+    return result
+  }
+
+  /** Undefined without a terminal. */
+  protected async showProgress(): Promise<BenchmarkObserver | undefined> {
+    this.progress = await progressView()
+    return this.progress
+  }
+
+  /** Like `notice`, but also printed with --json if a progress bar is shown. */
+  protected readonly reportProgress = (text: string): void => {
+    if (this.progress) this.warn(text)
+    else this.notice(text)
+  }
+
+  protected async host(flags: AgentFlags = {}): Promise<EngineEnvironment> {
+    this.interruption.grace = GRACE_MS
+    const agents = await this.findAgents(flags)
+    const [connection, settings, api] = await Promise.all([
+      this.connect(),
+      this.settings(),
+      this.jetstream(),
+    ])
+
+    const {version} = this.config
+    const command = commandLine(this.ctor.id, this.argv, this.tokens)
+    return {
+      settings,
+      connection,
+      api,
+      agents,
+      warn: this.warn,
+      signal: this.interrupt,
+      version,
+      command,
+    }
+  }
+
+  private async findAgents({
+    agents,
+    'control-context': context,
+  }: AgentFlags): Promise<EngineEnvironment['agents']> {
+    if (agents === undefined) {
+      if (context !== undefined) throw new UsageError('--control-context needs --agents')
+      return undefined
+    }
+
+    const {Agents, parseAgents} = await import('../run/agent/agents.ts')
+    const selection = parseAgents(agents)
+    const connection = await (context === undefined
+      ? this.connect()
+      : this.connections.open(await this.settings(context)))
+    const {timeout} = await this.settings()
+
+    return new Agents(selection, {
+      connection,
+      timeout: timeout.value,
+      signal: this.interrupt,
+      version: this.config.version,
+    })
+  }
+
+  protected warnAbout(result: BenchmarkResult): void {
+    for (const warning of [...listOutdated(result), ...result.warnings]) {
+      this.warn(result.name === undefined ? warning : `${result.name}: ${warning}`)
+    }
+  }
+
+  private reportStart(plan: BenchmarkPlan, agents: AgentFacts[], stream?: StreamConfig): void {
+    for (const line of startLines(plan, stream)) this.notice(line)
+    for (const {host, clients, clock_offset: offset, uncertainty} of agents) {
+      const clock = `${duration(Math.abs(offset))} ${offset < 0 ? 'behind' : 'ahead'}`
+      this.notice(
+        `Agent ${host}: ${counted(clients.length, 'client')}, clock ${clock}, synchronized to ±${duration(uncertainty)}`,
+      )
+    }
+  }
+
+  /** @throws with --dry-run, the error with which a benchmark would end */
+  protected async forecastPlans(plans: BenchmarkPlan[], {'dry-run': isDry}: LossFlags) {
+    const api = await this.jetstream()
+    const {forecastBenchmarks} = await import('../run/preflight/loss.ts')
+    const forecast = await forecastBenchmarks(api, plans, isDry)
+    for (const warning of forecast.warnings) this.warn(warning)
+    if (!isDry) return forecast
+
+    const {checkBenchmarks} = await import('../run/preflight/check.ts')
+    await checkBenchmarks(api, plans).catch(async (error) => {
+      // A benchmark can purge its stream before it fails.
+      const {reportForecasts} = await import(
+        '../../../core/jetstream/api/destructive/announcement.ts'
+      )
+      reportForecasts(forecast.plan.forecasts ?? [], {warn: this.warn, notice: this.notice})
+      throw error
+    })
+    return forecast
+  }
+
+  /**
+   * Announces what benchmarks do to data that no benchmark created. Purging that needs --force
+   * without a terminal.
+   *
+   * @throws as announceLoss
+   */
+  protected async announcePlans(plans: BenchmarkPlan[], flags: LossFlags): Promise<Announcement> {
+    const {plan, ownPurges} = await this.forecastPlans(plans, flags)
+    const announcement = await this.changes.announceLoss(plan, flags)
+    for (const purge of ownPurges) this.changes.reportDeletion(`Purging ${purge}`)
+    return announcement
+  }
+}
+
+/**
+ * The base of commands that run one kind of benchmark. The ID of the command names the kind:
+ * `bench:js:consume`.
+ */
+export abstract class KindCommand extends BenchCommand {
+  async run(): Promise<BenchmarkResult> {
+    const {args, flags, raw} = await this.parse(this.ctor)
+    const kind = this.ctor.id.split(':').slice(1).join(' ') as BenchKindName
+    return this.bench(kind, {...args, ...flags} as Options, toAgentWords(kind, raw))
+  }
+}
+
+/**
+ * The command line without global flags, which can contain secrets.
+ *
+ * @param id such as `bench:js:consume`
+ */
+export function commandLine(id: string, argv: string[], tokens: Token[]): string {
+  const own = tokens.filter((token) => !(isFlagToken(token) && token.flag.name in globalFlags))
+  return ['nats', ...id.split(':'), ...toTypedWords(own, argv).map(quoteForShell)].join(' ')
+}
+
+const MAX_LINES = 20
+
+/**
+ * Lines printed before a benchmark starts: `Starting … benchmark [clients=1, …]`, and a line for
+ * each client.
+ */
+function startLines(plan: BenchmarkPlan, stream?: StreamConfig): string[] {
+  const {title} = kinds[plan.kind]
+  const isMixed = plan.subscribers !== undefined
+  const settings = planFacts(plan)
+  // The account or an existing stream can have another limit than the plan.
+  if (stream && settings['max-bytes'] !== undefined) {
+    settings['max-bytes'] = Number(stream.max_bytes)
+  }
+  const facts = Object.entries(settings)
+    .filter(([, value]) => value !== undefined)
+    .map(([name, value]) => `${name}=${typeof value === 'number' ? number(value) : value}`)
+    .sort()
+  const roles = assignRoles(plan)
+  const shares = assignShares(plan, roles)
+  const start = `Starting ${title} benchmark [${facts.join(', ')}]`
+  if (plan.findRate) return [start]
+
+  const lines = roles.slice(0, MAX_LINES).map((role, i) => {
+    const count = isMixed && role === 'subscriber' ? plan.messages : shares[i]!.count
+    return `[${i + 1}] Starting ${isMixed ? getGroupTitle(plan.kind, role) : title}, ${describeTask(plan, role, count)}`
+  })
+  if (roles.length > MAX_LINES) lines.push(`… and ${number(roles.length - MAX_LINES)} more`)
+  return [start, ...lines]
+}
+
+function describeTask({kind, way}: BenchmarkPlan, role: ClientRole, count = Infinity): string {
+  if (kinds[kind].isEndless && count === Infinity) return 'hit control-c to stop'
+
+  const verbs: {[role in ClientRole]?: string} = {
+    publisher: 'publishing',
+    putter: 'publishing',
+    requester: way === undefined || way === 'request' ? 'requesting' : 'publishing',
+    responder: 'answering',
+    getter: 'trying to get',
+  }
+
+  const verb = verbs[role] ?? (getMeasuredClients(kind).share === 'pool' ? 'sharing' : 'expecting')
+  return `${verb} ${count === Infinity ? 'messages' : counted(count, 'message')}`
+}
+
+type ProgressView = BenchmarkObserver & {clear(): void}
+
+/** Shows progress and rate while a benchmark runs; undefined if stderr is not a terminal. */
+async function progressView(): Promise<ProgressView | undefined> {
+  const createBar = await RateBar.forTerminal()
+  if (!createBar) return undefined
+
+  let bar: RateBar | undefined
+  const clear = () => bar?.clear()
+  return {
+    begins(run, plan) {
+      const waiting = kinds[plan.kind].waitsForFirst ? 'Waiting for the first message' : undefined
+      bar =
+        run < 0
+          ? createBar({label: 'Warming up', duration: plan.warmup, waiting})
+          : createBar({
+              label: plan.repeat > 1 ? `Run ${run + 1} of ${plan.repeat}` : undefined,
+              total: countExpectedMessages(plan),
+              duration: plan.duration,
+              waiting,
+            })
+    },
+    progress: (done, elapsed) => bar?.update(done, elapsed),
+    clear,
+    ends: clear,
+  }
+}

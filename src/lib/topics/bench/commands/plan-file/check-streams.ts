@@ -1,0 +1,38 @@
+import {UsageError} from '../../../../core/base/errors.ts'
+import {findFixedSetting} from '../../setup/own-stream.ts'
+import type {PlanJob, PlanStage} from './read.ts'
+
+/**
+ * Checks that no job would replace the stream or bucket that another job of its stage uses.
+ *
+ * @throws UsageError
+ */
+export function checkStreams(stages: PlanStage[]): void {
+  for (const {name, jobs} of stages) {
+    for (const [i, job] of jobs.entries()) {
+      const earlier = jobs.slice(0, i).find((other) => isConflict(other, job))
+      if (!earlier) continue
+
+      throw new UsageError(
+        `stage ${name}: the jobs ${earlier.name} and ${job.name} need ${describeTarget(job)} with different storage at the same time`,
+        'give each job its own stream or bucket, or use a sweep',
+      )
+    }
+  }
+}
+
+function isConflict(earlier: PlanJob, later: PlanJob): boolean {
+  if (describeTarget(earlier) !== describeTarget(later)) return false
+
+  const {stream, bucket} = earlier.plan
+  const storage = stream?.storage ?? bucket?.storage
+  const persist_mode = stream?.persistAsync ? 'async' : undefined
+  return (
+    storage !== undefined && findFixedSetting(later.plan, {storage, persist_mode}) !== undefined
+  )
+}
+
+function describeTarget({plan: {kind, stream, bucket}}: PlanJob): string {
+  if (!bucket) return `stream ${stream?.name}`
+  return `${kind.startsWith('object') ? 'object store' : 'bucket'} ${bucket.name}`
+}

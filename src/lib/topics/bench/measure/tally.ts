@@ -1,0 +1,369 @@
+import {
+  build,
+  decodeFromCompressedBase64,
+  encodeIntoCompressedBase64,
+  type Histogram,
+} from 'hdr-histogram-js'
+import {describeError, type ErrorDescription} from '../../../core/base/errors.ts'
+import {largest, smallest} from '../../../core/base/integers.ts'
+import type {GroupMember} from '../plan/plan.ts'
+import {clock} from './clock.ts'
+import type {ClientRecord} from './delivery/records.ts'
+import type {LatencyRecorder} from './latency-timeline.ts'
+
+/** Maximum number of different error messages; others are counted together. */
+const MAX_ERROR_KINDS = 20
+
+/** Totals of some clients in one run. */
+export type Totals = {
+  /** Confirmed by the server, received or answered. */
+  messages: number
+  /** Bytes of their bodies and headers. */
+  bytes: number
+  /** From the synchronized start to the end of the last client. */
+  seconds: number
+  /** Messages and bytes per second. */
+  rate: number
+  byte_rate: number
+  /** Operations that failed permanently. */
+  errors: number
+  /** By frequency, highest first. */
+  error_messages: {message: string; count: number}[]
+  /** Sent again after a temporary failure. */
+  retries: number
+  reconnects: number
+  /** Expected but not received. Always 0 if `loss_measured` is false. */
+  lost: number
+  /** Received more than once; for `js pubsub`, stored more than once. */
+  duplicates: number
+  /** Delivered again by the server. */
+  redelivered: number
+  /**
+   * Without repetitions: `messages` + `errors` + `lost` + `unanswered`. Missing for clients that only
+   * receive, and in results of older versions.
+   */
+  sent?: number
+  /** Due by the rate or the number of messages, but never sent. Missing if `sent` is. */
+  not_sent?: number
+  /**
+   * Still open when the run ended; for subscribers, published but not received yet. Missing if not
+   * measured.
+   */
+  unanswered?: number
+  /** In microseconds; missing if no latency is measured. */
+  latency?: LatencyStats
+  /** Why `latency` is missing, for a kind that measures one. */
+  latency_not_measured?: string
+}
+
+/** All times in microseconds. */
+export type LatencyStats = {
+  /** What was measured: `request`, `flush round trip`, … */
+  of: string
+  count: number
+  min: number
+  mean: number
+  max: number
+  stddev: number
+  p50: number
+  p90: number
+  /** Missing in results of older versions. */
+  p95?: number
+  p99: number
+  p999: number
+  p9999: number
+  /** HdrHistogram V2, compressed, base64; its values are nanoseconds. */
+  histogram: string
+}
+
+/** The work of one client in one run. Times are those of clock.ts. */
+export type ClientReport = GroupMember &
+  Omit<Totals, 'seconds' | 'rate' | 'byte_rate' | 'error_messages'> & {
+    started: number
+    ended: number
+    errorMessages: [message: string, count: number][]
+    failure?: ErrorDescription
+    record?: ClientRecord
+    unsent?: Unsent
+    server?: string
+    rtt?: number
+    quickest_answer?: number
+  }
+
+/** Scheduled messages that were never sent, and the milliseconds that they had waited at the end. */
+export type Unsent = {count: number; longest: number; shortest: number}
+
+/** An unfinished message counts less than 1. */
+const MAX_PARTIAL = 0.999
+
+/**
+ * Memory shared by all threads: the messages of each client in this run, followed by its errors.
+ */
+export const sharedCounters = (clients: number): SharedArrayBuffer =>
+  new SharedArrayBuffer(16 * Math.max(1, clients))
+
+/** Counts the work of one client in one run, also in `cell` of the shared counters. */
+export class Tally {
+  /** Messages that were sent at least once. */
+  sent = 0
+  messages = 0
+  bytes = 0
+  retries = 0
+  lost = 0
+  duplicates = 0
+  redelivered = 0
+  /** The shortest time from sending a message to its answer. */
+  quickestAnswer: number | undefined
+  readonly latencies = new Latencies()
+  /** Start of the first counted message, and end of the last one. */
+  started = 0
+  ended = 0
+  /** For `js pubsub`: which messages were acknowledged or received. */
+  recorder: {toRecord(): ClientRecord} | undefined
+  onCount: (() => void) | undefined
+  private retriesAtCount = 0
+  private errors = 0
+  private readonly errorMessages = new Map<string, number>()
+  private readonly counters: Float64Array
+  private readonly cell: number
+
+  constructor(counters: Float64Array, cell: number) {
+    this.counters = counters
+    this.cell = cell
+    counters[cell] = counters[cell + counters.length / 2] = 0
+  }
+
+  /** Counts messages. The measured time ends with the last call, see `stop`. */
+  did(messages: number, bytes: number, now = clock()): void {
+    this.messages += messages
+    this.bytes += bytes
+    this.ended = now
+    this.retriesAtCount = this.retries
+    this.counters[this.cell] = this.messages
+    this.onCount?.()
+  }
+
+  /** The time after the last message only counts if the client was kept from further ones. */
+  stop(wasWaiting: boolean): void {
+    const wasTrying = this.unanswered > 0 || this.retries > this.retriesAtCount
+    if (wasWaiting || wasTrying || this.ended === 0) this.ended = clock()
+  }
+
+  /** For clients that send some messages again: the first `count` messages have been sent. */
+  sentUpTo(count: number): void {
+    this.sent = Math.max(this.sent, count)
+  }
+
+  /** Progress of the next message, from 0 to 1. */
+  reached(part: number): void {
+    this.counters[this.cell] = this.messages + Math.min(part, MAX_PARTIAL)
+  }
+
+  failed(count: number, error: unknown, now = clock()): void {
+    const {counters, errorMessages} = this
+    this.errors += count
+    this.ended = now
+    counters[this.cell + counters.length / 2] = this.errors
+    const {message} = describeError(error)
+    const kind =
+      errorMessages.has(message) || errorMessages.size < MAX_ERROR_KINDS ? message : 'other errors'
+    errorMessages.set(kind, (errorMessages.get(kind) ?? 0) + count)
+  }
+
+  /** For a client that sends: the messages that are still open. */
+  get unanswered(): number {
+    return Math.max(0, this.sent - this.messages - this.errors - this.lost)
+  }
+
+  /** For a client that sends: the parts that make the figures add up to `due` messages. */
+  balance(due: number): Required<Pick<Totals, 'sent' | 'not_sent' | 'unanswered'>> {
+    const {sent, unanswered} = this
+    return {sent, not_sent: Math.max(0, due - sent), unanswered}
+  }
+
+  report({client, role}: GroupMember, latencyOf: string, reconnects: number): ClientReport {
+    const {messages, bytes, started, ended, errors, retries, lost, duplicates, redelivered} = this
+    return {
+      client,
+      role,
+      messages,
+      bytes,
+      started,
+      ended,
+      errors,
+      retries,
+      reconnects,
+      lost,
+      duplicates,
+      redelivered,
+      errorMessages: [...this.errorMessages],
+      latency: this.latencies.summary(latencyOf),
+      latency_not_measured: this.latencies.problem,
+      record: this.recorder?.toRecord(),
+    }
+  }
+}
+
+/** The maximum latency that is recorded, an hour in nanoseconds. */
+const MAX_LATENCY = 3_600_000_000_000
+const MICROSECOND = 1000
+
+export class Latencies {
+  private readonly histogram: Histogram = build({
+    bitBucketSize: 32,
+    autoResize: true,
+    useWebAssembly: false,
+    lowestDiscernibleValue: 1,
+    highestTrackableValue: 10_000_000_000,
+    numberOfSignificantValueDigits: 3,
+  })
+  /**
+   * Pairs of a value and its count: messages that are answered together have the same latency. Adding
+   * many to the histogram at once is faster than one between two round trips.
+   */
+  private readonly recent = new Float64Array(128)
+  private used = 0
+  /** Calculates the mean and the standard deviation faster than the histogram. */
+  private readonly spread = new Spread()
+
+  /** Why there is no summary, although latencies were recorded. */
+  problem: string | undefined
+  /** Also gets each latency. */
+  timeline: LatencyRecorder | undefined
+
+  record(milliseconds: number, times = 1): void {
+    const {recent, used} = this
+    if (used > 0 && recent[used - 2] === milliseconds) {
+      recent[used - 1]! += times
+      return
+    }
+    recent[this.used++] = milliseconds
+    recent[this.used++] = times
+    if (this.used === recent.length) this.flush()
+  }
+
+  /** Adds the recent values to the histogram. `record` and `summary` do that if necessary. */
+  flush(): void {
+    for (let i = 0; i < this.used; i += 2) this.store(this.recent[i]!, this.recent[i + 1]!)
+    this.used = 0
+  }
+
+  private store(milliseconds: number, times: number): void {
+    if (times === 0) return
+    const nanoseconds = Math.min(Math.round(milliseconds * 1e6), MAX_LATENCY)
+    if (nanoseconds >= 0) {
+      this.histogram.recordValueWithCount(nanoseconds, times)
+      this.spread.add(times, nanoseconds, 0)
+      this.timeline?.add(nanoseconds, times)
+    } else {
+      this.problem =
+        'messages seemed to arrive before they were sent, so the clocks of the clients differ'
+    }
+  }
+
+  add({histogram, count, mean, stddev}: LatencyStats): void {
+    this.histogram.add(decodeHistogram(histogram))
+    this.spread.add(count, mean * MICROSECOND, stddev * MICROSECOND)
+  }
+
+  /** @param of what the latencies measure */
+  summary(of: string): LatencyStats | undefined {
+    this.flush()
+    const {histogram, spread} = this
+    const {totalCount: count, minNonZeroValue: min, maxValue: max} = histogram
+    if (count === 0 || this.problem) return undefined
+
+    const at = (percentile: number) => histogram.getValueAtPercentile(percentile) / MICROSECOND
+    return withinExtremes({
+      of,
+      count,
+      min: min === Number.MAX_SAFE_INTEGER ? 0 : min / MICROSECOND,
+      max: max / MICROSECOND,
+      mean: spread.mean / MICROSECOND,
+      stddev: spread.deviation / MICROSECOND,
+      p50: at(50),
+      p90: at(90),
+      p95: at(95),
+      p99: at(99),
+      p999: at(99.9),
+      p9999: at(99.99),
+      histogram: encodeIntoCompressedBase64(histogram),
+    })
+  }
+}
+
+/** Mean and standard deviation of groups of values (Chan, Golub and LeVeque, 1979). */
+class Spread {
+  mean = 0
+  private count = 0
+  private squares = 0
+
+  add(count: number, mean: number, deviation: number): void {
+    const distance = mean - this.mean
+    const all = this.count + count
+    this.squares += count * deviation ** 2 + (distance ** 2 * this.count * count) / all
+    this.mean += (distance * count) / all
+    this.count = all
+  }
+
+  get deviation(): number {
+    return Math.sqrt(this.squares / this.count)
+  }
+}
+
+/**
+ * Histograms are accurate to three digits, extremes are exact: limits the other values to the
+ * extremes.
+ */
+function withinExtremes(latency: LatencyStats): LatencyStats {
+  const within = (value: number) => Math.min(Math.max(value, latency.min), latency.max)
+  const {mean, p50, p90, p95, p99, p999, p9999} = latency
+  return {
+    ...latency,
+    mean: within(mean),
+    p50: within(p50),
+    p90: within(p90),
+    p95: p95 && within(p95),
+    p99: within(p99),
+    p999: within(p999),
+    p9999: within(p9999),
+  }
+}
+
+/** Decodes the histogram of a result. Its values are nanoseconds. */
+export const decodeHistogram = (encoded: string): Histogram =>
+  decodeFromCompressedBase64(encoded, 32, false)
+
+/** Merges the latencies of several clients or runs; undefined if there are none. */
+export function mergeLatencies(latencies: (LatencyStats | undefined)[]): LatencyStats | undefined {
+  const all = latencies.filter((latency) => latency !== undefined)
+  if (all.length === 1) return all[0]
+
+  const merged = new Latencies()
+  for (const latency of all) merged.add(latency)
+  const summary = all[0] && merged.summary(all[0].of)
+
+  // The extremes of encoded histograms are not exact.
+  const extremes = {min: smallest(all.map(({min}) => min)), max: largest(all.map(({max}) => max))}
+  return summary && withinExtremes({...summary, ...extremes})
+}
+
+/** The waits of unsent messages are recorded as this many different values at most. */
+const UNSENT_STEPS = 1000
+
+/** Returns the latencies of a client, including those that unsent messages would have at least. */
+export function includeUnsent({latency, messages}: ClientReport, unsent: Unsent[]) {
+  if (!latency || unsent.length === 0) return latency
+
+  const waits = new Latencies()
+  for (const {count, longest, shortest} of unsent) {
+    // Some kinds have one latency for a batch of messages.
+    const values = Math.ceil(count * Math.min(1, latency.count / messages))
+    const step = Math.ceil(values / UNSENT_STEPS)
+    for (let i = 0; i < values; i += step) {
+      const wait = longest - ((longest - shortest) * i) / values
+      waits.record(Math.max(wait, latency.min / 1000), Math.min(step, values - i))
+    }
+  }
+  return mergeLatencies([latency, waits.summary(latency.of)])
+}

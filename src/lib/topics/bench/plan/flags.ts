@@ -1,0 +1,373 @@
+import type {Interfaces} from '@oclif/core'
+import {UsageError} from '../../../core/base/errors.ts'
+import {quote} from '../../../core/base/text.ts'
+import {parseBytes, parseCount, parseDecimal} from '../../../core/base/units.ts'
+import {
+  Args,
+  bytesFlag,
+  count,
+  durationFlag,
+  Flags,
+  type FlagValues,
+  force,
+  header,
+  lossFlags,
+  nanoseconds,
+  repeatable,
+  textFlag,
+  valueFlag,
+  withFallbacks,
+  withGroups,
+} from '../../../core/flags/flags.ts'
+import {readNamedBytes} from '../../../core/os/files.ts'
+import {MAX_SUBJECTS} from './subjects.ts'
+
+/** The maximum of `--clients` and `--subscribers`. */
+export const MAX_CLIENTS = 10_000
+/** The highest max_payload of a server, in bytes. */
+export const MAX_PAYLOAD = 64 * 1024 * 1024
+const MAX_RATE = 1e12
+
+const numberFrom1 = (text: string, read: typeof parseCount, max: number): number | undefined => {
+  const value = Number(read(text) ?? 0)
+  return value >= 1 && value <= max ? value : undefined
+}
+
+/**
+ * A flag with a whole number from 1.
+ *
+ * @param what such as `a number of clients`
+ */
+export const positiveCount = (
+  what: string,
+  summary: string,
+  max = Number.MAX_SAFE_INTEGER,
+  helpValue = 'COUNT',
+) =>
+  valueFlag(
+    helpValue,
+    `${what}; give a whole number from 1 to ${max}${max >= 10_000 ? ', for example 1000 or 10k' : ''}`,
+    (text) => numberFrom1(text, parseCount, max),
+  )({summary})
+
+const sizeFlag = (examples: string, max: number) =>
+  valueFlag('BYTES', `a size; give a number of bytes from 1 up, for example ${examples}`, (text) =>
+    numberFrom1(text, parseBytes, max),
+  )
+export const size = sizeFlag('128, 1KiB or 64k', MAX_PAYLOAD)
+export const objectSize = sizeFlag('1MiB or 64k', Number.MAX_SAFE_INTEGER)
+
+export const rateFlag = valueFlag(
+  'RATE',
+  'a rate; give messages per second, for example 500 or 10k',
+  (text) => {
+    const rate = parseDecimal(text) ?? Infinity
+    return rate <= MAX_RATE ? rate : undefined
+  },
+)
+
+const choice = (options: string[], summary: string) => Flags.string({options, summary})
+
+export const agentFlags = {
+  agents: textFlag(
+    'N|HOST,…',
+    'Run the clients on this many agents, or on agents with these names',
+  ),
+  'control-context': textFlag('NAME', 'Context for the control connection to the agents'),
+}
+
+export const limitFlags = {
+  'max-clients': positiveCount(
+    'a number of clients',
+    'Maximum number of clients on this agent',
+    MAX_CLIENTS,
+  ),
+  'max-rate': positiveCount(
+    'a rate',
+    'Maximum messages per second from this agent; refuses benchmarks without --rate',
+    Number.MAX_SAFE_INTEGER,
+    'RATE',
+  ),
+  subjects: repeatable('PATTERN', 'Allow only these subjects, also for streams and buckets', {
+    isOneSubject: true,
+  }),
+}
+
+export const assertFlag = (summary: string) =>
+  Flags.string({helpValue: 'ASSERTION', multiple: true, multipleNonGreedy: true, summary})
+
+export const assert = assertFlag(
+  'Exit with 10 unless this is true, for example "p99 < 20ms" (repeatable); see `bench compare`',
+)
+
+/**
+ * Benchmarks that cannot search also have --find-rate, hidden, so that their error can name the
+ * benchmark to use.
+ */
+export const findRateFlags = (hidden: boolean) => ({
+  'find-rate': Flags.boolean({
+    hidden,
+    summary:
+      'Find the highest rate that meets --assert, up to --rate, in steps of --duration (3s); purges a stream that a benchmark created',
+  }),
+})
+
+const run = {
+  assert,
+  clients: positiveCount(
+    'a number of clients',
+    'Number of clients, each with its own connection',
+    MAX_CLIENTS,
+  ),
+  msgs: positiveCount('a number of messages', 'Number of messages, over all clients'),
+  duration: durationFlag({summary: 'Stop after this time; --msgs then has no default'}),
+  warmup: durationFlag({summary: 'Run for this long before measuring'}),
+  repeat: positiveCount('a number of runs', 'Number of runs; shows each run and the median', 1000),
+  'idle-timeout': durationFlag({summary: 'Stop when nothing happens for this long'}),
+  progress: Flags.boolean({allowNo: true, summary: 'Show progress in a terminal'}),
+  csv: textFlag('FILE', 'Save the figures of each client as CSV'),
+  hgrm: textFlag('FILE', 'Save the latency distribution (HdrHistogram)'),
+  html: textFlag('FILE', 'Save a report with charts as a single HTML page'),
+  ...agentFlags,
+}
+export const randomPayload = {
+  'random-payload': Flags.boolean({
+    summary: 'Send random bytes, which do not compress, instead of zeros',
+  }),
+}
+export const messageSize = {size: size({summary: 'Message size'}), ...randomPayload}
+export const expectedSize = {
+  size: size({summary: 'Expected size of a message; other sizes are reported'}),
+}
+export const payload = {
+  ...messageSize,
+  payload: textFlag('FILE', 'Use this file as the body of each message'),
+  header,
+  ...lossFlags,
+  force,
+}
+export const multisubject = Flags.boolean({
+  summary: 'Use many subjects: SUBJECT.000, SUBJECT.001 and so on',
+})
+export const subjects = {
+  multisubject,
+  multisubjectmax: positiveCount('a number of subjects', 'Number of subjects', MAX_SUBJECTS),
+  multisubjectrandomize: Flags.boolean({summary: 'Use the subjects in random order'}),
+}
+export const throughput = {
+  throughput: rateFlag({
+    aliases: ['rate'],
+    summary: 'Messages per second over all clients, sent on schedule (also --rate); 0 for no limit',
+  }),
+}
+export const sleepFlags = {sleep: durationFlag({summary: 'Time between two messages of a client'})}
+export const publishFlags = {...payload, ...subjects, ...throughput, ...sleepFlags}
+
+const purge = (what: string) => ({
+  purge: Flags.boolean({summary: `Purge the ${what} first; asks unless a benchmark created it`}),
+  ...lossFlags,
+})
+export const stream = {stream: textFlag('STREAM', 'Stream to use')}
+const storage = choice(
+  ['memory', 'file'],
+  'Storage; the stream or bucket of an earlier benchmark is replaced if it differs',
+)
+const replicas = (what: string) =>
+  positiveCount('a number of replicas', `Replicas of a new ${what}`, 5)
+const newStream = {
+  create: Flags.boolean({summary: 'Create the stream, or update one that a benchmark created'}),
+  storage,
+  replicas: replicas('stream'),
+  maxbytes: bytesFlag({summary: 'Maximum size of a new stream'}),
+  dedup: Flags.boolean({summary: 'Add a unique message ID for deduplication'}),
+  dedupwindow: nanoseconds({summary: 'Duplicate window of a new stream'}),
+  persistasync: Flags.boolean({summary: 'Let a new stream acknowledge before writing to disk'}),
+}
+export const streamPublishFlags = {...publishFlags, ...stream, ...purge('stream'), ...newStream}
+export const streamReadFlags = {...stream, ...purge('stream')}
+export const batch = (summary: string) => ({batch: positiveCount('a batch', summary, 100_000)})
+
+export const filter = {
+  filter: repeatable('SUBJECT', 'Only messages on this subject (wildcards allowed)', {
+    isOneSubject: true,
+  }),
+}
+export const consumer = {
+  ...filter,
+  consumer: textFlag(
+    'CONSUMER',
+    'Existing consumer to use; the default one is created and deleted',
+  ),
+  acks: choice(['explicit', 'none', 'all'], 'Acknowledgement policy'),
+  doubleack: Flags.boolean({
+    allowNo: true,
+    summary: 'Wait until the server confirms each acknowledgement',
+  }),
+}
+
+const bucket = {bucket: textFlag('BUCKET', 'Bucket to use')}
+const newBucket = {
+  storage,
+  replicas: replicas('bucket'),
+  maxbytes: bytesFlag({summary: 'Maximum size of a new bucket'}),
+}
+export const keys = {
+  ...bucket,
+  randomize: count({summary: 'Choose random keys from this many; 0 for one after the other'}),
+}
+export const newKeys = {
+  ...newBucket,
+  history: positiveCount(
+    'a number of revisions',
+    'Revisions that a new bucket keeps of each key',
+    64,
+  ),
+  ...purge('bucket'),
+}
+export const objects = {
+  msgs: positiveCount('a number of objects', 'Number of objects, over all clients'),
+  ...bucket,
+}
+export const newObjects = {
+  ...newBucket,
+  size: objectSize({summary: 'Size of an object'}),
+  ...randomPayload,
+  'chunk-size': size({summary: 'Size of the chunks of an object'}),
+  ...lossFlags,
+}
+
+/** Default values of flags. A kind can have other values, or no default (undefined). */
+const DEFAULTS: {[flag: string]: string | undefined} = {
+  clients: '1',
+  msgs: '100000',
+  repeat: '1',
+  'idle-timeout': '30s',
+  progress: 'true',
+  subscribers: '1',
+  size: '128B',
+  throughput: '0',
+  sleep: '0s',
+  multisubjectmax: '100000',
+  batch: '500',
+  stream: 'benchstream',
+  storage: 'file',
+  replicas: '1',
+  maxbytes: '1GB',
+  'max-outstanding-acks': '1',
+  consumer: 'nats-bench',
+  acks: 'explicit',
+  bucket: 'benchbucket',
+  randomize: '0',
+  history: '1',
+}
+
+const GROUPS = {
+  Load: [
+    'clients',
+    'subscribers',
+    'msgs',
+    'duration',
+    'throughput',
+    'sleep',
+    'batch',
+    'max-outstanding-acks',
+  ],
+  Messages: [
+    'size',
+    'payload',
+    'random-payload',
+    'header',
+    'chunk-size',
+    'request',
+    'multisubject',
+    'multisubjectmax',
+    'multisubjectrandomize',
+    'randomize',
+  ],
+  'Stream or bucket': [
+    'stream',
+    'bucket',
+    'create',
+    'purge',
+    'storage',
+    'replicas',
+    'maxbytes',
+    'history',
+    'dedup',
+    'dedupwindow',
+    'persistasync',
+  ],
+  Reading: ['filter', 'consumer', 'acks', 'doubleack'],
+  Measuring: ['find-rate', 'assert', 'warmup', 'repeat', 'idle-timeout'],
+  Reports: ['progress', 'csv', 'hgrm', 'html'],
+  'Using several machines': ['agents', 'control-context'],
+}
+
+/** Flags for the machine that reports the result. Jobs of a plan file do not have them. */
+const REPORT_FLAGS = [
+  'progress',
+  'csv',
+  'hgrm',
+  'html',
+  'force',
+  'dry-run',
+  'agents',
+  'control-context',
+]
+
+/** The flags of a kind that jobs in plan files have, too. */
+export const jobFlags = (flags: Interfaces.FlagInput): Interfaces.FlagInput =>
+  Object.fromEntries(Object.entries(flags).filter(([name]) => !REPORT_FLAGS.includes(name)))
+
+/**
+ * All flags of a kind.
+ *
+ * @param defaults values that differ from DEFAULTS; undefined for no default
+ */
+export function createBenchFlags(
+  own: Interfaces.FlagInput,
+  defaults: typeof DEFAULTS = {},
+): Interfaces.FlagInput {
+  const flags = withGroups(GROUPS, {...run, ...findRateFlags(!('throughput' in own)), ...own})
+  const known = Object.entries({...DEFAULTS, ...defaults}).filter(
+    ([name, value]) => name in flags && value,
+  )
+  return withFallbacks<Interfaces.FlagInput>(flags, Object.fromEntries(known))
+}
+
+/** The flags of a benchmark, or the fields of a job in a plan file. */
+export type BenchOptions = FlagValues<
+  typeof run &
+    typeof streamPublishFlags &
+    Omit<typeof consumer, 'filter'> &
+    typeof keys &
+    typeof newKeys &
+    typeof newObjects &
+    ReturnType<typeof batch>
+> & {
+  subject?: string
+  'find-rate'?: boolean
+  subscribers?: number
+  filter?: string[] | string
+  request?: boolean
+  'max-outstanding-acks'?: number
+  'server-b'?: string
+}
+
+export const subjectArg = (description: string) => ({
+  subject: Args.string({required: true, description}),
+})
+
+/**
+ * Reads the file of --payload.
+ *
+ * @throws UsageError that names it
+ */
+export function readPayload({payload: file}: BenchOptions): Buffer | undefined {
+  if (file === undefined) return undefined
+  try {
+    return readNamedBytes(file, {name: `--payload ${quote(file)}`, maxSize: MAX_PAYLOAD})
+  } catch (error) {
+    throw new UsageError((error as Error).message)
+  }
+}

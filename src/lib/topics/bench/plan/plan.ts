@@ -1,0 +1,185 @@
+import {bytes, duration, goDuration} from '../../../core/output/human.ts'
+
+/**
+ * The settings of a benchmark of any kind. Times are in milliseconds, sizes in bytes, rates in
+ * messages per second over all clients.
+ */
+export type BenchmarkSettings = {
+  /** Without the token of --multisubject. */
+  subject?: string
+  /** For `pubsub`, the publishers. */
+  clients: number
+  /** For `pubsub`; each expects all messages. */
+  subscribers?: number
+  /** In total; each client of `sub` and `js ordered` expects all of them. */
+  messages?: number
+  /** Maximum duration of a run; this and other times in milliseconds. */
+  duration?: number
+  warmup?: number
+  /** Number of runs. */
+  repeat: number
+  /** Stops a run when nothing happens for this long. */
+  idleTimeout: number
+  /** Bytes of a body. */
+  size: number
+  /** The file with the body. */
+  payload?: string
+  /** Each body has other random bytes, instead of zeros. */
+  randomPayload?: boolean
+  /** `NAME:VALUE` */
+  headers?: string[]
+  /** Messages per second of all clients together. */
+  rate?: number
+  sleep?: number
+  /** The number of subjects: `SUBJECT.000` and so on. */
+  subjects?: number
+  randomSubjects?: boolean
+  /** For `latency`: requests, messages to the same client, or messages through another server. */
+  way?: 'request' | 'publish' | 'deliver'
+  stream?: StreamPlan
+  consumer?: ConsumerPlan
+  bucket?: BucketPlan
+  /**
+   * Messages in flight, per batch or per pull request. Without it, `js ordered` uses a push
+   * consumer.
+   */
+  batch?: number
+  /** For `js pub fast`. */
+  outstandingAcks?: number
+  /** Searches the highest rate up to `rate`, in steps of `duration`. */
+  findRate?: boolean
+  assertions?: string[]
+}
+
+export type SettingName = keyof BenchmarkSettings
+
+/** The settings of a kind that always has the optional settings `Has`. */
+export type SettingsWith<Has extends SettingName> = BenchmarkSettings &
+  Required<Pick<BenchmarkSettings, Has>>
+
+export type StreamPlan = {
+  name: string
+  /** Creates the stream if it does not exist. */
+  create?: boolean
+  purge?: boolean
+  storage?: 'file' | 'memory'
+  replicas?: number
+  maxBytes?: number
+  /** Messages have unique IDs. */
+  dedup?: boolean
+  /** In nanoseconds. */
+  dedupWindow?: number
+  persistAsync?: boolean
+}
+
+/** The consumer that a benchmark creates and deletes. */
+export const OWN_CONSUMER = 'nats-bench'
+
+/**
+ * The consumer of a subscriber of `js pubsub`, from what all of them have in common. Subscribers
+ * have consecutive client numbers, so each gets another name.
+ */
+export const getSubscriberConsumer = <Config extends {name?: string}>(
+  {subscribers = 1}: BenchmarkSettings,
+  common: Config,
+  client: number,
+) => ({...common, name: `${common.name}-${(client % subscribers) + 1}`})
+
+/** The subject, or a wildcard for all subjects of `--multisubject`. */
+export const getSubjectFilter = ({subject, subjects}: SettingsWith<'subject'>): string =>
+  subjects === undefined ? subject : `${subject}.*`
+
+export type ConsumerPlan = {
+  name?: string
+  acks?: 'explicit' | 'none' | 'all'
+  doubleAck?: boolean
+  filter?: string[]
+}
+
+export type BucketPlan = {
+  name: string
+  storage?: 'file' | 'memory'
+  replicas?: number
+  maxBytes?: number
+  history?: number
+  purge?: boolean
+  /** The settings that are not defaults. They also apply to the bucket of an earlier benchmark. */
+  given?: ('storage' | 'replicas' | 'maxbytes' | 'history')[]
+  /** Bytes of a chunk of an object. */
+  chunkSize?: number
+  /** Chooses random keys from this many. */
+  randomize?: number
+}
+
+export type ClientRole =
+  'publisher' | 'subscriber' | 'requester' | 'responder' | 'consumer' | 'getter' | 'putter'
+
+/** A client's number, from 0, over all threads and agents. */
+export type GroupMember = {client: number; role: ClientRole}
+
+/** The messages of one client in a run: `count` of them, from number `first`. */
+export type Share = {
+  first: number
+  count: number
+  rate?: number
+  /** The part of an interval that passes before the first message. */
+  phase?: number
+}
+
+/** The start as a time of `clock()` (clock.ts), and the duration in milliseconds. */
+export type RunTime = {start: number; duration?: number}
+
+/** Bytes of the stamp in each body of `pubsub`: run, publisher, number and time of the message. */
+export const STAMP_BYTES = 28
+
+/**
+ * Bytes of the mark in each body of `latency`: run and number of the message. It needs no time,
+ * because clients know when their messages were due.
+ */
+export const MARK_BYTES = 8
+
+/** The settings of a plan, with the names of the Go client. */
+export function planFacts(plan: BenchmarkSettings): {[name: string]: unknown} {
+  const {stream, consumer, bucket} = plan
+  return {
+    clients: plan.clients,
+    subscribers: plan.subscribers,
+    msgs: plan.messages,
+    'msg-size': plan.size ? bytes(plan.size) : undefined,
+    subject: plan.subject && (plan.subjects === undefined ? plan.subject : `${plan.subject}.*`),
+    'multi-subject-max': plan.subjects,
+    'multi-subject-randomize': plan.randomSubjects,
+    payload: plan.payload,
+    'random-payload': plan.randomPayload,
+    headers: plan.headers?.length,
+    throughput: plan.rate,
+    sleep: plan.sleep && goDuration(plan.sleep),
+    duration: plan.duration && duration(plan.duration),
+    warmup: plan.warmup && duration(plan.warmup),
+    repeat: plan.repeat > 1 ? plan.repeat : undefined,
+    batch: plan.batch,
+    'max-outstanding-acks': plan.outstandingAcks,
+    way: plan.way,
+    'find-rate': plan.findRate,
+    // Other benchmarks do not depend on their assertions.
+    assert: plan.findRate && plan.assertions?.join(' and '),
+    stream: stream?.name,
+    purge: stream?.purge ?? bucket?.purge,
+    deduplication: stream?.dedup,
+    storage: stream?.storage ?? bucket?.storage,
+    replicas: stream?.replicas ?? bucket?.replicas,
+    'max-bytes': stream?.maxBytes ?? bucket?.maxBytes,
+    'dedup-window': stream?.dedupWindow && goDuration(stream.dedupWindow / 1e6),
+    consumer: consumer?.name,
+    acks: consumer?.acks,
+    'double-acked': consumer?.doubleAck,
+    filter: consumer?.filter?.join(' '),
+    bucket: bucket?.name,
+    history: bucket?.history,
+    'chunk-size': bucket?.chunkSize && bytes(bucket.chunkSize),
+    randomize: bucket?.randomize,
+  }
+}
+
+/** The default size of the streams and buckets of benchmarks. */
+export const GIB = 1024 ** 3

@@ -1,0 +1,23 @@
+import type {NatsConnection} from '@nats-io/nats-core'
+import type {Settings} from '../../../core/connection/settings/settings.ts'
+import {formatAddress, formatUrl, hostAndPort, type Server} from '../../../core/wire/server.ts'
+
+/**
+ * The order in which a client tries the servers: its own, then the others. The clients of a server
+ * that is down take turns with the others.
+ *
+ * @param client from 0
+ */
+export function orderForClient(servers: Server[], client: number): Server[] {
+  const own = client % servers.length
+  const others = [...servers.slice(own + 1), ...servers.slice(0, own)]
+  const turn = Math.floor(client / servers.length) % Math.max(1, others.length)
+  return [servers[own]!, ...others.slice(turn), ...others.slice(0, turn)]
+}
+
+/** The URL of the server that a connection uses now, without credentials. */
+export function getConnectedUrl(connection: NatsConnection, {server}: Settings): string {
+  const address = connection.getServer()
+  const given = server.value.find((one) => formatAddress(one) === address)
+  return formatUrl(given ?? {...server.value[0]!, ...hostAndPort(address)})
+}

@@ -1,0 +1,430 @@
+import {largest, smallest} from '../../../../core/base/integers.ts'
+import {bytes, number} from '../../../../core/output/human.ts'
+import {renderTable} from '../../../../core/output/layout/table.ts'
+import {join, styled, type Text} from '../../../../core/output/sanitize.ts'
+import {planFacts} from '../../plan/plan.ts'
+import {
+  FIGURES,
+  type Figure,
+  type FigureName,
+  figure,
+  formatAmount,
+  isUnmeasured,
+  type LabelledResult,
+  NOT_MEASURED,
+  summarizeFigure,
+} from '../../result/figures.ts'
+import type {BenchmarkResult} from '../../result/result.ts'
+import {getRateFigure, isSwept, listSweeps, renderSweep} from '../sweep.ts'
+import {listLeaderWarnings} from './leader.ts'
+import {listOutdated} from './outdated.ts'
+import type {Read} from './read.ts'
+
+type Entry = Read & {label: string}
+/** Results that are compared with the first one. */
+export type ResultGroup = {title: string; entries: [Entry, ...Entry[]]}
+
+/**
+ * Groups the results of each file. Files with one result each are compared with the first file.
+ * Files with several results, from plans, are compared by name. The results of a single file are
+ * compared with the first one of their kind.
+ */
+export function groupResults(files: Read[][]): ResultGroup[] {
+  const isSingle = files.length === 1
+  if (!isSingle && files.every((results) => results.length === 1)) {
+    const all = files.flat()
+    const title = [...new Set(all.map(({result}) => result.plan.kind))].join(', ')
+    return toGroups(title, labelled(all, false))
+  }
+
+  const groups = new Map<string, Read[]>()
+  for (const results of files) {
+    const unique = uniqueNames()
+    for (const read of results) {
+      const {name, plan} = read.result
+      const key = isSingle ? plan.kind : unique(name ?? plan.kind)
+      groups.set(key, [...(groups.get(key) ?? []), read])
+    }
+  }
+
+  return [...groups].flatMap(([title, reads]) => toGroups(title, labelled(reads, isSingle)))
+}
+
+/** One group, or none without entries. */
+const toGroups = (title: string, [first, ...others]: Entry[]): ResultGroup[] =>
+  first ? [{title, entries: [first, ...others]}] : []
+
+function uniqueNames(): (name: string) => string {
+  const seen = new Map<string, number>()
+  return (name) => {
+    const count = (seen.get(name) ?? 0) + 1
+    seen.set(name, count)
+    return count > 1 ? `${name} (${count})` : name
+  }
+}
+
+/** Labels results with their files, or within one file with their names. */
+function labelled(reads: Read[], withinFile: boolean): Entry[] {
+  const unique = uniqueNames()
+  return reads.map((read) => ({
+    ...read,
+    label: unique((withinFile && read.result.name) || read.file),
+  }))
+}
+
+export const forReport = (groups: ResultGroup[], isSingle: boolean): LabelledResult[] =>
+  groups.flatMap(({title, entries}) =>
+    entries.map(({label, file, result}) => ({
+      file: isSingle ? undefined : file,
+      label: groups.length > 1 && !isSingle ? `${title}, ${label}` : label,
+      result,
+      base: entries[0].result,
+    })),
+  )
+
+const IGNORED_FIELDS = new Set([
+  'subject',
+  'stream',
+  'consumer',
+  'bucket',
+  'repeat',
+  'purge',
+  'kind',
+])
+
+/**
+ * Reasons to doubt a comparison: different plans, servers or machines, and the warnings of each
+ * result.
+ */
+export function listComparisonWarnings({entries}: ResultGroup, withinFile: boolean): string[] {
+  const [first, ...others] = entries
+  const outdated = entries.flatMap(({file, result}) =>
+    listOutdated(result).map((warning) => `${file}: ${warning}`),
+  )
+  const own = entries.flatMap(({label, result}) =>
+    [
+      ...(result.incomplete ? ['the benchmark is incomplete'] : []),
+      ...(result.agents ?? []).flatMap(({host, lost}) =>
+        lost ? [`the agent ${host} was lost`] : [],
+      ),
+      ...result.warnings,
+    ].map((warning) => {
+      const row = !withinFile && isSwept(result) ? `, ${result.name}` : ''
+      return `${label}${row}: ${warning}`
+    }),
+  )
+
+  const between = others.flatMap(({label, result}) => {
+    const kind = result.plan.kind
+    const baseKind = first.result.plan.kind
+    const settings = listChangedSettings(first.result, result)
+    const plan = kind === baseKind ? settings : [`${kind} instead of ${baseKind}`]
+    const environment = differences(collectEnvironment(first.result), collectEnvironment(result))
+
+    // Jobs of one plan differ intentionally, and a single setting is what the user compares.
+    const isComparable = withinFile || (kind === baseKind && settings.length <= 1)
+    return [
+      ...(isComparable
+        ? []
+        : [`${label} is not comparable with ${first.label}: ${plan.join(', ')}`]),
+      ...(environment.length > 0
+        ? [`${label} ran in another environment than ${first.label}: ${environment.join(', ')}`]
+        : []),
+    ]
+  })
+  return [...between, ...listLeaderWarnings(entries), ...outdated, ...own]
+}
+
+/** Names the jobs of plans that are not in all files, so that nothing compares or checks them. */
+export function listUnmatched(groups: ResultGroup[], files: Read[][]): string[] {
+  return groups.flatMap(({title, entries}) => {
+    const isIn = (reads: Read[]) =>
+      reads.some((read) => entries.some(({result}) => result === read.result))
+    const lacking = files.filter((reads) => !isIn(reads)).map((reads) => reads[0]!.file)
+    return lacking.length > 0 ? [`${title} is missing in ${lacking.join(', ')}`] : []
+  })
+}
+
+const listChangedSettings = (first: BenchmarkResult, other: BenchmarkResult): string[] =>
+  differences(collectSettings(first), collectSettings(other))
+
+/** Describes the setting in which two results of a kind differ, if it is the only one. */
+function findComparedSetting(first: BenchmarkResult, other: BenchmarkResult): string | undefined {
+  const settings = listChangedSettings(first, other)
+  return first.plan.kind === other.plan.kind && settings.length === 1 ? settings[0] : undefined
+}
+
+type Facts = Record<string, unknown>
+
+const differences = (before: Facts, after: Facts): string[] =>
+  [...new Set([...Object.keys(before), ...Object.keys(after)])]
+    .filter((name) => (before[name] ?? 'none') !== (after[name] ?? 'none'))
+    .map((name) => `${name} ${shown(after[name])} instead of ${shown(before[name])}`)
+
+const shown = (value: unknown) =>
+  typeof value === 'number' ? number(value) : String(value ?? 'none')
+
+const STREAM_FIELDS = [
+  'storage',
+  'num_replicas',
+  'retention',
+  'discard',
+  'compression',
+  'max_msgs_per_subject',
+  'max_bytes',
+  'persist_mode',
+]
+
+/** Settings of a plan that the configuration of the stream has too, with their actual values. */
+const STREAM_SETTINGS = new Set(['storage', 'replicas', 'history', 'max-bytes'])
+
+function collectSettings({plan, stream}: BenchmarkResult): Facts {
+  const facts = Object.entries(planFacts(plan))
+    .filter(([name]) => !IGNORED_FIELDS.has(name))
+    .filter(([name]) => !(stream && STREAM_SETTINGS.has(name)))
+  const streamSettings = stream
+    ? STREAM_FIELDS.map((name) => [`stream's ${name}`, (stream as Facts)[name]])
+    : []
+  return Object.fromEntries([...facts, ...streamSettings])
+}
+
+function collectEnvironment({server, environment, agents}: BenchmarkResult): Facts {
+  const {nats, node, platform, arch, cpu, cpus, memory} = environment
+  return {
+    'server version': server.version,
+    cluster: server.cluster,
+    TLS: server.tls,
+    nats,
+    'Node.js': node,
+    system: `${platform} ${arch}`,
+    CPU: `${cpus} x ${cpu}`,
+    memory: bytes(memory),
+    agents: agents?.length ?? 0,
+  }
+}
+
+/** With fewer runs, a difference can be chance. */
+const MIN_RUNS = 3
+
+/**
+ * `same`: the runs of both results overlap, or the figures are equal. `unknown`: there are too few
+ * runs. `different`: more is neither better nor worse.
+ */
+type Verdict = 'better' | 'worse' | 'same' | 'different' | 'unknown'
+
+/** A figure, compared with that of the first result. */
+type Difference = {first: number; value: number; ratio?: number; verdict: Verdict}
+
+/** Searches that differ by less have found the same rate. */
+const SEARCH_NOISE = 1.1
+
+const COMPARED = [
+  'highest_rate',
+  'rate',
+  'p50',
+  'p99',
+  'p999',
+  'lost',
+  'errors',
+  'backlog',
+] as const satisfies FigureName[]
+/** The table has these only if a result has some. */
+const RARE_FAULTS: FigureName[] = ['not_sent', 'unanswered']
+
+/** Returns undefined if one of the results does not have the figure. */
+export function computeDifference(
+  first: BenchmarkResult,
+  other: BenchmarkResult,
+  name: FigureName,
+): Difference | undefined {
+  const before = summarizeFigure(first, name)
+  const after = summarizeFigure(other, name)
+  if (!before || !after) return undefined
+
+  const lower = before.value < after.value ? first : other
+  const isOpen = name === 'highest_rate' && before.value !== after.value && isLowerBound(lower)
+  return {
+    first: before.value,
+    value: after.value,
+    ratio: before.value > 0 ? after.value / before.value : undefined,
+    verdict: isOpen ? 'unknown' : decideVerdict(name, before, after),
+  }
+}
+
+/** Whether a search ended before any rate had failed. */
+const isLowerBound = ({limit, incomplete}: BenchmarkResult): boolean =>
+  limit?.by === 'ceiling' || incomplete === true
+
+/**
+ * Any difference in faults counts. Other figures vary between runs, so the runs of both results
+ * must not overlap.
+ */
+function decideVerdict(name: FigureName, before: Figure, after: Figure): Verdict {
+  const {over, more} = figure(name)
+  const a = before.runs
+  const b = after.runs
+
+  if (name === 'highest_rate') {
+    const values = [before.value, after.value]
+    if (largest(values) <= SEARCH_NOISE * smallest(values)) return 'same'
+  } else if (over !== 'sum') {
+    if (Math.min(a.length, b.length) < MIN_RUNS) return 'unknown'
+    if (largest(a) >= smallest(b) && largest(b) >= smallest(a)) return 'same'
+  }
+
+  if (before.value === after.value) return 'same'
+  if (!more) return 'different'
+  return after.value > before.value === (more === 'better') ? 'better' : 'worse'
+}
+
+/**
+ * A comparison for --json: the figures of each result, and their differences from the first one.
+ */
+export const toComparisonJson = (groups: ResultGroup[]) =>
+  groups.map(({title, entries}) => ({
+    title,
+    results: entries.map(({label, file, result}, i) => ({
+      label,
+      file,
+      id: result.id,
+      name: result.name,
+      kind: result.plan.kind,
+      runs: result.runs.length,
+      /** The setting that differs from the first result, if it is the only one. */
+      compared_setting: findComparedSetting(entries[0].result, result),
+      /** If false, `lost` is 0 and says nothing, and the verdict of its difference is `unknown`. */
+      loss_measured: !isUnmeasured(result, 'lost'),
+      figures: byName(Object.keys(FIGURES) as FigureName[], (name) => getJsonValue(result, name)),
+      differences:
+        i === 0
+          ? undefined
+          : byName([...COMPARED, ...RARE_FAULTS], (name) =>
+              getJsonDifference(entries[0].result, result, name),
+            ),
+    })),
+  }))
+
+/** Scripts rely on `lost` being a number. */
+const getJsonValue = (result: BenchmarkResult, name: FigureName): number | undefined =>
+  isUnmeasured(result, name) ? 0 : summarizeFigure(result, name)?.value
+
+function getJsonDifference(
+  first: BenchmarkResult,
+  other: BenchmarkResult,
+  name: FigureName,
+): Difference | undefined {
+  if (!isUnmeasured(first, name) && !isUnmeasured(other, name)) {
+    return computeDifference(first, other, name)
+  }
+  return {
+    first: getJsonValue(first, name) ?? 0,
+    value: getJsonValue(other, name) ?? 0,
+    verdict: 'unknown',
+  }
+}
+
+const byName = <T>(
+  names: FigureName[],
+  of: (name: FigureName) => T | undefined,
+): {[name in FigureName]?: T} =>
+  Object.fromEntries(
+    names.map((name) => [name, of(name)]).filter(([, value]) => value !== undefined),
+  )
+
+/** A table for each sweep, and for each group of the other results. */
+export function renderComparison(files: Read[][]): Text {
+  const results = files.map((reads) => reads.map(({result}) => result))
+  const hasPlan = files.some((reads) => reads.length > 1)
+  const names = labelled(
+    files.map(([first]) => first!),
+    false,
+  ).map(({label}) => label)
+  const compared = files.length > 1 ? {files: names, compare: compareRates} : undefined
+
+  const sweeps = hasPlan ? listSweeps(results) : []
+  const groups = groupResults(files).flatMap(({title, entries}) =>
+    toGroups(
+      title,
+      entries.filter(({result}) => !hasPlan || !isSwept(result)),
+    ),
+  )
+  return join(
+    [...sweeps.map((sweep) => renderSweep(sweep, compared)), ...groups.map(renderGroup)],
+    '\n\n',
+  )
+}
+
+export const compareRates = (first: BenchmarkResult, other: BenchmarkResult): string =>
+  renderDifference(computeDifference(first, other, getRateFigure(first)))
+
+export function renderGroup({title, entries}: ResultGroup): Text {
+  const [first, ...others] = entries
+  const figures = COMPARED.filter((name) =>
+    entries.some(({result}) => isUnmeasured(result, name) || summarizeFigure(result, name)),
+  )
+  const faults = RARE_FAULTS.filter((name) =>
+    entries.some(({result}) => summarizeFigure(result, name)?.value),
+  )
+  const head = ['Figure', first.label, ...others.flatMap(({label}) => [label, 'Ratio'])]
+  const cell = (name: FigureName, {result}: Entry) =>
+    isUnmeasured(result, name) || (faults.includes(name) && !summarizeFigure(result, name))
+      ? NOT_MEASURED
+      : formatAmount(name, summarizeFigure(result, name)?.value)
+
+  const rows = [...figures, ...faults].map((name) => [
+    name === 'rate' ? 'Rate' : figure(name).head,
+    cell(name, first),
+    ...others.flatMap((entry) => [
+      cell(name, entry),
+      renderDifference(computeDifference(first.result, entry.result, name)),
+    ]),
+  ])
+
+  const describe = (name: string, of: (result: BenchmarkResult) => string) => [
+    name,
+    of(first.result),
+    ...others.flatMap(({result}) => [of(result), '']),
+  ]
+  const hasSearch = entries.some(({result}) => result.limit)
+  const table = renderTable(title, head, [
+    ...rows,
+    ...(hasSearch ? [describe('Limited By', ({limit}) => limit?.by ?? '')] : []),
+    ...(figures.includes('p50')
+      ? [describe('Latency Of', ({runs}) => runs[0]?.latency?.of ?? '')]
+      : []),
+    describe('Runs', ({runs}) => number(runs.length)),
+  ])
+  if (others.length === 0) return table
+
+  const settings = others.flatMap(({label, result}) => {
+    const setting = findComparedSetting(first.result, result)
+    return setting === undefined ? [] : [styled`${label}: ${setting}`]
+  })
+  return join([table, ...settings, explainVerdicts(entries)], '\n')
+}
+
+function explainVerdicts(entries: Entry[]): string {
+  if (entries.every(({result}) => result.plan.findRate)) {
+    return 'better, worse: the highest rates differ by more than 10%. The other figures are those at that rate.'
+  }
+  return entries.some(({result}) => result.runs.length < MIN_RUNS)
+    ? `Too few runs to judge significance; measure with --repeat ${MIN_RUNS} or more.`
+    : 'better, worse: the difference exceeds the variation between runs.'
+}
+
+const VERDICTS = {
+  better: ', better',
+  worse: ', worse',
+  different: '',
+  same: ', within noise',
+  unknown: '',
+}
+
+function renderDifference(difference: Difference | undefined): string {
+  if (!difference) return ''
+  const {ratio, value, first, verdict} = difference
+  if (value === first) return '='
+  return (
+    (ratio === undefined ? `+${number(value - first)}` : `${ratio.toFixed(2)}x`) + VERDICTS[verdict]
+  )
+}

@@ -1,0 +1,258 @@
+import {accessSync, constants, lstatSync, realpathSync, statSync} from 'node:fs'
+import {basename, dirname, join, resolve} from 'node:path'
+import {CliError, UsageError} from '../../../core/base/errors.ts'
+import {quote} from '../../../core/base/text.ts'
+import {followLink, statIfExists, streamAt} from '../../../core/os/files.ts'
+import {isWrittenInPlace, watchReplacement, writeReport} from '../../../core/os/output-file.ts'
+import {renderCsv} from '../../../core/output/layout/csv.ts'
+import {decodeHistogram, type LatencyStats, mergeLatencies, type Totals} from '../measure/tally.ts'
+import type {ClientRole} from '../plan/plan.ts'
+import {isUnmeasured, type LabelledResult, NOT_MEASURED} from '../result/figures.ts'
+import type {BenchmarkResult, Run} from '../result/result.ts'
+
+type Report = {
+  title: string
+  /** Returns undefined if there is nothing to write. */
+  render(results: LabelledResult[], warnings?: string[]): string | undefined | Promise<string>
+}
+
+const listResults = (entries: LabelledResult[]): BenchmarkResult[] =>
+  entries.map(({result}) => result)
+const MILLISECOND = 1e6
+
+const REPORTS = {
+  csv: {title: 'metric data in csv file', render: (entries) => toCsv(listResults(entries))},
+  hgrm: {title: 'latency distribution in file', render: (entries) => toHgrm(listResults(entries))},
+  histogram: {
+    title: 'latency distribution in file',
+    render: (entries) => toHgrm(listResults(entries), MILLISECOND),
+  },
+  html: {
+    title: 'report in file',
+    render: async (entries, warnings) => (await import('./html/page.ts')).toHtml(entries, warnings),
+  },
+} satisfies Record<string, Report>
+
+type Format = keyof typeof REPORTS
+export type ReportPaths = {[format in Format]?: string | undefined}
+
+export type Reports = {
+  /** Whether a report is written to stdout, which must then have nothing else. */
+  usesStdout: boolean
+  /**
+   * Writes each file completely or not at all. Returns a sentence about each.
+   *
+   * @param json the result of the command, which is printed even if a file cannot be written
+   * @param warnings replace the warnings of the results
+   * @throws CliError that names the flag and the file
+   */
+  write(results: LabelledResult[], json: unknown, warnings?: string[]): Promise<string[]>
+}
+
+/** Reports are readable for all users that the umask allows. */
+const MODE = 0o666
+const STDOUT = '-'
+
+/**
+ * Checks that reports can be written, before a benchmark runs. Existing files are not changed yet.
+ *
+ * @throws UsageError that names the flag and the file
+ */
+export function openReports(
+  paths: ReportPaths,
+  warn: (text: string) => void,
+  isJson = false,
+): Reports {
+  const files = (Object.keys(REPORTS) as Format[]).flatMap((format) => {
+    const path = paths[format]
+    return path === undefined ? [] : [{format, path, target: checkTarget(`--${format}`, path)}]
+  })
+
+  for (const [i, {format, target, path}] of files.entries()) {
+    const other = files
+      .slice(0, i)
+      .find((earlier) => earlier.target === target && (target === STDOUT || isReplaced(target)))
+    if (other) {
+      throw new UsageError(
+        `--${other.format} and --${format} write to the same file: ${quote(path)}`,
+      )
+    }
+  }
+
+  const printed = files.find(({target}) => target === STDOUT)
+  if (printed && isJson) {
+    warn(`WARNING: --json and --${printed.format} both write to stdout; give a file name`)
+  }
+
+  return {
+    usesStdout: printed !== undefined && !isJson,
+    async write(results, json, warnings) {
+      const saved: string[] = []
+      for (const {format, path} of files) {
+        const {title, render}: Report = REPORTS[format]
+        const text = await render(results, warnings)
+        if (text === undefined) {
+          saved.push(`Not saved: ${path}, because no latencies were measured`)
+          continue
+        }
+
+        const reportReplaced = watchReplacement(path, warn)
+        try {
+          writeReport(path, text, MODE)
+        } catch (error) {
+          throw new CliError(
+            `--${format}: cannot write ${quote(path)}: ${(error as Error).message}`,
+            {result: json},
+          )
+        }
+
+        reportReplaced()
+        if (format !== printed?.format) saved.push(`Saved ${title} ${path}`)
+      }
+      return saved
+    },
+  }
+}
+
+/** Returns the real path, which identifies the file. */
+function checkTarget(flag: string, path: string): string {
+  const cannot = (why: string) => new UsageError(`${flag}: cannot write ${quote(path)}: ${why}`)
+  if (path.includes('\0')) throw cannot('the name is invalid')
+
+  const absolute = resolve(path)
+  try {
+    if (streamAt(path) === 1) return STDOUT
+    if (path.endsWith('/') || statIfExists(path)?.isDirectory()) throw cannot('it is a folder')
+    const target = followLink(absolute)
+    const folder = dirname(target)
+    if (!statSync(folder).isDirectory()) throw cannot(`${quote(folder)} is not a folder`)
+    // A regular file is replaced by a new one in its folder; pipes and devices are written to.
+    accessSync(isReplaced(target) && !isWrittenInPlace(target) ? folder : target, constants.W_OK)
+    return join(realpathSync(folder), basename(target))
+  } catch (error) {
+    if (error instanceof UsageError) throw error
+    const {code = '', message} = error as NodeJS.ErrnoException
+    if (code === 'ENOENT' || code === 'ENOTDIR') {
+      throw cannot(`folder ${quote(dirname(absolute))} does not exist`)
+    }
+    if (code === 'EACCES' || code === 'EPERM') throw cannot('permission denied')
+    throw cannot(code === 'EROFS' ? 'the file system is read-only' : message)
+  }
+}
+
+const isReplaced = (path: string): boolean =>
+  lstatSync(path, {throwIfNoEntry: false})?.isFile() ?? true
+
+const COLUMNS = [
+  '#RunID',
+  'ClientID',
+  'MsgCount',
+  'MsgBytes',
+  'MsgsPerSec',
+  'BytesPerSec',
+  'DurationSecs',
+]
+const LATENCIES: {[head: string]: keyof Omit<LatencyStats, 'of' | 'histogram' | 'count'>} = {
+  Min: 'min',
+  Avg: 'mean',
+  Max: 'max',
+  P50: 'p50',
+  P90: 'p90',
+  P99: 'p99',
+  'P99.9': 'p999',
+  StdDev: 'stddev',
+}
+const SENDING: ClientRole[] = ['publisher', 'requester', 'putter']
+
+/**
+ * Renders the figures of each client and run, with the columns of the Go client: senders are P0, P1
+ * and so on, receivers S0, S1 and so on. Each run ends with a row `total`; for `pubsub`, a row
+ * `publishers` precedes it. `Lost` is not a column of the Go client. Further faults follow it, only if
+ * there are any.
+ */
+export function toCsv(results: BenchmarkResult[]): string {
+  const hasLatency = results.some(({runs}) =>
+    runs.some((run) => [run, ...run.clients].some(({latency}) => latency)),
+  )
+  const hasFaults = results.some(({runs}) =>
+    runs.some((run) => run.clients.some((client) => listFaults(client).some(Boolean))),
+  )
+  const hasBacklog = results.some(({runs}) => runs.some(({backlog}) => backlog !== undefined))
+  const row = (
+    id: string,
+    client: string,
+    {messages, bytes, rate, byte_rate, seconds, latency}: Totals,
+  ) => [
+    id,
+    client,
+    messages,
+    bytes,
+    Math.round(rate),
+    byte_rate.toFixed(6),
+    seconds.toFixed(6),
+    ...(hasLatency
+      ? Object.values(LATENCIES).map((name) => latency?.[name]?.toFixed(6) ?? '')
+      : []),
+  ]
+
+  const rows = results.flatMap((result) =>
+    result.runs.flatMap((run, i) => {
+      const {id, name, runs} = result
+      const runId = [
+        id,
+        ...(name === undefined ? [] : [name]),
+        ...(runs.length > 1 ? [i + 1] : []),
+      ].join('-')
+      return listRows(run).map(([client, totals]) => [
+        ...row(runId, client, totals),
+        isUnmeasured(result, 'lost') ? NOT_MEASURED : totals.lost,
+        ...(hasFaults ? listFaults(totals).map((count) => count ?? '') : []),
+        ...(hasBacklog ? [(totals === run ? run.backlog : undefined) ?? ''] : []),
+      ])
+    }),
+  )
+
+  const heads = Object.keys(LATENCIES).map((name) => `${name}LatencyMicroSecs`)
+  const faults = hasFaults ? ['Errors', 'NotSent', 'Unanswered'] : []
+  if (hasBacklog) faults.push('Backlog')
+  return renderCsv([...COLUMNS, ...(hasLatency ? heads : []), 'Lost', ...faults], rows)
+}
+
+const listFaults = (totals: Totals) => [totals.errors, totals.not_sent, totals.unanswered]
+
+function listRows(run: Run): [client: string, totals: Totals][] {
+  const count = {P: 0, S: 0}
+  const clients = run.clients.map((client): [string, Totals] => {
+    const letter = SENDING.includes(client.role) ? 'P' : 'S'
+    return [`${letter}${count[letter]++}`, client]
+  })
+
+  return [
+    ...clients,
+    ...(run.publishers ? [['publishers', run.publishers] as [string, Totals]] : []),
+    ['total', run],
+  ]
+}
+
+/** Lines per halved distance to 100 %: the default of the HdrHistogram tools. */
+const TICKS = 5
+const MICROSECOND = 1000
+
+/**
+ * Renders the latencies of all runs in the percentile format of HdrHistogram
+ * (`Value Percentile TotalCount 1/(1-Percentile)`). With several results, each has its name in a
+ * comment.
+ *
+ * @param unit nanoseconds per unit of the values
+ * @returns undefined if no latencies were measured
+ */
+export function toHgrm(results: BenchmarkResult[], unit = MICROSECOND): string | undefined {
+  const parts = results.flatMap(({name, plan, runs}) => {
+    const latency = mergeLatencies(runs.map((run) => run.latency))
+    if (!latency) return []
+    const text = decodeHistogram(latency.histogram).outputPercentileDistribution(TICKS, unit)
+    const title = (name ?? plan.kind).replace(/\s/g, ' ')
+    return [results.length > 1 ? `#[${title}: ${latency.of}]\n${text}` : text]
+  })
+  return parts.length > 0 ? parts.join('\n') : undefined
+}

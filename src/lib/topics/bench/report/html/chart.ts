@@ -1,0 +1,260 @@
+import {number} from '../../../../core/output/human.ts'
+import {html, type Markup, px} from './markup.ts'
+
+export type Point = [x: number, y: number]
+
+export type ChartLine = {
+  points: Point[]
+  color: number
+  /** For runs without the median rate. */
+  faint?: boolean
+  /** Draws steps, for means over an interval. */
+  steps?: boolean
+  filled?: boolean
+  /** For P50 next to P99. */
+  dotted?: boolean
+}
+
+/** A measurement: a dot, or a cross if it failed. */
+export type ChartMarker = {point: Point; color: number; failed: boolean; title: string}
+
+/** A box with values, which is shown while the pointer is over a part of the chart. */
+export type Tip = {
+  from: number
+  to: number
+  title: string
+  values: {label: string; value: string; color: number; y: number}[]
+}
+
+export type Chart = {
+  /** Unique in the page. */
+  id: string
+  title: string
+  /** For screen readers. */
+  description: string
+  x: ChartAxis
+  y: ChartAxis
+  lines: ChartLine[]
+  markers?: ChartMarker[]
+  goal?: {value: number; label: string} | undefined
+  tips?: Tip[]
+}
+
+type Scale = (value: number) => number
+type Size = {width: number; height: number}
+const MARGIN = {top: 14, right: 18, bottom: 30, left: 58}
+const TIP_WIDTH = 190
+const TIP_LINE = 17
+
+/** With more lines, the colours repeat with dashes. */
+export const COLORS = 8
+
+const getColorClass = (color: number) => `c${color % COLORS}`
+
+export function drawChart(chart: Chart, {width, height}: Size): Markup {
+  const {id, x, y, lines, markers = [], goal, tips = []} = chart
+  const right = width - MARGIN.right
+  const bottom = height - MARGIN.bottom
+  const left = (value: number) => MARGIN.left + x.at(value) * (right - MARGIN.left)
+  const top = (value: number) => bottom - y.at(value) * (bottom - MARGIN.top)
+  const rows = y.ticks.map(({value, label}) => {
+    const at = px(top(value))
+    return html`<line class="grid" x1="${MARGIN.left}" x2="${right}" y1="${at}" y2="${at}"/><text x="${MARGIN.left - 8}" y="${at}" dy=".35em" text-anchor="end">${label}</text>`
+  })
+
+  return html`<svg viewBox="0 0 ${width} ${height}" role="img" aria-labelledby="${id}-t ${id}-d">
+<title id="${id}-t">${chart.title}</title><desc id="${id}-d">${chart.description}</desc>
+${rows}${renderAxisMarks(x, left, bottom, right)}
+${lines.map((line) => drawLine(line, left, top, bottom))}
+${markers.map((marker) => drawMarker(marker, left, top))}
+${goal && drawGoal(goal, top, right)}
+${tips.map((tip) => drawTip(tip, left, top, {width, height}))}
+</svg>`
+}
+
+/** The marks of the horizontal axis, without labels that would overlap. */
+export function renderAxisMarks(
+  {ticks}: ChartAxis,
+  left: Scale,
+  bottom: number,
+  right: number,
+): Markup[] {
+  let end = -Infinity
+  return ticks.flatMap(({value, label}) => {
+    const at = left(value)
+    const half = label.length * 3.6
+    const [anchor, from] =
+      at + half > right + MARGIN.right ? ['end', at - 2 * half] : ['middle', at - half]
+    if (from < end + 8) return []
+    end = from + 2 * half
+    return html`<line class="mark" x1="${px(at)}" x2="${px(at)}" y1="${bottom}" y2="${bottom + 5}"/><text x="${px(at)}" y="${bottom + 20}" text-anchor="${anchor}">${label}</text>`
+  })
+}
+
+function drawLine(
+  {points, color, faint, steps, filled, dotted}: ChartLine,
+  left: Scale,
+  top: Scale,
+  bottom: number,
+): Markup {
+  const moves = points.map(([x, y], i) => {
+    if (i === 0) return `M${px(left(x))} ${px(top(y))}`
+    return steps ? `V${px(top(y))}H${px(left(x))}` : `L${px(left(x))} ${px(top(y))}`
+  })
+  const path = moves.join('')
+  const [start] = points
+  const area =
+    filled &&
+    start &&
+    html`<path class="area ${getColorClass(color)}" d="${path}V${bottom}H${px(left(start[0]))}Z"/>`
+  const style = `${faint ? ' faint' : ''}${color >= COLORS ? ' dashed' : ''}${dotted ? ' dotted' : ''}`
+  return html`${area}<path class="line ${getColorClass(color)}${style}" d="${path}"/>`
+}
+
+function drawMarker(
+  {point: [x, y], color, failed, title}: ChartMarker,
+  left: Scale,
+  top: Scale,
+): Markup {
+  const shape = failed
+    ? html`<path class="line" d="M-5 -5L5 5M-5 5L5 -5"/>`
+    : html`<circle class="dot" r="4.5"/>`
+  return html`<g class="marker ${getColorClass(color)}" transform="translate(${px(left(x))} ${px(top(y))})"><title>${title}</title><circle class="catch" r="7"/>${shape}</g>`
+}
+
+function drawGoal(
+  {value, label}: {value: number; label: string},
+  top: Scale,
+  right: number,
+): Markup {
+  const at = top(value)
+  return html`<line class="goal" x1="${MARGIN.left}" x2="${right}" y1="${px(at)}" y2="${px(at)}"/><text class="goal" x="${right}" y="${px(at - 6)}" text-anchor="end">${label}</text>`
+}
+
+/** Draws a tip, which CSS shows and hides. */
+function drawTip(
+  {from, to, title, values}: Tip,
+  left: Scale,
+  top: Scale,
+  {width, height}: Size,
+): Markup {
+  const start = left(from)
+  const end = left(to)
+  const middle = (start + end) / 2
+  const box = middle + 12 + TIP_WIDTH > width ? middle - 12 - TIP_WIDTH : middle + 12
+  const dot = (color: number, x: number, y: number) =>
+    html`<circle class="dot ${getColorClass(color)}" cx="${px(x)}" cy="${px(y)}" r="4"/>`
+
+  const rows = values.map(({label, value, color}, i) => {
+    const y = MARGIN.top + 38 + i * TIP_LINE
+    const name = label.length > 14 ? `${label.slice(0, 13)}…` : label
+    return html`${dot(color, box + 14, y - 4)}<text x="${px(box + 24)}" y="${y}">${name}</text><text class="value" x="${px(box + TIP_WIDTH - 10)}" y="${y}" text-anchor="end">${value}</text>`
+  })
+
+  const dots = values.map(({color, y}) => dot(color, middle, top(y)))
+  return html`<g class="spot"><rect class="catch" x="${px(start)}" y="${MARGIN.top}" width="${px(Math.max(1, end - start))}" height="${height - MARGIN.top - MARGIN.bottom}"/><g class="tip"><line class="cursor" x1="${px(middle)}" x2="${px(middle)}" y1="${MARGIN.top}" y2="${height - MARGIN.bottom}"/>${dots}<rect class="box" x="${px(box)}" y="${MARGIN.top}" width="${TIP_WIDTH}" height="${30 + values.length * TIP_LINE}" rx="6"/><text class="head" x="${px(box + 10)}" y="${MARGIN.top + 18}">${title}</text>${rows}</g></g>`
+}
+
+/** An axis: its marks, and the position of each value from 0 to 1. */
+export type ChartAxis = {ticks: {value: number; label: string}[]; at: Scale}
+
+/** An axis from 0 with about `count` marks at round numbers. It ends at a mark. */
+export function linearAxis(
+  largest: number,
+  count: number,
+  format: (value: number) => string,
+): ChartAxis {
+  const span = largest > 0 ? largest : 1
+  const rough = span / count
+  const power = 10 ** Math.floor(Math.log10(rough))
+  const factor = [1, 2, 2.5, 5].find((digit) => digit * power >= rough * (1 - 1e-9)) ?? 10
+  const step = factor * power
+  const marks = Math.max(1, Math.ceil(span / step - 1e-9))
+  return {
+    ticks: Array.from({length: marks + 1}, (_, i) => ({value: i * step, label: format(i * step)})),
+    at: (value) => value / (marks * step),
+  }
+}
+
+/** An axis of time, which ends with the last value. */
+export function timeAxis(seconds: number, count: number): ChartAxis {
+  const {ticks} = linearAxis(seconds, count, (value) => `${Number(value.toPrecision(6))} s`)
+  return {
+    ticks: ticks.filter(({value}) => value <= seconds * (1 + 1e-9)),
+    at: (value) => value / (seconds || 1),
+  }
+}
+
+/**
+ * A logarithmic axis with marks at 1, 2 and 5 of each power of ten; with more than `most` marks,
+ * only at the powers.
+ */
+export function logAxis(
+  smallest: number,
+  largest: number,
+  most: number,
+  format: (value: number) => string,
+): ChartAxis {
+  const marks = (digits: number[]) => {
+    const from = Math.floor(Math.log10(smallest))
+    const powers = Array.from(
+      {length: Math.ceil(Math.log10(largest)) - from + 1},
+      (_, i) => 10 ** (from + i),
+    )
+    const values = powers.flatMap((power) => digits.map((digit) => digit * power))
+    const first = values.findLastIndex((value) => value <= smallest * (1 + 1e-9))
+    const last = values.findIndex((value) => value >= largest * (1 - 1e-9))
+    return values.slice(Math.max(0, first), last + 1 || undefined)
+  }
+
+  const fine = marks([1, 2, 5])
+  const found = fine.length <= most ? fine : marks([1])
+  const values = found.length > 1 ? found : found.flatMap((value) => [value, value * 10])
+  const low = Math.log(values[0]!)
+  const high = Math.log(values.at(-1)!)
+  return {
+    ticks: values.map((value) => ({value, label: format(value)})),
+    at: (value) => (Math.log(value) - low) / (high - low),
+  }
+}
+
+const PERCENTILES = [
+  '0%',
+  '50%',
+  '90%',
+  '99%',
+  '99.9%',
+  '99.99%',
+  '99.999%',
+  '99.9999%',
+  '99.99999%',
+]
+
+/**
+ * The axis of percentiles, logarithmic in 1/(1 - p).
+ *
+ * @param largest the highest 1/(1 - p): the number of samples
+ */
+export function percentileAxis(largest: number): ChartAxis {
+  const end = Math.max(10, largest)
+  const ticks = PERCENTILES.map((label, i) => ({value: i < 2 ? i + 1 : 10 ** (i - 1), label}))
+  return {
+    ticks: ticks.filter(({value}) => value <= end),
+    at: (value) => Math.log(value) / Math.log(end),
+  }
+}
+
+const MAGNITUDES: [size: number, unit: string][] = [
+  [1e9, 'G'],
+  [1e6, 'M'],
+  [1e3, 'k'],
+]
+
+/** A number with up to three digits: `5.87M`, `120k`, `48`. */
+export function short(value: number): string {
+  const [size, unit] = MAGNITUDES.find(([least]) => value >= least) ?? [1, '']
+  const amount = value / size
+  return amount >= 1000
+    ? number(Math.round(amount)) + unit
+    : `${Number(amount.toPrecision(3))}${unit}`
+}

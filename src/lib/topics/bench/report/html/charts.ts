@@ -1,0 +1,332 @@
+import {largest, smallest} from '../../../../core/base/integers.ts'
+import type {LatencyStats} from '../../measure/tally.ts'
+import {
+  createPercentileReader,
+  formatLatency,
+  type LabelledResult,
+  medianRun,
+  rate,
+  tick,
+} from '../../result/figures.ts'
+import type {RateStep, Run} from '../../result/result.ts'
+import {
+  type Chart,
+  type ChartAxis,
+  type ChartLine,
+  type ChartMarker,
+  drawChart,
+  linearAxis,
+  logAxis,
+  type Point,
+  percentileAxis,
+  short,
+  type Tip,
+  timeAxis,
+} from './chart.ts'
+import {html, type Markup} from './markup.ts'
+
+/** A result in the report, with the number of its colour. */
+export type Shown = LabelledResult & {color: number}
+
+const WIDE = {width: 960, height: 320}
+/** For phones, where a smaller chart would have tiny text. */
+const NARROW = {width: 340, height: 260}
+const MAX_TIP_VALUES = 12
+/** Number of places with a tip. */
+const PLACES = 80
+
+type Curve = ChartLine & {label: string; read: (x: number) => number | undefined}
+
+/** The lines of all runs. Those with the median rate are drawn over the others. */
+const createCurves = (
+  shown: Shown[],
+  getPoints: (run: Run) => Point[],
+  read: (points: Point[]) => Curve['read'],
+): Curve[] =>
+  shown.flatMap(({result, label, color}) => {
+    const median = medianRun(result)?.run
+    const runs = [...result.runs.filter((run) => run !== median), ...(median ? [median] : [])]
+    const runLabel = result.runs.length > 1 ? 'median run' : ''
+    const name = shown.length > 1 ? label : runLabel
+    return runs.flatMap((run) => {
+      const points = getPoints(run)
+      return points.length > 1
+        ? {points, color, faint: run !== median, label: name, read: read(points)}
+        : []
+    })
+  })
+
+const listXValues = (curves: Curve[]) => curves.flatMap(({points}) => points.map(([x]) => x))
+const listYValues = (curves: Curve[]) => curves.flatMap(({points}) => points.map(([, y]) => y))
+
+type Drawing = Omit<Chart, 'x' | 'y'> & {axes(isNarrow: boolean): {x: ChartAxis; y: ChartAxis}}
+
+/** Draws a chart in two sizes; the page shows the one that fits. */
+function drawBoth({id, axes, tips, ...chart}: Drawing): Markup {
+  const wide = drawChart({...chart, id: `${id}-w`, ...axes(false), tips}, WIDE)
+  const narrow = drawChart({...chart, id: `${id}-n`, ...axes(true)}, NARROW)
+  return html`<div class="wide">${wide}</div><div class="narrow">${narrow}</div>`
+}
+
+type Diagram = Omit<Drawing, 'lines' | 'tips'> & {
+  curves: Curve[]
+  /** The edges of the places with tips, and the texts of the tips. */
+  edges: number[]
+  middle(from: number, to: number): number
+  titleAt(x: number): string
+  format(y: number): string
+}
+
+function drawWithTips({curves, edges, middle, titleAt, format, ...chart}: Diagram): Markup {
+  const readable = curves.filter(({faint}) => !faint)
+  const tips = edges.slice(1).flatMap((to, i): Tip[] => {
+    const from = edges[i]!
+    const at = middle(from, to)
+    const values = readable.flatMap(({label, color, read}) => {
+      const y = read(at)
+      return y === undefined ? [] : {label, color, y, value: format(y)}
+    })
+    if (values.length === 0) return []
+    return [{from, to, title: titleAt(at), values: values.slice(0, MAX_TIP_VALUES)}]
+  })
+
+  return drawBoth({...chart, lines: curves, tips})
+}
+
+const readStep = (points: Point[]) => (x: number) =>
+  x < points[0]![0] ? undefined : points.find(([at]) => at >= x)?.[1]
+
+const placeTipsInTime = (seconds: number) => ({
+  edges: Array.from({length: PLACES + 1}, (_, i) => (i * seconds) / PLACES),
+  middle: (from: number, to: number) => (from + to) / 2,
+  titleAt: (x: number) => `${x.toFixed(2)} s`,
+})
+
+/** A logarithmic axis has no 0. */
+const positive = (value: number) => Math.max(0.001, value)
+
+const latencyAxis = (values: number[], isNarrow: boolean) =>
+  logAxis(smallest(values), largest(values), isNarrow ? 8 : 12, tick)
+
+/** The rate over time; undefined if no run was long enough. */
+export function rateChart(shown: Shown[]): Markup | undefined {
+  const curves = createCurves(shown, listRates, readStep).map(
+    (curve): Curve => ({...curve, steps: true, filled: !curve.faint && shown.length === 1}),
+  )
+  if (curves.length === 0) return undefined
+
+  const seconds = largest(listXValues(curves))
+  const [only] = shown.length === 1 ? shown : []
+  const target = only?.result.runs[0]?.wanted_rate ?? only?.result.plan.rate
+  const max = 1.02 * largest(listYValues(curves), target)
+  return drawWithTips({
+    id: 'rate',
+    title: 'Messages per second over time',
+    description: shown
+      .map(({result, label}) => `${label}: ${rate(result.rate.median)} messages per second`)
+      .join('; '),
+    curves,
+    axes: (isNarrow) => ({
+      x: timeAxis(seconds, isNarrow ? 4 : 10),
+      y: linearAxis(max, isNarrow ? 4 : 6, short),
+    }),
+    goal: target ? {value: target, label: `target: ${rate(target)}/s`} : undefined,
+    ...placeTipsInTime(seconds),
+    format: (y) => `${rate(y)}/s`,
+  })
+}
+
+/** The mean rate of each interval, at its end; and of the first interval also at its start. */
+export function listRates({timeline, seconds}: Run): Point[] {
+  const {messages} = timeline
+  const interval = timeline.interval_ms / 1000
+  const done = messages.indexOf(messages.at(-1) ?? 0)
+
+  // A client that waits for its first message is timed from then on.
+  const first = done * interval - interval > seconds ? Math.max(0, messages.lastIndexOf(0)) : 0
+  // Nothing may have been done at the end of the run.
+  const last = Math.max(done, Math.min(messages.length - 1, first + Math.ceil(seconds / interval)))
+  const points: Point[] = []
+  for (let i = first + 1; i <= last; i++) {
+    const from = (i - 1 - first) * interval
+    const length = i === last && seconds > from ? Math.min(seconds - from, interval) : interval
+    // The last interval can be too short for a meaningful rate.
+    if (length < interval / 5 && points.length > 0) {
+      points.at(-1)![0] += length
+      continue
+    }
+    const perSecond = (messages[i]! - messages[i - 1]!) / length
+    if (points.length === 0) points.push([from, perSecond])
+    points.push([from + length, perSecond])
+  }
+
+  return points
+}
+
+const PERCENTILES = [
+  {name: 'p99', title: 'P99', dotted: false},
+  {name: 'p50', title: 'P50', dotted: true},
+] as const
+
+/** P50 and P99 over time, of the runs with the median rate; undefined if none has them. */
+export function latencyTimeChart(shown: Shown[]): Markup | undefined {
+  const curves = shown.flatMap(({result, label, color}) => {
+    const timeline = medianRun(result)?.run.latency_timeline
+    if (!timeline) return []
+
+    return PERCENTILES.flatMap(({name, title, dotted}) =>
+      splitAtGaps(timeline[name], timeline.interval_ms / 1000).map(
+        (points): Curve => ({
+          points,
+          color,
+          dotted,
+          steps: true,
+          label: shown.length > 1 ? `${title} ${label}` : title,
+          read: readStep(points),
+        }),
+      ),
+    )
+  })
+  if (curves.length === 0) return undefined
+
+  const seconds = largest(listXValues(curves))
+  const values = listYValues(curves)
+  return drawWithTips({
+    id: 'latency-time',
+    title: 'Latency over time',
+    description: `P50 and P99 from ${formatLatency(smallest(values))} to ${formatLatency(largest(values))}`,
+    curves,
+    axes: (isNarrow) => ({
+      x: timeAxis(seconds, isNarrow ? 4 : 10),
+      y: latencyAxis(values, isNarrow),
+    }),
+    ...placeTipsInTime(seconds),
+    format: formatLatency,
+  })
+}
+
+/** The steps of a line, in pieces: a line through a gap would hide that nothing was answered. */
+export function splitAtGaps(values: (number | null)[], interval: number): Point[][] {
+  const pieces: Point[][] = []
+  for (const [i, value] of values.entries()) {
+    if (value === null) continue
+    if (i === 0 || values[i - 1] === null) pieces.push([[i * interval, positive(value)]])
+    pieces.at(-1)!.push([(i + 1) * interval, positive(value)])
+  }
+  return pieces
+}
+
+/** P50 and P99 of the steps of --find-rate; undefined if no step has them. */
+export function stepChart(shown: Shown[]): Markup | undefined {
+  const lines = shown.flatMap(({result: {steps = []}, label, color}) =>
+    PERCENTILES.map(({name, title, dotted}) => {
+      const markers = steps.flatMap((step): ChartMarker[] => {
+        const latency = step[name]
+        if (latency === undefined) return []
+
+        const what = `${rate(step.wanted_rate)}/s, ${title} ${formatLatency(latency)}, ${describeOutcome(step)}`
+        const point: Point = [positive(step.wanted_rate), positive(latency)]
+        return [
+          {
+            point,
+            color,
+            failed: !step.passed,
+            title: shown.length > 1 ? `${label}: ${what}` : what,
+          },
+        ]
+      })
+
+      // Of the steps with the same rate, the line takes the last one.
+      const points = [...new Map(markers.map(({point}) => point))].sort(([a], [b]) => a - b)
+      return {points, color, dotted, markers}
+    }),
+  )
+  // Crosses are drawn last, because a dot would hide them.
+  const markers = lines
+    .flatMap((line) => line.markers)
+    .sort((a, b) => Number(a.failed) - Number(b.failed))
+  if (markers.length === 0) return undefined
+
+  const rates = markers.map(({point: [x]}) => x)
+  const latencies = markers.map(({point: [, y]}) => y)
+  return drawBoth({
+    id: 'steps',
+    title: 'Latency by rate',
+    description: 'P50 and P99 of each step. The table below has the values.',
+    lines,
+    markers,
+    axes: (isNarrow) => ({
+      x: logAxis(
+        smallest(rates),
+        largest(rates),
+        isNarrow ? 6 : 16,
+        (value) => `${short(value)}/s`,
+      ),
+      y: latencyAxis(latencies, isNarrow),
+    }),
+  })
+}
+
+export const describeOutcome = ({passed, limit}: RateStep): string =>
+  passed ? 'passed' : `failed${limit ? `: ${limit.reason}` : ''}`
+
+/** Latency by percentile; undefined if no latencies were measured. */
+export function latencyChart(shown: Shown[]): Markup | undefined {
+  const curves = createCurves(
+    shown,
+    (run) => (run.latency ? percentilePoints(run.latency) : []),
+    interpolate,
+  )
+  if (curves.length === 0) return undefined
+
+  const end = largest(listXValues(curves))
+  const descriptions = shown.flatMap(({label, result}) => {
+    const measured = medianRun(result)?.run.latency
+    if (!measured) return []
+    const {p50, p99, max} = measured
+    return `${label}: P50 ${formatLatency(p50)}, P99 ${formatLatency(p99)}, max ${formatLatency(max)}`
+  })
+
+  return drawWithTips({
+    id: 'latency',
+    title: 'Latency by percentile',
+    description: descriptions.join('; '),
+    curves,
+    axes: (isNarrow) => ({x: percentileAxis(end), y: latencyAxis(listYValues(curves), isNarrow)}),
+    edges: Array.from({length: PLACES + 1}, (_, i) => Math.max(10, end) ** (i / PLACES)),
+    middle: (from, to) => Math.sqrt(from * to),
+    titleAt: (x) => `P${percentage(x)}`,
+    format: formatLatency,
+  })
+}
+
+/** Latencies in microseconds by 1/(1 - p), up to the number of samples. */
+function percentilePoints(measured: LatencyStats): Point[] {
+  const {count, max} = measured
+  const at = createPercentileReader(measured)
+
+  if (count === 1) return [1, 10].map((x): Point => [x, positive(max)])
+
+  const steps = Math.ceil(Math.log10(count) * 24)
+  return Array.from({length: steps + 1}, (_, i): Point => {
+    const inverse = count ** (i / steps)
+    return [inverse, positive(i === steps ? max : at(100 * (1 - 1 / inverse)))]
+  })
+}
+
+const percentage = (inverse: number) => {
+  const percent = 100 * (1 - 1 / inverse)
+  return percent < 90 ? percent.toFixed(0) : percent.toFixed(Math.ceil(Math.log10(inverse)) - 1)
+}
+
+/** Reads a curve between its points, on logarithmic axes. */
+const interpolate = (points: Point[]) => (x: number) => {
+  const next = points.findIndex(([at]) => at >= x)
+  const before = points[next - 1]
+  const after = points[next]
+  if (!before || !after) return after?.[1]
+
+  const [x0, y0] = before
+  const [x1, y1] = after
+  return y0 * (y1 / y0) ** (Math.log(x / x0) / Math.log(x1 / x0))
+}

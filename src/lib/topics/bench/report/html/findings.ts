@@ -1,0 +1,53 @@
+import {counted, number} from '../../../../core/output/human.ts'
+import {FAILURES, formatAmount, summarizeFigure} from '../../result/figures.ts'
+import type {BenchmarkResult} from '../../result/result.ts'
+import {describeLimit} from '../search.ts'
+import type {Shown} from './charts.ts'
+import {html, type Markup} from './markup.ts'
+
+/** The messages that failed in all runs; undefined if there are none. */
+export function failuresCard(shown: Shown[]): Markup | undefined {
+  const items = shown.flatMap(({result, label}) => {
+    const counts = FAILURES.flatMap((name) => {
+      const count = summarizeFigure(result, name)?.value
+      if (!count) return []
+      return name === 'errors'
+        ? counted(count, 'error')
+        : `${number(count)} ${name.replace('_', ' ')}`
+    })
+    if (counts.length === 0) return []
+
+    const runs = result.runs.length > 1 && ` in ${result.runs.length} runs`
+    const error = findCommonError(result)
+    return html`<li>${shown.length > 1 && `${label}: `}<strong>${counts.join(', ')}</strong>${runs}.${error && ` Most frequent error: ${error}`}</li>`
+  })
+
+  if (items.length === 0) return undefined
+  return html`<section class="card failures"><h2>Failed messages</h2><ul>${items}</ul></section>`
+}
+
+function findCommonError({runs}: BenchmarkResult): string | undefined {
+  const errors = runs.flatMap((run) => [
+    ...run.error_messages,
+    ...(run.publishers?.error_messages ?? []),
+  ])
+  const counts = new Map<string, number>()
+  for (const {message, count} of errors) counts.set(message, (counts.get(message) ?? 0) + count)
+  return [...counts].sort(([, a], [, b]) => b - a)[0]?.[0]
+}
+
+/** The answers of --find-rate; undefined without any. */
+export function highestRateCard(shown: Shown[]): Markup | undefined {
+  const answers = shown.flatMap(({result: {highest_rate: highest, limit}, label}) => {
+    if (highest === undefined) return []
+
+    const answer =
+      highest > 0
+        ? html`<strong>${formatAmount('rate', highest)}</strong>`
+        : html`<strong class="bad">No rate passed</strong>`
+    return html`<div class="answer">${shown.length > 1 && `${label}: `}${answer}</div>${limit && html`<p>Limited by ${describeLimit(limit)}</p>`}`
+  })
+
+  if (answers.length === 0) return undefined
+  return html`<section class="card"><h2>Highest rate</h2>${answers}</section>`
+}

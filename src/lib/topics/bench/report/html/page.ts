@@ -1,0 +1,153 @@
+import {toJson} from '../../../../core/base/json.ts'
+import {dateTime} from '../../../../core/output/human.ts'
+import {kinds} from '../../kinds/index.ts'
+import {type LabelledResult, medianRun} from '../../result/figures.ts'
+import type {BenchmarkResult} from '../../result/result.ts'
+import {isSwept} from '../sweep.ts'
+import {COLORS} from './chart.ts'
+import {latencyChart, latencyTimeChart, rateChart, type Shown, stepChart} from './charts.ts'
+import {deliveryCard} from './delivery.ts'
+import {failuresCard, highestRateCard} from './findings.ts'
+import {html, type Markup, STYLE} from './markup.ts'
+import {sweepCards} from './sweep.ts'
+import {
+  clientTable,
+  facts,
+  headline,
+  percentileTable,
+  resultTable,
+  runTable,
+  stepTable,
+  surroundings,
+} from './tables.ts'
+
+/** The page loads nothing and has no scripts. */
+const POLICY = "default-src 'none'; style-src 'unsafe-inline'; img-src data:"
+
+/**
+ * Renders one result or several as a single page, which also contains the results as JSON.
+ *
+ * @param entries at least one
+ * @param warnings replace the warnings of the results
+ */
+export function toHtml(entries: LabelledResult[], warnings?: string[]): string {
+  const shown = entries.map((entry, i): Shown => ({...entry, color: i}))
+  const results = entries.map(({result}) => result)
+  const [first] = results
+  if (!first) throw new Error('a report needs at least one result')
+
+  const only = results.length === 1 ? first : undefined
+  // Charts with a line for each result of a sweep would be unreadable.
+  const others = shown.filter(({result}) => only || !isSwept(result))
+  const titles = [...new Set(results.map(({plan}) => kinds[plan.kind].title))]
+  const title = only
+    ? kinds[only.plan.kind].title
+    : `${titles.join(', ')}: ${results.length} results`
+
+  return String(html`<!DOCTYPE html>
+<html lang="en"><head><meta charset="utf-8"><meta name="viewport" content="width=device-width, initial-scale=1">
+<meta http-equiv="Content-Security-Policy" content="${POLICY}"><title>${title} - nats bench</title><style>${STYLE}</style></head>
+<body><main>
+<header><div class="eyebrow">nats bench${only?.name && ` · ${only.name}`} · ${dateTime(new Date(first.started))}</div><h1>${title}</h1>${only && facts(only)}</header>
+${!only && sweepCards(shown)}${failuresCard(shown)}${highestRateCard(others)}
+${warningsCard(warnings ?? collectWarnings(shown))}
+${others.length > 0 && (only ? headline(only) : resultsCard(others))}
+${stepsCard(shown)}${deliveryCard(shown)}${others.length > 0 && charts(others)}
+${shown.map((entry) => details(entry, results.length > 1))}
+<footer><span>Written by nats ${first.environment.nats}</span><a download="bench.json" href="data:application/json;base64,${download(results)}">Download the ${only ? 'result' : 'results'} as JSON</a></footer>
+</main></body></html>
+`)
+}
+
+function resultsCard(shown: Shown[]): Markup {
+  const bases = new Set(shown.map(({base}) => base))
+  const first = bases.size === 1 && shown.find(({result}) => bases.has(result))
+  const ratios = first
+    ? `Ratios compare with ${first.label}.`
+    : 'Ratios compare with the first result of the same name or kind.'
+  return html`<section class="card"><h2>Results</h2><p>${ratios}</p>${resultTable(shown)}</section>`
+}
+
+const download = (results: BenchmarkResult[]) =>
+  Buffer.from(`${toJson(results.length === 1 ? results[0] : results, 2)}\n`).toString('base64')
+
+const collectWarnings = (shown: Shown[]): string[] =>
+  shown.flatMap(({result, label}) => {
+    const prefix = shown.length > 1 ? `${label}: ` : ''
+    const lost = (result.agents ?? []).flatMap(({host, lost}) =>
+      lost ? `The agent ${host} was lost: ${lost}` : [],
+    )
+    const incomplete = result.incomplete ? ['The benchmark is incomplete.'] : []
+    return [...incomplete, ...lost, ...result.warnings].map((warning) => prefix + warning)
+  })
+
+function warningsCard(all: string[]): Markup | undefined {
+  if (all.length === 0) return undefined
+  return html`<section class="card warn"><h2>Warnings</h2><ul>${all.map((warning) => html`<li>${warning}</li>`)}</ul></section>`
+}
+
+function stepsCard(shown: Shown[]): Markup | undefined {
+  const searches = shown.filter(({result}) => result.steps?.length)
+  if (searches.length === 0) return undefined
+
+  const drawn = searches.filter(({result}) => shown.length === 1 || !isSwept(result))
+  const chart = stepChart(drawn)
+  const markers = html`<li>● passed</li><li>✕ failed</li>`
+  const tables = searches.map((entry) => stepTable(entry, shown.length === 1))
+  if (drawn.length === 0) return html`<section class="card"><h2>Steps</h2>${tables}</section>`
+  return html`<section class="card"><h2>Latency by rate</h2><p>P50 and P99 of each step by its target rate, on logarithmic axes. Steps without latencies are only in the table.</p>${chart && percentileLegend(shown.length > 1 ? drawn : [], markers)}${chart}${tables}</section>`
+}
+
+function latencyTimeCard(shown: Shown[]): Markup | undefined {
+  const chart = latencyTimeChart(shown)
+  if (!chart) return undefined
+
+  const drawn = shown.filter(({result}) => medianRun(result)?.run.latency_timeline)
+  const hasRuns = drawn.some(({result}) => result.runs.length > 1)
+  return html`<section class="card"><h2>Latency over time</h2><p>P50 and P99 of the messages that were answered in each interval${hasRuns && ' of the run with the median rate'}, on a logarithmic axis. A gap means that none was answered.</p>${percentileLegend(shown.length > 1 ? drawn : [])}${chart}</section>`
+}
+
+/** The number of timeline intervals up to which a chart is not meaningful. */
+const FEW_INTERVALS = 5
+
+function charts(shown: Shown[]): Markup {
+  const rates = rateChart(shown)
+  const latencies = latencyChart(shown)
+  const runs = shown.flatMap(({result}) => result.runs)
+  const isShort = runs.every(({timeline}) => timeline.messages.length <= FEW_INTERVALS)
+  const of = [...new Set(runs.flatMap(({latency}) => latency?.of ?? []))]
+  return html`<section class="card"><h2>Messages per second over time</h2>
+<p>${rates ? `Mean rate per ${shown[0]!.result.runs[0]?.timeline.interval_ms} ms.${isShort ? ' The runs were too short for a meaningful chart; try --duration 10s.' : ''}` : 'The runs were too short for a chart.'}</p>${rates && legend(shown)}${rates}</section>
+${latencyTimeCard(shown)}
+${latencies && html`<section class="card"><h2>Latency by percentile</h2><p>Latency of ${of.join(' and ')}, on a logarithmic percentile axis.</p>${legend(shown)}${latencies}${percentileTable(shown)}</section>`}`
+}
+
+/** Explains the lines: runs of one result, or several results. */
+function legend(shown: Shown[]): Markup | undefined {
+  const several = shown.some(({result}) => result.runs.length > 1)
+  const others = several && html`<li><span class="key faint"></span>other runs</li>`
+  if (shown.length === 1) {
+    return several
+      ? html`<ul class="legend"><li><span class="c0"><span class="key"></span></span>run with the median rate</li>${others}</ul>`
+      : undefined
+  }
+
+  return html`<ul class="legend">${shown.map(resultKey)}${others}</ul>`
+}
+
+const resultKey = ({label, color}: Shown) =>
+  html`<li><span class="c${color % COLORS}"><span class="key"></span></span>${label}</li>`
+
+const percentileLegend = (shown: Shown[], more?: Markup) =>
+  html`<ul class="legend">${shown.map(resultKey)}<li><span class="key"></span>P99</li><li><span class="key dotted"></span>P50</li>${more}</ul>`
+
+/** Runs, clients and environment of a result, folded if there are several results. */
+function details({result, label}: Shown, folded: boolean): Markup {
+  const clients = clientTable(result)
+  const runs = result.runs.length > 1 && html`<h2>Runs</h2>${runTable(result)}`
+  const all = html`${clients && html`<h2>Clients</h2>${result.runs.length > 1 && html`<p>From the run with the median rate.</p>`}${clients}`}`
+  if (folded) {
+    return html`<section class="card"><h2>${label}</h2><p>${kinds[result.plan.kind].title}</p>${facts(result)}<details><summary>Runs, clients, server and machine</summary>${runs}${all}${surroundings(result)}</details></section>`
+  }
+  return html`${runs && html`<section class="card">${runs}</section>`}<section class="card">${all}</section><section class="card"><h2>Environment</h2>${surroundings(result)}</section>`
+}

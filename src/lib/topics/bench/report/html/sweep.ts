@@ -1,0 +1,56 @@
+import {largest} from '../../../../core/base/integers.ts'
+import {formatCell, summarizeFigure} from '../../result/figures.ts'
+import {compareRates} from '../compare/compare.ts'
+import {
+  getRateFigure,
+  listFields,
+  listResults,
+  listSweepNotes,
+  listSweeps,
+  type Sweep,
+  toSweepTable,
+} from '../sweep.ts'
+import {COLORS} from './chart.ts'
+import type {Shown} from './charts.ts'
+import {html, type Markup} from './markup.ts'
+import {table} from './tables.ts'
+
+/** For each sweep, its table and a bar for each rate. */
+export function sweepCards(shown: Shown[]): Markup[] {
+  const files = [...new Set(shown.map(({file = ''}) => file))]
+  const results = files.map((name) =>
+    shown.filter(({file = ''}) => file === name).map(({result}) => result),
+  )
+  const compared = files.length > 1 ? {files, compare: compareRates} : undefined
+
+  return listSweeps(results).map((sweep) => {
+    const {head, rows} = toSweepTable(sweep, compared)
+    const notes = listSweepNotes(sweep).map((note) => html`<p>${note}</p>`)
+    return html`<section class="card"><h2>${sweep.stage}</h2>${notes}${table(sweep.stage, head, rows)}${drawBars(sweep, files)}</section>`
+  })
+}
+
+function drawBars(sweep: Sweep, files: string[]): Markup {
+  const readRate = (result: Shown['result']) =>
+    summarizeFigure(result, getRateFigure(result))?.value ?? 0
+  const most = largest(listResults(sweep).map(readRate), 1)
+  const fields = listFields(sweep)
+
+  const rows = sweep.rows.map(({values, results}) => {
+    const label = fields.flatMap((field) =>
+      values.has(field) ? `${field}=${values.get(field)}` : [],
+    )
+    const bars = results.map((result, i) => {
+      if (!result) return undefined
+      const rate = readRate(result)
+      return html`<div class="c${i % COLORS}"><span class="bar" style="width:${((70 * rate) / most).toFixed(1)}%"></span>${formatCell('rate', rate)}/s</div>`
+    })
+    return html`<dt>${label.join(' ')}</dt><dd>${bars}</dd>`
+  })
+
+  const keys = files.map(
+    (file, i) =>
+      html`<li><span class="c${i % COLORS}"><span class="key"></span></span>${file}</li>`,
+  )
+  return html`${files.length > 1 && html`<ul class="legend">${keys}</ul>`}<dl class="bars">${rows}</dl>`
+}

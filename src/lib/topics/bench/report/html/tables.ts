@@ -1,0 +1,322 @@
+import {toJson} from '../../../../core/base/json.ts'
+import {bytes, counted, number} from '../../../../core/output/human.ts'
+import type {Totals} from '../../measure/tally.ts'
+import {planFacts} from '../../plan/plan.ts'
+import {
+  createPercentileReader,
+  FAILURES,
+  type FigureName,
+  figure,
+  formatCell,
+  formatLatency,
+  isUnmeasured,
+  medianRun,
+  NOT_MEASURED,
+  rate,
+  selectColumns,
+  summarizeFigure,
+} from '../../result/figures.ts'
+import type {BenchmarkResult, Environment, Run} from '../../result/result.ts'
+import {listGroups} from '../text.ts'
+import {describeOutcome, type Shown} from './charts.ts'
+import {html, type Markup} from './markup.ts'
+
+const MAX_CLIENTS = 200
+const PERCENTILES = [50, 75, 90, 95, 99, 99.9, 99.99, 99.999]
+const FAULTS: FigureName[] = [
+  'errors',
+  'lost',
+  'unanswered',
+  'not_sent',
+  'duplicates',
+  'redelivered',
+  'out_of_order',
+  'unknown',
+  'retries',
+  'reconnects',
+]
+const COLUMNS: FigureName[] = [
+  ...(['rate', 'byte_rate', 'p50', 'p90', 'p99', 'p999', 'max'] as const),
+  ...([...FAILURES, 'duplicates', 'redelivered', 'backlog'] as const),
+  ...(['out_of_order', 'unknown', 'ack_pause', 'delivery_pause'] as const),
+]
+const CLIENT_COLUMNS: FigureName[] = [
+  'messages',
+  'rate',
+  'byte_rate',
+  'seconds',
+  'p50',
+  'p99',
+  ...FAILURES,
+  'duplicates',
+]
+
+const seconds = (run: Run) => formatCell('seconds', run.seconds)
+
+/** The settings of a plan: `clients 4`, `msg-size 128 B` and so on; and the command line. */
+export function facts({plan, command}: BenchmarkResult): Markup {
+  const written = (name: string, value: unknown) => {
+    if (typeof value !== 'number') return String(value)
+    return name === 'max-bytes' ? bytes(value) : number(value)
+  }
+
+  const items = Object.entries(planFacts(plan))
+    .filter(([, value]) => value !== undefined && value !== false)
+    .map(([name, value]) => html`<li><span>${name}</span>${written(name, value)}</li>`)
+  return html`<ul class="facts">${items}</ul>${command && html`<pre>${command}</pre>`}`
+}
+
+export function percentileTable(shown: Shown[]): Markup {
+  const rows = shown.flatMap(({result, label}) => {
+    const measured = medianRun(result)?.run.latency
+    if (!measured) return []
+
+    const {count, min, max} = measured
+    const at = createPercentileReader(measured)
+    const hasSamples = (percentile: number) => count >= 100 / (100 - percentile) - 1e-6
+    const values = PERCENTILES.map((percentile) =>
+      hasSamples(percentile) ? formatLatency(at(percentile)) : '',
+    )
+    return [[label, number(count), formatLatency(min), ...values, formatLatency(max)]]
+  })
+
+  const head = [
+    'Result',
+    'Samples',
+    'Min',
+    ...PERCENTILES.map((percentile) => `P${percentile}`),
+    'Max',
+  ]
+  return html`<details><summary>Exact values</summary>${table('Latency by percentile', head, rows)}</details>`
+}
+
+/** The steps of --find-rate; undefined without any. */
+export function stepTable(
+  {result: {steps = []}, label}: Shown,
+  isOnly: boolean,
+): Markup | undefined {
+  if (steps.length === 0) return undefined
+
+  const rows = steps.map((step, i) => [
+    i + 1,
+    rate(step.wanted_rate),
+    rate(step.rate),
+    formatCell('seconds', step.seconds),
+    formatCell('p50', step.p50),
+    formatCell('p99', step.p99),
+    describeOutcome(step),
+  ])
+  const head = ['Step', 'Target Rate', 'Messages/s', 'Seconds', 'P50', 'P99', 'Outcome']
+  const title = isOnly ? 'Steps' : `Steps of ${label}`
+  return html`<details class="steps"><summary>${title}</summary>${table(title, head, rows)}</details>`
+}
+
+/** The clients of the run with the median rate, and their totals. */
+export function clientTable(result: BenchmarkResult): Markup | undefined {
+  const run = medianRun(result)?.run
+  if (!run) return undefined
+
+  const hasAgents = run.clients.some(({agent}) => agent !== undefined)
+  const columns = selectColumns([run, ...run.clients], CLIENT_COLUMNS)
+  const row = (
+    client: string | number,
+    role: string,
+    agent: string | undefined,
+    totals: Totals,
+  ): Cells => [
+    client,
+    role,
+    ...(hasAgents ? [agent] : []),
+    ...columns.map((name) => formatCell(name, figure(name).of(totals))),
+  ]
+
+  const head = ['Client', 'Role', ...(hasAgents ? ['Agent'] : []), ...listHeads(columns)]
+  const rows = run.clients
+    .slice(0, MAX_CLIENTS)
+    .map((client) => row(client.client, client.role, client.agent, client))
+  const totals = listGroups(result.plan, run).map(({role, totals}) =>
+    row('All', `${role}s`, '', totals),
+  )
+  const more = run.clients.length - MAX_CLIENTS
+  return html`${table('Clients', head, [...rows, ...totals], true)}${more > 0 && html`<p>${number(more)} more clients are listed in the JSON result.</p>`}`
+}
+
+const list = (entries: Record<string, string | number | undefined>): Markup =>
+  html`<dl>${Object.entries(entries)
+    .filter(([, value]) => value !== undefined && value !== '')
+    .map(([name, value]) => html`<dt>${name}</dt><dd>${value}</dd>`)}</dl>`
+
+export function surroundings({
+  server,
+  environment,
+  stream,
+  agents,
+  timed,
+}: BenchmarkResult): Markup {
+  const serverFacts = {
+    Version: server.version,
+    Name: server.name,
+    Cluster: server.cluster,
+    URL: server.url,
+    'Round trip': formatLatency(server.rtt * 1000),
+    JetStream: server.jetstream ? 'yes' : 'no',
+    TLS: server.tls ? 'yes' : 'no',
+    'Maximum payload': bytes(server.max_payload),
+  }
+
+  const agentLists = agents?.map(
+    ({host, lost, late, clock_offset: offset, uncertainty, clients, environment: own}) => {
+      const agentFacts = {
+        Clients: clients.join(', '),
+        Clock: `${Math.abs(offset).toFixed(1)} ms ${offset < 0 ? 'behind' : 'ahead'}`,
+        'Clock uncertainty': `±${uncertainty.toFixed(3)} ms`,
+        'Late start': late === undefined ? undefined : `${late.toFixed(1)} ms`,
+        Lost: lost,
+        ...machine(own),
+      }
+      return html`<h3>Agent ${host}</h3>${list(agentFacts)}`
+    },
+  )
+  return html`<h3>Timing</h3><p>${timed.charAt(0).toUpperCase()}${timed.slice(1)}</p>
+<div class="columns"><div><h3>Server</h3>${list(serverFacts)}</div><div><h3>Clients</h3>${list(machine(environment))}</div></div>
+${agentLists}
+${stream && html`<details><summary>Configuration of the stream</summary><pre>${toJson(stream, 2)}</pre></details>`}`
+}
+
+const machine = ({
+  nats,
+  node,
+  bun,
+  platform,
+  arch,
+  cpu,
+  cpus,
+  memory,
+  load,
+  threads,
+}: Environment) => ({
+  nats,
+  ...(bun ? {Bun: bun} : {'Node.js': node}),
+  System: `${platform} ${arch}`,
+  CPU: `${number(cpus)} x ${cpu || 'unknown'}`,
+  Memory: bytes(memory),
+  'Load at the start': load.toFixed(2),
+  Threads: number(threads),
+})
+
+export function headline(result: BenchmarkResult): Markup {
+  const {rate: all, runs} = result
+  const [run] = runs
+  const duration = run && `${counted(run.messages, 'message')} in ${seconds(run)} s`
+  const range =
+    runs.length > 1 ? `${rate(all.min)} to ${rate(all.max)} in ${runs.length} runs` : duration
+
+  const wanted = runs[0]?.wanted_rate ?? result.plan.rate
+  const target = wanted ? `, with --rate ${number(wanted)}` : ''
+
+  const time = (name: FigureName, title: string) => {
+    const measured = summarizeFigure(result, name)
+    if (!measured) return undefined
+
+    const [, amount = '', unit = ''] = /^([\d.,]+)(.*)$/.exec(formatLatency(measured.value)) ?? []
+    return tile(
+      title,
+      amount,
+      unit,
+      `${run?.latency?.of ?? ''}${runs.length > 1 ? `, median of ${runs.length} runs` : ''}`,
+    )
+  }
+
+  const backlog = summarizeFigure(result, 'backlog')
+  const [size = '', unit = ''] = bytes(summarizeFigure(result, 'byte_rate')?.value ?? 0).split(' ')
+  return html`<section class="tiles" aria-label="Headline figures">
+${tile('Messages per second', rate(all.median), '', range && range + target, 'main')}
+${tile('Bytes per second', size, unit, 'including headers')}
+${time('p50', 'P50 latency')}${time('p99', 'P99 latency')}${backlog && tile('Backlog', number(backlog.value), '', 'at the end')}${faultTile(result)}
+</section>`
+}
+
+const tile = (
+  name: string,
+  amount: string,
+  unit: string,
+  more: string | undefined,
+  kind = '',
+  color = '',
+) =>
+  html`<div class="tile ${kind}"><div class="name">${name}</div><div class="number ${color}">${amount}<small>${unit}</small></div><div class="more">${more}</div></div>`
+
+function faultTile(result: BenchmarkResult): Markup {
+  const faults = FAULTS.map((name) => ({
+    name,
+    count: summarizeFigure(result, name)?.value ?? 0,
+  })).filter(({count}) => count > 0)
+  const [first, ...others] = faults
+  const hasLoss = !isUnmeasured(result, 'lost')
+  const title = hasLoss ? 'Errors and losses' : 'Errors'
+  const describe = (details: string[]) =>
+    [...details, ...(hasLoss ? [] : [`loss ${NOT_MEASURED}`])].join(', ')
+  if (!first) return tile(title, 'none', '', describe(['no retries or reconnects']))
+
+  const more = describe(
+    others.map(({name, count}) => `${number(count)} ${name.replaceAll('_', ' ')}`),
+  )
+  return tile(title, number(first.count), first.name.replaceAll('_', ' '), more, '', 'bad')
+}
+
+/** A row. The first cell is its head. */
+type Cells = (Markup | string | number | undefined)[]
+
+/**
+ * A table that scrolls if it is wider than the page.
+ *
+ * @param hasTotal whether the last row is a total
+ */
+export const table = (caption: string, head: string[], rows: Cells[], hasTotal = false): Markup =>
+  html`<div class="scroll" tabindex="0" role="region" aria-label="${caption}"><table><thead><tr>${head.map((cell) => html`<th scope="col">${cell}</th>`)}</tr></thead><tbody>${rows.map(
+    ([first, ...rest], i) =>
+      html`<tr class="${hasTotal && i === rows.length - 1 ? 'total' : ''}"><th scope="row">${first}</th>${rest.map((cell) => html`<td>${cell}</td>`)}</tr>`,
+  )}</tbody></table></div>`
+
+const listHeads = (columns: FigureName[]) => columns.map((name) => figure(name).head)
+
+export function resultTable(shown: Shown[]): Markup {
+  const runs = shown.flatMap(({result}) => result.runs)
+  const measured = selectColumns(runs, COLUMNS)
+  const columns = COLUMNS.filter((name) => name === 'lost' || measured.includes(name))
+  const rows = shown.map(({result, label, color, base: first}) => [
+    html`<span class="c${color % 8}"><span class="key"></span></span>${label}`,
+    ...columns.map((name) => {
+      if (isUnmeasured(result, name)) return NOT_MEASURED
+
+      const value = summarizeFigure(result, name)?.value
+      const base = summarizeFigure(first, name)?.value
+      if (value === undefined) return undefined
+
+      const ratio =
+        result !== first && base
+          ? html`<span class="ratio">${(value / base).toFixed(2)}x</span>`
+          : undefined
+      return html`${formatCell(name, value)}${ratio}`
+    }),
+  ])
+  return table('Results', ['Result', ...listHeads(columns)], rows)
+}
+
+export function runTable(result: BenchmarkResult): Markup {
+  const columns = selectColumns(result.runs, COLUMNS)
+  const median = medianRun(result)?.index
+  const cells = (one: BenchmarkResult) =>
+    columns.map((name) => formatCell(name, summarizeFigure(one, name)?.value))
+  const labelRun = (i: number) => `${i + 1}${i === median ? ' (median rate)' : ''}`
+  const rows = result.runs.map(
+    (run: Run, i): Cells => [labelRun(i), seconds(run), ...cells({...result, runs: [run]})],
+  )
+
+  return table(
+    'Runs',
+    ['Run', 'Seconds', ...listHeads(columns)],
+    [...rows, ['All', '', ...cells(result)]],
+    true,
+  )
+}

@@ -1,0 +1,200 @@
+import {type CliError, ExitCode, UsageError} from '../../../core/base/errors.ts'
+import type {Integer} from '../../../core/base/integers.ts'
+import {quote} from '../../../core/base/text.ts'
+import {parseBytes, parseDecimal, parseDuration} from '../../../core/base/units.ts'
+import {counted} from '../../../core/output/human.ts'
+import {countsDuplicates} from '../kinds/index.ts'
+import {
+  FIGURES,
+  type FigureName,
+  type FigureUnit,
+  figure,
+  formatAmount,
+  summarizeFigure,
+} from './figures.ts'
+import type {AssertionResult, BenchmarkResult} from './result.ts'
+
+const OPERATORS = {
+  '>=': (a: number, b: number) => a >= b,
+  '<=': (a: number, b: number) => a <= b,
+  '==': (a: number, b: number) => a === b,
+  '>': (a: number, b: number) => a > b,
+  '<': (a: number, b: number) => a < b,
+}
+
+/**
+ * A condition for a figure. `value` has the unit of the figure, or is a ratio to the first result.
+ */
+export type Assertion = {
+  text: string
+  name: FigureName
+  operator: keyof typeof OPERATORS
+  value: number
+  relative: boolean
+}
+
+const GRAMMAR = /^\s*([a-z][\w.-]*)\s*(>=|<=|==|>|<)\s*(\S+)\s*$/i
+const FORM =
+  'write NAME >= VALUE, with >=, <=, ==, > or <, for example "rate >= 1e6", "p99 <= 5ms" or "rate >= 0.95x"'
+
+/** Multiplies a number. Returns undefined if it is missing or negative. */
+const scaled = (value: Integer | undefined, factor = 1): number | undefined =>
+  value === undefined || value < 0 ? undefined : Number(value) * factor
+
+/** Reads the value of an assertion, in the unit of the figures. */
+const READERS: Record<FigureUnit, {wanted: string; read: (text: string) => number | undefined}> = {
+  rate: {wanted: 'a rate, for example 10k or 1e6', read: parseDecimal},
+  count: {wanted: 'a count, for example 0 or 10k', read: parseDecimal},
+  byte_rate: {
+    wanted: 'a size, for example 100MiB',
+    read: (text) => scaled(parseBytes(text)) ?? parseDecimal(text),
+  },
+  seconds: {
+    wanted: 'a duration, for example 10s',
+    read: (text) => scaled(parseDuration(text), 1 / 1000) ?? parseDecimal(text),
+  },
+  latency: {
+    wanted: 'a duration, for example 5ms',
+    read: (text) => scaled(parseDuration(text), 1000),
+  },
+}
+
+/**
+ * Reads `NAME OPERATOR VALUE`, such as `rate >= 10k`, `p99 <= 5ms` or `rate >= 0.95x`.
+ *
+ * @throws UsageError
+ */
+export function parseAssertion(text: string): Assertion {
+  const [, name = '', operator = '', value = ''] = GRAMMAR.exec(text) ?? []
+  if (!operator) throw new UsageError(`--assert: ${quote(text)} is not an assertion`, FORM)
+  if (!Object.hasOwn(FIGURES, name)) {
+    throw new UsageError(
+      `--assert: unknown figure ${quote(name)}`,
+      `the figures are ${Object.keys(FIGURES).join(', ')}`,
+    )
+  }
+
+  const ratio = /^(\d+(?:\.\d+)?|\.\d+)x$/i.exec(value)
+  const {wanted, read} = READERS[figure(name as FigureName).unit]
+  const number = ratio ? Number(ratio[1]) : read(value)
+  if (number === undefined) {
+    throw new UsageError(`--assert: ${quote(value)} is not ${wanted}, which ${name} needs`, FORM)
+  }
+
+  return {
+    text: text.trim(),
+    name: name as FigureName,
+    operator: operator as Assertion['operator'],
+    value: number,
+    relative: ratio !== null,
+  }
+}
+
+/** Whether a search checks it at each step. The others are about the answer. */
+export const isAboutEachStep = ({name}: Assertion): boolean => figure(name).more === 'worse'
+
+const isRateOrLatency = (name: FigureName): boolean =>
+  ['rate', 'byte_rate', 'latency'].includes(figure(name).unit)
+
+/** Rates and latencies leave out unanswered messages, which are the slowest. */
+const lacksAnswers = (result: BenchmarkResult, name: FigureName): boolean =>
+  isRateOrLatency(name) && Boolean(summarizeFigure(result, 'unanswered')?.value)
+
+/** Undefined if it was not measured. Results have 0 duplicates even if no client counted them. */
+function readFigure(result: BenchmarkResult, name: FigureName): number | undefined {
+  if (name === 'duplicates' && !countsDuplicates(result.plan)) return undefined
+  if (lacksAnswers(result, name)) return undefined
+  return summarizeFigure(result, name)?.value
+}
+
+/**
+ * Checks an assertion.
+ *
+ * @param first the result that ratios refer to
+ */
+export function check(
+  {text, name, operator, value, relative}: Assertion,
+  result: BenchmarkResult,
+  first: BenchmarkResult,
+): AssertionResult {
+  const found = readFigure(result, name)
+  const base = relative ? readFigure(first, name) : undefined
+  if (found === undefined || (relative && base === undefined)) {
+    return {assertion: text, held: false, found}
+  }
+
+  const wanted = base === undefined ? value : value * base
+  const ratio = base ? found / base : undefined
+  return {assertion: text, held: OPERATORS[operator](found, wanted), found, wanted, ratio}
+}
+
+/** Describes a finding: `rate >= 0.95x: 920,000 msgs/sec (0.920x)` */
+export function describeAssertion(
+  {assertion, found, wanted, ratio}: AssertionResult,
+  name: FigureName,
+): string {
+  if (found === undefined) return `${assertion}: ${name} was not measured`
+  if (wanted === undefined) return `${assertion}: ${name} was not measured in the first result`
+  return `${assertion}: ${formatAmount(name, found)}${ratio === undefined ? '' : ` (${ratio.toFixed(3)}x)`}`
+}
+
+/** Whether the user accepts the failed messages of a result, and would accept one. */
+function allowsErrors(assertions: Assertion[], result: BenchmarkResult, first = result) {
+  const errors = Math.max(1, readFigure(result, 'errors') ?? 0)
+  return assertions
+    .filter(({name}) => name === 'errors')
+    .some((one) => OPERATORS[one.operator](errors, check(one, result, first).wanted ?? 0))
+}
+
+/** Whether a benchmark has failed only because of errors that its assertions allow. */
+export function acceptsFailure(
+  assertions: Assertion[],
+  result: BenchmarkResult,
+  failure: CliError,
+) {
+  const hasOnlyErrors =
+    !result.incomplete && result.runs.every((run) => !run.lost && !run.unanswered)
+  return failure.exitCode === ExitCode.Partial && hasOnlyErrors && allowsErrors(assertions, result)
+}
+
+/** Why the rates and latencies of a result leave out some of its messages. */
+function describeOmission(result: BenchmarkResult): string | undefined {
+  const errors = readFigure(result, 'errors')
+  const lost = result.agents?.find((agent) => agent.lost !== undefined)
+  if (lost) return `the agent ${lost.host} was lost`
+  return errors ? `${counted(errors, 'message')} failed` : undefined
+}
+
+/**
+ * Checks assertions, and describes each finding. Ratios are not checked for the first result.
+ *
+ * @param first the result that ratios refer to
+ */
+export function checkResult(assertions: Assertion[], result: BenchmarkResult, first = result) {
+  const findOmission = (one: BenchmarkResult) => {
+    if (one.plan.findRate && one.incomplete) return 'the search did not finish'
+    const omission = allowsErrors(assertions, one, first) ? undefined : describeOmission(one)
+    return omission && `${omission}; to accept that, add an assertion such as 'errors < 100'`
+  }
+
+  return assertions
+    .filter(({relative}) => !relative || result !== first)
+    .map((assertion): AssertionResult & {text: string} => {
+      const {name, relative} = assertion
+      const finding = check(assertion, result, first)
+      const cause = lacksAnswers(result, name) ? ' for the unanswered messages' : ''
+      const text = describeAssertion(finding, name) + cause
+      if (!finding.held || !isRateOrLatency(name)) return {...finding, text}
+
+      const ofFirst = relative && findOmission(first)
+      const omission = findOmission(result) ?? (ofFirst && `in the first result ${ofFirst}`)
+      if (!omission) return {...finding, text}
+      return {...finding, held: false, text: `${text}, but ${omission}`}
+    })
+}
+
+/** `2 assertions failed: …` */
+export function describeFailed(texts: string[]): string {
+  const list = texts.length === 1 ? ` ${texts[0]}` : `\n  ${texts.join('\n  ')}`
+  return `${counted(texts.length, 'assertion')} failed:${list}`
+}

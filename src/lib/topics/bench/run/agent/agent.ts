@@ -1,0 +1,155 @@
+import {headers, type Msg, nuid} from '@nats-io/nats-core'
+import {describeError} from '../../../../core/base/errors.ts'
+import {toJson} from '../../../../core/base/json.ts'
+import {counted, number} from '../../../../core/output/human.ts'
+import {announce, Endpoint, SERVICE_GROUP, serviceError} from '../../../service/service.ts'
+import {describeEnvironment} from '../../result/result.ts'
+import {AGENT, type AgentState, offerSubject} from './channel.ts'
+import {AgentJob, type JobOptions} from './job.ts'
+import {type AgentLoad, estimateLoad, refusal} from './limits.ts'
+import {type Offer, PROTOCOL, Refusal, readOffer} from './offer.ts'
+
+type EventDetails = {
+  coordinator?: string
+  job?: string
+  kind?: string
+  subject?: string
+  stream?: string
+  bucket?: string
+  clients?: number[]
+  messages?: number
+  reason?: string
+}
+export type AgentEvent = EventDetails & {event: string; time: string; host?: string; id?: string}
+
+type AgentOptions = JobOptions & {
+  host: string
+  version: string
+  log(event: string, text: string, details?: EventDetails): void
+}
+
+/** Accepts jobs, from one coordinator at a time. */
+export class Agent {
+  readonly id = nuid.next()
+  private readonly options: AgentOptions
+  private readonly jobs = new Map<AgentJob, AgentLoad>()
+  private coordinator: string | undefined
+  private readonly endpoint: Endpoint
+  private readonly leaveService: () => Promise<void>
+
+  constructor(options: AgentOptions) {
+    const {control, host, version, limits} = options
+    const {clients, rate, subjects} = limits
+    const {id} = this
+    const metadata = Object.entries({
+      host,
+      max_clients: clients,
+      max_rate: rate,
+      subjects: subjects?.join(' '),
+    })
+
+    const known = metadata
+      .filter(([, value]) => value !== undefined)
+      .map(([name, value]) => [name, String(value)])
+    const description = 'Runs benchmark clients for nats bench --agents'
+    this.options = options
+
+    const state = (): AgentState => ({
+      host,
+      protocol: 1,
+      job_protocol: PROTOCOL,
+      coordinator: this.coordinator,
+    })
+    this.endpoint = new Endpoint({name: 'offer', subject: offerSubject(id)}, state)
+
+    const subscription = control.subscribe(this.endpoint.subject, {
+      queue: SERVICE_GROUP,
+      callback: (error, request) => {
+        if (error || !request.reply) return
+        this.respond(request).catch((failure) => options.warn(describeError(failure).message))
+      },
+    })
+
+    const facts = {name: AGENT, id, version, description, metadata: Object.fromEntries(known)}
+    const withdraw = announce(control, facts, [this.endpoint])
+    this.leaveService = async () => {
+      if (!control.isClosed()) await Promise.all([subscription.drain(), withdraw()])
+    }
+  }
+
+  async leave(): Promise<void> {
+    const ended = [...this.jobs.keys()].map((job) => job.ended)
+    for (const job of this.jobs.keys()) job.leave('the agent was stopped')
+    await Promise.all([this.leaveService(), ...ended])
+  }
+
+  /**
+   * Accepts an offer with the environment of this agent, or refuses it with the error of a service
+   * (ADR-32).
+   */
+  private async respond(request: Msg): Promise<void> {
+    const {version, log} = this.options
+    const start = performance.now()
+
+    let coordinator = 'an unknown host'
+    let reason: string | undefined
+    try {
+      const offer = await readOffer(request.string(), version)
+      coordinator = offer.host
+      this.accept(offer)
+      request.respond(toJson(describeEnvironment(version, 0)))
+    } catch (error) {
+      reason = describeError(error).message
+      const code = error instanceof Refusal ? error.code : 500
+      const block = headers()
+      for (const [name, value] of serviceError(code, reason)) block.set(name, value)
+      request.respond('', {headers: block})
+      log('refused', `Refused a job from ${coordinator}: ${reason}`, {coordinator, reason})
+    }
+
+    this.endpoint.count(performance.now() - start, reason)
+  }
+
+  private accept(offer: Offer): void {
+    const {job, coordinator, host, plan, clients} = offer
+    const {limits, log} = this.options
+    if (this.coordinator !== undefined && this.coordinator !== coordinator) {
+      throw new Refusal(409, 'it is running another benchmark')
+    }
+
+    const reason = refusal(plan, clients, limits, [...this.jobs.values()])
+    if (reason) throw new Refusal(403, reason)
+
+    const accepted = new AgentJob(offer, this.id, this.options)
+    this.jobs.set(accepted, estimateLoad(plan, clients))
+    this.coordinator = coordinator
+    const {kind, subject, stream, bucket} = plan
+    const where = subject ?? stream?.name ?? bucket?.name
+
+    log(
+      'job',
+      `Accepted a job from ${host}: ${kind} on ${where}, ${counted(clients.length, 'client')}`,
+      {
+        job,
+        coordinator: host,
+        kind,
+        subject,
+        stream: stream?.name,
+        bucket: bucket?.name,
+        clients: clients.map((client) => client + 1),
+      },
+    )
+
+    void accepted.ended.then(({why, messages}) => {
+      this.jobs.delete(accepted)
+      if (this.jobs.size === 0) this.coordinator = undefined
+
+      const done = `${number(messages)} ${messages === 1 ? 'message' : 'messages'} in finished runs`
+      if (why === undefined) {
+        log('done', `Finished the job from ${host}: ${done}`, {job, messages})
+      } else {
+        log('ended', `Stopped the job from ${host}: ${why} (${done})`, {job, messages, reason: why})
+      }
+    })
+  }
+}

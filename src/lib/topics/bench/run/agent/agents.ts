@@ -1,0 +1,255 @@
+import {hostname} from 'node:os'
+import {createInbox, type NatsConnection, nuid} from '@nats-io/nats-core'
+import {CliError, describeError, ExitCode, UsageError} from '../../../../core/base/errors.ts'
+import {parseJson, parsePlainJson, toJson} from '../../../../core/base/json.ts'
+import {quote} from '../../../../core/base/text.ts'
+import {counted, goDuration} from '../../../../core/output/human.ts'
+import {inboxPrefix} from '../../../../core/wire/internals.ts'
+import {sleep} from '../../measure/clock.ts'
+import type {Environment} from '../../result/result.ts'
+import {type ClientGroup, type GroupOptions, startAll} from '../client-group.ts'
+import {type AgentEvents, AgentGroup} from './agent-group.ts'
+import {AGENT, type AgentState, offerSubject} from './channel.ts'
+import {type Offer, PROTOCOL, release, toOfferedPlan} from './offer.ts'
+
+const RETRY_INTERVAL_MS = 250
+const MAX_AGENTS = 1000
+const EXIT_CODES: {[code: string]: number} = {403: ExitCode.Auth, 409: ExitCode.Conflict}
+
+type Selection = number | string[]
+
+/**
+ * Reads --agents: `4`, or `load1,load2`.
+ *
+ * @throws UsageError
+ */
+export function parseAgents(text: string): Selection {
+  const names = text.split(',').map((name) => name.trim())
+  const wrong = (problem: string) =>
+    new UsageError(
+      `--agents: ${quote(text)} ${problem}`,
+      'give a number of agents, or their hosts: 4 or load1,load2',
+    )
+  if (names.some((name) => name === '')) throw wrong('has an empty name')
+  if (names.length > MAX_AGENTS) throw wrong(`names more than ${MAX_AGENTS} agents`)
+  if (!/^[-+]?[\d.]+$/.test(text)) return names
+
+  const count = Number(text)
+  if (Number.isInteger(count) && count >= 1 && count <= MAX_AGENTS) return count
+  throw wrong(`is not a number of agents from 1 to ${MAX_AGENTS}`)
+}
+
+/** `version` is the version of nats on the agent. */
+type FoundAgent = AgentState & {id: string; version: string}
+
+export class Agents {
+  private readonly coordinator = nuid.next()
+  private readonly selection: Selection
+  private readonly count: number
+  private readonly connection: NatsConnection
+  private readonly timeout: number
+  private readonly signal: AbortSignal
+  private readonly version: string
+  private found: Promise<FoundAgent[]> | undefined
+  /** The number of clients in all benchmarks so far. */
+  private clients = 0
+
+  /**
+   * @param options the control connection, the timeout of responses in milliseconds, and the
+   *   version of this program
+   */
+  constructor(
+    selection: Selection,
+    options: {connection: NatsConnection; timeout: number; signal: AbortSignal; version: string},
+  ) {
+    this.selection = selection
+    this.count = typeof selection === 'number' ? selection : selection.length
+    this.connection = options.connection
+    this.timeout = options.timeout
+    this.signal = options.signal
+    this.version = options.version
+  }
+
+  /** @throws UsageError if there are fewer clients than agents */
+  checkClients(clients: number): void {
+    if (clients >= this.count) return
+    throw new UsageError(
+      `--agents: ${counted(clients, 'client')} cannot be distributed over ${counted(this.count, 'agent')}`,
+      'increase --clients or use fewer agents',
+    )
+  }
+
+  /**
+   * Finds the agents, once for all benchmarks of the command.
+   *
+   * @throws CliError (6) if there are not enough in time
+   */
+  find(): Promise<FoundAgent[]> {
+    this.found ??= this.search()
+    return this.found
+  }
+
+  /**
+   * Distributes the clients of a benchmark over the agents, continuing after the previous
+   * benchmark.
+   *
+   * @param words the flags and the subject
+   * @throws CliError if an agent refuses (4, 8), cannot connect, or is lost (9)
+   */
+  async start(
+    words: string[],
+    groupOptions: GroupOptions,
+    events: AgentEvents,
+  ): Promise<ClientGroup[]> {
+    const {connection, signal, clients} = this
+    const {members} = groupOptions
+    const agents = await this.find()
+    this.clients += members.length
+
+    const parts = agents.map((agent, at) => ({
+      agent,
+      part: {
+        ...groupOptions,
+        members: members.filter((_, i) => (clients + i) % agents.length === at),
+      },
+    }))
+
+    const working = parts.filter(({part}) => part.members.length > 0)
+    return startAll(
+      working.map(async ({agent, part}) => {
+        const job = nuid.next()
+        const environment = await this.offer(agent, job, words, part)
+        return AgentGroup.start(job, {...agent, environment}, part, {connection, events, signal})
+      }),
+    )
+  }
+
+  private async search(): Promise<FoundAgent[]> {
+    const {count, connection, timeout, signal} = this
+    const answers = new Map<string, FoundAgent>()
+    const inbox = createInbox(inboxPrefix(connection))
+    const enough = new AbortController()
+
+    const subscription = connection.subscribe(inbox, {
+      callback: (error, message) => {
+        const agent = error ? undefined : readState(message.string())
+        if (agent) answers.set(agent.id, agent)
+        if (this.choose([...answers.values()]).length >= count) enough.abort()
+      },
+    })
+
+    try {
+      const end = performance.now() + timeout
+      while (!enough.signal.aborted && performance.now() < end && !signal.aborted) {
+        // Unlike PING, the statistics show whether an agent is busy.
+        connection.publish(`$SRV.STATS.${AGENT}`, '', {reply: inbox})
+        await sleep(
+          Math.min(RETRY_INTERVAL_MS, end - performance.now()),
+          AbortSignal.any([enough.signal, signal]),
+        )
+      }
+    } finally {
+      subscription.unsubscribe()
+    }
+
+    if (signal.aborted) throw signal.reason
+    const all = [...answers.values()]
+    const chosen = this.choose(all)
+    if (chosen.length >= count) return chosen.slice(0, count)
+    throw this.notEnough(all)
+  }
+
+  private isFree = ({job_protocol: protocol, coordinator}: FoundAgent) =>
+    protocol === PROTOCOL && (coordinator === undefined || coordinator === this.coordinator)
+
+  private choose(all: FoundAgent[]): FoundAgent[] {
+    const free = all.filter(this.isFree)
+    if (typeof this.selection === 'number') return free
+    return this.selection.flatMap((name) => {
+      const at = free.findIndex(({host, id}) => host === name || id === name)
+      return at < 0 ? [] : free.splice(at, 1)
+    })
+  }
+
+  private notEnough(all: FoundAgent[]): CliError {
+    const {selection, count, timeout, version} = this
+    const sorted = all.toSorted((a, b) => (a.host < b.host ? -1 : 1))
+    const free = sorted.filter(this.isFree).map(({host}) => host)
+    const isSame = ({job_protocol: protocol}: FoundAgent) => protocol === PROTOCOL
+
+    const others = sorted
+      .filter((agent) => !this.isFree(agent))
+      .map(
+        (agent) =>
+          `${agent.host} ${isSame(agent) ? 'is busy' : `has ${describeAgentRelease(agent)}, not ${release(version, PROTOCOL)}`}`,
+      )
+
+    const found = [free.join(', ') || 'none', ...others].join('; ')
+    const wanted =
+      typeof selection === 'number' ? counted(count, 'agent') : `agents ${selection.join(', ')}`
+    return new CliError(`${wanted} needed, but found within ${goDuration(timeout)}: ${found}`, {
+      exitCode: ExitCode.Timeout,
+      hint: sorted.every(isSame)
+        ? 'start nats bench agent on each load machine; check --timeout and --control-context'
+        : 'install the same version of nats on all machines, and restart their agents',
+    })
+  }
+
+  private async offer(
+    {id, host}: FoundAgent,
+    job: string,
+    words: string[],
+    part: GroupOptions,
+  ): Promise<Environment> {
+    const {connection, coordinator, timeout, version} = this
+    const {plan, payload, members} = part
+    const offer: Offer = {
+      protocol: PROTOCOL,
+      version,
+      job,
+      coordinator,
+      host: hostname(),
+      kind: plan.kind,
+      words,
+      payload: payload?.length,
+      plan: toOfferedPlan(plan),
+      clients: members.map(({client}) => client),
+    }
+
+    const answer = await connection
+      .request(offerSubject(id), toJson(offer), {timeout})
+      .catch((error) => {
+        const {message, hint, exitCode} = describeError(error)
+        throw new CliError(`agent ${host}: ${message}`, {hint, exitCode})
+      })
+
+    const {headers} = answer
+    const code = headers?.get('Nats-Service-Error-Code')
+    if (!headers || !code) return parsePlainJson(answer.string()) as Environment
+    throw new CliError(`agent ${host} refuses: ${headers.get('Nats-Service-Error')}`, {
+      exitCode: EXIT_CODES[code],
+    })
+  }
+}
+
+const describeAgentRelease = ({version, protocol, job_protocol: newer = protocol}: FoundAgent) =>
+  release(version, newer)
+
+type ServiceStatistics = {
+  id: unknown
+  name: unknown
+  version: unknown
+  endpoints: [{data: AgentState}]
+}
+
+/** Reads the service statistics of an agent. Returns undefined for other services. */
+function readState(text: string): FoundAgent | undefined {
+  try {
+    const {id, name, version, endpoints} = parseJson(text) as ServiceStatistics
+    const state = endpoints[0].data
+    const isValid = name === AGENT && typeof id === 'string' && typeof state.host === 'string'
+    return isValid ? {...state, id, version: String(version)} : undefined
+  } catch {
+    return undefined
+  }
+}

@@ -1,0 +1,223 @@
+import {deferred, type NatsConnection} from '@nats-io/nats-core'
+import {describeError} from '../../../../core/base/errors.ts'
+import type {Settings} from '../../../../core/connection/settings/settings.ts'
+import {assignRoles, getRunDuration} from '../../kinds/client-shares.ts'
+import {machineClock, sleep} from '../../measure/clock.ts'
+import {mergeIntervals} from '../../measure/latency-timeline.ts'
+import {sharedCounters} from '../../measure/tally.ts'
+import {worstLoad} from '../../result/totals.ts'
+import {type ClientGroup, type GroupOptions, prepareAll, sendEvents} from '../client-group.ts'
+import {startHere} from '../threads.ts'
+import {Channel, type FromAgent, jobSubjects, type ToAgent} from './channel.ts'
+import {type AgentLimits, checkStream} from './limits.ts'
+import {checkFacts, type Offer} from './offer.ts'
+
+const PROGRESS_MS = 100
+/** Maximum time for clients to stop; they normally need less. */
+const STOP_MS = 5000
+
+export type JobOptions = {
+  control: NatsConnection
+  settings: Settings
+  limits: AgentLimits
+  warn(text: string): void
+}
+
+/**
+ * The end of a job. `why` is missing if the coordinator closed the job; `messages` counts those of
+ * finished runs.
+ */
+export type JobEnd = {why?: string; messages: number}
+
+/** An agent's part in one benchmark, which the coordinator controls. */
+export class AgentJob {
+  readonly ended = deferred<JobEnd>()
+  private readonly options: JobOptions
+  private readonly channel: Channel
+  /** The size of the file of --payload. */
+  private readonly payloadSize: number | undefined
+  private readonly groupOptions: GroupOptions
+  private starting: Promise<ClientGroup[]> | undefined
+  private groups: ClientGroup[] = []
+  private prepared: {number: number; shift: number} | undefined
+  private running: Promise<void> | undefined
+  private messages = 0
+  private isEnding = false
+
+  constructor({job, plan, payload, clients}: Offer, agent: string, options: JobOptions) {
+    const roles = assignRoles(plan)
+    this.payloadSize = payload
+    this.options = options
+    this.groupOptions = {
+      plan,
+      id: '',
+      facts: {},
+      settings: options.settings,
+      members: clients.toSorted((a, b) => a - b).map((client) => ({client, role: roles[client]!})),
+      counters: sharedCounters(roles.length),
+      pool: new SharedArrayBuffer(8),
+    }
+
+    const {agent: from, coordinator: to} = jobSubjects(job, agent)
+    const receive = (message: unknown) => {
+      try {
+        this.receive(message as ToAgent)
+      } catch (error) {
+        this.leave(describeError(error).message)
+      }
+    }
+
+    this.channel = new Channel(
+      options.control,
+      {from, to},
+      {message: receive, lost: (why) => void this.end(why)},
+    )
+  }
+
+  /** Ends the job, and informs the coordinator. */
+  leave(why: string): void {
+    this.send({say: 'leaving', why})
+    void this.end(why)
+  }
+
+  private send(message: FromAgent): void {
+    this.channel.send(message)
+  }
+
+  private receive(message: ToAgent): void {
+    const {groups} = this
+    switch (message?.say) {
+      case 'gather':
+        this.start(message)
+        break
+      case 'clock':
+        this.send({say: 'clock', clock: machineClock(), time: Date.now()})
+        break
+      case 'arm':
+        void this.orLeave(this.prepare(message))
+        break
+      case 'run':
+        this.running = this.orLeave(this.run(message))
+        break
+      case 'conclude': {
+        const published = message.published.map(
+          ([client, count]) => [Number(client), Number(count)] as const,
+        )
+        for (const group of groups) group.reportPublished(new Map(published))
+        break
+      }
+      case 'stop':
+        for (const group of groups) group.stop()
+        break
+      case 'close':
+        void this.end()
+        break
+      default:
+        throw new Error('a control message is unknown')
+    }
+  }
+
+  private start({id, facts, payload}: {id: unknown; facts: unknown; payload?: unknown}): void {
+    const {groupOptions, payloadSize} = this
+    if (this.starting || typeof id !== 'string') throw new Error('a control message is invalid')
+
+    const body = typeof payload === 'string' ? Buffer.from(payload, 'base64') : undefined
+    if (body?.length !== payloadSize) {
+      throw new Error('the payload does not have the announced size')
+    }
+
+    Object.assign(groupOptions, {
+      id,
+      facts: checkFacts(groupOptions.plan.kind, facts),
+      payload: body,
+    })
+    this.starting = this.connect()
+    this.starting.then(
+      (groups) => {
+        this.groups = groups
+        this.send({say: 'ready', threads: groups.length})
+      },
+      (error) => {
+        this.send({say: 'broken', why: describeError(error)})
+        void this.end(describeError(error).message)
+      },
+    )
+  }
+
+  private async connect(): Promise<ClientGroup[]> {
+    const {groupOptions, options} = this
+    await checkStream(groupOptions.plan, options.limits, options.settings)
+
+    const events = sendEvents((message) => this.send(message))
+    const warn = (text: string) => {
+      options.warn(text)
+      events.warn(text)
+    }
+
+    return startHere(groupOptions, {...events, warn})
+  }
+
+  private orLeave(work: Promise<void>): Promise<void> {
+    return work.catch((error) => this.leave(describeError(error).message))
+  }
+
+  private async prepare({number, shift}: {number: number; shift: number}): Promise<void> {
+    const {groupOptions, groups} = this
+    const {repeat} = groupOptions.plan
+    const isValid =
+      Number.isInteger(number) && number >= -1 && number < repeat && Number.isFinite(shift)
+    if (groups.length === 0 || this.running || !isValid) {
+      throw new Error('a run was ordered at the wrong time')
+    }
+
+    await prepareAll(groups, groupOptions, number, shift)
+    this.prepared = {number, shift}
+    this.send({say: 'armed'})
+  }
+
+  private async run({start}: {start: number}): Promise<void> {
+    const {groupOptions, groups, prepared} = this
+    const {plan, members} = groupOptions
+    if (!prepared || !Number.isFinite(start)) throw new Error('a run was ordered at the wrong time')
+
+    this.prepared = undefined
+    const {number, shift} = prepared
+    const late = Math.max(0, machineClock() + shift - start)
+    const counters = new Float64Array(groupOptions.counters)
+    const sendProgress = () =>
+      this.send({say: 'progress', messages: members.map(({client}) => counters[client]!)})
+
+    const timer = setInterval(sendProgress, PROGRESS_MS)
+    try {
+      const time = {start, duration: getRunDuration(plan, number)}
+      const reports = await Promise.all(groups.map((group) => group.run(time)))
+      const clients = reports.flatMap((report) => report.clients)
+      if (number >= 0) this.messages += clients.reduce((sum, {messages}) => sum + messages, 0)
+      const server = reports.find((report) => report.server)?.server
+      this.running = undefined
+
+      const load = worstLoad(reports.map((report) => report.load))
+      const latencies = mergeIntervals(reports.flatMap((report) => report.latencies ?? []))
+      this.send({say: 'report', report: {clients, load, latencies, server}, late})
+    } finally {
+      clearInterval(timer)
+    }
+  }
+
+  private async end(why?: string): Promise<void> {
+    if (this.isEnding) return
+
+    this.isEnding = true
+    const groups = (await this.starting?.catch(() => [])) ?? []
+    for (const group of groups) group.stop()
+
+    // Clients that do not stop in time end with their thread.
+    const stopped = new AbortController()
+    await Promise.race([this.running, sleep(STOP_MS, stopped.signal)])
+    stopped.abort()
+    await Promise.all(groups.map((group) => group.close()))
+    if (why === undefined) this.send({say: 'closed'})
+    this.channel.close()
+    this.ended.resolve({why, messages: this.messages})
+  }
+}

@@ -1,0 +1,102 @@
+import {CliError, ExitCode} from '../../../../core/base/errors.ts'
+import type {Settings} from '../../../../core/connection/settings/settings.ts'
+import {streamInfo} from '../../../../core/jetstream/api/streams.ts'
+import {covers} from '../../../../core/message/subject.ts'
+import {number} from '../../../../core/output/human.ts'
+import {assignRoles, assignShares} from '../../kinds/client-shares.ts'
+import {type BenchmarkPlan, kinds} from '../../kinds/index.ts'
+import type {ClientRole} from '../../plan/plan.ts'
+import {BenchClient} from '../../workload/client.ts'
+
+export type AgentLimits = {
+  clients?: number
+  /** Messages per second over all clients. */
+  rate?: number
+  subjects?: string[]
+}
+
+/** The load of a job, which counts towards the limits. */
+export type AgentLoad = {clients: number; rate: number}
+
+const SENDING: ClientRole[] = ['publisher', 'requester', 'getter', 'putter']
+
+/** The load of some clients of a benchmark. Without --rate, the rate of senders is infinite. */
+export function estimateLoad(plan: BenchmarkPlan, clients: number[]): AgentLoad {
+  const roles = assignRoles(plan)
+  const shares = assignShares(plan, roles)
+  const sending = clients.filter((client) => SENDING.includes(roles[client]!))
+  const rate = sending.reduce((sum, client) => sum + (shares[client]!.rate ?? Infinity), 0)
+  return {clients: clients.length, rate}
+}
+
+/**
+ * Returns the reason if a job would exceed the limits.
+ *
+ * @param others the current jobs
+ */
+export function refusal(
+  plan: BenchmarkPlan,
+  clients: number[],
+  limits: AgentLimits,
+  others: AgentLoad[],
+): string | undefined {
+  const load = estimateLoad(plan, clients)
+  const total = (what: keyof AgentLoad) =>
+    others.reduce((sum, other) => sum + other[what], load[what])
+  if (limits.clients !== undefined && total('clients') > limits.clients) {
+    return `its --max-clients is ${number(limits.clients)}, but ${number(total('clients'))} are requested`
+  }
+
+  if (limits.rate !== undefined && load.rate > 0 && total('rate') > limits.rate) {
+    const asked =
+      load.rate === Infinity
+        ? 'the benchmark has no --rate'
+        : `${number(total('rate'))} are requested`
+    return `its --max-rate is ${number(limits.rate)} messages per second, but ${asked}`
+  }
+
+  return forbidden(listUsedSubjects(plan), limits)
+}
+
+function forbidden(subjects: string[], {subjects: allowed}: AgentLimits): string | undefined {
+  const outside =
+    allowed && subjects.find((subject) => !allowed.some((pattern) => covers(pattern, subject)))
+  return outside && `its --subjects ${allowed.join(', ')} do not include ${outside}`
+}
+
+/**
+ * The subjects that a benchmark uses. Those of a stream that it reads are known later
+ * (checkStream).
+ */
+function listUsedSubjects(plan: BenchmarkPlan): string[] {
+  const {kind, subject, subjects, way, stream} = plan
+  if (subject === undefined) return stream ? [] : [kinds[kind].storedOn?.(plan) ?? '>']
+  if (way === 'publish') return [`${subject}.>`]
+  return [subjects === undefined ? subject : `${subject}.*`]
+}
+
+/**
+ * Checks the subjects of a stream that a benchmark reads.
+ *
+ * @param settings for connecting to the measured servers
+ * @throws CliError (4) if a subject is not allowed
+ */
+export async function checkStream(
+  plan: BenchmarkPlan,
+  limits: AgentLimits,
+  settings: Settings,
+): Promise<void> {
+  const {stream, subject} = plan
+  if (!limits.subjects || !stream || subject !== undefined) return
+
+  const client = await BenchClient.open(settings, () => {})
+  try {
+    const {config} = await streamInfo(client.api, stream.name)
+    // A mirror or source can have any subject.
+    const stored = config.mirror || config.sources?.length ? ['>'] : (config.subjects ?? [])
+    const reason = forbidden(stored, limits)
+    if (reason) throw new CliError(reason, {exitCode: ExitCode.Auth})
+  } finally {
+    await client.close()
+  }
+}

@@ -1,0 +1,361 @@
+import {setMaxListeners} from 'node:events'
+import {monitorEventLoopDelay} from 'node:perf_hooks'
+import {deferred} from '@nats-io/nats-core'
+import {
+  CliError,
+  describeError,
+  type ErrorDescription,
+  ExitCode,
+} from '../../../core/base/errors.ts'
+import type {Settings} from '../../../core/connection/settings/settings.ts'
+import {getLink} from '../../../core/wire/link.ts'
+import {
+  assignRoles,
+  countPoolMessages,
+  createRunOrder,
+  estimateScheduledBytes,
+  getMeasuredClients,
+  limitMessages,
+  type RunOrder,
+  splitsMessages,
+} from '../kinds/client-shares.ts'
+import {type BenchmarkPlan, kinds} from '../kinds/index.ts'
+import {clock, shiftClock, until} from '../measure/clock.ts'
+import {INTERVAL_MS, type LatencyIntervals, LatencyRecorder} from '../measure/latency-timeline.ts'
+import {type ClientReport, Tally} from '../measure/tally.ts'
+import {measureUtilization} from '../measure/utilization.ts'
+import type {ClientRole, GroupMember, RunTime} from '../plan/plan.ts'
+import {getConnectedUrl} from '../plan/servers.ts'
+import {type AgentFacts, type BenchServerFacts, serverFacts} from '../result/result.ts'
+import type {GroupReport} from '../result/totals.ts'
+import {BenchClient, ClientRun} from '../workload/client.ts'
+import {MessagePool, type Workload, type WorkloadFacts} from '../workload/workload.ts'
+
+/** Everything that a group needs to start. It can be sent to another thread. */
+export type GroupOptions = {
+  plan: BenchmarkPlan
+  /** The file of --payload. */
+  payload?: Uint8Array
+  id: string
+  facts: WorkloadFacts
+  members: GroupMember[]
+  settings: Settings
+  receiving?: Settings
+  /** The server of the command's own connection. */
+  server?: BenchServerFacts
+  counters: SharedArrayBuffer
+  pool: SharedArrayBuffer
+}
+
+export type GroupEvents = {
+  warn(text: string): void
+  failed(client: number, why: ErrorDescription): void
+  published(client: number, messages: number): void
+}
+
+/** Some clients of a benchmark: in this thread, in another thread, or on an agent. */
+export interface ClientGroup {
+  readonly members: GroupMember[]
+  readonly agent?: AgentFacts
+  /** Maximum delay of a command to this group, in milliseconds. */
+  readonly lead?: number
+  /** Prepares a run, so that no early message of another client is missed. */
+  prepare(order: RunOrder): Promise<void>
+  run(time: RunTime): Promise<GroupReport>
+  /**
+   * Passes the number of messages that each publisher sent to the clients, when all publishers are
+   * done.
+   */
+  reportPublished(published: Map<number, number>): void
+  stop(): void
+  close(): Promise<void>
+}
+
+/**
+ * Prepares a run of groups that share counters and a pool.
+ *
+ * @param number from 0; -1 is the warm-up
+ * @param shift for agents: by how many milliseconds the coordinator's clock is ahead
+ */
+export async function prepareAll(
+  groups: ClientGroup[],
+  options: GroupOptions,
+  number: number,
+  shift?: number,
+): Promise<void> {
+  const {plan, facts, members, counters, pool} = options
+  const possible = limitMessages(plan, facts.available)
+  const roles = assignRoles(plan)
+  new Float64Array(counters).fill(0)
+  new MessagePool(pool).fill(countPoolMessages(possible, number, members, roles.length))
+  await Promise.all(
+    groups.map((group) => group.prepare({...createRunOrder(possible, number, roles), shift})),
+  )
+}
+
+/** Waits for all groups. If one fails, closes the others and throws its error. */
+export async function startAll<C extends ClientGroup>(starting: Promise<C>[]): Promise<C[]> {
+  const outcomes = await Promise.allSettled(starting)
+  const failed = outcomes.find((outcome) => outcome.status === 'rejected')
+  const groups = outcomes.flatMap((outcome) =>
+    outcome.status === 'fulfilled' ? [outcome.value] : [],
+  )
+  if (!failed) return groups
+
+  await Promise.all(groups.map((group) => group.close()))
+  throw failed.reason
+}
+
+/** What the latencies of a client measure. */
+function describeLatency({kind, way}: BenchmarkPlan, role: ClientRole): string {
+  if (way === 'deliver') return 'delivery'
+  const {clients, subscribers} = kinds[kind]
+  return (role === subscribers?.role ? subscribers : clients).latencyOf ?? ''
+}
+
+/**
+ * Fails if a client is disconnected at the end of a run. Nothing else may show that: while it
+ * waited to reconnect, it sent no message that could fail.
+ *
+ * @throws CliError if it could not send messages that were due
+ */
+function checkConnected(client: BenchClient, run: ClientRun): void {
+  const {number, share, due, tally, cancelled} = run
+  const isBehind = share.rate !== undefined && tally.sent < due
+  if (client.isConnected || number < 0 || cancelled.aborted || !isBehind) return
+  throw new CliError('the connection was lost before all messages were sent', {
+    exitCode: ExitCode.Partial,
+  })
+}
+
+async function describeOtherServer({connection}: BenchClient, {server, settings}: GroupOptions) {
+  const isSame =
+    server?.id === connection.info?.server_id &&
+    server?.url === getConnectedUrl(connection, settings)
+  return isSame ? undefined : serverFacts(connection, settings)
+}
+
+type RunningClient = {member: GroupMember; client: BenchClient; workload: Workload}
+
+export class LocalGroup implements ClientGroup {
+  readonly members: GroupMember[]
+  private readonly options: GroupOptions
+  private readonly events: GroupEvents
+  private readonly clients: RunningClient[] = []
+  private server: BenchServerFacts | undefined
+  private cancel = new AbortController()
+  reportPublished: (published: Map<number, number>) => void = () => {}
+
+  private constructor(options: GroupOptions, events: GroupEvents) {
+    this.options = options
+    this.members = options.members
+    this.events = events
+  }
+
+  static async start(options: GroupOptions, events: GroupEvents): Promise<LocalGroup> {
+    const group = new LocalGroup(options, events)
+    const pool = new MessagePool(options.pool)
+    const {warn} = events
+
+    try {
+      for (const member of options.members) {
+        const client = await BenchClient.open(options.settings, warn, member.client)
+        const workload = await kinds[options.plan.kind].workload({
+          ...options,
+          member,
+          client,
+          pool,
+          warn,
+        })
+        group.clients.push({member, client, workload})
+        if (member.client === 0) group.server = await describeOtherServer(client, options)
+      }
+
+      // The server must have the subscriptions before anything is sent.
+      await Promise.all(group.clients.map(({client}) => client.connection.flush()))
+      return group
+    } catch (error) {
+      await group.close()
+      throw error
+    }
+  }
+
+  async prepare({number, shares, shift}: RunOrder): Promise<void> {
+    if (shift !== undefined) shiftClock(shift)
+    this.cancel = new AbortController()
+    const cancelled = this.cancel.signal
+    // Each client listens to it.
+    setMaxListeners(0, cancelled)
+    const published = deferred<Map<number, number>>()
+    this.reportPublished = published.resolve
+
+    const counters = new Float64Array(this.options.counters)
+    for (const {member, client, workload} of this.clients) {
+      const tally = new Tally(counters, member.client)
+      // If there are fewer messages than clients, the last clients have none.
+      const share = shares[member.client] ?? {first: 0, count: 0}
+      client.run = new ClientRun({tally, share, number, cancelled, published})
+      client.run.scheduledBytes = estimateScheduledBytes(this.options.plan, share)
+      workload.prepare?.(client.run)
+    }
+  }
+
+  async run(time: RunTime): Promise<GroupReport> {
+    const delay = monitorEventLoopDelay({resolution: 10})
+    await until(time.start, this.cancel.signal)
+    delay.enable()
+    const readUtilization = measureUtilization()
+    const readLatencies = this.recordLatencies(time.start)
+    const reports = await Promise.all(this.clients.map((client) => this.runOne(client, time)))
+    delay.disable()
+
+    const utilization = readUtilization()
+    const p99 = delay.percentile(99) / 1e6
+    const latencies = readLatencies()
+
+    // Summarizing latencies takes a while, which would delay other clients of this thread.
+    const clients = reports.map((report) => report())
+    const load = {utilization, delay_p99: Number.isFinite(p99) ? p99 : 0}
+    return {clients, load, latencies, server: this.server}
+  }
+
+  /** Returns the function that ends the recording. */
+  private recordLatencies(start: number): () => LatencyIntervals {
+    const recorder = new LatencyRecorder()
+    const {role} = getMeasuredClients(this.options.plan.kind)
+    const all = this.clients
+      .filter(({member}) => member.role === role)
+      .map(({client}) => client.currentRun.tally.latencies)
+    for (const latencies of all) latencies.timeline = recorder
+
+    let previous = start
+    const sample = () => {
+      for (const latencies of all) latencies.flush()
+      const now = clock()
+      recorder.sample((previous + now) / 2 - start, now - previous)
+      previous = now
+    }
+    const timer = setInterval(sample, INTERVAL_MS).unref()
+    return () => {
+      clearInterval(timer)
+      sample()
+      return recorder.intervals
+    }
+  }
+
+  private async runOne(
+    {member, client, workload}: RunningClient,
+    time: RunTime,
+  ): Promise<() => ClientReport> {
+    const {plan} = this.options
+    const run = client.currentRun
+    const {tally, cancelled} = run
+    const before = client.reconnects
+    const server = client.connection.info?.server_name
+    const rtt = getLink(client.connection).roundTrip
+    let failure: ErrorDescription | undefined
+    run.begin(time, plan.clients)
+
+    try {
+      // The run may have been cancelled before its start.
+      if (!cancelled.aborted) await Promise.race([workload.work(run), client.failed])
+      client.run = undefined
+      checkConnected(client, run)
+    } catch (error) {
+      failure = describeError(error)
+      this.events.failed(member.client, failure)
+    }
+
+    const sends = splitsMessages(plan, member.role)
+    const unsent = run.finish(!client.isConnected || (sends && Boolean(plan.sleep)))
+    if (member.role === 'publisher') this.events.published(member.client, tally.messages)
+    const reconnects = client.reconnects - before
+    const of = describeLatency(plan, member.role)
+    return () => ({
+      ...tally.report(member, of, reconnects),
+      ...(sends && tally.balance(run.due)),
+      unsent,
+      server,
+      rtt,
+      quickest_answer: tally.quickestAnswer,
+      failure,
+    })
+  }
+
+  stop(): void {
+    this.cancel.abort()
+  }
+
+  async close(): Promise<void> {
+    await Promise.all(
+      this.clients.splice(0).map(async ({client, workload}) => {
+        await workload.close?.()
+        await client.close()
+      }),
+    )
+  }
+}
+
+/** The events that a group in another thread or on another machine sends. */
+export type EventMessage =
+  | {say: 'warn'; text: string}
+  | {say: 'failed'; client: number; why: ErrorDescription}
+  | {say: 'published'; client: number; messages: number}
+
+export const sendEvents = (send: (message: EventMessage) => void): GroupEvents => ({
+  warn: (text) => send({say: 'warn', text}),
+  failed: (client, why) => send({say: 'failed', client, why}),
+  published: (client, messages) => send({say: 'published', client, messages}),
+})
+
+/**
+ * All messages from a group in another thread or on another machine: events, and an answer to each
+ * order.
+ */
+export type GroupMessage =
+  | EventMessage
+  | {say: 'broken'; why: ErrorDescription}
+  | {say: 'ready' | 'armed' | 'closed'}
+  | {say: 'clock'; clock: number}
+  | {say: 'report'; report: GroupReport}
+
+type Waiting = {resolve(answer: unknown): void; reject(error: unknown): void}
+
+/** Clients in another thread or on another machine. Each order has one answer. */
+export abstract class RemoteGroup<Order extends object> {
+  readonly members: GroupMember[]
+  protected readonly events: GroupEvents
+  /** The error after which the group sends no more answers. */
+  private failure: unknown
+  /** Orders without an answer yet, by the name of the expected answer. */
+  private readonly waiting = new Map<string, Waiting>()
+
+  constructor(members: GroupMember[], events: GroupEvents) {
+    this.members = members
+    this.events = events
+  }
+
+  protected abstract send(order: Order): void
+
+  protected ask<Answer = unknown>(answer: GroupMessage['say'], order?: Order): Promise<Answer> {
+    return new Promise((resolve, reject) => {
+      if (this.failure) return reject(this.failure)
+      this.waiting.set(answer, {resolve: resolve as Waiting['resolve'], reject})
+      if (order) this.send(order)
+    })
+  }
+
+  protected handle(message: GroupMessage): void {
+    const {events} = this
+    if (message.say === 'warn') events.warn(message.text)
+    else if (message.say === 'failed') events.failed(message.client, message.why)
+    else if (message.say === 'published') events.published(message.client, message.messages)
+    else if (message.say === 'broken') this.fail(new CliError(message.why.message, message.why))
+    else this.waiting.get(message.say)?.resolve(message)
+  }
+
+  protected fail(error: unknown): void {
+    this.failure ??= error
+    for (const {reject} of this.waiting.values()) reject(error)
+  }
+}

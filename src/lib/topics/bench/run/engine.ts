@@ -1,0 +1,414 @@
+import {type NatsConnection, nuid} from '@nats-io/nats-core'
+import {type CliError, describeError, NotFoundError} from '../../../core/base/errors.ts'
+import {largest} from '../../../core/base/integers.ts'
+import {within} from '../../../core/base/timer.ts'
+import type {Settings} from '../../../core/connection/settings/settings.ts'
+import type {JetStreamApi} from '../../../core/jetstream/api/api.ts'
+import type {Announcement} from '../../../core/jetstream/api/destructive/announcement.ts'
+import {goDuration} from '../../../core/output/human.ts'
+import {getLink} from '../../../core/wire/link.ts'
+import {assignRoles, getMeasuredClients, getRunDuration} from '../kinds/client-shares.ts'
+import {type BenchmarkPlan, kinds} from '../kinds/index.ts'
+import {clock, sleep} from '../measure/clock.ts'
+import {sharedCounters} from '../measure/tally.ts'
+import type {GroupMember} from '../plan/plan.ts'
+import {
+  type AgentFacts,
+  type BenchmarkResult,
+  type BenchServerFacts,
+  describeEnvironment,
+  type RateStep,
+  type Run,
+  serverFacts,
+} from '../result/result.ts'
+import {
+  combineRun,
+  type EarlyEnd,
+  findFailure,
+  isIncomplete,
+  isLossMeasured,
+  listWarnings,
+  missingMessages,
+  spread,
+  sum,
+  TimelineRecorder,
+} from '../result/totals.ts'
+import {runNumber} from '../workload/messages.ts'
+import type {SetupContext, WorkloadSetup} from '../workload/workload.ts'
+import type {Agents} from './agent/agents.ts'
+import {
+  type ClientGroup,
+  type GroupEvents,
+  type GroupOptions,
+  LocalGroup,
+  prepareAll,
+} from './client-group.ts'
+import {startHere} from './threads.ts'
+
+/** Time between the order to run and the start of the run, so that all threads are ready. */
+const LEAD_MS = 50
+/** The same time if all clients run in this thread. */
+const LEAD_HERE_MS = 2
+const CHECK_INTERVAL_MS = 50
+const REPAIR_INTERVAL_MS = 250
+/** How long the result of a stopped benchmark waits for the server, whatever --timeout is. */
+const STOPPED_MS = 5000
+const BACKLOG_MS = 1000
+/**
+ * A subscriber waits this many times longer for its first message: the publisher is started
+ * separately.
+ */
+const FIRST_MESSAGE = 10
+
+/** The environment of a benchmark. */
+export type EngineEnvironment = {
+  settings: Settings
+  version: string
+  /** The command line, for reports. */
+  command: string
+  connection: NatsConnection
+  api: JetStreamApi
+  /** The server that delivers the messages, if they are not published to the same server. */
+  receiving?: {settings: Settings; connection: NatsConnection}
+  /** Without agents, the clients run in this process. */
+  agents?: Agents
+  warn(text: string): void
+  observer?: BenchmarkObserver
+  /** Ends the benchmark early, with a result. */
+  signal: AbortSignal
+}
+
+/** The environment, after the user has learned what the benchmarks delete. */
+export type Host = EngineEnvironment & {announcement: Announcement}
+
+export type BenchmarkObserver = {
+  /** All clients are connected. */
+  gathered?(agents: AgentFacts[], stream: WorkloadSetup['stream']): void
+  /** A run begins; the warm-up is -1. */
+  begins?(run: number, plan: BenchmarkPlan): void
+  /** Called several times per second with the total and the milliseconds since the start. */
+  progress?(messages: number, elapsed: number): void
+  ends?(): void
+  /** A step of --find-rate has ended; the first is number 1. */
+  stepped?(step: RateStep, number: number): void
+}
+
+/** A benchmark to run. */
+export type Task = {
+  plan: BenchmarkPlan
+  /** The file of --payload. */
+  payload?: Uint8Array
+  /** The flags and the subject, for agents. */
+  words: string[]
+}
+
+/** A result, and the error if the benchmark counts as failed. */
+export type BenchmarkOutcome = {result: BenchmarkResult; failure?: CliError}
+
+/**
+ * Returns the start time of a run.
+ *
+ * @param lead the maximum delay of a command to start
+ */
+export type ScheduleRun = (lead: number) => Promise<number>
+
+/**
+ * Runs one benchmark. Errors before the clients start are thrown, later ones are part of the
+ * outcome.
+ *
+ * @param schedule chooses the start time of each run, so that several benchmarks can start at the
+ *   same time
+ */
+export async function runBench(
+  task: Task,
+  host: Host,
+  schedule: ScheduleRun = async (lead) => clock() + lead,
+): Promise<BenchmarkOutcome> {
+  const {plan} = task
+  const {settings, connection, api, announcement, warn, version, command, receiving} = host
+  await host.agents?.find()
+  const context = {plan, api, announcement, warn}
+  const setup: WorkloadSetup = (await kinds[plan.kind].setUp?.(context)) ?? {facts: {}}
+  const explainFull = await watchCapacity(context, setup)
+
+  const bench = new Bench(task, host, setup, schedule)
+  const started = new Date().toISOString()
+  try {
+    const server = await serverFacts(connection, settings)
+    const receiver = receiving && (await serverFacts(receiving.connection, receiving.settings))
+    await bench.start(server)
+    const runs = await bench.runAll()
+    const {ending, agents} = bench
+
+    const result: BenchmarkResult = {
+      format: 'nats-bench/1',
+      id: bench.id,
+      started,
+      command,
+      plan: withWindow(plan, setup),
+      environment: describeEnvironment(version, bench.groups.length - agents.length),
+      server: bench.server ?? server,
+      receiver,
+      timed: kinds[plan.kind].timed,
+      stream: setup.stream,
+      leader: setup.leader,
+      loss_measured: isLossMeasured({plan, runs}),
+      runs,
+      rate: spread(runs.length > 0 ? runs.map(({rate}) => rate) : [0]),
+      warnings: listWarnings(plan, runs, agents),
+      incomplete: isIncomplete(plan, ending) || bench.hasLost || undefined,
+      agents: host.agents && agents,
+    }
+    const failure = findFailure(result, ending)
+    if (failure) failure.hint ??= explainFull?.(runs)
+    return {result, failure}
+  } finally {
+    await bench.close()
+  }
+}
+
+/** Warns if a benchmark overfills its stream. Returns a function for the hint after its runs. */
+async function watchCapacity(
+  context: SetupContext & {plan: BenchmarkPlan},
+  {target, close}: WorkloadSetup,
+) {
+  if (!target) return undefined
+  const {checkCapacity, explainOverfill} = await import('./preflight/capacity.ts')
+  await checkCapacity(context, target).catch(async (error) => {
+    await close?.()
+    throw error
+  })
+  return (runs: Run[]) => explainOverfill(context.plan, target, runs)
+}
+
+/**
+ * Adds the duplicate window of a created stream, which the server chooses without --dedupwindow.
+ */
+function withWindow(plan: BenchmarkPlan, {stream}: WorkloadSetup): BenchmarkPlan {
+  if (!plan.stream?.create || !stream) return plan
+  return {...plan, stream: {...plan.stream, dedupWindow: Number(stream.duplicate_window)}}
+}
+
+class Bench {
+  readonly id = nuid.next()
+  groups: ClientGroup[] = []
+  ending: EarlyEnd | undefined
+  /** The server of the first client, if the command's own connection has another one. */
+  server: BenchServerFacts | undefined
+  private stoppedAt: number | undefined
+  private readonly words: string[]
+  private readonly host: Host
+  private readonly setup: WorkloadSetup
+  private readonly schedule: ScheduleRun
+  private readonly options: GroupOptions
+  /** The messages of each publisher that finished its run. */
+  private published = new Map<number, number>()
+
+  constructor(task: Task, host: Host, setup: WorkloadSetup, schedule: ScheduleRun) {
+    const {plan, payload, words} = task
+    const members = assignRoles(plan).map((role, client) => ({client, role}))
+    this.words = words
+    this.host = host
+    this.setup = setup
+    this.schedule = schedule
+
+    this.options = {
+      plan,
+      payload,
+      id: this.id,
+      members,
+      settings: host.settings,
+      receiving: host.receiving?.settings,
+      facts: {...setup.facts, available: setup.available},
+      counters: sharedCounters(members.length),
+      pool: new SharedArrayBuffer(8),
+    }
+  }
+
+  get agents(): AgentFacts[] {
+    return this.groups.flatMap(({agent}) => agent ?? [])
+  }
+
+  get hasLost(): boolean {
+    return this.agents.some(({lost}) => lost !== undefined)
+  }
+
+  /** Connects the clients. */
+  async start(server: BenchServerFacts): Promise<void> {
+    const {options, words, host} = this
+    options.server = server
+    const {warn, agents, observer} = host
+    const events: GroupEvents = {
+      warn,
+      failed: (_client, failed) => this.stop({failed}),
+      published: (client, messages) => {
+        this.published.set(client, messages)
+        this.reportIfPublished()
+      },
+    }
+
+    const lost = ({host, lost}: AgentFacts) => {
+      warn(`Agent ${host} was lost: ${lost}`)
+      this.reportIfPublished()
+    }
+
+    this.groups = await (agents
+      ? agents.start(words, options, {...events, lost})
+      : startHere(options, events))
+    observer?.gathered?.(this.agents, this.setup.stream)
+  }
+
+  async runAll(): Promise<Run[]> {
+    const {warmup, repeat} = this.options.plan
+    if (warmup) await this.runOnce(-1)
+
+    const runs: Run[] = []
+    for (let number = 0; number < repeat && !this.ending && !this.hasLost; number++) {
+      runs.push(await this.runOnce(number))
+    }
+
+    this.ending ??= missingMessages(this.options.plan, this.setup, runs)
+    return runs
+  }
+
+  private async runOnce(number: number): Promise<Run> {
+    const {options, groups, host} = this
+    const {plan} = options
+    await this.setup.beforeRun?.()
+    this.published = new Map()
+    await prepareAll(groups, options, number)
+
+    const isHere = groups.every((group) => group instanceof LocalGroup)
+    const lead = isHere ? LEAD_HERE_MS : LEAD_MS + largest(groups.map((group) => group.lead ?? 0))
+    const start = await this.schedule(lead)
+    const started = new Date(Date.now() + start - clock()).toISOString()
+    const running = Promise.all(
+      groups.map((group) => group.run({start, duration: getRunDuration(plan, number)})),
+    )
+    host.observer?.begins?.(number, plan)
+
+    const timeline = await this.watch(running, start)
+    const reports = await running
+    this.server ??= reports.find(({server}) => server)?.server
+    host.observer?.ends?.()
+    const interrupted = this.ending?.interrupted ? true : undefined
+    const run = {stamp: runNumber(options.id, number), elapsed: clock() - start}
+    const isChecked = number >= 0 && !this.ending
+    const stored = isChecked ? await this.setup.readStored?.(run, host.signal) : undefined
+    const reading = this.setup.readBacklog?.()
+    const backlog = await (reading && this.ending ? within(BACKLOG_MS, reading) : reading)
+    const combined = combineRun(plan, reports, this.agents, stored)
+    return {started, ...combined, backlog, timeline, interrupted}
+  }
+
+  /**
+   * Samples the progress of a run, and stops it when it is interrupted or nothing happens any more.
+   */
+  private async watch(running: Promise<unknown>, start: number): Promise<Run['timeline']> {
+    const {signal, observer} = this.host
+    const {plan, members} = this.options
+    const counters = new Float64Array(this.options.counters)
+    const timeline = new TimelineRecorder()
+    const finished = new AbortController()
+    const finish = () => finished.abort()
+    running.then(finish, finish)
+
+    const interrupt = () => this.stop({interrupted: signal.reason})
+    if (signal.aborted) interrupt()
+    signal.addEventListener('abort', interrupt, {once: true})
+
+    const measured = members.filter(({role}) => role === getMeasuredClients(plan.kind).role)
+    const countDone = () => sum(measured.map(({client}) => Math.floor(counters[client]!)))
+    const repairing = this.repairWhenStalled(measured, finished.signal)
+    let activity = -1
+    let activeAt = Math.max(start, clock())
+
+    while (!finished.signal.aborted) {
+      const now = clock()
+      if (now > start) {
+        const done = countDone()
+        timeline.sample(now - start, done)
+        observer?.progress?.(done, now - start)
+      }
+
+      const current = counters.reduce((total, count) => total + count, 0)
+      if (current !== activity) [activity, activeAt] = [current, Math.max(start, now)]
+      else this.checkIdle(now - activeAt, current > 0)
+
+      await sleep(CHECK_INTERVAL_MS, finished.signal)
+    }
+
+    timeline.sample(clock() - start, countDone())
+    signal.removeEventListener('abort', interrupt)
+    await this.finishesInTime(repairing)
+    return timeline.timeline
+  }
+
+  private async repairWhenStalled(measured: GroupMember[], finished: AbortSignal): Promise<void> {
+    const {repair} = this.setup
+    const counters = new Float64Array(this.options.counters)
+    while (repair && !this.ending) {
+      const before = counters.slice()
+      await sleep(REPAIR_INTERVAL_MS, finished)
+      if (finished.aborted) return
+      if (measured.every(({client}) => counters[client] !== before[client])) continue
+
+      await repair().catch((error) => {
+        if (error instanceof NotFoundError) this.stop({failed: describeError(error)})
+      })
+    }
+  }
+
+  /** Reports `idle` milliseconds without progress after --timeout, and stops the run in the end. */
+  private checkIdle(idle: number, hasBegun: boolean): void {
+    const {kind, idleTimeout, rate, sleep: pause = 0} = this.options.plan
+    const {isEndless, waitsForFirst} = kinds[kind]
+    if (isEndless || this.ending) return
+
+    const link = getLink(this.host.connection)
+    const pauses = 2 * Math.max(pause, rate ? 1000 / rate : 0)
+    const limit = (waitsForFirst && !hasBegun ? FIRST_MESSAGE : 1) * idleTimeout + pauses
+    if (idle > limit) {
+      this.stop({idle: goDuration(Math.round(limit))})
+    } else if (idle > link.timeout + pauses && !waitsForFirst) {
+      link.explainDelay(`a benchmark waits up to ${goDuration(idleTimeout)} (--idle-timeout)`)
+    }
+  }
+
+  /** Informs the subscribers in this benchmark when all publishers are done or lost. */
+  private reportIfPublished(): void {
+    const {plan, members} = this.options
+    if (plan.subscribers === undefined) return
+
+    const lost = new Set(
+      this.groups.flatMap(({agent, members}) => (agent?.lost === undefined ? [] : members)),
+    )
+    const publishers = members.filter((member) => member.role === 'publisher' && !lost.has(member))
+    if (!publishers.every(({client}) => this.published.has(client))) return
+    for (const group of this.groups) group.reportPublished(this.published)
+  }
+
+  private stop(ending: EarlyEnd): void {
+    if (this.ending) return
+    this.ending = ending
+    this.stoppedAt = clock()
+    for (const group of this.groups) group.stop()
+  }
+
+  /** Waits for work on the server. A stopped benchmark needs its result even if that fails. */
+  private async finishesInTime(work: Promise<void>): Promise<boolean> {
+    const finished = work.then(() => true)
+    if (this.stoppedAt === undefined) return finished
+
+    const left = Math.max(0, this.stoppedAt + STOPPED_MS - clock())
+    return (await within(left, finished).catch(() => false)) ?? false
+  }
+
+  async close(): Promise<void> {
+    await Promise.all(this.groups.map((group) => group.close()))
+    const closing = this.setup.close?.()
+    if (closing && !(await this.finishesInTime(closing))) {
+      this.host.warn('The consumers of the benchmark may be left on the server')
+    }
+  }
+}

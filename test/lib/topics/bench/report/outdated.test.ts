@@ -1,0 +1,28 @@
+import {expect, test} from 'vitest'
+import {listOutdated} from '../../../../../src/lib/topics/bench/report/compare/outdated.ts'
+import type {AgentFacts} from '../../../../../src/lib/topics/bench/result/result.ts'
+import {createResult} from '../../../../support/fixtures/bench-results.ts'
+
+function resultOf(version: string, agents: string[]) {
+  const result = createResult('pub')
+  result.environment.nats = version
+  return {...result, agents: agents.map((nats) => ({environment: {nats}}) as AgentFacts)}
+}
+
+test.each([
+  ['0.4.0', []],
+  ['0.6.0', ['0.4.0', '0.6.0', '0.4.0']],
+])('a result of %s with the agents %j gets one warning', (version, agents) => {
+  expect(listOutdated(resultOf(version, agents))).toEqual([
+    expect.stringContaining('nats 0.4.0 measured with an older method'),
+  ])
+})
+
+test.each(['0.5.0', '0.6.0', '1.0.0'])('a result of %s gets none', (version) => {
+  expect(listOutdated(resultOf(version, [version]))).toEqual([])
+})
+
+test('a search of 0.6.0 gets one', () => {
+  const result = resultOf('0.6.0', [])
+  expect(listOutdated({...result, plan: {...result.plan, findRate: true}})).toHaveLength(1)
+})

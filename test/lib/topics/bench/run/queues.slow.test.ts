@@ -1,0 +1,17 @@
+import {expect, test} from 'vitest'
+import {drawSystem, getCapacity, searchSystem} from '../../../../support/random/queues.ts'
+
+const SYSTEMS = 200
+
+test('95% of the answers are within 10%, and none is off by a factor of two unnoticed', async () => {
+  const inexact: string[] = []
+  for (let seed = 1; seed <= SYSTEMS; seed++) {
+    const system = drawSystem(seed)
+    const {rate, unsteady, steps} = await searchSystem(system, {seed})
+    const ratio = rate / getCapacity(system)
+    const text = `seed ${seed}: ${ratio.toFixed(2)}x for ${JSON.stringify(system)}: ${steps}`
+    if (Math.abs(ratio - 1) > 0.1) inexact.push(text)
+    if (!unsteady) expect(Math.abs(Math.log2(ratio)), text).toBeLessThan(1)
+  }
+  expect(inexact.length, inexact.join('\n')).toBeLessThanOrEqual(0.05 * SYSTEMS)
+})
