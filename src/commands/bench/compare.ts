@@ -21,7 +21,7 @@ export default class BenchCompare extends NatsCommand {
   static override description =
     `Reads what benchmarks and plans print with --json, and shows each result next to the first one: the median of the runs, and the sum of errors and lost messages. A difference counts as better or worse only if it exceeds the variation between runs.
 
---assert takes NAME OPERATOR VALUE, where NAME is rate, highest_rate, byte_rate, messages, sent, seconds, errors, lost, not_sent, unanswered, duplicates, redelivered, backlog, out_of_order, unknown, ack_pause, delivery_pause, retries, reconnects, min, mean, p50, p90, p95, p99, p999, p9999 or max. VALUE is a count, a size, a duration, or a multiple of the same figure in the first result, such as 0.95x. Assertions on rates and latencies fail if messages failed or an agent was lost, unless an assertion on errors allows that, and for a search that did not finish. If an assertion fails, the exit code is 10.`
+--assert takes NAME OPERATOR VALUE, where NAME is rate, highest_rate, byte_rate, messages, sent, seconds, errors, lost, not_sent, unanswered, duplicates, redelivered, backlog, out_of_order, unknown, ack_pause, delivery_pause, retries, reconnects, min, mean, p50, p90, p95, p99, p999, p9999 or max. VALUE is a count, a size, a duration, or a multiple of the same figure in the first result, such as 0.95x. Assertions on rates and latencies fail if messages failed or an agent was lost, unless an assertion on errors allows that, and for a search that did not finish. In a plan, an assertion applies to the jobs that have its figure. If an assertion fails, the exit code is 10.`
   static override examples = [
     'nats bench compare before.json after.json',
     `nats bench compare before.json after.json --assert 'rate >= 0.5x' --assert 'errors == 0'`,
@@ -71,7 +71,8 @@ export default class BenchCompare extends NatsCommand {
     const checked = checkAll(groups, assertions)
     const found = checked.map(({text: _, ...finding}) => finding)
     const comparison = {groups: toComparisonJson(groups), assertions: found, warnings}
-    const saved = await reports.write(forReport(groups, isSingle), comparison, warnings)
+    const findings = {warnings, assertions: checked}
+    const saved = await reports.write(forReport(groups, isSingle), comparison, findings)
     for (const sentence of saved) this.notice(sentence)
 
     const failed = checked.filter(({held}) => !held).map(({text}) => text)

@@ -59,13 +59,29 @@ describe('a service', () => {
     expect([service.getReceived(), code]).toEqual([10, 9])
   })
 
+  test.each([1, 10])('that loses the last request does not hold up %i clients', async (clients) => {
+    const {bench, serve} = await start()
+    await serve((request, count) => count < 10 && request.respond())
+    const flags = `--msgs 10 --clients ${clients} --timeout 2s --assert errors<100`
+    const {result, code} = await bench(`service request work ${flags}`)
+    expect([result.runs[0].errors, code]).toEqual([1, 0])
+  })
+
   const SEARCH = 'latency work --request --find-rate --duration 1s --timeout 2s'
 
   test('may fail as often in a search as the assertions allow', async () => {
     const {bench, serve} = await start()
-    await serve((request, count) => count % 10 !== 3 && request.respond())
+    await serve((request, count) => count % 30 !== 3 && request.respond())
     const {result, code} = await bench(`${SEARCH} --rate 10 --assert errors<5`)
     expect([result.highest_rate, code]).toEqual([10, 0])
+  })
+
+  test('that does a part of the requests is not reported with all of them', async () => {
+    const {bench, serve} = await start()
+    await serve((request, count) => count % 10 < 7 && request.respond())
+    const {result} = await bench(`${SEARCH} --rate 100 --assert errors<1000`)
+    expect(result.steps[0].wanted_rate).toBe(6.25)
+    expect(result.highest_rate).toBeLessThan(80)
   })
 
   test('that dies leaves the search with its best rate', async () => {
@@ -108,6 +124,23 @@ describe('20 jobs a second, of 200 ms each', () => {
   test('max ack pending limits eight workers', async () => {
     expect(await run({clients: 8, consumer: 'LIMITED'})).toMatchObject({rate: near(15, 0.2)})
   })
+})
+
+test('the backlog includes prefetched jobs that have no further delivery', async () => {
+  const {nats, bench, client} = await start()
+  await nats('consumer add JOBS ONCE --pull --max-deliver 1 --wait 1h --defaults')
+  await client.storeNumbers('jobs.a', 100)
+  const {result} = await bench(
+    'js consume --stream JOBS --consumer ONCE --sleep 200ms --duration 1s',
+  )
+  expect(result.runs[0].backlog).toBe(100 - result.runs[0].messages)
+})
+
+test('each run reads a stream without publishers from its start', async () => {
+  const {bench, client} = await start()
+  await client.storeNumbers('jobs.a', 100)
+  const {result} = await bench('js consume --stream JOBS --msgs 60 --repeat 2')
+  expect(result.runs).toMatchObject(Array(2).fill({messages: 60, backlog: 40}))
 })
 
 test.each(['consume', 'fetch'])(

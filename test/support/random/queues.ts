@@ -1,9 +1,11 @@
 // Simulated systems with a known capacity. Their steps have single latencies, which take the same way
 // to a verdict as measured ones. Times are in milliseconds.
+
 import {LatencyRecorder} from '../../../src/lib/topics/bench/measure/latency-timeline.ts'
 import {Tally} from '../../../src/lib/topics/bench/measure/tally.ts'
+import type {Timeline} from '../../../src/lib/topics/bench/result/result.ts'
 import {combineRun, type GroupReport} from '../../../src/lib/topics/bench/result/totals.ts'
-import {StepJudge} from '../../../src/lib/topics/bench/run/search/judge.ts'
+import {limitToReached, StepJudge} from '../../../src/lib/topics/bench/run/search/judge.ts'
 import {searchRate} from '../../../src/lib/topics/bench/run/search/search.ts'
 import {createResult, createRun} from '../fixtures/bench-results.ts'
 import {generator} from './random.ts'
@@ -120,7 +122,7 @@ class Simulation {
     }
   }
 
-  run(rate: number, duration: number): GroupReport {
+  run(rate: number, duration: number): {report: GroupReport; timeline: Timeline} {
     const {window = Infinity} = this.system
     const start = this.now
     const count = Math.round((rate * duration) / 1000)
@@ -140,10 +142,12 @@ class Simulation {
     tally.latencies.timeline = recorder
     tally.started = start
     tally.sent = answers.length
+    const timeline = {interval_ms: 100, messages: [0]}
     let sampled = 0
     const sample = () => {
       tally.latencies.flush()
       recorder.sample(sampled + 50)
+      timeline.messages.push(tally.messages)
       sampled += 100
     }
     for (const {at, latency} of answers.sort((a, b) => a.at - b.at)) {
@@ -159,11 +163,8 @@ class Simulation {
       ...tally.balance(count),
       rtt: 0.2,
     }
-    return {
-      clients: [client],
-      load: {utilization: 0.2, delay_p99: 1},
-      latencies: recorder.intervals,
-    }
+    const load = {utilization: 0.2, delay_p99: 1}
+    return {report: {clients: [client], load, latencies: recorder.intervals}, timeline}
   }
 }
 
@@ -177,17 +178,19 @@ export async function searchSystem(
   const judge = new StepJudge(assertions)
   const kind = system.window === 1 ? 'service request' : 'latency'
   const steps: string[] = []
+  const reached = new Map<number, number>()
 
   const found = await searchRate(
     async (rate, length) => {
       const result = createResult(kind, [], {plan: {rate, clients: 1}})
-      const report = simulation.run(rate, Math.max(length * STEP_MS, 1000 / rate))
-      result.runs = [{...createRun([{}]), ...combineRun(result.plan, [report], [])}]
+      const {report, timeline} = simulation.run(rate, Math.max(length * STEP_MS, 1000 / rate))
+      result.runs = [{...createRun([{}]), ...combineRun(result.plan, [report], []), timeline}]
       const step = judge.judge(rate, result)
       steps.push(`${rate}${length > 1 ? ' long' : ''} ${step.limit?.by ?? 'passed'}`)
+      reached.set(rate, limitToReached(rate, result.runs[0]!))
       return step
     },
     {ceiling},
   )
-  return {...found, steps, seconds: simulation.now / 1000}
+  return {...found, rate: reached.get(found.rate) ?? 0, steps, seconds: simulation.now / 1000}
 }

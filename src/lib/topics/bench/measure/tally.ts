@@ -170,6 +170,11 @@ export class Tally {
     errorMessages.set(kind, (errorMessages.get(kind) ?? 0) + count)
   }
 
+  /** Whether any client on this machine has counted a message in this run. */
+  get hasAnyCounted(): boolean {
+    return this.counters.subarray(0, this.counters.length / 2).some((count) => count > 0)
+  }
+
   /** For a client that sends: the messages that are still open. */
   get unanswered(): number {
     return Math.max(0, this.sent - this.messages - this.errors - this.lost)

@@ -8,12 +8,15 @@ import {renderCsv} from '../../../core/output/layout/csv.ts'
 import {decodeHistogram, type LatencyStats, mergeLatencies, type Totals} from '../measure/tally.ts'
 import type {ClientRole} from '../plan/plan.ts'
 import {isUnmeasured, type LabelledResult, NOT_MEASURED} from '../result/figures.ts'
-import type {BenchmarkResult, Run} from '../result/result.ts'
+import type {BenchmarkResult, ComparisonFindings, Run} from '../result/result.ts'
 
 type Report = {
   title: string
   /** Returns undefined if there is nothing to write. */
-  render(results: LabelledResult[], warnings?: string[]): string | undefined | Promise<string>
+  render(
+    results: LabelledResult[],
+    findings?: ComparisonFindings,
+  ): string | undefined | Promise<string>
 }
 
 const listResults = (entries: LabelledResult[]): BenchmarkResult[] =>
@@ -29,7 +32,7 @@ const REPORTS = {
   },
   html: {
     title: 'report in file',
-    render: async (entries, warnings) => (await import('./html/page.ts')).toHtml(entries, warnings),
+    render: async (entries, findings) => (await import('./html/page.ts')).toHtml(entries, findings),
   },
 } satisfies Record<string, Report>
 
@@ -43,10 +46,9 @@ export type Reports = {
    * Writes each file completely or not at all. Returns a sentence about each.
    *
    * @param json the result of the command, which is printed even if a file cannot be written
-   * @param warnings replace the warnings of the results
    * @throws CliError that names the flag and the file
    */
-  write(results: LabelledResult[], json: unknown, warnings?: string[]): Promise<string[]>
+  write(results: LabelledResult[], json: unknown, findings?: ComparisonFindings): Promise<string[]>
 }
 
 /** Reports are readable for all users that the umask allows. */
@@ -86,11 +88,11 @@ export function openReports(
 
   return {
     usesStdout: printed !== undefined && !isJson,
-    async write(results, json, warnings) {
+    async write(results, json, findings) {
       const saved: string[] = []
       for (const {format, path} of files) {
         const {title, render}: Report = REPORTS[format]
-        const text = await render(results, warnings)
+        const text = await render(results, findings)
         if (text === undefined) {
           saved.push(`Not saved: ${path}, because no latencies were measured`)
           continue

@@ -1,4 +1,6 @@
 import {bytes, number} from '../../../core/output/human.ts'
+import {getMeasuredClients} from '../kinds/client-shares.ts'
+import {type BenchmarkPlan, countsDuplicates, kinds, measuresLoss} from '../kinds/index.ts'
 import {findLongestPause} from '../measure/delivery/pauses.ts'
 import {decodeHistogram, type LatencyStats, type Totals} from '../measure/tally.ts'
 import type {BenchmarkResult, Run} from './result.ts'
@@ -51,20 +53,36 @@ type Definition = {
   of: (totals: Totals & Pick<Run, 'delivery' | 'publishers' | 'backlog'>) => number | undefined
   /** Combines the runs of a result; the default is the median. */
   over?: 'sum' | 'min' | 'max'
+  /** Whether a benchmark has the figure at all. The default is that all have it. */
+  isOf?: (plan: BenchmarkPlan) => boolean
 }
+
+const hasLatency = ({kind}: BenchmarkPlan) => getMeasuredClients(kind).latencyOf !== undefined
+const sends = ({kind}: BenchmarkPlan) => kinds[kind].clients.share === 'split'
+const checksDelivery = (plan: BenchmarkPlan) => measuresLoss(plan) && plan.stream !== undefined
+const hasWorkers = ({kind}: BenchmarkPlan) =>
+  kinds[kind].clients.role === 'consumer' && kinds[kind].clients.share === 'pool'
 
 const time = (
   head: string,
   name: Exclude<keyof LatencyStats, 'of' | 'histogram' | 'count'>,
   over?: 'min' | 'max',
-): Definition => ({head, unit: 'latency', more: 'worse', of: (run) => run.latency?.[name], over})
+): Definition => ({
+  head,
+  unit: 'latency',
+  more: 'worse',
+  of: (run) => run.latency?.[name],
+  over,
+  isOf: hasLatency,
+})
 
-const fault = (head: string, of: Definition['of']): Definition => ({
+const fault = (head: string, of: Definition['of'], isOf?: Definition['isOf']): Definition => ({
   head,
   unit: 'count',
   more: 'worse',
   of,
   over: 'sum',
+  isOf,
 })
 
 /** The totals of a run with subscribers leave out what happened to its publishers. */
@@ -80,30 +98,46 @@ const longestPause = (head: string, name: 'ack_pauses' | 'delivery_pauses'): Def
     return longest && longest.duration * 1000
   },
   over: 'max',
+  isOf: checksDelivery,
 })
 
 /** The figures of a result that can be compared and asserted. */
 export const FIGURES = {
   // `summarizeFigure` takes it from the result.
-  highest_rate: {head: 'Highest Rate', unit: 'rate', more: 'better', of: () => undefined},
+  highest_rate: {
+    head: 'Highest Rate',
+    unit: 'rate',
+    more: 'better',
+    of: () => undefined,
+    isOf: ({findRate}) => findRate === true,
+  },
   rate: {head: 'Messages/s', unit: 'rate', more: 'better', of: (run) => run.rate},
   byte_rate: {head: 'Bytes/s', unit: 'byte_rate', more: 'better', of: (run) => run.byte_rate},
   messages: {head: 'Messages', unit: 'count', of: (run) => run.messages},
-  sent: {head: 'Sent', unit: 'count', of: (run) => (run.publishers ?? run).sent},
+  sent: {head: 'Sent', unit: 'count', of: (run) => (run.publishers ?? run).sent, isOf: sends},
   seconds: {head: 'Seconds', unit: 'seconds', of: (run) => run.seconds},
   errors: faultOfAll('Errors', 'errors'),
-  lost: fault('Lost', (run) => run.lost),
-  not_sent: fault('Not Sent', (run) => (run.publishers ?? run).not_sent),
-  unanswered: fault('Unanswered', (run) =>
-    sumMeasured([run.unanswered, run.publishers ? run.publishers.unanswered : 0]),
+  lost: fault('Lost', (run) => run.lost, measuresLoss),
+  not_sent: fault('Not Sent', (run) => (run.publishers ?? run).not_sent, sends),
+  unanswered: fault(
+    'Unanswered',
+    (run) => sumMeasured([run.unanswered, run.publishers ? run.publishers.unanswered : 0]),
+    sends,
   ),
-  duplicates: fault('Duplicates', (run) => run.duplicates),
+  duplicates: fault('Duplicates', (run) => run.duplicates, countsDuplicates),
   redelivered: fault('Redelivered', (run) => run.redelivered),
-  backlog: {head: 'Backlog', unit: 'count', more: 'worse', of: (run) => run.backlog, over: 'max'},
+  backlog: {
+    head: 'Backlog',
+    unit: 'count',
+    more: 'worse',
+    of: (run) => run.backlog,
+    over: 'max',
+    isOf: hasWorkers,
+  },
   retries: faultOfAll('Retries', 'retries'),
   reconnects: faultOfAll('Reconnects', 'reconnects'),
-  out_of_order: fault('Out of Order', (run) => run.delivery?.out_of_order),
-  unknown: fault('Unknown Outcome', (run) => run.delivery?.unknown),
+  out_of_order: fault('Out of Order', (run) => run.delivery?.out_of_order, checksDelivery),
+  unknown: fault('Unknown Outcome', (run) => run.delivery?.unknown, checksDelivery),
   ack_pause: longestPause('Ack Pause', 'ack_pauses'),
   delivery_pause: longestPause('Delivery Pause', 'delivery_pauses'),
   min: time('Min', 'min', 'min'),

@@ -67,6 +67,9 @@ export type AssertionResult = {
   ratio?: number
 }
 
+/** What a comparison has found. Its warnings replace those of the results. */
+export type ComparisonFindings = {warnings?: string[]; assertions?: {text: string; held: boolean}[]}
+
 export type RateLimit = {
   /** `system`: the servers or the network did not keep up. */
   by: 'assertion' | 'errors' | 'system' | 'client' | 'ceiling' | 'interruption'

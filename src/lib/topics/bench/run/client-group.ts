@@ -190,14 +190,15 @@ export class LocalGroup implements ClientGroup {
     this.reportPublished = published.resolve
 
     const counters = new Float64Array(this.options.counters)
-    for (const {member, client, workload} of this.clients) {
+    const preparing = this.clients.map(({member, client, workload}) => {
       const tally = new Tally(counters, member.client)
       // If there are fewer messages than clients, the last clients have none.
       const share = shares[member.client] ?? {first: 0, count: 0}
       client.run = new ClientRun({tally, share, number, cancelled, published})
       client.run.scheduledBytes = estimateScheduledBytes(this.options.plan, share)
-      workload.prepare?.(client.run)
-    }
+      return workload.prepare?.(client.run)
+    })
+    await Promise.all(preparing)
   }
 
   async run(time: RunTime): Promise<GroupReport> {

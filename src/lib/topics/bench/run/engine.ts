@@ -207,6 +207,7 @@ class Bench {
   constructor(task: Task, host: Host, setup: WorkloadSetup, schedule: ScheduleRun) {
     const {plan, payload, words} = task
     const members = assignRoles(plan).map((role, client) => ({client, role}))
+    const isSpread = host.agents !== undefined || host.settings.server.value.length > 1
     this.words = words
     this.host = host
     this.setup = setup
@@ -219,7 +220,7 @@ class Bench {
       members,
       settings: host.settings,
       receiving: host.receiving?.settings,
-      facts: {...setup.facts, available: setup.available},
+      facts: {...setup.facts, available: setup.available, isSpread},
       counters: sharedCounters(members.length),
       pool: new SharedArrayBuffer(8),
     }

@@ -1,5 +1,6 @@
 import {createInbox} from '@nats-io/nats-core'
 import {describeError, ExitCode} from '../../../core/base/errors.ts'
+import {least, minus, plus} from '../../../core/base/integers.ts'
 import {ApiError, ifFound, type JetStreamApi} from '../../../core/jetstream/api/api.ts'
 import {
   type ConsumerConfig,
@@ -8,6 +9,7 @@ import {
 } from '../../../core/jetstream/api/consumers.ts'
 import {deleteConsumer, sendConsumer} from '../../../core/jetstream/api/destructive/requests.ts'
 import {ErrorCode} from '../../../core/jetstream/api/error-codes.ts'
+import {type StreamInfo, streamInfo} from '../../../core/jetstream/api/streams.ts'
 import {inboxPrefix} from '../../../core/wire/internals.ts'
 import {OWN_CONSUMER, type SettingsWith} from '../plan/plan.ts'
 import type {SetupContext, WorkloadSetup} from '../workload/workload.ts'
@@ -30,9 +32,10 @@ const MAX_OWNER_WAIT_MS = 500
  */
 export async function setUpOwnConsumer(
   context: SetupContext<'consumer'>,
-  stream: string,
+  first: StreamInfo,
 ): Promise<WorkloadSetup> {
   const {plan, api, warn} = context
+  const stream = first.config.name
   const {connection} = api
   const inbox = createInbox(inboxPrefix(connection))
   const subscription = connection.subscribe(inbox, {
@@ -52,7 +55,8 @@ export async function setUpOwnConsumer(
     async beforeRun() {
       if (!isNew) {
         await removeOwnConsumer(context, stream, name)
-        await createOwnConsumer(context, stream, name, config)
+        const start = chooseStart(first, await streamInfo(api, stream))
+        await createOwnConsumer(context, stream, name, {...config, ...start})
       }
       isNew = false
     },
@@ -64,6 +68,18 @@ export async function setUpOwnConsumer(
       subscription.unsubscribe()
     },
   }
+}
+
+/**
+ * Lets a later run begin with the same backlog as the first, although publishers have added
+ * messages. Other kinds of retention remove what was processed.
+ */
+function chooseStart(first: StreamInfo, {config, state}: StreamInfo): ConsumerConfig {
+  const added = minus(state.last_seq, first.state.last_seq)
+  if (added <= 0 || config.retention !== 'limits') return {}
+
+  const oldest = least(state.first_seq, plus(first.state.last_seq, 1))
+  return {deliver_policy: 'by_start_sequence', opt_start_seq: plus(oldest, added)}
 }
 
 /** Creates the consumer with the first name that no other benchmark uses, and returns this name. */

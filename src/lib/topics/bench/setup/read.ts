@@ -151,12 +151,13 @@ export async function setUpBatchGetting(context: SetupContext<'stream'>): Promis
 export async function setUpConsumer(
   context: SetupContext<'stream' | 'consumer'>,
 ): Promise<WorkloadSetup> {
-  const {config: stream, cluster} = await findStream(context)
+  const found = await findStream(context)
+  const {config: stream, cluster} = found
   const {api, plan} = context
   const serverOffset = await measureServerOffset(api, stream.name)
   const setup =
     plan.consumer.name === OWN_CONSUMER
-      ? await setUpOwnConsumer(context, stream.name)
+      ? await setUpOwnConsumer(context, found)
       : {facts: {consumer: await findConsumer(context)}}
 
   const readBacklog = async () => {

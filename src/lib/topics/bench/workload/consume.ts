@@ -55,7 +55,7 @@ class DelayedQueue<T> {
 }
 
 type PullerOptions = WorkloadOptions<'stream' | 'consumer' | 'batch'>
-type Delayed = {reply: Buffer; sequence: number; bytes: number; stored: number}
+type Delayed = {reply: Buffer; sequence: number; bytes: number; stored: number; deliveries: number}
 
 /** With --sleep, a client holds no more messages than it finishes in half of the ack wait. */
 function limitBatch({plan, facts}: PullerOptions): number {
@@ -128,7 +128,9 @@ class Puller implements Workload, Receiver<void> {
   private async pull(run: ClientRun): Promise<void> {
     this.request()
     await this.options.client.whenReceived(run)
-    for (const {reply} of this.delayed?.items.splice(0) ?? []) this.reject(reply.toString())
+    for (const {reply, deliveries} of this.delayed?.items.splice(0) ?? []) {
+      this.reject(reply.toString(), deliveries)
+    }
     await run.settle(this.inbox.close())
     this.endFetch(run, run.tally.ended)
     await run.settle(this.acks.confirmed())
@@ -166,7 +168,7 @@ class Puller implements Workload, Receiver<void> {
     }
 
     if (!run || !inbox.has(frame) || (delayed && run.isOver)) {
-      this.reject(frame.reply)
+      this.reject(frame.reply, delivery.deliveries)
       return
     }
 
@@ -183,10 +185,8 @@ class Puller implements Workload, Receiver<void> {
       recordLatency(run, stored, this.chunkTime)
       this.handle(chunk, replyStart, replyEnd, sequence, bytes)
     } else {
-      delayed.add(
-        {reply: Buffer.from(chunk.subarray(replyStart, replyEnd)), sequence, bytes, stored},
-        run.signal,
-      )
+      const reply = Buffer.from(chunk.subarray(replyStart, replyEnd))
+      delayed.add({reply, sequence, bytes, stored, deliveries: delivery.deliveries}, run.signal)
     }
   }
 
@@ -221,10 +221,14 @@ class Puller implements Workload, Receiver<void> {
     this.acknowledgeAndRequest()
   }
 
-  /** Lets the server deliver a message again, perhaps to another client. */
-  private reject(reply: string): void {
-    const {client} = this.options
-    if (this.acknowledges && client.isConnected) {
+  /**
+   * Lets the server deliver a message again, perhaps to another client. After its last delivery, the
+   * server would give up on it instead, before the backlog is counted.
+   */
+  private reject(reply: string, deliveries: number): void {
+    const {client, facts} = this.options
+    const isLast = deliveries === facts.consumer!.max_deliver
+    if (this.acknowledges && client.isConnected && !isLast) {
       client.send(Buffer.from(`PUB ${reply} 4\r\n-NAK\r\n`))
     }
   }

@@ -78,8 +78,7 @@ export class Exchange implements Receiver<void> {
   private readonly refused = new Set<number>()
   /** Late requests to a service, by their numbers. They leave the window, but their answers count. */
   private readonly late = new Map<number, {index: number; begun: number; sent: number}>()
-  /** The highest index that was answered in this run, and the longest wait for a late answer. */
-  private newest = -1
+  /** The longest wait for a late answer. */
   private slowest = 0
   private hasAnswer = false
   /** When the current chunk arrived; 0 before its first answer. */
@@ -138,7 +137,6 @@ export class Exchange implements Receiver<void> {
     inFlight.reset()
     this.late.clear()
     this.refused.clear()
-    this.newest = -1
   }
 
   /** Sends messages as fast as they are answered, or on schedule. */
@@ -170,6 +168,11 @@ export class Exchange implements Receiver<void> {
     return this.plan.rate !== undefined || this.plan.sleep !== undefined
   }
 
+  /** Any answer shows that the service exists, also one to another client. */
+  private get hasService(): boolean {
+    return this.hasAnswer || this.client.run?.tally.hasAnyCounted === true
+  }
+
   /** How long a request to a service keeps its place in the window. */
   private get patience(): number {
     return Math.max(this.client.api.timeout, 2 * this.slowest)
@@ -177,11 +180,8 @@ export class Exchange implements Receiver<void> {
 
   private async allAnswered({tally}: ClientRun): Promise<void> {
     const {inFlight, late} = this
-    // A service that has answered a later request, and has then been silent, has lost the others.
-    const areLost = () => {
-      const [oldest] = late.values()
-      return oldest!.index < this.newest && clock() - tally.ended > this.patience
-    }
+    // A service that has answered, and has then been silent, has lost the late requests.
+    const areLost = () => this.hasService && clock() - tally.ended > this.patience
     while (inFlight.waiting > 0 || (late.size > 0 && !areLost())) await this.change()
     if (late.size > 0) tally.failed(late.size, new Error('the service did not answer'), tally.ended)
   }
@@ -240,7 +240,7 @@ export class Exchange implements Receiver<void> {
 
     const verdict = this.dialogue.judge(frame, index, this.chunkTime)
     if (verdict === 'again') {
-      if (options.isService && !this.hasAnswer) client.fail(noRespondersError())
+      if (options.isService && !this.hasService) client.fail(noRespondersError())
       if (late) return
       this.refused.add(index)
       inFlight.sentAgain(index, this.chunkTime + RETRY_DELAY_MS - client.api.timeout)
@@ -248,7 +248,6 @@ export class Exchange implements Receiver<void> {
     }
 
     this.hasAnswer = true
-    this.newest = Math.max(this.newest, index)
     if (typeof verdict === 'number') {
       tally.latencies.record(this.chunkTime - (late?.begun ?? inFlight.begunAt(index)))
       tally.did(1, verdict, this.chunkTime)

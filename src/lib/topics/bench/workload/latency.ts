@@ -16,7 +16,7 @@ import {
   runNumber,
   writeMark,
 } from './messages.ts'
-import {waitForLate} from './pubsub.ts'
+import {startProbes, waitForLate, waitForProbes} from './pubsub.ts'
 import {writeRandom} from './random-bytes.ts'
 import {MAX_REQUESTS} from './windows.ts'
 import {getBody, type Workload, type WorkloadOptions, withPeriodicCheck} from './workload.ts'
@@ -146,7 +146,6 @@ function judgeReply(frame: Frame, bytes: number): ReplyVerdict {
 }
 
 const MAX_BLOCK = 64
-const RETRY_INTERVAL_MS = 50
 
 /** `bench latency`: sends requests or messages to itself, each when it is due. */
 export async function measureLatency(options: WorkloadOptions): Promise<Workload> {
@@ -200,22 +199,19 @@ export async function measureLatency(options: WorkloadOptions): Promise<Workload
    */
   async function untilReached(to: BenchClient): Promise<void> {
     await to.connection.flush()
-    for (const end = clock() + api.timeout; !isReached; ) {
-      if (clock() > end) {
-        const from = connection.getServer()
-        const other = to.connection.getServer()
-        throw new CliError(
-          `messages from ${from} do not reach ${other} within ${goDuration(api.timeout)}`,
-          {
-            exitCode: ExitCode.Timeout,
-            hint: 'check that the servers are connected and both users belong to the same account',
-          },
-        )
-      }
+    const stopProbes = startProbes(client, subject)
+    await Promise.race([waitForProbes(to, () => isReached), client.failed]).finally(stopProbes)
+    if (isReached) return
 
-      connection.publish(subject)
-      await Promise.race([delay(RETRY_INTERVAL_MS), client.failed])
-    }
+    const from = connection.getServer()
+    const other = to.connection.getServer()
+    throw new CliError(
+      `messages from ${from} do not reach ${other} within ${goDuration(api.timeout)}`,
+      {
+        exitCode: ExitCode.Timeout,
+        hint: 'check that the servers are connected and both users belong to the same account',
+      },
+    )
   }
 
   /** Messages that are due without a connection are lost, as they would be for an application. */

@@ -1,9 +1,10 @@
 import {setImmediate as nextTurn} from 'node:timers/promises'
+import {poll} from '../../../core/base/retry.ts'
 import {delay} from '../../../core/base/timer.ts'
 import {getLink} from '../../../core/wire/link.ts'
 import type {Frame} from '../../../core/wire/scanner.ts'
 import {clock, pause} from '../measure/clock.ts'
-import {type BenchmarkSettings, getSubjectFilter} from '../plan/plan.ts'
+import {type BenchmarkSettings, getSubjectFilter, STAMP_BYTES} from '../plan/plan.ts'
 import type {BenchClient, ClientRun} from './client.ts'
 import {
   createFrames,
@@ -31,9 +32,29 @@ export async function waitForLate(client: BenchClient, run: ClientRun, isMissing
   while (isMissing() && !isQuiet() && !run.isExpired) await delay(20)
 }
 
+const PROBE_INTERVAL_MS = 20
+/** The number of the run in the stamp of a probe; -1 is the warm-up. */
+const PROBE_RUN = -2
+
+/** Sends probes that show when a subscription has reached the server of a client, until stopped. */
+export function startProbes({connection}: BenchClient, subject: string, body?: Uint8Array) {
+  const send = () => connection.isClosed() || connection.publish(subject, body)
+  const timer = setInterval(send, 5 * PROBE_INTERVAL_MS).unref()
+  send()
+  return () => clearInterval(timer)
+}
+
+/** Waits for probes until `--timeout`, and returns whether they have arrived. */
+export const waitForProbes = ({api}: BenchClient, haveArrived: () => boolean): Promise<boolean> =>
+  poll(async () => haveArrived(), {
+    timeout: api.timeout,
+    interval: PROBE_INTERVAL_MS,
+    until: Boolean,
+  })
+
 /** `bench pubsub`: each message has a stamp, and each subscriber expects all messages once. */
 export function publishOrSubscribe(options: WorkloadOptions<'subject'>): Workload {
-  const {plan, client, member, id} = options
+  const {plan, client, member, id, facts} = options
   if (member.role === 'subscriber') return checkingSubscriber(options)
 
   let run = 0
@@ -45,15 +66,30 @@ export function publishOrSubscribe(options: WorkloadOptions<'subject'>): Workloa
     writeStamp(block, at + bodyAt, {run, publisher: member.client, index: own, time})
   })
 
+  const probe = Buffer.alloc(STAMP_BYTES)
+  writeStamp(probe, 0, {run: runNumber(id, PROBE_RUN), publisher: member.client, index: 0, time: 0})
+  const subject = getSubjectFilter(plan).replace(/\*$/, '0')
+  const {work} = publisher(client, plan, template)
+  let stopProbes: (() => void) | undefined
+
   return {
-    ...publisher(client, plan, template),
     prepare({number}) {
       run = runNumber(id, number)
+      if (facts.isSpread) stopProbes ??= startProbes(client, subject, probe)
+    },
+    work(current) {
+      stopProbes?.()
+      return work(current)
     },
   }
 }
 
-function checkingSubscriber({plan, client, id}: WorkloadOptions<'subject'>): Workload {
+function checkingSubscriber(options: WorkloadOptions<'subject'>): Workload {
+  const {plan, client, id, facts, warn} = options
+  const probeRun = runNumber(id, PROBE_RUN)
+  /** The publishers whose probes have arrived. */
+  const reached = new Set<number>()
+  let needsProbes = facts.isSpread
   let run = 0
   let now = 0
 
@@ -68,7 +104,10 @@ function checkingSubscriber({plan, client, id}: WorkloadOptions<'subject'>): Wor
 
   client.receive(getSubjectFilter(plan), {
     message({chunk, headersStart, start, end}) {
-      if (!client.run || !isStamp(chunk, start, end, run)) return
+      if (!client.run || !isStamp(chunk, start, end, run)) {
+        if (isStamp(chunk, start, end, probeRun)) reached.add(readPublisher(chunk, start))
+        return
+      }
 
       const {tally} = client.run
       if (now === 0) now = clock()
@@ -97,10 +136,16 @@ function checkingSubscriber({plan, client, id}: WorkloadOptions<'subject'>): Wor
   }
 
   return {
-    prepare({number}) {
+    async prepare({number}) {
       run = runNumber(id, number)
       received = new Map()
       published = undefined
+      if (!needsProbes) return
+
+      needsProbes = false
+      const publishers = Math.min(plan.clients, plan.messages ?? Infinity)
+      if (await waitForProbes(client, () => reached.size >= publishers)) return
+      warn(`Not all publishers reach the subscriber at ${client.connection.getServer()}`)
     },
     async work(current) {
       await current.settle(Promise.race([current.completed, waitForRest(current)]))

@@ -27,6 +27,8 @@ export type WorkloadFacts = {
   serverOffset?: number
   /** The retention policy of the stream. */
   retention?: string
+  /** Whether the clients may be on different servers. */
+  isSpread?: boolean
 }
 
 export type WorkloadOptions<Has extends SettingName = never> = {
@@ -49,7 +51,7 @@ export const getBody = ({plan, payload}: WorkloadOptions): Uint8Array =>
 /** The work of one client, in all runs until its connection is closed. */
 export interface Workload {
   /** Called before a run: messages of other clients may arrive before `work` is called. */
-  prepare?(run: ClientRun): void
+  prepare?(run: ClientRun): void | Promise<void>
   /** Resolves when the client has done its share, or the run is over. */
   work(run: ClientRun): Promise<void>
   close?(): Promise<void>

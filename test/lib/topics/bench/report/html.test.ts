@@ -32,7 +32,7 @@ describe('markup', () => {
     expect(page).toContain('<span>max-bytes</span>1.0 GiB<')
     expect(page).toContain('<li>own</li>')
 
-    const comparison = toHtml(labelled([result, result]), ['b ran elsewhere than a'])
+    const comparison = toHtml(labelled([result, result]), {warnings: ['b ran elsewhere than a']})
     expect(comparison).toContain('<li>b ran elsewhere than a</li>')
     expect(comparison).not.toContain('<li>result 1: own</li>')
   })

@@ -1,5 +1,8 @@
 // The search against simulated queues. queues.slow.test.ts tries 200 random ones.
+
 import {expect, test} from 'vitest'
+import {limitToReached} from '../../../../../src/lib/topics/bench/run/search/judge.ts'
+import {createRun} from '../../../../support/fixtures/bench-results.ts'
 import {getCapacity, type System, searchSystem} from '../../../../support/random/queues.ts'
 
 const QUICK: System = {workers: 40, time: 5}
@@ -49,4 +52,17 @@ test('a rate that passes only by chance is called unsteady', async () => {
 test.each([20, 200])('a client that waits %i ms for each response is the limit', async (time) => {
   const {limit} = await searchSystem({workers: 100, time, shape: 'random', window: 1})
   expect(limit).toMatchObject({by: 'client', reason: expect.stringContaining('--clients')})
+})
+
+test('a search does not report a target that has passed, but was not reached', () => {
+  const at = (rate: number) => {
+    const messages = Array.from({length: 91}, (_, i) => (rate * i) / 10)
+    return {
+      ...createRun([{}]),
+      messages: 9 * rate,
+      seconds: 9,
+      timeline: {interval_ms: 100, messages},
+    }
+  }
+  expect([60, 97, 100].map((rate) => limitToReached(100, at(rate)))).toEqual([60, 100, 100])
 })

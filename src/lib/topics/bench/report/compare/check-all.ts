@@ -1,29 +1,20 @@
 import {type Assertion, checkResult} from '../../result/assertions.ts'
-import type {BenchmarkResult} from '../../result/result.ts'
+import {figure} from '../../result/figures.ts'
 import type {ResultGroup} from './compare.ts'
+import type {Read} from './read.ts'
 
-/** `sizing size=128B:` for the job `sizing size=128B: load`. */
-const readStage = ({name = ''}: BenchmarkResult): string =>
-  name.slice(0, name.lastIndexOf(': ') + 1)
-
-/** Checks all assertions for all results. */
+/** Checks all assertions for all results. Of the jobs of a plan, only those with the figure count. */
 export function checkAll(groups: ResultGroup[], assertions: Assertion[]) {
   const all = groups.flatMap(({entries}) => entries)
-  /** Whether a job is only the load beside the search of its stage. */
-  const isLoad = (file: string, result: BenchmarkResult) =>
-    !result.plan.findRate &&
-    readStage(result) !== '' &&
-    all.some(
-      (other) =>
-        other.file === file &&
-        other.result.plan.findRate &&
-        readStage(other.result) === readStage(result),
-    )
+  const concerns = ({name}: Assertion, {file, result}: Read) => {
+    const {isOf = () => true} = figure(name)
+    return isOf(result.plan) || !all.some((job) => job.file === file && isOf(job.result.plan))
+  }
 
   return groups.flatMap(({title, entries}) => {
     const findings = entries.flatMap(({label, file, result}) => {
       const where = groups.length > 1 ? `${title} of ${label}` : label
-      const own = assertions.filter(({name}) => name !== 'highest_rate' || !isLoad(file, result))
+      const own = assertions.filter((assertion) => concerns(assertion, {file, result}))
       const checked = checkResult(own, result, entries[0].result)
       return checked.map((finding) => ({label, ...finding, text: `${where}: ${finding.text}`}))
     })

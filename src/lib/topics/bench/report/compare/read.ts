@@ -225,6 +225,7 @@ const result = object({
   ),
   rate: object(numbers(count, 'min', 'median', 'max')),
   warnings: list(text),
+  assertions: optional(list(object({assertion: text}))),
   incomplete: optional(truth),
   highest_rate: optional(count),
   limit,

@@ -1,9 +1,33 @@
 import {counted, number} from '../../../../core/output/human.ts'
+import {checkResult, parseAssertion} from '../../result/assertions.ts'
 import {FAILURES, formatAmount, summarizeFigure} from '../../result/figures.ts'
 import type {BenchmarkResult} from '../../result/result.ts'
 import {describeLimit} from '../search.ts'
 import type {Shown} from './charts.ts'
 import {html, type Markup} from './markup.ts'
+
+/**
+ * The assertions of the results, the failed ones first; undefined without any.
+ *
+ * @param compared those of a comparison
+ */
+export function assertionsCard(shown: Shown[], compared: {text: string; held: boolean}[]) {
+  const own = shown.flatMap(({result, label}) => {
+    const assertions = (result.assertions ?? []).map(({assertion}) => parseAssertion(assertion))
+    const prefix = shown.length > 1 ? `${label}: ` : ''
+    return checkResult(assertions, result).map(({text, held}) => ({text: prefix + text, held}))
+  })
+  const all = [...compared, ...own].sort((a, b) => Number(a.held) - Number(b.held))
+  if (all.length === 0) return undefined
+
+  const failed = all.filter(({held}) => !held).length
+  const title = failed > 0 ? `${counted(failed, 'assertion')} failed` : 'All assertions passed'
+  const items = all.map(
+    ({text, held}) =>
+      html`<li><strong class="${held ? 'good' : 'bad'}">${held ? 'passed' : 'failed'}</strong> ${text}</li>`,
+  )
+  return html`<section class="card ${failed > 0 && 'failures'}"><h2>${title}</h2><ul>${items}</ul></section>`
+}
 
 /** The messages that failed in all runs; undefined if there are none. */
 export function failuresCard(shown: Shown[]): Markup | undefined {

@@ -66,7 +66,7 @@ p{margin:0}
 .warn h2{color:var(--amber)}
 .failures{border:2px solid var(--red)}.failures h2{color:var(--red)}
 .answer{margin-top:8px}.answer strong{font-size:19px;font-variant-numeric:tabular-nums}
-.warn ul,.failures ul{margin:8px 0 0;padding-left:20px}
+.card>ul:not([class]){margin:8px 0 0;padding-left:20px}
 .tiles{display:grid;grid-template-columns:repeat(auto-fit,minmax(150px,1fr));gap:14px;margin-top:22px}
 .tile{background:var(--card);border:1px solid var(--line);border-radius:12px;padding:14px 18px 13px}
 .tile .name{color:var(--soft);font-size:13px}

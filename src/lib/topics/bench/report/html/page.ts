@@ -2,17 +2,17 @@ import {toJson} from '../../../../core/base/json.ts'
 import {dateTime} from '../../../../core/output/human.ts'
 import {kinds} from '../../kinds/index.ts'
 import {type LabelledResult, medianRun} from '../../result/figures.ts'
-import type {BenchmarkResult} from '../../result/result.ts'
+import type {BenchmarkResult, ComparisonFindings} from '../../result/result.ts'
 import {isSwept} from '../sweep.ts'
 import {COLORS} from './chart.ts'
 import {latencyChart, latencyTimeChart, rateChart, type Shown, stepChart} from './charts.ts'
 import {deliveryCard} from './delivery.ts'
-import {failuresCard, highestRateCard} from './findings.ts'
+import {assertionsCard, failuresCard, highestRateCard} from './findings.ts'
 import {html, type Markup, STYLE} from './markup.ts'
+import {facts, findSharedSettings, listSettings, type Settings} from './settings.ts'
 import {sweepCards} from './sweep.ts'
 import {
   clientTable,
-  facts,
   headline,
   percentileTable,
   resultTable,
@@ -28,9 +28,11 @@ const POLICY = "default-src 'none'; style-src 'unsafe-inline'; img-src data:"
  * Renders one result or several as a single page, which also contains the results as JSON.
  *
  * @param entries at least one
- * @param warnings replace the warnings of the results
  */
-export function toHtml(entries: LabelledResult[], warnings?: string[]): string {
+export function toHtml(
+  entries: LabelledResult[],
+  {warnings, assertions = []}: ComparisonFindings = {},
+): string {
   const shown = entries.map((entry, i): Shown => ({...entry, color: i}))
   const results = entries.map(({result}) => result)
   const [first] = results
@@ -44,16 +46,18 @@ export function toHtml(entries: LabelledResult[], warnings?: string[]): string {
     ? kinds[only.plan.kind].title
     : `${titles.join(', ')}: ${results.length} results`
 
+  const shared = findSharedSettings(results)
+
   return String(html`<!DOCTYPE html>
 <html lang="en"><head><meta charset="utf-8"><meta name="viewport" content="width=device-width, initial-scale=1">
 <meta http-equiv="Content-Security-Policy" content="${POLICY}"><title>${title} - nats bench</title><style>${STYLE}</style></head>
 <body><main>
-<header><div class="eyebrow">nats bench${only?.name && ` · ${only.name}`} · ${dateTime(new Date(first.started))}</div><h1>${title}</h1>${only && facts(only)}</header>
-${!only && sweepCards(shown)}${failuresCard(shown)}${highestRateCard(others)}
+<header><div class="eyebrow">nats bench${only?.name && ` · ${only.name}`} · ${dateTime(new Date(first.started))}</div><h1>${title}</h1>${facts(shared)}</header>
+${assertionsCard(shown, assertions)}${!only && sweepCards(shown)}${failuresCard(shown)}${highestRateCard(others)}
 ${warningsCard(warnings ?? collectWarnings(shown))}
 ${others.length > 0 && (only ? headline(only) : resultsCard(others))}
 ${stepsCard(shown)}${deliveryCard(shown)}${others.length > 0 && charts(others)}
-${shown.map((entry) => details(entry, results.length > 1))}
+${shown.map((entry) => details(entry, only ? undefined : shared))}
 <footer><span>Written by nats ${first.environment.nats}</span><a download="bench.json" href="data:application/json;base64,${download(results)}">Download the ${only ? 'result' : 'results'} as JSON</a></footer>
 </main></body></html>
 `)
@@ -141,13 +145,18 @@ const resultKey = ({label, color}: Shown) =>
 const percentileLegend = (shown: Shown[], more?: Markup) =>
   html`<ul class="legend">${shown.map(resultKey)}<li><span class="key"></span>P99</li><li><span class="key dotted"></span>P50</li>${more}</ul>`
 
-/** Runs, clients and environment of a result, folded if there are several results. */
-function details({result, label}: Shown, folded: boolean): Markup {
+/**
+ * Runs, clients and environment of a result.
+ *
+ * @param shared the settings of all results, if there are several; the details are folded then
+ */
+function details({result, label}: Shown, shared?: Settings): Markup {
   const clients = clientTable(result)
   const runs = result.runs.length > 1 && html`<h2>Runs</h2>${runTable(result)}`
   const all = html`${clients && html`<h2>Clients</h2>${result.runs.length > 1 && html`<p>From the run with the median rate.</p>`}${clients}`}`
-  if (folded) {
-    return html`<section class="card"><h2>${label}</h2><p>${kinds[result.plan.kind].title}</p>${facts(result)}<details><summary>Runs, clients, server and machine</summary>${runs}${all}${surroundings(result)}</details></section>`
+  if (shared) {
+    const own = [...listSettings(result)].filter(([name]) => !shared.has(name))
+    return html`<section class="card"><h2>${label}</h2><p>${kinds[result.plan.kind].title}</p>${facts(new Map(own))}<details><summary>Runs, clients, server and machine</summary>${runs}${all}${surroundings(result)}</details></section>`
   }
   return html`${runs && html`<section class="card">${runs}</section>`}<section class="card">${all}</section><section class="card"><h2>Environment</h2>${surroundings(result)}</section>`
 }

@@ -1,7 +1,6 @@
 import {toJson} from '../../../../core/base/json.ts'
 import {bytes, counted, number} from '../../../../core/output/human.ts'
 import type {Totals} from '../../measure/tally.ts'
-import {planFacts} from '../../plan/plan.ts'
 import {
   createPercentileReader,
   FAILURES,
@@ -52,19 +51,6 @@ const CLIENT_COLUMNS: FigureName[] = [
 ]
 
 const seconds = (run: Run) => formatCell('seconds', run.seconds)
-
-/** The settings of a plan: `clients 4`, `msg-size 128 B` and so on; and the command line. */
-export function facts({plan, command}: BenchmarkResult): Markup {
-  const written = (name: string, value: unknown) => {
-    if (typeof value !== 'number') return String(value)
-    return name === 'max-bytes' ? bytes(value) : number(value)
-  }
-
-  const items = Object.entries(planFacts(plan))
-    .filter(([, value]) => value !== undefined && value !== false)
-    .map(([name, value]) => html`<li><span>${name}</span>${written(name, value)}</li>`)
-  return html`<ul class="facts">${items}</ul>${command && html`<pre>${command}</pre>`}`
-}
 
 export function percentileTable(shown: Shown[]): Markup {
   const rows = shown.flatMap(({result, label}) => {

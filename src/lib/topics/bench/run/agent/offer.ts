@@ -148,6 +148,7 @@ const isCount = (value: unknown) => isWhole(value)
 const isConsumer = (value: unknown) => isObject(value) && isName(String(value.name ?? ''))
 
 const FACTS: {[fact in keyof WorkloadFacts]-?: (value: unknown) => boolean} = {
+  isSpread: isFlag,
   available: isCount,
   first: isCount,
   last: isCount,

@@ -9,7 +9,27 @@ import {
 } from '../../result/assertions.ts'
 import {countOnce, findClientLimit, isBehind} from '../../result/client-limit.ts'
 import {rate as formatRate} from '../../result/figures.ts'
-import type {BenchmarkResult, RateLimit, RateStep} from '../../result/result.ts'
+import type {BenchmarkResult, RateLimit, RateStep, Run, Timeline} from '../../result/result.ts'
+import {PRECISION, round} from './search.ts'
+
+/** The rate of a step that has passed, or the one that its run reached if that is clearly lower. */
+export function limitToReached(wanted: number, run: Run): number {
+  const messages = countOnce(run)
+  const seconds = Math.min(run.seconds, estimateSteadySeconds(run.timeline))
+  // A run can end just before its next message is due.
+  const isReached = PRECISION * (messages + 1) >= wanted * seconds
+  return isReached ? wanted : round(messages / seconds)
+}
+
+/**
+ * The time for all answers at the rate of the middle 80 %. The whole run also includes the wait for
+ * the first answer and for the slowest ones, which says nothing about the rate.
+ */
+function estimateSteadySeconds({interval_ms: interval, messages}: Timeline): number {
+  const findPoint = (share: number) =>
+    messages.findIndex((count) => count >= share * messages.at(-1)!)
+  return ((findPoint(0.9) - findPoint(0.1)) * interval) / 800
+}
 
 export class StepJudge {
   private readonly assertions: ReturnType<typeof parseAssertion>[]

@@ -6,7 +6,7 @@ const FIRST_RATE = 100
 const MIN_RATE = 1
 const FACTOR = 4
 /** The search is narrow enough if a rate this much higher has failed. */
-const PRECISION = 1.05
+export const PRECISION = 1.05
 /** How many times longer than a step the run is that confirms the answer. */
 const LONG = 3
 /** By how much the rate is lowered after the first failed confirmations, and then by FACTOR. */
@@ -32,7 +32,7 @@ export type Found = {rate: number; limit: RateLimit; unsteady?: RateRange}
 type Try = {rate: number; length: number}
 type Tried = Try & {step: RateStep}
 
-const round = (rate: number): number => Number(rate.toPrecision(3))
+export const round = (rate: number): number => Number(rate.toPrecision(3))
 
 /**
  * Raises the rate until it fails, and narrows it down. The lowest rate that has failed must fail

@@ -10,7 +10,7 @@ import {type BenchmarkPlan, kinds} from '../../kinds/index.ts'
 import {clock, sleep} from '../../measure/clock.ts'
 import {describeUnsteady} from '../../report/search.ts'
 import {parseAssertion} from '../../result/assertions.ts'
-import {figure} from '../../result/figures.ts'
+import {figure, rate as formatRate} from '../../result/figures.ts'
 import type {BenchmarkResult, RateStep} from '../../result/result.ts'
 import {isCreatedByBenchmark} from '../../setup/own-stream.ts'
 import {readWords} from '../agent-arguments.ts'
@@ -18,7 +18,7 @@ import {createPlan} from '../create-plan.ts'
 import {type BenchmarkOutcome, type Host, runBench, type ScheduleRun, type Task} from '../engine.ts'
 import {hasFullStream} from '../preflight/capacity.ts'
 import {findStreamName} from '../preflight/loss.ts'
-import {StepJudge} from './judge.ts'
+import {limitToReached, StepJudge} from './judge.ts'
 import {type Found, searchRate} from './search.ts'
 
 /** What a stream stores for a message besides its body, at most: subject, headers and record. */
@@ -33,6 +33,8 @@ const FATAL: number[] = [
 /** How long the backlog of a step may take to be worked off, at least. */
 const MIN_DRAIN_MS = 60_000
 const RETRY_MS = 250
+/** At the usual first rate, a slow service would get minutes of work. */
+const FIRST_REQUEST_RATE = 6.25
 
 /**
  * Finds the highest rate. Errors before the first step has run are thrown, later ones are part of
@@ -67,8 +69,10 @@ export async function findRate(
   }
 }
 
-/** At a low rate, the latency of a batch is the time that it takes to fill it. */
-function findFirstRate({kind, batch = 1, clients, assertions = []}: BenchmarkPlan) {
+function findFirstRate({kind, way, batch = 1, clients, assertions = []}: BenchmarkPlan) {
+  if (way === 'request') return FIRST_REQUEST_RATE
+
+  // At a low rate, the latency of a batch is the time that it takes to fill it.
   const limits = assertions
     .map(parseAssertion)
     .filter(({name, value}) => figure(name).unit === 'latency' && value > 0)
@@ -206,6 +210,10 @@ class Steps {
     const result = this.passed.get(rate) ?? this.latest!
     const plan = {...this.task.plan, stream: result.plan.stream}
     const warnings = [...result.warnings, ...(unsteady ? [describeUnsteady(unsteady)] : [])]
-    return {...result, plan, warnings, highest_rate: rate, limit, unsteady, steps: this.steps}
+    const highest = rate > 0 ? limitToReached(rate, result.runs[0]!) : 0
+    if (highest < rate) {
+      warnings.push(`A target of ${formatRate(rate)} msgs/sec passed, but was not reached`)
+    }
+    return {...result, plan, warnings, highest_rate: highest, limit, unsteady, steps: this.steps}
   }
 }

@@ -1,0 +1,36 @@
+import {bytes, number} from '../../../../core/output/human.ts'
+import {planFacts} from '../../plan/plan.ts'
+import type {BenchmarkResult} from '../../result/result.ts'
+import {html, type Markup} from './markup.ts'
+
+/** Values by their names, such as `msg-size`, with the command line. */
+export type Settings = Map<string, string>
+
+const COMMAND = 'command'
+
+function formatSetting(name: string, value: unknown): string {
+  if (typeof value !== 'number') return String(value)
+  return name === 'max-bytes' ? bytes(value) : number(value)
+}
+
+export const listSettings = ({plan, command}: BenchmarkResult): Settings =>
+  new Map(
+    Object.entries<unknown>({...planFacts(plan), [COMMAND]: command})
+      .filter(([, value]) => value !== undefined && value !== false)
+      .map(([name, value]) => [name, formatSetting(name, value)]),
+  )
+
+export function findSharedSettings(results: BenchmarkResult[]): Settings {
+  const [first = [], ...others] = results.map(listSettings)
+  return new Map(
+    [...first].filter(([name, value]) => others.every((one) => one.get(name) === value)),
+  )
+}
+
+export function facts(settings: Settings): Markup {
+  const command = settings.get(COMMAND)
+  const items = [...settings]
+    .filter(([name]) => name !== COMMAND)
+    .map(([name, value]) => html`<li><span>${name}</span>${value}</li>`)
+  return html`<ul class="facts">${items}</ul>${command && html`<pre>${command}</pre>`}`
+}
