@@ -119,10 +119,11 @@ test('after the advice of the watch, slow workers finish twice as many jobs', as
   const finished = new Set<string>()
   client.nc.subscribe('parallel', {
     callback(_, message) {
-      setTimeout(() => {
+      const finish = () => {
         finished.add(message.string())
         if (!client.nc.isClosed()) message.respond()
-      }, 2000)
+      }
+      setTimeout(finish, 2000)
     },
   })
   let published = 0

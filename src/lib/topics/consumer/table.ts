@@ -3,7 +3,15 @@ import {type ConsumerInfo, isPush} from '../../core/jetstream/api/consumers.ts'
 import {peerNames} from '../../core/jetstream/cluster/cluster-info.ts'
 import {apiLevel, emptyColumns} from '../../core/jetstream/config/metadata.ts'
 import {consumerProblems} from '../../core/jetstream/health/consumer.ts'
-import {age, duration, goDuration, localTime, number, serverClock} from '../../core/output/human.ts'
+import {
+  age,
+  duration,
+  goDuration,
+  isTime,
+  localTime,
+  number,
+  serverClock,
+} from '../../core/output/human.ts'
 import {renderCsv} from '../../core/output/layout/csv.ts'
 import {renderTable} from '../../core/output/layout/table.ts'
 import type {Span} from '../../core/output/sanitize.ts'
@@ -54,7 +62,7 @@ export function renderConsumers(list: ConsumerInfo[], {streams, problems}: Extra
     Created: ({created}) => localTime(created),
     'Ack Pending': ({num_ack_pending = 0}) => number(num_ack_pending),
     Unprocessed: ({num_pending = 0}) => number(num_pending),
-    'Last Delivery': (info) => age(info.delivered?.last_active, serverClock(info)),
+    'Last Delivery': describeLastDelivery,
     ...(problems && problemColumn),
   }
   return renderColumns('Consumers', list, columns, {
@@ -131,4 +139,10 @@ export function renderConsumerCsv(list: ConsumerInfo[]): string {
     describeProblems(info),
   ])
   return renderCsv(head.split(','), rows)
+}
+
+/** Servers forget the time when they restart. */
+function describeLastDelivery(info: ConsumerInfo): string {
+  const {last_active: time, consumer_seq: count} = info.delivered ?? {}
+  return count && !isTime(time) ? 'unknown' : age(time, serverClock(info))
 }

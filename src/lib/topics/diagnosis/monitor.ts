@@ -201,10 +201,9 @@ function checkSources(
       ),
     )
   }
-  if (lag && lagged + unheard.length === 0 && mirrorLag === undefined && !followsGoClient()) {
-    statuses.push(
-      criticalUnless(true, "the lag is the server's figure, without messages in transit"),
-    )
+  const current = statuses.find(({level}) => level === 'ok')
+  if (current && lag && lagged === 0 && mirrorLag === undefined && !followsGoClient()) {
+    current.text += " by the server's figure, which omits messages in transit"
   }
   const isWatched = Boolean(lag || silence)
   // The Go client always reports the number.

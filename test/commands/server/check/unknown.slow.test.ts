@@ -57,6 +57,7 @@ test('after a restart, the time of the last acknowledgement is unknown', async (
   await server.restart()
   const stdout = expect.stringContaining('The time of the last acknowledgement is unknown')
   expect(await nats(check)).toMatchObject({code: 3, stdout})
+  expect((await nats('consumer ls S')).stdout).toContain('unknown')
   await nats('pub -J s two')
   await expect.poll(() => nats(check)).toMatchObject({code: 2, stdout})
 })
@@ -102,8 +103,20 @@ describe('the lag of a mirror', () => {
     expect(await checked).toMatchObject({code: 0, stdout: expect.not.stringContaining('transit')})
     expect(await nats(check('PART'))).toMatchObject({
       code: 0,
-      stdout: expect.stringContaining("the lag is the server's figure"),
+      stdout: expect.stringContaining("by the server's figure"),
     })
+  })
+
+  test('does not count messages that the origin has deleted', async () => {
+    const {nats, url} = await startServer({jetstream: true})
+    const {api, createStream, storeNumbers} = await connectTo(url)
+    await createStream('S')
+    await storeNumbers('s.a', 500)
+    await storeNumbers('s.b', 300)
+    await api('STREAM.PURGE.S', {filter: 's.b'})
+    await createStream('COPY', {subjects: [], mirror: {name: 'S'}})
+    await until(async () => (await api('STREAM.INFO.COPY')).state.messages === 500)
+    expect(await nats(check('COPY'))).toMatchObject({code: 0})
   })
 
   test('is above the figure of a server that has not heard of new messages', async () => {
@@ -115,7 +128,7 @@ describe('the lag of a mirror', () => {
         mirror: {name: 'S', lag: 0, active: 1e6},
         state: {messages: 89, last_seq: 89},
       },
-      S: {config: {name: 'S'}, state: {messages: 751, last_seq: 751}},
+      S: {config: {name: 'S'}, state: {messages: 751, first_seq: 1, last_seq: 751}},
     }
     for (const [name, info] of Object.entries(infos)) {
       nc.subscribe(`$JS.API.STREAM.INFO.${name}`, {

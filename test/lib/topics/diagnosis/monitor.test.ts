@@ -143,10 +143,7 @@ describe('monitorStream', () => {
     [
       {'lag-critical': 6},
       {sources: [sources[0]]},
-      [
-        'ok: sources are current',
-        "ok: the lag is the server's figure, without messages in transit",
-      ],
+      ["ok: sources are current by the server's figure, which omits messages in transit"],
     ],
     [{'lag-critical': 6}, {sources}, ['critical: 1 source never connected: US']],
     [{'seen-critical': 5000}, {sources}, ['critical: 1 source not seen: US ever']],

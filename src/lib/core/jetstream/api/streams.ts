@@ -165,11 +165,11 @@ export async function readOrigin(
   api: JetStreamApi,
   {config}: StreamInfo,
   origin = config.mirror,
+  timeout = Math.min(api.timeout, MAX_ORIGIN_WAIT_MS),
 ): Promise<StreamInfo | undefined> {
   if (!isNamed(origin)) return undefined
 
   const prefix = origin.external?.api || api.prefix
-  const timeout = Math.min(api.timeout, MAX_ORIGIN_WAIT_MS)
   try {
     return await streamInfo(api.asOptional.with({prefix, timeout}), origin.name)
   } catch (error) {

@@ -98,7 +98,8 @@ export function adviseOnLateAnswers(
   if (isMinimum && !load) {
     return {text: `Watch for longer, to measure the ${name} that the workers need`}
   }
-  return {text: `Raise the ${name}. Retries then come later`, flags}
+  const buffers = load ? 'If workers buffer messages, let them fetch fewer. ' : ''
+  return {text: `${buffers}Raise the ${name}. Retries then come later`, flags}
 }
 
 /** Rounds milliseconds up to a wait that a person would choose. */

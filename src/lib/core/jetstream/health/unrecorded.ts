@@ -34,7 +34,10 @@ export function unrecorded(
 
   const losses = lost
     .filter(({exhausted}) => exhausted > 0)
-    .map(({title, exhausted}) => `${title} ${describeGivingUp(exhausted)}`)
+    .map(
+      ({title, exhausted}) =>
+        `${title} ${describeGivingUp(exhausted)}, which a new stream will not list`,
+    )
   const evidence = `${counted(lost.length, 'consumer')} with a delivery limit, and no stream for dead letters`
   return [evidence, ...shortList(losses, 3)].join('; ')
 }

@@ -61,16 +61,19 @@ export class AnswerCounts {
   redelivered = 0
   /** The highest delivery number, also of progress reports. */
   mostDeliveries = 0
-  /** Acknowledgements of a delivery that had one already. */
+  /** Deliveries with several acknowledgements. */
   repeated = 0
-  /** The latest acknowledged deliveries, by consumer sequence. */
-  private readonly acknowledged = new Set<number>()
+  /** The number of acknowledgements of the latest deliveries, by consumer sequence. */
+  readonly acknowledged = new Map<number, number>()
 
-  countRepeated({type, consumer_sequence: sequence}: Answer): void {
-    if (type !== 'ack') return
-    if (this.acknowledged.has(sequence)) this.repeated++
+  /** Counts an acknowledgement, and returns whether its delivery had one already. */
+  isSecondAck({type, consumer_sequence: sequence}: Answer): boolean {
+    if (type !== 'ack') return false
     if (this.acknowledged.size === MAX_REMEMBERED) this.acknowledged.clear()
-    this.acknowledged.add(sequence)
+    const earlier = this.acknowledged.get(sequence) ?? 0
+    this.acknowledged.set(sequence, earlier + 1)
+    if (earlier === 1) this.repeated++
+    return earlier > 0
   }
 
   add({type, sequence, deliveries}: Answer, late: Lateness | undefined): void {

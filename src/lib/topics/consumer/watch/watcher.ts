@@ -144,8 +144,7 @@ export class ConsumerWatcher implements Recipient {
   private add(answer: Answer): void {
     const {isRepeated, late} = this.deliveries.addAnswer(answer, performance.now())
     this.hasSeenAnswer = true
-    this.answers.countRepeated(answer)
-    if (!isRepeated) this.answers.add(answer, late)
+    if (!this.answers.isSecondAck(answer) && !isRepeated) this.answers.add(answer, late)
     this.options.printer.answer(answer, late)
   }
 
@@ -192,6 +191,9 @@ export class ConsumerWatcher implements Recipient {
 
     // An election can lose deliveries and answers.
     if (info.cluster?.leader !== before.cluster?.leader) this.interrupt()
+    // After a reset, the consumer uses its sequences again.
+    const isReset = (info.delivered?.consumer_seq ?? 0) < (before.delivered?.consumer_seq ?? 0)
+    if (isReset) this.answers.acknowledged.clear()
     this.info = info
     const overdue = this.deliveries.addSnapshot({info, requested, received: performance.now()})
     if (this.deliveries.hasMissedAnswers) this.warnOnce(NOT_VISIBLE.unseen)

@@ -1,6 +1,6 @@
 // A server takes the lag of a mirror from the last message that has arrived. Behind a narrow link,
 // that is 0 while most messages are still in transit.
-import {greatest, type Integer, least, minus} from '../../../core/base/integers.ts'
+import {greatest, type Integer, minus, plus} from '../../../core/base/integers.ts'
 import type {JetStreamApi} from '../../../core/jetstream/api/api.ts'
 import {readOrigin, type StreamInfo, streamInfo} from '../../../core/jetstream/api/streams.ts'
 import {readSettled} from '../replicas.ts'
@@ -14,16 +14,26 @@ export async function measureMirrorLag(
   const {name, mirror} = info.config
   const isFiltered = mirror?.filter_subject || mirror?.subject_transforms?.length
   const isBeforeStart = mirror?.opt_start_time && info.state.last_seq === 0
-  const origin = isFiltered || isBeforeStart ? undefined : await readOrigin(api, info)
+  if (isFiltered || isBeforeStart) return undefined
+
+  // The answer waits behind the messages on the same link.
+  const origin = await readOrigin(api, info, mirror, api.timeout / 2)
   if (!origin) return undefined
 
-  const countMissing = ({state}: StreamInfo) => {
-    const copied = greatest(state.last_seq, minus(mirror?.opt_start_seq ?? 1, 1))
-    return greatest(0, least(minus(origin.state.last_seq, copied), origin.state.messages))
+  const {first_seq: first, last_seq: last, messages} = origin.state
+  const countLater = ({state}: StreamInfo) => {
+    const start = greatest(first, mirror?.opt_start_seq ?? 1)
+    return greatest(0, minus(last, greatest(state.last_seq, minus(start, 1))))
   }
-  if (countMissing(info) < limit) return countMissing(info)
+  if (countLater(info) < limit) return countLater(info)
 
   // A fast mirror has these messages a moment later, however busy its origin is.
-  const readAgain = async () => countMissing(await streamInfo(api, name))
-  return readSettled(readAgain, (missing) => missing >= limit)
+  const readAgain = async () => countLater(await streamInfo(api, name))
+  const later = await readSettled(readAgain, (count) => count >= limit)
+  if (later < limit) return later
+
+  // Any of the later sequences can be those of deleted messages.
+  const deleted = minus(plus(minus(last, first), 1), messages)
+  const missing = minus(later, deleted)
+  return missing >= limit ? missing : undefined
 }

@@ -81,6 +81,7 @@ export const CONSUMER = {
     max_deliver: -1,
     max_ack_pending: -1,
     max_batch: 0,
+    max_bytes: 0,
     max_expires: 0,
     idle_heartbeat: 0,
     inactive_threshold: 0,

@@ -104,7 +104,7 @@ export const STATE_RULES = {
     'warning',
     'Consumers with waiting messages and no active client',
     'The messages wait until a client asks for them.',
-    'start the clients, and check in their logs which consumer they use',
+    'start the clients, and check in their logs which consumer they use, and whether it refuses their requests',
   ),
   behind: stateRule(
     'behind',

@@ -1,4 +1,4 @@
-import type {Integer} from '../../../../core/base/integers.ts'
+import {type Integer, largest} from '../../../../core/base/integers.ts'
 import {formatNanoseconds} from '../../../../core/base/units.ts'
 import {findBucketKind, KV} from '../../../../core/jetstream/bucket/kind.ts'
 import {isAcknowledging} from '../../../../core/jetstream/health/consumer.ts'
@@ -64,11 +64,18 @@ export function endRedelivered(situation: ConsumerSituation): Ways {
   ]
 }
 
+const RAISE_PULL_LIMITS = way(
+  'if it refuses the requests of its clients, raise --max-pull-batch, --max-pull-bytes or --max-pull-expire',
+)
+
 export function endBehind(situation: ConsumerSituation): Ways {
   const {stream, consumer, problem} = situation
   const limit = consumer.config.max_ack_pending
   const isBlocked = limit > 0 && consumer.num_ack_pending >= limit
+  const {max_batch: batch, max_bytes: bytes, max_expires: expires} = consumer.config
+  const isIdle = consumer.num_waiting === 0 && consumer.num_ack_pending === 0
   return [
+    isIdle && largest([batch, bytes, expires]) > 0 && RAISE_PULL_LIMITS,
     isBlocked ? endLimit(situation) : way('start more clients, or make them faster'),
     ...(problem.severity === 'critical' ? keepLonger(stream) : []),
     riskyWay('a consumer that starts at a later sequence never processes the backlog'),
