@@ -65,11 +65,11 @@ export default class Apply extends NatsCommand {
       account: flags.account,
       context,
       env: process.env,
-      notice: this.notice,
+      reporter: this.reporter,
     })
 
     const api = await this.jetstream()
-    const planned = await planChanges(api, wanted, {...flags, warn: this.warn})
+    const planned = await planChanges(api, wanted, {...flags, reporter: this.reporter})
     const needsRecreate = (change: Change) =>
       change.action === 'recreate' && !change.forbidden && !flags.recreate
     const possible = planned.filter((change) => !needsRecreate(change))
@@ -171,9 +171,9 @@ export default class Apply extends NatsCommand {
       this.log(done)
     } else if (error !== 'interrupted') {
       // Interrupted changes are only counted, in the final error.
-      this.warn(`${formatAssetTitle(change)}: ${error}`)
+      this.inform(`${formatAssetTitle(change)}: ${error}`)
     }
 
-    if (deleted) this.warn(`\`nats apply -f -\` creates it again from: ${toJson(deleted)}`)
+    if (deleted) this.inform(`\`nats apply -f -\` creates it again from: ${toJson(deleted)}`)
   }
 }

@@ -14,6 +14,7 @@ import {examples, readOnly} from '../lib/core/flags/flags.ts'
 import {createApi} from '../lib/core/jetstream/api/api.ts'
 import {toExitCode} from '../lib/core/os/signals.ts'
 import {LiveView} from '../lib/core/output/live/live-screen.ts'
+import {type Notice, SILENT} from '../lib/core/output/reporter.ts'
 import {styles} from '../lib/core/output/sanitize.ts'
 import {isInputTerminal, isOutputTerminal} from '../lib/core/output/terminal.ts'
 import {LiveServers} from '../lib/core/system-api/live.ts'
@@ -147,7 +148,7 @@ export default class Browse extends NatsCommand {
     const saved = context === undefined ? undefined : findContext(context)
     const decode = this.decoding.decode ?? (saved?.context.decode ? undefined : 'auto')
     const decoding = chooseDecoding({...this.decoding, decode}, saved)
-    return Decoder.open({...decoding, isOnlyHinting: !decoding, form: 'raw', warn() {}})
+    return Decoder.open({...decoding, isOnlyHinting: !decoding, form: 'raw', reporter: SILENT})
   }
 
   /** @param context its name, unless it is the one in use */
@@ -158,7 +159,7 @@ export default class Browse extends NatsCommand {
     const isNamed = given.context !== undefined || process.env.NATS_CONTEXT
     const selected = settings.context ? ['--context', settings.context] : ['--no-context']
     const flags = [...globalWords(given), ...(isNamed ? [] : selected)]
-    return new Shell({program: this.wholeProgram, flags, isFixed: true, warn: this.warn})
+    return new Shell({program: this.wholeProgram, flags, isFixed: true, reporter: this.reporter})
   }
 
   /** Opens another context. Nothing changes if that fails. */
@@ -198,10 +199,12 @@ export default class Browse extends NatsCommand {
   }
 
   /** Shows warnings, for example about the connection, in the status line of the screen. */
-  override warn(text: string): string {
-    if (!this.browser || !this.live || this.live.isLent) return super.warn(text)
-    this.browser.notify(text)
+  protected override printNotice(notice: Notice): void {
+    if (!this.browser || !this.live || this.live.isLent) {
+      super.printNotice(notice)
+      return
+    }
+    this.browser.notify(notice.text)
     this.live.redraw()
-    return text
   }
 }

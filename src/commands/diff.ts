@@ -46,11 +46,11 @@ export default class Diff extends NatsCommand {
       account: flags.account,
       context: nameOfContext(await this.settings()),
       env: process.env,
-      notice: this.notice,
+      reporter: this.reporter,
     })
 
     const api = await this.jetstream()
-    const changes = await planChanges(api, wanted, {...flags, warn: this.warn})
+    const changes = await planChanges(api, wanted, {...flags, reporter: this.reporter})
     // The plan has marked the subjects that are taken.
     await predictProblems(api, changes, {checksOwners: false})
     const result = {changes: changes.map(toRecord)}

@@ -99,7 +99,7 @@ export default class Events extends NatsCommand<Json> {
     const {flags} = await this.parse(Events)
     const {stream, since, subjects = [], 'terminate-at-end': ends} = flags
     for (const subject of subjects) checkSubject(subject, '--subjects:', {wildcards: true})
-    warnOfUnlikelySubjects(subjects, this.warn)
+    warnOfUnlikelySubjects(subjects, this.reporter)
 
     if (stream !== undefined) {
       checkName('stream', stream)
@@ -118,17 +118,22 @@ export default class Events extends NatsCommand<Json> {
 
     const view = {...flags, filter: readPattern('--filter', flags.filter)}
 
-    const {interrupt, notice, warn} = this
-    const log = {notice, warn}
+    const {interrupt, reporter} = this
     const output = new OutputStream()
     const writer = await eventWriter(output, view)
     const work =
       stream === undefined
         ? listen(await this.connect(), sources, writer, interrupt, {
-            ...log,
+            reporter,
             isMinimal: this.connections.isMinimal,
           })
-        : readStoredEvents(await this.jetstream(), {stream, since, ends}, writer, interrupt, log)
+        : readStoredEvents(
+            await this.jetstream(),
+            {stream, since, ends},
+            writer,
+            interrupt,
+            reporter,
+          )
     await Promise.race([work, output.failed])
   }
 }

@@ -62,7 +62,7 @@ export default class Export extends NatsCommand {
       output === undefined ? [] : readReplaced([...files.keys()].map((name) => join(output, name)))
 
     const options = {prefix: api.prefix, findProtection: keepProtection(replaced)}
-    const format = chooseExportFormat(flags.format ?? 'nats', all, this.warn, options)
+    const format = chooseExportFormat(flags.format ?? 'nats', all, this.reporter, options)
 
     for (const warning of found.flatMap(describeUnknown)) this.warn(warning)
     const whole = format.describe(found)
@@ -105,7 +105,7 @@ export default class Export extends NatsCommand {
     const written = readWritten(texts)
     return replaced.flatMap((file) => {
       const removed = describeRemoved(file, written)
-      for (const setting of removed) this.warn(`WARNING: replacing ${file.path} removes ${setting}`)
+      for (const setting of removed) this.warn(`replacing ${file.path} removes ${setting}`)
       return removed.length > 0 ? [file.path] : []
     })
   }
@@ -117,7 +117,7 @@ export default class Export extends NatsCommand {
       .filter((name) => name.endsWith('.yaml') && !written.includes(name))
     if (others.length > 0) {
       this.warn(
-        `WARNING: ${folder} also contains ${others.join(', ')}: remove what was deleted on the server`,
+        `${folder} also contains ${others.join(', ')}: remove what was deleted on the server`,
       )
     }
   }

@@ -62,7 +62,7 @@ export default class Lint extends NatsCommand {
 
     const gaps = [...missing, ...unchecked]
     this.log(await renderLintReport(report, gaps.length === 0))
-    for (const warning of shortList(gaps)) this.warn(`WARNING: ${warning}`)
+    for (const warning of shortList(gaps)) this.warn(warning)
     const {status} = report
     const shouldFail =
       status === 'critical' ? flags['fail-on'] !== 'never' : status === flags['fail-on']

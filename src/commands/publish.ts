@@ -51,7 +51,7 @@ A schedule needs a subject of its own. It is refused if it would delete other me
     const {args, flags} = await this.parse(Publish)
     if (flags.count === 0 && followsGoClient()) flags.count = 1
     const storing = checkPublish(args, flags)
-    const composer = await createComposer(args, flags, this.codecs, this.warn)
+    const composer = await createComposer(args, flags, this.codecs, this.reporter)
     if (storing) {
       return this.store(composer, flags).catch((error) =>
         throwWithStreamHint(error, args.subject, () => this.jetstream()),
@@ -62,8 +62,7 @@ A schedule needs a subject of its own. It is refused if it would delete other me
     const {messages, bytes, elapsed} = await send(nc, composer, flags, {
       timeout: (await this.settings()).timeout.value,
       signal: this.interrupt,
-      notice: this.notice,
-      warn: this.warn,
+      reporter: this.reporter,
     })
     return {subject: args.subject, messages, bytes, elapsed}
   }
@@ -72,13 +71,12 @@ A schedule needs a subject of its own. It is refused if it would delete other me
     this.changes.begin()
     const {store} = await import('../lib/topics/publish/store.ts')
     const api = await this.jetstream()
-    const reporter = {
-      notice: this.notice,
-      warn: this.warn,
+    const output = {
+      reporter: this.reporter,
       emit: this.jsonOutput ? (record: PublishRecord) => this.emit(record) : undefined,
     }
     const signal =
       flags.count === Infinity ? this.changes.untilClosed(this.interrupt) : this.interrupt
-    await store(api, composer, flags, {reporter, signal})
+    await store(api, composer, flags, {output, signal})
   }
 }

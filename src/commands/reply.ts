@@ -82,11 +82,11 @@ Members of the same queue group share the requests. If ${BACKLOG_LIMIT} wait for
   async run() {
     const {args, flags} = await this.parse(Reply)
     checkSubject(args.subject, 'subject', {wildcards: true})
-    warnOfUnlikelySubjects([args.subject], this.warn)
+    warnOfUnlikelySubjects([args.subject], this.reporter)
     if (flags.queue !== '') checkQueue(flags.queue)
-    warnOfFileBody(args.body, 'argument', this.warn)
+    warnOfFileBody(args.body, 'argument', this.reporter)
     const encoder = await this.codecs.encoder(flags)
-    const answer = compileAnswer({...flags, body: args.body, encoder})
+    const answer = compileAnswer({...flags, body: args.body, encoder}, this.reporter)
 
     // A fixed body that does not fit its schema is a mistake in the command line.
     if (
@@ -114,7 +114,7 @@ Members of the same queue group share the requests. If ${BACKLOG_LIMIT} wait for
       onReady: () =>
         this.notice(`Listening on "${args.subject}"${flags.queue && ` in group "${flags.queue}"`}`),
       onRequest: (request, number) => this.show(request, number),
-      onProblem: this.warn,
+      reporter: this.reporter,
       onEnd: () => this.notice('Draining...'),
     })
     if (!isFinished) await printHint(describeDraining(flags['drain-timeout']))

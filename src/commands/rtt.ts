@@ -75,7 +75,7 @@ export default class Rtt extends NatsCommand {
         time,
         address,
         url: address,
-        ...(await measureRoundTrips(server, settings, iterations, this.warn)),
+        ...(await measureRoundTrips(server, settings, iterations, this.reporter)),
       }
     } catch (error) {
       if (error instanceof UsageError) throw error
@@ -88,7 +88,7 @@ export default class Rtt extends NatsCommand {
     const {address} = result
     if ('error' in result) {
       this.log(`   ${address}: failed`)
-      if (withCause) this.warn(`${FAILED} ${address}: ${result.error}`)
+      if (withCause) this.inform(`${FAILED} ${address}: ${result.error}`)
       return
     }
 

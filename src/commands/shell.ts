@@ -7,6 +7,7 @@ import {examples, Flags, readOnly} from '../lib/core/flags/flags.ts'
 import {openStdin, readLines} from '../lib/core/message/stdin.ts'
 import {toExitCode} from '../lib/core/os/signals.ts'
 import type {LineEditor} from '../lib/core/output/prompt/line-editor.ts'
+import {forwardTo} from '../lib/core/output/reporter.ts'
 import {writeError} from '../lib/core/output/stdout.ts'
 import {isInputTerminal, isOutputTerminal} from '../lib/core/output/terminal.ts'
 import {createLineEditor, remember, savedForm} from '../lib/topics/shell/history.ts'
@@ -46,7 +47,9 @@ export default class ShellCommand extends NatsCommand {
       // The script is read from stdin, which commands must not read.
       input: flags.file === undefined && !isInteractive ? () => Readable.from([]) : undefined,
       stopsAtFailure: !isInteractive && !flags['keep-going'],
-      warn: (text) => (this.editor ? this.editor.notice(text) : this.warn(text)),
+      reporter: forwardTo((notice) =>
+        this.editor ? this.editor.notice(notice.text) : this.reporter.report(notice),
+      ),
     })
 
     // A running command handles signals. Afterwards the shell ends, except after Ctrl+C at a
@@ -112,14 +115,14 @@ export default class ShellCommand extends NatsCommand {
       if (shell.hasFailedSwitch) failedSwitch = begun
       if (shell.signal) throw new Exit(toExitCode(shell.signal))
 
-      for (const text of shell.ignoredChanges()) this.warn(text)
+      for (const text of shell.ignoredChanges()) this.inform(text)
       if (code === 'exit' || code === 0) return code
 
       failed++
       const message = `line ${begun} ended with exit code ${code}`
       if (!keepGoing) throw new CliError(message, {exitCode: code, kind: 'passed on'})
 
-      this.warn(message)
+      this.inform(message)
       return code
     }
 

@@ -2,6 +2,7 @@ import {followsGoClient} from '../lib/core/base/compat.ts'
 import {NatsCommand} from '../lib/core/command.ts'
 import {Args, examples} from '../lib/core/flags/flags.ts'
 import {warnOfUnlikelySubjects} from '../lib/core/message/unlikely-subject.ts'
+import type {Reporter} from '../lib/core/output/reporter.ts'
 import {COMMAND_HELP} from '../lib/topics/subscribe/command-flags.ts'
 import {openDelivery} from '../lib/topics/subscribe/delivery.ts'
 import {
@@ -60,10 +61,10 @@ ${COMMAND_HELP}`
     const {subjects = []} = args
     // Except for a stream, the Go client prints only these records, and scripts merge stderr into them.
     const isQuiet = flags.dump === '-' && followsGoClient() && !readsStream(flags)
-    const host = this.createHost(isQuiet ? () => {} : this.notice)
+    const host = this.createHost(isQuiet ? this.reporter.withoutOptional() : this.reporter)
     checkRequest(subjects, flags)
-    warnOfUnlikelySubjects([...subjects, ...listIgnoredSubjects(flags)], this.warn)
-    explainTimeout(this.globals.timeout, flags, host.notice)
+    warnOfUnlikelySubjects([...subjects, ...listIgnoredSubjects(flags)], this.reporter)
+    explainTimeout(this.globals.timeout, flags, host.reporter)
 
     const delivery = await openDelivery(host, subjects, flags)
     const receiving = readsStream(flags)
@@ -72,15 +73,14 @@ ${COMMAND_HELP}`
     return delivery.finish(receiving)
   }
 
-  private createHost(notice: Host['notice']): Host {
+  private createHost(reporter: Reporter): Host {
     return {
       connections: this.connections,
       jetstream: () => this.jetstream(),
       codecs: this.codecs,
       interrupt: this.interrupt,
       interruption: this.interruption,
-      notice,
-      warn: this.warn,
+      reporter,
     }
   }
 }

@@ -134,7 +134,7 @@ export default class Top extends NatsCommand {
         : renderDelimited(result, view, delimiter).trimEnd()
 
     if (output === undefined || output === '-') this.log(text)
-    else writeNamedFile(output, `${text}\n`, this.warn)
+    else writeNamedFile(output, `${text}\n`, this.reporter)
 
     return result
   }

@@ -40,7 +40,7 @@ export default class Trace extends NatsCommand {
     const {subject, payload = ''} = args
     const {deliver = false} = flags
     checkSubject(subject)
-    warnOfFileBody(payload, 'argument', this.warn)
+    warnOfFileBody(payload, 'argument', this.reporter)
 
     const headers = parseHeaders(flags.header)
     const reserved = headers.find(([name]) => RESERVED.test(name))

@@ -30,7 +30,7 @@ export default class Traffic extends WatchCommand<Round> {
   async run() {
     const {args, flags} = await this.parse(Traffic)
     checkSubject(args.subjects, 'subjects', {wildcards: true})
-    warnOfUnlikelySubjects([args.subjects], this.warn)
+    warnOfUnlikelySubjects([args.subjects], this.reporter)
 
     const counts = new Map<string, {msgs: number; bytes: number}>()
     let failure: Error | undefined

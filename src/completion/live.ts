@@ -21,6 +21,7 @@ import {listPeers} from '../lib/core/jetstream/cluster/cluster-info.ts'
 import {listUnlessHarmful} from '../lib/core/jetstream/read/subjects.ts'
 import {makeFolder, writeWhole} from '../lib/core/os/files.ts'
 import {ownCache, renameFile} from '../lib/core/os/platform.ts'
+import {SILENT} from '../lib/core/output/reporter.ts'
 import type {Answer} from '../lib/core/system-api/answer.ts'
 import {conform} from '../lib/core/system-api/conform.ts'
 import {LiveServers} from '../lib/core/system-api/live.ts'
@@ -112,7 +113,7 @@ async function requestNames(
   const timeout = {...settings.timeout, value: MAX_WAIT_MS}
   const complete = await withServersOfNsc({...settings, timeout})
   const system = SYSTEM_KINDS.includes(kind) ? withSystemLogin(complete) : undefined
-  const connection = await openConnection(system ?? complete, {warn: () => {}})
+  const connection = await openConnection(system ?? complete, {reporter: SILENT})
   await lists[kind](createApi(connection, complete), place, (name) => void found.add(name))
   return true
 }
@@ -136,7 +137,7 @@ const fromServices =
     )
   }
 
-const warn = () => {}
+const reporter = SILENT
 
 const lists: Record<LiveKind, List> = {
   stream: async (api, _, add) => (await streamNames(api)).forEach(add),
@@ -162,11 +163,11 @@ const lists: Record<LiveKind, List> = {
   key: async (api, {bucket: name = '', filter}, add) => {
     const bucket = await Bucket.open(api, name)
     const message = ({subject}: {subject: string}) => add(bucket.keyOf(subject)!)
-    await scanKeys(bucket, {message}, {keys: [filter], headersOnly: true, withdraw() {}, warn})
+    await scanKeys(bucket, {message}, {keys: [filter], headersOnly: true, withdraw() {}, reporter})
   },
   'object store': async (api, _, add) => (await bucketNames(api, OBJECT)).forEach(add),
   object: async (api, {bucket = ''}, add) => {
-    const {live} = await readContents(api, bucket, warn)
+    const {live} = await readContents(api, bucket, reporter)
     for (const {meta} of live) add(meta.name)
   },
   member: fromServers('STATSZ', ({server}) => [server.name]),

@@ -5,6 +5,7 @@ import {resolveSettings} from '../../src/lib/core/connection/settings/settings.t
 import {certificateAuthority, tlsConfig} from '../support/fixtures/certs.ts'
 import {type Balancer, startBalancer} from '../support/proxies/balancer.ts'
 import {nats} from '../support/run/cli.ts'
+import {recordIn} from '../support/run/reporter.ts'
 import {connectTo, until} from '../support/servers/client.ts'
 import {freePorts, startServer} from '../support/servers/server.ts'
 
@@ -163,7 +164,7 @@ test('an outage may outlast any number of attempts', async () => {
   const entry = await startBalancer(server)
   const warnings: string[] = []
   const connection = await openConnection(resolveSettings({server: entry.url, timeout: '1h'}, {}), {
-    warn: (text) => warnings.push(text),
+    reporter: recordIn(warnings),
   })
   onTestFinished(() => closeConnection(connection))
   const received = connection.subscribe('news', {max: 1})

@@ -10,6 +10,7 @@ import {resolveSettings} from '../../src/lib/core/connection/settings/settings.t
 import {operatorAuth, passwordAuth, secretFile} from '../support/fixtures/auth.ts'
 import {certificateAuthority, tlsConfig} from '../support/fixtures/certs.ts'
 import {nats} from '../support/run/cli.ts'
+import {recordIn} from '../support/run/reporter.ts'
 import {startCluster, startServer, type TestServer} from '../support/servers/server.ts'
 
 const CLOCK = String.raw`\d\d:\d\d:\d\d`
@@ -42,7 +43,7 @@ async function heard(url: string, subject: string, body: string): Promise<boolea
 async function open(flags: Record<string, string>, hooks: Partial<ConnectionEvents> = {}) {
   const warnings: string[] = []
   const connection = await openConnection(resolveSettings(flags, {}), {
-    warn: (text) => warnings.push(text),
+    reporter: recordIn(warnings),
     ...hooks,
   })
   onTestFinished(() => closeConnection(connection))

@@ -2,6 +2,7 @@ import {connect, headers} from '@nats-io/transport-node'
 import {expect, onTestFinished, test} from 'vitest'
 import {closeConnection, openConnection} from '../../src/lib/core/connection/connect.ts'
 import {resolveSettings} from '../../src/lib/core/connection/settings/settings.ts'
+import {SILENT} from '../../src/lib/core/output/reporter.ts'
 import {operatorAuth, passwordAuth} from '../support/fixtures/auth.ts'
 import {nats} from '../support/run/cli.ts'
 import {startServer, type TestServer} from '../support/servers/server.ts'
@@ -9,7 +10,10 @@ import {startServer, type TestServer} from '../support/servers/server.ts'
 async function traced(server: TestServer, flags: Record<string, string> = {}) {
   const trace: string[] = []
   const settings = resolveSettings({server: server.url, ...flags}, {})
-  const connection = await openConnection(settings, {warn() {}, trace: (text) => trace.push(text)})
+  const connection = await openConnection(settings, {
+    reporter: SILENT,
+    trace: (text) => trace.push(text),
+  })
   onTestFinished(() => closeConnection(connection))
   return {connection, trace}
 }

@@ -1,3 +1,4 @@
+import {readdirSync, readFileSync} from 'node:fs'
 import {describe, expect, test} from 'vitest'
 import {interpret} from '../../src/argv.ts'
 import {renderHelp} from '../../src/help/help.ts'
@@ -298,4 +299,29 @@ test('the help of the program begins with the first steps, and lists every comma
 
   const names = new Set(listedCommands.map(({id}) => id.split(':')[0]))
   expect([...names].filter((name) => !text.includes(`\n  ${name} `))).toEqual([])
+})
+
+test.each([
+  ['creates a reporter', /new Reporter\(/, ['lib/core/command.ts', 'lib/core/output/reporter.ts']],
+  [
+    'prints its lines',
+    /\bwriteNotice\(/,
+    ['lib/core/command.ts', 'lib/core/output/write-notice.ts'],
+  ],
+  [
+    'declares a callback instead',
+    /\b(warn|notice)\??(: \(\w+: string\) =>|\(\w+: string\): void$)|\btype Warn\b/m,
+    [],
+  ],
+  // The text of `auth operator backup` is that of the Go client, on stdout.
+  [
+    'writes the prefix of warnings',
+    /(['"`]|\\n)WARNING: (?!`)/,
+    ['commands/auth/operator/backup.ts', 'lib/core/output/reporter.ts'],
+  ],
+])('no other file %s', (_, pattern, allowed) => {
+  const files = readdirSync('src', {recursive: true, encoding: 'utf8'})
+    .filter((file) => file.endsWith('.ts') && pattern.test(readFileSync(`src/${file}`, 'utf8')))
+    .map((file) => file.replaceAll('\\', '/'))
+  expect(files.sort()).toEqual(allowed)
 })

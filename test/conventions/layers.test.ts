@@ -70,13 +70,18 @@ function folderOf(file: string): {folder: string; layer: number} {
   return {folder, layer: group === 'core' ? CORE.indexOf(folder) : TOPIC}
 }
 
+/** Every layer may use this file, which imports nothing. */
+const REPORTER = 'lib/core/output/reporter.ts'
+
 /** The files that a file imports, including types. */
 function importsOf(file: string): string[] {
   const text = readFileSync(join(SRC, file), 'utf8')
   const specifiers = [...text.matchAll(/(?:\bfrom|\bimport\()\s*'(\.[^']+)'/g)].map(
     (match) => match[1]!,
   )
-  return specifiers.map((specifier) => relative(SRC, join(SRC, dirname(file), specifier)))
+  return specifiers
+    .map((specifier) => relative(SRC, join(SRC, dirname(file), specifier)))
+    .filter((imported) => imported !== REPORTER)
 }
 
 /** The file or subfolder that contains `file`, in the deepest folder that it shares with `other`. */
@@ -106,6 +111,10 @@ describe('layers', () => {
     const isPlaced = (file: string) =>
       /^lib\/topics\/.+\//.test(file) || (file.startsWith('lib/core/') && folderOf(file).layer >= 0)
     expect(files.filter((file) => file.startsWith('lib/') && !isPlaced(file))).toEqual([])
+  })
+
+  test('the reporter imports nothing', () => {
+    expect(importsOf(REPORTER)).toEqual([])
   })
 
   test('only wire/ reaches past the public interface of nats.js', () => {

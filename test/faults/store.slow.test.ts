@@ -2,6 +2,7 @@ import {expect} from 'vitest'
 import {Announcement} from '../../src/lib/core/jetstream/api/destructive/announcement.ts'
 import {publishOne} from '../../src/lib/core/jetstream/publish/one.ts'
 import {Composer} from '../../src/lib/core/message/composer.ts'
+import {SILENT} from '../../src/lib/core/output/reporter.ts'
 import {findObject} from '../../src/lib/topics/object/find.ts'
 import {putObject} from '../../src/lib/topics/object/put.ts'
 import {readObject} from '../../src/lib/topics/object/read.ts'
@@ -31,15 +32,21 @@ const one: Scenario = {
 async function publish(trial: Trial, given: Partial<PublishFlags>) {
   const {header} = given
   const subject = `${trial.stream.prefix}.m{{Count}}`
-  const composer = new Composer({subject, body: 'm{{Count}}', header, framing: 'eof'})
+  const composer = new Composer({
+    subject,
+    body: 'm{{Count}}',
+    header,
+    framing: 'eof',
+    reporter: SILENT,
+  })
   // Lines of stdin are pipelined, while few copies of an argument are not.
   Object.assign(composer, {single: false})
 
   const flags = {count: BODIES.length, quiet: true, ...given} as PublishFlags
   const records: PublishRecord[] = []
-  await trial.run(({api, warn, interrupt}) => {
-    const reporter = {notice() {}, warn, emit: (record: PublishRecord) => records.push(record)}
-    return store(api, composer, flags, {reporter, signal: interrupt})
+  await trial.run(({api, reporter, interrupt}) => {
+    const output = {reporter, emit: (record: PublishRecord) => records.push(record)}
+    return store(api, composer, flags, {output, signal: interrupt})
   })
   return {records, stored: await trial.stream.read()}
 }
@@ -93,10 +100,10 @@ async function createBucket({stream}: Trial): Promise<void> {
   await stream.create(0, {allow_rollup_hdrs: true})
 }
 
-function upload({stream}: Trial, {api, warn, interrupt}: Context) {
+function upload({stream}: Trial, {api, reporter, interrupt}: Context) {
   const object = {bucket: stream.bucket, name: 'a', chunkSize: 3}
   const announcement = Announcement.forOwnData(stream.name)
-  return putObject(api, source, object, {announcement, signal: interrupt, warn})
+  return putObject(api, source, object, {announcement, signal: interrupt, reporter})
 }
 
 /** The content of the object, going by its metadata; undefined if there is none. */
@@ -141,12 +148,12 @@ const getting: Scenario = {
     ])
 
     let content = ''
-    await trial.run(async ({api, warn, interrupt}) => {
+    await trial.run(async ({api, reporter, interrupt}) => {
       const stored = await findObject(api, stream.bucket, 'a')
       const write = (bytes: Buffer) => {
         content += bytes
       }
-      await readObject(api, stored, {write}, {ignoreDigest: true}, {signal: interrupt, warn})
+      await readObject(api, stored, {write}, {ignoreDigest: true}, {signal: interrupt, reporter})
     })
     expect(content).toBe(trial.error ? CONTENT.slice(0, content.length) : CONTENT)
   },

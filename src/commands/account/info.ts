@@ -42,7 +42,7 @@ export default class AccountInfo extends NatsCommand {
       const sections = accountSections(jetstream as JetStreamInfo, identity.max_payload)
       this.log(`${renderRecord('Account Information', [...head, ...sections])}\n`)
       for (const warning of accountWarnings(jetstream as JetStreamInfo)) {
-        this.notice(`WARNING: ${warning}`)
+        this.reporter.warnUnlessJson(warning)
       }
     }
 

@@ -75,7 +75,7 @@ If a server does not answer, the archive lists what is missing, and the exit cod
   /** Also printed with exit code 9. With `--write-config`, the file and its content. */
   async run() {
     const {flags, raw} = await this.parse(AuditGather)
-    const settings = resolveGatherSettings(flags, namesOfGiven(raw))
+    const settings = resolveGatherSettings(flags, namesOfGiven(raw), this.reporter)
     if (flags['write-config'] !== undefined) return this.save(settings, flags['write-config'])
 
     const {output = `nats-audit-${fileTime(new Date())}.zip`, progress: isShown} = flags
@@ -103,7 +103,7 @@ If a server does not answer, the archive lists what is missing, and the exit cod
       timeout: timeout.value,
       problems,
       notes: new Set(),
-      warn: this.warn,
+      reporter: this.reporter,
     }
 
     const servers = answers.map(({server}) => server)
@@ -115,7 +115,7 @@ If a server does not answer, the archive lists what is missing, and the exit cod
     }).finally(() => progress?.finish())
     await addMetadata(gathering, this.config.version)
 
-    const reportReplaced = watchReplacement(output, this.warn)
+    const reportReplaced = watchReplacement(output, this.reporter)
     const size = await archive.finish()
     reportReplaced()
 
@@ -137,7 +137,7 @@ If a server does not answer, the archive lists what is missing, and the exit cod
 
   private save(settings: GatherSettings, file: string) {
     const content = toConfigFile(settings)
-    writeNamedFile(file, `${toJson(content, 2)}\n`, this.warn)
+    writeNamedFile(file, `${toJson(content, 2)}\n`, this.reporter)
     this.notice(`Saved the settings in ${file}`)
     return {config: file, settings: content}
   }

@@ -24,7 +24,9 @@ export default class AuthCheck extends NatsCommand {
   async run() {
     const {args, flags} = await this.parse(AuthCheck)
     const only =
-      args.operator === undefined ? undefined : (await chooseOperator(args.operator)).name
+      args.operator === undefined
+        ? undefined
+        : (await chooseOperator(this.reporter, args.operator)).name
 
     const {findings, counts} = checkStore(only, flags['expire-warn'] ?? TWO_WEEKS_MS)
 

@@ -24,7 +24,7 @@ export default class AuthExplain extends NatsCommand {
     const {args} = await this.parse(AuthExplain)
     const {where, text} = await this.find(args.target)
 
-    const explained = explainClaims(readJwt(text, where).claims)
+    const explained = explainClaims(readJwt(text, where).claims, this.reporter)
 
     this.log(explained.text)
     return explained.result

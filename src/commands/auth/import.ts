@@ -37,7 +37,7 @@ export default class AuthImport extends AccountCommand {
     if (hasSeed(text)) keys.push(extractKey(text, where))
     checkKeys(imported.claims, keys)
 
-    const operator = await chooseOperator(flags.operator)
+    const operator = await chooseOperator(this.reporter, flags.operator)
     const plan = (nats.type === 'user' ? planUserImport : planAccountImport)(operator, imported)
     await this.store(plan, flags, keys)
 

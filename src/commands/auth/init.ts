@@ -102,7 +102,10 @@ export default class AuthInit extends NatsCommand {
     }
 
     await add('Operator', name, existing !== undefined, () =>
-      createOperator(name, {operator_service_urls: urls, account_server_url: urls[0]}),
+      createOperator(this.reporter, name, {
+        operator_service_urls: urls,
+        account_server_url: urls[0],
+      }),
     )
     const system = existing && listAccounts(existing).find(isSystem)
     await add('Accounts', system?.name ?? SYSTEM_ACCOUNT, system !== undefined, () =>
@@ -138,7 +141,7 @@ export default class AuthInit extends NatsCommand {
         'Users',
         `${user} (account ${account.name})`,
         readUser(account, user) !== undefined,
-        () => createUser(account, user, NO_LIMITS),
+        () => createUser(this.reporter, account, user, NO_LIMITS),
       )
       await add('Credentials', creds, existsSync(creds), () =>
         writeCredentials(creds, readUser(account, user)!, {}),
@@ -150,7 +153,7 @@ export default class AuthInit extends NatsCommand {
       )
     }
 
-    for (const problem of untrustedAccounts(accounts)) this.warn(problem)
+    for (const problem of untrustedAccounts(accounts)) this.inform(problem)
     const keepsConfig = output !== '-' && existsSync(output) && !flags.force
     await add('Configuration', output, keepsConfig, () =>
       writeNew(output, `server_name: ${name}-1\njetstream: enabled\n\n${config}`, true),

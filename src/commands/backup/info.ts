@@ -30,7 +30,7 @@ The backup must be from nats-server 2.15 or later.`
     const read = (folder: string) => this.show(folder, flags)
     const streams = listAccountStreams(args.directory)
     if (streams.length === 0) return read(args.directory)
-    return readEachBackup(args.directory, streams, read, this.warn)
+    return readEachBackup(args.directory, streams, read, this.reporter)
   }
 
   private async show(folder: string, flags: {subjects?: boolean; progress: boolean}) {

@@ -29,7 +29,7 @@ The backup must be from nats-server 2.15 or later.`
     const read = (folder: string) => this.validate(folder, flags.progress)
     const streams = listAccountStreams(args.directory)
     if (streams.length === 0) return read(args.directory)
-    return readEachBackup(args.directory, streams, read, this.warn)
+    return readEachBackup(args.directory, streams, read, this.reporter)
   }
 
   private async validate(folder: string, progress: boolean) {

@@ -49,7 +49,7 @@ export default class BenchAgent extends NatsCommand<AgentEvent> {
       settings,
       host,
       version,
-      warn: this.warn,
+      reporter: this.reporter,
       limits: {clients: flags['max-clients'], rate: flags['max-rate'], subjects},
       log: (event, text, facts) => {
         this.notice(text)

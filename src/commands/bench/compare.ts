@@ -49,7 +49,7 @@ export default class BenchCompare extends NatsCommand {
     const {args, flags} = await this.parse(BenchCompare)
     this.changes.begin()
     const assertions = (flags.assert ?? []).map(parseAssertion)
-    const reports = openReports({html: flags.html}, this.warn, this.jsonOutput)
+    const reports = openReports({html: flags.html}, this.reporter, this.jsonOutput)
     if (args.files.filter((file) => file === '-').length > 1) {
       throw new UsageError('stdin (-) can be given only once')
     }
@@ -66,7 +66,7 @@ export default class BenchCompare extends NatsCommand {
 
     const ofGroups = new Set(groups.flatMap((group) => listComparisonWarnings(group, isSingle)))
     const warnings = [...listUnmatched(groups, files), ...ofGroups]
-    for (const warning of warnings) this.warn(warning)
+    for (const warning of warnings) this.inform(warning)
     this.logBeside(reports, () => renderComparison(files))
     const checked = checkAll(groups, assertions)
     const found = checked.map(({text: _, ...finding}) => finding)

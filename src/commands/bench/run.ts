@@ -57,7 +57,7 @@ export default class BenchRun extends BenchCommand {
     const plan = await loadPlan(args.plan, this.interrupt)
     const stages = selectStages(plan.stages, flags.stage)
     checkStreams(stages)
-    const reports = openReports({html: flags.html}, this.warn, this.jsonOutput)
+    const reports = openReports({html: flags.html}, this.reporter, this.jsonOutput)
     const plans = stages.flatMap(({jobs}) => jobs.map((job) => job.plan))
     if (flags['dry-run']) {
       this.log(() => renderPlanFile({...plan, stages}))
@@ -83,14 +83,16 @@ export default class BenchRun extends BenchCommand {
     const {results, failure} = await runStages(
       stages,
       {...host, announcement, observer},
-      this.reportProgress,
+      this.progressReporter,
     )
     for (const result of results) this.warnAbout(result)
 
     if (results.length > 0) {
       this.logBeside(reports, () => renderResults(results))
       const groups = groupResults([results.map((result) => ({file: args.plan, result}))])
-      for (const text of groups.flatMap(({entries}) => listLeaderWarnings(entries))) this.warn(text)
+      for (const text of groups.flatMap(({entries}) => listLeaderWarnings(entries))) {
+        this.inform(text)
+      }
       for (const saved of await reports.write(forReport(groups, true), results)) this.notice(saved)
     }
 
@@ -105,13 +107,13 @@ export default class BenchRun extends BenchCommand {
     } catch (error) {
       const {exitCode, message} = describeError(error)
       if (exitCode !== ExitCode.Unreachable) throw error
-      this.warn(`The dry run has not checked streams and buckets: ${message}`)
+      this.inform(`The dry run has not checked streams and buckets: ${message}`)
       return undefined
     }
 
     const {plan, hasForeignLoss} = await this.forecastPlans(plans, {'dry-run': true})
     const {forecasts = []} = plan
-    reportForecasts(forecasts, {warn: this.warn, notice: this.notice})
+    reportForecasts(forecasts, this.reporter)
     const {messages} = addLosses(forecasts.map(({loss}) => loss))
     return {messages, isForeign: hasForeignLoss}
   }

@@ -88,16 +88,18 @@ export default class ConsumerAdd extends NatsCommand {
     const given = namesOfGiven(raw)
     if (!flags.target && given.has('target')) flags.pull = true
 
-    const file = flags.config ? readConfigFile(flags.config, CONSUMER_FIELDS) : undefined
+    const file = flags.config
+      ? readConfigFile(flags.config, CONSUMER_FIELDS, this.reporter)
+      : undefined
     const isDraft = flags.validate || flags.output !== undefined
-    if (!file) checkAnswers(args, flags, isDraft)
+    if (!file) checkAnswers(args, flags, isDraft, this.reporter)
 
     const asksName = !file && !args.consumer && !flags.ephemeral && shouldAsk('required')
     const options = {all: flags.all, mustExist: asksName}
     const place = isDraft ? undefined : await this.pickPlace(args.stream, options)
     const built = file
-      ? fromFile(file, args.consumer, flags)
-      : await fromFlags(args.consumer, flags, given, place)
+      ? fromFile(file, args.consumer, flags, this.reporter)
+      : await fromFlags(args.consumer, flags, given, place, this.reporter)
     const {config, command} = built
     checkConfig(config, CONSUMER_FIELDS)
     if (!place) return this.writeDraft(config, file, flags)
@@ -114,12 +116,12 @@ export default class ConsumerAdd extends NatsCommand {
 
     const {info, isNew, isChanged} = added
     const note = isNew && built.assumesDefaults && describeAssumed(config, flags)
-    if (note) this.warn(note)
+    if (note) this.inform(note)
     this.log(renderConsumerInfo(info))
-    consumerAdvice(info).forEach(this.notice)
+    for (const advice of consumerAdvice(info)) this.reporter.warnUnlessJson(advice)
     if (command) this.notice(command)
     const outcome = describeAdded(`Consumer ${place.stream} > ${info.name}`, added)
-    this.changes.conclude(outcome, command || isChanged ? this.notice : undefined)
+    this.changes.conclude(outcome, command || isChanged ? (text) => this.notice(text) : undefined)
     return info
   }
 
@@ -134,10 +136,10 @@ export default class ConsumerAdd extends NatsCommand {
     {validate, output}: {validate?: boolean; output?: string},
   ): ConsumerConfig {
     if (file) checkKnownFields(file, CONSUMER_FIELDS)
-    findConsumerWarnings('Consumer', config).forEach(this.warn)
+    for (const text of findConsumerWarnings('Consumer', config)) this.warn(text)
     if (validate) this.log(`${toJson(config, 2)}\n\nConfiguration is a valid Consumer`)
     if (output !== undefined) {
-      writeNamedFile(output, `${toJson(config, 2)}\n`, this.warn)
+      writeNamedFile(output, `${toJson(config, 2)}\n`, this.reporter)
       this.notice(`Wrote the configuration to ${output}`)
     }
     return config
@@ -146,7 +148,7 @@ export default class ConsumerAdd extends NatsCommand {
   private warnIfEphemeral({path}: ConfigFile, config: ConsumerConfig): void {
     if (config.durable_name || config.inactive_threshold) return
     this.warn(
-      `WARNING: ${path} has no durable_name, so the consumer is ephemeral: the server deletes it when it is not used. To keep it, pass the argument CONSUMER`,
+      `${path} has no durable_name, so the consumer is ephemeral: the server deletes it when it is not used. To keep it, pass the argument CONSUMER`,
     )
   }
 }

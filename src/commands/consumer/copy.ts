@@ -69,6 +69,7 @@ export default class ConsumerCopy extends NatsCommand {
       pickConsumerInfo(api, {stream: args.stream, consumer: args.source}, {all: flags.all}),
     )
     const config = buildConsumer(
+      this.reporter,
       withName(toCopiedConfig(source.config), args.destination, flags.ephemeral),
       flags,
     )
@@ -83,7 +84,7 @@ export default class ConsumerCopy extends NatsCommand {
     const {info, isChanged} = added
     this.log(renderConsumerInfo(info))
     const outcome = describeAdded(`Consumer ${stream} > ${info.name}`, added)
-    this.changes.conclude(outcome, isChanged ? this.notice : undefined)
+    this.changes.conclude(outcome, isChanged ? (text) => this.notice(text) : undefined)
     return info
   }
 
@@ -95,7 +96,7 @@ export default class ConsumerCopy extends NatsCommand {
     const isInbox =
       target.startsWith('_INBOX') || target.startsWith(`${inboxPrefix(api.connection)}.`)
     if (!isInbox || !source.push_bound) {
-      this.warn(`WARNING: ${effect}; ${hint}`)
+      this.warn(`${effect}; ${hint}`)
       return
     }
 

@@ -57,7 +57,7 @@ export default class ConsumerEdit extends NatsCommand {
 
   async run(): Promise<ConsumerInfo | EditPreview> {
     const {args, flags, raw} = await this.parse(ConsumerEdit)
-    const file = await readEditFile(flags.config, CONSUMER_FIELDS, args)
+    const file = await readEditFile(flags.config, CONSUMER_FIELDS, args, this.reporter)
     const api = await this.jetstream()
     const interactive = wantsEditor(namesOfGiven(raw), flags.interactive)
     // Requesting the stream together with the consumer saves a round trip. With an editor, the
@@ -71,7 +71,7 @@ export default class ConsumerEdit extends NatsCommand {
     const title = `Consumer ${stream} > ${consumer}`
     const asset = {title, before, fields: CONSUMER_FIELDS, identity: CONSUMER, about: aboutField}
     const info = await changeConfig(this.changes, api, asset, options, (edited) => {
-      const config = buildConsumer(edited, flags)
+      const config = buildConsumer(this.reporter, edited, flags)
       checkConfig(config, CONSUMER_FIELDS, before)
       return editConsumer(this.changes, api, {info: present, parent}, {stream, config}, options)
     })

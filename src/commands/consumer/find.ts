@@ -30,7 +30,7 @@ export default class ConsumerFind extends NatsCommand {
 
   async run() {
     const {args, flags} = await this.parse(ConsumerFind)
-    const select = consumerFilter(flags, this.warn)
+    const select = consumerFilter(flags, this.reporter)
     const api = await this.jetstream()
     const stream = await pickStream(api, args.stream, {all: flags.all})
 

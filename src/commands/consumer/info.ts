@@ -26,10 +26,12 @@ export default class ConsumerInfo extends NatsCommand {
     const {info} = await pickConsumerInfo(await this.jetstream(), args, {all, select: !noSelect})
 
     this.log(renderConsumerInfo(info))
-    for (const warning of consumerWarnings(info)) this.notice(`WARNING: ${warning}`)
+    for (const warning of consumerWarnings(info)) this.reporter.warnUnlessJson(warning)
     const exhausted = countExhausted(info)
     if (exhausted > 0) {
-      this.notice(`WARNING: ${info.stream_name} > ${info.name} ${describeGivingUp(exhausted)}`)
+      this.reporter.warnUnlessJson(
+        `${info.stream_name} > ${info.name} ${describeGivingUp(exhausted)}`,
+      )
     }
     if (mayBufferTooMuch(info)) this.notice(`Hint: ${LIMIT_BUFFERS.text}`)
     if (countRedeliveries(info) > 0) {

@@ -66,7 +66,7 @@ export default class ConsumerLs extends NatsCommand {
       this.log(() => styled`${renderConsumers(consumers, {streams: isAll, problems: unhealthy})}\n`)
     }
 
-    for (const notice of found.notices ?? []) this.notice(notice)
+    if (!this.jsonOutput) found.notices?.forEach(this.reporter.report)
 
     const result = isAll
       ? consumers.map(({stream_name, name, problems}) => ({stream_name, name, problems}))

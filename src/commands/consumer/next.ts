@@ -90,9 +90,15 @@ ${COMMAND_HELP}`
 
     if (command) {
       const {processMessages} = await import('../../lib/topics/subscribe/worker.ts')
-      const {interruption, warn} = this
+      const {interruption, reporter} = this
       const env = () => this.connections.exportSettings()
-      return processMessages(api, info, {...command, env, interruption, warn, count: flags.count})
+      return processMessages(api, info, {
+        ...command,
+        env,
+        interruption,
+        reporter,
+        count: flags.count,
+      })
     }
 
     const needsNoAck = info.config.ack_policy === 'none'
@@ -102,7 +108,7 @@ ${COMMAND_HELP}`
       )
     }
 
-    if (flags.ack === false) await warnIfDeliveryDeletes(api, info, this.warn)
+    if (flags.ack === false) await warnIfDeliveryDeletes(api, info, this.reporter)
     const output = new OutputStream()
     try {
       await printMessages(api, info, output, {
@@ -111,7 +117,7 @@ ${COMMAND_HELP}`
         count: flags.count,
         timeout: api.timeout,
         delay: flags.wait,
-        warn: this.warn,
+        reporter: this.reporter,
       })
     } finally {
       await output.end()

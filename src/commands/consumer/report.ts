@@ -8,6 +8,7 @@ import {streamInfo} from '../../lib/core/jetstream/api/streams.ts'
 import {countLeaders, renderLeaders} from '../../lib/core/jetstream/cluster/leaders.ts'
 import {consumerWarnings} from '../../lib/core/jetstream/health/consumer.ts'
 import {counted, number, shortList} from '../../lib/core/output/human.ts'
+import {toWarning} from '../../lib/core/output/reporter.ts'
 import {join, styled, type Text} from '../../lib/core/output/sanitize.ts'
 import {csvAndWatch} from '../../lib/core/system-api/flags.ts'
 import {
@@ -61,14 +62,14 @@ export default class ConsumerReport extends NatsCommand {
         interval: flags.watch,
         interrupt: this.interrupt,
         json: this.jsonOutput,
-        warn: this.warn,
+        reporter: this.reporter,
       })
       return undefined
     }
 
     const {text, result, warnings, missing} = await round()
     this.log(flags.csv ? renderConsumerCsv(result).trimEnd() : text)
-    for (const warning of warnings) this.notice(warning)
+    if (!this.jsonOutput) warnings.forEach(this.reporter.report)
     checkComplete(missing, result)
     return result
   }
@@ -103,10 +104,10 @@ async function createReport(
   }
 
   const problems = unhealthy ? [] : shortList(consumers.flatMap(consumerWarnings))
-  const warnings = found.notices ?? problems.map((problem) => `WARNING: ${problem}`)
+  const warnings = found.notices ?? problems.map(toWarning)
   const notes = [
     ...warnings,
-    ...shortList(found.missing).map((consumer) => `Not included: ${consumer}`),
+    ...shortList(found.missing).map((consumer) => ({text: `Not included: ${consumer}`})),
   ]
   return {text, result: consumers, warnings, missing: found.missing, notes}
 }

@@ -48,7 +48,7 @@ export default class ConsumerReset extends NatsCommand {
     await checkFeatures(api, [toRequirement('the reset of a consumer', 'consumerReset')])
     const title = `Consumer ${stream} > ${consumer}`
     const next = flags.from
-      ? await findSequence(api, stream, flags.from, this.warn)
+      ? await findSequence(api, stream, flags.from, this.reporter)
       : flags.sequence
     const reset = {
       kind: 'consumer',
@@ -57,7 +57,7 @@ export default class ConsumerReset extends NatsCommand {
       action: 'reset',
       sequence: next,
     } as const
-    if (flags['dry-run']) await checkReset(api, reset, this.warn)
+    if (flags['dry-run']) await checkReset(api, reset, this.reporter)
     const forecasts = [await forecastLoss(api, title, reset)]
     if (next) await this.warnOfSkipped(api, title, stream, next)
     const announcement = await this.changes.confirmLoss(
@@ -77,6 +77,6 @@ export default class ConsumerReset extends NatsCommand {
     if (last === undefined || minus(next, last) <= 1) return
 
     const skipped = counted(minus(minus(next, last), 1), 'new message')
-    this.warn(`WARNING: ${title}: the last sequence is ${last}, so it will skip ${skipped}`)
+    this.warn(`${title}: the last sequence is ${last}, so it will skip ${skipped}`)
   }
 }

@@ -18,7 +18,7 @@ export default class ConsumerState extends NatsCommand {
     const {info} = await pickConsumerInfo(await this.jetstream(), args, {all, select: !noSelect})
 
     this.log(renderConsumerState(info))
-    for (const warning of consumerWarnings(info)) this.notice(`WARNING: ${warning}`)
+    for (const warning of consumerWarnings(info)) this.reporter.warnUnlessJson(warning)
     return info
   }
 }

@@ -46,10 +46,10 @@ export default class ConsumerSub extends NatsCommand<DeliveredRecord> {
 
     if (command) {
       const {processMessages} = await import('../../lib/topics/subscribe/worker.ts')
-      const {interruption, warn} = this
+      const {interruption, reporter} = this
       const env = () => this.connections.exportSettings()
       const group = flags['deliver-group']
-      return processMessages(api, info, {...command, env, interruption, warn, count: 1, group})
+      return processMessages(api, info, {...command, env, interruption, reporter, count: 1, group})
     }
 
     const {ack_policy: policy, ack_wait: wait = 0, deliver_subject: subject} = info.config
@@ -62,10 +62,10 @@ export default class ConsumerSub extends NatsCommand<DeliveredRecord> {
       acknowledge,
       timeout: api.timeout,
       count: 1,
-      warn: this.warn,
+      reporter: this.reporter,
     }
 
-    if (!flags.ack) await warnIfDeliveryDeletes(api, info, this.warn)
+    if (!flags.ack) await warnIfDeliveryDeletes(api, info, this.reporter)
     const output = new OutputStream()
     try {
       if (!isPush(info.config)) return await printMessages(api, info, output, options)

@@ -38,9 +38,9 @@ In a terminal, a busy consumer gets one line a second, and single lines only for
     const {info} = await pickConsumerInfo(api, args, {all: flags.all})
 
     const output = new OutputStream()
-    const {notice, warn} = this
+    const {reporter} = this
     const printer = this.choosePrinter(output)
-    const watcher = new ConsumerWatcher(api, info, {output, printer, notice, warn})
+    const watcher = new ConsumerWatcher(api, info, {output, printer, reporter})
 
     const timeUp = new AbortController()
     const cancel = flags.duration && after(flags.duration, () => timeUp.abort())

@@ -41,7 +41,7 @@ export default class ContextEdit extends ContextCommand {
     }
 
     this.warnOfIgnored()
-    const {context, changed} = await editContext(name, this.warn)
+    const {context, changed} = await editContext(name, this.reporter)
 
     if (!changed) this.notice('Nothing changed')
     return this.show({name, path: contextPath(name), context})

@@ -57,7 +57,7 @@ export default class ContextExplain extends ContextBaseCommand {
     if (!flags.connect) return explained
 
     const {probe, probeError} = await import('../../lib/core/connection/probe.ts')
-    const servers = await probe(settings, this.warn).catch((error) => {
+    const servers = await probe(settings, this.reporter).catch((error) => {
       throw withResult(error, explained)
     })
     this.log(`${renderRecord('Connecting', probeSections(servers))}\n`)

@@ -34,7 +34,7 @@ export default class ContextInfo extends ContextCommand {
     this.warnOfIgnored((flag) => flag === 'timeout' && flags.connect)
     const name = args.name ?? selectedContext() ?? (await this.pick())
     const saved = {name, path: contextPath(name), context: readContext(name)}
-    const attempt = flags.connect ? await tryConnection(saved, flags, this.warn) : undefined
+    const attempt = flags.connect ? await tryConnection(saved, flags, this.reporter) : undefined
 
     const record = this.show(saved, attempt)
     if (args.name === undefined) this.noteOverrides()

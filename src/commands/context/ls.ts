@@ -37,7 +37,7 @@ export default class ContextLs extends ContextBaseCommand {
     const {contexts, broken} = listContexts()
     const selected = selectedContext()
 
-    for (const {error} of broken) this.warn(error.message)
+    for (const {error} of broken) this.inform(error.message)
     const described = contexts.map(
       ({name, context}) => [name, context.description.replace(/\s+/g, ' '), context] as const,
     )

@@ -25,7 +25,7 @@ export default class ContextValidate extends ContextBaseCommand {
 
     const checks: ContextCheck[] = []
     for (const name of names) {
-      const check = await checkContext(name, flags, this.warn)
+      const check = await checkContext(name, flags, this.reporter)
       checks.push(check)
       this.log(renderCheck(check))
     }

@@ -62,7 +62,7 @@ export default class DeadLettersDrop extends NatsCommand {
     const selection = {...flags, ...args}
     needSelection(selection)
     const decoder = await this.codecs.decoder(flags)
-    const select = selector(selection, decoder, this.warn, {isStrict: true})
+    const select = selector(selection, decoder, this.reporter, {isStrict: true})
     const api = await this.jetstream()
     const {stores, read} = await select(api)
 

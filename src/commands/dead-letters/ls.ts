@@ -42,7 +42,7 @@ The list does not contain the messages. Work queues and interest streams delete 
     }
 
     const decoder = await this.codecs.decoder(flags)
-    const select = selector({...flags, ...args}, decoder, this.warn)
+    const select = selector({...flags, ...args}, decoder, this.reporter)
     const selected = await select(await this.jetstream())
 
     const letters: LetterSummary[] = []

@@ -4,6 +4,7 @@ import type {JetStreamApi} from '../../lib/core/jetstream/api/api.ts'
 import {checkDeletable} from '../../lib/core/jetstream/loss/remove.ts'
 import {checkSubject} from '../../lib/core/message/subject.ts'
 import {counted} from '../../lib/core/output/human.ts'
+import {SILENT} from '../../lib/core/output/reporter.ts'
 import {HELD_STREAM} from '../../lib/topics/dead-letters/held.ts'
 import {countEach, stoppedAfter} from '../../lib/topics/dead-letters/problems.ts'
 import {checkAgain, GRACE_MS} from '../../lib/topics/dead-letters/remove.ts'
@@ -77,7 +78,7 @@ Nothing is published if a stream would drop a copy, or delete unprocessed messag
     needSelection(selection)
     if (to !== undefined) checkSubject(to, '--to')
     const decoder = await this.codecs.decoder(flags)
-    const select = selector(selection, decoder, this.warn, {isStrict: true})
+    const select = selector(selection, decoder, this.reporter, {isStrict: true})
 
     const api = await this.jetstream()
     const selected = await select(api)
@@ -85,8 +86,8 @@ Nothing is published if a stream would drop a copy, or delete unprocessed messag
     checkDeletable(selected.stores.map(({config}) => config))
 
     const read = await readOriginals(selected.read())
-    const {originals, missing} = await addPublished(api, read, this.warn)
-    let plan = await planReplay(api, originals, {all: selected.all, to, warn: this.warn})
+    const {originals, missing} = await addPublished(api, read, this.reporter)
+    let plan = await planReplay(api, originals, {all: selected.all, to, reporter: this.reporter})
     if (originals.length + missing.length === 0) {
       const result = toResult(plan, missing)
       this.log('No dead letters')
@@ -121,7 +122,7 @@ Nothing is published if a stream would drop a copy, or delete unprocessed messag
     this.interruption.grace = GRACE_MS
     const replayed = await performReplay(api, plan, {
       announcement,
-      warn: this.warn,
+      reporter: this.reporter,
       interrupt: this.interrupt,
     })
 
@@ -144,7 +145,7 @@ Nothing is published if a stream would drop a copy, or delete unprocessed messag
     }
 
     for (const line of [...describeUnresolved(listRefused(plan), hasStores), ...plan.warnings]) {
-      this.warn(line)
+      this.inform(line)
     }
 
     const possiblyFinished = describePossiblyFinished(plan)
@@ -163,7 +164,7 @@ Nothing is published if a stream would drop a copy, or delete unprocessed messag
       this.notice(`The copies are ${describeOthers(plan, to)}`)
     }
     for (const loss of plan.losses) {
-      this.warn(this.changes.withTarget(`WARNING: publishing deletes ${describeEffect(loss)}`))
+      this.changes.reporter.warn(`publishing deletes ${describeEffect(loss)}`)
     }
   }
 
@@ -190,7 +191,11 @@ Nothing is published if a stream would drop a copy, or delete unprocessed messag
     }
 
     // The first plan has printed the warnings.
-    const plan = await planReplay(api, left, {all: selected.all.filter(exists), to, warn: () => {}})
+    const plan = await planReplay(api, left, {
+      all: selected.all.filter(exists),
+      to,
+      reporter: SILENT,
+    })
     checkAsConfirmed(confirmed, plan)
     return plan
   }
@@ -198,8 +203,8 @@ Nothing is published if a stream would drop a copy, or delete unprocessed messag
   /** @throws CliError if the replay has stopped half-way */
   private report(plan: Plan, replayed: Replayed, hasStores: boolean, result: object): void {
     const {published, deleted, letters, unresolved, stopped} = replayed
-    for (const line of describeUnresolved(unresolved, hasStores)) this.warn(line)
-    warnOfLeftovers(replayed, this.warn)
+    for (const line of describeUnresolved(unresolved, hasStores)) this.inform(line)
+    warnOfLeftovers(replayed, this.reporter)
 
     if (!stopped) this.notice(`Published ${counted(published, 'message')} again`)
     if (deleted.size > 0) this.changes.reportDeletion(`Deleted ${describeOriginals([...deleted])}`)

@@ -55,7 +55,7 @@ Any other stream with the same subjects works as well, for example one in a file
     const api = await this.jetstream()
 
     const [stores, losses] = await Promise.all([deadLetterStreams(api), describeLosses(api)])
-    losses.forEach(this.warn)
+    for (const loss of losses) this.warn(loss)
 
     const [existing] = stores
     if (existing) {
@@ -69,7 +69,9 @@ Any other stream with the same subjects works as well, for example one in a file
 
       for (const {config} of stores) {
         if (config.deny_delete) {
-          this.warn(`${config.name} does not allow deleting messages: replay and drop cannot work`)
+          this.inform(
+            `${config.name} does not allow deleting messages: replay and drop cannot work`,
+          )
         }
       }
 

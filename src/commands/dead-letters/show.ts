@@ -31,7 +31,7 @@ export default class DeadLettersShow extends NatsCommand<LetterRecord> {
     // message.
     const printing = await this.codecs.printing({...flags, expression: undefined}, 'stored')
     const selecting = printing.decoder?.isOnlyHinting ? undefined : printing.decoder
-    const select = selector({...flags, ...args}, selecting, this.warn)
+    const select = selector({...flags, ...args}, selecting, this.reporter)
     const selected = await select(await this.jetstream())
 
     const {decoder, form, format} = printing
@@ -48,7 +48,7 @@ export default class DeadLettersShow extends NatsCommand<LetterRecord> {
       }
 
       if (form === 'text' && !format) output.writeText(`${renderLetter(letter, problem)}\n\n`)
-      else if (!message) this.warn(renderLetter(letter, problem))
+      else if (!message) this.inform(renderLetter(letter, problem))
 
       if (message) writer.write({...message, stream: letter.stream})
       output.commit()

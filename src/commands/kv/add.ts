@@ -58,7 +58,7 @@ export default class KvAdd extends NatsCommand {
     const {info} = added
     this.log(renderKvInfo(info))
     this.changes.conclude(describeAdded(`Bucket ${args.bucket}`, added))
-    for (const advice of streamAdvice(info)) this.notice(advice)
+    for (const advice of streamAdvice(info)) this.reporter.warnUnlessJson(advice)
     // Servers omit the window of a mirror, which detects no duplicates.
     return {bucket: args.bucket, ...info, config: {duplicate_window: 0, ...info.config}}
   }

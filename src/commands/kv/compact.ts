@@ -31,7 +31,7 @@ export default class KvCompact extends NatsCommand {
   async run() {
     const {args, flags} = await this.parse(KvCompact)
     const bucket = await Bucket.open(await this.jetstream(), args.bucket)
-    const options = {age: flags['older-than'] ?? MARKER_AGE_MS, warn: this.warn}
+    const options = {age: flags['older-than'] ?? MARKER_AGE_MS, reporter: this.reporter}
     const describe = ({purged, keys}: {purged: Integer; keys: number}) =>
       `${counted(purged, 'message')} of ${counted(keys, 'deleted key')}`
     if (flags['dry-run']) {

@@ -28,10 +28,10 @@ export default class KvCreate extends NatsCommand {
     const encoder = await this.codecs.encoder(flags)
     const bucket = await Bucket.open(await this.jetstream(), args.bucket)
 
-    const given = await readValue(bucket, args, this.warn)
+    const given = await readValue(bucket, args, this.reporter)
     const {value, headers} = encodeValue(bucket, key, given, encoder)
     const revision = flags.ttl
-      ? await createExpiringValue(bucket, key, value, {ttl: flags.ttl, headers}, this.warn)
+      ? await createExpiringValue(bucket, key, value, {ttl: flags.ttl, headers}, this.reporter)
       : (await createValue(bucket, key, value, {headers})).revision
 
     if (isLiteral(args.value)) this.log(args.value)

@@ -6,6 +6,7 @@ import {bucketArg} from '../../lib/core/jetstream/bucket/flags.ts'
 import {Bucket} from '../../lib/core/jetstream/bucket/keys.ts'
 import {isWhole, KV, removalFlags} from '../../lib/core/jetstream/bucket/kind.ts'
 import {counted} from '../../lib/core/output/human.ts'
+import {SILENT} from '../../lib/core/output/reporter.ts'
 import {checkMarker} from '../../lib/topics/kv/check.ts'
 import {checkKey} from '../../lib/topics/kv/entry.ts'
 import {inspectKey} from '../../lib/topics/kv/removal.ts'
@@ -38,15 +39,15 @@ export default class KvDel extends NatsCommand {
       }
 
       const api = await this.jetstream()
-      const {changes, warn, notice} = this
+      const {changes, reporter} = this
       const composeQuestion = () => this.composeQuestion(api, name)
-      return deleteBucket(api, KV, name, flags, {changes, warn, notice, composeQuestion})
+      return deleteBucket(api, KV, name, flags, {changes, reporter, composeQuestion})
     }
 
     const key = checkKey(args.key)
     // With --revision, the error says that a key is missing.
-    const notice = flags.revision ? () => {} : this.notice
-    const options = {isDryRun: flags['dry-run'], notice}
+    const reporter = flags.revision ? SILENT : this.reporter
+    const options = {isDryRun: flags['dry-run'], reporter}
     const {bucket, hasValue, isSeen} = await inspectKey(await this.jetstream(), name, key, options)
     if (flags['dry-run']) {
       checkMarker(bucket)
@@ -65,7 +66,7 @@ export default class KvDel extends NatsCommand {
 
   private async composeQuestion(api: JetStreamApi, name: string): Promise<string> {
     const {countKeys} = await import('../../lib/topics/kv/scan.ts')
-    const keys = await countKeys(await Bucket.open(api, name), this.warn)
+    const keys = await countKeys(await Bucket.open(api, name), this.reporter)
     return `Delete bucket ${name}${keys === undefined ? '' : ` (${counted(keys, 'key')})`}?`
   }
 }

@@ -40,7 +40,7 @@ Prints keys that are missing from one bucket and keys whose values differ. The e
     const counts = await diffBuckets(one, other, {
       keys,
       output,
-      warn: this.warn,
+      reporter: this.reporter,
       report: (difference) =>
         output.writeText(`${this.jsonOutput ? toJson(difference) : text(difference)}\n`),
     })

@@ -51,10 +51,10 @@ export default class KvEdit extends BucketEditCommand {
       throw new Exit(ExitCode.Different, error.result)
     })
     const info = renames ? await this.renameKeys(api, args.bucket, renaming?.lifetimes) : changed
-    if (lag > 0) this.warn(`WARNING: ${counted(lag, 'message')} of the origin had not been copied`)
+    if (lag > 0) this.warn(`${counted(lag, 'message')} of the origin had not been copied`)
     if (isUnfinished && !renames) {
       const again = shellLine`nats kv edit ${args.bucket} --no-mirror`
-      this.warn(`WARNING: ${args.bucket} may still lack keys of its origin; to copy them: ${again}`)
+      this.warn(`${args.bucket} may still lack keys of its origin; to copy them: ${again}`)
     }
 
     this.log(renderKvInfo(info))
@@ -66,14 +66,14 @@ export default class KvEdit extends BucketEditCommand {
 
   private async prepareRenaming(api: JetStreamApi, before: StreamInfo, config: StreamConfig) {
     const {prepareRenaming} = await import('../../lib/topics/kv/detach/detach.ts')
-    return prepareRenaming(api, before, config, {warn: this.warn})
+    return prepareRenaming(api, before, config, {reporter: this.reporter})
   }
 
   /** Stores the mirrored keys under the name of this bucket. */
   private async renameKeys(api: JetStreamApi, bucket: string, lifetimes?: Lifetimes) {
     const {renameKeys} = await import('../../lib/topics/kv/detach/detach.ts')
-    const {interrupt, warn} = this
-    const {stored, removed} = await renameKeys(api, bucket, {interrupt, warn}, lifetimes)
+    const {interrupt, reporter} = this
+    const {stored, removed} = await renameKeys(api, bucket, {interrupt, reporter}, lifetimes)
     if (stored > 0) this.notice(`Stored ${countedEntries(stored)} again, as keys of ${bucket}`)
 
     if (removed > 0) {

@@ -27,10 +27,10 @@ export default class KvExport extends NatsCommand<EntryRecord> {
     const {bucket: name, key: keys = []} = args
     const {history, output} = flags
     const file = output === '-' ? undefined : output
-    const {warn, interrupt} = this
+    const {reporter, interrupt} = this
     for (const key of keys) checkPattern(key)
     const bucket = await Bucket.open(await this.jetstream(), name)
-    const count = await exportBucket(bucket, {keys, history, file, warn, interrupt})
+    const count = await exportBucket(bucket, {keys, history, file, reporter, interrupt})
     this.notice(
       `Exported ${counted(count, history ? 'revision' : 'key')} of ${name}${file ? ` to ${file}` : ''}`,
     )

@@ -45,7 +45,7 @@ For a key with wildcards the newest value of each matching key is shown; with --
 
     const found = await readShownValue(await this.jetstream(), bucket, key, {
       revision,
-      warn: this.warn,
+      reporter: this.reporter,
     })
 
     const {format, decoder} = printing
@@ -73,6 +73,6 @@ For a key with wildcards the newest value of each matching key is shown; with --
 
     const {writeValues} = await import('../../lib/topics/kv/render.ts')
     const bucket = await Bucket.open(await this.jetstream(), name)
-    await writeValues(bucket, pattern, printing, this.warn)
+    await writeValues(bucket, pattern, printing, this.reporter)
   }
 }

@@ -28,7 +28,7 @@ export default class KvHistory extends NatsCommand<EntryRecord> {
         if (this.jsonOutput) this.emit(toRecord(decoded ?? entry))
         else rows.push(historyRow(entry, decoded))
       },
-      warn: this.warn,
+      reporter: this.reporter,
     })
 
     this.log(() => renderHistory(bucket.name, key, rows))

@@ -46,14 +46,14 @@ If the import stops early, it reports the line to continue from (--from-line).`
     const name = args.bucket
     const {file = '-'} = args
     const {'from-line': fromLine, 'skip-existing': skipExisting = false} = flags
-    const {interrupt, warn} = this
+    const {interrupt, reporter} = this
     const openInput = file === '-' ? openStdin : fileOpener(file)
     const bucket = await Bucket.open(await this.jetstream(), name)
 
     if (flags['dry-run']) {
       const check = new ImportCheck(bucket)
       const input = openInput(interrupt)
-      const entries = await checkEntries(bucket, input, fromLine, warn, (one) => check.add(one))
+      const entries = await checkEntries(bucket, input, fromLine, reporter, (one) => check.add(one))
       const loss = skipExisting ? NO_LOSS : await check.findLoss()
       this.log(`${countedEntries(entries)} can be stored in ${name}`)
       // Replacing values is what an import is for, so the exit code stays 0.
@@ -67,7 +67,7 @@ If the import stops early, it reports the line to continue from (--from-line).`
       fromLine,
       skipExisting,
       signal: interrupt,
-      warn,
+      reporter,
     }).importAll(openInput)
 
     const skipped =

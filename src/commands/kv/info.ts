@@ -22,7 +22,7 @@ export default class KvInfo extends NatsCommand {
 
     this.log(renderKvInfo(info))
     const warnings = streamWarnings(info, await readOrigin(api, info))
-    for (const warning of warnings) this.notice(`WARNING: ${warning}`)
+    for (const warning of warnings) this.reporter.warnUnlessJson(warning)
     return {bucket, ...info}
   }
 }

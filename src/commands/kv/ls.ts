@@ -51,7 +51,7 @@ export default class KvLs extends NatsCommand<EntryRecord> {
     flags: {names?: boolean; verbose?: boolean; 'display-value'?: boolean},
   ) {
     const bucket = await Bucket.open(await this.jetstream(), name)
-    const options = {keys, values: flags['display-value'] ?? false, warn: this.warn}
+    const options = {keys, values: flags['display-value'] ?? false, reporter: this.reporter}
 
     if (flags.verbose && !flags.names && !this.jsonOutput) {
       const {table, count} = await renderKeys(bucket, options)

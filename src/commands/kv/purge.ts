@@ -35,7 +35,7 @@ export default class KvPurge extends NatsCommand {
   }
 
   private async purgeOne(name: string, key: string, flags: LossFlags & {ttl?: Integer}) {
-    const options = {isDryRun: flags['dry-run'], notice: this.notice}
+    const options = {isDryRun: flags['dry-run'], reporter: this.reporter}
     const api = await this.jetstream()
     const {bucket, revisions, hasValue, isSeen} = await inspectKey(api, name, key, options)
     const count = revisions === undefined ? '' : ` (${counted(revisions, 'revision')})`
@@ -69,7 +69,7 @@ export default class KvPurge extends NatsCommand {
     if (flags['dry-run']) {
       checkPurgeable(bucket)
       const stream = bucket.info ?? bucket.stream
-      const purged = await countMessages(bucket.api, stream, bucket.subject(key), this.warn)
+      const purged = await countMessages(bucket.api, stream, bucket.subject(key), this.reporter)
       return this.changes.preview(
         `purge ${describe(purged)}`,
         {bucket: bucket.name, key, purged},

@@ -23,11 +23,11 @@ export default class KvPut extends NatsCommand {
     const bucket = await Bucket.open(await this.jetstream(), args.bucket)
     await checkWritableKey(bucket, key)
 
-    const given = await readValue(bucket, args, this.warn)
+    const given = await readValue(bucket, args, this.reporter)
     const {value, headers} = encodeValue(bucket, key, given, encoder)
     const options = {headers}
     const revision = flags.ttl
-      ? await putExpiringValue(bucket, key, value, {...options, ttl: flags.ttl}, this.warn)
+      ? await putExpiringValue(bucket, key, value, {...options, ttl: flags.ttl}, this.reporter)
       : await putValue(bucket, key, value, options)
 
     if (isLiteral(args.value)) this.log(args.value)

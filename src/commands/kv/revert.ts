@@ -70,7 +70,7 @@ ${TTL_NOTE}`
       const changed = await Bucket.open(bucket.api, bucket.name)
       const add = (entry: Entry) =>
         rows.push(historyRow(entry, decoder && decodeEntry(entry, decoder)))
-      await readHistory(changed, key, {entry: add, warn: this.warn})
+      await readHistory(changed, key, {entry: add, reporter: this.reporter})
     }
 
     this.log(() => renderHistory(bucket.name, key, rows))

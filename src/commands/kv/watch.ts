@@ -45,7 +45,7 @@ export default class KvWatch extends NatsCommand<EntryRecord> {
     const {updates, history, revision, deletes = true} = flags
     const {bucket: name, key: keys = []} = args
     for (const key of keys) checkPattern(key)
-    const {warn, interrupt, jsonOutput} = this
+    const {reporter, interrupt, jsonOutput} = this
     const {format, decoder} = await this.codecs.printing(flags, 'entry')
     const bucket = await Bucket.open(await this.jetstream(), name)
     const writer = await ChangeWriter.open()
@@ -63,7 +63,7 @@ export default class KvWatch extends NatsCommand<EntryRecord> {
     }
 
     const from = updates ? 'updates' : (revision ?? (history ? 'history' : 'newest'))
-    await watchKeys(bucket, writer.output, show, {keys, from, warn, interrupt})
+    await watchKeys(bucket, writer.output, show, {keys, from, reporter, interrupt})
     decoder?.finish()
   }
 }

@@ -22,12 +22,18 @@ export default class ObjectCat extends NatsCommand<ObjectMeta & {revision: Integ
   async run() {
     const {args, flags} = await this.parse(ObjectCat)
     const api = await this.jetstream()
-    const {warn, interrupt: signal} = this
+    const {reporter, interrupt: signal} = this
 
     const read = async (sink: ChunkSink) => {
       for (const name of args.name) {
         const found = await findObject(api, args.bucket, name, {mayBePath: true})
-        await readObject(api, found, sink, {ignoreDigest: flags['ignore-digest']}, {signal, warn})
+        await readObject(
+          api,
+          found,
+          sink,
+          {ignoreDigest: flags['ignore-digest']},
+          {signal, reporter},
+        )
         this.emit({...found.meta, revision: found.revision})
       }
     }

@@ -95,9 +95,9 @@ A killed upload leaves orphaned chunks; \`object info\` shows how many. --orphan
 
     if (isWhole(args.file, flags)) {
       const api = await this.jetstream()
-      const {changes, warn, notice} = this
+      const {changes, reporter} = this
       const composeQuestion = () => this.composeQuestion(api, bucket)
-      return deleteBucket(api, OBJECT, bucket, flags, {changes, warn, notice, composeQuestion})
+      return deleteBucket(api, OBJECT, bucket, flags, {changes, reporter, composeQuestion})
     }
 
     return this.removeOne(bucket, args.file, flags)
@@ -108,7 +108,7 @@ A killed upload leaves orphaned chunks; \`object info\` shows how many. --orphan
   }
 
   private async composeQuestion(api: JetStreamApi, bucket: string): Promise<string> {
-    const contents = await api.optional((api) => readContents(api, bucket, this.warn))
+    const contents = await api.optional((api) => readContents(api, bucket, this.reporter))
     const count = contents ? ` (${counted(contents.live.length, 'object')})` : ''
     return `Delete bucket ${bucket} and all its files${count}?`
   }
@@ -134,7 +134,7 @@ A killed upload leaves orphaned chunks; \`object info\` shows how many. --orphan
 
   private async removeMarkers(bucket: string, flags: FlagValues<typeof confirmation>) {
     const api = await this.jetstream()
-    const {deleted} = await readContents(api, bucket, this.warn)
+    const {deleted} = await readContents(api, bucket, this.reporter)
     const effect = `remove ${counted(deleted.length, 'marker')} of bucket ${bucket}`
     if (flags['dry-run']) {
       return this.changes.preview(effect, {bucket, markers: deleted.length}, deleted.length > 0)
@@ -150,7 +150,7 @@ A killed upload leaves orphaned chunks; \`object info\` shows how many. --orphan
 
   private async removeOrphans(bucket: string, flags: FlagValues<typeof confirmation>, age: number) {
     const api = await this.jetstream()
-    const {contents, orphans} = await findOrphanedChunks(api, bucket, this.warn)
+    const {contents, orphans} = await findOrphanedChunks(api, bucket, this.reporter)
     refuseBroken(bucket, contents, undefined)
     const abandoned = orphans.filter(({newest}) => Date.parse(newest) <= Date.now() - age)
 
@@ -177,7 +177,7 @@ A killed upload leaves orphaned chunks; \`object info\` shows how many. --orphan
       flags,
     )
 
-    const removed = await removeOrphans(api, bucket, abandoned, announcement, this.warn)
+    const removed = await removeOrphans(api, bucket, abandoned, announcement, this.reporter)
 
     this.changes.reportDeletion(
       `Removed orphaned chunks of bucket ${bucket}: ${orphanedChunks(removed)}`,

@@ -58,8 +58,10 @@ With --continue an interrupted download is kept in FILE.*.part and resumed the n
     const api = await this.jetstream()
     const found = await findObject(api, bucket, args.file, {mayBePath: true})
     const options = {ignoreDigest: flags['ignore-digest'], resume}
-    const {warn, interrupt: signal} = this
-    if (!target) return writeOutput((sink) => readObject(api, found, sink, options, {signal, warn}))
+    const {reporter, interrupt: signal} = this
+    if (!target) {
+      return writeOutput((sink) => readObject(api, found, sink, options, {signal, reporter}))
+    }
 
     if (target.stats?.isFile()) {
       await this.changes.confirm(`Replace existing target file ${target.path}?`, flags)
@@ -68,7 +70,7 @@ With --continue an interrupted download is kept in FILE.*.part and resumed the n
     removeAbandoned(target.path)
     const started = performance.now()
     const bar = flags.progress ? new Progress(found.meta.size, 'bytes') : undefined
-    const hooks = {signal, warn, progress: (size: number) => bar?.update(size)}
+    const hooks = {signal, reporter, progress: (size: number) => bar?.update(size)}
     const {meta, revision} = await getFile(api, found, target, options, hooks).finally(() =>
       bar?.finish(),
     )

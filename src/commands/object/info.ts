@@ -34,11 +34,11 @@ export default class ObjectInfo extends NatsCommand {
     }
 
     const info = await bucketInfo(api, OBJECT, bucket)
-    const found = findOrphanedChunks(api.asOptional, bucket, this.warn)
+    const found = findOrphanedChunks(api.asOptional, bucket, this.reporter)
     const {contents, orphans} = await found.catch((error) => {
       // Show the configuration even if the user is not permitted to read the objects.
       if (!api.isDeniedOrNotImported(error)) throw error
-      this.warn(`The objects are not counted: ${error.message}`)
+      this.inform(`The objects are not counted: ${error.message}`)
       return {contents: undefined, orphans: undefined}
     })
 
@@ -51,7 +51,7 @@ export default class ObjectInfo extends NatsCommand {
     const result = {bucket, ...counts, ...info}
 
     this.log(renderObjectStoreInfo(info, counts))
-    for (const warning of streamWarnings(info)) this.notice(`WARNING: ${warning}`)
+    for (const warning of streamWarnings(info)) this.reporter.warnUnlessJson(warning)
     if (orphans?.length) {
       this.notice(
         'Chunks without an object are of uploads in progress, or were left by interrupted ones: `nats lint --check orphans` finds the latter',

@@ -25,7 +25,7 @@ export default class ObjectLs extends NatsCommand {
   }
 
   private async objects(bucket: string, {names}: {names?: boolean}) {
-    const contents = await readContents(await this.jetstream(), bucket, this.warn)
+    const contents = await readContents(await this.jetstream(), bucket, this.reporter)
     const {live} = contents
     const found = live.map(({meta}) => meta.name)
     const result = names ? found : live.map(({meta, revision, time}) => ({...meta, revision, time}))

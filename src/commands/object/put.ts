@@ -83,8 +83,13 @@ An existing object is replaced atomically. If two uploads use one name at the sa
       const bar =
         flags.progress && source.size !== undefined ? new Progress(source.size, 'bytes') : undefined
       const object = {bucket, name, description, headers, metadata, chunkSize, before}
-      const {warn, interrupt: signal} = this
-      const hooks = {announcement, signal, warn, progress: (stored: number) => bar?.update(stored)}
+      const {reporter, interrupt: signal} = this
+      const hooks = {
+        announcement,
+        signal,
+        reporter,
+        progress: (stored: number) => bar?.update(stored),
+      }
       const stored = await putObject(api, source, object, hooks).finally(() => bar?.finish())
 
       if (old) {

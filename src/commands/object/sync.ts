@@ -69,13 +69,15 @@ Symbolic links are skipped. Objects whose names lead out of the folder are not d
     const isExcluded = compileExcludes(flags.exclude ?? [], args.dir)
 
     const api = await this.jetstream()
-    const {warn, interrupt: signal} = this
-    const contents = await readContents(flags.delete ? forDeletion(api) : api, bucket, warn)
+    const {reporter, interrupt: signal} = this
+    const contents = await readContents(flags.delete ? forDeletion(api) : api, bucket, reporter)
     if (!down) refuseBroken(bucket, contents, undefined)
 
     // Any file could belong to an object whose metadata cannot be read.
     const deleting = flags.delete && contents.broken.length === 0
-    if (flags.delete && !deleting) warn('Nothing is deleted, because some objects cannot be read')
+    if (flags.delete && !deleting) {
+      reporter.inform('Nothing is deleted, because some objects cannot be read')
+    }
 
     const objects = new Map(
       [...contents.deleted, ...contents.live]
@@ -86,7 +88,7 @@ Symbolic links are skipped. Objects whose names lead out of the folder are not d
       if (down && !isDry && isAbandoned(path)) rmSync(path, {force: true})
     }
     const files = isFolder(folder)
-      ? await listFiles(folder, warn, isExcluded, onPartial)
+      ? await listFiles(folder, reporter, isExcluded, onPartial)
       : new Map()
     const plan = down
       ? await planDownload(api, folder, files, objects, {deleting})
@@ -107,9 +109,9 @@ Symbolic links are skipped. Objects whose names lead out of the folder are not d
         this.log(`${isDry ? 'would ' : ''}${what} ${name} (${bytes(size)})`)
       } else {
         errors.push(error)
-        this.warn(`${isDry ? 'Would fail' : 'Failed'}: ${what} ${name}: ${problem}`)
+        this.inform(`${isDry ? 'Would fail' : 'Failed'}: ${what} ${name}: ${problem}`)
         if (error instanceof RefusedName) {
-          this.warn(shellLine`To get it: nats object get --output FILE -- ${bucket} ${name}`)
+          this.inform(shellLine`To get it: nats object get --output FILE -- ${bucket} ${name}`)
         }
       }
     }
@@ -131,7 +133,7 @@ Symbolic links are skipped. Objects whose names lead out of the folder are not d
       await carryOut(api, {folder, bucket}, plan.actions, {
         announcement,
         signal,
-        warn,
+        reporter,
         done: report,
         unchanged: () => plan.unchanged++,
       })

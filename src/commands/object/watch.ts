@@ -20,14 +20,14 @@ export default class ObjectWatch extends NatsCommand<
 
   async run() {
     const {args} = await this.parse(ObjectWatch)
-    const {interrupt, warn, jsonOutput} = this
+    const {interrupt, reporter, jsonOutput} = this
     const {bucket} = args
     const api = await this.jetstream()
     const writer = await ChangeWriter.open()
 
     const show = (stored: StoredObject) => {
       if (!isRead(stored)) {
-        warn(`The metadata on ${stored.subject} cannot be read`)
+        reporter.inform(`The metadata on ${stored.subject} cannot be read`)
         return
       }
 
@@ -38,6 +38,6 @@ export default class ObjectWatch extends NatsCommand<
       writer.write(Date.parse(time), content ? 'PUT' : 'DEL', `${bucket} > ${meta.name}`, content)
     }
 
-    await watchObjects(api, bucket, writer.output, show, {warn, interrupt})
+    await watchObjects(api, bucket, writer.output, show, {reporter, interrupt})
   }
 }

@@ -16,8 +16,8 @@ export default class PluginsLs extends NatsCommand {
     const rows = plugins.map(({name, summary, command}) => [name, summary, command])
 
     for (const {name} of plugins.filter(({hidden}) => hidden)) {
-      this.notice(
-        `WARNING: a newer command has the name ${name}; run the plugin with: ${shellLine`nats plugins run ${name}`}`,
+      this.reporter.warnUnlessJson(
+        `a newer command has the name ${name}; run the plugin with: ${shellLine`nats plugins run ${name}`}`,
       )
     }
 

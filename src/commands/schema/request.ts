@@ -38,7 +38,7 @@ export default class SchemaRequest extends NatsCommand {
   async run() {
     const {args, flags} = await this.parse(SchemaRequest)
     const subject = checkSubject(args.subject)
-    warnOfFileBody(args.body, 'dash', this.warn)
+    warnOfFileBody(args.body, 'dash', this.reporter)
     const {timeout} = await this.settings()
     const nc = await this.connect()
     const body =

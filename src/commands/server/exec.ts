@@ -55,16 +55,16 @@ export default class ServerExec extends LaunchCommand {
 
     const files = await this.readFiles(flags)
     const binary = await this.obtainServer(flags)
-    const onLog = showLog(this.warn, () => flags.trace)
+    const onLog = showLog(this.reporter, () => flags.trace)
     const hasSystemUser = flags.config === undefined && !flags['no-system-account']
     const systemPassword = hasSystemUser ? randomUUID() : undefined
     const anyLogin = hasSystemUser ? await AnyLogin.createFor(binary) : undefined
     const calloutIssuer = anyLogin?.publicKey
     let done = false
-    const warn = (text: string) => done || this.warn(text)
-    const options = {onLog, systemPassword, calloutIssuer, restartsByDefault: true, warn}
+    const reporter = this.reporter.filter(() => !done)
+    const options = {onLog, systemPassword, calloutIssuer, restartsByDefault: true, reporter}
     const servers = await launch(binary, {...flags, port: flags.port ?? 0}, options)
-    for (const {ended} of servers.supervisors) ended.then(warn)
+    for (const {ended} of servers.supervisors) ended.then((text) => reporter.inform(text))
 
     // In the usual case, a script with one server, stderr has only the output of the command.
     if (flags.cluster || flags['restart-delay'] !== undefined || isErrorTerminal()) {
@@ -79,7 +79,7 @@ export default class ServerExec extends LaunchCommand {
       if (files) {
         const target = this.targetOf(servers)
         await files.apply(target, () => {})
-        files.follow(target, this.notice)
+        files.follow(target, (line) => this.notice(line))
       }
 
       const run = (env: NodeJS.ProcessEnv) =>

@@ -161,9 +161,9 @@ export default class ServerGenerate extends NatsCommand {
     const {serverConfig, untrustedAccounts} = await import(
       '../../lib/topics/auth/resolver/server-config.ts'
     )
-    const operator = await chooseOperator(name)
+    const operator = await chooseOperator(this.reporter, name)
     const accounts = listAccounts(operator)
-    for (const problem of untrustedAccounts(accounts)) this.warn(problem)
+    for (const problem of untrustedAccounts(accounts)) this.inform(problem)
     const config = serverConfig(operator, accounts, isInMemory ? undefined : '"./jwt"')
     return {[`${server.name}.conf`]: basics(server) + config}
   }

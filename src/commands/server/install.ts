@@ -34,14 +34,13 @@ export default class ServerInstall extends NatsCommand {
     }
 
     const suite = flags.suite as Suite | undefined
-    const onStep = (step: string) => this.notice(step)
     const installed = await installServer({
       version,
       suite,
       timeout: resolveTimeout(flags, process.env).value,
       tlsca: flags.tlsca,
       proxy: flags['http-proxy'],
-      onStep,
+      reporter: this.reporter,
     })
 
     this.log(

@@ -76,10 +76,10 @@ export default class ServerList extends NatsCommand {
 
     const isEverywhere = !flags.host && !flags.cluster && !flags.tags
     if (isEverywhere && expect && active > expect) {
-      this.warn(`${number(active)} servers are active, more than ${expect}`)
+      this.inform(`${number(active)} servers are active, more than ${expect}`)
     }
 
-    for (const warning of describeUnchecked(unchecked)) this.warn(warning)
+    for (const warning of describeUnchecked(unchecked)) this.inform(warning)
     return requireAllServers(
       rows.map(({whole}) => whole),
       faults,

@@ -62,7 +62,7 @@ export default class ServerMappings extends NatsCommand<{subject: string; mapped
         mapped = mapOne(subject)
       } catch (error) {
         failed++
-        this.warn((error as Error).message)
+        this.inform((error as Error).message)
       }
 
       this.log(mapped)

@@ -5,6 +5,7 @@ import {join} from 'node:path'
 import type {GoClient} from '../../lib/core/base/compat.ts'
 import {CliError} from '../../lib/core/base/errors.ts'
 import {examples, port, textFlag, withFallbacks} from '../../lib/core/flags/flags.ts'
+import type {Reporter} from '../../lib/core/output/reporter.ts'
 import type {Operator} from '../../lib/topics/auth/store/store.ts'
 import {
   checkContexts,
@@ -79,14 +80,15 @@ export default class ServerRun extends LaunchCommand<
     this.interruption.grace = GRACE_MS
 
     // Check everything before a server is installed or started.
-    const operator = flags.operator === undefined ? undefined : await findOperator(flags.operator)
+    const operator =
+      flags.operator === undefined ? undefined : await findOperator(this.reporter, flags.operator)
     if (context !== undefined) checkContexts(context, flags.config === undefined)
     const files = await this.readFiles(flags)
     const binary = await this.obtainServer(flags)
     let isRunning = false
     const isProblem = (line: string) =>
       /\[(WRN|ERR|FTL)\]/.test(line) && !(flags.cluster && line.includes(ROUTE_ERROR))
-    const onLog = showLog(this.warn, (line) => flags.trace || (isRunning && isProblem(line)))
+    const onLog = showLog(this.reporter, (line) => flags.trace || (isRunning && isProblem(line)))
     const interrupt = this.changes.untilClosed(this.interrupt)
     const config = operator ? await createOperatorConfig(operator) : flags.config
 
@@ -96,7 +98,7 @@ export default class ServerRun extends LaunchCommand<
       signal: interrupt,
       onLog,
       restartsByDefault,
-      warn: this.warn,
+      reporter: this.reporter,
       ...system?.serverOptions,
     }
     const servers = await launch(binary, {...flags, config}, options).catch((error) => {
@@ -112,10 +114,10 @@ export default class ServerRun extends LaunchCommand<
     const selection = currentSelection()
     try {
       isRunning = true
-      await system?.start(servers.servers, this.warn)
+      await system?.start(servers.servers, this.reporter)
       const {url} = servers
       const target = files && this.targetOf(servers, interrupt)
-      if (target) await files.apply(target, this.notice)
+      if (target) await files.apply(target, (line) => this.notice(line))
       if (context !== undefined) saved = await saveContexts(context, url, system?.login.password)
 
       if (saved?.system_context) {
@@ -133,7 +135,7 @@ export default class ServerRun extends LaunchCommand<
       this.emit({url, servers: servers.servers.map(serverRecord), binary, ...saved})
       if (interrupt.aborted) return
 
-      if (target) files.follow(target, this.notice)
+      if (target) files.follow(target, (line) => this.notice(line))
       const how = await Promise.race([
         ...servers.supervisors.map(({ended}) => ended),
         once(interrupt, 'abort').then(() => undefined),
@@ -149,8 +151,8 @@ export default class ServerRun extends LaunchCommand<
   }
 }
 
-const findOperator = async (name: string) =>
-  (await import('../../lib/topics/auth/store/select.ts')).chooseOperator(name)
+const findOperator = async (reporter: Reporter, name: string) =>
+  (await import('../../lib/topics/auth/store/select.ts')).chooseOperator(reporter, name)
 
 /** Writes a configuration for the users of an operator, which is removed when this program ends. */
 async function createOperatorConfig(operator: Operator): Promise<string> {

@@ -44,7 +44,7 @@ If the service returns an error, it is printed with its code, and the exit code 
     const services = new Services(await this.connect(), timeout.value)
     const {subject, instances, replies} = await findEndpoint(services, service, endpoint, flags.all)
     if (flags.all && replies < instances) {
-      this.warn(`${instances} instances share the requests: ${replies} of them will answer`)
+      this.inform(`${instances} instances share the requests: ${replies} of them will answer`)
     }
     const options = {subject, replies, untilEmpty: false, timeout: timeout.value}
     await this.exchange(requests, {...options, fault: readServiceError})

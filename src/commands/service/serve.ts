@@ -63,16 +63,19 @@ Instances with the same name share the requests. Headers of the reply identify t
     const endpoints = [
       ...new Set(flags.endpoint.map((endpoint) => checkServiceName('--endpoint', endpoint))),
     ]
-    warnOfFileBody(args.body, 'argument', this.warn)
+    warnOfFileBody(args.body, 'argument', this.reporter)
 
     // The Go client accepts NAME=VALUE for this command only.
     const header = flags.header?.map((text) => text.replace(/^([^:=]+)=/, '$1:'))
-    const answer = compileAnswer({
-      ...flags,
-      header,
-      body: args.body,
-      encoder: await this.codecs.encoder(flags),
-    })
+    const answer = compileAnswer(
+      {
+        ...flags,
+        header,
+        body: args.body,
+        encoder: await this.codecs.encoder(flags),
+      },
+      this.reporter,
+    )
 
     const signal = this.changes.untilClosed(this.interrupt)
     const nc = await this.connect()
@@ -91,7 +94,7 @@ Instances with the same name share the requests. Headers of the reply identify t
         for (const endpoint of listening) this.notice(`Listening on ${endpoint.subject}`)
       },
       onRequest: (request) => this.show(request),
-      onProblem: this.warn,
+      reporter: this.reporter,
       onEnd: () => this.notice('Draining...'),
     })
     this.notice('Exiting')

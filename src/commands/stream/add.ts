@@ -81,7 +81,9 @@ export default class StreamAdd extends NatsCommand {
     const {args, flags} = await this.parse(StreamAdd)
     this.checkOutputFile(flags.output)
     if (args.stream !== undefined) checkName('stream', args.stream)
-    const file = flags.config ? readConfigFile(flags.config, STREAM_FIELDS) : undefined
+    const file = flags.config
+      ? readConfigFile(flags.config, STREAM_FIELDS, this.reporter)
+      : undefined
     const isDraft = flags.validate || flags.output !== undefined
     const {wanted, command, note} = file
       ? fromFile(file, args.stream, flags)
@@ -99,11 +101,11 @@ export default class StreamAdd extends NatsCommand {
 
     const {info, isNew} = added
     const title = `Stream ${info.config.name}`
-    if (isNew && note) this.warn(note)
+    if (isNew && note) this.inform(note)
     const isConcluded = this.changes.conclude(describeAdded(title, added))
     if (!isConcluded) this.log(`${title} was created\n`)
     this.log(renderStreamInfo(info))
-    streamAdvice(info).forEach(this.notice)
+    for (const advice of streamAdvice(info)) this.reporter.warnUnlessJson(advice)
     if (command) this.notice(command)
     if (command && !isConcluded) this.notice(`${title} was created`)
     return info
@@ -114,12 +116,12 @@ export default class StreamAdd extends NatsCommand {
     file: ConfigFile | undefined,
     {validate, output}: {validate?: boolean; output?: string},
   ): StreamConfig {
-    findStreamWarnings(`Stream ${config.name}`, config).forEach(this.warn)
+    for (const text of findStreamWarnings(`Stream ${config.name}`, config)) this.warn(text)
     if (file) checkKnownFields(file, STREAM_FIELDS)
     const draft = file ? config : createDraft(config)
     if (validate) this.log(`${toJson(draft, 2)}\n\nConfiguration is a valid Stream`)
     if (output !== undefined) {
-      writeNamedFile(output, `${toJson(draft, 2)}\n`, this.warn)
+      writeNamedFile(output, `${toJson(draft, 2)}\n`, this.reporter)
       this.notice(`Wrote the configuration of ${config.name} to ${output}`)
     }
     return draft

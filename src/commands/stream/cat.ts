@@ -49,7 +49,7 @@ A path, such as ./orders-backup, reads a backup from nats-server 2.15, without a
     const printing = await this.codecs.printing(flags, 'stored')
     const {filter, decoder} = printing
     const interrupt = follow ? this.interrupt : undefined
-    const context = {connect: () => this.jetstream(), warn: this.warn, interrupt}
+    const context = {connect: () => this.jetstream(), reporter: this.reporter, interrupt}
     const {stream, read} = await openSource(args.stream, flags, context)
     if (!read || limit === 0) return
 

@@ -63,12 +63,12 @@ To copy a stream with its messages to another server, run \`nats backup stream S
     const origins = listOrigins(config)
     if (origins.length > 0 && config.republish && config.republish.dest === base.republish?.dest) {
       this.warn(
-        `WARNING: the copy also republishes to ${config.republish.dest}, so subscribers get the messages twice; give it another --republish-destination`,
+        `the copy also republishes to ${config.republish.dest}, so subscribers get the messages twice; give it another --republish-destination`,
       )
     }
     if (origins.some((origin) => origin.consumer && listOrigins(base).includes(origin))) {
       this.warn(
-        `WARNING: the copy reads its origin with the same consumer as ${args.source}, so both can miss messages; name another one in --source or --mirror`,
+        `the copy reads its origin with the same consumer as ${args.source}, so both can miss messages; name another one in --source or --mirror`,
       )
     }
 
@@ -79,7 +79,7 @@ To copy a stream with its messages to another server, run \`nats backup stream S
     const title = `Stream ${info.config.name}`
     this.changes.conclude(describeAdded(title, added), () => this.log(`${title} was created\n`))
     this.log(renderStreamInfo(info))
-    streamAdvice(info).forEach(this.notice)
+    for (const advice of streamAdvice(info)) this.reporter.warnUnlessJson(advice)
     return info
   }
 }

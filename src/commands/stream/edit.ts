@@ -65,7 +65,7 @@ export default class StreamEdit extends NatsCommand {
 
   async run(): Promise<StreamInfo | EditPreview> {
     const {args, flags, raw} = await this.parse(StreamEdit)
-    const file = await readEditFile(flags.config, STREAM_FIELDS, args)
+    const file = await readEditFile(flags.config, STREAM_FIELDS, args, this.reporter)
     const api = await this.jetstream()
     const named = args.stream ?? (file?.config.name as string | undefined) ?? file?.name
     const present = await pickStreamInfo(api, named, {all: flags.all})
@@ -84,7 +84,7 @@ export default class StreamEdit extends NatsCommand {
 
     this.changes.conclude(`${title} was updated`, (line) => this.log(`${line}\n`))
     this.log(renderStreamInfo(info))
-    for (const advice of streamAdvice(info, present)) this.notice(advice)
+    for (const advice of streamAdvice(info, present)) this.reporter.warnUnlessJson(advice)
     return info
   }
 }

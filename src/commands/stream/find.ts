@@ -29,7 +29,7 @@ export default class StreamFind extends NatsCommand {
 
   async run() {
     const {flags} = await this.parse(StreamFind)
-    const {items, missing} = await findStreams(await this.jetstream(), flags, this.warn)
+    const {items, missing} = await findStreams(await this.jetstream(), flags, this.reporter)
     const names = items.map(({config}) => config.name).sort()
     const title = flags.subject ? `Streams matching ${flags.subject}` : 'Streams'
 

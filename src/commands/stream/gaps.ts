@@ -39,8 +39,8 @@ export default class StreamGaps extends NatsCommand {
     const stream = info.config.name
     const {num_deleted: deleted = 0, last_seq: last} = info.state
     if (deleted > MAX_LISTED) {
-      this.notice(
-        `WARNING: finding the gaps requires reading all ${number(info.state.messages)} messages of ${stream}`,
+      this.reporter.warnUnlessJson(
+        `finding the gaps requires reading all ${number(info.state.messages)} messages of ${stream}`,
       )
       await this.changes.confirm(`Really read all of Stream ${stream}?`, flags)
     }
@@ -84,7 +84,7 @@ export default class StreamGaps extends NatsCommand {
       api,
       {stream: config.name, subjects: [], ...range, headersOnly: true},
       receiver,
-      {warn: this.warn},
+      {reporter: this.reporter},
     )
     progress?.finish()
 

@@ -103,7 +103,12 @@ The exit code is 1 if nothing matches.`
     const after = flags['after-context'] ?? around
     const printing = await this.codecs.printing(flags, 'stored')
     const interrupt = flags.follow ? this.interrupt : undefined
-    const context = {connect: () => this.jetstream(), warn: this.warn, interrupt, select: false}
+    const context = {
+      connect: () => this.jetstream(),
+      reporter: this.reporter,
+      interrupt,
+      select: false,
+    }
     const {stream, read} = await openSource(args.stream, flags, context)
 
     const {form, decoder, filter} = printing

@@ -27,7 +27,7 @@ export default class StreamInfo extends NatsCommand {
 
     this.log(`${flags.state ? renderStreamState(info) : renderStreamInfo(info)}\n`)
     const warnings = streamWarnings(info, await readOrigin(api, info))
-    for (const warning of warnings) this.notice(`WARNING: ${warning}`)
+    for (const warning of warnings) this.reporter.warnUnlessJson(warning)
     return info
   }
 }

@@ -33,7 +33,7 @@ export default class StreamLs extends NatsCommand {
       if (names.length > 0) this.log(names.join('\n'))
       const shown = names.filter(isShown)
       if (flags.names && this.jsonOutput && followsGoClient() && shown.length < names.length) {
-        this.warn('WARNING: unlike the Go client, this omits the streams of buckets; add --all')
+        this.warn('unlike the Go client, this omits the streams of buckets; add --all')
       }
       return shown
     }

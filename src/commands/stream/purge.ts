@@ -70,24 +70,26 @@ export default class StreamPurge extends BulkCommand {
     const {subject: filter, before, keep, force} = flags
 
     if (before && 'time' in before && before.time > Date.now() + CLOCK_MS) {
-      this.warn('WARNING: --before is in the future, so even the newest messages are deleted')
+      this.warn('--before is in the future, so even the newest messages are deleted')
     }
 
     const isBulk = await selectsMultipleStreams(api, words)
     const plan = async (info: StreamInfo, isCounted = true) => {
       if (isCounted) checkDeletable([info.config], 'deny_purge')
       const end = {stream: info.config.name, last: info.state.last_seq}
-      const seq = before ? await findSequence(api, info.config.name, before, this.warn) : flags.seq
-      if (flags.seq) warnIfBeyond('--seq', flags.seq, end, this.warn)
+      const seq = before
+        ? await findSequence(api, info.config.name, before, this.reporter)
+        : flags.seq
+      if (flags.seq) warnIfBeyond('--seq', flags.seq, end, this.reporter)
       const selection = {filter, seq, keep}
       this.warnOfJump(end, selection)
-      const count = isCounted ? await countPurged(api, info, selection, this.warn) : 0
+      const count = isCounted ? await countPurged(api, info, selection, this.reporter) : 0
       const corrected = await correctSelection(api, info, selection)
       return {count, step: this.purge(api, info, count, {...corrected, force}, isBulk)}
     }
 
     if (isBulk) {
-      const streams = await selectStreams(api, words, {all: flags.all, notice: this.notice})
+      const streams = await selectStreams(api, words, {all: flags.all, reporter: this.reporter})
       const plans = await mapConcurrently(streams, CONCURRENCY.scans, (info) => plan(info))
       const counts = plans.map(({count}) => count)
       const total = counts.reduce(plus, 0)
@@ -121,7 +123,7 @@ export default class StreamPurge extends BulkCommand {
   private warnOfJump({stream, last}: {stream: string; last: Integer}, selection: PurgeSelection) {
     const {filter = '>', seq = 0} = selection
     if (filter !== '>' || seq <= plus(last, 1)) return
-    this.warn(`WARNING: all messages of ${stream} are deleted, and it continues at sequence ${seq}`)
+    this.warn(`all messages of ${stream} are deleted, and it continues at sequence ${seq}`)
   }
 
   private purge(

@@ -5,14 +5,15 @@ import {isSystemStream} from '../../lib/core/jetstream/api/name.ts'
 import {checkComplete, describeMissing} from '../../lib/core/jetstream/api/pages.ts'
 import {listReachableStreams} from '../../lib/core/jetstream/api/streams.ts'
 import {countLeaders, renderLeaders} from '../../lib/core/jetstream/cluster/leaders.ts'
-import {warningsOfAll} from '../../lib/core/jetstream/health/consumer.ts'
 import {findMirrorOrigin} from '../../lib/core/jetstream/health/mirror.ts'
 import {streamWarnings} from '../../lib/core/jetstream/health/stream.ts'
 import {streamAt} from '../../lib/core/os/files.ts'
 import {shortList} from '../../lib/core/output/human.ts'
+import {toWarning} from '../../lib/core/output/reporter.ts'
 import {join, styled, type Text} from '../../lib/core/output/sanitize.ts'
 import {csvAndWatch} from '../../lib/core/system-api/flags.ts'
 import {
+  listConsumerWarnings,
   listReplications,
   renderReplication,
   renderReport,
@@ -59,7 +60,7 @@ export default class StreamReport extends NatsCommand {
         interval: flags.watch,
         interrupt: this.interrupt,
         json: this.jsonOutput,
-        warn: this.warn,
+        reporter: this.reporter,
       })
       return undefined
     }
@@ -67,17 +68,17 @@ export default class StreamReport extends NatsCommand {
     const {text, result, warnings, unreachable} = await round()
     if (flags.dot) {
       const {writeNamedFile} = await import('../../lib/core/os/output-file.ts')
-      writeNamedFile(flags.dot, toDot(result.replication), this.warn)
+      writeNamedFile(flags.dot, toDot(result.replication), this.reporter)
     }
     const usesStdout = !this.jsonOutput && flags.dot !== undefined && streamAt(flags.dot) === 1
     if (flags.csv) {
-      if (usesStdout) this.warn('WARNING: --csv and --dot both write to stdout; give a file name')
+      if (usesStdout) this.warn('--csv and --dot both write to stdout; give a file name')
       this.log(renderReportCsv(result.streams).trimEnd())
     } else if (result.streams.length > 0 || unreachable.length === 0) {
       this.logBeside({usesStdout}, text)
     }
 
-    for (const warning of warnings) this.notice(warning)
+    if (!this.jsonOutput) warnings.forEach(this.reporter.report)
     checkComplete(unreachable, result)
     return result
   }
@@ -108,10 +109,13 @@ async function createReport(api: JetStreamApi, flags: FlagValues<typeof StreamRe
 
   const problems = [
     ...streams.flatMap((info) => streamWarnings(info, findMirrorOrigin(info, items))),
-    ...(await warningsOfAll(api, streams)),
+    ...(await listConsumerWarnings(api, streams)),
   ]
-  const warnings = shortList(problems).map((problem) => `WARNING: ${problem}`)
-  const notes = [...warnings, ...shortList(unreachable).map((stream) => `Not included: ${stream}`)]
+  const warnings = shortList(problems).map(toWarning)
+  const notes = [
+    ...warnings,
+    ...shortList(unreachable).map((stream) => ({text: `Not included: ${stream}`})),
+  ]
   const result = {
     streams,
     replication,

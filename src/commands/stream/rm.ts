@@ -51,7 +51,7 @@ export default class StreamRm extends BulkCommand {
     const api = await this.jetstream()
 
     if (await selectsMultipleStreams(api, words)) {
-      const streams = await selectStreams(api, words, {all: flags.all, notice: this.notice})
+      const streams = await selectStreams(api, words, {all: flags.all, reporter: this.reporter})
       const steps = streams.map((info) => {
         const {name} = info.config
         return this.removal(name, info, (announcement) =>

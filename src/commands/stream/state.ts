@@ -22,7 +22,7 @@ export default class StreamState extends NatsCommand {
 
     this.log(`${renderStreamState(info)}\n`)
     const warnings = streamWarnings(info, await readOrigin(api, info))
-    for (const warning of warnings) this.notice(`WARNING: ${warning}`)
+    for (const warning of warnings) this.reporter.warnUnlessJson(warning)
     return info
   }
 }

@@ -75,14 +75,14 @@ export default class StreamView extends NatsCommand<StoredRecord> {
     const api = await this.jetstream()
     const stream = await pickStream(api, args.stream, {all: flags.all})
     const writer = new MessageWriter(stream, printing)
-    if (flags.id) await checkSequence(api, stream, '--id', flags.id, this.warn)
+    if (flags.id) await checkSequence(api, stream, '--id', flags.id, this.reporter)
 
     const start: Position =
       flags.since === undefined ? {sequence: flags.id ?? 1} : {time: Date.now() - flags.since}
     let {subject, from} =
       flags.consumer === undefined
         ? {subject: flags.subject === undefined ? [] : [flags.subject], from: start}
-        : await findUnfinished(api, stream, flags.consumer, this.warn)
+        : await findUnfinished(api, stream, flags.consumer, this.reporter)
     for (;;) {
       const page: StreamMessage[] = []
       let bytes = 0
@@ -96,8 +96,8 @@ export default class StreamView extends NatsCommand<StoredRecord> {
         return isFull()
       }
 
-      const slice = await resolveSlice(api, stream, {subject, from}, this.warn)
-      if (slice) await readSlice(api, slice, {message}, {warn: this.warn})
+      const slice = await resolveSlice(api, stream, {subject, from}, this.reporter)
+      if (slice) await readSlice(api, slice, {message}, {reporter: this.reporter})
 
       for (const stored of page) {
         const {message} = stored

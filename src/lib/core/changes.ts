@@ -3,14 +3,14 @@ import {CliError, Exit, ExitCode} from './base/errors.ts'
 import type {Announcement, LossFlags, LossPlan} from './jetstream/api/destructive/announcement.ts'
 import type {Replacement} from './output/layout/replaced.ts'
 import {type QuestionKind, shouldAsk} from './output/prompt/questions.ts'
+import type {Reporter} from './output/reporter.ts'
 import {styled, type Text} from './output/sanitize.ts'
 import {beforeEnd, continueWithoutOutput, keepForPrompt, writeError} from './output/stdout.ts'
 import {isErrorTerminal, isOutputTerminal} from './output/terminal.ts'
 
 type CommandOutput = {
   log(text: Text): void
-  notice(text: string): void
-  warn(text: string): void
+  reporter: Reporter
   isJson(): boolean
   /** The context, or else the server, once the command has connected. */
   target(): string | undefined
@@ -28,9 +28,14 @@ type CommandOutput = {
  */
 export class Changes {
   private readonly output: CommandOutput
+  /** Its warnings begin with the target, as in `withTarget`. */
+  readonly reporter: Reporter
 
   constructor(output: CommandOutput) {
     this.output = output
+    this.reporter = output.reporter.map((notice) =>
+      notice.isWarning ? {...notice, text: this.withTarget(notice.text)} : notice,
+    )
   }
 
   /**
@@ -93,7 +98,7 @@ export class Changes {
         ? await (await import('./output/prompt/ask-timed.ts')).askTimed(
             text,
             flag,
-            this.output.warn,
+            this.output.reporter,
           )
         : await (await import('./output/prompt/ask.ts')).askYes(text, flag)
     if (!isConfirmed) throw new CliError('aborted, nothing changed')
@@ -120,7 +125,7 @@ export class Changes {
   async showReplacement(replacement?: Replacement): Promise<boolean> {
     if (!replacement?.settings.length) return false
     const {describeReplacement, hasUnnamed} = await import('./output/layout/replaced.ts')
-    this.output.warn(this.withTarget(describeReplacement(replacement)))
+    this.reporter.warn(describeReplacement(replacement))
     return hasUnnamed(replacement)
   }
 
@@ -149,8 +154,7 @@ export class Changes {
     const {Announcement} = await import('./jetstream/api/destructive/announcement.ts')
     return Announcement.make(plan, flags, {
       log: (text) => this.output.log(text),
-      notice: this.output.notice,
-      warn: (text) => this.output.warn(this.withTarget(text)),
+      reporter: this.reporter,
       confirm: (question, kind) => this.confirm(question, flags, {kind, flag: plan.flag}),
     })
   }
@@ -182,7 +186,7 @@ export class Changes {
 
   /** Reports on stderr what was deleted, and where. */
   reportDeletion(text: string): void {
-    this.output.notice(this.withTarget(text))
+    this.output.reporter.notice(this.withTarget(text))
   }
 
   /**

@@ -28,13 +28,14 @@ import type {Settings} from './connection/settings/settings.ts'
 import {globalFlags} from './flags/flags.ts'
 import {config} from './flags/oclif-config.ts'
 import {parseWords} from './flags/parse-words.ts'
-import {dropRedundantFlags, type RedundantFlags} from './flags/redundant.ts'
+import type {RedundantFlags} from './flags/redundant.ts'
 import type {ArgumentAdvice} from './flags/syntax.ts'
 import type {Token} from './flags/tokens.ts'
 import {type Contradictions, refuseContradictions} from './flags/usage.ts'
 import type {JetStreamApi} from './jetstream/api/api.ts'
 import {closeQueues} from './os/pipe-queue.ts'
 import {Interruption} from './os/signals.ts'
+import {type Notice, Reporter} from './output/reporter.ts'
 import type {Text} from './output/sanitize.ts'
 import {styled, useColorScheme} from './output/sanitize.ts'
 import {
@@ -47,7 +48,7 @@ import {
   write,
   writeError,
 } from './output/stdout.ts'
-import {writeWarning} from './output/warning.ts'
+import {writeNotice} from './output/write-notice.ts'
 import type {AskedAs, ServerSource, Servers} from './system-api/servers.ts'
 
 // biome-ignore lint/suspicious/noExplicitAny: oclif's own signatures use it
@@ -131,20 +132,18 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
   protected connections!: Connections
   protected readonly interruption = new Interruption()
 
+  /** Pass this to library code that prints status lines or warnings. */
+  protected readonly reporter = new Reporter((notice) => {
+    if (!notice.isOptional || !this.jsonOutput) this.printNotice(notice)
+  })
+
   /** Asks about changes, and reports them. */
   protected readonly changes = new Changes({
     log: (text) => this.log(text),
-    notice: (text) => this.notice(text),
-    warn: (text) => this.warn(text),
+    reporter: this.reporter,
     isJson: () => this.jsonOutput,
     target: () => this.connections.target,
   })
-
-  constructor(argv: string[], config: Config) {
-    super(argv, config)
-    this.notice = this.notice.bind(this)
-    this.warn = this.warn.bind(this)
-  }
 
   protected override get ctor(): typeof NatsCommand {
     return this.constructor as typeof NatsCommand
@@ -206,7 +205,7 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
       const result = await Promise.race([running, forced, closed])
       printResult(result, this.jsonOutput)
       checkOutput()
-      if (this.lostWildcard) this.warn(`WARNING: ${this.lostWildcard}`)
+      if (this.lostWildcard) this.warn(this.lostWildcard)
       return {goClient, exitCode: ExitCode.Done, signalCode: this.interruption.exitCode, result}
     } catch (error) {
       const exitCode = await this.fail(error)
@@ -278,16 +277,19 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
     const {flags, tokens, warnings} = parsed
     this.tokens = tokens
     this.lostWildcard = parsed.lostWildcard
-    warnings.forEach(this.warn)
+    warnings.forEach(this.reporter.report)
 
-    dropRedundantFlags(command.redundantFlags, flags, this.warn)
+    if (command.redundantFlags.length > 0) {
+      const {dropRedundantFlags} = await import('./flags/redundant.ts')
+      dropRedundantFlags(command.redundantFlags, flags, this.reporter)
+    }
     if (followsGoClient()) {
       const {warnOfDifferences} = await import('./flags/go-differences.ts')
-      warnOfDifferences(command.goClient, parsed, this.warn)
+      warnOfDifferences(command.goClient, parsed, this.reporter)
     }
     refuseContradictions(flags, ...command.contradictions)
     if (flags.format === 'json' && options.flags?.decode) {
-      this.warn('--format takes a template, and prints the word "json"; did you mean --json?')
+      this.inform('--format takes a template, and prints the word "json"; did you mean --json?')
     }
 
     this.useFlags(flags as GlobalFlags)
@@ -303,7 +305,7 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
     const isDeleting = this.impact === 'deletes'
     if (!isDeleting && !this.argv.some((word) => /\d{4}[-:]\d\d/.test(word))) return
     const {createZoneCheck} = await import('./os/time-zone.ts')
-    useZoneCheck(createZoneCheck(isDeleting, this.warn))
+    useZoneCheck(createZoneCheck(isDeleting, this.reporter))
   }
 
   private useFlags(flags: GlobalFlags): void {
@@ -313,9 +315,9 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
     this.connections = new Connections(flags, {
       version: this.config.version,
       events: {
-        warn: this.warn,
+        reporter: this.reporter,
         lost: this.interruption.fail,
-        trace: flags.trace ? this.warn : undefined,
+        trace: flags.trace ? (text) => this.inform(text) : undefined,
       },
       pool: NatsCommand.program?.session,
       change:
@@ -370,7 +372,7 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
     return new Codecs({
       json: this.jsonOutput,
       context: () => this.connections.context,
-      warn: this.warn,
+      reporter: this.reporter,
     })
   }
 
@@ -387,7 +389,7 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
     refuseContradictions({archive, monitor}, {archive: ['monitor']})
     if (monitor) {
       const {MonitoredServers} = await import('./system-api/monitoring/servers.ts')
-      return MonitoredServers.open(monitor, await this.settings(), this.warn)
+      return MonitoredServers.open(monitor, await this.settings(), this.reporter)
     }
 
     if (archive !== undefined) {
@@ -446,18 +448,25 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
     if (this.jsonOutput) write(`${toJson(record)}\n`)
   }
 
-  /**
-   * Prints a status line with the time on stderr, unless --json is given. It is bound: pass it as
-   * `this.notice`.
-   */
+  /** Prints a status line with the time on stderr, unless --json is given. */
   protected notice(text: string): void {
-    if (!this.jsonOutput) this.warn(text)
+    this.reporter.notice(text)
   }
 
-  /** Prints a status line on stderr, also with --json. It is bound: pass it as `this.warn`. */
+  /** Prints a status line, also with --json. */
+  protected inform(text: string): void {
+    this.reporter.inform(text)
+  }
+
+  /** Prints `WARNING: ` and the text, also with --json. */
   override warn(text: string): string {
-    writeWarning(text)
+    this.reporter.warn(text)
     return text
+  }
+
+  /** All lines of the reporter pass here. A command that draws on the screen overrides it. */
+  protected printNotice(notice: Notice): void {
+    writeNotice(notice)
   }
 
   /**
@@ -469,7 +478,7 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
   override error(input: string | Error, options: ErrorOptions<number | false> = {}): void {
     const {message, hint, exitCode} = describeError(input)
     const {exit = exitCode, suggestions} = options
-    if (exit === false) this.warn(message)
+    if (exit === false) this.inform(message)
     else throw new CliError(message, {exitCode: exit, hint: suggestions?.join('; ') ?? hint})
   }
 }

@@ -3,6 +3,7 @@ import {JetStreamApi} from '../../../src/lib/core/jetstream/api/api.ts'
 import {streamInfo} from '../../../src/lib/core/jetstream/api/streams.ts'
 import {countLeaders} from '../../../src/lib/core/jetstream/cluster/leaders.ts'
 import {stepDown, streamGroup} from '../../../src/lib/core/jetstream/cluster/step-down.ts'
+import {SILENT} from '../../../src/lib/core/output/reporter.ts'
 import {temporaryFolder} from '../../support/lifetime.ts'
 import {connectTo} from '../../support/servers/client.ts'
 import {connectAsCommand} from '../../support/servers/connection.ts'
@@ -133,7 +134,7 @@ describe('in a cluster of three', () => {
     for (const name of STREAMS) {
       await waitUntilHealthy(name)
       if ((await clusterOf(name)).leader === servers[0]!.name) continue
-      await stepDown(api, streamGroup(api, name), {preferred: servers[0]!.name, notice: () => {}})
+      await stepDown(api, streamGroup(api, name), {preferred: servers[0]!.name, reporter: SILENT})
     }
 
     for (const name of STREAMS) await waitUntilHealthy(name)

@@ -4,6 +4,7 @@ import {closeConnection, openConnection} from '../../../src/lib/core/connection/
 import {resolveSettings} from '../../../src/lib/core/connection/settings/settings.ts'
 import {createApi} from '../../../src/lib/core/jetstream/api/api.ts'
 import {Announcement} from '../../../src/lib/core/jetstream/api/destructive/announcement.ts'
+import {SILENT} from '../../../src/lib/core/output/reporter.ts'
 import {readDescription} from '../../../src/lib/topics/backup/folder.ts'
 import {planRestore, readAccount} from '../../../src/lib/topics/backup/plan/plan.ts'
 import {restoreWithProgress} from '../../../src/lib/topics/backup/restore.ts'
@@ -15,34 +16,34 @@ import type {LinkTrial} from '../../support/faults/links/trial.ts'
 import type {Context} from '../../support/faults/trial.ts'
 import {temporaryFolder} from '../../support/lifetime.ts'
 
-type Work = (context: Pick<Context, 'api' | 'warn' | 'interrupt'>) => Promise<unknown>
+type Work = (context: Pick<Context, 'api' | 'reporter' | 'interrupt'>) => Promise<unknown>
 
 const save =
   ({stream}: LinkTrial, folder: string): Work =>
-  ({api, warn}) =>
+  ({api, reporter}) =>
     saveStream(
       api,
       stream.name,
       folder,
       {naming: 'by-format', consumers: true, check: false},
-      {warn},
+      {reporter},
     )
 
 const restore =
   ({stream}: LinkTrial, folder: string): Work =>
-  async ({api, warn, interrupt: signal}) => {
+  async ({api, reporter, interrupt: signal}) => {
     const request = {folder, backup: readDescription(folder), savedName: stream.name}
     const account = await readAccount(api)
     const plan = await planRestore(api, request, {withConsumers: true, ...account})
     const announcement = Announcement.forOwnData(stream.name)
-    await restoreWithProgress(api, plan, {log() {}, notice() {}, warn, signal, announcement})
+    await restoreWithProgress(api, plan, {log() {}, reporter, signal, announcement})
   }
 
 async function withoutLink({client}: LinkTrial, work: Work): Promise<void> {
   const settings = resolveSettings({server: client.nc.getServer(), timeout: '100s'}, {})
-  const connection = await openConnection(settings, {warn() {}})
+  const connection = await openConnection(settings, {reporter: SILENT})
   const {signal: interrupt} = new AbortController()
-  await work({api: createApi(connection, settings), warn() {}, interrupt}).finally(() =>
+  await work({api: createApi(connection, settings), reporter: SILENT, interrupt}).finally(() =>
     closeConnection(connection),
   )
 }

@@ -24,25 +24,25 @@ type Transfer = (context: Context, trial: LinkTrial, folder: string) => Promise<
 /** Large messages are chunks of that size. Otherwise chunks have the default size. */
 const chooseChunkSize = ({load}: LinkTrial) => (load.size > 128 * 1024 ? load.size : undefined)
 
-const put: Transfer = async ({api, warn, interrupt: signal}, trial, folder) => {
+const put: Transfer = async ({api, reporter, interrupt: signal}, trial, folder) => {
   const {bucket, name: stream} = trial.stream
   const source = await openUploadSource(join(folder, '0'))
   const object = {bucket, name: '0', chunkSize: chooseChunkSize(trial)}
-  const hooks = {announcement: Announcement.forOwnData(stream), signal, warn}
+  const hooks = {announcement: Announcement.forOwnData(stream), signal, reporter}
   await putObject(api, source, object, hooks).finally(() => source.close())
 }
 
-const get: Transfer = async ({api, warn, interrupt: signal}, {stream}, folder) => {
+const get: Transfer = async ({api, reporter, interrupt: signal}, {stream}, folder) => {
   const found = await findObject(api, stream.bucket, '0')
-  await getFile(api, found, findTarget('0', join(folder, '0')), {}, {signal, warn})
+  await getFile(api, found, findTarget('0', join(folder, '0')), {}, {signal, reporter})
 }
 
 const sync =
   ({isDown}: {isDown: boolean}): Transfer =>
-  async ({api, warn, interrupt: signal}, {stream: {bucket, name}}, folder) => {
-    const {live} = await readContents(api, bucket, warn)
+  async ({api, reporter, interrupt: signal}, {stream: {bucket, name}}, folder) => {
+    const {live} = await readContents(api, bucket, reporter)
     const objects = new Map(live.map((stored) => [stored.meta.name, stored]))
-    const files = await listFiles(folder, warn)
+    const files = await listFiles(folder, reporter)
     const {actions} = isDown
       ? await planDownload(api, folder, files, objects, {deleting: false})
       : await planUpload(files, objects, {deleting: false})
@@ -50,7 +50,7 @@ const sync =
     const errors: unknown[] = []
     const done = (_: unknown, error?: unknown) => error && errors.push(error)
     const announcement = Announcement.forOwnData(name)
-    await carryOut(api, {folder, bucket}, actions, {announcement, signal, warn, done})
+    await carryOut(api, {folder, bucket}, actions, {announcement, signal, reporter, done})
     if (errors.length > 0) throw errors[0]
   }
 

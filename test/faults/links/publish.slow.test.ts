@@ -1,6 +1,7 @@
 import {expect} from 'vitest'
 import {publishOne} from '../../../src/lib/core/jetstream/publish/one.ts'
 import {Composer} from '../../../src/lib/core/message/composer.ts'
+import {SILENT} from '../../../src/lib/core/output/reporter.ts'
 import type {PublishFlags} from '../../../src/lib/topics/publish/flags.ts'
 import {type PublishRecord, store} from '../../../src/lib/topics/publish/store.ts'
 import {type LinkScenario, overLinks} from '../../support/faults/links/matrix.ts'
@@ -15,15 +16,21 @@ const pipelined = (name: string, given: Partial<PublishFlags>): LinkScenario => 
     await stream.create(0)
     const subject = `${stream.prefix}.m{{Count}}`
     const body = 'x'.repeat(load.size)
-    const composer = new Composer({subject, body, header: given.header, framing: 'eof'})
+    const composer = new Composer({
+      subject,
+      body,
+      header: given.header,
+      framing: 'eof',
+      reporter: SILENT,
+    })
     // Lines of stdin are pipelined, while few copies of an argument are not.
     Object.assign(composer, {single: false})
 
     const flags = {count: load.count, quiet: true, ...given} as PublishFlags
     const records: PublishRecord[] = []
-    await trial.run(({api, warn, interrupt}) => {
-      const reporter = {notice() {}, warn, emit: (record: PublishRecord) => records.push(record)}
-      return store(api, composer, flags, {reporter, signal: interrupt})
+    await trial.run(({api, reporter, interrupt}) => {
+      const output = {reporter, emit: (record: PublishRecord) => records.push(record)}
+      return store(api, composer, flags, {output, signal: interrupt})
     })
 
     const wanted = Array.from({length: load.count}, (_, i) => [i + 1, `${stream.prefix}.m${i + 1}`])

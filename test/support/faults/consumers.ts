@@ -12,28 +12,28 @@ export const MAX_DELIVERIES = 10_000
 
 export type Source = (context: Context, info: ConsumerInfo, receiver: Receiver) => Promise<void>
 
-export const fetchSome: Source = ({api, warn, interrupt}, info, receiver) =>
+export const fetchSome: Source = ({api, reporter, interrupt}, info, receiver) =>
   new Pull(api, info, receiver, {
     count: MAX_DELIVERIES,
     timeout: api.timeout,
-    warn,
+    reporter,
     interrupt,
   }).run()
 
-export const pull: Source = ({api, warn, interrupt}, info, receiver) =>
-  new Pull(api, info, receiver, {count: Infinity, timeout: Infinity, warn, interrupt}).run()
+export const pull: Source = ({api, reporter, interrupt}, info, receiver) =>
+  new Pull(api, info, receiver, {count: Infinity, timeout: Infinity, reporter, interrupt}).run()
 
-export const pullOne: Source = ({api, warn, interrupt}, info, receiver) =>
+export const pullOne: Source = ({api, reporter, interrupt}, info, receiver) =>
   new Pull(api, info, receiver, {
     count: Infinity,
     timeout: Infinity,
     batch: 1,
-    warn,
+    reporter,
     interrupt,
   }).run()
 
-export const push: Source = ({api, warn, interrupt}, info, receiver) =>
-  new Push(api, info, receiver, {warn, interrupt}).run()
+export const push: Source = ({api, reporter, interrupt}, info, receiver) =>
+  new Push(api, info, receiver, {reporter, interrupt}).run()
 
 /** Acknowledges messages, and waits for the work and all confirmations. */
 export type Acknowledging = (context: Context) => {
@@ -42,12 +42,12 @@ export type Acknowledging = (context: Context) => {
   finish(work: Promise<void>): Promise<unknown>
 }
 
-export const inBatches: Acknowledging = ({api, warn}) => {
+export const inBatches: Acknowledging = ({api, reporter}) => {
   const acknowledger = new Acknowledger(api.connection, {kind: '+ACK', counted: true})
   return {
     send: (reply) =>
       acknowledger.sendWhenRead({replies: [reply], taken: undefined, end: 0, pending: 0}),
-    finish: (work) => acknowledger.finish(work, {timeout: () => api.timeout, warn}),
+    finish: (work) => acknowledger.finish(work, {timeout: () => api.timeout, reporter}),
   }
 }
 

@@ -16,37 +16,41 @@ export type Read = (
 /** Reads like `nats subscribe --stream` with these flags. */
 export const subscribe =
   (flags: Partial<SubscribeFlags>): Read =>
-  ({api, stream, show, ready, warn, interrupt}) => {
+  ({api, stream, show, ready, reporter, interrupt}) => {
     const sink = {message: ({body}: {body: Buffer}) => show(body), async end() {}}
     const trigger = {start: async () => ready()} as never
-    const log = {notice() {}, warn}
     const all = {...flags, stream: stream.name} as SubscribeFlags
-    return readStream(api, [], all, sink, interrupt, log, {ignore: [], count: 0, trigger})
+    return readStream(api, [], all, sink, interrupt, reporter, {ignore: [], count: 0, trigger})
   }
 
 /** Reads like `nats stream cat`. With `batch`, it uses a pull consumer. */
 export const cat =
   (range: {follow?: boolean}, batch?: number): Read =>
-  async ({api, stream, show, warn, interrupt}) => {
-    const slice = await resolveSlice(api, stream.name, range, warn)
-    await readSlice(api, {...slice!, batch}, {message: ({body}) => show(body)}, {warn, interrupt})
+  async ({api, stream, show, reporter, interrupt}) => {
+    const slice = await resolveSlice(api, stream.name, range, reporter)
+    await readSlice(
+      api,
+      {...slice!, batch},
+      {message: ({body}) => show(body)},
+      {reporter, interrupt},
+    )
   }
 
 /** Nothing is written to it. */
 const output = new OutputStream()
 
-export const listValues: Read = async ({api, stream, show, warn}) => {
+export const listValues: Read = async ({api, stream, show, reporter}) => {
   const bucket = await Bucket.open(api, stream.bucket)
-  await scanKeys(bucket, {message: ({body}) => show(body)}, {keys: [], warn})
+  await scanKeys(bucket, {message: ({body}) => show(body)}, {keys: [], reporter})
 }
 
-export const listRevisions: Read = async ({api, stream, show, warn}) => {
+export const listRevisions: Read = async ({api, stream, show, reporter}) => {
   const bucket = await Bucket.open(api, stream.bucket)
-  await readRevisions(bucket, [], {message: ({body}) => show(body)}, {warn})
+  await readRevisions(bucket, [], {message: ({body}) => show(body)}, {reporter})
 }
 
-export const watch: Read = async ({api, stream, show, warn, interrupt}) => {
+export const watch: Read = async ({api, stream, show, reporter, interrupt}) => {
   const bucket = await Bucket.open(api, stream.bucket)
-  const options = {keys: [], from: 'newest' as const, warn, interrupt}
+  const options = {keys: [], from: 'newest' as const, reporter, interrupt}
   await watchKeys(bucket, output, ({value}) => show(Buffer.from(value)), options)
 }

@@ -1,4 +1,5 @@
 import {expect} from 'vitest'
+import {forwardTo} from '../../../src/lib/core/output/reporter.ts'
 import type {Read} from './readers.ts'
 import {GAPS} from './stream.ts'
 import type {Scenario} from './sweep.ts'
@@ -94,11 +95,11 @@ export const follow = (
         if (!stream.isChanging && stream.bodies.every(isShown)) context.stop()
         else void stream.changing.then(() => stream.bodies.every(isShown) && context.stop())
       }
-      const warn = (text: string) => {
-        context.warn(text)
-        if (text.includes('starts again')) shown = []
-      }
-      return read({...context, warn, stream, show, ready: () => skipsOld && storeMore()})
+      const reporter = forwardTo((notice) => {
+        context.reporter.report(notice)
+        if (notice.text.includes('starts again')) shown = []
+      })
+      return read({...context, reporter, stream, show, ready: () => skipsOld && storeMore()})
     }
     await trial.run(work, {follows: true})
 

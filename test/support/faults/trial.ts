@@ -3,6 +3,7 @@ import {describeError} from '../../../src/lib/core/base/errors.ts'
 import {closeConnection, openConnection} from '../../../src/lib/core/connection/connect.ts'
 import {resolveSettings} from '../../../src/lib/core/connection/settings/settings.ts'
 import {createApi, type JetStreamApi} from '../../../src/lib/core/jetstream/api/api.ts'
+import {forwardTo, type Reporter} from '../../../src/lib/core/output/reporter.ts'
 import {generator} from '../random/random.ts'
 import type {Client} from '../servers/client.ts'
 import {Clock, failAfter, realNow, sleep} from './clock.ts'
@@ -22,7 +23,7 @@ const SLOW_SPEED = 10
 
 export type Context = {
   api: JetStreamApi
-  warn(text: string): void
+  reporter: Reporter
   interrupt: AbortSignal
   /** Interrupts the work. */
   stop(): void
@@ -96,18 +97,19 @@ export class Trial {
     options: RunOptions,
   ): Promise<T | undefined> {
     const {proxy} = this
-    const warn = (text: string) => {
+    const reporter = forwardTo(({text, isOptional}) => {
+      if (isOptional) return
       this.warnings.push({text, ms: clock.elapsed})
       proxy.note(`warning: ${text}`)
-    }
+    })
     const settings = resolveSettings({server: await proxy.listen()}, {})
-    const connection = await openConnection(settings, {warn})
+    const connection = await openConnection(settings, {reporter})
     const api = createApi(connection, settings)
     const interruption = new AbortController()
     const stop = () => interruption.abort()
 
     proxy.arm()
-    const working = work({api, warn, interrupt: interruption.signal, stop})
+    const working = work({api, reporter, interrupt: interruption.signal, stop})
       .catch((error) => {
         this.error = describeError(error)
         proxy.note(`error: ${this.error.message}`)

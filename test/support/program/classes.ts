@@ -2,6 +2,7 @@ import {createRequire} from 'node:module'
 import {join} from 'node:path'
 import type {GoClient} from '../../../src/lib/core/base/compat.ts'
 import {config} from '../../../src/lib/core/flags/oclif-config.ts'
+import {SILENT} from '../../../src/lib/core/output/reporter.ts'
 import {BUILD, commands, typed} from './build.ts'
 
 type Declared = {
@@ -47,7 +48,13 @@ type Command = {
 
 /** Creates a command without its constructor, which would add signal handlers hundreds of times. */
 export const commandWith = (Class: CommandClass, argv: string[]): Command =>
-  Object.assign(Object.create(Class.prototype), {argv, config, globals: {}, interruption: {}})
+  Object.assign(Object.create(Class.prototype), {
+    argv,
+    config,
+    globals: {},
+    interruption: {},
+    reporter: SILENT,
+  })
 
 /** Parses a command line without running the command. */
 export const parseWith = (Class: CommandClass, argv: string[]): Promise<Parsed> =>

@@ -1,5 +1,7 @@
 import {expect} from 'vitest'
 import {UsageError} from '../../../src/lib/core/base/errors.ts'
+import {type Reporter, SILENT} from '../../../src/lib/core/output/reporter.ts'
+import {recordIn} from '../run/reporter.ts'
 import {generator} from './random.ts'
 
 /** A value of a field, and the ways to write it in a filter. */
@@ -36,7 +38,7 @@ const ROWS = 12
 const FILTERS = 150
 
 /** Returns the indexes of the selected items. */
-type Select = (source: string, warn: (text: string) => void) => number[] | Promise<number[]>
+type Select = (source: string, reporter: Reporter) => number[] | Promise<number[]>
 
 /**
  * Checks that a filter gives the answer that its author meant, or an error. Random filters have to
@@ -122,12 +124,12 @@ export async function checkFilters<Name extends string>(
   for (let i = 0; i < FILTERS; i++) {
     const {source, holds} = combine(below(4), comparison)
     const warnings: string[] = []
-    const selected = await select(source, (text) => warnings.push(text))
+    const selected = await select(source, recordIn(warnings))
     const meant = rows.flatMap((row, index) => (holds(row) ? [index] : []))
     expect({source, selected, warnings}).toEqual({source, selected: meant, warnings: []})
 
     const wrong = combine(below(4), mistake).source
-    const outcome = await (async () => select(wrong, () => {}))().catch((error) => error)
+    const outcome = await (async () => select(wrong, SILENT))().catch((error) => error)
     expect({wrong, outcome}).toEqual({wrong, outcome: expect.any(UsageError)})
   }
 }

@@ -1,5 +1,6 @@
 import {closeConnection, openConnection} from '../../../src/lib/core/connection/connect.ts'
 import {resolveSettings} from '../../../src/lib/core/connection/settings/settings.ts'
+import {SILENT} from '../../../src/lib/core/output/reporter.ts'
 import {atEnd} from '../lifetime.ts'
 
 /**
@@ -8,7 +9,7 @@ import {atEnd} from '../lifetime.ts'
  */
 export async function connectAsCommand(url: string, timeout = '60s') {
   const settings = resolveSettings({server: url, timeout}, {})
-  const connection = await openConnection(settings, {warn: () => {}})
+  const connection = await openConnection(settings, {reporter: SILENT})
   atEnd(() => closeConnection(connection))
   return connection
 }

@@ -1,5 +1,6 @@
 import {resolve} from 'node:path'
 import {compareVersions} from '../../../src/lib/core/base/versions.ts'
+import {SILENT} from '../../../src/lib/core/output/reporter.ts'
 import {debianSource} from '../../../src/lib/topics/server-run/apt.ts'
 import {
   findCached,
@@ -105,7 +106,7 @@ async function findInstalled(wanted: ServerVersion): Promise<Server | undefined>
 async function download(wanted: ServerVersion): Promise<Server> {
   const {suite, release} = SERVERS[wanted]
   const source = (await debianSource()) ? {suite} : {version: release}
-  const server = await installServer({...source, timeout: 100_000})
+  const server = await installServer({...source, timeout: 100_000, reporter: SILENT})
   console.error(`Downloaded nats-server ${server.version} for the tests: ${server.path}`)
   return server
 }

@@ -54,7 +54,7 @@ export default class AuthAccountAdd extends NatsCommand {
 
   async run() {
     const {args, flags} = await this.parse(AuthAccountAdd)
-    const operator = await chooseOperator(flags.operator)
+    const operator = await chooseOperator(this.reporter, flags.operator)
     const name = args.account ?? (await askText('Name of the account', 'ACCOUNT'))
     const isGiven =
       flags.defaults ||
@@ -69,7 +69,7 @@ export default class AuthAccountAdd extends NatsCommand {
 
     const account = await createAccount(operator, name, claims, flags.key)
 
-    if (!isGiven && !asks) this.warn(describeDefaults('JetStream is off without --jetstream'))
+    if (!isGiven && !asks) this.inform(describeDefaults('JetStream is off without --jetstream'))
     this.log(renderAccount(account))
     this.changes.conclude(`Account ${account.name} was created`)
     return storedAccount(account)

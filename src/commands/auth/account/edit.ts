@@ -64,6 +64,7 @@ Permissions are the defaults for users that have none of their own. With --callo
     const keys: KeyPair[] = []
 
     const changed = await changeAccount(
+      this.reporter,
       account,
       (claims) => {
         const {nats} = claims

@@ -16,15 +16,17 @@ export default class AuthAccountLs extends NatsCommand {
 
   async run() {
     const {args, flags} = await this.parse(AuthAccountLs)
-    const report = ({message}: Error) => void this.warn(message)
+    const report = ({message}: Error) => void this.inform(message)
 
-    const result = listAccounts(await chooseOperator(args.operator), report).map((account) => ({
-      name: account.name,
-      subject: account.claims.sub,
-      users: listUsers(account, report).length,
-      jetstream: hasJetStream(account.claims.nats.limits),
-      system: isSystem(account),
-    }))
+    const result = listAccounts(await chooseOperator(this.reporter, args.operator), report).map(
+      (account) => ({
+        name: account.name,
+        subject: account.claims.sub,
+        users: listUsers(account, report).length,
+        jetstream: hasJetStream(account.claims.nats.limits),
+        system: isSystem(account),
+      }),
+    )
 
     if (flags.names) {
       for (const {name} of result) this.log(name)

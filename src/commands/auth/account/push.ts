@@ -1,6 +1,7 @@
 import {CliError, ExitCode, UsageError} from '../../../lib/core/base/errors.ts'
 import {confirmation, examples, Flags} from '../../../lib/core/flags/flags.ts'
 import {counted} from '../../../lib/core/output/human.ts'
+import {toWarning} from '../../../lib/core/output/reporter.ts'
 import {describeDifferences} from '../../../lib/topics/auth/differences.ts'
 import {ResolverCommand} from '../../../lib/topics/auth/resolver/command.ts'
 import {
@@ -51,15 +52,17 @@ export default class AuthAccountPush extends ResolverCommand {
   async run() {
     const {args, flags} = await this.parse(AuthAccountPush)
     if (flags.all && args.account !== undefined) throw new UsageError('give an account or --all')
-    const chosen = flags.all ? undefined : await chooseAccount(args.account, flags.operator)
-    const operator = chosen?.operator ?? (await chooseOperator(flags.operator))
+    const chosen = flags.all
+      ? undefined
+      : await chooseAccount(this.reporter, args.account, flags.operator)
+    const operator = chosen?.operator ?? (await chooseOperator(this.reporter, flags.operator))
     const accounts = chosen ? [chosen] : listAccounts(operator)
     refuseCopies(operator.name)
 
     this.changes.begin()
     const audience: Target = await this.findAudience(operator)
     audience.trusted = await findTrustedKeys(await this.servers())
-    if (!audience.trusted) this.warn('not checked: whether the servers trust the signing key')
+    if (!audience.trusted) this.inform('not checked: whether the servers trust the signing key')
     if (flags.all || flags['dry-run']) return this.pushDiffering(audience, accounts, flags)
 
     const account = accounts[0]!
@@ -77,7 +80,7 @@ export default class AuthAccountPush extends ResolverCommand {
     for (const warning of warnings) this.warn(warning)
     if (warnings.length > 0) {
       const lines = describeDifferences(before.claims, account.claims)
-      for (const line of lines) this.warn(`the push changes ${line}`)
+      for (const line of lines) this.inform(`the push changes ${line}`)
     }
 
     if (Number(before.claims.iat) > Number(account.claims.iat)) {
@@ -97,11 +100,9 @@ export default class AuthAccountPush extends ResolverCommand {
       audience,
       accounts.map(({claims}) => claims.sub),
     )
-    if (!others) this.warn('not checked: whether the servers have other accounts')
+    if (!others) this.inform('not checked: whether the servers have other accounts')
     for (const {name = 'without a name', public_key: key} of others ?? []) {
-      this.warn(
-        `WARNING: only the servers have the account ${name} (${key}), and its users can log in`,
-      )
+      this.warn(`only the servers have the account ${name} (${key}), and its users can log in`)
     }
     return others
   }
@@ -113,9 +114,7 @@ export default class AuthAccountPush extends ResolverCommand {
       const before = await lookUp(audience, account.claims.sub)
       const distrusting = listDistrusting(account, audience.trusted).join(', ')
       if (distrusting) {
-        this.warn(
-          `WARNING: the signing key of account ${account.name} is unknown to ${distrusting}`,
-        )
+        this.warn(`the signing key of account ${account.name} is unknown to ${distrusting}`)
       }
 
       const lines = compare(account, before)
@@ -169,7 +168,7 @@ export default class AuthAccountPush extends ResolverCommand {
     )
 
     if (!kept) {
-      this.warn(
+      this.inform(
         'no server stores accounts: after a restart they only have those in resolver_preload of their configuration',
       )
     }
@@ -184,8 +183,8 @@ function compare({claims}: Account, before: Awaited<ReturnType<typeof lookUp>>):
 
   const lines = describeDifferences(before.claims, claims)
   const isNewer = lines.length > 0 && Number(before.claims.iat) > Number(claims.iat)
-  const warning = `WARNING: the servers have a newer version, of ${shownTime(before.claims.iat)}`
-  return isNewer ? [warning, ...lines] : lines
+  const warning = toWarning(`the servers have a newer version, of ${shownTime(before.claims.iat)}`)
+  return isNewer ? [warning.text, ...lines] : lines
 }
 
 function checkAccepted(pushed: Pushed[], result: object): void {

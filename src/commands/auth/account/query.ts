@@ -34,14 +34,14 @@ export default class AuthAccountQuery extends ResolverCommand {
     const wanted =
       operator === undefined || flags.save
         ? args.account
-        : (await chooseAccount(args.account, operator)).claims.sub
+        : (await chooseAccount(this.reporter, args.account, operator)).claims.sub
 
     const {jwt, claims} = await query(audience, wanted)
     if (args.output !== undefined) writeNew(args.output, jwt, flags.force)
 
     if (args.output !== '-') this.log(renderAccountClaims(claims.name ?? claims.sub, claims))
     if (flags.save) {
-      const plan = planAccountImport(await chooseOperator(operator), {jwt, claims})
+      const plan = planAccountImport(await chooseOperator(this.reporter, operator), {jwt, claims})
       await this.store(plan, flags)
       this.notice(`Saved ${plan.title} in the store`)
     }

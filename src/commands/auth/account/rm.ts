@@ -43,7 +43,7 @@ export default class AuthAccountRm extends ResolverCommand {
     const seeds = describeKeptSeeds(listAccountKeys(account))
     const importers = listImporters(account, listAccounts(operator))
     if (importers.length > 0) {
-      this.warn(`WARNING: ${name} has exports that ${joinWithAnd(importers)} imports`)
+      this.warn(`${name} has exports that ${joinWithAnd(importers)} imports`)
     }
 
     const audience = flags.push ? await this.findAudience(operator) : undefined
@@ -60,7 +60,7 @@ export default class AuthAccountRm extends ResolverCommand {
     await removeFolder(account, users)
 
     this.changes.logDeletion(`Removed ${effect}; ${seeds}`)
-    if (!audience) this.warn('servers that have the account keep accepting its users')
+    if (!audience) this.inform('servers that have the account keep accepting its users')
     return result
   }
 }

@@ -8,6 +8,7 @@ import {
   withFallbacks,
 } from '../../../lib/core/flags/flags.ts'
 import {splitCommand} from '../../../lib/core/message/program.ts'
+import type {Reporter} from '../../../lib/core/output/reporter.ts'
 import {Backlog} from '../../../lib/topics/auth/callout/backlog.ts'
 import {CalloutCommand} from '../../../lib/topics/auth/callout/command.ts'
 import {askProgram} from '../../../lib/topics/auth/callout/grant.ts'
@@ -70,7 +71,7 @@ export default class AuthCalloutServe extends CalloutCommand {
 
     const argv = command === undefined ? undefined : splitCommand(command, '--command')
     const service: Service = {
-      issuer: await openIssuer(flags),
+      issuer: await openIssuer(flags, this.reporter),
       xkeys: await loadXkeys(flags.xkey),
       backlog: new Backlog(),
       account,
@@ -80,7 +81,7 @@ export default class AuthCalloutServe extends CalloutCommand {
     const receive = (message: Msg) =>
       answer(message, service).then(
         (login) => this.report(login),
-        (error) => this.warn(`Cannot answer a request: ${describeError(error).message}`),
+        (error) => this.inform(`Cannot answer a request: ${describeError(error).message}`),
       )
     const who = argv ? '' : `; every client is admitted to ${account}`
     await this.listen(
@@ -91,14 +92,16 @@ export default class AuthCalloutServe extends CalloutCommand {
   }
 }
 
-async function openIssuer({issuer, operator, account, key}: Keys) {
+async function openIssuer({issuer, operator, account, key}: Keys, reporter: Reporter) {
   if (issuer !== undefined) return createConfigIssuer(await readKey(issuer))
   if (operators().length === 0) {
     throw new UsageError('there is no key to sign with', 'give --issuer, or create an operator')
   }
-  if (account === undefined) return createOperatorIssuer(await chooseOperator(operator), key)
+  if (account === undefined) {
+    return createOperatorIssuer(await chooseOperator(reporter, operator), key)
+  }
 
-  const target = await chooseAccount(account, operator)
+  const target = await chooseAccount(reporter, account, operator)
   if (key !== undefined) findRole(target, key)
   return createOperatorIssuer(target.operator, key)
 }

@@ -21,7 +21,7 @@ export default class AuthCalloutWatch extends CalloutCommand {
     const {flags} = await this.parse(AuthCalloutWatch)
     const watcher = new LoginWatcher(await loadXkeys(flags.xkey), {
       report: (login) => this.report(login),
-      warn: this.warn,
+      reporter: this.reporter,
     })
 
     this.interruption.grace += MAX_CLOSE_MS

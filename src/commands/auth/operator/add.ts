@@ -29,7 +29,7 @@ export default class AuthOperatorAdd extends NatsCommand {
     const claims = {signing_keys: keys.map((key) => key.getPublicKey())}
     applyOperatorFlags(claims, flags)
 
-    const operator = await createOperator(name, claims, keys)
+    const operator = await createOperator(this.reporter, name, claims, keys)
 
     this.log(renderOperator(operator))
     this.changes.conclude(`Operator ${operator.name} was created`)

@@ -32,7 +32,7 @@ export default class AuthOperatorBackup extends NatsCommand {
   async run() {
     const {args, flags} = await this.parse(AuthOperatorBackup)
     this.checkOutputFile(args.output)
-    const operator = await chooseOperator(args.name)
+    const operator = await chooseOperator(this.reporter, args.name)
     const key = flags.key === undefined ? undefined : await readKey(flags.key)
 
     const canReplace = flags.force || isReplaceable(args.output, operator)

@@ -35,7 +35,7 @@ export default class AuthOperatorEdit extends NatsCommand {
 
   async run() {
     const {args, flags} = await this.parse(AuthOperatorEdit)
-    const operator = await chooseOperator(args.name)
+    const operator = await chooseOperator(this.reporter, args.name)
 
     const {'require-signing-keys': isStrict, 'system-account': system} = flags
 
@@ -51,7 +51,7 @@ export default class AuthOperatorEdit extends NatsCommand {
 
     this.log(renderOperator(changed))
     this.changes.conclude(`Operator ${operator.name} was updated`)
-    if (isStrict) for (const problem of listRejected(changed)) this.warn(problem)
+    if (isStrict) for (const problem of listRejected(changed)) this.inform(problem)
     if (isStrict !== undefined || system !== undefined) {
       this.notice(
         `restart the servers with a new configuration: ${shellLine`nats server generate --operator ${operator.name}`}`,

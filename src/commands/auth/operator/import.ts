@@ -29,7 +29,10 @@ export default class AuthOperatorImport extends NatsCommand {
       throw new UsageError(`${foreignKey.getPublicKey()} is not a key of this operator`)
     }
 
-    const operator = await addOperator({name: claims.name ?? claims.sub, jwt, accounts: [], keys})
+    const operator = await addOperator(
+      {name: claims.name ?? claims.sub, jwt, accounts: [], keys},
+      this.reporter,
+    )
 
     const missing = known.filter((key) => !keys.some((given) => given.getPublicKey() === key))
     if (missing.length > 0) {

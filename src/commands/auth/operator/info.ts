@@ -14,7 +14,7 @@ export default class AuthOperatorInfo extends NatsCommand {
 
   async run() {
     const {args, flags} = await this.parse(AuthOperatorInfo)
-    const operator = await chooseOperator(args.name)
+    const operator = await chooseOperator(this.reporter, args.name)
 
     this.log(renderOperator(operator))
     return storedOperator(operator, flags)

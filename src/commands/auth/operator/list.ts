@@ -15,7 +15,7 @@ export default class AuthOperatorList extends NatsCommand {
 
   async run() {
     const {flags} = await this.parse(AuthOperatorList)
-    const report = ({message}: Error) => void this.warn(message)
+    const report = ({message}: Error) => void this.inform(message)
 
     const selected = selectedOperator()
     const result = operators(report).map((operator) => {
@@ -30,7 +30,7 @@ export default class AuthOperatorList extends NatsCommand {
       }
     })
 
-    for (const {name} of result) warnAboutCopies(name)
+    for (const {name} of result) warnAboutCopies(name, this.reporter)
     if (flags.names) {
       for (const {name} of result) this.log(name)
     } else if (result.length === 0) {

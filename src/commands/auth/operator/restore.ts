@@ -29,7 +29,7 @@ export default class AuthOperatorRestore extends NatsCommand {
       key,
     )
 
-    const operator = await addOperator(backup)
+    const operator = await addOperator(backup, this.reporter)
 
     if (args.name !== operator.name) {
       this.notice(`the backup is of operator "${operator.name}", and restored under that name`)

@@ -22,7 +22,7 @@ export default class AuthOperatorRm extends NatsCommand {
 
   async run() {
     const {args, flags} = await this.parse(AuthOperatorRm)
-    const operator = await chooseOperator(args.name)
+    const operator = await chooseOperator(this.reporter, args.name)
     const {name, claims} = operator
     const accounts = listAccounts(operator)
     const users = accounts.flatMap((account) => listUsers(account))
@@ -37,7 +37,7 @@ export default class AuthOperatorRm extends NatsCommand {
     if (selectedOperator() === name) selectOperator('')
 
     this.log(`Removed ${effect}; ${seeds}`)
-    this.warn('servers that trust the operator keep accepting its users')
+    this.inform('servers that trust the operator keep accepting its users')
     return result
   }
 }

@@ -19,6 +19,7 @@ export default class AuthOperatorSelect extends NatsCommand {
     const choose = args.name === undefined && names.length > 1 && shouldAsk('optional')
 
     const {name} = await chooseOperator(
+      this.reporter,
       choose ? await pickName('Which operator?', names) : args.name,
     )
     selectOperator(name)

@@ -73,6 +73,7 @@ export default class AuthUserAdd extends AccountCommand {
     if (!role?.template) applyUserFlags(limits, {...flags, ...asked})
 
     const user = await createUser(
+      this.reporter,
       account,
       args.name,
       {...limits, ...withTags([], flags.tags)},

@@ -34,7 +34,7 @@ export default class AuthUserCredential extends NatsCommand {
     const {expire} = flags
     if (expire === 0) throw new UsageError('--expire: these credentials would expire at once')
 
-    const chosen = await chooseUser(args, flags.operator)
+    const chosen = await chooseUser(this.reporter, args, flags.operator)
     const {name, account, claims} = chosen
     if (isRevoked(chosen)) {
       throw new CliError(`the credentials of user ${name} are revoked`, {
@@ -53,7 +53,7 @@ export default class AuthUserCredential extends NatsCommand {
     await this.changes.confirmReplacements(replacements, flags)
 
     // The user is signed again if the account no longer has the key that signed it.
-    const user = await changeUser(chosen, () => {})
+    const user = await changeUser(this.reporter, chosen, () => {})
     const until = expire === undefined ? undefined : Math.ceil((Date.now() + expire) / 1000)
 
     writeCredentials(args.file, user, {

@@ -39,7 +39,7 @@ export default class AuthUserEdit extends NatsCommand {
   async run() {
     const {args, flags} = await this.parse(AuthUserEdit)
     this.checkOutputFile(flags.credential)
-    const user = await chooseUser(args, flags.operator)
+    const user = await chooseUser(this.reporter, args, flags.operator)
     const role = findUserRole(user)
     if (role && (isLimiting(flags) || flags['clear-permissions'])) {
       throw new UsageError(
@@ -52,6 +52,7 @@ export default class AuthUserEdit extends NatsCommand {
     await this.changes.confirmReplacements(replacements, flags)
 
     const changed = await changeUser(
+      this.reporter,
       user,
       (nats) => {
         if (flags['clear-permissions']) Object.assign(nats, NO_PERMISSIONS)

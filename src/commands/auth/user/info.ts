@@ -14,7 +14,7 @@ export default class AuthUserInfo extends NatsCommand {
 
   async run() {
     const {args, flags} = await this.parse(AuthUserInfo)
-    const user = await chooseUser(args, flags.operator)
+    const user = await chooseUser(this.reporter, args, flags.operator)
 
     this.log(renderUser(user))
     return storedUser(user, flags)

@@ -21,7 +21,7 @@ export default class AuthUserLs extends AccountCommand {
   async run() {
     const {flags, account} = await this.parseAccount(AuthUserLs)
 
-    const result = listUsers(account, ({message}) => void this.warn(message)).map((user) => {
+    const result = listUsers(account, ({message}) => void this.inform(message)).map((user) => {
       const role = findUserRole(user)
       const {pub, sub, subs = 0} = role?.template ?? user.claims.nats
       return {

@@ -40,7 +40,7 @@ export default class AuthUserRm extends AccountCommand {
     const {args, flags, account} = await this.parseAccount(AuthUserRm)
     const {user, file, name, key} =
       findTarget(account, args.name, flags.revoke) ??
-      identify(await chooseUser(args, flags.operator))
+      identify(await chooseUser(this.reporter, args, flags.operator))
     const revoke = shellLine`nats auth account edit ${account.name} --revoke ${key || 'PUBLIC_KEY'}`
     if (flags.revoke && !key) {
       throw new UsageError(
@@ -66,10 +66,10 @@ export default class AuthUserRm extends AccountCommand {
     if (user) {
       const claims = copyDeeply(account.claims) as typeof account.claims
       if (flags.revoke) addRevocation(claims.nats, account, key)
-      announceEdit(compareAccess({before: {...user, account: {...account, claims}}}))
+      announceEdit(this.reporter, compareAccess({before: {...user, account: {...account, claims}}}))
     } else if (file && !flags.revoke) {
       this.warn(
-        `WARNING: the file of user ${name} is damaged, but its credentials may still work; revoke them, then push the account:\n  ${revoke}`,
+        `the file of user ${name} is damaged, but its credentials may still work; revoke them, then push the account:\n  ${revoke}`,
       )
     }
 
@@ -78,7 +78,9 @@ export default class AuthUserRm extends AccountCommand {
       flags,
     )
 
-    if (flags.revoke) await changeAccount(account, ({nats}) => addRevocation(nats, account, key))
+    if (flags.revoke) {
+      await changeAccount(this.reporter, account, ({nats}) => addRevocation(nats, account, key))
+    }
     if (file) await removeUser({name, file, account})
 
     this.log(file ? `Removed user ${name} of account ${account.name}` : `Revoked user ${name}`)

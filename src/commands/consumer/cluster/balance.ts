@@ -23,7 +23,7 @@ export default class ConsumerClusterBalance extends NatsCommand {
 
   async run() {
     const {args, flags} = await this.parse(ConsumerClusterBalance)
-    const select = consumerFilter(flags, this.warn)
+    const select = consumerFilter(flags, this.reporter)
     const api = await this.jetstream()
     const stream = await pickStream(api, args.stream, {all: flags.all})
     const listing = await listReachableConsumers(api, stream)
@@ -36,10 +36,7 @@ export default class ConsumerClusterBalance extends NatsCommand {
       consumers,
       'consumer',
       (name) => consumerGroup(api, stream, name),
-      {
-        notice: this.notice,
-        warn: this.warn,
-      },
+      this.reporter,
     )
 
     this.log(`Balanced ${result.balanced.length} consumers on ${stream}`)

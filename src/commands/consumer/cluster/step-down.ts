@@ -23,8 +23,8 @@ export default class ConsumerClusterStepDown extends NatsCommand {
     const {stream, consumer} = await pickBoth(api, args, {all: flags.all, select: !flags.force})
 
     const group = consumerGroup(api, stream, consumer)
-    const leader = await stepDown(api, group, {preferred: flags.preferred, notice: this.notice})
-    this.changes.conclude(`New leader elected "${leader}"`, this.notice)
+    const leader = await stepDown(api, group, {preferred: flags.preferred, reporter: this.reporter})
+    this.changes.conclude(`New leader elected "${leader}"`, (text) => this.notice(text))
     const info = await consumerInfo(api, stream, consumer)
 
     this.log(renderConsumerInfo(info))

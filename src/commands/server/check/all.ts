@@ -25,7 +25,7 @@ export default class ServerCheckAll extends CheckCommand {
     for (const {name, check, zeros} of jobs) {
       for (const zero of zeros) {
         const warning = describeZeroThreshold(check, zero, Boolean(flags.wait))
-        if (warning) this.warn(`WARNING: check ${name}: ${warning}`)
+        if (warning) this.warn(`check ${name}: ${warning}`)
       }
     }
 

@@ -72,7 +72,7 @@ export default class ServerCheckExporter extends NatsCommand<{url: string}> {
       namespace,
       tls: key === undefined || cert === undefined ? undefined : {key, cert},
       load: () => readChecks(flags.config, (context) => this.settings(context)),
-      log: this.warn,
+      reporter: this.reporter,
     })
 
     const {url} = exporter

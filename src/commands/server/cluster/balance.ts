@@ -71,7 +71,9 @@ export default class ServerClusterBalance extends NatsCommand {
     if (server && !names.includes(server)) throw noSuchServer({name: server, cluster}, names)
     for (const line of describePlans(plans)) this.notice(line)
     if (plans.length > 1) {
-      this.notice(`WARNING: Balancing ${plans.length} clusters, pass --cluster to balance one`)
+      this.reporter.warnUnlessJson(
+        `Balancing ${plans.length} clusters, pass --cluster to balance one`,
+      )
     }
     const count = closings(plans).length
     if (count > 0) {

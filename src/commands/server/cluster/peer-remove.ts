@@ -47,7 +47,7 @@ export default class ServerClusterPeerRemove extends NatsCommand {
     if (isEmpty) {
       this.notice(`${name} has no streams; stop it after this`)
     } else if (running) {
-      this.warn(`WARNING: ${name} is running: it will lose JetStream until it restarts`)
+      this.warn(`${name} is running: it will lose JetStream until it restarts`)
       this.notice(
         `To copy its streams to other servers first: ${shellLine`nats server cluster evacuate ${name}`}`,
       )
@@ -62,7 +62,7 @@ export default class ServerClusterPeerRemove extends NatsCommand {
 
     // A leader that removes itself cannot respond.
     if (name === group.leader) {
-      await stepDown(api, metaLeadership(servers, group.running.length), {notice: this.notice})
+      await stepDown(api, metaLeadership(servers, group.running.length), {reporter: this.reporter})
     }
 
     await removeServer(api, found, announcement)

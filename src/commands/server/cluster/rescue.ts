@@ -54,7 +54,7 @@ export default class ServerClusterRescue extends NatsCommand {
     const views = await readSettledViews(servers)
     for (const {server, version} of views.filter((view) => !canBeRescued(view))) {
       this.warn(
-        `WARNING: ${server} (${version}) is left out: it needs nats-server ${firstVersion('moveControl')}`,
+        `${server} (${version}) is left out: it needs nats-server ${firstVersion('moveControl')}`,
       )
     }
 
@@ -104,7 +104,7 @@ export default class ServerClusterRescue extends NatsCommand {
   private report(responses: RescueResponse[]): void {
     for (const {server, prev_quorum, new_quorum, error} of responses) {
       const title = `Server "${server}"`
-      if (error) this.warn(`WARNING: ${title}: ${error}`)
+      if (error) this.warn(`${title}: ${error}`)
       else this.log(`${title} now requires ${new_quorum} quorum size (was ${prev_quorum})`)
     }
   }

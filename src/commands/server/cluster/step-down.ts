@@ -36,7 +36,7 @@ export default class ServerClusterStepDown extends NatsCommand {
       preferred: flags.host,
       flag: '--host',
       placement: {cluster: flags.cluster, tags: flags.tags},
-      notice: this.notice,
+      reporter: this.reporter,
     })
 
     this.notice(`New leader elected "${leader}"`)

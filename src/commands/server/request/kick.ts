@@ -30,7 +30,7 @@ export default class ServerRequestKick extends NatsCommand {
 
   async run() {
     const {args, flags} = await this.parse(ServerRequestKick)
-    warnOfPages(flags, this.warn)
+    warnOfPages(flags, this.reporter)
     const {client: cid, server: word} = args
     const select = byNameOrId(word)
     const servers = await this.servers()

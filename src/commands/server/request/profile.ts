@@ -41,7 +41,7 @@ export default class ServerRequestProfile extends NatsCommand<Written> {
   /** One line per server. */
   async run() {
     const {args, flags} = await this.parse(ServerRequestProfile)
-    warnOfPages(flags, this.warn)
+    warnOfPages(flags, this.reporter)
     const options = {
       name: args.profile,
       debug: flags.level,

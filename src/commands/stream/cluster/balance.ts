@@ -28,15 +28,18 @@ export default class StreamClusterBalance extends NatsCommand {
     const {items, missing} = await findStreams(
       api,
       flags,
-      this.warn,
+      this.reporter,
       (name) => flags.all || !isSystemStream(name),
     )
     const streams = items.map(({config, cluster}) => ({name: config.name, cluster}))
 
-    const result = await balance(api, streams, 'stream', (name) => streamGroup(api, name), {
-      notice: this.notice,
-      warn: this.warn,
-    })
+    const result = await balance(
+      api,
+      streams,
+      'stream',
+      (name) => streamGroup(api, name),
+      this.reporter,
+    )
 
     this.log(`Balanced ${result.balanced.length} streams.`)
     checkComplete(missing, result)

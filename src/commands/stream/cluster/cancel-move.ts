@@ -43,7 +43,7 @@ export default class StreamClusterCancelMove extends NatsCommand {
     const info = await streamInfo(api, stream).catch((error) => {
       // A stuck move can leave a stream without a leader.
       if (!flags.force || flags['dry-run'] || error.exitCode === ExitCode.NotFound) throw error
-      this.warn(`Stream ${stream}: not checked what is cancelled: ${error.message}`)
+      this.inform(`Stream ${stream}: not checked what is cancelled: ${error.message}`)
       return undefined
     })
     if (info) {

@@ -26,9 +26,9 @@ export default class StreamClusterStepDown extends NatsCommand {
 
     const leader = await stepDown(api, streamGroup(api, stream), {
       preferred: flags.preferred,
-      notice: this.notice,
+      reporter: this.reporter,
     })
-    this.changes.conclude(`New leader elected "${leader}"`, this.notice)
+    this.changes.conclude(`New leader elected "${leader}"`, (text) => this.notice(text))
     const info = await streamInfo(api, stream)
 
     this.log(renderStreamInfo(info))

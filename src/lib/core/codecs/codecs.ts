@@ -2,6 +2,7 @@ import {UsageError} from '../base/errors.ts'
 import type {SavedContext} from '../connection/context-store/store.ts'
 import type {EncodeFlags} from '../message/encoding.ts'
 import type {PrintedKind} from '../message/format.ts'
+import type {Reporter} from '../output/reporter.ts'
 import {isOutputTerminal} from '../output/terminal.ts'
 import {chooseDecoding, chooseSchemas} from './choose.ts'
 import type {Decoder} from './decoder.ts'
@@ -15,7 +16,7 @@ type CodecsOptions = {
   json: boolean
   /** Called only when its defaults are needed, because it throws if the context is invalid. */
   context: () => SavedContext | undefined
-  warn: (text: string) => void
+  reporter: Reporter
 }
 
 /**
@@ -55,7 +56,7 @@ export class Codecs {
       decoding,
       mayHint,
       expression,
-      warn: this.options.warn,
+      reporter: this.options.reporter,
     })
   }
 
@@ -70,7 +71,7 @@ export class Codecs {
     return Decoder.open({
       ...decoding,
       form: this.options.json ? 'json' : 'raw',
-      warn: this.options.warn,
+      reporter: this.options.reporter,
     })
   }
 

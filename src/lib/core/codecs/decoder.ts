@@ -4,6 +4,7 @@ import {ANY, union, type ValueType} from '../expression/types.ts'
 import type {Message} from '../message/headers.ts'
 import type {MessageForm} from '../message/record.ts'
 import {counted, number} from '../output/human.ts'
+import type {Reporter} from '../output/reporter.ts'
 import type {DecodeOptions} from './choose.ts'
 import type {Codec, Compression} from './codec.ts'
 import {renderHexDump} from './hex.ts'
@@ -25,7 +26,7 @@ type Options = DecodeOptions & {
   isOnlyHinting?: boolean
   /** How messages are printed. */
   form: MessageForm
-  warn: (text: string) => void
+  reporter: Reporter
 }
 
 /**
@@ -312,7 +313,7 @@ export class Decoder {
     }
 
     this.reported.add(problem)
-    this.options.warn(text)
+    this.options.reporter.inform(text)
   }
 
   /**

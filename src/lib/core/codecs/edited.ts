@@ -1,6 +1,7 @@
 import {CliError} from '../base/errors.ts'
 import {toJson} from '../base/json.ts'
 import type {Message} from '../message/headers.ts'
+import {type Reporter, SILENT} from '../output/reporter.ts'
 import {Decoder} from './decoder.ts'
 import {readBodyKind} from './kind.ts'
 import type {SchemaOptions} from './schemas.ts'
@@ -20,10 +21,10 @@ const DECODINGS = ['auto', 'json', 'msgpack', 'cbor', 'hex', 'protobuf']
 export async function openDecodedCheck(
   options: SchemaOptions,
   hint: string,
-  warn: (text: string) => void,
+  reporter: Reporter,
 ): Promise<DecodedCheck> {
   const open = (decode: string, schemas: SchemaOptions) =>
-    Decoder.open({...schemas, decode, form: 'json', warn() {}})
+    Decoder.open({...schemas, decode, form: 'json', reporter: SILENT})
   const decoders = await Promise.all(
     DECODINGS.map((decode) => open(decode, decode === 'auto' ? options : {})),
   )
@@ -45,8 +46,8 @@ export async function openDecodedCheck(
     }
 
     if (!hasWarned) {
-      warn(
-        `WARNING: "decoded" is ignored, and cannot be compared with the body without --schema: ${hint}`,
+      reporter.warn(
+        `"decoded" is ignored, and cannot be compared with the body without --schema: ${hint}`,
       )
     }
 

@@ -17,6 +17,7 @@ import {
   type ValueType,
 } from '../expression/types.ts'
 import type {Message} from '../message/headers.ts'
+import type {Reporter} from '../output/reporter.ts'
 import type {Decoder} from './decoder.ts'
 import {findPrintedField, pairObjects} from './printed-fields.ts'
 
@@ -117,7 +118,7 @@ export class MessageScope {
 
 type Options = {
   decoder: Decoder | undefined
-  warn: (text: string) => void
+  reporter: Reporter
   /** The names of the expression, without `decoded`. */
   fields: {[name: string]: ValueType}
   /** For commands that delete what is selected: doubts are errors instead of warnings. */
@@ -187,7 +188,9 @@ export class MessageFilter {
         throw new UsageError(`${message}, in a message${where}`, 'nothing was changed')
       }
 
-      if (!this.hasFailed) this.options.warn(`A message${where} does not match: ${message}`)
+      if (!this.hasFailed) {
+        this.options.reporter.inform(`A message${where} does not match: ${message}`)
+      }
       this.hasFailed = true
       return false
     } finally {
@@ -200,7 +203,7 @@ export class MessageFilter {
     const {listSearch} = this.condition
     if (!listSearch || this.hasWarnedOfList || this.options.isStrict) return
     this.hasWarnedOfList = true
-    this.options.warn(this.condition.toWarning(listSearch))
+    this.options.reporter.inform(this.condition.describeDoubt(listSearch))
   }
 
   /**
@@ -210,13 +213,13 @@ export class MessageFilter {
    */
   finish(): void {
     const {condition} = this
-    const {isStrict, warn} = this.options
+    const {isStrict, reporter} = this.options
     const {observer} = condition
     const doubts: Doubt[] = [...observer.listDoubts('message', true), ...observer.caveats]
     if (isStrict && condition.listSearch) doubts.push(condition.listSearch)
     for (const doubt of doubts) {
       if (!isStrict) {
-        warn(condition.toWarning(doubt))
+        reporter.inform(condition.describeDoubt(doubt))
         continue
       }
       const hint = doubt.hint ? `nothing was changed; ${doubt.hint}` : 'nothing was changed'
@@ -235,11 +238,11 @@ export type Filter = {matches(message: Message, place?: Place): boolean; finish(
 export function openFilter(
   source: string,
   decoder: Decoder | undefined,
-  warn: Options['warn'],
+  reporter: Reporter,
   isStored: boolean,
 ): Filter {
   const fields = isStored ? MESSAGE_FIELDS : {...MESSAGE_FIELDS, sequence: NIL}
-  const filter = new MessageFilter(source, {decoder, warn, fields})
+  const filter = new MessageFilter(source, {decoder, reporter, fields})
   return {
     matches: (message, place) => filter.matches(new MessageScope(message, place)),
     finish: () => filter.finish(),

@@ -1,6 +1,7 @@
 import {ANY} from '../expression/types.ts'
 import {Format, type PrintedKind} from '../message/format.ts'
 import type {MessageForm} from '../message/record.ts'
+import type {Reporter} from '../output/reporter.ts'
 import type {DecodeOptions} from './choose.ts'
 import {Decoder} from './decoder.ts'
 import {compileField} from './field.ts'
@@ -19,7 +20,7 @@ type Options = {
   /** Whether to point to --decode if a body is not text. */
   mayHint?: boolean
   expression?: string
-  warn: (text: string) => void
+  reporter: Reporter
 }
 
 /**
@@ -27,15 +28,17 @@ type Options = {
  *   for an unreadable schema
  */
 export async function openPrinting(options: Options): Promise<Printing> {
-  const {kind, decoding, mayHint, expression, warn} = options
+  const {kind, decoding, mayHint, expression, reporter} = options
   const form = options.format === undefined ? options.form : 'raw'
-  const decoder = decoding && (await Decoder.open({...decoding, form, warn}))
+  const decoder = decoding && (await Decoder.open({...decoding, form, reporter}))
   const findField = (path: string) => compileField(path, decoder?.type ?? ANY)
   const format =
     options.format === undefined ? undefined : new Format(options.format, kind, findField)
   const filter =
-    expression === undefined ? undefined : openFilter(expression, decoder, warn, kind !== 'message')
+    expression === undefined
+      ? undefined
+      : openFilter(expression, decoder, reporter, kind !== 'message')
   const hinting =
-    mayHint && !format ? await Decoder.open({isOnlyHinting: true, form, warn}) : undefined
+    mayHint && !format ? await Decoder.open({isOnlyHinting: true, form, reporter}) : undefined
   return {form: options.form, format, decoder: decoder ?? hinting, filter}
 }

@@ -20,7 +20,7 @@ export async function openConnection(
   events: ConnectionEvents,
   options: Partial<SessionOptions> = {},
 ): Promise<NatsConnection> {
-  const prepared = await prepare(settings, events.warn)
+  const prepared = await prepare(settings, events.reporter)
   return new Session(prepared, events, {
     servers: shuffled(settings.server.value),
     ...options,

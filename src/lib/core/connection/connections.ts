@@ -101,7 +101,7 @@ export class Connections {
     if (this.context && isContextNamed(this.flags)) {
       const {describeOverruled} = await import('./settings/target.ts')
       const warning = describeOverruled(settings, this.context)
-      if (warning) this.options.events.warn(warning)
+      if (warning) this.options.events.reporter.warn(warning)
     }
     return settings
   }
@@ -205,7 +205,7 @@ export class Connections {
 
     const {withLoginOf} = await import('./settings/partner.ts')
     const name = (await this.findSystemContext())!
-    this.options.events.warn(`Using the context ${name}, which has the system account`)
+    this.options.events.reporter.inform(`Using the context ${name}, which has the system account`)
     return withLoginOf(name, await this.settings())
   }
 

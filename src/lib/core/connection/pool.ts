@@ -1,4 +1,5 @@
 import type {NatsConnection} from '@nats-io/nats-core'
+import {forwardTo} from '../output/reporter.ts'
 import {isConnected, listSockets, removeSubscriptions} from '../wire/internals.ts'
 import {getLink} from '../wire/link.ts'
 import {type ConnectionEvents, closeConnection, openConnection} from './connect.ts'
@@ -41,7 +42,7 @@ export class ConnectionPool {
     const pooled: Pooled = {
       events,
       connection: openConnection(settings, {
-        warn: (text) => pooled.events.warn(text),
+        reporter: forwardTo((notice) => pooled.events.reporter.report(notice)),
         lost: (error) => pooled.events.lost?.(error),
       }),
     }

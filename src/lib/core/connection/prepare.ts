@@ -1,3 +1,4 @@
+import {type Reporter, SILENT} from '../output/reporter.ts'
 import type {ProxyServer, Server} from '../wire/server.ts'
 import {type OpenLogin, openLogins} from './login/open.ts'
 import {parseProxy} from './settings/proxy.ts'
@@ -14,11 +15,8 @@ export type Prepared = {
 }
 
 /** @throws UsageError if a secret or a setting is invalid */
-export async function prepare(
-  settings: Settings,
-  warn: (text: string) => void = () => {},
-): Promise<Prepared> {
+export async function prepare(settings: Settings, reporter: Reporter = SILENT): Promise<Prepared> {
   const logins = await openLogins(settings)
-  const tls = await openTls(settings, warn)
+  const tls = await openTls(settings, reporter)
   return {settings, logins, tls, proxy: parseProxy(settings)}
 }

@@ -2,6 +2,7 @@ import type {Msg, NatsConnection} from '@nats-io/nats-core'
 import {CliError, describeError, ExitCode} from '../base/errors.ts'
 import {parsePlainJson} from '../base/json.ts'
 import {bytes} from '../output/human.ts'
+import {type Reporter, SILENT} from '../output/reporter.ts'
 import {type ConnectStage, formatUrl, type Server, type StageResult} from '../wire/server.ts'
 import {closeConnection} from './connect.ts'
 import {type ConnectionFailure, connectionError} from './errors.ts'
@@ -22,8 +23,8 @@ export type ProbeStep = {
 /** The steps of connecting to a server. Only the last one can fail. */
 export type Probe = {server: string; ok: boolean; steps: ProbeStep[]; failure?: ConnectionFailure}
 
-export async function probe(settings: Settings, warn: (text: string) => void): Promise<Probe[]> {
-  const prepared = await prepare(settings, warn)
+export async function probe(settings: Settings, reporter: Reporter): Promise<Probe[]> {
+  const prepared = await prepare(settings, reporter)
   const probes: Probe[] = []
   for (const server of settings.server.value) probes.push(await probeServer(prepared, server))
   return probes
@@ -70,7 +71,7 @@ async function probeServer(prepared: Prepared, server: Server): Promise<Probe> {
   let attempt: FailedAttempt | undefined
   const session = new Session(
     prepared,
-    {warn() {}},
+    {reporter: SILENT},
     {servers: [server], onlyGiven: true, passed, failed: (one) => (attempt = one)},
   )
   let connection: NatsConnection

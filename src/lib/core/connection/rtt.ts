@@ -1,6 +1,7 @@
 import {lookup} from 'node:dns/promises'
 import {failure} from '../base/errors.ts'
 import {largest, smallest} from '../base/integers.ts'
+import type {Reporter} from '../output/reporter.ts'
 import {formatUrl, isIpAddress, type Server} from '../wire/server.ts'
 import {closeConnection, openConnection} from './connect.ts'
 import {flushWithin} from './flush.ts'
@@ -30,12 +31,12 @@ export async function measureRoundTrips(
   server: Server,
   settings: Settings,
   iterations: number,
-  warn: (text: string) => void,
+  reporter: Reporter,
 ): Promise<RoundTrips> {
   const only = {...settings, server: {...settings.server, value: [server]}}
   const {failed: lost, fail: lose} = failure()
 
-  const connection = await openConnection(only, {warn, lost: lose}, {onlyGiven: true})
+  const connection = await openConnection(only, {reporter, lost: lose}, {onlyGiven: true})
   const measure = async () => {
     // The first round trip is slower: code runs for the first time, and TCP windows are small.
     await flushWithin(connection, settings.timeout.value)

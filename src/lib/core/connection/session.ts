@@ -1,6 +1,7 @@
 import type {NatsConnection, ServerInfo, Status} from '@nats-io/nats-core'
 import {CliError, ExitCode, isDenied} from '../base/errors.ts'
 import {counted, duration, goDuration} from '../output/human.ts'
+import type {Reporter} from '../output/reporter.ts'
 import {Client, type Dial, type Dialer} from '../wire/client.ts'
 import type {Watcher} from '../wire/connection.ts'
 import {isFromServer} from '../wire/fault.ts'
@@ -23,8 +24,8 @@ import type {FailedAttempt} from './failure.ts'
 import type {Prepared} from './prepare.ts'
 
 export type ConnectionEvents = {
-  /** A line for the user: disconnected, reconnected, not permitted, … */
-  warn(text: string): void
+  /** Gets lines for the user: disconnected, reconnected, not permitted, … */
+  reporter: Reporter
   /** A line of the trace, with --trace. */
   trace?(text: string): void
   /** The connection is lost for good. */
@@ -115,7 +116,10 @@ export class Session implements Dialer, Watcher {
     const attempt = this.attempts.next()
     const {server, given} = attempt
     if (given.isHttp && !this.wasConnected) {
-      this.httpNotice = setTimeout(() => this.warn(`No answer yet; ${HTTP_HINT}`), HTTP_NOTICE_MS)
+      this.httpNotice = setTimeout(
+        () => this.reporter.inform(`No answer yet; ${HTTP_HINT}`),
+        HTTP_NOTICE_MS,
+      )
     }
 
     const route = {
@@ -162,7 +166,7 @@ export class Session implements Dialer, Watcher {
 
   private reportFailure({server, problem, hint}: ConnectionFailure, kind: FailureKind): void {
     const advice = kind === 'down' || !hint ? '' : `; ${hint}`
-    this.warn(`>>> Cannot reconnect to ${server}: ${problem}${advice}`)
+    this.reporter.inform(`>>> Cannot reconnect to ${server}: ${problem}${advice}`)
   }
 
   connected(): void {
@@ -173,7 +177,7 @@ export class Session implements Dialer, Watcher {
     this.lastError = {reason: '', at: -Infinity}
     const outage = this.attempts.connected()
     if (outage === undefined) return
-    this.warn(`>>> Reconnected to ${this.url} after ${duration(this.silence + outage)}`)
+    this.reporter.inform(`>>> Reconnected to ${this.url} after ${duration(this.silence + outage)}`)
     this.silence = 0
   }
 
@@ -186,10 +190,10 @@ export class Session implements Dialer, Watcher {
       this.reportError(status.error)
     } else if (status.type === 'ldm') {
       this.isUnhealthy = true
-      this.warn(`>>> ${this.url} is shutting down (lame duck mode)`)
+      this.reporter.inform(`>>> ${this.url} is shutting down (lame duck mode)`)
     } else if (status.type === 'slowConsumer') {
       const pending = counted(status.pending, 'unprocessed message')
-      this.warn(`>>> Slow consumer: ${pending} of "${status.sub.getSubject()}"`)
+      this.reporter.inform(`>>> Slow consumer: ${pending} of "${status.sub.getSubject()}"`)
     } else if (status.type === 'staleConnection' && !this.recentError) {
       // nats.js also sends this status when it disconnects because of an error.
       this.isUnhealthy = true
@@ -207,14 +211,17 @@ export class Session implements Dialer, Watcher {
     const {refused} = this.events
     const {handler} = this.client
     if (isDenied(error)) {
-      if (refused) refused(error)
-      else if (handler.isUnreported(error)) this.warn(`>>> Not permitted: ${error.message}`)
+      if (refused) {
+        refused(error)
+      } else if (handler.isUnreported(error)) {
+        this.reporter.inform(`>>> Not permitted: ${error.message}`)
+      }
       return
     }
 
     this.lastError = {reason: error.message, at: performance.now()}
     if (/authentication (expired|revoked)/i.test(error.message)) this.ending = error
-    if (!refusesLogin(error)) this.warn(`>>> The server reports: ${error.message}`)
+    if (!refusesLogin(error)) this.reporter.inform(`>>> The server reports: ${error.message}`)
   }
 
   private disconnected(): void {
@@ -225,16 +232,16 @@ export class Session implements Dialer, Watcher {
     const addresses = advertised.map(({listen}) => listen)
     this.attempts.lost(addresses, this.isUnhealthy)
     const reason = this.recentError ?? closeReason(connection)
-    this.warn(`>>> Disconnected due to: ${reason}, will attempt reconnect`)
+    this.reporter.inform(`>>> Disconnected due to: ${reason}, will attempt reconnect`)
   }
 
-  warn(text: string): void {
-    this.events.warn(text)
+  get reporter(): Reporter {
+    return this.events.reporter
   }
 
   delayed(reason: string): void {
     const timeout = goDuration(this.prepared.settings.timeout.value)
-    this.warn(`Still waiting after the timeout of ${timeout}: ${reason}`)
+    this.reporter.inform(`Still waiting after the timeout of ${timeout}: ${reason}`)
   }
 
   /** Called before the subscriptions end, which a command could mistake for the end of its work. */

@@ -1,4 +1,5 @@
 import {UsageError} from '../base/errors.ts'
+import type {Reporter} from '../output/reporter.ts'
 import {type Doubt, Observer} from './assumptions.ts'
 import {checkFilter} from './check.ts'
 import {compileTree, type Evaluate, type Scope} from './evaluate.ts'
@@ -59,7 +60,7 @@ export class Condition {
     return faultAt(this.source, at, `${this.flag}: ${text}`, hint)
   }
 
-  toWarning({text, hint}: Doubt): string {
+  describeDoubt({text, hint}: Doubt): string {
     return `${this.flag}: ${text}${hint ? `; ${hint}` : ''}`
   }
 
@@ -70,14 +71,16 @@ export class Condition {
    * @param hasMatches whether something is selected
    * @throws UsageError for a name that neither the types nor the data have
    */
-  confirm(noun: string, hasMatches: boolean, warn: (text: string) => void): void {
+  confirm(noun: string, hasMatches: boolean, reporter: Reporter): void {
     const doubts = this.observer.listDoubts(noun, false)
     // It is normal that nothing has a key of the metadata. If a similar key exists, the selection
     // is probably wrong.
     const mistake = doubts.find(({key}) => !key || (key.hasSimilar && hasMatches))
     if (mistake) throw this.toError(mistake)
-    for (const doubt of [...doubts, ...this.observer.caveats]) warn(this.toWarning(doubt))
-    if (this.listSearch) warn(this.toWarning(this.listSearch))
+    for (const doubt of [...doubts, ...this.observer.caveats]) {
+      reporter.inform(this.describeDoubt(doubt))
+    }
+    if (this.listSearch) reporter.inform(this.describeDoubt(this.listSearch))
   }
 
   private addFlag(error: unknown): unknown {

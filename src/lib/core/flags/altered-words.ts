@@ -1,5 +1,6 @@
 // Recognizes what shells and word processors do to a command line before it arrives. Such a line
 // is never corrected, because a wrong guess could delete data.
+
 import {existsSync, fstatSync, readdirSync, statSync} from 'node:fs'
 import type {FlagTable} from '../base/flag-words.ts'
 import {quote, quoteForShell} from '../base/text.ts'
@@ -10,6 +11,7 @@ import {
   TYPOGRAPHIC_DASH,
   withoutQuotes,
 } from '../base/typography.ts'
+import {type Notice, toWarning} from '../output/reporter.ts'
 import type {Syntax} from './syntax.ts'
 import type {Token} from './tokens.ts'
 
@@ -41,7 +43,7 @@ export function findAlterations(tokens: Token[], command: Syntax, table: FlagTab
 }
 
 /** For a line that is accepted. */
-export function addAlterations<Line extends {tokens: Token[]; warnings: string[]}>(
+export function addAlterations<Line extends {tokens: Token[]; warnings: Notice[]}>(
   line: Line,
   command: Syntax,
   table: FlagTable,
@@ -50,7 +52,7 @@ export function addAlterations<Line extends {tokens: Token[]; warnings: string[]
   const lost = found.find(({isInvalid}) => isInvalid)
   const warnings = found
     .filter((one) => one !== lost)
-    .map((one) => `WARNING: ${describeAlteration(one)}`)
+    .map((one) => toWarning(describeAlteration(one)))
   return {
     ...line,
     warnings: [...line.warnings, ...warnings],

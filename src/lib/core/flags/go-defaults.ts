@@ -1,3 +1,4 @@
+import type {Reporter} from '../output/reporter.ts'
 import type {Token} from './tokens.ts'
 
 /** The values that mean "not given" to the Go client, but reset a setting here. */
@@ -15,7 +16,7 @@ const NOT_GIVEN = [
 export function dropGoDefaults(
   tokens: Token[],
   flags: {[name: string]: unknown},
-  warn: (text: string) => void,
+  reporter: Reporter,
 ): void {
   const options = tokens.filter((token) => token.kind === 'option')
   const lastValues = new Map(options.map(({flag, value}) => [flag.name, value]))
@@ -24,6 +25,8 @@ export function dropGoDefaults(
     if (!NOT_GIVEN.includes(`${name}=${value}`)) continue
     delete flags[name]
     const reset = name.startsWith('max-') ? 'unlimited' : '0'
-    warn(`--${name}=${value} is ignored, as in the Go client; --${name}=${reset} resets it`)
+    reporter.inform(
+      `--${name}=${value} is ignored, as in the Go client; --${name}=${reset} resets it`,
+    )
   }
 }

@@ -1,4 +1,5 @@
 import type {GoClient} from '../base/compat.ts'
+import type {Reporter} from '../output/reporter.ts'
 
 type Values = {[name: string]: unknown}
 
@@ -8,9 +9,9 @@ const WITHOUT_ZONE = /^\d{4}-\d\d-\d\d([T ]\d\d:\d\d(:\d\d)?)?$/
 export function warnOfDifferences(
   {difference, times = []}: GoClient,
   {flags, args}: {flags: Values; args: Values},
-  warn: (text: string) => void,
+  reporter: Reporter,
 ): void {
-  const differ = (text: string) => warn(`WARNING: unlike the Go client, ${text}`)
+  const differ = (text: string) => reporter.warn(`unlike the Go client, ${text}`)
   if (difference?.flags.every((name) => flags[name])) differ(difference.text)
 
   const time = times

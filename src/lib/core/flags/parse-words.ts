@@ -4,6 +4,7 @@ import {parse} from '@oclif/core/parser'
 import {followsGoClient} from '../base/compat.ts'
 import {UsageError} from '../base/errors.ts'
 import {type FlagTable, flagTable} from '../base/flag-words.ts'
+import {forwardTo, type Notice, toWarning} from '../output/reporter.ts'
 import {flagTableWithAliases} from './aliases.ts'
 import type {DeclaredFlags} from './facts.ts'
 import {toOclifInput, unescapeValue} from './oclif-input.ts'
@@ -31,7 +32,7 @@ type Declaration = Omit<Syntax, 'flags' | 'args'> & {
 
 export type ParsedLine = Interfaces.ParserOutput & {
   tokens: Token[]
-  warnings: string[]
+  warnings: Notice[]
   /** Advice on a subject whose `>` the shell may have taken. */
   lostWildcard?: string
 }
@@ -51,20 +52,21 @@ export async function parseWords(
   const table = flagTableWithAliases(flags)
   const typed = [...readTokens(words, table)].filter((token) => !isHelpOff(token))
   let tokens = typed
-  const warnings: string[] = []
+  const warnings: Notice[] = []
+  const reporter = forwardTo((notice) => warnings.push(notice))
 
   try {
     for (const token of tokens) checkToken(token, words, flags, table)
     if (command.takesPrintedValues) {
       const {readPrintedValues} = await import('./printed-values.ts')
-      tokens = readPrintedValues(tokens, flags, command, (text) => warnings.push(text))
+      tokens = readPrintedValues(tokens, flags, command, reporter)
     }
 
-    warnings.push(...tokens.flatMap((token) => checkValue(token, flags) ?? []))
+    warnings.push(...tokens.flatMap((token) => checkValue(token, flags) ?? []).map(toWarning))
     const parsed = {...(await parseValues(tokens, command, flags)), tokens, warnings}
     if (command.keepsSettings && followsGoClient()) {
       const {dropGoDefaults} = await import('./go-defaults.ts')
-      dropGoDefaults(typed, parsed.flags, (text) => warnings.push(text))
+      dropGoDefaults(typed, parsed.flags, reporter)
     }
     if (!tokens.some(mayBeAltered)) return parsed
 
@@ -151,12 +153,12 @@ function checkValue(token: Token, flags: DeclaredFlags): string | undefined {
     flags[token.flag.name]?.isOneSubject &&
     token.value?.includes(',')
   ) {
-    return `WARNING: ${token.written} takes one subject, and the comma is part of it; repeat the flag for each subject`
+    return `${token.written} takes one subject, and the comma is part of it; repeat the flag for each subject`
   }
   if (token.kind !== 'switch' || !hasStrayValue(token)) return undefined
 
   const {written, flag} = token
   const rule = `${written} takes only =true or =false`
   if (flag.isHiddenAlias || !written.startsWith('--')) throw new UsageError(rule)
-  return `WARNING: ${rule}; this is read as ${written}, with the text after = as a separate argument`
+  return `${rule}; this is read as ${written}, with the text after = as a separate argument`
 }

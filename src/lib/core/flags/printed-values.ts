@@ -3,6 +3,7 @@
 import {UsageError} from '../base/errors.ts'
 import {quote} from '../base/text.ts'
 import {formatNanoseconds} from '../base/units.ts'
+import type {Reporter} from '../output/reporter.ts'
 import type {DeclaredFlag, DeclaredFlags} from './facts.ts'
 import type {Syntax} from './syntax.ts'
 import {hasStrayValue, isFlagToken, type OptionToken, setSwitch, type Token} from './tokens.ts'
@@ -18,7 +19,7 @@ export function readPrintedValues(
   given: Token[],
   flags: DeclaredFlags,
   command: Syntax,
-  warn: (text: string) => void,
+  reporter: Reporter,
 ): Token[] {
   const tokens = given.flatMap((token) =>
     token.kind === 'option' ? readOption(token, flags[token.flag.name]!, given) : token,
@@ -43,8 +44,8 @@ export function readPrintedValues(
     if (takesNextWords) {
       joined.splice(-2, 2, setSwitch({...last, value: token.value, end: token.end}, isTrue))
     } else {
-      warn(
-        `WARNING: ${quote(token.value)} is read as a name; if it is a value, write ${last.written}=${token.value}`,
+      reporter.warn(
+        `${quote(token.value)} is read as a name; if it is a value, write ${last.written}=${token.value}`,
       )
     }
   }

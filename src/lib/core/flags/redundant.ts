@@ -1,5 +1,6 @@
 import {followsGoClient} from '../base/compat.ts'
 import {UsageError} from '../base/errors.ts'
+import type {Reporter} from '../output/reporter.ts'
 
 type Flags = {[name: string]: unknown}
 
@@ -21,13 +22,13 @@ type Redundancy = {
 export function dropOrRefuse(
   flags: Flags,
   {flag, when, refusal, why}: Redundancy,
-  warn: (text: string) => void,
+  reporter: Reporter,
 ): void {
   if (!followsGoClient()) {
     throw new UsageError(refusal, `${why}; NATS_COMPAT=go would ignore --${flag}`)
   }
   delete flags[flag]
-  warn(`--${flag} is ignored ${when}, as in the Go client`)
+  reporter.inform(`--${flag} is ignored ${when}, as in the Go client`)
 }
 
 /** Flags that have no effect beside any of some flags, or unless they have one that they need. */
@@ -67,12 +68,12 @@ function findRedundancy(
 export function dropRedundantFlags(
   rules: readonly RedundantFlags[],
   flags: Flags,
-  warn: (text: string) => void,
+  reporter: Reporter,
 ): void {
   for (const rule of rules) {
     for (const flag of rule.flags) {
       const redundancy = findRedundancy(flag, rule, flags)
-      if (redundancy) dropOrRefuse(flags, redundancy, warn)
+      if (redundancy) dropOrRefuse(flags, redundancy, reporter)
     }
   }
 }

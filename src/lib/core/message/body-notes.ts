@@ -1,8 +1,7 @@
 import {statSync} from 'node:fs'
 import {quote, quoteForShell} from '../base/text.ts'
+import type {Reporter} from '../output/reporter.ts'
 import {isInputTerminal} from '../output/terminal.ts'
-
-type Print = (text: string) => void
 
 /** What to type in place of the body, by the way in which a command can get a file. */
 const REPLACEMENTS = {
@@ -15,12 +14,12 @@ const REPLACEMENTS = {
 export function warnOfFileBody(
   body: string | undefined,
   way: keyof typeof REPLACEMENTS,
-  warn: Print,
+  reporter: Reporter,
 ): void {
   if (!body?.startsWith('@') || !isFile(body.slice(1))) return
 
   const replacement = REPLACEMENTS[way](quoteForShell(body.slice(1)))
-  warn(`WARNING: ${quote(body)} is sent as text; to send the file, replace it with ${replacement}`)
+  reporter.warn(`${quote(body)} is sent as text; to send the file, replace it with ${replacement}`)
 }
 
 function isFile(path: string): boolean {
@@ -33,8 +32,11 @@ function isFile(path: string): boolean {
 }
 
 /** In a terminal this is printed even without status lines, because the command would seem to hang. */
-export function announceStdin({notice, warn}: {notice: Print; warn: Print}, isQuiet = false): void {
+export function announceStdin(reporter: Reporter, isQuiet = false): void {
   const status = 'Reading payload from STDIN'
-  if (isInputTerminal()) warn(`${status}: type it and press Ctrl-D, or pass it as an argument`)
-  else if (!isQuiet) notice(status)
+  if (isInputTerminal()) {
+    reporter.inform(`${status}: type it and press Ctrl-D, or pass it as an argument`)
+  } else if (!isQuiet) {
+    reporter.notice(status)
+  }
 }

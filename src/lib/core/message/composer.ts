@@ -3,6 +3,7 @@ import {followsGoClient} from '../base/compat.ts'
 import {CliError} from '../base/errors.ts'
 import {parseJson, toJson} from '../base/json.ts'
 import {number} from '../output/human.ts'
+import type {Reporter} from '../output/reporter.ts'
 import {warnOfFileBody} from './body-notes.ts'
 import {decodeRecord, type Recorded} from './decode-record.ts'
 import {addMissingHeaders, type BodyEncoder, withoutBodyHeaders} from './encoding.ts'
@@ -40,7 +41,7 @@ export type OutgoingOptions = {
   /** Records need a time. */
   timed?: boolean
   encoder?: BodyEncoder
-  warn?: (text: string) => void
+  reporter: Reporter
   /** Loads a check that throws if `decoded` of a record is not the value of its body. */
   openDecodedCheck?: () => Promise<DecodedCheck>
 }
@@ -73,7 +74,8 @@ export class Composer {
     this.fromStdin = framing === 'ndjson' || readsStdin(body, forceStdin)
     this.single = !this.fromStdin || framing === 'eof'
     this.subject = subject === undefined ? undefined : compileSubject(subject)
-    this.body = (templates ? compileBodyTemplate : literal)(this.fromStdin ? '' : (body ?? ''))
+    const text = this.fromStdin ? '' : (body ?? '')
+    this.body = templates ? compileBodyTemplate(options.reporter, text) : literal(text)
     this.headers = compileHeaders(addMissingHeaders(parseHeaders(header), encoder?.headers), {
       templates,
     })
@@ -81,7 +83,7 @@ export class Composer {
       !this.fromStdin &&
       ![this.subject, this.body, this.headers].some((template) => template?.dynamic)
 
-    if (!this.fromStdin && options.warn) warnOfFileBody(body, 'stdin', options.warn)
+    if (!this.fromStdin) warnOfFileBody(body, 'stdin', options.reporter)
     if (this.subject && !this.subject.dynamic) {
       checkSubject(this.subject.render({count: 1}), 'subject')
     }
@@ -119,8 +121,8 @@ export class Composer {
 
       if (!hasWarned && lines.some(hasCr)) {
         hasWarned = true
-        this.options.warn?.(
-          'WARNING: lines end with CRLF, and the bodies keep the CR; set NATS_COMPAT=go to remove it',
+        this.options.reporter?.warn(
+          'lines end with CRLF, and the bodies keep the CR; set NATS_COMPAT=go to remove it',
         )
       }
       yield lines
@@ -200,7 +202,7 @@ export class Composer {
     if (!body) return Buffer.from(this.body.render({count}))
     if (!body.includes('{{')) return body
     if (!(this.options.templates ?? (followsGoClient() && isUtf8(body)))) return body
-    return Buffer.from(compileBodyTemplate(body.toString()).render({count}))
+    return Buffer.from(compileBodyTemplate(this.options.reporter, body.toString()).render({count}))
   }
 
   /**

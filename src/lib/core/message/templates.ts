@@ -1,7 +1,7 @@
 import {followsGoClient} from '../base/compat.ts'
 import {UsageError} from '../base/errors.ts'
 import {parsePlainJson} from '../base/json.ts'
-import {writeWarning} from '../output/warning.ts'
+import type {Reporter} from '../output/reporter.ts'
 import type {HeaderList} from './headers.ts'
 import {Blocks, type Keyword, renderParts} from './template-blocks.ts'
 import {CONDITIONS} from './template-conditions.ts'
@@ -84,7 +84,11 @@ export function compileTemplate(
  *
  * @throws UsageError
  */
-export function compileBodyTemplate(text: string, options: TemplateOptions = {}): Template {
+export function compileBodyTemplate(
+  reporter: Reporter,
+  text: string,
+  options: TemplateOptions = {},
+): Template {
   try {
     return compileTemplate(text, 'body', options)
   } catch (error) {
@@ -96,7 +100,7 @@ export function compileBodyTemplate(text: string, options: TemplateOptions = {})
       throw error
     }
 
-    writeWarning(`Could not parse ${error.message}; it is sent as it is`)
+    reporter.inform(`Could not parse ${error.message}; it is sent as it is`)
     return literal(text)
   }
 }

@@ -1,7 +1,9 @@
 // Subjects that are valid, but written in the syntax of something else: shell patterns, MQTT, AMQP
 // or JSON. The server takes each of their characters literally.
+
 import {joinWithAnd, quote} from '../base/text.ts'
 import {OPENING_QUOTE, withoutQuotes} from '../base/typography.ts'
+import type {Reporter} from '../output/reporter.ts'
 
 type Mistake = {
   pattern: RegExp
@@ -51,12 +53,12 @@ export function describeUnlikelySubject(subject: string): string | undefined {
 }
 
 /** Warns of the subjects of a subscription that will not match what they seem to. */
-export function warnOfUnlikelySubjects(subjects: string[], warn: (text: string) => void): void {
+export function warnOfUnlikelySubjects(subjects: string[], reporter: Reporter): void {
   for (const subject of subjects) {
     // The parser has warned of these.
     if (OPENING_QUOTE.test(subject)) continue
     const problem = describeUnlikelySubject(subject)
-    if (problem) warn(`WARNING: ${problem}`)
+    if (problem) reporter.warn(problem)
   }
 }
 

@@ -1,4 +1,5 @@
 // Downloads and reports replace a file that other programs may own, hold open or have mounted.
+
 import {
   accessSync,
   chmodSync,
@@ -18,6 +19,7 @@ import {
 import {tmpdir} from 'node:os'
 import {basename, dirname, join} from 'node:path'
 import {CliError, describeError} from '../base/errors.ts'
+import type {Reporter} from '../output/reporter.ts'
 import {followLink, makeFolder, statIfExists, streamAt, writeToStream, writeWhole} from './files.ts'
 import {partialPath, removeAbandoned} from './partial-file.ts'
 import {renameFile} from './platform.ts'
@@ -167,8 +169,8 @@ export function writeReport(path: string, text: string | Uint8Array, mode: numbe
 }
 
 /** Like `writeReport`, for only this user. It creates missing folders, and reports a replaced file. */
-export function writeNamedFile(path: string, text: string, warn: (text: string) => void): void {
-  const reportReplaced = watchReplacement(path, warn)
+export function writeNamedFile(path: string, text: string, reporter: Reporter): void {
+  const reportReplaced = watchReplacement(path, reporter)
   makeFolder(dirname(path), 0o700)
   writeReport(path, text, 0o600)
   reportReplaced()
@@ -178,10 +180,10 @@ export function writeNamedFile(path: string, text: string, warn: (text: string) 
  * Call this before writing a file that the user named, and the returned function afterwards. It
  * reports if a file with content was replaced.
  */
-export function watchReplacement(path: string, warn: (text: string) => void): () => void {
+export function watchReplacement(path: string, reporter: Reporter): () => void {
   const isReplacing = hasContent(path)
   return () => {
-    if (isReplacing) warn(`Replaced the existing file ${path}`)
+    if (isReplacing) reporter.inform(`Replaced the existing file ${path}`)
   }
 }
 

@@ -1,4 +1,5 @@
 import {UsageError} from '../base/errors.ts'
+import type {Reporter} from '../output/reporter.ts'
 import {SYSTEM} from './platform.ts'
 
 /** Each check starts a program, and a filter can read a time in every message. */
@@ -11,7 +12,7 @@ const DATE_TIMEOUT_MS = 2000
  *
  * @param isDeleting whether a difference is a UsageError instead of a warning
  */
-export function createZoneCheck(isDeleting: boolean, warn: (text: string) => void) {
+export function createZoneCheck(isDeleting: boolean, reporter: Reporter) {
   const checked = new Set<string>()
   return (text: string, time: Date): void => {
     const isFromFile = /^:?\//.test(process.env.TZ ?? '/etc/localtime')
@@ -24,7 +25,7 @@ export function createZoneCheck(isDeleting: boolean, warn: (text: string) => voi
       const problem = `${text} has no time zone: it is read as ${own}, but the system uses ${system}`
       const hint = `write the offset in the time: ${text.includes(':') ? text : `${text}T00:00`}${system}`
       if (isDeleting) throw new UsageError(problem, hint)
-      warn(`WARNING: ${problem}; ${hint}`)
+      reporter.warn(`${problem}; ${hint}`)
     }
     checked.add(text)
   }

@@ -19,6 +19,7 @@ import {
   type SubscriptionImpl,
   TimeoutError,
 } from '@nats-io/nats-core/internal'
+import type {Reporter} from '../output/reporter.ts'
 import {Link} from './link.ts'
 import {watchPongs} from './liveness.ts'
 import {Probe} from './probe.ts'
@@ -36,7 +37,7 @@ export type Watcher = {
   status(status: Status): void
   /** A wait continues after the timeout. */
   delayed(reason: string): void
-  warn(text: string): void
+  reporter: Reporter
   /** The connection ends for good. Called before its subscriptions end. */
   closed(error?: Error): void
 }

@@ -8,6 +8,7 @@ import {Announcement} from '../../core/jetstream/api/destructive/announcement.ts
 import {isLoss} from '../../core/jetstream/api/destructive/loss.ts'
 import {statIfExists} from '../../core/os/files.ts'
 import {counted, number} from '../../core/output/human.ts'
+import type {Reporter} from '../../core/output/reporter.ts'
 import {formatAssetTitle} from './config/defaults.ts'
 import {applyChanges} from './perform/apply.ts'
 import {type Change, isStreamChange} from './plan/change.ts'
@@ -27,8 +28,7 @@ type Options = {
   context?: string
   /** The number of servers; undefined if a configuration file may connect them to others. */
   size?: number
-  notice: (text: string) => void
-  warn: (text: string) => void
+  reporter: Reporter
 }
 
 /** How to reach the local server. */
@@ -53,7 +53,7 @@ export class FollowedFiles {
 
   /** @throws UsageError for mistakes in the files, and for more replicas than there are servers */
   async read(): Promise<void> {
-    const {context, notice, size} = this.options
+    const {context, reporter, size} = this.options
     if (this.paths.includes('-')) throw new UsageError('--apply: name a file or folder, not stdin')
 
     const files = this.files().map(stamp)
@@ -61,7 +61,7 @@ export class FollowedFiles {
 
     const opened = (file: string) => this.values.set(file, stamp(file))
     try {
-      this.wanted = await readManifests(this.paths, {env: process.env, context, notice, opened})
+      this.wanted = await readManifests(this.paths, {env: process.env, context, reporter, opened})
     } finally {
       this.known = [...files, ...this.values.values()].join('\n')
     }
@@ -79,19 +79,19 @@ export class FollowedFiles {
     {url, settings, interrupt: signal}: Target,
     show: (line: string) => void,
   ): Promise<void> {
-    const {warn} = this.options
+    const {reporter} = this.options
     const interrupt = AbortSignal.any([this.ended.signal, ...(signal ? [signal] : [])])
-    const connection = await openConnection(settings, {warn, lost() {}})
+    const connection = await openConnection(settings, {reporter, lost() {}})
 
     try {
       const api = createApi(connection, settings)
-      const planned = await planChanges(api, this.wanted, {warn})
+      const planned = await planChanges(api, this.wanted, {reporter})
       for (const line of planned.length > 0 ? planned.map(renderChange) : ['No changes']) show(line)
 
       const withheld = deletions(planned)
       if (withheld.size > 0) {
-        warn(
-          `WARNING: changes that delete data are not applied. To apply them: ${this.command(url)}`,
+        reporter.warn(
+          `changes that delete data are not applied. To apply them: ${this.command(url)}`,
         )
       }
 
@@ -101,7 +101,7 @@ export class FollowedFiles {
       if (interrupt.aborted) return
 
       const failed = outcomes.filter(({status, change}) => status !== 'done' && !change.forbidden)
-      for (const {change, error} of failed) warn(`${formatAssetTitle(change)}: ${error}`)
+      for (const {change, error} of failed) reporter.inform(`${formatAssetTitle(change)}: ${error}`)
       if (failed.length > 0) {
         throw new CliError(
           `${number(failed.length)} of ${counted(planned.length, 'change')} not applied`,
@@ -139,7 +139,7 @@ export class FollowedFiles {
         await this.read()
         await this.apply(target, show)
       } catch (error) {
-        if (!signal.aborted) this.options.warn(describeError(error).message)
+        if (!signal.aborted) this.options.reporter.inform(describeError(error).message)
       }
     }
   }

@@ -13,7 +13,7 @@ export abstract class AccountCommand extends NatsCommand {
     options: Interfaces.Input<F, object, A>,
   ) {
     const {args, flags} = await this.parse(options)
-    return {args, flags, account: await chooseAccount(args.account, flags.operator)}
+    return {args, flags, account: await chooseAccount(this.reporter, args.account, flags.operator)}
   }
 
   /** Saves a JWT from outside. Asks before it replaces another version. */
@@ -25,6 +25,6 @@ export abstract class AccountCommand extends NatsCommand {
     }
 
     await saveImport(plan, keys)
-    if (plan.warning) this.warn(`WARNING: ${plan.warning}`)
+    if (plan.warning) this.warn(plan.warning)
   }
 }

@@ -12,6 +12,7 @@ import {type ConsumerConfig, consumerNames} from '../../core/jetstream/api/consu
 import {type StreamInfo, streamInfo} from '../../core/jetstream/api/streams.ts'
 import {seemsSingle} from '../../core/jetstream/change/single-server.ts'
 import {number, shortList} from '../../core/output/human.ts'
+import type {Reporter} from '../../core/output/reporter.ts'
 import {withStatusLine} from '../../core/output/status-line.ts'
 import type {BackupDescription} from './folder.ts'
 import type {RestorePlan} from './plan/plan.ts'
@@ -134,7 +135,7 @@ export class RestoredStream {
 export async function waitForCluster(
   api: JetStreamApi,
   restored: RestoredStream[],
-  {signal, warn}: {signal: AbortSignal; warn(text: string): void},
+  {signal, reporter}: {signal: AbortSignal; reporter: Reporter},
   result: object,
 ): Promise<void> {
   if (seemsSingle(api)) return
@@ -163,8 +164,8 @@ export async function waitForCluster(
     const texts = open.includes(stream) ? stream.lacks.map(({text}) => text) : []
     texts.push(...stream.offline.map((name) => `the replica on ${name} is offline`))
     if (texts.length > 0) {
-      warn(
-        `WARNING: Stream ${stream.name} is restored, but ${texts.join(', and ')}; keep the backup`,
+      reporter.warn(
+        `Stream ${stream.name} is restored, but ${texts.join(', and ')}; keep the backup`,
       )
     }
   }

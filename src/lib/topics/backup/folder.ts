@@ -22,6 +22,7 @@ import {withLock} from '../../core/os/lock.ts'
 import {partialPath, removeAbandoned} from '../../core/os/partial-file.ts'
 import {renameFile} from '../../core/os/platform.ts'
 import {counted} from '../../core/output/human.ts'
+import type {Reporter} from '../../core/output/reporter.ts'
 
 export const DESCRIPTION = 'backup.json'
 export const ARCHIVE = 'stream.tar.s2'
@@ -209,11 +210,7 @@ export class PendingBackup {
    * @param name of the archive
    * @param warn reports a backup that is replaced
    */
-  async complete(
-    description: BackupDescription,
-    name: string,
-    warn: (text: string) => void,
-  ): Promise<void> {
+  async complete(description: BackupDescription, name: string, reporter: Reporter): Promise<void> {
     const {folder, partialPath} = this
     const draft = `${partialPath}.json`
     try {
@@ -225,7 +222,7 @@ export class PendingBackup {
         rmSync(join(folder, name === ARCHIVE ? NEW_ARCHIVE : ARCHIVE), {force: true})
         renameFile(partialPath, join(folder, name))
         renameFile(draft, join(folder, DESCRIPTION))
-        if (replaced) warn(`Replaced ${replaced} in ${folder}`)
+        if (replaced) reporter.inform(`Replaced ${replaced} in ${folder}`)
       })
     } finally {
       rmSync(draft, {force: true})

@@ -52,7 +52,7 @@ export async function findOmissions(
   const missing = [...new Set(names)].filter((name) => !saved.has(name)).sort()
   if (missing.length === 0) return {redelivering: []}
   return {
-    warning: `WARNING: Stream ${config.name}: the backup lacks these consumers, because servers before 2.15 save only those on the disk of the stream's leader: ${listNames(missing)}`,
+    warning: `Stream ${config.name}: the backup lacks these consumers, because servers before 2.15 save only those on the disk of the stream's leader: ${listNames(missing)}`,
     redelivering: [],
   }
 }

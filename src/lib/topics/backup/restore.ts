@@ -14,6 +14,7 @@ import {ErrorCode} from '../../core/jetstream/api/error-codes.ts'
 import {readStreamInfo, type StreamInfo, streamInfo} from '../../core/jetstream/api/streams.ts'
 import {counted, duration, number} from '../../core/output/human.ts'
 import {Progress} from '../../core/output/live/progress.ts'
+import type {Reporter} from '../../core/output/reporter.ts'
 import type {Text} from '../../core/output/sanitize.ts'
 import {flush} from '../../core/output/stdout.ts'
 import {checkLiveness} from '../../core/wire/liveness.ts'
@@ -36,10 +37,9 @@ const MAX_MISSED = 3
 /** The stream exists without the messages of the backup, and others can publish to it. */
 class ReplacedError extends CliError {}
 
-type Reporter = {
+type RestoreOutput = {
   log(text: Text): void
-  notice(text: string): void
-  warn(text: string): void
+  reporter: Reporter
   /** Aborts the restore. */
   signal: AbortSignal
   progress?: boolean
@@ -53,21 +53,25 @@ type Reporter = {
  * @throws ApiError if the server refuses; CliError for a damaged archive (1), a lost connection
  *   (5), no progress for `--timeout` (6), or if a partial stream may remain (9)
  */
-export async function restoreWithProgress(api: JetStreamApi, plan: RestorePlan, report: Reporter) {
+export async function restoreWithProgress(
+  api: JetStreamApi,
+  plan: RestorePlan,
+  output: RestoreOutput,
+) {
   const {backup} = plan
   const {config} = backup
   const started = performance.now()
 
   // A closed stdout must be detected while the restore can be undone.
   const log = (text: Text) => {
-    report.log(text)
+    output.log(text)
     flush()
   }
 
   const source = await ArchiveSource.open(plan.file)
   let info: StreamInfo
   try {
-    info = await transfer(api, plan, source, {...report, log})
+    info = await transfer(api, plan, source, {...output, log})
   } finally {
     await source.close()
   }
@@ -80,8 +84,8 @@ export async function restoreWithProgress(api: JetStreamApi, plan: RestorePlan, 
   const missing = minus(backup.state.messages, info.state.messages)
   if (missing > 0 && !plan.damage) {
     const numbers = `${number(missing)} of the ${counted(backup.state.messages, 'message')} in the backup`
-    report.warn(
-      `WARNING: Stream ${config.name}: its limits or its retention policy removed ${numbers}`,
+    output.reporter.warn(
+      `Stream ${config.name}: its limits or its retention policy removed ${numbers}`,
     )
   }
 
@@ -92,7 +96,7 @@ async function transfer(
   api: JetStreamApi,
   plan: RestorePlan,
   source: ArchiveSource,
-  {log, notice, warn, signal, progress: showProgress, announcement}: Reporter,
+  {log, reporter, signal, progress: showProgress, announcement}: RestoreOutput,
 ): Promise<StreamInfo> {
   const {folder, file, backup, sources} = plan
   const {name} = backup.config
@@ -105,15 +109,15 @@ async function transfer(
   let progress: Progress | undefined
   const send = async () => {
     signal.throwIfAborted()
-    source.changes = await readHeaderChanges(api, sources, warn)
+    source.changes = await readHeaderChanges(api, sources, reporter)
     const chunks = upload.chunksOf(size)
     log(`Starting restore of Stream "${name}" from file "${folder}"\n`)
-    notice(`Starting restore of "${name}" from ${file.path} using ${chunks} chunks`)
+    reporter.notice(`Starting restore of "${name}" from ${file.path} using ${chunks} chunks`)
     if (showProgress) progress = new Progress(size, 'bytes')
     await upload.send(source, (sent) => progress?.update(sent))
     progress?.finish()
     if (progress) log(` done! [${progress.summary()}]\n`)
-    notice(
+    reporter.notice(
       `Sent ${chunks} chunks, server will now restore the snapshot, this might take a long time`,
     )
     return finish(api, upload, plan)
@@ -125,7 +129,7 @@ async function transfer(
     upload.stop()
     progress?.finish()
     const delayed = ({message}: Error) =>
-      warn(`Cannot delete the partially restored stream "${name}" yet: ${message}`)
+      reporter.inform(`Cannot delete the partially restored stream "${name}" yet: ${message}`)
 
     const removal = describeRemoval(backup, true)
     if (error instanceof ReplacedError) {
@@ -141,7 +145,7 @@ async function transfer(
         cause: error,
       })
     })
-    if (removed) warn(`Deleted the partially restored stream "${name}"`)
+    if (removed) reporter.inform(`Deleted the partially restored stream "${name}"`)
     if (error instanceof ApiError && !findFailedRequest(error)) {
       withRequest(error, {api, change: {action: 'restore', stream: name}, payload: backup})
     }

@@ -13,6 +13,7 @@ import {readStreamInfo, streamInfo} from '../../core/jetstream/api/streams.ts'
 import {seemsSingle} from '../../core/jetstream/change/single-server.ts'
 import {readStatus} from '../../core/jetstream/read/protocol/status.ts'
 import {bytes, duration, waitedTime} from '../../core/output/human.ts'
+import type {Reporter} from '../../core/output/reporter.ts'
 import {inboxPrefix} from '../../core/wire/internals.ts'
 import {getLink} from '../../core/wire/link.ts'
 import {checkLiveness} from '../../core/wire/liveness.ts'
@@ -66,7 +67,7 @@ type SaveHooks = {
   /** Called when the server begins to send. */
   begun?(description: BackupDescription): void
   progress?(meter: ArchiveMeter): void
-  warn(text: string): void
+  reporter: Reporter
   /** Gets the `redelivering` consumers of `findOmissions`. */
   redelivering?(consumers: string[]): void
 }
@@ -97,7 +98,7 @@ export async function saveStream(
 ): Promise<Saved> {
   const started = performance.now()
   const backup = new PendingBackup(folder)
-  const chooseWindow = createWindowChooser(api, options.windowSize, hooks.warn)
+  const chooseWindow = createWindowChooser(api, options.windowSize, hooks.reporter)
   try {
     for (let attempt = 1; ; attempt++) {
       try {
@@ -118,10 +119,10 @@ export async function saveStream(
         }
 
         const hasNewName = options.naming === 'by-format' && isNew
-        await backup.complete(description, hasNewName ? NEW_ARCHIVE : ARCHIVE, hooks.warn)
+        await backup.complete(description, hasNewName ? NEW_ARCHIVE : ARCHIVE, hooks.reporter)
         if (options.consumers) {
           const {warning, redelivering} = await findOmissions(api, description, old, started)
-          if (warning) hooks.warn(warning)
+          if (warning) hooks.reporter.warn(warning)
           hooks.redelivering?.(redelivering)
         }
 
@@ -140,7 +141,7 @@ export async function saveStream(
         if (!(error instanceof TransferError)) throw error
         if (getLink(api.connection).isSlow) error.hint ??= SLOW_HINT
         if (attempt === ATTEMPTS) throw error
-        hooks.warn(`Restarting the backup of ${stream}: ${error.message}`)
+        hooks.reporter.inform(`Restarting the backup of ${stream}: ${error.message}`)
         await untilReachable(api, stream)
         if (error.hint === CONSUMER_HINT && !(await haveConsumersLeaders(api, stream))) throw error
       }

@@ -3,6 +3,7 @@ import {checkPosition} from '../../core/jetstream/read/check-sequence.ts'
 import {createFrame} from '../../core/jetstream/read/direct-message.ts'
 import type {Position} from '../../core/jetstream/read/position.ts'
 import {checkSubject, matcher} from '../../core/message/subject.ts'
+import type {Reporter} from '../../core/output/reporter.ts'
 import type {Receiver} from '../../core/wire/receiver.ts'
 import type {MessageSource, Range} from '../stream/messages.ts'
 import type {ArchivedMessage} from './archive/format.ts'
@@ -23,11 +24,7 @@ export function findSavedStream(folder: string): string | undefined {
  *
  * @throws UsageError for --follow; as readDescription
  */
-export function openBackup(
-  folder: string,
-  range: Range,
-  warn: (text: string) => void,
-): MessageSource {
+export function openBackup(folder: string, range: Range, reporter: Reporter): MessageSource {
   if (range.follow) {
     throw new UsageError('--follow needs a stream: a backup gets no new messages', 'omit --follow')
   }
@@ -38,7 +35,7 @@ export function openBackup(
 
   const {config, state} = readDescription(folder)
   for (const position of [range.from, range.to]) {
-    checkPosition(position, {stream: config.name, last: state.last_seq}, warn)
+    checkPosition(position, {stream: config.name, last: state.last_seq}, reporter)
   }
   const path = archivePath(folder)
   return {stream: config.name, read: (receiver) => readRange(path, range, receiver)}

@@ -5,6 +5,7 @@ import type {JetStreamApi} from '../../core/jetstream/api/api.ts'
 import {checkName, isName} from '../../core/jetstream/api/name.ts'
 import {pickStream} from '../../core/jetstream/api/pick.ts'
 import {readSlice} from '../../core/jetstream/read/reader.ts'
+import type {Reporter} from '../../core/output/reporter.ts'
 import {type MessageSource, type Range, resolveSlice} from '../stream/messages.ts'
 
 /** The exit codes if there is no such stream, no server, or no JetStream. */
@@ -12,7 +13,7 @@ const NO_STREAM: number[] = [ExitCode.NotFound, ExitCode.Unreachable, ExitCode.N
 
 type SourceContext = {
   connect(): Promise<JetStreamApi>
-  warn(text: string): void
+  reporter: Reporter
   interrupt?: AbortSignal
   /** Whether a terminal offers a list if the stream does not exist. */
   select?: boolean
@@ -33,7 +34,7 @@ export async function openSource(
   if (isName(argument)) return openName(argument, range, context)
   if (isFolder(argument)) {
     const {openBackup} = await import('./source.ts')
-    return openBackup(argument, range, context.warn)
+    return openBackup(argument, range, context.reporter)
   }
 
   if (/[/\\]/.test(argument)) {
@@ -74,21 +75,23 @@ async function openName(
       throw new CliError(message, {exitCode, hint, cause: error})
     }
 
-    context.warn(`Reading the backup of ${saved} in ${path} instead of a stream: ${message}`)
-    return openBackup(name, range, context.warn)
+    context.reporter.inform(
+      `Reading the backup of ${saved} in ${path} instead of a stream: ${message}`,
+    )
+    return openBackup(name, range, context.reporter)
   }
 }
 
 async function openStream(
   name: string | undefined,
   range: Range,
-  {connect, warn, interrupt, select}: SourceContext,
+  {connect, reporter, interrupt, select}: SourceContext,
 ): Promise<MessageSource> {
   const api = await connect()
   const stream = await pickStream(api, name, {select})
-  const slice = await resolveSlice(api, stream, range, warn)
+  const slice = await resolveSlice(api, stream, range, reporter)
   if (!slice) return {stream}
-  return {stream, read: (receiver) => readSlice(api, slice, receiver, {warn, interrupt})}
+  return {stream, read: (receiver) => readSlice(api, slice, receiver, {reporter, interrupt})}
 }
 
 function isFolder(path: string): boolean {

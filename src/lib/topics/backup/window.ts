@@ -3,6 +3,7 @@ import {getServerInfo} from '../../core/connection/settings/servers.ts'
 import type {JetStreamApi} from '../../core/jetstream/api/api.ts'
 import {jetstreamVersion} from '../../core/jetstream/api/requirements.ts'
 import {bytes} from '../../core/output/human.ts'
+import type {Reporter} from '../../core/output/reporter.ts'
 import {getLink} from '../../core/wire/link.ts'
 
 /** Maximum unacknowledged data in flight, and the default of all servers. */
@@ -19,7 +20,7 @@ const VERSION_TIMEOUT_MS = 2000
 export function createWindowChooser(
   api: JetStreamApi,
   requested: number | undefined,
-  warn: (text: string) => void,
+  reporter: Reporter,
 ): () => Promise<number | undefined> {
   let hasWarned = false
 
@@ -32,8 +33,8 @@ export function createWindowChooser(
 
     if (requested !== undefined && !hasWarned) {
       hasWarned = true
-      warn(
-        `WARNING: --window-size needs nats-server ${firstVersion('snapshotWindow')} and is ignored; the window is ${bytes(WINDOW_BYTES)}`,
+      reporter.warn(
+        `--window-size needs nats-server ${firstVersion('snapshotWindow')} and is ignored; the window is ${bytes(WINDOW_BYTES)}`,
       )
     }
     return undefined

@@ -2,6 +2,7 @@ import {describeError} from '../../core/base/errors.ts'
 import type {Problem} from '../../core/output/layout/findings.ts'
 import {cut, pad, textWidth} from '../../core/output/layout/width.ts'
 import {wrap} from '../../core/output/layout/wrap.ts'
+import {toWarning} from '../../core/output/reporter.ts'
 import {join, type Styles, styled, type Text} from '../../core/output/sanitize.ts'
 import {columns, rows} from '../../core/output/terminal.ts'
 import {contextList} from './contexts.ts'
@@ -353,7 +354,7 @@ export class Browser {
     const {severity, evidence} = problem
     return severity === 'critical'
       ? red(this.folded(`CRITICAL: ${evidence}`))
-      : yellow(this.folded(`WARNING: ${evidence}`))
+      : yellow(this.folded(toWarning(evidence).text))
   }
 
   /** Breaks a text into the lines for the status. */

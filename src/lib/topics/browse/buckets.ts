@@ -15,6 +15,7 @@ import {formatLimit} from '../../core/jetstream/config/metadata.ts'
 import {getMessage} from '../../core/jetstream/read/get.ts'
 import {toMessage} from '../../core/jetstream/read/stored-message.ts'
 import {age, bytes, dateTime, number, serverClock, span} from '../../core/output/human.ts'
+import {SILENT} from '../../core/output/reporter.ts'
 import {join, type Text} from '../../core/output/sanitize.ts'
 import type {Receiver} from '../../core/wire/receiver.ts'
 import {type Entry, frameEntry, hasWildcards, valueSize} from '../kv/entry.ts'
@@ -156,7 +157,7 @@ async function readKeys(bucket: Bucket, filter: string): Promise<Key[]> {
   await scanKeys(
     bucket,
     {message},
-    {keys: patterns, headersOnly: true, withdraw, warn() {}, interrupt: enough.signal},
+    {keys: patterns, headersOnly: true, withdraw, reporter: SILENT, interrupt: enough.signal},
   )
   return [...keys.values()]
 }
@@ -201,7 +202,7 @@ async function describeKey(
     last = {...found, value: Buffer.from(found.value)}
   }
 
-  await readHistory(await Bucket.open(api, name), key, {entry, warn() {}})
+  await readHistory(await Bucket.open(api, name), key, {entry, reporter: SILENT})
   const value =
     last?.operation === 'PUT'
       ? readable(
@@ -218,7 +219,7 @@ function objectPage(api: JetStreamApi, bucket: string): BrowsePage {
     empty: 'This object store is empty. Press a to upload a file.',
     orders: {name: undefined, size: ({meta}) => meta.size, 'last change': ({revision}) => revision},
     name: ({meta}) => meta.name,
-    read: async () => (await readContents(api, bucket, () => {})).live,
+    read: async () => (await readContents(api, bucket, SILENT)).live,
     actions: [{key: 'a', line: `${formatCommandLine('object put', bucket)} `}],
     item: (stored) => {
       const {meta, time} = stored

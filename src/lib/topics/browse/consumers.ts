@@ -12,6 +12,7 @@ import {number} from '../../core/output/human.ts'
 import type {Problem} from '../../core/output/layout/findings.ts'
 import {worstFirst} from '../../core/output/layout/findings.ts'
 import {sparkline} from '../../core/output/live/progress.ts'
+import {SILENT} from '../../core/output/reporter.ts'
 import {renderConsumerInfo} from '../consumer/info.ts'
 import {byProblem, completeList, type ListSource} from './list.ts'
 import {MessageView} from './messages.ts'
@@ -117,7 +118,7 @@ function consumerPage(
 ): BrowsePage {
   const {filter_subject: one, filter_subjects: several} = config
   const subjects = one ? [one] : (several ?? [])
-  const next = async () => findFirstUnfinished(api, await consumerInfo(api, stream, name), () => {})
+  const next = async () => findFirstUnfinished(api, await consumerInfo(api, stream, name), SILENT)
 
   return {
     title: name,

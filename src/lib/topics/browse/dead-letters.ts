@@ -3,6 +3,7 @@ import type {Decoder} from '../../core/codecs/decoder.ts'
 import type {JetStreamApi} from '../../core/jetstream/api/api.ts'
 import {readStore} from '../../core/jetstream/health/dead-letter-streams.ts'
 import {localTime, number} from '../../core/output/human.ts'
+import {SILENT} from '../../core/output/reporter.ts'
 import {type Letter, readLetters} from '../dead-letters/letters.ts'
 import {readMessages} from '../dead-letters/messages.ts'
 import {type LetterSummary, toLetterSummary} from '../dead-letters/record.ts'
@@ -11,7 +12,7 @@ import {completeList, type ListSource} from './list.ts'
 import {MessageView} from './messages.ts'
 import {createPage, type KeyAction} from './view.ts'
 
-const warn = () => {}
+const reporter = SILENT
 
 /**
  * The dead letters in a stream. To show subjects, the messages of visible dead letters are read.
@@ -23,10 +24,10 @@ export const letterList = (api: JetStreamApi, decoder: Decoder, store: string): 
     empty: 'There are no dead letters.',
     orders: {newest: ({id}) => id, stream: undefined},
     name: ({stream, consumer, id}) => `${stream} ${consumer} ${id}`,
-    read: async () => readLetters(api, [await readStore(api, store)], warn),
+    read: async () => readLetters(api, [await readStore(api, store)], reporter),
     async complete(letters) {
       const found = new Map<Letter, LetterSummary>()
-      for await (const one of readMessages(api, letters, warn)) {
+      for await (const one of readMessages(api, letters, reporter)) {
         found.set(one.letter, toLetterSummary(one))
       }
       return letters.map((letter) => found.get(letter)!)

@@ -13,6 +13,7 @@ import {toMessage} from '../../core/jetstream/read/stored-message.ts'
 import {checkSubject} from '../../core/message/subject.ts'
 import {bytes, dateTime, number} from '../../core/output/human.ts'
 import {renderList} from '../../core/output/layout/list.ts'
+import {SILENT} from '../../core/output/reporter.ts'
 import type {Styles, Text} from '../../core/output/sanitize.ts'
 import type {Receiver} from '../../core/wire/receiver.ts'
 import {compileMatcher} from '../stream/grep.ts'
@@ -121,7 +122,7 @@ export class MessageView implements View {
         const from = parsePosition(text.trim(), 'position')
         const {lastSequence: last} = await streamState(api, stream)
         // For other sequences beyond the end, the newest messages are shown.
-        checkPosition(from, {stream, last}, () => {})
+        checkPosition(from, {stream, last}, SILENT)
         this.go({from})
       },
     },
@@ -188,7 +189,7 @@ export class MessageView implements View {
         api,
         {stream, subjects, start, end: lastSequence, state},
         {message},
-        {warn() {}},
+        {reporter: SILENT},
       )
     }
 
@@ -307,7 +308,7 @@ export class MessageView implements View {
     }
 
     const slice = {stream, subjects, start: {sequence: plus(after, 1)}, end: lastSequence}
-    if (after < lastSequence) await readSlice(api, slice, {message}, {warn() {}, interrupt})
+    if (after < lastSequence) await readSlice(api, slice, {message}, {reporter: SILENT, interrupt})
     if (found !== undefined) {
       this.go({from: {sequence: found}})
     } else if (!interrupt.aborted) {

@@ -5,6 +5,7 @@ import {count, durationFlag, Flags, type FlagValues, textFlag} from '../../core/
 import {type ConsumerInfo, isPush} from '../../core/jetstream/api/consumers.ts'
 import {Criteria} from '../../core/jetstream/api/pick.ts'
 import {listPeers} from '../../core/jetstream/cluster/cluster-info.ts'
+import type {Reporter} from '../../core/output/reporter.ts'
 
 /** Criteria of `consumer find` and `consumer cluster balance`. */
 export const findFlags = {
@@ -45,7 +46,7 @@ export type FindConsumerOptions = FlagValues<typeof findFlags> & {'api-level'?: 
  */
 export function consumerFilter(
   options: FindConsumerOptions,
-  warn: (text: string) => void,
+  reporter: Reporter,
   now = Date.now(),
 ): (infos: ConsumerInfo[]) => ConsumerInfo[] {
   const {idle, created, leader, expression, 'api-level': level} = options
@@ -80,7 +81,7 @@ export function consumerFilter(
   return (infos) => {
     const selected = infos.filter(criteria.hold)
     for (const info of infos) condition?.observer.observe(toScope(info))
-    condition?.confirm('consumer', selected.length > 0, warn)
+    condition?.confirm('consumer', selected.length > 0, reporter)
     return selected
   }
 }

@@ -15,6 +15,7 @@ import {describeMissing} from '../../core/jetstream/api/pages.ts'
 import {listReachableStreams, type StreamInfo} from '../../core/jetstream/api/streams.ts'
 import type {HealthProblem} from '../../core/jetstream/health/health.ts'
 import {isTime, serverClock} from '../../core/output/human.ts'
+import type {Notice} from '../../core/output/reporter.ts'
 
 const SORTS = {
   name: 'name',
@@ -57,7 +58,7 @@ type Found = {
   /** Empty unless all streams were requested. */
   streams: StreamInfo[]
   /** With --unhealthy: lines about problems of no single consumer, and about what to do. */
-  notices?: string[]
+  notices?: Notice[]
 }
 
 /**

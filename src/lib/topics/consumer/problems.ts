@@ -7,6 +7,7 @@ import {observeStreams} from '../../core/jetstream/health/progress/observe.ts'
 import {findProgressProblems} from '../../core/jetstream/health/progress/problems.ts'
 import {createSample} from '../../core/jetstream/health/progress/sample.ts'
 import {shortList} from '../../core/output/human.ts'
+import {forwardTo, type Reporter, toWarning} from '../../core/output/reporter.ts'
 
 /**
  * Adds their problems to the consumers of a stream, or of all streams.
@@ -19,20 +20,20 @@ export async function addProblems(
   found: {consumers: ConsumerInfo[]; streams: StreamInfo[]},
 ) {
   const warnings: string[] = []
-  const warn = (text: string) => warnings.push(text)
-  const streams = stream === undefined ? found.streams : await readStream(api, stream, warn)
+  const reporter = forwardTo(({text}) => warnings.push(text))
+  const streams = stream === undefined ? found.streams : await readStream(api, stream, reporter)
 
   const byStream = new Map<string, ConsumerInfo[]>(streams.map(({config}) => [config.name, []]))
   for (const consumer of found.consumers) byStream.get(consumer.stream_name)?.push(consumer)
   const samples = streams.map((info) => createSample(info, byStream.get(info.config.name) ?? []))
-  const observations = await observeStreams(api, samples, warn)
+  const observations = await observeStreams(api, samples, reporter)
 
   const progress = new Map(
     observations.map((one) => [one.info.config.name, findProgressProblems(one)]),
   )
   for (const [name, problems] of progress) {
     for (const {consumer, evidence} of problems) {
-      if (!consumer) warn(`${name} ${evidence}`)
+      if (!consumer) warnings.push(`${name} ${evidence}`)
     }
   }
 
@@ -43,20 +44,20 @@ export async function addProblems(
     return {...info, problems: [...consumerProblems(info), ...own]}
   })
 
-  const notices = shortList(warnings).map((text) => `WARNING: ${text}`)
+  const notices = shortList(warnings).map(toWarning)
   if ([...progress.values()].some((problems) => problems.length > 0)) {
-    notices.push('Run `nats lint` to see what to do.')
+    notices.push({text: 'Run `nats lint` to see what to do.'})
   }
   return {consumers, notices}
 }
 
 /** A user may be permitted to list the consumers of a stream, and nothing else. */
-async function readStream(api: JetStreamApi, name: string, warn: (text: string) => void) {
+async function readStream(api: JetStreamApi, name: string, reporter: Reporter) {
   try {
     return [await streamInfo(api.asOptional, name)]
   } catch (error) {
     if (!(error instanceof CliError)) throw error
-    warn(`cannot check the backlog of ${name}: ${error.message}`)
+    reporter.inform(`cannot check the backlog of ${name}: ${error.message}`)
     return []
   }
 }

@@ -39,7 +39,7 @@ export abstract class ContextBaseCommand extends NatsCommand {
       if (this.warned.has(flag)) continue
       if (!(flag in globalFlags) || OUTPUT_FLAGS.includes(flag) || isUsed(flag)) continue
       this.warned.add(flag)
-      this.warn(`WARNING: --${flag} is ignored${this.explainIgnored(flag)}`)
+      this.warn(`--${flag} is ignored${this.explainIgnored(flag)}`)
     }
   }
 

@@ -6,6 +6,7 @@ import {
   type SavedContext,
 } from '../../core/connection/context-store/store.ts'
 import {needsProgram} from '../../core/connection/login/secrets.ts'
+import type {Reporter} from '../../core/output/reporter.ts'
 import {missingReferences} from './references.ts'
 import {type ConnectionResult, type MaskedContext, maskedContext, renderContext} from './render.ts'
 
@@ -23,7 +24,7 @@ export type ContextCheck = {
 export async function checkContext(
   name: string,
   flags: {connect?: boolean; timeout?: string; trace?: boolean},
-  warn: (text: string) => void,
+  reporter: Reporter,
 ): Promise<ContextCheck> {
   let saved: SavedContext
   try {
@@ -35,7 +36,7 @@ export async function checkContext(
 
   const faults = missingReferences(saved.context)
   if (faults.length === 0) faults.push(...(await settingsFaults(saved)))
-  const attempt = flags.connect ? await tryConnection(saved, flags, warn) : undefined
+  const attempt = flags.connect ? await tryConnection(saved, flags, reporter) : undefined
   const attemptCode = attempt?.ok === false ? attempt.exitCode : ExitCode.Done
   const exitCode = faults.length > 0 ? ExitCode.Usage : attemptCode
   if (attempt?.ok === false && !faults.includes(attempt.error)) faults.push(attempt.error)
@@ -83,7 +84,7 @@ export const renderCheck = ({result, saved, attempt}: ContextCheck): string =>
 export async function tryConnection(
   {name, context}: SavedContext,
   {timeout, trace}: {timeout?: string; trace?: boolean},
-  warn: (text: string) => void,
+  reporter: Reporter,
 ): Promise<ConnectionResult> {
   try {
     const {resolveSettings, withServersOfNsc} = await import(
@@ -94,7 +95,12 @@ export async function tryConnection(
     const settings = await withServersOfNsc(
       resolveSettings({timeout, trace}, {NATS_TIMEOUT}, {name, context}, VERSION),
     )
-    await closeConnection(await openConnection(settings, {warn, trace: trace ? warn : undefined}))
+    await closeConnection(
+      await openConnection(settings, {
+        reporter,
+        trace: trace ? (text) => reporter.inform(text) : undefined,
+      }),
+    )
     return {ok: true}
   } catch (error) {
     const {message, exitCode, stack} = describeError(error)

@@ -150,29 +150,27 @@ export abstract class ContextCommand extends ContextBaseCommand {
     // Another command may have saved the context meanwhile.
     const unseen = merged.replaced.filter((setting) => !shown.includes(describeSetting(setting)))
     await this.changes.showReplacement({title, settings: unseen})
-    for (const text of merged.removed) this.warn(`WARNING: removed ${text}`)
+    for (const text of merged.removed) this.warn(`removed ${text}`)
 
     if (given.variables.length > 0) {
-      this.warn(`WARNING: saved from the environment: ${given.variables.join(', ')}`)
+      this.warn(`saved from the environment: ${given.variables.join(', ')}`)
     }
 
     if (given.settings.password && !context.user) {
-      this.warn(
-        'WARNING: the context has a password but no user; give --user and --password together',
-      )
+      this.warn('the context has a password but no user; give --user and --password together')
     }
 
     for (const [key, value] of Object.entries(context)) {
       if (!DESCRIPTOR.test(String(value))) continue
       const fix = key === 'creds' || key === 'nkey' ? 'add --embed' : 'give a file'
-      this.warn(`WARNING: ${key} is a pipe, which later commands cannot read; ${fix}`)
+      this.warn(`${key} is a pipe, which later commands cannot read; ${fix}`)
     }
 
     const saved = {name, path: contextPath(name), context}
     this.changes.conclude(`Context ${name} was ${before ? 'updated' : 'created'}`)
     if (flags.select) {
       await selectContext(name)
-      return this.show(saved, await tryConnection(saved, flags, this.warn))
+      return this.show(saved, await tryConnection(saved, flags, this.reporter))
     }
 
     const record = this.show(saved)

@@ -12,12 +12,13 @@ import {updateContext} from '../../core/connection/context-store/write.ts'
 import {parseServers} from '../../core/connection/settings/servers.ts'
 import {parseYaml} from '../../core/documents/yaml.ts'
 import {editText} from '../../core/output/programs.ts'
+import type {Reporter} from '../../core/output/reporter.ts'
 
 /**
  * Opens a context in the editor. Only changed settings are written, to keep changes of other
  * processes.
  */
-export async function editContext(name: string, warn: (text: string) => void) {
+export async function editContext(name: string, reporter: Reporter) {
   const shown = readContext(name)
   const edited = {file: `${name}.yaml`, text: contextToYaml(name, shown), what: `context "${name}"`}
   const read = (text: string) => {
@@ -34,7 +35,7 @@ export async function editContext(name: string, warn: (text: string) => void) {
     const isChanged = Object.keys(changes).length > 0
     const result =
       isChanged && (await updateContext(name, (saved) => ({...(saved ?? shown), ...changes})))
-    for (const text of leftOut) warn(text)
+    for (const text of leftOut) reporter.inform(text)
     return result || {context: shown, changed: false}
   })
 }

@@ -3,7 +3,8 @@ import type {Decoder} from '../../core/codecs/decoder.ts'
 import {MESSAGE_FIELDS, MessageFilter, MessageScope} from '../../core/codecs/filter.ts'
 import {BOOLEAN, NUMBER, TEXT, TIME, type ValueType} from '../../core/expression/types.ts'
 import {checkSubject, matcher} from '../../core/message/subject.ts'
-import type {Letter, Warn} from './letters.ts'
+import type {Reporter} from '../../core/output/reporter.ts'
+import type {Letter} from './letters.ts'
 import {isStored, type LetterWithMessage} from './messages.ts'
 
 const OPTIONAL_TEXT: ValueType = {...TEXT, fallback: ''}
@@ -50,7 +51,7 @@ type Options = {
   subjects?: string[]
   expression?: string
   decoder?: Decoder
-  warn: Warn
+  reporter: Reporter
   isStrict: boolean
 }
 
@@ -63,12 +64,12 @@ export function createLetterFilter({
   subjects,
   expression,
   decoder,
-  warn,
+  reporter,
   isStrict,
 }: Options): LetterFilter {
   for (const subject of subjects ?? []) checkSubject(subject, '--subject', {wildcards: true})
   const isOnSubject = subjects && matcher(subjects)
-  const options = {decoder, warn, isStrict, fields: FIELDS}
+  const options = {decoder, reporter, isStrict, fields: FIELDS}
   const filter = expression === undefined ? undefined : new MessageFilter(expression, options)
 
   function matches(found: LetterWithMessage): boolean {

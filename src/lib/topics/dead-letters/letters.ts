@@ -12,6 +12,7 @@ import {
 } from '../../core/jetstream/health/dead-letters.ts'
 import {readSlice} from '../../core/jetstream/read/reader.ts'
 import {counted} from '../../core/output/human.ts'
+import type {Reporter} from '../../core/output/reporter.ts'
 import {conform, integers, texts} from '../../core/system-api/conform.ts'
 import type {Receiver} from '../../core/wire/receiver.ts'
 
@@ -37,8 +38,6 @@ export type Letter = {
 /** By how much (ms) the clocks of servers may differ. */
 export const CLOCK_MS = 1000
 
-export type Warn = (text: string) => void
-
 /**
  * Finds the streams with dead letters.
  *
@@ -49,7 +48,7 @@ export type Warn = (text: string) => void
 export async function findStores(
   api: JetStreamApi,
   name: string | undefined,
-  warn: Warn,
+  reporter: Reporter,
 ): Promise<StreamInfo[]> {
   const stores = name === undefined ? await deadLetterStreams(api) : [await readStore(api, name)]
   if (stores.length === 0) {
@@ -62,7 +61,7 @@ export async function findStores(
 
     const problem = `${store.config.name} does not keep dead letters: ${defect}`
     if (stores.some(({state}) => state.messages > 0)) {
-      warn(problem)
+      reporter.inform(problem)
     } else {
       throw new CliError(`stream ${problem}`, {
         hint: '`nats dead-letters setup` says what to change',
@@ -77,7 +76,7 @@ export async function findStores(
 export async function readLetters(
   api: JetStreamApi,
   stores: StreamInfo[],
-  warn: Warn,
+  reporter: Reporter,
 ): Promise<Letter[]> {
   const letters: Letter[] = []
   for (const {config, state} of stores) {
@@ -95,8 +94,10 @@ export async function readLetters(
       subjects: DEAD_LETTER_SUBJECTS,
       start: {sequence: state.first_seq},
     }
-    await readSlice(api, {...slice, end: state.last_seq}, {message}, {warn})
-    if (ignored > 0) warn(`Ignored ${counted(ignored, 'other message')} in ${config.name}`)
+    await readSlice(api, {...slice, end: state.last_seq}, {message}, {reporter})
+    if (ignored > 0) {
+      reporter.inform(`Ignored ${counted(ignored, 'other message')} in ${config.name}`)
+    }
   }
   return letters
 }

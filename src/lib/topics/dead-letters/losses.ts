@@ -33,7 +33,7 @@ export async function describeLosses(api: JetStreamApi): Promise<string[]> {
       names.length > 0
         ? `This affects ${shortList(names).join(', ')}`
         : 'The streams were not checked'
-    return [`WARNING: ${loss.what}. ${affected}. ${loss.advice}`]
+    return [`${loss.what}. ${affected}. ${loss.advice}`]
   }
 
   const losesReplicated = ({num_replicas: replicas = 1, retention}: StreamConfig) =>

@@ -6,11 +6,12 @@ import {isNotFound, type JetStreamApi} from '../../core/jetstream/api/api.ts'
 import {storedToFrame} from '../../core/jetstream/read/direct-message.ts'
 import {getMessage} from '../../core/jetstream/read/get.ts'
 import {readSlice} from '../../core/jetstream/read/reader.ts'
+import type {Reporter} from '../../core/output/reporter.ts'
 import type {Receiver} from '../../core/wire/receiver.ts'
 import {type StreamMessage, toStored} from '../stream/messages.ts'
 import {groupBy} from './group.ts'
 import {HeldMessages} from './held.ts'
-import {CLOCK_MS, type Letter, type Warn} from './letters.ts'
+import {CLOCK_MS, type Letter} from './letters.ts'
 import {findDomain, findOrigin, type LetterOrigin} from './origin.ts'
 import type {RemovalTarget} from './remove.ts'
 
@@ -45,7 +46,7 @@ export const isStored = (problem: string | undefined): boolean =>
 export async function* readMessages(
   api: JetStreamApi,
   letters: Letter[],
-  warn: Warn,
+  reporter: Reporter,
 ): AsyncGenerator<LetterWithMessage> {
   if (letters.length === 0) return
   const ours = await findDomain(api)
@@ -62,7 +63,7 @@ export async function* readMessages(
 
   for (const {group, origin} of streams) {
     if (typeof origin === 'string') yield* group.map((letter) => ({letter, problem: origin}))
-    else yield* readStream(origin, group, held, warn)
+    else yield* readStream(origin, group, held, reporter)
   }
 }
 
@@ -84,14 +85,14 @@ async function* readStream(
   origin: LetterOrigin,
   letters: Letter[],
   held: HeldMessages,
-  warn: Warn,
+  reporter: Reporter,
 ): AsyncGenerator<LetterWithMessage> {
   const bySequence = groupBy(letters, ({sequence}) => sequence)
   const sequences = [...bySequence.keys()]
   let problem: string | undefined
 
   for (let next = 0; next < sequences.length; ) {
-    const read = problem ?? (await orProblem(() => readNext(origin, sequences, next, warn)))
+    const read = problem ?? (await orProblem(() => readNext(origin, sequences, next, reporter)))
     // Further requests would fail in the same way, each after the timeout.
     if (typeof read === 'string') problem = read
 
@@ -149,14 +150,14 @@ function readNext(
   origin: LetterOrigin,
   sequences: Integer[],
   start: number,
-  warn: Warn,
+  reporter: Reporter,
 ): Promise<Read> {
   const range = {from: sequences[start] ?? 0, to: sequences.at(-1) ?? 0}
   const isDense = minus(range.to, range.from) < DENSITY * (sequences.length - start)
   // Work queues allow no other consumer, and with old servers it would delete messages of an
   // interest stream.
   return isDense && origin.config.retention === 'limits'
-    ? readInOneGo(origin, sequences, start, range, warn)
+    ? readInOneGo(origin, sequences, start, range, reporter)
     : readEach(origin, sequences.slice(start, start + CONCURRENCY.requests))
 }
 
@@ -165,7 +166,7 @@ async function readInOneGo(
   sequences: Integer[],
   start: number,
   {from, to}: {from: Integer; to: Integer},
-  warn: Warn,
+  reporter: Reporter,
 ): Promise<Read> {
   const messages = new Map<Integer, StreamMessage>()
   let next = start
@@ -188,7 +189,7 @@ async function readInOneGo(
     api,
     {stream: config.name, subjects: [], start: {sequence: from}, end: to},
     {message},
-    {warn},
+    {reporter},
   )
   return {messages, count: (bytes >= MAX_BYTES ? next : sequences.length) - start}
 }

@@ -9,6 +9,7 @@ import {deleteMessage} from '../../core/jetstream/api/destructive/requests.ts'
 import {isOutage} from '../../core/jetstream/api/outage.ts'
 import {type StreamInfo, streamInfo} from '../../core/jetstream/api/streams.ts'
 import {getMessage} from '../../core/jetstream/read/get.ts'
+import {SILENT} from '../../core/output/reporter.ts'
 import {checkLiveness} from '../../core/wire/liveness.ts'
 import {explainIfLate} from '../../core/wire/wait.ts'
 import {CLOCK_MS, type Letter, readLetters} from './letters.ts'
@@ -40,7 +41,7 @@ export async function checkAgain(
   const current = await Promise.all(stores.map((store) => currentInfo(api, store)))
   const toKey = ({store, id}: Letter) => `${store} ${id}`
   // The first reading has printed the warnings.
-  const existing = new Set((await readLetters(api, current, () => {})).map(toKey))
+  const existing = new Set((await readLetters(api, current, SILENT)).map(toKey))
   return (letter) => existing.has(toKey(letter))
 }
 

@@ -16,8 +16,9 @@ import {checkName} from '../../core/jetstream/api/name.ts'
 import type {StreamInfo} from '../../core/jetstream/api/streams.ts'
 import {nearLimits} from '../../core/jetstream/health/stream.ts'
 import {counted} from '../../core/output/human.ts'
+import type {Reporter} from '../../core/output/reporter.ts'
 import {createLetterFilter, type LetterFilter} from './filter.ts'
-import {findStores, type Letter, readLetters, type Warn} from './letters.ts'
+import {findStores, type Letter, readLetters} from './letters.ts'
 import {isStored, type LetterWithMessage, readMessages} from './messages.ts'
 import {countEach} from './problems.ts'
 
@@ -105,15 +106,15 @@ export type Selected = {
 export function selector(
   {id: ids = [], stream, consumer, subject, expression, since, store}: LetterSelection,
   decoder: Decoder | undefined,
-  warn: Warn,
+  reporter: Reporter,
   {isStrict = false} = {},
 ) {
   if (stream !== undefined) checkName('stream', stream)
   if (consumer !== undefined) checkName('consumer', consumer)
-  const filter = createLetterFilter({subjects: subject, expression, decoder, warn, isStrict})
+  const filter = createLetterFilter({subjects: subject, expression, decoder, reporter, isStrict})
 
   return async (api: JetStreamApi): Promise<Selected> => {
-    const stores = await findStores(api, store, warn)
+    const stores = await findStores(api, store, reporter)
     if (ids.length > 0 && stores.length > 1) {
       throw new UsageError(
         `IDs are not unique, because ${stores.length} streams keep dead letters`,
@@ -122,10 +123,10 @@ export function selector(
     }
 
     for (const info of stores) {
-      for (const {evidence} of nearLimits(info)) warn(`${info.config.name} ${evidence}`)
+      for (const {evidence} of nearLimits(info)) reporter.inform(`${info.config.name} ${evidence}`)
     }
 
-    const all = await readLetters(api, stores, warn)
+    const all = await readLetters(api, stores, reporter)
     const start = since === undefined ? 0 : Date.now() - since
     const letters = (ids.length > 0 ? withIds(all, ids) : all).filter(
       (letter) =>
@@ -133,7 +134,7 @@ export function selector(
         (consumer === undefined || letter.consumer === consumer) &&
         Date.parse(letter.given_up) >= start,
     )
-    return {stores, all, read: () => readMatching(api, letters, filter, warn)}
+    return {stores, all, read: () => readMatching(api, letters, filter, reporter)}
   }
 }
 
@@ -151,16 +152,16 @@ async function* readMatching(
   api: JetStreamApi,
   letters: Letter[],
   filter: LetterFilter,
-  warn: Warn,
+  reporter: Reporter,
 ) {
   const unread: string[] = []
-  for await (const found of readMessages(api, letters, warn)) {
+  for await (const found of readMessages(api, letters, reporter)) {
     if (filter.matches(found)) yield found
     else if (found.problem && isStored(found.problem)) unread.push(found.problem)
   }
 
   for (const [problem, count] of countEach(unread)) {
-    warn(
+    reporter.inform(
       `Omitted ${counted(count, 'dead letter')}, because the message cannot be read now: ${problem}`,
     )
   }

@@ -5,10 +5,9 @@ import {currentEnd} from '../../core/jetstream/api/stream-state.ts'
 import {readSlice} from '../../core/jetstream/read/reader.ts'
 import {covers} from '../../core/message/subject.ts'
 import {dateTime, duration} from '../../core/output/human.ts'
+import type {Reporter} from '../../core/output/reporter.ts'
 import {Reception} from '../subscribe/reception.ts'
 import type {EventWriter} from './event.ts'
-
-type Log = {notice(text: string): void; warn(text: string): void}
 
 /**
  * Writes events until interrupted, and warns about forbidden subjects.
@@ -20,34 +19,36 @@ export async function listen(
   sources: Source[],
   writer: EventWriter,
   interrupt: AbortSignal,
-  {notice, warn, isMinimal}: Log & {isMinimal: boolean},
+  {reporter, isMinimal}: {reporter: Reporter; isMinimal: boolean},
 ): Promise<void> {
   let refused = 0
   const subjects = sources.map(([, subject]) => subject)
   const hooks = {
     ready() {
-      for (const [what, subject] of sources) notice(`Listening for ${what} on ${subject}`)
+      for (const [what, subject] of sources) reporter.notice(`Listening for ${what} on ${subject}`)
       if (!isMinimal && subjects.every((subject) => subject.startsWith('$SYS.'))) {
-        void warnOutsiders(nc, warn)
+        void warnOutsiders(nc, reporter)
       }
     },
-    warn,
+    reporter,
     refused(error: unknown) {
       if (++refused === sources.length) return false
-      warn(`${describeError(error).message}: these events are missing`)
+      reporter.inform(`${describeError(error).message}: these events are missing`)
       return true
     },
     missed: (milliseconds: number) =>
-      warn(`The events of the last ${duration(milliseconds)} are missing`),
+      reporter.inform(`The events of the last ${duration(milliseconds)} are missing`),
   }
   await new Reception({subjects, ignore: [], count: 0}, writer, hooks).run(nc, interrupt)
 }
 
 /** Only the system account receives server events, unless another one imports them. */
-async function warnOutsiders(nc: NatsConnection, warn: (text: string) => void): Promise<void> {
+async function warnOutsiders(nc: NatsConnection, reporter: Reporter): Promise<void> {
   await nc.request('$SYS.REQ.SERVER.PING').catch((error) => {
     if (error.cause?.name === 'NoResponders') {
-      warn('Server events require the system account; --js-advisory shows JetStream events')
+      reporter.inform(
+        'Server events require the system account; --js-advisory shows JetStream events',
+      )
     }
   })
 }
@@ -70,15 +71,15 @@ export async function readStoredEvents(
   {stream, since, ends}: Stored,
   writer: EventWriter,
   interrupt: AbortSignal,
-  {notice, warn}: Log,
+  reporter: Reporter,
 ): Promise<void> {
   const time = since === undefined ? undefined : Date.now() - since
   const start = time === undefined ? {sequence: 1} : {time}
-  const end = ends ? (await currentEnd(api, stream, warn)).end : undefined
-  notice(
+  const end = ends ? (await currentEnd(api, stream, reporter)).end : undefined
+  reporter.notice(
     `Listening for Events in stream ${stream}${time === undefined ? '' : ` since ${dateTime(new Date(time))}`}`,
   )
-  await readSlice(api, {stream, subjects: [], start, end}, writer, {warn, interrupt})
+  await readSlice(api, {stream, subjects: [], start, end}, writer, {reporter, interrupt})
   await writer.end()
   if (ends) interrupt.throwIfAborted()
 }

@@ -91,7 +91,7 @@ export class ImportCheck {
     const {api, info} = this.bucket
     if (stored === 0 || this.hasUncounted || !info) return stored
 
-    const subjects = await look('which keys exist', findSubjects(api, info))
+    const subjects = await look('which keys exist', findSubjects(api, info), api.reporter)
     if (!subjects) return stored
 
     const history = Number(info.config.max_msgs_per_subject)

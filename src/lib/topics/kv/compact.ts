@@ -7,6 +7,7 @@ import type {Bucket} from '../../core/jetstream/bucket/keys.ts'
 import {KV, purgeSubjects, withBucketNotFound} from '../../core/jetstream/bucket/kind.ts'
 import {readSlice} from '../../core/jetstream/read/reader.ts'
 import {readSubjects} from '../../core/jetstream/read/subjects.ts'
+import type {Reporter} from '../../core/output/reporter.ts'
 import type {Receiver} from '../../core/wire/receiver.ts'
 import {frameEntry} from './entry.ts'
 import {refuseMirror} from './write.ts'
@@ -22,12 +23,12 @@ import {refuseMirror} from './write.ts'
  */
 export async function compact(
   bucket: Bucket,
-  {age, warn}: {age: number; warn: (text: string) => void},
+  {age, reporter}: {age: number; reporter: Reporter},
   announcement?: Announcement,
 ) {
   refuseMirror(bucket)
   const {api, stream, name} = bucket
-  const {end} = await withBucketNotFound(KV, name, currentEnd(api, stream, warn))
+  const {end} = await withBucketNotFound(KV, name, currentEnd(api, stream, reporter))
 
   const oldest = Date.now() - age
   const requests: {filter: string; seq: Integer}[] = []
@@ -46,7 +47,7 @@ export async function compact(
     start: {lastPerSubject: true} as const,
     end,
   }
-  if (end !== 0) await readSlice(api, {...slice, headersOnly: true}, {message}, {warn})
+  if (end !== 0) await readSlice(api, {...slice, headersOnly: true}, {message}, {reporter})
   const counts = announcement
     ? await purgeSubjects(api, KV, name, requests, announcement)
     : await countRevisions(bucket, requests, kept)

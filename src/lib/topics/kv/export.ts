@@ -28,7 +28,7 @@ type ExportOptions = ReadContext & {
 export async function exportBucket(bucket: Bucket, options: ExportOptions): Promise<number> {
   const {file} = options
   if (file === undefined) return writeEntries(bucket, options, 1)
-  const reportReplaced = watchReplacement(file, options.warn)
+  const reportReplaced = watchReplacement(file, options.reporter)
   const count = await writeFileAtomically(file, (fd) => writeEntries(bucket, options, fd))
   reportReplaced()
   return count

@@ -12,6 +12,7 @@ import type {ReadContext} from '../../core/jetstream/read/slice.ts'
 import {encodeHeaders, type HeaderList} from '../../core/message/headers.ts'
 import {MessageTooLarge, type Outgoing} from '../../core/message/outgoing.ts'
 import {counted, number} from '../../core/output/human.ts'
+import type {Reporter} from '../../core/output/reporter.ts'
 import type {Receiver} from '../../core/wire/receiver.ts'
 import {newestEntry} from './read.ts'
 import {
@@ -46,7 +47,7 @@ type ImportOptions = {
   fromLine: number
   skipExisting: boolean
   signal: AbortSignal
-  warn(text: string): void
+  reporter: Reporter
 }
 
 type ImportResult = {
@@ -88,7 +89,7 @@ export class BucketImport {
   constructor(bucket: Bucket, options: ImportOptions) {
     this.bucket = bucket
     this.options = options
-    this.existing = existingKeys(bucket, {warn: options.warn, interrupt: options.signal})
+    this.existing = existingKeys(bucket, {reporter: options.reporter, interrupt: options.signal})
     const window = bucket.info?.config.duplicate_window ?? DUPLICATE_WINDOW_NS
 
     this.publisher = new StreamPublisher(bucket.api, {
@@ -136,7 +137,7 @@ export class BucketImport {
 
   private async send(input: AsyncIterable<Uint8Array>, ended: AbortSignal): Promise<void> {
     const {publisher, condition, pendingKeys} = this
-    for await (const lines of readEntries(this.bucket, input, this.options.warn)) {
+    for await (const lines of readEntries(this.bucket, input, this.options.reporter)) {
       for (const bytes of lines) {
         this.line++
         if (this.line >= this.options.fromLine && !isBlank(bytes)) {
@@ -195,7 +196,9 @@ export class BucketImport {
     this.refused++
 
     if (this.refused <= MAX_LISTED) {
-      this.options.warn(`Not stored: line ${number(line)}, key ${quote(key)}: ${error.message}`)
+      this.options.reporter.inform(
+        `Not stored: line ${number(line)}, key ${quote(key)}: ${error.message}`,
+      )
     }
 
     const isEntryError =
@@ -250,13 +253,17 @@ export class BucketImport {
 
   private result(): ImportResult {
     const {stored, skipped, refused, failure, nextLine} = this
-    const {signal, warn} = this.options
+    const {signal, reporter} = this.options
     const result = {bucket: this.bucket.name, stored, skipped, refused, next_line: nextLine}
-    if (refused > MAX_LISTED) warn(`Not stored: ${counted(refused - MAX_LISTED, 'more line')}`)
+    if (refused > MAX_LISTED) {
+      reporter.inform(`Not stored: ${counted(refused - MAX_LISTED, 'more line')}`)
+    }
 
     if (nextLine !== undefined) {
       const done = nextLine > 1 ? `All lines before ${nextLine} are done` : 'No line is done'
-      warn(`${done}, ${countedEntries(stored)} stored: --from-line ${nextLine} goes on there`)
+      reporter.inform(
+        `${done}, ${countedEntries(stored)} stored: --from-line ${nextLine} goes on there`,
+      )
     }
 
     if (signal.aborted) throw signal.reason

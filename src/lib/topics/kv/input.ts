@@ -6,6 +6,7 @@ import type {Bucket} from '../../core/jetstream/bucket/keys.ts'
 import {warnOfFileBody} from '../../core/message/body-notes.ts'
 import {openStdin, readBody} from '../../core/message/stdin.ts'
 import {counted} from '../../core/output/human.ts'
+import type {Reporter} from '../../core/output/reporter.ts'
 import {isInputTerminal} from '../../core/output/terminal.ts'
 import {checkNewKey, isStandardKey} from './entry.ts'
 import {newestEntry} from './read.ts'
@@ -28,14 +29,14 @@ export const isLiteral = (value: string | undefined): value is string =>
  *
  * @throws CliError if the input is larger than the server accepts
  */
-export async function readValue(bucket: Bucket, args: Arguments, warn: (text: string) => void) {
-  warnOfFileBody(args.value, 'stdin', warn)
+export async function readValue(bucket: Bucket, args: Arguments, reporter: Reporter) {
+  warnOfFileBody(args.value, 'stdin', reporter)
   if (isLiteral(args.value)) return Buffer.from(args.value)
 
-  if (isInputTerminal()) warn('Reading the value from stdin: Ctrl-D ends it')
+  if (isInputTerminal()) reporter.inform('Reading the value from stdin: Ctrl-D ends it')
   const input = await readBody(openStdin(), getServerInfo(bucket.api.connection).max_payload)
   const warning = describeUnlikelyInput(bucket, args, input.length)
-  if (warning) warn(`WARNING: ${warning}`)
+  if (warning) reporter.warn(warning)
   return input
 }
 

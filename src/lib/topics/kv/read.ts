@@ -10,6 +10,7 @@ import {KV, withBucketNotFound} from '../../core/jetstream/bucket/kind.ts'
 import {getFromReplica} from '../../core/jetstream/read/get.ts'
 import {type Fetched, Getter, prepareGet} from '../../core/jetstream/read/getter.ts'
 import type {MessageQuery} from '../../core/jetstream/read/stored-message.ts'
+import type {Reporter} from '../../core/output/reporter.ts'
 import {type Entry, frameEntry} from './entry.ts'
 
 /** The newest entry of a key, perhaps a delete marker. */
@@ -39,7 +40,7 @@ export async function readShownValue(
   api: JetStreamApi,
   name: string,
   key: string,
-  {revision = 0, warn}: {revision?: Integer; warn: (text: string) => void},
+  {revision = 0, reporter}: {revision?: Integer; reporter: Reporter},
 ): Promise<Entry> {
   const assumed = Bucket.assume(api, name)
   const query = buildQuery(assumed, key, revision)
@@ -57,7 +58,7 @@ export async function readShownValue(
       () => undefined,
     )
     if (!found) throw error
-    warn(`${error.message}: this is what a replica has, and it may be old`)
+    reporter.inform(`${error.message}: this is what a replica has, and it may be old`)
     return checkValue(assumed, found, key, revision)
   }
 }

@@ -10,6 +10,7 @@ import type {HeaderList} from '../../core/message/headers.ts'
 import {readLines, readObjects} from '../../core/message/stdin.ts'
 import {checkSubject} from '../../core/message/subject.ts'
 import {number} from '../../core/output/human.ts'
+import type {Reporter} from '../../core/output/reporter.ts'
 import {isKept} from './entry.ts'
 
 export type NewEntry = {key: string; operation: KeyOperation; value: Buffer; headers: HeaderList}
@@ -57,7 +58,7 @@ export const createEntryHeaders = ({operation, headers}: NewEntry): HeaderList =
 export async function* readEntries(
   bucket: Bucket,
   input: AsyncIterable<Uint8Array>,
-  warn: Warn,
+  reporter: Reporter,
 ): AsyncGenerator<Buffer[]> {
   let check: DecodedCheck | undefined
   for await (const lines of splitInput(bucket, input)) {
@@ -65,15 +66,13 @@ export async function* readEntries(
       check ??= await (await import('../../core/codecs/edited.ts')).openDecodedCheck(
         {},
         EDIT_HINT,
-        warn,
+        reporter,
       )
       checkDecoded(bucket, line.toString(), check)
     }
     yield lines
   }
 }
-
-type Warn = (text: string) => void
 
 const EDIT_HINT = 'to store "decoded", use nats kv put --encode FORMAT'
 
@@ -155,12 +154,12 @@ export async function checkEntries(
   bucket: Bucket,
   input: AsyncIterable<Uint8Array>,
   fromLine: number,
-  warn: Warn,
+  reporter: Reporter,
   onEntry: (entry: NewEntry) => void,
 ) {
   let line = 0
   let entries = 0
-  for await (const lines of readEntries(bucket, input, warn)) {
+  for await (const lines of readEntries(bucket, input, reporter)) {
     for (const bytes of lines) {
       if (++line < fromLine || isBlank(bytes)) continue
 

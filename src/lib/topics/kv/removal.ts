@@ -4,6 +4,7 @@ import type {JetStreamApi} from '../../core/jetstream/api/api.ts'
 import {Bucket} from '../../core/jetstream/bucket/keys.ts'
 import {KV, withBucketNotFound} from '../../core/jetstream/bucket/kind.ts'
 import {countSubject, infoWithSubject} from '../../core/jetstream/read/getter.ts'
+import type {Reporter} from '../../core/output/reporter.ts'
 import {currentValue, noKey} from './read.ts'
 
 /** `revisions` is undefined if the user may not read the state of the bucket. */
@@ -19,7 +20,7 @@ export async function inspectKey(
   api: JetStreamApi,
   name: string,
   key: string,
-  {isDryRun, notice}: {isDryRun?: boolean; notice: (text: string) => void},
+  {isDryRun, reporter}: {isDryRun?: boolean; reporter: Reporter},
 ): Promise<CountedKey & {hasValue: boolean; isSeen: boolean}> {
   const {bucket, revisions} = await countRevisions(api, name, key)
   try {
@@ -29,7 +30,7 @@ export async function inspectKey(
   } catch (error) {
     if (!(error instanceof NotFoundError)) throw error
     const hint = await error.findHint?.().catch(() => undefined)
-    notice(hint ? `${error.message}; ${hint}` : error.message)
+    reporter.notice(hint ? `${error.message}; ${hint}` : error.message)
     return {bucket, revisions, hasValue: false, isSeen: true}
   }
 }

@@ -12,6 +12,7 @@ import type {ReadContext} from '../../core/jetstream/read/slice.ts'
 import {dateTime, number} from '../../core/output/human.ts'
 import {type Cell, renderTable} from '../../core/output/layout/table.ts'
 import {OutputStream} from '../../core/output/pipe/stream.ts'
+import type {Reporter} from '../../core/output/reporter.ts'
 import {type Span, styled} from '../../core/output/sanitize.ts'
 import type {Receiver} from '../../core/wire/receiver.ts'
 import {
@@ -63,14 +64,17 @@ export function renderHistory(bucket: string, key: string, rows: HistoryRow[]): 
   return styled`${renderTable(`History for ${bucket} > ${key}`, head, rows, {shorten: ['Value'], drop: ['Length', 'Created']})}\n`
 }
 
-type Warn = (text: string) => void
-
 /**
  * Writes the newest value of each matching key to stdout.
  *
  * @throws NotFoundError (3) if no key matches; as scanKeys
  */
-export async function writeValues(bucket: Bucket, pattern: string, printing: Printing, warn: Warn) {
+export async function writeValues(
+  bucket: Bucket,
+  pattern: string,
+  printing: Printing,
+  reporter: Reporter,
+) {
   const {form, format, decoder} = printing
   const output = new OutputStream()
   const message: Receiver['message'] = (frame, delivered) => {
@@ -79,7 +83,7 @@ export async function writeValues(bucket: Bucket, pattern: string, printing: Pri
     else output.writeText(form === 'json' ? entryLine(entry) : `${renderEntry(entry)}\n`)
   }
 
-  const options = {keys: [pattern], warn}
+  const options = {keys: [pattern], reporter}
   const count = await writeMessages(output, message, (receiver) =>
     scanKeys(bucket, receiver, options),
   )
@@ -87,7 +91,7 @@ export async function writeValues(bucket: Bucket, pattern: string, printing: Pri
   decoder?.finish()
 }
 
-type ListOptions = {keys: string[]; values: boolean; warn: Warn}
+type ListOptions = {keys: string[]; values: boolean; reporter: Reporter}
 
 /**
  * Writes the names of keys to stdout, or JSON lines, and returns their number.
@@ -96,7 +100,7 @@ type ListOptions = {keys: string[]; values: boolean; warn: Warn}
  */
 export function writeKeys(
   bucket: Bucket,
-  {keys, json, values, warn}: ListOptions & {json: boolean},
+  {keys, json, values, reporter}: ListOptions & {json: boolean},
 ): Promise<number> {
   const output = new OutputStream()
   const prefix = Buffer.byteLength(bucket.prefix)
@@ -112,7 +116,7 @@ export function writeKeys(
       ({chunk, subjectStart, subjectEnd}) =>
         output.write(chunk, subjectStart + prefix, subjectEnd, true)
 
-  const options = {keys, headersOnly: !(json && values), namesOnly: !json, warn}
+  const options = {keys, headersOnly: !(json && values), namesOnly: !json, reporter}
   return writeMessages(output, message, (receiver) => scanKeys(bucket, receiver, options))
 }
 
@@ -121,7 +125,7 @@ export function writeKeys(
  *
  * @throws as scanKeys
  */
-export async function renderKeys(bucket: Bucket, {keys, values, warn}: ListOptions) {
+export async function renderKeys(bucket: Bucket, {keys, values, reporter}: ListOptions) {
   const rows = new Map<string, Cell[]>()
   const message: Receiver['message'] = (frame, delivered) => {
     const {key, revision, created, value} = frameEntry(bucket, frame, delivered)!
@@ -131,7 +135,7 @@ export async function renderKeys(bucket: Bucket, {keys, values, warn}: ListOptio
   }
 
   const withdraw = (key: string) => rows.delete(key)
-  const count = await scanKeys(bucket, {message}, {keys, headersOnly: !values, withdraw, warn})
+  const count = await scanKeys(bucket, {message}, {keys, headersOnly: !values, withdraw, reporter})
   const head = ['Key', 'Created', 'Delta', 'Revision', ...(values ? ['Value'] : [])]
   const table = renderTable(`Contents for bucket '${bucket.name}'`, head, [...rows.values()], {
     shorten: ['Value', 'Key'],
@@ -164,7 +168,7 @@ export async function watchKeys(
   show: (entry: Entry) => void,
   options: WatchOptions,
 ): Promise<void> {
-  const {from, keys, warn} = options
+  const {from, keys, reporter} = options
   const {api, stream, info} = bucket
 
   const {subjects, wanted} = keyFilter(bucket, keys)
@@ -176,7 +180,9 @@ export async function watchKeys(
   const state = info && toSequenceRange(info)
   const start = typeof from === 'string' ? WATCH_STARTS[from] : {sequence: from}
   if (state && typeof from !== 'string' && from < state.firstSequence) {
-    warn(`Revision ${from} is not stored any more: the first one is ${state.firstSequence}`)
+    reporter.inform(
+      `Revision ${from} is not stored any more: the first one is ${state.firstSequence}`,
+    )
   }
 
   await writeMessages(output, message, (receiver) =>

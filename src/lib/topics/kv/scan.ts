@@ -8,6 +8,7 @@ import {intercept, readNewest} from '../../core/jetstream/read/newest.ts'
 import {readSlice} from '../../core/jetstream/read/reader.ts'
 import type {ReadContext} from '../../core/jetstream/read/slice.ts'
 import {shortList} from '../../core/output/human.ts'
+import type {Reporter} from '../../core/output/reporter.ts'
 import type {Receiver} from '../../core/wire/receiver.ts'
 import {type Entry, frameEntry, isValue, keyFilter} from './entry.ts'
 import {noKey} from './read.ts'
@@ -106,12 +107,13 @@ export function withBucketErrors<T>(bucket: Bucket, reading: Promise<T>): Promis
  *
  * @throws as scanKeys
  */
-export const countKeys = (
-  bucket: Bucket,
-  warn: (text: string) => void,
-): Promise<number | undefined> =>
+export const countKeys = (bucket: Bucket, reporter: Reporter): Promise<number | undefined> =>
   bucket.api.optional((api) =>
-    scanKeys({...bucket, api}, {message() {}}, {keys: [], headersOnly: true, withdraw() {}, warn}),
+    scanKeys(
+      {...bucket, api},
+      {message() {}},
+      {keys: [], headersOnly: true, withdraw() {}, reporter},
+    ),
   )
 
 /**
@@ -130,7 +132,7 @@ export async function readRevisions(
   const {subjects} = keyFilter(bucket, keys)
   const end =
     info?.state.last_seq ??
-    (await withBucketErrors(bucket, currentEnd(api, stream, context.warn))).end
+    (await withBucketErrors(bucket, currentEnd(api, stream, context.reporter))).end
   if (end === 0) return
   const slice = {stream, subjects, start: {sequence: 1}, end, state: info && toSequenceRange(info)}
   await withBucketErrors(bucket, readSlice(api, slice, receiver, context))
@@ -144,7 +146,7 @@ export async function readRevisions(
 export async function readHistory(
   bucket: Bucket,
   key: string,
-  {entry: show, warn}: {entry: (entry: Entry) => void; warn: (text: string) => void},
+  {entry: show, reporter}: {entry: (entry: Entry) => void; reporter: Reporter},
 ): Promise<void> {
   let isFound = false
   const message: Receiver['message'] = (frame, delivered) => {
@@ -154,7 +156,7 @@ export async function readHistory(
     show(entry)
   }
 
-  await readRevisions(bucket, [key], {message}, {warn})
+  await readRevisions(bucket, [key], {message}, {reporter})
   if (!isFound) throw noKey(bucket, key)
 }
 

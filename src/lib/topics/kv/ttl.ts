@@ -6,6 +6,7 @@ import {Bucket} from '../../core/jetstream/bucket/keys.ts'
 import {encodeHeaders} from '../../core/message/headers.ts'
 import {findTtl} from '../../core/message/ttl.ts'
 import {span} from '../../core/output/human.ts'
+import type {Reporter} from '../../core/output/reporter.ts'
 import type {Receiver} from '../../core/wire/receiver.ts'
 import {type Entry, frameEntry, isValue} from './entry.ts'
 import {readRevisions} from './scan.ts'
@@ -14,8 +15,6 @@ import {createValue, putValue, type WriteOptions} from './write.ts'
 /** Maximum number of attempts if others change the key during each one. */
 const MAX_ATTEMPTS = 20
 const SECOND = 1e9
-
-type Warn = (text: string) => void
 type ExpiringOptions = WriteOptions & {ttl: Integer}
 
 const roundUp = (ttl: Integer) => Math.ceil(Number(ttl) / SECOND) * SECOND
@@ -55,12 +54,12 @@ export async function createExpiringValue(
   key: string,
   value: Uint8Array,
   options: ExpiringOptions,
-  warn: Warn,
+  reporter: Reporter,
 ): Promise<Integer> {
   const {ttl} = options
   const lifetime = await findNewLifetime(bucket, ttl)
   const {revision, marker} = await createValue(bucket, key, value, options)
-  warnOfExpiry(bucket, key, {ttl, lifetime, markers: marker ? [marker] : []}, warn)
+  warnOfExpiry(bucket, key, {ttl, lifetime, markers: marker ? [marker] : []}, reporter)
   return revision
 }
 
@@ -75,7 +74,7 @@ export async function putExpiringValue(
   key: string,
   value: Uint8Array,
   options: ExpiringOptions,
-  warn: Warn,
+  reporter: Reporter,
 ): Promise<Integer> {
   const {api, name, info} = opened
   if (info?.config.mirror) {
@@ -92,20 +91,20 @@ export async function putExpiringValue(
   // Without `allow_msg_ttl`, the value is refused.
   if (info && (info.config.max_msgs_per_subject === 1 || !info.config.allow_msg_ttl)) {
     const revision = await putValue(opened, key, value, options)
-    warnOfExpiry(opened, key, {ttl, lifetime, markers: []}, warn)
+    warnOfExpiry(opened, key, {ttl, lifetime, markers: []}, reporter)
     return revision
   }
 
   for (let attempt = 1; ; attempt++) {
     const bucket = attempt === 1 ? opened : await Bucket.open(api, name)
-    const {newest, returning, markers} = await checkHistory(bucket, key, lifetime, warn)
+    const {newest, returning, markers} = await checkHistory(bucket, key, lifetime, reporter)
     const {expected = newest} = options
     // A wrong revision is the error that scripts expect.
     if (returning !== undefined && expected === newest) throw createRefusal(name, key, returning)
 
     try {
       const revision = await putValue(bucket, key, value, {...options, expected})
-      warnOfExpiry(bucket, key, {ttl, lifetime, markers}, warn)
+      warnOfExpiry(bucket, key, {ttl, lifetime, markers}, reporter)
       return revision
     } catch (error) {
       const isChanged = error instanceof CliError && error.exitCode === ExitCode.Conflict
@@ -118,7 +117,7 @@ export async function putExpiringValue(
  * The newest revision of a key, the value that it would have after a new one has expired, and the
  * markers that stay in its history.
  */
-async function checkHistory(bucket: Bucket, key: string, lifetime: number, warn: Warn) {
+async function checkHistory(bucket: Bucket, key: string, lifetime: number, reporter: Reporter) {
   const entries: Entry[] = []
   let returning: Integer | undefined
   const message: Receiver['message'] = (frame, delivered) => {
@@ -128,7 +127,7 @@ async function checkHistory(bucket: Bucket, key: string, lifetime: number, warn:
       returning = isValue(frame) ? delivered.sequence : undefined
     }
   }
-  await readRevisions(bucket, [key], {message}, {warn})
+  await readRevisions(bucket, [key], {message}, {reporter})
 
   const isFull = entries.length === bucket.info?.config.max_msgs_per_subject
   const markers = entries.slice(isFull ? 1 : 0).filter(({operation}) => operation !== 'PUT')
@@ -144,29 +143,31 @@ type Expiry = {
 }
 
 /** Warns if a new value will not expire as asked, or if watchers will not learn of it. */
-function warnOfExpiry(bucket: Bucket, key: string, expiry: Expiry, warn: Warn): void {
+function warnOfExpiry(bucket: Bucket, key: string, expiry: Expiry, reporter: Reporter): void {
   const {name, info} = bucket
   const {ttl, lifetime, markers} = expiry
   if (!info || info.config.mirror) {
     const reason = info ? 'the bucket is a mirror' : 'you may not read the settings of the bucket'
-    warn(`WARNING: not checked whether ${name} > ${key} expires as asked: ${reason}`)
+    reporter.warn(`not checked whether ${name} > ${key} expires as asked: ${reason}`)
     return
   }
 
   if (lifetime !== Number(ttl)) {
-    warn(
-      `WARNING: ${name} > ${key} expires after ${span(lifetime)}, not ${span(ttl)}: ${explainLifetime(bucket, expiry)}`,
+    reporter.warn(
+      `${name} > ${key} expires after ${span(lifetime)}, not ${span(ttl)}: ${explainLifetime(bucket, expiry)}`,
     )
   }
 
-  const unnoticed = `WARNING: watchers will not learn that ${name} > ${key} has expired`
+  const unnoticed = `watchers will not learn that ${name} > ${key} has expired`
   if (!info.config.subject_delete_marker_ttl) {
-    warn(
+    reporter.warn(
       `${unnoticed}: the bucket has no marker TTL; set one: ${shellLine`nats kv edit ${name} --marker-ttl 1s`}`,
     )
   } else if (markers.some((marker) => outlasts(bucket, marker, lifetime))) {
     // The server writes a marker only when it removes the last revision of a key.
-    warn(`${unnoticed}: the marker of an earlier deletion lasts longer; ${suggestPurge(name, key)}`)
+    reporter.warn(
+      `${unnoticed}: the marker of an earlier deletion lasts longer; ${suggestPurge(name, key)}`,
+    )
   }
 }
 

@@ -12,6 +12,7 @@ import type {ReadContext, Slice} from '../../core/jetstream/read/slice.ts'
 import {readSubjects} from '../../core/jetstream/read/subjects.ts'
 import {decodeHeaders, omittedSize} from '../../core/message/headers.ts'
 import type {OutputStream} from '../../core/output/pipe/stream.ts'
+import type {Reporter} from '../../core/output/reporter.ts'
 import type {Delivered, Receiver} from '../../core/wire/receiver.ts'
 import type {Frame} from '../../core/wire/scanner.ts'
 import {
@@ -23,8 +24,6 @@ import {
   type StoredMeta,
   type StoredObject,
 } from './meta.ts'
-
-type Warn = (text: string) => void
 
 export type Contents = {
   /** Objects and links, in the order in which they were stored. */
@@ -41,7 +40,7 @@ export type Contents = {
 export async function readContents(
   api: JetStreamApi,
   bucket: string,
-  warn: Warn,
+  reporter: Reporter,
 ): Promise<Contents> {
   const found = new Map<string, StoredObject>()
   const message: Receiver['message'] = (frame, delivered) => {
@@ -52,7 +51,7 @@ export async function readContents(
 
   const slice = {stream: toStreamName(OBJECT, bucket), subjects: [metaSubjects(bucket)]}
   const isKnown = (subject: string) => found.has(subject)
-  await withBucketNotFound(OBJECT, bucket, readNewest(api, slice, {message}, isKnown, {warn}))
+  await withBucketNotFound(OBJECT, bucket, readNewest(api, slice, {message}, isKnown, {reporter}))
   const all = [...found.values()]
   const read = all.filter(isRead)
 
@@ -112,14 +111,14 @@ export const ABANDONED = 24 * 3_600_000
  *
  * @throws as readContents
  */
-export async function findOrphanedChunks(api: JetStreamApi, bucket: string, warn: Warn) {
+export async function findOrphanedChunks(api: JetStreamApi, bucket: string, reporter: Reporter) {
   const stream = toStreamName(OBJECT, bucket)
   // Chunks are listed before the metadata. Otherwise, those of an upload that completes meanwhile
   // would seem to have no object.
   const filter = chunkSubject(bucket, '*')
   const list = await withBucketNotFound(OBJECT, bucket, requestSubjects(api, stream, filter))
 
-  const contents = await readContents(api, bucket, warn)
+  const contents = await readContents(api, bucket, reporter)
   if (contents.broken.length > 0) return {contents, orphans: []}
   if (!list.subjects && explainsState(contents, list)) return {contents, orphans: []}
 
@@ -143,11 +142,11 @@ export async function findOrphanedChunks(api: JetStreamApi, bucket: string, warn
       orphan.newest = new Date(time).toISOString()
     }
 
-    const {end} = await currentEnd(api, stream, warn)
+    const {end} = await currentEnd(api, stream, reporter)
     if (end === 0) continue
 
     const slice = {stream, subjects: [subject], start: {sequence: 1}, end, headersOnly: true}
-    await readSlice(api, slice, {message}, {warn})
+    await readSlice(api, slice, {message}, {reporter})
     if (orphan.chunks > 0) orphans.push(orphan)
   }
 
@@ -171,9 +170,9 @@ export async function removeOrphans(
   bucket: string,
   found: Orphan[],
   announcement: Announcement,
-  warn: Warn,
+  reporter: Reporter,
 ): Promise<Orphan[]> {
-  const {orphans} = await findOrphanedChunks(forDeletion(api), bucket, warn)
+  const {orphans} = await findOrphanedChunks(forDeletion(api), bucket, reporter)
   const unchanged = orphans.filter(({subject, newest}) =>
     found.some((before) => before.subject === subject && before.newest === newest),
   )
@@ -195,7 +194,11 @@ export async function watchObjects(
   context: ReadContext,
 ): Promise<void> {
   const stream = toStreamName(OBJECT, bucket)
-  const {state} = await withBucketNotFound(OBJECT, bucket, currentEnd(api, stream, context.warn))
+  const {state} = await withBucketNotFound(
+    OBJECT,
+    bucket,
+    currentEnd(api, stream, context.reporter),
+  )
   const slice: Slice = {
     stream,
     subjects: [metaSubjects(bucket)],

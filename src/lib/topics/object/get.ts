@@ -111,7 +111,7 @@ export async function getFile(
       if (!(error instanceof ReplacedError) || attempt === ATTEMPTS || !isReplaceable) {
         throw withPath(path, error)
       }
-      hooks.warn(`Starting over: ${error.message}`)
+      hooks.reporter.inform(`Starting over: ${error.message}`)
       stored = await findObject(api, stored.meta.bucket, stored.meta.name)
     }
   }
@@ -137,8 +137,11 @@ async function download(
   getChunkSubject(meta)
   const draft = chooseDraft(path, 0o666)
   const isBeside = dirname(draft.path) === dirname(path)
-  if (resume && !isBeside) hooks.warn(`--continue has no effect: ${dirname(path)} is read-only`)
-  const part = resume && isBeside && meta.nuid ? new Part(path, meta.nuid, hooks.warn) : undefined
+  if (resume && !isBeside) {
+    hooks.reporter.inform(`--continue has no effect: ${dirname(path)} is read-only`)
+  }
+  const part =
+    resume && isBeside && meta.nuid ? new Part(path, meta.nuid, hooks.reporter) : undefined
   const written = part?.path ?? draft.path
 
   // A signal can end the program without running `catch`.
@@ -166,8 +169,11 @@ async function download(
       (type) => error instanceof type,
     )
     const kept = isUseless ? undefined : part?.release()
-    if (kept) hooks.warn(`Kept ${bytes(kept.size)} in ${kept.path}: use --continue to resume`)
-    else rmSync(written, {force: true})
+    if (kept) {
+      hooks.reporter.inform(`Kept ${bytes(kept.size)} in ${kept.path}: use --continue to resume`)
+    } else {
+      rmSync(written, {force: true})
+    }
     throw error
   } finally {
     process.removeListener('exit', onExit)
@@ -197,7 +203,7 @@ async function resumePart(
     at += bytesRead
   }
 
-  hooks.warn(`Resuming after ${bytes(progress.size)} of ${bytes(stored.meta.size)}`)
+  hooks.reporter.inform(`Resuming after ${bytes(progress.size)} of ${bytes(stored.meta.size)}`)
   return {progress, hash}
 }
 

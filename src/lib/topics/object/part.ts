@@ -1,11 +1,13 @@
 // The files of `object get --continue`. A running download has its own, `FILE.NUID.OWNER.part`, and
 // renames it to `FILE.NUID.part` when it fails.
+
 import {hash} from 'node:crypto'
 import {constants, copyFileSync, existsSync, readdirSync, rmSync} from 'node:fs'
 import {basename, dirname, join} from 'node:path'
 import {isMissing, statIfExists} from '../../core/os/files.ts'
 import {describeOwner, hasOwnerEnded} from '../../core/os/partial-file.ts'
 import {renameFile} from '../../core/os/platform.ts'
+import type {Reporter} from '../../core/output/reporter.ts'
 
 const SUFFIX = /^\.([\w-]+)(?:\.(\w*-\d+))?\.part$/
 const MAX_NAME_BYTES = 190
@@ -19,14 +21,16 @@ export class Part {
   private readonly nuid: string
 
   /** Takes over the largest part of this object, and removes the parts of earlier objects. */
-  constructor(target: string, nuid: string, warn: (text: string) => void) {
+  constructor(target: string, nuid: string, reporter: Reporter) {
     this.target = shorten(target)
     this.nuid = nuid
     this.path = `${this.target}.${nuid}.${describeOwner()}.part`
 
     const found = this.list()
     const outdated = found.filter((part) => part.nuid !== nuid)
-    if (outdated.length > 0) warn('Starting over: the object was replaced since the last download')
+    if (outdated.length > 0) {
+      reporter.inform('Starting over: the object was replaced since the last download')
+    }
     for (const {path} of outdated) rmSync(path, {force: true})
 
     const [largest] = found.filter((part) => part.nuid === nuid).sort((a, b) => b.size - a.size)

@@ -6,6 +6,7 @@ import {ELECTION_MS, type JetStreamApi} from '../../core/jetstream/api/api.ts'
 import type {Announcement} from '../../core/jetstream/api/destructive/announcement.ts'
 import {SupersededError, UnknownOutcomeError} from '../../core/jetstream/publish/outcome.ts'
 import {bytes, number} from '../../core/output/human.ts'
+import type {Reporter} from '../../core/output/reporter.ts'
 import {explainIfLate} from '../../core/wire/wait.ts'
 import {commit, UncommittedError} from './commit.ts'
 import {
@@ -53,7 +54,7 @@ type PutHooks = {
   signal: AbortSignal
   /** @param stored bytes that are stored */
   progress?(stored: number): void
-  warn(text: string): void
+  reporter: Reporter
 }
 
 /** @throws UsageError for chunks that are larger than the server accepts */
@@ -93,7 +94,7 @@ export async function putObject(
   for (let attempt = 1; ; attempt++) {
     try {
       const stored = await putOnce(api, source, {...object, chunkSize}, hooks, remaining)
-      warnOfEmptyPipe(source, stored.meta, hooks.warn)
+      warnOfEmptyPipe(source, stored.meta, hooks.reporter)
       for (const subject of remaining) {
         await removeChunks(api, object.bucket, subject, hooks.announcement)
       }
@@ -103,16 +104,16 @@ export async function putObject(
       const isLost = LOST_CHUNKS.some((type) => error instanceof type)
       if (isLost && error instanceof CliError) error.hint = 'put the object again'
       if (!isLost || !source.isRepeatable || attempt === ATTEMPTS) throw error
-      hooks.warn(`Starting over with ${source.what}: ${(error as Error).message}`)
+      hooks.reporter.inform(`Starting over with ${source.what}: ${(error as Error).message}`)
     }
   }
 }
 
 /** A pipe is also empty if the program that writes to it has failed. */
-function warnOfEmptyPipe(source: UploadSource, meta: ObjectMeta, warn: PutHooks['warn']): void {
+function warnOfEmptyPipe(source: UploadSource, meta: ObjectMeta, reporter: Reporter): void {
   if (meta.size > 0 || source.size !== undefined || source.what === '/dev/null') return
-  warn(
-    `WARNING: ${source.what} was empty, and so is the object ${meta.bucket} > ${meta.name}; name an empty file to avoid this warning`,
+  reporter.warn(
+    `${source.what} was empty, and so is the object ${meta.bucket} > ${meta.name}; name an empty file to avoid this warning`,
   )
 }
 
@@ -120,7 +121,7 @@ async function putOnce(
   api: JetStreamApi,
   source: UploadSource,
   object: NewObject & {chunkSize: number},
-  {announcement, signal, progress = () => {}, warn}: PutHooks,
+  {announcement, signal, progress = () => {}, reporter}: PutHooks,
   remaining: Set<string>,
 ): Promise<StoredMeta> {
   const {bucket, before, chunkSize} = object
@@ -145,12 +146,12 @@ async function putOnce(
       const isRemoved = await (signal.aborted ? within(limit + LATE_MS, removed) : removed)
       if (!isSettled || !isRemoved) {
         const hint = suggestRemoval(bucket, subject)
-        warn(`Chunks may be left on ${subject}: some were not acknowledged; ${hint}`)
+        reporter.inform(`Chunks may be left on ${subject}: some were not acknowledged; ${hint}`)
       }
     } catch (failure) {
       const {message, hint} = failure as CliError
       remaining.add(subject)
-      warn(`${message}; ${hint}`)
+      reporter.inform(`${message}; ${hint}`)
     }
 
     throw error

@@ -7,6 +7,7 @@ import {readSlice} from '../../core/jetstream/read/reader.ts'
 import {decodeHeaders, omittedSize} from '../../core/message/headers.ts'
 import {counted} from '../../core/output/human.ts'
 import {OutputStream} from '../../core/output/pipe/stream.ts'
+import type {Reporter} from '../../core/output/reporter.ts'
 import type {Receiver} from '../../core/wire/receiver.ts'
 import {findStored, getChunkSubject, type ObjectMeta, readDigest, type StoredMeta} from './meta.ts'
 
@@ -23,7 +24,7 @@ export type Resumed = {progress: ReadProgress; hash: Hash}
 
 export type ReadHooks = {
   signal: AbortSignal
-  warn(text: string): void
+  reporter: Reporter
   /** @param size bytes read so far */
   progress?(size: number): void
 }
@@ -50,7 +51,7 @@ export async function readObject(
   stored: StoredMeta,
   sink: ChunkSink,
   {ignoreDigest, resumed}: {ignoreDigest?: boolean; resumed?: Resumed},
-  {signal, warn, progress = () => {}}: ReadHooks,
+  {signal, reporter, progress = () => {}}: ReadHooks,
 ): Promise<void> {
   const {meta} = stored
   const hash = resumed?.hash ?? createHash('sha256')
@@ -67,7 +68,7 @@ export async function readObject(
       return sink.busy
     },
   }
-  if (chunks < meta.chunks) await readChunks(api, stored, sequence, receiver, {signal, warn})
+  if (chunks < meta.chunks) await readChunks(api, stored, sequence, receiver, {signal, reporter})
   signal.throwIfAborted()
 
   const problem =
@@ -113,7 +114,7 @@ async function readChunks(
   {meta, revision, state}: StoredMeta,
   after: Integer,
   receiver: Receiver,
-  {signal, warn}: ReadHooks,
+  {signal, reporter}: ReadHooks,
   headersOnly = false,
 ): Promise<void> {
   const subject = getChunkSubject(meta)
@@ -123,7 +124,7 @@ async function readChunks(
   // The metadata is stored after the last chunk.
   const range = {start: {sequence: plus(after, 1)}, end: revision, state}
   await readSlice(api, {stream, subjects: [subject], ...range, headersOnly}, receiver, {
-    warn,
+    reporter,
     interrupt: signal,
   })
 }

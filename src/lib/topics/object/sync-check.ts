@@ -16,7 +16,11 @@ export async function findRefused(
   actions: SyncAction[],
 ): Promise<Map<SyncAction, unknown>> {
   const refused = new Map<SyncAction, unknown>()
-  const info = await look(`the settings of bucket ${bucket}`, bucketInfo(api, OBJECT, bucket))
+  const info = await look(
+    `the settings of bucket ${bucket}`,
+    bucketInfo(api, OBJECT, bucket),
+    api.reporter,
+  )
   if (!info) return refused
 
   let free = await findFreeBytes(api, info)

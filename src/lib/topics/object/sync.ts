@@ -12,6 +12,7 @@ import {isMissing, makeFolder, statIfExists} from '../../core/os/files.ts'
 import {isPartial} from '../../core/os/partial-file.ts'
 import {fileKey, nameFault} from '../../core/os/platform.ts'
 import {bytes} from '../../core/output/human.ts'
+import type {Reporter} from '../../core/output/reporter.ts'
 import type {IsExcluded} from './exclude.ts'
 import {findObject} from './find.ts'
 import {
@@ -39,7 +40,7 @@ type LocalFile = {
  */
 export async function listFiles(
   folder: string,
-  warn: (text: string) => void,
+  reporter: Reporter,
   isExcluded: IsExcluded = () => false,
   onPartial: (path: string) => void = () => {},
 ): Promise<Map<string, LocalFile>> {
@@ -59,7 +60,7 @@ export async function listFiles(
         const {size, mtimeMs: modified} = lstatSync(path)
         files.set(name, {path, size, modified})
       } else {
-        warn(`Left out: ${path} is neither a file nor a folder`)
+        reporter.inform(`Left out: ${path} is neither a file nor a folder`)
       }
     }
   }
@@ -215,7 +216,7 @@ async function isSame(
 type SyncHooks = {
   announcement: Announcement
   signal: AbortSignal
-  warn(text: string): void
+  reporter: Reporter
   /** Reports each action, with the error if it failed. */
   done(action: SyncAction, error?: unknown): void
   /** Called instead if somebody else has done the same meanwhile. */
@@ -271,7 +272,7 @@ async function perform(
   api: JetStreamApi,
   {folder, bucket}: Sides,
   planned: PossibleAction,
-  {announcement, signal, warn}: SyncHooks,
+  {announcement, signal, reporter}: SyncHooks,
 ) {
   const {name} = planned
   if (planned.action === 'put') {
@@ -293,7 +294,7 @@ async function perform(
         headers: old.headers,
         metadata,
       }
-      await putObject(api, source, {...object, before}, {announcement, signal, warn})
+      await putObject(api, source, {...object, before}, {announcement, signal, reporter})
     } finally {
       await source.close()
     }
@@ -301,7 +302,7 @@ async function perform(
     const {getFile} = await import('./get.ts')
     makeFolder(dirname(planned.file))
     // Located again, because the file may have become a link.
-    await getFile(api, planned.before, locate(folder, name), {}, {signal, warn})
+    await getFile(api, planned.before, locate(folder, name), {}, {signal, reporter})
   } else if ('file' in planned) {
     const {file, modified} = planned
     if (lstatSync(file).mtimeMs !== modified) {

@@ -1,5 +1,6 @@
 import type {Codecs} from '../../core/codecs/codecs.ts'
 import {Composer} from '../../core/message/composer.ts'
+import type {Reporter} from '../../core/output/reporter.ts'
 import type {PublishFlags} from './flags.ts'
 
 /** The source of the messages of a command line: its argument, stdin, or records. */
@@ -7,10 +8,10 @@ export async function createComposer(
   args: {subject?: string; body?: string},
   flags: PublishFlags,
   codecs: Codecs,
-  warn: (text: string) => void,
+  reporter: Reporter,
 ): Promise<Composer> {
   return new Composer({
-    warn,
+    reporter,
     ...args,
     header: flags.header,
     forceStdin: flags['force-stdin'],
@@ -24,7 +25,7 @@ export async function createComposer(
       return openDecodedCheck(
         codecs.schemaOptions(flags),
         'to publish "decoded", pass --encode FORMAT',
-        warn,
+        reporter,
       )
     },
   })

@@ -113,7 +113,7 @@ export abstract class RequestCommand extends NatsCommand<MessageRecord & {rtt: n
   ): Promise<Requests> {
     const {header, templates, translate, count = 1, raw} = flags
     const composer = new Composer({
-      warn: this.warn,
+      reporter: this.reporter,
       subject,
       body,
       header,
@@ -169,7 +169,7 @@ export abstract class RequestCommand extends NatsCommand<MessageRecord & {rtt: n
       if (wrong) throw wrong
     }
 
-    if (composer.fromStdin) announceStdin({notice: this.notice, warn: this.warn}, raw)
+    if (composer.fromStdin) announceStdin(this.reporter, raw)
     for await (const bodies of composer.bodies(openStdin, getServerInfo(nc).max_payload)) {
       for (const composed of composer.messages(bodies, count)) {
         await outputBusy()
@@ -189,7 +189,7 @@ export abstract class RequestCommand extends NatsCommand<MessageRecord & {rtt: n
             throw composer.inPlace(error, request.number)
           }
           incomplete.push(error)
-          this.warn(error.message)
+          this.inform(error.message)
         }
       }
     }
@@ -206,14 +206,14 @@ export abstract class RequestCommand extends NatsCommand<MessageRecord & {rtt: n
   /** The error is in the headers, which --raw does not print. */
   private warnOfServiceError({message}: Reply): void {
     const error = readServiceError(message)
-    if (error) this.warn(`WARNING: ${error.message}`)
+    if (error) this.warn(error.message)
   }
 
   /** Replaces the body with the output of the program. Returns false if it fails. */
   private async translated({message}: Reply, translation: Translation): Promise<boolean> {
     const {stdout, failure} = await translation.run(message)
     message.data = stdout
-    if (failure) this.warn(`--translate: ${translation.program}: ${failure}`)
+    if (failure) this.inform(`--translate: ${translation.program}: ${failure}`)
     return !failure
   }
 

@@ -14,6 +14,7 @@ import {getMessage} from '../../core/jetstream/read/get.ts'
 import {toMessage} from '../../core/jetstream/read/stored-message.ts'
 import type {HeaderList} from '../../core/message/headers.ts'
 import type {Outgoing} from '../../core/message/outgoing.ts'
+import type {Reporter} from '../../core/output/reporter.ts'
 
 const EXPECTED = 'Nats-Expected-Last-Subject-Sequence'
 /** With one of these headers, the user has decided what the message may replace. */
@@ -31,16 +32,16 @@ type Pending = {attempts: number; done: ReturnType<typeof deferred<void>>; repla
  */
 export class ScheduleGuard {
   private readonly api: JetStreamApi
-  private readonly warn: (text: string) => void
+  private readonly reporter: Reporter
   /** By subject. The schedules of one subject are sent one at a time, so that the last one stays. */
   private readonly pending = new Map<string, Pending>()
   /** The stream and sequence of each schedule of this run. */
   private readonly stored = new Set<string>()
   private readonly warned = new Set<string>()
 
-  constructor(api: JetStreamApi, warn: (text: string) => void) {
+  constructor(api: JetStreamApi, reporter: Reporter) {
     this.api = api
-    this.warn = warn
+    this.reporter = reporter
   }
 
   /** @param given the headers before those of the schedule flags are added */
@@ -133,7 +134,7 @@ export class ScheduleGuard {
   }
 
   private warnOnce(kind: string, text: string): void {
-    if (!this.warned.has(kind)) this.warn(`WARNING: ${text}`)
+    if (!this.warned.has(kind)) this.reporter.warn(text)
     this.warned.add(kind)
   }
 }

@@ -5,14 +5,14 @@ import type {Composer} from '../../core/message/composer.ts'
 import type {Outgoing} from '../../core/message/outgoing.ts'
 import {counted, duration, number} from '../../core/output/human.ts'
 import {Progress} from '../../core/output/live/progress.ts'
+import type {Reporter} from '../../core/output/reporter.ts'
 import {MAX_LOGGED_MESSAGES, type PublishFlags} from './flags.ts'
 import {Publisher} from './publisher.ts'
 
 type SendOptions = {
   timeout: number
   signal: AbortSignal
-  notice: (text: string) => void
-  warn: (text: string) => void
+  reporter: Reporter
 }
 
 /**
@@ -24,11 +24,13 @@ export async function send(
   nc: NatsConnection,
   composer: Composer,
   flags: PublishFlags,
-  {timeout, signal, notice, warn}: SendOptions,
+  {timeout, signal, reporter}: SendOptions,
 ): Promise<{messages: number; bytes: number; elapsed: number}> {
   let logged = 0
   const log = ({subject, data}: Outgoing) => {
-    if (logged++ < MAX_LOGGED_MESSAGES) notice(`Published ${data.length} bytes to "${subject}"`)
+    if (logged++ < MAX_LOGGED_MESSAGES) {
+      reporter.notice(`Published ${data.length} bytes to "${subject}"`)
+    }
   }
 
   const many = composer.single && flags.count > MAX_LOGGED_MESSAGES
@@ -36,11 +38,11 @@ export async function send(
     reply: flags.reply,
     timeout,
     onLost: (lost) =>
-      warn(`The connection broke; ${counted(lost, 'message')} may not have arrived`),
+      reporter.inform(`The connection broke; ${counted(lost, 'message')} may not have arrived`),
     onConfirmed: flags.quiet || many ? undefined : log,
   })
-  if (composer.fromStdin) announceStdin({notice, warn}, flags.quiet)
-  if (flags.count === Infinity && !flags.quiet) notice('Publishing until interrupted')
+  if (composer.fromStdin) announceStdin(reporter, flags.quiet)
+  if (flags.count === Infinity && !flags.quiet) reporter.notice('Publishing until interrupted')
 
   const started = performance.now()
   const progress = many && !flags.quiet ? new Progress(flags.count) : undefined
@@ -49,7 +51,7 @@ export async function send(
   } catch (error) {
     progress?.finish()
     if (publisher.messages === 0 && !signal.aborted) throw error
-    warn(`Published ${counted(publisher.messages, 'message')} before that`)
+    reporter.inform(`Published ${counted(publisher.messages, 'message')} before that`)
     throw toPartial(error, publisher)
   }
 
@@ -59,7 +61,7 @@ export async function send(
   const {messages, bytes} = publisher
   if ((many || messages > MAX_LOGGED_MESSAGES) && !flags.quiet) {
     const rate = number(Math.round((messages / elapsed) * 1000))
-    notice(`Published ${counted(messages, 'message')} in ${duration(elapsed)}; ${rate}/s`)
+    reporter.notice(`Published ${counted(messages, 'message')} in ${duration(elapsed)}; ${rate}/s`)
   }
 
   return {messages, bytes, elapsed: Math.round(elapsed * 1e6)}

@@ -14,6 +14,7 @@ import {openStdin} from '../../core/message/stdin.ts'
 import {outputBusy, waitForOutput} from '../../core/os/pipe-queue.ts'
 import {clock, counted, duration, number} from '../../core/output/human.ts'
 import {Progress} from '../../core/output/live/progress.ts'
+import type {Reporter} from '../../core/output/reporter.ts'
 import {LAST_WAIT_MS, publishBatch} from './batch.ts'
 import {
   hasPauses,
@@ -38,9 +39,8 @@ export type PublishRecord = Partial<PubAck> & {
 }
 
 /** Methods of NatsCommand. */
-export type Reporter = {
-  notice(text: string): void
-  warn(text: string): void
+export type StoreOutput = {
+  reporter: Reporter
   /** Absent without --json. */
   emit?(record: PublishRecord): void
 }
@@ -54,12 +54,14 @@ export async function store(
   api: JetStreamApi,
   composer: Composer,
   flags: PublishFlags,
-  {reporter, signal}: {reporter: Reporter; signal: AbortSignal},
+  {output, signal}: {output: StoreOutput; signal: AbortSignal},
 ): Promise<void> {
   await checkFeatures(api, publishNeeds(flags, parseHeaders(flags.header)))
-  if (composer.fromStdin) announceStdin(reporter, flags.quiet)
-  if (flags.count === Infinity && !flags.quiet) reporter.notice('Publishing until interrupted')
-  if (!flags.atomic) return new StoreRun(api, composer, flags, reporter, signal).run()
+  if (composer.fromStdin) announceStdin(output.reporter, flags.quiet)
+  if (flags.count === Infinity && !flags.quiet) {
+    output.reporter.notice('Publishing until interrupted')
+  }
+  if (!flags.atomic) return new StoreRun(api, composer, flags, output, signal).run()
 
   let sent = 0
   const {id, messages, ack} = await publishBatch(api, {
@@ -70,13 +72,13 @@ export async function store(
     complete: (headers) => withSchedule(headers, flags, Date.now()),
     onSent({data, subject}: Outgoing) {
       if (!flags.quiet && ++sent <= MAX_LOGGED_MESSAGES) {
-        reporter.notice(`Adding ${data.length} bytes to batch on subject "${subject}"`)
+        output.reporter.notice(`Adding ${data.length} bytes to batch on subject "${subject}"`)
       }
     },
   })
-  reporter.emit?.({...acknowledgement(ack), batch: id, count: messages})
+  output.emit?.({...acknowledgement(ack), batch: id, count: messages})
   if (!flags.quiet) {
-    reporter.notice(`Wrote batch ID: ${id} Messages: ${messages} Sequence: ${ack.seq}`)
+    output.reporter.notice(`Wrote batch ID: ${id} Messages: ${messages} Sequence: ${ack.seq}`)
   }
 }
 
@@ -87,7 +89,7 @@ const chooseUnit = (composer: Composer, {count}: PublishFlags): Unit =>
 class StoreRun {
   private readonly composer: Composer
   private readonly flags: PublishFlags
-  private readonly reporter: Reporter
+  private readonly output: StoreOutput
   private readonly signal: AbortSignal
   private readonly unit: Unit
   private readonly isMany: boolean
@@ -111,16 +113,16 @@ class StoreRun {
     api: JetStreamApi,
     composer: Composer,
     flags: PublishFlags,
-    reporter: Reporter,
+    output: StoreOutput,
     signal: AbortSignal,
   ) {
     this.composer = composer
     this.flags = flags
-    this.reporter = reporter
+    this.output = output
     this.signal = signal
     this.unit = chooseUnit(composer, flags)
     this.refusals = new Refusals(this.unit)
-    this.schedules = isScheduled(flags) ? new ScheduleGuard(api, reporter.warn) : undefined
+    this.schedules = isScheduled(flags) ? new ScheduleGuard(api, output.reporter) : undefined
     this.isMany = composer.single && flags.count > MAX_LOGGED_MESSAGES
     this.progress = this.isMany && !flags.quiet ? new Progress(flags.count) : undefined
     this.maxPayload = getServerInfo(api.connection).max_payload
@@ -159,7 +161,7 @@ class StoreRun {
     this.checkStored(failure)
 
     if ((this.isMany || this.acknowledged > MAX_LOGGED_MESSAGES) && !this.flags.quiet) {
-      this.reporter.notice(this.summary(performance.now() - started))
+      this.output.reporter.notice(this.summary(performance.now() - started))
     }
   }
 
@@ -218,7 +220,7 @@ class StoreRun {
     else if (item.number > (this.refusals.first?.number ?? Infinity)) this.storedAfter++
     if (ack) this.streams.set(ack.stream, ack.seq)
     const batch = headers?.find(([name]) => name === 'Nats-Batch-Id')?.[1]
-    this.reporter.emit?.({...(ack ? acknowledgement(ack) : {batch}), subject})
+    this.output.emit?.({...(ack ? acknowledgement(ack) : {batch}), subject})
     if (this.flags.quiet || this.isMany || this.acknowledged > MAX_LOGGED_MESSAGES) return
     this.lines.push(
       `Published ${data.length} bytes to "${subject}"`,
@@ -234,7 +236,7 @@ class StoreRun {
     const {cause = error} = error
     const server = cause instanceof ApiError ? {code: cause.code, err_code: cause.errCode} : {}
     const description = cause instanceof ApiError ? cause.description : error.message
-    this.reporter.emit?.({...(unit ? {[unit]: at} : {}), subject, error: {...server, description}})
+    this.output.emit?.({...(unit ? {[unit]: at} : {}), subject, error: {...server, description}})
 
     if (!flags['keep-going']) this.stop.abort()
     else if (refusals.count <= MAX_LOGGED_MESSAGES) this.lines.push(refusals.text(at, error))
@@ -249,8 +251,8 @@ class StoreRun {
     if (this.duplicates === 0 || !this.unit) return
 
     const remove = this.flags.ndjson ? `: jq -c 'del(.headers["Nats-Msg-Id"])'` : ''
-    this.reporter.warn(
-      `WARNING: ${counted(this.duplicates, 'duplicate')} not stored: the Nats-Msg-Id is in the duplicate window of the stream. To store such messages anyway, remove that header${remove}`,
+    this.output.reporter.warn(
+      `${counted(this.duplicates, 'duplicate')} not stored: the Nats-Msg-Id is in the duplicate window of the stream. To store such messages anyway, remove that header${remove}`,
     )
   }
 
@@ -258,7 +260,7 @@ class StoreRun {
     if (this.lines.length === 0) return
     const text = this.lines.join(`\n${clock()} `)
     this.lines = []
-    this.reporter.notice(text)
+    this.output.reporter.notice(text)
   }
 
   /**
@@ -268,7 +270,7 @@ class StoreRun {
    */
   private checkStored(failure: unknown): void {
     const {refusals, stored, signal, flags, unit} = this
-    const {warn} = this.reporter
+    const {reporter} = this.output
     const {pending, reordered} = this.publisher
     const isFailed = refusals.count > 0
     // An interrupt is the normal end of --count=-1.
@@ -276,7 +278,7 @@ class StoreRun {
       !signal.aborted || (flags.count === Infinity && this.acknowledged > 0 && pending === 0)
 
     if (reordered > 0) {
-      warn(
+      reporter.inform(
         `Out of order: ${counted(reordered, 'message')}, sent again after later ones were stored`,
       )
     }
@@ -289,17 +291,21 @@ class StoreRun {
       })
     }
     if (refusals.count > 1 || (isFailed && (flags['keep-going'] || failure))) {
-      for (const text of refusals.list()) warn(text)
+      for (const text of refusals.list()) reporter.inform(text)
     }
 
     const after =
       flags['keep-going'] || !refusals.first || this.storedAfter === 0
         ? ''
         : `, ${number(this.storedAfter)} of them after ${unit} ${number(refusals.first.number)}`
-    if (stored > 0 || signal.aborted) warn(`Stored ${counted(stored, 'message')}${after}`)
+    if (stored > 0 || signal.aborted) {
+      reporter.inform(`Stored ${counted(stored, 'message')}${after}`)
+    }
 
     if (pending > 0) {
-      warn(`Not acknowledged: ${counted(pending, 'message')} that may or may not be stored`)
+      reporter.inform(
+        `Not acknowledged: ${counted(pending, 'message')} that may or may not be stored`,
+      )
     }
 
     signal.throwIfAborted()

@@ -3,6 +3,7 @@ import type {KeyPair} from '@nats-io/nkeys'
 import {serverHas} from '../../core/base/server-versions.ts'
 import {closeConnection, openConnection} from '../../core/connection/connect.ts'
 import {resolveSettings} from '../../core/connection/settings/settings.ts'
+import {SILENT} from '../../core/output/reporter.ts'
 import {
   CALLOUT_SUBJECT,
   type CalloutRequest,
@@ -41,7 +42,7 @@ export class AnyLogin {
     name: string,
   ): Promise<void> {
     const flags = {server, ...login, 'connection-name': name}
-    const connection = await openConnection(resolveSettings(flags, {}), {warn() {}})
+    const connection = await openConnection(resolveSettings(flags, {}), {reporter: SILENT})
     this.connections.push(connection)
 
     const callback = (error: Error | null, message: Msg) => void (error || this.admit(message))

@@ -11,7 +11,7 @@ import {resolveSettings} from '../../core/connection/settings/settings.ts'
 import {isUnknownAuthority} from '../../core/connection/tls/invalid-certificate.ts'
 import {type OpenTls, openTls} from '../../core/connection/tls/tls.ts'
 import {archiver, renameFile, SYSTEM} from '../../core/os/platform.ts'
-import {writeWarning} from '../../core/output/warning.ts'
+import type {Reporter} from '../../core/output/reporter.ts'
 import {fetchPackage, type Suite} from './apt.ts'
 import {BINARY, cacheFolder, findCached, matchesVersion, serverVersion} from './find.ts'
 import {guard, runTool} from './processes.ts'
@@ -26,7 +26,7 @@ type InstallOptions = {
   tlsca?: string
   /** The HTTP proxy in place of that of the environment. */
   proxy?: string
-  onStep?: (step: string) => void
+  reporter: Reporter
 }
 
 /** `timeout` is the maximum time without data, in milliseconds. */
@@ -42,7 +42,7 @@ export type Installed = {path: string; version: string; source: 'release' | 'pac
  * @throws CliError with the errors of all sources; at once for a wrong checksum
  */
 export async function installServer(options: InstallOptions): Promise<Installed> {
-  const {version, suite, onStep} = options
+  const {version, suite, reporter} = options
   if (version && !suite) {
     const path = await findCached(version)
     if (path) return {path, version: (await serverVersion(path)) ?? version, source: 'cache'}
@@ -57,7 +57,7 @@ export async function installServer(options: InstallOptions): Promise<Installed>
     const failures: CliError[] = []
     for (const source of sources(options)) {
       try {
-        onStep?.(`downloading ${source.title}`)
+        reporter.notice(`downloading ${source.title}`)
         const work = join(folder, source.name)
         await mkdir(work)
         return {...(await place(await source.fetch(work), folder, version)), source: source.name}
@@ -83,14 +83,14 @@ export async function installServer(options: InstallOptions): Promise<Installed>
 /** After these errors, the next source is used. */
 const UNAVAILABLE = new Set<number>([ExitCode.Unreachable, ExitCode.NotFound])
 
-function sources({version, suite, timeout, tlsca, proxy}: InstallOptions) {
+function sources({version, suite, timeout, tlsca, proxy, reporter}: InstallOptions) {
   const base = releasesUrl()
   const release = {
     name: 'release' as const,
     title: `the release from ${base}`,
     async fetch(folder: string) {
       const network = {
-        tls: await openTls(resolveSettings({tlsca}, {}), writeWarning),
+        tls: await openTls(resolveSettings({tlsca}, {}), reporter),
         proxy,
         timeout,
       }

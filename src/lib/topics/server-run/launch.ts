@@ -15,6 +15,7 @@ import {
 } from '../../core/flags/flags.ts'
 import {makeFolder} from '../../core/os/files.ts'
 import {shouldAsk} from '../../core/output/prompt/questions.ts'
+import type {Reporter} from '../../core/output/reporter.ts'
 import {startCluster} from './cluster.ts'
 import {isolateEnvironment} from './environment.ts'
 import {cacheFolder, findServer} from './find.ts'
@@ -33,14 +34,14 @@ type LaunchOptions = Pick<
   /** Whether crashed servers are restarted without --restart-delay. */
   restartsByDefault: boolean
   /** Reports the folder of the data, and that a server has ended or was restarted. */
-  warn(text: string): void
+  reporter: Reporter
 }
 
 /** @throws UsageError for an unusable folder; CliError if it is in use, or a server does not start */
 export async function launch(
   binary: string,
   flags: ServerFlags & {port?: number},
-  {restartsByDefault, warn, ...more}: LaunchOptions,
+  {restartsByDefault, reporter, ...more}: LaunchOptions,
 ) {
   const {config, cluster, apply, 'store-dir': storeDir} = flags
   // A configuration file has its own folder for the data.
@@ -52,14 +53,14 @@ export async function launch(
 
   const {port, 'http-port': httpPort} = flags
   const given = {binary, port, httpPort, name, config, jetstream, storeDir}
-  const {storage, ...store} = await chooseStore({...given, cluster}, warn)
+  const {storage, ...store} = await chooseStore({...given, cluster}, reporter)
   const options = {...given, ...store, ...more}
   const servers = cluster
     ? await startCluster(cluster, options)
     : [{...(await startServer(options)), name}]
 
   const policy = chooseRestartPolicy(flags, restartsByDefault)
-  const supervisors = servers.map((server) => new Supervisor(server, policy, warn))
+  const supervisors = servers.map((server) => new Supervisor(server, policy, reporter))
 
   return {
     /** Separated by commas. */
@@ -97,9 +98,9 @@ export const describeProcess = ({
  * process id and time.
  */
 export const showLog =
-  (show: (text: string) => void, isWanted: (line: string) => boolean): ServerOptions['onLog'] =>
+  (reporter: Reporter, isWanted: (line: string) => boolean): ServerOptions['onLog'] =>
   (line, name = 'nats-server') => {
-    if (isWanted(line)) show(`${name} ${line.replace(/^\[\d+\] \S+ \S+ /, '')}`)
+    if (isWanted(line)) reporter.inform(`${name} ${line.replace(/^\[\d+\] \S+ \S+ /, '')}`)
   }
 
 async function checkAccess(flag: string, use: () => Promise<unknown>): Promise<void> {
@@ -143,7 +144,7 @@ export abstract class LaunchCommand<Line extends object = never> extends NatsCom
 
     const {installServer} = await import('./install.ts')
     const timeout = resolveTimeout(flags, process.env).value
-    const {path, version} = await installServer({timeout, onStep: this.notice})
+    const {path, version} = await installServer({timeout, reporter: this.reporter})
     this.notice(`installed nats-server ${version} in ${path}`)
     return path
   }
@@ -163,7 +164,7 @@ export abstract class LaunchCommand<Line extends object = never> extends NatsCom
     if (!apply) return undefined
     const {FollowedFiles} = await import('../apply/follow.ts')
     const size = config === undefined ? cluster : undefined
-    const files = new FollowedFiles(apply, {context, size, notice: this.notice, warn: this.warn})
+    const files = new FollowedFiles(apply, {context, size, reporter: this.reporter})
     await files.read()
     return files
   }

@@ -1,6 +1,7 @@
 import {basename, dirname, join, resolve} from 'node:path'
 import {CliError, ExitCode} from '../../core/base/errors.ts'
 import {poll} from '../../core/base/retry.ts'
+import type {Reporter} from '../../core/output/reporter.ts'
 import {nameMember} from './cluster.ts'
 import {type ConfiguredStore, readConfiguredStore} from './configured-store.ts'
 import type {ServerOptions} from './start.ts'
@@ -8,8 +9,6 @@ import {findStoreUser} from './store-users.ts'
 
 /** A script may just have told the previous server to stop. */
 const STOPPING_MS = 1000
-
-type Warn = (text: string) => void
 type Request = Pick<ServerOptions, 'binary' | 'config' | 'jetstream' | 'name' | 'storeDir'> & {
   cluster?: number
 }
@@ -24,17 +23,17 @@ type Store = Pick<ServerOptions, 'storeDir' | 'storeSetting'> & {
  *
  * @throws CliError (8) if a running server uses it
  */
-export async function chooseStore(request: Request, warn: Warn): Promise<Store> {
+export async function chooseStore(request: Request, reporter: Reporter): Promise<Store> {
   const {config, cluster, jetstream, storeDir: given} = request
-  const configured = readStore(config, warn)
+  const configured = readStore(config, reporter)
   const storeSetting = configured?.setting
   const isEnabled = jetstream || cluster || configured?.isEnabled
   const storeDir = given ?? (isEnabled ? storeSetting?.folder : undefined)
 
   if (storeDir) {
-    await refuseUsed(storeDir, request, warn)
+    await refuseUsed(storeDir, request, reporter)
     if (given === undefined) {
-      warn(
+      reporter.inform(
         `Using the JetStream data in ${resolve(storeDir)}, the store_dir of ${config}: changes are permanent (--store-dir FOLDER uses another)`,
       )
     }
@@ -51,7 +50,7 @@ export async function chooseStore(request: Request, warn: Warn): Promise<Store> 
 }
 
 /** @returns undefined if the file is not understood */
-function readStore(config: string | undefined, warn: Warn): ConfiguredStore | undefined {
+function readStore(config: string | undefined, reporter: Reporter): ConfiguredStore | undefined {
   if (config === undefined) return {isEnabled: false}
 
   // For the server, these are its temporary folder.
@@ -59,12 +58,12 @@ function readStore(config: string | undefined, warn: Warn): ConfiguredStore | un
   try {
     return readConfiguredStore(config, {env, locate: (path) => path})
   } catch (error) {
-    warn(`not checked whether ${config} sets store_dir: ${(error as Error).message}`)
+    reporter.inform(`not checked whether ${config} sets store_dir: ${(error as Error).message}`)
     return undefined
   }
 }
 
-async function refuseUsed(folder: string, {binary, cluster, name}: Request, warn: Warn) {
+async function refuseUsed(folder: string, {binary, cluster, name}: Request, reporter: Reporter) {
   const folders = cluster
     ? Array.from({length: cluster}, (_, index) => join(folder, nameMember(index, name)))
     : []
@@ -77,7 +76,7 @@ async function refuseUsed(folder: string, {binary, cluster, name}: Request, warn
     interval: 100,
     until: (user) => user === undefined,
   }).catch((error: Error) => {
-    warn(`not checked whether a running server uses ${folder}: ${error.message}`)
+    reporter.inform(`not checked whether a running server uses ${folder}: ${error.message}`)
   })
   if (pid === undefined) return
 

@@ -1,6 +1,7 @@
 import {describeError} from '../../core/base/errors.ts'
 import {delay} from '../../core/base/timer.ts'
 import {goDuration} from '../../core/output/human.ts'
+import type {Reporter} from '../../core/output/reporter.ts'
 import {guard} from './processes.ts'
 import type {LocalServer, ServerExit} from './start.ts'
 
@@ -31,22 +32,18 @@ export class Supervisor {
 
   private server: LocalServer
   private readonly policy: RestartPolicy
-  private readonly report: (text: string) => void
+  private readonly reporter: Reporter
   private readonly stopping = new AbortController()
   private readonly watching: Promise<string | undefined>
   /** Exists while the server is down, when nothing else would remove its temporary files. */
   private folderGuard: {release(): void} | undefined
   private failedStarts = 0
 
-  constructor(
-    server: LocalServer & {name?: string},
-    policy: RestartPolicy,
-    report: (text: string) => void,
-  ) {
+  constructor(server: LocalServer & {name?: string}, policy: RestartPolicy, reporter: Reporter) {
     this.name = server.name ?? 'nats-server'
     this.server = server
     this.policy = policy
-    this.report = report
+    this.reporter = reporter
 
     this.watching = this.watch().catch((error) =>
       this.stopping.signal.aborted ? undefined : describeError(error).message,
@@ -102,7 +99,7 @@ export class Supervisor {
     let reason = firstReason
     while (this.failedStarts < MAX_FAILED_STARTS) {
       const wait = Math.max(this.policy.delay, this.failedStarts > 0 ? MIN_RETRY_MS : 0)
-      this.report(`${reason}; restarting it in ${goDuration(wait)}`)
+      this.reporter.inform(`${reason}; restarting it in ${goDuration(wait)}`)
       await delay(wait, signal)
 
       try {
@@ -117,7 +114,7 @@ export class Supervisor {
       this.folderGuard?.release()
       this.folderGuard = undefined
       this.onChange?.()
-      this.report(`${this.name} restarted: process ID ${this.server.pid}`)
+      this.reporter.inform(`${this.name} restarted: process ID ${this.server.pid}`)
       return undefined
     }
 

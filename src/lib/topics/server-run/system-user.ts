@@ -4,6 +4,7 @@ import {dirname} from 'node:path'
 import {describeError} from '../../core/base/errors.ts'
 import {type RunLogin, runLoginFile} from '../../core/connection/login/local-login.ts'
 import {makeFolder, replaceFile} from '../../core/os/files.ts'
+import type {Reporter} from '../../core/output/reporter.ts'
 import {AnyLogin} from './any-login.ts'
 import {guard} from './processes.ts'
 import type {LocalServer} from './start.ts'
@@ -38,7 +39,7 @@ export class SystemUser {
   }
 
   /** Admits the logins of clients, and saves this one for commands in other terminals. */
-  async start(servers: LocalServer[], warn: (text: string) => void): Promise<void> {
+  async start(servers: LocalServer[], reporter: Reporter): Promise<void> {
     await Promise.all(
       servers.map(({url}) => this.anyLogin?.serve(url, this.login, 'nats server run')),
     )
@@ -46,8 +47,8 @@ export class SystemUser {
       for (const {port} of servers) this.save(runLoginFile(port))
     } catch (error) {
       // Containers often have no home folder that can be written.
-      warn(
-        `WARNING: could not save the login for \`nats server\` commands: ${describeError(error).message}`,
+      reporter.warn(
+        `could not save the login for \`nats server\` commands: ${describeError(error).message}`,
       )
     }
   }

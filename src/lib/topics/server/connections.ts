@@ -6,6 +6,7 @@ import {loadServerFields} from '../../core/expression/server-types.ts'
 import {objectType} from '../../core/expression/types.ts'
 import {Flags, filterFlag} from '../../core/flags/flags.ts'
 import {bytes, number, span} from '../../core/output/human.ts'
+import {forwardTo} from '../../core/output/reporter.ts'
 import {join} from '../../core/output/sanitize.ts'
 import type {Answer, ServerInfo} from '../../core/system-api/answer.ts'
 import {conform, integers, pick, texts} from '../../core/system-api/conform.ts'
@@ -213,7 +214,11 @@ export function connectionReport(
     )
 
     const warnings: string[] = []
-    condition?.confirm('connection', totals.count > 0, (text) => warnings.push(text))
+    condition?.confirm(
+      'connection',
+      totals.count > 0,
+      forwardTo(({text}) => warnings.push(text)),
+    )
 
     const rows = found.ranked()
     const {count, ...sums} = totals

@@ -125,8 +125,8 @@ export abstract class ReplicaCheck extends NatsCommand {
     const isEmpty = flags.unsynced && !csv && shown.length === 0
     if (!isEmpty) this.log(() => render(kind, shown, flags))
 
-    for (const warning of describeUnchecked(unchecked)) this.warn(warning)
-    if (histories.flat(2).some(({mayBeStale}) => mayBeStale)) this.warn(STALE_FIGURES)
+    for (const warning of describeUnchecked(unchecked)) this.inform(warning)
+    if (histories.flat(2).some(({mayBeStale}) => mayBeStale)) this.inform(STALE_FIGURES)
     requireAllServers(shown, faults, answered.size)
     requireAllServers(shown, lost)
 

@@ -10,6 +10,7 @@ import {renderCsv} from '../../core/output/layout/csv.ts'
 import {type Cell, renderTable} from '../../core/output/layout/table.ts'
 import {pad, textWidth} from '../../core/output/layout/width.ts'
 import {watchReport} from '../../core/output/live/watch.ts'
+import {toWarning} from '../../core/output/reporter.ts'
 import type {Text} from '../../core/output/sanitize.ts'
 import type {Answer, Fault} from '../../core/system-api/answer.ts'
 import {conform} from '../../core/system-api/conform.ts'
@@ -99,10 +100,10 @@ export abstract class ReportCommand extends NatsCommand {
 
       const report = await create(ask, unchecked)
       const warnings = [
-        ...(report.warnings ?? []).map((warning) => `WARNING: ${warning}`),
-        ...describeUnchecked([...unchecked]),
+        ...(report.warnings ?? []).map(toWarning),
+        ...describeUnchecked([...unchecked]).map((text) => ({text})),
       ]
-      const missing = faults.length > 0 ? [`Not included: ${describeFaults(faults)}`] : []
+      const missing = faults.length > 0 ? [{text: `Not included: ${describeFaults(faults)}`}] : []
       return {...report, warnings, faults, notes: [...warnings, ...missing]}
     }
 
@@ -111,7 +112,7 @@ export abstract class ReportCommand extends NatsCommand {
         interval: flags.watch,
         interrupt: this.interrupt,
         json: this.jsonOutput,
-        warn: this.warn,
+        reporter: this.reporter,
       })
       return undefined
     }
@@ -120,7 +121,7 @@ export abstract class ReportCommand extends NatsCommand {
     if (flags.csv) this.log(csv().slice(0, -1))
     else this.log(text)
 
-    for (const warning of warnings) this.warn(warning)
+    warnings.forEach(this.reporter.report)
     if (hasNoConnections) refuseNoConnections()
     return requireAllServers(result, faults)
   }

@@ -3,6 +3,7 @@ import {ExitCode} from '../../core/base/errors.ts'
 import {parseJson, toJson} from '../../core/base/json.ts'
 import {NatsCommand} from '../../core/command.ts'
 import {count, countArg, type FlagValues, filterFlag} from '../../core/flags/flags.ts'
+import type {Reporter} from '../../core/output/reporter.ts'
 import {write} from '../../core/output/stdout.ts'
 import type {Answer} from '../../core/system-api/answer.ts'
 import {selection, sourceFlags} from '../../core/system-api/flags.ts'
@@ -47,9 +48,9 @@ export const toServerSelection = ({name, host, cluster, tags}: RequestFlags): Se
   tags,
 })
 
-export function warnOfPages({limit, offset}: RequestFlags, warn: (text: string) => void): void {
+export function warnOfPages({limit, offset}: RequestFlags, reporter: Reporter): void {
   if ((limit ?? offset) !== undefined) {
-    warn('--limit and --offset have no effect: these responses have no pages')
+    reporter.inform('--limit and --offset have no effect: these responses have no pages')
   }
 }
 
@@ -72,7 +73,7 @@ export abstract class ServerRequest<Data> extends NatsCommand<ServerAnswer<Data>
   ): Promise<void> {
     const {limit, offset} = flags
     const isPaged = 'list' in REQUEST_KINDS[kind]
-    if (!isPaged) warnOfPages(flags, this.warn)
+    if (!isPaged) warnOfPages(flags, this.reporter)
     const given = Object.entries({...options, limit, offset}).filter(
       ([, value]) => value !== undefined,
     )
@@ -96,7 +97,7 @@ export abstract class ServerRequest<Data> extends NatsCommand<ServerAnswer<Data>
       const {text} = answer
       write(`${text.includes('\n') ? toJson(parseJson(text)) : text}\n`)
     })
-    for (const warning of describeUnchecked(unchecked)) this.warn(warning)
+    for (const warning of describeUnchecked(unchecked)) this.inform(warning)
     requireAllServers(undefined, faults, printed.size)
   }
 }

@@ -1,5 +1,6 @@
 import type {Msg, NatsConnection, Subscription} from '@nats-io/nats-core'
 import {bytes, counted, number} from '../../core/output/human.ts'
+import type {Reporter} from '../../core/output/reporter.ts'
 import {pauseReading, resumeReading} from '../../core/wire/tap.ts'
 
 const MAX_REQUESTS = 250_000
@@ -13,21 +14,21 @@ export const BACKLOG_LIMIT = `${number(MAX_REQUESTS)} requests or ${bytes(MAX_BY
 export class Backlog {
   length = 0
   private readonly connection: NatsConnection
-  private readonly warn: (text: string) => void
+  private readonly reporter: Reporter
   private readonly waiting: Msg[][] = []
   private bytes = 0
   private dropped = 0
   private wake = () => {}
 
-  constructor(connection: NatsConnection, warn: (text: string) => void) {
+  constructor(connection: NatsConnection, reporter: Reporter) {
     this.connection = connection
-    this.warn = warn
+    this.reporter = reporter
   }
 
   add(request: Msg): void {
     if (this.length >= MAX_REQUESTS || this.bytes >= MAX_BYTES) {
       if (this.dropped++ > 0) return
-      this.warn(`WARNING: The backlog has reached ${BACKLOG_LIMIT}: new requests are dropped`)
+      this.reporter.warn(`The backlog has reached ${BACKLOG_LIMIT}: new requests are dropped`)
       return
     }
 
@@ -73,7 +74,7 @@ export class Backlog {
 
   reportDropped(): void {
     if (this.dropped === 0) return
-    this.warn(`Dropped ${counted(this.dropped, 'request')} because the backlog was full`)
+    this.reporter.inform(`Dropped ${counted(this.dropped, 'request')} because the backlog was full`)
     this.dropped = 0
   }
 }

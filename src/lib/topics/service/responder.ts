@@ -20,6 +20,7 @@ import {runProgram, splitCommand, toVariables} from '../../core/message/program.
 import {compileBodyTemplate, compileHeaders, compileTemplate} from '../../core/message/templates.ts'
 import {waitForOutput} from '../../core/os/pipe-queue.ts'
 import {counted} from '../../core/output/human.ts'
+import type {Reporter} from '../../core/output/reporter.ts'
 import {encodedHeaders} from '../../core/wire/internals.ts'
 import {Backlog} from './backlog.ts'
 import {serviceError} from './service.ts'
@@ -43,7 +44,7 @@ export type RespondOptions = {
   onRequest(request: Message, number: number): void
   /** The reply was sent after this time. `problem` is set if it reports an error. */
   onAnswered?(milliseconds: number, problem?: string): void
-  onProblem(text: string): void
+  reporter: Reporter
   /** No more requests are received. */
   onEnd(): void
 }
@@ -62,8 +63,7 @@ export async function respond(
   answer: Answerer,
   options: RespondOptions,
 ): Promise<boolean> {
-  const {subject, queue, count, concurrent, sleep, signal, interrupt, onRequest, onProblem} =
-    options
+  const {subject, queue, count, concurrent, sleep, signal, interrupt, onRequest, reporter} = options
   const deadline = new AbortController()
   // Each running request listens to them. Node warns about more than ten listeners.
   setMaxListeners(0, signal, deadline.signal)
@@ -103,7 +103,7 @@ export async function respond(
     }
   }
 
-  const backlog = new Backlog(nc, onProblem)
+  const backlog = new Backlog(nc, reporter)
   const running = new Set<Promise<void>>()
   let number = 0
   let ready = false
@@ -132,7 +132,7 @@ export async function respond(
       if (!request.reply) {
         backlog.remove(msg)
         onRequest(request, number)
-        onProblem('not answered: the message has no reply subject')
+        reporter.inform('not answered: the message has no reply subject')
         continue
       }
 
@@ -144,7 +144,7 @@ export async function respond(
       const done = responded.then((problem) => {
         running.delete(done)
         backlog.remove(msg)
-        if (problem) onProblem(problem)
+        if (problem) reporter.inform(problem)
       })
       running.add(done)
       if (running.size >= concurrent) await Promise.race(running)
@@ -156,7 +156,7 @@ export async function respond(
   if (!signal.aborted) options.onEnd()
   await Promise.all(running)
   backlog.reportDropped()
-  if (backlog.length > 0) onProblem(`Dropped ${counted(backlog.length, 'waiting request')}`)
+  if (backlog.length > 0) reporter.inform(`Dropped ${counted(backlog.length, 'waiting request')}`)
   await Promise.race([nc.flush(), expired])
   return isFinished && backlog.length === 0
 }
@@ -202,11 +202,14 @@ export const MAX_COMMANDS = 16
  *
  * @throws UsageError for invalid or contradicting options
  */
-export function compileAnswer(options: AnswerOptions): Answerer {
-  return encodeAnswers(compileBody(options), options.encoder)
+export function compileAnswer(options: AnswerOptions, reporter: Reporter): Answerer {
+  return encodeAnswers(compileBody(options, reporter), options.encoder)
 }
 
-function compileBody({body, command, echo, header, encoder}: AnswerOptions): Answerer {
+function compileBody(
+  {body, command, echo, header, encoder}: AnswerOptions,
+  reporter: Reporter,
+): Answerer {
   if (body !== undefined && (command !== undefined || echo)) {
     throw new UsageError(
       `a body and --${echo ? 'echo' : 'command'} contradict each other`,
@@ -227,7 +230,7 @@ function compileBody({body, command, echo, header, encoder}: AnswerOptions): Ans
     })
   }
 
-  const template = compileBodyTemplate(body, {inReply: true})
+  const template = compileBodyTemplate(reporter, body, {inReply: true})
   return (request, count) => ({
     data: Buffer.from(template.render({count, request})),
     headers: own.render({count, request}),

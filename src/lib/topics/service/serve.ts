@@ -9,7 +9,7 @@ import {announce, Endpoint, SERVICE_GROUP} from './service.ts'
 
 type ServeOptions = Pick<
   RespondOptions,
-  'concurrent' | 'sleep' | 'signal' | 'interrupt' | 'onProblem' | 'onEnd'
+  'concurrent' | 'sleep' | 'signal' | 'interrupt' | 'reporter' | 'onEnd'
 > & {
   name: string
   /** Each listens on `NAME.ENDPOINT`. */
@@ -36,7 +36,7 @@ export function checkServiceName(what: string, name: string): string {
  * @throws PermissionViolationError if the server refuses a subscription or a reply
  */
 export async function serve(nc: NatsConnection, options: ServeOptions): Promise<void> {
-  const {name, answer, concurrent, sleep, signal, interrupt, onRequest, onProblem} = options
+  const {name, answer, concurrent, sleep, signal, interrupt, onRequest, reporter} = options
   const id = nuid.next()
   const endpoints = options.endpoints.map((endpoint) => {
     const subject = `${name}.${endpoint}`
@@ -81,7 +81,7 @@ export async function serve(nc: NatsConnection, options: ServeOptions): Promise<
           onRequest(request)
         },
         onAnswered: (milliseconds, problem) => endpoint.count(milliseconds, problem),
-        onProblem,
+        reporter,
         onEnd() {},
       }),
     ),

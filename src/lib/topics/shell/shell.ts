@@ -17,6 +17,7 @@ import {isWindows} from '../../core/os/platform.ts'
 import {IGNORES_HANGUP, SIGNALS, toExitCode} from '../../core/os/signals.ts'
 import {wrap} from '../../core/output/layout/wrap.ts'
 import {runCommand, signalJob} from '../../core/output/programs.ts'
+import type {Reporter} from '../../core/output/reporter.ts'
 import {clearScreen} from '../../core/output/sanitize.ts'
 import {flush, printError, write} from '../../core/output/stdout.ts'
 import {columns} from '../../core/output/terminal.ts'
@@ -73,7 +74,7 @@ type Options = {
   program: RunningProgram
   /** Global flags of `nats shell`, for all commands. */
   flags: string[]
-  warn: (text: string) => void
+  reporter: Reporter
   /**
    * Refuse `use`, `set` and `unset`, because the user sees data that belongs to the current
    * settings.
@@ -106,7 +107,7 @@ export class Shell implements Session {
   /** @throws any error of the context in use */
   constructor(options: Options) {
     this.options = options
-    this.pool = new ConnectionPool({warn: options.warn})
+    this.pool = new ConnectionPool({reporter: options.reporter})
     this.settings = new ShellSettings(options.flags)
   }
 

@@ -6,27 +6,28 @@ import {findFirstUnfinished} from '../../core/jetstream/read/consumer-start.ts'
 import {findSequence} from '../../core/jetstream/read/find-sequence.ts'
 import {type Position, parseMicroseconds} from '../../core/jetstream/read/position.ts'
 import {number} from '../../core/output/human.ts'
+import type {Reporter} from '../../core/output/reporter.ts'
 
 /** The messages that a consumer has not finished: those of its filters after its ack floor. */
 export async function findUnfinished(
   api: JetStreamApi,
   stream: string,
   name: string,
-  warn: (text: string) => void,
+  reporter: Reporter,
 ): Promise<{subject: string[]; from: Position}> {
   checkName('consumer', name)
   const info = await consumerInfo(api, stream, name)
   const {config, num_ack_pending: unacknowledged = 0} = info
   const delivered = info.delivered?.stream_seq ?? 0
   const subject = listFilters(config).filter((filter) => filter !== '>')
-  const from = {sequence: await findFirstUnfinished(api, info, warn)}
+  const from = {sequence: await findFirstUnfinished(api, info, reporter)}
   if (unacknowledged > 0) {
-    warn(
+    reporter.inform(
       `${name} has delivered up to sequence ${delivered}, with ${number(unacknowledged)} unacknowledged. The server does not say which, so acknowledged ones may be shown, too`,
     )
   }
-  if (await skipsSome(api, info, from.sequence, warn)) {
-    warn(
+  if (await skipsSome(api, info, from.sequence, reporter)) {
+    reporter.inform(
       `${name} starts with the last message of each subject. Earlier ones, which it does not get, may be shown, too`,
     )
   }
@@ -38,8 +39,10 @@ async function skipsSome(
   api: JetStreamApi,
   {stream_name: stream, config, created = ''}: ConsumerInfo,
   first: Integer,
-  warn: (text: string) => void,
+  reporter: Reporter,
 ): Promise<boolean> {
   if (config.deliver_policy !== 'last_per_subject') return false
-  return first < (await findSequence(api, stream, {time: parseMicroseconds(created) ?? 0}, warn))
+  return (
+    first < (await findSequence(api, stream, {time: parseMicroseconds(created) ?? 0}, reporter))
+  )
 }

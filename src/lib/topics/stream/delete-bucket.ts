@@ -14,11 +14,11 @@ import {
   isRemovable,
   removeStream,
 } from '../../core/jetstream/loss/remove.ts'
+import type {Reporter} from '../../core/output/reporter.ts'
 
 type Options = {
   changes: Changes
-  warn(text: string): void
-  notice(text: string): void
+  reporter: Reporter
   composeQuestion(): Promise<string>
 }
 
@@ -32,7 +32,7 @@ export async function deleteBucket(
   kind: BucketKind,
   bucket: string,
   flags: LossFlags,
-  {changes, composeQuestion, ...reporter}: Options,
+  {changes, composeQuestion, reporter}: Options,
 ) {
   const stream = toStreamName(kind, bucket)
   const [shown, copiers] = await Promise.all([

@@ -20,6 +20,7 @@ import {
 } from '../../core/jetstream/api/streams.ts'
 import {listPeers} from '../../core/jetstream/cluster/cluster-info.ts'
 import {isTime} from '../../core/output/human.ts'
+import type {Reporter} from '../../core/output/reporter.ts'
 
 /** Filter flags of `stream find` and `stream cluster balance`. */
 export const findFlags = {
@@ -63,7 +64,7 @@ export type FindStreamOptions = FlagValues<typeof findFlags> & {'api-level'?: nu
 export async function findStreams(
   api: JetStreamApi,
   options: FindStreamOptions,
-  warn: (text: string) => void,
+  reporter: Reporter,
   isWanted = (_name: string) => true,
 ) {
   const criteria = buildCriteria(options, Date.now())
@@ -83,7 +84,7 @@ export async function findStreams(
 
   const items = listing.items.filter((info) => isWanted(info.config.name) && criteria.hold(info))
   for (const info of listing.items) condition?.observer.observe(toScope(info))
-  condition?.confirm('stream', items.length > 0, warn)
+  condition?.confirm('stream', items.length > 0, reporter)
   return {items, missing}
 }
 

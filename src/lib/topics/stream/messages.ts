@@ -24,6 +24,7 @@ import {
 } from '../../core/message/record.ts'
 import {dateTime, duration} from '../../core/output/human.ts'
 import {OutputStream} from '../../core/output/pipe/stream.ts'
+import type {Reporter} from '../../core/output/reporter.ts'
 import type {Delivered, Receiver} from '../../core/wire/receiver.ts'
 import type {Frame} from '../../core/wire/scanner.ts'
 import {findUnfinished} from './consumer-range.ts'
@@ -159,11 +160,11 @@ export async function resolveSlice(
   api: JetStreamApi,
   stream: string,
   range: Range,
-  warn: (text: string) => void,
+  reporter: Reporter,
 ) {
   const {consumer, to, last, follow} = range
   const {subject: subjects = [], from = {sequence: 1}} =
-    consumer === undefined ? range : await findUnfinished(api, stream, consumer, warn)
+    consumer === undefined ? range : await findUnfinished(api, stream, consumer, reporter)
   const slice = {stream, subjects}
   if (last !== undefined) {
     const state = await streamState(api, stream)
@@ -175,7 +176,7 @@ export async function resolveSlice(
 
   const check = (state: SequenceRange | undefined) => {
     for (const position of [from, to]) {
-      checkPosition(position, {stream, last: state?.lastSequence}, warn)
+      checkPosition(position, {stream, last: state?.lastSequence}, reporter)
     }
   }
   if (follow) {
@@ -184,7 +185,7 @@ export async function resolveSlice(
     return {...slice, start: from, state}
   }
 
-  const {state, end: present} = await currentEnd(api, stream, warn)
+  const {state, end: present} = await currentEnd(api, stream, reporter)
   check(state)
   if (!to) return unlessEmpty({...slice, start: from, end: present}, state)
   if ('time' in to) return unlessEmpty({...slice, start: from, end: present, until: to.time}, state)

@@ -5,6 +5,7 @@ import {type StreamConfig, streamInfo} from '../../core/jetstream/api/streams.ts
 import type {Acknowledger} from '../../core/jetstream/consume/acknowledger.ts'
 import {covers, overlap} from '../../core/message/subject.ts'
 import {bytes, counted} from '../../core/output/human.ts'
+import type {Reporter} from '../../core/output/reporter.ts'
 import type {Delivered} from '../../core/wire/receiver.ts'
 import type {Frame} from '../../core/wire/scanner.ts'
 import {BackupWriter} from '../backup/archive/writer.ts'
@@ -28,8 +29,7 @@ type CaptureOptions = {
   folder: string
   subjects: string[]
   acknowledger?: Acknowledger
-  notice(text: string): void
-  warn(text: string): void
+  reporter: Reporter
 }
 
 /**
@@ -110,7 +110,7 @@ export class BackupSink implements MessageSink {
     try {
       this.finish()
     } catch (error) {
-      this.options.warn(`Cannot write the backup: ${(error as Error).message}`)
+      this.options.reporter.inform(`Cannot write the backup: ${(error as Error).message}`)
     }
   }
 
@@ -121,24 +121,24 @@ export class BackupSink implements MessageSink {
   }
 
   private finish(): void {
-    const {folder, subjects, notice} = this.options
+    const {folder, subjects, reporter} = this.options
     const {config, stream, started, writer} = this
     const ended = new Date().toISOString()
     this.close()
     writer.finish({config, source: {subjects, stream, started, ended, dropped: this.dropped.size}})
 
     const size = `${counted(writer.totals.messages, 'message')} (${bytes(writer.totals.bytes)})`
-    notice(`Wrote ${size} to ${folder} as a backup of Stream ${config.name}`)
+    reporter.notice(`Wrote ${size} to ${folder} as a backup of Stream ${config.name}`)
   }
 
   /** Only now are the messages safe: a killed command leaves no backup. */
   private acknowledge(): void {
-    const {acknowledger, warn} = this.options
+    const {acknowledger, reporter} = this.options
     if (this.dropped.size > 0) {
       // With the ack policy `all`, any acknowledgement would include the dropped messages.
       const dropped = counted(this.dropped.size, 'message')
-      warn(
-        `WARNING: The backup lacks ${dropped} redelivered out of order; nothing was acknowledged`,
+      reporter.warn(
+        `The backup lacks ${dropped} redelivered out of order; nothing was acknowledged`,
       )
       return
     }

@@ -9,6 +9,7 @@ import {Push} from '../../core/jetstream/consume/push.ts'
 import {headerLines, type MessageRecord, renderBody} from '../../core/message/record.ts'
 import {clock, goDuration} from '../../core/output/human.ts'
 import type {OutputStream} from '../../core/output/pipe/stream.ts'
+import type {Reporter} from '../../core/output/reporter.ts'
 import type {Delivered, Receiver} from '../../core/wire/receiver.ts'
 import type {Frame} from '../../core/wire/scanner.ts'
 import {DecodingWriter, FormatWriter} from './decoding.ts'
@@ -74,7 +75,7 @@ type PrintOptions = {
   /** Queue group of a push consumer, instead of its own. */
   group?: string
   interrupt?: AbortSignal
-  warn: (text: string) => void
+  reporter: Reporter
 }
 
 /** Prints messages, and acknowledges them when the reader of stdout has them. */
@@ -153,11 +154,11 @@ class Printer implements Receiver {
    */
   async finish(work: Promise<void>): Promise<void> {
     const {acknowledger, options} = this
-    const {timeout, warn} = options
+    const {timeout, reporter} = options
     await (acknowledger?.finish(work, {
       timeout: () => timeout,
       confirmed: () => this.printOutcome(),
-      warn,
+      reporter,
     }) ?? work)
   }
 }

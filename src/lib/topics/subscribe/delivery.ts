@@ -33,7 +33,7 @@ export async function openDelivery(
   subjects: string[],
   flags: SubscribeFlags,
 ): Promise<Delivery> {
-  const {interrupt, interruption, warn} = host
+  const {interrupt, interruption, reporter} = host
   const printing = await host.codecs.printing(
     hidesBodies(flags) ? {...flags, decode: 'none'} : flags,
     printedKind(flags),
@@ -53,13 +53,13 @@ export async function openDelivery(
   const own = backup ?? worker
   const {sink, result} = own
     ? {sink: own, result: () => backup?.result}
-    : await openSink(flags, printing, output, warn, acknowledger)
+    : await openSink(flags, printing, output, reporter, acknowledger)
 
   async function finish(receiving: Promise<void>) {
     const work = Promise.race([receiving.finally(() => filter?.finish()), output.failed])
     const settleTime = () => (interrupt.aborted ? INTERRUPTED_MS : SETTLE_MS)
     try {
-      await (acknowledger?.finish(work, {timeout: settleTime, warn}) ?? work)
+      await (acknowledger?.finish(work, {timeout: settleTime, reporter}) ?? work)
       await trigger?.finish()
     } catch (error) {
       // These failures must not pass as success because the reader of stdout has exited.
@@ -80,7 +80,7 @@ export async function openDelivery(
 }
 
 async function openBackup(
-  {interruption, notice, warn}: Host,
+  {interruption, reporter}: Host,
   subjects: string[],
   flags: SubscribeFlags,
   acknowledger?: Acknowledger,
@@ -89,11 +89,11 @@ async function openBackup(
 
   const {BackupSink} = await import('./backup.ts')
   interruption.grace = BACKUP_GRACE_MS
-  return new BackupSink({folder: flags.backup, subjects, acknowledger, notice, warn})
+  return new BackupSink({folder: flags.backup, subjects, acknowledger, reporter})
 }
 
 async function openWorker(
-  {connections, interruption, warn}: Host,
+  {connections, interruption, reporter}: Host,
   flags: SubscribeFlags,
   stop: AbortSignal,
 ) {
@@ -101,7 +101,13 @@ async function openWorker(
   if (!command) return undefined
 
   const {Worker} = await import('./worker.ts')
-  return new Worker({...command, env: () => connections.exportSettings(), interruption, stop, warn})
+  return new Worker({
+    ...command,
+    env: () => connections.exportSettings(),
+    interruption,
+    stop,
+    reporter,
+  })
 }
 
 async function openAcknowledger({jetstream}: Host, {expect, count = expect}: SubscribeFlags) {

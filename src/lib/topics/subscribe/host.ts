@@ -2,6 +2,7 @@ import type {Codecs} from '../../core/codecs/codecs.ts'
 import type {Connections} from '../../core/connection/connections.ts'
 import type {JetStreamApi} from '../../core/jetstream/api/api.ts'
 import type {Interruption} from '../../core/os/signals.ts'
+import type {Reporter} from '../../core/output/reporter.ts'
 
 /** The members of NatsCommand that subscribing uses. */
 export type Host = {
@@ -10,6 +11,5 @@ export type Host = {
   codecs: Codecs
   interrupt: AbortSignal
   interruption: Interruption
-  notice: (text: string) => void
-  warn: (text: string) => void
+  reporter: Reporter
 }

@@ -1,3 +1,4 @@
+import type {Reporter} from '../../core/output/reporter.ts'
 import {listIgnoredSubjects, type SubscribeFlags} from './flags.ts'
 import type {Host} from './host.ts'
 import type {LimitOptions} from './reception.ts'
@@ -6,11 +7,11 @@ import type {LimitOptions} from './reception.ts'
 export function explainTimeout(
   timeout: string | undefined,
   flags: SubscribeFlags,
-  notice: (text: string) => void,
+  reporter: Reporter,
 ): void {
   const hasEnd = flags.wait !== undefined || flags.expect || flags['terminate-at-end']
   if (!timeout || hasEnd) return
-  notice(
+  reporter.notice(
     `--timeout is for the connection; to end after ${timeout} without a message, use --wait ${timeout}`,
   )
 }

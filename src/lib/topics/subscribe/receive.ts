@@ -1,3 +1,4 @@
+import type {Reporter} from '../../core/output/reporter.ts'
 import {inboxPrefix} from '../../core/wire/internals.ts'
 import type {Delivery} from './delivery.ts'
 import type {SubscribeFlags} from './flags.ts'
@@ -6,7 +7,7 @@ import {Reception, type ReceptionOptions} from './reception.ts'
 
 /** Subscribes to the subjects, or to a new inbox if there are none. */
 export async function receiveFromSubjects(
-  {connections, notice, warn}: Host,
+  {connections, reporter}: Host,
   subjects: string[],
   flags: SubscribeFlags,
   {sink, limits, stop}: Delivery,
@@ -20,32 +21,32 @@ export async function receiveFromSubjects(
     replies: flags['match-replies'] ? `${prefix}.>` : undefined,
   }
 
-  const ready = () => flags.raw || writesFiles(flags) || describe(plan, flags, notice)
-  await new Reception(plan, sink, {ready, warn}).run(nc, stop)
+  const ready = () => flags.raw || writesFiles(flags) || describe(plan, flags, reporter)
+  await new Reception(plan, sink, {ready, reporter}).run(nc, stop)
 }
 
 /** Reads the stream of --stream, or the one that stores the subjects. */
 export async function receiveFromStream(
-  {jetstream, notice, warn}: Host,
+  {jetstream, reporter}: Host,
   subjects: string[],
   flags: SubscribeFlags,
   {sink, limits, stop}: Delivery,
 ): Promise<void> {
   const {readStream} = await import('./stream/read.ts')
-  const log = {notice: writesFiles(flags) ? () => {} : notice, warn}
+  const log = writesFiles(flags) ? reporter.withoutOptional() : reporter
   await readStream(await jetstream(), subjects, flags, sink, stop, log, limits)
 }
 
 function describe(
   {subjects, replies, ignore}: ReceptionOptions,
   {ack}: SubscribeFlags,
-  notice: (text: string) => void,
+  reporter: Reporter,
 ): void {
-  if (replies) notice(`Matching replies with inbox prefix ${replies}`)
-  notice(
+  if (replies) reporter.notice(`Matching replies with inbox prefix ${replies}`)
+  reporter.notice(
     `Subscribing on ${subjects.join(', ')}${ack ? ' with acknowledgement of JetStream messages' : ''}`,
   )
-  if (ignore.length > 0) notice(`Ignored subjects: ${ignore.join(', ')}`)
+  if (ignore.length > 0) reporter.notice(`Ignored subjects: ${ignore.join(', ')}`)
 }
 
 const writesFiles = ({dump}: SubscribeFlags): boolean => dump !== undefined && dump !== '-'

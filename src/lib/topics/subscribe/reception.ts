@@ -4,6 +4,7 @@ import {delay, setDeadline} from '../../core/base/timer.ts'
 import {watchLife} from '../../core/connection/watch.ts'
 import {matcher} from '../../core/message/subject.ts'
 import {duration} from '../../core/output/human.ts'
+import type {Reporter} from '../../core/output/reporter.ts'
 import type {Delivered, Listener, Receiver} from '../../core/wire/receiver.ts'
 import type {Frame} from '../../core/wire/scanner.ts'
 import {pauseReading, resumeReading, tapSubscription} from '../../core/wire/tap.ts'
@@ -60,7 +61,7 @@ export interface Recipient extends Receiver<Numbered> {
 export type Hooks = {
   /** The server has all subscriptions. */
   ready(): unknown
-  warn(text: string): void
+  reporter: Reporter
   /** The server refused a subscription. Returns whether to continue without it. */
   refused?(error: unknown): boolean
   /** The connection is back; messages of the last milliseconds are missing. */
@@ -127,7 +128,7 @@ export class Reception implements Listener {
 
     await this.recipient.end(interrupt.aborted)
     const outages = describeOutages()
-    if (outages) this.hooks.warn(outages)
+    if (outages) this.hooks.reporter.inform(outages)
   }
 
   private subscribe(nc: NatsConnection): Subscription[] {
@@ -220,7 +221,7 @@ export class Reception implements Listener {
         // without an error.
         if (!this.paused && performance.now() - this.resumed > SLOW_MS) return
         slow++
-        this.hooks.warn(
+        this.hooks.reporter.inform(
           'The output is taken too slowly: the server ended the connection, and messages are lost',
         )
       },

@@ -1,6 +1,7 @@
 import type {Printing} from '../../core/codecs/printing.ts'
 import type {Acknowledger} from '../../core/jetstream/consume/acknowledger.ts'
 import type {OutputStream} from '../../core/output/pipe/stream.ts'
+import type {Reporter} from '../../core/output/reporter.ts'
 import {isOutputTerminal} from '../../core/output/terminal.ts'
 import {readsStream, type SubscribeFlags} from './flags.ts'
 import type {ReportResult} from './report.ts'
@@ -23,7 +24,7 @@ export async function openSink(
   flags: SubscribeFlags,
   printing: Printing,
   output: OutputStream,
-  warn: (text: string) => void,
+  reporter: Reporter,
   acknowledger?: Acknowledger,
 ): Promise<OpenSink> {
   const {json = false, translate} = flags
@@ -49,7 +50,7 @@ export async function openSink(
 
   if (translate === undefined) return {sink: writer}
   const {TranslatingSink} = await import('./translate.ts')
-  return {sink: new TranslatingSink(translate, writer, warn)}
+  return {sink: new TranslatingSink(translate, writer, reporter)}
 }
 
 async function openWriter(

@@ -1,6 +1,7 @@
 import {CliError, ExitCode} from '../../core/base/errors.ts'
 import {Translation} from '../../core/message/program.ts'
 import {counted} from '../../core/output/human.ts'
+import type {Reporter} from '../../core/output/reporter.ts'
 import type {Frame} from '../../core/wire/scanner.ts'
 import {type Details, type MessageSink, type Received, toReceived, type Writer} from './writers.ts'
 
@@ -13,7 +14,7 @@ const GRACE_MS = 300
 export class TranslatingSink implements MessageSink {
   private readonly translation: Translation
   private readonly writer: Writer
-  private readonly warn: (text: string) => void
+  private readonly reporter: Reporter
   private readonly stop = new AbortController()
   private queue: Received[] = []
   private queued = 0
@@ -24,10 +25,10 @@ export class TranslatingSink implements MessageSink {
   busy: Promise<void> | undefined
   private release: () => void = () => {}
 
-  constructor(command: string, writer: Writer, warn: (text: string) => void) {
+  constructor(command: string, writer: Writer, reporter: Reporter) {
     this.translation = new Translation(command)
     this.writer = writer
-    this.warn = warn
+    this.reporter = reporter
   }
 
   message(frame: Frame, details: Details): void {
@@ -57,7 +58,7 @@ export class TranslatingSink implements MessageSink {
 
     const left = this.queue.length
     if (left > 0) {
-      this.warn(
+      this.reporter.inform(
         `${counted(left, 'message')} that came last ${left === 1 ? 'was' : 'were'} not translated`,
       )
     }
@@ -83,7 +84,7 @@ export class TranslatingSink implements MessageSink {
       this.total++
       if (failure) {
         this.failures++
-        this.warn(
+        this.reporter.inform(
           `Message #${received.number} on "${message.subject}" is not translated: ${this.translation.program}: ${failure}`,
         )
       }

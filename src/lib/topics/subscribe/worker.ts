@@ -19,6 +19,7 @@ import {Interrupted, type Interruption} from '../../core/os/signals.ts'
 import {counted, goDuration, number} from '../../core/output/human.ts'
 import {PipeReader} from '../../core/output/pipe/pipe-reader.ts'
 import {OutputStream} from '../../core/output/pipe/stream.ts'
+import type {Reporter} from '../../core/output/reporter.ts'
 import type {Delivered} from '../../core/wire/receiver.ts'
 import type {Frame} from '../../core/wire/scanner.ts'
 import {type ChildExit, runChild} from './child.ts'
@@ -31,7 +32,7 @@ type WorkerOptions = MessageCommand & {
   interruption: Interruption
   /** Has the effect of an interruption. */
   stop?: AbortSignal
-  warn: (text: string) => void
+  reporter: Reporter
 }
 
 /** The exit code of a shell whose command has died of SIGPIPE. */
@@ -77,9 +78,9 @@ export class Worker implements MessageSink {
     requireSingleAcks(info)
     this.consumer = {api, info}
 
-    const {interruption, drainTimeout, warn} = this.options
+    const {interruption, drainTimeout, reporter} = this.options
     this.drain = interruption.allowDraining(drainTimeout)
-    this.drain?.addEventListener('abort', () => warn('Draining...'))
+    this.drain?.addEventListener('abort', () => reporter.inform('Draining...'))
   }
 
   message(frame: Frame, {from}: Details): void {
@@ -119,7 +120,7 @@ export class Worker implements MessageSink {
   }
 
   private reportUnfinished(): void {
-    const {argv, drainTimeout, warn} = this.options
+    const {argv, drainTimeout, reporter} = this.options
     for (const [index, job] of this.jobs.entries()) {
       const isKilled = index === 0 && this.isRunning
       const isLast = this.isLastDelivery(job)
@@ -127,7 +128,7 @@ export class Worker implements MessageSink {
 
       const what = isKilled ? `${argv[0]} was killed` : 'not finished'
       const outcome = isLast ? LAST_DELIVERY : 'it will be delivered again'
-      warn(`${describeJob(job)}: ${what}; ${outcome}`)
+      reporter.inform(`${describeJob(job)}: ${what}; ${outcome}`)
     }
 
     const {reason} = this.signal
@@ -149,7 +150,7 @@ export class Worker implements MessageSink {
         // Another "in progress" would replace the delay of a negative acknowledgement.
         jobs.shift()
         if (await sendConfirmed(api.connection, job.reply, acknowledgement, this.signal)) continue
-        this.options.warn(
+        this.options.reporter.inform(
           `The acknowledgement of message ${job.sequence} was not confirmed: it may be delivered again`,
         )
       }
@@ -162,7 +163,7 @@ export class Worker implements MessageSink {
 
   /** Runs the program, and returns the acknowledgement for its exit code. */
   private async run(job: Job): Promise<string> {
-    const {argv, env, nakDelay, warn} = this.options
+    const {argv, env, nakDelay, reporter} = this.options
     const [program] = argv
     const {message, sequence, deliveries} = job
     const hint = `message ${sequence} was not acknowledged`
@@ -203,7 +204,7 @@ export class Worker implements MessageSink {
     this.failures++
     const isFinal = code === TERMINATE_CODE
     const outcome = isFinal ? 'terminated' : this.describeNak(job)
-    warn(`${describeJob(job)}: ${program}: ${failure}; ${outcome}`)
+    reporter.inform(`${describeJob(job)}: ${program}: ${failure}; ${outcome}`)
     return isFinal ? '+TERM' : encodeNak(nakDelay)
   }
 

@@ -13,6 +13,7 @@ import {openAvro} from '../../../../src/lib/core/codecs/formats/avro.ts'
 import {openProtobuf} from '../../../../src/lib/core/codecs/formats/protobuf.ts'
 import {loadCodecs} from '../../../../src/lib/core/codecs/load.ts'
 import type {HeaderList} from '../../../../src/lib/core/message/headers.ts'
+import {SILENT} from '../../../../src/lib/core/output/reporter.ts'
 import {checkFilters, choice, type FilterField} from '../../../support/random/filters.ts'
 
 const FIELDS = {
@@ -98,10 +99,10 @@ async function checkFormat(
       ] as HeaderList,
       data: codec?.encode({...body, items: [{count}]}) ?? new Uint8Array(),
     }))
-    return (source, warn) => {
+    return (source, reporter) => {
       const filter = new MessageFilter(source, {
         decoder,
-        warn,
+        reporter,
         fields: MESSAGE_FIELDS,
         isStrict: true,
       })
@@ -121,7 +122,7 @@ test.each(['json', 'msgpack', 'cbor'])(
     const codecs = await loadCodecs((name) => name === decode)
     await checkFormat(
       codecs.get(decode),
-      await Decoder.open({decode, form: 'raw', warn() {}}),
+      await Decoder.open({decode, form: 'raw', reporter: SILENT}),
       FIELDS,
     )
   },
@@ -150,7 +151,7 @@ test('a filter of protobuf gives the answer that its author meant, or an error',
   )
 
   const order_id = {...FIELDS.order_id, paths: ['decoded.order_id', 'decoded.orderId']}
-  const decoder = await Decoder.open({schema: [path], form: 'raw', warn() {}})
+  const decoder = await Decoder.open({schema: [path], form: 'raw', reporter: SILENT})
   await checkFormat(await openProtobuf(path), decoder, {...FIELDS, order_id, state: STATE})
 })
 
@@ -170,6 +171,6 @@ test('a filter of avro gives the answer that its author meant, or an error', asy
 
   const fields = Object.entries(types).map(([name, type]) => ({name, type}))
   const path = writeSchema('order.avsc', JSON.stringify({type: 'record', name: 'Order', fields}))
-  const decoder = await Decoder.open({schema: [path], form: 'raw', warn() {}})
+  const decoder = await Decoder.open({schema: [path], form: 'raw', reporter: SILENT})
   await checkFormat(openAvro(path), decoder, {...FIELDS, state: STATE})
 })

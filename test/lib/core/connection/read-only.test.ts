@@ -1,5 +1,6 @@
 import {beforeEach, expect, test, vi} from 'vitest'
 import {Connections} from '../../../../src/lib/core/connection/connections.ts'
+import {SILENT} from '../../../../src/lib/core/output/reporter.ts'
 import {temporaryFolder} from '../../../support/lifetime.ts'
 import {nats} from '../../../support/run/cli.ts'
 import {NOWHERE} from '../../../support/servers/nowhere.ts'
@@ -16,7 +17,7 @@ function connectBoth(): Promise<number[]> {
   const flags = {server: NOWHERE, 'no-context': true}
   const connections = new Connections(flags, {
     version: '',
-    events: {warn() {}},
+    events: {reporter: SILENT},
     change: 'it writes',
   })
   const attempts = [connections.connect(), connections.open(connections.loadSettings('other'))]

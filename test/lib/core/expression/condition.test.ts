@@ -6,6 +6,7 @@ import {FUNCTIONS} from '../../../../src/lib/core/expression/functions.ts'
 import {HEADERS, HeaderFields} from '../../../../src/lib/core/expression/headers.ts'
 import {loadServerFields} from '../../../../src/lib/core/expression/server-types.ts'
 import {ANY, objectType} from '../../../../src/lib/core/expression/types.ts'
+import {SILENT} from '../../../../src/lib/core/output/reporter.ts'
 import {ROOT} from '../../../support/program/build.ts'
 
 const scope = {
@@ -71,7 +72,7 @@ function findError(source: string): string {
     const condition = new Condition(source, names)
     const isMatch = condition.holds(scope)
     condition.observer.observe(scope)
-    condition.confirm('stream', isMatch, () => {})
+    condition.confirm('stream', isMatch, SILENT)
     return 'none'
   } catch (error) {
     const {message, hint = ''} = error as Error & {hint?: string}

@@ -5,6 +5,7 @@ import {MESSAGE_FIELDS} from '../../../../src/lib/core/codecs/filter.ts'
 import {Condition} from '../../../../src/lib/core/expression/condition.ts'
 import {loadServerFields} from '../../../../src/lib/core/expression/server-types.ts'
 import {ANY, objectType} from '../../../../src/lib/core/expression/types.ts'
+import {recordIn} from '../../../support/run/reporter.ts'
 
 const names = objectType({...MESSAGE_FIELDS, ...loadServerFields('stream'), decoded: ANY})
 const holds = (source: string, scope: object) => new Condition(source, names).holds(scope)
@@ -69,7 +70,7 @@ test.each<[search: string, tags: unknown, isMatch: boolean, warning?: string]>([
 
   const warnings: string[] = []
   condition.observer.observe(scope)
-  condition.confirm('stream', isMatch, (text) => warnings.push(text))
+  condition.confirm('stream', isMatch, recordIn(warnings))
   expect(warnings).toEqual(warning ? [expect.stringContaining(warning)] : [])
 })
 
@@ -85,6 +86,6 @@ test.each([
   const warnings: string[] = []
   const scope: object = {config, state: {last_ts: '0001-01-01T00:00:00Z'}}
   condition.observer.observe(scope)
-  condition.confirm('stream', true, (warning) => warnings.push(warning))
+  condition.confirm('stream', true, recordIn(warnings))
   expect(warnings).toEqual(text ? [expect.stringContaining(text)] : [])
 })

@@ -92,8 +92,8 @@ test('a filter of streams gives the answer that its author meant, or an error', 
     const api = {
       list: async () => ({items: streams, missing: [], offline: {}}),
     } as unknown as JetStreamApi
-    return async (expression, warn) => {
-      const found = await findStreams(api, {expression}, warn)
+    return async (expression, reporter) => {
+      const found = await findStreams(api, {expression}, reporter)
       return found.items.map(({config}) => Number(config.name)).sort((a, b) => a - b)
     }
   })
@@ -117,8 +117,8 @@ test('a filter of consumers gives the answer that its author meant, or an error'
       paused,
       level,
     })) as unknown as ConsumerInfo[]
-    return (expression, warn) =>
-      consumerFilter({expression}, warn)(infos).map((info) => infos.indexOf(info))
+    return (expression, reporter) =>
+      consumerFilter({expression}, reporter)(infos).map((info) => infos.indexOf(info))
   })
 })
 
@@ -138,11 +138,11 @@ test('a filter of connections gives the answer that its author meant, or an erro
       data: {connections},
     } as unknown as Answer
 
-    return async (filter, warn) => {
+    return async (filter, reporter) => {
       const {result, warnings = []} = await connectionReport({filter, sort: 'cid', json: true})(
         async (_, __, read) => read(answer),
       )
-      warnings.forEach(warn)
+      for (const text of warnings) reporter.inform(text)
       return result.map(({cid}) => Number(cid)).sort((a, b) => a - b)
     }
   })

@@ -3,6 +3,7 @@ import {ProtocolHandler, RequestOne} from '@nats-io/nats-core/internal'
 import {beforeAll, describe, expect, onTestFinished, test} from 'vitest'
 import {closeConnection, openConnection} from '../../../../src/lib/core/connection/connect.ts'
 import {resolveSettings} from '../../../../src/lib/core/connection/settings/settings.ts'
+import {SILENT} from '../../../../src/lib/core/output/reporter.ts'
 import type {Connection} from '../../../../src/lib/core/wire/connection.ts'
 import {getProtocolHandler} from '../../../../src/lib/core/wire/internals.ts'
 import {startServer, type TestServer} from '../../../support/servers/server.ts'
@@ -16,7 +17,7 @@ beforeAll(async () => {
 async function connect() {
   const nc = await openConnection(
     resolveSettings({server: server.url, 'inbox-prefix': '_IN'}, {}),
-    {warn: () => {}},
+    {reporter: SILENT},
   )
   onTestFinished(() => closeConnection(nc))
   return nc

@@ -2,6 +2,7 @@ import {expect, onTestFinished, test, vi} from 'vitest'
 import {closeConnection, openConnection} from '../../../../src/lib/core/connection/connect.ts'
 import {resolveSettings} from '../../../../src/lib/core/connection/settings/settings.ts'
 import {pauseReading, resumeReading} from '../../../../src/lib/core/wire/tap.ts'
+import {recordIn} from '../../../support/run/reporter.ts'
 import {until} from '../../../support/servers/client.ts'
 import {startServer} from '../../../support/servers/server.ts'
 
@@ -11,7 +12,7 @@ test('disconnects from a stuck server although the system still accepts writes, 
   const warnings: string[] = []
   const settings = resolveSettings({server: `${stuck.url},${other.url}`, timeout: '1s'}, {})
   const servers = settings.server.value
-  const nc = await openConnection(settings, {warn: (text) => warnings.push(text)}, {servers})
+  const nc = await openConnection(settings, {reporter: recordIn(warnings)}, {servers})
   await stuck.freeze()
 
   const busy = setInterval(() => {
@@ -36,7 +37,7 @@ test('keeps the connection while this program does not read', async () => {
   const server = await startServer()
   const warnings: string[] = []
   const nc = await openConnection(resolveSettings({server: server.url}, {}), {
-    warn: (text) => warnings.push(text),
+    reporter: recordIn(warnings),
   })
   onTestFinished(() => closeConnection(nc))
   vi.useFakeTimers({toFake: ['performance', 'setInterval', 'clearInterval']})

@@ -2,6 +2,7 @@ import {nuid} from '@nats-io/nats-core'
 import {beforeAll, expect, onTestFinished, test} from 'vitest'
 import {closeConnection, openConnection} from '../../../../src/lib/core/connection/connect.ts'
 import {resolveSettings} from '../../../../src/lib/core/connection/settings/settings.ts'
+import {SILENT} from '../../../../src/lib/core/output/reporter.ts'
 import {sendOperations} from '../../../../src/lib/core/wire/connection.ts'
 import {frame} from '../../../../src/lib/core/wire/flood.ts'
 import {tapSubscription} from '../../../../src/lib/core/wire/tap.ts'
@@ -18,7 +19,7 @@ beforeAll(async () => {
 
 async function connect() {
   const settings = resolveSettings({server: server.url, user: 'u', password: 'p'}, {})
-  const nc = await openConnection(settings, {warn: () => {}})
+  const nc = await openConnection(settings, {reporter: SILENT})
   onTestFinished(() => closeConnection(nc))
   return nc
 }

@@ -2,6 +2,7 @@ import {expect, test} from 'vitest'
 import {closeConnection, openConnection} from '../../../../src/lib/core/connection/connect.ts'
 import {resolveSettings} from '../../../../src/lib/core/connection/settings/settings.ts'
 import {JetStreamApi} from '../../../../src/lib/core/jetstream/api/api.ts'
+import {SILENT} from '../../../../src/lib/core/output/reporter.ts'
 import {planChanges} from '../../../../src/lib/topics/apply/plan/plan.ts'
 import {atEnd} from '../../../support/lifetime.ts'
 import {connectTo, until} from '../../../support/servers/client.ts'
@@ -32,7 +33,7 @@ test.each(['2.9', 'newest'] as const)(
     await storeNumbers('s.a', 50)
 
     const connection = await openConnection(resolveSettings({server: url}, {}), {
-      warn: () => {},
+      reporter: SILENT,
       lost: () => {},
     })
     atEnd(() => closeConnection(connection, 1000))

@@ -6,6 +6,7 @@ import {resolveSettings} from '../../../../src/lib/core/connection/settings/sett
 import {createApi, ifFound, JetStreamApi} from '../../../../src/lib/core/jetstream/api/api.ts'
 import {consumerInfo} from '../../../../src/lib/core/jetstream/api/consumers.ts'
 import {streamInfo} from '../../../../src/lib/core/jetstream/api/streams.ts'
+import {SILENT} from '../../../../src/lib/core/output/reporter.ts'
 import {planChanges} from '../../../../src/lib/topics/apply/plan/plan.ts'
 import {atEnd} from '../../../support/lifetime.ts'
 import {applyPlanned} from '../../../support/run/apply.ts'
@@ -89,7 +90,7 @@ test('apply never deletes messages that its plan does not announce, whichever re
   const {url} = await startServer({jetstream: true})
   const client = await connectTo(url)
   const settings = resolveSettings({server: url}, {})
-  const connection = await openConnection(settings, {warn: () => {}, lost: () => {}})
+  const connection = await openConnection(settings, {reporter: SILENT, lost: () => {}})
   atEnd(() => closeConnection(connection, 1000))
 
   const api = createApi(connection, settings)

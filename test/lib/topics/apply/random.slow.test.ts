@@ -10,6 +10,7 @@ import {
   type Fields,
 } from '../../../../src/lib/core/jetstream/config/fields.ts'
 import {STREAM_FIELDS} from '../../../../src/lib/core/jetstream/config/stream-fields.ts'
+import {SILENT} from '../../../../src/lib/core/output/reporter.ts'
 import {toYaml} from '../../../../src/lib/topics/apply/export/export.ts'
 import {readManifests} from '../../../../src/lib/topics/apply/read/read.ts'
 import {withUnit} from '../../../../src/lib/topics/apply/read/values.ts'
@@ -29,7 +30,7 @@ function randomNumbers(seed: number) {
 const file = join(temporaryFolder(), 'a.yaml')
 const read = (text: string) => {
   writeFileSync(file, text)
-  return readManifests([file], {env: {HOME: '/root'}, notice: () => {}})
+  return readManifests([file], {env: {HOME: '/root'}, reporter: SILENT})
 }
 
 /** Parts that mean something in YAML, in this format or in its values. */

@@ -7,6 +7,7 @@ import {listStreams} from '../../../../src/lib/core/jetstream/api/streams.ts'
 import {CONSUMER_FIELDS} from '../../../../src/lib/core/jetstream/config/consumer-fields.ts'
 import {differences} from '../../../../src/lib/core/jetstream/config/fields.ts'
 import {STREAM_FIELDS} from '../../../../src/lib/core/jetstream/config/stream-fields.ts'
+import {SILENT} from '../../../../src/lib/core/output/reporter.ts'
 import {formatAssetTitle} from '../../../../src/lib/topics/apply/config/defaults.ts'
 import {chooseExportFormat} from '../../../../src/lib/topics/apply/export/export-files.ts'
 import {readStored} from '../../../../src/lib/topics/apply/export/stored.ts'
@@ -16,6 +17,7 @@ import {readManifests, type Wanted} from '../../../../src/lib/topics/apply/read/
 import {temporaryFolder} from '../../../support/lifetime.ts'
 import {randomManifest, seeded} from '../../../support/random/manifests.ts'
 import {applyPlanned} from '../../../support/run/apply.ts'
+import {recordIn} from '../../../support/run/reporter.ts'
 import {connectAsCommand} from '../../../support/servers/connection.ts'
 import {startServer} from '../../../support/servers/server.ts'
 
@@ -37,7 +39,7 @@ describe.each(['2.9', '2.10', 'newest'] as const)('with nats-server %s', (versio
   const read = async (text: string) => {
     const file = join(temporaryFolder(), 'all.yaml')
     writeFileSync(file, text)
-    return readManifests([file], {env: {}, notice() {}})
+    return readManifests([file], {env: {}, reporter: SILENT})
   }
 
   const apply = async (wanted: Wanted) => {
@@ -48,9 +50,7 @@ describe.each(['2.9', '2.10', 'newest'] as const)('with nats-server %s', (versio
   /** Exports everything. Adds a warning to `lost` for settings that the format cannot express. */
   const exported = async (format: 'nats' | 'kubernetes', lost: string[] = []) => {
     const {found, all} = await readStored(api, [])
-    return chooseExportFormat(format, all, (text) => lost.push(text))
-      .describe(found)
-      .toYaml()
+    return chooseExportFormat(format, all, recordIn(lost)).describe(found).toYaml()
   }
 
   test('a plan finds no differences after files were applied, or to an export', async () => {

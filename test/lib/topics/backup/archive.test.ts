@@ -3,6 +3,7 @@ import {existsSync, mkdirSync, readdirSync, readFileSync, utimesSync, writeFileS
 import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
 import {CliError, NotFoundError} from '../../../../src/lib/core/base/errors.ts'
+import {SILENT} from '../../../../src/lib/core/output/reporter.ts'
 import {
   ArchiveMeter,
   archivePath,
@@ -84,7 +85,7 @@ describe('a pending backup', () => {
     const backup = new PendingBackup(folder)
     writeFileSync(backup.partialPath, 'abc')
     expect(() => readDescription(folder)).toThrow(NotFoundError)
-    await backup.complete(description, 'stream.tar.s2', () => {})
+    await backup.complete(description, 'stream.tar.s2', SILENT)
     expect(readdirSync(folder).sort()).toEqual(['backup.json', 'stream.tar.s2'])
     expect(readDescription(folder)).toMatchObject(description)
     expect(readFileSync(archivePath(folder), 'utf8')).toBe('abc')
@@ -102,7 +103,7 @@ describe('a pending backup', () => {
     const folder = temporaryFolder()
     const first = new PendingBackup(folder)
     writeFileSync(first.partialPath, 'one')
-    await first.complete(description, 'stream.tar.s2', () => {})
+    await first.complete(description, 'stream.tar.s2', SILENT)
 
     const second = new PendingBackup(folder)
     writeFileSync(second.partialPath, 'half')
@@ -125,13 +126,13 @@ describe('a pending backup', () => {
     await second.complete(
       {...description, config: {name: 'SECOND'}} as BackupDescription,
       'stream.tar.s2',
-      () => {},
+      SILENT,
     )
     expect(readFileSync(archivePath(folder), 'utf8')).toBe('two')
     await first.complete(
       {...description, config: {name: 'FIRST'}} as BackupDescription,
       'stream.tar.s2',
-      () => {},
+      SILENT,
     )
     expect(readFileSync(archivePath(folder), 'utf8')).toBe('one')
     expect(readDescription(folder).config.name).toBe('FIRST')

@@ -1,6 +1,7 @@
 import {describe, expect, test} from 'vitest'
 import {refuseContradictions} from '../../../../src/lib/core/flags/usage.ts'
 import type {ConsumerConfig} from '../../../../src/lib/core/jetstream/api/consumers.ts'
+import {SILENT} from '../../../../src/lib/core/output/reporter.ts'
 import {buildConsumer, newConsumer} from '../../../../src/lib/topics/consumer/config/build.ts'
 import {
   type ConsumerOptions,
@@ -11,7 +12,7 @@ const NOW = new Date('2026-11-21T21:18:45.500Z')
 const SECOND = 1e9
 const add = (options: ConsumerOptions) => {
   refuseContradictions(options, contradictions)
-  return buildConsumer(newConsumer(options), options, NOW)
+  return buildConsumer(SILENT, newConsumer(options), options, NOW)
 }
 
 /** Returns the fields of `config` that differ from `base`. Removed fields are undefined. */
@@ -183,7 +184,8 @@ describe('a change of a consumer', () => {
     a_field_of_the_future: {deep: [1]},
   }
 
-  const edit = (options: ConsumerOptions) => changes(present, buildConsumer(present, options, NOW))
+  const edit = (options: ConsumerOptions) =>
+    changes(present, buildConsumer(SILENT, present, options, NOW))
 
   test.each<[ConsumerOptions, ConsumerConfig]>([
     [{}, {}],
@@ -221,7 +223,7 @@ describe('a change of a consumer', () => {
       bps: 9,
     }
 
-    const push = buildConsumer(pull, options)
+    const push = buildConsumer(SILENT, pull, options)
     const fields = {
       deliver_subject: 't',
       deliver_group: 'g',
@@ -231,8 +233,8 @@ describe('a change of a consumer', () => {
     expect(changes(pull, push)).toEqual({...fields, rate_limit_bps: 9, max_waiting: undefined})
 
     const {max_waiting: _, ...rest} = pull
-    expect(buildConsumer(push, {pull: true})).toEqual(rest)
-    expect(() => buildConsumer(push, {'max-pull-batch': 5})).toThrow(
+    expect(buildConsumer(SILENT, push, {pull: true})).toEqual(rest)
+    expect(() => buildConsumer(SILENT, push, {'max-pull-batch': 5})).toThrow(
       '--max-pull-batch is for pull consumers',
     )
   })

@@ -1,6 +1,7 @@
 import {describe, expect, test} from 'vitest'
 import type {ConsumerInfo} from '../../../../src/lib/core/jetstream/api/consumers.ts'
 import {consumerWarnings} from '../../../../src/lib/core/jetstream/health/consumer.ts'
+import {SILENT} from '../../../../src/lib/core/output/reporter.ts'
 import {consumerFilter, type FindConsumerOptions} from '../../../../src/lib/topics/consumer/find.ts'
 import {renderConsumerInfo} from '../../../../src/lib/topics/consumer/info.ts'
 import {renderConsumerReport, renderConsumers} from '../../../../src/lib/topics/consumer/table.ts'
@@ -30,7 +31,7 @@ const LIST = [
 const found = (options: FindConsumerOptions) =>
   consumerFilter(
     options,
-    () => {},
+    SILENT,
     NOW,
   )(LIST)
     .map(({name}) => name)
@@ -96,9 +97,7 @@ describe('incomplete responses of the API', () => {
     expect(() => consumerWarnings(odd)).not.toThrow()
 
     expect(
-      consumerFilter({idle: 1, created: 1, bound: true, pinned: true, replicas: 1}, () => {})([
-        odd,
-      ]),
+      consumerFilter({idle: 1, created: 1, bound: true, pinned: true, replicas: 1}, SILENT)([odd]),
     ).toEqual([])
   })
 })

@@ -3,6 +3,7 @@ import {closeConnection, openConnection} from '../../../../src/lib/core/connecti
 import {resolveSettings} from '../../../../src/lib/core/connection/settings/settings.ts'
 import {createApi} from '../../../../src/lib/core/jetstream/api/api.ts'
 import {streamInfo} from '../../../../src/lib/core/jetstream/api/streams.ts'
+import {SILENT} from '../../../../src/lib/core/output/reporter.ts'
 import {abandonedChunks} from '../../../../src/lib/topics/diagnosis/lint/streams.ts'
 import {atEnd} from '../../../support/lifetime.ts'
 import {connectTo} from '../../../support/servers/client.ts'
@@ -15,7 +16,7 @@ test('chunks without an object are abandoned after a day', async () => {
   await (await connectTo(url)).store([{subject: '$O.FILES.C.lost', body: 'part'}])
 
   const settings = resolveSettings({server: url}, {})
-  const connection = await openConnection(settings, {warn: () => {}})
+  const connection = await openConnection(settings, {reporter: SILENT})
   atEnd(() => closeConnection(connection))
   const api = createApi(connection, settings)
 

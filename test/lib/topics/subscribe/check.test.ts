@@ -2,6 +2,7 @@ import {describe, expect, test} from 'vitest'
 import {UsageError} from '../../../../src/lib/core/base/errors.ts'
 import {dropRedundantFlags} from '../../../../src/lib/core/flags/redundant.ts'
 import {refuseContradictions} from '../../../../src/lib/core/flags/usage.ts'
+import {SILENT} from '../../../../src/lib/core/output/reporter.ts'
 import {
   checkRequest,
   contradictions,
@@ -67,7 +68,7 @@ describe('refused', () => {
     [[], {all: true}, 'no subject given'],
   ])('%j %j', (subjects, flags, message) => {
     const refused = expect(() => {
-      dropRedundantFlags(redundantFlags, flags, () => {})
+      dropRedundantFlags(redundantFlags, flags, SILENT)
       checkRequest(subjects, flags)
     })
     refused.toThrow(UsageError)

@@ -5,6 +5,7 @@ import {describeError} from '../../../../src/lib/core/base/errors.ts'
 import {closeConnection, openConnection} from '../../../../src/lib/core/connection/connect.ts'
 import {resolveSettings} from '../../../../src/lib/core/connection/settings/settings.ts'
 import {createApi} from '../../../../src/lib/core/jetstream/api/api.ts'
+import {forwardTo} from '../../../../src/lib/core/output/reporter.ts'
 import {getTransport, isConnected} from '../../../../src/lib/core/wire/internals.ts'
 import {getLink} from '../../../../src/lib/core/wire/link.ts'
 import type {Client} from '../../servers/client.ts'
@@ -114,15 +115,16 @@ export class LinkTrial {
     clock: Clock,
     interruption: AbortController,
   ): Promise<T> {
-    const warn = (text: string) => void this.warnings.push({text, ms: clock.elapsed})
+    const record = forwardTo(({text}) => this.warnings.push({text, ms: clock.elapsed}))
+    const reporter = record.withoutOptional()
     const settings = resolveSettings({server: await this.proxy.listen()}, {})
-    const connection = await openConnection(settings, {warn})
+    const connection = await openConnection(settings, {reporter})
     this.connection = connection
 
     const api = createApi(connection, settings)
     const stop = () => interruption.abort()
     try {
-      return await work({api, warn, interrupt: interruption.signal, stop})
+      return await work({api, reporter, interrupt: interruption.signal, stop})
     } finally {
       await closeConnection(connection)
     }

@@ -56,7 +56,7 @@ export default class AuthAccountExportsAdd extends AccountCommand {
     withExport([], exported)
     applyExportFlags(exported, flags)
 
-    await changeAccount(account, ({nats}) => {
+    await changeAccount(this.reporter, account, ({nats}) => {
       nats.exports = withExport(nats.exports, exported)
     })
 

@@ -22,7 +22,7 @@ export default class AuthAccountExportsEdit extends AccountCommand {
   async run() {
     const {args, flags, account} = await this.parseAccount(AuthAccountExportsEdit)
 
-    const {claims} = await changeAccount(account, ({nats}) =>
+    const {claims} = await changeAccount(this.reporter, account, ({nats}) =>
       applyExportFlags(findShared(nats, 'exports', args.subject), flags),
     )
 

@@ -17,7 +17,7 @@ export default class AuthAccountExportsKv extends AccountCommand {
     const {args, account} = await this.parseAccount(AuthAccountExportsKv)
     const exports = exportsOfBucket(args.bucket)
 
-    await changeAccount(account, ({nats}) => {
+    await changeAccount(this.reporter, account, ({nats}) => {
       for (const exported of exports) nats.exports = withExport(nats.exports, exported)
     })
 

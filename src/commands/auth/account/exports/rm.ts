@@ -23,7 +23,7 @@ export default class AuthAccountExportsRm extends AccountCommand {
     if (flags['dry-run']) return this.changes.preview(`remove ${shared}`, {name, subject, type})
     await this.changes.confirm(`Remove ${shared}?`, flags)
 
-    await removeShared(account, 'exports', args.subject)
+    await removeShared(account, 'exports', args.subject, this.reporter)
 
     this.log(`Removing ${kindName(type)} Export for subject "${subject}"`)
     return {name, subject, type}

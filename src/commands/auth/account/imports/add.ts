@@ -54,7 +54,7 @@ export default class AuthAccountImportsAdd extends AccountCommand {
       )
     }
 
-    const account = await chooseAccount(args.account ?? importer, flags.operator)
+    const account = await chooseAccount(this.reporter, args.account ?? importer, flags.operator)
     const {key, source} = findSourceAccount(
       account,
       flags.source ?? allowed?.account ?? (await askText('Account to import from', '--source')),
@@ -71,7 +71,7 @@ export default class AuthAccountImportsAdd extends AccountCommand {
     checkSubject(subject, 'SUBJECT', {wildcards: true})
     const imported = completeImport(account, wanted, source, token)
 
-    const changed = await changeAccount(account, ({nats}) => {
+    const changed = await changeAccount(this.reporter, account, ({nats}) => {
       nats.imports = withImport(nats.imports, imported)
     })
 

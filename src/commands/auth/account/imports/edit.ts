@@ -26,7 +26,7 @@ export default class AuthAccountImportsEdit extends AccountCommand {
     const {args, flags, account} = await this.parseAccount(AuthAccountImportsEdit)
     let imported = findShared(account.claims.nats, 'imports', args.subject)
 
-    const changed = await changeAccount(account, ({nats}) => {
+    const changed = await changeAccount(this.reporter, account, ({nats}) => {
       const found = findShared(nats, 'imports', args.subject)
       imported = {...found}
       applyImportFlags(imported, flags)

@@ -38,7 +38,7 @@ export default class AuthAccountImportsKv extends AccountCommand {
       completeImport(account, wanted, source),
     )
 
-    await changeAccount(account, ({nats}) => {
+    await changeAccount(this.reporter, account, ({nats}) => {
       for (const imported of imports) nats.imports = withImport(nats.imports, imported)
     })
 

@@ -24,7 +24,7 @@ export default class AuthAccountImportsLs extends NatsCommand {
 
   async run() {
     const {args} = await this.parse(AuthAccountImportsLs)
-    const account = await chooseAccount(args.account, args.operator)
+    const account = await chooseAccount(this.reporter, args.account, args.operator)
     const {imports = []} = account.claims.nats
 
     const rows = imports.map((one) => [

@@ -26,7 +26,7 @@ export default class AuthAccountImportsRm extends AccountCommand {
     if (flags['dry-run']) return this.changes.preview(`remove ${shared}`, {name, subject, type})
     await this.changes.confirm(`Remove ${shared}?`, flags)
 
-    await removeShared(account, 'imports', args.subject)
+    await removeShared(account, 'imports', args.subject, this.reporter)
 
     this.log(`Removing ${kindName(type)} Import for subject "${subject}"`)
     return {name, subject, type}

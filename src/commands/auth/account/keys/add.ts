@@ -63,6 +63,7 @@ export default class AuthAccountKeysAdd extends AccountCommand {
     applyUserFlags(role.template, flags, true)
 
     await changeAccount(
+      this.reporter,
       account,
       ({nats}) => {
         nats.signing_keys = [...(nats.signing_keys ?? []), role]
@@ -70,7 +71,9 @@ export default class AuthAccountKeysAdd extends AccountCommand {
       [key],
     )
 
-    if (flags.bearer && account.claims.nats.limits?.disallow_bearer) warnAboutBearer(account)
+    if (flags.bearer && account.claims.nats.limits?.disallow_bearer) {
+      warnAboutBearer(account, this.reporter)
+    }
     this.log(renderRole(role, account))
     this.changes.conclude(`Role ${role.role} was added to account ${account.name}`)
     return role
@@ -79,6 +82,7 @@ export default class AuthAccountKeysAdd extends AccountCommand {
   private async addPlainKey(account: Account) {
     const key = newKey('account')
     await changeAccount(
+      this.reporter,
       account,
       ({nats}) => {
         nats.signing_keys = [...(nats.signing_keys ?? []), key.getPublicKey()]

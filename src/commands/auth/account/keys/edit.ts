@@ -41,6 +41,7 @@ export default class AuthAccountKeysEdit extends AccountCommand {
     const users = listUsers(account).filter(({claims}) => claims.iss === key)
 
     const changed = await changeAccount(
+      this.reporter,
       account,
       (claims) => {
         const role = listRoles({...account, claims}).find((one) => one.key === key)
@@ -56,7 +57,9 @@ export default class AuthAccountKeysEdit extends AccountCommand {
     )
 
     const role = listRoles(changed).find((one) => one.key === key)!
-    if (flags.bearer && account.claims.nats.limits?.disallow_bearer) warnAboutBearer(account)
+    if (flags.bearer && account.claims.nats.limits?.disallow_bearer) {
+      warnAboutBearer(account, this.reporter)
+    }
     this.log(renderRole(role, changed))
     this.changes.conclude(`Role ${role.role} of account ${account.name} was updated`)
     return role

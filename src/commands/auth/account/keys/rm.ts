@@ -29,7 +29,7 @@ export default class AuthAccountKeysRm extends AccountCommand {
     if (flags['dry-run']) return this.changes.preview(`remove ${effect}`, result)
     await this.changes.confirm(`Remove ${effect}?`, flags)
 
-    await changeAccount(account, ({nats}) => {
+    await changeAccount(this.reporter, account, ({nats}) => {
       nats.signing_keys = nats.signing_keys?.filter(
         (other) => (typeof other === 'string' ? other : other.key) !== key,
       )

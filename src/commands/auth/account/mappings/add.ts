@@ -43,7 +43,7 @@ export default class AuthAccountMappingsAdd extends AccountCommand {
     const added =
       flags.config === undefined ? await readMapping(args) : await readMappings(flags.config)
 
-    const {claims} = await changeAccount(account, ({nats}) => {
+    const {claims} = await changeAccount(this.reporter, account, ({nats}) => {
       for (const [source, targets] of Object.entries(added)) {
         nats.mappings = withMapping(nats.mappings ?? {}, source, targets)
       }

@@ -24,7 +24,7 @@ export default class AuthAccountMappingsRm extends AccountCommand {
       return this.changes.preview(`delete mapping {${source}}`, {[source]: removed})
     }
 
-    await changeAccount(account, ({nats}) => {
+    await changeAccount(this.reporter, account, ({nats}) => {
       delete nats.mappings?.[source]
     })
 

@@ -15,7 +15,7 @@ export default class AuthOperatorKeysAdd extends NatsCommand {
 
   async run() {
     const {args} = await this.parse(AuthOperatorKeysAdd)
-    const operator = await chooseOperator(args.name)
+    const operator = await chooseOperator(this.reporter, args.name)
     const key = newKey('operator')
     const publicKey = key.getPublicKey()
 

@@ -20,7 +20,7 @@ export default class AuthOperatorKeysList extends NatsCommand {
   /** `--all` adds `owner` and `purpose`. */
   async run(): Promise<(Partial<KeyUse> & Pick<KeyUse, 'public_key' | 'seed_in_store'>)[]> {
     const {args, flags} = await this.parse(AuthOperatorKeysList)
-    const operator = await chooseOperator(args.name)
+    const operator = await chooseOperator(this.reporter, args.name)
     if (flags.all) return this.listAll(operator)
 
     const keys = operator.claims.nats.signing_keys ?? []

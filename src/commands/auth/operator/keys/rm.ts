@@ -21,7 +21,7 @@ export default class AuthOperatorKeysRm extends NatsCommand {
 
   async run() {
     const {args, flags} = await this.parse(AuthOperatorKeysRm)
-    const operator = await chooseOperator(args.name)
+    const operator = await chooseOperator(this.reporter, args.name)
     const keys = operator.claims.nats.signing_keys ?? []
     const key = findOne(keys, args.key, {
       noun: 'signing key',

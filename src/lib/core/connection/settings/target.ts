@@ -33,7 +33,7 @@ export function describeOverruled(
   const saved = savedAddresses(context.url)
   const used = server.value.map(formatAddress)
   if (used.every((address) => saved.includes(address))) return undefined
-  return `WARNING: NATS_URL takes precedence over context "${name}": using ${used.join(', ')}; unset it to use the context`
+  return `NATS_URL takes precedence over context "${name}": using ${used.join(', ')}; unset it to use the context`
 }
 
 /** An invalid URL is no error here, because it is not used. */

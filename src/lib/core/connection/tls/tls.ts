@@ -1,4 +1,5 @@
 import {UsageError} from '../../base/errors.ts'
+import type {Reporter} from '../../output/reporter.ts'
 import type {Tls, TlsOptions} from '../../wire/server.ts'
 import {shownLocation} from '../login/location.ts'
 import {openSecret} from '../login/secrets.ts'
@@ -24,16 +25,16 @@ const reportedEmpty = new WeakSet<Setting>()
  * @param warn gets a line about a file or certificate that is accepted, but should be replaced
  * @throws UsageError if a file cannot be read, or has the wrong content
  */
-export async function openTls(settings: Settings, warn: (text: string) => void): Promise<OpenTls> {
+export async function openTls(settings: Settings, reporter: Reporter): Promise<OpenTls> {
   const {tlsca, tlscert, tlskey, tlsname, tlsfirst, server} = settings
   const required =
     Boolean(tlsca || tlscert || tlsname || tlsfirst.value) ||
     server.value.some(({scheme}) => scheme === 'tls')
   checkPair(settings)
 
-  const readCa = await openFile(tlsca, 'tlsca', warn)
-  const readCert = await openFile(tlscert, 'tlscert', warn)
-  const readKey = await openFile(tlskey, 'tlskey', warn)
+  const readCa = await openFile(tlsca, 'tlsca', reporter)
+  const readCert = await openFile(tlscert, 'tlscert', reporter)
+  const readKey = await openFile(tlskey, 'tlskey', reporter)
   let authorities: Authorities | undefined
   let loaded: {contents: Contents; options: TlsOptions} | undefined
 
@@ -48,7 +49,7 @@ export async function openTls(settings: Settings, warn: (text: string) => void):
     const {createCertificateCheck} = await import('./verify.ts')
     authorities ??= new Authorities()
     const trust = authorities.read(contents.ca)
-    const checkServerIdentity = createCertificateCheck(trust.ca, warn)
+    const checkServerIdentity = createCertificateCheck(trust.ca, reporter)
     loaded = {
       contents,
       options: {...contents, ...trust, rejectUnauthorized: true, checkServerIdentity},
@@ -107,7 +108,7 @@ function checkPair({tlscert, tlskey}: Settings): void {
 async function openFile(
   setting: Setting | undefined,
   flag: File,
-  warn: (text: string) => void,
+  reporter: Reporter,
 ): Promise<() => string | undefined> {
   if (!setting) return () => undefined
 
@@ -117,7 +118,7 @@ async function openFile(
     const file = `${describeSource(setting, flag)}: ${shownLocation(setting.value)}`
     const effect =
       flag === 'tlsca' ? "the system's authorities are trusted" : 'no client certificate is used'
-    warn(`WARNING: ${file} is empty, so ${effect}`)
+    reporter.warn(`${file} is empty, so ${effect}`)
   }
   return read
 }

@@ -1,6 +1,7 @@
 import {isIP} from 'node:net'
 import {type DetailedPeerCertificate, type PeerCertificate, rootCertificates} from 'node:tls'
 import {CliError, ExitCode} from '../../base/errors.ts'
+import type {Reporter} from '../../output/reporter.ts'
 import {
   type Certificate,
   decodeCertificates,
@@ -9,10 +10,6 @@ import {
   parseCertificate,
 } from './chain.ts'
 
-// The runtimes verify signatures, dates and purposes. These are the further rules of Go's
-// crypto/x509, in which Node and Bun differ from Go and from each other.
-
-type Warn = (text: string) => void
 /** The server's certificate comes first. A whole chain ends with a trusted certificate. */
 type Chain = {certificates: Certificate[]; isWhole: boolean}
 
@@ -34,12 +31,12 @@ const warnedHosts = new Set<string>()
  *
  * @param authorities the trusted certificates as PEM, unless they are those of the runtime
  */
-export function createCertificateCheck(authorities: string[] | undefined, warn: Warn) {
+export function createCertificateCheck(authorities: string[] | undefined, reporter: Reporter) {
   const trusted = decodeCertificates(authorities ?? rootCertificates)
 
   return (host: string, peer: PeerCertificate): Error | undefined => {
     try {
-      checkName(host, chooseChain(peer as DetailedPeerCertificate, trusted), warn)
+      checkName(host, chooseChain(peer as DetailedPeerCertificate, trusted), reporter)
       return undefined
     } catch (error) {
       if (error instanceof CliError) return error
@@ -86,7 +83,7 @@ function hasStrongKey({x509}: Certificate): boolean {
 }
 
 /** @throws CliError unless the first certificate of the chain is for the host */
-function checkName(host: string, {certificates, isWhole}: Chain, warn: Warn): void {
+function checkName(host: string, {certificates, isWhole}: Chain, reporter: Reporter): void {
   const {x509, alternativeNames} = certificates[0]!
   const constraints = certificates.flatMap(({nameConstraints}) => nameConstraints ?? [])
   const notForHost = (names: string) =>
@@ -126,7 +123,7 @@ function checkName(host: string, {certificates, isWhole}: Chain, warn: Warn): vo
   }
   if (warnedHosts.has(host)) return
   warnedHosts.add(host)
-  warn(`WARNING: the certificate of ${host} has only a common name, which Go refuses; ${remedy}`)
+  reporter.warn(`the certificate of ${host} has only a common name, which Go refuses; ${remedy}`)
 }
 
 /** Only ASCII, because some other letters become ASCII in lower case. */

@@ -6,6 +6,8 @@ import {delay} from '../../base/timer.ts'
 import type {Settings} from '../../connection/settings/settings.ts'
 import {MAX_SUBJECT_LENGTH} from '../../message/subject.ts'
 import {waitedTime} from '../../output/human.ts'
+import {type Reporter, SILENT} from '../../output/reporter.ts'
+import type {Connection} from '../../wire/connection.ts'
 import {ErrorCode} from './error-codes.ts'
 import {collectPages, type Listing} from './pages.ts'
 import {type Need, Permissions} from './permissions.ts'
@@ -86,6 +88,11 @@ export class JetStreamApi {
     this.signals = signals
     this.permissions = options.permissions ?? new Permissions()
     this.need = options.need ?? 'required'
+  }
+
+  /** The reporter of the command that uses the connection. */
+  get reporter(): Reporter {
+    return (this.connection as Connection).protocol.watcher?.reporter ?? SILENT
   }
 
   /** The API of the same command with other options, such as another prefix or timeout. */

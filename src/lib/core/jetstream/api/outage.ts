@@ -1,5 +1,6 @@
 import {CliError, describeError, ExitCode} from '../../base/errors.ts'
 import {goDuration} from '../../output/human.ts'
+import type {Reporter} from '../../output/reporter.ts'
 import {isTemporary} from './api.ts'
 
 /** How long a reader that has an end waits for its stream or consumer. */
@@ -21,7 +22,7 @@ type OutageOptions = {
   source: string
   /** Whether to give up after a minute. */
   isLimited: boolean
-  warn(text: string): void
+  reporter: Reporter
 }
 
 /** The time in which a reader makes no progress. Says why from time to time. */
@@ -45,7 +46,7 @@ export class Outage {
       this.reportAt = now + FIRST_REPORT_MS
     }
 
-    const {source, isLimited, warn} = this.options
+    const {source, isLimited, reporter} = this.options
     const isOver = isLimited && now - this.since > GIVE_UP_MS
     if (now < this.reportAt && !isOver) return
 
@@ -54,7 +55,7 @@ export class Outage {
     const text = `read ${source} for ${time}: ${message}`
     if (isOver) throw new CliError(`could not ${text}`, {exitCode, hint, cause: error})
 
-    warn(`Cannot ${text}; still trying`)
+    reporter.inform(`Cannot ${text}; still trying`)
     this.reportAt = now + REPORT_MS
   }
 

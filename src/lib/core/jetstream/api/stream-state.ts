@@ -2,6 +2,7 @@ import {type Integer, minus, plus, readInteger} from '../../base/integers.ts'
 import {isObject, type Json} from '../../base/json.ts'
 import {type Behaviour, inferOldVersion, serverHas} from '../../base/server-versions.ts'
 import {getServerInfo} from '../../connection/settings/servers.ts'
+import type {Reporter} from '../../output/reporter.ts'
 import type {JetStreamApi} from './api.ts'
 
 /**
@@ -92,13 +93,13 @@ export function toSequenceRange({config, state, cluster, created, ts}: Json): Se
  * The end of the messages that a stream has now, as `Slice.end`. Warns if this user may not ask for
  * the last sequence.
  */
-export async function currentEnd(api: JetStreamApi, stream: string, warn: (text: string) => void) {
+export async function currentEnd(api: JetStreamApi, stream: string, reporter: Reporter) {
   try {
     const state = await streamState(api, stream)
     return {state, end: state.lastSequence}
   } catch (error) {
     if (!api.isDeniedOrNotImported(error)) throw error
-    warn(`${(error as Error).message}: the end is where the consumer has no more`)
+    reporter.inform(`${(error as Error).message}: the end is where the consumer has no more`)
     return {end: 'pending' as const}
   }
 }

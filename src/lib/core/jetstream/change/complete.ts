@@ -2,7 +2,7 @@
 
 import {greatest, largest, least, smallest} from '../../base/integers.ts'
 import {bytes, counted} from '../../output/human.ts'
-import {writeWarning} from '../../output/warning.ts'
+import type {Reporter} from '../../output/reporter.ts'
 import {
   DEFAULT_MAX_BYTES,
   findStorageKind,
@@ -44,7 +44,7 @@ export class AccountDefaults {
   /** The configuration with the values of `choose`, which a note names. */
   async complete(wanted: WantedStream, stored?: number): Promise<StreamConfig> {
     const chosen = await this.choose(wanted, stored)
-    describeChosen(wanted, chosen).forEach(writeWarning)
+    reportChosen(wanted, chosen, this.api.reporter)
     return {...wanted.config, ...chosen}
   }
 
@@ -135,15 +135,13 @@ export class AccountDefaults {
   }
 }
 
-/** A note about each chosen value. */
-export function describeChosen(wanted: WantedStream, chosen: Chosen): string[] {
+/** Prints a note about each chosen value. */
+export function reportChosen(wanted: WantedStream, chosen: Chosen, reporter: Reporter): void {
   const {max_bytes: size, num_replicas: replicas} = chosen
   const start = `Because of the limits of the account, ${formatTitle(wanted)} gets`
   const setting = wanted.bucket ? '--max-bucket-size' : 'max_bytes'
-  return [
-    ...(replicas ? [`${start} ${counted(replicas, 'replica')}`] : []),
-    ...(size ? [`${start} a size limit of ${bytes(size)} (${setting})`] : []),
-  ]
+  if (replicas) reporter.inform(`${start} ${counted(replicas, 'replica')}`)
+  if (size) reporter.inform(`${start} a size limit of ${bytes(size)} (${setting})`)
 }
 
 /** Where the account would make us choose a value, an existing stream keeps the one that it has. */

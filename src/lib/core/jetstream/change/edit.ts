@@ -6,8 +6,8 @@ import {parseDocument} from '../../documents/json-file.ts'
 import {dryRunFlag, Flags, force, globalFlags, textFlag} from '../../flags/flags.ts'
 import {readNamedFile} from '../../os/files.ts'
 import {shouldAsk} from '../../output/prompt/questions.ts'
+import type {Reporter} from '../../output/reporter.ts'
 import {isOutputTerminal} from '../../output/terminal.ts'
-import {writeWarning} from '../../output/warning.ts'
 import {ApiError, type JetStreamApi} from '../api/api.ts'
 import {
   type LossFlags,
@@ -35,7 +35,7 @@ import {serverMetadata, withoutServerMetadata} from '../config/metadata.ts'
 import {changeStream} from '../config/stream-fields.ts'
 import type {About} from '../config/yaml.ts'
 import {suggestFields} from '../hints/fields.ts'
-import type {Edited, Reporter} from './review.ts'
+import type {ChangeDialog, Edited} from './review.ts'
 
 /** Flags that `stream edit` and `consumer edit` share. */
 export const changeFlags = (kind: 'stream' | 'consumer') => ({
@@ -99,7 +99,7 @@ type EditFlags = LossFlags & {file?: ConfigFile; interactive?: boolean}
  * @throws CliError (10) for a dry run with differences; UsageError for an invalid configuration
  */
 export async function changeConfig<T extends Json, Info>(
-  reporter: Reporter,
+  changes: ChangeDialog,
   api: JetStreamApi,
   asset: ChangedAsset<T>,
   flags: EditFlags,
@@ -110,12 +110,11 @@ export async function changeConfig<T extends Json, Info>(
     const {info, differences, forecast, announcement} = await save(config)
     if (announcement) return info
     if (!forecast) {
-      reporter.show('No difference in configuration', flags)
+      changes.show('No difference in configuration', flags)
       return undefined
     }
 
-    const warn = (text: string) => writeWarning(reporter.withTarget(text))
-    reportForecasts([forecast], {warn, notice: writeWarning})
+    reportForecasts([forecast], changes.reporter.evenWithJson())
     const result: EditPreview = {differences, ...toLossRecord(forecast.loss)}
     throw new CliError(`${title} would change`, {exitCode: ExitCode.Different, result})
   }
@@ -126,7 +125,9 @@ export async function changeConfig<T extends Json, Info>(
 
   const {config, kept} = overlay(before, file.config, identity, fields)
   if (kept.length > 0) {
-    writeWarning(`${file.path} is a partial configuration; unchanged: ${kept.join(', ')}`)
+    changes.reporter.inform(
+      `${file.path} is a partial configuration; unchanged: ${kept.join(', ')}`,
+    )
   }
 
   return withFile(api, file, fields, () => change(config))
@@ -246,7 +247,7 @@ export type ConfigFile = {
  *
  * @throws CliError (2) if the file does not exist or has no configuration
  */
-export function readConfigFile(path: string, fields: Fields): ConfigFile {
+export function readConfigFile(path: string, fields: Fields, reporter: Reporter): ConfigFile {
   const name = `--config: ${path}`
   const document = parseDocument(name, readNamedFile(path, {name}), undefined, ExitCode.Usage)
   if (!isObject(document)) throw new UsageError(`${name} is not a JSON object`)
@@ -258,7 +259,9 @@ export function readConfigFile(path: string, fields: Fields): ConfigFile {
   const written = isObject(document.config) ? document.config : flat
   const {config, dropped} = dropIgnoredFields(written, fields)
   if (dropped.length > 0) {
-    writeWarning(`${name}: unknown fields are ignored, as in the Go client: ${dropped.join(', ')}`)
+    reporter.inform(
+      `${name}: unknown fields are ignored, as in the Go client: ${dropped.join(', ')}`,
+    )
   }
 
   const hasName = written !== flat && typeof document.name === 'string'

@@ -1,9 +1,10 @@
 // Warns about a change of a stream, bucket or consumer, and ends a dry run or asks for confirmation.
 // docs/contributing/architecture.md has the steps before and after.
+
 import type {Replacement} from '../../output/layout/replaced.ts'
+import type {Reporter} from '../../output/reporter.ts'
 import {styled, type Text} from '../../output/sanitize.ts'
 import {writeError} from '../../output/stdout.ts'
-import {writeWarning} from '../../output/warning.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import type {Announcement, Forecast, LossFlags, LossPlan} from '../api/destructive/announcement.ts'
 import type {ConsumerOperation, StreamOperation} from '../api/destructive/operation.ts'
@@ -11,9 +12,9 @@ import {type Difference, type Fields, renderDifferences} from '../config/fields.
 import {DryRun} from './refusals/dry-run.ts'
 
 /** The part of `Changes` that talks to the user. */
-export type Reporter = {
+export type ChangeDialog = {
   show(text: Text, flags: LossFlags): void
-  withTarget(text: string): string
+  reporter: Reporter
   isWatched(): boolean
   announceLoss(
     plan: LossPlan & {replacement?: Replacement},
@@ -52,20 +53,20 @@ export type Edited<Info> = {
 
 async function check(api: JetStreamApi, plan: Plan, flags: LossFlags): Promise<void> {
   const {operation, fields, warnings} = plan
-  warnings.forEach(writeWarning)
+  for (const warning of warnings) api.reporter.warn(warning)
   if (flags['dry-run'] && operation) await (await DryRun.begin(api)).check(operation, fields)
 }
 
 /** @throws what the server would refuse in a dry run; as Changes.announceLoss */
 export async function reviewAddition(
-  reporter: Reporter,
+  changes: ChangeDialog,
   api: JetStreamApi,
   plan: Plan & {effect: string; replacement?: Replacement},
   flags: LossFlags,
 ): Promise<Announcement> {
   const {effect, forecast, replacement} = plan
   await check(api, plan, flags)
-  return reporter.announceLoss({effect, forecasts: [forecast], replacement}, flags)
+  return changes.announceLoss({effect, forecasts: [forecast], replacement}, flags)
 }
 
 /**
@@ -76,21 +77,21 @@ export async function reviewAddition(
  * @throws as reviewAddition
  */
 export async function reviewEdit(
-  reporter: Reporter,
+  changes: ChangeDialog,
   api: JetStreamApi,
   plan: Plan & {differences: Difference[]; isBucket?: boolean; isOutdated?: boolean},
   flags: LossFlags,
 ): Promise<Announcement | undefined> {
   const {differences, fields, forecast, isBucket} = plan
   const text = await renderDifferences(differences, fields)
-  if (!isBucket) reporter.show(text, flags)
+  if (!isBucket) changes.show(text, flags)
   else if (!flags['dry-run']) writeError(styled`${text}\n`)
   await check(api, plan, flags)
   if (flags['dry-run']) return undefined
 
   if (plan.isOutdated) await forecast.recheck?.()
   const asks = isBucket ? undefined : 'required'
-  return reporter.announceLoss(
+  return changes.announceLoss(
     {effect: `edit ${forecast.title}`, forecasts: [forecast], asks},
     flags,
   )

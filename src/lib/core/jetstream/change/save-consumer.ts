@@ -1,6 +1,5 @@
 // Creates and edits consumers.
 import {CliError, ExitCode} from '../../base/errors.ts'
-import {writeWarning} from '../../output/warning.ts'
 import {ApiError, hasErrorCode, ifFound, type JetStreamApi, withErrorPrefix} from '../api/api.ts'
 import {type ConsumerInfo, consumerInfo} from '../api/consumers.ts'
 import {Announcement, type LossFlags} from '../api/destructive/announcement.ts'
@@ -21,9 +20,9 @@ import {
 import {readStreamForFilters} from './plausibility.ts'
 import {
   type Added,
+  type ChangeDialog,
   type Edited,
   keepEffective,
-  type Reporter,
   reviewAddition,
   reviewEdit,
 } from './review.ts'
@@ -37,14 +36,14 @@ import {findConsumerWarnings} from './warnings.ts'
  * @throws CliError (8) if assumed defaults would change it; as reviewAddition and putConsumer
  */
 export async function addConsumer(
-  reporter: Reporter,
+  changes: ChangeDialog,
   api: JetStreamApi,
   given: WantedConsumer,
   flags: LossFlags,
 ): Promise<Added<ConsumerInfo>> {
   const {stream, assumesDefaults} = given
   // The response to a creation does not show whether the consumer existed.
-  const looksFirst = flags['dry-run'] || reporter.isWatched() || assumesDefaults
+  const looksFirst = flags['dry-run'] || changes.isWatched() || assumesDefaults
   const created = looksFirst ? undefined : await tryToCreate(api, given)
   const [existing, parent] = await Promise.all([
     created ? undefined : findExisting(api, given),
@@ -68,7 +67,7 @@ export async function addConsumer(
     forecast,
     replacement: existing && isChanged ? toReplacement(api, wanted, existing, found) : undefined,
   }
-  const announcement = await reviewAddition(reporter, api, plan, flags)
+  const announcement = await reviewAddition(changes, api, plan, flags)
   if (created) return {info: created, isNew: true}
 
   const info = await create(api, wanted, announcement, assumesDefaults)
@@ -118,7 +117,9 @@ async function findExisting(api: JetStreamApi, {stream, config, assumesDefaults}
   return ifFound(consumerInfo(asking, stream, name)).catch(async (error) => {
     if (isNeeded && !api.isDeniedOrNotImported(error)) throw error
     if (!assumesDefaults) {
-      writeWarning(`Consumer ${stream} > ${name}: not checked whether this replaces its settings`)
+      api.reporter.inform(
+        `Consumer ${stream} > ${name}: not checked whether this replaces its settings`,
+      )
     } else if (!(await jetstreamHas(api, 'consumerActions'))) throw error
     return undefined
   })
@@ -150,7 +151,7 @@ async function refuseChange(
  * @throws as reviewEdit and putConsumer
  */
 export async function editConsumer(
-  reporter: Reporter,
+  changes: ChangeDialog,
   api: JetStreamApi,
   {info: existing, parent}: {info: ConsumerInfo; parent?: Promise<StreamInfo | undefined>},
   wanted: WantedConsumer,
@@ -179,7 +180,7 @@ export async function editConsumer(
     forecast,
     isOutdated: flags.interactive,
   }
-  const announcement = await reviewEdit(reporter, api, plan, flags)
+  const announcement = await reviewEdit(changes, api, plan, flags)
   const info =
     announcement && (await putConsumer(api, stream, after, announcement, 'update', before))
   return {info: info ?? existing, differences: found, forecast, announcement}

@@ -1,7 +1,6 @@
 // Creates and edits streams and buckets.
 import {Exit, ExitCode} from '../../base/errors.ts'
 import type {Json} from '../../base/json.ts'
-import {writeWarning} from '../../output/warning.ts'
 import {ifFound, type JetStreamApi, withErrorPrefix} from '../api/api.ts'
 import type {Announcement, LossFlags} from '../api/destructive/announcement.ts'
 import {isAnsweredByConnected} from '../api/requirements.ts'
@@ -16,9 +15,9 @@ import {AccountDefaults, keepChosen} from './complete.ts'
 import {look} from './refusals/dry-run.ts'
 import {
   type Added,
+  type ChangeDialog,
   type Edited,
   keepEffective,
-  type Reporter,
   reviewAddition,
   reviewEdit,
 } from './review.ts'
@@ -33,7 +32,7 @@ import {findOrphanedConsumers, findStreamWarnings} from './warnings.ts'
  * @throws as reviewAddition and createStream
  */
 export async function addStream(
-  reporter: Reporter,
+  changes: ChangeDialog,
   api: JetStreamApi,
   given: WantedStream,
   flags: LossFlags,
@@ -41,7 +40,7 @@ export async function addStream(
   const title = formatTitle(given)
   const {name: stream, sources, max_bytes: size = -1} = given.config
   const isDry = flags['dry-run']
-  const isReported = reporter.isWatched() || given.assumesDefaults
+  const isReported = changes.isWatched() || given.assumesDefaults
   const existing = await findExisting(api, given.config, isDry, isReported)
   // Clusters before 2.15 do not respond if a stream with sources is created again.
   const isKept = existing && (isDry || (sources?.length && !isAnsweredByConnected(api)))
@@ -51,7 +50,7 @@ export async function addStream(
     await (given.bucket ? comparing : withErrorPrefix(prefix, comparing))
   }
   if (isKept && isDry) {
-    writeWarning(`${title} exists with this configuration, and would not change`)
+    api.reporter.inform(`${title} exists with this configuration, and would not change`)
     // Scripts rely on the exit code 10 of `stream add`.
     if (given.bucket) throw new Exit(ExitCode.Done, {dry_run: true})
   }
@@ -70,7 +69,7 @@ export async function addStream(
     warnings: findStreamWarnings(title, config),
     forecast: await forecastNewStream(api, title, config, existing !== undefined),
   }
-  const announcement = await reviewAddition(reporter, api, plan, flags)
+  const announcement = await reviewAddition(changes, api, plan, flags)
   if (isKept) return {info: existing, isNew: false}
 
   const {info, isExisting} = await createStream(api, {...given, config}, announcement)
@@ -86,7 +85,7 @@ export async function addStream(
  */
 function findExisting(api: JetStreamApi, config: StreamConfig, isDry = false, isReported = false) {
   const find = (api: JetStreamApi) => ifFound(streamInfo(api, config.name))
-  if (isDry) return look(`Stream ${config.name}`, find(api.asOptional))
+  if (isDry) return look(`Stream ${config.name}`, find(api.asOptional), api.reporter)
   if (listOrigins(config).length > 0) return api.safetyCheck(find)
   return isReported ? ifSuccessful(streamInfo(api.asOptional, config.name)) : undefined
 }
@@ -101,7 +100,7 @@ const readAgain = async (api: JetStreamApi, info: StreamInfo): Promise<StreamInf
  * @throws as reviewEdit and updateStream; CliError (8) if another client undoes the change at once
  */
 export async function editStream(
-  reporter: Reporter,
+  changes: ChangeDialog,
   api: JetStreamApi,
   existing: StreamInfo,
   given: WantedStream,
@@ -120,7 +119,7 @@ export async function editStream(
   if (found.length === 0) {
     // In the API, a window of 0 is the default, and not the end of duplicate detection.
     const sent = {duplicate_window: given.config.duplicate_window}
-    warnOfIgnored(title, {before, sent, saved: before, fields})
+    warnOfIgnored(title, {before, sent, saved: before, fields}, api.reporter)
     return {info: existing, differences: []}
   }
 
@@ -143,7 +142,7 @@ export async function editStream(
     isBucket: given.bucket !== undefined,
     isOutdated: flags.interactive,
   }
-  const announcement = await reviewEdit(reporter, api, plan, flags)
+  const announcement = await reviewEdit(changes, api, plan, flags)
   if (!announcement) return {info: existing, differences: found, forecast}
 
   const info = found.every(({field}) => field === 'subjects')

@@ -4,7 +4,6 @@ import {CliError, describeError, ExitCode, UsageError} from '../../base/errors.t
 import {firstVersion} from '../../base/server-versions.ts'
 import {shellLine} from '../../base/text.ts'
 import {parseNanoseconds} from '../../base/units.ts'
-import {writeWarning} from '../../output/warning.ts'
 import {ApiError, hasErrorCode, type JetStreamApi, withErrorPrefix} from '../api/api.ts'
 import {type ConsumerConfig, type ConsumerInfo, consumerInfo} from '../api/consumers.ts'
 import type {Announcement} from '../api/destructive/announcement.ts'
@@ -24,7 +23,7 @@ import {toUpdatedConfig} from '../config/metadata.ts'
 import {defaultWindow} from '../config/stream-fields.ts'
 import {ifSuccessful} from '../hints/failure.ts'
 import {checkSameStream} from './compare.ts'
-import {AccountDefaults, describeChosen} from './complete.ts'
+import {AccountDefaults, reportChosen} from './complete.ts'
 import {checkReplicaChange} from './single-server.ts'
 import {findDropped, listIgnored, warnOfIgnored} from './verify.ts'
 import {formatTitle, getFields, type OpenField, type WantedStream} from './wanted.ts'
@@ -59,7 +58,7 @@ export async function createStream(
   const isEmpty = !isExisting && info.state.messages === 0
   if (error && isEmpty) await deleteStream(api, config.name, announcement)
   if (error) throw error
-  if (!isExisting) warnOfIgnored(formatTitle(wanted), outcome)
+  if (!isExisting) warnOfIgnored(formatTitle(wanted), outcome, api.reporter)
   return {info, isExisting}
 }
 
@@ -147,7 +146,7 @@ async function correct(
   }
 
   const chosen = await new AccountDefaults(api).choose(wanted)
-  describeChosen(wanted, chosen).forEach(writeWarning)
+  reportChosen(wanted, chosen, api.reporter)
   return chosen
 }
 
@@ -192,7 +191,7 @@ export async function updateStream(
   const outcome = {before, sent: config, saved: info.config, fields}
   const error = findDropped(`Stream ${config.name} was edited, but`, needs, outcome)
   if (error) throw error
-  warnOfIgnored(formatTitle(wanted), outcome)
+  warnOfIgnored(formatTitle(wanted), outcome, api.reporter)
   return info
 }
 
@@ -269,7 +268,7 @@ export async function putConsumer(
 
   const error = findError()
   if (error) throw error
-  warnOfIgnored(`Consumer ${stream} > ${name}`, outcome)
+  warnOfIgnored(`Consumer ${stream} > ${name}`, outcome, api.reporter)
   return info
 }
 

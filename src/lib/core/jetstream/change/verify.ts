@@ -1,7 +1,8 @@
 // Compares what the server has saved with what was sent.
+
 import {CliError, ExitCode} from '../../base/errors.ts'
 import type {Json} from '../../base/json.ts'
-import {writeWarning} from '../../output/warning.ts'
+import type {Reporter} from '../../output/reporter.ts'
 import {ignored, type Requirement} from '../api/requirements.ts'
 import {configNeeds, type Difference, differences, type Fields} from '../config/fields.ts'
 import {withoutServerMetadata} from '../config/metadata.ts'
@@ -37,11 +38,11 @@ export function listIgnored(outcome: Outcome): Difference[] {
   return found
 }
 
-export function warnOfIgnored(title: string, outcome: Outcome): void {
+export function warnOfIgnored(title: string, outcome: Outcome, reporter: Reporter): void {
   const {sent, saved, fields} = outcome
   for (const difference of listIgnored(outcome)) {
     const {name, old = 'none', new: value} = toReplacedSetting(difference, fields, saved, sent)
-    writeWarning(`WARNING: ${title}: the server ignores ${name} ${value}, and uses ${old}`)
+    reporter.warn(`${title}: the server ignores ${name} ${value}, and uses ${old}`)
   }
 }
 

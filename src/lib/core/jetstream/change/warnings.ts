@@ -13,7 +13,7 @@ function toWarnings<T>(title: string, find: (config: T) => string[], after: T, b
   const known = before ? find(before) : []
   return find(after)
     .filter((text) => !known.includes(text))
-    .map((text) => `WARNING: ${title}: ${text}`)
+    .map((text) => `${title}: ${text}`)
 }
 
 export function findStreamWarnings(title: string, after: StreamConfig, before?: StreamConfig) {
@@ -87,6 +87,6 @@ export async function findOrphanedConsumers(
     .filter((name) => !skipped.includes(name))
   if (names.length === 0) return []
   return [
-    `WARNING: ${title}: these consumers get no new messages, because no remaining subject matches their filter: ${shortList(names).join(', ')}`,
+    `${title}: these consumers get no new messages, because no remaining subject matches their filter: ${shortList(names).join(', ')}`,
   ]
 }

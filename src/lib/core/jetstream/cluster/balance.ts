@@ -1,4 +1,5 @@
 import {CliError, ExitCode} from '../../base/errors.ts'
+import type {Reporter} from '../../output/reporter.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import type {ClusterInfo} from '../api/cluster.ts'
 import {listPeers} from './cluster-info.ts'
@@ -88,7 +89,7 @@ export async function balance(
   members: BalanceMember[],
   kind: 'stream' | 'consumer',
   groupOf: (name: string) => RaftGroup,
-  {notice, warn}: {notice: (text: string) => void; warn: (text: string) => void},
+  reporter: Reporter,
 ): Promise<Balance> {
   if (members.length > 0 && members.every(({cluster}) => !cluster?.name)) {
     throw new CliError(`the ${kind}s are not clustered`)
@@ -96,28 +97,28 @@ export async function balance(
 
   const result: Balance = {balanced: [], failed: []}
   for (const plan of planBalance(members)) {
-    for (const line of describePlan(plan)) notice(line)
+    for (const line of describePlan(plan)) reporter.notice(line)
     let server: string | undefined
     for (const move of plan.moves) {
       const {name, from, to} = move
       if (from !== server) {
-        notice(
+        reporter.notice(
           `Rebalancing server '${from}' with offset of ${plan.leaders.get(from)! - plan.target}`,
         )
       }
 
       server = from
-      notice(`Moving ${name} to available server in cluster ${plan.cluster}`)
+      reporter.notice(`Moving ${name} to available server in cluster ${plan.cluster}`)
       const requesting = () =>
         `Requesting leader '${from}' step down for ${kind} '${name}'. New preferred leader is ${to}.`
 
       try {
-        await stepDown(api, {...groupOf(name), requesting}, {preferred: to, notice})
-        notice(`Successful step down for ${kind} '${name}'`)
+        await stepDown(api, {...groupOf(name), requesting}, {preferred: to, reporter})
+        reporter.notice(`Successful step down for ${kind} '${name}'`)
         result.balanced.push(move)
       } catch (error) {
         const {message} = error as Error
-        warn(`Cannot move '${name}': ${message}`)
+        reporter.inform(`Cannot move '${name}': ${message}`)
         result.failed.push({...move, error: message})
       }
     }

@@ -2,6 +2,7 @@ import {CliError, ExitCode, NotFoundError} from '../../base/errors.ts'
 import {poll} from '../../base/retry.ts'
 import {toRequirement} from '../../base/server-versions.ts'
 import {delay} from '../../base/timer.ts'
+import type {Reporter} from '../../output/reporter.ts'
 import {explainIfLate} from '../../wire/wait.ts'
 import {isNotFound, type JetStreamApi} from '../api/api.ts'
 import type {ClusterInfo} from '../api/cluster.ts'
@@ -61,10 +62,10 @@ export async function stepDown(
     preferred?: string
     flag?: string
     placement?: Placement
-    notice: (text: string) => void
+    reporter: Reporter
   },
 ): Promise<string> {
-  const {preferred, flag = '--preferred', placement = {}, notice} = options
+  const {preferred, flag = '--preferred', placement = {}, reporter} = options
   if (preferred) await checkFeatures(api, [toRequirement(flag, 'preferredLeader')])
   const timeout = Math.max(api.timeout, 5000)
   // A group that has just got more replicas has nobody to elect yet.
@@ -75,7 +76,7 @@ export async function stepDown(
 
   const old = cluster.leader
 
-  notice(group.requesting(old ?? '', peers.length + 1))
+  reporter.notice(group.requesting(old ?? '', peers.length + 1))
   const wanted = {...placement, ...(preferred ? {preferred} : {})}
   await api.request(
     group.subject,

@@ -6,6 +6,7 @@ import {counted} from '../../output/human.ts'
 import {PipeReader} from '../../output/pipe/pipe-reader.ts'
 import {EXIT_MS} from '../../output/pipe/reader-probe.ts'
 import type {OutputStream} from '../../output/pipe/stream.ts'
+import type {Reporter} from '../../output/reporter.ts'
 import {noteAnswer, sendOperations} from '../../wire/connection.ts'
 import {inboxPrefix} from '../../wire/internals.ts'
 import {checkLiveness} from '../../wire/liveness.ts'
@@ -58,7 +59,7 @@ type FinishOptions = {
   timeout: () => number
   /** Called when everything is confirmed. */
   confirmed?: () => void
-  warn: (text: string) => void
+  reporter: Reporter
 }
 
 /**
@@ -177,7 +178,7 @@ export class Acknowledger {
    * @throws what `work` throws, OutputClosed, or else CliError (6) with the number of unconfirmed
    *   acknowledgements; PermissionViolationError
    */
-  async finish(work: Promise<void>, {timeout, confirmed, warn}: FinishOptions): Promise<void> {
+  async finish(work: Promise<void>, {timeout, confirmed, reporter}: FinishOptions): Promise<void> {
     const [done] = await Promise.allSettled([Promise.race([work, this.refused, this.reader.gone])])
     const [settled] = await Promise.allSettled([
       this.connection.isClosed() ? undefined : this.settled(timeout()),
@@ -187,7 +188,7 @@ export class Acknowledger {
 
     if (done.status === 'rejected') {
       if (settled.status === 'rejected' && settled.reason !== done.reason) {
-        warn(settled.reason.message)
+        reporter.inform(settled.reason.message)
       }
       throw done.reason
     }

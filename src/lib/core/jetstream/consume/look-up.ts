@@ -143,7 +143,7 @@ function suggestUnpin({stream_name: stream, name, config}: ConsumerInfo): string
 export function describeKeptPin(info: ConsumerInfo): string {
   const {stream_name: stream, name, config} = info
   const time = goDuration(Number(config.priority_timeout ?? 0) / 1e6 || DEFAULT_PIN_MS)
-  return `WARNING: ${stream} > ${name} stays pinned to this client, so others get no messages for up to ${time}; release it: ${suggestUnpin(info)}`
+  return `${stream} > ${name} stays pinned to this client, so others get no messages for up to ${time}; release it: ${suggestUnpin(info)}`
 }
 
 /** A hint for a consumer that has no messages because of its filters; otherwise undefined. */

@@ -1,3 +1,4 @@
+import type {Reporter} from '../../output/reporter.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import type {ConsumerInfo} from '../api/consumers.ts'
 import {describeRefusal} from '../api/permissions.ts'
@@ -7,17 +8,19 @@ import {streamInfo} from '../api/streams.ts'
 export async function warnIfDeliveryDeletes(
   api: JetStreamApi,
   {stream_name: stream, name, config}: ConsumerInfo,
-  warn: (text: string) => void,
+  reporter: Reporter,
 ): Promise<void> {
   if (config.ack_policy !== 'none') return
   const info = await api.safetyCheck((api) => streamInfo(api, stream))
   if (!info) {
     const reason = describeRefusal(api, 'read the stream')
-    warn(`Consumer ${stream} > ${name}: not checked whether delivery deletes messages: ${reason}`)
+    reporter.inform(
+      `Consumer ${stream} > ${name}: not checked whether delivery deletes messages: ${reason}`,
+    )
   }
   if (!info || info.config.retention === 'limits') return
 
-  warn(
-    `WARNING: Consumer ${stream} > ${name}: its ack policy is none, so the stream deletes delivered messages despite --no-ack; \`nats stream cat\` reads without consuming`,
+  reporter.warn(
+    `Consumer ${stream} > ${name}: its ack policy is none, so the stream deletes delivered messages despite --no-ack; \`nats stream cat\` reads without consuming`,
   )
 }

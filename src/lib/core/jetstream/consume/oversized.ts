@@ -1,4 +1,5 @@
 import {greatest, minus, plus} from '../../base/integers.ts'
+import {SILENT} from '../../output/reporter.ts'
 import type {Receiver} from '../../wire/receiver.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import {type ConsumerInfo, listFilters} from '../api/consumers.ts'
@@ -27,7 +28,7 @@ export async function checkUnacknowledged(api: JetStreamApi, info: ConsumerInfo)
     // With other retention policies, a consumer can delete messages.
     if (state.retention !== 'limits' || !mayCrossLeaf(api, state)) return
     const slice = {stream, state, subjects: listFilters(config), start: {sequence}, end}
-    await readSlice(api, {...slice, headersOnly: true}, {message}, {warn() {}})
+    await readSlice(api, {...slice, headersOnly: true}, {message}, {reporter: SILENT})
   } catch (error) {
     // The caller deals with all other problems.
     if (error instanceof OversizedMessageError) throw error

@@ -5,6 +5,7 @@ import {shellLine} from '../../base/text.ts'
 import {delay} from '../../base/timer.ts'
 import {whileConnected} from '../../connection/watch.ts'
 import {bytes, number, waitedTime} from '../../output/human.ts'
+import type {Reporter} from '../../output/reporter.ts'
 import {inboxPrefix, isConnected} from '../../wire/internals.ts'
 import {getLink} from '../../wire/link.ts'
 import {checkLiveness} from '../../wire/liveness.ts'
@@ -51,7 +52,7 @@ export type PullOptions = {
   drain?: AbortSignal
   /** Maximum number of messages of a request. */
   batch?: number
-  warn: (text: string) => void
+  reporter: Reporter
 }
 
 /** How requests ended: with all messages, with a status, or without any response. */
@@ -100,7 +101,7 @@ export class Pull implements Listener {
     this.outage = new Outage({
       source: `consumer ${this.lookUp.name}`,
       isLimited: options.untilEmpty === true,
-      warn: options.warn,
+      reporter: options.reporter,
     })
   }
 
@@ -127,7 +128,9 @@ export class Pull implements Listener {
       this.over = true
       this.sid = -1
       if (!connection.isClosed()) this.subscription?.unsubscribe()
-      if (this.requests?.pin && !this.isDeleted) this.options.warn(describeKeptPin(this.info))
+      if (this.requests?.pin && !this.isDeleted) {
+        this.options.reporter.warn(describeKeptPin(this.info))
+      }
     }
   }
 
@@ -324,7 +327,7 @@ export class Pull implements Listener {
     // With another inbox, late messages of the old requests do not count for the next ones.
     this.subscribe()
     if (this.waitLimit.silence()) {
-      this.options.warn(`Consumer ${this.lookUp.name} ${reason}; asking it again`)
+      this.options.reporter.inform(`Consumer ${this.lookUp.name} ${reason}; asking it again`)
     }
 
     const info = await this.lookUp.lookForCause()

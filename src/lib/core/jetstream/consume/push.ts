@@ -3,6 +3,7 @@ import {CliError, failure} from '../../base/errors.ts'
 import {shellLine} from '../../base/text.ts'
 import {whileConnected} from '../../connection/watch.ts'
 import {counted} from '../../output/human.ts'
+import type {Reporter} from '../../output/reporter.ts'
 import {isConnected} from '../../wire/internals.ts'
 import {checkLiveness} from '../../wire/liveness.ts'
 import type {Listener, Receiver} from '../../wire/receiver.ts'
@@ -27,7 +28,7 @@ export type PushOptions = {
   interrupt?: AbortSignal
   /** Unsubscribes, and ends when the messages that were on their way have arrived. */
   drain?: AbortSignal
-  warn: (text: string) => void
+  reporter: Reporter
 }
 
 /**
@@ -68,7 +69,7 @@ export class Push implements Listener {
     this.outage = new Outage({
       source: `consumer ${this.lookUp.name}`,
       isLimited: options.untilEmpty === true,
-      warn: options.warn,
+      reporter: options.reporter,
     })
 
     const {deliver_subject: subject, deliver_group: group, ack_policy: policy} = info.config
@@ -76,7 +77,7 @@ export class Push implements Listener {
     this.reset = shellLine`nats consumer reset ${info.stream_name} ${info.name}`
 
     if (this.isFlowAcknowledged && info.num_ack_pending && !info.push_bound) {
-      options.warn(
+      options.reporter.inform(
         `Consumer ${this.lookUp.name} does not redeliver ${counted(Number(info.num_ack_pending), 'unacknowledged message')} by itself; this does: ${this.reset}`,
       )
     }
@@ -201,7 +202,7 @@ export class Push implements Listener {
     if (info === 'denied' || info.push_bound || this.hasWarned) return
 
     this.hasWarned = true
-    this.options.warn(
+    this.options.reporter.inform(
       `Consumer ${this.lookUp.name} sends to ${info.config.deliver_subject}, where its server sees no subscription: nothing comes unless that subject is imported here`,
     )
   }

@@ -1,16 +1,7 @@
-import {describeError} from '../../base/errors.ts'
 import {largest, minus} from '../../base/integers.ts'
 import {formatNanoseconds} from '../../base/units.ts'
 import {counted, isTime, localTime, number, serverClock} from '../../output/human.ts'
-import type {JetStreamApi} from '../api/api.ts'
-import {
-  type ConsumerInfo,
-  describeMissingConsumers,
-  isPush,
-  listConsumersOfStreams,
-} from '../api/consumers.ts'
-import {describeRefusal} from '../api/permissions.ts'
-import type {StreamInfo} from '../api/streams.ts'
+import {type ConsumerInfo, isPush} from '../api/consumers.ts'
 import {clusterProblems, critical, type HealthProblem, warning} from './health.ts'
 
 /**
@@ -37,25 +28,6 @@ export const consumerProblems = (info: ConsumerInfo, silence = SILENCE_MS): Heal
 /** Describes problems of a consumer: `ORDERS > DISPATCH is paused …`. */
 export const consumerWarnings = (info: ConsumerInfo): string[] =>
   consumerProblems(info).map(({evidence}) => `${info.stream_name} > ${info.name} ${evidence}`)
-
-/**
- * Describes the problems of all consumers of these streams that the user may list, in the order of
- * the streams. A server that does not respond is the last problem.
- */
-export async function warningsOfAll(api: JetStreamApi, streams: StreamInfo[]): Promise<string[]> {
-  const {listings, denied, failure} = await listConsumersOfStreams(api.asOptional, streams)
-  const warnings = listings.flatMap((listing) => [
-    ...listing.items.flatMap(consumerWarnings),
-    ...describeMissingConsumers(listing.stream, listing),
-  ])
-  if (denied.length > 0) {
-    const reason = describeRefusal(api, 'list them')
-    warnings.push(`not checked the consumers of ${counted(denied.length, 'stream')}: ${reason}`)
-  }
-  return failure
-    ? [...warnings, `cannot list all consumers: ${describeError(failure).message}`]
-    : warnings
-}
 
 /** Whether clients acknowledged a message lately. */
 export function isAcknowledging(info: Pick<ConsumerInfo, 'config' | 'ack_floor' | 'ts'>): boolean {

@@ -2,6 +2,7 @@ import {mapConcurrently} from '../../base/concurrent.ts'
 import type {Integer} from '../../base/integers.ts'
 import {CONCURRENCY} from '../../base/limits.ts'
 import {commonPattern, hasWildcard, matcher} from '../../message/subject.ts'
+import {SILENT} from '../../output/reporter.ts'
 import type {Receiver} from '../../wire/receiver.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import {type Loss, NO_LOSS} from '../api/destructive/loss.ts'
@@ -313,6 +314,6 @@ async function countOldest(
     start: {sequence: state.first_seq},
     end: state.last_seq,
   }
-  await api.ifPermitted((api) => readSlice(api, slice, {message}, {warn: () => {}}))
+  await api.ifPermitted((api) => readSlice(api, slice, {message}, {reporter: SILENT}))
   return count + Math.ceil(Math.max(0, left) / smallest)
 }

@@ -1,5 +1,6 @@
 import {CliError, ExitCode} from '../../base/errors.ts'
 import {compareValues, greatest, type Integer, least, minus, plus} from '../../base/integers.ts'
+import type {Reporter} from '../../output/reporter.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import type {PurgeSelection} from '../api/destructive/requests.ts'
 import {jetstreamHas} from '../api/requirements.ts'
@@ -112,11 +113,11 @@ export async function countPurged(
   api: JetStreamApi,
   info: StreamInfo,
   {filter: subject, seq, keep = 0}: PurgeSelection,
-  warn: (text: string) => void,
+  reporter: Reporter,
 ): Promise<Integer> {
-  if (seq !== undefined) return countUntil(api, info, {subject, end: minus(seq, 1)}, warn)
+  if (seq !== undefined) return countUntil(api, info, {subject, end: minus(seq, 1)}, reporter)
   const count =
-    subject === undefined ? info.state.messages : await countMessages(api, info, subject, warn)
+    subject === undefined ? info.state.messages : await countMessages(api, info, subject, reporter)
   return greatest(0, minus(count, keep))
 }
 
@@ -125,7 +126,7 @@ async function countUntil(
   api: JetStreamApi,
   {config, state}: StreamInfo,
   {subject, end}: {subject?: string; end: Integer},
-  warn: (text: string) => void,
+  reporter: Reporter,
 ): Promise<Integer> {
   const last = least(end, state.last_seq)
   if (last < state.first_seq) return 0
@@ -142,6 +143,6 @@ async function countUntil(
     start: {sequence: 1},
     end: last,
   }
-  await readSlice(api, {...slice, headersOnly: true}, {message}, {warn})
+  await readSlice(api, {...slice, headersOnly: true}, {message}, {reporter})
   return count
 }

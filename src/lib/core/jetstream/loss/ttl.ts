@@ -1,5 +1,6 @@
 import {findTtl} from '../../message/ttl.ts'
 import {number} from '../../output/human.ts'
+import {SILENT} from '../../output/reporter.ts'
 import type {Receiver} from '../../wire/receiver.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import {atMost, type Loss, NO_LOSS} from '../api/destructive/loss.ts'
@@ -29,6 +30,6 @@ export async function estimateOldTtls(
 
   const {readSlice} = await import('../read/reader.ts')
   const slice = {stream: config.name, subjects: [], start: {sequence: 1}, end: state.last_seq}
-  await readSlice(api, {...slice, headersOnly: true}, {message}, {warn() {}})
+  await readSlice(api, {...slice, headersOnly: true}, {message}, {reporter: SILENT})
   return atMost(count, OLD_TTL)
 }

@@ -1,6 +1,5 @@
 import {delay} from '../../base/timer.ts'
 import {covers} from '../../message/subject.ts'
-import type {Connection} from '../../wire/connection.ts'
 import {hasErrorCode, type JetStreamApi, readDomain} from '../api/api.ts'
 import {getOwnDomain} from '../api/domains.ts'
 import {ErrorCode} from '../api/error-codes.ts'
@@ -129,7 +128,7 @@ export class IntendedStream {
     if (!this.expectsOwn(subject, survey, acks)) {
       const [ack] = acks
       if (ack && !this.isInDomain) {
-        this.warn(ack, `acknowledged "${subject}", and not a stream in domain ${this.domain}`)
+        this.warnOnce(ack, `acknowledged "${subject}", and not a stream in domain ${this.domain}`)
       }
       return responses[0]
     }
@@ -181,19 +180,18 @@ export class IntendedStream {
 
   private warnOfCopy(ack: PubAck): void {
     if (getDomain(ack) === this.domain) return
-    this.warn(
+    this.warnOnce(
       ack,
       `also stores what is meant for the stream ${describePlace(this.domain)}; use other bucket names and subjects in each domain`,
     )
   }
 
-  private warn(ack: PubAck, text: string): void {
+  private warnOnce(ack: PubAck, text: string): void {
     const stream = `stream ${ack.stream} ${describePlace(getDomain(ack))}`
     if (this.warned.has(stream)) return
 
-    const {watcher} = (this.api.connection as Connection).protocol
     this.warned.add(stream)
-    watcher?.warn(`WARNING: ${stream} ${text}`)
+    this.api.reporter.warn(`${stream} ${text}`)
   }
 }
 

@@ -4,6 +4,7 @@ import {plus} from '../../base/integers.ts'
 import {within} from '../../base/timer.ts'
 import {watchLife} from '../../connection/watch.ts'
 import {covers} from '../../message/subject.ts'
+import {SILENT} from '../../output/reporter.ts'
 import {getLink} from '../../wire/link.ts'
 import type {Receiver} from '../../wire/receiver.ts'
 import type {Frame} from '../../wire/scanner.ts'
@@ -157,7 +158,7 @@ export async function checkNextMessage(session: ReadSession, slice: Slice): Prom
     return true
   }
   const headers = {...slice, headersOnly: true, end: slice.end ?? ('pending' as const)}
-  const options = {stream, state, interrupt, isFollowing: false, warn() {}}
+  const options = {stream, state, interrupt, isFollowing: false, reporter: SILENT}
   try {
     await session.removeConsumers()
     await ReadSession.run(api, options, (other) => {
@@ -412,7 +413,9 @@ class Attempt implements OrderedReader {
       else if (++this.disagreements > MAX_DISAGREEMENTS) this.lost('the consumer lacks messages')
     } catch (error) {
       if (!api.isDeniedOrNotImported(error)) throw error
-      session.warn(`${(error as Error).message}: the end is where the consumer has no more`)
+      session.reporter.inform(
+        `${(error as Error).message}: the end is where the consumer has no more`,
+      )
       plan.trustsConsumer = true
       this.wasRefused = true
       this.idle()

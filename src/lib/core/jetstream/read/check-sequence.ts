@@ -1,6 +1,7 @@
 import {UsageError} from '../../base/errors.ts'
 import {type Integer, plus} from '../../base/integers.ts'
 import {parseTime} from '../../base/units.ts'
+import type {Reporter} from '../../output/reporter.ts'
 import {ifFound, type JetStreamApi} from '../api/api.ts'
 import {stateIfPermitted} from './method.ts'
 import type {Position} from './position.ts'
@@ -26,15 +27,15 @@ export type StreamEnd = {stream: string; last: Integer | undefined}
 export function checkPosition(
   position: Position | undefined,
   end: StreamEnd,
-  warn: (text: string) => void,
+  reporter: Reporter,
 ): void {
   if (!position || !('sequence' in position) || position.flag === undefined) return
   const {sequence, flag} = position
   const time = readAsTime(String(sequence))
   if (time === undefined) {
-    warnIfBeyond(flag, sequence, end, warn)
+    warnIfBeyond(flag, sequence, end, reporter)
   } else if (end.last === undefined) {
-    warn(`WARNING: ${flag} ${sequence} is read as a sequence; for a time, write ${flag} ${time}`)
+    reporter.warn(`${flag} ${sequence} is read as a sequence; for a time, write ${flag} ${time}`)
   } else if (isBeyond(sequence, end)) {
     throw new UsageError(
       `${describeBeyond(flag, sequence, end)}, and looks like a time`,
@@ -49,10 +50,10 @@ export async function checkSequence(
   stream: string,
   flag: string,
   sequence: Integer,
-  warn: (text: string) => void,
+  reporter: Reporter,
 ): Promise<void> {
   const state = await ifFound(stateIfPermitted(api, stream))
-  warnIfBeyond(flag, sequence, {stream, last: state?.lastSequence}, warn)
+  warnIfBeyond(flag, sequence, {stream, last: state?.lastSequence}, reporter)
 }
 
 /** As checkSequence, for a known end. */
@@ -60,9 +61,9 @@ export function warnIfBeyond(
   flag: string,
   sequence: Integer,
   end: StreamEnd,
-  warn: (text: string) => void,
+  reporter: Reporter,
 ): void {
-  if (isBeyond(sequence, end)) warn(`WARNING: ${describeBeyond(flag, sequence, end)}`)
+  if (isBeyond(sequence, end)) reporter.warn(describeBeyond(flag, sequence, end))
 }
 
 const isBeyond = (sequence: Integer, {last}: StreamEnd): boolean =>

@@ -1,4 +1,5 @@
 import {greatest, type Integer, minus, plus} from '../../base/integers.ts'
+import type {Reporter} from '../../output/reporter.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import {type ConsumerInfo, listFilters} from '../api/consumers.ts'
 import {jetstreamHas} from '../api/requirements.ts'
@@ -14,7 +15,7 @@ import {parseMicroseconds} from './position.ts'
 export async function findFirstUnfinished(
   api: JetStreamApi,
   info: ConsumerInfo,
-  warn: (text: string) => void,
+  reporter: Reporter,
 ): Promise<Integer> {
   const {config, ack_floor: floor, delivered, num_ack_pending: unacknowledged = 0} = info
   if (unacknowledged === 0) return plus(delivered?.stream_seq ?? 0, 1)
@@ -25,7 +26,7 @@ export async function findFirstUnfinished(
   if (startsAtCreation && (await jetstreamHas(api, 'reportsStartAsFloor'))) return 1
 
   const find = (time = '') =>
-    findSequence(api, info.stream_name, {time: parseMicroseconds(time) ?? 0}, warn)
+    findSequence(api, info.stream_name, {time: parseMicroseconds(time) ?? 0}, reporter)
   switch (config.deliver_policy) {
     case 'by_start_time':
       return find(config.opt_start_time)

@@ -110,7 +110,7 @@ async function recover(session: ReadSession, cause: CliError): Promise<void> {
 
 /** The replica may be behind the leader, so the leader decides, if this user may ask it. */
 async function isEnd(session: ReadSession, slice: Slice): Promise<boolean> {
-  const {api, position, warn} = session
+  const {api, position, reporter} = session
   const {end} = slice
   if (end === undefined) return false
   if (end === 'pending' || position >= end) return true
@@ -119,7 +119,9 @@ async function isEnd(session: ReadSession, slice: Slice): Promise<boolean> {
     return await session.retry(() => reachedEnd(session, slice, position))
   } catch (error) {
     if (!api.isDeniedOrNotImported(error)) throw error
-    warn(`${(error as Error).message}: the end is where the server that answers has no more`)
+    reporter.inform(
+      `${(error as Error).message}: the end is where the server that answers has no more`,
+    )
     return true
   }
 }

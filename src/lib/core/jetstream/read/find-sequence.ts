@@ -1,4 +1,5 @@
 import {type Integer, plus} from '../../base/integers.ts'
+import type {Reporter} from '../../output/reporter.ts'
 import type {Receiver} from '../../wire/receiver.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import {isAfterLast, streamState} from '../api/stream-state.ts'
@@ -16,11 +17,11 @@ export async function findSequence(
   api: JetStreamApi,
   stream: string,
   start: Position,
-  warn: (text: string) => void,
+  reporter: Reporter,
 ): Promise<Integer> {
   if ('sequence' in start) {
     const state = await stateIfPermitted(api, stream)
-    checkPosition(start, {stream, last: state?.lastSequence}, warn)
+    checkPosition(start, {stream, last: state?.lastSequence}, reporter)
     return start.sequence
   }
 
@@ -33,6 +34,6 @@ export async function findSequence(
     return true
   }
   const slice = {stream, subjects: [], start, end: state.lastSequence, state, headersOnly: true}
-  await readSlice(api, slice, {message}, {warn})
+  await readSlice(api, slice, {message}, {reporter})
   return found
 }

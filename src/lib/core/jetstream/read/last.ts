@@ -1,5 +1,6 @@
 import {greatest, half, type Integer, minus, plus, times} from '../../base/integers.ts'
 import {serverHas} from '../../base/server-versions.ts'
+import {SILENT} from '../../output/reporter.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import {hasNoGaps, type SequenceRange} from '../api/stream-state.ts'
 import {getBatches} from './batches.ts'
@@ -26,7 +27,7 @@ export async function startOfLast(
   }
 
   // Reading the messages afterwards prints the same warnings.
-  const getter = await chooseGetter({api, stream, state}, state.retention, () => {})
+  const getter = await chooseGetter({api, stream, state}, state.retention, SILENT)
   if (getter) return walkBack(getter, subjects, last, state)
   try {
     return await search(api, {stream, subjects}, last, state)

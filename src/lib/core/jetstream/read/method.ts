@@ -1,5 +1,6 @@
 import {CliError, ExitCode, PERMISSION_HINT} from '../../base/errors.ts'
 import {getSeries, serverHas} from '../../base/server-versions.ts'
+import type {Reporter} from '../../output/reporter.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import {jetstreamVersion} from '../api/requirements.ts'
 import {isBucket, type SequenceRange, streamServerHas, streamState} from '../api/stream-state.ts'
@@ -19,12 +20,12 @@ type Method = {getter?: Getter; untilDrained?: boolean}
 export async function chooseMethod(
   source: StreamSource,
   {end, retention: given}: Slice,
-  warn: (text: string) => void,
+  reporter: Reporter,
 ): Promise<Method> {
   const {api, stream, state} = source
   // The streams of buckets have the retention policy `limits` (ADR-8, ADR-20).
   const retention = given ?? state?.retention ?? (isBucket(stream) ? 'limits' : 'unknown')
-  const getter = await chooseGetter(source, retention, warn)
+  const getter = await chooseGetter(source, retention, reporter)
 
   // Only a consumer sees new messages that others acknowledge at once. It is harmless when the old
   // messages are gone, because a new one is only stored for consumers that wait for it.
@@ -50,7 +51,7 @@ export async function chooseMethod(
 export async function chooseGetter(
   source: StreamSource,
   retention: string,
-  warn: (text: string) => void,
+  reporter: Reporter,
 ): Promise<Getter | undefined> {
   if (retention === 'limits') return undefined
 
@@ -62,16 +63,16 @@ export async function chooseGetter(
   const isRecent = retention !== 'workqueue' && (await keepsDeadMessages(api, state))
   if (retention === 'unknown') {
     if (!isRecent) {
-      warn(
-        `WARNING: ${denial}: if ${stream} is an interest stream, reading deletes its dead messages`,
+      reporter.warn(
+        `${denial}: if ${stream} is an interest stream, reading deletes its dead messages`,
       )
     }
     return undefined
   }
 
   if (isRecent) {
-    warn(
-      `WARNING: ${denial}: reading deletes messages of ${stream} if no consumer has an interest in them`,
+    reporter.warn(
+      `${denial}: reading deletes messages of ${stream} if no consumer has an interest in them`,
     )
     return undefined
   }

@@ -45,7 +45,7 @@ export async function readNewest(
   context: ReadContext,
 ): Promise<void> {
   const {stream} = source
-  const {state} = source.state ? source : await currentEnd(api, stream, context.warn)
+  const {state} = source.state ? source : await currentEnd(api, stream, context.reporter)
   await ReadSession.run(api, {...context, stream, state, isFollowing: false}, async (session) => {
     if (await readRounds(session, source, receiver)) return
 
@@ -54,7 +54,7 @@ export async function readNewest(
         await session.retry(() => fetchMissing(session, filter, receiver, isKnown))
       } catch (error) {
         if (!api.isDeniedOrNotImported(error)) throw error
-        session.warn(`${(error as Error).message}: ${MAY_BE_MISSING}`)
+        session.reporter.inform(`${(error as Error).message}: ${MAY_BE_MISSING}`)
       }
     }
   })
@@ -84,7 +84,7 @@ async function readRounds(session: ReadSession, source: Source, receiver: Receiv
 }
 
 async function fetchMissing(
-  {api, stream, state, warn}: ReadSession,
+  {api, stream, state, reporter}: ReadSession,
   filter: string,
   receiver: Receiver,
   isKnown: (subject: string) => boolean,
@@ -97,7 +97,9 @@ async function fetchMissing(
 
   const subjects = await listUnlessHarmful(api, stream, filter)
   if (!subjects) {
-    return warn(`${stream} has too many subjects to list through a leaf node: ${MAY_BE_MISSING}`)
+    return reporter.inform(
+      `${stream} has too many subjects to list through a leaf node: ${MAY_BE_MISSING}`,
+    )
   }
 
   const missing = subjects.map(({name}) => name).filter((subject) => !isKnown(subject))

@@ -1,4 +1,5 @@
 import {greatest, type Integer, minus, plus} from '../../base/integers.ts'
+import {SILENT} from '../../output/reporter.ts'
 import type {Receiver} from '../../wire/receiver.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import {readWithConsumers} from './attempt.ts'
@@ -47,7 +48,7 @@ export async function readSlice(
       )
     } catch (error) {
       if (!(error instanceof StreamReplacedError) || !isFollowing || needsOneStream) throw error
-      context.warn(`Reading starts again: ${error.message}`)
+      context.reporter.inform(`Reading starts again: ${error.message}`)
       slice = {...given, state: undefined, start: chooseRestart(given.start)}
     }
   }
@@ -111,7 +112,7 @@ async function startOfTime(session: ReadSession, {subjects}: Slice, time: number
     const end = state?.lastSequence ?? 'pending'
     const slice: Slice = {stream, subjects, start: {sequence}, end, state, headersOnly: true}
     // Reading the messages afterwards prints the same warnings.
-    await readSlice(api, slice, {message}, {warn() {}, interrupt: signal})
+    await readSlice(api, slice, {message}, {reporter: SILENT, interrupt: signal})
     signal.throwIfAborted()
     return next
   }
@@ -127,7 +128,7 @@ async function startOfTime(session: ReadSession, {subjects}: Slice, time: number
 /** Uses a temporary consumer, or gets where that could delete messages or is not permitted. */
 async function readWithBestMethod(session: ReadSession, slice: Slice, receiver: Receiver) {
   const {getter, untilDrained} = await session.begin(() =>
-    chooseMethod(session, slice, session.warn),
+    chooseMethod(session, slice, session.reporter),
   )
 
   let rest = slice

@@ -2,6 +2,7 @@ import {describeError, ExitCode, isDenied, NotFoundError} from '../../base/error
 import type {Integer} from '../../base/integers.ts'
 import {delay} from '../../base/timer.ts'
 import {whileConnected} from '../../connection/watch.ts'
+import type {Reporter} from '../../output/reporter.ts'
 import {isConnected} from '../../wire/internals.ts'
 import {getLink} from '../../wire/link.ts'
 import {checkLiveness} from '../../wire/liveness.ts'
@@ -36,7 +37,7 @@ export class ReadSession {
   /** Its requests fail after the end of the session. */
   readonly api: JetStreamApi
   readonly stream: string
-  readonly warn: (text: string) => void
+  readonly reporter: Reporter
   readonly isFollowing: boolean
   /** Aborted at the end of the session. */
   readonly signal: AbortSignal
@@ -59,14 +60,14 @@ export class ReadSession {
   private unanswered: {position: Integer; time: number} | undefined
   private checkedAt = performance.now()
 
-  private constructor(api: JetStreamApi, {stream, warn, isFollowing, resumes}: SessionOptions) {
+  private constructor(api: JetStreamApi, {stream, reporter, isFollowing, resumes}: SessionOptions) {
     this.signal = this.ended.signal
     this.api = api.until(this.signal)
     this.stream = stream
-    this.warn = warn
+    this.reporter = reporter
     this.isFollowing = isFollowing
     this.hasBegun = resumes === true
-    this.outage = new Outage({source: `stream ${stream}`, isLimited: !isFollowing, warn})
+    this.outage = new Outage({source: `stream ${stream}`, isLimited: !isFollowing, reporter})
   }
 
   /**
@@ -121,7 +122,9 @@ export class ReadSession {
     if (cause === undefined) return
 
     this.outage.end()
-    this.warn(`Reading goes on after sequence ${this.position}: ${describeError(cause).message}`)
+    this.reporter.inform(
+      `Reading goes on after sequence ${this.position}: ${describeError(cause).message}`,
+    )
   }
 
   /**

@@ -1,4 +1,5 @@
 import {greatest, type Integer, plus} from '../../base/integers.ts'
+import type {Reporter} from '../../output/reporter.ts'
 import type {Delivered} from '../../wire/receiver.ts'
 import {isAfterLast, type SequenceRange, streamState} from '../api/stream-state.ts'
 import {Getter, type StreamSource} from './getter.ts'
@@ -28,7 +29,7 @@ export type Slice = {
 }
 
 export type ReadContext = {
-  warn(text: string): void
+  reporter: Reporter
   interrupt?: AbortSignal
 }
 

@@ -1,4 +1,5 @@
 import type {Integer} from '../../base/integers.ts'
+import {type Reporter, SILENT} from '../../output/reporter.ts'
 import type {Receiver} from '../../wire/receiver.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import {mayCrossLeaf} from '../api/response-size.ts'
@@ -80,7 +81,7 @@ export async function countMessages(
   api: JetStreamApi,
   stream: ListedStream,
   filter: string,
-  warn: (text: string) => void,
+  reporter: Reporter,
 ): Promise<Integer> {
   const {info, total, subjects} = await requestSubjects(api, stream, filter)
   const {config, state} = info
@@ -92,8 +93,8 @@ export async function countMessages(
   if (count !== undefined) return count
   if (isLocal(api, info)) return sumMessages(await requestAllSubjects(api, info, filter))
 
-  warn(
-    `WARNING: the messages on ${filter} were not counted, because ${config.name} has too many subjects: the number is an upper bound`,
+  reporter.warn(
+    `the messages on ${filter} were not counted, because ${config.name} has too many subjects: the number is an upper bound`,
   )
   return state.messages
 }
@@ -142,7 +143,7 @@ export async function readSubjects(
   const {readSlice} = await import('./reader.ts')
   const {ifConsumerAllowed} = await import('./temporary.ts')
   return ifConsumerAllowed(api, async (api) => {
-    await readSlice(api, slice, {message}, {warn() {}})
+    await readSlice(api, slice, {message}, {reporter: SILENT})
     return [...counts].map(([name, messages]) => ({name, messages}))
   })
 }

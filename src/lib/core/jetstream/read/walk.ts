@@ -61,7 +61,7 @@ class Walker {
 
     const isShort = !this.isOver && session.position < last
     if (getter.mayBeBehind && isShort) {
-      session.warn(
+      session.reporter.inform(
         `${slice.stream} was read with direct gets: the end is where a replica has no more`,
       )
     }
@@ -83,7 +83,7 @@ class Walker {
 
       if (round === 0) {
         this.receiver.ready?.()
-        session.warn(
+        session.reporter.inform(
           `Polling ${slice.stream} without a consumer: messages that it deletes quickly are not shown`,
         )
       }

@@ -34,5 +34,5 @@ export function describeReplacement(replacement: Replacement): string {
   const {title, settings, hint} = replacement
   const lines = settings.map(describeSetting)
   if (hint && hasUnnamed(replacement)) lines.push(hint)
-  return [`WARNING: this replaces settings of ${title}:`, ...lines].join('\n  ')
+  return [`this replaces settings of ${title}:`, ...lines].join('\n  ')
 }

@@ -1,15 +1,16 @@
 import {CliError, describeError, ExitCode} from '../../base/errors.ts'
+import type {Notice, Reporter} from '../reporter.ts'
 import {join, type Text} from '../sanitize.ts'
 import {showLive} from './live-screen.ts'
 
 /** One round of a report. `notes` are shown below the text, or go to stderr with --json. */
-export type Round = {text: () => Text; result: unknown; notes: string[]}
+export type Round = {text: () => Text; result: unknown; notes: Notice[]}
 
 type Options = {
   interval: number
   interrupt: AbortSignal
   json: boolean
-  warn: (text: string) => unknown
+  reporter: Reporter
 }
 
 /**
@@ -18,15 +19,18 @@ type Options = {
  */
 export async function watchReport(
   round: () => Promise<Round>,
-  {interval, interrupt, json, warn}: Options,
+  {interval, interrupt, json, reporter}: Options,
 ) {
   let isFirst = true
   const next = async (): Promise<{text: () => Text; result: object}> => {
     try {
       const {text, result, notes} = await round()
       isFirst = false
-      if (json) for (const note of notes) warn(note)
-      return {text: () => join([text(), ...notes], '\n'), result: result as object}
+      if (json) notes.forEach(reporter.report)
+      return {
+        text: () => join([text(), ...notes.map((note) => note.text)], '\n'),
+        result: result as object,
+      }
     } catch (error) {
       if (isFirst || !isExpected(error)) throw error
       const {message} = describeError(error)

@@ -1,3 +1,4 @@
+import type {Reporter} from '../reporter.ts'
 import {askYes, prompt} from './ask.ts'
 
 const SECONDS = 15
@@ -11,10 +12,10 @@ const NOT_KEYS = ['\0', '\x03']
 export async function askTimed(
   question: string,
   flag: string,
-  warn: (text: string) => void,
+  reporter: Reporter,
 ): Promise<boolean> {
   if (await waitForKey()) return askYes(question, flag)
-  warn(`No key was pressed, continuing; ${flag} skips this wait`)
+  reporter.inform(`No key was pressed, continuing; ${flag} skips this wait`)
   return true
 }
 

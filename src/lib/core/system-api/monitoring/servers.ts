@@ -4,6 +4,7 @@ import {CliError, ExitCode, NotFoundError} from '../../base/errors.ts'
 import {CONCURRENCY} from '../../base/limits.ts'
 import type {Settings} from '../../connection/settings/settings.ts'
 import {openTls} from '../../connection/tls/tls.ts'
+import type {Reporter} from '../../output/reporter.ts'
 import type {Answer, Fault, ServerInfo} from '../answer.ts'
 import {
   describeFaults,
@@ -37,11 +38,11 @@ export class MonitoredServers implements Servers {
   static async open(
     given: string[],
     settings: Settings,
-    warn: (text: string) => void,
+    reporter: Reporter,
   ): Promise<MonitoredServers> {
     const addresses = parseAddresses(given)
     const isSecure = addresses.some(({protocol}) => protocol === 'https:')
-    const tls = isSecure ? await openTls(settings, warn) : undefined
+    const tls = isSecure ? await openTls(settings, reporter) : undefined
     return new MonitoredServers(addresses, {timeout: settings.timeout.value, tls})
   }
 

@@ -1,4 +1,5 @@
 import {fileKey} from '../../../core/os/platform.ts'
+import type {Reporter} from '../../../core/output/reporter.ts'
 import {type Exported, isExported, toSections, toYaml} from './export.ts'
 import type {FindProtection} from './export-replaced.ts'
 import {
@@ -33,7 +34,7 @@ type Options = {
 export function chooseExportFormat(
   name: 'nats' | 'kubernetes',
   all: string[],
-  warn: (text: string) => void,
+  reporter: Reporter,
   {prefix, findProtection}: Options = {},
 ): Format {
   if (name === 'nats') {
@@ -47,17 +48,13 @@ export function chooseExportFormat(
   }
 
   const names = manifestNames(all)
-  const domain = findDomain(prefix, warn)
+  const domain = findDomain(prefix, reporter)
 
-  const warned = new Set<string>()
-  const warnOnce = (text: string) => {
-    if (!warned.has(text)) warn(text)
-    warned.add(text)
-  }
+  const reportOnce = reporter.withoutRepeats()
 
   return {
     describe(found) {
-      const items = toManifests(found, names, warnOnce, {domain, findProtection})
+      const items = toManifests(found, names, reportOnce, {domain, findProtection})
       return {
         content: {apiVersion: 'v1', kind: 'List', items},
         toYaml: () => manifestsToYaml(items),
@@ -71,10 +68,10 @@ export function chooseExportFormat(
  * The JetStream domain that an API prefix addresses. Warns of other prefixes, such as one of
  * another account.
  */
-function findDomain(prefix: string | undefined, warn: (text: string) => void): string | undefined {
+function findDomain(prefix: string | undefined, reporter: Reporter): string | undefined {
   if (prefix === undefined || prefix === '$JS.API') return undefined
   const [, named] = /^\$JS\.([^.]+)\.API$/.exec(prefix) ?? []
-  if (named === undefined) warn(`WARNING: the controller has no field for the API prefix ${prefix}`)
+  if (named === undefined) reporter.warn(`the controller has no field for the API prefix ${prefix}`)
   return named
 }
 

@@ -2,6 +2,7 @@ import {existsSync} from 'node:fs'
 import type {Json} from '../../../core/base/json.ts'
 import {joinWithAnd} from '../../../core/base/text.ts'
 import {readNamedFile, streamAt} from '../../../core/os/files.ts'
+import {SILENT} from '../../../core/output/reporter.ts'
 import {type Asset, formatAssetTitle} from '../config/defaults.ts'
 import {isMarked} from '../plan/protection.ts'
 import type {Resolved} from '../read/kubernetes.ts'
@@ -19,7 +20,7 @@ export function readReplaced(paths: string[]): ReplacedFile[] {
   return paths.flatMap((path) => {
     const text = existsSync(path) && streamAt(path) === undefined ? readNamedFile(path) : ''
     if (text.trim() === '') return []
-    return [{path, text, ...readFile(text, path, {env: process.env, notice() {}})}]
+    return [{path, text, ...readFile(text, path, {env: process.env, reporter: SILENT})}]
   })
 }
 
@@ -90,6 +91,6 @@ function findRemoved(before: Resolved, after: Resolved | undefined): string[] {
 
 /** Reads what new files have, by the titles of the streams and consumers. */
 export function readWritten(texts: string[]): Map<string, Resolved> {
-  const found = texts.flatMap((text) => readFile(text, '-', {env: {}, notice() {}}).found)
+  const found = texts.flatMap((text) => readFile(text, '-', {env: {}, reporter: SILENT}).found)
   return new Map(found.map((one) => [formatAssetTitle(one), one]))
 }

@@ -5,6 +5,7 @@ import type {StreamConfig} from '../../../core/jetstream/api/streams.ts'
 import {KV, OBJECT, toBucketName} from '../../../core/jetstream/bucket/kind.ts'
 import {type FieldKind, type Fields, isZero} from '../../../core/jetstream/config/fields.ts'
 import {newStream} from '../../../core/jetstream/config/stream-fields.ts'
+import type {Reporter} from '../../../core/output/reporter.ts'
 import {type Asset, formatAssetTitle} from '../config/defaults.ts'
 import {
   PROTECTION,
@@ -53,7 +54,7 @@ type Options = {
 export function toManifests(
   found: StoredAsset[],
   names: Names,
-  warn: (text: string) => void,
+  reporter: Reporter,
   {domain, findProtection = keepProtection([])}: Options = {},
 ): Manifest[] {
   return found.flatMap(({config, consumers}) => {
@@ -77,8 +78,8 @@ export function toManifests(
 
     for (const {asset, lost} of described) {
       if (lost.length > 0) {
-        warn(
-          `WARNING: ${formatAssetTitle(asset)}: the controller has no field for ${lost.join(', ')}`,
+        reporter.warn(
+          `${formatAssetTitle(asset)}: the controller has no field for ${lost.join(', ')}`,
         )
       }
     }

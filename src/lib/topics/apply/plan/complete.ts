@@ -2,8 +2,9 @@ import {least} from '../../../core/base/integers.ts'
 import {DEFAULT_MAX_BYTES} from '../../../core/jetstream/api/account-limits.ts'
 import type {JetStreamApi} from '../../../core/jetstream/api/api.ts'
 import type {StreamInfo} from '../../../core/jetstream/api/streams.ts'
-import {AccountDefaults, describeChosen} from '../../../core/jetstream/change/complete.ts'
+import {AccountDefaults, reportChosen} from '../../../core/jetstream/change/complete.ts'
 import type {OpenField} from '../../../core/jetstream/change/wanted.ts'
+import type {Reporter} from '../../../core/output/reporter.ts'
 import type {Wanted} from '../read/read.ts'
 
 /**
@@ -16,7 +17,7 @@ export async function completeStreams(
   api: JetStreamApi,
   wanted: Wanted,
   existing: Map<string, StreamInfo>,
-  warn: (text: string) => void,
+  reporter: Reporter,
 ): Promise<Wanted> {
   const defaults = new AccountDefaults(api)
   for (const [name, {config}] of wanted) {
@@ -38,7 +39,7 @@ export async function completeStreams(
 
     const config = {...before, ...given, name}
     const chosen = await defaults.choose({config, open})
-    if (!before) describeChosen({config}, chosen).forEach(warn)
+    if (!before) reportChosen({config}, chosen, reporter)
     // Keep the present size. A share of the free storage would differ in each run, so that `apply`
     // would always find a change.
     const own = before?.max_bytes ?? 0

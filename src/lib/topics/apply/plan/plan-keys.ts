@@ -6,6 +6,7 @@ import type {StreamConfig, StreamInfo} from '../../../core/jetstream/api/streams
 import {Bucket} from '../../../core/jetstream/bucket/keys.ts'
 import {encodeHeaders} from '../../../core/message/headers.ts'
 import {number} from '../../../core/output/human.ts'
+import type {Reporter} from '../../../core/output/reporter.ts'
 import type {Receiver} from '../../../core/wire/receiver.ts'
 import {frameEntry} from '../../kv/entry.ts'
 import {scanKeys} from '../../kv/scan.ts'
@@ -33,7 +34,7 @@ export async function planKeys(
   wanted: Wanted,
   streams: Map<string, StreamInfo>,
   changes: Change[],
-  warn: (text: string) => void,
+  reporter: Reporter,
 ): Promise<KeyChange[]> {
   const found: KeyChange[] = []
   for (const [stream, {keys, preventUpdate}] of wanted) {
@@ -45,7 +46,7 @@ export async function planKeys(
     const isDeleted = change?.action === 'recreate' && !change.forbidden
     const hasKeys = info && !isDeleted && !config.mirror
 
-    const current = hasKeys ? await compareKeys(Bucket.of(api, info), keys, warn) : undefined
+    const current = hasKeys ? await compareKeys(Bucket.of(api, info), keys, reporter) : undefined
     for (const [key, data] of keys) {
       const revision = current?.get(key)
       if (revision === 'same') continue
@@ -72,7 +73,7 @@ export async function planKeys(
  * Returns the revisions of the wanted keys that have a value, or `same` instead if it is the wanted
  * value.
  */
-async function compareKeys(bucket: Bucket, keys: Keys, warn: (text: string) => void) {
+async function compareKeys(bucket: Bucket, keys: Keys, reporter: Reporter) {
   const found = new Map<string, Integer | 'same'>()
   const message: Receiver['message'] = (frame, delivered) => {
     const {key, revision, value} = frameEntry(bucket, frame, delivered)!
@@ -81,7 +82,8 @@ async function compareKeys(bucket: Bucket, keys: Keys, warn: (text: string) => v
   }
 
   const withdraw = (key: string) => found.delete(key)
-  const scan = (selected: string[]) => scanKeys(bucket, {message}, {keys: selected, withdraw, warn})
+  const scan = (selected: string[]) =>
+    scanKeys(bucket, {message}, {keys: selected, withdraw, reporter})
   if (readInteger(bucket.info?.state.num_subjects) <= MANY_OTHERS * keys.size) {
     await scan([])
     return found

@@ -25,6 +25,7 @@ import {
 import {type Difference, differences} from '../../../core/jetstream/config/fields.ts'
 import {isFixed} from '../../../core/jetstream/config/fixed.ts'
 import {estimateLoss} from '../../../core/jetstream/loss/estimate.ts'
+import {type Reporter, SILENT} from '../../../core/output/reporter.ts'
 import {configure} from '../config/configure.ts'
 import {type Asset, formatAssetTitle, getAssetFields} from '../config/defaults.ts'
 import type {Wanted} from '../read/read.ts'
@@ -56,7 +57,7 @@ type PlanOptions = {
    */
   prune?: boolean
   /** Receives warnings about reserved storage, unlikely settings, and interrupted reads of keys. */
-  warn?: (text: string) => void
+  reporter?: Reporter
 }
 
 /**
@@ -67,7 +68,7 @@ type PlanOptions = {
 export async function planChanges(
   api: JetStreamApi,
   wanted: Wanted,
-  {set, prune, warn = () => {}}: PlanOptions,
+  {set, prune, reporter = SILENT}: PlanOptions,
 ): Promise<Change[]> {
   if (prune && wanted.size === 0) {
     throw new UsageError('--prune: the files define nothing, so it would delete the whole set')
@@ -82,7 +83,7 @@ export async function planChanges(
   })
 
   const [limited, changes] = await Promise.all([
-    completeStreams(api, wanted, streams, warn),
+    completeStreams(api, wanted, streams, reporter),
     findLeftovers(api, wanted),
   ])
   await forEachConcurrently(
@@ -95,7 +96,9 @@ export async function planChanges(
         consumer === undefined || !info ? info : await ifFound(consumerInfo(api, stream, consumer))
       const compared = compareAsset(asset, existing?.config, config, own, {set, version, parent})
       if (!compared) return
-      for (const warning of await findWarnings(api, compared, wanted, info, parent)) warn(warning)
+      for (const warning of await findWarnings(api, compared, wanted, info, parent)) {
+        reporter.inform(warning)
+      }
       if (info && consumer !== undefined && compared.after && compared.action !== 'update') {
         checkStartTime(version, info, consumer, compared.after)
       }
@@ -108,7 +111,7 @@ export async function planChanges(
   if (prune) changes.push(...(await findObsolete(api, wanted, set!, changes)))
   await protectAffected(api, changes, wanted, streams)
   await findOverlaps(api, changes)
-  changes.push(...(await planKeys(api, wanted, streams, changes, warn)))
+  changes.push(...(await planKeys(api, wanted, streams, changes, reporter)))
   return inNameOrder(changes)
 }
 

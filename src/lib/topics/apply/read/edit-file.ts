@@ -3,7 +3,7 @@ import {type ConfigFile, readConfigFile} from '../../../core/jetstream/change/ed
 import {configFaults, type Fields, unknownFields} from '../../../core/jetstream/config/fields.ts'
 import {STREAM_FIELDS} from '../../../core/jetstream/config/stream-fields.ts'
 import {shortList} from '../../../core/output/human.ts'
-import {writeWarning} from '../../../core/output/warning.ts'
+import type {Reporter} from '../../../core/output/reporter.ts'
 
 type Names = {stream?: string; consumer?: string}
 
@@ -16,25 +16,31 @@ export async function readEditFile(
   path: string | undefined,
   fields: Fields,
   names: Names,
+  reporter: Reporter,
 ): Promise<ConfigFile | undefined> {
   if (!path) return undefined
   let file: ConfigFile
   try {
-    file = readConfigFile(path, fields)
+    file = readConfigFile(path, fields, reporter)
   } catch (error) {
     if (!/\.ya?ml$/i.test(path)) throw error
-    return readManifest(path, fields, names)
+    return readManifest(path, fields, names, reporter)
   }
 
   const config = {name: 'any', ...file.config}
   const isValid = unknownFields(config, fields).length + configFaults(config, fields).length === 0
-  return isValid ? file : readManifest(path, fields, names).catch(() => file)
+  return isValid ? file : readManifest(path, fields, names, reporter).catch(() => file)
 }
 
 /** As with `apply`, the fields that the file leaves out keep their values. */
-async function readManifest(path: string, fields: Fields, names: Names): Promise<ConfigFile> {
+async function readManifest(
+  path: string,
+  fields: Fields,
+  names: Names,
+  reporter: Reporter,
+): Promise<ConfigFile> {
   const {readManifests} = await import('./read.ts')
-  const wanted = await readManifests([path], {env: process.env, notice: writeWarning})
+  const wanted = await readManifests([path], {env: process.env, reporter: reporter.evenWithJson()})
   const {stream = wanted.size === 1 ? [...wanted.keys()][0] : undefined, consumer = ''} = names
   const found = wanted.get(stream ?? '')
   const isStream = fields === STREAM_FIELDS

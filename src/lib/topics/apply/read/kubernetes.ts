@@ -38,7 +38,7 @@ export function readResource(
   source: Omit<FileSource, 'dialect'>,
   entries: Map<string, YamlEntry>,
 ): Resolved[] {
-  const {document, notice} = source
+  const {document, reporter} = source
   const readEntryText = (key: string) => {
     const entry = entries.get(key)
     return entry && document.text(entry, key)
@@ -55,13 +55,15 @@ export function readResource(
 
   const resource = new Map<string, Resource>(Object.entries(RESOURCES)).get(kind ?? '')
   if (!version?.startsWith(API_GROUP)) {
-    if (resource) notice(`ignored a ${kind} of ${version}: only those of ${API_GROUP} are read`)
+    if (resource) {
+      reporter.notice(`ignored a ${kind} of ${version}: only those of ${API_GROUP} are read`)
+    }
     return []
   }
 
   if (!resource) {
     if (document.oneOf(entries.get('kind')!, 'kind', [...Object.keys(RESOURCES), ...OTHERS])) {
-      notice(`ignored ${kind}: it is not a stream, consumer or bucket`)
+      reporter.notice(`ignored ${kind}: it is not a stream, consumer or bucket`)
     }
     return []
   }
@@ -92,7 +94,7 @@ function readSpec(
   {fields, what, prefix = '', defaults}: Resource,
   spec: YamlValue,
 ): Resolved {
-  const {document, notice} = source
+  const {document, reporter} = source
   const isConsumer = fields === CONSUMER_FIELDS
   const others = [...CONNECTION_FIELDS, ...PROTECTION, ...(isConsumer ? ['streamName'] : [])]
   const read = readConfigFields(source, spec, fields, what, others)
@@ -108,7 +110,7 @@ function readSpec(
   const entries = document.entries(spec, what)
   const target = readTarget(source, entries)
   const ignored = CONNECTION_FIELDS.filter((name) => target[name])
-  if (ignored.length > 0) notice(`ignored ${ignored.join(', ')} of ${what}`)
+  if (ignored.length > 0) reporter.notice(`ignored ${ignored.join(', ')} of ${what}`)
 
   const found = {config, at: spec.at, target, ...readProtection(source, entries, PROTECTION)}
   if (!isConsumer) {

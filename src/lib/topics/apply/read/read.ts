@@ -8,6 +8,7 @@ import {withoutPastPause} from '../../../core/jetstream/config/consumer-fields.t
 import {ownMetadata} from '../../../core/jetstream/config/metadata.ts'
 import {inputName, readInputText} from '../../../core/message/stdin.ts'
 import {readNamedBytes} from '../../../core/os/files.ts'
+import {forwardTo, type Reporter} from '../../../core/output/reporter.ts'
 import {overrideFields} from '../config/configure.ts'
 import {formatAssetTitle} from '../config/defaults.ts'
 import {expandPath} from './files.ts'
@@ -39,7 +40,7 @@ export type Wanted = Map<string, WantedStream>
 type Options = {
   env: NodeJS.ProcessEnv
   /** Receives notices, for example about ignored fields. */
-  notice: (text: string) => void
+  reporter: Reporter
   /** Reads only the manifests for Kubernetes of this account. */
   account?: string
   /** The context in use. A file for another context is refused. */
@@ -67,7 +68,10 @@ export async function readManifests(paths: string[], options: Options): Promise<
   }
 
   const notes = new Set<string>()
-  const files = selectFiles(candidates, (note) => notes.add(note))
+  const files = selectFiles(
+    candidates,
+    forwardTo(({text}) => notes.add(text)),
+  )
   for (const file of files) {
     if (file.error) throw file.error
     for (const note of file.notes) notes.add(note)
@@ -88,7 +92,7 @@ export async function readManifests(paths: string[], options: Options): Promise<
     )
   }
 
-  for (const note of notes) options.notice(note)
+  for (const note of notes) options.reporter.notice(note)
   if (chosen.length === 0) {
     throw new UsageError(
       `${paths.map(inputName).join(', ')}: no streams, consumers or buckets found`,
@@ -128,7 +132,7 @@ async function readCandidate(
     const {found, problems} = readFile(text, file, {
       ...options,
       opened,
-      notice: (note) => notes.push(note),
+      reporter: forwardTo(({text}) => notes.push(text)),
     })
 
     const located = found.map((one) => ({...one, file, argument}))
@@ -158,7 +162,7 @@ type Located = Resolved & {place: string}
 export function readFile(
   text: string,
   file: string,
-  {env, notice, context, opened}: Options,
+  {env, reporter, context, opened}: Options,
 ): {found: Located[]; problems: string[]} {
   const shown = file === '-' ? 'stdin' : file
   try {
@@ -174,7 +178,7 @@ export function readFile(
       env,
       context,
       readBytes,
-      notice: (note) => notice(`${shown}: ${note}`),
+      reporter: reporter.withPrefix(`${shown}: `),
     }
 
     const found = document.roots.flatMap((root) => readRoot(source, root))

@@ -1,6 +1,7 @@
 import {realpathSync} from 'node:fs'
 import {join, relative, resolve, sep} from 'node:path'
 import {UsageError} from '../../../core/base/errors.ts'
+import type {Reporter} from '../../../core/output/reporter.ts'
 import {type Asset, formatAssetTitle} from '../config/defaults.ts'
 
 /** A file that an argument of the command line leads to. */
@@ -13,24 +14,22 @@ export type FileCandidate = {
   valueFiles: string[]
 }
 
-type Notice = (text: string) => void
-
 /**
  * Leaves out the files in folders that are not meant as configuration: values of keys, and the
  * files of other environments.
  *
  * @throws UsageError if it is unclear whether a subfolder is meant
  */
-export function selectFiles<T extends FileCandidate>(all: T[], notice: Notice): T[] {
-  const manifests = withoutValueFiles(all, notice)
+export function selectFiles<T extends FileCandidate>(all: T[], reporter: Reporter): T[] {
+  const manifests = withoutValueFiles(all, reporter)
   const folders = new Set(manifests.filter(({file, path}) => file !== path).map(({path}) => path))
   const skipped = new Set(
-    [...folders].flatMap((folder) => findOverrides(folder, manifests, notice)),
+    [...folders].flatMap((folder) => findOverrides(folder, manifests, reporter)),
   )
   return manifests.filter((one) => !skipped.has(one))
 }
 
-function withoutValueFiles<T extends FileCandidate>(all: T[], notice: Notice): T[] {
+function withoutValueFiles<T extends FileCandidate>(all: T[], reporter: Reporter): T[] {
   const values = new Set(
     all.flatMap(({file, valueFiles}) =>
       valueFiles.map(realPath).filter((value) => value !== realPath(file)),
@@ -39,7 +38,7 @@ function withoutValueFiles<T extends FileCandidate>(all: T[], notice: Notice): T
   return all.filter(({file, path, found}) => {
     if (file === path || !values.has(realPath(file))) return true
     if (found.length > 0) {
-      notice(`${file}: read only as the value of a key; to apply it too, add -f ${file}`)
+      reporter.notice(`${file}: read only as the value of a key; to apply it too, add -f ${file}`)
     }
     return false
   })
@@ -50,7 +49,7 @@ function withoutValueFiles<T extends FileCandidate>(all: T[], notice: Notice): T
  * `-f nats -f nats/envs/prod.yaml`. Those are read in the place of their own argument. Other
  * subfolders that override the folder are for other environments.
  */
-function findOverrides(folder: string, all: FileCandidate[], notice: Notice): FileCandidate[] {
+function findOverrides(folder: string, all: FileCandidate[], reporter: Reporter): FileCandidate[] {
   const subfolderName = ({file}: FileCandidate) => relative(folder, file).split(sep).slice(0, -1)[0]
   const own = all.filter(({path}) => path === folder)
   const nested = own.filter(subfolderName)
@@ -78,7 +77,9 @@ function findOverrides(folder: string, all: FileCandidate[], notice: Notice): Fi
   }
 
   if (others.length > 0) {
-    notice(`ignored files of other environments: ${others.map(({file}) => file).join(', ')}`)
+    reporter.notice(
+      `ignored files of other environments: ${others.map(({file}) => file).join(', ')}`,
+    )
   }
 
   return nested

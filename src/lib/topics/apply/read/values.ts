@@ -14,6 +14,7 @@ import {
 import {expandDomain} from '../../../core/jetstream/config/source-domain.ts'
 import {findField} from '../../../core/jetstream/hints/fields.ts'
 import {checkSubject} from '../../../core/message/subject.ts'
+import type {Reporter} from '../../../core/output/reporter.ts'
 
 /**
  * The fields by the names that a file uses for them. A path such as `external.api` is a field of an
@@ -39,7 +40,7 @@ export type FileSource = {
   /** Whether the format is that of another program, which inserts no variables. */
   isForeign?: boolean
   /** Receives notices about ignored fields and probable mistakes. */
-  notice: (text: string) => void
+  reporter: Reporter
 }
 
 /** Whether files forbid updating a stream or consumer, and deleting it or its messages. */
@@ -188,7 +189,7 @@ function readField(source: FileSource, entry: YamlEntry, name: string, {kind}: F
  * Adds an error for a subject that a server refuses, or that was probably meant as several
  * subjects.
  */
-function checkWritten({document, notice}: FileSource, entry: YamlEntry, subject: unknown): void {
+function checkWritten({document, reporter}: FileSource, entry: YamlEntry, subject: unknown): void {
   const {key, at} = entry
   // Other values were reported already.
   if (typeof subject !== 'string' || subject === '') return
@@ -201,7 +202,7 @@ function checkWritten({document, notice}: FileSource, entry: YamlEntry, subject:
 
     if (!subject.includes(',') || document.isJson) return
     if (document.isList(entry)) {
-      notice(`${key}: ${quote(subject)} is one subject with a comma`)
+      reporter.notice(`${key}: ${quote(subject)} is one subject with a comma`)
     } else {
       document.fault(
         at,
@@ -304,7 +305,7 @@ function convertChecked(
 ): unknown {
   const problem = ambiguity(source, text, kind)
   if (kind === 'time' && toRfc3339(text) && !hasZone(text)) {
-    source.notice(
+    source.reporter.notice(
       `${name}: ${text} has no time zone and is read as local time; write it like 2026-01-02T03:04:05Z`,
     )
   }

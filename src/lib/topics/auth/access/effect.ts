@@ -1,4 +1,4 @@
-import {writeWarning} from '../../../core/output/warning.ts'
+import type {Reporter} from '../../../core/output/reporter.ts'
 
 /** One way in which a change of claims alters who may do what. */
 export type Effect = {
@@ -33,13 +33,15 @@ export const without = (entries: string[] = [], others: string[] = []): string[]
  *
  * @param cleared the public key of the user, role or account that got --clear-permissions
  */
-export function announceEdit(effects: Effect[], cleared?: string): void {
+export function announceEdit(reporter: Reporter, effects: Effect[], cleared?: string): void {
   for (const {kind, text, permissionsOf} of effects) {
     const isTyped = kind === 'named' || (cleared !== undefined && permissionsOf === cleared)
-    if (!isTyped) writeWarning(kind === 'implied' ? `WARNING: ${text}` : text)
+    if (isTyped) continue
+    if (kind === 'implied') reporter.warn(text)
+    else reporter.inform(text)
   }
 }
 
 /** The warnings for a JWT that replaces another as a whole, so that nobody typed its changes. */
 export const describeGains = (effects: Effect[]): string[] =>
-  effects.filter(({kind}) => kind !== 'dropped').map(({text}) => `WARNING: ${text}`)
+  effects.filter(({kind}) => kind !== 'dropped').map(({text}) => text)

@@ -33,7 +33,7 @@ export abstract class CalloutCommand extends NatsCommand<LoginRecord> {
     }
 
     await Promise.race([connection.flush(), failed])
-    this.warn(notice)
+    this.inform(notice)
     if (!interrupt.aborted) await Promise.race([once(interrupt, 'abort'), failed])
   }
 

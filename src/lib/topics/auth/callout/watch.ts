@@ -3,6 +3,7 @@ import type {KeyPair} from '@nats-io/nkeys'
 import {describeError} from '../../../core/base/errors.ts'
 import {tryJson} from '../../../core/base/json.ts'
 import {delay} from '../../../core/base/timer.ts'
+import type {Reporter} from '../../../core/output/reporter.ts'
 import {conform} from '../../../core/system-api/conform.ts'
 import type {AuthorizationResponseClaims} from '../jwt/claims.ts'
 import {readJwt} from '../jwt/jwt.ts'
@@ -63,7 +64,7 @@ type Pending = {
   timer: NodeJS.Timeout
 }
 
-type Reporter = {report(login: LoginRecord): void; warn(text: string): void}
+type LoginOutput = {report(login: LoginRecord): void; reporter: Reporter}
 
 /** Combines the request, the response and the refusal of each login. */
 export class LoginWatcher {
@@ -71,11 +72,11 @@ export class LoginWatcher {
   private readonly pending = new Map<string, Pending>()
   private readonly warnings = new Set<string>()
   private readonly xkeys: KeyPair[]
-  private readonly reporter: Reporter
+  private readonly output: LoginOutput
 
-  constructor(xkeys: KeyPair[], reporter: Reporter) {
+  constructor(xkeys: KeyPair[], output: LoginOutput) {
     this.xkeys = xkeys
-    this.reporter = reporter
+    this.output = output
   }
 
   onRequest(message: Msg): void {
@@ -91,7 +92,7 @@ export class LoginWatcher {
       })
     } catch (error) {
       const text = `Cannot read a request, so only a refusal is shown: ${describeError(error).message}`
-      if (!this.warnings.has(text)) this.reporter.warn(text)
+      if (!this.warnings.has(text)) this.output.reporter.inform(text)
       this.warnings.add(text)
     }
   }
@@ -115,7 +116,7 @@ export class LoginWatcher {
     if (!one) {
       // The user in the event can be a token.
       const time = new Date().toISOString()
-      this.reporter.report({time, user: `(connection ${client.id})`, host: client.host, ...refusal})
+      this.output.report({time, user: `(connection ${client.id})`, host: client.host, ...refusal})
       return
     }
 
@@ -148,7 +149,7 @@ export class LoginWatcher {
     const {login, timer} = this.pending.get(key)!
     clearTimeout(timer)
     this.pending.delete(key)
-    this.reporter.report(login)
+    this.output.report(login)
   }
 }
 

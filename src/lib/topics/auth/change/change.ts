@@ -8,6 +8,7 @@ import {checkName} from '../../../core/connection/context-store/context.ts'
 import {nscFolder} from '../../../core/connection/credential-stores/nsc-folders.ts'
 import {readIfExists, writeOwnFile} from '../../../core/os/files.ts'
 import {withLock} from '../../../core/os/lock.ts'
+import type {Reporter} from '../../../core/output/reporter.ts'
 import {compareAccess} from '../access/compare.ts'
 import {announceEdit} from '../access/effect.ts'
 import {findUnreachedUsers} from '../access/unreached.ts'
@@ -97,7 +98,10 @@ export type WholeOperator = Signed & {accounts: (Signed & {users: Signed[]})[]; 
  * Saves a new operator. Its own JWT is written last, so that other processes never see an
  * incomplete operator.
  */
-export async function addOperator({name, jwt, accounts, keys}: WholeOperator): Promise<Operator> {
+export async function addOperator(
+  {name, jwt, accounts, keys}: WholeOperator,
+  reporter: Reporter,
+): Promise<Operator> {
   checkName(name, 'operator')
   for (const account of accounts) {
     checkName(account.name, 'account')
@@ -119,7 +123,7 @@ export async function addOperator({name, jwt, accounts, keys}: WholeOperator): P
     const about = {managed: false, name, kind: 'operator', version: '1'}
     writeOwnFile(join(operatorFolder(name), '.nsc'), JSON.stringify(about))
     writeOwnFile(file, jwt)
-    warnAboutNewOperator(name)
+    warnAboutNewOperator(name, reporter)
     return {name, file, ...readJwt<OperatorClaims>(jwt, file, 'operator')}
   })
 }
@@ -130,6 +134,7 @@ export async function addOperator({name, jwt, accounts, keys}: WholeOperator): P
  * @param keys its signing keys
  */
 export async function createOperator(
+  reporter: Reporter,
   name: string,
   nats: OperatorClaims & {tags?: string[]},
   keys: KeyPair[] = [],
@@ -154,7 +159,7 @@ export async function createOperator(
       users: [],
     },
   ]
-  return addOperator({name, jwt, accounts, keys: [key, system, ...keys]})
+  return addOperator({name, jwt, accounts, keys: [key, system, ...keys]}, reporter)
 }
 
 export async function addSystemAccount(operator: Operator): Promise<void> {
@@ -236,6 +241,7 @@ export async function createAccount(
  * @param cleared the public key of the account or role that got --clear-permissions
  */
 export async function changeAccount(
+  reporter: Reporter,
   account: Account,
   change: (claims: Account['claims']) => void,
   keys: KeyPair[] = [],
@@ -263,8 +269,8 @@ export async function changeAccount(
     )
 
     const after = {...changed, operator}
-    announceEdit(compareAccess({before: saved, after}), cleared)
-    announceEdit(findUnreachedUsers(saved, after))
+    announceEdit(reporter, compareAccess({before: saved, after}), cleared)
+    announceEdit(reporter, findUnreachedUsers(saved, after))
     recordEdit(saved, after)
     return after
   })

@@ -3,6 +3,7 @@ import {quote, quoteForShell} from '../../../core/base/text.ts'
 import {Args, count, Flags, type FlagValues, mayBeEmpty} from '../../../core/flags/flags.ts'
 import {checkSubject, covers, overlap} from '../../../core/message/subject.ts'
 import {type Row, renderRecord} from '../../../core/output/layout/record.ts'
+import type {Reporter} from '../../../core/output/reporter.ts'
 import {checkWebUrl} from '../flags.ts'
 import type {Export, Import} from '../jwt/claims.ts'
 import {shownTime} from '../show/render.ts'
@@ -112,8 +113,9 @@ export const removeShared = (
   account: Account,
   kind: keyof Shared,
   wanted: string,
+  reporter: Reporter,
 ): Promise<Account> =>
-  changeAccount(account, ({nats}) => {
+  changeAccount(reporter, account, ({nats}) => {
     const removed = findShared(nats, kind, wanted)
     Object.assign(nats, {[kind]: nats[kind]?.filter((other) => other !== removed)})
   })

@@ -4,7 +4,7 @@ import {CliError} from '../../../core/base/errors.ts'
 import {quote, shellLine} from '../../../core/base/text.ts'
 import {checkName} from '../../../core/connection/context-store/context.ts'
 import {readIfExists, writeOwnFile} from '../../../core/os/files.ts'
-import {writeWarning} from '../../../core/output/warning.ts'
+import type {Reporter} from '../../../core/output/reporter.ts'
 import {compareAccess} from '../access/compare.ts'
 import {announceEdit} from '../access/effect.ts'
 import {findUnreachedCredentials} from '../access/unreached.ts'
@@ -34,12 +34,13 @@ import {
 } from '../store/store.ts'
 import {changing, refuseTaken, resigned} from './change.ts'
 
-export const warnAboutBearer = ({name}: Account): void =>
-  writeWarning(
-    `WARNING: servers reject bearer users until account ${name} allows them: ${shellLine`nats auth account edit ${name} --bearer`}`,
+export const warnAboutBearer = ({name}: Account, reporter: Reporter): void =>
+  reporter.warn(
+    `servers reject bearer users until account ${name} allows them: ${shellLine`nats auth account edit ${name} --bearer`}`,
   )
 
 export async function createUser(
+  reporter: Reporter,
   known: Account,
   name: string,
   nats: UserLimits & {tags?: string[]},
@@ -69,8 +70,8 @@ export async function createUser(
     writeOwnFile(file, jwt)
 
     const user = {name, file, ...readJwt<UserLimits>(jwt, file), account}
-    announceEdit(compareAccess({after: user}))
-    if (isBearerRefused(user)) warnAboutBearer(account)
+    announceEdit(reporter, compareAccess({after: user}))
+    if (isBearerRefused(user)) warnAboutBearer(account, reporter)
     return user
   })
 }
@@ -95,6 +96,7 @@ function signUser(claims: User['claims'], account: Account, signer: KeyPair): st
  * @param options.isCleared whether the user got --clear-permissions
  */
 export async function changeUser(
+  reporter: Reporter,
   user: User,
   change: (nats: User['claims']['nats']) => void,
   {isCleared = false} = {},
@@ -114,9 +116,13 @@ export async function changeUser(
     if (key) writeOwnFile(creds, credentials(changed.jwt, key))
 
     const after = {...changed, account}
-    announceEdit(compareAccess({before: saved, after}), isCleared ? saved.claims.sub : undefined)
-    announceEdit(findUnreachedCredentials(saved, after))
-    if (isBearerRefused(after)) warnAboutBearer(account)
+    announceEdit(
+      reporter,
+      compareAccess({before: saved, after}),
+      isCleared ? saved.claims.sub : undefined,
+    )
+    announceEdit(reporter, findUnreachedCredentials(saved, after))
+    if (isBearerRefused(after)) warnAboutBearer(account, reporter)
     return after
   })
 }

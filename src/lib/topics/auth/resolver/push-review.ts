@@ -25,10 +25,10 @@ export function describeTakenBack(account: Account, pushed: ResolvedAccount): st
   const before = {...account, ...pushed}
   const pull = shellLine`nats auth account pull ${account.name} --save`
   return [
-    `WARNING: the push replaces a different version of account ${account.name} on the servers; if that has changes to keep, start from it: ${pull}`,
+    `the push replaces a different version of account ${account.name} on the servers; if that has changes to keep, start from it: ${pull}`,
     ...listGains(account, pushed),
     ...listRemoved(before, account).map(
-      (what) => `WARNING: account ${account.name}: the push removes ${what}`,
+      (what) => `account ${account.name}: the push removes ${what}`,
     ),
   ]
 }

@@ -1,5 +1,6 @@
 import {duration} from '../../../core/output/human.ts'
 import {type Row, renderRecord, type Section} from '../../../core/output/layout/record.ts'
+import type {Reporter} from '../../../core/output/reporter.ts'
 import {applyToUser} from '../access/applied.ts'
 import {hasPermissions, permissionSections} from '../account/user-limits.ts'
 import type {
@@ -135,9 +136,12 @@ export function renderHeadline({name, sub, nats}: Claims): string {
 }
 
 /** Explains the permissions, validity and signer of a JWT, as text and as JSON. */
-export function explainClaims(claims: Claims): {text: string; result: Explanation} {
+export function explainClaims(
+  claims: Claims,
+  reporter: Reporter,
+): {text: string; result: Explanation} {
   const {signer, account, signedBy, isRemoved, revoked} = findClaimsOrigin(claims)
-  if (signer.operator) warnAboutCopies(signer.operator)
+  if (signer.operator) warnAboutCopies(signer.operator, reporter)
   const {sub, iss, name = '', iat, nats} = claims
   const about: Row[] = [
     ['Signed by', [iss, signedBy]],

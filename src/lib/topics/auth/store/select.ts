@@ -8,6 +8,7 @@ import {readIfExists, writeOwnFile} from '../../../core/os/files.ts'
 import {configFolder} from '../../../core/os/platform.ts'
 import {pickName} from '../../../core/output/prompt/ask.ts'
 import {shouldAsk} from '../../../core/output/prompt/questions.ts'
+import type {Reporter} from '../../../core/output/reporter.ts'
 import type {Role} from '../jwt/claims.ts'
 import {kindOfKey} from '../jwt/nkeys.ts'
 import {
@@ -113,9 +114,9 @@ async function pick<T extends Named>(items: T[], type: string, hint = 'give its 
  * Returns the named operator, or else the selected one, the only one, or the one that the user
  * picks.
  */
-export async function chooseOperator(name?: string): Promise<Operator> {
+export async function chooseOperator(reporter: Reporter, name?: string): Promise<Operator> {
   const operator = await findOperator(name)
-  warnAboutCopies(operator.name)
+  warnAboutCopies(operator.name, reporter)
   return operator
 }
 
@@ -142,10 +143,11 @@ export const isSystem = ({claims, operator}: Account): boolean =>
  * user picks.
  */
 export async function chooseAccount(
+  reporter: Reporter,
   name: string | undefined,
   operatorName?: string,
 ): Promise<Account> {
-  const operator = await chooseOperator(operatorName)
+  const operator = await chooseOperator(reporter, operatorName)
   const all = listAccounts(operator)
   const hint = 'create one: nats auth account add NAME'
   if (name !== undefined) return find(all, name, 'account', hint)
@@ -156,10 +158,11 @@ export async function chooseAccount(
 
 /** Returns the user that `userArgs` name, or else the only one, or the one that the user picks. */
 export async function chooseUser(
+  reporter: Reporter,
   args: {name?: string; account?: string},
   operatorName?: string,
 ): Promise<User> {
-  const account = await chooseAccount(args.account, operatorName)
+  const account = await chooseAccount(reporter, args.account, operatorName)
   const all = listUsers(account)
   const hint = `create one: ${shellLine`nats auth user add NAME ${account.name}`}`
   if (args.name !== undefined) return find(all, args.name, 'user', hint)

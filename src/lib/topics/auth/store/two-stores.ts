@@ -2,7 +2,7 @@ import {existsSync, realpathSync} from 'node:fs'
 import {join} from 'node:path'
 import {CliError, ExitCode} from '../../../core/base/errors.ts'
 import {listStoreFolders} from '../../../core/connection/credential-stores/nsc-folders.ts'
-import {writeWarning} from '../../../core/output/warning.ts'
+import type {Reporter} from '../../../core/output/reporter.ts'
 
 // There are two stores if nsc.json names one and the usual folder exists too.
 
@@ -15,9 +15,9 @@ export function describeCopies(operator: string): string | undefined {
   return `operator ${operator} is in two stores: ${usual}, and ${other} by store_root in nsc.json`
 }
 
-export function warnAboutCopies(operator: string): void {
+export function warnAboutCopies(operator: string, reporter: Reporter): void {
   const copies = describeCopies(operator)
-  if (copies) writeWarning(`WARNING: ${copies}; reading the first`)
+  if (copies) reporter.warn(`${copies}; reading the first`)
 }
 
 /** A change of the wrong copy never reaches the servers, and its push undoes changes there. */
@@ -30,11 +30,11 @@ export function refuseCopies(operator: string): void {
 }
 
 /** New operators go to the usual folder, where nsc then does not look. */
-export function warnAboutNewOperator(operator: string): void {
+export function warnAboutNewOperator(operator: string, reporter: Reporter): void {
   const [usual, other] = listStoreFolders()
   if (!usual || !other || (existsSync(other) && realpathSync(usual) === realpathSync(other))) return
   if (!existsSync(join(usual, operator))) return
-  writeWarning(
-    `WARNING: operator ${operator} was saved in ${usual}, but store_root in nsc.json is ${other}; move it there to use it with nsc`,
+  reporter.warn(
+    `operator ${operator} was saved in ${usual}, but store_root in nsc.json is ${other}; move it there to use it with nsc`,
   )
 }

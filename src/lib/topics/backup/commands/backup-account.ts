@@ -7,6 +7,7 @@ import {unreachable} from '../../../core/jetstream/api/pages.ts'
 import {listReachableStreams, type StreamInfo} from '../../../core/jetstream/api/streams.ts'
 import {fileKey} from '../../../core/os/platform.ts'
 import {bytes, number} from '../../../core/output/human.ts'
+import {forwardTo} from '../../../core/output/reporter.ts'
 import {type Print, startBackups} from '../concurrent.ts'
 import {asError, eachStream, type FailedStream, listFailures} from '../each.ts'
 import {listEntries, refuseDash} from '../folder.ts'
@@ -61,7 +62,7 @@ export abstract class BackupAccountCommand extends NatsCommand {
 
       const hooks = {
         redelivering: (names: string[]) => redelivering.push(...names),
-        warn: (text: string) => print(() => this.warn(text)),
+        reporter: forwardTo((notice) => print(() => this.reporter.report(notice))),
         begun: ({state}: {state: {bytes: Integer}}) =>
           print(() =>
             this.log(`Starting backup of Stream "${stream}" with ${bytes(state.bytes)}\n`),
@@ -118,9 +119,7 @@ export abstract class BackupAccountCommand extends NatsCommand {
       .sort()
       .filter((name) => !streams.includes(name))
     if (others.length > 0) {
-      this.warn(
-        `WARNING: ${target} also contains ${others.join(', ')}, which the account does not have now`,
-      )
+      this.warn(`${target} also contains ${others.join(', ')}, which the account does not have now`)
     }
   }
 }

@@ -45,7 +45,7 @@ export abstract class BackupStreamCommand extends NatsCommand {
     const redelivering: string[] = []
     const saved = await saveStream(api, stream, target, options, {
       redelivering: (names) => redelivering.push(...names),
-      warn: this.warn,
+      reporter: this.reporter,
       begun: ({state}) => {
         this.log(`Starting backup of Stream "${stream}" with ${humanBytes(state.bytes)}\n`)
         if (flags.progress) progress = new Progress(state.bytes, 'bytes')

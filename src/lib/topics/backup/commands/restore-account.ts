@@ -6,6 +6,7 @@ import type {JetStreamApi} from '../../../core/jetstream/api/api.ts'
 import {streamNames} from '../../../core/jetstream/api/streams.ts'
 import {DryRun} from '../../../core/jetstream/change/refusals/dry-run.ts'
 import {counted, shortList} from '../../../core/output/human.ts'
+import {forwardTo} from '../../../core/output/reporter.ts'
 import type {Text} from '../../../core/output/sanitize.ts'
 import {withStatusLine} from '../../../core/output/status-line.ts'
 import {tagsFlag} from '../../../core/system-api/flags.ts'
@@ -51,7 +52,7 @@ export abstract class RestoreAccountCommand extends RestoreCommand {
     const skipped = await this.findSkipped(api, directory, selected, flags)
     const folders = selected.filter((name) => !skipped.includes(name))
 
-    const {notice, warn, interrupt: signal} = this
+    const {reporter, interrupt: signal} = this
     const log = (text: Text) => this.log(text)
     /** The streams that are not restored. */
     const lacking = new Set<string>()
@@ -114,12 +115,15 @@ export abstract class RestoreAccountCommand extends RestoreCommand {
     const restore = async (name: string) => {
       const plan = plans.get(name)!
       checkSources(plan, lacking)
-      const reporter = {log, notice, warn, signal, announcement}
-      if (!this.changes.isWatched()) return restoreWithProgress(api, plan, reporter)
+      const output = {log, reporter, signal, announcement}
+      if (!this.changes.isWatched()) return restoreWithProgress(api, plan, output)
 
-      const restoring = (show: (text: string) => void) =>
-        restoreWithProgress(api, plan, {...reporter, log() {}, notice: show})
-      const info = await withStatusLine(restoring)
+      const info = await withStatusLine((show) => {
+        const progress = forwardTo((notice) =>
+          notice.isOptional ? show(notice.text) : reporter.report(notice),
+        )
+        return restoreWithProgress(api, plan, {...output, log() {}, reporter: progress})
+      })
       log(`Restored ${renderRestorePlan({...plan, messages: info.state.messages})}`)
       return info
     }
@@ -139,11 +143,11 @@ export abstract class RestoreAccountCommand extends RestoreCommand {
 
     return this.withWarningsLast(async () => {
       const restored = await eachStream(api, names, restoreAndFollow, report, signal)
-      if (advice && restored.hasEffect) warn(advice)
+      if (advice && restored.hasEffect) reporter.warn(advice)
 
       const failed = [...planned.failed, ...restored.failed]
       const result = {directory, streams: restored.done, failed, skipped}
-      await waitForCluster(api, unconfirmed, {signal, warn}, result)
+      await waitForCluster(api, unconfirmed, {signal, reporter}, result)
       if (failed.length === 0) {
         this.changes.conclude(`Restored ${counted(restored.done.length, 'stream')}`)
         return result
@@ -183,7 +187,7 @@ export abstract class RestoreAccountCommand extends RestoreCommand {
       this.log(`Skipping Stream "${name}", which exists`)
       if (isUnrelated) {
         this.warn(
-          `WARNING: Stream ${name} lacks the messages of the backup: it has used their sequences for newer ones`,
+          `Stream ${name} lacks the messages of the backup: it has used their sequences for newer ones`,
         )
       }
       const missing = consumers
@@ -191,7 +195,7 @@ export abstract class RestoreAccountCommand extends RestoreCommand {
         : []
       if (missing.length > 0) {
         this.warn(
-          `WARNING: Stream ${name} lacks these consumers of the backup: ${shortList(missing).join(', ')}`,
+          `Stream ${name} lacks these consumers of the backup: ${shortList(missing).join(', ')}`,
         )
       }
       skipped.push(folder)

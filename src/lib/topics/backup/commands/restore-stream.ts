@@ -46,7 +46,9 @@ export abstract class RestoreStreamCommand extends RestoreCommand {
     const {name, subjects, cluster, tag: tags, replicas, progress} = flags
     const folder = args.file
     const file =
-      flags.config === undefined ? undefined : readConfigFile(flags.config, STREAM_FIELDS).config
+      flags.config === undefined
+        ? undefined
+        : readConfigFile(flags.config, STREAM_FIELDS, this.reporter).config
     const saved = readDescription(folder)
     const config = overrideConfig(saved.config, {file, name, subjects, cluster, tags, replicas})
     const backup = {...saved, config}
@@ -69,13 +71,13 @@ export abstract class RestoreStreamCommand extends RestoreCommand {
     const advice = await this.reviewCopies([plan], others, flags, () => ['stream', folder])
     const announcement = await this.announcePlans(`restore Stream ${config.name}`, [plan], flags)
 
-    const {notice, warn, interrupt: signal} = this
+    const {reporter, interrupt: signal} = this
     const log = (text: Text) => this.log(text)
     return this.withWarningsLast(async () => {
-      const reporter = {log, notice, warn, signal, progress, announcement}
-      const info = await restoreWithProgress(api, plan, reporter)
-      if (advice) warn(advice)
-      await waitForCluster(api, [new RestoredStream(plan)], {signal, warn}, info)
+      const output = {log, reporter, signal, progress, announcement}
+      const info = await restoreWithProgress(api, plan, output)
+      if (advice) reporter.warn(advice)
+      await waitForCluster(api, [new RestoredStream(plan)], {signal, reporter}, info)
       this.changes.conclude(`Stream ${config.name} was restored`)
       return info
     })

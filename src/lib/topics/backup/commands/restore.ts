@@ -6,6 +6,7 @@ import {
   type LossFlags,
   reportForecasts,
 } from '../../../core/jetstream/api/destructive/announcement.ts'
+import {type Notice, toWarning} from '../../../core/output/reporter.ts'
 import {beforeEnd} from '../../../core/output/stdout.ts'
 import {planCopies} from '../plan/copies.ts'
 import {type RestorePlan, renderRestorePlan} from '../plan/plan.ts'
@@ -32,10 +33,10 @@ export abstract class RestoreCommand extends NatsCommand {
   private hasBegun = false
 
   /** A restore prints many lines, so its warnings are repeated at the end, or wait until then. */
-  override warn(text: string): string {
-    const isWarning = text.includes('WARNING: ')
+  protected override printNotice(notice: Notice): void {
+    const {text, isWarning} = notice
     if (isWarning && (this.hasBegun || !this.jsonOutput)) this.warnings.add(text)
-    return isWarning && this.hasBegun ? text : super.warn(text)
+    if (!isWarning || !this.hasBegun) super.printNotice(notice)
   }
 
   /** Runs the restores, and ends the output with the warnings. */
@@ -46,7 +47,7 @@ export abstract class RestoreCommand extends NatsCommand {
     } finally {
       beforeEnd(() => {
         if (this.warnings.size > 0) this.notice('This restore had warnings:')
-        for (const text of this.warnings) super.warn(text)
+        for (const text of this.warnings) super.printNotice({text, isWarning: true})
       })
     }
   }
@@ -74,7 +75,7 @@ export abstract class RestoreCommand extends NatsCommand {
     const advice = await adviseOneReplica(api, plans, others, {repeat, connection})
     if (advice) this.warn(advice.before)
     // Its commands no longer apply after the restore.
-    if (advice) this.warnings.delete(advice.before)
+    if (advice) this.warnings.delete(toWarning(advice.before).text)
     return advice?.after
   }
 
@@ -84,18 +85,17 @@ export abstract class RestoreCommand extends NatsCommand {
     plans: RestorePlan[],
     flags: LossFlags,
   ): Promise<Announcement> {
-    const {notice, warn} = this
     const forecasts = plans.flatMap((plan) => plan.forecasts)
     if (flags['dry-run']) for (const plan of plans) this.log(renderRestorePlan(plan))
 
     const refusal = plans.find((plan) => plan.refusal)?.refusal
     if (refusal && !flags.force) {
-      reportForecasts(forecasts, {notice, warn})
+      reportForecasts(forecasts, this.reporter)
       throw refusal
     }
 
     for (const {backup, notices} of plans) {
-      for (const text of notices) this.warn(`Stream ${backup.config.name}: ${text}`)
+      for (const text of notices) this.inform(`Stream ${backup.config.name}: ${text}`)
     }
     const asks = plans.some(({doubles}) => doubles) ? 'timed' : undefined
     return this.changes.announceLoss({effect, forecasts, asks}, flags)

@@ -1,6 +1,7 @@
 import {join} from 'node:path'
 import {CliError} from '../../../core/base/errors.ts'
 import {Interrupted} from '../../../core/os/signals.ts'
+import type {Reporter} from '../../../core/output/reporter.ts'
 import type {FailedStream} from '../each.ts'
 
 /** The result for the backup of an account. */
@@ -15,7 +16,7 @@ export async function readEachBackup<T>(
   directory: string,
   streams: string[],
   read: (folder: string) => Promise<T>,
-  warn: (text: string) => void,
+  reporter: Reporter,
 ): Promise<AccountContents<T>> {
   const result: AccountContents<T> = {directory, streams: [], failed: []}
   for (const stream of streams) {
@@ -23,7 +24,7 @@ export async function readEachBackup<T>(
       result.streams.push(await read(join(directory, stream)))
     } catch (error) {
       if (!(error instanceof CliError) || error instanceof Interrupted) throw error
-      warn(`${stream}: ${error.message}`)
+      reporter.inform(`${stream}: ${error.message}`)
       result.failed.push({stream, reason: error.message})
     }
   }

@@ -13,7 +13,7 @@ export const progressFlag = Flags.boolean({
   summary: 'Show the size at the start, and progress on a terminal',
 })
 
-export type ReadReporter = {progress: boolean; log: (text: string) => void; signal: AbortSignal}
+export type ReadProgress = {progress: boolean; log: (text: string) => void; signal: AbortSignal}
 
 /** A backup folder that a command reads from start to end, once or several times. */
 export class StoredBackup {
@@ -23,14 +23,14 @@ export class StoredBackup {
   digest: Buffer | undefined
   private readonly folder: string
   private readonly size: number
-  private readonly reporter: ReadReporter
+  private readonly output: ReadProgress
   private progress: Progress | undefined
   private done = 0
 
   /** @throws NotFoundError (3) if the folder has no complete backup */
-  constructor(folder: string, reporter: ReadReporter) {
+  constructor(folder: string, output: ReadProgress) {
     this.folder = folder
-    this.reporter = reporter
+    this.output = output
     this.description = readDescription(folder)
     this.path = archivePath(folder)
 
@@ -46,10 +46,10 @@ export class StoredBackup {
 
   /** @param activity `Validating` */
   announce(activity: string, passes = 1): void {
-    if (!this.reporter.progress) return
+    if (!this.output.progress) return
 
     const repeated = passes > 1 ? ` in ${passes} passes` : ''
-    this.reporter.log(`${activity} backup in ${this.folder} with ${bytes(this.size)}${repeated}\n`)
+    this.output.log(`${activity} backup in ${this.folder} with ${bytes(this.size)}${repeated}\n`)
     this.progress = new Progress(this.size * passes, 'bytes')
   }
 
@@ -63,7 +63,7 @@ export class StoredBackup {
     const hash = createHash('sha256')
     try {
       const result = await read((piece) => {
-        this.reporter.signal.throwIfAborted()
+        this.output.signal.throwIfAborted()
         hash.update(piece)
         this.done += piece.length
         this.progress?.update(this.done)

@@ -25,9 +25,7 @@ export async function planCopies(api: JetStreamApi, plans: RestorePlan[]): Promi
     for (const text of new Set(found.filter(Boolean))) {
       const others = sortByNeeds([config], listCopies).filter((other) => other !== config)
       const names = shortList(others.map(({name}) => name)).join(', ')
-      warnings.push(
-        `WARNING: Stream ${config.name}: ${text}${names && `. This also affects ${names}`}`,
-      )
+      warnings.push(`Stream ${config.name}: ${text}${names && `. This also affects ${names}`}`)
     }
   }
   return warnings

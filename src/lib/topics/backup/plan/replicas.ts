@@ -57,7 +57,7 @@ export async function adviseOneReplica(
       .join('')
 
   const names = shortList(replicated.map(({name}) => name)).join(', ')
-  const risk = `WARNING: after a restore with several replicas, the messages of ${names} may be copied a second time at the next change of a leader`
+  const risk = `after a restore with several replicas, the messages of ${names} may be copied a second time at the next change of a leader`
   const start = `${risk}. To avoid that,`
   const before = `${start} restore with --replicas 1, and then raise the replicas:${render([], rest)}`
   // Existing streams would copy everything once more after a second restore.

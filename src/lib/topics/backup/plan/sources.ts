@@ -17,7 +17,7 @@ import {findSequence} from '../../../core/jetstream/read/find-sequence.ts'
 import {getMessage} from '../../../core/jetstream/read/get.ts'
 import {parseMicroseconds} from '../../../core/jetstream/read/position.ts'
 import {isTime} from '../../../core/output/human.ts'
-import {writeWarning} from '../../../core/output/warning.ts'
+import type {Reporter} from '../../../core/output/reporter.ts'
 import {getIdentity, type HeaderChange} from '../archive/source-header.ts'
 import type {BackupDescription} from '../folder.ts'
 import type {RestorePlan} from './plan.ts'
@@ -165,7 +165,7 @@ export async function findOriginEnd(
   const restored = parseMicroseconds(created) ?? 0
   // Older servers restore the time of creation, too.
   const time = restored > saved ? restored : saved + CLOCK_MS
-  return minus(await findSequence(api, config.name, {time}, writeWarning), 1)
+  return minus(await findSequence(api, config.name, {time}, api.reporter), 1)
 }
 
 /** A backup lacks the headers of deleted messages, such as finished jobs and deleted keys. */
@@ -195,7 +195,7 @@ function describeDeleted(
 export async function readHeaderChanges(
   api: JetStreamApi,
   positions: SourcePosition[],
-  warn: (text: string) => void,
+  reporter: Reporter,
 ): Promise<Map<string, HeaderChange>> {
   const changes = new Map<string, HeaderChange>()
   await forEachConcurrently(positions, CONCURRENCY.requests, async (position) => {
@@ -204,7 +204,7 @@ export async function readHeaderChanges(
 
     const origin = await readOrExplain(api, source.name, (api) => streamInfo(api, source.name))
     if (typeof origin === 'string') {
-      warn(`WARNING: Stream ${stream.name}: ${describeUnknown(position, origin)}`)
+      reporter.warn(`Stream ${stream.name}: ${describeUnknown(position, origin)}`)
     } else {
       changes.set(header.key, {saved: header.identity, identity: getIdentity(origin), end})
     }

@@ -8,6 +8,7 @@ import type {Announcement, LossFlags} from '../../../core/jetstream/api/destruct
 import type {StreamConfig} from '../../../core/jetstream/api/streams.ts'
 import {counted, duration, number} from '../../../core/output/human.ts'
 import {RateBar} from '../../../core/output/live/progress.ts'
+import type {Notice, Reporter} from '../../../core/output/reporter.ts'
 import {
   assignRoles,
   assignShares,
@@ -45,10 +46,10 @@ export abstract class BenchCommand extends NatsCommand {
 
   private progress: ProgressView | undefined
 
-  /** Clears the progress bar before it prints the warning. */
-  override warn(text: string): string {
+  /** Clears the progress bar before it prints the line. */
+  protected override printNotice(notice: Notice): void {
     this.progress?.clear()
-    return super.warn(text)
+    super.printNotice(notice)
   }
 
   /** @param words the flags and the subject, for agents */
@@ -61,8 +62,8 @@ export abstract class BenchCommand extends NatsCommand {
     const payload = readPayload(options)
     const plan = createPlan(kind, options, payload?.length)
     const unused = unusedFlags(kind, options).map((flag) => `--${flag}`)
-    if (unused.length > 0) this.warn(`Ignored without --create: ${unused.join(', ')}`)
-    const reports = openReports(options, this.warn, this.jsonOutput)
+    if (unused.length > 0) this.inform(`Ignored without --create: ${unused.join(', ')}`)
+    const reports = openReports(options, this.reporter, this.jsonOutput)
     const [{measure}, {renderSearch, renderStep}] = await Promise.all([
       import('../run/run-and-assert.ts'),
       import('../report/search.ts'),
@@ -80,7 +81,7 @@ export abstract class BenchCommand extends NatsCommand {
         hasStarted = true
       },
       stepped: (step, number) => {
-        if (this.jsonOutput) this.reportProgress(renderStep(step, number))
+        if (this.jsonOutput) this.progressReporter.notice(renderStep(step, number))
         else this.logBeside(reports, () => renderStep(step, number))
       },
     }
@@ -100,10 +101,9 @@ export abstract class BenchCommand extends NatsCommand {
     return this.progress
   }
 
-  /** Like `notice`, but also printed with --json if a progress bar is shown. */
-  protected readonly reportProgress = (text: string): void => {
-    if (this.progress) this.warn(text)
-    else this.notice(text)
+  /** Prints status lines also with --json, if a progress bar is shown. */
+  protected get progressReporter(): Reporter {
+    return this.progress ? this.reporter.evenWithJson() : this.reporter
   }
 
   protected async host(flags: AgentFlags = {}): Promise<EngineEnvironment> {
@@ -122,7 +122,7 @@ export abstract class BenchCommand extends NatsCommand {
       connection,
       api,
       agents,
-      warn: this.warn,
+      reporter: this.reporter,
       signal: this.interrupt,
       version,
       command,
@@ -155,7 +155,7 @@ export abstract class BenchCommand extends NatsCommand {
 
   protected warnAbout(result: BenchmarkResult): void {
     for (const warning of [...listOutdated(result), ...result.warnings]) {
-      this.warn(result.name === undefined ? warning : `${result.name}: ${warning}`)
+      this.inform(result.name === undefined ? warning : `${result.name}: ${warning}`)
     }
   }
 
@@ -174,7 +174,7 @@ export abstract class BenchCommand extends NatsCommand {
     const api = await this.jetstream()
     const {forecastBenchmarks} = await import('../run/preflight/loss.ts')
     const forecast = await forecastBenchmarks(api, plans, isDry)
-    for (const warning of forecast.warnings) this.warn(warning)
+    forecast.warnings.forEach(this.reporter.withoutRepeats().report)
     if (!isDry) return forecast
 
     const {checkBenchmarks} = await import('../run/preflight/check.ts')
@@ -183,7 +183,7 @@ export abstract class BenchCommand extends NatsCommand {
       const {reportForecasts} = await import(
         '../../../core/jetstream/api/destructive/announcement.ts'
       )
-      reportForecasts(forecast.plan.forecasts ?? [], {warn: this.warn, notice: this.notice})
+      reportForecasts(forecast.plan.forecasts ?? [], this.reporter)
       throw error
     })
     return forecast

@@ -5,6 +5,7 @@ import {quote} from '../../../core/base/text.ts'
 import {followLink, statIfExists, streamAt} from '../../../core/os/files.ts'
 import {isWrittenInPlace, watchReplacement, writeReport} from '../../../core/os/output-file.ts'
 import {renderCsv} from '../../../core/output/layout/csv.ts'
+import type {Reporter} from '../../../core/output/reporter.ts'
 import {decodeHistogram, type LatencyStats, mergeLatencies, type Totals} from '../measure/tally.ts'
 import type {ClientRole} from '../plan/plan.ts'
 import {isUnmeasured, type LabelledResult, NOT_MEASURED} from '../result/figures.ts'
@@ -60,11 +61,7 @@ const STDOUT = '-'
  *
  * @throws UsageError that names the flag and the file
  */
-export function openReports(
-  paths: ReportPaths,
-  warn: (text: string) => void,
-  isJson = false,
-): Reports {
+export function openReports(paths: ReportPaths, reporter: Reporter, isJson = false): Reports {
   const files = (Object.keys(REPORTS) as Format[]).flatMap((format) => {
     const path = paths[format]
     return path === undefined ? [] : [{format, path, target: checkTarget(`--${format}`, path)}]
@@ -83,7 +80,7 @@ export function openReports(
 
   const printed = files.find(({target}) => target === STDOUT)
   if (printed && isJson) {
-    warn(`WARNING: --json and --${printed.format} both write to stdout; give a file name`)
+    reporter.warn(`--json and --${printed.format} both write to stdout; give a file name`)
   }
 
   return {
@@ -98,7 +95,7 @@ export function openReports(
           continue
         }
 
-        const reportReplaced = watchReplacement(path, warn)
+        const reportReplaced = watchReplacement(path, reporter)
         try {
           writeReport(path, text, MODE)
         } catch (error) {

@@ -8,6 +8,7 @@ import {
   ExitCode,
 } from '../../../core/base/errors.ts'
 import type {Settings} from '../../../core/connection/settings/settings.ts'
+import {forwardTo, type Notice, type Reporter} from '../../../core/output/reporter.ts'
 import {getLink} from '../../../core/wire/link.ts'
 import {
   assignRoles,
@@ -48,7 +49,7 @@ export type GroupOptions = {
 }
 
 export type GroupEvents = {
-  warn(text: string): void
+  reporter: Reporter
   failed(client: number, why: ErrorDescription): void
   published(client: number, messages: number): void
 }
@@ -155,17 +156,17 @@ export class LocalGroup implements ClientGroup {
   static async start(options: GroupOptions, events: GroupEvents): Promise<LocalGroup> {
     const group = new LocalGroup(options, events)
     const pool = new MessagePool(options.pool)
-    const {warn} = events
+    const {reporter} = events
 
     try {
       for (const member of options.members) {
-        const client = await BenchClient.open(options.settings, warn, member.client)
+        const client = await BenchClient.open(options.settings, reporter, member.client)
         const workload = await kinds[options.plan.kind].workload({
           ...options,
           member,
           client,
           pool,
-          warn,
+          reporter,
         })
         group.clients.push({member, client, workload})
         if (member.client === 0) group.server = await describeOtherServer(client, options)
@@ -299,12 +300,12 @@ export class LocalGroup implements ClientGroup {
 
 /** The events that a group in another thread or on another machine sends. */
 export type EventMessage =
-  | {say: 'warn'; text: string}
+  | ({say: 'warn'} & Notice)
   | {say: 'failed'; client: number; why: ErrorDescription}
   | {say: 'published'; client: number; messages: number}
 
 export const sendEvents = (send: (message: EventMessage) => void): GroupEvents => ({
-  warn: (text) => send({say: 'warn', text}),
+  reporter: forwardTo((notice) => send({say: 'warn', ...notice})),
   failed: (client, why) => send({say: 'failed', client, why}),
   published: (client, messages) => send({say: 'published', client, messages}),
 })
@@ -348,7 +349,7 @@ export abstract class RemoteGroup<Order extends object> {
 
   protected handle(message: GroupMessage): void {
     const {events} = this
-    if (message.say === 'warn') events.warn(message.text)
+    if (message.say === 'warn') events.reporter.report(message)
     else if (message.say === 'failed') events.failed(message.client, message.why)
     else if (message.say === 'published') events.published(message.client, message.messages)
     else if (message.say === 'broken') this.fail(new CliError(message.why.message, message.why))

@@ -6,6 +6,7 @@ import type {Settings} from '../../../core/connection/settings/settings.ts'
 import type {JetStreamApi} from '../../../core/jetstream/api/api.ts'
 import type {Announcement} from '../../../core/jetstream/api/destructive/announcement.ts'
 import {goDuration} from '../../../core/output/human.ts'
+import type {Reporter} from '../../../core/output/reporter.ts'
 import {getLink} from '../../../core/wire/link.ts'
 import {assignRoles, getMeasuredClients, getRunDuration} from '../kinds/client-shares.ts'
 import {type BenchmarkPlan, kinds} from '../kinds/index.ts'
@@ -72,7 +73,7 @@ export type EngineEnvironment = {
   receiving?: {settings: Settings; connection: NatsConnection}
   /** Without agents, the clients run in this process. */
   agents?: Agents
-  warn(text: string): void
+  reporter: Reporter
   observer?: BenchmarkObserver
   /** Ends the benchmark early, with a result. */
   signal: AbortSignal
@@ -125,9 +126,9 @@ export async function runBench(
   schedule: ScheduleRun = async (lead) => clock() + lead,
 ): Promise<BenchmarkOutcome> {
   const {plan} = task
-  const {settings, connection, api, announcement, warn, version, command, receiving} = host
+  const {settings, connection, api, announcement, reporter, version, command, receiving} = host
   await host.agents?.find()
-  const context = {plan, api, announcement, warn}
+  const context = {plan, api, announcement, reporter}
   const setup: WorkloadSetup = (await kinds[plan.kind].setUp?.(context)) ?? {facts: {}}
   const explainFull = await watchCapacity(context, setup)
 
@@ -238,9 +239,9 @@ class Bench {
   async start(server: BenchServerFacts): Promise<void> {
     const {options, words, host} = this
     options.server = server
-    const {warn, agents, observer} = host
+    const {reporter, agents, observer} = host
     const events: GroupEvents = {
-      warn,
+      reporter,
       failed: (_client, failed) => this.stop({failed}),
       published: (client, messages) => {
         this.published.set(client, messages)
@@ -249,7 +250,7 @@ class Bench {
     }
 
     const lost = ({host, lost}: AgentFacts) => {
-      warn(`Agent ${host} was lost: ${lost}`)
+      reporter.inform(`Agent ${host} was lost: ${lost}`)
       this.reportIfPublished()
     }
 
@@ -409,7 +410,7 @@ class Bench {
     await Promise.all(this.groups.map((group) => group.close()))
     const closing = this.setup.close?.()
     if (closing && !(await this.finishesInTime(closing))) {
-      this.host.warn('The consumers of the benchmark may be left on the server')
+      this.host.reporter.inform('The consumers of the benchmark may be left on the server')
     }
   }
 }

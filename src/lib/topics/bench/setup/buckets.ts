@@ -115,7 +115,7 @@ async function adapt(
 
   const different = listDifferences(info.config, wanted).join(', ')
   if (different) {
-    context.warn(
+    context.reporter.inform(
       isChanged
         ? `Bucket ${name} keeps ${different}`
         : `Using the existing bucket ${name} unchanged: ${different}`,

@@ -34,7 +34,7 @@ export async function setUpOwnConsumer(
   context: SetupContext<'consumer'>,
   first: StreamInfo,
 ): Promise<WorkloadSetup> {
-  const {plan, api, warn} = context
+  const {plan, api, reporter} = context
   const stream = first.config.name
   const {connection} = api
   const inbox = createInbox(inboxPrefix(connection))
@@ -45,7 +45,7 @@ export async function setUpOwnConsumer(
 
   const name = await createUnused(context, stream, config)
   if (name !== OWN_CONSUMER) {
-    warn(`Using the consumer ${name}, because another benchmark uses ${OWN_CONSUMER}`)
+    reporter.inform(`Using the consumer ${name}, because another benchmark uses ${OWN_CONSUMER}`)
   }
 
   // The first run reads with the consumer that was just created.
@@ -64,7 +64,9 @@ export async function setUpOwnConsumer(
       const isRemoved = await api.ifPermitted((api) =>
         removeOwnConsumer({...context, api}, stream, name).then(() => true),
       )
-      if (!isRemoved) warn(`Not permitted to delete the consumer ${name} of this benchmark`)
+      if (!isRemoved) {
+        reporter.inform(`Not permitted to delete the consumer ${name} of this benchmark`)
+      }
       subscription.unsubscribe()
     },
   }

@@ -70,7 +70,7 @@ export async function checkPublishing(check: SetupCheck): Promise<void> {
 
   const {config} = info
   if (create) checkSameStorage(config, wanted)
-  await checkReached(config, plan, probeByTrace(api))
+  await checkReached(config, plan, probeByTrace(api), api.reporter)
   checkBatches(config, batch)
 }
 
@@ -114,7 +114,7 @@ async function findOrCreate(
   if (create && isOwnStream(found.config)) return adapt(found, wanted, context)
 
   if (create) checkSameStorage(found.config, wanted)
-  await checkReached(found.config, plan, probeByRequest(api))
+  await checkReached(found.config, plan, probeByRequest(api), api.reporter)
   return found
 }
 
@@ -156,12 +156,12 @@ async function adapt(
   wanted: NewConfig,
   context: SetupContext<'subject' | 'stream'>,
 ): Promise<StreamInfo> {
-  const {plan, warn} = context
+  const {plan, reporter} = context
   const before = found.config
   const {name, subjects = []} = before
   const all = accepts(before, plan) ? subjects : [...subjects, ...wanted.subjects]
   if (wanted.persist_mode === 'async' && !plan.stream.persistAsync) {
-    warn(
+    reporter.inform(
       `Stream ${name} keeps its asynchronous persistence; use another --stream to measure without it`,
     )
   }

@@ -20,7 +20,7 @@ const MAX_SEQUENCE = 2 ** 52
 
 /** `js pubsub`: prepares the stream, and a durable consumer for each subscriber. */
 export async function setUpPubsub(context: Context): Promise<WorkloadSetup> {
-  const {plan, api, warn} = context
+  const {plan, api, reporter} = context
   const stream = plan.stream.name
   const existing = await ifFound(streamInfo(api, stream))
   if (existing) checkSubscribable(existing)
@@ -36,7 +36,9 @@ export async function setUpPubsub(context: Context): Promise<WorkloadSetup> {
     try {
       for (const {name} of consumers) await removeOwnConsumer(context, stream, name)
     } catch (error) {
-      warn(`The consumers ${common.name}-* were not deleted: ${describeError(error).message}`)
+      reporter.inform(
+        `The consumers ${common.name}-* were not deleted: ${describeError(error).message}`,
+      )
     }
   }
 
@@ -56,7 +58,9 @@ export async function setUpPubsub(context: Context): Promise<WorkloadSetup> {
     repair: () => repair(context, consumers),
     readStored: ({stamp, elapsed}, signal) =>
       readStoredRun(api, {stream, subjects, run: stamp, elapsed}, signal).catch((error) => {
-        warn(`Cannot check that the messages are still stored: ${describeError(error).message}`)
+        reporter.inform(
+          `Cannot check that the messages are still stored: ${describeError(error).message}`,
+        )
         return 'unknown' as const
       }),
     close,
@@ -95,7 +99,7 @@ function planConsumers({plan}: Context, {config, state}: StreamInfo): NamedConsu
  * @throws NotFoundError if the stream is gone, and the benchmark has no --create
  */
 async function repair(context: Context, consumers: NamedConsumer[]): Promise<void> {
-  const {plan, api, warn} = context
+  const {plan, api, reporter} = context
   const {name: stream, create} = plan.stream
   if (!(await ifFound(streamInfo(api, stream)))) {
     if (!create) {
@@ -106,12 +110,12 @@ async function repair(context: Context, consumers: NamedConsumer[]): Promise<voi
     }
 
     await setUpStream({...context, plan: {...plan, stream: {...plan.stream, purge: false}}})
-    warn(`Stream ${stream} no longer existed, and was created again`)
+    reporter.inform(`Stream ${stream} no longer existed, and was created again`)
   }
 
   for (const consumer of consumers) {
     if (await ifFound(consumerInfo(api, stream, consumer.name))) continue
     await createOwnConsumer(context, stream, consumer.name, consumer)
-    warn(`Consumer ${consumer.name} no longer existed, and was created again`)
+    reporter.inform(`Consumer ${consumer.name} no longer existed, and was created again`)
   }
 }

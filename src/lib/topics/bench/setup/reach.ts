@@ -5,7 +5,7 @@ import type {JetStreamApi} from '../../../core/jetstream/api/api.ts'
 import {ErrorCode} from '../../../core/jetstream/api/error-codes.ts'
 import type {StreamConfig} from '../../../core/jetstream/api/streams.ts'
 import {matcher} from '../../../core/message/subject.ts'
-import {writeWarning} from '../../../core/output/warning.ts'
+import type {Reporter} from '../../../core/output/reporter.ts'
 import type {SettingsWith} from '../plan/plan.ts'
 import {subjectDigits} from '../plan/subjects.ts'
 
@@ -32,7 +32,12 @@ export const accepts = ({subjects = []}: StreamConfig, plan: Plan): boolean =>
  *
  * @throws CliError if they do not
  */
-export async function checkReached(config: StreamConfig, plan: Plan, probe: Probe): Promise<void> {
+export async function checkReached(
+  config: StreamConfig,
+  plan: Plan,
+  probe: Probe,
+  reporter: Reporter,
+): Promise<void> {
   const {name, mirror} = config
   if (mirror) {
     throw new CliError(`stream ${name} is a mirror, which does not accept published messages`)
@@ -42,7 +47,9 @@ export async function checkReached(config: StreamConfig, plan: Plan, probe: Prob
   const reach = (index: number) => probe(getSubject(plan, index), name)
   const first = await reach(0)
   if (first === 'unknown') {
-    writeWarning(`The dry run has not checked that ${getSubject(plan, 0)} reaches stream ${name}`)
+    reporter.inform(
+      `The dry run has not checked that ${getSubject(plan, 0)} reaches stream ${name}`,
+    )
     return
   }
   if (first === 'none') throw wrongStream(config, getSubject(plan, 0))

@@ -15,6 +15,7 @@ import {type StreamInfo, streamInfo} from '../../../core/jetstream/api/streams.t
 import {ifSuccessful} from '../../../core/jetstream/hints/failure.ts'
 import {readDirectMessage} from '../../../core/jetstream/read/direct-message.ts'
 import {parseMicroseconds} from '../../../core/jetstream/read/position.ts'
+import {SILENT} from '../../../core/output/reporter.ts'
 import {headerBlock} from '../../../core/wire/internals.ts'
 import {clock} from '../measure/clock.ts'
 import {OWN_CONSUMER, type SettingsWith} from '../plan/plan.ts'
@@ -57,7 +58,7 @@ export async function checkReading({api, dryRun, info, ...check}: SetupCheck): P
     await dryRun.deleteConsumer(name, OWN_CONSUMER)
     await dryRun.saveConsumer(name, config)
   } else {
-    await findConsumer({plan, api, warn: () => {}})
+    await findConsumer({plan, api, reporter: SILENT})
   }
 }
 
@@ -66,7 +67,7 @@ export async function setUpReading(context: SetupContext<'stream'>): Promise<Wor
   const {config, cluster} = await findStream(context)
   const {name, retention = 'limits'} = config
   if (retention !== 'limits') {
-    context.warn(
+    context.reporter.inform(
       `Stream ${name} has the retention policy ${retention}: it is read with gets, not with a consumer`,
     )
   }
@@ -187,7 +188,7 @@ async function measureServerOffset(api: JetStreamApi, stream: string) {
 async function findConsumer({
   plan,
   api,
-  warn,
+  reporter,
 }: Omit<SetupContext<'stream' | 'consumer'>, 'announcement'>): Promise<ConsumerConfig> {
   const stream = plan.stream.name
   const name = plan.consumer.name!
@@ -209,7 +210,7 @@ async function findConsumer({
   }
 
   if (config.ack_policy !== acks) {
-    warn(
+    reporter.inform(
       `Consumer ${name} has ack policy ${config.ack_policy}, not ${acks} (--acks); unacknowledged messages are redelivered`,
     )
   }

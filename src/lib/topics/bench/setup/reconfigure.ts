@@ -43,12 +43,12 @@ export async function reconfigure(
   what: string,
   context: SetupContext,
 ): Promise<StreamInfo> {
-  const {plan, api, announcement, warn} = context
+  const {plan, api, announcement, reporter} = context
   const {config, state} = found
   const setting = findFixedSetting(plan, config)
   if (setting === undefined) {
     for (const limit of listLoweredLimits(found, wanted)) {
-      warn(`Deleting the oldest messages of ${what} that exceed ${limit}`)
+      reporter.inform(`Deleting the oldest messages of ${what} that exceed ${limit}`)
     }
 
     const update = (after: StreamConfig) => updateStream(api, config, {config: after}, announcement)
@@ -64,7 +64,7 @@ export async function reconfigure(
 
   await checkDeletable(found, `${what} must be created again for ${setting}`, context)
   const consumers = state.consumer_count ? ` and ${counted(state.consumer_count, 'consumer')}` : ''
-  warn(
+  reporter.inform(
     `Deleting ${what} of an earlier benchmark, with ${counted(state.messages, 'message')}${consumers}, to create it with ${setting}`,
   )
   await deleteStream(api, config.name, announcement)
@@ -93,7 +93,7 @@ const RESPONSE_MS = 500
 async function waitForReplicas(
   info: StreamInfo,
   what: string,
-  {api, warn}: SetupContext,
+  {api, reporter}: SetupContext,
 ): Promise<StreamInfo> {
   const {name, num_replicas: replicas = 1} = info.config
   const read = async () =>
@@ -105,7 +105,9 @@ async function waitForReplicas(
   }
 
   const cluster = await poll(read, {timeout: MAX_SCALING_MS, interval: 100, until: isReady})
-  if (!isReady(cluster)) warn(`The replicas of ${what} are not ready yet, which affects the result`)
+  if (!isReady(cluster)) {
+    reporter.inform(`The replicas of ${what} are not ready yet, which affects the result`)
+  }
   return {...info, cluster}
 }
 

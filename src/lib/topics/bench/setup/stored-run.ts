@@ -3,6 +3,7 @@ import {toSequenceRange} from '../../../core/jetstream/api/stream-state.ts'
 import {type StreamInfo, streamInfo} from '../../../core/jetstream/api/streams.ts'
 import {readSlice} from '../../../core/jetstream/read/reader.ts'
 import {serverClock} from '../../../core/output/human.ts'
+import {SILENT} from '../../../core/output/reporter.ts'
 import type {Receiver} from '../../../core/wire/receiver.ts'
 import type {StoredMessages} from '../measure/delivery/records.ts'
 import {SubscriberRecorder} from '../measure/delivery/records.ts'
@@ -48,7 +49,7 @@ export async function readStoredRun(
   const state = toSequenceRange(info)
   const start = {time: serverClock(info) - elapsed - MARGIN_MS}
   const slice = {stream, subjects, start, end: state.lastSequence, state}
-  if (state.messages > 0) await readSlice(api, slice, {message}, {warn() {}, interrupt})
+  if (state.messages > 0) await readSlice(api, slice, {message}, {reporter: SILENT, interrupt})
   if (interrupt.aborted) return undefined
 
   const age = elapsed + performance.now() - began

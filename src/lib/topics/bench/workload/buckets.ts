@@ -1,6 +1,7 @@
 import {Announcement} from '../../../core/jetstream/api/destructive/announcement.ts'
 import {OBJECT, toStreamName} from '../../../core/jetstream/bucket/kind.ts'
 import {decodeHeaders} from '../../../core/message/headers.ts'
+import {forwardTo} from '../../../core/output/reporter.ts'
 import {type FrameMessage, writeDigits} from '../../../core/wire/frames.ts'
 import type {Frame} from '../../../core/wire/scanner.ts'
 import {findMeta, ObjectNotFound} from '../../object/find.ts'
@@ -137,7 +138,7 @@ function isDeleted(frame: Frame, {message, bytes}: Exclude<Got, {status: number}
 
 /** `bench object put`: one object at a time, with its metadata (ADR-20). */
 export function putObjects(options: WorkloadOptions<'bucket'>): Workload {
-  const {plan, client, warn} = options
+  const {plan, client, reporter} = options
   const {size, bucket} = plan
   const {name: bucketName, chunkSize} = bucket
   const source = createSource(plan)
@@ -155,10 +156,10 @@ export function putObjects(options: WorkloadOptions<'bucket'>): Workload {
         announcement,
         signal: cancelled,
         progress: (stored) => tally.reached(stored / size),
-        warn(text) {
+        reporter: forwardTo((notice) => {
           tally.retries++
-          warn(text)
-        },
+          reporter.report(notice)
+        }),
       },
     )
     return size
@@ -167,14 +168,14 @@ export function putObjects(options: WorkloadOptions<'bucket'>): Workload {
 
 /** `bench object get`: one object at a time, with verified digests. */
 export function getObjects(options: WorkloadOptions<'bucket'>): Workload {
-  const {plan, client, warn, facts} = options
+  const {plan, client, reporter, facts} = options
   const sink = {write() {}, busy: undefined}
   const keyOf = createKeyChooser(options, facts.values)
   return forObjects(options, keyOf, async ({cancelled, tally}, name) => {
     const stored = await findMeta(client.api, plan.bucket.name, name)
     const size = Number(stored.meta.size)
     const progress = (read: number) => tally.reached(size > 0 ? read / size : 0)
-    await readObject(client.api, stored, sink, {}, {signal: cancelled, warn, progress})
+    await readObject(client.api, stored, sink, {}, {signal: cancelled, reporter, progress})
     return size
   })
 }

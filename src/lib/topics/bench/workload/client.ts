@@ -5,6 +5,7 @@ import {closeConnection, openConnection} from '../../../core/connection/connect.
 import type {Settings} from '../../../core/connection/settings/settings.ts'
 import {watchLife} from '../../../core/connection/watch.ts'
 import {createApi, type JetStreamApi} from '../../../core/jetstream/api/api.ts'
+import type {Reporter} from '../../../core/output/reporter.ts'
 import {sendOperations} from '../../../core/wire/connection.ts'
 import {inboxPrefix} from '../../../core/wire/internals.ts'
 import {getLink} from '../../../core/wire/link.ts'
@@ -205,11 +206,7 @@ export class BenchClient {
   }
 
   /** @param number of the client, from 0, which selects its server */
-  static async open(
-    settings: Settings,
-    warn: (text: string) => void,
-    number = 0,
-  ): Promise<BenchClient> {
+  static async open(settings: Settings, reporter: Reporter, number = 0): Promise<BenchClient> {
     const life = failure()
     let client: BenchClient | undefined
     const refused = (error: Error) => {
@@ -218,7 +215,11 @@ export class BenchClient {
     }
 
     const servers = orderForClient(settings.server.value, number)
-    const connection = await openConnection(settings, {warn, lost: life.fail, refused}, {servers})
+    const connection = await openConnection(
+      settings,
+      {reporter, lost: life.fail, refused},
+      {servers},
+    )
     client = new BenchClient(connection, settings, life)
     return client
   }

@@ -295,7 +295,7 @@ function recordLatency({startsAt, tally}: ClientRun, stored: number, now: number
 /**
  * `bench js ordered`: each client reads the whole stream with its own ordered consumer (ADR-17).
  */
-export function readOrdered({plan, client, facts, warn}: WorkloadOptions<'stream'>): Workload {
+export function readOrdered({plan, client, facts, reporter}: WorkloadOptions<'stream'>): Workload {
   const slice: Slice = {
     stream: plan.stream.name,
     subjects: plan.consumer?.filter ?? [],
@@ -328,7 +328,7 @@ export function readOrdered({plan, client, facts, warn}: WorkloadOptions<'stream
         },
       }
       const interrupt = over.signal
-      if (share.count > 0) await readSlice(client.api, slice, receiver, {warn, interrupt})
+      if (share.count > 0) await readSlice(client.api, slice, receiver, {reporter, interrupt})
       await delayed?.busy
     },
   }

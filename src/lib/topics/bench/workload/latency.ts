@@ -149,11 +149,11 @@ const MAX_BLOCK = 64
 
 /** `bench latency`: sends requests or messages to itself, each when it is due. */
 export async function measureLatency(options: WorkloadOptions): Promise<Workload> {
-  const {plan, client, member, id, receiving, warn} = options
+  const {plan, client, member, id, receiving, reporter} = options
   if (plan.way === 'request') return request(options, MAX_REQUESTS)
 
   /** Receives the messages from another server. */
-  const receiver = receiving && (await BenchClient.open(receiving, warn))
+  const receiver = receiving && (await BenchClient.open(receiving, reporter))
   const {connection, api} = client
   let run = 0
   let now = 0

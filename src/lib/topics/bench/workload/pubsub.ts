@@ -85,7 +85,7 @@ export function publishOrSubscribe(options: WorkloadOptions<'subject'>): Workloa
 }
 
 function checkingSubscriber(options: WorkloadOptions<'subject'>): Workload {
-  const {plan, client, id, facts, warn} = options
+  const {plan, client, id, facts, reporter} = options
   const probeRun = runNumber(id, PROBE_RUN)
   /** The publishers whose probes have arrived. */
   const reached = new Set<number>()
@@ -145,7 +145,7 @@ function checkingSubscriber(options: WorkloadOptions<'subject'>): Workload {
       needsProbes = false
       const publishers = Math.min(plan.clients, plan.messages ?? Infinity)
       if (await waitForProbes(client, () => reached.size >= publishers)) return
-      warn(`Not all publishers reach the subscriber at ${client.connection.getServer()}`)
+      reporter.inform(`Not all publishers reach the subscriber at ${client.connection.getServer()}`)
     },
     async work(current) {
       await current.settle(Promise.race([current.completed, waitForRest(current)]))

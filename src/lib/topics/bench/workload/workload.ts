@@ -4,6 +4,7 @@ import type {JetStreamApi} from '../../../core/jetstream/api/api.ts'
 import type {ConsumerConfig} from '../../../core/jetstream/api/consumers.ts'
 import type {Announcement} from '../../../core/jetstream/api/destructive/announcement.ts'
 import type {StreamConfig, StreamInfo} from '../../../core/jetstream/api/streams.ts'
+import type {Reporter} from '../../../core/output/reporter.ts'
 import type {StoredMessages} from '../measure/delivery/records.ts'
 import type {GroupMember, SettingName, SettingsWith} from '../plan/plan.ts'
 import type {BenchClient, ClientRun} from './client.ts'
@@ -41,7 +42,7 @@ export type WorkloadOptions<Has extends SettingName = never> = {
   id: string
   facts: WorkloadFacts
   pool: MessagePool
-  warn(text: string): void
+  reporter: Reporter
 }
 
 /** The body of the messages: the file of --payload, or zeros. */
@@ -161,5 +162,5 @@ export type SetupContext<Has extends SettingName = never> = {
   api: JetStreamApi
   /** Covers the stream or bucket of the plan. */
   announcement: Announcement
-  warn(text: string): void
+  reporter: Reporter
 }

@@ -7,6 +7,7 @@ import {checkName} from '../../../core/jetstream/api/name.ts'
 import {CONSUMER_FIELDS} from '../../../core/jetstream/config/consumer-fields.ts'
 import {PUSH_FIELDS} from '../../../core/jetstream/config/exclusions.ts'
 import {serverMetadata} from '../../../core/jetstream/config/metadata.ts'
+import type {Reporter} from '../../../core/output/reporter.ts'
 import type {ConsumerOptions} from './flags.ts'
 import {dropBackoffFlags, dropModeFlags} from './redundant.ts'
 import {pauseUntil, startPolicy} from './time.ts'
@@ -32,12 +33,13 @@ export const newConsumer = (options: ConsumerOptions): ConsumerConfig => ({
  * @throws UsageError for contradictions
  */
 export function buildConsumer(
+  reporter: Reporter,
   base: ConsumerConfig,
   options: ConsumerOptions,
   now = new Date(),
 ): ConsumerConfig {
-  dropModeFlags(base, options)
-  dropBackoffFlags(base, options)
+  dropModeFlags(base, options, reporter)
+  dropBackoffFlags(base, options, reporter)
   return applyOptions(base, options, now)
 }
 

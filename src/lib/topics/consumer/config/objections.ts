@@ -10,6 +10,7 @@ import {exceeds, listRefusals} from '../../../core/jetstream/change/refusal.ts'
 import {CONSUMER_RULES} from '../../../core/jetstream/change/refusals/consumer-rules.ts'
 import {ifSuccessful} from '../../../core/jetstream/hints/failure.ts'
 import {checkSubject} from '../../../core/message/subject.ts'
+import type {Reporter} from '../../../core/output/reporter.ts'
 import type {Place} from './build.ts'
 import {applyOptions, newConsumer} from './build.ts'
 import type {ConsumerOptions} from './flags.ts'
@@ -25,12 +26,16 @@ const DECIDED_BY: {[errCode: number]: keyof ConsumerOptions} = {
 }
 
 /** Returns the check for the answers about a new consumer. */
-export async function createConsumerCheck(name: string | undefined, place: Place | undefined) {
+export async function createConsumerCheck(
+  name: string | undefined,
+  place: Place | undefined,
+  reporter: Reporter,
+) {
   const facts = place && (await readFacts(place, name))
 
   return async (options: ConsumerOptions, open: string[]): Promise<Objection[]> => {
-    if (!open.includes('target')) dropModeFlags({}, options)
-    if (!open.includes('backoff')) dropBackoffFlags({}, options)
+    if (!open.includes('target')) dropModeFlags({}, options, reporter)
+    if (!open.includes('backoff')) dropBackoffFlags({}, options, reporter)
     const config = applyOptions(newConsumer(options), options, new Date())
     if (options.target) checkSubject(options.target, 'target')
     for (const filter of listFilters(config)) checkSubject(filter, 'filter', {wildcards: true})

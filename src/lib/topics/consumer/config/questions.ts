@@ -13,6 +13,7 @@ import {
   needAnswers,
 } from '../../../core/output/prompt/ask.ts'
 import {shouldAsk} from '../../../core/output/prompt/questions.ts'
+import type {Reporter} from '../../../core/output/reporter.ts'
 import {backoffSteps, newConsumer, type Place} from './build.ts'
 import type {ConsumerOptions} from './flags.ts'
 import {dropModeFlags} from './redundant.ts'
@@ -146,8 +147,9 @@ export function checkAnswers(
   {stream, consumer}: {stream?: string; consumer?: string},
   options: ConsumerOptions,
   isDraft: boolean,
+  reporter: Reporter,
 ): void {
-  if (options.pull || options.target || !shouldAsk('optional')) dropModeFlags({}, options)
+  if (options.pull || options.target || !shouldAsk('optional')) dropModeFlags({}, options, reporter)
   const missing = [
     ...(stream || isDraft ? [] : ['STREAM']),
     ...(consumer || options.ephemeral ? [] : ['CONSUMER']),
@@ -161,12 +163,13 @@ export async function askConsumer(
   flags: ConsumerOptions,
   given: Set<string>,
   place: Place | undefined,
+  reporter: Reporter,
 ): Promise<ConsumerOptions> {
   const {createConsumerCheck} = await import('./objections.ts')
   return askQuestions(flags, {
     listOpen: (options) => listOpenQuestions(options, given),
     ask: ({option, ask}, options) => ask(`--${option}`, options, place),
-    check: await createConsumerCheck(name, place),
+    check: await createConsumerCheck(name, place, reporter),
   })
 }
 

@@ -3,11 +3,15 @@
 import {UsageError} from '../../../core/base/errors.ts'
 import {dropOrRefuse} from '../../../core/flags/redundant.ts'
 import {type ConsumerConfig, isPush} from '../../../core/jetstream/api/consumers.ts'
-import {writeWarning} from '../../../core/output/warning.ts'
+import type {Reporter} from '../../../core/output/reporter.ts'
 import {type ConsumerOptions, PULL_ONLY, PUSH_ONLY} from './flags.ts'
 
 /** Removes the flags of the other mode (push or pull), and of another priority policy. */
-export function dropModeFlags(base: ConsumerConfig, options: ConsumerOptions): void {
+export function dropModeFlags(
+  base: ConsumerConfig,
+  options: ConsumerOptions,
+  reporter: Reporter,
+): void {
   const push = Boolean(options.target) || (!options.pull && isPush(base))
   const why = push
     ? 'a consumer with a target gets no pull requests'
@@ -18,21 +22,27 @@ export function dropModeFlags(base: ConsumerConfig, options: ConsumerOptions): v
     const refusal = options[mode]
       ? `--${mode} and --${flag} contradict each other`
       : `--${flag} is for ${push ? 'pull' : 'push'} consumers`
-    if (options[flag]) dropOrRefuse(options, {flag, when, refusal, why}, writeWarning)
+    if (options[flag]) dropOrRefuse(options, {flag, when, refusal, why}, reporter)
   }
 
   const hasOtherPolicy = options['overflow-groups'] || options['prioritized-groups']
   const isPinned =
     options['pinned-groups'] || (base.priority_policy === 'pinned_client' && !hasOtherPolicy)
-  if (!isPinned) dropWithout(options, 'pinned-ttl', '--pinned-groups', 'no client is pinned')
+  if (!isPinned) {
+    dropWithout(options, 'pinned-ttl', '--pinned-groups', 'no client is pinned', reporter)
+  }
 }
 
 /** Removes the flags that need a backoff, or that a backoff replaces. */
-export function dropBackoffFlags(base: ConsumerConfig, options: ConsumerOptions): void {
+export function dropBackoffFlags(
+  base: ConsumerConfig,
+  options: ConsumerOptions,
+  reporter: Reporter,
+): void {
   const {backoff, wait} = options
   if (backoff !== 'linear') {
     for (const flag of ['backoff-steps', 'backoff-min', 'backoff-max'] as const) {
-      dropWithout(options, flag, '--backoff linear', 'only a linear backoff has steps')
+      dropWithout(options, flag, '--backoff linear', 'only a linear backoff has steps', reporter)
     }
   }
 
@@ -52,7 +62,7 @@ export function dropBackoffFlags(base: ConsumerConfig, options: ConsumerOptions)
     refusal: '--wait and --backoff contradict each other',
     why: `${why}, so use --backoff-min instead`,
   }
-  dropOrRefuse(options, redundancy, writeWarning)
+  dropOrRefuse(options, redundancy, reporter)
 }
 
 function dropWithout(
@@ -60,8 +70,9 @@ function dropWithout(
   flag: keyof ConsumerOptions,
   needed: string,
   why: string,
+  reporter: Reporter,
 ): void {
   if (options[flag] === undefined) return
   const refusal = `--${flag} needs ${needed}`
-  dropOrRefuse(options, {flag, when: `without ${needed}`, refusal, why}, writeWarning)
+  dropOrRefuse(options, {flag, when: `without ${needed}`, refusal, why}, reporter)
 }

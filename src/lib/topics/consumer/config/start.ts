@@ -13,8 +13,7 @@ import {findSequence} from '../../../core/jetstream/read/find-sequence.ts'
 import {canSearchByTime} from '../../../core/jetstream/read/find-time.ts'
 import {stateIfPermitted} from '../../../core/jetstream/read/method.ts'
 import {parseMicroseconds} from '../../../core/jetstream/read/position.ts'
-
-type Warn = (text: string) => void
+import type {Reporter} from '../../../core/output/reporter.ts'
 
 /**
  * Checks the value of --deliver against the end of the stream.
@@ -25,11 +24,11 @@ export async function checkStart(
   api: JetStreamApi,
   stream: string,
   {opt_start_seq: sequence}: ConsumerConfig,
-  warn: Warn,
+  reporter: Reporter,
 ): Promise<void> {
   if (sequence === undefined) return
   const state = await ifFound(stateIfPermitted(api, stream))
-  checkPosition({sequence, flag: '--deliver'}, {stream, last: state?.lastSequence}, warn)
+  checkPosition({sequence, flag: '--deliver'}, {stream, last: state?.lastSequence}, reporter)
 }
 
 /** Server 2.9 crashes when it searches a memory stream with gaps for a time. */
@@ -47,7 +46,7 @@ export async function correctStart(
   api: JetStreamApi,
   stream: string,
   config: ConsumerConfig,
-  warn: Warn,
+  reporter: Reporter,
 ): Promise<ConsumerConfig> {
   const {opt_start_time: start = '', ...rest} = config
   const time = parseMicroseconds(start)
@@ -65,18 +64,18 @@ export async function correctStart(
     : undefined
   if (existing?.config.deliver_policy === 'by_start_time') return config
 
-  const find = (api: JetStreamApi) => findSequence(api, stream, {time}, warn)
+  const find = (api: JetStreamApi) => findSequence(api, stream, {time}, reporter)
   const sequence = await ((await mayCrashServer(api, stream, state))
     ? find(api)
     : api.safetyCheck(find))
   if (sequence === undefined) {
-    warn(
-      `WARNING: this server may start at another message than the first from ${start} on; to be sure, give --deliver a sequence (${describeRefusal(api, 'read the stream')})`,
+    reporter.warn(
+      `this server may start at another message than the first from ${start} on; to be sure, give --deliver a sequence (${describeRefusal(api, 'read the stream')})`,
     )
     return config
   }
 
-  warn(
+  reporter.inform(
     `The consumer starts at sequence ${sequence}, the first from ${start} on: given the time, the server could start at another message`,
   )
   return {...rest, deliver_policy: 'by_start_sequence', opt_start_seq: sequence}

@@ -8,7 +8,7 @@ import {CONSUMER_FIELDS} from '../../../core/jetstream/config/consumer-fields.ts
 import {INDIRECT_FLAGS} from '../../../core/jetstream/config/indirect-flags.ts'
 import {describeDefaults, describeFixed} from '../../../core/output/prompt/ask.ts'
 import {shouldAsk} from '../../../core/output/prompt/questions.ts'
-import {writeWarning} from '../../../core/output/warning.ts'
+import type {Reporter} from '../../../core/output/reporter.ts'
 import {applyOptions, buildConsumer, newConsumer, type Place, withName} from './build.ts'
 import type {ConsumerOptions} from './flags.ts'
 import {askConsumer, askName, listOpenQuestions} from './questions.ts'
@@ -34,16 +34,17 @@ export async function fromFlags(
   flags: ConsumerOptions & {defaults?: boolean},
   given: Set<string>,
   place: Place | undefined,
+  reporter: Reporter,
 ): Promise<NewConsumer> {
   const name = consumer ?? (flags.ephemeral ? undefined : await askName())
   const settled = {...flags, defaults: flags.defaults || !shouldAsk('optional')}
   const open = listOpenQuestions(settled, given)
   const assumesDefaults = listOpenQuestions(flags, given).length > open.length
   const asks = open.length > 0
-  const options = asks ? await askConsumer(name, settled, given, place) : flags
+  const options = asks ? await askConsumer(name, settled, given, place, reporter) : flags
 
   const now = new Date()
-  const unnamed = buildConsumer(newConsumer(options), options, now)
+  const unnamed = buildConsumer(reporter, newConsumer(options), options, now)
   const config = name ? withName(unnamed, name, flags.ephemeral) : unnamed
   const hasPrompted = asks || name !== consumer
   if (!place || !hasPrompted) return {config, assumesDefaults}
@@ -63,10 +64,13 @@ export function fromFile(
   file: ConfigFile,
   given: string | undefined,
   flags: ConsumerOptions,
+  reporter: Reporter,
 ): NewConsumer {
   const {config} = file
   const name = given || (config.name || config.durable_name ? undefined : file.name)
-  return {config: buildConsumer(name ? withName(config, name, flags.ephemeral) : config, flags)}
+  return {
+    config: buildConsumer(reporter, name ? withName(config, name, flags.ephemeral) : config, flags),
+  }
 }
 
 /**
@@ -82,7 +86,7 @@ export async function toWantedConsumer(
   given: Set<string>,
   file: Json = {},
 ): Promise<WantedConsumer> {
-  if (flags.deliver) await checkStart(api, stream, config, writeWarning)
+  if (flags.deliver) await checkStart(api, stream, config, api.reporter)
   const isNamed = (field: string) =>
     field in file ||
     [CONSUMER_FIELDS[field]?.flag, ...(INDIRECT_FLAGS[field] ?? [])].some((flag = '') =>
@@ -95,7 +99,7 @@ export async function toWantedConsumer(
   if (parseDuration(flags.pause ?? '') && assumesDefaults) relative.push('pause_until')
   return {
     stream,
-    config: await correctStart(api, stream, config, writeWarning),
+    config: await correctStart(api, stream, config, api.reporter),
     named: Object.keys(CONSUMER_FIELDS).filter(isNamed),
     relative,
     assumesDefaults,

@@ -10,6 +10,7 @@ import type {HealthProblem} from '../../../core/jetstream/health/health.ts'
 import {adviseOnLateAnswers} from '../../../core/jetstream/health/remedies.ts'
 import {counted, goDuration, number} from '../../../core/output/human.ts'
 import {breakLines} from '../../../core/output/paragraph.ts'
+import {toWarning} from '../../../core/output/reporter.ts'
 import type {Answer} from './answer.ts'
 import {type Deliveries, type Lateness, listWaits, needsAnswers} from './deliveries.ts'
 import {countDeliveries, formatLowerBound, toNanoseconds} from './events.ts'
@@ -240,7 +241,7 @@ export function renderSummary(summary: WatchSummary, observation: Observation): 
 
   for (const {check, evidence} of problems) {
     const isExplained = check === 'redelivered' && advice.length > 0
-    if (!isExplained) lines.push(wrap(`WARNING: ${stream} > ${consumer} ${evidence}`, 2))
+    if (!isExplained) lines.push(wrap(toWarning(`${stream} > ${consumer} ${evidence}`).text, 2))
   }
   return lines.join('\n')
 }

@@ -7,6 +7,7 @@ import {type ConsumerInfo, consumerInfo} from '../../../core/jetstream/api/consu
 import {getOwnDomain} from '../../../core/jetstream/api/domains.ts'
 import {toServerHash} from '../../../core/jetstream/cluster/hash.ts'
 import type {OutputStream} from '../../../core/output/pipe/stream.ts'
+import type {Reporter} from '../../../core/output/reporter.ts'
 import {userInfo} from '../../../core/system-api/user-info.ts'
 import type {Frame} from '../../../core/wire/scanner.ts'
 import {Reception, type Recipient} from '../../subscribe/reception.ts'
@@ -38,8 +39,7 @@ const isReplaced = (before: ConsumerInfo, now: ConsumerInfo): boolean =>
 type Options = {
   output: OutputStream
   printer: EventPrinter
-  notice(text: string): void
-  warn(text: string): void
+  reporter: Reporter
 }
 
 /**
@@ -76,7 +76,7 @@ export class ConsumerWatcher implements Recipient {
    */
   async run(signal: AbortSignal): Promise<Observation> {
     const {connection} = this.api
-    const {printer, output, notice, warn} = this.options
+    const {printer, output, reporter} = this.options
     const {stream_name: stream, name} = this.info
     const subjects = listAnswerSubjects(stream, name)
     const ended = new AbortController()
@@ -84,13 +84,13 @@ export class ConsumerWatcher implements Recipient {
 
     let failure: unknown
     const hooks = {
-      warn,
+      reporter,
       refused: (error: unknown) => {
         this.refusals.push(describeError(error).message)
         return isDenied(error) && this.refusals.length < subjects.length
       },
       ready: () =>
-        this.takeSnapshots(stop, () => notice(`Watching ${stream} > ${name}`))
+        this.takeSnapshots(stop, () => reporter.notice(`Watching ${stream} > ${name}`))
           .catch((error) => {
             if (!stop.aborted) failure = error
           })
@@ -170,7 +170,9 @@ export class ConsumerWatcher implements Recipient {
       await delay(Math.min(MAX_INTERVAL_MS, Math.max(MIN_INTERVAL_MS, tenth)), stop)
       await this.takeSnapshot(stop)
     }
-    this.options.warn(`Consumer ${this.info.stream_name} > ${this.info.name} was deleted`)
+    this.options.reporter.inform(
+      `Consumer ${this.info.stream_name} > ${this.info.name} was deleted`,
+    )
   }
 
   private async takeSnapshot(stop: AbortSignal): Promise<void> {
@@ -211,7 +213,7 @@ export class ConsumerWatcher implements Recipient {
   }
 
   private warnOnce(text: string): void {
-    if (!this.warned.has(text)) this.options.warn(text)
+    if (!this.warned.has(text)) this.options.reporter.inform(text)
     this.warned.add(text)
   }
 

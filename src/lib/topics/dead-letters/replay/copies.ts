@@ -3,8 +3,9 @@ import {CONCURRENCY} from '../../../core/base/limits.ts'
 import {quote} from '../../../core/base/text.ts'
 import {isoTime} from '../../../core/base/units.ts'
 import type {JetStreamApi} from '../../../core/jetstream/api/api.ts'
+import type {Reporter} from '../../../core/output/reporter.ts'
 import {groupBy} from '../group.ts'
-import {type Letter, messageKey, type Warn} from '../letters.ts'
+import {type Letter, messageKey} from '../letters.ts'
 import {readMessages} from '../messages.ts'
 import {streamKey} from '../origin.ts'
 import {refuse} from '../problems.ts'
@@ -137,7 +138,7 @@ export async function addOtherLetters(
   places: Places,
   copies: Copy[],
   all: Letter[],
-  warn: Warn,
+  reporter: Reporter,
 ) {
   const selected = copies.flatMap(listLetters)
   const messages = new Set(selected.map(messageKey))
@@ -156,7 +157,7 @@ export async function addOtherLetters(
         (domains.has(letter.domain) && streams.has(letter.stream)),
     )
 
-  const {originals} = await readOriginals(readMessages(api, others, warn))
+  const {originals} = await readOriginals(readMessages(api, others, reporter))
   const byKey = groupBy(copies, ({id, originals: [{digest}]}) => `${id} ${digest}`)
   for (const {original, key} of await traceAll(places, originals, undefined)) {
     const isSame = (one: Original) =>

@@ -1,7 +1,8 @@
 import {CliError, ExitCode} from '../../../core/base/errors.ts'
 import type {JetStreamApi} from '../../../core/jetstream/api/api.ts'
 import {counted, span} from '../../../core/output/human.ts'
-import type {Letter, Warn} from '../letters.ts'
+import type {Reporter} from '../../../core/output/reporter.ts'
+import type {Letter} from '../letters.ts'
 import {Consumers, listOtherConsumers, type OtherConsumer} from './consumers.ts'
 import {addOtherLetters, type Copy, listStuck, originKey, planCopies} from './copies.ts'
 import {planRoom, type Room} from './limits.ts'
@@ -24,7 +25,7 @@ type Options = {
   /** All dead letters, also those that are not selected. */
   all: Letter[]
   to: string | undefined
-  warn: Warn
+  reporter: Reporter
 }
 
 /** A copy that expires this soon (ns) can be gone before somebody has looked at it. */
@@ -39,7 +40,7 @@ const SHORT_AGE = 3600 * 1e9
 export async function planReplay(
   api: JetStreamApi,
   originals: Original[],
-  {all, to, warn}: Options,
+  {all, to, reporter}: Options,
 ): Promise<Plan> {
   if (to === undefined) checkNoValues(originals)
   const places = await Places.read(
@@ -48,10 +49,10 @@ export async function planReplay(
   )
 
   const copies = await planCopies(places, originals, to)
-  if (to === undefined) await addOtherLetters(api, places, copies, all, warn)
+  if (to === undefined) await addOtherLetters(api, places, copies, all, reporter)
 
   const consumers = await Consumers.read(copies)
-  const earlier = await findEarlierCopies(copies, warn)
+  const earlier = await findEarlierCopies(copies, reporter)
   const wanted = copies.filter((copy) => !earlier.has(copy))
   await checkTargets(wanted, consumers)
 

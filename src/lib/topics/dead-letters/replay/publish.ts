@@ -6,8 +6,9 @@ import type {Announcement} from '../../../core/jetstream/api/destructive/announc
 import {type PubAck, UnknownOutcomeError} from '../../../core/jetstream/publish/outcome.ts'
 import {StreamPublisher} from '../../../core/jetstream/publish/stream-publisher.ts'
 import type {Outgoing} from '../../../core/message/outgoing.ts'
+import type {Reporter} from '../../../core/output/reporter.ts'
 import {HELD_STREAM, HeldMessages} from '../held.ts'
-import type {Letter, Warn} from '../letters.ts'
+import type {Letter} from '../letters.ts'
 import {type LetterWithMessage, readMessages} from '../messages.ts'
 import {findDomain} from '../origin.ts'
 import {checkMayRemove, type RemovalTarget, removeMessage, toLetterTarget} from '../remove.ts'
@@ -54,7 +55,7 @@ export type Replayed = {
   stopped?: unknown
 }
 
-type Context = {announcement: Announcement; warn: Warn; interrupt: AbortSignal}
+type Context = {announcement: Announcement; reporter: Reporter; interrupt: AbortSignal}
 type Item = Outgoing & {copy: Copy}
 
 /**
@@ -148,14 +149,14 @@ class Replay {
     items: T[],
     toOriginal: (item: T) => Original,
   ): AsyncGenerator<[T, LetterWithMessage][]> {
-    const {warn, interrupt} = this.context
+    const {reporter, interrupt} = this.context
     const byLetter = new Map<Letter, T>(items.map((item) => [toOriginal(item).letters[0], item]))
     let chunk: [T, LetterWithMessage][] = []
     let bytes = 0
     let left = byLetter.size
     if (this.hasFailed) return
 
-    for await (const found of readMessages(this.api, [...byLetter.keys()], warn)) {
+    for await (const found of readMessages(this.api, [...byLetter.keys()], reporter)) {
       const item = byLetter.get(found.letter)
       if (item) chunk.push([item, found])
       bytes += found.message?.message.data.length ?? 0
@@ -207,7 +208,7 @@ class Replay {
 
     let arrived: Set<Copy>
     try {
-      arrived = await readBack(acks, ends, this.plan.consumers, this.context.warn)
+      arrived = await readBack(acks, ends, this.plan.consumers, this.context.reporter)
     } catch (error) {
       const problem = `cannot read the copy back: ${describeError(error).message}`
       for (const copy of acks.keys()) unresolved.set(copy, {published: 'unknown', problem})

@@ -3,10 +3,11 @@ import type {JetStreamApi} from '../../../core/jetstream/api/api.ts'
 import {streamState} from '../../../core/jetstream/api/stream-state.ts'
 import {getMessageId} from '../../../core/jetstream/publish/in-flight.ts'
 import {readSlice} from '../../../core/jetstream/read/reader.ts'
+import type {Reporter} from '../../../core/output/reporter.ts'
 import type {Receiver} from '../../../core/wire/receiver.ts'
 import {toStored} from '../../stream/messages.ts'
 import {groupBy} from '../group.ts'
-import {CLOCK_MS, type Letter, messageKey, type Warn} from '../letters.ts'
+import {CLOCK_MS, type Letter, messageKey} from '../letters.ts'
 import {GONE} from '../messages.ts'
 import {findDomain, findOrigin, type LetterOrigin} from '../origin.ts'
 import {parseId} from './copies.ts'
@@ -19,7 +20,11 @@ type Found = {originals: Original[]; missing: Missing[]}
  * A replay deletes the original from a work queue or interest stream, and then its letters. If it
  * failed in between, the copy shows that the message was published: it then stands for the original.
  */
-export async function addPublished(api: JetStreamApi, found: Found, warn: Warn): Promise<Found> {
+export async function addPublished(
+  api: JetStreamApi,
+  found: Found,
+  reporter: Reporter,
+): Promise<Found> {
   const originals = [...found.originals]
   const missing = found.missing.filter(({problem}) => problem !== GONE)
   const gone = found.missing.filter(({problem}) => problem === GONE).map(({letter}) => letter)
@@ -27,7 +32,7 @@ export async function addPublished(api: JetStreamApi, found: Found, warn: Warn):
   for (const letters of groupBy(gone, ({domain, stream}) => `${domain} ${stream}`).values()) {
     const origin = await findOrigin(api, await findDomain(api), letters[0])
     const deletesOriginals = origin.config.retention !== 'limits'
-    const published = deletesOriginals ? await findCopies(origin, letters, warn) : []
+    const published = deletesOriginals ? await findCopies(origin, letters, reporter) : []
     originals.push(...published)
 
     const resolved = new Set(published.flatMap((original) => original.letters))
@@ -42,7 +47,7 @@ export async function addPublished(api: JetStreamApi, found: Found, warn: Warn):
   return {originals, missing}
 }
 
-async function findCopies(origin: LetterOrigin, letters: Letter[], warn: Warn) {
+async function findCopies(origin: LetterOrigin, letters: Letter[], reporter: Reporter) {
   const {api, config} = origin
   const wanted = groupBy(letters, ({sequence}) => String(sequence))
   const originals: Original[] = []
@@ -74,6 +79,6 @@ async function findCopies(origin: LetterOrigin, letters: Letter[], warn: Warn) {
   const oldest = letters.map(({sequence}) => sequence).reduce(least)
   const sequence = greatest(plus(oldest, 1), minus(state.lastSequence, MAX_REQUESTED - 1))
   const slice = {stream: config.name, subjects: [], start: {sequence}, end: state.lastSequence}
-  if (state.messages > 0) await readSlice(api, {...slice, state}, {message}, {warn})
+  if (state.messages > 0) await readSlice(api, {...slice, state}, {message}, {reporter})
   return originals
 }

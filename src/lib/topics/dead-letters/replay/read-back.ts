@@ -5,8 +5,8 @@ import {delay} from '../../../core/base/timer.ts'
 import {streamState} from '../../../core/jetstream/api/stream-state.ts'
 import type {PubAck} from '../../../core/jetstream/publish/outcome.ts'
 import {getMessage} from '../../../core/jetstream/read/get.ts'
+import type {Reporter} from '../../../core/output/reporter.ts'
 import {groupBy} from '../group.ts'
-import type {Warn} from '../letters.ts'
 import {Consumers} from './consumers.ts'
 import {type Copy, originKey} from './copies.ts'
 import type {CopyPlace} from './places.ts'
@@ -49,7 +49,7 @@ export async function readBack(
   acks: Map<Copy, PubAck>,
   before: Ends,
   planned: Consumers,
-  warn: Warn,
+  reporter: Reporter,
 ) {
   const arrived = new Set<Copy>()
   const open = new Map<Copy, Absent>()
@@ -74,7 +74,7 @@ export async function readBack(
     for (const [copy, absent] of open) {
       if (wasReceived(copy, absent, before, consumers)) confirm(copy)
     }
-    for (const copy of await searchNew([...open.keys()], before, warn)) confirm(copy)
+    for (const copy of await searchNew([...open.keys()], before, reporter)) confirm(copy)
     if (open.size > 0) await delay(PAUSE_MS)
   }
 
@@ -131,7 +131,7 @@ function wasReceived(
  * Finds copies that have moved to another stream, or that a stream of another domain has
  * acknowledged first.
  */
-async function searchNew(copies: Copy[], before: Ends, warn: Warn): Promise<Copy[]> {
+async function searchNew(copies: Copy[], before: Ends, reporter: Reporter): Promise<Copy[]> {
   const now = await readEnds(copies)
   const all = copies.flatMap((copy) => listSearched(copy).map((place) => ({copy, place})))
   const found: Copy[] = []
@@ -141,7 +141,7 @@ async function searchNew(copies: Copy[], before: Ends, warn: Warn): Promise<Copy
       ...(await searchStream(
         wanted,
         {from: plus(before.get(key) ?? 0, 1), to: now.get(key) ?? 0},
-        warn,
+        reporter,
       )),
     )
   }

@@ -1,9 +1,10 @@
 import {CliError, ExitCode} from '../../../core/base/errors.ts'
 import {compareValues, type Integer} from '../../../core/base/integers.ts'
 import {counted, shortList} from '../../../core/output/human.ts'
+import type {Reporter} from '../../../core/output/reporter.ts'
 import {groupBy} from '../group.ts'
 import {HELD_STREAM} from '../held.ts'
-import {type Letter, messageKey, type Warn} from '../letters.ts'
+import {type Letter, messageKey} from '../letters.ts'
 import {GONE, isStored} from '../messages.ts'
 import {listNumbers} from '../problems.ts'
 import type {OtherConsumer} from './consumers.ts'
@@ -154,15 +155,17 @@ export function describeUnresolved(
 }
 
 /** Reports the messages that are not where a complete replay would have left them. */
-export function warnOfLeftovers({left, isHolding}: Replayed, warn: Warn): void {
+export function warnOfLeftovers({left, isHolding}: Replayed, reporter: Reporter): void {
   for (const [name, group] of groupBy(left, ({original}) => original.config.name)) {
     const sequences = listNumbers(group.map(({original}) => original.sequence))
-    warn(
+    reporter.inform(
       `${counted(group.length, 'original')} not deleted from ${name}: ${group[0].problem} (sequences ${sequences})`,
     )
   }
   if (isHolding) {
-    warn(`Stream ${HELD_STREAM} keeps the originals of remaining dead letters for the next replay`)
+    reporter.inform(
+      `Stream ${HELD_STREAM} keeps the originals of remaining dead letters for the next replay`,
+    )
   }
 }
 

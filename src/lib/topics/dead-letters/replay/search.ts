@@ -8,9 +8,10 @@ import {type StoredMessage, toMessage} from '../../../core/jetstream/read/stored
 import {decodeHeaders} from '../../../core/message/headers.ts'
 import {commonPattern} from '../../../core/message/subject.ts'
 import {counted} from '../../../core/output/human.ts'
+import type {Reporter} from '../../../core/output/reporter.ts'
 import type {Receiver} from '../../../core/wire/receiver.ts'
 import {groupBy} from '../group.ts'
-import {CLOCK_MS, type Warn} from '../letters.ts'
+import {CLOCK_MS} from '../letters.ts'
 import {type Copy, originKey} from './copies.ts'
 import {digestBody} from './originals.ts'
 import type {CopyPlace} from './places.ts'
@@ -36,7 +37,7 @@ export function isCopy(stored: StoredMessage, {copy, place}: WantedCopy): boolea
  * Finds the copies that an earlier run has published without deleting their letters. Streams
  * recognize a message ID only within their duplicate window.
  */
-export async function findEarlierCopies(copies: Copy[], warn: Warn): Promise<Set<Copy>> {
+export async function findEarlierCopies(copies: Copy[], reporter: Reporter): Promise<Set<Copy>> {
   const found = new Set(copies.filter(({originals}) => originals.some((one) => one.isPublished)))
   const open = copies.filter((copy) => !found.has(copy))
   const all = open.flatMap((copy) => {
@@ -54,11 +55,13 @@ export async function findEarlierCopies(copies: Copy[], warn: Warn): Promise<Set
     const most = config.retention === 'limits' ? MAX_READ : MAX_REQUESTED
     const from = state.messages > most ? greatest(first, minus(state.last_seq, most - 1)) : first
     if (from > first) {
-      warn(
+      reporter.inform(
         `Looking for copies of earlier runs only in the newest ${counted(most, 'message')} of ${config.name}`,
       )
     }
-    for (const copy of await searchStream(wanted, {from, to: state.last_seq}, warn)) found.add(copy)
+    for (const copy of await searchStream(wanted, {from, to: state.last_seq}, reporter)) {
+      found.add(copy)
+    }
   }
 
   return found
@@ -81,7 +84,7 @@ const findEarliestTime = (wanted: WantedCopy[]) =>
 export async function searchStream(
   wanted: [WantedCopy, ...WantedCopy[]],
   range: Range,
-  warn: Warn,
+  reporter: Reporter,
 ): Promise<Copy[]> {
   if (range.from > range.to) return []
 
@@ -118,7 +121,7 @@ export async function searchStream(
     end: range.to,
     headersOnly: true,
   }
-  await readSlice(place.api, slice, {message}, {warn})
+  await readSlice(place.api, slice, {message}, {reporter})
   await forEachConcurrently(sequences, CONCURRENCY.requests, async (seq) =>
     check(await getMessage(place.api, name, {seq})),
   )

@@ -14,7 +14,7 @@ import {
 } from '../../../core/flags/flags.ts'
 import {readNamedFile} from '../../../core/os/files.ts'
 import {goDuration} from '../../../core/output/human.ts'
-import {writeWarning} from '../../../core/output/warning.ts'
+import type {Reporter} from '../../../core/output/reporter.ts'
 import {selection} from '../../../core/system-api/flags.ts'
 
 /* The settings of `audit gather`: flags first, then the file of --config, then the defaults. */
@@ -131,9 +131,12 @@ export const settingsFlags = withFallbacks(
 export function resolveGatherSettings(
   flags: FlagValues<typeof settingsFlags>,
   given: Set<string>,
+  reporter: Reporter,
 ): GatherSettings {
   const file = flags.config ?? process.env[CONFIG_VARIABLE]
-  const base = file ? readConfigFile(file, flags.config ? '--config' : CONFIG_VARIABLE) : DEFAULTS
+  const base = file
+    ? readConfigFile(file, flags.config ? '--config' : CONFIG_VARIABLE, reporter)
+    : DEFAULTS
 
   const scope = {...base.scope}
   for (const name of Object.keys(scope) as (keyof Scope)[]) scope[name] = flags[name] ?? scope[name]
@@ -190,7 +193,7 @@ export function toConfigFile({
 }
 
 /** @param source the flag or variable that names the file */
-function readConfigFile(file: string, source: string): GatherSettings {
+function readConfigFile(file: string, source: string, reporter: Reporter): GatherSettings {
   const where = `${source} ${quote(file)}`
   const fail = (problem: string) =>
     new UsageError(`${where}: ${problem}`, '--write-config FILE writes a valid file')
@@ -203,7 +206,7 @@ function readConfigFile(file: string, source: string): GatherSettings {
     throw fail('it is not valid JSON')
   }
 
-  const config = mergeFields(toConfigFile(DEFAULTS), parsed, fail)
+  const config = mergeFields(reporter, toConfigFile(DEFAULTS), parsed, fail)
   const {enabled, cpu_duration, profiles} = config.server_profiles
   const cpuDuration = readCpuDuration(cpu_duration)
   if (!cpuDuration) throw fail(`server_profiles.cpu_duration must be ${A_CPU_DURATION}`)
@@ -231,6 +234,7 @@ const nameJsonType = (value: unknown) => (Array.isArray(value) ? 'list' : typeof
 
 /** Replaces defaults by the given fields, which must have the same names and types. */
 function mergeFields<T extends object>(
+  reporter: Reporter,
   defaults: T,
   given: unknown,
   fail: (problem: string) => UsageError,
@@ -250,15 +254,19 @@ function mergeFields<T extends object>(
         error.hint += '; NATS_COMPAT=go would ignore the field'
         throw error
       }
-      writeWarning(`${error.message} is ignored, as in the Go client`)
+      reporter.inform(`${error.message} is ignored, as in the Go client`)
       continue
     }
     if (value === null) continue
 
     const standard = merged[field]
-    if (isObject(standard)) merged[field] = mergeFields(standard, value, fail, [...path, field])
-    else if (nameJsonType(value) === nameJsonType(standard)) merged[field] = value
-    else throw fail(`${name} must be a ${nameJsonType(standard)}`)
+    if (isObject(standard)) {
+      merged[field] = mergeFields(reporter, standard, value, fail, [...path, field])
+    } else if (nameJsonType(value) === nameJsonType(standard)) {
+      merged[field] = value
+    } else {
+      throw fail(`${name} must be a ${nameJsonType(standard)}`)
+    }
   }
   return merged as T
 }

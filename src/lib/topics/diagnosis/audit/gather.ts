@@ -2,6 +2,7 @@ import type {NatsConnection} from '@nats-io/nats-core'
 import {forEachConcurrently} from '../../../core/base/concurrent.ts'
 import {toJson} from '../../../core/base/json.ts'
 import {CONCURRENCY} from '../../../core/base/limits.ts'
+import type {Reporter} from '../../../core/output/reporter.ts'
 import {
   type Answer,
   type Fault,
@@ -37,7 +38,7 @@ export type Gathering = {
   problems: ArchiveFault[]
   /** Other lines for the log. */
   notes: Set<string>
-  warn: (text: string) => void
+  reporter: Reporter
 }
 
 /**
@@ -80,7 +81,7 @@ export async function gather(
  * account.
  */
 async function planSteps(
-  {nc, archive, settings, timeout, problems, notes, warn}: Gathering,
+  {nc, archive, settings, timeout, problems, notes, reporter}: Gathering,
   server: ServerInfo,
 ) {
   const {scope, pageSize, cpuDuration} = settings
@@ -154,7 +155,7 @@ async function planSteps(
     if (pages.repeated === 0) return
 
     const note = `${server.name} repeated subscriptions on several pages, so others are missing; raise --subsz-page-size`
-    if (!notes.has(note)) warn(note)
+    if (!notes.has(note)) reporter.inform(note)
     notes.add(note)
   }
 

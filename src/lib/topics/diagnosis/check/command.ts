@@ -137,7 +137,10 @@ export abstract class CheckCommand extends NatsCommand {
     const end = performance.now() + wait
     let previous = ''
     for (;;) {
-      const results = await runAll(tasks, this.globals.trace ? this.warn : undefined)
+      const results = await runAll(
+        tasks,
+        this.globals.trace ? (text) => this.inform(text) : undefined,
+      )
       const statuses = results.flatMap((result) => result.statuses)
       const level = findWorstLevel(statuses)
       const left = end - performance.now()
@@ -191,7 +194,7 @@ export function createCheckCommand<F extends Interfaces.FlagInput>(check: Check<
         const value = (flags as {[name: string]: unknown})[token.flag]
         const given = {name: token.flag, text: token.input, value}
         const warning = describeZeroThreshold(check, given, Boolean(wait))
-        if (warning) this.warn(`WARNING: ${warning}`)
+        if (warning) this.warn(warning)
       }
 
       const [result] = (await this.untilOk([task], wait)) as [CheckResult]

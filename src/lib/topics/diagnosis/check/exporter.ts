@@ -6,6 +6,7 @@ import {describeError} from '../../../core/base/errors.ts'
 import {MAX_TIMER_MS, within} from '../../../core/base/timer.ts'
 import {readNamedBytes} from '../../../core/os/files.ts'
 import {counted} from '../../../core/output/human.ts'
+import type {Reporter} from '../../../core/output/reporter.ts'
 import type {CheckJob} from './config-file.ts'
 import {type MetricSample, renderMetrics} from './prometheus.ts'
 import type {CheckFormat} from './render.ts'
@@ -26,7 +27,7 @@ type ExporterOptions = {
    * @throws CliError for an invalid file
    */
   load: () => Promise<CheckJob[]>
-  log: (text: string) => void
+  reporter: Reporter
 }
 
 /** One run of all checks. `results` has gaps until it is done. */
@@ -56,7 +57,7 @@ export async function startExporter({
   namespace,
   format,
   load,
-  log,
+  reporter,
 }: ExporterOptions) {
   let jobs = await load()
   let running: Scrape | undefined
@@ -131,7 +132,7 @@ export async function startExporter({
       }
     } catch (error) {
       const {message} = describeError(error)
-      log(message)
+      reporter.inform(message)
       send(500, message)
     }
   }
@@ -155,10 +156,10 @@ export async function startExporter({
         if (files) (server as SecureServer).setSecureContext(files)
         jobs = loaded
         isCurrent = true
-        log(`Reloaded the configuration: ${counted(jobs.length, 'check')}`)
+        reporter.inform(`Reloaded the configuration: ${counted(jobs.length, 'check')}`)
       } catch (error) {
         isCurrent = false
-        log(`Keeping the previous configuration: ${describeError(error).message}`)
+        reporter.inform(`Keeping the previous configuration: ${describeError(error).message}`)
       }
     },
 

@@ -11,6 +11,7 @@ import {resolveSystemContext} from '../../../core/connection/settings/partner.ts
 import type {Settings} from '../../../core/connection/settings/settings.ts'
 import {createApi, type JetStreamApi} from '../../../core/jetstream/api/api.ts'
 import {waitedTime} from '../../../core/output/human.ts'
+import {SILENT} from '../../../core/output/reporter.ts'
 import type {Servers} from '../../../core/system-api/servers.ts'
 import type {CheckStatus, CheckVerdict, Level} from '../status.ts'
 
@@ -180,7 +181,7 @@ function createTarget(settings: Settings, trace: CheckTarget['trace']): CheckTar
     // The result of the check reports connection problems.
     const connection = openConnection(
       {...wanted, timeout: {...timeout, value: each}},
-      {warn: () => {}, trace},
+      {reporter: SILENT, trace},
     )
     connection.catch(() => {})
     opened.push(connection)

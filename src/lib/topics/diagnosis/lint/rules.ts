@@ -104,5 +104,5 @@ export const consumerAdvice = (info: ConsumerInfo): string[] =>
 const adviceOn = (setup: LintSetup): string[] =>
   findProblems(setup, ALWAYS_WRONG).map(({check, consumer, evidence}) => {
     const object = [setup.stream.config.name, ...(consumer ? [consumer] : [])].join(' > ')
-    return `WARNING: ${object} ${evidence}. ${RULES[check].why}`
+    return `${object} ${evidence}. ${RULES[check].why}`
   })

@@ -23,6 +23,7 @@ import {findMirrorOrigin} from '../../../core/jetstream/health/mirror.ts'
 import {observeStreams} from '../../../core/jetstream/health/progress/observe.ts'
 import {createSample, type Sample} from '../../../core/jetstream/health/progress/sample.ts'
 import {serverClock} from '../../../core/output/human.ts'
+import {forwardTo} from '../../../core/output/reporter.ts'
 import {conform} from '../../../core/system-api/conform.ts'
 import {ABANDONED, findOrphanedChunks, type Orphan} from '../../object/contents.ts'
 import {hasUnsettled, readSettled} from '../replicas.ts'
@@ -121,7 +122,11 @@ export async function inspectStreams(
 
   const samples = found.map(({sample}) => sample)
   const observations = PROGRESS_RULES.some((check) => checks.includes(check))
-    ? await observeStreams(api, samples, (text) => seen.unlisted.push(text))
+    ? await observeStreams(
+        api,
+        samples,
+        forwardTo(({text}) => seen.unlisted.push(text)),
+      )
     : samples
   for (const [i, {sample, ...facts}] of found.entries()) {
     const more = {...facts, observation: observations[i]}
@@ -202,7 +207,11 @@ export async function abandonedChunks(
   const bucket = toBucketName(OBJECT, info.config.name)
   if (bucket === undefined) return []
   try {
-    const {orphans} = await findOrphanedChunks(api, bucket, (text) => unchecked.push(text))
+    const {orphans} = await findOrphanedChunks(
+      api,
+      bucket,
+      forwardTo(({text}) => unchecked.push(text)),
+    )
     return orphans.filter(({newest}) => serverClock(info) - Date.parse(newest) > ABANDONED)
   } catch (error) {
     if (!(error instanceof CliError)) throw error

@@ -26,7 +26,7 @@ import {type Lifetimes, readLifetimes} from './originals.ts'
 const OVERHEAD = {memory: 16, file: 30}
 
 const announceTtl = (name: string) =>
-  `WARNING: ${name} will allow a TTL per key, because a key has one; this cannot be undone`
+  `${name} will allow a TTL per key, because a key has one; this cannot be undone`
 
 /**
  * Inspects a mirror before it is detached.
@@ -58,7 +58,7 @@ export async function prepareRenaming(
 
   for (const key of lifetimes.expired.keys()) sizes.delete(key)
   checkRoom(own.name, before, config, sizes.values())
-  if (lifetimes.needsTtl && !config.allow_msg_ttl) context.warn(announceTtl(own.name))
+  if (lifetimes.needsTtl && !config.allow_msg_ttl) context.reporter.warn(announceTtl(own.name))
   return {prefix: mirrored.prefix, lifetimes}
 }
 
@@ -141,7 +141,7 @@ async function copyAndPurge(
   const announcement = Announcement.forOwnData(own.stream)
   let removed: Integer = 0
   if (lifetimes.needsTtl && !copier.allowsTtl) {
-    if (!earlier?.needsTtl) context.warn(announceTtl(name))
+    if (!earlier?.needsTtl) context.reporter.warn(announceTtl(name))
     // The server will remove expired entries, and a second run must not find the older values.
     const requests = [...lifetimes.expired].map(([key, revision]) => ({
       filter: originals.subject(key),

@@ -36,7 +36,7 @@ export function forecastEvacuation(
   {server, running, streams}: Evacuation,
   moving: PlacedStream[],
 ): Forecast[] {
-  const warn = (title: string, text: string): Forecast => ({
+  const toForecast = (title: string, text: string): Forecast => ({
     title,
     stream: ALL_STREAMS,
     loss: NO_LOSS,
@@ -51,7 +51,7 @@ export function forecastEvacuation(
         outcome === 'stayed'
           ? `it will stay on ${server}`
           : `it will have only ${peers.length - 1} of ${replicas} replicas`
-      return warn(nameStream(stream), `${effect}: ${reason}`)
+      return toForecast(nameStream(stream), `${effect}: ${reason}`)
     })
   // The consumers are not known here.
   for (const placed of moving) {
@@ -60,10 +60,10 @@ export function forecastEvacuation(
       continue
     }
     const text = `deletes messages that consumers gave up on, if there are any, at most ${number(state.messages)}`
-    forecasts.push(warn(nameStream(placed), text))
+    forecasts.push(toForecast(nameStream(placed), text))
   }
 
-  if (!running) forecasts.push(warn(`Server ${server}`, `it is down: ${UNSEEN}`))
+  if (!running) forecasts.push(toForecast(`Server ${server}`, `it is down: ${UNSEEN}`))
   return forecasts
 }
 

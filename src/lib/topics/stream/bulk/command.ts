@@ -3,7 +3,6 @@ import {NatsCommand} from '../../../core/command.ts'
 import type {confirmation, FlagValues} from '../../../core/flags/flags.ts'
 import {
   type Announcement,
-  type Forecast,
   type LossPlan,
   reportForecasts,
 } from '../../../core/jetstream/api/destructive/announcement.ts'
@@ -42,7 +41,7 @@ export abstract class BulkCommand extends NatsCommand {
    */
   protected async changeOne<R extends object>(change: Change, step: BulkStep<R>, flags: Flags) {
     if (!flags['dry-run']) return step.run(await this.changes.confirmLoss(change, flags))
-    this.reportLoss(change.forecasts ?? [])
+    reportForecasts(change.forecasts ?? [], this.changes.reporter)
     return this.changes.preview(change.effect, step.expected, change.isChange)
   }
 
@@ -55,7 +54,7 @@ export abstract class BulkCommand extends NatsCommand {
     const {table, effect, forecasts = [], isChange = true, steps} = plan
     this.changes.show(table, flags)
     if (flags['dry-run']) {
-      this.reportLoss(forecasts)
+      reportForecasts(forecasts, this.changes.reporter)
       this.log(`Would ${effect}`)
       const planned = steps.map(({expected}) => ({...expected, dry_run: true as const}))
       if (isChange) throw new Exit(ExitCode.Different, planned)
@@ -63,13 +62,6 @@ export abstract class BulkCommand extends NatsCommand {
     }
 
     return this.runSteps(steps, await this.changes.confirmLoss(plan, flags))
-  }
-
-  private reportLoss(forecasts: Forecast[]): void {
-    reportForecasts(forecasts, {
-      warn: (text) => this.warn(this.changes.withTarget(text)),
-      notice: this.notice,
-    })
   }
 
   /**
@@ -91,7 +83,7 @@ export abstract class BulkCommand extends NatsCommand {
         if (stack) throw error
 
         const later = steps.slice(done.length + 1).map((step) => step.name)
-        if (later.length > 0) this.warn(`Unchanged: ${shortList(later).join(', ')}`)
+        if (later.length > 0) this.inform(`Unchanged: ${shortList(later).join(', ')}`)
         const isPartial = done.length > 0 && !interrupt.aborted
         throw new CliError(`stopped after ${done.length} of ${steps.length}: ${name}: ${message}`, {
           exitCode: isPartial ? ExitCode.Partial : exitCode,

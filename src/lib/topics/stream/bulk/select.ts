@@ -20,6 +20,7 @@ import {
   streamNames,
 } from '../../../core/jetstream/api/streams.ts'
 import {counted} from '../../../core/output/human.ts'
+import type {Reporter} from '../../../core/output/reporter.ts'
 import {isPattern, matches} from './pattern.ts'
 
 /** Help text of the commands that take several names. */
@@ -106,7 +107,7 @@ export const areConsumers = (
 export async function selectStreams(
   api: JetStreamApi,
   words: string[],
-  {all, notice}: {all?: boolean; notice: (text: string) => void},
+  {all, reporter}: {all?: boolean; reporter: Reporter},
 ): Promise<StreamInfo[]> {
   const existing = words.some(isPattern) ? await streamNames(api) : []
   const usual = existing.filter((name) => !isSystemStream(name))
@@ -118,7 +119,7 @@ export async function selectStreams(
     !names.includes(name) && words.some((word) => matches(word, name))
   const omitted = existing.filter(isOmitted).length
   if (omitted > 0) {
-    notice(
+    reporter.notice(
       `Omitted ${counted(omitted, 'stream')} of buckets and object stores (--all includes them)`,
     )
   }

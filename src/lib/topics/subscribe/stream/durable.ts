@@ -13,6 +13,7 @@ import {Pull} from '../../../core/jetstream/consume/pull.ts'
 import {Push} from '../../../core/jetstream/consume/push.ts'
 import {deliverPolicy} from '../../../core/jetstream/read/temporary.ts'
 import {counted} from '../../../core/output/human.ts'
+import type {Reporter} from '../../../core/output/reporter.ts'
 import {isSummary, STARTS, type SubscribeFlags} from '../flags.ts'
 import type {Intake} from './intake.ts'
 import {describeStart, readStart} from './source.ts'
@@ -31,7 +32,7 @@ export async function openDurable(
   stream: string,
   name: string,
   flags: SubscribeFlags,
-  {notice, warn}: {notice(text: string): void; warn(text: string): void},
+  reporter: Reporter,
 ): Promise<{info: ConsumerInfo; acknowledged: boolean}> {
   const existing = await ifFound(consumerInfoIfPermitted(api, stream, name))
   const info = existing ?? (await createDurable(api, stream, name, flags))
@@ -50,21 +51,27 @@ export async function openDurable(
       'use another consumer, or nats backup stream',
     )
   }
-  if (flags.ack === false) await warnIfDeliveryDeletes(api, info, warn)
+  if (flags.ack === false) await warnIfDeliveryDeletes(api, info, reporter)
 
   const acknowledged = wanted && flags.ack !== false && !isSummary(flags)
   const subscribing = `Subscribing to JetStream Stream "${stream}" using`
   const ignored = STARTS.find((start) => flags[start] !== undefined && flags[start] !== false)
   if (!existing) {
-    notice(`${subscribing} new pull consumer "${name}" ${describeStart(flags)}`)
+    reporter.notice(`${subscribing} new pull consumer "${name}" ${describeStart(flags)}`)
   } else if (existing.created) {
-    notice(`${subscribing} existing ${isPush(info.config) ? 'push' : 'pull'} consumer "${name}"`)
-    if (ignored) notice(`The consumer exists and continues where it is: --${ignored} is ignored`)
+    reporter.notice(
+      `${subscribing} existing ${isPush(info.config) ? 'push' : 'pull'} consumer "${name}"`,
+    )
+    if (ignored) {
+      reporter.notice(`The consumer exists and continues where it is: --${ignored} is ignored`)
+    }
   } else {
-    notice(`${subscribing} consumer "${name}"`)
-    if (ignored) notice(`Not permitted to look up the consumer: --${ignored} is ignored`)
+    reporter.notice(`${subscribing} consumer "${name}"`)
+    if (ignored) reporter.notice(`Not permitted to look up the consumer: --${ignored} is ignored`)
   }
-  if (wanted && !acknowledged) notice('Messages are not acknowledged, and will be delivered again')
+  if (wanted && !acknowledged) {
+    reporter.notice('Messages are not acknowledged, and will be delivered again')
+  }
   return {info, acknowledged}
 }
 
@@ -92,16 +99,12 @@ async function createDurable(
  *
  * @param count 0 for no limit
  */
-export function limitBackup(
-  {config}: ConsumerInfo,
-  count: number,
-  warn: (text: string) => void,
-): number {
+export function limitBackup({config}: ConsumerInfo, count: number, reporter: Reporter): number {
   const max = Number(config.max_ack_pending ?? 0)
   const isWithinLimit = count > 0 && count <= max
   if (max <= 0 || config.ack_policy === 'none' || isWithinLimit) return count
 
-  warn(
+  reporter.inform(
     `The backup ends after at most ${counted(max, 'message')}, the max ack pending of the consumer`,
   )
   return max
@@ -116,7 +119,7 @@ export function limitBackup(
 export function checkPushCount(
   {stream_name: stream, name, config, num_pending: pending = 0}: ConsumerInfo,
   {count, hasCommand}: {count: number; hasCommand: boolean},
-  warn: (text: string) => void,
+  reporter: Reporter,
 ): void {
   const max = Number(config.max_deliver)
   if (!isPush(config) || count === 0 || !(max > 0)) return
@@ -128,7 +131,7 @@ export function checkPushCount(
       'use --terminate-at-end instead of --count, or a pull consumer',
     )
   }
-  warn(`WARNING: ${cause}: each uses up a delivery (max deliver is ${max})`)
+  reporter.warn(`${cause}: each uses up a delivery (max deliver is ${max})`)
 }
 
 export type DurableOptions = {
@@ -140,7 +143,7 @@ export type DurableOptions = {
   oneByOne?: boolean
   /** See `PullOptions` and `PushOptions`. */
   drain?: AbortSignal
-  warn: (text: string) => void
+  reporter: Reporter
 }
 
 /**
@@ -152,7 +155,7 @@ export async function readDurable(
   api: JetStreamApi,
   info: ConsumerInfo,
   intake: Intake,
-  {count, untilEmpty, oneByOne, drain, warn}: DurableOptions,
+  {count, untilEmpty, oneByOne, drain, reporter}: DurableOptions,
 ): Promise<void> {
   const interrupt = intake.signal
   if (!isPush(info.config)) {
@@ -162,13 +165,13 @@ export async function readDurable(
       untilEmpty,
       batch: oneByOne ? 1 : undefined,
     }
-    return new Pull(api, info, intake, {...limits, interrupt, drain, warn}).run()
+    return new Pull(api, info, intake, {...limits, interrupt, drain, reporter}).run()
   }
 
   if (untilEmpty && !info.num_pending) return
   const stopChecking = untilEmpty ? endWhenEmpty(api, info, intake) : undefined
   try {
-    await new Push(api, info, intake, {untilEmpty, interrupt, drain, warn}).run()
+    await new Push(api, info, intake, {untilEmpty, interrupt, drain, reporter}).run()
   } finally {
     stopChecking?.()
   }

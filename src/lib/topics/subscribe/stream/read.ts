@@ -1,6 +1,7 @@
 import type {JetStreamApi} from '../../../core/jetstream/api/api.ts'
 import {checkName} from '../../../core/jetstream/api/name.ts'
 import {streamInfo} from '../../../core/jetstream/api/streams.ts'
+import type {Reporter} from '../../../core/output/reporter.ts'
 import type {SubscribeFlags} from '../flags.ts'
 import type {LimitOptions} from '../reception.ts'
 import type {MessageSink} from '../writers.ts'
@@ -14,7 +15,7 @@ export async function readStream(
   flags: SubscribeFlags,
   sink: MessageSink,
   interrupt: AbortSignal,
-  {notice, warn}: {notice(text: string): void; warn(text: string): void},
+  reporter: Reporter,
   limits: LimitOptions,
 ): Promise<void> {
   const {durable, direct} = flags
@@ -26,11 +27,12 @@ export async function readStream(
   if (durable !== undefined) {
     const {checkPushCount, limitBackup, openDurable, readDurable} = await import('./durable.ts')
     checkName('consumer', durable)
-    const {info, acknowledged} = await openDurable(api, stream, durable, flags, {notice, warn})
+    const {info, acknowledged} = await openDurable(api, stream, durable, flags, reporter)
     sink.useConsumer?.(api, info)
     const origin = {stream, consumer: durable, acknowledged}
-    const count = flags.backup === undefined ? limits.count : limitBackup(info, limits.count, warn)
-    checkPushCount(info, {count, hasCommand: flags.command !== undefined}, warn)
+    const count =
+      flags.backup === undefined ? limits.count : limitBackup(info, limits.count, reporter)
+    checkPushCount(info, {count, hasCommand: flags.command !== undefined}, reporter)
     intake = new Intake(
       {...limits, count, subjects: [`${stream} > ${durable}`]},
       origin,
@@ -42,11 +44,11 @@ export async function readStream(
 
     const untilEmpty = flags['terminate-at-end']
     const oneByOne = flags.translate !== undefined || flags.command !== undefined
-    await readDurable(api, info, intake, {count, untilEmpty, oneByOne, drain: sink.drain, warn})
+    await readDurable(api, info, intake, {count, untilEmpty, oneByOne, drain: sink.drain, reporter})
   } else {
-    const slice = await planSlice(api, stream, subjects, flags, warn)
-    notice(await describe(api, stream, subjects, flags))
-    if (ignore.length > 0) notice(`Ignored subjects: ${ignore.join(', ')}`)
+    const slice = await planSlice(api, stream, subjects, flags, reporter)
+    reporter.notice(await describe(api, stream, subjects, flags))
+    if (ignore.length > 0) reporter.notice(`Ignored subjects: ${ignore.join(', ')}`)
     const names = subjects.length > 0 ? subjects : ['>']
     intake = new Intake({...limits, subjects: names}, {stream, direct}, sink, interrupt)
 
@@ -56,7 +58,12 @@ export async function readStream(
       : undefined
     const needsOneStream = flags.backup !== undefined
     intake.begin()
-    await readSlice(api, slice, intake, {method, needsOneStream, warn, interrupt: intake.signal})
+    await readSlice(api, slice, intake, {
+      method,
+      needsOneStream,
+      reporter,
+      interrupt: intake.signal,
+    })
   }
 
   await intake.end()

@@ -10,6 +10,7 @@ import {stateIfPermitted} from '../../../core/jetstream/read/method.ts'
 import type {Start} from '../../../core/jetstream/read/position.ts'
 import type {Slice} from '../../../core/jetstream/read/slice.ts'
 import {duration, goDuration} from '../../../core/output/human.ts'
+import type {Reporter} from '../../../core/output/reporter.ts'
 import type {SubscribeFlags} from '../flags.ts'
 
 /**
@@ -56,7 +57,7 @@ export async function planSlice(
   stream: string,
   subjects: string[],
   flags: SubscribeFlags,
-  warn: (text: string) => void,
+  reporter: Reporter,
 ): Promise<Slice> {
   const features = [
     ...(subjects.length > 1 ? [{what: 'several subjects', needs: 'severalFilters'} as const] : []),
@@ -71,11 +72,15 @@ export async function planSlice(
   )
 
   const sequence = flags['start-sequence']
-  if (sequence && sequence > 1) await checkSequence(api, stream, '--start-sequence', sequence, warn)
+  if (sequence && sequence > 1) {
+    await checkSequence(api, stream, '--start-sequence', sequence, reporter)
+  }
 
   const headersOnly = flags['headers-only'] || flags['subjects-only']
   const slice = {stream, subjects, start: readStart(flags), headersOnly, state}
-  return flags['terminate-at-end'] ? {...slice, ...(await currentEnd(api, stream, warn))} : slice
+  return flags['terminate-at-end']
+    ? {...slice, ...(await currentEnd(api, stream, reporter))}
+    : slice
 }
 
 export function readStart(flags: SubscribeFlags): Start {

@@ -20,6 +20,7 @@ import {
 import {withoutServerMetadata} from '../../../../../src/lib/core/jetstream/config/metadata.ts'
 import {STREAM_FIELDS} from '../../../../../src/lib/core/jetstream/config/stream-fields.ts'
 import {configFromYaml, configToYaml} from '../../../../../src/lib/core/jetstream/config/yaml.ts'
+import {SILENT} from '../../../../../src/lib/core/output/reporter.ts'
 import {temporaryFolder} from '../../../../support/lifetime.ts'
 
 /** The configuration of a stream from a server, with an unknown field. */
@@ -192,7 +193,7 @@ describe('readConfigFile', () => {
   const read = (text: string | Buffer) => {
     const path = join(temporaryFolder(), 'x.json')
     writeFileSync(path, text)
-    return readConfigFile(path, STREAM_FIELDS).config
+    return readConfigFile(path, STREAM_FIELDS, SILENT).config
   }
 
   test.each([

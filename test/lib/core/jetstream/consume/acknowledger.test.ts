@@ -3,12 +3,15 @@ import {expect, onTestFinished, test} from 'vitest'
 import {closeConnection, openConnection} from '../../../../../src/lib/core/connection/connect.ts'
 import {resolveSettings} from '../../../../../src/lib/core/connection/settings/settings.ts'
 import {Acknowledger} from '../../../../../src/lib/core/jetstream/consume/acknowledger.ts'
+import {SILENT} from '../../../../../src/lib/core/output/reporter.ts'
 import {connectTo} from '../../../../support/servers/client.ts'
 import {startServer} from '../../../../support/servers/server.ts'
 
 test('a batch that is confirmed twice does not end the wait for the next one', async () => {
   const server = await startServer()
-  const connection = await openConnection(resolveSettings({server: server.url}, {}), {warn() {}})
+  const connection = await openConnection(resolveSettings({server: server.url}, {}), {
+    reporter: SILENT,
+  })
   onTestFinished(() => closeConnection(connection))
 
   const {nc} = await connectTo(server.url)
@@ -40,21 +43,23 @@ test('a batch that is confirmed twice does not end the wait for the next one', a
     isConfirmed = true
   }
 
-  await acknowledger.finish(Promise.resolve(), {timeout: () => 5000, confirmed, warn() {}})
+  await acknowledger.finish(Promise.resolve(), {timeout: () => 5000, confirmed, reporter: SILENT})
   await confirming
   expect(isConfirmed).toBe(true)
 })
 
 test('"no responders" confirms nothing', async () => {
   const server = await startServer()
-  const connection = await openConnection(resolveSettings({server: server.url}, {}), {warn() {}})
+  const connection = await openConnection(resolveSettings({server: server.url}, {}), {
+    reporter: SILENT,
+  })
   onTestFinished(() => closeConnection(connection))
 
   const acknowledger = new Acknowledger(connection, {kind: '+ACK', counted: true})
   acknowledger.sendWhenRead({replies: ['nobody'], taken: undefined, end: 0, pending: 0})
   // The response arrives before the second PONG.
   const answered = connection.flush().then(() => connection.flush())
-  await expect(acknowledger.finish(answered, {timeout: () => 50, warn() {}})).rejects.toThrow(
-    '1 acknowledgement not confirmed',
-  )
+  await expect(
+    acknowledger.finish(answered, {timeout: () => 50, reporter: SILENT}),
+  ).rejects.toThrow('1 acknowledgement not confirmed')
 })

@@ -7,6 +7,7 @@ import {
   type Publication,
 } from '../../../../../src/lib/core/jetstream/loss/publication.ts'
 import {readRoutes} from '../../../../../src/lib/core/jetstream/loss/routes.ts'
+import {SILENT} from '../../../../../src/lib/core/output/reporter.ts'
 import {atEnd} from '../../../../support/lifetime.ts'
 import {generator} from '../../../../support/random/random.ts'
 import {type Client, connectTo, until} from '../../../../support/servers/client.ts'
@@ -20,7 +21,7 @@ describe.each(['2.9', '2.10', 'newest'] as const)('server %s', (version) => {
     const {url} = await startServer({jetstream: true, version})
     client = await connectTo(url)
     const connection = await openConnection(resolveSettings({server: url}, {}, undefined, '0'), {
-      warn() {},
+      reporter: SILENT,
       lost() {},
     })
     atEnd(() => closeConnection(connection))

@@ -3,6 +3,7 @@ import {join} from 'node:path'
 import {beforeAll, beforeEach, describe, expect, test} from 'vitest'
 import {JetStreamApi} from '../../../../../src/lib/core/jetstream/api/api.ts'
 import {streamNames} from '../../../../../src/lib/core/jetstream/api/streams.ts'
+import {SILENT} from '../../../../../src/lib/core/output/reporter.ts'
 import {predictProblems} from '../../../../../src/lib/topics/apply/perform/predict.ts'
 import {planChanges} from '../../../../../src/lib/topics/apply/plan/plan.ts'
 import {readManifests} from '../../../../../src/lib/topics/apply/read/read.ts'
@@ -100,7 +101,7 @@ describe.each(['2.10', 'newest'] as const)('with nats-server %s', (version) => {
       file,
       JSON.stringify({streams: streams.map((one) => ({storage: 'memory', ...one}))}),
     )
-    const wanted = await readManifests([file], {env: {}, notice() {}})
+    const wanted = await readManifests([file], {env: {}, reporter: SILENT})
     const plan = () => planChanges(api, wanted, {set: 'all', prune: true})
 
     const checked = await plan()

@@ -3,6 +3,7 @@ import type {Json} from '../../../../../src/lib/core/base/json.ts'
 import {closeConnection, openConnection} from '../../../../../src/lib/core/connection/connect.ts'
 import {resolveSettings} from '../../../../../src/lib/core/connection/settings/settings.ts'
 import {JetStreamApi} from '../../../../../src/lib/core/jetstream/api/api.ts'
+import {SILENT} from '../../../../../src/lib/core/output/reporter.ts'
 import type {ApplyOutcome} from '../../../../../src/lib/topics/apply/perform/apply.ts'
 import {planChanges} from '../../../../../src/lib/topics/apply/plan/plan.ts'
 import {atEnd} from '../../../../support/lifetime.ts'
@@ -13,7 +14,7 @@ import {startServer} from '../../../../support/servers/server.ts'
 const {url, nats} = await startServer({jetstream: true})
 const client = await connectTo(url)
 const connection = await openConnection(resolveSettings({server: url}, {}), {
-  warn: () => {},
+  reporter: SILENT,
   lost: () => {},
 })
 atEnd(() => closeConnection(connection, 1000))

@@ -6,6 +6,7 @@ import {closeConnection, openConnection} from '../../../../../src/lib/core/conne
 import {resolveSettings} from '../../../../../src/lib/core/connection/settings/settings.ts'
 import {JetStreamApi} from '../../../../../src/lib/core/jetstream/api/api.ts'
 import {Bucket} from '../../../../../src/lib/core/jetstream/bucket/keys.ts'
+import {SILENT} from '../../../../../src/lib/core/output/reporter.ts'
 import {planChanges} from '../../../../../src/lib/topics/apply/plan/plan.ts'
 import {readManifests} from '../../../../../src/lib/topics/apply/read/read.ts'
 import {renderMarkdown} from '../../../../../src/lib/topics/apply/report/markdown.ts'
@@ -22,7 +23,7 @@ const folder = temporaryFolder()
 const file = join(folder, 'a.yaml')
 const read = (text: string) => {
   writeFileSync(file, text)
-  return readManifests([file], {env: {SECRET}, notice() {}})
+  return readManifests([file], {env: {SECRET}, reporter: SILENT})
 }
 
 /** Text that can occur before, in or after a password without quotes. */
@@ -54,7 +55,7 @@ test('no error contains a value, even if special characters surround the value',
 describe('with a server', async () => {
   const {url} = await startServer({jetstream: true})
   const connection = await openConnection(resolveSettings({server: url}, {}, undefined, '0'), {
-    warn() {},
+    reporter: SILENT,
     lost() {},
   })
   atEnd(() => closeConnection(connection))

@@ -2,6 +2,7 @@ import {writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
 import type {Json} from '../../../../../src/lib/core/base/json.ts'
+import {SILENT} from '../../../../../src/lib/core/output/reporter.ts'
 import {configure} from '../../../../../src/lib/topics/apply/config/configure.ts'
 import {
   hasOnlyManifests,
@@ -15,6 +16,7 @@ import {readManifests} from '../../../../../src/lib/topics/apply/read/read.ts'
 import {CONTROLLER_FIELDS} from '../../../../support/fixtures/controller.ts'
 import {temporaryFolder} from '../../../../support/lifetime.ts'
 import {randomManifest, seeded} from '../../../../support/random/manifests.ts'
+import {recordIn} from '../../../../support/run/reporter.ts'
 
 /** Durations that Go accepts. They cannot have days. */
 const GO_DURATION = /^(0s|(\d+(h|m|s|ms|us|ns))+)$/
@@ -49,7 +51,7 @@ function faults(value: unknown, schema: Schema | undefined, path: string): strin
 async function generated(seed: number): Promise<StoredAsset[]> {
   const file = join(temporaryFolder(), 'all.json')
   writeFileSync(file, JSON.stringify(randomManifest(seeded(seed))))
-  const wanted = await readManifests([file], {env: {}, notice() {}})
+  const wanted = await readManifests([file], {env: {}, reporter: SILENT})
   return [...wanted].map(([stream, {config: given, consumers}]) => {
     const config = configure({stream}, undefined, given!) as StoredAsset['config']
     const inner = [...consumers].map(([consumer, one]) => ({
@@ -67,7 +69,7 @@ const stream = (name: string, fields: Json = {}): StoredAsset => ({
 const render = (found: StoredAsset[]) => {
   const warnings: string[] = []
   const names = manifestNames(found.map(({config}) => config.name))
-  return {manifests: toManifests(found, names, (text) => warnings.push(text)), warnings}
+  return {manifests: toManifests(found, names, recordIn(warnings)), warnings}
 }
 
 test('the controller supports all fields and values of an export', async () => {

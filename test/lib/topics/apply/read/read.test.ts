@@ -2,6 +2,7 @@ import {mkdirSync, readFileSync, symlinkSync, writeFileSync} from 'node:fs'
 import {dirname, join} from 'node:path'
 import {describe, expect, test} from 'vitest'
 import {UsageError} from '../../../../../src/lib/core/base/errors.ts'
+import {forwardTo, SILENT} from '../../../../../src/lib/core/output/reporter.ts'
 import {readManifests} from '../../../../../src/lib/topics/apply/read/read.ts'
 import {temporaryFolder} from '../../../../support/lifetime.ts'
 import {ROOT} from '../../../../support/program/build.ts'
@@ -21,11 +22,11 @@ async function readFiles(
   }
 
   const notes: string[] = []
-  const notice = (note: string) => notes.push(note.replaceAll(`${folder}/`, ''))
+  const reporter = forwardTo(({text}) => notes.push(text.replaceAll(`${folder}/`, '')))
   const full = paths.map((path) => join(folder, path))
 
   try {
-    const wanted = await readManifests(full, {env: {}, notice, ...options})
+    const wanted = await readManifests(full, {env: {}, reporter, ...options})
     return {wanted, notes, error: undefined}
   } catch (error) {
     if (!(error instanceof UsageError)) throw error
@@ -323,7 +324,7 @@ streams:
     const loop = temporaryFolder()
     writeFileSync(join(loop, 'a.yaml'), STREAM)
     symlinkSync(loop, join(loop, 'again'))
-    expect((await readManifests([loop], {env: {}, notice: () => {}})).size).toBe(1)
+    expect((await readManifests([loop], {env: {}, reporter: SILENT})).size).toBe(1)
   })
 
   test('subfolders for several environments are not mixed', async () => {

@@ -1,6 +1,7 @@
 import {mkdirSync, readdirSync, readFileSync, statSync, symlinkSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
+import {SILENT} from '../../../../../src/lib/core/output/reporter.ts'
 import {openReports, toCsv, toHgrm} from '../../../../../src/lib/topics/bench/report/files.ts'
 import {labelled} from '../../../../../src/lib/topics/bench/result/figures.ts'
 import {
@@ -120,7 +121,7 @@ describe('files', () => {
     writeFileSync(join(folder, 'real.csv'), 'old')
     symlinkSync('real.csv', csv)
 
-    const reports = openReports({csv, hgrm, html}, () => {})
+    const reports = openReports({csv, hgrm, html}, SILENT)
     expect(readdirSync(folder).sort()).toEqual(['a.csv', 'real.csv'])
     expect(readFileSync(csv, 'utf8')).toBe('old')
     expect(await reports.write(results(), {})).toEqual([
@@ -136,7 +137,7 @@ describe('files', () => {
   test('are not written without latencies', async () => {
     const folder = temporaryFolder()
     const hgrm = join(folder, 'a.hgrm')
-    const sentences = await openReports({hgrm}, () => {}).write(labelled([createResult('sub')]), {})
+    const sentences = await openReports({hgrm}, SILENT).write(labelled([createResult('sub')]), {})
     expect(sentences).toEqual([`Not saved: ${hgrm}, because no latencies were measured`])
     expect(readdirSync(folder)).toEqual([])
   })
@@ -148,28 +149,28 @@ describe('files', () => {
     symlinkSync('file', join(folder, 'link'))
 
     const at = (name: string) => join(folder, name)
-    expect(() => openReports({csv: at('no/a.csv')}, () => {})).toThrow(
+    expect(() => openReports({csv: at('no/a.csv')}, SILENT)).toThrow(
       /^--csv: cannot write ".*\/no\/a.csv": folder ".*\/no" does not exist$/,
     )
-    expect(() => openReports({html: at('sub')}, () => {})).toThrow(
+    expect(() => openReports({html: at('sub')}, SILENT)).toThrow(
       /^--html: cannot write .*: it is a folder$/,
     )
-    expect(() => openReports({html: `${at('new')}/`}, () => {})).toThrow(
+    expect(() => openReports({html: `${at('new')}/`}, SILENT)).toThrow(
       /^--html: cannot write .*: it is a folder$/,
     )
-    expect(() => openReports({hgrm: at('file/a.hgrm')}, () => {})).toThrow(
+    expect(() => openReports({hgrm: at('file/a.hgrm')}, SILENT)).toThrow(
       /^--hgrm: cannot write .*: (folder .* does not exist|".*" is not a folder)/,
     )
-    expect(() => openReports({hgrm: at('a\0b')}, () => {})).toThrow('the name is invalid')
-    expect(() => openReports({csv: at('link'), html: at('file')}, () => {})).toThrow(
+    expect(() => openReports({hgrm: at('a\0b')}, SILENT)).toThrow('the name is invalid')
+    expect(() => openReports({csv: at('link'), html: at('file')}, SILENT)).toThrow(
       '--csv and --html write to the same file',
     )
-    expect(() => openReports({csv: '/dev/null', html: '/dev/null'}, () => {})).not.toThrow()
+    expect(() => openReports({csv: '/dev/null', html: '/dev/null'}, SILENT)).not.toThrow()
   })
 
   test('that cannot be written later cause an error with the result', async () => {
     const folder = temporaryFolder()
-    const reports = openReports({csv: join(folder, 'a.csv')}, () => {})
+    const reports = openReports({csv: join(folder, 'a.csv')}, SILENT)
     mkdirSync(join(folder, 'a.csv'))
     const whole = {figures: 1}
 

@@ -1,6 +1,7 @@
 import {Exit, ExitCode} from '../../../base/errors.ts'
 import type {Integer} from '../../../base/integers.ts'
 import type {QuestionKind} from '../../../output/prompt/questions.ts'
+import type {Reporter} from '../../../output/reporter.ts'
 import {addLosses, isLoss, type Loss} from './loss.ts'
 import {describeLoss} from './operation.ts'
 
@@ -44,10 +45,9 @@ export type LossPlan = {
 
 export type LossFlags = {force?: boolean; 'dry-run'?: boolean}
 
-type Reporter = {
+type Dialog = {
   log(text: string): void
-  notice(text: string): void
-  warn(text: string): void
+  reporter: Reporter
   /** Returns whether it has asked, and throws if the user declines or cannot be asked. */
   confirm(question: string, kind: QuestionKind): Promise<boolean>
 }
@@ -56,13 +56,10 @@ type Reporter = {
 export const ALL_STREAMS = '*'
 
 /** Prints what the server will remove, and what could not be checked. */
-export function reportForecasts(
-  forecasts: Forecast[],
-  {warn, notice}: Pick<Reporter, 'warn' | 'notice'>,
-): void {
+export function reportForecasts(forecasts: Forecast[], reporter: Reporter): void {
   for (const {title, descriptions, loss} of forecasts) {
-    for (const description of descriptions) warn(`WARNING: ${title}: ${description}`)
-    if (loss.unchecked) notice(`${title}: not checked ${loss.unchecked}`)
+    for (const description of descriptions) reporter.warn(`${title}: ${description}`)
+    if (loss.unchecked) reporter.notice(`${title}: not checked ${loss.unchecked}`)
   }
 }
 
@@ -97,20 +94,20 @@ export class Announcement {
    * @throws Exit (10) with --dry-run; CliError if the user declines, or (8) if more would be lost
    *   after the question
    */
-  static async make(plan: LossPlan, flags: LossFlags, reporter: Reporter): Promise<Announcement> {
+  static async make(plan: LossPlan, flags: LossFlags, dialog: Dialog): Promise<Announcement> {
     const {effect, streams = [], forecasts = [], question = `Really ${effect}?`, asks} = plan
     const loss = addLosses(forecasts.map((forecast) => forecast.loss))
-    reportForecasts(forecasts, reporter)
+    reportForecasts(forecasts, dialog.reporter)
 
     if (flags['dry-run']) {
-      reporter.log(`Would ${effect}`)
+      dialog.log(`Would ${effect}`)
       const record = plan.result && !isLoss(loss) ? {} : toLossRecord(loss)
       throw new Exit(ExitCode.Different, {...record, ...plan.result, dry_run: true})
     }
 
     // Nothing is deleted because a question went unanswered.
     const kind = isLoss(loss) && asks !== 'required' ? 'optional' : asks
-    if (kind && (await reporter.confirm(question, kind))) {
+    if (kind && (await dialog.confirm(question, kind))) {
       for (const {recheck} of forecasts) await recheck?.()
     }
     return new Announcement([...streams, ...forecasts.map(({stream}) => stream)])

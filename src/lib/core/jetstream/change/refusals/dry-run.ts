@@ -3,7 +3,7 @@ import type {Json} from '../../../base/json.ts'
 import {serverHas} from '../../../base/server-versions.ts'
 import {overlap} from '../../../message/subject.ts'
 import {counted} from '../../../output/human.ts'
-import {writeWarning} from '../../../output/warning.ts'
+import type {Reporter} from '../../../output/reporter.ts'
 import {
   ApiError,
   type FailedRequest,
@@ -65,7 +65,11 @@ export class DryRun {
 
   static async begin({asOptional: api}: JetStreamApi): Promise<DryRun> {
     const version = await jetstreamVersion(api)
-    const room = await look('the limits of the account', AccountRoom.read(api, version))
+    const room = await look(
+      'the limits of the account',
+      AccountRoom.read(api, version),
+      api.reporter,
+    )
     return new DryRun(api, version, room)
   }
 
@@ -184,7 +188,7 @@ export class DryRun {
     checkRules(STREAM_RULES, config, this.version)
     const isScaled = exceeds(config.num_replicas, before?.num_replicas || 1)
     const guess = isScaled && (await checkReplicasPossible(this.api, config))
-    if (guess) writeWarning(`WARNING: Stream ${config.name}: ${guess}`)
+    if (guess) this.api.reporter.warn(`Stream ${config.name}: ${guess}`)
   }
 
   private async place(config: StreamConfig, before: StreamConfig | undefined, size?: RestoredSize) {
@@ -210,7 +214,11 @@ export class DryRun {
 
   private async listOwners(subject: string): Promise<string[]> {
     const existing = this.checksOwners
-      ? await look(`which stream stores ${subject}`, streamNames(this.api, subject))
+      ? await look(
+          `which stream stores ${subject}`,
+          streamNames(this.api, subject),
+          this.api.reporter,
+        )
       : []
     const planned = [...this.planned.values()].filter((config) =>
       listStoredSubjects(config).some((one) => overlap(one, subject)),
@@ -223,7 +231,8 @@ export class DryRun {
 
   private async findStream(name: string): Promise<StreamConfig | undefined> {
     if (this.deleted.has(name)) return undefined
-    return (await look(`Stream ${name}`, ifFound(streamInfo(this.api, name))))?.config
+    return (await look(`Stream ${name}`, ifFound(streamInfo(this.api, name)), this.api.reporter))
+      ?.config
   }
 
   /** Undefined if the stream cannot be read. */
@@ -235,7 +244,9 @@ export class DryRun {
       return {config, consumers: new Map(own.map(({name, config}) => [name, config]))}
     }
 
-    const parent = this.parents.get(stream) ?? (await look(`the consumers of ${stream}`, read()))
+    const parent =
+      this.parents.get(stream) ??
+      (await look(`the consumers of ${stream}`, read(), this.api.reporter))
     if (parent) this.parents.set(stream, parent)
     return parent
   }
@@ -296,13 +307,17 @@ export class DryRun {
 }
 
 /** A user or an import of the API may allow a change, but not the requests that check it. */
-export async function look<T>(what: string, request: Promise<T>): Promise<T | undefined> {
+export async function look<T>(
+  what: string,
+  request: Promise<T>,
+  reporter: Reporter,
+): Promise<T | undefined> {
   try {
     return await request
   } catch (error) {
     const isUnanswered = error instanceof CliError && error.exitCode === ExitCode.NoResponders
     if (!isDenied(error) && !isOffline(error) && !isUnanswered) throw error
-    writeWarning(`The dry run has not checked ${what}: ${(error as Error).message}`)
+    reporter.inform(`The dry run has not checked ${what}: ${(error as Error).message}`)
     return undefined
   }
 }

@@ -1,4 +1,5 @@
 import type {Integer} from '../../../base/integers.ts'
+import type {Reporter} from '../../../output/reporter.ts'
 import type {JetStreamApi} from '../../api/api.ts'
 import {consumerInfo} from '../../api/consumers.ts'
 import {ErrorCode} from '../../api/error-codes.ts'
@@ -18,9 +19,10 @@ type Reset = {stream: string; consumer: string; sequence?: Integer}
 export async function checkReset(
   api: JetStreamApi,
   {stream, consumer, sequence}: Reset,
-  warn: (text: string) => void,
+  reporter: Reporter,
 ): Promise<void> {
-  const info = sequence && (await look('the deliver policy', consumerInfo(api, stream, consumer)))
+  const info =
+    sequence && (await look('the deliver policy', consumerInfo(api, stream, consumer), reporter))
   if (!info) return
 
   const {
@@ -34,7 +36,7 @@ export async function checkReset(
   }
 
   const start = time
-    ? await findSequence(api, stream, {time: parseMicroseconds(time) ?? 0}, warn)
+    ? await findSequence(api, stream, {time: parseMicroseconds(time) ?? 0}, reporter)
     : first
   if (sequence < start) {
     const description = `invalid reset: below start ${time ? 'time' : 'seq'}`

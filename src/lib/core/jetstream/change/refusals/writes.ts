@@ -28,7 +28,7 @@ export async function findFreeBytes(
   // The account has reserved these bytes.
   if (maxBytes > 0) return config.discard === 'new' ? maxBytes - Number(state.bytes) : Infinity
 
-  const account = await look('the limits of the account', accountInfo(api.asOptional))
+  const account = await look('the limits of the account', accountInfo(api.asOptional), api.reporter)
   if (!account || lacksTier(account, config)) return Infinity
   return findUnused(account, config) / (config.num_replicas || 1)
 }

@@ -10,6 +10,7 @@ import {CONCURRENCY, MAX_REQUESTED_BYTES} from '../../../base/limits.ts'
 import {delay} from '../../../base/timer.ts'
 import {findTtl} from '../../../message/ttl.ts'
 import {serverClock} from '../../../output/human.ts'
+import type {Reporter} from '../../../output/reporter.ts'
 import {isNotFound, type JetStreamApi} from '../../api/api.ts'
 import {createListingLimiter, listReachableConsumers} from '../../api/consumers.ts'
 import {type StreamInfo, streamInfo} from '../../api/streams.ts'
@@ -40,7 +41,7 @@ const WINDOW_MS = 10_000
 export async function observeStreams(
   api: JetStreamApi,
   samples: Sample[],
-  warn: (text: string) => void,
+  reporter: Reporter,
 ): Promise<Observation[]> {
   const limiters = createLimiters()
   const observations = await mapConcurrently(samples, CONCURRENCY.requests, (one) =>
@@ -59,7 +60,9 @@ export async function observeStreams(
       return await addDetails(api, {...sample, earlier}, limiters)
     } catch (error) {
       if (!(error instanceof CliError)) throw error
-      if (!isNotFound(error)) warn(`cannot check the backlog of ${name}: ${error.message}`)
+      if (!isNotFound(error)) {
+        reporter.inform(`cannot check the backlog of ${name}: ${error.message}`)
+      }
       return earlier
     }
   })

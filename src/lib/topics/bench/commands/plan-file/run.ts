@@ -1,6 +1,7 @@
 import {CliError, describeError, ExitCode} from '../../../../core/base/errors.ts'
 import {largest} from '../../../../core/base/integers.ts'
 import {number} from '../../../../core/output/human.ts'
+import type {Reporter} from '../../../../core/output/reporter.ts'
 import {kinds} from '../../kinds/index.ts'
 import {clock} from '../../measure/clock.ts'
 import {renderStep} from '../../report/search.ts'
@@ -15,12 +16,13 @@ import type {PlanJob, PlanStage} from './read.ts'
  *
  * @param notice reports each stage before it starts, and the rates afterwards
  */
-export async function runStages(stages: PlanStage[], host: Host, notice: (text: string) => void) {
+export async function runStages(stages: PlanStage[], host: Host, reporter: Reporter) {
   const results: BenchmarkResult[] = []
   const failures: CliError[] = []
-  const stepped: BenchmarkObserver['stepped'] = (step, count) => notice(renderStep(step, count))
+  const stepped: BenchmarkObserver['stepped'] = (step, count) =>
+    reporter.notice(renderStep(step, count))
   for (const [i, stage] of stages.entries()) {
-    notice(
+    reporter.notice(
       `Stage ${i + 1} of ${stages.length}: ${stage.name} (${stage.jobs.map(({name}) => name).join(', ')})`,
     )
     // One bar cannot show several jobs.
@@ -28,7 +30,7 @@ export async function runStages(stages: PlanStage[], host: Host, notice: (text: 
     const outcomes = await runStage(stage, {...host, observer})
     const found = outcomes.flatMap(({result}) => result ?? [])
     for (const {name, rate, highest_rate: highest} of found) {
-      notice(`${name}: ${number(Math.round(highest ?? rate.median))} msgs/sec`)
+      reporter.notice(`${name}: ${number(Math.round(highest ?? rate.median))} msgs/sec`)
     }
     warnOfSlowWorkers(found)
     results.push(...found)

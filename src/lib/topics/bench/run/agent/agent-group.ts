@@ -43,7 +43,10 @@ export class AgentGroup extends RemoteGroup<ToAgent> implements ClientGroup {
     const {host, id, environment} = agent
     const {members, counters} = groupOptions
     const {connection, events} = options
-    super(members, {...events, warn: (text) => events.warn(`Agent ${host}: ${text}`)})
+    super(members, {
+      ...events,
+      reporter: events.reporter.withPrefix(`Agent ${host}: `),
+    })
 
     const clients = members.map(({client}) => client + 1)
     this.agent = {host, id, clock_offset: 0, uncertainty: 0, clients, environment}

@@ -66,7 +66,9 @@ export class Agent {
       queue: SERVICE_GROUP,
       callback: (error, request) => {
         if (error || !request.reply) return
-        this.respond(request).catch((failure) => options.warn(describeError(failure).message))
+        this.respond(request).catch((failure) =>
+          options.reporter.inform(describeError(failure).message),
+        )
       },
     })
 

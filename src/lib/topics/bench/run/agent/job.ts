@@ -1,6 +1,7 @@
 import {deferred, type NatsConnection} from '@nats-io/nats-core'
 import {describeError} from '../../../../core/base/errors.ts'
 import type {Settings} from '../../../../core/connection/settings/settings.ts'
+import {forwardTo, type Reporter} from '../../../../core/output/reporter.ts'
 import {assignRoles, getRunDuration} from '../../kinds/client-shares.ts'
 import {machineClock, sleep} from '../../measure/clock.ts'
 import {mergeIntervals} from '../../measure/latency-timeline.ts'
@@ -20,7 +21,7 @@ export type JobOptions = {
   control: NatsConnection
   settings: Settings
   limits: AgentLimits
-  warn(text: string): void
+  reporter: Reporter
 }
 
 /**
@@ -149,12 +150,12 @@ export class AgentJob {
     await checkStream(groupOptions.plan, options.limits, options.settings)
 
     const events = sendEvents((message) => this.send(message))
-    const warn = (text: string) => {
-      options.warn(text)
-      events.warn(text)
-    }
+    const reporter = forwardTo((notice) => {
+      options.reporter.report(notice)
+      events.reporter.report(notice)
+    })
 
-    return startHere(groupOptions, {...events, warn})
+    return startHere(groupOptions, {...events, reporter})
   }
 
   private orLeave(work: Promise<void>): Promise<void> {

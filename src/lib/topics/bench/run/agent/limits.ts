@@ -3,6 +3,7 @@ import type {Settings} from '../../../../core/connection/settings/settings.ts'
 import {streamInfo} from '../../../../core/jetstream/api/streams.ts'
 import {covers} from '../../../../core/message/subject.ts'
 import {number} from '../../../../core/output/human.ts'
+import {SILENT} from '../../../../core/output/reporter.ts'
 import {assignRoles, assignShares} from '../../kinds/client-shares.ts'
 import {type BenchmarkPlan, kinds} from '../../kinds/index.ts'
 import type {ClientRole} from '../../plan/plan.ts'
@@ -89,7 +90,7 @@ export async function checkStream(
   const {stream, subject} = plan
   if (!limits.subjects || !stream || subject !== undefined) return
 
-  const client = await BenchClient.open(settings, () => {})
+  const client = await BenchClient.open(settings, SILENT)
   try {
     const {config} = await streamInfo(client.api, stream.name)
     // A mirror or source can have any subject.

@@ -28,7 +28,7 @@ export async function checkCapacity(
   context: SetupContext & {plan: BenchmarkPlan},
   info: StreamInfo,
 ): Promise<void> {
-  const {plan, api, announcement, warn} = context
+  const {plan, api, announcement, reporter} = context
   const overfill = describeOverfill(plan, info)
   if (!overfill) return
 
@@ -39,7 +39,7 @@ export async function checkCapacity(
     if (last === 0 && consumers === 0) await deleteStream(api, info.config.name, announcement)
     throw new CliError(`messages would fail: ${overfill}`, {exitCode: ExitCode.Partial, hint})
   }
-  warn(`Messages will fail: ${overfill}; ${hint}`)
+  reporter.inform(`Messages will fail: ${overfill}; ${hint}`)
 }
 
 function hasReducedSize({stream, bucket}: BenchmarkPlan, {config}: StreamInfo): boolean {

@@ -30,7 +30,7 @@ export async function checkBenchmarks(api: JetStreamApi, plans: BenchmarkPlan[])
     seen.add(name)
     dryRun ??= await DryRun.begin(api)
     const read = ifFound(streamInfo(api, name)).then((info) => ({info}))
-    const found = await look(`Stream ${name}`, read)
+    const found = await look(`Stream ${name}`, read, api.reporter)
     if (found) await checkBenchmark({api, dryRun, defaults, plan, info: found.info})
   }
 }

@@ -10,6 +10,7 @@ import {type StreamInfo, streamInfo, streamNames} from '../../../../core/jetstre
 import {KV, OBJECT, toStreamName} from '../../../../core/jetstream/bucket/kind.ts'
 import type {Routes} from '../../../../core/jetstream/loss/routes.ts'
 import {counted} from '../../../../core/output/human.ts'
+import {toWarning} from '../../../../core/output/reporter.ts'
 import {type BenchmarkPlan, kinds} from '../../kinds/index.ts'
 import {findFixedSetting, isCreatedByBenchmark, isOwnStream} from '../../setup/own-stream.ts'
 
@@ -81,7 +82,7 @@ export async function forecastBenchmarks(
   return {
     plan,
     hasForeignLoss: losses.some(({loss}) => isLoss(loss)),
-    warnings: new Set(writes.map(({warning}) => warning)),
+    warnings: writes.map(({warning}) => warning),
     ownPurges: own.map(([what, {state}]) => `${counted(state.messages, 'message')} from ${what}`),
   }
 }
@@ -113,8 +114,10 @@ function listWrites(plan: BenchmarkPlan, all: BenchmarkPlan[], {names = [], rout
     const isForeign =
       !created.includes(name) && !isOwnStream(routes?.stream(name)?.config ?? {name})
     const warning = isForeign
-      ? `WARNING: Stream ${name} stores messages on ${subject}: the benchmark writes test messages into it, which its consumers receive; use another subject to avoid that`
-      : `Stream ${name} stores messages on ${subject}, which affects the result`
+      ? toWarning(
+          `Stream ${name} stores messages on ${subject}: the benchmark writes test messages into it, which its consumers receive; use another subject to avoid that`,
+        )
+      : {text: `Stream ${name} stores messages on ${subject}, which affects the result`}
     return {isForeign, warning}
   })
 }

@@ -91,14 +91,9 @@ class Steps {
   private readonly passed = new Map<number, BenchmarkResult>()
 
   constructor(task: Task, host: Host, schedule: ScheduleRun | undefined) {
-    // Each step sets the stream up again.
-    const warned = new Set<string>()
-    const warn = (text: string) => {
-      if (!warned.has(text)) host.warn(text)
-      warned.add(text)
-    }
     this.task = task
-    this.host = {...host, warn}
+    // Each step sets the stream up again.
+    this.host = {...host, reporter: host.reporter.withoutRepeats()}
     this.judge = new StepJudge(task.plan.assertions)
     this.schedule = schedule
   }

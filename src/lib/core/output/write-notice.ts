@@ -1,13 +1,14 @@
 import {clock} from './human.ts'
 import {paragraph} from './paragraph.ts'
+import type {Notice} from './reporter.ts'
 import {styled} from './sanitize.ts'
 import {writeError} from './stdout.ts'
 
-/** Prints a line with the time on stderr. */
-export function writeWarning(text: string): void {
+/** Prints a line with the time on stderr. A terminal wraps warnings. */
+export function writeNotice({text, isWarning}: Notice): void {
   const start = `${clock()} `
   // Commands on their own lines are not wrapped, so that they can be copied.
   const [prose = ''] = text.split('\n  nats ')
-  const line = text.includes('WARNING: ') ? paragraph(start, prose, start.length) : start + prose
+  const line = isWarning ? paragraph(start, prose, start.length) : start + prose
   writeError(styled`${line}${text.slice(prose.length)}\n`)
 }
