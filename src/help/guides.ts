@@ -65,7 +65,7 @@ export const guides: {[name: string]: Guide} = {
     page: 'reference/compatibility.md',
     summary: 'Differences from the Go client, by command',
   },
-  limits: {page: 'reference/limits.md', summary: 'Rules and limits that the guides leave out'},
+  limits: {page: 'reference/limits.md', summary: 'Maximum sizes and known limits'},
   performance: {page: 'reference/benchmarks.md', summary: 'The speed of this program'},
   measurements: {page: '../benchmarks/README.md', summary: 'All figures on speed and memory'},
   installing: {page: 'guides/install.md', summary: 'Install, update and remove this program'},

@@ -22,7 +22,7 @@ import type {Servers} from '../../lib/core/system-api/servers.ts'
 import {
   addContexts,
   CHECKS,
-  type CheckName,
+  type DoctorCheckName,
   diagnose,
   type OtherContexts,
   readWholeSystem,
@@ -39,11 +39,11 @@ import {
   readMonitoredSystem,
 } from '../../lib/topics/diagnosis/unchecked.ts'
 
-const NAMES = Object.keys(CHECKS) as CheckName[]
+const NAMES = Object.keys(CHECKS) as DoctorCheckName[]
 const TWO_WEEKS_MS = 14 * 86_400_000
 const EXIT_CODES = {warning: 1, critical: 2}
 
-const checkNames = Flags.custom<CheckName>({
+const checkNames = Flags.custom<DoctorCheckName>({
   helpValue: 'NAME',
   options: NAMES,
   multiple: true,

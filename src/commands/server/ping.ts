@@ -9,7 +9,7 @@ import {renderTable} from '../../lib/core/output/layout/table.ts'
 import {plot} from '../../lib/core/output/live/plot.ts'
 import type {Span} from '../../lib/core/output/sanitize.ts'
 import {columns, rows} from '../../lib/core/output/terminal.ts'
-import type {Answer, Fault} from '../../lib/core/system-api/answer.ts'
+import type {Answer, AnswerFault} from '../../lib/core/system-api/answer.ts'
 import {collectAnswers, requireAllServers} from '../../lib/core/system-api/servers.ts'
 
 const ROUND_MS = 1000
@@ -74,7 +74,7 @@ export default class ServerPing extends NatsCommand {
     await servers.ask({kind: 'STATSZ', expect: 1}, () => {})
     const known = new Map<string, Pinged>()
     const rtts: number[] = []
-    let missing: Fault[] = []
+    let missing: AnswerFault[] = []
 
     for (let round = 0; round < rounds; round++) {
       const next = performance.now() + ROUND_MS
@@ -160,7 +160,7 @@ function renderPinged(servers: Pinged[]): Span {
 }
 
 /** Servers that stopped responding. */
-const findMissedPings = (servers: Pinged[]): Fault[] =>
+const findMissedPings = (servers: Pinged[]): AnswerFault[] =>
   servers.flatMap(({name, sent, rtts}) =>
     rtts.length < sent
       ? [{server: name, problem: `it did not answer ${sent - rtts.length} of ${sent} times`}]

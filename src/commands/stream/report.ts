@@ -5,6 +5,7 @@ import {isSystemStream} from '../../lib/core/jetstream/api/name.ts'
 import {checkComplete, describeMissing} from '../../lib/core/jetstream/api/pages.ts'
 import {listReachableStreams} from '../../lib/core/jetstream/api/streams.ts'
 import {countLeaders, renderLeaders} from '../../lib/core/jetstream/cluster/leaders.ts'
+import {listConsumerWarnings} from '../../lib/core/jetstream/health/all-consumers.ts'
 import {findMirrorOrigin} from '../../lib/core/jetstream/health/mirror.ts'
 import {streamWarnings} from '../../lib/core/jetstream/health/stream.ts'
 import {streamAt} from '../../lib/core/os/files.ts'
@@ -13,7 +14,6 @@ import {toWarning} from '../../lib/core/output/reporter.ts'
 import {join, styled, type Text} from '../../lib/core/output/sanitize.ts'
 import {csvAndWatch} from '../../lib/core/system-api/flags.ts'
 import {
-  listConsumerWarnings,
   listReplications,
   renderReplication,
   renderReport,

@@ -1,6 +1,6 @@
 import {beforeAll, expect, test} from 'vitest'
-import {RULES} from '../../../src/lib/topics/diagnosis/lint/rules.ts'
-import {STATE_RULES} from '../../../src/lib/topics/diagnosis/lint/state-rules.ts'
+import {LINT_CHECKS} from '../../../src/lib/topics/diagnosis/lint/rules.ts'
+import {STATE_CHECKS} from '../../../src/lib/topics/diagnosis/lint/state-rules.ts'
 import type {LintReport} from '../../../src/lib/topics/diagnosis/lint-report.ts'
 import {leadsWithDeletion} from '../../support/program/advice.ts'
 import {type Client, connectTo} from '../../support/servers/client.ts'
@@ -151,10 +151,10 @@ test('finds each problem, and its commands fix it', async () => {
   // Chunks are orphans only after a day: see test/lib/topics/diagnosis/lint-streams.test.ts.
   // Single servers are tested in server-versions.test.ts, and the start of sources with backups.
   // Rules about the current state are tested in test/commands/lint/scenarios/advice.slow.test.ts.
-  const rules = Object.keys(RULES).filter(
+  const rules = Object.keys(LINT_CHECKS).filter(
     (name) =>
       !['orphans', 'single-server', 'source-start', 'restart-loss'].includes(name) &&
-      !(name in STATE_RULES),
+      !(name in STATE_CHECKS),
   )
   rules.push('no-dead-letters')
   expect([...new Set(MISTAKES.map((mistake) => mistake.split(':')[0]))].sort()).toEqual(

@@ -4,7 +4,7 @@ import {NatsCommand} from '../../../lib/core/command.ts'
 import {Args, count, examples} from '../../../lib/core/flags/flags.ts'
 import {makeFolder, writeWhole} from '../../../lib/core/os/files.ts'
 import {fileTime} from '../../../lib/core/output/human.ts'
-import type {Answer, Fault} from '../../../lib/core/system-api/answer.ts'
+import type {Answer, AnswerFault} from '../../../lib/core/system-api/answer.ts'
 import {conform} from '../../../lib/core/system-api/conform.ts'
 import {requireAllServers} from '../../../lib/core/system-api/servers.ts'
 import {
@@ -49,7 +49,7 @@ export default class ServerRequestProfile extends NatsCommand<Written> {
     }
 
     const servers = await this.servers(flags)
-    const broken: Fault[] = []
+    const broken: AnswerFault[] = []
     const {faults} = await servers.ask(
       {kind: 'PROFILEZ', options, select: toServerSelection(flags)},
       (answer) => {
@@ -70,7 +70,11 @@ export default class ServerRequestProfile extends NatsCommand<Written> {
  * Writes a profile to a new file, `heap-20261121-212030-n1`, or returns the problem of a response
  * without a profile.
  */
-function writeProfile({server, data}: Answer, profile: string, folder: string): Fault | Written {
+function writeProfile(
+  {server, data}: Answer,
+  profile: string,
+  folder: string,
+): AnswerFault | Written {
   const {profile: encoded, error} = conform(data, {profile: '', error: ''})
   if (error || !encoded) return {server: server.name, problem: error || 'its answer has no profile'}
 

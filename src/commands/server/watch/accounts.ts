@@ -1,6 +1,6 @@
 import {greatest, type Integer} from '../../../lib/core/base/integers.ts'
 import {examples} from '../../../lib/core/flags/flags.ts'
-import type {Answer, Fault} from '../../../lib/core/system-api/answer.ts'
+import type {Answer, AnswerFault} from '../../../lib/core/system-api/answer.ts'
 import {conform, integers, pick, texts} from '../../../lib/core/system-api/conform.ts'
 import type {Columns} from '../../../lib/topics/server/report.ts'
 import {
@@ -66,7 +66,7 @@ function toRow(id: string, samples: ServerSample<Map<string, Account>>[]) {
 }
 
 type Row = ReturnType<typeof toRow>
-type Round = {time: string; accounts: Row[]; missing: Fault[]}
+type Round = {time: string; accounts: Row[]; missing: AnswerFault[]}
 
 const ORDERS: WatchOrders<Row> = {
   conns: ['Connections', (row) => row.conns],

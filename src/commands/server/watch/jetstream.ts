@@ -1,6 +1,6 @@
 import {examples} from '../../../lib/core/flags/flags.ts'
 import {age, bytes, span} from '../../../lib/core/output/human.ts'
-import type {Answer, Fault} from '../../../lib/core/system-api/answer.ts'
+import type {Answer, AnswerFault} from '../../../lib/core/system-api/answer.ts'
 import {conform, integers, pick} from '../../../lib/core/system-api/conform.ts'
 import {type Columns, sum} from '../../../lib/topics/server/report.ts'
 import {
@@ -43,7 +43,7 @@ type Round = {
   time: string
   servers: Row[]
   totals: Omit<Figures, 'leader' | 'snapshot'> & {servers: number}
-  missing: Fault[]
+  missing: AnswerFault[]
 }
 
 const ORDERS: WatchOrders<Row> = {

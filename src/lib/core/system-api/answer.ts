@@ -33,7 +33,7 @@ export type Answer = {
 }
 
 /** The problem of one server. Others may have responded. */
-export type Fault = {
+export type AnswerFault = {
   /** Name of the server, if known. */
   server?: string
   problem: string
@@ -54,7 +54,7 @@ const SERVER: ServerInfo = {
 }
 
 /** Parses a response of `$SYS.REQ.SERVER…`. Its data is not validated: see `conform`. */
-export function readAnswer(text: string, rtt = 0): Answer | Fault {
+export function readAnswer(text: string, rtt = 0): Answer | AnswerFault {
   const answer = tryJson(text)
   if (answer === undefined) return {problem: 'its answer is not JSON'}
   if (!isObject(answer)) return {problem: 'its answer is not a JSON object'}
@@ -76,7 +76,7 @@ export function readAnswer(text: string, rtt = 0): Answer | Fault {
   return {server, data, text, rtt}
 }
 
-export const isFault = (read: Answer | Fault): read is Fault => 'problem' in read
+export const isFault = (read: Answer | AnswerFault): read is AnswerFault => 'problem' in read
 
 /** The problems of a server that hangs, and of a server that has stopped. */
 export const NO_ANSWER = 'it did not answer'
@@ -85,7 +85,7 @@ export const STOPPED = 'it is gone'
 export const MAY_BE_TOO_LARGE =
   'its answer did not arrive, and may be too large for a leaf node connection (max_payload)'
 
-export const mayBeTooLarge = ({problem}: Fault): boolean => problem === MAY_BE_TOO_LARGE
+export const mayBeTooLarge = ({problem}: AnswerFault): boolean => problem === MAY_BE_TOO_LARGE
 
 /** Archives have this in place of the name of a server that is not known. */
 export const UNNAMED = 'a server'

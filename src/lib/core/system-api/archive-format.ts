@@ -1,12 +1,12 @@
 import {parseJson} from '../base/json.ts'
-import type {Fault} from './answer.ts'
+import type {AnswerFault} from './answer.ts'
 import {conform} from './conform.ts'
 
 /** Name of the metadata file in `capture/misc/`. */
 export const METADATA_FILE = 'audit_gather_metadata.json'
 
 /** Data that is missing from an archive. */
-export type ArchiveFault = Fault & {
+export type ArchiveFault = AnswerFault & {
   /** The missing data, by the name of its files: `jetstream_info`. */
   artifact?: string
   /** Whether the server did not answer at all. */

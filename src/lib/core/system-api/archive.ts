@@ -3,7 +3,7 @@ import yauzl, {type Entry, type ZipFile} from 'yauzl'
 import {CliError, NotFoundError} from '../base/errors.ts'
 import {toJson} from '../base/json.ts'
 import {quote} from '../base/text.ts'
-import {type Answer, type Fault, isFault, readAnswer} from './answer.ts'
+import {type Answer, type AnswerFault, isFault, readAnswer} from './answer.ts'
 import {fromFolder, METADATA_FILE, parseMetadata, UNCLUSTERED} from './archive-format.ts'
 import {answersOfAccount, archivedConnections, askStatistics} from './archived-answers.ts'
 import {
@@ -105,7 +105,7 @@ export class Archive implements Servers {
     const {kind, options = {}, select = {}, expect = Infinity} = question
     if (kind === 'STATSZ') return askStatistics(this, question, read)
 
-    const faults: Fault[] = []
+    const faults: AnswerFault[] = []
     const servers = new Set<string>()
     const answered = new Set<string>()
 
@@ -178,7 +178,7 @@ export class Archive implements Servers {
   }
 
   /** Why a response is missing. */
-  private absence(kind: EndpointKind, server: string | undefined): Fault {
+  private absence(kind: EndpointKind, server: string | undefined): AnswerFault {
     const {file} = REQUEST_KINDS[kind]
     const own = this.metadata.problems.filter((problem) => server && problem.server === server)
     const {problem} = own.find(({artifact}) => !artifact || artifact === file) ?? {

@@ -1,7 +1,7 @@
 import type {NatsConnection} from '@nats-io/nats-core'
 import {type Json, parseJson, toJson} from '../base/json.ts'
 import {getServerInfo} from '../connection/settings/servers.ts'
-import {type Answer, type Fault, isFault, MAY_BE_TOO_LARGE, mayBeTooLarge} from './answer.ts'
+import {type Answer, type AnswerFault, isFault, MAY_BE_TOO_LARGE, mayBeTooLarge} from './answer.ts'
 import {conform} from './conform.ts'
 import type {PageOptions} from './paging.ts'
 import {type EndpointKind, type Question, REQUEST_KINDS} from './servers.ts'
@@ -53,7 +53,7 @@ const LISTS: {[kind in EndpointKind]?: DetailedList} = {
 type Part = {start: number; entries: [Json, ...Json[]]; size: number}
 
 /** Sends one request with these options to the server of the outline. */
-type Ask = (options: object) => Promise<Answer | Fault>
+type Ask = (options: object) => Promise<Answer | AnswerFault>
 
 /** Reads the responses to one question in two steps. */
 export class Details {
@@ -91,7 +91,7 @@ export class Details {
   }
 
   /** Turns a page of the outline into the response that the server would have sent at once. */
-  async add(outline: Answer, page: PageOptions, ask: Ask): Promise<Answer | Fault> {
+  async add(outline: Answer, page: PageOptions, ask: Ask): Promise<Answer | AnswerFault> {
     const {server, data} = outline
     const parts = this.split(this.listEntries(outline))
     if (parts.every(({size}) => size === 0)) return outline
@@ -140,7 +140,11 @@ export class Details {
     return parts
   }
 
-  private async readParts(parts: Part[], options: PageOptions, ask: Ask): Promise<Json[] | Fault> {
+  private async readParts(
+    parts: Part[],
+    options: PageOptions,
+    ask: Ask,
+  ): Promise<Json[] | AnswerFault> {
     const {key, selector} = this.facts
     const found = new Map<unknown, Json>()
     const wanted = parts.flatMap(({entries}) => entries)

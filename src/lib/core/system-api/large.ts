@@ -4,7 +4,7 @@ import {decompressResponse} from '../connection/compressed.ts'
 import {encodedHeaders} from '../wire/internals.ts'
 import {
   type Answer,
-  type Fault,
+  type AnswerFault,
   MAY_BE_TOO_LARGE,
   NO_ANSWER,
   readAnswer,
@@ -32,7 +32,7 @@ export const chooseHeaders = (nc: NatsConnection, question: Question) =>
   nc.info?.headers && mayBeLarge(question) ? ACCEPT_GZIP : undefined
 
 /** As `readAnswer`, for a message that may be compressed. */
-export function readResponse(message: Msg, rtt?: number): Answer | Fault {
+export function readResponse(message: Msg, rtt?: number): Answer | AnswerFault {
   if (message.headers?.get('Content-Encoding') !== 'gzip') return readAnswer(message.string(), rtt)
 
   const body = decompressResponse(message.data)

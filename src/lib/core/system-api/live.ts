@@ -11,7 +11,7 @@ import {checkLiveness} from '../wire/liveness.ts'
 import {Wait} from '../wire/wait.ts'
 import {
   type Answer,
-  type Fault,
+  type AnswerFault,
   isFault,
   mayBeTooLarge,
   NO_ANSWER,
@@ -77,7 +77,7 @@ export class LiveServers implements Servers {
   private async askWithDetails(details: Details, read: (answer: Answer) => void) {
     const limit = createLimiter(CONCURRENCY.servers)
     /** The work on the last page of each server, which begins after that on its earlier pages. */
-    const lastPages = new Map<string, Promise<Fault | undefined>>()
+    const lastPages = new Map<string, Promise<AnswerFault | undefined>>()
     let isAnswered = false
 
     const readPage = async (outline: Answer, page: PageOptions) => {
@@ -113,7 +113,7 @@ export class LiveServers implements Servers {
     question: Question,
     read: (answer: Answer) => void,
   ): Promise<RequestOutcome> {
-    const faults: Fault[] = []
+    const faults: AnswerFault[] = []
     for await (const answer of askServer(this.nc, server, question, this.timeout, this.lost)) {
       if (isFault(answer)) faults.push(answer)
       else read(answer)
@@ -148,7 +148,7 @@ class Broadcast {
   /** Servers that get a separate request, and how many of them were sent one. */
   private readonly queue: ServerInfo[] = []
   private asked = 0
-  private readonly faults: Fault[] = []
+  private readonly faults: AnswerFault[] = []
   /** Time of the last response, in milliseconds since the start. */
   private last = 0
   /** Requests without responders, by the last token of their reply subject. */
@@ -221,7 +221,7 @@ class Broadcast {
   }
 
   /** Sends other options to a server that has answered, on a subject that is known to be permitted. */
-  askAgain(server: ServerInfo, options: object): Promise<Answer | Fault> {
+  askAgain(server: ServerInfo, options: object): Promise<Answer | AnswerFault> {
     const question = {kind: this.question.kind, options}
     const ask = this.requests.has(server.id) ? requestFrom : requestByName
     return ask(this.nc, server, question, this.timeout)
@@ -291,7 +291,7 @@ class Broadcast {
     else this.wait()
   }
 
-  private takePing(answer: Answer | Fault): void {
+  private takePing(answer: Answer | AnswerFault): void {
     if (isFault(answer)) return
     this.known.set(answer.server.id, answer.server)
     this.census.add(answer)
@@ -307,7 +307,7 @@ class Broadcast {
     if (token === PING_REPLY) this.askAll()
   }
 
-  private takeAnswer(answer: Answer | Fault, page: PageOptions): void {
+  private takeAnswer(answer: Answer | AnswerFault, page: PageOptions): void {
     if (isFault(answer)) {
       this.faults.push(answer)
       return
@@ -383,7 +383,7 @@ class Broadcast {
     return {faults: [...faults, ...silent, ...absent], active}
   }
 
-  private listSilent(select: ServerSelection): Fault[] {
+  private listSilent(select: ServerSelection): AnswerFault[] {
     return this.missing(select).map((server) => {
       const problem = explainSilence(this.nc, server, this.question)
       const isIncomplete = problem === NO_ANSWER && this.begun.has(server.id)

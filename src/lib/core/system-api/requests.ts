@@ -4,7 +4,7 @@ import {isObject, type Json, parseJson, toJson} from '../base/json.ts'
 import type {Connection} from '../wire/connection.ts'
 import {
   type Answer,
-  type Fault,
+  type AnswerFault,
   isFault,
   mayBeTooLarge,
   NO_ANSWER,
@@ -68,7 +68,7 @@ export async function sendRequest(
   server: ServerInfo,
   question: Question,
   timeout: number,
-): Promise<Answer | Fault> {
+): Promise<Answer | AnswerFault> {
   const subject = `$SYS.REQ.SERVER.${server.id}.${question.kind}`
   const headers = chooseHeaders(nc, question)
   try {
@@ -88,7 +88,7 @@ export async function requestFrom(
   server: ServerInfo,
   question: Question,
   timeout: number,
-): Promise<Answer | Fault> {
+): Promise<Answer | AnswerFault> {
   const answer = await sendRequest(nc, server, question, timeout).catch((error: Error) => ({
     problem: describeFailure(error),
   }))
@@ -104,12 +104,12 @@ export async function requestByName(
   server: ServerInfo,
   question: Question,
   timeout: number,
-): Promise<Answer | Fault> {
+): Promise<Answer | AnswerFault> {
   const {name, id} = server
   const body = toJson(withSelection(question.options ?? {}, {name}))
   const options = {timeout, headers: chooseHeaders(nc, question)}
   try {
-    return await (nc as Connection).requestAmong<Answer | Fault>(
+    return await (nc as Connection).requestAmong<Answer | AnswerFault>(
       getRequestSubject(question.kind),
       body,
       options,

@@ -4,7 +4,7 @@ import {CONCURRENCY} from '../base/limits.ts'
 import {counted} from '../output/human.ts'
 import {
   type Answer,
-  type Fault,
+  type AnswerFault,
   mayBeTooLarge,
   NO_ANSWER,
   type ServerInfo,
@@ -75,7 +75,7 @@ export type Question = {
 
 export type RequestOutcome = {
   /** One for each server that failed or did not respond: see `complete`. */
-  faults: Fault[]
+  faults: AnswerFault[]
   /** Number of active or expected servers, selected or not; 0 if unknown. */
   active: number
   /**
@@ -126,7 +126,7 @@ export async function askOne(servers: Servers, question: Question): Promise<Answ
 }
 
 /** `N3: it did not answer; 2 unknown servers did not respond` */
-export function describeFaults(faults: Fault[]): string {
+export function describeFaults(faults: AnswerFault[]): string {
   const known = faults.filter(
     ({server = UNNAMED, problem}) => server !== UNNAMED || problem !== NO_ANSWER,
   )
@@ -145,9 +145,9 @@ export const describeUnchecked = (unchecked: string[] = []): string[] =>
     ? [`not checked: ${unchecked.join(', ')}; give --monitor a working address of each server`]
     : []
 
-function describeMissing(faults: Fault[], answered: number | undefined): string {
+function describeMissing(faults: AnswerFault[], answered: number | undefined): string {
   const named = faults.filter(({server}) => server !== undefined)
-  const isSilent = ({server, problem}: Fault) => server === undefined || problem === NO_ANSWER
+  const isSilent = ({server, problem}: AnswerFault) => server === undefined || problem === NO_ANSWER
   if (answered === undefined || !faults.some(isSilent)) {
     return `${counted(faults.length, 'server')} not included: ${describeFaults(faults)}`
   }
@@ -160,13 +160,13 @@ function describeMissing(faults: Fault[], answered: number | undefined): string 
  *
  * @param answered number of servers in the result, if known
  */
-export function requireAllServers<T>(result: T, faults: Fault[], answered?: number): T {
+export function requireAllServers<T>(result: T, faults: AnswerFault[], answered?: number): T {
   if (faults.length === 0) return result
   throw new CliError(describeMissing(faults, answered), {exitCode: ExitCode.Partial, result})
 }
 
 /** The error for a request that has only faults. */
-export function noUsableAnswer(faults: Fault[]): CliError {
+export function noUsableAnswer(faults: AnswerFault[]): CliError {
   const isSilent = faults.every((fault) => mayBeTooLarge(fault) || fault.problem === NO_ANSWER)
   return new CliError(`no server could answer: ${describeFaults(faults)}`, {
     exitCode: isSilent ? ExitCode.Timeout : ExitCode.Failed,

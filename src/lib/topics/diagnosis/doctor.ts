@@ -4,16 +4,16 @@ import {counted, number} from '../../core/output/human.ts'
 import {
   type Finding,
   type Note,
+  type ObjectProblem,
   renderFindings,
   type Severity,
-  type Violation,
   worstFirst,
 } from '../../core/output/layout/findings.ts'
 import type {Text} from '../../core/output/sanitize.ts'
 import type {Servers} from '../../core/system-api/servers.ts'
 import {findCause} from './cause.ts'
 import {CHECK_REMOTES, listUncheckedRemotes, missingRemotes} from './leaf-nodes.ts'
-import {ACCOUNT_RULES, RULES, type StreamRule} from './lint/rules.ts'
+import {ACCOUNT_CHECKS, LINT_CHECKS, type StreamCheckName} from './lint/rules.ts'
 import {offlineStreams} from './offline.ts'
 import {listUndecided} from './progress.ts'
 import {readSettled} from './replicas.ts'
@@ -29,25 +29,25 @@ type Thresholds = {
   expiry: number
 }
 
-type Check = {
+type DoctorCheck = {
   severity: Severity
   title: string
   /** The effect of the problem, if the title does not say it. */
   why?: string
   action?: string
   more: string
-  find: (system: System, thresholds: Thresholds) => Violation[]
+  find: (system: System, thresholds: Thresholds) => ObjectProblem[]
 }
 
 /** @param more the subcommand of `nats server` that shows details */
-const check = (severity: Severity) => (title: string, more: string, find: Check['find']) =>
-  ({severity, title, more: `nats server ${more}`, find}) satisfies Check
+const check = (severity: Severity) => (title: string, more: string, find: DoctorCheck['find']) =>
+  ({severity, title, more: `nats server ${more}`, find}) satisfies DoctorCheck
 const critical = check('critical')
 const warning = check('warning')
 
 /** A check of `lint`, for the streams of all accounts. */
-function fromLintRule(check: StreamRule): Check {
-  const {severity, title, why, action} = RULES[check]
+function fromLintRule(check: StreamCheckName): DoctorCheck {
+  const {severity, title, why, action} = LINT_CHECKS[check]
   return {
     severity,
     title,
@@ -97,7 +97,7 @@ export const CHECKS = {
     why: 'They neither store nor deliver messages until one of their servers is back.',
     more: 'nats lint --check leader',
     find: offlineStreams,
-  } satisfies Check,
+  } satisfies DoctorCheck,
   leader: fromLintRule('leader'),
   blocked: fromLintRule('blocked'),
   lost: fromLintRule('lost'),
@@ -125,7 +125,7 @@ export const CHECKS = {
     title: 'Replicas that are moving',
     more: 'nats stream report',
     find: rules.movingReplicas,
-  } satisfies Check,
+  } satisfies DoctorCheck,
   full: fromLintRule('full'),
   mirrors: fromLintRule('mirrors'),
   'no-client': fromLintRule('no-client'),
@@ -136,7 +136,7 @@ export const CHECKS = {
   thresholds: fromLintRule('thresholds'),
   'dead-letters': {...fromLintRule('dead-letters'), more: 'nats dead-letters ls'},
   'no-dead-letters': {
-    ...ACCOUNT_RULES['no-dead-letters'],
+    ...ACCOUNT_CHECKS['no-dead-letters'],
     more: 'nats dead-letters setup',
     find: rules.withoutDeadLetters,
   },
@@ -190,13 +190,13 @@ export const CHECKS = {
   ),
 }
 
-export type CheckName = keyof typeof CHECKS
+export type DoctorCheckName = keyof typeof CHECKS
 
 const ELECTION =
   'an election ends within seconds, so run this again; otherwise check the logs of the members'
 
 /** What to check outside, for the problems of servers. The JSON has a command that shows details. */
-const ACTIONS: {[check in CheckName]?: string} = {
+const ACTIONS: {[check in DoctorCheckName]?: string} = {
   routes: 'check `routes` in their configurations, and the firewall for the cluster port',
   gateways: 'check `gateways` in its configuration, and the firewall for the gateway port',
   meta: ELECTION,
@@ -246,10 +246,10 @@ const readSystemOnce = (servers: Servers): Promise<System> =>
 export type Diagnosis = {
   status: 'ok' | Severity
   /** Critical ones first. */
-  findings: (Finding & {check: CheckName; command: string})[]
+  findings: (Finding & {check: DoctorCheckName; command: string})[]
   /** Advice about a healthy system, which does not change the status. */
-  notes: (Note & {check: CheckName; command: string})[]
-  checks: CheckName[]
+  notes: (Note & {check: DoctorCheckName; command: string})[]
+  checks: DoctorCheckName[]
   /** How many of these were checked. */
   servers: number
   streams: number
@@ -259,18 +259,18 @@ export type Diagnosis = {
 }
 
 /** Checks whose findings are advice, and no problem of a running system. */
-const ADVICE: CheckName[] = ['moves', 'no-dead-letters']
+const ADVICE: DoctorCheckName[] = ['moves', 'no-dead-letters']
 
 /** @param options.countsAdvice whether advice is a finding, instead of a note */
 export function diagnose(
   system: System,
-  checks: CheckName[],
+  checks: DoctorCheckName[],
   thresholds: Thresholds,
   {countsAdvice = false} = {},
 ): Diagnosis {
   const advice = countsAdvice ? [] : ADVICE
   const found = checks.flatMap((check) => {
-    const {find, severity: usual, more}: Check = CHECKS[check]
+    const {find, severity: usual, more}: DoctorCheck = CHECKS[check]
     return find(system, thresholds).map(({severity = usual, ...problem}) => ({
       check,
       severity,
@@ -328,9 +328,9 @@ export function renderDiagnosis(diagnosis: Diagnosis, system: System): Promise<T
     counted(streams, 'stream'),
     counted(checks.length, 'check'),
   ]
-  const texts = Object.entries<Check>(CHECKS).map(([name, check]) => [
+  const texts = Object.entries<DoctorCheck>(CHECKS).map(([name, check]) => [
     name,
-    {...check, action: check.action ?? ACTIONS[name as CheckName]},
+    {...check, action: check.action ?? ACTIONS[name as DoctorCheckName]},
   ])
   const more = {notes, unchecked: not_checked, cause: findCause(findings, system)}
   return renderFindings(findings, Object.fromEntries(texts), scope.join(', '), more)

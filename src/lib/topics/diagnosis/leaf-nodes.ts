@@ -1,6 +1,6 @@
 import {CliError} from '../../core/base/errors.ts'
 import {counted} from '../../core/output/human.ts'
-import {NOT_CHECKED, type Violation} from '../../core/output/layout/findings.ts'
+import {NOT_CHECKED, type ObjectProblem} from '../../core/output/layout/findings.ts'
 import {conform} from '../../core/system-api/conform.ts'
 import type {Servers} from '../../core/system-api/servers.ts'
 import type {LeafFacts} from './servers.ts'
@@ -33,7 +33,7 @@ export async function addLeafConnections(system: System, servers: Servers): Prom
 }
 
 /** Finds the remotes in the configuration of a leaf node that it is not connected to. */
-export const missingRemotes = ({servers}: System): Violation[] =>
+export const missingRemotes = ({servers}: System): ObjectProblem[] =>
   servers.flatMap(({name, leaf}) =>
     describeMissing(leaf).map((evidence) => ({object: name, evidence})),
   )

@@ -13,9 +13,9 @@ import {inTime} from '../../core/jetstream/hints/failure.ts'
 import {counted} from '../../core/output/human.ts'
 import {
   type Finding,
+  type ObjectProblem,
   renderFindings,
   type Severity,
-  type Violation,
   worstFirst,
 } from '../../core/output/layout/findings.ts'
 import type {Text} from '../../core/output/sanitize.ts'
@@ -24,30 +24,30 @@ import {accountWarnings} from '../account/info.ts'
 import {advise, hasAdviser} from './lint/advice/advise.ts'
 import {mergeReplicaProblems} from './lint/replicas.ts'
 import {
-  ACCOUNT_RULES,
-  type AccountRule,
+  ACCOUNT_CHECKS,
+  type AccountCheckName,
   findProblems,
+  LINT_CHECKS,
+  type LintCheckName,
   type LintFinding,
-  RULES,
-  type RuleName,
-  SERVER_RULES,
-  type StreamRule,
+  SERVER_CHECKS,
+  type StreamCheckName,
 } from './lint/rules.ts'
-import {formatFix, type LintSetup, type LintViolation} from './lint/setup.ts'
+import {formatFix, type LintProblem, type LintSetup} from './lint/setup.ts'
 import {inspectStreams} from './lint/streams.ts'
 import {openMonitoring} from './rules.ts'
 import {readVariables} from './servers.ts'
 
-const ALL_RULES = {...RULES, ...ACCOUNT_RULES}
-const ALL = {...ALL_RULES, ...SERVER_RULES}
-export const RULE_NAMES = Object.keys(ALL) as RuleName[]
+const ALL_CHECKS = {...LINT_CHECKS, ...ACCOUNT_CHECKS}
+const ALL = {...ALL_CHECKS, ...SERVER_CHECKS}
+export const RULE_NAMES = Object.keys(ALL) as LintCheckName[]
 
 /** The result of `lint --json`. */
 export type LintReport = {
   status: 'ok' | Severity
   /** Critical ones first. */
-  findings: (Finding & {check: RuleName; title: string; why: string})[]
-  checks: RuleName[]
+  findings: (Finding & {check: LintCheckName; title: string; why: string})[]
+  checks: LintCheckName[]
   /** How many of these were checked. */
   streams: number
   consumers: number
@@ -61,7 +61,7 @@ type Result = {report: LintReport; missing?: string[]; unchecked: string[]}
 
 type Options = {
   stream?: string
-  checks: RuleName[]
+  checks: LintCheckName[]
   /** Milliseconds without clients after which a durable consumer is unused. */
   idle: number
   /** Connection flags for the suggested commands. */
@@ -70,7 +70,7 @@ type Options = {
 
 const FREE_ACCOUNT = 'ask the operator for higher limits; lower limits of streams delete messages'
 
-const isUnsupported = ({evidence}: Violation) => evidence.startsWith('is offline: unsupported')
+const isUnsupported = ({evidence}: ObjectProblem) => evidence.startsWith('is offline: unsupported')
 
 /** The texts for a stream or consumer that is offline although its servers are running. */
 const UNSUPPORTED = {
@@ -85,7 +85,7 @@ export async function lint(
   servers: () => Promise<Servers>,
   options: Options,
 ): Promise<Result> {
-  const checks = options.checks.filter((check): check is AccountRule => check in ALL_RULES)
+  const checks = options.checks.filter((check): check is AccountCheckName => check in ALL_CHECKS)
   if (checks.length === 0) return lintServers(await servers(), options)
   try {
     return await lintStreams(api, {...options, checks})
@@ -100,10 +100,10 @@ export async function lint(
 
 async function lintStreams(
   api: JetStreamApi,
-  options: Options & {checks: AccountRule[]},
+  options: Options & {checks: AccountCheckName[]},
 ): Promise<Result> {
   const {stream, checks} = options
-  const rules = checks.filter((check): check is StreamRule => check in RULES)
+  const rules = checks.filter((check): check is StreamCheckName => check in LINT_CHECKS)
   const found: {problem: LintFinding; setup: LintSetup}[] = []
   const limited: LimitedConsumer[] = []
 
@@ -199,7 +199,7 @@ async function lintServers(servers: Servers, options: Options): Promise<Result> 
   const findings = problems.map((problem) =>
     toFinding('monitoring', {...problem, fix: [['server', 'info', problem.object]]}, options),
   )
-  const checks = options.checks.filter((check) => check in SERVER_RULES)
+  const checks = options.checks.filter((check) => check in SERVER_CHECKS)
   const seen = {streams: 0, consumers: 0, servers: answers.length}
   return {
     report: buildReport(findings, checks, seen),
@@ -208,8 +208,8 @@ async function lintServers(servers: Servers, options: Options): Promise<Result> 
 }
 
 function toFinding(
-  check: RuleName,
-  {fix, ...problem}: Violation & Pick<LintViolation, 'fix'>,
+  check: LintCheckName,
+  {fix, ...problem}: ObjectProblem & Pick<LintProblem, 'fix'>,
   {flags}: Options,
 ) {
   const {title, why, severity} = ALL[check]
@@ -219,7 +219,7 @@ function toFinding(
 /** Sorts findings by severity, check and name. */
 function buildReport(
   found: LintReport['findings'],
-  checks: RuleName[],
+  checks: LintCheckName[],
   seen: Pick<LintReport, 'streams' | 'consumers' | 'servers'>,
 ): LintReport {
   const byName = found.toSorted((a, b) => (a.object < b.object ? -1 : 1))

@@ -5,7 +5,7 @@ import {ifFound, type JetStreamApi} from '../../core/jetstream/api/api.ts'
 import type {ClusterInfo} from '../../core/jetstream/api/cluster.ts'
 import {streamNames} from '../../core/jetstream/api/streams.ts'
 import {isUnreachable} from '../../core/jetstream/hints/explain.ts'
-import type {Violation} from '../../core/output/layout/findings.ts'
+import type {ObjectProblem} from '../../core/output/layout/findings.ts'
 import {userInfo} from '../../core/system-api/user-info.ts'
 import {describeSilent, mergeUnknown, silentServers} from './rules.ts'
 import {formatNames} from './status.ts'
@@ -89,7 +89,7 @@ async function isOffline(api: JetStreamApi, subject: string): Promise<boolean> {
 }
 
 /** Reports the streams and consumers that are offline, and which of them cannot be seen. */
-export function offlineStreams(system: System): Violation[] {
+export function offlineStreams(system: System): ObjectProblem[] {
   const down = listDownServers(system)
   if (down.length === 0) return []
 
@@ -105,7 +105,7 @@ export function offlineStreams(system: System): Violation[] {
 
   const isListed = own !== undefined && own.failure === undefined
   const reason = own?.failure ? ` (yours failed: ${own.failure})` : ''
-  const unseen: Violation = {
+  const unseen: ObjectProblem = {
     object: isListed ? `accounts other than ${own.name ?? 'yours'}` : 'all accounts',
     evidence: `the system account cannot see what is only on ${servers}; a user of each account can list it${reason}`,
     severity: 'warning',

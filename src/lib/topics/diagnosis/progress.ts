@@ -13,7 +13,7 @@ import {counted} from '../../core/output/human.ts'
 import {NOT_CHECKED, type Note} from '../../core/output/layout/findings.ts'
 import {mayBeTooLarge} from '../../core/system-api/answer.ts'
 import type {Servers} from '../../core/system-api/servers.ts'
-import {findProblems, PROGRESS_RULES} from './lint/rules.ts'
+import {findProblems, PROGRESS_CHECKS} from './lint/rules.ts'
 import {command, createLintSetup, formatFix} from './lint/setup.ts'
 import {
   consumerTitle,
@@ -24,7 +24,7 @@ import {
   type SystemStream,
 } from './system.ts'
 
-type ProgressRule = (typeof PROGRESS_RULES)[number]
+type ProgressCheckName = (typeof PROGRESS_CHECKS)[number]
 
 /** Undefined for a stream without a leader, and for internal streams. */
 const toSample = ({name, info, consumers}: SystemStream): Sample | undefined =>
@@ -39,7 +39,7 @@ const identify = ({account, name, info}: SystemStream): string =>
  * updates the problems of those streams.
  */
 export async function addSecondSample(system: System, servers: Servers, checks: string[]) {
-  if (!PROGRESS_RULES.some((check) => checks.includes(check))) return
+  if (!PROGRESS_CHECKS.some((check) => checks.includes(check))) return
   const suspects = system.streams.filter((stream) => {
     const sample = toSample(stream)
     return sample && needsSecondSample(sample)
@@ -55,8 +55,8 @@ export async function addSecondSample(system: System, servers: Servers, checks: 
     const observation = {...sample, earlier: toSample(stream)}
     const setup = createLintSetup(sample.info, sample.consumers, {observation})
     stream.problems = [
-      ...stream.problems.filter(({check}) => !PROGRESS_RULES.some((own) => own === check)),
-      ...findProblems(setup, [...PROGRESS_RULES]),
+      ...stream.problems.filter(({check}) => !PROGRESS_CHECKS.some((own) => own === check)),
+      ...findProblems(setup, [...PROGRESS_CHECKS]),
     ]
     stream.hasTwoSamples = true
   }
@@ -97,8 +97,8 @@ function listPossibleLosses(stream: SystemStream) {
 
 /** Says which consumers and work queues could not be judged, because there is only one sample. */
 function listSampledOnce({streams}: System, checks: string[]) {
-  const notes: (Note & {check: ProgressRule; command: string})[] = []
-  const add = (check: ProgressRule, object: string, state: string) => {
+  const notes: (Note & {check: ProgressCheckName; command: string})[] = []
+  const add = (check: ProgressCheckName, object: string, state: string) => {
     const evidence = `${NOT_CHECKED}: ${state}, and there is no second sample to compare with`
     if (checks.includes(check)) notes.push({check, object, evidence, command: 'nats lint'})
   }

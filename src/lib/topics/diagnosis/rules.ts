@@ -8,9 +8,9 @@ import {
 } from '../../core/jetstream/cluster/cluster-info.ts'
 import {listLimited, unrecorded} from '../../core/jetstream/health/unrecorded.ts'
 import {bytes, counted, duration, serverClock} from '../../core/output/human.ts'
-import type {Violation} from '../../core/output/layout/findings.ts'
+import type {ObjectProblem} from '../../core/output/layout/findings.ts'
 import {type Advice, advise, hasAdviser} from './lint/advice/advise.ts'
-import type {StreamRule} from './lint/rules.ts'
+import type {StreamCheckName} from './lint/rules.ts'
 import {createLintSetup} from './lint/setup.ts'
 import {
   describeCertificateExpiry,
@@ -46,7 +46,7 @@ type Servers = Pick<System, 'servers'>
 export const checkEachServer = (
   {servers}: Servers,
   find: (server: ServerFacts) => string | false | undefined,
-): Violation[] =>
+): ObjectProblem[] =>
   servers.flatMap((server) => {
     const evidence = find(server)
     return evidence ? [{object: server.name, evidence}] : []
@@ -62,7 +62,7 @@ export const findNearLimits = (
   spaces: {[name: string]: Space},
   usage: number,
   show: (value: number) => string = bytes,
-): Violation[] =>
+): ObjectProblem[] =>
   Object.entries(spaces).flatMap(([name, space]) => {
     if (!isNear(space, usage)) return []
     const evidence = `${name}: ${describeSpace(space, show)}`
@@ -72,7 +72,7 @@ export const findNearLimits = (
 export const nearStorageLimits = (
   {servers}: Servers,
   usage: {memory: number; storage: number},
-): Violation[] =>
+): ObjectProblem[] =>
   servers.flatMap(({name, jetstream}) => {
     if (!jetstream) return []
     const {memory, storage} = jetstream
@@ -87,7 +87,7 @@ export const expiringCertificates = (
   {servers}: Servers,
   now: number,
   limits: {warning: number; critical: number},
-): Violation[] =>
+): ObjectProblem[] =>
   servers.flatMap(({name: object, certificates}) =>
     certificates
       .filter(({expires}) => expires - now < limits.warning)
@@ -99,21 +99,21 @@ export const expiringCertificates = (
   )
 
 /** @param share of all cores, from 0 to 1 */
-export const busyServers = (system: Servers, share: number): Violation[] =>
+export const busyServers = (system: Servers, share: number): ObjectProblem[] =>
   checkEachServer(
     system,
     ({load, cores}) =>
       load >= share && `uses ${Math.round(load * 100)}% of ${counted(cores, 'core')}`,
   )
 
-export const slowConsumers = (system: Servers): Violation[] =>
+export const slowConsumers = (system: Servers): ObjectProblem[] =>
   checkEachServer(
     system,
     ({slowConsumers: count, uptime}) =>
       count > 0 && `${counted(count, 'slow consumer')} since it started ${duration(uptime)} ago`,
   )
 
-export const openMonitoring = (system: Servers): Violation[] =>
+export const openMonitoring = (system: Servers): ObjectProblem[] =>
   checkEachServer(system, ({openMonitoring: address}) => address && `serves them on ${address}`)
 
 export const UNKNOWN_SERVER = 'an unknown server'
@@ -136,7 +136,7 @@ export function describeSilent(servers: string[]): string {
  * that is known to other servers and did not answer. Members of JetStream are reported for as long
  * as they are down, although the others stop counting them.
  */
-export function silentServers({servers, faults, routes, gateways, meta}: System): Violation[] {
+export function silentServers({servers, faults, routes, gateways, meta}: System): ObjectProblem[] {
   const answered = new Set(servers.flatMap(({id, name}) => [id, name]))
   // A server that hangs keeps its connections.
   const connected = [...routes.values()].flatMap((remotes) =>
@@ -176,7 +176,7 @@ export function silentServers({servers, faults, routes, gateways, meta}: System)
 }
 
 /** Finds pairs of servers without a route, so that messages of one do not reach the other. */
-export const missingRoutes = ({servers, routes}: System): Violation[] =>
+export const missingRoutes = ({servers, routes}: System): ObjectProblem[] =>
   servers.flatMap((one, i) =>
     servers.slice(i + 1).flatMap((other) => {
       const there = routes.get(one.id)
@@ -189,7 +189,7 @@ export const missingRoutes = ({servers, routes}: System): Violation[] =>
     }),
   )
 
-export const missingGateways = ({servers, gateways}: System): Violation[] =>
+export const missingGateways = ({servers, gateways}: System): ObjectProblem[] =>
   servers.flatMap(({id, name, gateways: configured}) => {
     const connected = gateways.get(id)
     const missing = connected ? configured.filter((cluster) => !connected.has(cluster)) : []
@@ -199,14 +199,14 @@ export const missingGateways = ({servers, gateways}: System): Violation[] =>
     }))
   })
 
-export const unhealthyServers = ({unhealthy}: System): Violation[] =>
+export const unhealthyServers = ({unhealthy}: System): ObjectProblem[] =>
   unhealthy.map(({server, status, reasons: [first = status, ...more]}) => ({
     object: server,
     evidence: more.length > 0 ? `${first}, and ${counted(more.length, 'other problem')}` : first,
   }))
 
 /** Compares each clock with the median, and allows for the time that the answers took. */
-export function wrongClocks(system: System): Violation[] {
+export function wrongClocks(system: System): ObjectProblem[] {
   const {servers} = system
   const center = ({ahead}: ServerFacts) => ahead.least + ahead.most
   const middle = servers.toSorted((a, b) => center(a) - center(b))[
@@ -224,7 +224,7 @@ export function wrongClocks(system: System): Violation[] {
 }
 
 /** Compares each version with the most common one. */
-export function differentVersions(system: System): Violation[] {
+export function differentVersions(system: System): ObjectProblem[] {
   const {servers} = system
   const countSameVersion = ({version}: ServerFacts) =>
     servers.filter((other) => other.version === version).length
@@ -244,7 +244,7 @@ function countMembers({leader, members, size, peers}: RaftGroup) {
   return {online, quorum: Math.floor(size / 2) + 1}
 }
 
-export function withoutQuorum(object: string, group: RaftGroup): Violation[] {
+export function withoutQuorum(object: string, group: RaftGroup): ObjectProblem[] {
   const {leader, members, size, isPartlySeen} = group
   if (!leader && isPartlySeen) {
     const names = members.map(({name}) => name).join(', ')
@@ -274,14 +274,14 @@ function laggingPeers({leader, peers}: RaftGroup): {name: string; lag: string}[]
   })
 }
 
-export const laggingMembers = ({meta}: System): Violation[] =>
+export const laggingMembers = ({meta}: System): ObjectProblem[] =>
   [...meta.values()].flatMap(laggingPeers).map(({name, lag}) => ({object: name, evidence: lag}))
 
 /**
  * Reports replicas of streams that are offline or behind. Those of consumers, which are on the same
  * servers, are only reported if the stream itself has no such replica.
  */
-export const laggingReplicas = (system: System): Violation[] =>
+export const laggingReplicas = (system: System): ObjectProblem[] =>
   system.streams.flatMap((stream) => {
     const lagging = laggingPeers(stream)
     if (lagging.length === 0) {
@@ -310,7 +310,7 @@ function describeRisk(stream: SystemStream, server: string): string {
 }
 
 /** Reports moves that are not stuck. Consumers are left out while they move with their stream. */
-export const movingReplicas = ({streams}: System): Violation[] =>
+export const movingReplicas = ({streams}: System): ObjectProblem[] =>
   streams.flatMap((stream) => {
     const groups = stream.info?.cluster?.desired
       ? [{object: formatStreamTitle(stream), info: stream.info}]
@@ -321,7 +321,7 @@ export const movingReplicas = ({streams}: System): Violation[] =>
       .map(({object, info}) => ({object, evidence: describeMove(info.cluster) ?? ''}))
   })
 
-export const waitingRequests = (system: System): Violation[] =>
+export const waitingRequests = (system: System): ObjectProblem[] =>
   checkEachServer(system, ({jetstream: {pending} = {pending: 0}}) => {
     return pending >= MAX_REQUESTS && counted(pending, 'waiting request')
   })
@@ -329,7 +329,7 @@ export const waitingRequests = (system: System): Violation[] =>
 /**
  * Finds directories that two servers use, and those of servers that were removed from JetStream.
  */
-export function wrongFolders({servers, routes, meta}: System): Violation[] {
+export function wrongFolders({servers, routes, meta}: System): ObjectProblem[] {
   const remotes = [...routes.values()].flatMap((byId) => [...byId])
   const addresses = new Map(remotes.map(([id, {address}]) => [id, address]))
   return servers.flatMap(({name: object, id, jetstream}, i) => {
@@ -365,8 +365,8 @@ function findVersion({servers}: Servers, {members}: SystemStream): string {
 function problemsOfStream(
   system: Servers,
   stream: SystemStream,
-  check: StreamRule,
-): (Violation & Advice)[] {
+  check: StreamCheckName,
+): (ObjectProblem & Advice)[] {
   const problems = stream.problems.filter((problem) => problem.check === check)
   if (problems.length === 0 || !stream.info) return []
 
@@ -387,11 +387,11 @@ function problemsOfStream(
 }
 
 /** The problems that a check of `lint` finds in the streams and consumers of all accounts. */
-export const problemsOfStreams = (system: System, check: StreamRule): Violation[] =>
+export const problemsOfStreams = (system: System, check: StreamCheckName): ObjectProblem[] =>
   system.streams.flatMap((stream) => problemsOfStream(system, stream, check))
 
 /** Finds accounts whose consumers give up on messages, but that have no stream for dead letters. */
-export function withoutDeadLetters({streams}: System): Violation[] {
+export function withoutDeadLetters({streams}: System): ObjectProblem[] {
   // The stream may be on a server that was not asked.
   if (streams.some(({isPartlySeen}) => isPartlySeen)) return []
 

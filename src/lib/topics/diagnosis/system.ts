@@ -7,8 +7,8 @@ import {isJoining, isMoveProgressing} from '../../core/jetstream/cluster/cluster
 import {findMirrorOrigin} from '../../core/jetstream/health/mirror.ts'
 import {effectOfLimits} from '../../core/jetstream/health/stream.ts'
 import {serverClock} from '../../core/output/human.ts'
-import type {Violation} from '../../core/output/layout/findings.ts'
-import type {Answer, Fault, ServerInfo} from '../../core/system-api/answer.ts'
+import type {ObjectProblem} from '../../core/output/layout/findings.ts'
+import type {Answer, AnswerFault, ServerInfo} from '../../core/system-api/answer.ts'
 import {conform, conformEach} from '../../core/system-api/conform.ts'
 import type {Question} from '../../core/system-api/servers.ts'
 import {findProblems, type LintFinding, URGENT} from './lint/rules.ts'
@@ -59,8 +59,8 @@ export type SystemStream = RaftGroup & {
   /** Whether the problems come from comparing two samples. */
   hasTwoSamples?: boolean
   /** Reached thresholds in the metadata of the stream, and of its consumers. */
-  alerts: Violation[]
-  consumerAlerts: Violation[]
+  alerts: ObjectProblem[]
+  consumerAlerts: ObjectProblem[]
 }
 
 /** What a user of one account sees in addition, while a server is down. */
@@ -78,7 +78,7 @@ export type System = {
   /** Sorted by name. */
   servers: ServerFacts[]
   /** Servers with missing answers. */
-  faults: Fault[]
+  faults: AnswerFault[]
   /** For each server by its ID: the servers that it has a route to, by their IDs. */
   routes: Map<string, Map<string, {name: string; address: string}>>
   /**
@@ -96,7 +96,10 @@ export type System = {
 }
 
 /** Asks all servers a question. Returns the servers that did not answer. */
-export type AskServers = (question: Question, read: (answer: Answer) => void) => Promise<Fault[]>
+export type AskServers = (
+  question: Question,
+  read: (answer: Answer) => void,
+) => Promise<AnswerFault[]>
 
 const ROUTES = {routes: [{remote_id: '', remote_name: '', ip: ''}]}
 const HEALTH = {
@@ -358,7 +361,7 @@ function findOrigins(streams: SystemStream[]): Map<SystemStream, StreamInfo | un
   return origins
 }
 
-const alertsIn = (object: string, statuses: CheckStatus[]): Violation[] =>
+const alertsIn = (object: string, statuses: CheckStatus[]): ObjectProblem[] =>
   statuses.flatMap(({level, text}) =>
     level === 'ok'
       ? []

@@ -1,13 +1,13 @@
 import {quoteForShell} from '../../core/base/text.ts'
-import {type Fault, MAY_BE_TOO_LARGE, mayBeTooLarge} from '../../core/system-api/answer.ts'
+import {type AnswerFault, MAY_BE_TOO_LARGE, mayBeTooLarge} from '../../core/system-api/answer.ts'
 import {parseAddresses, showAddress} from '../../core/system-api/monitoring/addresses.ts'
 import type {Servers} from '../../core/system-api/servers.ts'
 import type {Diagnosis} from './doctor.ts'
-import type {StreamRule} from './lint/rules.ts'
+import type {StreamCheckName} from './lint/rules.ts'
 import {formatStreamTitle, type RaftGroup, type System, type SystemStream} from './system.ts'
 
 /** Rules that are only right about a stream if all its consumers are known. */
-const NEED_ALL_CONSUMERS: StreamRule[] = ['interest', 'work-queue', 'stuck-messages']
+const NEED_ALL_CONSUMERS: StreamCheckName[] = ['interest', 'work-queue', 'stuck-messages']
 
 /**
  * Reads a system through monitoring ports, which may be those of only some of its servers. What
@@ -17,7 +17,7 @@ export async function readMonitoredSystem(
   servers: Servers,
   read: (servers: Servers) => Promise<System>,
 ): Promise<{system: System; unchecked: string[]}> {
-  const faults: Fault[] = []
+  const faults: AnswerFault[] = []
   const others = new Set<string>()
 
   // The faults are added later: a failed address does not show that any member is offline.

@@ -7,7 +7,7 @@ import {openStdin, readObjects} from '../../core/message/stdin.ts'
 import {number} from '../../core/output/human.ts'
 import {renderCsv} from '../../core/output/layout/csv.ts'
 import {renderTable, type TableOptions} from '../../core/output/layout/table.ts'
-import {type Answer, type Fault, isFault, readAnswer} from '../../core/system-api/answer.ts'
+import {type Answer, type AnswerFault, isFault, readAnswer} from '../../core/system-api/answer.ts'
 import {parseSeconds, sourceFlags} from '../../core/system-api/flags.ts'
 import {describeUnchecked, requireAllServers, type Servers} from '../../core/system-api/servers.ts'
 import {
@@ -187,7 +187,7 @@ const MAX_RESPONSE = 2 ** 30
 /** Returns the responses on stdin, as `nats server request` prints them, for any request. */
 const recordedServers: Servers = {
   async ask({expect = 0}, read) {
-    const faults: Fault[] = []
+    const faults: AnswerFault[] = []
     let active = 0
     for await (const texts of readObjects(openStdin(), MAX_RESPONSE)) {
       for (const text of texts) {
@@ -204,7 +204,9 @@ const recordedServers: Servers = {
       })
     }
 
-    const missing = Array<Fault>(Math.max(0, expect - active)).fill({problem: 'it did not answer'})
+    const missing = Array<AnswerFault>(Math.max(0, expect - active)).fill({
+      problem: 'it did not answer',
+    })
     return {faults: [...faults, ...missing], active}
   },
 }

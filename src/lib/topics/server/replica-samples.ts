@@ -1,5 +1,5 @@
 import {delay} from '../../core/base/timer.ts'
-import {type Answer, type Fault, mayBeTooLarge} from '../../core/system-api/answer.ts'
+import {type Answer, type AnswerFault, mayBeTooLarge} from '../../core/system-api/answer.ts'
 import type {Servers} from '../../core/system-api/servers.ts'
 import {groupReplicas, type History, type Sample} from './replica-comparison.ts'
 import {ALL_REPLICAS, type ReplicaReport} from './replicas.ts'
@@ -20,7 +20,7 @@ type Options = {
 export async function sampleReplicas(servers: Servers, {read, expected, needsAnother}: Options) {
   const {samples, answered, faults, unchecked} = await readSamples(servers, read, expected)
   const histories = new Map<string, History>([...samples].map(([key, sample]) => [key, [sample]]))
-  let lost: Fault[] = []
+  let lost: AnswerFault[] = []
 
   for (const pause of PAUSES_MS) {
     const suspects = [...histories].filter(([, [newest]]) => needsAnother(newest, answered))

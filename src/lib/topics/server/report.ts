@@ -12,7 +12,7 @@ import {pad, textWidth} from '../../core/output/layout/width.ts'
 import {watchReport} from '../../core/output/live/watch.ts'
 import {toWarning} from '../../core/output/reporter.ts'
 import type {Text} from '../../core/output/sanitize.ts'
-import type {Answer, Fault} from '../../core/system-api/answer.ts'
+import type {Answer, AnswerFault} from '../../core/system-api/answer.ts'
 import {conform} from '../../core/system-api/conform.ts'
 import {csvAndWatch, selected, selection, sourceFlags} from '../../core/system-api/flags.ts'
 import {
@@ -86,7 +86,7 @@ export abstract class ReportCommand extends NatsCommand {
   ) {
     const servers = await this.servers(flags, this.account)
     const round = async () => {
-      const faults: Fault[] = []
+      const faults: AnswerFault[] = []
       const unchecked = new Set<string>()
       const ask: AskForReport = async (kind, options, read) => {
         const outcome = await servers.ask(

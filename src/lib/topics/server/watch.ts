@@ -6,7 +6,7 @@ import {bytes, counted, dateTime, goDuration, number} from '../../core/output/hu
 import {showLive} from '../../core/output/live/live-screen.ts'
 import {styled, type Text} from '../../core/output/sanitize.ts'
 import {isOutputTerminal, rows as windowRows} from '../../core/output/terminal.ts'
-import type {Answer, Fault} from '../../core/system-api/answer.ts'
+import type {Answer, AnswerFault} from '../../core/system-api/answer.ts'
 import {describeFaults, type Question, type Servers} from '../../core/system-api/servers.ts'
 import {type Columns, reportTable, type TableLayout} from './report.ts'
 
@@ -51,7 +51,7 @@ export abstract class WatchCommand<Round extends object> extends NatsCommand<Rou
 /** Each round of `server watch` has a summary of the responses, and the missing servers. */
 export const pollActivity =
   <T, Summary>(poller: Poller<T>, summarize: (samples: ServerSample<T>[]) => Summary) =>
-  async (): Promise<{time: string; missing: Fault[]} & Summary> => {
+  async (): Promise<{time: string; missing: AnswerFault[]} & Summary> => {
     const {samples, missing} = await poller.next()
     return {time: new Date().toISOString(), ...summarize(samples), missing}
   }
@@ -101,7 +101,7 @@ export function renderActivity<R extends {name: string}>(
   [order]: [title: string, unknown],
   columns: Columns<R>,
   rows: R[],
-  {missing, ...layout}: TableLayout<R> & {missing: Fault[]},
+  {missing, ...layout}: TableLayout<R> & {missing: AnswerFault[]},
 ): Text {
   const shown = isOutputTerminal() ? rows.slice(0, Math.max(1, windowRows() - FRAME_LINES)) : rows
   const title = `Top ${shown.length} ${what} activity by ${order} at ${dateTime(new Date())}`
@@ -160,7 +160,7 @@ export class Poller<T> {
    *
    * @throws CliError if no server responds the first time
    */
-  async next(): Promise<{samples: ServerSample<T>[]; missing: Fault[]}> {
+  async next(): Promise<{samples: ServerSample<T>[]; missing: AnswerFault[]}> {
     const started = performance.now()
     const faults = await this.ask()
     const now = performance.now()
@@ -180,7 +180,7 @@ export class Poller<T> {
     }
   }
 
-  private async ask(): Promise<Fault[]> {
+  private async ask(): Promise<AnswerFault[]> {
     try {
       return (await this.servers.ask(this.question, (answer) => this.take(answer))).faults
     } catch (error) {

@@ -1,16 +1,8 @@
-import {describeError} from '../../core/base/errors.ts'
 import {compareValues} from '../../core/base/integers.ts'
-import type {JetStreamApi} from '../../core/jetstream/api/api.ts'
-import {
-  describeMissingConsumers,
-  listConsumersOfStreams,
-} from '../../core/jetstream/api/consumers.ts'
-import {describeRefusal} from '../../core/jetstream/api/permissions.ts'
 import type {SourceState, StreamInfo} from '../../core/jetstream/api/streams.ts'
 import type {Subject} from '../../core/jetstream/api/subject-list.ts'
 import {peerNames} from '../../core/jetstream/cluster/cluster-info.ts'
 import {apiLevel, emptyColumns} from '../../core/jetstream/config/metadata.ts'
-import {consumerWarnings} from '../../core/jetstream/health/consumer.ts'
 import {
   age,
   bytes,
@@ -226,25 +218,3 @@ const widest = (cells: SubjectCells[]): number =>
     (most, [subject, count]) => Math.max(most, textWidth(subject) + Math.max(5, count.length) + 6),
     1,
   )
-
-/**
- * Describes the problems of all consumers of these streams that the user may list, in the order of
- * the streams. A server that does not respond is the last problem.
- */
-export async function listConsumerWarnings(
-  api: JetStreamApi,
-  streams: StreamInfo[],
-): Promise<string[]> {
-  const {listings, denied, failure} = await listConsumersOfStreams(api.asOptional, streams)
-  const warnings = listings.flatMap((listing) => [
-    ...listing.items.flatMap(consumerWarnings),
-    ...describeMissingConsumers(listing.stream, listing),
-  ])
-  if (denied.length > 0) {
-    const reason = describeRefusal(api, 'list them')
-    warnings.push(`not checked the consumers of ${counted(denied.length, 'stream')}: ${reason}`)
-  }
-  return failure
-    ? [...warnings, `cannot list all consumers: ${describeError(failure).message}`]
-    : warnings
-}

@@ -1,4 +1,4 @@
-import {STATE_RULES} from '../../../../src/lib/topics/diagnosis/lint/state-rules.ts'
+import {STATE_CHECKS} from '../../../../src/lib/topics/diagnosis/lint/state-rules.ts'
 import type {Nats} from '../../../support/run/cli.ts'
 import {Viewer} from '../../../support/run/screen.ts'
 import type {StreamRecord} from './record.ts'
@@ -15,13 +15,13 @@ export type Alarm = {
 type Finding = {check: string; object: string; evidence: string}
 
 /** The other checks are advice about configurations. */
-const STATE_CHECKS = [...Object.keys(STATE_RULES), 'interest']
+const ALARMS = [...Object.keys(STATE_CHECKS), 'interest']
 const STREAM = /\b(KV_)?[HO]\d+\b/
 const CONSUMER = /\bC\d+\b/
 
 const toAlarms = (command: string, findings: Finding[]): Alarm[] =>
   findings
-    .filter(({check}) => STATE_CHECKS.includes(check))
+    .filter(({check}) => ALARMS.includes(check))
     .map(({check, object, evidence}) => ({command, ...readNames(object), check, evidence}))
 
 const readNames = (text: string) => ({

@@ -1,7 +1,7 @@
 import {rmSync} from 'node:fs'
 import {join} from 'node:path'
 import {expect} from 'vitest'
-import type {RuleName} from '../../../../src/lib/topics/diagnosis/lint/rules.ts'
+import type {LintCheckName} from '../../../../src/lib/topics/diagnosis/lint/rules.ts'
 import type {Nats} from '../../../support/run/cli.ts'
 import {type Client, connectTo, numbers, until} from '../../../support/servers/client.ts'
 import type {TestServer} from '../../../support/servers/server.ts'
@@ -34,7 +34,7 @@ type Step = {
 }
 
 export type Case = {
-  rule: RuleName
+  rule: LintCheckName
   name: string
   /** On 2.9 and 2.10, the problem cannot arise, or the advice is the same. */
   isOnlyNew?: boolean

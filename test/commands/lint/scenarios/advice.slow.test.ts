@@ -1,7 +1,7 @@
 import {afterEach, beforeAll, beforeEach, describe, expect, test} from 'vitest'
 import {CHECKS, type Diagnosis} from '../../../../src/lib/topics/diagnosis/doctor.ts'
-import {RULES} from '../../../../src/lib/topics/diagnosis/lint/rules.ts'
-import {STATE_RULES} from '../../../../src/lib/topics/diagnosis/lint/state-rules.ts'
+import {LINT_CHECKS} from '../../../../src/lib/topics/diagnosis/lint/rules.ts'
+import {STATE_CHECKS} from '../../../../src/lib/topics/diagnosis/lint/state-rules.ts'
 import {type LintReport, RULE_NAMES} from '../../../../src/lib/topics/diagnosis/lint-report.ts'
 import {temporaryFolder} from '../../../support/lifetime.ts'
 import {leadsWithDeletion} from '../../../support/program/advice.ts'
@@ -21,8 +21,9 @@ const OUTSIDE = ['stuck-moves', 'account', 'monitoring']
 test('each rule has advice that a test follows, or says what to do outside', () => {
   // test/commands/lint/lint.slow.test.ts follows the rules about configurations.
   const isConfiguration = (name: string) =>
-    name === 'no-dead-letters' || (name in RULES && !(name in STATE_RULES))
-  const hasAction = (name: string) => name in RULES && RULES[name as keyof typeof RULES].action
+    name === 'no-dead-letters' || (name in LINT_CHECKS && !(name in STATE_CHECKS))
+  const hasAction = (name: string) =>
+    name in LINT_CHECKS && LINT_CHECKS[name as keyof typeof LINT_CHECKS].action
   const rest = RULE_NAMES.filter(
     (name) => !isConfiguration(name) && !hasAction(name) && !CASES.some(({rule}) => rule === name),
   )

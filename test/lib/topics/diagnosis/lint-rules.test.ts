@@ -5,14 +5,14 @@ import {pick} from '../../../../src/lib/core/system-api/conform.ts'
 import {advise} from '../../../../src/lib/topics/diagnosis/lint/advice/advise.ts'
 import {
   findProblems,
-  RULES,
-  type StreamRule,
+  LINT_CHECKS,
+  type StreamCheckName,
 } from '../../../../src/lib/topics/diagnosis/lint/rules.ts'
 import {
   CONSUMER,
   createLintSetup,
+  type LintProblem,
   type LintSetup,
-  type LintViolation,
   STREAM,
 } from '../../../../src/lib/topics/diagnosis/lint/setup.ts'
 import {leadsWithDeletion} from '../../../support/program/advice.ts'
@@ -146,16 +146,16 @@ function toSetup({
 
 const IDLE = {idle: 30 * 86_400_000}
 
-const problems = (rule: StreamRule, change: Change): LintViolation[] =>
-  RULES[rule].find(toSetup(change), IDLE)
+const problems = (rule: StreamCheckName, change: Change): LintProblem[] =>
+  LINT_CHECKS[rule].find(toSetup(change), IDLE)
 
-function adviceOf(rule: StreamRule, change: Change, version = '2.15.0') {
+function adviceOf(rule: StreamCheckName, change: Change, version = '2.15.0') {
   const setup = toSetup(change)
   return advise(findProblems(setup, [rule], IDLE)[0]!, setup, version)
 }
 
 /** Problems of each rule, with the evidence and the commands that fix them. */
-const FOUND: [StreamRule, Change, evidence: string, ...fix: string[]][] = [
+const FOUND: [StreamCheckName, Change, evidence: string, ...fix: string[]][] = [
   [
     'leader',
     {cluster: {name: 'C1', replicas: []}},
@@ -444,7 +444,7 @@ test.each(FOUND)('%s finds case %#', (rule, change, evidence, ...fix) => {
 test.each(FOUND)('%s has advice for case %#, with commands of each server', (rule, change) => {
   const {command, ways = []} = adviceOf(rule, change)
   const isSolved = !/^nats \w+ (info|cat|subjects|ls)\b[^&]*$|--dry-run/.test(command)
-  expect(isSolved || ways.length > 0 || RULES[rule].action !== undefined).toBe(true)
+  expect(isSolved || ways.length > 0 || LINT_CHECKS[rule].action !== undefined).toBe(true)
   expect(leadsWithDeletion(command)).toBe(false)
   const commands = [command, ...ways.map((way) => way.command)].join('\n')
   expect(commands).not.toMatch(/ (purge|drop|del) |--(max-deliver|history|dupe-window|discard)/)
@@ -491,7 +491,7 @@ test('a higher max ack pending stays within the limit of the stream', () => {
 })
 
 /** Similar setups without a problem. */
-const HEALTHY: [StreamRule, Change][] = [
+const HEALTHY: [StreamCheckName, Change][] = [
   ['leader', {}],
   ['leader', {cluster: {leader: 'N1'}}],
   ['blocked', {consumers: [{num_ack_pending: 999}]}],
@@ -668,7 +668,7 @@ test('a problem is left out if another check describes it better, but never a cr
 })
 
 test('each rule is in both tables', () => {
-  const names = Object.keys(RULES).sort()
+  const names = Object.keys(LINT_CHECKS).sort()
   for (const table of [FOUND, HEALTHY]) {
     expect([...new Set(table.map(([rule]) => rule))].sort()).toEqual(names)
   }
@@ -692,7 +692,7 @@ test('supports numbers above 2^53, and empty answers', () => {
     },
   ]
 
-  for (const rule of Object.keys(RULES) as StreamRule[]) {
+  for (const rule of Object.keys(LINT_CHECKS) as StreamCheckName[]) {
     const change = {
       config: {max_age: 0, duplicate_window: 2n ** 62n, max_msgs: 2n ** 62n},
       state: huge,
@@ -713,7 +713,7 @@ test('supports numbers above 2^53, and empty answers', () => {
       domain: '',
     }
 
-    for (const {evidence} of RULES[rule].find(empty as unknown as LintSetup, {idle: 0})) {
+    for (const {evidence} of LINT_CHECKS[rule].find(empty as unknown as LintSetup, {idle: 0})) {
       expect(String(evidence), rule).not.toMatch(/NaN|Infinity|undefined/)
     }
   }

@@ -2,10 +2,14 @@ import {type Behaviour, serverHas} from '../../base/server-versions.ts'
 import {ApiError} from '../api/api.ts'
 
 /** The code and the description with which servers refuse a request, if it breaks the rule. */
-export type Rule<T> = [errCode: number, description: string, isBroken: (request: T) => unknown]
+export type RefusalRule<T> = [
+  errCode: number,
+  description: string,
+  isBroken: (request: T) => unknown,
+]
 
 /** Rules by the behaviour of the servers that have them. */
-export type RulesByVersion<T> = {[key in Behaviour | 'always']?: Rule<T>[]}
+export type RulesByVersion<T> = {[key in Behaviour | 'always']?: RefusalRule<T>[]}
 
 /** The error that a server would send. It has the same exit code. */
 export function toRefusal(errCode: number, description: string, hint?: string): ApiError {

@@ -4,14 +4,17 @@ import {type Behaviour, serverHas} from '../../base/server-versions.ts'
 import {type Difference, isZero} from './fields.ts'
 
 /** @param after the wanted configuration */
-type Rule =
+type FixedFieldRule =
   | true
   | ((old: unknown, fresh: unknown, has: (behaviour: Behaviour) => boolean, after: Json) => boolean)
-const cannotDisable: Rule = (old) => old === true
+const cannotDisable: FixedFieldRule = (old) => old === true
 const isWorkQueue = (value: unknown) => value === 'workqueue'
 
 /** The fields that servers refuse to change, as tested with 2.9, 2.10 and 2.15. */
-const FIXED: {stream: {[field: string]: Rule}; consumer: {[field: string]: Rule}} = {
+const FIXED: {
+  stream: {[field: string]: FixedFieldRule}
+  consumer: {[field: string]: FixedFieldRule}
+} = {
   stream: {
     storage: true,
     retention: (old, fresh, has) =>

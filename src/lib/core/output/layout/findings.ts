@@ -37,8 +37,8 @@ export type Note = Omit<Finding, 'severity'>
  */
 export type Problem = Pick<Finding, 'severity' | 'evidence'>
 
-/** What a rule returns for each object. It has a severity if that differs from the rule's. */
-export type Violation = Pick<Finding, 'object' | 'evidence' | 'command'> & Partial<Problem>
+/** A problem with the name of its object. It has a severity if that differs from the check's. */
+export type ObjectProblem = Pick<Finding, 'object' | 'evidence' | 'command'> & Partial<Problem>
 
 /** The problem that a check looks for, and its effect. */
 export type CheckText = {

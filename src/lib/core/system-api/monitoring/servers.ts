@@ -5,7 +5,7 @@ import {CONCURRENCY} from '../../base/limits.ts'
 import type {Settings} from '../../connection/settings/settings.ts'
 import {openTls} from '../../connection/tls/tls.ts'
 import type {Reporter} from '../../output/reporter.ts'
-import type {Answer, Fault, ServerInfo} from '../answer.ts'
+import type {Answer, AnswerFault, ServerInfo} from '../answer.ts'
 import {
   describeFaults,
   describeSelection,
@@ -60,7 +60,7 @@ export class MonitoredServers implements Servers {
   }
 }
 
-type Failure = Fault & {exitCode: number}
+type Failure = AnswerFault & {exitCode: number}
 
 /** One request to all addresses. */
 class Round {
@@ -182,7 +182,7 @@ class Round {
 }
 
 /** Sorted, so that messages do not depend on which address fails first. */
-const toFaults = (failures: Failure[]): Fault[] =>
+const toFaults = (failures: Failure[]): AnswerFault[] =>
   failures
     .map(({server = '', problem}) => ({server, problem}))
     .toSorted((a, b) => (a.server < b.server ? -1 : 1))

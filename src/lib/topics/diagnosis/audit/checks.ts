@@ -1,6 +1,6 @@
 import {largest} from '../../../core/base/integers.ts'
 import {bytes, counted, number} from '../../../core/output/human.ts'
-import type {Violation} from '../../../core/output/layout/findings.ts'
+import type {ObjectProblem} from '../../../core/output/layout/findings.ts'
 import {
   busyServers,
   checkEachServer,
@@ -26,7 +26,7 @@ type Definition<Name extends string> = {
   /** The outcome of every problem. Without it, the severity of the problems decides. */
   outcome?: 'FAIL' | 'WARN'
   /** @param values the values of the configuration; percentages as shares from 0 to 1 */
-  find: (facts: AuditFacts, values: {[name in Name]: number}) => Violation[]
+  find: (facts: AuditFacts, values: {[name in Name]: number}) => ObjectProblem[]
 }
 
 export type AuditCheck = Definition<string> & {code: string; name: string; description: string}
@@ -57,7 +57,7 @@ const APART_MS = 1000
 const hasSpace = (name: string) => /\s/.test(name)
 
 /** A problem that needs no evidence. */
-const named = (object: string): Violation => ({object, evidence: ''})
+const named = (object: string): ObjectProblem => ({object, evidence: ''})
 
 function byCluster(servers: ServerFacts[]): [cluster: string, servers: ServerFacts[]][] {
   const clusters = new Map<string, ServerFacts[]>()

@@ -1,5 +1,5 @@
 import {NotFoundError} from '../../../core/base/errors.ts'
-import type {Answer, Fault} from '../../../core/system-api/answer.ts'
+import type {Answer, AnswerFault} from '../../../core/system-api/answer.ts'
 import type {Metadata} from '../../../core/system-api/archive-format.ts'
 import {conform} from '../../../core/system-api/conform.ts'
 import type {Question, Servers} from '../../../core/system-api/servers.ts'
@@ -41,7 +41,7 @@ export async function readFacts(
   metadata: Metadata,
 ): Promise<AuditFacts> {
   const parts = new Set<Part>()
-  const silent: Fault[] = metadata.problems.filter((problem) => problem.silent)
+  const silent: AnswerFault[] = metadata.problems.filter((problem) => problem.silent)
   const ask = async (
     question: Question,
     read: (answer: Answer) => void,

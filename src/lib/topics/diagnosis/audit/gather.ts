@@ -5,7 +5,7 @@ import {CONCURRENCY} from '../../../core/base/limits.ts'
 import type {Reporter} from '../../../core/output/reporter.ts'
 import {
   type Answer,
-  type Fault,
+  type AnswerFault,
   isFault,
   MAY_BE_TOO_LARGE,
   mayBeTooLarge,
@@ -90,7 +90,7 @@ async function planSteps(
   /** The same list for one account could disconnect a leaf node again. */
   const tooLarge = new Set<Question['kind']>()
 
-  const miss = (fault: Fault, artifact: string) => {
+  const miss = (fault: AnswerFault, artifact: string) => {
     unanswered = fault.problem === NO_ANSWER || mayBeTooLarge(fault) ? unanswered + 1 : 0
     isOver = fault.problem === STOPPED || unanswered === MAX_UNANSWERED
     problems.push({...fault, ...(isOver ? {silent: true} : {artifact})})

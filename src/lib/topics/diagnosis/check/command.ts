@@ -16,7 +16,14 @@ import {
 import {replaceFile} from '../../../core/os/files.ts'
 import type {Text} from '../../../core/output/sanitize.ts'
 import {type CheckFormat, FORMATS, NAMESPACE, renderNagios, toRecord} from './render.ts'
-import {type Check, type CheckResult, CODES, findWorstLevel, runAll, type Task} from './run.ts'
+import {
+  type CheckResult,
+  CODES,
+  findWorstLevel,
+  type MonitoringCheck,
+  runAll,
+  type Task,
+} from './run.ts'
 import {describeZeroThreshold} from './zero-threshold.ts'
 
 const namespaceFlag = Flags.custom<string>({
@@ -176,7 +183,7 @@ export abstract class CheckCommand extends NatsCommand {
 }
 
 /** Creates the base class of the command for a check. */
-export function createCheckCommand<F extends Interfaces.FlagInput>(check: Check<F>) {
+export function createCheckCommand<F extends Interfaces.FlagInput>(check: MonitoringCheck<F>) {
   abstract class SingleCheck extends CheckCommand {
     static override flags = withGroups(GROUPS, {...check.flags, ...commonFlags})
 

@@ -11,7 +11,7 @@ import {readNamedFile} from '../../../core/os/files.ts'
 import {connection, credential, request} from './connection.ts'
 import {deadLetters} from './dead-letters.ts'
 import {jetstream} from './jetstream.ts'
-import type {Check, Task} from './run.ts'
+import type {MonitoringCheck, Task} from './run.ts'
 import {meta, server} from './servers.ts'
 import {consumer, kv, message, stream} from './streams.ts'
 import type {GivenOption} from './zero-threshold.ts'
@@ -102,7 +102,7 @@ async function readProperties(
   entry: YamlEntry | undefined,
   at: number,
 ) {
-  const check: Check = KINDS[kind]
+  const check: MonitoringCheck = KINDS[kind]
   const properties = entry ? document.entries(entry, 'properties') : new Map<string, YamlEntry>()
   const flags = check.flags as unknown as {
     [name: string]: YamlFlag & {required?: boolean; default?: unknown}
@@ -143,5 +143,5 @@ const KINDS = {
   server,
   stream,
 } satisfies {
-  [kind: string]: Check
+  [kind: string]: MonitoringCheck
 }

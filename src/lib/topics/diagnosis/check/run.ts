@@ -45,7 +45,7 @@ const SLACK_MS = 250
  * well.
  */
 async function runCheck(
-  {suite}: Check,
+  {suite}: MonitoringCheck,
   {item, look}: Ready,
   target: CheckTarget,
 ): Promise<CheckResult> {
@@ -90,7 +90,7 @@ export type Ready = {
 }
 export const ready = (item: string, look: Ready['look']): Ready => ({item, look})
 
-export type Check<F extends Interfaces.FlagInput = Interfaces.FlagInput> = {
+export type MonitoringCheck<F extends Interfaces.FlagInput = Interfaces.FlagInput> = {
   /** Its name in metrics and JSON. */
   suite: string
   flags: F
@@ -99,10 +99,12 @@ export type Check<F extends Interfaces.FlagInput = Interfaces.FlagInput> = {
 }
 
 /** Infers the types of the options from the flags. */
-export const defineCheck = <F extends Interfaces.FlagInput>(check: Check<F>): Check<F> => check
+export const defineCheck = <F extends Interfaces.FlagInput>(
+  check: MonitoringCheck<F>,
+): MonitoringCheck<F> => check
 
 /** A check to run, with the settings of its connection. Checks in a configuration have names. */
-export type Task = {name?: string; check: Check; ready: Ready; settings: Settings}
+export type Task = {name?: string; check: MonitoringCheck; ready: Ready; settings: Settings}
 
 /** A check that has no result after this time (ms) lets the next one start. */
 const TURN_MS = 50

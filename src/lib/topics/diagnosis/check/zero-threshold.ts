@@ -1,5 +1,5 @@
 import type {DeclaredFlag} from '../../../core/flags/facts.ts'
-import type {Check} from './run.ts'
+import type {MonitoringCheck} from './run.ts'
 
 /** A flag of a check, or a property in its configuration file. */
 export type GivenOption = {name: string; text?: string; value: unknown}
@@ -29,7 +29,7 @@ const ADVICE: {[name: string]: string} = {
  * @param isWaiting whether the check is repeated until it is OK
  */
 export function describeZeroThreshold(
-  check: Check,
+  check: MonitoringCheck,
   {name, text, value}: GivenOption,
   isWaiting: boolean,
 ): string | undefined {

@@ -8,25 +8,25 @@ import {
   type Consumer,
   command,
   type Find,
+  type LintCheck,
+  type LintProblem,
   type LintSetup,
-  type LintViolation,
+  lintCheck,
   listOwnFilters,
-  type Rule,
-  rule,
 } from './setup.ts'
 
 const MINUTE_MS = 60_000
 
 /** The evidence, and the flags that fix the consumer; or a problem with another solution. */
-type Found = [evidence: string, ...flags: string[]] | LintViolation | undefined
+type Found = [evidence: string, ...flags: string[]] | LintProblem | undefined
 
 const checkConsumers = (
-  severity: Rule['severity'],
+  severity: LintCheck['severity'],
   title: string,
   why: string,
   find: (consumer: Consumer, stream: LintSetup['stream'], options: Parameters<Find>[1]) => Found,
-): Rule =>
-  rule(severity, title, why, ({stream, consumers}, options) =>
+): LintCheck =>
+  lintCheck(severity, title, why, ({stream, consumers}, options) =>
     consumers.flatMap((consumer) => {
       const {name} = consumer
       const found = find(consumer, stream, options)
@@ -62,7 +62,7 @@ export function receivesNothing(consumer: Consumer, {config}: LintSetup['stream'
   return !isBusy && wanted.length > 0 && wanted.every((filter) => isOutside(filter, config))
 }
 
-export const CONSUMER_LINT_RULES = {
+export const CONSUMER_CHECKS = {
   filters: checkConsumers(
     'critical',
     'Consumers with subjects that their stream does not store',

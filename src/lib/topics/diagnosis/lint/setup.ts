@@ -7,7 +7,7 @@ import type {HealthProblem} from '../../../core/jetstream/health/health.ts'
 import {findProgressProblems} from '../../../core/jetstream/health/progress/problems.ts'
 import type {Observation} from '../../../core/jetstream/health/progress/sample.ts'
 import {streamProblems} from '../../../core/jetstream/health/stream.ts'
-import type {CheckText, Severity, Violation} from '../../../core/output/layout/findings.ts'
+import type {CheckText, ObjectProblem, Severity} from '../../../core/output/layout/findings.ts'
 import {pick} from '../../../core/system-api/conform.ts'
 import type {Orphan} from '../../object/contents.ts'
 import {monitorConsumer, monitorStream} from '../monitor.ts'
@@ -178,22 +178,27 @@ export function createLintSetup(
   }
 }
 
-export type LintViolation = Omit<Violation, 'object' | 'command'> & {
+export type LintProblem = Omit<ObjectProblem, 'object' | 'command'> & {
   consumer?: string
   /** Commands that solve it, each as a list of words without `nats`. */
   fix?: string[][]
 }
 
 /** @param idle milliseconds after which an unused consumer is a problem */
-export type Find = (setup: LintSetup, options: {idle: number}) => LintViolation[]
+export type Find = (setup: LintSetup, options: {idle: number}) => LintProblem[]
 
 /**
- * A rule, with the problem that it finds and its effect. Critical problems lose messages or process
+ * A check, with the problem that it finds and its effect. Critical problems lose messages or process
  * them twice.
  */
-export type Rule = CheckText & {why: string; severity: Severity; find: Find}
+export type LintCheck = CheckText & {why: string; severity: Severity; find: Find}
 
-export const rule = (severity: Severity, title: string, why: string, find: Find): Rule => ({
+export const lintCheck = (
+  severity: Severity,
+  title: string,
+  why: string,
+  find: Find,
+): LintCheck => ({
   severity,
   title,
   why,

@@ -1,7 +1,7 @@
 import {hasOnlyDeadLetters} from '../../../core/jetstream/health/dead-letters.ts'
 import type {HealthProblem} from '../../../core/jetstream/health/health.ts'
 import {counted, duration, serverClock} from '../../../core/output/human.ts'
-import {command, type Rule, rule} from './setup.ts'
+import {command, type LintCheck, lintCheck} from './setup.ts'
 
 /**
  * Finds problems in the present state.
@@ -11,19 +11,22 @@ import {command, type Rule, rule} from './setup.ts'
  */
 const stateRule = (
   check: HealthProblem['check'],
-  severity: Rule['severity'],
+  severity: LintCheck['severity'],
   title: string,
   why: string,
   action?: string,
-): Rule => ({
-  ...rule(severity, title, why, ({health}) =>
+): LintCheck => ({
+  ...lintCheck(severity, title, why, ({health}) =>
     health.filter((problem) => problem.check === check).map(({check: _, ...problem}) => problem),
   ),
   action,
 })
 
-/** Adds a command to each problem of a rule. */
-const withFix = (base: Rule, fix: (stream: string, consumer: string) => string[]): Rule => ({
+/** Adds a command to each problem of a check. */
+const withFix = (
+  base: LintCheck,
+  fix: (stream: string, consumer: string) => string[],
+): LintCheck => ({
   ...base,
   find: (setup, options) =>
     base.find(setup, options).map((problem) => ({
@@ -33,7 +36,7 @@ const withFix = (base: Rule, fix: (stream: string, consumer: string) => string[]
 })
 
 /** The problems that `stream info` and `consumer info` report. */
-export const STATE_RULES = {
+export const STATE_CHECKS = {
   leader: stateRule(
     'leader',
     'critical',
@@ -139,7 +142,7 @@ export const STATE_RULES = {
     'remove the cause, or change the threshold with --metadata',
   ),
   /** `dead-letters replay` and `drop` remove them. */
-  'dead-letters': rule(
+  'dead-letters': lintCheck(
     'warning',
     'Dead letters',
     'Consumers gave up on these messages.',
@@ -151,4 +154,4 @@ export const STATE_RULES = {
       return [{evidence, fix: [['dead-letters', 'ls']]}]
     },
   ),
-} satisfies Partial<Record<HealthProblem['check'] | 'dead-letters', Rule>>
+} satisfies Partial<Record<HealthProblem['check'] | 'dead-letters', LintCheck>>

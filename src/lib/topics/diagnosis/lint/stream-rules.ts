@@ -5,8 +5,17 @@ import {isNearLimit} from '../../../core/jetstream/health/stream.ts'
 import {covers, overlap} from '../../../core/message/subject.ts'
 import {bytes, counted, isTime, number, serverClock, span} from '../../../core/output/human.ts'
 import {conform} from '../../../core/system-api/conform.ts'
-import type {Consumer, LintedStream, LintSetup, LintViolation, Rule} from './setup.ts'
-import {command, listOwnFilters, ORIGIN, rule} from './setup.ts'
+import {
+  type Consumer,
+  command,
+  type LintCheck,
+  type LintedStream,
+  type LintProblem,
+  type LintSetup,
+  lintCheck,
+  listOwnFilters,
+  ORIGIN,
+} from './setup.ts'
 
 /** Recommended by the NATS documentation. */
 const MAX_TOKENS = 16
@@ -26,8 +35,8 @@ const checkStream = (
     stream: LintedStream,
     setup: LintSetup,
   ) => [evidence: string, ...flags: string[]] | undefined,
-): Rule =>
-  rule('warning', title, why, (setup) => {
+): LintCheck =>
+  lintCheck('warning', title, why, (setup) => {
     const [evidence, ...flags] = find(setup.stream, setup) ?? []
     const edit = command('stream', 'edit', [setup.stream.config.name], ...flags)
     return evidence ? [{evidence, fix: flags.length > 0 ? [edit] : undefined}] : []
@@ -46,7 +55,7 @@ const listConsumedSubjects = (consumer: Consumer) => {
  * Finds two sources that copy the same messages from a stream. The server only refuses equal
  * filters.
  */
-function doubled({config: {sources}}: LintedStream): LintViolation[] {
+function doubled({config: {sources}}: LintedStream): LintProblem[] {
   const read = sources.map((source) => conform(source as unknown, ORIGIN))
   for (const [i, one] of read.entries()) {
     for (const [j, other] of read.entries()) {
@@ -69,14 +78,14 @@ function doubled({config: {sources}}: LintedStream): LintViolation[] {
  * Finds messages that the stream copies from another domain, although a stream of its own domain
  * stores them, too.
  */
-const twice = ({twins}: LintSetup): LintViolation[] =>
+const twice = ({twins}: LintSetup): LintProblem[] =>
   twins.map(({subject, origin, domain, store}) => ({
     severity: 'warning',
     evidence: `copies ${subject} from ${origin} of domain ${domain}, but ${store} stores it here, too`,
   }))
 
-export const STREAM_LINT_RULES = {
-  interest: rule(
+export const STREAM_CHECKS = {
+  interest: lintCheck(
     'critical',
     'Interest streams without a consumer',
     'The stream drops every message immediately.',
@@ -92,7 +101,7 @@ export const STREAM_LINT_RULES = {
    * Servers refuse to create such consumers, but some versions allow changing existing consumers in
    * this way.
    */
-  'work-queue': rule(
+  'work-queue': lintCheck(
     'critical',
     'Work queues with consumers that receive the same messages',
     'Both deliver them, so they are processed twice.',
@@ -113,14 +122,14 @@ export const STREAM_LINT_RULES = {
       })
     },
   ),
-  copies: rule(
+  copies: lintCheck(
     'critical',
     'Streams that store the same messages twice',
     'They are processed twice. Each subject should reach a stream in only one way.',
     (setup) => [...doubled(setup.stream), ...twice(setup)],
   ),
   'source-start': {
-    ...rule(
+    ...lintCheck(
       'warning',
       'Sources that start beyond the end of their origin',
       'They skip its messages up to that sequence. A restore with nats 0.7.0 left such a setting.',
@@ -136,7 +145,7 @@ export const STREAM_LINT_RULES = {
   },
   // At its start, the server resets its own consumer before it has loaded those whose names follow.
   'restart-loss': {
-    ...rule(
+    ...lintCheck(
       'warning',
       'Interest streams that lose messages when their server restarts',
       'A single server 2.15.1 deletes unacknowledged messages if the stream has a mirror or is a source.',
@@ -152,7 +161,7 @@ export const STREAM_LINT_RULES = {
     ),
     action: 'let these consumers finish their messages before a restart, or use a cluster',
   },
-  'single-server': rule(
+  'single-server': lintCheck(
     'critical',
     'Streams with several replicas on a single server',
     'The server does not load them at its next start. Change them before it restarts.',
@@ -249,7 +258,7 @@ export const STREAM_LINT_RULES = {
       return [`${evidence}: ${number(old)} of its ${number(values)} values are old`]
     },
   ),
-  orphans: rule(
+  orphans: lintCheck(
     'warning',
     'Object stores with chunks of interrupted uploads',
     'They use storage but belong to no object.',

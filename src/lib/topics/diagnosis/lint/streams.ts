@@ -27,7 +27,7 @@ import {forwardTo} from '../../../core/output/reporter.ts'
 import {conform} from '../../../core/system-api/conform.ts'
 import {ABANDONED, findOrphanedChunks, type Orphan} from '../../object/contents.ts'
 import {hasUnsettled, readSettled} from '../replicas.ts'
-import {PROGRESS_RULES} from './rules.ts'
+import {PROGRESS_CHECKS} from './rules.ts'
 import {createLintSetup, type Facts, type LintSetup, ORIGIN, type Twin} from './setup.ts'
 
 type Seen = {
@@ -121,7 +121,7 @@ export async function inspectStreams(
   })
 
   const samples = found.map(({sample}) => sample)
-  const observations = PROGRESS_RULES.some((check) => checks.includes(check))
+  const observations = PROGRESS_CHECKS.some((check) => checks.includes(check))
     ? await observeStreams(
         api,
         samples,

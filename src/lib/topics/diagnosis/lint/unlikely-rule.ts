@@ -7,12 +7,12 @@ import {
   type Consumer,
   command,
   type LintedStream,
-  type LintViolation,
+  type LintProblem,
+  lintCheck,
   listOwnFilters,
-  rule,
 } from './setup.ts'
 
-const checkStream = ({config}: LintedStream): LintViolation[] =>
+const checkStream = ({config}: LintedStream): LintProblem[] =>
   findUnlikelyInStream(config).map(({text, correction}) => ({
     evidence: text,
     fix: correction && [command('stream', 'edit', [config.name], ...correction)],
@@ -21,7 +21,7 @@ const checkStream = ({config}: LintedStream): LintViolation[] =>
 /** `consumer edit` has no flag for these. */
 const NOT_EDITABLE = ['idle_heartbeat', 'priority_timeout']
 
-function checkConsumer(consumer: Consumer, stream: LintedStream): LintViolation[] {
+function checkConsumer(consumer: Consumer, stream: LintedStream): LintProblem[] {
   // The check `filters` reports the first case. In the second, the filters do match messages.
   const skipsFilters =
     receivesNothing(consumer, stream) ||
@@ -40,7 +40,7 @@ function checkConsumer(consumer: Consumer, stream: LintedStream): LintViolation[
     }))
 }
 
-export const UNLIKELY_RULE = rule(
+export const UNLIKELY_CHECK = lintCheck(
   'warning',
   'Settings that are probably mistakes',
   'Such subjects match no messages, and such durations end almost at once.',

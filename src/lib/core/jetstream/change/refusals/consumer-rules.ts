@@ -2,7 +2,7 @@ import {covers, hasWildcard, overlap} from '../../../message/subject.ts'
 import {type ConsumerConfig, isPush, listFilters} from '../../api/consumers.ts'
 import {ErrorCode} from '../../api/error-codes.ts'
 import {listStoredSubjects, type StreamConfig} from '../../api/streams.ts'
-import {exceeds, hasPair, isTooShort, type Rule, type RulesByVersion} from '../refusal.ts'
+import {exceeds, hasPair, isTooShort, type RefusalRule, type RulesByVersion} from '../refusal.ts'
 
 export type ConsumerRequest = {
   config: ConsumerConfig
@@ -19,7 +19,7 @@ const isQueue = ({retention}: StreamConfig): boolean => retention === 'workqueue
 const sharesSubjects = (one: ConsumerConfig, other: ConsumerConfig): boolean =>
   listFilters(one).some((own) => listFilters(other).some((filter) => overlap(own, filter)))
 
-const COMMON_RULES: Rule<ConsumerRequest>[] = [
+const COMMON_RULES: RefusalRule<ConsumerRequest>[] = [
   [
     ErrorCode.ConsumerReplicasExceedsStream,
     'consumer config replica count exceeds parent stream',

@@ -5,7 +5,7 @@ import {ErrorCode} from '../../api/error-codes.ts'
 import {listStoredSubjects, type StreamConfig, type Transform} from '../../api/streams.ts'
 import {sameValue} from '../../config/fields.ts'
 import {listOrigins} from '../../loss/origins.ts'
-import {exceeds, hasPair, isTooShort, type Rule, type RulesByVersion} from '../refusal.ts'
+import {exceeds, hasPair, isTooShort, type RefusalRule, type RulesByVersion} from '../refusal.ts'
 
 export const INVALID_STREAM = ErrorCode.StreamInvalidConfig
 
@@ -34,13 +34,12 @@ function isInvalid({src, dest}: Transform): boolean {
   }
 }
 
-const invalid = (description: string, isBroken: Rule<StreamConfig>[2]): Rule<StreamConfig> => [
-  INVALID_STREAM,
-  description,
-  isBroken,
-]
+const invalid = (
+  description: string,
+  isBroken: RefusalRule<StreamConfig>[2],
+): RefusalRule<StreamConfig> => [INVALID_STREAM, description, isBroken]
 
-const COMMON_RULES: Rule<StreamConfig>[] = [
+const COMMON_RULES: RefusalRule<StreamConfig>[] = [
   invalid('max age needs to be >= 100ms', ({max_age}) => isTooShort(max_age)),
   invalid('duplicates window can not be larger then max age', ({duplicate_window, max_age}) =>
     exceeds(duplicate_window, max_age),

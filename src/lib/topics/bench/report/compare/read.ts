@@ -41,10 +41,10 @@ export async function readResults(file: string, signal: AbortSignal): Promise<Re
 }
 
 /** Describes the problem of a value at a path; undefined if there is none. */
-type Check = (value: unknown, at: string) => string | undefined
+type Validator = (value: unknown, at: string) => string | undefined
 
 const is =
-  (wanted: string, test: (value: unknown) => boolean): Check =>
+  (wanted: string, test: (value: unknown) => boolean): Validator =>
   (value, at) =>
     test(value)
       ? undefined
@@ -71,12 +71,12 @@ const oneOf = (...values: string[]) =>
   is(`one of ${values.join(', ')}`, (value) => values.includes(value as string))
 
 const optional =
-  (check: Check): Check =>
+  (check: Validator): Validator =>
   (value, at) =>
     value === undefined ? undefined : check(value, at)
 
 const nullable =
-  (check: Check): Check =>
+  (check: Validator): Validator =>
   (value, at) =>
     value === null ? undefined : check(value, at)
 
@@ -84,7 +84,7 @@ const first = (problems: (string | undefined)[]) =>
   problems.find((problem) => problem !== undefined)
 
 const object =
-  (members: Record<string, Check>): Check =>
+  (members: Record<string, Validator>): Validator =>
   (value, at) => {
     const problem = record(value, at)
     if (problem) return problem
@@ -98,7 +98,7 @@ const object =
   }
 
 const list =
-  (check: Check, least = 0): Check =>
+  (check: Validator, least = 0): Validator =>
   (value, at) => {
     const problem = array(value, at)
     if (problem) return problem
@@ -107,7 +107,7 @@ const list =
     return first(elements.map((element, i) => check(element, `${at}[${i}]`)))
   }
 
-const numbers = (check: Check, ...names: string[]) =>
+const numbers = (check: Validator, ...names: string[]) =>
   Object.fromEntries(names.map((name) => [name, check]))
 
 const totals = {

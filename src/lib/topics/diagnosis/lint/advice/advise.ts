@@ -2,7 +2,7 @@ import {type Behaviour, serverHas} from '../../../../core/base/server-versions.t
 import type {AccountInfo} from '../../../../core/jetstream/api/requirements.ts'
 import {findBucketKind} from '../../../../core/jetstream/bucket/kind.ts'
 import type {Finding} from '../../../../core/output/layout/findings.ts'
-import type {LintFinding, StreamRule} from '../rules.ts'
+import type {LintFinding, StreamCheckName} from '../rules.ts'
 import {command, formatFix, type LintSetup, listOwnFilters} from '../setup.ts'
 import {fitToAccount} from './account.ts'
 import {toBucketCommand} from './bucket.ts'
@@ -61,7 +61,7 @@ const BEYOND_ACCOUNT = way('the account allows no more replicas or storage: ask 
 
 const risky = (text: string): Adviser => ({ways: () => [riskyWay(text)]})
 
-const ADVISERS: {[check in StreamRule]?: Adviser} = {
+const ADVISERS: {[check in StreamCheckName]?: Adviser} = {
   blocked: forConsumer(consumerWays.endBlocked, showWaiting),
   redelivered: forConsumer(consumerWays.endRedelivered, showWaiting),
   'ack-pending': forConsumer(consumerWays.endAckPending),
@@ -109,7 +109,7 @@ const ADVISERS: {[check in StreamRule]?: Adviser} = {
 }
 
 /** Whether the advice of a check depends on more than its rule, such as the server's version. */
-export const hasAdviser = (check: StreamRule): boolean => check in ADVISERS
+export const hasAdviser = (check: StreamCheckName): boolean => check in ADVISERS
 
 /**
  * Completes the advice for a problem, with commands that its servers have.

@@ -1,6 +1,6 @@
 import type {Behaviour} from '../../../../core/base/server-versions.ts'
 import type {AccountInfo} from '../../../../core/jetstream/api/requirements.ts'
-import type {Consumer, LintSetup, LintViolation} from '../setup.ts'
+import type {Consumer, LintProblem, LintSetup} from '../setup.ts'
 
 /** One way to end a problem. */
 export type Way = {
@@ -12,7 +12,7 @@ export type Way = {
 
 /** A problem, with the facts that its advice depends on. */
 export type Situation = LintSetup & {
-  problem: LintViolation
+  problem: LintProblem
   /** Empty if it is not known. */
   account: AccountInfo
   /** Whether the servers of the stream have a behaviour. */

@@ -5,7 +5,7 @@ import {
   type StreamConfig,
   streamNames,
 } from '../../../../../../src/lib/core/jetstream/api/streams.ts'
-import type {Rule} from '../../../../../../src/lib/core/jetstream/change/refusal.ts'
+import type {RefusalRule} from '../../../../../../src/lib/core/jetstream/change/refusal.ts'
 import {
   CONSUMER_RULES,
   OLD_CONSUMER_RULES,
@@ -23,7 +23,7 @@ const toConsumer = (settings: object) =>
   ({durable_name: 'C', ack_policy: 'explicit', ...settings}) as ConsumerConfig
 
 /** The rules that are not the first one to refuse any of the requests. */
-function listUntested<T>(rules: Rule<T>[], requests: T[]): Rule<T>[] {
+function listUntested<T>(rules: RefusalRule<T>[], requests: T[]): RefusalRule<T>[] {
   const tested = requests.map((request) => rules.find(([, , isBroken]) => isBroken(request)))
   return rules.filter((rule) => !tested.includes(rule))
 }
