@@ -147,6 +147,7 @@ describe.each(Object.entries(MODES))('with %s', (_, mode) => {
     ])
     expect(passed.code, passed.stderr).toBe(0)
     expect(await compare(['backlog < 10'])).toMatchObject({code: 10})
+    expect(read('c.html')).toContain(' in the saved runs</h2>')
     expect(read('c.html')).toMatch(/assertions? failed<\/h2><ul><li>.*?failed<[^<]*backlog/)
   })
 })
@@ -156,4 +157,15 @@ test('an assertion fails if no job has its figure', async () => {
   const {stdout} = await nats('bench pub a --msgs 10 --json')
   const stdin = `[${stdout}, ${stdout}]`
   await nats.fails('bench compare - --assert backlog==0', 10, 'not measured', {stdin})
+})
+
+test('an assertion in the defaults of a plan is about the jobs that have its figure', async () => {
+  const {nats} = await startServer()
+  const run = (assert: string, ...kinds: string[]) => {
+    const stages = kinds.map((kind) => ({name: kind, jobs: [{kind, subject: 'a'}]}))
+    return nats('bench run -', {stdin: JSON.stringify({defaults: {msgs: 10, assert}, stages})})
+  }
+  expect(await run('lost == 0', 'pub', 'pubsub')).toMatchObject({code: 0})
+  expect(await run('lost > 0', 'pub', 'pubsub')).toMatchObject({code: 10})
+  expect(await run('lost == 0', 'pub')).toMatchObject({code: 10})
 })

@@ -67,6 +67,17 @@ describe('a service', () => {
     expect([result.runs[0].errors, code]).toEqual([1, 0])
   })
 
+  test.each(['service request work', 'latency work --request --rate 50'])(
+    'that answers one client after the other loses no request of %s',
+    async (line) => {
+      const {bench, serve} = await start()
+      await serve((request, count) => setTimeout(() => request.respond(), count * 500))
+      const {result, code} = await bench(`${line} --msgs 10 --clients 10 --timeout 2s`)
+      expect(result.runs[0]).toMatchObject({messages: 10, errors: 0})
+      expect(code).toBe(0)
+    },
+  )
+
   const SEARCH = 'latency work --request --find-rate --duration 1s --timeout 2s'
 
   test('may fail as often in a search as the assertions allow', async () => {

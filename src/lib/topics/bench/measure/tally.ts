@@ -170,9 +170,9 @@ export class Tally {
     errorMessages.set(kind, (errorMessages.get(kind) ?? 0) + count)
   }
 
-  /** Whether any client on this machine has counted a message in this run. */
-  get hasAnyCounted(): boolean {
-    return this.counters.subarray(0, this.counters.length / 2).some((count) => count > 0)
+  /** The messages that all clients on this machine have counted in this run. */
+  get messagesOfAll(): number {
+    return this.counters.subarray(0, this.counters.length / 2).reduce((sum, count) => sum + count)
   }
 
   /** For a client that sends: the messages that are still open. */

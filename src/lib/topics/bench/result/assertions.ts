@@ -3,7 +3,7 @@ import type {Integer} from '../../../core/base/integers.ts'
 import {quote} from '../../../core/base/text.ts'
 import {parseBytes, parseDecimal, parseDuration} from '../../../core/base/units.ts'
 import {counted} from '../../../core/output/human.ts'
-import {countsDuplicates} from '../kinds/index.ts'
+import {type BenchmarkPlan, countsDuplicates} from '../kinds/index.ts'
 import {
   FIGURES,
   type FigureName,
@@ -198,3 +198,7 @@ export function describeFailed(texts: string[]): string {
   const list = texts.length === 1 ? ` ${texts[0]}` : `\n  ${texts.join('\n  ')}`
   return `${counted(texts.length, 'assertion')} failed:${list}`
 }
+
+/** Whether a benchmark has the figure of an assertion. */
+export const appliesTo = ({name}: Assertion, plan: BenchmarkPlan): boolean =>
+  figure(name).isOf?.(plan) ?? true

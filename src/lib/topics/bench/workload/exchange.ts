@@ -81,6 +81,8 @@ export class Exchange implements Receiver<void> {
   /** The longest wait for a late answer. */
   private slowest = 0
   private hasAnswer = false
+  /** The answers to all clients: their number, when it last rose, and the longest time between. */
+  private answersOfAll = {count: 0, time: 0, longestPause: 0}
   /** When the current chunk arrived; 0 before its first answer. */
   private chunkTime = 0
   private wake: () => void = () => {}
@@ -132,6 +134,7 @@ export class Exchange implements Receiver<void> {
     this.dialogue = dialogue
     this.window = Math.min(options.window, Math.max(1, Math.floor(MAX_IN_FLIGHT_BYTES / bytes)))
     this.maxWrite = Math.max(1, Math.floor(MAX_WRITE_BYTES / bytes))
+    this.answersOfAll = {count: 0, time: clock(), longestPause: 0}
     const check = guardWithConnection(client, (isNew) => this.check(run, isNew))
     await withPeriodicCheck(check, this.work(run))
     inFlight.reset()
@@ -170,7 +173,7 @@ export class Exchange implements Receiver<void> {
 
   /** Any answer shows that the service exists, also one to another client. */
   private get hasService(): boolean {
-    return this.hasAnswer || this.client.run?.tally.hasAnyCounted === true
+    return this.hasAnswer || (this.client.run?.tally.messagesOfAll ?? 0) > 0
   }
 
   /** How long a request to a service keeps its place in the window. */
@@ -180,8 +183,13 @@ export class Exchange implements Receiver<void> {
 
   private async allAnswered({tally}: ClientRun): Promise<void> {
     const {inFlight, late} = this
-    // A service that has answered, and has then been silent, has lost the late requests.
-    const areLost = () => this.hasService && clock() - tally.ended > this.patience
+    // A service that has answered, and then answers no client, has lost the late requests.
+    const areLost = () => {
+      const {time, longestPause} = this.answersOfAll
+      const usualPause = Math.min(2 * longestPause, this.plan.idleTimeout / 2)
+      const silence = clock() - Math.max(tally.ended, time)
+      return this.hasService && silence > Math.max(this.patience, usualPause)
+    }
     while (inFlight.waiting > 0 || (late.size > 0 && !areLost())) await this.change()
     if (late.size > 0) tally.failed(late.size, new Error('the service did not answer'), tally.ended)
   }
@@ -283,6 +291,7 @@ export class Exchange implements Receiver<void> {
     const {connection, api} = client
     const now = clock()
     const maxWait = getMaxWait(plan)
+    if (this.options.isService) this.noteAnswers(run.tally.messagesOfAll, now)
     for (let i = inFlight.oldest; i < inFlight.next; i++) {
       if (!inFlight.has(i)) continue
 
@@ -304,6 +313,13 @@ export class Exchange implements Receiver<void> {
 
     this.refill()
     this.wake()
+  }
+
+  private noteAnswers(count: number, now: number): void {
+    const last = this.answersOfAll
+    if (count === last.count) return
+    const longestPause = Math.max(last.longestPause, now - last.time)
+    this.answersOfAll = {count, time: now, longestPause}
   }
 
   /** Lets the run go on without a late request, once the connection is known to be alive. */

@@ -9,6 +9,7 @@ import {join, type Text} from '../../../../core/output/sanitize.ts'
 import {mergeLatencies} from '../../measure/tally.ts'
 import {describeLimit} from '../../report/search.ts'
 import {isSwept, listSweeps, renderSweep} from '../../report/sweep.ts'
+import {appliesTo, parseAssertion} from '../../result/assertions.ts'
 import {
   describeLatencies,
   figure,
@@ -37,7 +38,7 @@ type PlanFile = {name?: string; stages: PlanStage[]}
  * `sizes size=16 clients=4`.
  */
 export type PlanStage = {name: string; written: string; jobs: PlanJob[]}
-export type PlanJob = {name: string} & Work
+export type PlanJob = {name: string; hasDefaultAssertions?: boolean} & Work
 
 /** More stages would run for days: the sweep must be wrong. */
 const MAX_STAGES = 1000
@@ -89,7 +90,19 @@ export async function readPlan(text: string, file: string): Promise<PlanFile> {
   }
 
   document.throwFaults()
+  limitDefaultAssertions(stages.flatMap(({jobs}) => jobs))
   return {name, stages}
+}
+
+/** An assertion in `defaults` is only about the jobs that have its figure, if there are any. */
+function limitDefaultAssertions(all: PlanJob[]): void {
+  const plans = all.filter((job) => job.hasDefaultAssertions).map((job) => job.plan)
+  for (const plan of plans) {
+    plan.assertions &&= plan.assertions.filter((text) => {
+      const assertion = parseAssertion(text)
+      return appliesTo(assertion, plan) || !plans.some((other) => appliesTo(assertion, other))
+    })
+  }
 }
 
 function optionalText(
@@ -198,7 +211,8 @@ async function resolve(
       fields.delete('name')
 
       const work = await planJob(document, fields, draft.at)
-      if (work) jobs.push({name: names[i]!, ...work})
+      const hasDefaultAssertions = fields.get('assert')?.keyAt === defaults.get('assert')?.keyAt
+      if (work) jobs.push({name: names[i]!, hasDefaultAssertions, ...work})
     }
     stages.push({name: written + label, written, jobs: followSearch(jobs)})
   }

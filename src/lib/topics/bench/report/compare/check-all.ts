@@ -1,15 +1,13 @@
-import {type Assertion, checkResult} from '../../result/assertions.ts'
-import {figure} from '../../result/figures.ts'
+import {type Assertion, appliesTo, checkResult} from '../../result/assertions.ts'
 import type {ResultGroup} from './compare.ts'
 import type {Read} from './read.ts'
 
 /** Checks all assertions for all results. Of the jobs of a plan, only those with the figure count. */
 export function checkAll(groups: ResultGroup[], assertions: Assertion[]) {
   const all = groups.flatMap(({entries}) => entries)
-  const concerns = ({name}: Assertion, {file, result}: Read) => {
-    const {isOf = () => true} = figure(name)
-    return isOf(result.plan) || !all.some((job) => job.file === file && isOf(job.result.plan))
-  }
+  const concerns = (assertion: Assertion, {file, result}: Read) =>
+    appliesTo(assertion, result.plan) ||
+    !all.some((job) => job.file === file && appliesTo(assertion, job.result.plan))
 
   return groups.flatMap(({title, entries}) => {
     const findings = entries.flatMap(({label, file, result}) => {

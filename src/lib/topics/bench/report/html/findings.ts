@@ -6,18 +6,25 @@ import {describeLimit} from '../search.ts'
 import type {Shown} from './charts.ts'
 import {html, type Markup} from './markup.ts'
 
+type Checked = {text: string; held: boolean}
+
 /**
- * The assertions of the results, the failed ones first; undefined without any.
+ * The assertions of a comparison, and then those with which the results were made.
  *
- * @param compared those of a comparison
+ * @param compared undefined for the page of a run
  */
-export function assertionsCard(shown: Shown[], compared: {text: string; held: boolean}[]) {
+export function assertionCards(shown: Shown[], compared?: Checked[]): Markup {
   const own = shown.flatMap(({result, label}) => {
     const assertions = (result.assertions ?? []).map(({assertion}) => parseAssertion(assertion))
     const prefix = shown.length > 1 ? `${label}: ` : ''
     return checkResult(assertions, result).map(({text, held}) => ({text: prefix + text, held}))
   })
-  const all = [...compared, ...own].sort((a, b) => Number(a.held) - Number(b.held))
+  return html`${assertionsCard(compared ?? [])}${assertionsCard(own, compared && ' in the saved runs')}`
+}
+
+/** Shows the failed assertions first; undefined without any. */
+function assertionsCard(checked: Checked[], where = ''): Markup | undefined {
+  const all = checked.toSorted((a, b) => Number(a.held) - Number(b.held))
   if (all.length === 0) return undefined
 
   const failed = all.filter(({held}) => !held).length
@@ -26,7 +33,7 @@ export function assertionsCard(shown: Shown[], compared: {text: string; held: bo
     ({text, held}) =>
       html`<li><strong class="${held ? 'good' : 'bad'}">${held ? 'passed' : 'failed'}</strong> ${text}</li>`,
   )
-  return html`<section class="card ${failed > 0 && 'failures'}"><h2>${title}</h2><ul>${items}</ul></section>`
+  return html`<section class="card ${failed > 0 && 'failures'}"><h2>${title}${where}</h2><ul>${items}</ul></section>`
 }
 
 /** The messages that failed in all runs; undefined if there are none. */

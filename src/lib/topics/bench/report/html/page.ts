@@ -7,7 +7,7 @@ import {isSwept} from '../sweep.ts'
 import {COLORS} from './chart.ts'
 import {latencyChart, latencyTimeChart, rateChart, type Shown, stepChart} from './charts.ts'
 import {deliveryCard} from './delivery.ts'
-import {assertionsCard, failuresCard, highestRateCard} from './findings.ts'
+import {assertionCards, failuresCard, highestRateCard} from './findings.ts'
 import {html, type Markup, STYLE} from './markup.ts'
 import {facts, findSharedSettings, listSettings, type Settings} from './settings.ts'
 import {sweepCards} from './sweep.ts'
@@ -31,7 +31,7 @@ const POLICY = "default-src 'none'; style-src 'unsafe-inline'; img-src data:"
  */
 export function toHtml(
   entries: LabelledResult[],
-  {warnings, assertions = []}: ComparisonFindings = {},
+  {warnings, assertions}: ComparisonFindings = {},
 ): string {
   const shown = entries.map((entry, i): Shown => ({...entry, color: i}))
   const results = entries.map(({result}) => result)
@@ -53,7 +53,7 @@ export function toHtml(
 <meta http-equiv="Content-Security-Policy" content="${POLICY}"><title>${title} - nats bench</title><style>${STYLE}</style></head>
 <body><main>
 <header><div class="eyebrow">nats bench${only?.name && ` · ${only.name}`} · ${dateTime(new Date(first.started))}</div><h1>${title}</h1>${facts(shared)}</header>
-${assertionsCard(shown, assertions)}${!only && sweepCards(shown)}${failuresCard(shown)}${highestRateCard(others)}
+${assertionCards(shown, assertions)}${failuresCard(shown)}${!only && sweepCards(shown)}${highestRateCard(others)}
 ${warningsCard(warnings ?? collectWarnings(shown))}
 ${others.length > 0 && (only ? headline(only) : resultsCard(others))}
 ${stepsCard(shown)}${deliveryCard(shown)}${others.length > 0 && charts(others)}

@@ -70,7 +70,7 @@ export async function findRate(
 }
 
 function findFirstRate({kind, way, batch = 1, clients, assertions = []}: BenchmarkPlan) {
-  if (way === 'request') return FIRST_REQUEST_RATE
+  if (way === 'request' || kind === 'service request') return FIRST_REQUEST_RATE
 
   // At a low rate, the latency of a batch is the time that it takes to fill it.
   const limits = assertions
