@@ -276,6 +276,11 @@ describe('what users guess from similar commands', () => {
     ['consumer add S C --pending 1', 'did you mean --max-pending?'],
     ['kv add K --value-size 1', 'did you mean --max-value-size?'],
     ['stream add S --msgs 1', 'did you mean --max-msgs?'],
+    ['consumer add S C --steps 1', 'did you mean --backoff-steps?'],
+    ['events --metric', 'did you mean --js-metric?'],
+    ['auth account edit A --tier 1', 'did you mean --js-tier?'],
+    ['kv get K a --emit-default', 'did you mean --emit-defaults?'],
+    ['stream rm S --dry', 'did you mean --dry-run?'],
     ['sub a --time', 'did you mean --timestamp?'],
     ['streams', 'did you mean: nats stream?'],
     ['systen', 'did you mean: nats server?'],
@@ -289,6 +294,21 @@ describe('what users guess from similar commands', () => {
     ['bench pubb orders', 'did you mean: nats bench pub?'],
   ])('nats %s gets the hint "%s"', async (line, hint) => {
     await nats.on(() => NOWHERE).fails(line, 2, `nats: hint: ${hint}`)
+  })
+
+  test.each([
+    ['kv get K a --default x', '--emit-defaults'],
+    ['kv get K a --path x', '--import-path'],
+    ['stream rm S --run', '--dry-run'],
+    ['object get B a --digest x', '--ignore-digest'],
+    ['account restore saved --existing', '--skip-existing'],
+    ['auth user edit U A --permissions x', '--clear-permissions'],
+    ['auth account edit A --revocation x', '--rm-revocation'],
+    ['consumer add S C --ttl 1h', '--pinned-ttl'],
+    ['auth user add U A --ttl 1h', '--response-ttl'],
+  ])('nats %s does not suggest %s, which means something else', async (line, flag) => {
+    const {stderr} = await nats.on(() => NOWHERE).fails(line, 2, 'unknown flag')
+    expect(stderr).not.toMatch(new RegExp(`did you mean.*${flag}`))
   })
 })
 

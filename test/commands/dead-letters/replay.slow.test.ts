@@ -1,4 +1,5 @@
 import {beforeAll, beforeEach, describe, expect, test} from 'vitest'
+import {temporaryFolder} from '../../support/lifetime.ts'
 import {startDroppingProxy} from '../../support/proxies/drop.ts'
 import type {Nats} from '../../support/run/cli.ts'
 import {type Client, connectTo, type ToStore, until} from '../../support/servers/client.ts'
@@ -532,6 +533,58 @@ describe.each([
       messages_deleted: 0,
     })
     expect(await read('W')).toEqual(['w.a 0', 'w.a 1'])
+  })
+
+  describe('older messages of another stream', () => {
+    /** Creates the stream W as a copy of A, and waits for its messages. */
+    async function addCopy(fields: object) {
+      await fixture.addStream('W', {subjects: undefined, ...fields})
+      await until(async () => (await fixture.read('W')).length === 2)
+    }
+
+    beforeEach(async () => {
+      await fixture.addStream('A')
+      await client.storeNumbers('a.x', 2)
+    })
+
+    test.each([
+      ['a mirror', {mirror: {name: 'A'}}, 'stream restored or created again'],
+      ['a stream with a source', {sources: [{name: 'A'}]}, 'no longer stored'],
+    ])('are not those of the letters if %s replaces the stream', async (_, fields, problem) => {
+      await fixture.addDead({})
+      await client.api('STREAM.DELETE.W')
+      await addCopy(fields)
+
+      const refused = {stored: false, problem}
+      expect(await nats.json('dead-letters ls')).toMatchObject([refused, refused])
+      await nats.fails(REPLAY, 9, `Skipping 2 messages: ${problem}`)
+      expect(await nats.json('dead-letters drop --all --messages --force')).toMatchObject({
+        messages_deleted: 0,
+      })
+      expect(await fixture.read('A')).toEqual(['a.x 0', 'a.x 1'])
+      expect(await fixture.read('W')).toEqual(['a.x 0', 'a.x 1'])
+    })
+
+    async function addMirrorWithLetter() {
+      await addCopy({mirror: {name: 'A'}})
+      await fixture.addConsumer('W', 'C')
+      await fixture.giveUp('W', 'C')
+    }
+
+    test('are those of the letters if the stream has always been a mirror', async () => {
+      await addMirrorWithLetter()
+      expect(await nats.json('dead-letters ls')).toMatchObject([{stored: true, subject: 'a.x'}])
+    })
+
+    // Older servers give a restored stream its former time of creation.
+    test.runIf(version === 'newest')('are refused in a restored mirror', async () => {
+      await addMirrorWithLetter()
+      const cwd = temporaryFolder()
+      expect(await nats('stream backup W saved', {cwd})).toMatchObject({code: 0})
+      await client.api('STREAM.DELETE.W')
+      expect(await nats('stream restore saved', {cwd})).toMatchObject({code: 0})
+      await nats.fails(REPLAY, 9, 'Skipping 1 message: stream restored or created again')
+    })
   })
 
   test('a user who may list neither streams nor consumers can list and replay the letters of a stream', async () => {

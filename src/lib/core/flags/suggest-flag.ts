@@ -18,6 +18,12 @@ export type ExplainSetting = (name: string, command: Syntax) => string | undefin
 const MAX_SUGGESTIONS = 3
 const MAX_LISTED = 15
 
+/** Flags that mean something else without their first word: `--dry-run` is not `--run`. */
+const NEEDS_FIRST_WORD = [
+  /^--(clear|dry|emit|exclude|ignore|import|match|nak|random|record|require|rm|skip)-/,
+  /^--(pinned|response)-ttl$/,
+]
+
 /** Says what to type in place of a flag. Its meaning counts more than its spelling. */
 export function suggestFlag(
   {name, value = '', hasUser}: UnknownFlag,
@@ -117,7 +123,9 @@ function suggestSpelling(name: string, own: string[], all: string[]): string | u
   const beginsWith = (long: string, short: string) =>
     splitName(short).every((word, at) => splitName(long)[at] === word)
   const ending = `-${splitName(name).join('-')}`
-  const endsWithName = (flag: string) => splitName(flag).join('-').endsWith(ending)
+  const endsWithName = (flag: string) =>
+    splitName(flag).join('-').endsWith(ending) &&
+    !NEEDS_FIRST_WORD.some((pattern) => pattern.test(flag))
   return (
     offer(own.filter((flag) => isCandidate(flag) && endsWithName(flag))) ??
     offer(own.filter((flag) => isCandidate(flag) && beginsWith(flag, name))) ??

@@ -25,6 +25,7 @@ const DENSITY = 10
 
 export const GONE = 'no longer stored'
 const DELETED = 'stream deleted'
+const REPLACED = 'stream restored or created again'
 
 /**
  * A letter with its message, or the reason why that cannot be read. `held` is where a replay has
@@ -40,7 +41,7 @@ export type LetterWithMessage = {letter: Letter} & (
  * temporary.
  */
 export const isStored = (problem: string | undefined): boolean =>
-  problem !== GONE && problem !== DELETED
+  problem !== GONE && problem !== DELETED && problem !== REPLACED
 
 /** Reads the messages of letters, in the order in which each stream has them. */
 export async function* readMessages(
@@ -139,6 +140,8 @@ function matchMessage(
   const created = Date.parse(origin.created ?? '')
   const isOfNewStream = created > givenUp && message.time >= created
   if (isOfNewStream || message.time > givenUp + CLOCK_MS) return {letter, problem: GONE}
+  // A mirror keeps the times of another stream, so they do not show that it was restored.
+  if (created > givenUp && origin.config.mirror) return {letter, problem: REPLACED}
   return {letter, origin, message, held}
 }
 
