@@ -3,6 +3,7 @@ import type {Msg} from '@nats-io/nats-core'
 import {describe, expect, test} from 'vitest'
 import {passwordAuth} from '../../support/fixtures/auth.ts'
 import {countDeliveries, startWatch, startWorker} from '../../support/fixtures/workers.ts'
+import {startDroppingProxy} from '../../support/proxies/drop.ts'
 import {type Client, connectTo, until} from '../../support/servers/client.ts'
 import {
   freePorts,
@@ -155,6 +156,18 @@ test('a watch that was suspended does not blame the workers', async () => {
   await watch.seen('ack')
   await watch.snapshots(2)
   expect(await watch.stop()).toMatchObject({causes: [], acknowledged: 1})
+})
+
+test('a worker whose pull request is lost continues, and has no cause', async () => {
+  const server = await startServer({jetstream: true})
+  const store = await create(await connectTo(server.url), 'JOBS')
+  const watch = await startWatch(server.nats, 'JOBS')
+  const proxy = await startDroppingProxy(server, /MSG\.NEXT/, 2)
+  await store(20)
+  startWorker(await connectTo(proxy.url), 'JOBS', acknowledge, {batch: 10})
+  await watch.seen('ack', 20)
+  await watch.snapshots(3)
+  expect(await watch.stop()).toMatchObject({causes: [], deliveries: 20, acknowledged: 20})
 })
 
 test('healthy workers have no cause when the leader changes', async () => {
