@@ -1,5 +1,8 @@
-import {encodeAccount, encodeOperator, encodeUser, fmtCreds} from '@nats-io/jwt'
 import {createAccount, createOperator, createUser, type KeyPair} from '@nats-io/nkeys'
+import {UNLIMITED_USER} from '../auth/callout/response.ts'
+import {credentials} from '../auth/files.ts'
+import {signJwt} from '../auth/jwt/jwt.ts'
+import {getSeed} from '../auth/jwt/nkeys.ts'
 
 const UNLIMITED = {
   subs: -1,
@@ -19,16 +22,21 @@ const WITH_JETSTREAM = {...UNLIMITED, mem_storage: -1, disk_storage: -1, streams
  * account APP and the system account. Returns a part of the server configuration, and the
  * credentials and seeds by file name.
  */
-export async function operatorMode(name: string) {
+export function operatorMode(name: string) {
   const operator = createOperator()
   const app = createAccount()
   const sys = createAccount()
-  const signed = {signer: operator}
 
   const jwts = {
-    operator: await encodeOperator(name, operator, {system_account: sys.getPublicKey()}),
-    app: await encodeAccount('APP', app, {limits: WITH_JETSTREAM}, signed),
-    sys: await encodeAccount('SYS', sys, {limits: UNLIMITED}, signed),
+    operator: signJwt(
+      {...identify(name, operator), nats: {type: 'operator', system_account: sys.getPublicKey()}},
+      operator,
+    ),
+    app: signJwt(
+      {...identify('APP', app), nats: {type: 'account', limits: WITH_JETSTREAM}},
+      operator,
+    ),
+    sys: signJwt({...identify('SYS', sys), nats: {type: 'account', limits: UNLIMITED}}, operator),
   }
 
   const config = `operator: ${jwts.operator}
@@ -45,7 +53,7 @@ resolver_preload {
 
   return {
     config,
-    creds: {'app.creds': await credentials('app', app), 'sys.creds': await credentials('sys', sys)},
+    creds: {'app.creds': createCredentials('app', app), 'sys.creds': createCredentials('sys', sys)},
     seeds: {
       'operator.nk': formatSeed(operator),
       'app.nk': formatSeed(app),
@@ -54,9 +62,13 @@ resolver_preload {
   }
 }
 
-async function credentials(name: string, account: KeyPair): Promise<string> {
+/** The claims that say whose JWT it is. `signJwt` fills in the issuer. */
+const identify = (name: string, key: KeyPair) => ({name, iss: '', sub: key.getPublicKey()})
+
+function createCredentials(name: string, account: KeyPair): string {
   const user = createUser()
-  return Buffer.from(fmtCreds(await encodeUser(name, user, account), user)).toString()
+  const jwt = signJwt({...identify(name, user), nats: {type: 'user', ...UNLIMITED_USER}}, account)
+  return credentials(jwt, user)
 }
 
-const formatSeed = (pair: KeyPair): string => `${Buffer.from(pair.getSeed()).toString()}\n`
+const formatSeed = (pair: KeyPair): string => `${getSeed(pair)}\n`

@@ -102,7 +102,7 @@ export const templates: Record<TemplateName, Template> = {
     servers: [''],
     async create([server], {name, folder}) {
       const {operatorMode} = await import('./operator-mode.ts')
-      const {config, creds, seeds} = await operatorMode(name)
+      const {config, creds, seeds} = operatorMode(name)
       const context = (user: string) =>
         contextToText({
           ...emptyContext,

@@ -5,9 +5,17 @@ import {outputStreams} from '../../core/output/terminal.ts'
 
 type Handle = Partial<Pick<import('node:net').Socket, 'removeAllListeners' | 'on' | 'destroy'>>
 
-/** Open sockets, files and child processes. Node has no public function that returns them. */
-const openHandles = () =>
-  (process as unknown as {_getActiveHandles(): Handle[]})._getActiveHandles()
+/**
+ * Open sockets, files and child processes. Node has no public function that returns them. Without
+ * the private one, whatever a command leaves open stays open until the shell ends.
+ */
+function openHandles(): Handle[] {
+  try {
+    return (process as unknown as {_getActiveHandles(): Handle[]})._getActiveHandles()
+  } catch {
+    return []
+  }
+}
 
 type Options = {
   /** Opens stdin if the command reads it (default: the file or terminal). */

@@ -1,3 +1,4 @@
+import {closeSync} from 'node:fs'
 import {delay} from '../../base/timer.ts'
 import {findPipe} from '../../os/pipes.ts'
 import {reopenPipe} from '../../os/platform.ts'
@@ -58,6 +59,8 @@ function watch(output: number, exited: () => void): (() => void) | undefined {
   try {
     return EXECUTABLE === 'bun' ? watchWithBun(fd, exited) : watchWithNode(fd, exited)
   } catch {
+    // The runtime may lack these private parts. A write then shows that the reader has exited.
+    closeSync(fd)
     return undefined
   }
 }
@@ -67,9 +70,7 @@ function watch(output: number, exited: () => void): (() => void) | undefined {
  * system then reports that the reader has exited.
  */
 function watchWithNode(fd: number, exited: () => void): (() => void) | undefined {
-  const {TCP, constants: types} = (
-    process as unknown as {binding(name: string): TcpBinding}
-  ).binding('tcp_wrap')
+  const {TCP, constants: types} = loadTcpBinding()
   const handle = new TCP(types.SOCKET)
   if (handle.open(fd) !== 0) return undefined
 
@@ -77,6 +78,18 @@ function watchWithNode(fd: number, exited: () => void): (() => void) | undefined
   const socket = new Socket({handle, readable: true, writable: false} as object)
   socket.on('error', exited).resume().unref()
   return () => socket.destroy()
+}
+
+/** With --pending-deprecation Node would warn, and with --throw-deprecation end the program. */
+function loadTcpBinding(): TcpBinding {
+  const {noDeprecation} = process
+  // The option --no-deprecation makes the property read-only, so that an assignment would throw.
+  Reflect.set(process, 'noDeprecation', true)
+  try {
+    return (process as unknown as {binding(name: string): TcpBinding}).binding('tcp_wrap')
+  } finally {
+    Reflect.set(process, 'noDeprecation', noDeprecation)
+  }
 }
 
 type TcpBinding = {
