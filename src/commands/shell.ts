@@ -38,7 +38,7 @@ export default class ShellCommand extends NatsCommand {
     const {flags} = await this.parse(ShellCommand)
     if (flags['read-only']) process.env.NATS_READ_ONLY = '1'
 
-    // Warns if NATS_URL takes precedence over the context.
+    // Reading the settings prints a warning if NATS_URL takes precedence over the context.
     await this.settings()
     const isInteractive = flags.file === undefined && isInputTerminal() && isOutputTerminal()
     const shell = new Shell({

@@ -18,15 +18,14 @@ export default class AuthAccountLs extends NatsCommand {
     const {args, flags} = await this.parse(AuthAccountLs)
     const report = ({message}: Error) => void this.inform(message)
 
-    const result = listAccounts(await chooseOperator(this.reporter, args.operator), report).map(
-      (account) => ({
-        name: account.name,
-        subject: account.claims.sub,
-        users: listUsers(account, report).length,
-        jetstream: hasJetStream(account.claims.nats.limits),
-        system: isSystem(account),
-      }),
-    )
+    const operator = await chooseOperator(this.reporter, args.operator)
+    const result = listAccounts(operator, report).map((account) => ({
+      name: account.name,
+      subject: account.claims.sub,
+      users: listUsers(account, report).length,
+      jetstream: hasJetStream(account.claims.nats.limits),
+      system: isSystem(account),
+    }))
 
     if (flags.names) {
       for (const {name} of result) this.log(name)

@@ -18,7 +18,7 @@ import {isFixed} from '../config/fixed.ts'
 import {withoutServerMetadata} from '../config/metadata.ts'
 import {toReplacedSetting} from '../config/replaced.ts'
 import {deriveStream} from '../config/stream-fields.ts'
-import {keepChosen} from './complete.ts'
+import {keepSizeAndReplicas} from './complete.ts'
 import {toRefusal} from './refusal.ts'
 import {getFields, type WantedConsumer, type WantedStream} from './wanted.ts'
 
@@ -45,7 +45,10 @@ export async function checkSameStream(
   const {bucket} = wanted
   const fields = getFields(wanted)
   const before = withoutServerMetadata(existing)
-  const config = deriveStream(withoutServerMetadata(await keepChosen(api, wanted, before)), before)
+  const config = deriveStream(
+    withoutServerMetadata(await keepSizeAndReplicas(api, wanted, before)),
+    before,
+  )
 
   // Without a duplicate window in the request, the limits of the server choose one.
   const isOpen = (one: Difference) =>

@@ -145,7 +145,7 @@ export function reportChosen(wanted: WantedStream, chosen: Chosen, reporter: Rep
 }
 
 /** Where the account would make us choose a value, an existing stream keeps the one that it has. */
-export async function keepChosen(
+export async function keepSizeAndReplicas(
   api: JetStreamApi,
   wanted: WantedStream,
   existing: StreamConfig,

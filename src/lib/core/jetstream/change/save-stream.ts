@@ -11,7 +11,7 @@ import {ifSuccessful} from '../hints/failure.ts'
 import {forecastLoss, forecastNewStream} from '../loss/forecast.ts'
 import {listOrigins} from '../loss/origins.ts'
 import {checkSameStream} from './compare.ts'
-import {AccountDefaults, keepChosen} from './complete.ts'
+import {AccountDefaults, keepSizeAndReplicas} from './complete.ts'
 import {look} from './refusals/dry-run.ts'
 import {
   type Added,
@@ -109,7 +109,7 @@ export async function editStream(
   const {config: before} = existing
   const title = formatTitle(given)
   const fields = getFields(given)
-  const wanted = await keepChosen(api.asOptional, given, before)
+  const wanted = await keepSizeAndReplicas(api.asOptional, given, before)
   const derived = deriveStream(wanted, before)
   const after = {...derived, ...pickNamed(before, wanted, flags.file !== undefined)}
   const found = keepEffective(

@@ -68,7 +68,7 @@ export async function readDirect(session: ReadSession, given: Slice, receiver: R
 
     session.noteProgress()
     if (outcome === 'done' || (outcome === 'all' && (await isEnd(session, slice)))) break
-    // Gets do not show which stream responds.
+    // The response to a get does not show whether the stream was created again.
     if (session.isCheckDue) await session.retry(() => session.checkStream())
     if (outcome === 'all') await delay(POLL_MS, signal)
   }

@@ -90,7 +90,7 @@ async function search(
   const countFrom = async (sequence: Integer) =>
     (await countPending(api, source, sequence)) - (await countPending(api, source, end))
 
-  // Goes back in growing steps, and then halves the last one.
+  // The search goes back in growing steps, and then halves the last one.
   let tooFew = end
   let enough = state.firstSequence
   for (

@@ -56,7 +56,7 @@ class Walker {
     if (slice.end === undefined) return this.follow(first, last, untilDrained)
 
     await this.read(first, last)
-    // Gets do not show which stream responds.
+    // The response to a get does not show whether the stream was created again.
     await session.retry(() => session.checkStream())
 
     const isShort = !this.isOver && session.position < last

@@ -47,7 +47,7 @@ export class MonitoredServers implements Servers {
   }
 
   async ask(given: Question, read: (answer: Answer) => void): Promise<RequestOutcome> {
-    // Refuses what no port offers before any is contacted.
+    // `toPath` throws if monitoring ports have no such page, so no port is contacted in vain.
     if (given.kind !== 'STATSZ') toPath(given.kind, given.options)
 
     const question = await withAccountId(this, given, this.accounts)

@@ -34,14 +34,17 @@ export async function findOverlaps(api: JetStreamApi, changes: Change[]): Promis
       return name !== change.stream && remaining.some((one) => overlap(one, subject))
     })
 
-    const other = firstOther(created.overlapping(subject), change)
+    const other = findOtherChange(created.overlapping(subject), change)
     if (owner !== undefined) change.problem ??= `${subject} is already stored by stream ${owner}`
     else if (other) change.problem ??= `${subject} is also a subject of stream ${other.stream}`
   })
   findMoves(streams)
 }
 
-function firstOther(changes: Iterable<StreamChange>, own: StreamChange): StreamChange | undefined {
+function findOtherChange(
+  changes: Iterable<StreamChange>,
+  own: StreamChange,
+): StreamChange | undefined {
   for (const change of changes) if (change !== own) return change
   return undefined
 }

@@ -165,7 +165,7 @@ export async function createOperator(
 export async function addSystemAccount(operator: Operator): Promise<void> {
   if (operator.claims.nats.system_account) return
 
-  // Fails before anything is changed if the identity key is not stored.
+  // If the identity key is not stored, this call fails before anything is changed.
   signerAmong([operator.claims.sub], `operator ${operator.name}`)
   const {claims} =
     readAccount(operator, SYSTEM_ACCOUNT) ??

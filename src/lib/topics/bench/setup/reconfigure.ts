@@ -9,7 +9,7 @@ import {
   type StreamInfo,
   streamInfo,
 } from '../../../core/jetstream/api/streams.ts'
-import {keepChosen} from '../../../core/jetstream/change/complete.ts'
+import {keepSizeAndReplicas} from '../../../core/jetstream/change/complete.ts'
 import {createStream, updateStream} from '../../../core/jetstream/change/send.ts'
 import type {OpenField, WantedStream} from '../../../core/jetstream/change/wanted.ts'
 import {listPeers} from '../../../core/jetstream/cluster/cluster-info.ts'
@@ -54,7 +54,7 @@ export async function reconfigure(
     const update = (after: StreamConfig) => updateStream(api, config, {config: after}, announcement)
     const updated = await update(wanted).catch(async (error) => {
       // The account may have made an earlier run choose another size.
-      const kept = await keepChosen(api.asOptional, toWanted(wanted, plan), config)
+      const kept = await keepSizeAndReplicas(api.asOptional, toWanted(wanted, plan), config)
       if (!(error instanceof ApiError) || sameValue(kept, wanted)) throw error
       return update(kept)
     })

@@ -7,7 +7,7 @@ import {command, formatFix, type LintSetup, listOwnFilters} from '../setup.ts'
 import {fitToAccount} from './account.ts'
 import {toBucketCommand} from './bucket.ts'
 import * as consumerWays from './consumer-ways.ts'
-import {endStuckMessages} from './queue-ways.ts'
+import {adviseOnStuckMessages} from './queue-ways.ts'
 import * as streamWays from './stream-ways.ts'
 import {
   type ConsumerSituation,
@@ -62,13 +62,13 @@ const BEYOND_ACCOUNT = way('the account allows no more replicas or storage: ask 
 const risky = (text: string): Adviser => ({ways: () => [riskyWay(text)]})
 
 const ADVISERS: {[check in StreamCheckName]?: Adviser} = {
-  blocked: forConsumer(consumerWays.endBlocked, showWaiting),
-  redelivered: forConsumer(consumerWays.endRedelivered, showWaiting),
-  'ack-pending': forConsumer(consumerWays.endAckPending),
-  'ack-wait': forConsumer(consumerWays.endAckWait),
-  behind: forConsumer(consumerWays.endBehind, showWaiting),
-  skipped: forConsumer(consumerWays.endSkipped),
-  ahead: forConsumer(consumerWays.endAhead, consumerWays.showAhead),
+  blocked: forConsumer(consumerWays.adviseOnBlocked, showWaiting),
+  redelivered: forConsumer(consumerWays.adviseOnRedelivered, showWaiting),
+  'ack-pending': forConsumer(consumerWays.adviseOnAckPending),
+  'ack-wait': forConsumer(consumerWays.adviseOnAckWait),
+  behind: forConsumer(consumerWays.adviseOnBehind, showWaiting),
+  skipped: forConsumer(consumerWays.adviseOnSkipped),
+  ahead: forConsumer(consumerWays.adviseOnAhead, consumerWays.showAhead),
   filters: forConsumer(({stream: {config}, consumer, problem}) => {
     const wanted = listOwnFilters(consumer).join(',')
     return [
@@ -80,10 +80,10 @@ const ADVISERS: {[check in StreamCheckName]?: Adviser} = {
     ]
   }),
   unlikely: withoutFix('correct the setting where the stream or consumer is created'),
-  full: {ways: streamWays.endFull},
-  'stuck-moves': {ways: streamWays.endStuckMove},
-  'stuck-messages': {ways: endStuckMessages},
-  'dead-letters': {ways: streamWays.endDeadLetters},
+  full: {ways: streamWays.adviseOnFull},
+  'stuck-moves': {ways: streamWays.adviseOnStuckMove},
+  'stuck-messages': {ways: adviseOnStuckMessages},
+  'dead-letters': {ways: streamWays.adviseOnDeadLetters},
   'work-queue': risky(
     'give each subject one consumer: a narrower --filter skips the other subjects',
   ),

@@ -34,17 +34,17 @@ function endLimit(situation: ConsumerSituation) {
   return toWay(situation, adviseOnLimit(situation.consumer, allowed > 0 ? allowed : Infinity))
 }
 
-export function endAckPending(situation: ConsumerSituation): Ways {
+export function adviseOnAckPending(situation: ConsumerSituation): Ways {
   const {config} = situation.consumer
   const isPullTooLarge = config.max_batch > config.max_ack_pending
   return [isPullTooLarge ? way(describeHigherLimit(config)) : endLimit(situation)]
 }
 
-export const endAckWait = ({problem}: ConsumerSituation): Ways => [
+export const adviseOnAckWait = ({problem}: ConsumerSituation): Ways => [
   problem.fix ? way('with a longer wait, retries come later') : LIMIT_BUFFERS,
 ]
 
-export function endBlocked(situation: ConsumerSituation): Ways {
+export function adviseOnBlocked(situation: ConsumerSituation): Ways {
   const {consumer, has} = situation
   return [
     endLimit(situation),
@@ -54,7 +54,7 @@ export function endBlocked(situation: ConsumerSituation): Ways {
   ]
 }
 
-export function endRedelivered(situation: ConsumerSituation): Ways {
+export function adviseOnRedelivered(situation: ConsumerSituation): Ways {
   const {stream, consumer} = situation
   return [
     way('if clients reject these messages or fail on them, fix the clients'),
@@ -68,7 +68,7 @@ const RAISE_PULL_LIMITS = way(
   'if it refuses the requests of its clients, raise --max-pull-batch, --max-pull-bytes or --max-pull-expire',
 )
 
-export function endBehind(situation: ConsumerSituation): Ways {
+export function adviseOnBehind(situation: ConsumerSituation): Ways {
   const {stream, consumer, problem} = situation
   const limit = consumer.config.max_ack_pending
   const isBlocked = limit > 0 && consumer.num_ack_pending >= limit
@@ -82,7 +82,7 @@ export function endBehind(situation: ConsumerSituation): Ways {
   ]
 }
 
-export function endSkipped({stream}: ConsumerSituation): Ways {
+export function adviseOnSkipped({stream}: ConsumerSituation): Ways {
   const kind = findBucketKind(stream.config.name)
   if (kind) {
     const content = kind === KV ? 'values' : 'objects'
@@ -121,7 +121,7 @@ function toFlags({config}: Consumer): string[] {
   ]
 }
 
-export function endAhead(situation: ConsumerSituation): Ways {
+export function adviseOnAhead(situation: ConsumerSituation): Ways {
   const {stream, consumer} = situation
   const cost = 'some messages may be processed twice'
   if (canRewind(situation)) return [way(cost, rewind(situation))]

@@ -7,7 +7,7 @@ import {riskyWay, type Situation, type Ways, way} from './way.ts'
 const MAX_SUBJECTS = 3
 
 /** The evidence names one cause, or both if the figures do not tell them apart. */
-export function endStuckMessages(situation: Situation): Ways {
+export function adviseOnStuckMessages(situation: Situation): Ways {
   const {stream, consumers, problem} = situation
   if (consumers.length === 0) {
     const add = command('consumer', 'add', [stream.config.name, 'WORKER'], '--pull', '--defaults')

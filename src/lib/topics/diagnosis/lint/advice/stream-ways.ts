@@ -35,7 +35,7 @@ export function keepLonger(stream: LintedStream): Ways {
   return fix ? [way('gives clients more time; needs more storage', fix)] : []
 }
 
-export function endFull(situation: Situation): Ways {
+export function adviseOnFull(situation: Situation): Ways {
   const {stream, problem} = situation
   if (problem.evidence.includes('consumer')) return allowConsumers(situation)
 
@@ -64,7 +64,7 @@ function allowConsumers({stream, has}: Situation): Ways {
   ]
 }
 
-export const endDeadLetters = ({stream}: Situation): Ways => {
+export const adviseOnDeadLetters = ({stream}: Situation): Ways => {
   const replay = ['dead-letters', 'replay', '--all', '--store', stream.config.name]
   return [
     way('all consumers of their subjects get them', replay),
@@ -72,7 +72,7 @@ export const endDeadLetters = ({stream}: Situation): Ways => {
   ]
 }
 
-export const endStuckMove = ({stream, problem, has}: Situation): Ways => [
+export const adviseOnStuckMove = ({stream, problem, has}: Situation): Ways => [
   way('start the server that it waits for, or read its log'),
   !problem.consumer &&
     has('moveControl') &&
