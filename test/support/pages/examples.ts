@@ -15,7 +15,13 @@ import {nats, type Result, type Running, SIMPLE} from '../run/cli.ts'
 import {until} from '../servers/client.ts'
 import {UNKNOWN_HOST} from '../servers/nowhere.ts'
 import {packRelease, serveRelease} from '../servers/releases.ts'
-import {accountsConfig, createAccountPicker, startCluster, startServer} from '../servers/server.ts'
+import {
+  accountsConfig,
+  createAccountPicker,
+  startCluster,
+  startServer,
+  waitForPlacement,
+} from '../servers/server.ts'
 import {SYSTEM, startSystem} from '../servers/system.ts'
 import {installedServer} from '../servers/versions.ts'
 
@@ -88,6 +94,7 @@ const all = commands
 export async function testClusteredExamples(): Promise<void> {
   const examples = all.filter((example) => CLUSTERED.test(example))
   const servers = await startCluster(3, {name: 'east', config: accountsConfig(examples.length)})
+  await waitForPlacement(createAccountPicker(servers)().url, 3)
   testExamples(examples, {url: servers.url, replicas: 3})
 }
 

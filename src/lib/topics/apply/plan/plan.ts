@@ -97,7 +97,7 @@ export async function planChanges(
       const compared = compareAsset(asset, existing?.config, config, own, {set, version, parent})
       if (!compared) return
       for (const warning of await findWarnings(api, compared, wanted, info, parent)) {
-        reporter.inform(warning)
+        reporter.warn(warning)
       }
       if (info && consumer !== undefined && compared.after && compared.action !== 'update') {
         checkStartTime(version, info, consumer, compared.after)
