@@ -2,7 +2,7 @@ import {writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
 import {temporaryFolder} from '../../support/lifetime.ts'
-import {killAt} from '../../support/proxies/stop.ts'
+import {killAt, signalAt} from '../../support/proxies/stop.ts'
 import {connectTo, type ToStore, until} from '../../support/servers/client.ts'
 import {accountsConfig, createAccountPicker, startServer} from '../../support/servers/server.ts'
 
@@ -42,7 +42,7 @@ async function prepare(entries: ToStore[], flags = '--history 5') {
     return found
   }
   const stopAt = (at: number, pattern = COPY) => killAt(nats, url, DETACH, at, pattern)
-  return {nats, info, read, stopAt}
+  return {nats, url, info, read, stopAt}
 }
 
 const HISTORY = [
@@ -65,6 +65,13 @@ describe('a second run finishes the renaming', () => {
     expect((await nats(DETACH)).code).toBe(0)
     expect(await read()).toEqual({a: ['1', '2', '1'], b: ['1', 'DEL']})
     expect((await info()).config.metadata).not.toHaveProperty('nats-cli-old-prefix')
+  })
+
+  test.each([COPY, /STREAM\.PURGE/])('as a signal at %s advises', async (pattern) => {
+    const {nats, url} = await prepare(HISTORY)
+    const {stderr, code} = await signalAt('SIGTERM', nats, url, DETACH, 1, pattern)
+    expect(stderr).toContain(`to copy the rest, run: nats ${DETACH}`)
+    expect(code).toBe(143)
   })
 
   test('and keeps what an application has written or deleted', async () => {

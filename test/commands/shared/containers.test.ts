@@ -26,6 +26,11 @@ describe('a time without a zone', () => {
     expect((await client.api('STREAM.INFO.ORDERS')).state.messages).toBe(5)
   })
 
+  testOnLinux('date', 'is refused for a deletion if TZ has a rule that is misread', async () => {
+    const options = {alone: true, env: {TZ: '<+1307>-13:07'}}
+    await nats.fails(purge('2099-01-02 03:04'), 2, 'the system uses +1307', options)
+  })
+
   testOnLinux('date', 'gets one warning from other commands', async () => {
     const line = 'stream cat ORDERS --raw --since 2020-01-02'
     const {stdout, stderr} = await nats(line, withDate('echo +1307'))
@@ -37,6 +42,7 @@ describe('a time without a zone', () => {
     ['with an offset', '2020-01-02 03:04+1307', () => withDate('echo +1307')],
     ['if date fails', '2020-01-02', () => withDate('exit 1')],
     ['if the zones agree', '2020-01-02', () => ({alone: true, env: {TZ: undefined}})],
+    ['with a rule for UTC', '2020-01-02', () => ({alone: true, env: {TZ: 'UTC0'}})],
     ['with TZ', '2020-01-02', () => ({env: {...withDate('echo +1307').env, TZ: 'UTC'}})],
   ])('is accepted %s', async (_, time, options) => {
     const {stderr, code} = await nats(purge(time), options())

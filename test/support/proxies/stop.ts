@@ -9,7 +9,12 @@ import {startProxy} from './proxy.ts'
  * @param at the number of that message, from 1, among those that match `pattern`
  * @returns whether it got so far
  */
-export async function killAt(
+export const killAt = async (nats: Nats, url: string, line: string, at: number, pattern?: RegExp) =>
+  (await signalAt('SIGKILL', nats, url, line, at, pattern)).isReached
+
+/** Like `killAt`, with any signal. The server gets nothing more from the command. */
+export async function signalAt(
+  signal: NodeJS.Signals,
   nats: Nats,
   url: string,
   line: string,
@@ -22,7 +27,7 @@ export async function killAt(
   const proxy = await startProxy({port: Number(target.port)}, (client, upstream) => {
     flushed = new Promise((resolve) => upstream.on('close', resolve))
     splitOperations(client, (first, bytes) => {
-      if (pattern.test(first) && ++seen === at) running.kill('SIGKILL')
+      if (pattern.test(first) && ++seen === at) running.kill(signal)
       if (seen < at) upstream.write(bytes)
     })
     upstream.pipe(client)
@@ -31,7 +36,7 @@ export async function killAt(
   const through = new URL(url)
   through.port = new URL(proxy.url).port
   const running = nats.start(line, {alone: true, env: {NATS_URL: through.href}})
-  await running.done
+  const result = await running.done
   await flushed
-  return seen >= at
+  return {...result, isReached: seen >= at}
 }

@@ -5,6 +5,8 @@ import {SYSTEM} from './platform.ts'
 /** Each check starts a program, and a filter can read a time in every message. */
 const MAX_CHECKS = 10
 const DATE_TIMEOUT_MS = 2000
+/** Values of TZ that the runtime can misread: a path, or a POSIX rule such as `JST-9`. */
+const FILE_OR_RULE = /^(:?\/|<|[A-Za-z]{3,}[+-]?\d)/
 
 /**
  * Returns a function that compares a local time with the time zone of the system. The runtime
@@ -15,8 +17,7 @@ const DATE_TIMEOUT_MS = 2000
 export function createZoneCheck(isDeleting: boolean, reporter: Reporter) {
   const checked = new Set<string>()
   return (text: string, time: Date): void => {
-    const isFromFile = /^:?\//.test(process.env.TZ ?? '/etc/localtime')
-    if (SYSTEM !== 'linux' || !isFromFile) return
+    if (SYSTEM !== 'linux' || !FILE_OR_RULE.test(process.env.TZ ?? '/etc/localtime')) return
     if (checked.has(text) || checked.size >= MAX_CHECKS) return
 
     const system = readSystemOffset(time)

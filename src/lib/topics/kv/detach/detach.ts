@@ -4,6 +4,7 @@
 import {CliError, describeError, ExitCode} from '../../../core/base/errors.ts'
 import {type Integer, plus} from '../../../core/base/integers.ts'
 import {shellLine} from '../../../core/base/text.ts'
+import {untilAborted, within} from '../../../core/base/timer.ts'
 import type {JetStreamApi} from '../../../core/jetstream/api/api.ts'
 import {hasErrorCode} from '../../../core/jetstream/api/api.ts'
 import {Announcement} from '../../../core/jetstream/api/destructive/announcement.ts'
@@ -24,6 +25,9 @@ import {type Lifetimes, readLifetimes} from './originals.ts'
 
 /** What a stream counts for each message at least, beside its subject, headers and body. */
 const OVERHEAD = {memory: 16, file: 30}
+
+/** How long an interrupted renaming may take to stop. */
+const STOP_MS = 500
 
 const announceTtl = (name: string) =>
   `${name} will allow a TTL per key, because a key has one; this cannot be undone`
@@ -100,11 +104,16 @@ function checkRoom(name: string, before: StreamInfo, after: StreamConfig, sizes:
 export async function renameKeys(
   api: JetStreamApi,
   name: string,
-  context: ReadContext,
+  context: ReadContext & {interrupt: AbortSignal},
   earlier?: Lifetimes,
 ): Promise<{stored: number; removed: Integer}> {
   try {
-    return await copyAndPurge(api, name, context, earlier)
+    const renaming = copyAndPurge(api, name, context, earlier)
+    // After a signal, a server that does not answer must not keep the user from seeing the hint.
+    await untilAborted(renaming, context.interrupt)
+    const result = await within(STOP_MS, renaming)
+    if (!result) throw context.interrupt.reason
+    return result
   } catch (error) {
     const {message, exitCode} = describeError(error)
     const again = shellLine`nats kv edit ${name} --no-mirror`
