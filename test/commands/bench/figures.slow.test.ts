@@ -133,16 +133,23 @@ describe.each(Object.entries(MODES))('with %s', (_, mode) => {
     }
 
     // An assertion of a comparison is about all jobs that have its figure.
-    const compare = (assertions: string[]) =>
+    const compare = (assertions: string[], file = 'r.json') =>
       nats([
         'bench',
         'compare',
-        'r.json',
+        file,
         '--html=c.html',
         ...assertions.map((one) => `--assert=${one}`),
       ])
+    // Each stage needs a search of its own for the highest rate.
+    const searches = JSON.parse(read('r.json')).filter(({plan}: BenchmarkResult) => plan.findRate)
+    writeFileSync(join(cwd, 'searches.json'), JSON.stringify(searches))
+    expect(await compare(toAssertions('highest_rate'), 'searches.json')).toMatchObject({code: 0})
+
     const passed = await compare([
-      ...NAMES.map((name) => `${name} >= 0${figure(name).unit === 'latency' ? 'us' : ''}`),
+      ...NAMES.filter((name) => name !== 'highest_rate').map(
+        (name) => `${name} >= 0${figure(name).unit === 'latency' ? 'us' : ''}`,
+      ),
       ...toAssertions('backlog'),
     ])
     expect(passed.code, passed.stderr).toBe(0)
