@@ -20,13 +20,16 @@ const read = async (subject: string) =>
 test.each([
   ['s.orders', 's.orders'],
   ['mapped', 's.mapped'],
-])('a schedule on %s does not delete messages, unless it is told to', async (subject, stored) => {
-  await client.storeNumbers(stored, 2)
-  await nats.fails(schedule(subject), 8, '-H Nats-Rollup:sub')
-  expect(await read(stored)).toBe('0\n1\n')
-  expect((await nats(schedule(subject, '-H Nats-Rollup:sub'))).code).toBe(0)
-  expect(await read(stored)).toBe('reminder 1\n')
-})
+])(
+  'a schedule on %s does not delete messages, unless that is requested',
+  async (subject, stored) => {
+    await client.storeNumbers(stored, 2)
+    await nats.fails(schedule(subject), 8, '-H Nats-Rollup:sub')
+    expect(await read(stored)).toBe('0\n1\n')
+    expect((await nats(schedule(subject, '-H Nats-Rollup:sub'))).code).toBe(0)
+    expect(await read(stored)).toBe('reminder 1\n')
+  },
+)
 
 test('a new subject needs no request, and replacing a schedule is silent', async () => {
   expect((await nats(schedule('s.new', '--trace'))).stderr).not.toContain('MSG.GET')
