@@ -17,7 +17,7 @@ const FZSTD = /[\\/]fzstd[\\/](esm|lib)[\\/]index\.m?js$/
 /** Modules by name and importer, with their replacements. */
 const PATCHES = {
   // Signatures: node:crypto is a hundred times faster.
-  nacl: [[/^\.\/nacl$/, /@nats-io[\\/]nkeys/, 'nacl.cjs']],
+  nacl: [[/^\.\/nacl(\.js)?$/, /@nats-io[\\/]nkeys/, 'nacl.cjs']],
   // src/lib/core/connection/login/credentials.ts loads nkeys only for a login that needs it.
   nkeys: [[/^\.\/nkeys(\.js)?$/, /@nats-io[\\/]nats-core/, 'unused.cjs']],
   // cli-table3 measures each cell six times.
