@@ -20,6 +20,11 @@ import type {RestorePlan} from './plan/plan.ts'
 const POLL_MS = 250
 /** Directly after a restore, 2.15 can call empty replicas current. */
 const CURRENT_MS = 1000
+/**
+ * The leader can miss the first request of a replica for the messages. The replica counts as current
+ * until it asks again, after this time.
+ */
+const CATCH_UP_RETRY_MS = 5000
 /** The wait ends after this time without progress. */
 const GIVE_UP_MS = 30_000
 /** A replica that has not answered for this long counts as offline. */
@@ -52,7 +57,11 @@ export class RestoredStream {
   }
 
   get isConfirmed(): boolean {
-    const isCurrent = performance.now() - (this.currentSince ?? Infinity) >= CURRENT_MS
+    const trustedSince = Math.max(
+      this.currentSince ?? Infinity,
+      this.restoredAt + CATCH_UP_RETRY_MS,
+    )
+    const isCurrent = performance.now() - trustedSince >= CURRENT_MS
     return (
       this.lacks.length === 0 && this.unlisted.length === 0 && (!this.isReplicated || isCurrent)
     )

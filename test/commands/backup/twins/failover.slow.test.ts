@@ -1,7 +1,7 @@
 // The cluster loses a server during a restore. After the advice, it has the stream of the original.
 import {describe, expect, test} from 'vitest'
 import {RESTORE_CHUNK, RESTORE_END} from '../../../support/proxies/pause.ts'
-import {connectTo} from '../../../support/servers/client.ts'
+import {connectTo, until} from '../../../support/servers/client.ts'
 import {waitForPlacement} from '../../../support/servers/server.ts'
 import {COUNT, followHint, saveOriginal, startHeldRestore, useStream} from './failover.ts'
 
@@ -61,6 +61,12 @@ test.each([
   expect(stdout).not.toContain('Restored')
   await receiver.restart()
   await waitForPlacement(appUrl, 3)
+  // A replica that is catching up can still deliver a message that the limit has removed.
+  const {api} = await connectTo(appUrl)
+  await until(async () => {
+    const {replicas = []} = (await api('STREAM.INFO.S')).cluster
+    return replicas.filter((peer: {current: boolean}) => peer.current).length === 2
+  })
   const published = (await followHint(app, stderr)).split('\n').filter(Boolean)
   expect(published).toHaveLength(kept)
   expect((await app(restore.line)).code).toBe(0)
