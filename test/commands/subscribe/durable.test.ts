@@ -203,9 +203,11 @@ test('after a reader exits early, messages that were not in the pipe are not ack
   )
   expect({stdout, code}).toEqual({stdout: '200001\n', code: 0})
 
-  const {num_ack_pending: open, ack_floor: floor} = await client.api('CONSUMER.INFO.LONG.C')
-  expect(floor.stream_seq).toBeLessThanOrEqual(1)
-  expect(open).toBe(10 - floor.stream_seq)
+  const after = await client.api('CONSUMER.INFO.LONG.C')
+  const acknowledged = after.ack_floor.stream_seq
+  expect(acknowledged).toBeLessThanOrEqual(1)
+  // The command can end before the server has delivered all messages.
+  expect(after.num_ack_pending + after.num_pending).toBe(10 - acknowledged)
 })
 
 test('--ack without a stream acknowledges messages that a push consumer sends to the subject', async () => {
