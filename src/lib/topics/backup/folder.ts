@@ -208,7 +208,7 @@ export class PendingBackup {
 
   /**
    * @param name of the archive
-   * @param warn reports a backup that is replaced
+   * @param reporter reports a backup that is replaced
    */
   async complete(description: BackupDescription, name: string, reporter: Reporter): Promise<void> {
     const {folder, partialPath} = this

@@ -153,7 +153,7 @@ export const RANGE_CONTRADICTIONS: Contradictions<Range> = {
 /**
  * Resolves the flags to a part of the stream as it is now; undefined if it is empty.
  *
- * @param warn called if the user is not permitted to find out where the stream ends
+ * @param reporter gets a line if the user is not permitted to find out where the stream ends
  * @throws ApiError if the stream does not exist; CliError if --last is not permitted
  */
 export async function resolveSlice(

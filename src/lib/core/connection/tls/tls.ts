@@ -22,7 +22,7 @@ const reportedEmpty = new WeakSet<Setting>()
 /**
  * Checks the TLS files, which each connection reads again.
  *
- * @param warn gets a line about a file or certificate that is accepted, but should be replaced
+ * @param reporter gets a line about a file or certificate that is accepted, but should be replaced
  * @throws UsageError if a file cannot be read, or has the wrong content
  */
 export async function openTls(settings: Settings, reporter: Reporter): Promise<OpenTls> {

@@ -50,7 +50,7 @@ const RESPONSE_MS = 1000
  * @param preferred the preferred new leader (needs server 2.11)
  * @param flag the flag that sets it, for errors
  * @param placement where the new leader should be
- * @param notice reports the request
+ * @param reporter reports the request
  * @returns name of the new leader
  * @throws ApiError if the server refuses; CliError if the group is not replicated, or has no new
  *   leader in time (6)

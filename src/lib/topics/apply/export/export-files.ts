@@ -29,7 +29,7 @@ type Options = {
 
 /**
  * @param all the names of all streams
- * @param warn receives a warning for each setting that the format cannot express
+ * @param reporter receives a warning for each setting that the format cannot express
  */
 export function chooseExportFormat(
   name: 'nats' | 'kubernetes',

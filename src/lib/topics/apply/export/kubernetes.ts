@@ -48,7 +48,7 @@ type Options = {
  * Describes streams, buckets and consumers as resources of the JetStream controller. A bucket with
  * settings that a KeyValue or ObjectStore cannot have is written as its Stream.
  *
- * @param warn receives a warning about settings that are lost, because the controller has no field
+ * @param reporter gets a warning about settings that are lost, because the controller has no field
  *   for them
  */
 export function toManifests(

@@ -36,7 +36,7 @@ const WINDOW_MS = 10_000
 /**
  * Completes samples, in their order. Waits once, and only if some need a second sample.
  *
- * @param warn reports each stream whose second sample failed
+ * @param reporter reports each stream whose second sample failed
  */
 export async function observeStreams(
   api: JetStreamApi,

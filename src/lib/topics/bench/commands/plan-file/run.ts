@@ -14,7 +14,7 @@ import type {PlanJob, PlanStage} from './read.ts'
  * Runs stages one after the other. Stops after a stage with an incomplete job, but continues after
  * failed or lost messages.
  *
- * @param notice reports each stage before it starts, and the rates afterwards
+ * @param reporter reports each stage before it starts, and the rates afterwards
  */
 export async function runStages(stages: PlanStage[], host: Host, reporter: Reporter) {
   const results: BenchmarkResult[] = []
