@@ -183,7 +183,7 @@ async function showHelp({id, kind}: Request & {id: string}, index: Index): Promi
 async function reportError(error: unknown): Promise<number> {
   const described = describeError(error)
   try {
-    const {OutputClosed, finishOutput, printError} = await loadOutput()
+    const {OutputClosed, endOutput, printError} = await loadOutput()
     if (error instanceof OutputClosed) return ExitCode.Done
 
     if (index && (error instanceof UnknownCommand || error instanceof UnknownLeadingFlag)) {
@@ -191,7 +191,7 @@ async function reportError(error: unknown): Promise<number> {
         error.advice ?? ((await load('help')) as Help).suggest(error, index) ?? error.hint
     }
     await printError(described)
-    await finishOutput()
+    await endOutput()
   } catch {
     writePlainError(described.message)
   }
@@ -220,16 +220,16 @@ async function completeLine(argv: string[]): Promise<number> {
 }
 
 async function print(text: Text): Promise<number> {
-  const {finishOutput, write} = await loadOutput()
+  const {endOutput, write} = await loadOutput()
   write(text)
-  await finishOutput()
+  await endOutput()
   return ExitCode.Done
 }
 
 async function printOnStderr(text: Text): Promise<void> {
-  const {finishOutput, writeError} = await loadOutput()
+  const {endOutput, writeError} = await loadOutput()
   writeError(text)
-  await finishOutput()
+  await endOutput()
 }
 
 function showVersion(argv: string[]): Promise<number> {

@@ -1,7 +1,7 @@
 import {CONNECTION_FLAGS, GUIDES} from '../argv.ts'
 import {guides} from '../help/guides.ts'
 import {sanitize} from '../lib/core/output/sanitize.ts'
-import {finishOutput, write} from '../lib/core/output/stdout.ts'
+import {endOutput, write} from '../lib/core/output/stdout.ts'
 import {listPlugins} from '../lib/topics/plugins/find.ts'
 import {findNameKind, type NameQuery} from './kinds.ts'
 import {type CommandLine, readLine} from './line.ts'
@@ -38,7 +38,7 @@ export async function complete(
       ? await forShell(args, readFile, live)
       : await forGoClient(args, readFile, live)
   write(lines.map((line) => `${line}\n`).join(''))
-  await finishOutput()
+  await endOutput()
 }
 
 async function forShell(

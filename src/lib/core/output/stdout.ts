@@ -1,5 +1,5 @@
 import {type ErrorDescription, failure} from '../base/errors.ts'
-import {findQueue, waitForReaders} from '../os/pipe-queue.ts'
+import {closeQueues, findQueue, waitForReaders} from '../os/pipe-queue.ts'
 import {isClosed, isWindows} from '../os/platform.ts'
 import {writeToOutput} from '../os/write.ts'
 import {clearLine, gate, styled, styles, type Text} from './sanitize.ts'
@@ -50,6 +50,18 @@ export async function finishOutput(): Promise<void> {
   await waitForReaders()
   const error = findQueue(1)?.error
   if (error && !isClosed(error)) throw error
+}
+
+/**
+ * Like `finishOutput`, for output that belongs to no command, such as help. In `nats shell`, a
+ * queue must not outlast its line, whose sockets are closed.
+ */
+export async function endOutput(): Promise<void> {
+  try {
+    await finishOutput()
+  } finally {
+    closeQueues()
+  }
 }
 
 /**
