@@ -1,7 +1,8 @@
 import {writeFileSync} from 'node:fs'
 import {join} from 'node:path'
-import {expect, test} from 'vitest'
+import {describe, expect, test} from 'vitest'
 import {temporaryFolder} from '../../support/lifetime.ts'
+import {startVersionProxy} from '../../support/proxies/version.ts'
 import {connectTo} from '../../support/servers/client.ts'
 import {startCluster} from '../../support/servers/server.ts'
 
@@ -47,3 +48,35 @@ test.each(['2.10', 'newest'] as const)(
     }
   },
 )
+
+describe('a server that answers with the old configuration after an update', async () => {
+  const cluster = await startCluster(3)
+  const {createStream} = await connectTo(cluster.url)
+
+  /** Runs a line that describes the stream as `new`. The next answers still say `old`. */
+  async function runWithOutdated(answers: number, name: string, line: string) {
+    await createStream(name, {description: 'old'})
+    let left = answers
+    const outdate = (text: string) =>
+      text.includes('stream_info_response') && text.includes('"new"') && left-- > 0
+        ? text.replace('"new"', '"old"')
+        : text
+    const {url} = await startVersionProxy(cluster[0]!, '2.15.0', outdate)
+    const stdin = `streams: [{name: ${name}, description: new}]`
+    return cluster.nats(line.replace('@', name), {stdin, env: {NATS_URL: url}})
+  }
+
+  test.each([
+    ['APPLIED', 'apply -f - --yes'],
+    ['EDITED', 'stream edit @ --description new --force'],
+  ])('is asked again for %s', async (name, line) => {
+    const {code, stderr} = await runWithOutdated(2, name, line)
+    expect(code, stderr).toBe(0)
+  })
+
+  test('is believed after the timeout', async () => {
+    const line = 'stream edit @ --description new --force --timeout 5s'
+    const {code, stderr} = await runWithOutdated(Infinity, 'UNDONE', line)
+    expect([code, stderr]).toEqual([8, expect.stringContaining('replaced description')])
+  })
+})

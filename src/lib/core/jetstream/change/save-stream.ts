@@ -22,7 +22,7 @@ import {
   reviewEdit,
 } from './review.ts'
 import {createStream, toOverwritten, updateStream, updateSubjects} from './send.ts'
-import {listUnsaved, warnOfIgnored} from './verify.ts'
+import {readSaved, warnOfIgnored} from './verify.ts'
 import {formatTitle, getFields, type WantedStream} from './wanted.ts'
 import {findOrphanedConsumers, findStreamWarnings} from './warnings.ts'
 
@@ -169,10 +169,9 @@ async function updateAndRead(
   announcement: Announcement,
 ): Promise<StreamInfo> {
   const response = await updateStream(api, before, wanted, announcement)
-  const info = await readAgain(api, response)
   const sent = {...response.config, subjects: wanted.config.subjects ?? response.config.subjects}
-  const outcome = {before, sent, saved: info.config, fields: getFields(wanted)}
-  const lost = listUnsaved(outcome).map(({field}) => field)
-  if (lost.length > 0) throw toOverwritten(formatTitle(wanted), lost)
+  const change = {before, sent, fields: getFields(wanted)}
+  const {info, unsaved} = await readSaved(api, change, () => readAgain(api, response))
+  if (unsaved.length > 0) throw toOverwritten(formatTitle(wanted), unsaved)
   return info
 }

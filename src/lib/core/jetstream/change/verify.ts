@@ -2,11 +2,14 @@
 
 import {CliError, ExitCode} from '../../base/errors.ts'
 import type {Json} from '../../base/json.ts'
+import {poll} from '../../base/retry.ts'
 import type {Reporter} from '../../output/reporter.ts'
+import type {JetStreamApi} from '../api/api.ts'
 import {ignored, type Requirement} from '../api/requirements.ts'
 import {configNeeds, type Difference, differences, type Fields} from '../config/fields.ts'
 import {withoutServerMetadata} from '../config/metadata.ts'
 import {toReplacedSetting} from '../config/replaced.ts'
+import {seemsSingle} from './single-server.ts'
 
 /** A configuration that was sent, and the one that the server has now. */
 type Outcome = {
@@ -18,11 +21,33 @@ type Outcome = {
 }
 
 /** The changes that the server does not have. `old` is its value. */
-export function listUnsaved({before = {}, sent, saved, fields}: Outcome): Difference[] {
+function listUnsaved({before = {}, sent, saved, fields}: Outcome): Difference[] {
   const compare = (one: Json) =>
     differences(withoutServerMetadata(one), withoutServerMetadata(sent), fields)
   const changed = compare(before).map(({field}) => field)
   return compare(saved).filter(({field}) => changed.includes(field))
+}
+
+/**
+ * Reads a stream or consumer after a change. In a cluster, the server that answers may not have
+ * applied the change yet, so this reads again until the timeout.
+ *
+ * @returns `unsaved` names the fields that do not have their new values
+ */
+export function readSaved<Info extends {config: Json}>(
+  api: JetStreamApi,
+  change: Omit<Outcome, 'saved'>,
+  read: () => Promise<Info>,
+): Promise<{info: Info; unsaved: string[]}> {
+  const compare = async () => {
+    const info = await read()
+    return {info, unsaved: listUnsaved({...change, saved: info.config}).map(({field}) => field)}
+  }
+  return poll(compare, {
+    timeout: seemsSingle(api) ? 0 : api.timeout,
+    interval: 250,
+    until: ({unsaved}) => unsaved.length === 0,
+  })
 }
 
 /** The values that the server has replaced with its own. */

@@ -10,7 +10,7 @@ import {type StreamConfig, streamInfo} from '../../../core/jetstream/api/streams
 import {Bucket} from '../../../core/jetstream/bucket/keys.ts'
 import {KV, toBucketName} from '../../../core/jetstream/bucket/kind.ts'
 import {createStream, putConsumer, updateStream} from '../../../core/jetstream/change/send.ts'
-import {listUnsaved} from '../../../core/jetstream/change/verify.ts'
+import {readSaved} from '../../../core/jetstream/change/verify.ts'
 import type {OpenField} from '../../../core/jetstream/change/wanted.ts'
 import {sameValue} from '../../../core/jetstream/config/fields.ts'
 import {defaultWindow} from '../../../core/jetstream/config/stream-fields.ts'
@@ -48,10 +48,10 @@ export async function perform(
       return saveValue(api, change)
     case 'stream':
       await performOnStream(api, change, inner, announcement)
-      return checkSaved(change, () => streamInfo(api, change.stream))
+      return checkSaved(api, change, () => streamInfo(api, change.stream))
     case 'consumer':
       await performOnConsumer(api, change, announcement)
-      return checkSaved(change, () => consumerInfo(api, change.stream, change.consumer))
+      return checkSaved(api, change, () => consumerInfo(api, change.stream, change.consumer))
   }
 }
 
@@ -134,17 +134,17 @@ async function performOnConsumer(
 
 /** @throws CliError (8) if a changed field does not have the new value */
 async function checkSaved(
+  api: JetStreamApi,
   change: StreamChange | ConsumerChange,
   read: () => Promise<{config: Json}>,
 ): Promise<void> {
   if (!change.after || change.differences.length === 0) return
 
   const {before, after: sent} = change
-  const {config: saved} = await read()
-  const ignored = listUnsaved({before, sent, saved, fields: getAssetFields(change)})
-  if (ignored.length === 0) return
+  const {unsaved} = await readSaved(api, {before, sent, fields: getAssetFields(change)}, read)
+  if (unsaved.length === 0) return
 
-  const fields = ignored.map(({field}) => field).join(', ')
+  const fields = unsaved.join(', ')
   throw conflict(`the server ignored ${fields}, or somebody else changed it at the same time`)
 }
 
