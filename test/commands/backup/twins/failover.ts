@@ -47,8 +47,10 @@ export async function startHeldRestore(folder: string, point: RegExp) {
 
 /** Runs the commands of a hint that save messages or delete the stream, and returns those saved. */
 export async function followHint(nats: Nats, stderr: string): Promise<string> {
-  const [, save] = /`nats (stream cat .*?)`/.exec(stderr) ?? []
-  const saved = save ? (await nats(save)).stdout : ''
+  const [, save, folder] = /`nats (backup stream S (.*?))`/.exec(stderr) ?? []
+  const cwd = temporaryFolder()
+  if (save) expect(await nats(save, {cwd})).toMatchObject({code: 0})
+  const saved = save ? (await nats(`stream cat ./${folder} --json`, {cwd})).stdout : ''
   const [removal] = /nats stream rm \w+/.exec(stderr) ?? []
   if (removal) await follow(nats, removal)
   return saved

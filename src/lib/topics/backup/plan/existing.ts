@@ -45,11 +45,15 @@ export async function findExisting(
   return {isPartial: true, error}
 }
 
-/** The advice for an incomplete stream, to which others may have published. */
-export function describeRemoval({config, state}: BackupDescription, hasNewer: boolean): string {
-  const from = isTime(state.last_ts) ? ['--from', state.last_ts] : []
-  const read = shellLine`nats stream cat ${config.name} ${[...from, '--json']}`
-  const save = hasNewer ? `save its newer messages with \`${read}\`, ` : ''
+/**
+ * The advice for an incomplete stream, to which others may have published. Its replicas can differ:
+ * a consumer reads any of them, but a backup comes from the leader.
+ */
+export function describeRemoval({config}: BackupDescription, hasNewer: boolean): string {
+  // A backup replaces the one in its folder, so each hint names another.
+  const folder = `${config.name}-newer-${new Date().toISOString().replace(/\W/g, '')}`
+  const backUp = shellLine`nats backup stream ${config.name} ${folder}`
+  const save = hasNewer ? `save its newer messages with \`${backUp}\`, ` : ''
   return `${save}delete it with \`${shellLine`nats stream rm ${config.name}`}\`, and restore again`
 }
 
