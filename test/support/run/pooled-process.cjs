@@ -2,6 +2,7 @@
 // stdin. This saves the start of Node, which takes longer than most commands (process-pool.ts).
 const {closeSync, openSync} = require('node:fs')
 const {join} = require('node:path')
+const {setTimeout} = require('node:timers/promises')
 const tty = require('node:tty')
 
 const [, , program, token] = process.argv
@@ -15,6 +16,21 @@ process.argv = [process.execPath, join(program, '..', '..', 'bin', 'nats.js')]
 const isQuiet = () =>
   process.getActiveResourcesInfo().every((name) => /^(Pipe|TTY)Wrap$/.test(name))
 
+let hasNullInput = true
+
+async function replaceStdin(file) {
+  if (hasNullInput && file === '/dev/null') return
+  hasNullInput = file === '/dev/null'
+
+  // An opened file gets the lowest free descriptor: 0, unless another thread of Node has just taken
+  // that. It may need the event loop to give it back.
+  closeSync(0)
+  for (let fd = openSync(file); fd !== 0; fd = openSync(file)) {
+    closeSync(fd)
+    await setTimeout(1)
+  }
+}
+
 process.on('message', async (job) => {
   if (job === 'quiet?') return process.send(isQuiet())
   const {words, env, cwd, stdin} = job
@@ -23,12 +39,7 @@ process.on('message', async (job) => {
   Object.assign(process.env, env, {NODE_DISABLE_COMPILE_CACHE: '1'})
   const home = process.cwd()
   process.chdir(cwd)
-  if (!tty.isatty(0)) {
-    // An opened file gets the lowest free descriptor: 0, unless another thread of Node has just
-    // taken that for a moment.
-    closeSync(0)
-    for (let fd = openSync(stdin); fd !== 0; fd = openSync(stdin)) closeSync(fd)
-  }
+  if (!tty.isatty(0)) await replaceStdin(stdin)
 
   const code = await isolate(() => main(words))
 

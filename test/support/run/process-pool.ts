@@ -70,6 +70,7 @@ class PooledProcess {
     if (!this.terminal) this.open.add('stderr')
     this.child.send(job)
     return {
+      pid: this.child.pid,
       kill: (signal) => {
         this.wasSignalled = true
         if (signal === 'SIGKILL' && job.env.NODE_V8_COVERAGE) this.killAfterCoverage()

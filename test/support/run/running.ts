@@ -1,6 +1,7 @@
 import {type ChildProcess, spawn} from 'node:child_process'
 import {openSync} from 'node:fs'
 import {atEnd} from '../lifetime.ts'
+import {listDescendants} from './descendants.ts'
 
 export type Result = {
   stdout: string
@@ -18,7 +19,7 @@ export type Listener = {
 }
 
 /** Runs a command: in a new process or a reused one. */
-export type Runner = {child?: ChildProcess; kill(signal: NodeJS.Signals): void}
+export type Runner = {child?: ChildProcess; pid?: number; kill(signal: NodeJS.Signals): void}
 
 /** Milliseconds without output until a command counts as hung. */
 const TIMEOUT = 100_000
@@ -28,7 +29,7 @@ const CHECK_DELAY_MS = 10
 /** Wine itself sometimes prints this for a command that succeeds, in spite of WINEDEBUG. */
 const WINE_LOG = /^wine client error:\w+: sendmsg: Socket operation on non-socket\n/gm
 
-/** A running command, killed at the end of the test. */
+/** A running command. It and its programs are killed at the end of the test. */
 export class Running {
   readonly done: Promise<Result>
   private readonly runner: Runner
@@ -62,7 +63,7 @@ export class Running {
       },
       fail,
     })
-    atEnd(() => this.kill('SIGKILL'))
+    atEnd(() => this.killAll())
   }
 
   /** The process, if the command has its own. */
@@ -135,10 +136,26 @@ export class Running {
     return Promise.race([output('stdout'), output('stderr'), this.done])
   }
 
+  /** A shell that only loses its terminal still writes files, while their folder is removed. */
+  private killAll(): void {
+    const {pid} = this.runner
+    if (this.isDone || !pid) return
+    for (const descendant of listDescendants(pid)) sendSignal(descendant, 'SIGKILL')
+    this.kill('SIGKILL')
+  }
+
   private checkWatchers(): void {
     clearTimeout(this.checkTimer)
     this.checkTimer = undefined
     for (const check of [...this.watchers]) check()
+  }
+}
+
+function sendSignal(pid: number, signal: NodeJS.Signals): void {
+  try {
+    process.kill(pid, signal)
+  } catch {
+    // The process has already ended.
   }
 }
 
@@ -174,13 +191,10 @@ export const inProcess =
 
     return {
       child,
+      pid: child.pid,
       kill(signal) {
-        try {
-          if (group) process.kill(-child.pid!, signal)
-          else child.kill(signal)
-        } catch {
-          // The process has already ended.
-        }
+        if (group) sendSignal(-child.pid!, signal)
+        else child.kill(signal)
       },
     }
   }

@@ -59,6 +59,29 @@ const within = (ms: number, start: (resolve: () => void) => void): Promise<void>
 const NOT_YET =
   /no suitable peers|peer offline|insufficient resources|temporarily unavailable|no responders|timeout/i
 
+/** Repeats a request until the cluster gives an answer that is accepted, or a lasting error. */
+async function waitForCluster<T>(send: () => Promise<T>, accept = (_: T) => true): Promise<T> {
+  let answer!: T
+  await until(async () => {
+    try {
+      answer = await send()
+      return accept(answer)
+    } catch (error) {
+      if (!NOT_YET.test((error as Error).message)) throw error
+      return false
+    }
+  })
+  return answer
+}
+
+type Answer = {error?: {description: string}; cluster?: {leader?: string; replicas?: unknown[]}}
+
+/** During an election, a follower can answer for a stream or consumer. */
+const hasLeader = ({cluster}: Answer) => !cluster?.replicas || Boolean(cluster.leader)
+
+/** Requests that change nothing, so they can be repeated. */
+const READING = /^(INFO|\w+\.(INFO|NAMES|LIST|MSG\.GET))\b/
+
 export class Client {
   readonly nc: NatsConnection
   private readonly login: ConnectionOptions
@@ -95,21 +118,29 @@ export class Client {
   }
 
   /**
-   * Sends a request to the JetStream API and throws its errors. Without a leader there is no
-   * response: repeat the request.
+   * Sends a request to the JetStream API and throws its errors. On a cluster, a request that
+   * reads or creates something waits for a leader.
    */
   // biome-ignore lint/suspicious/noExplicitAny: the answers are of many shapes
   readonly api = async (subject: string, payload?: object): Promise<any> => {
     const send = async (timeout: number) => {
       const body = payload ? JSON.stringify(payload) : ''
       const reply = await this.nc.request(`$JS.API.${subject}`, body, {timeout})
-      const answer = reply.json<{error?: {description: string}}>()
+      const answer = reply.json<Answer>()
       if (answer.error) throw new Error(`${subject}: ${answer.error.description}`)
       return answer
     }
 
     const stream = /\.CREATE\.([^.]+)/.exec(subject)?.[1]
-    return stream ? this.create(stream, () => send(3000)) : send(10_000)
+    if (stream) return this.create(stream, () => send(3000))
+    if (!this.nc.info?.cluster || !READING.test(subject)) return send(10_000)
+    return waitForCluster(() => send(3000), hasLeader)
+  }
+
+  /** The name of the server that leads a stream, or its consumer. It waits for an election. */
+  readonly leaderOf = async (stream: string, consumer?: string): Promise<string> => {
+    const subject = consumer ? `CONSUMER.INFO.${stream}.${consumer}` : `STREAM.INFO.${stream}`
+    return (await this.api(subject)).cluster.leader
   }
 
   /**
@@ -120,19 +151,10 @@ export class Client {
    * @param stream the stream that `send` creates, or adds a consumer to
    */
   readonly create = async <T>(stream: string, send: () => Promise<T>): Promise<T> => {
-    let created: T | undefined
-    await until(async () => {
-      try {
-        created ??= await send()
-        return !this.nc.info?.cluster || (await this.isKnownToMetaLeader(stream))
-      } catch (error) {
-        if (!NOT_YET.test((error as Error).message)) throw error
-        return false
-      }
-    })
-
+    const created = await waitForCluster(send)
+    if (this.nc.info?.cluster) await until(() => this.isKnownToMetaLeader(stream))
     await waitForRoutes(this.nc, this.login)
-    return created!
+    return created
   }
 
   readonly createStream = async (name: string, config: object = {}): Promise<void> => {
