@@ -1,12 +1,17 @@
 import {readFileSync} from 'node:fs'
 import {availableParallelism} from 'node:os'
-import {configDefaults, defineConfig} from 'vitest/config'
+import {defineConfig, type TestProjectInlineConfiguration} from 'vitest/config'
 import {BaseSequencer, type TestSpecification} from 'vitest/node'
 import {setEnvironment} from './test/support/environment.ts'
 
 setEnvironment()
 
 const {version} = JSON.parse(readFileSync('package.json', 'utf8'))
+
+// The name of a file selects its project. docs/contributing/development.md has the rule.
+const ALL = ['test/**/*.test.ts', 'test/commands/**/*.md']
+const SLOW = ['test/**/*.slow.test.ts', 'test/commands/**/*.slow.md']
+const TIMED = ['test/**/*.timed.test.ts', 'test/commands/**/*.timed.md']
 
 /**
  * On Windows: the unit tests but for those that need a Unix (a shell, links, modes, signals), and
@@ -19,6 +24,7 @@ const WINDOWS = {
     'test/scripts/smoke.*',
   ],
   exclude: [
+    ...TIMED,
     'test/lib/core/os/{files,make-folder,pipe-queue,whole-file}.*',
     'test/lib/topics/bench/report/files.*',
     'test/lib/core/connection/context-store/store.*',
@@ -28,24 +34,13 @@ const WINDOWS = {
     'test/lib/core/wire/liveness.*',
   ],
 }
-/** What Node loads: other programs, and the build for coverage, differ. */
-const NODE_ONLY = ['test/program/{startup,loader}.*']
 
-/** `all`, `rest` for what `npm test` leaves out, or nothing. Tests that are named always run. */
-const {TESTS, NATS_PROGRAM, COVERAGE_RECORDS} = process.env
-const hasFilter = process.argv.slice(3).some((word) => !word.startsWith('-'))
-const isQuick = !TESTS && !hasFilter
+/** These test what Node loads. Other programs, and the build for coverage, differ. */
+const {NATS_PROGRAM, COVERAGE_RECORDS} = process.env
+const LEFT_OUT = NATS_PROGRAM || COVERAGE_RECORDS ? ['test/program/{startup,loader}.*'] : []
 
-const ALL = ['test/**/*.test.ts', 'test/commands/**/*.md']
-const SLOW = ['test/**/*.slow.test.ts', 'test/commands/**/*.slow.md']
-
-const {include, exclude} =
-  process.platform === 'win32'
-    ? WINDOWS
-    : {
-        include: TESTS === 'rest' ? SLOW : ALL,
-        exclude: [...(isQuick ? SLOW : []), ...(NATS_PROGRAM || COVERAGE_RECORDS ? NODE_ONLY : [])],
-      }
+/** Much of the time a test waits for a server or a command, so there are more workers than cores. */
+const WORKERS = Math.min(16, 3 * availableParallelism())
 
 /**
  * Begins with the examples, which take longest. Without results of an earlier run, vitest would
@@ -69,19 +64,13 @@ const sessions = {
       : undefined,
 }
 
-export default defineConfig({
+type TestOptions = NonNullable<TestProjectInlineConfiguration['test']>
+
+const project = (name: string, options: TestOptions): TestProjectInlineConfiguration => ({
   plugins: [sessions],
   define: {VERSION: JSON.stringify(version), EXECUTABLE: process.versions.bun ? "'bun'" : "''"},
   test: {
-    include,
-    exclude: [...configDefaults.exclude, ...exclude],
-    globalSetup: [
-      ...(isQuick ? ['test/support/left-out.ts'] : []),
-      'test/support/servers/global-setup.ts',
-      'test/support/global-setup.ts',
-    ],
-    // In a pipe, only failures and the totals.
-    reporters: process.stdout.isTTY ? ['default'] : ['minimal'],
+    name,
     runner: 'test/support/runner.ts',
     setupFiles: 'test/support/setup.ts',
     // A limit only ends what would never end: a busy machine takes ten times as long as a quiet
@@ -89,14 +78,32 @@ export default defineConfig({
     testTimeout: 300_000,
     hookTimeout: 300_000,
     expect: {poll: {timeout: 60_000, interval: 20}},
-    // Much of the time a test waits for a server or a command, for which two cores are not enough
-    // workers.
-    maxWorkers: Math.min(16, 3 * availableParallelism()),
     // The files share nothing but the modules of test/support, which would be loaded again for
     // each: a tenth of all time.
     isolate: false,
-    sequence: {sequencer: ExamplesFirst},
     execArgv: ['--single-threaded-gc'],
     unstubEnvs: true,
+    ...options,
+  },
+})
+
+const PROJECTS = [
+  project('quick', {include: ALL, exclude: [...SLOW, ...TIMED, ...LEFT_OUT]}),
+  project('slow', {include: SLOW, exclude: LEFT_OUT}),
+  project('timed', {include: TIMED, maxWorkers: 1, sequence: {groupOrder: 1}}),
+]
+
+export default defineConfig({
+  test: {
+    projects: process.platform === 'win32' ? [project('quick', WINDOWS)] : PROJECTS,
+    globalSetup: [
+      'test/support/left-out.ts',
+      'test/support/servers/global-setup.ts',
+      'test/support/global-setup.ts',
+    ],
+    // In a pipe, only failures and the totals.
+    reporters: process.stdout.isTTY ? ['default'] : ['minimal'],
+    maxWorkers: WORKERS,
+    sequence: {sequencer: ExamplesFirst},
   },
 })

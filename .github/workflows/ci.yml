@@ -15,18 +15,20 @@ concurrency:
 jobs:
   test:
     runs-on: ${{ matrix.os }}
-    timeout-minutes: 40
+    timeout-minutes: 75
     # The tests have not run on macOS and Windows yet, so failures there do not fail CI.
     continue-on-error: ${{ !startsWith(matrix.os, 'ubuntu') }}
     strategy:
       fail-fast: false
       matrix:
-        os: [ubuntu-24.04]
-        node: ["20.19.0", "22.24.0", "24.24.0"]
         include:
-          - { os: macos-15, node: "24.24.0" }
-          - { os: windows-2025, node: "20.19.0" }
-          - { os: windows-2025, node: "24.24.0" }
+          - { os: ubuntu-24.04, node: "20.19.0", run: .ci/run }
+          - { os: ubuntu-24.04, node: "22.24.0", run: npm ci && npm test }
+          - { os: ubuntu-24.04, node: "24.24.0", run: npm ci && npm test }
+          - { os: macos-15, node: "24.24.0", run: npm ci && npm test }
+          # vitest.config.ts selects the tests for Windows.
+          - { os: windows-2025, node: "20.19.0", run: npm ci && npm test }
+          - { os: windows-2025, node: "24.24.0", run: npm ci && npm test }
     steps:
       - uses: actions/checkout@v4.2.2
       - uses: actions/setup-node@v4.4.0
@@ -37,11 +39,7 @@ jobs:
         with:
           path: ~/.cache/nats
           key: servers-${{ runner.os }}-${{ hashFiles('test/support/servers/obtain.ts') }}
-      - if: runner.os != 'Windows'
-        run: .ci/run
-      # docs/contributing/development.md says which tests these are.
-      - if: runner.os == 'Windows'
-        run: npm ci && npm test -- --retry=2
+      - run: ${{ matrix.run }}
         shell: bash
 
   # Installs the executable as the README says, and runs the sessions with it.
@@ -54,7 +52,7 @@ jobs:
         with:
           node-version: "24.24.0"
       - run: npm ci && npm run install:executable -- --dir "$RUNNER_TEMP/bin"
-      - run: NATS_PROGRAM="$RUNNER_TEMP/bin/nats" npm test -- .md
+      - run: NATS_PROGRAM="$RUNNER_TEMP/bin/nats" npm run test:all -- .md
 
   # The series that Debian lacks. 2.12.4 is the last release with API level 2.
   servers:
@@ -73,7 +71,7 @@ jobs:
       - run: |
           NATS_SERVER_BIN=$(node bin/nats.js server install --version ${{ matrix.server }} --json | jq -er .path)
           export NATS_SERVER_BIN
-          npm test -- test/commands/shared/every-server.slow.test.ts
+          npm run test:all -- test/commands/shared/main-commands.
         shell: bash
 
   # Known vulnerabilities in the bundled packages.

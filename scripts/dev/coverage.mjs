@@ -1,4 +1,4 @@
-// Runs the quick tests, or those that are named, and reports which lines of src/ the program has run.
+// Runs the quick tests, and reports which lines of src/ the program has run.
 import {spawnSync} from 'node:child_process'
 import {mkdtempSync, readdirSync, readFileSync, realpathSync, rmSync, writeFileSync} from 'node:fs'
 import {tmpdir} from 'node:os'
@@ -45,7 +45,7 @@ function removeCopiedMaps() {
 
 async function measure() {
   makeSourcesAbsolute()
-  const tests = ['run', ...process.argv.slice(2)]
+  const tests = ['run', '--project', 'quick', ...process.argv.slice(2)]
   const status = run('node_modules/vitest/vitest.mjs', tests, {COVERAGE_RECORDS: records})
   // The processes of the tests save their records when they notice that vitest has ended.
   await setTimeout(5000)

@@ -20,7 +20,7 @@ const folder = readdirSync(packages, {withFileTypes: true}).find((entry) =>
   entry.isDirectory(),
 ).name
 process.env.NATS_PROGRAM = join(packages, folder, 'nats')
-run('npx', 'vitest', 'run', 'test/')
+run('npx', 'vitest', 'run')
 
 const root = mkdtempSync(join(tmpdir(), 'nats-root-'))
 chmodSync(root, 0o755)

@@ -1,4 +1,9 @@
+import type {TestProject} from 'vitest/node'
+
 /** Prints the last line of `npm test`; vitest calls it. */
-export function teardown(): void {
-  console.log('Left out: the files with .slow in their name. To run everything: npm run test:all')
+export default function setup({vitest}: TestProject): () => void {
+  return () => {
+    if (!vitest.projects.every(({name}) => name === 'quick')) return
+    console.log('Left out: the .slow and .timed files. To run everything: npm run test:all')
+  }
 }

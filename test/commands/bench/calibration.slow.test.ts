@@ -73,7 +73,7 @@ const PIPELINED = {
 describe('a known delay', () => {
   test('is tested for each kind that measures a latency', () => {
     const measuring = KINDS.filter((kind) => kinds[kind].clients.latencyOf)
-    // `js consume` needs a publisher beside it: see workers.slow.test.ts.
+    // `js consume` needs a publisher beside it: see workers.timed.test.ts.
     expect([...Object.keys({...SEQUENTIAL, ...PIPELINED}), 'js consume'].sort()).toEqual(
       measuring.sort(),
     )

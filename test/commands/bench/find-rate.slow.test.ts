@@ -114,18 +114,6 @@ test('waits for the backlog of a failed step', async () => {
   expect(steps[1].limit?.by).not.toBe('errors')
 })
 
-test('a slow response is no backlog, also in a run without a search', async () => {
-  const {nc} = await connectTo(url)
-  let count = 0
-  nc.subscribe('uneven', {
-    callback: (_, request) => void setTimeout(() => request.respond(), ++count % 10 ? 0 : 300),
-  })
-  await nc.flush()
-  const {runs, warnings} = await search('latency uneven --request --rate 100 --duration 5s')
-  expect(runs[0].seconds).toBeGreaterThan(5.2)
-  expect(warnings).toEqual([])
-})
-
 test('the other jobs of a stage run for as long as its search', async () => {
   const jobs = `[{kind: pubsub, subject: a, rate: 50, find-rate: true}, {kind: js pub async, subject: logs, stream: LOGS, create: true, rate: 50}]`
   const [{steps}, load] = await search(

@@ -1,5 +1,5 @@
 import {beforeAll, describe, expect, onTestFinished, test} from 'vitest'
-import {bench, counts, expectRate} from '../../support/run/bench.ts'
+import {bench, counts, expectNotAhead} from '../../support/run/bench.ts'
 import {testRefusals} from '../../support/run/refusals.ts'
 import {connectTo} from '../../support/servers/client.ts'
 import {startServer} from '../../support/servers/server.ts'
@@ -82,9 +82,9 @@ describe.each(['sync', 'async', 'atomic', 'fast'])('js pub %s', (kind) => {
   test('--rate', async () => {
     const name = next()
     const words = `--create --stream ${name} --rate 100 --msgs 50 --clients 2`
-    const {run, result} = await bench(nats, `js pub ${kind} ${name} ${words}`)
+    const {run} = await bench(nats, `js pub ${kind} ${name} ${words}`)
     expect(run.messages).toBe(50)
-    expectRate(run, 100, result)
+    expectNotAhead(run, 100)
     expect((await stateOf(name)).messages).toBe(50 + run.retries)
   })
 

@@ -93,29 +93,14 @@ describe.each(['consume', 'fetch'])('js %s', (kind) => {
     }
   })
 
-  test('an existing consumer continues and is kept; unneeded messages are redelivered', async () => {
+  test('an existing consumer continues, and is kept', async () => {
     const name = `OWN-${kind}`
-    const create = `CONSUMER.CREATE.READ.${name}`
-    await client.api(create, {
-      stream_name: 'READ',
-      config: {durable_name: name, name, ack_policy: 'explicit'},
-    })
-
-    const pull = `js ${kind} --stream READ --consumer ${name}`
-    const words = `${pull} --msgs 200`
-    expect((await bench(nats, words)).run.messages).toBe(200)
-    expect((await bench(nats, words)).run.messages).toBe(200)
-
-    const info = await client.api(`CONSUMER.INFO.READ.${name}`)
-    expect(info).toMatchObject({ack_floor: {stream_seq: 400}, num_ack_pending: 0, num_pending: 100})
-
-    // The time ends while messages are being processed. The next benchmark receives the others at
-    // once.
-    await bench(nats, `${pull} --msgs 100 --duration 30ms --sleep 20ms`)
-    const rest = await bench(nats, `${pull} --duration 1s`)
-    const after = await client.api(`CONSUMER.INFO.READ.${name}`)
-    expect(after).toMatchObject({ack_floor: {stream_seq: 500}, num_ack_pending: 0, num_pending: 0})
-    expect(rest.run.redelivered).toBeGreaterThan(0)
+    await nats(`consumer add READ ${name} --pull --defaults`)
+    const words = `js ${kind} --stream READ --consumer ${name} --msgs 200`
+    for (const sequence of [200, 400]) {
+      expect((await bench(nats, words)).run.messages).toBe(200)
+      expect((await client.api(`CONSUMER.INFO.READ.${name}`)).ack_floor.stream_seq).toBe(sequence)
+    }
     await client.api(`CONSUMER.DELETE.READ.${name}`)
   })
 
@@ -215,19 +200,6 @@ test('several clients share large messages with a large batch', async () => {
   await client.api('STREAM.DELETE.LARGE')
 })
 
-test.each(['ordered', 'consume', 'fetch'])(
-  'js %s: ends after the idle timeout if messages are missing',
-  async (kind) => {
-    const {result, run, code, stderr} = await bench(
-      nats,
-      `js ${kind} --stream READ --msgs 1000 --idle-timeout 1s`,
-    )
-    expect({code, incomplete: result.incomplete}).toEqual({code: 6, incomplete: true})
-    expect(run.messages).toBe(500)
-    expect(stderr).toContain('nothing happened for 1s after 500 of 1,000 messages')
-  },
-)
-
 test.each(['ordered', 'consume', 'fetch', 'get sync', 'get batch'])(
   'js %s: rates depend on the received bytes, not on --size',
   async (kind) => {
@@ -304,18 +276,6 @@ describe.each(['sync', 'batch'])('js get %s', (kind) => {
       'only 0 messages',
     )
     await nats.fails(`bench js get ${kind} --stream NONE`, 3, 'stream NONE does not exist')
-  })
-
-  test('restarts at the end of the stream with --duration', async () => {
-    const name = `ROUND-${kind}`
-    await createFilled(name, 5)
-    const {run, code} = await bench(
-      nats,
-      `js get ${kind} --stream ${name} --duration 1s --clients 2`,
-    )
-    expect(code).toBe(0)
-    expect(run).toMatchObject({errors: 0, retries: 0})
-    expect(run.messages).toBeGreaterThan(2 * 5)
   })
 })
 

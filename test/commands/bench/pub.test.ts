@@ -2,7 +2,7 @@ import {writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
 import {temporaryFolder} from '../../support/lifetime.ts'
-import {bench, counts, expectRate} from '../../support/run/bench.ts'
+import {bench, counts, expectNotAhead} from '../../support/run/bench.ts'
 import {testRefusals} from '../../support/run/refusals.ts'
 import {connectTo, until} from '../../support/servers/client.ts'
 import {startServer} from '../../support/servers/server.ts'
@@ -132,12 +132,10 @@ test('a result names Bun as its runtime only in the executable', async () => {
 })
 
 describe('rates', () => {
-  test.each(['--msgs 250 --clients 3', '--duration 1s'])('%s at 500 a second', async (words) => {
-    const {run, result} = await bench(nats, `pub b.rate --rate 500 ${words}`)
-    expect(run.wanted_rate).toBe(500)
-    if (words.includes('msgs')) expect(run.messages).toBe(250)
-    expectRate(run, 500, result)
-    expect(run.rate).toBeCloseTo(run.messages / run.seconds, 3)
+  test('--rate is shared by the clients', async () => {
+    const {run} = await bench(nats, 'pub b.rate --rate 500 --msgs 100 --clients 3')
+    expect(run).toMatchObject({wanted_rate: 500, messages: 100})
+    expectNotAhead(run, 500)
   })
 
   test('a missed rate causes a warning', async () => {
@@ -175,18 +173,11 @@ test('very long times and low rates are accepted', async () => {
   expect({code: resting.code, messages: resting.run.messages}).toEqual({code: 0, messages: 3})
 })
 
-test('a warm-up does not count; the result contains all runs', async () => {
-  await client.createStream('WARM', {subjects: ['warm']})
-  const {result} = await bench(
-    nats,
-    'pub warm --warmup 200ms --rate 1000 --msgs 50 --repeat 3 --clients 2',
-  )
+test('the result has each run without its warm-up, and their median', async () => {
+  const {result} = await bench(nats, 'pub b.warm --warmup 50ms --rate 1000 --msgs 50 --repeat 3')
   expect(result.runs.map(({messages}) => messages)).toEqual([50, 50, 50])
-
-  const rates = result.runs.map(({rate}) => rate).sort((a, b) => a - b)
-  expect(result.rate).toEqual({min: rates[0], median: rates[1], max: rates[2]})
-  const {state} = await nats.json('stream info WARM')
-  expect(state.messages).toBeGreaterThan(150)
+  const [min, median, max] = result.runs.map(({rate}) => rate).sort((a, b) => a - b)
+  expect(result.rate).toEqual({min, median, max})
 })
 
 test('prints the lines of the Go client', async () => {

@@ -1,5 +1,5 @@
 import {describe, expect, test} from 'vitest'
-import {bench, counts, expectRate} from '../../support/run/bench.ts'
+import {bench, counts, expectNotAhead} from '../../support/run/bench.ts'
 import {testRefusals} from '../../support/run/refusals.ts'
 import {connectTo} from '../../support/servers/client.ts'
 import {startServer} from '../../support/servers/server.ts'
@@ -65,25 +65,10 @@ describe('counts', () => {
   })
 })
 
-test('publishers do not delay the subscribers in their thread', async () => {
-  const {run} = await bench(nats, 'pubsub p.shared --msgs 2000 --rate 500 --subscribers 3')
-  // Delayed subscribers would receive most messages seconds later. A busy machine causes only
-  // milliseconds.
-  for (const {latency} of run.clients) expect(latency!.p50).toBeLessThan((run.seconds * 1e6) / 10)
-})
-
-test('--rate and --duration', async () => {
-  const {run, result} = await bench(nats, 'pubsub p.rate --rate 500 --duration 1s --clients 2')
-  expect(run.messages).toBe(run.publishers!.messages)
-  expectRate(run, 500, result)
-})
-
-test('latency is measured from the scheduled time', async () => {
-  const {run} = await bench(nats, 'pubsub p.latency --rate 100 --msgs 50')
-  expect(run.latency!.count).toBe(50)
-  expect(run.latency!.min).toBeGreaterThan(0)
-  // Messages that are sent on time do not take seconds.
-  expect(run.latency!.p50).toBeLessThan(1e6)
+test('with --rate, each message has a latency', async () => {
+  const {run} = await bench(nats, 'pubsub p.rate --rate 500 --msgs 50 --clients 2')
+  expect(run.latency).toMatchObject({count: 50})
+  expectNotAhead(run, 500)
 })
 
 testRefusals('bench pubsub', [

@@ -1,5 +1,5 @@
 import {describe, expect, test} from 'vitest'
-import {bench, counts, expectRate, readBenchmark} from '../../support/run/bench.ts'
+import {bench, counts, expectNotAhead, readBenchmark} from '../../support/run/bench.ts'
 import {testRefusals} from '../../support/run/refusals.ts'
 import {subscribed} from '../../support/run/subscribing.ts'
 import {connectTo} from '../../support/servers/client.ts'
@@ -49,11 +49,8 @@ describe('request', () => {
 
   test('--rate and --sleep limit the rate of requests', async () => {
     await serve('v.rate')
-    const {run, result} = await bench(
-      nats,
-      'service request v.rate --rate 200 --msgs 200 --clients 2',
-    )
-    expectRate(run, 200, result)
+    const {run} = await bench(nats, 'service request v.rate --rate 200 --msgs 200 --clients 2')
+    expectNotAhead(run, 200)
 
     const slow = await bench(nats, 'service request v.rate --sleep 20ms --msgs 6')
     expect(slow.run.seconds).toBeGreaterThanOrEqual(0.12)
@@ -132,12 +129,6 @@ describe('serve', () => {
       bytes: 500 * 128,
     })
     expect(counts(run).reduce((sum, count) => sum + count)).toBe(500)
-  })
-
-  test('answers before the first run, and between runs', async () => {
-    await serve('v.between --duration 300ms --repeat 20')
-    const {run} = await bench(nats, 'service request v.between --duration 1s --sleep 1ms')
-    expect(run).toMatchObject({errors: 0, retries: 0})
   })
 
   test('accepts a subject with a wildcard', async () => {

@@ -100,7 +100,5 @@ describe.each(Object.keys(SHELLS))('%s', (name) => {
       shell.write('nats con\t')
       await shell.waitFor('stdout', /Manage consumers/)
     }
-
-    shell.kill()
   })
 })

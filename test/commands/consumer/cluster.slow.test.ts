@@ -18,7 +18,7 @@ const leaders = async (stream: string) => {
     ]),
   )
 }
-const leaderOf = async (name: string) => (await info(name)).cluster.leader as string
+const leaderOf = (name: string) => client.leaderOf('R3', name)
 const serverOtherThan = (leader: string) => servers.find(({name}) => name !== leader)!.name
 
 const servers = await startCluster(3)
@@ -121,12 +121,9 @@ test('consumer next continues when the leader changes, and when it is killed', a
   await client.storeNumbers('fault.x', 500, 500)
   await until(() => received().size === 1000)
 
-  const leader = (await info('F', 'FAULT')).cluster.leader
+  const leader = await client.leaderOf('FAULT', 'F')
   await servers.find(({name}) => name === leader)!.kill()
-  await until(async () => {
-    const {cluster} = await client.api('STREAM.INFO.FAULT').catch(() => ({}))
-    return cluster?.leader && cluster.leader !== leader
-  })
+  await until(async () => (await client.leaderOf('FAULT')) !== leader)
   await client.storeDuringFailover('fault.x', 700, 1000)
   const {stdout, code} = await running.done
   expect(code).toBe(0)
@@ -135,7 +132,7 @@ test('consumer next continues when the leader changes, and when it is killed', a
   expect([lines.length, new Set(lines).size]).toEqual([1500, 1500])
   // Only these are acknowledged: the other 200 are pending or will be redelivered.
   await until(async () => {
-    const {num_pending, num_ack_pending} = (await info('F', 'FAULT').catch(() => undefined)) ?? {}
+    const {num_pending, num_ack_pending} = await info('F', 'FAULT')
     return num_pending + num_ack_pending === 200
   })
 

@@ -177,7 +177,7 @@ test('healthy workers have no cause when the leader changes', async () => {
   const watch = await startWatch(cluster[1]!.nats, 'JOBS')
   startWorker(client, 'JOBS', acknowledge, {batch: 10})
   startWorker(await connectTo(cluster[2]!.url), 'JOBS', acknowledge, {batch: 10})
-  const info = () => client.api('CONSUMER.INFO.JOBS.C').catch(() => ({}))
+  const info = () => client.api('CONSUMER.INFO.JOBS.C')
 
   await store(500)
   await client.api('CONSUMER.LEADER.STEPDOWN.JOBS.C')

@@ -1,6 +1,7 @@
 import {beforeAll, beforeEach, describe, expect, test} from 'vitest'
 import {temporaryFolder} from '../../support/lifetime.ts'
 import {startDroppingProxy} from '../../support/proxies/drop.ts'
+import {RUNS_ALL} from '../../support/random/seeds.ts'
 import type {Nats} from '../../support/run/cli.ts'
 import {type Client, connectTo, type ToStore, until} from '../../support/servers/client.ts'
 import {
@@ -113,8 +114,8 @@ function createFixture(client: Client, replicas: number) {
 }
 
 const VERSIONS = ['2.9', '2.10', 'newest'] as const
-/** Clusters of old servers take a minute, so they run only with ALL_CLUSTERS=1. */
-const CLUSTERS = process.env.ALL_CLUSTERS ? VERSIONS : (['newest'] as const)
+/** Clusters of old servers take a minute, so they run only with RUNS=all. */
+const CLUSTERS = RUNS_ALL ? VERSIONS : (['newest'] as const)
 
 describe.each([
   ...VERSIONS.map((version) => [version, 1] as const),

@@ -17,8 +17,7 @@ beforeAll(async () => {
 const create = (bucket: string, history: number) =>
   client.create(`KV_${bucket}`, () => kvm.create(bucket, {replicas: 3, history}))
 
-const leaderOf = async (bucket: string): Promise<string | undefined> =>
-  (await client.api(`STREAM.INFO.KV_${bucket}`).catch(() => undefined))?.cluster?.leader
+const leaderOf = (bucket: string) => client.leaderOf(`KV_${bucket}`)
 
 const entries = async (line: string) =>
   (await cluster.nats(line)).stdout
@@ -47,7 +46,7 @@ test('acknowledged values are stored when a bucket loses its leader, and other w
 
   expect(acknowledged.length).toBeGreaterThan(20)
   await server.restart()
-  await until(async () => (await leaderOf('PUTS')) !== undefined)
+  await leaderOf('PUTS')
   const found = (await entries('kv history PUTS > --json')).map(
     ({key, revision}) => `${key} ${revision}`,
   )

@@ -57,7 +57,7 @@ test('kv import continues with another leader', async () => {
   expect({stdout, code}, stderr).toEqual({stdout: 'Stored 8,000 entries in IMPORT\n', code: 0})
 
   const state = () => client.api('STREAM.INFO.KV_IMPORT').then((info) => info.state.num_subjects)
-  await until(async () => (await state().catch(() => 0)) === 8000)
+  await until(async () => (await state()) === 8000)
   await leader.restart()
 })
 

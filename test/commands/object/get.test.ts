@@ -3,7 +3,7 @@ import {readdirSync, readFileSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {expect, test} from 'vitest'
 import {temporaryFolder} from '../../support/lifetime.ts'
-import {testOnLinux} from '../../support/linux.ts'
+import {READER_EVENT, testOnLinux} from '../../support/linux.ts'
 import {startDisconnectingProxy} from '../../support/proxies/disconnect.ts'
 import {nats as program} from '../../support/run/cli.ts'
 import {testRefusals} from '../../support/run/refusals.ts'
@@ -209,21 +209,25 @@ testOnLinux('/dev/full', 'get reports a full disk, and a limit on the size of fi
   expect({code, ls: ls()}).toEqual({code: 1, ls: []})
 })
 
-test('a named pipe is written until its reader exits, which is an error', async () => {
-  const {cwd} = folder()
-  const data = randomBytes(2 * MB)
-  await put('piped', data)
-  const whole = await nats.shell(
-    'mkfifo pipe; cat pipe & nats object get OB piped -O pipe >&2; wait',
-    {cwd},
-  )
-  expect(sha256(whole.raw)).toBe(sha256(data))
+testOnLinux(
+  READER_EVENT,
+  'a named pipe is written until its reader exits, which is an error',
+  async () => {
+    const {cwd} = folder()
+    const data = randomBytes(2 * MB)
+    await put('piped', data)
+    const whole = await nats.shell(
+      'mkfifo pipe; cat pipe & nats object get OB piped -O pipe >&2; wait',
+      {cwd},
+    )
+    expect(sha256(whole.raw)).toBe(sha256(data))
 
-  const cut = await nats.shell('head -c 1 pipe >/dev/null & nats object get OB piped -O pipe', {
-    cwd,
-  })
-  expect(cut).toMatchObject({code: 1, stderr: expect.stringContaining('its reader has exited')})
-})
+    const cut = await nats.shell('head -c 1 pipe >/dev/null & nats object get OB piped -O pipe', {
+      cwd,
+    })
+    expect(cut).toMatchObject({code: 1, stderr: expect.stringContaining('its reader has exited')})
+  },
+)
 
 const name = 'large'
 const data = randomBytes(24 * MB)

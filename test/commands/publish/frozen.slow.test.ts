@@ -25,7 +25,6 @@ describe('publish --jetstream, when a server of the cluster freezes', () => {
     await createStream(stream, {num_replicas: 3})
 
     const info = () => api(`STREAM.INFO.${stream}`)
-    await until(async () => Boolean((await info()).cluster?.leader))
     const {leader} = (await info()).cluster
     const frozen = servers.find(({name}) => (name === leader) === (frozenServer === 'its leader'))!
     const others = servers.filter((server) => server !== frozen)

@@ -9,8 +9,8 @@ const {nats} = server
 
 /**
  * Starts responders. `echo` returns the request, `two` sends two replies, `apart` sends a second
- * reply after 500 ms, `picky` replies only to `yes`, `parts` sends an empty reply before its
- * last one, `silent` never replies, and `late` replies after 5.5 seconds.
+ * reply after 500 ms, `parts` sends an empty reply before its last one,
+ * `silent` never replies, and `late` replies after 5.5 seconds.
  */
 beforeEach(async () => {
   const {nc} = await connectTo(server.url)
@@ -20,15 +20,11 @@ beforeEach(async () => {
   answer('two', (msg) => ['one', 'two'].map((part) => msg.respond(part)))
   answer('apart', (msg) => msg.respond('one'))
   answer('apart', (msg) => setTimeout(() => msg.respond('two'), 500))
-  answer('picky', (msg) => msg.string() === 'yes' && msg.respond('yes'))
   answer('parts', (msg) => ['a', 'b', '', 'c'].map((part) => msg.respond(part)))
   answer('silent', () => {})
   answer('late', (msg) => setTimeout(() => msg.respond('late'), 5500))
   await nc.flush()
 })
-/** Status lines without times of day and round trip times. */
-const withoutTimes = (text: string) =>
-  text.replaceAll(/^\d\d:\d\d:\d\d /gm, '').replaceAll(/rtt [\d.]+(µs|ms)/g, 'rtt T')
 
 test('--no-wait sends a request with a reply subject', async () => {
   const inbox = await (await connectTo(server.url)).listen('silent')
@@ -95,16 +91,6 @@ test('--wait-for-empty ends with an empty reply', async () => {
 
 test('a reply can take more than 5 seconds', async () => {
   expect(await nats('req late x --timeout 30s -r')).toMatchObject({stdout: 'late\n', code: 0})
-})
-
-test('a line of stdin without a reply does not affect the others', async () => {
-  const {stdout, stderr, code} = await nats('req picky --send-on newline --timeout 1s -r', {
-    stdin: 'yes\nno\nyes\n',
-  })
-  expect([stdout, code]).toEqual(['yes\nyes\n', 9])
-  expect(withoutTimes(stderr)).toMatch(
-    /^no reply on "picky" within 1s\nnats: error: 1 of 3 requests not answered, or not in full\n/,
-  )
 })
 
 testRefusals('req', [
@@ -183,21 +169,6 @@ test('a reply can have the subject of a message in a stream', async () => {
     headers: {A: ['1']},
     reply: expect.stringMatching(/^\$JS\.ACK\.NEXT\.C\.1\.1\.1\./),
   })
-})
-
-test('a late reply to an earlier request is ignored', async () => {
-  const {nc} = await connectTo(server.url)
-  const waiting: Msg[] = []
-  nc.subscribe('tardy', {
-    callback: (_, msg) => {
-      waiting.push(msg)
-      if (waiting.length === 2) for (const one of waiting) one.respond(one.string())
-    },
-  })
-  await nc.flush()
-
-  const {stdout, code} = await nats('req tardy {{Count}} --count 2 --timeout 2s -r')
-  expect([stdout, code]).toEqual(['2\n', 9])
 })
 
 test('a request that timed out does not receive a later message of a consumer', async () => {

@@ -1,5 +1,5 @@
 import {describe, expect, test} from 'vitest'
-import {testOnLinux} from '../../support/linux.ts'
+import {READER_EVENT, testOnLinux} from '../../support/linux.ts'
 import {startWithPipe} from '../../support/run/stalled.ts'
 import {connectTo, until} from '../../support/servers/client.ts'
 import {startServer} from '../../support/servers/server.ts'
@@ -108,7 +108,7 @@ describe('reply behind a reader that has stalled', () => {
     expect(dropped.reduce((sum, count) => sum + count, answers.messages.length)).toBe(80)
   })
 
-  test('answers its backlog when the reader exits', async () => {
+  testOnLinux(READER_EVENT, 'answers its backlog when the reader exits', async () => {
     const {running, answers, close} = await startStalled('gone', 30, 100_000)
     await answers.until(10)
     close()

@@ -15,14 +15,9 @@ describe('reading and backing up a stream while servers of its cluster fail', ()
   const args = (...rest: string[]) => ['--timeout', '3s', 'stream', ...rest]
 
   /** Waits until a stream has a leader, and returns that server. */
-  async function leaderOf({api}: Client, stream: string): Promise<TestServer> {
-    let leader: TestServer | undefined
-    await until(async () => {
-      const {cluster} = await api(`STREAM.INFO.${stream}`).catch(() => ({}))
-      leader = servers.find(({name}) => name === cluster?.leader)
-      return leader !== undefined
-    })
-    return leader!
+  async function leaderOf(client: Client, stream: string): Promise<TestServer> {
+    const leader = await client.leaderOf(stream)
+    return servers.find(({name}) => name === leader)!
   }
 
   const create = (client: Client, stream: string) => client.createStream(stream, {num_replicas: 3})
@@ -211,13 +206,7 @@ test('reading and consuming continue on another server when the connected one fr
   // Messages that were delivered to the frozen server are redelivered after `ack_wait`.
   const config = {durable_name: 'C', ack_policy: 'explicit', ack_wait: 2e9, num_replicas: 3}
   await admin.api('CONSUMER.CREATE.ICE.C', {stream_name: 'ICE', config})
-  const leaders = async () => {
-    const infos = [await admin.api('STREAM.INFO.ICE'), await admin.api('CONSUMER.INFO.ICE.C')]
-    return infos.map(({cluster}) => cluster?.leader)
-  }
-
-  await until(async () => (await leaders()).every(Boolean))
-  const busy = await leaders()
+  const busy = [await admin.leaderOf('ICE'), await admin.leaderOf('ICE', 'C')]
   const frozen = servers.find(({name}) => !busy.includes(name))!
   const others = servers.filter((server) => server !== frozen)
   const client = await connectTo(others.map(({url}) => url).join(','), {ignoreClusterUpdates: true})

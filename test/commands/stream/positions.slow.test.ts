@@ -1,8 +1,10 @@
 // Compares each flag that takes a position with a list of the messages of a stream with gaps.
+
 import {describe, expect, test} from 'vitest'
 import {passwordAuth} from '../../support/fixtures/auth.ts'
 import {temporaryFolder} from '../../support/lifetime.ts'
 import {generator} from '../../support/random/random.ts'
+import {listSeeds} from '../../support/random/seeds.ts'
 import {connectTo, until} from '../../support/servers/client.ts'
 import {startServer} from '../../support/servers/server.ts'
 
@@ -15,7 +17,7 @@ const SHAPES: {[name: string]: (seq: number) => boolean} = {
   'one message': (seq) => seq === 1,
   'gaps at both ends and in the middle': (seq) => [2, 6, 7, 9].includes(seq),
 }
-for (const seed of process.env.TESTS ? [1, 2] : []) {
+for (const seed of listSeeds(2)) {
   const {below} = generator(seed * 7919)
   const kept = Array.from({length: LENGTH}, () => below(2) === 0)
   SHAPES[`seed ${seed}`] = (seq) => kept[seq - 1]!

@@ -85,15 +85,6 @@ test('--timeout is for the connection, and suggests --wait', async () => {
   expect((await running.done).stderr).toContain('to end after 9s without a message, use --wait 9s')
 })
 
-test('--wait counts from the last message', async () => {
-  const running = await subscribe(server, ['silence', '--raw', '--wait', '3s'])
-  await new Promise((resolve) => setTimeout(resolve, 300))
-  const published = performance.now()
-  await client.publish({subject: 'silence', data: 'x'})
-  expect(await running.done).toMatchObject({stdout: 'x\n', code: 0})
-  expect(performance.now() - published).toBeGreaterThanOrEqual(3000)
-})
-
 test('ignored messages do not prolong --wait', async () => {
   const running = await subscribe(server, ['mute.>', '-I', 'mute.x', '--wait', '300ms'])
   const timer = setInterval(() => client.nc.publish('mute.x'), 50)

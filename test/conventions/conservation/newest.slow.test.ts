@@ -9,7 +9,7 @@ const names = (runs: Run[]) => [...new Set(runs.map(({line}) => typed(line.comma
 
 /** A single server only refuses these. The files in test/ have the dry runs before real ones. */
 const NEED_OTHER_SERVERS = {
-  'auth account push': 'commands/auth/push.slow.test.ts',
+  'auth account push': 'commands/auth/push.test.ts',
   'consumer cluster evacuate': 'conventions/conservation/cluster.slow.test.ts',
   'server cluster evacuate': 'commands/server/evacuate.slow.test.ts',
   'server cluster peer-remove': 'conventions/conservation/cluster.slow.test.ts',

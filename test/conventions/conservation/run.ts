@@ -5,6 +5,7 @@ import {forEachConcurrently} from '../../../src/lib/core/base/concurrent.ts'
 import {temporaryFolder} from '../../support/lifetime.ts'
 import {startProxy} from '../../support/proxies/proxy.ts'
 import {generator} from '../../support/random/random.ts'
+import {RUNS_ALL} from '../../support/random/seeds.ts'
 import {nats, type Result, type Running, SIMPLE} from '../../support/run/cli.ts'
 import {splitWords} from '../../support/run/shell-words.ts'
 import {type Client, connectTo} from '../../support/servers/client.ts'
@@ -28,9 +29,7 @@ import {createShape, FULL_INTEREST, SHAPES, type Shape} from './shapes.ts'
 // A message may only be gone if the output announced at least that many. A reading command changes
 // nothing, and neither does a dry run, which shows whether the real run fails or loses messages.
 
-/** `CONSERVATION=all` runs every line on every shape instead of a sample. */
-const IS_COMPLETE = process.env.CONSERVATION === 'all'
-/** The number of cases whose streams exist at the same time in such a run. */
+/** The number of cases whose streams exist at the same time with RUNS=all. */
 const ROUND = 150
 const CONCURRENCY = 3
 const NO_LIMITS = 'enabled'
@@ -99,7 +98,7 @@ export async function checkConservation(options: Options): Promise<Run[]> {
   const disruptive = cases.filter(({line}) => DISRUPTIVE.test(line.text))
 
   const others = cases.filter((one) => !disruptive.includes(one))
-  const size = IS_COMPLETE ? ROUND : others.length
+  const size = RUNS_ALL ? ROUND : others.length
   const rounds: Case[][] = []
   for (let start = 0; start < others.length; start += size) {
     rounds.push(others.slice(start, start + size))
@@ -118,7 +117,7 @@ export async function checkConservation(options: Options): Promise<Run[]> {
     )
     expect.soft(faults.length, faults.sort().join('\n')).toBe(0)
     runs.push(...worlds.flatMap((world) => world.runs))
-    if (IS_COMPLETE) for (const world of worlds) await removeStreams(world)
+    if (RUNS_ALL) for (const world of worlds) await removeStreams(world)
   }
 
   return runs
@@ -134,7 +133,7 @@ function selectCases({version, isCluster, lines, sample, pairs = [], more = []}:
   const {below} = generator(lines.length + sample)
   const candidates = LINES.filter(usesStreams)
   // To save time, old servers get the dry runs of only the other cases.
-  const skipsDryRun = version !== undefined && !IS_COMPLETE
+  const skipsDryRun = version !== undefined && !RUNS_ALL
   const cases: Case[] = lines.map((line) => ({
     line,
     shape: FULL_INTEREST,
@@ -143,7 +142,7 @@ function selectCases({version, isCluster, lines, sample, pairs = [], more = []}:
   }))
 
   for (const shape of SHAPES.filter(({since}) => !since || version !== '2.9')) {
-    const chosen = IS_COMPLETE
+    const chosen = RUNS_ALL
       ? candidates
       : Array.from({length: sample}, () => candidates[below(candidates.length)]!)
     const patterns = pairs.filter(([name]) => name === shape.name).map(([, pattern]) => pattern)

@@ -1,5 +1,6 @@
 import {describe, test} from 'vitest'
 import {generator} from '../random/random.ts'
+import {RUNS_ALL} from '../random/seeds.ts'
 import {connectTo} from '../servers/client.ts'
 import {startServer} from '../servers/server.ts'
 import type {ServerVersion} from '../servers/versions.ts'
@@ -13,13 +14,12 @@ import {
 } from './faults.ts'
 import {Trial} from './trial.ts'
 
-/** `all`, or the faults of one run. By default a sample runs. */
-const {FAULTS, TESTS} = process.env
-const IS_ALL = FAULTS === 'all'
+/** The faults of one run, to repeat it. */
+const {FAULTS} = process.env
 const DAY_MS = 86_400_000
 
 /** The sample of each scenario and server: single faults, first ones of pairs, and second ones. */
-const SAMPLE = TESTS ? {singles: 40, firsts: 6, seconds: 10} : {singles: 10, firsts: 3, seconds: 4}
+const SAMPLE = {singles: 40, firsts: 6, seconds: 10}
 /** The number of steps after a fault that count as its recovery. */
 const RECOVERY_STEPS = 14
 /** A scenario ends after this many wrong runs. */
@@ -51,7 +51,7 @@ export async function sweep(scenarios: Scenario[]): Promise<void> {
         const title = `server ${version} ${scenario.name}`
         const createTrial = (faults: Fault[]) => new Trial(server.port, client, faults)
         const run = () => new Sweep(title, scenario, createTrial).run()
-        test(scenario.name, run, IS_ALL ? DAY_MS : undefined)
+        test(scenario.name, run, RUNS_ALL ? DAY_MS : undefined)
       }
     })
   }
@@ -75,10 +75,10 @@ class Sweep {
   }
 
   async run(): Promise<void> {
-    if (FAULTS && !IS_ALL) await this.repeat(FAULTS.split(',').map(parseFault))
+    if (FAULTS) await this.repeat(FAULTS.split(',').map(parseFault))
     else await this.playAll()
 
-    if (IS_ALL) console.log(this.summarize())
+    if (RUNS_ALL) console.log(this.summarize())
     if (this.failures.length > 0) throw new Error(this.failures.join('\n\n'))
   }
 
@@ -99,10 +99,10 @@ class Sweep {
   private async playAll(): Promise<void> {
     const clean = await this.play([])
     const faults = clean.proxy.steps.flatMap(listFaults)
-    const singles = IS_ALL ? Infinity : SAMPLE.singles
+    const singles = RUNS_ALL ? Infinity : SAMPLE.singles
     for (const fault of this.choose(faults, singles)) await this.play([fault])
 
-    const firsts = IS_ALL && !this.scenario.isRepetitive ? Infinity : SAMPLE.firsts
+    const firsts = RUNS_ALL && !this.scenario.isRepetitive ? Infinity : SAMPLE.firsts
     for (const first of this.choose(faults.filter(beginsPair), firsts)) {
       const {steps, happened} = (await this.play([first])).proxy
       const index = happened.get(first) ?? steps.length
@@ -111,7 +111,7 @@ class Sweep {
         side !== first.side || number !== first.number || when === 'after'
       for (const second of this.choose(
         seconds.filter(isLater),
-        IS_ALL ? Infinity : SAMPLE.seconds,
+        RUNS_ALL ? Infinity : SAMPLE.seconds,
       )) {
         await this.play([first, second])
       }
@@ -146,7 +146,7 @@ class Sweep {
     const variable = `FAULTS=${faults.map(formatFault).join(',')}`
     return [
       message,
-      `Repeat with: ${variable} npx vitest run test/faults -t '${this.title}$'`,
+      `Repeat with: ${variable} npm run test:all -- test/faults -t '${this.title}$'`,
       ...proxy.log.slice(0, 100),
     ].join('\n')
   }

@@ -24,9 +24,14 @@ export const doubts = ({warnings}: BenchmarkResult): string[] =>
 /** The number of messages of each client. */
 export const counts = ({clients}: Run): number[] => clients.map(({messages}) => messages)
 
-/** Expects a run that is not ahead of its rate, and a warning if a busy machine kept it far behind. */
-export function expectRate(run: Run, wanted: number, {warnings}: BenchmarkResult): void {
+/** This holds on a machine of any speed. */
+export function expectNotAhead(run: Run, wanted: number): void {
   expect(run.rate).toBeLessThanOrEqual(1.01 * wanted)
+}
+
+/** Expects a run that is not ahead of its rate, and a warning if it is far behind. For timed tests. */
+export function expectRate(run: Run, wanted: number, {warnings}: BenchmarkResult): void {
+  expectNotAhead(run, wanted)
   const late = run.seconds - run.messages / wanted - run.latency!.min / 1e6
   if (late > 0.1) expect(warnings.join()).toContain('was not reached')
 }

@@ -65,7 +65,7 @@ export async function obtainServers(
   if (!main) {
     throw new Error(
       `The tests need nats-server ${NEWEST} or newer, and could not download it.\n${failures.sort().at(-1)}\n` +
-        'Put it in PATH, or set NATS_SERVER_BIN to its path. `npm run test:fast` needs no server.',
+        'Put it in PATH, or set NATS_SERVER_BIN to its path.',
     )
   }
   if (process.env.CI && failures.length > 0) {

@@ -1,10 +1,12 @@
 // Builds the same account twice. One is restarted, the other backed up and restored. Then both take
-// the same steps, and must stay equal. TWINS=25 runs that many seeds in each file.
+// the same steps, and must stay equal.
+
 import {writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {expect, test} from 'vitest'
 import type {ConsumerInfo} from '../../../../src/lib/core/jetstream/api/consumers.ts'
 import {generator} from '../../../support/random/random.ts'
+import {listSeeds} from '../../../support/random/seeds.ts'
 import {type ToStore, until} from '../../../support/servers/client.ts'
 import {type Setting, startTwin, TRAFFIC, type Twin} from './twin.ts'
 
@@ -236,8 +238,7 @@ async function describeStream(twin: Twin, stream: string) {
 }
 
 export function testTwins(setting: Setting, usual: number): void {
-  const seeds = Array.from({length: Number(process.env.TWINS ?? usual)}, (_, i) => i + 1)
-  test.each(seeds)(
+  test.each(listSeeds(usual))(
     'a restored account behaves like the original, seed %i',
     (seed) => play(setting, seed),
     600_000,

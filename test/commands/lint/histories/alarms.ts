@@ -33,9 +33,9 @@ export async function runLint(app: Nats): Promise<Alarm[]> {
   return toAlarms('lint', (await app.json('lint --fail-on never')).findings)
 }
 
-export async function runDoctor(system: Nats): Promise<{alarms: Alarm[]; notes: Alarm[]}> {
-  const {findings, notes} = JSON.parse((await system('server doctor --json')).stdout)
-  return {alarms: toAlarms('doctor', findings), notes: toAlarms('doctor', notes)}
+export async function runDoctor(system: Nats): Promise<Alarm[]> {
+  const {findings} = JSON.parse((await system('server doctor --json')).stdout)
+  return toAlarms('doctor', findings)
 }
 
 export async function listUnhealthy(app: Nats): Promise<Alarm[]> {

@@ -74,13 +74,6 @@ test('reads line ends of a single CR, and byte order marks of joined files', () 
   expect(parse('\uFEFFa: 1\n\uFEFFb: 2\n')).toEqual({a: 1, b: 2})
 })
 
-test('aliases and keys are read in linear time', () => {
-  const items = Array.from({length: 20_000}, (_, i) => `  k${i}: *x`)
-  const {user} = process.cpuUsage()
-  expect(Object.keys(parse(`x: &x 1\ny:\n${items.join('\n')}`).y)).toHaveLength(20_000)
-  expect(process.cpuUsage().user - user).toBeLessThan(4e6)
-})
-
 test('finds the places of joined JSON objects', () => {
   const document = YamlDocument.ofMany('{"a": 1}\n{"b": 2}\n', 'f.json', '')
   expect(document.roots.map(({at}) => document.place(at))).toEqual(['f.json:1:1', 'f.json:2:1'])

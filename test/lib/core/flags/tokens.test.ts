@@ -4,6 +4,7 @@ import {Args, Flags, force, mayBeEmpty} from '../../../../src/lib/core/flags/fla
 import {parseWords} from '../../../../src/lib/core/flags/parse-words.ts'
 import {readTokens, type Token, toTypedWords} from '../../../../src/lib/core/flags/tokens.ts'
 import {generator} from '../../../support/random/random.ts'
+import {listSeeds} from '../../../support/random/seeds.ts'
 
 const flags = {
   all: Flags.boolean({char: 'a'}),
@@ -64,7 +65,7 @@ function createWords(seed: number): string[] {
 }
 
 test('tokens cover all words, and mean the same when they are written again', () => {
-  for (let seed = 1; seed <= 5000; seed++) {
+  for (const seed of listSeeds(5000)) {
     const words = createWords(seed)
     const tokens = split(words)
     const lost = words.filter((_, i) => !tokens.some(({at, end}) => at <= i && i < end))
@@ -74,7 +75,7 @@ test('tokens cover all words, and mean the same when they are written again', ()
 })
 
 test('any text arrives unchanged after = and after --', async () => {
-  for (let seed = 1; seed <= 1000; seed++) {
+  for (const seed of listSeeds(1000)) {
     const words = createWords(seed)
     const parsed = await parseWords([`--server=${words[0]}`, '--', ...words], command)
     expect(parsed.flags, `seed ${seed}`).toEqual({ack: true, server: words[0]})

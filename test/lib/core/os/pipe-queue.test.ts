@@ -10,7 +10,7 @@ import {
 } from '../../../../src/lib/core/os/pipe-queue.ts'
 import {writeInThread} from '../../../../src/lib/core/os/pipes.ts'
 import {atEnd, temporaryFolder} from '../../../support/lifetime.ts'
-import {testOnLinux} from '../../../support/linux.ts'
+import {READER_EVENT, testOnLinux} from '../../../support/linux.ts'
 import {generator} from '../../../support/random/random.ts'
 
 function openPipe() {
@@ -75,7 +75,7 @@ test('descriptors of one pipe share a queue, and other pipes have their own', ()
   closeSync(second)
 })
 
-test('nothing waits for a queue whose reader has exited', async () => {
+testOnLinux(READER_EVENT, 'nothing waits for a queue whose reader has exited', async () => {
   const {fd, reader} = openPipe()
   const queue = findQueue(fd)!
   queue.write(Buffer.alloc(2_000_000))

@@ -1,6 +1,7 @@
 import {describe as describeEvent, Parser, type ParserEvent} from '@nats-io/nats-core/internal'
 import {expect, onTestFinished, test, vi} from 'vitest'
 import {type Frame, Scanner} from '../../../../src/lib/core/wire/scanner.ts'
+import {listSeeds} from '../../../support/random/seeds.ts'
 
 /** Returns random whole numbers with a seed, so that a failure can be reproduced. */
 function random(seed: number) {
@@ -166,7 +167,7 @@ function cut(stream: Buffer, next: (below: number) => number, most: number): Buf
 
 test('finds the same operations as nats.js, wherever chunks end', () => {
   let messages = 0
-  for (let seed = 1; seed <= 1000; seed++) {
+  for (const seed of listSeeds(1000)) {
     const next = random(seed)
     const stream = Buffer.concat(Array.from({length: 1 + next(30)}, () => operation(next)))
     const wanted = new Set([1, 2, 3].slice(0, next(4)))

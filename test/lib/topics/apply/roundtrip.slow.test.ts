@@ -16,6 +16,7 @@ import {planChanges} from '../../../../src/lib/topics/apply/plan/plan.ts'
 import {readManifests, type Wanted} from '../../../../src/lib/topics/apply/read/read.ts'
 import {temporaryFolder} from '../../../support/lifetime.ts'
 import {randomManifest, seeded} from '../../../support/random/manifests.ts'
+import {listSeeds} from '../../../support/random/seeds.ts'
 import {applyPlanned} from '../../../support/run/apply.ts'
 import {recordIn} from '../../../support/run/reporter.ts'
 import {connectAsCommand} from '../../../support/servers/connection.ts'
@@ -56,7 +57,7 @@ describe.each(['2.9', '2.10', 'newest'] as const)('with nats-server %s', (versio
   test('a plan finds no differences after files were applied, or to an export', async () => {
     const open: object[] = []
     const refused: object[] = []
-    for (let seed = 1; seed <= FILES; seed++) {
+    for (const seed of listSeeds(FILES)) {
       const wanted = await read(JSON.stringify(randomManifest(seeded(seed), MINOR[version])))
       for (const {change, status, error} of await apply(wanted)) {
         if (status !== 'done') refused.push({seed, error, ...change})

@@ -18,10 +18,11 @@ import {archivePath} from '../../../../src/lib/topics/backup/folder.ts'
 import {DistinctTexts} from '../../../../src/lib/topics/backup/inspect/distinct.ts'
 import {temporaryFolder} from '../../../support/lifetime.ts'
 import {generator} from '../../../support/random/random.ts'
+import {listSeeds} from '../../../support/random/seeds.ts'
 
 type Random = ReturnType<typeof generator>
 
-const SEEDS = Array.from({length: 8}, (_, i) => i + 1)
+const SEEDS = listSeeds(8)
 const CONFIG = {name: 'S'}
 
 async function read(file: Buffer, folder = temporaryFolder()) {

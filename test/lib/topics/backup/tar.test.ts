@@ -5,6 +5,7 @@ import {s2} from '../../../../src/lib/core/codecs/compressions/s2.ts'
 import {readOldContents} from '../../../../src/lib/topics/backup/archive/tar.ts'
 import {temporaryFolder} from '../../../support/lifetime.ts'
 import {generator} from '../../../support/random/random.ts'
+import {listSeeds} from '../../../support/random/seeds.ts'
 
 function entry(name: string, content: Buffer, type = '0'): Buffer {
   const head = Buffer.alloc(512)
@@ -15,7 +16,7 @@ function entry(name: string, content: Buffer, type = '0'): Buffer {
   return Buffer.concat([...long, head, content, Buffer.alloc(-content.length & 511)])
 }
 
-test.each([1, 2, 3, 4, 5, 6, 7, 8])('finds the consumers and the error, seed %i', async (seed) => {
+test.each(listSeeds(8))('finds the consumers and the error, seed %i', async (seed) => {
   const {below, bytes} = generator(seed)
   const path = join(temporaryFolder(), 'stream.tar.s2')
   const read = (data: Buffer) => {

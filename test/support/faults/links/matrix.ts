@@ -1,13 +1,12 @@
 import {describe, test} from 'vitest'
+import {RUNS_ALL} from '../../random/seeds.ts'
 import {connectTo} from '../../servers/client.ts'
 import {startServer} from '../../servers/server.ts'
 import type {ServerVersion} from '../../servers/versions.ts'
 import {ALL_CASES, type Case, type Direction, describeCase, SAMPLE} from './cases.ts'
 import {LinkTrial} from './trial.ts'
 
-const {FAULTS, TESTS} = process.env
-const IS_ALL = FAULTS === 'all'
-const VERSIONS: ServerVersion[] = IS_ALL || TESTS ? ['2.10', 'newest'] : ['newest']
+const VERSIONS: ServerVersion[] = ['2.10', 'newest']
 const DAY_MS = 86_400_000
 /** The number of operations that a failure shows. */
 const SHOWN = 60
@@ -34,7 +33,7 @@ export async function overLinks(scenarios: LinkScenario[]): Promise<void> {
       for (const {name, direction, play, fits = () => true, isNew} of scenarios) {
         if (isNew && version !== 'newest') continue
 
-        for (const given of (IS_ALL ? ALL_CASES : SAMPLE).filter(fits)) {
+        for (const given of (RUNS_ALL ? ALL_CASES : SAMPLE).filter(fits)) {
           const title = `${name}: ${describeCase(given)}`
           test(title, async () => {
             const trial = new LinkTrial(server.port, client, given, direction)
@@ -60,7 +59,7 @@ function describeFailure(title: string, {proxy, warnings, isCut}: LinkTrial, err
   const passages = proxy.passages.filter(({arrived}) => arrived <= until).slice(-SHOWN)
   return [
     error.message,
-    `Repeat with: FAULTS=all npx vitest run test/faults/links -t '${title}$'`,
+    `Repeat with: RUNS=all npm run test:all -- test/faults/links -t '${title}$'`,
     ...warnings.slice(0, 10).map(({text, ms}) => `${time(ms)}  warning: ${text}`),
     ...passages.map(
       ({side, line, sent, arrived}) =>

@@ -16,6 +16,7 @@ import {readManifests} from '../../../../../src/lib/topics/apply/read/read.ts'
 import {CONTROLLER_FIELDS} from '../../../../support/fixtures/controller.ts'
 import {temporaryFolder} from '../../../../support/lifetime.ts'
 import {randomManifest, seeded} from '../../../../support/random/manifests.ts'
+import {listSeeds} from '../../../../support/random/seeds.ts'
 import {recordIn} from '../../../../support/run/reporter.ts'
 
 /** Durations that Go accepts. They cannot have days. */
@@ -75,7 +76,7 @@ const render = (found: StoredAsset[]) => {
 test('the controller supports all fields and values of an export', async () => {
   const found: string[] = []
   const kinds = new Set<string>()
-  for (let seed = 1; seed <= 40; seed++) {
+  for (const seed of listSeeds(40)) {
     for (const {kind, spec} of render(await generated(seed)).manifests) {
       kinds.add(kind)
       found.push(...faults(spec, (CONTROLLER_FIELDS as {[kind: string]: Schema})[kind], kind))

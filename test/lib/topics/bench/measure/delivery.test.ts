@@ -14,6 +14,7 @@ import {
 } from '../../../../../src/lib/topics/bench/measure/delivery/records.ts'
 import type {ClientReport} from '../../../../../src/lib/topics/bench/measure/tally.ts'
 import {generator} from '../../../../support/random/random.ts'
+import {listSeeds} from '../../../../support/random/seeds.ts'
 
 const expand = (ranges: NumberRange[]): number[] =>
   ranges.flatMap(([first, last]) => Array.from({length: last - first + 1}, (_, i) => first + i))
@@ -25,7 +26,7 @@ function check(recorders: (PublisherRecorder | SubscriberRecorder)[], planned = 
   return checkDelivery(reports, planned)?.totals
 }
 
-test.each([1, 2, 3])('ranges hold the same numbers as a set (seed %i)', (seed) => {
+test.each(listSeeds(3))('ranges hold the same numbers as a set (seed %i)', (seed) => {
   const {below} = generator(seed)
   const ranges = new RangeSet()
   const set = new Set<number>()

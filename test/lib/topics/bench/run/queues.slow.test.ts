@@ -1,11 +1,12 @@
 import {expect, test} from 'vitest'
 import {drawSystem, getCapacity, searchSystem} from '../../../../support/random/queues.ts'
+import {listSeeds} from '../../../../support/random/seeds.ts'
 
-const SYSTEMS = 200
+const SEEDS = listSeeds(200)
 
 test('95% of the answers are within 10%, and none is off by a factor of two unnoticed', async () => {
   const inexact: string[] = []
-  for (let seed = 1; seed <= SYSTEMS; seed++) {
+  for (const seed of SEEDS) {
     const system = drawSystem(seed)
     const {rate, unsteady, steps} = await searchSystem(system, {seed})
     const ratio = rate / getCapacity(system)
@@ -13,5 +14,5 @@ test('95% of the answers are within 10%, and none is off by a factor of two unno
     if (Math.abs(ratio - 1) > 0.1) inexact.push(text)
     if (!unsteady) expect(Math.abs(Math.log2(ratio)), text).toBeLessThan(1)
   }
-  expect(inexact.length, inexact.join('\n')).toBeLessThanOrEqual(0.05 * SYSTEMS)
+  expect(inexact.length, inexact.join('\n')).toBeLessThanOrEqual(0.05 * SEEDS.length)
 })
