@@ -43,6 +43,10 @@ export type Varz = {
   /** In seconds */
   auth_timeout: number
   max_control_line: Integer
+  /** Longest CONNECT line, in bytes; since server 2.15.4 */
+  max_connect_line?: Integer
+  /** Algorithms of the keys that the server accepts; since server 2.15.4 */
+  key_algorithms?: string[]
   /** Largest message, in bytes */
   max_payload: Integer
   /** Bytes that may wait for a client before it is a slow consumer */

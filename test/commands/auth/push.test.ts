@@ -79,7 +79,11 @@ test('fails for a signing key that the servers do not trust', async () => {
     stdout: expect.stringContaining(`it does not trust the signing key ${key}`),
   })
   expect(await nats(push('FINE'), options)).toMatchObject(QUIET)
-  await nats.fails(push('--all'), 0, 'the signing key of account LATE is unknown to', options)
+
+  // Servers before 2.15.4 have stored it, so they do not differ.
+  const isStored = (await nats(push('LATE').replace('push', 'query'), options)).code === 0
+  const unknown = 'the signing key of account LATE is unknown to'
+  await nats.fails(push('--all --force'), isStored ? 0 : 1, unknown, options)
 })
 
 test('--all names accounts that only the servers have', async () => {

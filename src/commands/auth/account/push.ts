@@ -1,23 +1,31 @@
 import {CliError, ExitCode, UsageError} from '../../../lib/core/base/errors.ts'
 import {confirmation, examples, Flags} from '../../../lib/core/flags/flags.ts'
 import {counted} from '../../../lib/core/output/human.ts'
-import {toWarning} from '../../../lib/core/output/reporter.ts'
 import {describeDifferences} from '../../../lib/topics/auth/differences.ts'
 import {ResolverCommand} from '../../../lib/topics/auth/resolver/command.ts'
 import {
   checkSigner,
   choosePushQuestion,
+  comparePushed,
   describeTakenBack,
   findTrustedKeys,
+  isNewer,
   listDistrusting,
   type TrustedKeys,
 } from '../../../lib/topics/auth/resolver/push-review.ts'
+import {
+  needsReissue,
+  reissue,
+  suggestReissue,
+  withSigningError,
+} from '../../../lib/topics/auth/resolver/reissue.ts'
 import {
   type Audience,
   listOthers,
   lookUp,
   push,
   type ResolvedAccount,
+  type StoredVersion,
   type Update,
 } from '../../../lib/topics/auth/resolver/resolver.ts'
 import {shownTime} from '../../../lib/topics/auth/show/render.ts'
@@ -38,7 +46,7 @@ export default class AuthAccountPush extends ResolverCommand {
   readonly impact = 'writes'
   static override summary = 'Push an account to the servers'
   static override description =
-    'Needs a user of the system account, and servers with the NATS resolver (`resolver: {type: full}`). Asks before overwriting a newer version. If the account was not edited here from the version on the servers, it shows what it replaces, and asks in a terminal. The exit code is 9 if some servers rejected it or do not trust its signing key, and 1 if all did.'
+    'Needs a user of the system account, and servers with the NATS resolver (`resolver: {type: full}`). Asks before overwriting a newer version, and signs the account again if the servers require that. If the account was not edited here from the version on the servers, it shows what it replaces, and asks in a terminal. The exit code is 9 if some servers rejected it or do not trust its signing key, and 1 if all did.'
   static override examples = examples('SHOP --context ACME-sys', '--all --force --context ACME-sys')
   static override args = {account: accountArg}
   static override flags = {
@@ -67,10 +75,9 @@ export default class AuthAccountPush extends ResolverCommand {
 
     const account = accounts[0]!
     const before = await lookUp(audience, account.claims.sub)
-    const kept = before !== 'memory'
-    if (kept && before) await this.confirmReplacement(account, before, flags)
+    if (before && before !== 'memory') await this.confirmReplacement(account, before, flags)
 
-    const result = await this.pushOne(audience, account, kept, flags)
+    const result = await this.pushOne(audience, account, before, flags)
     checkAccepted([result], result)
     return result
   }
@@ -83,7 +90,7 @@ export default class AuthAccountPush extends ResolverCommand {
       for (const line of lines) this.inform(`the push changes ${line}`)
     }
 
-    if (Number(before.claims.iat) > Number(account.claims.iat)) {
+    if (isNewer(before, account)) {
       await this.changes.confirm(
         `Replace a newer version of account ${account.name}, of ${shownTime(before.claims.iat)}?`,
         flags,
@@ -109,7 +116,7 @@ export default class AuthAccountPush extends ResolverCommand {
 
   private async pushDiffering(audience: Target, accounts: Account[], flags: Options) {
     const differences: {[account: string]: string[]} = {}
-    const differing: {account: Account; kept: boolean}[] = []
+    const differing: {account: Account; before: StoredVersion}[] = []
     for (const account of accounts) {
       const before = await lookUp(audience, account.claims.sub)
       const distrusting = listDistrusting(account, audience.trusted).join(', ')
@@ -117,11 +124,11 @@ export default class AuthAccountPush extends ResolverCommand {
         this.warn(`the signing key of account ${account.name} is unknown to ${distrusting}`)
       }
 
-      const lines = compare(account, before)
+      const lines = comparePushed(account, before)
       if (lines.length === 0) continue
 
       differences[account.name] = lines
-      differing.push({account, kept: before !== 'memory'})
+      differing.push({account, before})
       this.changes.show([`Account ${account.name}`, ...lines].join('\n  '), flags)
       if (before && before !== 'memory') {
         for (const warning of describeTakenBack(account, before)) this.warn(warning)
@@ -137,8 +144,8 @@ export default class AuthAccountPush extends ResolverCommand {
     if (differing.length === 0) this.log('The servers have all accounts as they are in the store')
     else await this.changes.confirm(`Push ${effect}?`, flags)
 
-    for (const {account, kept} of differing) {
-      result.accounts.push(await this.pushOne(audience, account, kept, flags))
+    for (const {account, before} of differing) {
+      result.accounts.push(await this.pushOne(audience, account, before, flags))
     }
     checkAccepted(result.accounts, result)
     return result
@@ -147,16 +154,25 @@ export default class AuthAccountPush extends ResolverCommand {
   private async pushOne(
     audience: Target,
     account: Account,
-    kept: boolean,
+    before: StoredVersion,
     flags: Options,
   ): Promise<Pushed> {
-    const {name, jwt, claims} = account
-    const {names, trusted} = audience
-    if (flags.show) this.log(`Account JWT for ${name}\n\n${jwt}\n`)
-    this.log(`Updating account ${name} (${claims.sub}) on ${names.length} server(s)\n`)
+    const {name, claims} = account
+    const {names} = audience
+    const kept = before !== 'memory'
+    let updates = await this.send(audience, account, flags)
 
-    const responses = await push(audience, jwt, claims.sub)
-    const updates = responses.map((update) => checkSigner(update, account, trusted))
+    // With --all or a newer version, the user has answered a question by now.
+    const isConfirmed = flags.force || flags.all || isNewer(before, account)
+    if (isConfirmed && needsReissue(updates, !flags.all)) {
+      const signed = await reissue(audience, account, updates, before).catch((error) => {
+        updates = withSigningError(updates, error)
+      })
+      if (signed) {
+        this.inform(`signed account ${name} again, because the servers refuse an older JWT`)
+        updates = await this.send(audience, signed, flags)
+      }
+    }
 
     const failed = updates.filter(({ok}) => !ok)
     for (const {server, ok, message} of updates) {
@@ -175,16 +191,14 @@ export default class AuthAccountPush extends ResolverCommand {
 
     return {name, public_key: claims.sub, kept, servers: updates}
   }
-}
 
-function compare({claims}: Account, before: Awaited<ReturnType<typeof lookUp>>): string[] {
-  if (before === 'memory') return ['not compared, because no server stores accounts']
-  if (!before) return ['new']
-
-  const lines = describeDifferences(before.claims, claims)
-  const isNewer = lines.length > 0 && Number(before.claims.iat) > Number(claims.iat)
-  const warning = toWarning(`the servers have a newer version, of ${shownTime(before.claims.iat)}`)
-  return isNewer ? [warning.text, ...lines] : lines
+  private async send(audience: Target, account: Account, flags: Options): Promise<Update[]> {
+    const {name, jwt, claims} = account
+    if (flags.show) this.log(`Account JWT for ${name}\n\n${jwt}\n`)
+    this.log(`Updating account ${name} (${claims.sub}) on ${audience.names.length} server(s)\n`)
+    const responses = await push(audience, jwt, claims.sub)
+    return responses.map((update) => checkSigner(update, account, audience.trusted))
+  }
 }
 
 function checkAccepted(pushed: Pushed[], result: object): void {
@@ -195,5 +209,9 @@ function checkAccepted(pushed: Pushed[], result: object): void {
   const exitCode = failed.length < updates.length ? ExitCode.Partial : ExitCode.Failed
   const where = [...new Set(failed.map(({server}) => server))].join(', ')
   const what = pushed.length > 1 ? 'some accounts were' : 'the account was'
-  throw new CliError(`${what} not updated on ${where}`, {exitCode, result})
+  throw new CliError(`${what} not updated on ${where}`, {
+    exitCode,
+    result,
+    hint: suggestReissue(failed),
+  })
 }

@@ -27,20 +27,24 @@ const NO_ANSWER = 'no answer in time'
 const NOT_ACCEPTED = 'the service answered, but the server did not accept that in time'
 const PUSH = 'the servers may not have the account or its key: nats auth account push'
 const WRONG_KEY = 'sign with the key of `issuer`, or of the account of the callout'
+const NO_ENVELOPE = 'wrap the user JWT in an authorization response'
+const WRONG_AUDIENCE = '`aud` of the response has to be server_id.id'
 /** Only operator mode names an account by its key. */
 const UNKNOWN_KEY = /No valid account "A[A-Z2-7]{55}"/i
 
-/** By a part of the reason. */
+/** By a part of the reason. Server 2.15.4 has changed the words of two. */
 const HINTS: [reason: string, hint: string][] = [
   [NO_ANSWER, 'start the service, or make it faster; it needs a user that bypasses the callout'],
   [NOT_ACCEPTED, PUSH],
   ['service returned an error', 'the service refused the client; see its log'],
   ['no reason supplied', 'the reply of the service is empty; it has to be a signed response'],
-  ['Not an authorization request claim', 'wrap the user JWT in an authorization response'],
+  ['Not an authorization request claim', NO_ENVELOPE],
+  ['Not authorization response claim', NO_ENVELOPE],
   ['Wrong issuer', WRONG_KEY],
   ['signing key is unknown', WRONG_KEY],
   ['Expected authorized user of', '`sub` of the user JWT has to be user_nkey of the request'],
-  ['Audience must be a server public key', '`aud` of the response has to be server_id.id'],
+  ['Audience must be a server public key', WRONG_AUDIENCE],
+  ['must be a server ID', WRONG_AUDIENCE],
   ['user JWT issuer', PUSH],
   ['No valid account', '`aud` of the user JWT has to be the name of an account of the server'],
   ['not permitted as valid account', 'allow it with `nats auth account edit --callout-account`'],

@@ -250,13 +250,6 @@ export async function changeAccount(
   const {operator} = account
   return changing(operator.name, () => {
     const saved = readAccount(operator, account.name) ?? account
-    const {iss} = saved.claims
-
-    // Prefer the key that signed the account before.
-    const signers = listAccountSigners(operator).toSorted(
-      (a, b) => Number(b === iss) - Number(a === iss),
-    )
-
     const changed = resigned(
       saved,
       (claims) => {
@@ -264,7 +257,7 @@ export async function changeAccount(
         keys.push(...addRequiredKey(operator, claims.nats))
         checkNumbers(claims.nats, saved)
       },
-      (claims) => signJwt(claims, signerAmong(signers, `operator ${operator.name}`)),
+      (claims) => signJwt(claims, findAccountSigner(saved)),
       {isAccepted: isTrusted(saved), keys},
     )
 
@@ -274,6 +267,35 @@ export async function changeAccount(
     recordEdit(saved, after)
     return after
   })
+}
+
+/**
+ * Signs an account again, without a change.
+ *
+ * @param earliest its earliest time of issue, in seconds
+ * @throws CliError if the operator's seed is missing, or the account was edited since it was read
+ */
+export async function reissueAccount(account: Account, earliest: number): Promise<Account> {
+  const {operator, name} = account
+  return changing(operator.name, () => {
+    if (readAccount(operator, name)?.jwt !== account.jwt) {
+      throw new CliError(`account ${name} was changed in the store meanwhile`)
+    }
+
+    const jwt = signJwt(account.claims, findAccountSigner(account), earliest)
+    writeOwnFile(account.file, jwt)
+    const after = {...account, ...readJwt<AccountClaims>(jwt, account.file)}
+    recordEdit(account, after)
+    return after
+  })
+}
+
+/** Prefers the key that signed the account before. */
+function findAccountSigner({claims: {iss}, operator}: Account): KeyPair {
+  const signers = listAccountSigners(operator).toSorted(
+    (a, b) => Number(b === iss) - Number(a === iss),
+  )
+  return signerAmong(signers, `operator ${operator.name}`)
 }
 
 /**

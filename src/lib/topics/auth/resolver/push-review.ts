@@ -1,17 +1,32 @@
 import {isDenied} from '../../../core/base/errors.ts'
 import {shellLine} from '../../../core/base/text.ts'
 import type {QuestionKind} from '../../../core/output/prompt/questions.ts'
+import {toWarning} from '../../../core/output/reporter.ts'
 import {conform} from '../../../core/system-api/conform.ts'
 import {collectAnswers, type Servers} from '../../../core/system-api/servers.ts'
 import {compareAccess} from '../access/compare.ts'
 import {describeGains, without} from '../access/effect.ts'
 import {describeDifferences} from '../differences.ts'
+import {shownTime} from '../show/render.ts'
 import {descendsFrom, isEditedHere} from '../store/lineage.ts'
 import {listSigningKeys} from '../store/select.ts'
 import type {Account} from '../store/store.ts'
-import type {ResolvedAccount, Update} from './resolver.ts'
+import {getIssueTime, type ResolvedAccount, type StoredVersion, type Update} from './resolver.ts'
 
-// What servers do not say about a push: they store any version, signed by any key.
+// What servers do not say about a push. Before 2.15.4 they store any version, signed by any key.
+
+export const isNewer = (before: StoredVersion, account: Account): boolean =>
+  getIssueTime(before) > getIssueTime(account)
+
+/** The lines that say how an account differs from the servers' version. */
+export function comparePushed(account: Account, before: StoredVersion): string[] {
+  if (before === 'memory') return ['not compared, because no server stores accounts']
+  if (!before) return ['new']
+
+  const lines = describeDifferences(before.claims, account.claims)
+  const warning = toWarning(`the servers have a newer version, of ${shownTime(before.claims.iat)}`)
+  return lines.length > 0 && isNewer(before, account) ? [warning.text, ...lines] : lines
+}
 
 /**
  * The warnings about what a push takes back from the version on the servers. There are none if the
@@ -82,9 +97,13 @@ export async function findTrustedKeys(servers: Servers): Promise<TrustedKeys | u
 export const listDistrusting = ({claims}: Account, trusted: TrustedKeys = new Map()): string[] =>
   [...trusted].filter(([, keys]) => !keys.includes(claims.iss)).map(([server]) => server)
 
-/** A server that does not know the signer stores the JWT and reports success, but ignores it. */
+/**
+ * A server that does not know the signer refuses the JWT. Before 2.15.4 it reports success, but
+ * ignores the JWT.
+ */
 export function checkSigner(update: Update, account: Account, trusted?: TrustedKeys): Update {
-  if (!update.ok || !listDistrusting(account, trusted).includes(update.server)) return update
+  const isIgnored = update.ok && listDistrusting(account, trusted).includes(update.server)
+  if (!isIgnored && !update.message.includes('issuer is not trusted')) return update
 
   const message = `it does not trust the signing key ${account.claims.iss}, so this version has no effect; restart it with the current operator: ${shellLine`nats server generate --operator ${account.operator.name}`}`
   return {...update, ok: false, message}

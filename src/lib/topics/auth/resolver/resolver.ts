@@ -1,6 +1,7 @@
 import type {NatsConnection} from '@nats-io/nats-core'
 import {CliError, ExitCode, isDenied, NotFoundError} from '../../../core/base/errors.ts'
 import {didYouMean} from '../../../core/base/flag-words.ts'
+import {largest} from '../../../core/base/integers.ts'
 import {isObject, tryJson} from '../../../core/base/json.ts'
 import {quote} from '../../../core/base/text.ts'
 import {IncompleteAnswer, MIN_SILENCE_MS, Requester} from '../../../core/message/requester.ts'
@@ -27,18 +28,23 @@ export type Update = {server: string; ok: boolean; message: string}
  *
  * @returns undefined if none supports it
  *
- * @param first stop at the first response with content. Without one, stop soon after the last
- *   response, because some servers may not respond
+ * @param wait for `all` servers, or only a moment after the last response, because `some` may not
+ *   respond. `first` also stops at the first response with content
  */
-async function ask({nc, names, timeout}: Audience, subject: string, body = '', first = false) {
-  const gap = first ? MIN_SILENCE_MS : undefined
+async function ask(
+  {nc, names, timeout}: Audience,
+  subject: string,
+  body = '',
+  wait: 'all' | 'some' | 'first' = 'all',
+) {
+  const gap = wait === 'all' ? undefined : MIN_SILENCE_MS
   const options = {replies: names.length, untilEmpty: false, timeout, gap}
   const responses: string[] = []
   try {
     const replies = new Requester(nc).request({subject, data: Buffer.from(body)}, options)
     for await (const {message} of replies) {
       responses.push(Buffer.from(message.data).toString())
-      if (first && message.data.length > 0) break
+      if (wait === 'first' && message.data.length > 0) break
     }
   } catch (error) {
     if (!(error instanceof IncompleteAnswer)) throw error
@@ -97,7 +103,9 @@ function readUpdate(text: string): Update {
 export async function removeFromServers(audience: Audience, {claims, operator}: Account) {
   const signer = signerAmong(listAccountSigners(operator), `operator ${operator.name}`)
   const request = {iss: '', sub: signer.getPublicKey(), nats: {accounts: [claims.sub]}}
-  const jwt = signJwt(request as unknown as Claims, signer)
+  // Servers 2.15.4 and later refuse a deletion that is older than their version of the account.
+  const issued = Math.max(await findLatestIssue(audience, claims.sub), Number(claims.iat ?? 0))
+  const jwt = signJwt(request as unknown as Claims, signer, issued)
   const responses = await ask(audience, '$SYS.REQ.CLAIMS.DELETE', jwt)
   if (!responses) throw notStored()
 
@@ -116,15 +124,28 @@ export async function removeFromServers(audience: Audience, {claims, operator}: 
 
 export type ResolvedAccount = {jwt: string; claims: Claims<AccountClaims>}
 
-/** Returns an account as stored on the servers; `memory` if no server stores accounts. */
-export async function lookUp(
-  audience: Audience,
-  key: string,
-): Promise<ResolvedAccount | undefined | 'memory'> {
-  const responses = await ask(audience, `$SYS.REQ.ACCOUNT.${key}.CLAIMS.LOOKUP`, '', true)
+/** An account on the servers: undefined if they lack it, `memory` if no server stores accounts. */
+export type StoredVersion = ResolvedAccount | undefined | 'memory'
+
+/** In seconds; 0 without a version. */
+export const getIssueTime = (stored: StoredVersion): number =>
+  stored === 'memory' ? 0 : Number(stored?.claims.iat ?? 0)
+
+export async function lookUp(audience: Audience, key: string): Promise<StoredVersion> {
+  const responses = await ask(audience, `$SYS.REQ.ACCOUNT.${key}.CLAIMS.LOOKUP`, '', 'first')
   if (!responses) return 'memory'
   const jwt = responses.find(Boolean)
   return jwt ? readJwt<AccountClaims>(jwt, `account ${key}`, 'account') : undefined
+}
+
+/** The time (s) of the newest version of an account on any server; 0 if none is known. */
+export async function findLatestIssue(audience: Audience, key: string): Promise<number> {
+  const asking = ask(audience, `$SYS.REQ.ACCOUNT.${key}.CLAIMS.LOOKUP`, '', 'some')
+  const responses = await asking.catch((error) => {
+    if (!isDenied(error)) throw error
+  })
+  const readTime = (jwt: string) => Number(readJwt(jwt, `account ${key}`).claims.iat ?? 0)
+  return largest((responses ?? []).filter(Boolean).map(readTime), 0)
 }
 
 /** Finds an account on the servers by name or public key. */

@@ -148,7 +148,7 @@ export const STREAM_CHECKS = {
     ...lintCheck(
       'warning',
       'Interest streams that lose messages when their server restarts',
-      'A single server 2.15.1 deletes unacknowledged messages if the stream has a mirror or is a source.',
+      'A single server 2.14.10 or 2.15 deletes unacknowledged messages if the stream has a mirror or is a source.',
       ({stream: {config, cluster}, consumers, sourcing}) => {
         if (config.retention !== 'interest' || !isSingle(cluster)) return []
         const isLoadedLater = ({name}: Consumer) =>

@@ -1,0 +1,64 @@
+// Servers 2.15.4 and later refuse a JWT that is older than the stored one, or than the deletion of
+// its account.
+
+import {describeError} from '../../../core/base/errors.ts'
+import {delay} from '../../../core/base/timer.ts'
+import {reissueAccount} from '../change/change.ts'
+import type {Account} from '../store/store.ts'
+import {
+  type Audience,
+  findLatestIssue,
+  getIssueTime,
+  type StoredVersion,
+  type Update,
+} from './resolver.ts'
+
+const isOutdated = ({message}: Update): boolean => message.includes('must be re-issued')
+
+const isDeleted = (update: Update): boolean =>
+  isOutdated(update) && update.message.includes('deleted')
+
+/** Nobody wants a deleted account back whose name they have not given. */
+export const needsReissue = (updates: Update[], isNamed: boolean): boolean =>
+  updates.some(isOutdated) && (isNamed || !updates.some(isDeleted))
+
+/** What to do about refusals that a new signature would end. */
+export function suggestReissue(updates: Update[]): string | undefined {
+  if (updates.some(isDeleted)) {
+    return 'to bring back a deleted account, push it by its name with --force, which signs it again'
+  }
+  return updates.some(isOutdated)
+    ? 'a server has a newer version; to replace it, add --force, which signs the account again'
+    : undefined
+}
+
+/** Replaces the refusals with the reason why the account could not be signed again. */
+export function withSigningError(updates: Update[], error: unknown): Update[] {
+  const {message, hint = 'push it again'} = describeError(error)
+  const reason = `it needs a JWT with a later time, but ${message}; ${hint}`
+  return updates.map((update) => (isOutdated(update) ? {...update, message: reason} : update))
+}
+
+/**
+ * Signs an account again after servers have refused it, with a time that they accept.
+ *
+ * @param before the servers' version before the push, which older servers have replaced
+ * @throws as reissueAccount
+ */
+export async function reissue(
+  audience: Audience,
+  account: Account,
+  refusals: Update[],
+  before: StoredVersion,
+): Promise<Account> {
+  const {sub, iat = 0} = account.claims
+  // Servers do not say when an account was deleted: in the past, or at the time of its JWT.
+  const deleted = refusals.some(isDeleted) ? Math.floor(Date.now() / 1000) : 0
+  const stored = Math.max(getIssueTime(before), await findLatestIssue(audience, sub))
+  const earliest = 1 + Math.max(stored, deleted, Number(iat))
+
+  // A time in the next second would be newer than that of an edit right after the push.
+  const aheadMs = earliest * 1000 - Date.now()
+  if (aheadMs > 0 && aheadMs <= 1000) await delay(aheadMs)
+  return reissueAccount(account, earliest)
+}
