@@ -10,7 +10,7 @@ import {checkCallout} from './callout/settings.ts'
 import {localSubject} from './change/exports.ts'
 import {checkRenaming} from './change/imports.ts'
 import {cleanTag} from './flags.ts'
-import type {Claims, Permissions} from './jwt/claims.ts'
+import type {Claims, Export, Permissions, UserLimits} from './jwt/claims.ts'
 import {isCurrent, readJwt} from './jwt/jwt.ts'
 import {
   type Account,
@@ -26,6 +26,7 @@ import {
   listUserSigners,
   listUsers,
   operators,
+  revokedUntil,
 } from './store/store.ts'
 import {describeCopies} from './store/two-stores.ts'
 
@@ -137,6 +138,12 @@ export function checkStore(only: string | undefined, expiry: number) {
       find('signers', 'critical', object, `signed by ${user.claims.iss}`)
     }
 
+    const role = findUserRole(user)
+    if (role && hasOwnSettings(user.claims.nats)) {
+      const evidence = `it has limits or permissions, but its signing key is now the role ${role.role}; add it again with that role or another key`
+      find('signers', 'critical', object, evidence)
+    }
+
     if (isBearerRefused(user)) {
       find('rejected', 'critical', object, 'its account does not allow bearer users')
     }
@@ -150,7 +157,7 @@ export function checkStore(only: string | undefined, expiry: number) {
       )
     }
 
-    const own = findUserRole(user)?.template ?? user.claims.nats
+    const own = role?.template ?? user.claims.nats
     if (!hasPermissions(own) && !hasPermissions(user.account.claims.nats.default_permissions)) {
       find('permissions', 'warning', object, 'no permissions set')
     }
@@ -160,6 +167,12 @@ export function checkStore(only: string | undefined, expiry: number) {
 
   return {findings, counts: {operators: all.length, accounts: accounts.length, users: users.length}}
 }
+
+/** Servers accept a user of a role only without any. */
+const hasOwnSettings = (nats: UserLimits): boolean =>
+  hasPermissions(nats) ||
+  Boolean(nats.subs || nats.data || nats.payload || nats.bearer_token || nats.times_location) ||
+  [nats.src, nats.times, nats.allowed_connection_types].some((list) => list?.length)
 
 /** Whether other users can read a file. On Windows the mode does not show this. */
 function isOpen(file: string): boolean {
@@ -208,7 +221,7 @@ function lostImports({claims}: Account, accounts: Account[]): string[] {
     }
 
     const isAllowed =
-      !exported.token_req || (imported.token && isActivation(imported.token, source))
+      !exported.token_req || (imported.token && isActivation(imported.token, source, exported))
     return isAllowed
       ? []
       : [`${localSubject(imported)}: account ${source.name} does not accept the activation token`]
@@ -216,12 +229,13 @@ function lostImports({claims}: Account, accounts: Account[]): string[] {
 }
 
 /**
- * Whether an activation token is valid now, and the exporting account still has the key that signed
- * it.
+ * Whether an activation token is valid now and not revoked, and the exporting account still has
+ * the key that signed it.
  */
-function isActivation(token: string, source: Account): boolean {
+function isActivation(token: string, source: Account, exported: Export): boolean {
   try {
     const {claims} = readJwt(token, 'activation token', 'activation')
+    if (revokedUntil({nats: exported}, claims.sub) >= (claims.iat ?? 0)) return false
     return isCurrent(claims) && [source.claims.sub, ...listUserSigners(source)].includes(claims.iss)
   } catch {
     return false

@@ -4,11 +4,11 @@ import {findShared, sharedArgs} from '../../../../lib/topics/auth/change/exports
 import {
   applyImportFlags,
   checkCycle,
+  checkImport,
   describeSharedService,
   importFlags,
   renderImport,
   sourceName,
-  withImport,
 } from '../../../../lib/topics/auth/change/imports.ts'
 import {AccountCommand} from '../../../../lib/topics/auth/command.ts'
 import {operatorFlag} from '../../../../lib/topics/auth/store/select.ts'
@@ -33,8 +33,7 @@ export default class AuthAccountImportsEdit extends AccountCommand {
       checkCycle(account, imported)
 
       const others = nats.imports?.filter((other) => other !== found)
-      // Checks that the import does not conflict with other imports.
-      withImport(others, imported)
+      checkImport(others, imported)
       nats.imports = nats.imports?.map((other) => (other === found ? imported : other))
     })
 

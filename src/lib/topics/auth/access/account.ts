@@ -2,7 +2,7 @@ import {hasPermissions} from '../account/user-limits.ts'
 import type {Callout, UserLimits} from '../jwt/claims.ts'
 import {listSigningKeys} from '../store/select.ts'
 import {type Account, ignoreBroken, isTrusted, listAccounts, listUsers} from '../store/store.ts'
-import {applyToRole} from './applied.ts'
+import {applyToRole, withRoleLimits} from './applied.ts'
 import {dropped, type Effect, implied, named, ownedBy, without} from './effect.ts'
 import {compareAccountLimits, compareUserLimits, compareValidity} from './limits.ts'
 import {comparePermissions} from './permissions.ts'
@@ -63,7 +63,10 @@ function compareKeys(before: Account, after: Account): Effect[] {
     return ownedBy(
       `role ${role}`,
       old?.template
-        ? [...compare(old.template, template), ...compareUserLimits(old.template, template)]
+        ? [
+            ...compare(old.template, template),
+            ...compareUserLimits(withRoleLimits(old.template), withRoleLimits(template)),
+          ]
         : [named('it is new, and its users can log in'), ...compare({}, template)],
     )
   })

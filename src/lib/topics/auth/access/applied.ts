@@ -22,6 +22,14 @@ export function applyToUser(user: Pick<User, 'claims' | 'account'>): Applied {
     : withDefaults(user.claims.nats, user.claims.nats, user.account.claims)
 }
 
+/** A limit that is missing in a role is unlimited, unlike one of a user. */
+export const withRoleLimits = (template: UserLimits): UserLimits => ({
+  subs: -1,
+  data: -1,
+  payload: -1,
+  ...template,
+})
+
 /** Without a user, the functions that depend on one stay as they are. */
 export function applyToRole(
   template: UserLimits,
@@ -36,7 +44,11 @@ export function applyToRole(
     return isEmptied ? {deny: ['>']} : {allow, deny: expand(rules.deny)}
   }
 
-  const limits = {...template, pub: expandRules(template.pub), sub: expandRules(template.sub)}
+  const limits = {
+    ...withRoleLimits(template),
+    pub: expandRules(template.pub),
+    sub: expandRules(template.sub),
+  }
   return withDefaults(template, limits, account)
 }
 

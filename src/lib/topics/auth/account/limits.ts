@@ -126,7 +126,7 @@ export function applyAccountFlags(
       'name one with --js-tier, or remove all with --no-jetstream first',
     )
   } else if ((jetstream || isLimited) && !limits.tiered_limits) {
-    Object.assign(limits, hasJetStream(limits) ? {} : JETSTREAM_UNLIMITED, storage)
+    Object.assign(limits, hasJetStream(limits) ? {} : enableJetStream(limits), storage)
   }
 
   nats.limits = limits
@@ -138,6 +138,14 @@ export function applyAccountFlags(
   else if (expiry !== undefined) claims.exp = Math.floor((Date.now() + expiry) / 1000)
 }
 
+/** The limits of an account without storage can already be set. Those that are 0 become unlimited. */
+function enableJetStream(limits: JetStreamLimits): JetStreamLimits {
+  const set = Object.values(JETSTREAM)
+    .filter((field) => limits[field])
+    .map((field) => [field, limits[field]])
+  return {...JETSTREAM_UNLIMITED, ...Object.fromEntries(set)}
+}
+
 /** Servers reject an account that has both kinds of limits. */
 function setTier(limits: AccountLimits, tier: string, storage: JetStreamLimits): void {
   if (limits.mem_storage || limits.disk_storage) {
@@ -147,8 +155,8 @@ function setTier(limits: AccountLimits, tier: string, storage: JetStreamLimits):
     )
   }
 
+  const before = limits.tiered_limits?.[tier] ?? enableJetStream(limits)
   for (const field of Object.values(JETSTREAM)) delete limits[field]
-  const before = limits.tiered_limits?.[tier] ?? JETSTREAM_UNLIMITED
   limits.tiered_limits = {...limits.tiered_limits, [tier]: {...before, ...storage}}
 }
 

@@ -1,11 +1,16 @@
-import {UsageError} from '../../../core/base/errors.ts'
-import {largest} from '../../../core/base/integers.ts'
+import {CliError, UsageError} from '../../../core/base/errors.ts'
 import {quote, shellLine} from '../../../core/base/text.ts'
 import {parseDuration, parseTime} from '../../../core/base/units.ts'
 import {type FlagValues, repeatable, valueFlag} from '../../../core/flags/flags.ts'
-import type {AccountClaims} from '../jwt/claims.ts'
+import {dateTime} from '../../../core/output/human.ts'
+import type {AccountClaims, Claims} from '../jwt/claims.ts'
 import {findUserKey} from '../store/select.ts'
-import {type Account, ignoreBroken, listUsers} from '../store/store.ts'
+import {type Account, ignoreBroken, listUsers, revokedUntil} from '../store/store.ts'
+
+/** The seconds by which clocks may differ. A later time was set on purpose. */
+const MAX_AHEAD = 300
+
+const isFarAhead = (seconds: number) => seconds > Date.now() / 1000 + MAX_AHEAD
 
 /** Seconds since 1970. A time in the future would also revoke credentials that do not exist yet. */
 function parsePast(text: string): number | undefined {
@@ -50,15 +55,42 @@ export function applyRevocationFlags(
  * @param at seconds since 1970 (default: all that exist)
  */
 export function addRevocation(nats: AccountClaims, account: Account, key: string, at?: number) {
-  // A JWT can be dated ahead: by another clock, or to follow a revocation in the same second.
-  const issued = listUsers(account, ignoreBroken)
-    .filter(({claims}) => key === '*' || claims.sub === key)
-    .map(({claims}) => Number(claims.iat ?? 0))
-  const until = at ?? largest([...issued, Math.floor(Date.now() / 1000)], 0)
+  const add = (revoked: string, until: number) => {
+    // An earlier time would make revoked credentials valid again.
+    const earlier = Number(nats.revocations?.[revoked] ?? 0)
+    nats.revocations = {...nats.revocations, [revoked]: Math.max(earlier, until)}
+  }
 
-  // An earlier time would make revoked credentials valid again.
-  const earlier = Number(nats.revocations?.[key] ?? 0)
-  nats.revocations = {...nats.revocations, [key]: Math.max(earlier, until)}
+  add(key, at ?? Math.floor(Date.now() / 1000))
+  if (at !== undefined) return
+
+  // A JWT can be dated ahead: by another clock, or to follow a revocation in the same second.
+  for (const {claims} of listUsers(account, ignoreBroken)) {
+    if (key !== '*' && claims.sub !== key) continue
+    const issued = Number(claims.iat ?? 0)
+    // A revocation of all users until then would prevent new ones.
+    add(isFarAhead(issued) ? claims.sub : key, issued)
+  }
+}
+
+/**
+ * The earliest time (s) at which a JWT of a user is not revoked.
+ *
+ * @throws CliError if that is far ahead, because later revocations would miss such a JWT
+ */
+export function findEarliestIssue(account: Account, user: Claims): number {
+  const until = revokedUntil(account.claims, user.sub)
+  if (!isFarAhead(until)) return until + 1
+
+  const isForAll = Number(account.claims.nats.revocations?.['*']) === until
+  const revoked = isForAll ? '*' : user.sub
+  const lift = shellLine`nats auth account edit ${account.name} --rm-revocation ${revoked} --operator ${account.operator.name}`
+  throw new CliError(
+    `cannot sign user ${quote(user.name ?? user.sub)}: account ${account.name} revokes ${isForAll ? 'all users' : 'it'} until a future time`,
+    {
+      hint: `wait until ${dateTime(new Date(until * 1000))}, or lift the revocation, which makes old credentials valid again: ${lift}`,
+    },
+  )
 }
 
 /** `user` is the name in the store; `until` is in seconds since 1970. */

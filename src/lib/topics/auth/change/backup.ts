@@ -5,9 +5,9 @@ import {isObject, type Json, toJson} from '../../../core/base/json.ts'
 import {parseDocument} from '../../../core/documents/json-file.ts'
 import type {Type} from '../jwt/claims.ts'
 import {readJwt} from '../jwt/jwt.ts'
-import {extractKey, fromBase64, seal, unseal} from '../jwt/nkeys.ts'
-import {storedOperator} from '../show/render.ts'
-import type {Operator} from '../store/store.ts'
+import {extractKey, fromBase64, getSeed, seal, unseal} from '../jwt/nkeys.ts'
+import {storedAccount, storedOperator} from '../show/render.ts'
+import {type Account, findKey, listAccounts, type Operator} from '../store/store.ts'
 import type {WholeOperator} from './change.ts'
 
 /**
@@ -16,8 +16,19 @@ import type {WholeOperator} from './change.ts'
  * @param key a curve key to encrypt it for
  */
 export function createBackup(operator: Operator, key?: KeyPair): string {
-  const text = toJson(storedOperator(operator, {secrets: true}))
+  const accounts = listAccounts(operator).map((account) => ({
+    ...storedAccount(account, {secrets: true}),
+    calloutKey: findCalloutKey(account),
+  }))
+  const text = toJson({...storedOperator(operator, {secrets: true}), accounts})
   return key ? Buffer.from(seal(Buffer.from(text), key, key)).toString('base64') : text
+}
+
+/** The Go client ignores this field. */
+function findCalloutKey({claims}: Account): {key: string} | undefined {
+  const {xkey} = claims.nats.authorization ?? {}
+  const key = xkey && findKey(xkey)
+  return key ? {key: getSeed(key)} : undefined
 }
 
 /** In bytes; enough for several hundred thousand users. */
@@ -52,8 +63,8 @@ export function readBackup(bytes: Uint8Array, file: string, key?: KeyPair): Whol
       throw new CliError(`${file} is not a backup of an operator`)
     }
 
-    const {name, token, key, signingKeys} = entity
-    for (const seed of [key, ...list(signingKeys)]) {
+    const {name, token, key, signingKeys, calloutKey} = entity
+    for (const seed of [key, calloutKey, ...list(signingKeys)]) {
       if (isObject(seed)) {
         keys.push(extractKey(String(seed.key), `${file}: the key of ${type} ${name}`))
       }

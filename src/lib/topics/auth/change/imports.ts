@@ -232,20 +232,31 @@ export function describeSharedService(imports: Import[] = [], added: Import): st
   return `requests on ${quote(localSubject(added))} also go to the account of the import ${quote(other.name ?? '')}. Servers 2.9 and 2.10 reject this; --local gives the import another subject`
 }
 
+/** Adds an import, whose name must be new too. */
 export function withImport(imports: Import[] = [], added: Import): Import[] {
-  checkSubject(added.subject, 'SUBJECT', {wildcards: true})
-  checkRenaming(added.subject, localSubject(added))
-  const same = (other: Import) =>
-    other.type === added.type &&
-    (other.name === added.name ||
-      (other.account === added.account &&
-        (added.type === 'service'
-          ? overlapsLocally(other, added)
-          : other.subject === added.subject ||
-            (overlapsLocally(other, added) && overlap(other.subject, added.subject)))))
+  checkImport(imports, added)
+  refuseImported(imports.find(({type, name}) => type === added.type && name === added.name))
+  return [...imports, added]
+}
 
-  const other = imports.find(same)
-  if (!other) return [...imports, added]
+/** Checks the subjects of an import. Names may repeat: nsc gives each import that of its subject. */
+export function checkImport(others: Import[] = [], imported: Import): void {
+  checkSubject(imported.subject, 'SUBJECT', {wildcards: true})
+  checkRenaming(imported.subject, localSubject(imported))
+  const conflicts = (other: Import) =>
+    imported.type === 'service'
+      ? overlapsLocally(other, imported)
+      : other.subject === imported.subject ||
+        (overlapsLocally(other, imported) && overlap(other.subject, imported.subject))
+
+  const alike = others.filter(
+    ({type, account}) => type === imported.type && account === imported.account,
+  )
+  refuseImported(alike.find(conflicts))
+}
+
+function refuseImported(other: Import | undefined): void {
+  if (!other) return
   throw new CliError(
     `the ${other.type} ${quote(localSubject(other))} is imported already, as ${quote(other.name ?? '')}`,
     {

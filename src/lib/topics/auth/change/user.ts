@@ -8,6 +8,7 @@ import type {Reporter} from '../../../core/output/reporter.ts'
 import {compareAccess} from '../access/compare.ts'
 import {announceEdit} from '../access/effect.ts'
 import {findUnreachedCredentials} from '../access/unreached.ts'
+import {findEarliestIssue} from '../account/revocations.ts'
 import {checkRoleTags} from '../account/user-limits.ts'
 import {credentials} from '../files.ts'
 import type {UserLimits} from '../jwt/claims.ts'
@@ -26,7 +27,6 @@ import {
   listUserSigners,
   readAccount,
   readUser,
-  revokedUntil,
   saveKey,
   signerAmong,
   type User,
@@ -86,7 +86,7 @@ function signUser(claims: User['claims'], account: Account, signer: KeyPair): st
   const role = findUserRole(user)
   if (role) checkRoleTags(role, nats.tags, account.claims.nats.tags)
   const signed = {...claims, nats: iss === sub ? nats : {...nats, issuer_account: sub}}
-  return signJwt(signed, signer, revokedUntil(account.claims, claims.sub) + 1)
+  return signJwt(signed, signer, findEarliestIssue(account, claims))
 }
 
 /**

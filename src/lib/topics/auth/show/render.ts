@@ -1,7 +1,7 @@
 import {MASK} from '../../../core/base/secrets.ts'
 import {dateTime} from '../../../core/output/human.ts'
 import {type Row, renderRecord, type Section} from '../../../core/output/layout/record.ts'
-import {type Applied, applyToRole, applyToUser} from '../access/applied.ts'
+import {type Applied, applyToRole, applyToUser, withRoleLimits} from '../access/applied.ts'
 import {hasJetStream, limitSections} from '../account/limits.ts'
 import {hasPermissions, permissionSections, subjectSections} from '../account/user-limits.ts'
 import type {AccountClaims, Claims, Export, Import, Role, Seconds} from '../jwt/claims.ts'
@@ -177,7 +177,7 @@ export function renderRole({key, role, description, template}: Role, account: Ac
   return renderRecord(`Scoped Signing Key ${key}`, [
     {title: 'Config', rows},
     ...(hasPermissions(template)
-      ? permissionSections(template)
+      ? permissionSections(withRoleLimits(template))
       : appliedSections(applyToRole(template, account.claims))),
   ])
 }

@@ -11,7 +11,15 @@ import {
   locateSeed,
 } from '../../../core/connection/credential-stores/nsc-folders.ts'
 import {isMissing, readIfExists, replaceFile, writeOwnFile} from '../../../core/os/files.ts'
-import type {AccountClaims, Claims, OperatorClaims, Role, Type, UserLimits} from '../jwt/claims.ts'
+import type {
+  AccountClaims,
+  Claims,
+  OperatorClaims,
+  Revocations,
+  Role,
+  Type,
+  UserLimits,
+} from '../jwt/claims.ts'
 import {readJwt} from '../jwt/jwt.ts'
 import {extractKey, getSeed} from '../jwt/nkeys.ts'
 
@@ -201,8 +209,8 @@ export const findUserRole = ({claims, account}: Checked) =>
 export const isScoped = ({nats}: User['claims']): boolean =>
   nats.issuer_account !== undefined && nats.subs === undefined && nats.payload === undefined
 
-/** The time (s) until which JWTs of a user are revoked; -1 if they are not. */
-export const revokedUntil = ({nats}: Account['claims'], user: string): number =>
+/** The time (s) until which an account or export revokes the JWTs for a key; -1 if they are not. */
+export const revokedUntil = ({nats}: {nats: {revocations?: Revocations}}, user: string): number =>
   largest(
     [user, '*'].map((key) => Number(nats.revocations?.[key] ?? -1)),
     -1,
