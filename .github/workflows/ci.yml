@@ -54,14 +54,14 @@ jobs:
       - run: npm ci && npm run install:executable -- --dir "$RUNNER_TEMP/bin"
       - run: NATS_PROGRAM="$RUNNER_TEMP/bin/nats" npm run test:all -- .md
 
-  # The series that Debian lacks. 2.12.4 is the last release with API level 2.
+  # The series that Debian lacks, and the latest release. 2.12.4 is the last release with API level 2.
   servers:
     runs-on: ubuntu-24.04
-    timeout-minutes: 15
+    timeout-minutes: 20
     strategy:
       fail-fast: false
       matrix:
-        server: ["2.11.17", "2.12.4", "2.12.15", "2.14.5"]
+        server: ["2.11.17", "2.12.4", "2.12.15", "2.14.5", "2.15.4"]
     steps:
       - uses: actions/checkout@v4.2.2
       - uses: actions/setup-node@v4.4.0
@@ -71,7 +71,7 @@ jobs:
       - run: |
           NATS_SERVER_BIN=$(node bin/nats.js server install --version ${{ matrix.server }} --json | jq -er .path)
           export NATS_SERVER_BIN
-          npm run test:all -- test/commands/shared/main-commands.
+          npm run test:all -- test/commands/shared/main-commands. test/commands/auth/
         shell: bash
 
   # Known vulnerabilities in the bundled packages.

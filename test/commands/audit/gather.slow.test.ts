@@ -337,9 +337,10 @@ test.each(['2.10', undefined] as const)(
     expect(code).toBe(0)
     expect(Math.max(...pages.map((page) => page.length))).toBe(10)
     expect(subjects.length).toBeGreaterThanOrEqual(100)
-    // The order of subscriptions differs from one response to the next.
-    expect(new Set(subjects).size).toBeLessThan(subjects.length)
-    expect(stderr).toContain('S1 repeated subscriptions on several pages')
+    // Before 2.15.4, the order of subscriptions differs from one response to the next.
+    const hasRepeated = new Set(subjects).size < subjects.length
+    if (version) expect(hasRepeated).toBe(true)
+    expect(stderr.includes('S1 repeated subscriptions on several pages')).toBe(hasRepeated)
   },
 )
 

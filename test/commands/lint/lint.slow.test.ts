@@ -4,7 +4,7 @@ import {STATE_CHECKS} from '../../../src/lib/topics/diagnosis/lint/state-rules.t
 import type {LintReport} from '../../../src/lib/topics/diagnosis/lint-report.ts'
 import {leadsWithDeletion} from '../../support/program/advice.ts'
 import {type Client, connectTo} from '../../support/servers/client.ts'
-import {startLeafNode} from '../../support/servers/server.ts'
+import {startCluster, startLeafNode} from '../../support/servers/server.ts'
 import {type System, startSystem} from '../../support/servers/system.ts'
 import {waitForConsumer} from './scenarios/load.ts'
 
@@ -92,15 +92,11 @@ beforeAll(async () => {
   ])
 
   await waitForConsumer(client, 'CONSUMERS', 'SLOW')
-
-  // Servers reject a new consumer with an overlapping filter, but clusters allow such an update.
-  await createConsumer('WORK', 'B', {filter_subject: 'work.a'})
 })
 
 /** All problems that lint finds, in the order of its output. */
 const MISTAKES = [
   'interest: INTEREST',
-  'work-queue: WORK',
   'copies: COPIES',
   'filters: FILTERS > LOST',
   `limits: ${ODD}`,
@@ -149,11 +145,12 @@ test('finds each problem, and its commands fix it', async () => {
   const commands = await found()
   expect([...commands.keys()]).toEqual(MISTAKES)
   // Chunks are orphans only after a day: see test/lib/topics/diagnosis/lint-streams.test.ts.
-  // Single servers are tested in server-versions.test.ts, and the start of sources with backups.
+  // Single servers are tested in older-servers.slow.test.ts, and the start of sources with backups.
+  // Work queues are tested below.
   // Rules about the current state are tested in test/commands/lint/scenarios/advice.slow.test.ts.
   const rules = Object.keys(LINT_CHECKS).filter(
     (name) =>
-      !['orphans', 'single-server', 'source-start', 'restart-loss'].includes(name) &&
+      !['orphans', 'single-server', 'source-start', 'restart-loss', 'work-queue'].includes(name) &&
       !(name in STATE_CHECKS),
   )
   rules.push('no-dead-letters')
@@ -171,7 +168,6 @@ test('finds each problem, and its commands fix it', async () => {
   }
   // Only a person can decide on these.
   await system.app.each([
-    'consumer rm WORK B -f',
     'stream edit COPIES --source FILTERS -f',
     ['stream', 'edit', '--max-age', '1d', '-f', '--', ODD],
     'stream edit STORM --max-consumers 200 -f',
@@ -185,6 +181,29 @@ test('finds each problem, and its commands fix it', async () => {
   // With the longer ack wait, the client responds in time.
   slow!.respond('+ACK')
   await expect.poll(async () => [...(await found()).keys()]).toEqual([])
+})
+
+// Servers reject a new consumer with an overlapping filter. Clusters before 2.15.4 allow an update.
+test('finds consumers of a work queue whose filters overlap', async () => {
+  const {nats, url} = await startCluster(3, {version: '2.10'})
+  const {api, createStream} = await connectTo(url)
+  await createStream('WORK', {retention: 'workqueue'})
+  for (const [name, filter] of [
+    ['A', 'work.a'],
+    ['B', 'work.b'],
+    ['B', 'work.a'],
+  ]) {
+    const config = {durable_name: name, ack_policy: 'explicit', filter_subject: filter}
+    await api(`CONSUMER.CREATE.WORK.${name}.${filter}`, {stream_name: 'WORK', config})
+  }
+
+  const find = async () => (await nats.json('lint --check work-queue --fail-on never')).findings
+  const findings = await find()
+  expect(findings).toMatchObject([{check: 'work-queue', object: 'WORK'}])
+  expect(leadsWithDeletion(findings[0].command)).toBe(false)
+  expect((await nats.shell(findings[0].command)).code).toBe(0)
+  await nats('consumer rm WORK B -f')
+  await expect.poll(find).toEqual([])
 })
 
 test('finds a mirror of another domain next to a stream with the same subjects', async () => {

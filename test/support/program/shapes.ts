@@ -1,4 +1,4 @@
-import {readFileSync} from 'node:fs'
+import {readdirSync, readFileSync} from 'node:fs'
 import {join} from 'node:path'
 import type {Output} from '../../../src/help/help-json.ts'
 import {ROOT} from './build.ts'
@@ -7,6 +7,19 @@ import {ROOT} from './build.ts'
 export const SHAPES: {[id: string]: Output[] | undefined} = JSON.parse(
   readFileSync(join(ROOT, 'src', 'shapes.json'), 'utf8'),
 )
+
+let words: Set<string> | undefined
+
+/** A field whose name is nowhere in our source was passed on from a newer server. */
+function isNewServerField(name: string): boolean {
+  words ??= new Set(
+    readdirSync(join(ROOT, 'src'), {recursive: true, encoding: 'utf8'})
+      .filter((file) => file.endsWith('.ts'))
+      .flatMap((file) => readFileSync(join(ROOT, 'src', file), 'utf8').match(/\w+/g) ?? []),
+  )
+  // Other names, such as subjects and sequences, are data.
+  return /^[a-z]\w*$/.test(name) && !words.has(name)
+}
 
 /** Lists the differences between the output of a command and its closest shape. */
 export function findMismatches(id: string, stdout: string): string[] {
@@ -48,9 +61,11 @@ function compare(value: unknown, shape: unknown, path: string): string[] {
   const isObject = (one: unknown): one is {[name: string]: unknown} =>
     typeof one === 'object' && !Array.isArray(one)
   if (isObject(value) && isObject(shape)) {
-    return Object.entries(value).flatMap(([name, member]) =>
-      compare(member, shape[name] ?? shape['*'], `${path}.${name}`),
-    )
+    return Object.entries(value).flatMap(([name, member]) => {
+      const declared = shape[name] ?? shape['*']
+      if (declared === undefined && isNewServerField(name)) return []
+      return compare(member, declared, `${path}.${name}`)
+    })
   }
 
   const typeOf = (one: unknown) => (Array.isArray(one) ? 'array' : typeof one)

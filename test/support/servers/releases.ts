@@ -3,9 +3,9 @@ import {createHash} from 'node:crypto'
 import {copyFile, mkdir, readFile} from 'node:fs/promises'
 import {createServer, type Server, type ServerResponse} from 'node:http'
 import type {AddressInfo} from 'node:net'
-import {basename, dirname, join} from 'node:path'
+import {join} from 'node:path'
 import {onTestFinished} from 'vitest'
-import {BINARY} from '../../../src/lib/topics/server-run/find.ts'
+import {BINARY, serverVersion} from '../../../src/lib/topics/server-run/find.ts'
 import {system} from '../../../src/lib/topics/server-run/install.ts'
 import {temporaryFolder} from '../lifetime.ts'
 import {installedServer} from './versions.ts'
@@ -16,7 +16,7 @@ export type Release = {version: string; name: string; archive: Buffer; sums: str
 /** Packs an installed server as a release. */
 export async function packRelease(): Promise<Release> {
   const binary = installedServer('newest')
-  const version = basename(dirname(binary))
+  const version = (await serverVersion(binary))!
   const name = `nats-server-v${version}-${system()}`
   const folder = temporaryFolder()
   await mkdir(join(folder, name))
