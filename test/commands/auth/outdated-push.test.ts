@@ -76,3 +76,13 @@ test('an account that is dated ahead is deleted, and comes back only by its name
   await old.fails(account('push APP --force'), 0, SIGNED_AGAIN)
   expect(await logIn()).toBe(0)
 })
+
+test('a deletion that is later than every known time is explained', async () => {
+  const {run, account, copy} = await startAhead()
+  await run('auth account edit APP --connections 5')
+  const old = copy()
+  await run(account('rm APP --push --force'))
+  const {stdout, stderr} = await old.fails(account('push APP --force'), 1, 'not updated')
+  expect(stdout).toContain('push again after that time')
+  expect(stderr).not.toContain('--force')
+})

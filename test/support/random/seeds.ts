@@ -12,6 +12,6 @@ export function listSeeds(usual: number): number[] {
 
 function readNumber(name: string, text: string | undefined, usual: number): number {
   if (!text) return usual
-  if (!/^[1-9]\d*$/.test(text)) throw new Error(`${name} must be a number from 1, not ${text}`)
+  if (!/^[1-9]\d*$/.test(text)) throw new Error(`${name} must be a positive integer, not ${text}`)
   return Number(text)
 }

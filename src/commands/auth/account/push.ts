@@ -17,6 +17,7 @@ import {
   needsReissue,
   reissue,
   suggestReissue,
+  withLateDeletion,
   withSigningError,
 } from '../../../lib/topics/auth/resolver/reissue.ts'
 import {
@@ -170,7 +171,7 @@ export default class AuthAccountPush extends ResolverCommand {
       })
       if (signed) {
         this.inform(`signed account ${name} again, because the servers refuse an older JWT`)
-        updates = await this.send(audience, signed, flags)
+        updates = withLateDeletion(await this.send(audience, signed, flags))
       }
     }
 

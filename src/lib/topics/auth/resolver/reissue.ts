@@ -39,6 +39,13 @@ export function withSigningError(updates: Update[], error: unknown): Update[] {
   return updates.map((update) => (isOutdated(update) ? {...update, message: reason} : update))
 }
 
+/** Servers that refuse a new signature too have a deletion that is dated ahead. */
+export const withLateDeletion = (updates: Update[]): Update[] =>
+  updates.map((update) => (isDeleted(update) ? {...update, message: LATE_DELETION} : update))
+
+const LATE_DELETION =
+  'the deletion has the future time of the last version of the account; push again after that time'
+
 /**
  * Signs an account again after servers have refused it, with a time that they accept.
  *

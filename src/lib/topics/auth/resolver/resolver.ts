@@ -116,9 +116,12 @@ export async function removeFromServers(audience: Audience, {claims, operator}: 
   })
   if (failures.length === 0) return
 
+  const needed = failures.some((failure) => failure.includes('re-issued'))
+    ? 'the servers have a newer version, whose time needs the permission for $SYS.REQ.ACCOUNT.*.CLAIMS.LOOKUP'
+    : 'the resolver needs allow_delete: true'
   throw new CliError(`the account was not removed on ${failures.join('; ')}`, {
     exitCode: failures.length < audience.names.length ? ExitCode.Partial : ExitCode.Failed,
-    hint: 'the store is unchanged; the resolver needs allow_delete: true',
+    hint: `the store is unchanged; ${needed}`,
   })
 }
 
