@@ -6,7 +6,7 @@ import type {Announcement, LossFlags} from '../api/destructive/announcement.ts'
 import {isAnsweredByConnected} from '../api/requirements.ts'
 import {type StreamConfig, type StreamInfo, streamInfo} from '../api/streams.ts'
 import {differences, isZero, sameValue} from '../config/fields.ts'
-import {deriveStream} from '../config/stream-fields.ts'
+import {defaultWindow, deriveStream, getsFirstSubjects} from '../config/stream-fields.ts'
 import {ifSuccessful} from '../hints/failure.ts'
 import {forecastLoss, forecastNewStream} from '../loss/forecast.ts'
 import {listOrigins} from '../loss/origins.ts'
@@ -103,10 +103,11 @@ export async function editStream(
   changes: ChangeDialog,
   api: JetStreamApi,
   existing: StreamInfo,
-  given: WantedStream,
+  edited: WantedStream,
   flags: LossFlags & {interactive?: boolean; file?: object},
 ): Promise<Edited<StreamInfo>> {
   const {config: before} = existing
+  const given = withFirstWindow(edited, before)
   const title = formatTitle(given)
   const fields = getFields(given)
   const wanted = await keepSizeAndReplicas(api.asOptional, given, before)
@@ -149,6 +150,17 @@ export async function editStream(
     ? await updateSubjects(api, before, after, announcement)
     : await updateAndRead(api, before, {...given, config: after}, announcement)
   return {info, differences: found, forecast, announcement}
+}
+
+/** The default of the server for a stream with sources is to detect no duplicates. */
+function withFirstWindow(wanted: WantedStream, before: StreamConfig): WantedStream {
+  const {config, open = []} = wanted
+  if (config.duplicate_window !== undefined || !getsFirstSubjects(config, before)) return wanted
+  return {
+    ...wanted,
+    config: {...config, duplicate_window: defaultWindow(config)},
+    open: [...open, 'duplicate_window'],
+  }
 }
 
 /**

@@ -137,17 +137,22 @@ async function findSame(
 async function correct(
   api: JetStreamApi,
   wanted: WantedStream,
-  {errCode, description}: ApiError,
+  error: ApiError,
 ): Promise<Partial<StreamConfig>> {
+  const {errCode} = error
   if (errCode === ErrorCode.StreamReplicasNotSupported) return {num_replicas: 1}
-  if (errCode === ErrorCode.StreamInvalidConfig) {
-    const [, limit] = /^duplicates window .* server limit of (\S+)$/.exec(description) ?? []
-    return limit === undefined ? {} : {duplicate_window: parseNanoseconds(limit)}
-  }
+  if (errCode === ErrorCode.StreamInvalidConfig) return readWindowLimit(error) ?? {}
 
   const chosen = await new AccountDefaults(api).choose(wanted)
   reportChosen(wanted, chosen, api.reporter)
   return chosen
+}
+
+/** The longest duplicate window of a server that has refused a longer one. */
+function readWindowLimit(error: unknown): Pick<StreamConfig, 'duplicate_window'> | undefined {
+  const description = error instanceof ApiError ? error.description : ''
+  const [, limit] = /^duplicates window .* server limit of (\S+)$/.exec(description) ?? []
+  return limit === undefined ? undefined : {duplicate_window: parseNanoseconds(limit)}
 }
 
 /** @throws UsageError if an update raises the first sequence */
@@ -177,9 +182,12 @@ export async function updateStream(
   checkFirstSequence(before, config)
   const needs = configNeeds(config, fields, before)
   await checkFeatures(api, needs)
+  const send = (one: StreamConfig) => sendStreamUpdate(api, toUpdatedConfig(one), announcement)
   const request = checkReplicaChange(api, before, config, announcement)
-    .then(() => sendStreamUpdate(api, toUpdatedConfig(config), announcement))
+    .then(() => send(config))
     .catch((error) => {
+      const limit = wanted.open?.includes('duplicate_window') && readWindowLimit(error)
+      if (limit) return send({...config, ...limit})
       if (hasErrorCode(error, ErrorCode.StreamMirrorNotUpdatable) && !config.mirror) {
         error.hint = `a mirror can only stop mirroring on nats-server ${firstVersion('promotesMirror')} or newer; update the server`
       }

@@ -17,6 +17,17 @@ export function defaultWindow({mirror, max_age: age}: Json): Integer {
 }
 
 /**
+ * Whether a stream with sources gets its first subjects, and has no duplicate window yet.
+ *
+ * @param before undefined for a new stream
+ */
+export const getsFirstSubjects = (config: Json, before: Json = {}): boolean =>
+  !isZero(config.sources) &&
+  !isZero(config.subjects) &&
+  isZero(before.subjects) &&
+  isZero(before.duplicate_window)
+
+/**
  * The duplicate window that the server chooses if the configuration has none. For a stream with
  * sources it is 0 since 2.14, so that duplicates are not detected.
  */

@@ -13,7 +13,7 @@ import {createStream, putConsumer, updateStream} from '../../../core/jetstream/c
 import {readSaved} from '../../../core/jetstream/change/verify.ts'
 import type {OpenField} from '../../../core/jetstream/change/wanted.ts'
 import {sameValue} from '../../../core/jetstream/config/fields.ts'
-import {defaultWindow} from '../../../core/jetstream/config/stream-fields.ts'
+import {defaultWindow, getsFirstSubjects} from '../../../core/jetstream/config/stream-fields.ts'
 import {checkUnchanged, conflict} from '../../../core/jetstream/loss/check.ts'
 import {createValue, putValue} from '../../kv/write.ts'
 import {getAssetFields} from '../config/defaults.ts'
@@ -140,7 +140,11 @@ async function checkSaved(
 ): Promise<void> {
   if (!change.after || change.differences.length === 0) return
 
-  const {before, after: sent} = change
+  const {before} = change
+  const sent: Json = {...change.after}
+  if (change.kind === 'stream' && change.before) {
+    for (const field of listOpenFields(change.after, change.before)) delete sent[field]
+  }
   const {unsaved} = await readSaved(api, {before, sent, fields: getAssetFields(change)}, read)
   if (unsaved.length === 0) return
 
@@ -162,17 +166,20 @@ async function saveValue(api: JetStreamApi, {stream, key, value}: KeyChange): Pr
   })
 }
 
+/** The plan has the usual duplicate window, which a server may not allow. */
+function listOpenFields(config: StreamConfig, before?: StreamConfig): OpenField[] {
+  const isChosen = !before || getsFirstSubjects(config, before)
+  return isChosen && config.duplicate_window === defaultWindow(config) ? ['duplicate_window'] : []
+}
+
 async function addStream(
   api: JetStreamApi,
   config: StreamConfig,
   announcement: Announcement,
 ): Promise<void> {
-  // The plan has the usual duplicate window, which a server may not allow.
-  const open: OpenField[] =
-    config.duplicate_window === defaultWindow(config) ? ['duplicate_window'] : []
   const {info: created} = await createStream(
     api,
-    {config: {...config, sealed: false}, open},
+    {config: {...config, sealed: false}, open: listOpenFields(config)},
     announcement,
   )
   // Servers refuse to create a sealed stream.
@@ -216,7 +223,8 @@ async function updateWhenReady(
   after: StreamConfig,
   announcement: Announcement,
 ): Promise<StreamConfig> {
-  const {config} = await retry(() => updateStream(api, before, {config: after}, announcement), {
+  const wanted = {config: after, open: listOpenFields(after, before)}
+  const {config} = await retry(() => updateStream(api, before, wanted, announcement), {
     timeout: RECONFIGURING_MS,
     interval: 250,
     shouldRetry: isReconfiguring,
