@@ -5,11 +5,11 @@ import {
   durationFlag,
   Flags,
   filterFlag,
-  readPattern,
   textFlag,
   withFallbacks,
   withGroups,
 } from '../lib/core/flags/flags.ts'
+import {readPattern} from '../lib/core/flags/pattern.ts'
 import {checkName} from '../lib/core/jetstream/api/name.ts'
 import {checkSubject} from '../lib/core/message/subject.ts'
 import {warnOfUnlikelySubjects} from '../lib/core/message/unlikely-subject.ts'

@@ -8,6 +8,7 @@ import {
   contradictions,
   type PublishFlags,
   publishFlags,
+  redundantFlags,
 } from '../lib/topics/publish/flags.ts'
 import {throwWithStreamHint} from '../lib/topics/publish/no-responders.ts'
 import {send} from '../lib/topics/publish/send.ts'
@@ -41,6 +42,7 @@ A schedule needs a subject of its own. It is refused if it would delete other me
   static override commonFlags = ['header', 'reply', 'count', 'sleep', 'jetstream', 'send-on']
   static override flags = publishFlags
   static override contradictions = [contradictions]
+  static override redundantFlags = redundantFlags
   static override goClient: GoClient = {times: ['schedule-at']}
 
   /**

@@ -16,6 +16,7 @@ export const topics: Record<string, {aliases: string[]; summary: string}> = {
   'auth:account:mappings': {aliases: ['m', 'mapping', 'map'], summary: 'Manage subject mappings'},
   'auth:callout': {aliases: [], summary: 'Run and debug an auth callout'},
   'auth:nkey': {aliases: ['nk'], summary: 'Generate and use NKEYs'},
+  'auth:nuid': {aliases: [], summary: 'Generate unique identifiers'},
   'auth:operator': {aliases: ['o', 'op'], summary: 'Manage operators'},
   'auth:operator:keys': {aliases: ['sk', 's'], summary: 'Manage operator signing keys'},
   'auth:user': {aliases: ['u', 'usr', 'users'], summary: 'Manage users'},

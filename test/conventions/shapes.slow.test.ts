@@ -317,6 +317,7 @@ const COMMANDS = [
   'nats auth nkey gen user --json',
   'nats auth nkey gen user --output new.nk --json',
   'nats auth nkey show my.nk --json',
+  'nats auth nuid gen --json',
   'nats auth nkey sign report.pdf my.nk --json',
   'nats auth nkey verify report.pdf report.sig my.nk --json',
   'nats auth nkey seal report.pdf me.xk you.pub --json',

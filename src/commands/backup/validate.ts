@@ -1,5 +1,6 @@
 import {NatsCommand} from '../../lib/core/command.ts'
 import {Args, examples} from '../../lib/core/flags/flags.ts'
+import {number} from '../../lib/core/output/human.ts'
 import {listAccountStreams} from '../../lib/topics/backup/folder.ts'
 import {readEachBackup} from '../../lib/topics/backup/inspect/account.ts'
 import {readBackupContents} from '../../lib/topics/backup/inspect/contents.ts'
@@ -43,8 +44,9 @@ The backup must be from nats-server 2.15 or later.`
     const contents = await readBackupContents(backup, {checkSizes: true})
 
     const {config, entries, consumers, messages, num_subjects, first_seq, last_seq} = contents
-    const counts = `${entries} entries, ${consumers.length} consumers, ${messages} messages, ${num_subjects} subjects`
-    const range = messages > 0 ? `sequences ${first_seq} to ${last_seq}` : 'no messages'
+    const counts = `${number(entries)} entries, ${number(consumers.length)} consumers, ${number(messages)} messages, ${number(num_subjects)} subjects`
+    const range =
+      messages > 0 ? `sequences ${number(first_seq)} to ${number(last_seq)}` : 'no messages'
     this.log(`OK: ${counts}, ${range}`)
     return {stream: config.name, entries, consumers, messages, num_subjects, first_seq, last_seq}
   }

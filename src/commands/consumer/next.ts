@@ -56,7 +56,7 @@ ${COMMAND_HELP}`
     ...commandFlags,
   })
   static override contradictions = [
-    {ack: ['nak', 'term'], 'no-ack': ['nak', 'term'], nak: ['term']},
+    {ack: ['nak', 'term'], nak: ['term']},
     PRINT_CONTRADICTIONS,
     {command: [...COMMAND_CONTRADICTIONS, 'nak', 'term', 'wait']},
   ]
@@ -108,12 +108,13 @@ ${COMMAND_HELP}`
       )
     }
 
-    if (flags.ack === false) await warnIfDeliveryDeletes(api, info, this.reporter)
+    const leavesOpen = flags.ack === false && !flags.nak && !flags.term
+    if (leavesOpen) await warnIfDeliveryDeletes(api, info, this.reporter)
     const output = new OutputStream()
     try {
       await printMessages(api, info, output, {
         printing,
-        acknowledge: needsNoAck || flags.ack === false ? undefined : kind,
+        acknowledge: needsNoAck || leavesOpen ? undefined : kind,
         count: flags.count,
         timeout: api.timeout,
         delay: flags.wait,

@@ -1,7 +1,8 @@
 import {NotFoundError} from '../../lib/core/base/errors.ts'
 import {quote} from '../../lib/core/base/text.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
-import {Args, examples, Flags, readPattern} from '../../lib/core/flags/flags.ts'
+import {Args, examples, Flags} from '../../lib/core/flags/flags.ts'
+import {readPattern} from '../../lib/core/flags/pattern.ts'
 import {renderTable} from '../../lib/core/output/layout/table.ts'
 import {type ErrorCode, errorsFlag, readErrorCodes} from '../../lib/topics/errors/table.ts'
 

@@ -1,3 +1,4 @@
+import {followsGoClient} from '../../lib/core/base/compat.ts'
 import {UsageError} from '../../lib/core/base/errors.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
 import {
@@ -57,7 +58,7 @@ An existing object is replaced atomically. If two uploads use one name at the sa
     const wanted = flags.name ?? (file === undefined ? undefined : nameOfFile(file))
     if (wanted === undefined) throw new UsageError('--name is needed to store stdin')
 
-    const name = checkObjectName(wanted)
+    const name = checkObjectName(followsGoClient() ? nameOfFile(wanted) : wanted)
     const headers = valuesByName(parseHeaders(flags.header))
     const metadata = metadataMap(flags.metadata ?? [])
 

@@ -1,5 +1,6 @@
 import {NatsCommand} from '../../lib/core/command.ts'
-import {Args, examples, readPattern} from '../../lib/core/flags/flags.ts'
+import {Args, examples} from '../../lib/core/flags/flags.ts'
+import {readPattern} from '../../lib/core/flags/pattern.ts'
 import {messageTypes} from '../../lib/topics/schema/types.ts'
 
 export default class SchemaSearch extends NatsCommand {

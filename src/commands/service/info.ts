@@ -1,6 +1,7 @@
 import {allInOrder} from '../../lib/core/base/concurrent.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
-import {emptyIsNone, examples, Flags, readPattern} from '../../lib/core/flags/flags.ts'
+import {emptyIsNone, examples, Flags} from '../../lib/core/flags/flags.ts'
+import {readPattern} from '../../lib/core/flags/pattern.ts'
 import {findMinWait} from '../../lib/core/message/requester.ts'
 import {
   instanceArgs,

@@ -22,8 +22,12 @@ export default class StreamSeal extends NatsCommand {
       flags,
     )
 
-    const {config} = await streamInfo(api, stream)
-    const info = await updateStream(api, config, {config: {...config, sealed: true}}, announcement)
+    // Servers refuse the configuration that they have made for a sealed stream with schedules.
+    const present = await streamInfo(api, stream)
+    const {config} = present
+    const info = config.sealed
+      ? present
+      : await updateStream(api, config, {config: {...config, sealed: true}}, announcement)
 
     this.log(renderStreamInfo(info))
     this.changes.conclude(`Stream ${stream} was sealed`)

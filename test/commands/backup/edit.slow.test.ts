@@ -148,7 +148,9 @@ test('sequences of 64 bits are exact', async () => {
   await run('stream rm BIG --force')
 
   await run('backup edit source copy --first-seq 9007199254740995')
-  expect(await run('backup validate copy')).toContain('9007199254740995 to 9007199254740995')
+  expect(await run('backup validate copy')).toContain(
+    '9,007,199,254,740,995 to 9,007,199,254,740,995',
+  )
   expect(await run('stream restore copy --json')).toContain('"first_seq": 9007199254740995')
 })
 
@@ -169,7 +171,7 @@ test('obfuscation leaves no name or content, and lookup finds the names', async 
   const [first] = await list(report.stream)
   const [consumer] = (await api(`CONSUMER.NAMES.${report.stream}`)).consumers
   const customer = /Customer: (\w+)/.exec(atob(first.hdrs))?.[1]
-  expect(atob(first.data)).toBe('\0'.repeat('first apple'.length))
+  expect(atob(first.data)).toBe('0'.repeat('first apple'.length))
   expect(
     await run(
       `backup lookup copy.keys.json ${report.stream} ${first.subject} ${consumer} ${customer}`,

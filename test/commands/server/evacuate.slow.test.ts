@@ -165,6 +165,10 @@ describe('a cluster of four', () => {
     expect(JSON.parse(stdout)).toEqual({stream: 'BACK', cancelled: true, peers: ['N1']})
     expect(findMismatches('stream:cluster:cancel-move', stdout)).toEqual([])
     expect((await client.api('STREAM.INFO.BACK')).config.placement).toEqual({tags: ['az:N1']})
+
+    await client.api('STREAM.UPDATE.BACK', {...config, placement: {tags: ['az:N4']}})
+    const again = await system.app('stream cluster cancel-move BACK --force')
+    expect(again.stdout).toContain('Canceled move of "BACK"\n')
   })
 
   test('rescue lets two servers elect a leader, and remove a lost one', async () => {

@@ -211,6 +211,10 @@ describe('jetstream', () => {
       `server report jetstream --leaders -s ${url.replace('://', '://sys:p@')}`,
     )
     expect(leaders.stdout).toMatch(/Stream Leaders .* S1 +│[^│]*│ +1 /s)
+
+    await nats(`stream info NONE -s ${url.replace('://', '://app:p@')}`)
+    const failed = await nats(`server report jetstream -s ${url.replace('://', '://sys:p@')}`)
+    expect(failed.stdout).toMatch(/API Req │ Pending │.* API Err │$/m)
   })
 
   test('marks the leader with a star', async () => {

@@ -60,6 +60,7 @@ export default class StreamClusterCancelMove extends NatsCommand {
 
     await cancelMove(api, stream, announcement)
     this.notice(`Requested cancellation of the move of Stream ${stream}`)
+    this.log(`Canceled move of "${stream}"`)
     if (flags.wait === 0) return result
 
     const peers = await waitForMove(streamGroup(api, stream), {

@@ -1,7 +1,7 @@
 import {UsageError} from '../base/errors.ts'
 import {isInteger, toInteger} from '../base/integers.ts'
 import {nanoTime} from '../base/units.ts'
-import {readPattern} from '../flags/flags.ts'
+import {readPattern} from '../flags/pattern.ts'
 import {compare, isEqual} from './compare.ts'
 import {HeaderValues} from './headers.ts'
 import {
@@ -124,13 +124,7 @@ export const isBetween = forAnyValue((value, range) => {
 })
 
 /** @throws UsageError for an invalid pattern */
-export function toRegExp(pattern: string): RegExp {
-  try {
-    return readPattern('matches', pattern)
-  } catch {
-    throw new UsageError(`${JSON.stringify(pattern)} is not a regular expression`)
-  }
-}
+export const toRegExp = (pattern: string): RegExp => readPattern('matches', pattern)
 
 /**
  * The operators that need both operands. They throw a UsageError for values that they cannot use.

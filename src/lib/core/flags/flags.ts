@@ -389,31 +389,6 @@ export const port = valueFlag(
 /**
  * Options at the beginning of a Go expression, such as `(?i)`. JavaScript passes them separately.
  */
-const SETTINGS = /^\(\?([ims]+)\)/
-
-/**
- * Parses a regular expression, which may begin with options as in `(?i)error`. Returns undefined
- * without a text.
- *
- * @param where the flag or argument, for errors
- * @param flags flags of RegExp
- */
-export function readPattern(where: string, text: string, flags?: string): RegExp
-export function readPattern(where: string, text: string | undefined): RegExp | undefined
-export function readPattern(
-  where: string,
-  text: string | undefined,
-  flags = '',
-): RegExp | undefined {
-  if (text === undefined) return undefined
-  const [, settings = ''] = SETTINGS.exec(text) ?? []
-  try {
-    return new RegExp(text.replace(SETTINGS, ''), [...new Set(flags + settings)].join(''))
-  } catch {
-    throw new UsageError(`${where}: ${JSON.stringify(text)} is not a regular expression`)
-  }
-}
-
 /**
  * Splits the values of a repeatable flag at commas and spaces, and omits empty names.
  *

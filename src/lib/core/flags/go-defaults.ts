@@ -5,11 +5,15 @@ import type {Token} from './tokens.ts'
 const NOT_GIVEN = [
   'sample=-1',
   'wait=-1s',
+  'max-bytes=0',
   'max-consumers=-1',
   'max-deliver=0',
+  'max-msg-size=0',
   'max-msgs=0',
   'max-msgs-per-subject=0',
   'max-pending=-1',
+  'max-pull-batch=0',
+  'max-pull-bytes=0',
 ]
 
 /** For NATS_COMPAT=go: removes the flags whose value must leave an existing setting unchanged. */

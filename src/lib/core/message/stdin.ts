@@ -1,5 +1,6 @@
 import {isUtf8} from 'node:buffer'
 import {fstatSync} from 'node:fs'
+import {followsGoClient} from '../base/compat.ts'
 import {decodeText, toUtf8} from '../base/decode-text.ts'
 import {CliError, PAYLOAD_HINT} from '../base/errors.ts'
 import {quote} from '../base/text.ts'
@@ -15,7 +16,7 @@ type Input = AsyncIterable<Uint8Array>
  * pipe, so that commands work the same in a `while read` loop.
  */
 export const readsStdin = (body: string | undefined, forced: boolean | undefined): boolean =>
-  forced === true || body === undefined || body === '-'
+  body === undefined || body === '-' || (forced === true && !(body && followsGoClient()))
 
 /** Opens stdin until `signal` is aborted. Nothing is read before this call. */
 export function openStdin(signal?: AbortSignal): Input {

@@ -50,7 +50,7 @@ const kvFlags = {
     meaning: 'no markers',
   }),
   'max-value-size': sizeLimit(-1)({summary: 'Maximum size of a value'}),
-  'republish-source': filterFlag('SUBJECT', 'Republish values of these keys'),
+  'republish-source': filterFlag('SUBJECT', 'Republish values of these keys (default: all)'),
   'republish-destination': filterFlag('SUBJECT', 'Subject to republish values to'),
   'republish-headers': Flags.boolean({summary: 'Republish only headers'}),
   source: repeatable('BUCKET', 'Also copy the keys of this bucket'),

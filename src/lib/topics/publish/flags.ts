@@ -12,6 +12,7 @@ import {
   valueFlag,
   withGroups,
 } from '../../core/flags/flags.ts'
+import type {RedundantFlags} from '../../core/flags/redundant.ts'
 import type {Contradictions} from '../../core/flags/usage.ts'
 import type {NumberedOutgoing} from '../../core/message/composer.ts'
 import {encodeFlags} from '../../core/message/encoding.ts'
@@ -216,10 +217,14 @@ export const contradictions: Contradictions<PublishFlags> = {
   // The stream replies to the publisher.
   reply: ['jetstream', 'atomic', ...(Object.keys(scheduleFlags) as (keyof typeof scheduleFlags)[])],
   // A batch is sent at once, and stored as a whole or not at all.
-  atomic: ['keep-going', 'sleep', 'jitter', 'pace'],
+  atomic: ['keep-going', 'pace'],
   sleep: ['pace'],
   jitter: ['pace'],
 }
+
+export const redundantFlags: RedundantFlags[] = [
+  {flags: ['sleep', 'jitter'], beside: ['atomic'], why: 'a batch is sent at once'},
+]
 
 /**
  * Checks the command line before connecting.

@@ -239,10 +239,11 @@ export function usageTable(
     memory: ['Memory', bytes],
     storage: ['File', bytes],
     api_total: 'API Req',
-    api_errors: 'API Err',
     pending: 'Pending',
     quorum: 'Quorum Sz',
     rescuing: 'Rescuing',
+    // It appears with the first error, and must not move the columns of the Go client.
+    api_errors: 'API Err',
   }
 
   const isRescuing = all.some(({rescuing}) => rescuing)

@@ -7,9 +7,9 @@ import {
   Flags,
   type FlagValues,
   limit,
-  readPattern,
   textFlag,
 } from '../../core/flags/flags.ts'
+import {readPattern} from '../../core/flags/pattern.ts'
 import type {JetStreamApi} from '../../core/jetstream/api/api.ts'
 import {describeMissing} from '../../core/jetstream/api/pages.ts'
 import {Criteria} from '../../core/jetstream/api/pick.ts'

@@ -1,3 +1,4 @@
+import {followsGoClient} from '../../core/base/compat.ts'
 import type {Printing} from '../../core/codecs/printing.ts'
 import type {Acknowledger} from '../../core/jetstream/consume/acknowledger.ts'
 import type {OutputStream} from '../../core/output/pipe/stream.ts'
@@ -69,7 +70,7 @@ async function openWriter(
     return new FormatWriter(output, format)
   }
 
-  if (raw) return new RawWriter(output)
+  if (raw) return new RawWriter(output, followsGoClient() ? 'nil body' : '')
   const parts = {headersOnly: flags['headers-only'], subjectsOnly: flags['subjects-only']}
   const options = {...parts, timestamp, deltaTime: flags['delta-time']}
   return json ? new JsonWriter(output, options) : new TextWriter(output, options)

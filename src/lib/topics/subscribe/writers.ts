@@ -1,4 +1,3 @@
-import {followsGoClient} from '../../core/base/compat.ts'
 import type {Integer} from '../../core/base/integers.ts'
 import {toJson} from '../../core/base/json.ts'
 import {readWallClock} from '../../core/base/timer.ts'
@@ -149,18 +148,22 @@ export abstract class StreamWriter extends Writer {
 
 /** Writes only bodies, one per line. Creates no object per message, for speed. */
 export class RawWriter extends StreamWriter {
+  private readonly emptyLine: string
+
+  /** @param empty stands for an empty body */
+  constructor(output: OutputStream, empty = '') {
+    super(output)
+    this.emptyLine = `${empty}\n`
+  }
+
   override message(frame: Frame): void {
-    if (frame.start === frame.end) this.writeEmpty()
+    if (frame.start === frame.end) this.output.writeText(this.emptyLine)
     else this.output.write(frame.chunk, frame.start, frame.end, true)
   }
 
   write({message}: Received): void {
-    if (message.data.length === 0) this.writeEmpty()
+    if (message.data.length === 0) this.output.writeText(this.emptyLine)
     else this.output.write(message.data, 0, message.data.length, true)
-  }
-
-  private writeEmpty(): void {
-    this.output.writeText(followsGoClient() ? 'nil body\n' : '\n')
   }
 }
 

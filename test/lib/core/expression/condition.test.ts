@@ -148,7 +148,7 @@ describe('Condition', () => {
     ['system("x")', 'unknown function system'],
     ['constructor("x")', 'unknown function constructor'],
     ['state.messages', 'state.messages is a number, which is neither true nor false'],
-    ['config.name matches "("', '"(" is not a regular expression'],
+    ['config.name matches "("', 'matches: "(" is not a regular expression'],
     ['', 'unexpected the end'],
   ])('rejects %j', (source, message) => {
     expect(() => holds(source)).toThrow(`--expression: ${message}`)

@@ -35,14 +35,22 @@ export default class AuthAccountKeysAdd extends AccountCommand {
     plain: Flags.boolean({
       summary: 'Create a signing key without a role, whose users have their own permissions',
     }),
+    unscoped: Flags.boolean({
+      summary: 'Like --plain, but print a status line as the Go client does',
+    }),
     ...userFlags,
   })
 
   async run(): Promise<Role | {key: string}> {
     const {args, flags, account} = await this.parseAccount(AuthAccountKeysAdd)
-    if (flags.plain) {
-      if (args.role === undefined && !isLimiting(flags)) return this.addPlainKey(account)
-      throw new UsageError('--plain: such a key has neither a name nor permissions')
+    if (flags.plain || flags.unscoped) {
+      if (args.role !== undefined || isLimiting(flags)) {
+        const flag = flags.plain ? '--plain' : '--unscoped'
+        throw new UsageError(`${flag}: such a key has neither a name nor permissions`)
+      }
+      const key = await this.addPlainKey(account)
+      this.log(flags.plain ? key : `Added signing key: ${key}`)
+      return {key}
     }
 
     const name = args.role ?? (await askText('Name of the role', 'ROLE'))
@@ -79,7 +87,7 @@ export default class AuthAccountKeysAdd extends AccountCommand {
     return role
   }
 
-  private async addPlainKey(account: Account) {
+  private async addPlainKey(account: Account): Promise<string> {
     const key = newKey('account')
     await changeAccount(
       this.reporter,
@@ -89,8 +97,6 @@ export default class AuthAccountKeysAdd extends AccountCommand {
       },
       [key],
     )
-
-    this.log(key.getPublicKey())
-    return {key: key.getPublicKey()}
+    return key.getPublicKey()
   }
 }

@@ -16,35 +16,26 @@ export default class AuthAccountKeysLs extends AccountCommand {
     const {account} = await this.parseAccount(AuthAccountKeysLs)
     const keys = listSigningKeys(account)
 
-    const rows = keys.flatMap(({role = '', key, description = '', template}) => {
-      if (!template) return []
+    if (keys.length === 0) {
+      this.log('No Signing Keys or Roles defined')
+      return keys
+    }
 
-      const {subs = 0, pub, sub} = template
-      const count = ({allow = [], deny = []}: Rules = {}) => allow.length + deny.length
-      return [
-        [role, key, description, subs === -1 ? 'Unlimited' : number(subs), count(pub), count(sub)],
-      ]
+    const count = ({allow = [], deny = []}: Rules = {}) => allow.length + deny.length
+    const rows = keys.map(({key, role = '', description = '', template}) => {
+      if (!template) return [key, '', '', '', '', '']
+      const {subs = -1, pub, sub} = template
+      return [key, role, description, number(subs), count(pub), count(sub)]
     })
 
-    const head = ['Role', 'Key', 'Description', 'Max Subscriptions', 'Pub Perms', 'Sub Perms']
-    if (rows.length === 0) {
-      this.log('No Scoped Signing Keys or Roles defined')
-    } else {
-      this.log(
-        renderTable('Scoped Signing Keys', head, rows, {
-          right: ['Max Subscriptions', 'Pub Perms', 'Sub Perms'],
-          shorten: ['Description', 'Key'],
-          drop: ['Max Subscriptions'],
-        }),
-      )
-    }
-
-    const plain = keys.filter(({template}) => !template).map(({key}) => [key])
-    if (plain.length > 0) {
-      this.log()
-      this.log(renderTable('Signing Keys', ['Key'], plain))
-    }
-
+    const head = ['Key', 'Role', 'Description', 'Max Subscriptions', 'Pub Perms', 'Sub Perms']
+    this.log(
+      renderTable(`Signing Keys for Account "${account.name}"`, head, rows, {
+        right: ['Max Subscriptions', 'Pub Perms', 'Sub Perms'],
+        shorten: ['Description', 'Key'],
+        drop: ['Max Subscriptions'],
+      }),
+    )
     return keys
   }
 }

@@ -27,6 +27,8 @@ export function applyBucketOptions(
 ) {
   const changes = changesByFlags(before, options, BUCKET_FIELDS, {...CONVERSIONS, ...conversions})
   const config = changeStream(before, changes)
+  // Unlike for a stream, the Go client needs no source.
+  if (config.republish && config.republish !== before.republish) config.republish.src ??= '>'
   checkTransforms(config, before)
   checkConfig(config, BUCKET_FIELDS, before)
   return config

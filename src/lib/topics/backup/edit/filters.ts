@@ -1,7 +1,7 @@
 import {UsageError} from '../../../core/base/errors.ts'
 import {quote} from '../../../core/base/text.ts'
 import {parseNanoseconds, parseNanoTime, toRfc3339} from '../../../core/base/units.ts'
-import {readPattern} from '../../../core/flags/flags.ts'
+import {readPattern} from '../../../core/flags/pattern.ts'
 import {decodeHeaders, type HeaderList, headerProblem} from '../../../core/message/headers.ts'
 import {checkSubject, matcher} from '../../../core/message/subject.ts'
 import {type ArchivedMessage, toExact} from '../archive/format.ts'

@@ -91,7 +91,7 @@ export class Obfuscator {
     // The server reads the body of a counter to add to it.
     if (this.isCounter || body.length === 0) return body
 
-    if (this.zeros.length < body.length) this.zeros = Buffer.alloc(body.length)
+    if (this.zeros.length < body.length) this.zeros = Buffer.alloc(body.length, '0')
     this.paddedBodies++
     return this.zeros.subarray(0, body.length)
   }

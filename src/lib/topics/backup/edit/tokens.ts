@@ -12,18 +12,47 @@ const NAME_PREFIX = /^(KV|OBJ)_/
 const MAX_CACHED = 4096
 const MAX_CACHED_LENGTH = 256
 
-/** Replaces texts with hashes of 16 characters, which are the same for the same secret. */
+const MIN_LENGTH = 16
+
+/** As long as the text in bytes. The Go client refuses a key file with other hashes. */
+function computeHash(secret: Buffer, text: Uint8Array): string {
+  const length = Math.max(MIN_LENGTH, text.length)
+  const needed = 5 * Math.ceil(length / 8)
+  const blocks = [createHmac('sha256', secret).update(text).digest()]
+  while (32 * blocks.length < needed) {
+    const number = Buffer.alloc(4)
+    number.writeUInt32BE(blocks.length)
+    blocks.push(
+      createHmac('sha256', secret).update(blocks.at(-1)!).update(text).update(number).digest(),
+    )
+  }
+
+  const bytes = Buffer.concat(blocks)
+  let hash = ''
+  // Base 32 of JavaScript has the alphabet of base32hex.
+  for (let at = 0; at < needed; at += 5) {
+    hash += bytes.readUIntBE(at, 5).toString(32).padStart(8, '0')
+  }
+  return hash.slice(0, length)
+}
+
+/** Replaces texts with hashes, which are the same for the same secret. */
 export class TokenHasher {
   private readonly secret: Buffer
   private readonly onNew: (hash: string, original: string) => void
   private readonly known = new DistinctTexts()
   private readonly cache = new Map<string, string>()
+  /** Until 0.9.0, every hash had the minimum length. The texts of such a key file keep theirs. */
+  private readonly shortHashes = new Map<string, string>()
 
   /** @param onNew is called once for each hash, also for those in `keys` */
   constructor(keys: ObfuscationKeys, onNew: (hash: string, original: string) => void) {
     this.secret = keys.secret
     this.onNew = onNew
-    for (const [hash, original] of keys.originals) this.record(hash, original)
+    for (const [hash, original] of keys.originals) {
+      this.record(hash, original)
+      if (hash.length < Buffer.byteLength(original)) this.shortHashes.set(original, hash)
+    }
   }
 
   get size(): number {
@@ -32,13 +61,10 @@ export class TokenHasher {
 
   readonly hashText = (text: string): string => {
     if (text === '') return text
-    const cached = this.cache.get(text)
+    const cached = this.cache.get(text) ?? this.shortHashes.get(text)
     if (cached) return cached
 
-    const digest = createHmac('sha256', this.secret).update(toBytes(text)).digest()
-    // Base 32 of JavaScript has the alphabet of base32hex.
-    const toBase32 = (at: number) => digest.readUIntBE(at, 5).toString(32).padStart(8, '0')
-    const hash = toBase32(0) + toBase32(5)
+    const hash = computeHash(this.secret, toBytes(text))
     this.record(hash, text)
 
     if (this.cache.size >= MAX_CACHED) this.cache.clear()

@@ -3,7 +3,8 @@ import {CliError, describeError, failure, UsageError} from '../../../core/base/e
 import {smallest} from '../../../core/base/integers.ts'
 import {flushWithin} from '../../../core/connection/flush.ts'
 import {credentialClaims} from '../../../core/connection/login/credentials.ts'
-import {Flags, mayBeEmpty, readPattern, textFlag, withFallbacks} from '../../../core/flags/flags.ts'
+import {Flags, mayBeEmpty, textFlag, withFallbacks} from '../../../core/flags/flags.ts'
+import {readPattern} from '../../../core/flags/pattern.ts'
 import {parseHeaders} from '../../../core/message/headers.ts'
 import type {Outgoing} from '../../../core/message/outgoing.ts'
 import {type Reply, Requester} from '../../../core/message/requester.ts'
@@ -88,6 +89,10 @@ async function requestSelf(nc: NatsConnection, timeout: number): Promise<void> {
 const headerFlag = (summary: string) =>
   Flags.string({multiple: true, multipleNonGreedy: true, helpValue: 'NAME:VALUE', summary})
 
+/** The Go client takes NAME=VALUE here. The first `=` or `:` ends the name. */
+const parseCheckHeaders = (flags: string[] = []) =>
+  parseHeaders(flags.map((flag) => flag.replace(/[=:]/, ':')))
+
 export const request = defineCheck({
   suite: 'request',
   flags: {
@@ -111,12 +116,12 @@ export const request = defineCheck({
     const {subject, payload = '', 'match-payload': wanted} = options
     const outgoing = {
       subject: checkSubject(subject, '--subject'),
-      headers: parseHeaders(options.headers),
+      headers: parseCheckHeaders(options.headers),
       data: Buffer.from(payload),
     }
 
     const pattern = readPattern('--match-payload', wanted)
-    const patterns = parseHeaders(options['match-headers']).map(
+    const patterns = parseCheckHeaders(options['match-headers']).map(
       ([name, value]) => [name, readPattern('--match-headers', value)] as const,
     )
     const responseLimits = readLimits(options, 'response-warn', 'response-critical')

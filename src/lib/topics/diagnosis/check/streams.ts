@@ -1,5 +1,6 @@
 import {allInOrder} from '../../../core/base/concurrent.ts'
-import {Flags, readPattern, textFlag, withFallbacks} from '../../../core/flags/flags.ts'
+import {Flags, textFlag, withFallbacks} from '../../../core/flags/flags.ts'
+import {readPattern} from '../../../core/flags/pattern.ts'
 import type {JetStreamApi} from '../../../core/jetstream/api/api.ts'
 import {withErrorPrefix} from '../../../core/jetstream/api/api.ts'
 import {consumerInfo} from '../../../core/jetstream/api/consumers.ts'
