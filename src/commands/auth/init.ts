@@ -13,6 +13,7 @@ import {
   textFlag,
   withFallbacks,
 } from '../../lib/core/flags/flags.ts'
+import {isStdout} from '../../lib/core/os/files.ts'
 import {type Row, renderRecord} from '../../lib/core/output/layout/record.ts'
 import {applyAccountFlags, UNLIMITED} from '../../lib/topics/auth/account/limits.ts'
 import {NO_LIMITS} from '../../lib/topics/auth/account/user-limits.ts'
@@ -154,7 +155,7 @@ export default class AuthInit extends NatsCommand {
     }
 
     for (const problem of untrustedAccounts(accounts)) this.inform(problem)
-    const keepsConfig = output !== '-' && existsSync(output) && !flags.force
+    const keepsConfig = !isStdout(output) && existsSync(output) && !flags.force
     await add('Configuration', output, keepsConfig, () =>
       writeNew(output, `server_name: ${name}-1\njetstream: enabled\n\n${config}`, true),
     )
@@ -163,7 +164,7 @@ export default class AuthInit extends NatsCommand {
       .filter(([, rows]) => rows.length > 0)
       .map(([title, rows]) => ({title, rows}))
     const summary = renderRecord(`Operator ${name} is ready`, sections)
-    if (output === '-') this.notice(summary)
+    if (isStdout(output)) this.notice(summary)
     else this.log(summary)
 
     if (existing && created.some(({kind}) => kind === 'Accounts')) {
@@ -173,7 +174,7 @@ export default class AuthInit extends NatsCommand {
     }
 
     this.notice(
-      `start a server with it: nats-server -c ${output === '-' ? 'FILE' : quoteForShell(output)}, or to try it: ${shellLine`nats server run --operator ${name}`}`,
+      `start a server with it: nats-server -c ${isStdout(output) ? 'FILE' : quoteForShell(output)}, or to try it: ${shellLine`nats server run --operator ${name}`}`,
     )
     this.notice(`then log in: ${shellLine`nats rtt --context ${name}`}`)
 

@@ -2,6 +2,7 @@ import {UsageError} from '../../lib/core/base/errors.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
 import {Args, examples, Flags, force, textFlag} from '../../lib/core/flags/flags.ts'
 import {bucketArg, ignoreDigest, progress} from '../../lib/core/jetstream/bucket/flags.ts'
+import {isStdout} from '../../lib/core/os/files.ts'
 import {removeAbandoned} from '../../lib/core/os/partial-file.ts'
 import {bytes, duration} from '../../lib/core/output/human.ts'
 import {Progress} from '../../lib/core/output/live/progress.ts'
@@ -46,21 +47,23 @@ With --continue an interrupted download is kept in FILE.*.part and resumed the n
     const {args, flags} = await this.parse(ObjectGet)
     const {output, continue: resume} = flags
     const bucket = args.bucket
-    const isStdout = output === '-'
-    if (isStdout && resume) {
+    if (output === '-' && resume) {
       throw new UsageError('--continue needs a file to go on with, and --output - is none')
     }
-    if (isStdout && flags.json) {
+    if (output === '-' && flags.json) {
       throw new UsageError('--json and --output - would both write to stdout')
     }
 
-    const target = isStdout ? undefined : findTarget(args.file, output)
+    const target = isStdout(output) ? undefined : findTarget(args.file, output)
     const api = await this.jetstream()
     const found = await findObject(api, bucket, args.file, {mayBePath: true})
     const options = {ignoreDigest: flags['ignore-digest'], resume}
     const {reporter, interrupt: signal} = this
     if (!target) {
-      return writeOutput((sink) => readObject(api, found, sink, options, {signal, reporter}))
+      const started = performance.now()
+      await writeOutput((sink) => readObject(api, found, sink, options, {signal, reporter}))
+      const elapsed = Math.round((performance.now() - started) * 1e6)
+      return {...found.meta, revision: found.revision, file: output!, elapsed}
     }
 
     if (target.stats?.isFile()) {

@@ -5,6 +5,7 @@ import {expect, test} from 'vitest'
 import {temporaryFolder} from '../../support/lifetime.ts'
 import {READER_EVENT, testOnLinux} from '../../support/linux.ts'
 import {startDisconnectingProxy} from '../../support/proxies/disconnect.ts'
+import {startSlowProxy} from '../../support/proxies/slow.ts'
 import {nats as program} from '../../support/run/cli.ts'
 import {testRefusals} from '../../support/run/refusals.ts'
 import {until} from '../../support/servers/client.ts'
@@ -259,6 +260,23 @@ test('get --continue continues where it was interrupted, and verifies the whole 
   expect(stderr).toMatch(/Resuming after [\d.]+ MiB of 24 MiB\n/)
   expect({code, ls: ls()}).toEqual({code: 0, ls: [name]})
   expect(read(name).equals(data)).toBe(true)
+})
+
+test('get --continue takes over from a download that is still running', async () => {
+  await put(name, data)
+  const {cwd, ls, read} = folder()
+  const first = program.start(['object', 'get', 'OB', name, '--continue'], {
+    cwd,
+    env: {NATS_URL: (await startSlowProxy(server, 12 * MB)).url, NATS_TIMEOUT: '60s'},
+    alone: true,
+  })
+  await until(() => ls().some((file) => read(file).length > MB))
+  first.kill('SIGSTOP')
+
+  expect((await get(['OB', name, '--continue'], cwd)).code).toBe(0)
+  first.kill('SIGCONT')
+  expect(await first.done).toMatchObject({code: 8, stderr: expect.stringContaining('taken over')})
+  expect([ls(), read(name).equals(data)]).toEqual([[name], true])
 })
 
 test('get --continue starts over if the object was replaced', async () => {

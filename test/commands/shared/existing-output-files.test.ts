@@ -85,6 +85,30 @@ test.runIf(canMount)('a copy that fails names the file with the content', async 
   expect(code).toBe(1)
 })
 
+describe.runIf(canMount)('on a volume with room for one copy', () => {
+  const size = 600_000
+  const onVolume = async (script: string) => {
+    await nats('object put O --name tight --force', {stdin: 'x'.repeat(size)})
+    const mount = 'mount -t tmpfs -o size=800k none small && cd small'
+    const line = `mkdir small; unshare -rm sh -c '${mount} && ${script} && ls -A && wc -c < out | xargs'`
+    const {stdout, stderr} = await nats.shell(line, {cwd: temporaryFolder()})
+    expect(stdout.split('\n').slice(-3), stderr).toEqual(['out', String(size), ''])
+    expect(stdout).not.toMatch(/^\S*(part|nats-)/m)
+    return stderr
+  }
+
+  test('an empty file gets its download', async () => {
+    await onVolume(': > out && nats object get O tight --force --output out')
+  })
+
+  test('--continue takes the part of a download in another container', async () => {
+    const nuid = '$(nats object info O tight --json | jq -r .nuid)'
+    const part = `nats object cat O tight | head -c 500000 > out.${nuid}.elsewhere-1.part`
+    const stderr = await onVolume(`${part}; nats object get O tight --continue --output out`)
+    expect(stderr).toContain('Resuming after')
+  })
+})
+
 test('a download to a redirected /dev/stdout has no status line in it', async () => {
   const script = 'nats object get O f --force --output /dev/stdout > out; cat out'
   expect((await nats.shell(script, {cwd: temporaryFolder()})).stdout).toMatch(/^content/)

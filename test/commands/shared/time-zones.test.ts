@@ -38,12 +38,25 @@ describe('a time without a zone', () => {
     expect(stdout).toBe('0\n1\n2\n3\n4\n')
   })
 
+  testOnLinux(
+    'date',
+    'gets only a warning if the system does not know the zone in TZ',
+    async () => {
+      const env = {...withDate('echo +0000').env, TZ: 'America/New_York'}
+      const {stderr} = await nats.fails(purge('2020-01-02 03:04'), 0, 'install tzdata', {
+        env,
+        alone: true,
+      })
+      expect(stderr).toContain('it is read as -0500, but the system uses +0000')
+    },
+  )
+
   test.each([
     ['with an offset', '2020-01-02 03:04+1307', () => withDate('echo +1307')],
     ['if date fails', '2020-01-02', () => withDate('exit 1')],
     ['if the zones agree', '2020-01-02', () => ({alone: true, env: {TZ: undefined}})],
     ['with a rule for UTC', '2020-01-02', () => ({alone: true, env: {TZ: 'UTC0'}})],
-    ['with TZ', '2020-01-02', () => ({env: {...withDate('echo +1307').env, TZ: 'UTC'}})],
+    ['with TZ', '2020-01-02', () => ({env: {...withDate('echo +0000').env, TZ: 'UTC'}})],
   ])('is accepted %s', async (_, time, options) => {
     const {stderr, code} = await nats(purge(time), options())
     expect(stderr).not.toContain('zone')

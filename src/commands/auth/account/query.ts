@@ -1,4 +1,5 @@
 import {Args, examples, Flags, override, textFlag} from '../../../lib/core/flags/flags.ts'
+import {isStdout} from '../../../lib/core/os/files.ts'
 import {planAccountImport} from '../../../lib/topics/auth/change/import.ts'
 import {writeNew} from '../../../lib/topics/auth/files.ts'
 import {ResolverCommand} from '../../../lib/topics/auth/resolver/command.ts'
@@ -39,7 +40,7 @@ export default class AuthAccountQuery extends ResolverCommand {
     const {jwt, claims} = await query(audience, wanted)
     if (args.output !== undefined) writeNew(args.output, jwt, flags.force)
 
-    if (args.output !== '-') this.log(renderAccountClaims(claims.name ?? claims.sub, claims))
+    if (!isStdout(args.output)) this.log(renderAccountClaims(claims.name ?? claims.sub, claims))
     if (flags.save) {
       const plan = planAccountImport(await chooseOperator(this.reporter, operator), {jwt, claims})
       await this.store(plan, flags)

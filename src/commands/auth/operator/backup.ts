@@ -1,6 +1,6 @@
 import {NatsCommand} from '../../../lib/core/command.ts'
 import {Args, override, textFlag} from '../../../lib/core/flags/flags.ts'
-import {readWhole, statIfExists} from '../../../lib/core/os/files.ts'
+import {isStdout, readWhole, statIfExists} from '../../../lib/core/os/files.ts'
 import {
   createBackup,
   isEncrypted,
@@ -38,7 +38,7 @@ export default class AuthOperatorBackup extends NatsCommand {
     const canReplace = flags.force || isReplaceable(args.output, operator)
     writeNew(args.output, createBackup(operator, key), canReplace)
 
-    const report = (text: string) => (args.output === '-' ? this.notice(text) : this.log(text))
+    const report = (text: string) => (isStdout(args.output) ? this.notice(text) : this.log(text))
     report(`Wrote backup for ${operator.name} to ${args.output}`)
     if (!key) {
       report(

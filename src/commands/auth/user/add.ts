@@ -9,6 +9,7 @@ import {
   withGroups,
 } from '../../../lib/core/flags/flags.ts'
 import {checkSubject} from '../../../lib/core/message/subject.ts'
+import {isStdout} from '../../../lib/core/os/files.ts'
 import {askText, checkWith} from '../../../lib/core/output/prompt/ask.ts'
 import {
   applyUserFlags,
@@ -84,7 +85,7 @@ export default class AuthUserAdd extends AccountCommand {
       writeCredentials(flags.credential, user, flags)
     }
 
-    if (flags.credential !== '-') {
+    if (!isStdout(flags.credential)) {
       this.log(renderUser(user))
       this.changes.conclude(`User ${user.name} was created`)
     }

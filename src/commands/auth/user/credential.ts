@@ -2,6 +2,7 @@ import {CliError, UsageError} from '../../../lib/core/base/errors.ts'
 import {shellLine} from '../../../lib/core/base/text.ts'
 import {NatsCommand} from '../../../lib/core/command.ts'
 import {Args, durationFlag, examples, override} from '../../../lib/core/flags/flags.ts'
+import {isStdout} from '../../../lib/core/os/files.ts'
 import {changeUser, userJwtUntil} from '../../../lib/topics/auth/change/user.ts'
 import {writeCredentials} from '../../../lib/topics/auth/files.ts'
 import {shownTime} from '../../../lib/topics/auth/show/render.ts'
@@ -62,7 +63,7 @@ export default class AuthUserCredential extends NatsCommand {
     })
 
     const valid = until === undefined ? '' : `, valid until ${shownTime(until)}`
-    if (args.file !== '-') this.log(`Wrote credential for ${user.name} to ${args.file}${valid}`)
+    if (!isStdout(args.file)) this.log(`Wrote credential for ${user.name} to ${args.file}${valid}`)
     return {name: user.name, file: args.file, expires: until ?? user.claims.exp}
   }
 }

@@ -1,6 +1,7 @@
 import {UsageError} from '../../../lib/core/base/errors.ts'
 import {NatsCommand} from '../../../lib/core/command.ts'
 import {examples, force, textFlag, withGroups} from '../../../lib/core/flags/flags.ts'
+import {isStdout} from '../../../lib/core/os/files.ts'
 import {
   applyUserFlags,
   clearPermissions,
@@ -65,7 +66,7 @@ export default class AuthUserEdit extends NatsCommand {
     )
     if (flags.credential !== undefined) writeCredentials(flags.credential, changed, {force: true})
 
-    if (flags.credential !== '-') {
+    if (!isStdout(flags.credential)) {
       this.log(renderUser(changed))
       this.changes.conclude(`User ${changed.name} was updated`)
     }

@@ -96,6 +96,9 @@ export function streamAt(path: string): string | number | undefined {
   return findNullDevice(path) ?? (statIfExists(path)?.isFile() === false ? path : undefined)
 }
 
+/** Whether a file is `-`, or another name of stdout. */
+export const isStdout = (path = '') => /^(-|\/dev\/stdout|\/(dev|proc\/self)\/fd\/1)$/.test(path)
+
 /** The folder that a new file system has at its root. Usually only root may read it. */
 export const LOST_AND_FOUND = 'lost+found'
 

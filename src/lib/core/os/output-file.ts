@@ -15,6 +15,7 @@ import {
   rmSync,
   type Stats,
   statSync,
+  truncateSync,
 } from 'node:fs'
 import {tmpdir} from 'node:os'
 import {basename, dirname, join} from 'node:path'
@@ -67,11 +68,20 @@ function isWritable(path: string): boolean {
  */
 export function replaceWithDraft(draft: string, target: string): void {
   const stats = statIfExists(target)
-  const isEmpty = stats?.size === 0 && stats.nlink === 1
-  const isPlaceholder = isEmpty && isWritable(target) && !isOwnOutput(stats)
-  if (isPlaceholder || dirname(draft) !== dirname(target)) {
+  if (dirname(draft) !== dirname(target)) {
     copyInto(draft, target)
     return
+  }
+
+  if (stats?.size === 0 && stats.nlink === 1 && isWritable(target)) {
+    try {
+      copyContent(draft, target)
+      rmSync(draft)
+      return
+    } catch {
+      // The volume may have room for only one copy.
+      truncateSync(target)
+    }
   }
 
   if (stats) copyAccess(stats, draft)
@@ -83,10 +93,6 @@ export function replaceWithDraft(draft: string, target: string): void {
     copyInto(draft, target)
   }
 }
-
-/** With `--output /dev/stdout > FILE`, status lines would overwrite the content. */
-const isOwnOutput = ({dev, ino}: Stats): boolean =>
-  [1, 2].map((output) => fstatSync(output)).some((own) => own.dev === dev && own.ino === ino)
 
 function copyAccess({uid, gid, mode}: Stats, path: string): void {
   // Only root may give a file away, and some file systems have neither owners nor modes.

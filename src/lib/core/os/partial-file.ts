@@ -24,7 +24,7 @@ export function partialPath(path: string): string {
 export const describeOwner = (): string => `${processSpace() ?? ''}-${process.pid}`
 
 /** Whether the process of `describeOwner` is known to have ended. */
-export function hasOwnerEnded(owner: string): boolean {
+function hasOwnerEnded(owner: string): boolean {
   const [space, pid] = owner.split('-')
   return space === processSpace() && (!isAlive(Number(pid)) || isZombie(Number(pid)))
 }

@@ -54,7 +54,8 @@ export class PipeWriter {
   writeNow(bytes: Uint8Array): number {
     this.room -= bytes.length + WRITE_OVERHEAD
     const mayBlock = !this.isPrivate && !this.socket && this.room < 0
-    if (mayBlock) return 0
+    // Windows does not show that two descriptors are one pipe, so waiting would mix up `2>&1`.
+    if (mayBlock && !isWindows) return 0
 
     try {
       return writeSync(this.fd, bytes)

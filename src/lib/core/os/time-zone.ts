@@ -5,28 +5,29 @@ import {SYSTEM} from './platform.ts'
 /** Each check starts a program, and a filter can read a time in every message. */
 const MAX_CHECKS = 10
 const DATE_TIMEOUT_MS = 2000
-/** Values of TZ that the runtime can misread: a path, or a POSIX rule such as `JST-9`. */
+/** Values of TZ that the runtime can misread: a path, or a POSIX rule such as `JST-9`. Not names. */
 const FILE_OR_RULE = /^(:?\/|<|[A-Za-z]{3,}[+-]?\d)/
 
 /**
  * Returns a function that compares a local time with the time zone of the system. The runtime
  * trusts the name of the link /etc/localtime, so it misses a zone that is mounted over it.
  *
- * @param isDeleting whether a difference is a UsageError instead of a warning
+ * @param isDeleting whether a difference is a UsageError instead of a warning, unless TZ names a zone
  */
 export function createZoneCheck(isDeleting: boolean, reporter: Reporter) {
   const checked = new Set<string>()
   return (text: string, time: Date): void => {
-    if (SYSTEM !== 'linux' || !FILE_OR_RULE.test(process.env.TZ ?? '/etc/localtime')) return
-    if (checked.has(text) || checked.size >= MAX_CHECKS) return
+    if (SYSTEM !== 'linux' || checked.has(text) || checked.size >= MAX_CHECKS) return
 
     const system = readSystemOffset(time)
     const own = formatOffset(-time.getTimezoneOffset())
     if (system !== undefined && system !== own) {
       const problem = `${text} has no time zone: it is read as ${own}, but the system uses ${system}`
       const hint = `write the offset in the time: ${text.includes(':') ? text : `${text}T00:00`}${system}`
-      if (isDeleting) throw new UsageError(problem, hint)
-      reporter.warn(`${problem}; ${hint}`)
+      // The runtime has its own data on named zones, so it is right where the system has none.
+      const isNamed = !FILE_OR_RULE.test(process.env.TZ ?? '/etc/localtime')
+      if (isDeleting && !isNamed) throw new UsageError(problem, hint)
+      reporter.warn(`${problem}; ${isNamed ? 'install tzdata, or ' : ''}${hint}`)
     }
     checked.add(text)
   }

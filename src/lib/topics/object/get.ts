@@ -1,5 +1,5 @@
 import {createHash} from 'node:crypto'
-import {constants, rmSync, type Stats} from 'node:fs'
+import {constants, rmSync, type Stats, writeSync} from 'node:fs'
 import {type FileHandle, open, realpath, utimes} from 'node:fs/promises'
 import {dirname, posix, resolve} from 'node:path'
 import {CliError, describeError, ExitCode, UsageError} from '../../core/base/errors.ts'
@@ -9,7 +9,6 @@ import type {JetStreamApi} from '../../core/jetstream/api/api.ts'
 import {statIfExists} from '../../core/os/files.ts'
 import {chooseDraft, replaceWithDraft} from '../../core/os/output-file.ts'
 import {findNullDevice, nameFault} from '../../core/os/platform.ts'
-import {writeToDescriptor} from '../../core/os/write.ts'
 import {bytes} from '../../core/output/human.ts'
 import {OutputClosed} from '../../core/output/stdout.ts'
 import {findObject} from './find.ts'
@@ -28,7 +27,7 @@ import {
 
 /** Maximum number of downloads if the object is replaced during each one. */
 const ATTEMPTS = 3
-const {O_APPEND, O_CREAT, O_RDWR} = constants
+const {O_CREAT, O_RDWR} = constants
 const READ_BYTES = 1024 * 1024
 
 type GetOptions = {
@@ -148,20 +147,27 @@ async function download(
   const onExit = () => (part ? part.release() : rmSync(written, {force: true}))
   process.once('exit', onExit)
   try {
-    const file = await open(written, part ? O_RDWR | O_CREAT | O_APPEND : 'wx', draft.mode)
+    const file = await open(written, part ? O_RDWR | O_CREAT : 'wx', draft.mode)
     try {
       const resumed = part && (await resumePart(api, stored, file, hooks))
+      let position = resumed?.progress.size ?? 0
       // Writing in another thread would need a copy, which takes longer.
-      const sink: ChunkSink = {write: (bytes) => writeToDescriptor(file.fd, bytes)}
-      await readObject(api, stored, sink, {resumed, ignoreDigest}, hooks)
+      const write = (bytes: Uint8Array) => {
+        const start = position
+        while (position < start + bytes.length) {
+          position += writeSync(file.fd, bytes, position - start, undefined, position)
+        }
+      }
+      await readObject(api, stored, {write}, {resumed, ignoreDigest}, hooks)
+      if (part) await file.truncate(position)
     } finally {
       await file.close()
     }
 
-    await restoreTime(written, meta)
     if (part && !statIfExists(written)) {
-      throw new CliError(`another download has written ${path}`, {exitCode: ExitCode.Conflict})
+      throw new CliError(`another download has taken over ${path}`, {exitCode: ExitCode.Conflict})
     }
+    await restoreTime(written, meta)
     replaceWithDraft(written, path)
     part?.removeAll()
   } catch (error) {
@@ -180,7 +186,7 @@ async function download(
   }
 }
 
-/** Truncates a partial download to complete chunks, and hashes them. */
+/** Hashes the complete chunks of a partial download. */
 async function resumePart(
   api: JetStreamApi,
   stored: StoredMeta,
@@ -191,13 +197,11 @@ async function resumePart(
   if (size === 0) return undefined
 
   const progress = await completeChunks(api, stored, size, hooks)
-  await file.truncate(progress.size)
-
   const hash = createHash('sha256')
   const buffer = Buffer.allocUnsafe(READ_BYTES)
   for (let at = 0; at < progress.size; ) {
     hooks.signal.throwIfAborted()
-    const {bytesRead} = await file.read(buffer, 0, buffer.length, at)
+    const {bytesRead} = await file.read(buffer, 0, Math.min(READ_BYTES, progress.size - at), at)
     if (bytesRead === 0) throw new CliError('the part that was kept became shorter')
     hash.update(buffer.subarray(0, bytesRead))
     at += bytesRead

@@ -2,17 +2,17 @@
 // renames it to `FILE.NUID.part` when it fails.
 
 import {hash} from 'node:crypto'
-import {constants, copyFileSync, existsSync, readdirSync, rmSync} from 'node:fs'
+import {existsSync, readdirSync, rmSync} from 'node:fs'
 import {basename, dirname, join} from 'node:path'
 import {isMissing, statIfExists} from '../../core/os/files.ts'
-import {describeOwner, hasOwnerEnded} from '../../core/os/partial-file.ts'
+import {describeOwner} from '../../core/os/partial-file.ts'
 import {renameFile} from '../../core/os/platform.ts'
 import type {Reporter} from '../../core/output/reporter.ts'
 
-const SUFFIX = /^\.([\w-]+)(?:\.(\w*-\d+))?\.part$/
+const SUFFIX = /^\.([\w-]+)(?:\.\w*-\d+)?\.part$/
 const MAX_NAME_BYTES = 190
 
-type Found = {path: string; nuid: string; owner?: string; size: number}
+type Found = {path: string; nuid: string; size: number}
 
 export class Part {
   /** The file of this download. */
@@ -34,7 +34,7 @@ export class Part {
     for (const {path} of outdated) rmSync(path, {force: true})
 
     const [largest] = found.filter((part) => part.nuid === nuid).sort((a, b) => b.size - a.size)
-    if (largest && largest.path !== this.path) this.take(largest)
+    if (largest && largest.path !== this.path) this.take(largest.path)
   }
 
   /** Leaves the file to the next download. Returns its name and size, unless it is empty. */
@@ -55,11 +55,10 @@ export class Part {
     for (const {path} of this.list()) rmSync(path, {force: true})
   }
 
-  private take({path, owner}: Found): void {
+  private take(path: string): void {
     try {
-      // Its owner may still append to it, perhaps from another container.
-      if (owner && !hasOwnerEnded(owner)) copyFileSync(path, this.path, constants.COPYFILE_FICLONE)
-      else renameFile(path, this.path)
+      // An owner that is still running writes the same bytes to the same places, and then fails.
+      renameFile(path, this.path)
     } catch (error) {
       // Another download was faster.
       if (!isMissing(error) || existsSync(path)) throw error
@@ -70,9 +69,9 @@ export class Part {
     const folder = dirname(this.target)
     const file = basename(this.target)
     return readdirSync(folder).flatMap((name) => {
-      const [, nuid, owner] = (name.startsWith(file) && SUFFIX.exec(name.slice(file.length))) || []
+      const [, nuid] = (name.startsWith(file) && SUFFIX.exec(name.slice(file.length))) || []
       const path = join(folder, name)
-      return nuid ? [{path, nuid, owner, size: statIfExists(path)?.size ?? 0}] : []
+      return nuid ? [{path, nuid, size: statIfExists(path)?.size ?? 0}] : []
     })
   }
 }

@@ -1,0 +1,41 @@
+// In a pipe, /dev/stdout gets the data and no status line, like `-`.
+import {expect, test} from 'vitest'
+import {place} from '../../support/fixtures/auth-store.ts'
+import {startServer} from '../../support/servers/server.ts'
+
+const {nats} = await startServer({jetstream: true})
+const {options, run} = place()
+await run('auth init O', 'auth account exports add a a APP --activation')
+await nats.each(['object add FILES', 'kv add K', 'kv put K a b'])
+await nats('object put FILES --name f', {stdin: 'content'})
+
+/** Keys, tokens and times differ between two runs. */
+const toShape = (text: string) => text.replace(/[\w-]{20,}/g, 'LONG').replace(/\d+/g, '0')
+
+test.each([
+  'object get FILES f --output @',
+  'kv export K --output @',
+  'export --output @',
+  'stream add S --subjects s --defaults --output @',
+  'consumer add KV_K C --pull --defaults --output @',
+  'stream report --dot @',
+  'auth operator backup O @',
+  'auth init O --output @',
+  'auth user credential @ app APP',
+  'auth user edit app APP --credential @',
+  'auth nkey gen user --output @',
+  'auth account exports activation a APP --target-account SYSTEM --output @',
+])('%s', async (line) => {
+  const [dash, named] = [
+    await nats.shell(`set -o pipefail; nats ${line.replace('@', '-')} | cat`, options),
+    await nats.shell(`set -o pipefail; nats ${line.replace('@', '/dev/stdout')} | cat`, options),
+  ]
+  expect([dash.code, named.code], dash.stderr + named.stderr).toEqual([0, 0])
+  expect(toShape(named.stdout)).toBe(toShape(dash.stdout))
+})
+
+test('object get takes --continue and --json with that name', async () => {
+  const {stdout, code} = await nats('object get FILES f --output /dev/stdout --continue --json')
+  expect(code).toBe(0)
+  expect(JSON.parse(stdout.replace(/^content/, ''))).toMatchObject({size: 7, file: '/dev/stdout'})
+})
