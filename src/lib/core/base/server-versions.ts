@@ -85,6 +85,8 @@ const BEHAVIOURS = {
 
   // Reading
   countsPendingFromMiddle: ['2.10.0'],
+  /** Earlier versions omit messages for some combinations of several filters. */
+  matchesSeveralFilters: ['2.11.17', '2.12.15', '2.14.0'],
   followersReportPosition: ['2.10.0'],
   redeliversWithByteLimit: ['2.10.0'],
   /** Finds a time in a stream without gaps, and does not crash in one with gaps. */

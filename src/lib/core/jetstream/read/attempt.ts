@@ -12,7 +12,7 @@ import type {JetStreamApi} from '../api/api.ts'
 import {isOutage} from '../api/outage.ts'
 import {mayCrossLeaf} from '../api/response-size.ts'
 import {isBucket, type SequenceRange, streamServerHas} from '../api/stream-state.ts'
-import {mayEndWithGap, searchNewestSequence} from './last.ts'
+import {isFilteredHere, mayEndWithGap, searchNewestSequence} from './last.ts'
 import {BATCH, type Mode, OrderedConsumer, type OrderedReader} from './ordered.ts'
 import {OversizedMessageError, refuseOversized} from './oversized.ts'
 import type {Start} from './position.ts'
@@ -93,6 +93,15 @@ export async function readWithConsumers(session: ReadSession, slice: Slice, rece
     fallback: isInterest ? 'push' : 'may pull',
   }
 
+  const startAtNewest = async (state: SequenceRange) => {
+    plan.start = {sequence: await session.begin(() => searchNewestSequence(api, slice, state))}
+    // The sequence means nothing in a stream that replaces this one, so that must be checked.
+    session.hasBegun = true
+  }
+  if ('last' in plan.start && isFilteredHere(api, slice.subjects, session.state)) {
+    await startAtNewest(session.state!)
+  }
+
   for (let keepsInterest = false; ; ) {
     // The stream may limit the number of its consumers.
     if (!keepsInterest) await session.removeConsumers()
@@ -110,11 +119,7 @@ export async function readWithConsumers(session: ReadSession, slice: Slice, rece
     keepsInterest = isInterest && outcome.kind === 'again'
     if (outcome.kind === 'no last') {
       await session.removeConsumers()
-      plan.start = {
-        sequence: await session.begin(() => searchNewestSequence(api, slice, outcome.state)),
-      }
-      // The sequence means nothing in a stream that replaces this one, so that must be checked.
-      session.hasBegun = true
+      await startAtNewest(outcome.state)
     }
     if (outcome.kind === 'lost') {
       reduceBatch(plan)
@@ -171,9 +176,9 @@ export async function checkNextMessage(session: ReadSession, slice: Slice): Prom
   }
 }
 
-/** Server 2.9 ignores several filters, and delivers all messages. */
+/** Without the state of the stream, it is not known whether the server ignores several filters. */
 function createFilter({api, state}: ReadSession, {subjects}: Slice): Plan['isWanted'] {
-  if (subjects.length <= 1 || (state && streamServerHas(api, state, 'severalFilters'))) {
+  if (subjects.length <= 1 || (state && !isFilteredHere(api, subjects, state))) {
     return () => true
   }
   return ({subject}) => subjects.some((filter) => covers(filter, subject))
@@ -234,7 +239,9 @@ class Attempt implements OrderedReader {
     const mayStay = plan.mode !== 'push' && session.state?.limitsInactivity === false
     const isSlow = getLink(this.api.connection).isSlow
     const inactiveThreshold = mayStay && isSlow ? SLOW_INACTIVE_MS : undefined
-    const options = {...slice, start, batch: plan.batch, inactiveThreshold}
+    const isUnfiltered = isFilteredHere(this.api, slice.subjects, session.state)
+    const filters = isUnfiltered ? {subjects: ['>'], isList: true} : {}
+    const options = {...slice, ...filters, start, batch: plan.batch, inactiveThreshold}
     this.consumer = new OrderedConsumer(this.api, options, plan.mode, this)
     session.consumers.add(this.consumer)
   }

@@ -1,8 +1,9 @@
 import {greatest, half, type Integer, minus, plus, times} from '../../base/integers.ts'
 import {serverHas} from '../../base/server-versions.ts'
+import {overlap} from '../../message/subject.ts'
 import {SILENT} from '../../output/reporter.ts'
 import type {JetStreamApi} from '../api/api.ts'
-import {hasNoGaps, type SequenceRange} from '../api/stream-state.ts'
+import {hasNoGaps, type SequenceRange, streamServerHas} from '../api/stream-state.ts'
 import {getBatches} from './batches.ts'
 import {Getter} from './getter.ts'
 import {chooseGetter, replaceConsumer} from './method.ts'
@@ -22,7 +23,9 @@ export async function startOfLast(
   if (last === 0 || (hasNoGaps(state) && subjects.length === 0)) return before(state, last)
 
   // The consumers of server 2.9 would count the messages on all subjects.
-  if (subjects.length > 1 && !serverHas(state.version, 'severalFilters')) {
+  // Separate counts would have a message twice if two filters match it.
+  const isUncountable = !serverHas(state.version, 'severalFilters') || hasOverlap(subjects)
+  if (isFilteredHere(api, subjects, state) && isUncountable) {
     return walkBack(new Getter({api, stream, state}), subjects, last, state)
   }
 
@@ -65,11 +68,31 @@ export async function searchNewestSequence(
   state: SequenceRange,
 ): Promise<Integer> {
   const source = {stream, subjects}
-  const isEmpty = subjects.length > 0 && (await countPending(api, source, 1)) === 0
+  const isEmpty = subjects.length > 0 && (await count(api, source, 1, state)) === 0
   return isEmpty ? plus(state.lastSequence, 1) : search(api, source, 1, state)
 }
 
 type Source = {stream: string; subjects: string[]}
+
+/** Whether the server would omit messages with these filters. Server 2.9 ignores several. */
+export const isFilteredHere = (api: JetStreamApi, subjects: string[], state?: SequenceRange) =>
+  subjects.length > 1 &&
+  state !== undefined &&
+  !streamServerHas(api, state, 'matchesSeveralFilters')
+
+const hasOverlap = (subjects: string[]): boolean =>
+  subjects.some((one, i) => subjects.slice(0, i).some((other) => overlap(one, other)))
+
+/** The number of messages from a sequence on. */
+async function count(api: JetStreamApi, source: Source, from: Integer, state: SequenceRange) {
+  if (!isFilteredHere(api, source.subjects, state)) return countPending(api, source, from)
+
+  let sum = 0
+  for (const subject of source.subjects) {
+    sum += await countPending(api, {...source, subjects: [subject], isList: true}, from)
+  }
+  return sum
+}
 
 /** The sequence `distance` before the end, or the first one. */
 const before = ({firstSequence, lastSequence}: SequenceRange, distance: Integer) =>
@@ -88,7 +111,7 @@ async function search(
   const end = plus(state.lastSequence, 1)
   // The difference does not contain messages that are stored during the search.
   const countFrom = async (sequence: Integer) =>
-    (await countPending(api, source, sequence)) - (await countPending(api, source, end))
+    (await count(api, source, sequence, state)) - (await count(api, source, end, state))
 
   // The search goes back in growing steps, and then halves the last one.
   let tooFew = end
@@ -116,12 +139,12 @@ async function search(
 async function walkBack(
   getter: Getter,
   subjects: string[],
-  count: number,
+  wanted: number,
   state: SequenceRange,
 ): Promise<Integer> {
-  let missing = count
+  let missing = wanted
   let last = state.lastSequence
-  for (let distance: Integer = count; ; distance = times(distance, 2)) {
+  for (let distance: Integer = wanted; ; distance = times(distance, 2)) {
     const first = before(state, distance)
     const range = {subjects, first: greatest(1, first), last, stream: state}
     const sequences: Integer[] = []

@@ -20,6 +20,8 @@ const withoutFilter = new WeakSet<NatsConnection>()
 export type ReadOptions = {
   stream: string
   subjects: string[]
+  /** Sends a single subject like several, so that the request needs the same permission. */
+  isList?: boolean
   start: Start
   headersOnly?: boolean
   /** Maximum messages of a pull request. */
@@ -99,12 +101,12 @@ async function requestConsumer(
   } = options
 
   // With the filter in the subject of the request, the server can check permissions.
-  const single = subjects.length === 1 ? subjects[0] : undefined
+  const single = subjects.length === 1 && !options.isList ? subjects[0] : undefined
   const config = {
     name,
     ...deliverPolicy(start),
     ...(single ? {filter_subject: single} : {}),
-    ...(subjects.length > 1 ? {filter_subjects: subjects} : {}),
+    ...(subjects.length > 0 && !single ? {filter_subjects: subjects} : {}),
     ...(headersOnly ? {headers_only: true} : {}),
     ...(deliver
       ? {deliver_subject: deliver, flow_control: true, idle_heartbeat: HEARTBEAT_MS * 1e6}
@@ -161,7 +163,7 @@ export async function ifConsumerAllowed<T>(
 /** The number of messages from a sequence on. */
 export async function countPending(
   api: JetStreamApi,
-  source: Pick<ReadOptions, 'stream' | 'subjects'>,
+  source: Pick<ReadOptions, 'stream' | 'subjects' | 'isList'>,
   sequence: Integer,
 ): Promise<number> {
   const {name, pending} = await createConsumer(api, {...source, start: {sequence}})
