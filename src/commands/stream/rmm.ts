@@ -48,8 +48,10 @@ export default class StreamRmm extends NatsCommand {
     )
 
     await deleteMessage(api, stream, {seq}, announcement).catch((error) => {
-      // The server returns the error EOF for a sequence above the last one.
-      const isBeyond = error instanceof ApiError && /\bEOF\b/.test(error.description)
+      // The server has no code of its own for a sequence outside the stream.
+      const isBeyond =
+        error instanceof ApiError &&
+        /\bEOF\b|no message found|message not found/.test(error.description)
       throw isBeyond ? new NotFoundError(`sequence ${seq} not found (${error.errCode})`) : error
     })
 

@@ -1,13 +1,8 @@
 import {deferred} from '@nats-io/nats-core'
-import {CliError, ExitCode} from '../../core/base/errors.ts'
+import {CliError, describeError, ExitCode} from '../../core/base/errors.ts'
 import {type Integer, toInteger} from '../../core/base/integers.ts'
 import {delay} from '../../core/base/timer.ts'
-import {
-  type ApiError,
-  ifFound,
-  isWrongSequence,
-  type JetStreamApi,
-} from '../../core/jetstream/api/api.ts'
+import {type ApiError, isWrongSequence, type JetStreamApi} from '../../core/jetstream/api/api.ts'
 import {streamInfo} from '../../core/jetstream/api/streams.ts'
 import type {PubAck} from '../../core/jetstream/publish/outcome.ts'
 import {getMessage} from '../../core/jetstream/read/get.ts'
@@ -110,12 +105,12 @@ export class ScheduleGuard {
   private async mayReplace({subject}: Outgoing, conflict: ApiError, seq: Integer) {
     const {stream = ''} = conflict
     const read = async (api: JetStreamApi) => ({last: await getMessage(api, stream, {seq})})
-    const found = await ifFound(this.api.safetyCheck(read).then((result) => result ?? 'denied'))
-    if (found === undefined) {
-      throw refuse(`"${subject}" has messages in ${stream}, which is in another domain`, conflict)
-    }
-
-    if (found === 'denied') {
+    // The stream can be in another domain, or in an account that exports only its subjects.
+    const found = await this.api.safetyCheck(read).catch((error) => {
+      const {exitCode} = describeError(error)
+      if (exitCode !== ExitCode.NotFound && exitCode !== ExitCode.NoResponders) throw error
+    })
+    if (!found) {
       this.warnOnce(
         'denied',
         `the schedule replaces all messages of "${subject}"; they were not read`,

@@ -83,14 +83,17 @@ function checkRoom(name: string, before: StreamInfo, after: StreamConfig, sizes:
     after.max_msgs_per_subject === before.config.max_msgs_per_subject &&
     after.max_age === before.config.max_age
   const limit = Number(after.max_bytes ?? -1)
-  let needed = Number(before.state.bytes)
-  for (const size of sizes) needed += size
+  let copied = 0
+  for (const size of sizes) copied += size
+  const needed = Number(before.state.bytes) + copied
   if (limit <= 0 || needed <= limit || !keepsOriginals) return
 
   const enough = `${Math.ceil((1.1 * needed) / 1024)}KiB`
   throw new CliError(
-    `${name} is still a mirror: its keys are copied to its own name, which needs ${bytes(needed)} for a moment, but its limit is ${bytes(limit)}`,
-    {hint: `add --max-bucket-size ${enough}, and lower the limit afterwards`},
+    `${name} is still a mirror: its keys are copied to its own name, which needs ${bytes(needed)}, but its limit is ${bytes(limit)}`,
+    {
+      hint: `add --max-bucket-size ${enough}; the copies keep their headers, and take ${bytes(copied)} in the end`,
+    },
   )
 }
 
